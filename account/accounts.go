@@ -11,7 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -20,7 +20,7 @@ import (
 // disconnects, so that the actors hear of everything that is written.
 const writeTimeout = 5 * time.Second
 
-// Accounts implements gateway.Accounts and gateway.Operator. Each change goes to
+// Accounts implements ports.Accounts and ports.Operator. Each change goes to
 // the store first, then to the actors of both, so what a view shows is never
 // ahead of what is kept.
 type Accounts struct {
@@ -44,17 +44,17 @@ type Accounts struct {
 	leaving  leaving
 }
 
-var storeOps = map[gateway.FriendOp]store.Op{
-	gateway.OpRequest: store.Request,
-	gateway.OpAccept:  store.Accept,
-	gateway.OpDecline: store.Decline,
-	gateway.OpRemove:  store.Remove,
-	gateway.OpBlock:   store.Block,
-	gateway.OpUnblock: store.Unblock,
+var storeOps = map[ports.FriendOp]store.Op{
+	ports.OpRequest: store.Request,
+	ports.OpAccept:  store.Accept,
+	ports.OpDecline: store.Decline,
+	ports.OpRemove:  store.Remove,
+	ports.OpBlock:   store.Block,
+	ports.OpUnblock: store.Unblock,
 }
 
-// Login implements gateway.Accounts.
-func (a *Accounts) Login(ctx context.Context, user presence.PublicID) (presence.UserID, gateway.Self, error) {
+// Login implements ports.Accounts.
+func (a *Accounts) Login(ctx context.Context, user presence.PublicID) (presence.UserID, ports.Self, error) {
 	u, err := a.Store.User(ctx, user)
 	if errors.Is(err, store.ErrNotFound) && a.AutoCreate {
 		u, _, err = a.ensure(ctx, user)
@@ -76,12 +76,12 @@ func (a *Accounts) ensure(ctx context.Context, user presence.PublicID) (u store.
 	return u, created, nil
 }
 
-func (a *Accounts) self(u *store.User) gateway.Self {
-	return gateway.Self{Share: u.All.From(a.millis()), Card: u.Card}
+func (a *Accounts) self(u *store.User) ports.Self {
+	return ports.Self{Share: u.All.From(a.millis()), Card: u.Card}
 }
 
 // Friend carries out what a user does about another.
-func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op gateway.FriendOp, other presence.PublicID) error {
+func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op ports.FriendOp, other presence.PublicID) error {
 	do, ok := storeOps[op]
 	if !ok {
 		return fmt.Errorf("friend operation %.16q is not known", string(op))
@@ -91,11 +91,11 @@ func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op gateway.
 		return GatewayError(err)
 	}
 	err = a.friend(ctx, user, do, them)
-	if errors.Is(err, gateway.ErrNotFound) && do == store.Block {
+	if errors.Is(err, ports.ErrNotFound) && do == store.Block {
 		// The other user may be hidden by a block of their own, which they can lift.
 		err = a.friend(ctx, user, store.Shun, them)
 	}
-	if errors.Is(err, gateway.ErrNotFound) && (do == store.Remove || do == store.Block || do == store.Unblock) {
+	if errors.Is(err, ports.ErrNotFound) && (do == store.Remove || do == store.Block || do == store.Unblock) {
 		return nil // the answer must not tell whether a user exists
 	}
 	return err

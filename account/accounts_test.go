@@ -12,7 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/sqlite"
@@ -90,31 +90,31 @@ func (r *accountsRig) tellings() []string {
 	return told
 }
 
-func (r *accountsRig) friend(user presence.PublicID, op gateway.FriendOp, other presence.PublicID) error {
+func (r *accountsRig) friend(user presence.PublicID, op ports.FriendOp, other presence.PublicID) error {
 	return r.Friend(context.Background(), r.ids[user], op, other)
 }
 
 func TestAccounts_RequestAcceptRemove(t *testing.T) {
 	r := newRig(t, "alice", "bob")
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpRequest, "bob"))
 	require.Equal(t, []string{"bob: notice 0 of alice"}, r.tellings())
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "bob"), "again")
+	require.NoError(t, r.friend("alice", ports.OpRequest, "bob"), "again")
 	require.Empty(t, r.tellings())
 	waiting, err := r.Requests(t.Context(), r.ids["bob"])
 	require.NoError(t, err)
 	require.Equal(t, []presence.Notice{{Kind: presence.Requested, User: "alice"}}, waiting)
 
-	require.NoError(t, r.friend("bob", gateway.OpAccept, "alice"))
+	require.NoError(t, r.friend("bob", ports.OpAccept, "alice"))
 	require.ElementsMatch(t, []string{"alice: friends=true with bob", "bob: friends=true with alice", "alice: notice 1 of bob"}, r.tellings())
 
-	require.NoError(t, r.friend("alice", gateway.OpRemove, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpRemove, "bob"))
 	require.ElementsMatch(t, []string{"alice: friends=false with bob unfriended", "bob: friends=false with alice unfriended", "bob: notice 2 of alice"}, r.tellings())
-	require.NoError(t, r.friend("alice", gateway.OpRemove, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpRemove, "bob"))
 	require.Empty(t, r.tellings())
 
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpRequest, "bob"))
 	r.tellings()
-	require.NoError(t, r.friend("bob", gateway.OpRequest, "alice"), "both asked")
+	require.NoError(t, r.friend("bob", ports.OpRequest, "alice"), "both asked")
 	require.ElementsMatch(t, []string{"alice: friends=true with bob", "bob: friends=true with alice", "alice: notice 1 of bob"}, r.tellings())
 }
 
@@ -123,24 +123,24 @@ func TestAccounts_ABlockLooksLikeAnAccountThatEnded(t *testing.T) {
 	require.NoError(t, r.SetFriends(t.Context(), "alice", "bob", true))
 	require.ElementsMatch(t, []string{"alice: friends=true with bob", "bob: friends=true with alice"}, r.tellings(), "no notice of what the operator did")
 
-	require.NoError(t, r.friend("alice", gateway.OpBlock, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpBlock, "bob"))
 	require.ElementsMatch(t, []string{"alice: friends=false with bob unfriended", "bob: friends=false with alice offline"}, r.tellings(), "bob gets no notice")
 
-	blocked := r.friend("bob", gateway.OpRequest, "alice")
-	nobody := r.friend("bob", gateway.OpRequest, "nobody")
-	require.ErrorIs(t, blocked, gateway.ErrNotFound)
+	blocked := r.friend("bob", ports.OpRequest, "alice")
+	nobody := r.friend("bob", ports.OpRequest, "nobody")
+	require.ErrorIs(t, blocked, ports.ErrNotFound)
 	require.Equal(t, nobody.Error(), blocked.Error(), "the two cannot be told apart")
 	require.NoError(t, r.SetFriends(t.Context(), "bob", "alice", false), "nothing to end")
 	require.Empty(t, r.tellings())
 
-	require.NoError(t, r.friend("alice", gateway.OpUnblock, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpUnblock, "bob"))
 	require.Empty(t, r.tellings(), "no friendship comes back")
-	require.NoError(t, r.friend("bob", gateway.OpRequest, "alice"))
+	require.NoError(t, r.friend("bob", ports.OpRequest, "alice"))
 }
 
 func TestAccounts_Share(t *testing.T) {
 	r := newRig(t, "alice", "bob")
-	require.ErrorIs(t, r.Share(t.Context(), r.ids["alice"], "bob", presence.Area, 0, nil), gateway.ErrNotFound, "no friends")
+	require.ErrorIs(t, r.Share(t.Context(), r.ids["alice"], "bob", presence.Area, 0, nil), ports.ErrNotFound, "no friends")
 	require.NoError(t, r.SetFriends(t.Context(), "alice", "bob", true))
 	r.tellings()
 	require.NoError(t, r.Share(t.Context(), r.ids["alice"], "bob", presence.Area, 0, nil))
@@ -148,10 +148,10 @@ func TestAccounts_Share(t *testing.T) {
 	require.Equal(t, []string{`alice: share area with "bob"`, `alice: share none with ""`}, r.tellings())
 	list, err := r.Friends(t.Context(), "alice")
 	require.NoError(t, err)
-	require.Equal(t, []gateway.FriendInfo{{User: "bob", Share: presence.Share{Mode: presence.Area}}}, list)
+	require.Equal(t, []ports.FriendInfo{{User: "bob", Share: presence.Share{Mode: presence.Area}}}, list)
 	info, err := r.GetUser(t.Context(), "alice")
 	require.NoError(t, err)
-	require.Equal(t, gateway.UserInfo{User: "alice", Created: 1_700_000_000_000, Self: gateway.Self{Share: presence.Share{Mode: presence.None}}}, info)
+	require.Equal(t, ports.UserInfo{User: "alice", Created: 1_700_000_000_000, Self: ports.Self{Share: presence.Share{Mode: presence.None}}}, info)
 }
 
 func TestAccounts_Login(t *testing.T) {
@@ -160,7 +160,7 @@ func TestAccounts_Login(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, r.ids["alice"], id)
 	_, _, err = r.Login(t.Context(), "new")
-	require.ErrorIs(t, err, gateway.ErrNotFound)
+	require.ErrorIs(t, err, ports.ErrNotFound)
 	r.AutoCreate = true
 	id, _, err = r.Login(t.Context(), "new")
 	require.NoError(t, err)
@@ -171,19 +171,19 @@ func TestAccounts_Login(t *testing.T) {
 
 func TestAccounts_Errors(t *testing.T) {
 	r := newRig(t, "alice", "bob")
-	require.ErrorIs(t, r.friend("alice", gateway.OpRequest, "alice"), gateway.ErrSelf)
-	require.ErrorIs(t, r.SetFriends(t.Context(), "alice", "alice", true), gateway.ErrSelf)
-	require.ErrorIs(t, r.friend("alice", gateway.OpAccept, "bob"), gateway.ErrNotFound)
-	require.ErrorIs(t, r.SetFriends(t.Context(), "alice", "nobody", true), gateway.ErrNotFound)
+	require.ErrorIs(t, r.friend("alice", ports.OpRequest, "alice"), ports.ErrSelf)
+	require.ErrorIs(t, r.SetFriends(t.Context(), "alice", "alice", true), ports.ErrSelf)
+	require.ErrorIs(t, r.friend("alice", ports.OpAccept, "bob"), ports.ErrNotFound)
+	require.ErrorIs(t, r.SetFriends(t.Context(), "alice", "nobody", true), ports.ErrNotFound)
 	require.ErrorContains(t, r.friend("alice", "marry", "bob"), "is not known")
 	require.Empty(t, r.tellings(), "a refusal changes nothing")
 	_, err := r.GetUser(t.Context(), "nobody")
-	require.ErrorIs(t, err, gateway.ErrNotFound)
+	require.ErrorIs(t, err, ports.ErrNotFound)
 
 	r.store.err = fmt.Errorf("%w: disk", store.ErrUnavailable)
-	require.ErrorIs(t, r.friend("alice", gateway.OpRequest, "bob"), gateway.ErrUnavailable)
+	require.ErrorIs(t, r.friend("alice", ports.OpRequest, "bob"), ports.ErrUnavailable)
 	require.Equal(t, []string{"alice: *actors.Resync", "bob: *actors.Resync"}, r.tellings(), "whether it was written is not known")
-	require.ErrorIs(t, GatewayError(context.DeadlineExceeded), gateway.ErrUnavailable)
+	require.ErrorIs(t, GatewayError(context.DeadlineExceeded), ports.ErrUnavailable)
 	other := errors.New("other")
 	require.Equal(t, other, GatewayError(other))
 }

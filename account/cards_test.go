@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -15,7 +15,7 @@ func named(name string) presence.CardChange { return presence.CardChange{Name: &
 func TestAccounts_ANewNameIsToldToWhoeverSeesIt(t *testing.T) {
 	r := newRig(t, "alice", "bob", "eve", "stranger")
 	require.NoError(t, r.SetFriends(t.Context(), "alice", "bob", true))
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "eve"))
+	require.NoError(t, r.friend("alice", ports.OpRequest, "eve"))
 	r.tellings()
 	require.NoError(t, r.SetCard(t.Context(), r.ids["alice"], named("Alice")))
 	require.ElementsMatch(t, []string{"bob: notice 4 of alice", "eve: notice 4 of alice"}, r.tellings())

@@ -5,19 +5,19 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/store"
 )
 
 // edgeErrors maps errors of the store to those of the gateway.
 var edgeErrors = []struct{ store, gateway error }{
-	{store.ErrNotFound, gateway.ErrNotFound},
-	{store.ErrSelf, gateway.ErrSelf},
-	{store.ErrBlocked, gateway.ErrConflict},
-	{store.ErrTooMany, gateway.ErrTooMany},
-	{store.ErrUnavailable, gateway.ErrUnavailable},
-	{store.ErrCursor, gateway.ErrBadCursor},
-	{context.DeadlineExceeded, gateway.ErrUnavailable},
+	{store.ErrNotFound, ports.ErrNotFound},
+	{store.ErrSelf, ports.ErrSelf},
+	{store.ErrBlocked, ports.ErrConflict},
+	{store.ErrTooMany, ports.ErrTooMany},
+	{store.ErrUnavailable, ports.ErrUnavailable},
+	{store.ErrCursor, ports.ErrBadCursor},
+	{context.DeadlineExceeded, ports.ErrUnavailable},
 }
 
 // GatewayError wraps an error of the store in the matching error of the gateway.

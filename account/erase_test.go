@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -39,8 +39,8 @@ func TestAccounts_Erase(t *testing.T) {
 	ids, err = r.Accounts.Names.Resolve(t.Context(), []presence.PublicID{"alice"})
 	require.NoError(t, err)
 	require.Zero(t, ids[0])
-	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), gateway.ErrNotFound)
-	require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), gateway.ErrNotFound)
+	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), ports.ErrNotFound)
+	require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), ports.ErrNotFound)
 	require.Empty(t, r.tellings())
 }
 
@@ -53,10 +53,10 @@ func TestAccounts_AnEraseThatIsCutHasHiddenTheUser(t *testing.T) {
 		r.tellings()
 		c := &unfinished{Store: r.store, err: fault}
 		r.Accounts.Store = c
-		require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), gateway.ErrUnavailable)
+		require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), ports.ErrUnavailable)
 		require.Equal(t, []string{"alice: *actors.Erased", "bob: friends=false with alice offline"}, r.tellings())
 		_, err := r.GetUser(t.Context(), "alice")
-		require.ErrorIs(t, err, gateway.ErrNotFound)
+		require.ErrorIs(t, err, ports.ErrNotFound)
 		_, err = c.Friends(t.Context(), r.ids["alice"])
 		require.ErrorIs(t, err, store.ErrNotFound)
 		list, err := r.Friends(t.Context(), "bob")
@@ -86,14 +86,14 @@ func TestAccounts_AskingAgainWaitsForTheRest(t *testing.T) {
 	r := newRig(t, "alice")
 	c := &unfinished{Store: r.store, err: store.ErrUnavailable}
 	r.Accounts.Store = &leftOver{c, "alice", r.ids["alice"]}
-	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), gateway.ErrUnavailable)
+	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), ports.ErrUnavailable)
 	r.tellings()
 	c.err = nil
 	require.NoError(t, r.EraseUser(t.Context(), "alice"))
 	require.Equal(t, []presence.UserID{r.ids["alice"], r.ids["alice"]}, c.waited)
 	require.Empty(t, r.tellings(), "everybody knows")
-	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), gateway.ErrNotFound)
-	require.ErrorIs(t, r.EraseUser(t.Context(), "nobody"), gateway.ErrNotFound)
+	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), ports.ErrNotFound)
+	require.ErrorIs(t, r.EraseUser(t.Context(), "nobody"), ports.ErrNotFound)
 }
 
 // TestAccounts_AnEraseOfWhichNobodyKnows: the error of a commit does not say that
@@ -101,7 +101,7 @@ func TestAccounts_AskingAgainWaitsForTheRest(t *testing.T) {
 func TestAccounts_AnEraseOfWhichNobodyKnows(t *testing.T) {
 	r := newRig(t, "alice")
 	r.Accounts.Store = inDoubt{r.store}
-	require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), gateway.ErrUnavailable)
+	require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), ports.ErrUnavailable)
 	require.Equal(t, []string{"alice: *actors.Resync"}, r.tellings())
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -33,23 +33,23 @@ func TestAccounts_ARequestRepeatedIsHeardOnceAMinute(t *testing.T) {
 	now := time.UnixMilli(1_700_000_000_000)
 	r.Now = func() time.Time { return now }
 	for range 20 {
-		require.NoError(t, r.friend("alice", gateway.OpRequest, "bob"))
-		require.NoError(t, r.friend("alice", gateway.OpRemove, "bob"))
+		require.NoError(t, r.friend("alice", ports.OpRequest, "bob"))
+		require.NoError(t, r.friend("alice", ports.OpRemove, "bob"))
 	}
 	require.Equal(t, []string{"bob: notice 0 of alice"}, r.tellings())
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpRequest, "bob"))
 	waiting, err := r.Requests(t.Context(), r.ids["bob"])
 	require.NoError(t, err)
 	require.Equal(t, []presence.Notice{{Kind: presence.Requested, User: "alice"}}, waiting, "it is there, if not heard")
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "eve"))
+	require.NoError(t, r.friend("alice", ports.OpRequest, "eve"))
 	require.Equal(t, []string{"eve: notice 0 of alice"}, r.tellings(), "others are heard")
-	require.NoError(t, r.friend("alice", gateway.OpRemove, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpRemove, "bob"))
 	now = now.Add(time.Minute)
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "bob"))
+	require.NoError(t, r.friend("alice", ports.OpRequest, "bob"))
 	require.Equal(t, []string{"bob: notice 0 of alice"}, r.tellings())
-	require.NoError(t, r.friend("bob", gateway.OpDecline, "alice"))
-	require.NoError(t, r.friend("alice", gateway.OpRequest, "bob"))
+	require.NoError(t, r.friend("bob", ports.OpDecline, "alice"))
+	require.NoError(t, r.friend("alice", ports.OpRequest, "bob"))
 	require.Equal(t, []string{"bob: notice 0 of alice"}, r.tellings(), "it has had its answer, so this is another")
-	require.NoError(t, r.friend("bob", gateway.OpAccept, "alice"))
+	require.NoError(t, r.friend("bob", ports.OpAccept, "alice"))
 	require.Contains(t, r.tellings(), "alice: notice 1 of bob", "other notices are not held back")
 }

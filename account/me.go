@@ -6,7 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -54,8 +54,8 @@ func (a *Accounts) tellRelation(user presence.UserID, other presence.PublicID, w
 	}
 }
 
-// Attached implements gateway.Accounts.
-func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told gateway.Self) error {
+// Attached implements ports.Accounts.
+func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told ports.Self) error {
 	defer a.turns.lock(user, user)()
 	u, err := a.Store.UserByID(ctx, user)
 	if err != nil {
@@ -73,10 +73,10 @@ const friendPage = 200
 // actorsAsked is how many friends' actors one Me asks at a time.
 const actorsAsked = 64
 
-// Me implements gateway.Accounts. Its cursor is the public id of the last friend.
-func (a *Accounts) Me(ctx context.Context, user presence.UserID, cursor string) (me gateway.Me, err error) {
+// Me implements ports.Accounts. Its cursor is the public id of the last friend.
+func (a *Accounts) Me(ctx context.Context, user presence.UserID, cursor string) (me ports.Me, err error) {
 	if _, err := presence.ParseExistingID(cursor); cursor != "" && err != nil {
-		return me, gateway.ErrBadCursor
+		return me, ports.ErrBadCursor
 	}
 	people, err := a.Store.People(ctx, user, presence.PublicID(cursor), friendPage+1)
 	if err != nil {
@@ -93,7 +93,7 @@ func (a *Accounts) Me(ctx context.Context, user presence.UserID, cursor string) 
 		return me, err
 	}
 	for _, d := range self.Devices {
-		me.Devices = append(me.Devices, gateway.DeviceLook(d))
+		me.Devices = append(me.Devices, ports.DeviceLook(d))
 	}
 	ids := make([]presence.UserID, len(people.Friends))
 	for i := range ids {
@@ -107,7 +107,7 @@ func (a *Accounts) Me(ctx context.Context, user presence.UserID, cursor string) 
 	if err != nil {
 		return me, err
 	}
-	me.Friends, me.Partial = make([]gateway.MyFriend, len(ids)), silent
+	me.Friends, me.Partial = make([]ports.MyFriend, len(ids)), silent
 	for i := range ids {
 		me.Friends[i] = a.myFriend(&people.User, &people.Friends[i], states, now)
 	}
@@ -137,7 +137,7 @@ func (a *Accounts) inspectAll(ctx context.Context, ids []presence.UserID) (state
 
 // linger has friends who do not share any more go offline as who has hung up does, and
 // not before they leave the view.
-func (a *Accounts) linger(friends []gateway.MyFriend, near []presence.Near, now presence.Millis) {
+func (a *Accounts) linger(friends []ports.MyFriend, near []presence.Near, now presence.Millis) {
 	states := make(map[presence.PublicID]presence.State, len(near))
 	for i := range near {
 		states[near[i].Position.User] = near[i].Position.State
@@ -168,8 +168,8 @@ func (a *Accounts) visible(me *store.User, f *store.Person, now presence.Millis)
 }
 
 // myFriend is what me may know of friend f. states has visible friends only.
-func (a *Accounts) myFriend(me *store.User, f *store.Person, states map[presence.UserID]user.Snapshot, now presence.Millis) (out gateway.MyFriend) {
-	out = gateway.MyFriend{User: f.Public, Card: f.Card, State: presence.Offline, Share: f.Mine.From(now)}
+func (a *Accounts) myFriend(me *store.User, f *store.Person, states map[presence.UserID]user.Snapshot, now presence.Millis) (out ports.MyFriend) {
+	out = ports.MyFriend{User: f.Public, Card: f.Card, State: presence.Offline, Share: f.Mine.From(now)}
 	if !a.hidesFrom(me, f, now) {
 		out.LastSeen = f.Seen
 	}

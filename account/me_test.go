@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -73,23 +73,23 @@ func TestAccounts_DevicesKnowWhatIsSo(t *testing.T) {
 		name string
 		do   func() error
 	}{
-		{"ask", func() error { return r.friend("alice", gateway.OpRequest, "bob") }},
-		{"accept", func() error { return r.friend("bob", gateway.OpAccept, "alice") }},
+		{"ask", func() error { return r.friend("alice", ports.OpRequest, "bob") }},
+		{"accept", func() error { return r.friend("bob", ports.OpAccept, "alice") }},
 		{"hide from one", func() error { return r.Share(ctx, r.ids["alice"], "bob", presence.None, 1_800_000_000_000, nil) }},
 		{"take a name", func() error { return r.SetCard(ctx, r.ids["alice"], named("Alice")) }},
 		{"get another", func() error { _, err := r.PutUser(ctx, "alice", named("Alicia")); return err }},
 		{"ghost", func() error { return r.Share(ctx, r.ids["alice"], "", presence.None, 0, nil) }},
 		{"operator makes friends", func() error { return r.SetFriends(ctx, "eve", "alice", true) }},
 		{"operator ends it", func() error { return r.SetFriends(ctx, "alice", "eve", false) }},
-		{"ask, to be declined", func() error { return r.friend("eve", gateway.OpRequest, "alice") }},
-		{"decline", func() error { return r.friend("alice", gateway.OpDecline, "eve") }},
-		{"ask, to be withdrawn", func() error { return r.friend("eve", gateway.OpRequest, "alice") }},
-		{"withdraw", func() error { return r.friend("eve", gateway.OpRemove, "alice") }},
-		{"block a friend", func() error { return r.friend("bob", gateway.OpBlock, "alice") }},
-		{"unblock", func() error { return r.friend("bob", gateway.OpUnblock, "alice") }},
+		{"ask, to be declined", func() error { return r.friend("eve", ports.OpRequest, "alice") }},
+		{"decline", func() error { return r.friend("alice", ports.OpDecline, "eve") }},
+		{"ask, to be withdrawn", func() error { return r.friend("eve", ports.OpRequest, "alice") }},
+		{"withdraw", func() error { return r.friend("eve", ports.OpRemove, "alice") }},
+		{"block a friend", func() error { return r.friend("bob", ports.OpBlock, "alice") }},
+		{"unblock", func() error { return r.friend("bob", ports.OpUnblock, "alice") }},
 		{"friends as before", func() error { return r.SetFriends(ctx, "alice", "bob", true) }},
-		{"block a stranger", func() error { return r.friend("alice", gateway.OpBlock, "eve") }},
-		{"ask", func() error { return r.friend("bob", gateway.OpRequest, "eve") }},
+		{"block a stranger", func() error { return r.friend("alice", ports.OpBlock, "eve") }},
+		{"ask", func() error { return r.friend("bob", ports.OpRequest, "eve") }},
 	}
 	for _, step := range steps {
 		require.NoError(t, step.do(), step.name)
@@ -105,9 +105,9 @@ func TestAccounts_DevicesKnowWhatIsSo(t *testing.T) {
 // TestAccounts_NoBlockIsUndoneByTheOperator is S3.
 func TestAccounts_NoBlockIsUndoneByTheOperator(t *testing.T) {
 	r := newRig(t, "h1", "h2")
-	require.NoError(t, r.friend("h1", gateway.OpBlock, "h2"))
-	require.ErrorIs(t, r.SetFriends(t.Context(), "h1", "h2", true), gateway.ErrConflict)
-	require.ErrorIs(t, r.SetFriends(t.Context(), "h2", "h1", true), gateway.ErrConflict)
+	require.NoError(t, r.friend("h1", ports.OpBlock, "h2"))
+	require.ErrorIs(t, r.SetFriends(t.Context(), "h1", "h2", true), ports.ErrConflict)
+	require.ErrorIs(t, r.SetFriends(t.Context(), "h2", "h1", true), ports.ErrConflict)
 	require.Empty(t, r.tellings())
 	me, err := r.Me(t.Context(), r.ids["h1"], "")
 	require.NoError(t, err)
@@ -144,7 +144,7 @@ func TestAccounts_AttachedRepairsWhatWasReadTooEarly(t *testing.T) {
 	require.NoError(t, r.Attached(t.Context(), r.ids["alice"], told))
 	require.Equal(t, presence.None, r.mineOf("alice").share.Mode)
 	delete(r.mine, "alice")
-	require.NoError(t, r.Attached(t.Context(), r.ids["alice"], gateway.Self{Share: presence.Share{Mode: presence.None}}))
+	require.NoError(t, r.Attached(t.Context(), r.ids["alice"], ports.Self{Share: presence.Share{Mode: presence.None}}))
 	require.Empty(t, r.mine, "nothing has changed")
 }
 
@@ -170,7 +170,7 @@ func TestAccounts_MeHasAllFriendsByPages(t *testing.T) {
 	require.Equal(t, 3, pages)
 	require.True(t, slices.Equal(want, got))
 	_, err := r.Me(t.Context(), r.ids["alice"], "no id")
-	require.ErrorIs(t, err, gateway.ErrBadCursor)
+	require.ErrorIs(t, err, ports.ErrBadCursor)
 }
 
 // TestAccounts_MeShowsOnlyWhoShares: a friend who hides is offline, in whichever way,

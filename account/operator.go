@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// PutUser implements gateway.Operator.
+// PutUser implements ports.Operator.
 func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change presence.CardChange) (bool, error) {
 	u, created, err := a.ensure(ctx, user)
 	if err == nil && change != (presence.CardChange{}) {
@@ -19,12 +19,12 @@ func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change p
 }
 
 // GetUser reads a user.
-func (a *Accounts) GetUser(ctx context.Context, user presence.PublicID) (gateway.UserInfo, error) {
+func (a *Accounts) GetUser(ctx context.Context, user presence.PublicID) (ports.UserInfo, error) {
 	u, err := a.Store.User(ctx, user)
 	if err != nil {
-		return gateway.UserInfo{}, GatewayError(err)
+		return ports.UserInfo{}, GatewayError(err)
 	}
-	return gateway.UserInfo{User: u.Public, Created: u.Created, Self: gateway.Self{Share: u.All, Card: u.Card}}, nil
+	return ports.UserInfo{User: u.Public, Created: u.Created, Self: ports.Self{Share: u.All, Card: u.Card}}, nil
 }
 
 // SetFriends makes or ends a friendship. Neither user gets a notice, since the operator
@@ -43,14 +43,14 @@ func (a *Accounts) SetFriends(ctx context.Context, x, y presence.PublicID, frien
 		op = store.Befriend
 	}
 	_, err = a.change(ctx, op, one, other)
-	if op == store.Remove && errors.Is(err, gateway.ErrNotFound) {
+	if op == store.Remove && errors.Is(err, ports.ErrNotFound) {
 		return nil // one blocks the other, so they are no friends
 	}
 	return err
 }
 
 // Friends lists the friendships of a user.
-func (a *Accounts) Friends(ctx context.Context, user presence.PublicID) ([]gateway.FriendInfo, error) {
+func (a *Accounts) Friends(ctx context.Context, user presence.PublicID) ([]ports.FriendInfo, error) {
 	u, err := a.Store.User(ctx, user)
 	if err != nil {
 		return nil, GatewayError(err)
@@ -59,9 +59,9 @@ func (a *Accounts) Friends(ctx context.Context, user presence.PublicID) ([]gatew
 	if err != nil {
 		return nil, GatewayError(err)
 	}
-	out := make([]gateway.FriendInfo, len(r.Friends))
+	out := make([]ports.FriendInfo, len(r.Friends))
 	for i, f := range r.Friends {
-		out[i] = gateway.FriendInfo{User: f.Public, Share: f.Mine}
+		out[i] = ports.FriendInfo{User: f.Public, Share: f.Mine}
 	}
 	return out, nil
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -18,12 +18,12 @@ func TestRequests_AnAskerHasALimit(t *testing.T) {
 	}
 	r := newRig(t, append(asked, "asker", "alice", "bob")...)
 	for _, user := range asked {
-		require.NoError(t, r.friend("asker", gateway.OpRequest, user))
+		require.NoError(t, r.friend("asker", ports.OpRequest, user))
 	}
-	require.ErrorIs(t, r.friend("asker", gateway.OpRequest, "alice"), gateway.ErrTooMany)
-	require.NoError(t, r.friend("asker", gateway.OpRequest, asked[0]), "a repeat adds nothing")
-	require.NoError(t, r.friend("bob", gateway.OpRequest, "asker"))
-	require.NoError(t, r.friend("asker", gateway.OpRequest, "bob"), "this accepts")
-	require.NoError(t, r.friend("asker", gateway.OpRemove, asked[0]))
-	require.NoError(t, r.friend("asker", gateway.OpRequest, "alice"))
+	require.ErrorIs(t, r.friend("asker", ports.OpRequest, "alice"), ports.ErrTooMany)
+	require.NoError(t, r.friend("asker", ports.OpRequest, asked[0]), "a repeat adds nothing")
+	require.NoError(t, r.friend("bob", ports.OpRequest, "asker"))
+	require.NoError(t, r.friend("asker", ports.OpRequest, "bob"), "this accepts")
+	require.NoError(t, r.friend("asker", ports.OpRemove, asked[0]))
+	require.NoError(t, r.friend("asker", ports.OpRequest, "alice"))
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,8 +21,8 @@ func TestReread_ChangesMayArriveInReverse(t *testing.T) {
 			changes = append(changes, n.Notice.Me)
 		}
 	}
-	require.NoError(t, r.friend("bob", gateway.OpRequest, "alice"))
-	require.NoError(t, r.friend("alice", gateway.OpAccept, "bob"))
+	require.NoError(t, r.friend("bob", ports.OpRequest, "alice"))
+	require.NoError(t, r.friend("alice", ports.OpAccept, "bob"))
 	require.NoError(t, r.Share(ctx, alice, "bob", presence.Area, 0, nil))
 	for _, mode := range []presence.Mode{presence.Area, presence.None} {
 		require.NoError(t, r.SetFriends(ctx, "alice", "eve", mode == presence.Area))

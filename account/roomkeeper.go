@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -15,8 +15,8 @@ import (
 // roomsAPage is how many rooms one answer lists.
 const roomsAPage = 100
 
-// PutRoom implements gateway.RoomKeeper.
-func (r *Rooms) PutRoom(ctx context.Context, by presence.UserID, id presence.RoomID, p gateway.RoomPut) (info gateway.RoomInfo, created bool, err error) {
+// PutRoom implements ports.RoomKeeper.
+func (r *Rooms) PutRoom(ctx context.Context, by presence.UserID, id presence.RoomID, p ports.RoomPut) (info ports.RoomInfo, created bool, err error) {
 	now := r.millis()
 	if p.Until != nil {
 		if err := mayLast(*p.Until, now); err != nil {
@@ -47,9 +47,9 @@ func (r *Rooms) PutRoom(ctx context.Context, by presence.UserID, id presence.Roo
 	return info, created, err
 }
 
-func (r *Rooms) createFor(ctx context.Context, owner presence.UserID, id presence.RoomID, p gateway.RoomPut, now presence.Millis) error {
+func (r *Rooms) createFor(ctx context.Context, owner presence.UserID, id presence.RoomID, p ports.RoomPut, now presence.Millis) error {
 	if owner == store.Operator {
-		return gateway.ErrNoOwner
+		return ports.ErrNoOwner
 	}
 	n := store.NewRoom{ID: id, Owner: owner, Open: true}
 	replace(&n.Name, p.Name)
@@ -74,7 +74,7 @@ func replace[T any](v *T, with *T) {
 	}
 }
 
-func (r *Rooms) change(ctx context.Context, by presence.UserID, id presence.RoomID, p gateway.RoomPut, now presence.Millis) error {
+func (r *Rooms) change(ctx context.Context, by presence.UserID, id presence.RoomID, p ports.RoomPut, now presence.Millis) error {
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	room, err := r.Store.ChangeRoom(ctx, id, by, store.RoomChange{Name: p.Name, Open: p.Open, Capacity: p.Capacity, Until: p.Until}, now)
@@ -84,21 +84,21 @@ func (r *Rooms) change(ctx context.Context, by presence.UserID, id presence.Room
 	return err
 }
 
-// Room implements gateway.RoomKeeper.
-func (r *Rooms) Room(ctx context.Context, by presence.UserID, id presence.RoomID) (gateway.RoomInfo, error) {
+// Room implements ports.RoomKeeper.
+func (r *Rooms) Room(ctx context.Context, by presence.UserID, id presence.RoomID) (ports.RoomInfo, error) {
 	l, err := r.Store.LookAtRoom(ctx, id, by, r.millis())
 	return roomInfo(&l), roomError(err)
 }
 
-func roomInfo(l *store.RoomLook) gateway.RoomInfo {
-	return gateway.RoomInfo{Room: l.Room, Owner: l.Owner, Role: l.Role, Peers: l.Peers}
+func roomInfo(l *store.RoomLook) ports.RoomInfo {
+	return ports.RoomInfo{Room: l.Room, Owner: l.Owner, Role: l.Role, Peers: l.Peers}
 }
 
-// ListRooms implements gateway.RoomKeeper. The cursor is the id of the last room.
-func (r *Rooms) ListRooms(ctx context.Context, by presence.UserID, cursor string) ([]gateway.RoomInfo, string, error) {
+// ListRooms implements ports.RoomKeeper. The cursor is the id of the last room.
+func (r *Rooms) ListRooms(ctx context.Context, by presence.UserID, cursor string) ([]ports.RoomInfo, string, error) {
 	if cursor != "" {
 		if _, err := presence.ParseRoomID(cursor); err != nil {
-			return nil, "", gateway.ErrBadCursor
+			return nil, "", ports.ErrBadCursor
 		}
 	}
 	looks, err := r.Store.ListRooms(ctx, by, presence.RoomID(cursor), roomsAPage+1, r.millis())
@@ -107,14 +107,14 @@ func (r *Rooms) ListRooms(ctx context.Context, by presence.UserID, cursor string
 		looks = looks[:roomsAPage]
 		next = string(looks[roomsAPage-1].ID)
 	}
-	all := make([]gateway.RoomInfo, len(looks))
+	all := make([]ports.RoomInfo, len(looks))
 	for i := range looks {
 		all[i] = roomInfo(&looks[i])
 	}
 	return all, next, roomError(err)
 }
 
-// CloseRoom implements gateway.RoomKeeper.
+// CloseRoom implements ports.RoomKeeper.
 func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.RoomID) error {
 	ctx, cancel := writing(ctx)
 	defer cancel()
@@ -125,18 +125,18 @@ func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.R
 	return roomError(err)
 }
 
-// InviteTo implements gateway.RoomKeeper.
-func (r *Rooms) InviteTo(ctx context.Context, by presence.UserID, id presence.RoomID, i gateway.RoomInvite) (gateway.RoomDone, error) {
+// InviteTo implements ports.RoomKeeper.
+func (r *Rooms) InviteTo(ctx context.Context, by presence.UserID, id presence.RoomID, i ports.RoomInvite) (ports.RoomDone, error) {
 	now := r.millis()
 	if i.Until != 0 && i.Until <= now {
-		return gateway.RoomDone{}, gateway.ErrPast
+		return ports.RoomDone{}, ports.ErrPast
 	}
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	secret := rand.Text() // 130 bits
 	err := r.Store.Invite(ctx, id, by, store.Invite{Secret: *hashed(secret), Role: i.Role, Until: i.Until, Uses: i.Uses}, now)
 	if err != nil {
-		return gateway.RoomDone{}, roomError(err)
+		return ports.RoomDone{}, roomError(err)
 	}
-	return gateway.RoomDone{Invite: secret, URL: r.Page() + "/#room=" + url.QueryEscape(string(id)) + "&invite=" + secret}, nil
+	return ports.RoomDone{Invite: secret, URL: r.Page() + "/#room=" + url.QueryEscape(string(id)) + "&invite=" + secret}, nil
 }

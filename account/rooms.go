@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// Rooms implements gateway.Rooms and gateway.RoomKeeper. What lasts goes to the store
+// Rooms implements ports.Rooms and ports.RoomKeeper. What lasts goes to the store
 // first, which knows all limits, so that a refusal changes nothing. Then the actors of
 // those whom it concerns hear of it.
 type Rooms struct {
@@ -29,7 +29,7 @@ type Rooms struct {
 }
 
 // roomOps is what a user may do in a room, by its name in PROTOCOL.md.
-var roomOps = map[string]func(*Rooms, context.Context, *caller, *gateway.RoomCall) (gateway.RoomDone, error){
+var roomOps = map[string]func(*Rooms, context.Context, *caller, *ports.RoomCall) (ports.RoomDone, error){
 	"create": (*Rooms).create, "join": (*Rooms).join, "leave": (*Rooms).leave, "position": (*Rooms).position,
 	"send": (*Rooms).send, "signal": (*Rooms).signal, "invite": (*Rooms).invite, "pin": (*Rooms).pin,
 	"kick": (*Rooms).kick, "close": (*Rooms).close,
@@ -41,11 +41,11 @@ type caller struct {
 	conn presence.ConnID
 }
 
-// Call implements gateway.Rooms.
-func (r *Rooms) Call(ctx context.Context, user presence.UserID, conn presence.ConnID, c *gateway.RoomCall) (gateway.RoomDone, error) {
+// Call implements ports.Rooms.
+func (r *Rooms) Call(ctx context.Context, user presence.UserID, conn presence.ConnID, c *ports.RoomCall) (ports.RoomDone, error) {
 	do := roomOps[c.Op]
 	if do == nil {
-		return gateway.RoomDone{}, fmt.Errorf("room operation %.16q is not known", c.Op)
+		return ports.RoomDone{}, fmt.Errorf("room operation %.16q is not known", c.Op)
 	}
 	done, err := do(r, ctx, &caller{user, conn}, c)
 	return done, roomError(err)
@@ -53,12 +53,12 @@ func (r *Rooms) Call(ctx context.Context, user presence.UserID, conn presence.Co
 
 // roomErrors maps errors of the store about rooms to those of the gateway.
 var roomErrors = []struct{ store, gateway error }{
-	{store.ErrNotFound, gateway.ErrNotInRoom},
-	{store.ErrTaken, gateway.ErrRoomTaken},
-	{store.ErrNoSeat, gateway.ErrNoSeat},
-	{store.ErrFull, gateway.ErrRoomFull},
-	{store.ErrForbidden, gateway.ErrForbidden},
-	{store.ErrInvite, gateway.ErrInvite},
+	{store.ErrNotFound, ports.ErrNotInRoom},
+	{store.ErrTaken, ports.ErrRoomTaken},
+	{store.ErrNoSeat, ports.ErrNoSeat},
+	{store.ErrFull, ports.ErrRoomFull},
+	{store.ErrForbidden, ports.ErrForbidden},
+	{store.ErrInvite, ports.ErrInvite},
 }
 
 func roomError(err error) error {
@@ -81,7 +81,7 @@ func (r *Rooms) begin(ctx context.Context, user presence.UserID) (context.Contex
 	}
 }
 
-func (r *Rooms) create(ctx context.Context, by *caller, c *gateway.RoomCall) (done gateway.RoomDone, err error) {
+func (r *Rooms) create(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	if by.user.Guest() {
 		return done, store.ErrForbidden
 	}
@@ -96,7 +96,7 @@ func (r *Rooms) create(ctx context.Context, by *caller, c *gateway.RoomCall) (do
 	if err == nil {
 		r.tellCaller(by.user, &actors.Join{Stay: stay, Conn: by.conn})
 	}
-	return gateway.RoomDone{Room: n.ID}, err
+	return ports.RoomDone{Room: n.ID}, err
 }
 
 // complete fills in what was not said of a new room.
@@ -116,14 +116,14 @@ func complete(n *store.NewRoom, now presence.Millis) error {
 func mayLast(until, now presence.Millis) error {
 	switch {
 	case until <= now:
-		return gateway.ErrPast
+		return ports.ErrPast
 	case until > now+presence.LongestRoom:
-		return gateway.ErrTooLate
+		return ports.ErrTooLate
 	}
 	return nil
 }
 
-func (r *Rooms) join(ctx context.Context, by *caller, c *gateway.RoomCall) (done gateway.RoomDone, err error) {
+func (r *Rooms) join(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	var invite *store.Secret
 	if c.Invite != "" {
 		invite = hashed(c.Invite)
@@ -138,10 +138,10 @@ func (r *Rooms) join(ctx context.Context, by *caller, c *gateway.RoomCall) (done
 		r.changed(&room) // perhaps the user owns it now
 		r.tellCaller(by.user, &actors.Join{Stay: stay, Conn: by.conn})
 	}
-	return gateway.RoomDone{Room: c.Room}, err
+	return ports.RoomDone{Room: c.Room}, err
 }
 
-func (r *Rooms) leave(ctx context.Context, by *caller, c *gateway.RoomCall) (done gateway.RoomDone, err error) {
+func (r *Rooms) leave(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	ctx, end := r.begin(ctx, by.user)
 	defer end()
 	room, err := r.Store.Leave(ctx, c.Room, by.user, r.millis())
@@ -175,7 +175,7 @@ func (r *Rooms) changed(room *presence.Room) {
 	r.Tell(actors.Room(room.Key), &actors.RoomChanged{Room: room})
 }
 
-func (r *Rooms) position(ctx context.Context, by *caller, c *gateway.RoomCall) (done gateway.RoomDone, err error) {
+func (r *Rooms) position(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	ctx, end := r.begin(ctx, by.user)
 	defer end()
 	key, err := r.Store.HideIn(ctx, c.Room, by.user, !c.On, r.millis())
@@ -185,43 +185,43 @@ func (r *Rooms) position(ctx context.Context, by *caller, c *gateway.RoomCall) (
 	return done, err
 }
 
-func (r *Rooms) send(ctx context.Context, by *caller, c *gateway.RoomCall) (gateway.RoomDone, error) {
+func (r *Rooms) send(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
 	return r.ask(ctx, by, func(ask actors.Ask) actors.Message {
 		return &actors.Say{Ask: ask, User: by.user, Room: c.Room, Text: c.Text, Data: c.Data}
 	})
 }
 
-func (r *Rooms) signal(ctx context.Context, by *caller, c *gateway.RoomCall) (gateway.RoomDone, error) {
+func (r *Rooms) signal(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
 	return r.ask(ctx, by, func(ask actors.Ask) actors.Message {
 		return &actors.Signal{Ask: ask, User: by.user, Room: c.Room, To: c.Peer, Data: c.Data}
 	})
 }
 
 // ask asks the room through the user's actor, which knows whether the user is in it.
-func (r *Rooms) ask(ctx context.Context, by *caller, question func(actors.Ask) actors.Message) (gateway.RoomDone, error) {
+func (r *Rooms) ask(ctx context.Context, by *caller, question func(actors.Ask) actors.Message) (ports.RoomDone, error) {
 	ctx, cancel := context.WithTimeout(ctx, actors.RoomPatience) // the owner may have died
 	defer cancel()
 	got, err := r.Ask(ctx, actors.User(by.user), question)
 	if err != nil {
-		return gateway.RoomDone{}, fmt.Errorf("%w: %w", gateway.ErrUnavailable, err)
+		return ports.RoomDone{}, fmt.Errorf("%w: %w", ports.ErrUnavailable, err)
 	}
 	answer, _ := got.(actors.RoomAnswer)
 	switch answer.Refusal {
 	case actors.NotThere:
-		return gateway.RoomDone{}, gateway.ErrNotInRoom
+		return ports.RoomDone{}, ports.ErrNotInRoom
 	case actors.TooOften:
-		return gateway.RoomDone{}, gateway.ErrTooOften
+		return ports.RoomDone{}, ports.ErrTooOften
 	case actors.NotNow:
-		return gateway.RoomDone{}, gateway.ErrUnavailable
+		return ports.RoomDone{}, ports.ErrUnavailable
 	}
-	return gateway.RoomDone{N: answer.N}, nil
+	return ports.RoomDone{N: answer.N}, nil
 }
 
-func (r *Rooms) invite(ctx context.Context, by *caller, c *gateway.RoomCall) (gateway.RoomDone, error) {
-	return r.InviteTo(ctx, by.user, c.Room, gateway.RoomInvite{Role: c.Role, Until: c.Until, Uses: c.Uses})
+func (r *Rooms) invite(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
+	return r.InviteTo(ctx, by.user, c.Room, ports.RoomInvite{Role: c.Role, Until: c.Until, Uses: c.Uses})
 }
 
-func (r *Rooms) pin(ctx context.Context, by *caller, c *gateway.RoomCall) (done gateway.RoomDone, err error) {
+func (r *Rooms) pin(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	s := presence.Spot{Key: c.Key, Name: c.Name}
 	if c.At != nil {
 		s.At = *c.At
@@ -233,7 +233,7 @@ func (r *Rooms) pin(ctx context.Context, by *caller, c *gateway.RoomCall) (done 
 	return done, err
 }
 
-func (r *Rooms) kick(ctx context.Context, by *caller, c *gateway.RoomCall) (done gateway.RoomDone, err error) {
+func (r *Rooms) kick(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	stay, err := r.Store.Kick(ctx, c.Room, by.user, c.Peer, r.millis())
 	if err == nil {
 		defer r.turns.lock(stay.User, stay.User)() // a Join that came before is told before
@@ -244,17 +244,17 @@ func (r *Rooms) kick(ctx context.Context, by *caller, c *gateway.RoomCall) (done
 	return done, err
 }
 
-func (r *Rooms) close(ctx context.Context, by *caller, c *gateway.RoomCall) (done gateway.RoomDone, err error) {
+func (r *Rooms) close(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	return done, r.CloseRoom(ctx, by.user, c.Room)
 }
 
-// Guest implements gateway.Rooms.
-func (r *Rooms) Guest(ctx context.Context, invite, token, name string) (g gateway.Guest, err error) {
+// Guest implements ports.Rooms.
+func (r *Rooms) Guest(ctx context.Context, invite, token, name string) (g ports.Guest, err error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	var stay presence.Stay
 	if token == "" {
-		token = gateway.GuestToken + rand.Text()
+		token = ports.GuestToken + rand.Text()
 		stay, err = r.Store.GuestComes(ctx, store.NewGuest{
 			Invite: *hashed(invite), Token: *hashed(token), Name: name, Public: presence.PublicID(presence.GuestPrefix + strings.ToLower(rand.Text()[:12])),
 		}, r.millis())
@@ -264,10 +264,10 @@ func (r *Rooms) Guest(ctx context.Context, invite, token, name string) (g gatewa
 			err = store.ErrInvite
 		}
 	}
-	return gateway.Guest{ID: stay.User, User: stay.Public, Room: stay.ID, Token: token}, roomError(err)
+	return ports.Guest{ID: stay.User, User: stay.Public, Room: stay.ID, Token: token}, roomError(err)
 }
 
-// Attached implements gateway.Rooms.
+// Attached implements ports.Rooms.
 func (r *Rooms) Attached(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
 	ctx, end := r.begin(ctx, user)
 	defer end()

@@ -5,18 +5,18 @@ import (
 	"errors"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// Strangers implements gateway.Strangers.
+// Strangers implements ports.Strangers.
 type Strangers struct {
 	*Accounts
 	Rules *presence.Strangers
 }
 
-// Meet implements gateway.Strangers.
+// Meet implements ports.Strangers.
 func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
@@ -40,7 +40,7 @@ func (s Strangers) begin(ctx context.Context, user presence.UserID, m presence.M
 	s.Tell(actors.User(user), &actors.SeeStrangers{Meeting: last})
 }
 
-// Around implements gateway.Strangers.
+// Around implements ports.Strangers.
 func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error) {
 	state, _, err := s.Inspect(ctx, user, false)
 	if err != nil || state.Strangers == nil {
@@ -49,16 +49,16 @@ func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.
 	return state.Strangers, nil
 }
 
-// Greet implements gateway.Strangers. A user can greet and block only the strangers in the
+// Greet implements ports.Strangers. A user can greet and block only the strangers in the
 // list shown now. If one of them has blocked the user since the last tick, or was erased,
 // the answer is the same as for one who has turned it off.
-func (s Strangers) Greet(ctx context.Context, user presence.UserID, op gateway.FriendOp, id presence.StrangerID) error {
+func (s Strangers) Greet(ctx context.Context, user presence.UserID, op ports.FriendOp, id presence.StrangerID) error {
 	l, err := s.Around(ctx, user)
 	if err != nil {
 		return err
 	}
 	do := store.Greet
-	if op == gateway.OpBlock {
+	if op == ports.OpBlock {
 		do = store.Shun
 	}
 	for i := range l.Near {
@@ -69,10 +69,10 @@ func (s Strangers) Greet(ctx context.Context, user presence.UserID, op gateway.F
 		if err = GatewayError(err); err == nil {
 			err = s.friend(ctx, user, do, them)
 		}
-		if errors.Is(err, gateway.ErrNotFound) {
+		if errors.Is(err, ports.ErrNotFound) {
 			return nil
 		}
 		return err
 	}
-	return gateway.ErrNotFound
+	return ports.ErrNotFound
 }

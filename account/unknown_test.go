@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -41,7 +41,7 @@ func (n *noted) SetShare(ctx context.Context, id, friend presence.UserID, mode p
 // store is asked, so it must be asked the same.
 func TestS5_NobodyCostsAsMuchAsABlocker(t *testing.T) {
 	r := newRig(t, "alice", "blocker", "carol")
-	require.NoError(t, r.friend("blocker", gateway.OpBlock, "alice"))
+	require.NoError(t, r.friend("blocker", ports.OpBlock, "alice"))
 	r.tellings()
 	n := &noted{Store: r.store}
 	r.Accounts.Store = n
@@ -52,13 +52,13 @@ func TestS5_NobodyCostsAsMuchAsABlocker(t *testing.T) {
 	}
 	for op := range storeOps {
 		do := func(who presence.PublicID) error { return r.friend("alice", op, who) }
-		want := gateway.ErrNotFound
-		if op == gateway.OpRemove || op == gateway.OpUnblock {
+		want := ports.ErrNotFound
+		if op == ports.OpRemove || op == ports.OpUnblock {
 			want = nil // as of somebody who exists
 			require.NoError(t, do("carol"))
 			r.tellings()
 		}
-		if op == gateway.OpBlock {
+		if op == ports.OpBlock {
 			want = nil
 		}
 		require.Equal(t, asked(do, "blocker", want), asked(do, "nobody", want), op)
@@ -66,19 +66,19 @@ func TestS5_NobodyCostsAsMuchAsABlocker(t *testing.T) {
 	share := func(who presence.PublicID) error {
 		return r.Share(context.Background(), r.ids["alice"], who, presence.Area, 0, nil)
 	}
-	require.Equal(t, asked(share, "blocker", gateway.ErrNotFound), asked(share, "nobody", gateway.ErrNotFound))
+	require.Equal(t, asked(share, "blocker", ports.ErrNotFound), asked(share, "nobody", ports.ErrNotFound))
 	require.Empty(t, r.tellings())
 }
 
 func TestBlock_HoldsAgainstAUserWhoBlockedFirst(t *testing.T) {
 	r := newRig(t, "alice", "bob")
-	require.NoError(t, r.friend("bob", gateway.OpBlock, "alice"))
-	require.NoError(t, r.friend("alice", gateway.OpBlock, "bob"))
+	require.NoError(t, r.friend("bob", ports.OpBlock, "alice"))
+	require.NoError(t, r.friend("alice", ports.OpBlock, "bob"))
 	people, err := r.store.People(t.Context(), r.ids["alice"], "", 1)
 	require.NoError(t, err)
 	require.Empty(t, people.Blocked, "as after blocking an id that does not exist")
-	require.NoError(t, r.friend("bob", gateway.OpUnblock, "alice"))
-	require.ErrorIs(t, r.friend("bob", gateway.OpRequest, "alice"), gateway.ErrNotFound)
-	require.NoError(t, r.friend("alice", gateway.OpUnblock, "bob"))
-	require.NoError(t, r.friend("bob", gateway.OpRequest, "alice"))
+	require.NoError(t, r.friend("bob", ports.OpUnblock, "alice"))
+	require.ErrorIs(t, r.friend("bob", ports.OpRequest, "alice"), ports.ErrNotFound)
+	require.NoError(t, r.friend("alice", ports.OpUnblock, "bob"))
+	require.NoError(t, r.friend("bob", ports.OpRequest, "alice"))
 }

@@ -17,7 +17,7 @@ info:
     `x-close-codes` lists what does, and what a client should do then. Clients back off with full
     jitter, 500 ms to 20 s, and begin anew after 60 s without a break.
 
-    The HTTP API is described in openapi.json. gateway/asyncapi_test.go compares this file with
+    The HTTP API is described in openapi.json. A test compares this file with
     what package wire reads and writes.
 defaultContentType: application/json
 servers:

@@ -1,68 +1,208 @@
-// Package gateway is the edge that clients meet: WebSockets (docs/PROTOCOL) and
-// HTTP. It declares the ports that it needs of the rest (ports.go) and knows
-// nothing of actors.
-//
-// # WebSocket side
-//
-// Hub is every connection of the node, for those who speak to clients: the
-// actors' host and the history writer. Sockets takes new connections. A Conn is
-// one connection: its reading goroutine (conn.go, conn_read.go, conn_handle.go,
-// conn_report.go) owns it from the upgrade to the end. There is no writing
-// goroutine; one exists only while something waits to be written (writer.go),
-// at most one for each connection. What waits is kept as state, the newest of
-// each friend (writer_view.go), and not as a backlog. One timing wheel
-// (wheel.go, pulse.go) serves the deadlines of all connections.
-//
-// Queues and what bounds them: events of one connection, 64 (a client that does
-// not read its own answers is not read from; one that leaves notices unread is
-// closed 4101); the view of one connection, one entry for each friend; batches
-// not yet durable, three numbers a connection, however many they are; what a caller
-// has used up (limits.go), 64 bytes for each caller until all of it can be had again;
-// messages of watched users, 64 of each, at most 8 users (hub_trace.go).
-//
-// Invariants (cited by tests as TestGW1_…):
-//
-//	GW1  After connect is accepted, `connected` is the first frame; the `ok` of
-//	     radius precedes the view that follows from it.
-//	GW2  Before connect only connect is taken, everything else is answered
-//	     not_connected; after ConnectWithin the connection is closed 4004.
-//	GW3  An actor is attached only for a valid token of a user who exists, and
-//	     every Attach is followed by one Detach.
-//	GW4  An ack of S covers no fix of this connection that is on its way, and
-//	     what is accepted and durable is acknowledged. Fixes reach the actor in
-//	     rising seq. A refused fix gets its error and is nowhere else.
-//	GW5  After a loss there is no ack on that connection, and once history takes
-//	     fixes again it is closed 4104, so that the client sends again.
-//	GW6  A call to the accounts takes at most CallWithin; its errors become codes
-//	     of one table, and nothing of their text gets out.
-//	GW7  A connection lives no longer than its token: `expiring` before the end,
-//	     4002 at the end. A fresh token must be of the same user.
-//	GW8  Who may not connect is refused before the upgrade: origin, subprotocol,
-//	     readiness, limits. What is refused for now says when to come back.
-//	GW9  What is pushed to a connection that is open reaches the client, in
-//	     order for events, with v rising for views; calls for connections that
-//	     are gone do nothing.
-//	GW10 A client that is silent is pinged after PingEvery, and closed 4102 if it
-//	     sends no frame within PongWithin although it has read the ping.
-//	GW11 A user gets FixesPerS frames a second over all connections, with bursts;
-//	     what is beyond is refused too_many. More than ten times that for five
-//	     seconds on one connection is 4005. A reconnect brings nothing fresh.
-//	GW12 A drain tells each client its own time to come back, closes 4100 paced
-//	     over the window, and ends with its context or a second call.
-//	GW13 No bytes of a client end anything but its own connection, and its memory
-//	     grows only with bytes that have arrived.
-//	GW14 Conflation is exact: after everything is written the client has what the
-//	     actor sees; nobody is gone who was not near; `entered` is never lost.
-//	GW15 A client that takes no byte for StallAfter is closed 4101. One that reads
-//	     slowly stays, with bounded memory, and gets the newest of each friend.
-//	GW16 Metrics and logs hold no user, no token and no position.
-//	GW17 A panic ends one connection, with 4103. After Stop no goroutine and no
-//	     file descriptor of the hub is left.
-//
-// Decided here: a binary message closes 4000, since such a client was written
-// for something else. A `fixes` frame counts as one frame for the rate and by
-// its fixes against a backlog bucket, so that a device can send what it gathered
-// without a network; a frame that is too much for it waits its turn. A token that
-// only the leeway let in lives to the end of the leeway. Loopback addresses have no
-// connect rate of their own: a proxy there stands for many clients.
+// Package gateway is the public name of the edge that clients meet. It holds only aliases.
+// The implementation and its documentation are under internal/gateway: socket (WebSockets),
+// httpapi (the HTTP API), admin (the admin port), edge (what those share) and ports (what
+// they need from the rest of a node).
 package gateway
+
+import (
+	"log/slog"
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
+)
+
+type (
+	AdminConfig    = admin.AdminConfig
+	HistoryStats   = admin.HistoryStats
+	LiveStats      = admin.LiveStats
+	NodeStats      = admin.NodeStats
+	ProcessStats   = admin.ProcessStats
+	Queue          = admin.Queue
+	QueueStats     = admin.QueueStats
+	Refused        = admin.Refused
+	SampledStates  = admin.SampledStates
+	SeriesStats    = admin.SeriesStats
+	Stats          = admin.Stats
+	StatsBody      = admin.StatsBody
+	StatsConfig    = admin.StatsConfig
+	Auth           = edge.Auth
+	AuthConfig     = edge.AuthConfig
+	Claims         = edge.Claims
+	Origins        = edge.Origins
+	Problem        = edge.Problem
+	Proxies        = edge.Proxies
+	CardBody       = httpapi.CardBody
+	CardChangeBody = httpapi.CardChangeBody
+	FixBody        = httpapi.FixBody
+	FriendBody     = httpapi.FriendBody
+	FriendsBody    = httpapi.FriendsBody
+	HTTPConfig     = httpapi.HTTPConfig
+	HTTPPorts      = httpapi.HTTPPorts
+	HistoryBody    = httpapi.HistoryBody
+	HistoryParams  = httpapi.HistoryParams
+	InviteBody     = httpapi.InviteBody
+	InvitedBody    = httpapi.InvitedBody
+	MeBody         = httpapi.MeBody
+	MyDeviceBody   = httpapi.MyDeviceBody
+	MyFriendBody   = httpapi.MyFriendBody
+	NearBody       = httpapi.NearBody
+	NearbyBody     = httpapi.NearbyBody
+	PersonBody     = httpapi.PersonBody
+	PinBody        = httpapi.PinBody
+	PutBody        = httpapi.PutBody
+	ReadyBody      = httpapi.ReadyBody
+	RefusedBody    = httpapi.RefusedBody
+	ReportBody     = httpapi.ReportBody
+	ReportedBody   = httpapi.ReportedBody
+	RoomBody       = httpapi.RoomBody
+	RoomPath       = httpapi.RoomPath
+	RoomPutBody    = httpapi.RoomPutBody
+	RoomsBody      = httpapi.RoomsBody
+	RowBody        = httpapi.RowBody
+	ShareBody      = httpapi.ShareBody
+	StatusBody     = httpapi.StatusBody
+	StrangerBody   = httpapi.StrangerBody
+	StrangersBody  = httpapi.StrangersBody
+	UserBody       = httpapi.UserBody
+	UserPath       = httpapi.UserPath
+	Accounts       = ports.Accounts
+	Cluster        = ports.Cluster
+	ClusterInfo    = ports.ClusterInfo
+	DeviceLook     = ports.DeviceLook
+	FriendInfo     = ports.FriendInfo
+	FriendLook     = ports.FriendLook
+	FriendOp       = ports.FriendOp
+	Guest          = ports.Guest
+	Histories      = ports.Histories
+	HistoryQuery   = ports.HistoryQuery
+	HistoryRow     = ports.HistoryRow
+	Inspector      = ports.Inspector
+	InstanceInfo   = ports.InstanceInfo
+	LeaseInfo      = ports.LeaseInfo
+	LinkInfo       = ports.LinkInfo
+	Live           = ports.Live
+	Me             = ports.Me
+	Member         = ports.Member
+	MyFriend       = ports.MyFriend
+	Operator       = ports.Operator
+	Readiness      = ports.Readiness
+	ReaperInfo     = ports.ReaperInfo
+	RoomCall       = ports.RoomCall
+	RoomDone       = ports.RoomDone
+	RoomInfo       = ports.RoomInfo
+	RoomInvite     = ports.RoomInvite
+	RoomKeeper     = ports.RoomKeeper
+	RoomPut        = ports.RoomPut
+	Rooms          = ports.Rooms
+	Sample         = ports.Sample
+	Self           = ports.Self
+	Status         = ports.Status
+	Strangers      = ports.Strangers
+	UserInfo       = ports.UserInfo
+	UserLook       = ports.UserLook
+	Views          = ports.Views
+	Webhooks       = ports.Webhooks
+	Conn           = socket.Conn
+	ConnLook       = socket.ConnLook
+	DeviceBody     = socket.DeviceBody
+	Hub            = socket.Hub
+	SocketConfig   = socket.SocketConfig
+	SocketPorts    = socket.SocketPorts
+	Sockets        = socket.Sockets
+	StandingBody   = socket.StandingBody
+	StandingsBody  = socket.StandingsBody
+	TraceBody      = socket.TraceBody
+	TraceNote      = socket.TraceNote
+	Waiter         = socket.Waiter
+)
+
+const (
+	MaxTokenBytes   = edge.MaxTokenBytes
+	MinAPIKey       = edge.MinAPIKey
+	MinSecret       = edge.MinSecret
+	APIVersion      = httpapi.APIVersion
+	InstanceHeader  = httpapi.InstanceHeader
+	Fenced          = ports.Fenced
+	GuestToken      = ports.GuestToken
+	MostFriendLooks = ports.MostFriendLooks
+	OpAccept        = ports.OpAccept
+	OpBlock         = ports.OpBlock
+	OpDecline       = ports.OpDecline
+	OpRemove        = ports.OpRemove
+	OpRequest       = ports.OpRequest
+	OpUnblock       = ports.OpUnblock
+	StoreFull       = ports.StoreFull
+	FileReserve     = socket.FileReserve
+	MinRadius       = socket.MinRadius
+	Subprotocol     = socket.Subprotocol
+)
+
+var (
+	ErrExpired      = edge.ErrExpired
+	ErrUnauthorized = edge.ErrUnauthorized
+	ErrBadCursor    = ports.ErrBadCursor
+	ErrConflict     = ports.ErrConflict
+	ErrForbidden    = ports.ErrForbidden
+	ErrInvite       = ports.ErrInvite
+	ErrNoOwner      = ports.ErrNoOwner
+	ErrNoRooms      = ports.ErrNoRooms
+	ErrNoStrangers  = ports.ErrNoStrangers
+	ErrNotFound     = ports.ErrNotFound
+	ErrNotInRoom    = ports.ErrNotInRoom
+	ErrPast         = ports.ErrPast
+	ErrRoomFull     = ports.ErrRoomFull
+	ErrRoomTaken    = ports.ErrRoomTaken
+	ErrSelf         = ports.ErrSelf
+	ErrTooLate      = ports.ErrTooLate
+	ErrTooMany      = ports.ErrTooMany
+	ErrTooOften     = ports.ErrTooOften
+	ErrUnavailable  = ports.ErrUnavailable
+	ErrLost         = socket.ErrLost
+)
+
+// DefaultHTTPConfig calls [httpapi.DefaultHTTPConfig].
+func DefaultHTTPConfig() HTTPConfig { return httpapi.DefaultHTTPConfig() }
+
+// DefaultSocketConfig calls [socket.DefaultSocketConfig].
+func DefaultSocketConfig() SocketConfig { return socket.DefaultSocketConfig() }
+
+// NewAdminHandler calls [admin.NewAdminHandler].
+func NewAdminHandler(cfg AdminConfig, cluster Cluster, gatherer prometheus.Gatherer, log *slog.Logger, reg prometheus.Registerer) http.Handler {
+	return admin.NewAdminHandler(cfg, cluster, gatherer, log, reg)
+}
+
+// NewAuth calls [edge.NewAuth].
+func NewAuth(cfg AuthConfig) (*Auth, error) { return edge.NewAuth(cfg) }
+
+// NewHub calls [socket.NewHub].
+func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub, error) {
+	return socket.NewHub(cfg, reg, log)
+}
+
+// NewOrigins calls [edge.NewOrigins].
+func NewOrigins(list []string, loopback bool) Origins { return edge.NewOrigins(list, loopback) }
+
+// NewPublicHandler calls [httpapi.NewPublicHandler].
+func NewPublicHandler(cfg HTTPConfig, p HTTPPorts, auth *Auth, sockets http.Handler, log *slog.Logger, reg prometheus.Registerer) http.Handler {
+	return httpapi.NewPublicHandler(cfg, p, auth, sockets, log, reg)
+}
+
+// NewServer calls [edge.NewServer].
+func NewServer(h http.Handler, log *slog.Logger) *http.Server { return edge.NewServer(h, log) }
+
+// NewSockets calls [socket.NewSockets].
+func NewSockets(hub *Hub, p SocketPorts, auth *Auth) *Sockets { return socket.NewSockets(hub, p, auth) }
+
+// ParseProxies calls [edge.ParseProxies].
+func ParseProxies(list []string) (Proxies, error) { return edge.ParseProxies(list) }
+
+// StartStats calls [admin.StartStats].
+func StartStats(cfg StatsConfig, from prometheus.Gatherer, log *slog.Logger) *Stats {
+	return admin.StartStats(cfg, from, log)
+}

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/registry"
@@ -37,7 +37,7 @@ func openNamed(t *testing.T, cfg config.Config, name string, opt Options) *Node 
 	return n
 }
 
-func awaitStatus(t *testing.T, n *Node, check func(*assert.CollectT, gateway.ClusterInfo)) {
+func awaitStatus(t *testing.T, n *Node, check func(*assert.CollectT, ports.ClusterInfo)) {
 	t.Helper()
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		info, err := overview{n}.Cluster(t.Context())
@@ -50,7 +50,7 @@ func awaitStatus(t *testing.T, n *Node, check func(*assert.CollectT, gateway.Clu
 func awaitLinked(t *testing.T, nodes ...*Node) {
 	t.Helper()
 	for _, n := range nodes {
-		awaitStatus(t, n, func(c *assert.CollectT, info gateway.ClusterInfo) {
+		awaitStatus(t, n, func(c *assert.CollectT, info ports.ClusterInfo) {
 			require.Len(c, info.Members, len(nodes))
 			require.Empty(c, info.Partial)
 			require.NotNil(c, info.Lease)
@@ -140,9 +140,9 @@ func TestClusterStatus_NamesSilentAndReapedNodes(t *testing.T) {
 	require.Eventually(t, func() bool { return n1.place.probe(t.Context(), probe) }, time.Minute, 100*time.Millisecond)
 
 	n2.others.closePeers()
-	awaitStatus(t, n1, func(c *assert.CollectT, info gateway.ClusterInfo) { require.Equal(c, []string{"n2"}, info.Partial) })
+	awaitStatus(t, n1, func(c *assert.CollectT, info ports.ClusterInfo) { require.Equal(c, []string{"n2"}, info.Partial) })
 	n2.Kill()
-	awaitStatus(t, openNamed(t, cfg, "n2", Options{}), func(c *assert.CollectT, info gateway.ClusterInfo) {
+	awaitStatus(t, openNamed(t, cfg, "n2", Options{}), func(c *assert.CollectT, info ports.ClusterInfo) {
 		require.NotNil(c, info.LastReap)
 		require.Equal(c, n2.Instance(), info.LastReap.Instance)
 		require.Equal(c, "superseded", info.LastReap.Reason)
@@ -173,7 +173,7 @@ func TestAdmission_UsersSurviveALostRegistry(t *testing.T) {
 	redis.SetError("LOADING Redis is loading the dataset in memory")
 	pauseFor(t.Context(), cfg.Liveness.Stale+cfg.Liveness.Heartbeat)
 	require.True(t, n1.place.paused())
-	require.NotEqual(t, gateway.Fenced, n1.ready.NotReady())
+	require.NotEqual(t, ports.Fenced, n1.ready.NotReady())
 	bob.at(200)
 	alice.seesAt("bob", 200)
 

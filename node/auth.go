@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -14,19 +14,19 @@ import (
 
 // NewAuth makes the checker and signer of tokens. Its error lists all faults of the
 // configuration.
-func NewAuth(cfg *config.Config) (*gateway.Auth, error) { return newAuth(cfg, nil) }
+func NewAuth(cfg *config.Config) (*edge.Auth, error) { return newAuth(cfg, nil) }
 
-func newAuth(cfg *config.Config, log *slog.Logger) (*gateway.Auth, error) {
+func newAuth(cfg *config.Config, log *slog.Logger) (*edge.Auth, error) {
 	if err := cfg.ValidateServe(); err != nil {
 		return nil, err
 	}
-	return gateway.NewAuth(gateway.AuthConfig{
+	return edge.NewAuth(edge.AuthConfig{
 		HS256Secret: cfg.Auth.HS256Secret.Reveal(), OldSecrets: reveal(cfg.Auth.OldSecrets), APIKeys: reveal(cfg.Auth.APIKeys),
 		Audience: cfg.Auth.Audience, Issuer: cfg.Auth.Issuer, JWKSURL: cfg.Auth.JWKSURL, Log: log,
 	})
 }
 
-// userStored is for gateway.Auth.WithStoredUsers. If the database fails it returns true,
+// userStored is for edge.Auth.WithStoredUsers. If the database fails it returns true,
 // so that the login that follows reports a temporary error instead of a bad token.
 func (n *Node) userStored(user presence.PublicID) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)

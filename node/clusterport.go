@@ -4,28 +4,28 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/actors/reaper"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// overview implements gateway.Cluster by asking the instance and the reaper of
+// overview implements ports.Cluster by asking the instance and the reaper of
 // this node.
 type overview struct{ node *Node }
 
 // Cluster describes all nodes, and with Redis also what this node's reaper sees of them.
-func (c overview) Cluster(ctx context.Context) (gateway.ClusterInfo, error) {
-	var info gateway.ClusterInfo
+func (c overview) Cluster(ctx context.Context) (ports.ClusterInfo, error) {
+	var info ports.ClusterInfo
 	var looks *reaper.Snapshot
 	if c.node.clustered() {
 		self, newest := c.node.liveness.newest()
-		info.Reaper = &gateway.ReaperInfo{Phase: self.Phase.String()}
+		info.Reaper = &ports.ReaperInfo{Phase: self.Phase.String()}
 		if looks = newest; looks != nil {
 			showReaper(&info, looks)
 		}
 	}
 	own := c.node.status(looks)
 	own.Member.Self = true
-	info.Members, info.Rooms, info.LastReap = []gateway.Member{own.Member}, own.Member.Rooms, own.LastReap
+	info.Members, info.Rooms, info.LastReap = []ports.Member{own.Member}, own.Member.Rooms, own.LastReap
 	if c.node.others != nil {
 		c.node.others.addStatus(ctx, &info)
 	}
@@ -33,9 +33,9 @@ func (c overview) Cluster(ctx context.Context) (gateway.ClusterInfo, error) {
 }
 
 // showReaper adds what the reaper sees.
-func showReaper(info *gateway.ClusterInfo, s *reaper.Snapshot) {
+func showReaper(info *ports.ClusterInfo, s *reaper.Snapshot) {
 	for _, w := range s.Instances {
-		row := gateway.InstanceInfo{
+		row := ports.InstanceInfo{
 			Instance: w.Instance, State: w.State, Redis: w.Redis, Gossip: w.Gossip, Verdict: w.Action, For: s.Now.Sub(w.Since),
 		}
 		if w.Age > 0 || w.Redis != "absent" {
@@ -44,7 +44,7 @@ func showReaper(info *gateway.ClusterInfo, s *reaper.Snapshot) {
 		info.Instances = append(info.Instances, row)
 	}
 	if holder, ok := s.Holder.Instance(); ok {
-		info.Lease = &gateway.LeaseInfo{Holder: holder}
+		info.Lease = &ports.LeaseInfo{Holder: holder}
 		if s.Leading && s.Now.Before(s.Trust) {
 			info.Lease.Until, info.Lease.Term = presence.Millis(s.Trust.UnixMilli()), s.Term
 		}

@@ -9,16 +9,16 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
 
 // nodeStatus is what a node contributes to GET /v1/cluster.
 type nodeStatus struct {
-	Member   gateway.Member
+	Member   ports.Member
 	Leading  bool // it holds the reaper's lease
-	LastReap *gateway.ReapInfo
+	LastReap *ports.ReapInfo
 }
 
 const statusCall peerCall[struct{}, nodeStatus] = "status"
@@ -33,7 +33,7 @@ func (n *Node) serveStatus() {
 
 // status describes this node. looks is nil without a reaper.
 func (n *Node) status(looks *reaper.Snapshot) nodeStatus {
-	s := nodeStatus{Member: gateway.Member{
+	s := nodeStatus{Member: ports.Member{
 		Instance: n.Instance(), Address: n.PublicURL(), State: "live", Version: n.version,
 		Users: n.host.Users(), Rooms: n.host.Count(actors.RoomKind), Cells: n.host.Count(actors.CellKind),
 	}}
@@ -53,7 +53,7 @@ func (n *Node) status(looks *reaper.Snapshot) nodeStatus {
 	}
 	s.Leading = looks.Leading
 	if r := looks.Last; !r.At.IsZero() {
-		s.LastReap = &gateway.ReapInfo{
+		s.LastReap = &ports.ReapInfo{
 			Instance: r.Instance, By: n.Instance(), At: presence.Millis(r.At.UnixMilli()), Reason: r.Reason, Rooms: r.Rooms, Peers: r.Peers,
 		}
 	}
@@ -64,7 +64,7 @@ func (n *Node) status(looks *reaper.Snapshot) nodeStatus {
 const statusTimeout = askWithin + time.Second
 
 // addStatus completes info with the other nodes.
-func (o *others) addStatus(ctx context.Context, info *gateway.ClusterInfo) {
+func (o *others) addStatus(ctx context.Context, info *ports.ClusterInfo) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	view := o.members.View()
@@ -73,15 +73,15 @@ func (o *others) addStatus(ctx context.Context, info *gateway.ClusterInfo) {
 		if !m.Here() {
 			continue
 		}
-		info.Links = append(info.Links, gateway.LinkInfo{Peer: m.Instance, Up: o.links.Up(m.Node)})
+		info.Links = append(info.Links, ports.LinkInfo{Peer: m.Instance, Up: o.links.Up(m.Node)})
 		s, answered := replies[m.Node]
 		if !answered {
-			s.Member = gateway.Member{Instance: m.Instance, Address: m.Public, Link: m.Link, State: "suspect"}
+			s.Member = ports.Member{Instance: m.Instance, Address: m.Public, Link: m.Link, State: "suspect"}
 			info.Partial = append(info.Partial, m.Name)
 		}
 		info.Members = append(info.Members, s.Member)
 		if s.Leading && (info.Lease == nil || info.Lease.Until == 0) {
-			info.Lease = &gateway.LeaseInfo{Holder: m.Instance}
+			info.Lease = &ports.LeaseInfo{Holder: m.Instance}
 		}
 		if s.LastReap != nil && (info.LastReap == nil || s.LastReap.At > info.LastReap.At) {
 			info.LastReap = s.LastReap
@@ -89,20 +89,20 @@ func (o *others) addStatus(ctx context.Context, info *gateway.ClusterInfo) {
 	}
 	addUnreachable(view, info)
 	slices.Sort(info.Partial)
-	slices.SortFunc(info.Members, func(a, b gateway.Member) int { return cmp.Compare(a.Instance.Name, b.Instance.Name) })
-	slices.SortFunc(info.Links, func(a, b gateway.LinkInfo) int { return cmp.Compare(a.Peer.Name, b.Peer.Name) })
+	slices.SortFunc(info.Members, func(a, b ports.Member) int { return cmp.Compare(a.Instance.Name, b.Instance.Name) })
+	slices.SortFunc(info.Links, func(a, b ports.LinkInfo) int { return cmp.Compare(a.Peer.Name, b.Peer.Name) })
 }
 
 // addUnreachable adds the nodes that the registry lists and gossip does not show. Until its
 // heartbeat is stale, such a node may be serving users beyond a partition.
-func addUnreachable(view *cluster.View, info *gateway.ClusterInfo) {
+func addUnreachable(view *cluster.View, info *ports.ClusterInfo) {
 	for _, row := range slices.Backward(info.Instances) { // the latest epoch of a name first
 		known := view.Of(row.Instance)
-		shown := slices.ContainsFunc(info.Members, func(m gateway.Member) bool { return m.Instance.Name == row.Instance.Name })
+		shown := slices.ContainsFunc(info.Members, func(m ports.Member) bool { return m.Instance.Name == row.Instance.Name })
 		if shown || row.State != registry.Live.String() || known != nil && known.State == registry.Goodbye {
 			continue
 		}
-		m := gateway.Member{Instance: row.Instance, State: "suspect"}
+		m := ports.Member{Instance: row.Instance, State: "suspect"}
 		if known != nil {
 			m.State, m.Address, m.Link = "dead", known.Public, known.Link
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -33,7 +33,7 @@ func TestErase_CutInARealNode(t *testing.T) {
 	cut := &account.Accounts{Store: unfinished{is.Store}, Names: is.Names, Tell: is.Tell, TellRooms: is.TellRooms, Now: is.Now}
 	id, _, err := is.Login(t.Context(), "alice")
 	require.NoError(t, err)
-	require.ErrorIs(t, cut.Erase(t.Context(), id), gateway.ErrUnavailable)
+	require.ErrorIs(t, cut.Erase(t.Context(), id), ports.ErrUnavailable)
 	bob.sees("gone alice offline")
 	require.Eventually(t, func() bool {
 		alice.mu.Lock()

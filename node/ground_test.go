@@ -148,15 +148,15 @@ func (g *ground) names(user string) map[string]string {
 	return all
 }
 
-// socket is a connection of a user.
-type socket struct {
+// testSocket is a connection of a user.
+type testSocket struct {
 	g      *ground
 	ws     *websocket.Conn
 	calls  int
 	frames []string // all that came, without what is about the connection itself
 }
 
-func (g *ground) socket(user string) *socket {
+func (g *ground) socket(user string) *testSocket {
 	g.t.Helper()
 	ws, resp, err := websocket.Dial(g.t.Context(), "ws"+strings.TrimPrefix(g.url, "http")+"/v1/ws", nil)
 	require.NoError(g.t, err)
@@ -165,20 +165,20 @@ func (g *ground) socket(user string) *socket {
 	}
 	g.t.Cleanup(func() { _ = ws.CloseNow() }) // else a test that fails waits for it
 	ws.SetReadLimit(1 << 20)
-	s := &socket{g: g, ws: ws}
+	s := &testSocket{g: g, ws: ws}
 	s.send(`{"type":"connect","token":%q}`, g.token(user))
 	s.until(`"type":"connected"`)
 	s.frames = nil
 	return s
 }
 
-func (s *socket) send(format string, args ...any) {
+func (s *testSocket) send(format string, args ...any) {
 	s.g.t.Helper()
 	require.NoError(s.g.t, s.ws.Write(s.g.t.Context(), websocket.MessageText, fmt.Appendf(nil, format, args...)))
 }
 
 // until reads until a frame has this in it, and returns that frame.
-func (s *socket) until(what string) string {
+func (s *testSocket) until(what string) string {
 	s.g.t.Helper()
 	ctx, cancel := context.WithTimeout(s.g.t.Context(), patience)
 	defer cancel()
@@ -196,7 +196,7 @@ func (s *socket) until(what string) string {
 }
 
 // call sends a message, whose members are given, and returns the answer.
-func (s *socket) call(members string, args ...any) string {
+func (s *testSocket) call(members string, args ...any) string {
 	s.g.t.Helper()
 	s.calls++
 	s.send(fmt.Sprintf(`{"id":"%d",%s}`, s.calls, members), args...)

@@ -4,40 +4,44 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/web"
 )
 
-// openHandlers makes the HTTP handlers of both ports.
+// openHandlers makes the HTTP handlers of both needs.
 func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	actorsOf := live{n.host, n.record, n.leave, n.trackers.note}
-	ports := gateway.SocketPorts{Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
+	needs := socket.SocketPorts{Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
 	if n.rooms != nil {
-		ports.Rooms = n.rooms
+		needs.Rooms = n.rooms
 	}
-	sockets := gateway.NewSockets(n.hub, ports, n.auth)
-	c := gateway.DefaultHTTPConfig()
+	sockets := socket.NewSockets(n.hub, needs, n.auth)
+	c := httpapi.DefaultHTTPConfig()
 	c.Origins, c.Now, c.Pages = n.origins(opt), n.now, n.pages(opt)
 	c.Instance = func() string { return n.Instance().String() }
-	var rooms gateway.RoomKeeper
+	var rooms ports.RoomKeeper
 	if n.rooms != nil {
 		rooms = n.rooms
 	}
-	public := gateway.NewPublicHandler(c, gateway.HTTPPorts{
+	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
 		Rooms: rooms, Router: n.routerPort(),
 		Live: actorsOf, Views: n.views(), Accounts: n.accounts, Operator: n.accounts,
 		TrackerIDs: n.store,
 		Histories:  histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
 	}, n.auth, sockets, n.log, n.metrics)
-	n.public.server = gateway.NewServer(public, n.log)
+	n.public.server = edge.NewServer(public, n.log)
 	n.hub.LimitConnections(n.public.server)
-	admin := gateway.NewAdminHandler(gateway.AdminConfig{
+	admin := admin.NewAdminHandler(admin.AdminConfig{
 		Hosts: n.cfg.Node.AdminHosts, Page: web.Operator(), Stats: n.stats, Users: n.inspector(), Hub: n.hub,
 	}, overview{n}, n.metrics, n.log, n.metrics)
-	n.admin.server = gateway.NewServer(admin, n.log)
+	n.admin.server = edge.NewServer(admin, n.log)
 	if n.others != nil {
-		n.others.mux.Handle("/", gateway.Forwarded(public))
-		n.others.mux.Handle(gateway.TraceRoute, gateway.Forwarded(admin))
+		n.others.mux.Handle("/", edge.Forwarded(public))
+		n.others.mux.Handle(socket.TraceRoute, edge.Forwarded(admin))
 	}
 	return nothing, nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -73,7 +73,7 @@ func (r *router) adopt(ctx context.Context, q adoptRequest) (struct{}, error) {
 	return struct{}{}, spread.Do(len(q.Users), adopters, func(i int) error {
 		u, err := r.n.store.UserByID(ctx, q.Users[i])
 		if err == nil {
-			_, err = r.resolve(ctx, gateway.RouteQuery{User: u.ID, Public: u.Public, Claim: true, Forwarded: true}, q.From)
+			_, err = r.resolve(ctx, ports.RouteQuery{User: u.ID, Public: u.Public, Claim: true, Forwarded: true}, q.From)
 		}
 		if errors.Is(err, store.ErrNotFound) || errors.Is(err, errMoving) {
 			return nil

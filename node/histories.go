@@ -4,16 +4,16 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// histories implements gateway.Histories over the store.
+// histories implements ports.Histories over the store.
 type histories struct{ store store.Store }
 
 // History returns a page of a user's fixes.
-func (h histories) History(ctx context.Context, user presence.PublicID, q gateway.HistoryQuery) ([]gateway.HistoryRow, string, error) {
+func (h histories) History(ctx context.Context, user presence.PublicID, q ports.HistoryQuery) ([]ports.HistoryRow, string, error) {
 	u, err := h.store.User(ctx, user)
 	if err != nil {
 		return nil, "", account.GatewayError(err)
@@ -22,9 +22,9 @@ func (h histories) History(ctx context.Context, user presence.PublicID, q gatewa
 	if err != nil {
 		return nil, "", account.GatewayError(err)
 	}
-	rows := make([]gateway.HistoryRow, len(page.Rows))
+	rows := make([]ports.HistoryRow, len(page.Rows))
 	for i, row := range page.Rows {
-		rows[i] = gateway.HistoryRow(row)
+		rows[i] = ports.HistoryRow(row)
 	}
 	return rows, page.Next, nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -38,7 +38,7 @@ func TestIDsOfIdentityProviders(t *testing.T) {
 			}
 		}
 		require.Eventually(t, func() bool { return server.Exists("kith:dev:user:" + users[i]) }, patience, poll)
-		var b gateway.TraceBody
+		var b socket.TraceBody
 		status, _ := tw.adminGet("/v1/users/"+inPath[i]+"/trace", &b)
 		require.Equal(t, http.StatusOK, status)
 		require.Equal(t, p.user, b.User)

@@ -10,13 +10,15 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// inspector implements gateway.Inspector by asking the users' actors, and the
+// inspector implements ports.Inspector by asking the users' actors, and the
 // store for names.
 type inspector struct {
 	views
@@ -24,7 +26,7 @@ type inspector struct {
 }
 
 // Sample asks some users for their state.
-func (i inspector) Sample(ctx context.Context, n int) (out gateway.Sample, err error) {
+func (i inspector) Sample(ctx context.Context, n int) (out ports.Sample, err error) {
 	ids, err := i.host.Sample(ctx, n)
 	if err != nil {
 		return out, err
@@ -53,19 +55,19 @@ func (i inspector) Sample(ctx context.Context, n int) (out gateway.Sample, err e
 
 // Look describes one user. Without the store it still works, and leaves out the names
 // of friends.
-func (i inspector) Look(ctx context.Context, public presence.PublicID) (gateway.UserLook, error) {
+func (i inspector) Look(ctx context.Context, public presence.PublicID) (ports.UserLook, error) {
 	ids, err := i.names.Resolve(ctx, []presence.PublicID{public})
 	if err != nil {
-		return gateway.UserLook{}, account.GatewayError(err)
+		return ports.UserLook{}, account.GatewayError(err)
 	}
 	if ids[0] == 0 {
-		return gateway.UserLook{}, gateway.ErrNotFound
+		return ports.UserLook{}, ports.ErrNotFound
 	}
 	s, here, err := i.local(ctx, ids[0], actors.Inspect{Closely: true})
 	if err != nil {
-		return gateway.UserLook{}, err
+		return ports.UserLook{}, err
 	}
-	var look gateway.UserLook
+	var look ports.UserLook
 	if !here {
 		found, silent := i.remote(ctx, ids, true)
 		look.Partial = silent
@@ -79,7 +81,7 @@ func (i inspector) Look(ctx context.Context, public presence.PublicID) (gateway.
 		look.Session, look.State, look.Heard, look.Radius = s.Session, s.State, s.Heard, s.Radius
 	}
 	for _, d := range s.Devices {
-		look.Devices = append(look.Devices, gateway.DeviceLook(d))
+		look.Devices = append(look.Devices, ports.DeviceLook(d))
 	}
 	r, err := i.friends.Friends(ctx, ids[0])
 	if err != nil {
@@ -92,7 +94,7 @@ func (i inspector) Look(ctx context.Context, public presence.PublicID) (gateway.
 }
 
 // friendLooks lists the online friends with their names, sorted by standing.
-func friendLooks(online []user.FriendState, rows []presence.Friendship) []gateway.FriendLook {
+func friendLooks(online []user.FriendState, rows []presence.Friendship) []ports.FriendLook {
 	named := make(map[presence.UserID]presence.PublicID, len(rows))
 	for _, row := range rows {
 		named[row.Friend] = row.Public
@@ -101,10 +103,10 @@ func friendLooks(online []user.FriendState, rows []presence.Friendship) []gatewa
 	slices.SortFunc(online, func(a, b user.FriendState) int {
 		return cmp.Or(cmp.Compare(a.Standing, b.Standing), cmp.Compare(named[a.User], named[b.User]))
 	})
-	online = online[:min(len(online), gateway.MostFriendLooks)]
-	looks := make([]gateway.FriendLook, len(online))
+	online = online[:min(len(online), ports.MostFriendLooks)]
+	looks := make([]ports.FriendLook, len(online))
 	for k, f := range online {
-		looks[k] = gateway.FriendLook{
+		looks[k] = ports.FriendLook{
 			User: named[f.User], Standing: f.Standing.String(), Distance: f.Distance, Share: f.Mine, Heard: f.Heard,
 		}
 	}
@@ -112,9 +114,9 @@ func friendLooks(online []user.FriendState, rows []presence.Friendship) []gatewa
 }
 
 // queues lists the queues of a node with their bounds, for the operator's page.
-func queues() []gateway.Queue {
-	h, w, api := host.Default(), store.DefaultWriterConfig(), gateway.DefaultHTTPConfig()
-	return []gateway.Queue{
+func queues() []admin.Queue {
+	h, w, api := host.Default(), store.DefaultWriterConfig(), httpapi.DefaultHTTPConfig()
+	return []admin.Queue{
 		{
 			Name: "messages between users", Depth: []string{"kith_shard_queue"}, Bound: h.HighWater * runtime.GOMAXPROCS(0),
 			Drops: []string{"kith_admit_timeouts_total"}, Full: "sockets are read more slowly; counted is who waited too long and went on",
@@ -146,7 +148,7 @@ func (n *Node) inspector() inspector {
 }
 
 func (n *Node) openStats(context.Context) (func(context.Context) error, error) {
-	n.stats = gateway.StartStats(gateway.StatsConfig{
+	n.stats = admin.StartStats(admin.StatsConfig{
 		Instance: func() string { return n.Instance().String() }, Version: n.version, Ready: n.ready, Users: n.inspector(), Queues: queues(), Now: n.now,
 	}, n.metrics, n.log)
 	return func(context.Context) error {

@@ -13,7 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -38,7 +40,7 @@ func TestE2E_TheOperatorSeesOneUser(t *testing.T) {
 	tw := newTown(t, nil)
 	tw.befriend("alice", "bob", "cy", "dan")
 	tw.operator(http.MethodPut, "/v1/users/off/", nil)
-	var b gateway.TraceBody
+	var b socket.TraceBody
 	status, _ := tw.adminGet("/v1/users/nobody/trace", nil)
 	require.Equal(t, http.StatusNotFound, status)
 	tw.adminGet("/v1/users/alice/trace", &b)
@@ -51,7 +53,7 @@ func TestE2E_TheOperatorSeesOneUser(t *testing.T) {
 	cy.at(400_000)
 	alice.sees("near bob")
 	require.Eventually(t, func() bool {
-		b = gateway.TraceBody{}
+		b = socket.TraceBody{}
 		tw.adminGet("/v1/users/alice/trace", &b)
 		return len(b.Friends.List) == 2 && b.Friends.List[1].Standing == "far"
 	}, patience, poll)
@@ -62,7 +64,7 @@ func TestE2E_TheOperatorSeesOneUser(t *testing.T) {
 	require.Equal(t, presence.PublicID("bob"), b.Friends.List[0].User)
 	require.Equal(t, "near", b.Friends.List[0].Standing)
 	require.NotZero(t, b.Friends.List[0].Heard)
-	require.Equal(t, gateway.StandingBody{User: "cy", Standing: "far", Distance: "hundreds of km", Share: "exact"}, b.Friends.List[1])
+	require.Equal(t, socket.StandingBody{User: "cy", Standing: "far", Distance: "hundreds of km", Share: "exact"}, b.Friends.List[1])
 	require.Len(t, b.Connections, 1)
 	require.Equal(t, presence.DeviceID("phone"), b.Connections[0].Device)
 	require.GreaterOrEqual(t, b.Connections[0].FramesIn, uint32(2))
@@ -74,7 +76,7 @@ func TestE2E_TheOperatorSeesOneUser(t *testing.T) {
 	tw.later(tw.cfg.Presence.OfflineGrace)
 	alice.sees("gone bob offline")
 	tw.adminGet("/v1/users/alice/trace", &b)
-	require.Contains(t, b.Friends.List, gateway.StandingBody{User: "bob", Standing: "hidden", Share: "exact"})
+	require.Contains(t, b.Friends.List, socket.StandingBody{User: "bob", Standing: "hidden", Share: "exact"})
 }
 
 // TestE2E_StatsFollowTheNode compares a snapshot with what people did.
@@ -84,14 +86,14 @@ func TestE2E_StatsFollowTheNode(t *testing.T) {
 	tw := newTown(t, func(c *config.Config) { c.Presence.FixInterval, c.Presence.StaleAfter = time.Second, 3*time.Second })
 	tw.befriend("alice", "bob", "cy")
 	alice, bob, cy := tw.person("alice", "phone"), tw.person("bob", "phone"), tw.person("cy", "phone")
-	stats := func() (s gateway.StatsBody) {
+	stats := func() (s admin.StatsBody) {
 		tw.adminGet("/v1/stats", &s)
 		return s
 	}
 	cy.at(50)
 	bob.at(10)
 	began := time.Now()
-	s, want := stats(), gateway.SampledStates{Of: 3, Live: 1, Idle: 1, Stale: 1}
+	s, want := stats(), admin.SampledStates{Of: 3, Live: 1, Idle: 1, Stale: 1}
 	for m := 0.0; s.Live.States != want || len(s.Series.At) == 0; m++ { // cy says nothing any more
 		require.Less(t, time.Since(began), 2*patience, "%v", s.Live.States)
 		alice.at(m)
@@ -167,7 +169,7 @@ func TestFriendLooksAreSortedNamedAndFew(t *testing.T) {
 	}
 	online = append(online, user.FriendState{User: 999, Standing: user.StandsNear}) // no friend any more
 	looks := friendLooks(online, rows)
-	require.Len(t, looks, gateway.MostFriendLooks)
+	require.Len(t, looks, ports.MostFriendLooks)
 	for i, l := range looks {
 		require.NotEmpty(t, l.User)
 		require.Equal(t, i < 30, l.Standing == "near")

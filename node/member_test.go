@@ -18,7 +18,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/reaper"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"
@@ -225,7 +225,7 @@ func (nobody) Remember(context.Context, presence.UserID, *actors.Remembering) *a
 func (p *memberProcess) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set(gateway.InstanceHeader, p.place.standing.Load().Instance.String())
+		w.Header().Set(httpapi.InstanceHeader, p.place.standing.Load().Instance.String())
 	})
 	mux.HandleFunc("GET /state", func(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(p.state(r.Context()))

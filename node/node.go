@@ -18,7 +18,9 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -50,7 +52,7 @@ type Node struct {
 	metrics *prometheus.Registry
 
 	store     database
-	hub       *gateway.Hub
+	hub       *socket.Hub
 	writer    *store.Writer
 	leads     *leadWriter
 	host      *host.Host
@@ -59,8 +61,8 @@ type Node struct {
 	trackers  *trackers
 	rooms     *account.Rooms      // nil = there are none
 	strangers *presence.Strangers // nil = this node does not serve them
-	stats     *gateway.Stats
-	auth      *gateway.Auth
+	stats     *admin.Stats
+	auth      *edge.Auth
 	ready     *readiness
 	common    *Common
 

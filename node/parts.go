@@ -16,7 +16,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -125,7 +126,7 @@ func (n *Node) openHub(opt Options) (func(context.Context) error, error) {
 			}
 			return float64(opt.Dropped())
 		}))
-	c := gateway.DefaultSocketConfig()
+	c := socket.DefaultSocketConfig()
 	c.Node = func() string { return n.Instance().String() }
 	c.Origins = n.origins(opt)
 	c.MaxFrameBytes, c.FixesPerS = n.cfg.Gateway.MaxFrameBytes, n.cfg.Gateway.FixesPerS
@@ -134,10 +135,10 @@ func (n *Node) openHub(opt Options) (func(context.Context) error, error) {
 	c.FixInterval, c.StaleAfter = n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter
 	c.Now = n.now
 	var err error
-	if c.Proxies, err = gateway.ParseProxies(n.cfg.Gateway.TrustedProxies); err != nil {
+	if c.Proxies, err = edge.ParseProxies(n.cfg.Gateway.TrustedProxies); err != nil {
 		return nil, err
 	}
-	if n.hub, err = gateway.NewHub(c, n.metrics, n.log); err != nil {
+	if n.hub, err = socket.NewHub(c, n.metrics, n.log); err != nil {
 		return nil, err
 	}
 	return func(context.Context) error {
@@ -146,8 +147,8 @@ func (n *Node) openHub(opt Options) (func(context.Context) error, error) {
 	}, nil
 }
 
-func (n *Node) origins(opt Options) gateway.Origins {
-	return gateway.NewOrigins(n.cfg.Gateway.Origins, opt.Dev)
+func (n *Node) origins(opt Options) edge.Origins {
+	return edge.NewOrigins(n.cfg.Gateway.Origins, opt.Dev)
 }
 
 func (n *Node) openWriter(context.Context) (func(context.Context) error, error) {

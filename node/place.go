@@ -13,7 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -188,7 +188,7 @@ func (r *place) probe(ctx context.Context, c registry.Probe) bool {
 		return false
 	}
 	_ = resp.Body.Close()
-	return resp.StatusCode == http.StatusOK && resp.Header.Get(gateway.InstanceHeader) == c.Instance.String()
+	return resp.StatusCode == http.StatusOK && resp.Header.Get(httpapi.InstanceHeader) == c.Instance.String()
 }
 
 // Stand implements host.Stander.

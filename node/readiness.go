@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/store/sqlite"
 )
 
@@ -26,7 +26,7 @@ const (
 	draining
 )
 
-// readiness implements gateway.Readiness. It answers from the last ping of the database
+// readiness implements ports.Readiness. It answers from the last ping of the database
 // and never waits for one. A call that finds the last ping too old starts the next; only
 // one runs at a time.
 type readiness struct {
@@ -69,7 +69,7 @@ func (r *readiness) NotReady() string {
 		return why
 	}
 	if r.fenced != nil && r.fenced() {
-		return gateway.Fenced
+		return ports.Fenced
 	}
 	return ""
 }
@@ -96,7 +96,7 @@ func (r *readiness) look() {
 	case err == nil:
 		r.down = ""
 	case errors.Is(err, sqlite.ErrNoWrites):
-		r.down = gateway.StoreFull
+		r.down = ports.StoreFull
 	default:
 		r.down = "store_down"
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/sqlite"
 )
@@ -33,7 +33,7 @@ func TestReadiness(t *testing.T) {
 	now = now.Add(pingEvery)
 	r.NotReady()
 	r.wait()
-	require.Equal(t, gateway.StoreFull, r.NotReady(), "who comes is let in")
+	require.Equal(t, ports.StoreFull, r.NotReady(), "who comes is let in")
 	down = nil
 	now = now.Add(pingEvery)
 	r.NotReady()

@@ -12,7 +12,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -25,7 +25,7 @@ type roomNode struct {
 	*Node   // of a cluster, the first
 	t       *testing.T
 	cfg     config.Config
-	auth    *gateway.Auth
+	auth    *edge.Auth
 	cluster *testCluster // nil = a single node
 }
 

@@ -23,8 +23,8 @@ import (
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 	"github.com/kith-nearby/kith/registry/registrytest"
@@ -408,7 +408,7 @@ func (h *hall) act() {
 		h.connect(s)
 		return
 	}
-	call := func(op string, c gateway.RoomCall) gateway.RoomDone {
+	call := func(op string, c ports.RoomCall) ports.RoomDone {
 		c.Op, c.RoomCall.Room = op, h.where(s, op != "create" && op != "join")
 		done, err := h.rooms.Call(h.t.Context(), p.id, s.conn, &c)
 		if op == "leave" && err == nil {
@@ -422,27 +422,27 @@ func (h *hall) act() {
 	}
 	switch k := h.Rand.IntN(100); {
 	case k < 12:
-		c := gateway.RoomCall{}
+		c := ports.RoomCall{}
 		c.Open = h.Rand.IntN(8) > 0
 		call("create", c)
 	case k < 30:
-		call("join", gateway.RoomCall{})
+		call("join", ports.RoomCall{})
 	case k < 34:
-		call("leave", gateway.RoomCall{})
+		call("leave", ports.RoomCall{})
 	case k < 38:
-		call("position", gateway.RoomCall{On: k%2 == 0})
+		call("position", ports.RoomCall{On: k%2 == 0})
 	case k < 42:
-		c := gateway.RoomCall{}
+		c := ports.RoomCall{}
 		c.Key, c.At = "k", &geo.Point{Lat: int32(k), Lng: 1}
 		call("pin", c)
 	case k < 44:
-		c := gateway.RoomCall{}
+		c := ports.RoomCall{}
 		c.Peer = pick(h, h.people).public
 		call("kick", c)
 	case k < 45:
-		call("close", gateway.RoomCall{})
+		call("close", ports.RoomCall{})
 	case k < 50:
-		h.invite(call("invite", gateway.RoomCall{}).Invite)
+		h.invite(call("invite", ports.RoomCall{}).Invite)
 	case k < 65:
 		h.say(p, h.where(s, true))
 	case k < 80:

@@ -15,16 +15,16 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/store"
 )
 
 // errMoving refuses a request while nodes disagree about a user's home.
-var errMoving = fmt.Errorf("%w: the user is moving to another node", gateway.ErrUnavailable)
+var errMoving = fmt.Errorf("%w: the user is moving to another node", ports.ErrUnavailable)
 
-// router implements gateway.Router. docs/design/routing.md explains its rules.
+// router implements ports.Router. docs/design/routing.md explains its rules.
 type router struct {
 	n        *Node
 	draining atomic.Bool
@@ -72,15 +72,15 @@ func (n *Node) openRouter(context.Context) (func(context.Context) error, error) 
 	}, nil
 }
 
-func (n *Node) routerPort() gateway.Router {
+func (n *Node) routerPort() ports.Router {
 	if n.router == nil {
 		return nil
 	}
 	return n.router
 }
 
-// Route implements gateway.Router.
-func (r *router) Route(ctx context.Context, q gateway.RouteQuery) (gateway.Peer, error) {
+// Route implements ports.Router.
+func (r *router) Route(ctx context.Context, q ports.RouteQuery) (ports.Peer, error) {
 	home, err := r.resolve(ctx, q, presence.Instance{})
 	switch {
 	case err != nil || home == 0:
@@ -97,13 +97,13 @@ func (n *Node) claim(ctx context.Context, user presence.UserID, public presence.
 	if n.router == nil {
 		return true, nil
 	}
-	home, err := n.router.resolve(ctx, gateway.RouteQuery{User: user, Public: public, Claim: true, Forwarded: true}, presence.Instance{})
+	home, err := n.router.resolve(ctx, ports.RouteQuery{User: user, Public: public, Claim: true, Forwarded: true}, presence.Instance{})
 	return err == nil && home == 0, err
 }
 
 // resolve returns the node that serves q; 0 is this one. leaving is an instance that is
 // known to be draining or dead, although gossip may not say so yet.
-func (r *router) resolve(ctx context.Context, q gateway.RouteQuery, leaving presence.Instance) (presence.Node, error) {
+func (r *router) resolve(ctx context.Context, q ports.RouteQuery, leaving presence.Instance) (presence.Node, error) {
 	unlock, err := r.lock(ctx, q.User)
 	if err != nil {
 		return 0, account.GatewayError(err)
@@ -314,7 +314,7 @@ func (r *router) renew(ctx context.Context) {
 	}
 }
 
-// peerRoute implements gateway.Peer.
+// peerRoute implements ports.Peer.
 type peerRoute struct {
 	others *others
 	node   presence.Node

@@ -9,8 +9,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/gateway"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -35,7 +35,7 @@ func (n *Node) openStrangers(ctx context.Context, factories map[actors.Kind]host
 }
 
 // strangersPort is nil if this node does not serve strangers.
-func (n *Node) strangersPort() gateway.Strangers {
+func (n *Node) strangersPort() ports.Strangers {
 	if n.strangers == nil {
 		return nil
 	}

@@ -16,7 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -36,7 +37,7 @@ type town struct {
 	node *Node
 	now  shifted
 	log  *nodetest.Buffer
-	auth *gateway.Auth
+	auth *edge.Auth
 	url  string
 
 	cluster *testCluster // nil = node is the only one
@@ -277,7 +278,7 @@ func (tw *town) away(all ...*person) {
 	tw.t.Helper()
 	for _, p := range all {
 		require.Eventually(tw.t, func() bool {
-			var b gateway.TraceBody
+			var b socket.TraceBody
 			status, _ := tw.adminGet("/v1/users/"+string(p.user)+"/trace", &b)
 			return status == http.StatusOK && len(b.Connections) == 0
 		}, patience, poll)

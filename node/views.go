@@ -12,7 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -37,7 +37,7 @@ type resident struct {
 
 type residentsByID map[presence.UserID]resident
 
-// views implements gateway.Views by asking the users' actors.
+// views implements ports.Views by asking the users' actors.
 type views struct {
 	host   *host.Host
 	names  *account.Names
@@ -64,8 +64,8 @@ func (v views) Nearby(ctx context.Context, id presence.UserID) ([]presence.Near,
 	}
 }
 
-// Presence returns the status of each, possibly with a *gateway.PartialError.
-func (v views) Presence(ctx context.Context, users []presence.PublicID) ([]gateway.Status, error) {
+// Presence returns the status of each, possibly with a *ports.PartialError.
+func (v views) Presence(ctx context.Context, users []presence.PublicID) ([]ports.Status, error) {
 	ids, err := v.names.Resolve(ctx, users)
 	if err != nil {
 		return nil, account.GatewayError(err)
@@ -74,15 +74,15 @@ func (v views) Presence(ctx context.Context, users []presence.PublicID) ([]gatew
 	if err != nil {
 		return nil, err
 	}
-	out := make([]gateway.Status, len(users))
+	out := make([]ports.Status, len(users))
 	for i, id := range ids {
-		out[i] = gateway.Status{User: users[i], State: presence.Offline}
+		out[i] = ports.Status{User: users[i], State: presence.Offline}
 		if s, ok := found[id]; ok {
 			out[i].State, out[i].LastSeen, out[i].Node = s.State, s.Heard, s.Home.String()
 		}
 	}
 	if len(silent) > 0 {
-		return out, &gateway.PartialError{Nodes: silent}
+		return out, &ports.PartialError{Nodes: silent}
 	}
 	return out, nil
 }
@@ -175,7 +175,7 @@ func (v views) local(ctx context.Context, id presence.UserID, how actors.Inspect
 	case errors.Is(err, host.ErrNoActor), errors.Is(err, host.ErrStopped):
 		return s, false, nil
 	case errors.Is(err, host.ErrBusy), errors.Is(err, host.ErrClosed):
-		return s, false, fmt.Errorf("%w: %w", gateway.ErrUnavailable, err)
+		return s, false, fmt.Errorf("%w: %w", ports.ErrUnavailable, err)
 	case err != nil:
 		return s, false, account.GatewayError(err)
 	}

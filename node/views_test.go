@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/gateway"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -70,9 +70,9 @@ func TestViews_AThousandUsers(t *testing.T) {
 	require.Zero(t, users.n.Load(), "the names are read in one query")
 	for i, s := range got {
 		require.Equal(t, name(i), s.User)
-		want := gateway.Status{User: name(i), State: presence.Offline}
+		want := ports.Status{User: name(i), State: presence.Offline}
 		if i%3 == 0 {
-			want = gateway.Status{User: name(i), State: presence.Live, LastSeen: s.LastSeen, Node: node.Instance().String()}
+			want = ports.Status{User: name(i), State: presence.Live, LastSeen: s.LastSeen, Node: node.Instance().String()}
 			require.Positive(t, s.LastSeen)
 		}
 		require.Equal(t, want, s)

@@ -12,7 +12,7 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/webhook"
@@ -108,10 +108,10 @@ func (c *Common) openWebhooks(ctx context.Context, cfg *config.Config, log *slog
 	return err
 }
 
-// Resync implements gateway.Webhooks.
+// Resync implements ports.Webhooks.
 func (c *Common) Resync(ctx context.Context) error {
 	if !c.webhooks.Any() {
-		return gateway.ErrNotFound
+		return ports.ErrNotFound
 	}
 	return account.GatewayError(c.webhooks.Resync(ctx))
 }

@@ -12,7 +12,7 @@ type Folder struct {
 
 // parts is what a node is made of.
 var parts = []string{
-	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "gateway", "web", "webhook", "configs",
+	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
 	"node/config", "internal/spread",
 }
 
@@ -107,9 +107,10 @@ var Folders = []Folder{
 		May: []string{"actors", "presence", "geo"}, Test: []string{"cluster/clustertest"},
 	},
 	{
-		Path: "gateway", Job: "the WebSocket and HTTP edge; declares the ports it needs",
-		May: []string{"presence", "wire", "geo", "internal/stack", "internal/timetext", "docs"},
+		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/stack", "internal/timetext", "docs"},
 	},
+	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
 		May: []string{"store", "presence", "wire"}, Test: []string{"store/sqlite"},
@@ -121,16 +122,16 @@ var Folders = []Folder{
 	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
-		May: []string{"registry", "gateway", "redisbridge", "web", "webhook", "wire", "internal/timetext"},
+		May: []string{"registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/timetext"},
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "gateway", "store", "presence", "internal/spread"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/spread"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: parts, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
 	{
 		Path: "node/nodetest", Job: "a configuration and clients for tests of nodes",
-		May: []string{"node/config", "gateway", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/pgtest", "internal/port"},
+		May: []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/pgtest", "internal/port"},
 	},
 	{
 		Path: "sim", Job: "a simulated population, and an oracle that checks what it is shown",
@@ -139,7 +140,7 @@ var Folders = []Folder{
 	{Path: "cmd/kith", Job: "the main function", May: []string{"internal/cli"}},
 	{Path: "cmd/node/...", Job: "the former path of cmd/kith, and end-to-end tests", May: append([]string{"internal/cli"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: everything, Test: []string{"node/nodetest"}},
-	{Path: "bench/...", Job: "benchmarks and the load generator", May: everything},
+	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/..."}, everything...)},
 	{Path: "internal/arch", Job: "this"},
 	{Path: "internal/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/leak", Job: "finds goroutines that tests leave behind"},
@@ -153,7 +154,7 @@ var Folders = []Folder{
 	{Path: "internal/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "presence"}},
 	{
 		Path: "internal/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
-		May: []string{"configs", "gateway", "presence", "sim", "sdk/go/kith", "internal/port", "internal/servers"},
+		May: []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/port", "internal/servers"},
 	},
 }
 
@@ -173,32 +174,32 @@ var Arrows = []Arrow{
 	},
 	{
 		[]string{"cluster"},
-		[]string{"actors/...", "store/...", "gateway", "redisbridge"},
+		[]string{"actors/...", "store/...", "internal/gateway/...", "redisbridge"},
 		"links carry bytes and the ring places names; a cluster that knows actors would start to decide for them",
 	},
 	{
 		[]string{"redisbridge"},
-		[]string{"actors/...", "store/...", "gateway", "cluster"},
+		[]string{"actors/...", "store/...", "internal/gateway/...", "cluster"},
 		"Redis is a tool of whoever is wired to it; with the actors in sight, rules would end up in scripts",
 	},
 	{
-		[]string{"gateway"},
+		[]string{"internal/gateway/..."},
 		[]string{"actors/...", "store/...", "redisbridge", "cluster"},
 		"the edge says in ports.go what it needs, so that it can be tested without a node behind it",
 	},
 	{
 		[]string{"actors/...", "presence", "registry", "geo"},
-		[]string{"store/...", "gateway", "redisbridge", "cluster", "wire/...", "cmd/...", "internal/cli", "bench/..."},
+		[]string{"store/...", "internal/gateway/...", "redisbridge", "cluster", "wire/...", "cmd/...", "internal/cli", "bench/..."},
 		"a Core has no I/O: what it wants done it appends to its Outbox",
 	},
 	{
 		[]string{"store/..."},
-		[]string{"actors/...", "gateway", "wire/...", "redisbridge", "cluster"},
+		[]string{"actors/...", "internal/gateway/...", "wire/...", "redisbridge", "cluster"},
 		"a database keeps what it is given; who is live is decided elsewhere",
 	},
 	{
 		[]string{
-			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "gateway", "web", "webhook",
+			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
 			"configs", "sdk/go/kith", "internal/spread", "internal/stack", "sim",
 		},
 		[]string{"node/...", "cmd/...", "internal/cli", "bench/..."},
@@ -238,7 +239,7 @@ var Modules = []ModuleRule{
 	{"github.com/hashicorp/memberlist", []string{"cluster"}, false, "gossip has traps that one package knows"},
 	{"google.golang.org/grpc", []string{"cluster"}, false, "the link is an interface; what carries it may change"},
 	{"github.com/mmcloughlin/geohash", []string{"geo"}, false, "it is wrong at the poles and at ±180°; geo clamps and validates first"},
-	{"github.com/gobwas", []string{"gateway"}, false, "the server's WebSocket has one home"},
+	{"github.com/gobwas", []string{"internal/gateway/socket"}, false, "the server's WebSocket has one home"},
 	{
 		"github.com/coder/websocket",
 		[]string{"sdk/go/kith", "sim", "cmd/...", "internal/cli", "bench/..."},
@@ -248,8 +249,8 @@ var Modules = []ModuleRule{
 	{"modernc.org/sqlite", []string{"store/sqlite"}, false, "SQL of one dialect in one place"},
 	{"github.com/jackc/pgx", []string{"store/postgres", "internal/pgtest"}, false, "SQL of one dialect in one place"},
 	{"github.com/pressly/goose", []string{"store/sqlite", "store/postgres"}, false, "migrations belong to their database"},
-	{"github.com/danielgtaylor/huma", []string{"gateway"}, false, "the HTTP API has one home"},
-	{"github.com/golang-jwt", []string{"gateway", "cmd/node/e2e"}, false, "tokens are made and checked at the edge"},
+	{"github.com/danielgtaylor/huma", []string{"internal/gateway/httpapi"}, false, "the HTTP API has one home"},
+	{"github.com/golang-jwt", []string{"internal/gateway/...", "cmd/node/e2e"}, false, "tokens are made and checked at the edge"},
 	{"github.com/knadh/koanf", []string{"node/config"}, false, "packages get their settings as values"},
 	{"github.com/alecthomas/kong", []string{"internal/cli"}, false, "the command line is the top's"},
 	{"github.com/stretchr/testify", kits, true, "it is for tests"},
@@ -344,7 +345,7 @@ var changedVars = map[string]string{}
 
 // inits are files that may have an init function, with the reason.
 var inits = map[string]string{
-	"gateway/http_problem.go": "huma takes the constructor of its errors from a package variable only, and two servers in one test would race to set it",
+	"internal/gateway/httpapi/problem.go": "huma takes the constructor of its errors from a package variable only, and two servers in one test would race to set it",
 }
 
 // Sizes, in lines.
@@ -360,11 +361,11 @@ var longFunctions = map[string]string{}
 // sleepers are test files that may sleep in real time, with the reason, as
 // patterns of path.Match.
 var sleepers = map[string]string{
-	"bench/*_test.go":                 "benchmarks run on real threads and real clocks",
-	"*/*/*bench_test.go":              "benchmarks run on real threads and real clocks",
-	"gateway/socket_*test.go":         "real sockets: the kernel's buffers and deadlines are in no bubble",
-	"gateway/http_*test.go":           "real sockets: the kernel's buffers and deadlines are in no bubble",
-	"internal/localcluster/*_test.go": "real processes, and faults that last a given time",
-	"web/node_test.go":                "a real node says how long to wait",
-	"node/*e2e_test.go":               "whole nodes over real sockets, where for a while nothing must happen",
+	"bench/*_test.go":                         "benchmarks run on real threads and real clocks",
+	"*/*/*bench_test.go":                      "benchmarks run on real threads and real clocks",
+	"internal/gateway/socket/socket_*test.go": "real sockets: the kernel's buffers and deadlines are in no bubble",
+	"internal/gateway/httpapi/*test.go":       "real sockets: the kernel's buffers and deadlines are in no bubble",
+	"internal/localcluster/*_test.go":         "real processes, and faults that last a given time",
+	"web/node_test.go":                        "a real node says how long to wait",
+	"node/*e2e_test.go":                       "whole nodes over real sockets, where for a while nothing must happen",
 }

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -100,7 +100,7 @@ func openNodes(ctx context.Context, cfg config.Config, opt node.Options, n int) 
 			return d, err
 		}
 	}
-	d.server = gateway.NewServer(d.handler(), opt.Log)
+	d.server = edge.NewServer(d.handler(), opt.Log)
 	d.tasks.Go(func() {
 		if err := d.server.Serve(d.Listener); !errors.Is(err, http.ErrServerClosed) {
 			d.fail(err)

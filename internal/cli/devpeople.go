@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -54,7 +54,7 @@ type devTown struct {
 	pairs    []store.Pair
 	streets  *sim.Streets // nil = none are known there
 	cards    []presence.Person
-	auth     *gateway.Auth // once they have moved in
+	auth     *edge.Auth // once they have moved in
 }
 
 // newDevTown makes the people of one city.

@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )
@@ -131,7 +131,7 @@ func fileFindings(limit uint64) []node.Finding {
 		return []node.Finding{{Level: node.Unwise, What: "the limit could not be read", Do: "see that ulimit -Hn says 1048576"}}
 	case limit < fewFiles:
 		return []node.Finding{{
-			Level: node.Unwise, What: fmt.Sprintf("at most %d, so %d clients", limit, max(0, int64(limit)-gateway.FileReserve)),
+			Level: node.Unwise, What: fmt.Sprintf("at most %d, so %d clients", limit, max(0, int64(limit)-socket.FileReserve)),
 			Do: "raise the hard limit, as LimitNOFILE=1048576 in the unit does",
 		}}
 	}

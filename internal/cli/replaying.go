@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
@@ -32,7 +32,7 @@ type replay struct {
 	url     string
 	radius  float64
 	ttl     time.Duration
-	auth    *gateway.Auth
+	auth    *edge.Auth
 	console *console
 
 	clients []*kith.Client

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"reflect"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -43,7 +43,7 @@ type signing struct {
 	source
 }
 
-func (s *signing) load(c *console) (config.Config, *gateway.Auth, error) {
+func (s *signing) load(c *console) (config.Config, *edge.Auth, error) {
 	flags := map[string]string{}
 	if s.Secret != "" {
 		flags["auth.hs256_secret"] = s.Secret

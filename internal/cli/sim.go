@@ -11,7 +11,7 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sim"
@@ -175,7 +175,7 @@ func readGraph(c *console, format *pairFormat, path string) ([][2]string, error)
 	return all, nil
 }
 
-func (cmd *simCommand) config(cfg *config.Config, auth *gateway.Auth, people *sim.Population, now func() time.Time) (sim.Config, error) {
+func (cmd *simCommand) config(cfg *config.Config, auth *edge.Auth, people *sim.Population, now func() time.Time) (sim.Config, error) {
 	mix, err := sim.ParseMix(cmd.Mix)
 	run := sim.Config{
 		URL: cmd.URL, People: people, Seed: cmd.Seed, For: cmd.For, Interval: cmd.Interval, TimeScale: cmd.TimeScale, Joins: cmd.Joins,

@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -53,7 +53,7 @@ func (cmd *statusCommand) Run(c *console) error {
 	if err := call(ctx, http.MethodGet, cmd.base(&cfg)+"/v1/cluster", &cluster, http.StatusOK); err != nil {
 		return err
 	}
-	var ready gateway.ReadyBody
+	var ready httpapi.ReadyBody
 	if err := call(ctx, http.MethodGet, public+"/readyz", &ready, http.StatusOK, http.StatusServiceUnavailable); err != nil {
 		return err
 	}

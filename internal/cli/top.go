@@ -10,7 +10,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
 )
 
 // topEvery is how often kith top asks: as often as a node looks at itself.
@@ -52,7 +52,7 @@ func (cmd *topCommand) Run(c *console) error {
 		_, err := fmt.Fprintf(c.out, "%s\n", raw)
 		return err
 	}
-	var first gateway.StatsBody
+	var first admin.StatsBody
 	if err := call(ctx, http.MethodGet, url, &first, http.StatusOK); err != nil {
 		return err
 	}
@@ -61,8 +61,8 @@ func (cmd *topCommand) Run(c *console) error {
 		_, err := io.WriteString(c.out, topText(&first, 0))
 		return err
 	}
-	return runTop(ctx, c, &first, func(ctx context.Context) (*gateway.StatsBody, error) {
-		s := &gateway.StatsBody{}
+	return runTop(ctx, c, &first, func(ctx context.Context) (*admin.StatsBody, error) {
+		s := &admin.StatsBody{}
 		err := call(ctx, http.MethodGet, url, s, http.StatusOK)
 		if errors.Is(err, errNoAnswer) {
 			err = errNoAnswer // without what to do: it did answer before

@@ -13,7 +13,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -22,21 +22,21 @@ import (
 func ms(x float64) *float64 { x /= 1000; return &x }
 
 // busyStats is a snapshot of a node with work to do.
-func busyStats() *gateway.StatsBody {
+func busyStats() *admin.StatsBody {
 	drops := 7
-	s := &gateway.StatsBody{
+	s := &admin.StatsBody{
 		At: 1_796_070_000_000, WindowS: 5,
-		Node: gateway.NodeStats{Instance: "n1#17", State: "serving", Version: "v1.2.3", UptimeS: 3725.4},
-		Live: gateway.LiveStats{
-			Connections: 12_345, Users: 12_000, States: gateway.SampledStates{Of: 200, Live: 150, Idle: 40, Stale: 10},
+		Node: admin.NodeStats{Instance: "n1#17", State: "serving", Version: "v1.2.3", UptimeS: 3725.4},
+		Live: admin.LiveStats{
+			Connections: 12_345, Users: 12_000, States: admin.SampledStates{Of: 200, Live: 150, Idle: 40, Stale: 10},
 			Fixes: 412.345, Owed: 4021.2, Avoided: 12_000, Ack50: ms(41.234), Ack99: ms(99), Push50: ms(.6), Push99: ms(1500),
 		},
-		History:  gateway.HistoryStats{LagS: .047, Rows: 31, Committed: 9.55},
-		Process:  gateway.ProcessStats{Resident: 1 << 30, Heap: 600 << 20, Goroutines: 12_400, Files: 12_360, MostFiles: 1 << 20, Cores: 1.5, AllCores: 2},
-		Queues:   []gateway.QueueStats{{Name: "fixes not on disk", Depth: 31, Bound: 200_000, Drops: &drops}, {Name: "questions to users", Bound: 4096}},
-		Closes:   []gateway.Refused{{Kind: "close", Code: "4101", Name: "slow", Sentence: "Nothing was read for too long; connect again.", Total: 3, Rate: .2}},
-		Refusals: []gateway.Refused{{Kind: "upgrade", Code: "rate", Sentence: "Too many.", Total: 1200, Rate: 20}},
-		Series:   gateway.SeriesStats{EveryS: 5},
+		History:  admin.HistoryStats{LagS: .047, Rows: 31, Committed: 9.55},
+		Process:  admin.ProcessStats{Resident: 1 << 30, Heap: 600 << 20, Goroutines: 12_400, Files: 12_360, MostFiles: 1 << 20, Cores: 1.5, AllCores: 2},
+		Queues:   []admin.QueueStats{{Name: "fixes not on disk", Depth: 31, Bound: 200_000, Drops: &drops}, {Name: "questions to users", Bound: 4096}},
+		Closes:   []admin.Refused{{Kind: "close", Code: "4101", Name: "slow", Sentence: "Nothing was read for too long; connect again.", Total: 3, Rate: .2}},
+		Refusals: []admin.Refused{{Kind: "upgrade", Code: "rate", Sentence: "Too many.", Total: 1200, Rate: 20}},
+		Series:   admin.SeriesStats{EveryS: 5},
 	}
 	for n := range 180 {
 		s.Series.At = append(s.Series.At, presence.Millis(n*5000))
@@ -68,7 +68,7 @@ func TestTop_SaysWhatANodeDoes(t *testing.T) {
 	}
 	require.Regexp(t, `fixes/s     .*▁▂▃▄▅▆▇█ ▁▂▃▄▅▆▇█.*  at most 8.00`, text)
 	require.Contains(t, text, "at most 0 ms", "nothing was measured")
-	empty := topText(&gateway.StatsBody{}, 0)
+	empty := topText(&admin.StatsBody{}, 0)
 	require.Contains(t, empty, "none waits")
 	require.NotContains(t, empty, "the last")
 }
@@ -133,7 +133,7 @@ func TestTop_Runs(t *testing.T) {
 			ended := make(chan error, 1)
 			var out nodetest.Buffer
 			go func() {
-				ended <- runTop(ctx, &console{in: in, out: &out, env: []string{"TERM=xterm"}, now: time.Now}, busyStats(), func(ctx context.Context) (*gateway.StatsBody, error) {
+				ended <- runTop(ctx, &console{in: in, out: &out, env: []string{"TERM=xterm"}, now: time.Now}, busyStats(), func(ctx context.Context) (*admin.StatsBody, error) {
 					asking <- struct{}{}
 					<-ctx.Done() // a node that does not answer
 					return nil, ctx.Err()

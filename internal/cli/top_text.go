@@ -9,12 +9,12 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
 )
 
 // topText is a snapshot as lines of at most width columns (0 = as long as they
 // are). All its characters are one column wide.
-func topText(s *gateway.StatsBody, width int) string {
+func topText(s *admin.StatsBody, width int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s  up %v  kith %s  %s\n\n", s.Node.Instance, s.Node.State,
 		(time.Duration(s.Node.UptimeS) * time.Second), s.Node.Version, time.UnixMilli(int64(s.At)).Format(time.TimeOnly))
@@ -42,7 +42,7 @@ func cut(text string, width int) string {
 
 func aligned(b *strings.Builder) *tabwriter.Writer { return tabwriter.NewWriter(b, 0, 0, 2, ' ', 0) }
 
-func topFigures(b *strings.Builder, s *gateway.StatsBody) {
+func topFigures(b *strings.Builder, s *admin.StatsBody) {
 	l, p := &s.Live, &s.Process
 	w := aligned(b)
 	fmt.Fprintf(w, "people\t%s connections\t%s users\t%s\n", comma(l.Connections), comma(l.Users), statesText(l))
@@ -66,7 +66,7 @@ func topFigures(b *strings.Builder, s *gateway.StatsBody) {
 }
 
 // statesText says how users stand: in parts of a sample, if not all were asked.
-func statesText(l *gateway.LiveStats) string {
+func statesText(l *admin.LiveStats) string {
 	of := float64(l.States.Of)
 	if of == 0 {
 		return ""
@@ -84,7 +84,7 @@ const (
 )
 
 // topLines draws the last minutes.
-func topLines(b *strings.Builder, s *gateway.SeriesStats, width int) {
+func topLines(b *strings.Builder, s *admin.SeriesStats, width int) {
 	if len(s.At) == 0 {
 		return
 	}
@@ -137,7 +137,7 @@ func spark(values []float64, top float64) string {
 	return string(out)
 }
 
-func topQueues(b *strings.Builder, queues []gateway.QueueStats) {
+func topQueues(b *strings.Builder, queues []admin.QueueStats) {
 	w := aligned(b)
 	fmt.Fprintf(w, "QUEUE\tWAITING\tBOUND\tDROPPED\n")
 	for _, q := range queues {
@@ -154,7 +154,7 @@ func topQueues(b *strings.Builder, queues []gateway.QueueStats) {
 	b.WriteByte('\n')
 }
 
-func topRefused(b *strings.Builder, title string, all []gateway.Refused) {
+func topRefused(b *strings.Builder, title string, all []admin.Refused) {
 	if len(all) == 0 {
 		return
 	}

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/servers"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sim"
@@ -49,7 +49,7 @@ type Cluster struct {
 	Redis, Postgres *servers.Process
 
 	opt   Options
-	auth  *gateway.Auth
+	auth  *edge.Auth
 	nginx *servers.Process
 }
 
@@ -65,7 +65,7 @@ func Start(ctx context.Context, opt Options) (_ *Cluster, err error) {
 		}
 	}()
 	secret := rand.Text() + rand.Text()
-	if c.auth, err = gateway.NewAuth(gateway.AuthConfig{HS256Secret: secret}); err != nil {
+	if c.auth, err = edge.NewAuth(edge.AuthConfig{HS256Secret: secret}); err != nil {
 		return nil, err
 	}
 	settings := fmt.Sprintf("auth: {hs256_secret: %q, api_keys: [%q], auto_create: true}\n", secret, c.APIKey)

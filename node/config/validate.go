@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/web"
 )
@@ -78,12 +78,12 @@ func (n *Node) validate(fs *Faults) {
 }
 
 func (a *Auth) validate(fs *Faults) {
-	if n := len(a.HS256Secret); n > 0 && n < gateway.MinSecret {
+	if n := len(a.HS256Secret); n > 0 && n < edge.MinSecret {
 		fs.add("auth.hs256_secret", fmt.Sprintf("has %d bytes and can be guessed", n),
-			fmt.Sprintf("use at least %d: openssl rand -hex 32", gateway.MinSecret))
+			fmt.Sprintf("use at least %d: openssl rand -hex 32", edge.MinSecret))
 	}
 	for i, old := range a.OldSecrets {
-		if len(old) < gateway.MinSecret {
+		if len(old) < edge.MinSecret {
 			fs.add("auth.old_secrets", fmt.Sprintf("entry %d has %d bytes and can be guessed", i+1, len(old)), "remove it; its tokens are then refused")
 		}
 	}
@@ -95,9 +95,9 @@ func (a *Auth) validate(fs *Faults) {
 	}
 	seen := map[Secret]bool{}
 	for i, key := range a.APIKeys {
-		if len(key) < gateway.MinAPIKey {
+		if len(key) < edge.MinAPIKey {
 			fs.add("auth.api_keys", fmt.Sprintf("entry %d has %d bytes and can be guessed", i+1, len(key)),
-				fmt.Sprintf("use at least %d: openssl rand -hex 32", gateway.MinAPIKey))
+				fmt.Sprintf("use at least %d: openssl rand -hex 32", edge.MinAPIKey))
 		}
 		if seen[key] {
 			fs.add("auth.api_keys", fmt.Sprintf("entry %d is there twice", i+1), "remove one of the two")
@@ -118,7 +118,7 @@ func (g *Gateway) validate(fs *Faults) {
 	}
 	inRange(fs, "gateway.max_frame_bytes", float64(g.MaxFrameBytes), 1024, 1<<20)
 	inRange(fs, "gateway.fixes_per_s", g.FixesPerS, 0.01, 1000)
-	if _, err := gateway.ParseProxies(g.TrustedProxies); err != nil {
+	if _, err := edge.ParseProxies(g.TrustedProxies); err != nil {
 		fs.add("gateway.trusted_proxies", "has an entry that is no address: "+err.Error(), "write addresses, or ranges such as 10.0.0.0/8")
 	}
 	inRange(fs, "gateway.connects_per_s", g.ConnectsPerS, 0, 1e6)

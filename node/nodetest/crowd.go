@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
@@ -27,7 +27,7 @@ type Crowd struct {
 // NewCrowd connects n clients, user0 and so on, to a node with this configuration.
 // Each sends 200 fixes, one every so often. They hang up at the end of the test.
 func NewCrowd(t *testing.T, cfg *config.Config, n int, every time.Duration) *Crowd {
-	auth, err := gateway.NewAuth(gateway.AuthConfig{HS256Secret: Secret})
+	auth, err := edge.NewAuth(edge.AuthConfig{HS256Secret: Secret})
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Crowd{Hang: cancel, over: make(chan struct{}, 2*n)}

@@ -1,0 +1,2 @@
+// Package edgetest holds fixtures for the tests of the gateway's packages.
+package edgetest

@@ -1,0 +1,207 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// caller is whose token came with a request.
+type caller struct {
+	id     presence.UserID
+	public presence.PublicID
+	most   *edge.Allowance
+}
+
+type callerKey struct{}
+
+func callerOf(ctx context.Context) *caller { return ctx.Value(callerKey{}).(*caller) }
+
+// asUser lets in requests with a user token, before their body is read.
+func (p *publicAPI) asUser(ctx huma.Context, next func(huma.Context)) {
+	p.withToken(ctx, next, userCall)
+}
+
+// asReader is asUser for calls that only read the database, and may take long.
+func (p *publicAPI) asReader(ctx huma.Context, next func(huma.Context)) {
+	p.withToken(ctx, next, readCall)
+}
+
+// asReporter is asUser for calls that bring fixes.
+func (p *publicAPI) asReporter(ctx huma.Context, next func(huma.Context)) {
+	p.withToken(ctx, next, reportCall)
+}
+
+func (p *publicAPI) withToken(ctx huma.Context, next func(huma.Context), kind callKind) {
+	r, _ := humago.Unwrap(ctx)
+	token, problem := bearer(r, `Bearer realm="kith"`)
+	if problem != nil {
+		p.refuse(ctx, problem)
+		return
+	}
+	p.admit(ctx, next, token, `Bearer realm="kith", error="invalid_token"`, kind)
+}
+
+// asTracker lets in requests with a user token as the password of Basic.
+func (p *publicAPI) asTracker(ctx huma.Context, next func(huma.Context)) {
+	const challenge = `Basic realm="kith", charset="UTF-8"`
+	r, _ := humago.Unwrap(ctx)
+	_, token, ok := r.BasicAuth()
+	if !ok || len(r.Header.Values("Authorization")) > 1 {
+		p.refuse(ctx, unauthorized(challenge, "send a user token as the password of Basic authentication; the user name may be anything"))
+		return
+	}
+	// A user name may have colons and ends at the first all the same (RFC 7617); a
+	// token has none.
+	token = token[strings.LastIndexByte(token, ':')+1:]
+	p.admit(ctx, next, token, challenge, reportCall)
+}
+
+func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, challenge string, kind callKind) {
+	now := p.cfg.Now()
+	claims, err := p.auth.User(token, now)
+	if errors.Is(err, ports.ErrUnavailable) {
+		p.refuse(ctx, edge.Unavailable(err.Error()))
+		return
+	}
+	if err != nil {
+		p.refuse(ctx, unauthorized(challenge, err.Error()))
+		return
+	}
+	clock := p.ports.Hub.At(now)
+	most := p.ports.Hub.Users().Hold(string(claims.User), clock)
+	defer most.LetGo()
+	used, allowed, full := &most.Requests, edge.Quota{PerS: p.cfg.RequestsPerS, Burst: p.cfg.Requests}, tooMany
+	if kind == reportCall {
+		used, allowed.Burst, full = &most.Reports, p.cfg.Reports, sendLater
+	}
+	if most.Calls.Add(1) > edge.CallsAtOnce {
+		most.Calls.Add(-1)
+		p.refuse(ctx, full(time.Second))
+		return
+	}
+	defer most.Calls.Add(-1)
+	if wait := used.Take(clock, allowed, 1); wait > 0 {
+		p.refuse(ctx, full(wait))
+		return
+	}
+	id, _, err := p.ports.Accounts.Login(ctx.Context(), claims.User)
+	if err != nil {
+		p.refuse(ctx, p.failLogin(err))
+		return
+	}
+	c := &caller{id: id, public: claims.User, most: most}
+	if r, w := humago.Unwrap(ctx); p.forward(w, r, c, kind) {
+		return
+	}
+	next(huma.WithValue(ctx, callerKey{}, c))
+}
+
+func (p *publicAPI) failLogin(err error) *edge.Problem {
+	if errors.Is(err, ports.ErrNotFound) {
+		return edge.NewProblem(http.StatusNotFound, wire.NotFound, "the token is good, but its user does not exist here; the operator can create it with PUT /v1/users/{user}")
+	}
+	return p.fail(err)
+}
+
+// asOperator lets in requests with an API key.
+func (p *publicAPI) asOperator(ctx huma.Context, next func(huma.Context)) {
+	r, _ := humago.Unwrap(ctx)
+	key, problem := bearer(r, `Bearer realm="kith operator"`)
+	if problem != nil {
+		p.refuse(ctx, problem)
+		return
+	}
+	if !p.auth.APIKey(key) {
+		detail := "this is not one of the API keys of auth.api_keys"
+		if strings.Count(key, ".") == 2 {
+			detail = "this call needs an API key; user tokens cannot make it"
+		}
+		p.refuse(ctx, unauthorized(`Bearer realm="kith operator", error="invalid_token"`, detail))
+		return
+	}
+	clock := p.ports.Hub.At(p.cfg.Now())
+	most := p.operators.Hold(key, clock)
+	defer most.LetGo()
+	if wait := most.Requests.Take(clock, edge.Quota{PerS: p.cfg.OperatorPerS, Burst: p.cfg.OperatorMost}, 1); wait > 0 {
+		p.refuse(ctx, tooMany(wait))
+		return
+	}
+	next(ctx)
+}
+
+// asEither lets in requests with a user token or an API key. Of those with a key the
+// caller is nobody.
+func (p *publicAPI) asEither(ctx huma.Context, next func(huma.Context)) {
+	r, _ := humago.Unwrap(ctx)
+	token, problem := bearer(r, `Bearer realm="kith"`)
+	switch {
+	case problem != nil:
+		p.refuse(ctx, problem)
+	case strings.Count(token, ".") == 2 && !p.auth.APIKey(token):
+		p.asUser(ctx, next)
+	default:
+		p.asOperator(ctx, func(ctx huma.Context) { next(huma.WithValue(ctx, callerKey{}, &caller{})) })
+	}
+}
+
+// bearer returns the token of the one Authorization header.
+func bearer(r *http.Request, challenge string) (string, *edge.Problem) {
+	got := r.Header.Values("Authorization")
+	if len(got) != 1 {
+		return "", unauthorized(challenge, "send one header, Authorization: Bearer TOKEN")
+	}
+	scheme, token, _ := strings.Cut(got[0], " ")
+	if token = strings.TrimSpace(token); token == "" || !strings.EqualFold(scheme, "Bearer") {
+		return "", unauthorized(challenge, "send the header as Authorization: Bearer TOKEN")
+	}
+	return token, nil
+}
+
+func unauthorized(challenge, detail string) *edge.Problem {
+	return edge.NewProblem(http.StatusUnauthorized, wire.Unauthorized, "%s", detail).With("WWW-Authenticate", challenge)
+}
+
+func tooMany(wait time.Duration) *edge.Problem {
+	return edge.NewProblem(http.StatusTooManyRequests, wire.TooMany, "too many requests; wait as long as Retry-After says").RetryAfter(wait)
+}
+
+// sendLater is tooMany for who brings fixes: apps delete what is answered with 4xx, and
+// send again what is answered with 5xx.
+func sendLater(wait time.Duration) *edge.Problem {
+	return edge.Unavailable("more came than is taken of one user at a time; send the same again after as long as Retry-After says").RetryAfter(wait)
+}
+
+// refuse answers from a middleware, where huma writes no headers of errors.
+func (p *publicAPI) refuse(ctx huma.Context, problem *edge.Problem) {
+	_, w := humago.Unwrap(ctx)
+	problem.Write(w)
+}
+
+// jsonBody refuses bodies that say they are something else than JSON.
+func jsonBody(ctx huma.Context, next func(huma.Context)) {
+	r, w := humago.Unwrap(ctx)
+	kind, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";")
+	if kind = strings.TrimSpace(kind); kind != "" && !strings.EqualFold(kind, "application/json") {
+		wrongType().Write(w)
+		return
+	}
+	if coding := r.Header.Get("Content-Encoding"); coding != "" && !strings.EqualFold(coding, "identity") {
+		p := edge.NewProblem(http.StatusUnsupportedMediaType, wire.BadField, "send the body as it is, without a Content-Encoding")
+		p.Field = "Content-Encoding"
+		p.Write(w)
+		return
+	}
+	r.Header.Set("Content-Type", "application/json") // huma wants it spelt like this
+	next(ctx)
+}

@@ -1,0 +1,39 @@
+package httpapi
+
+import (
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// CardBody is how a user is shown.
+type CardBody struct {
+	Name  string `json:"name,omitempty" example:"Carol" doc:"Absent = none; then the id is shown"`
+	Color string `json:"color,omitempty" example:"#3b62c4" doc:"Absent = none; then the app chooses"`
+}
+
+// CardChangeBody changes how a user is shown.
+type CardChangeBody struct {
+	Name  *string `json:"name,omitempty" example:"Carol" doc:"At most 64 characters; empty = none"`
+	Color *string `json:"color,omitempty" example:"#3b62c4" doc:"#rrggbb; empty = none"`
+}
+
+// cardBytes is more than any CardChangeBody takes.
+const cardBytes = 4 << 10
+
+func (b *CardChangeBody) change() (c presence.CardChange, err error) {
+	if b.Name != nil {
+		name, err := presence.ParseName(*b.Name)
+		if err != nil {
+			return c, edge.BadField("name", "name: %v", err)
+		}
+		c.Name = &name
+	}
+	if b.Color != nil {
+		color, err := presence.ParseColor(*b.Color)
+		if err != nil {
+			return c, edge.BadField("color", "color: %v", err)
+		}
+		c.Color = &color
+	}
+	return c, nil
+}

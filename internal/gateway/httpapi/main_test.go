@@ -1,0 +1,14 @@
+package httpapi
+
+import (
+	"net/http"
+	"os"
+	"testing"
+
+	"github.com/kith-nearby/kith/internal/leak"
+)
+
+// No test leaves a goroutine behind.
+func TestMain(m *testing.M) {
+	os.Exit(leak.Check(m.Run, http.DefaultTransport.(*http.Transport).CloseIdleConnections))
+}

@@ -1,0 +1,116 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// MeBody is what a user may know of their own settings and people.
+type MeBody struct {
+	User presence.PublicID `json:"user" example:"ann"`
+	CardBody
+	Share    ShareBody      `json:"share" doc:"How I share with everyone"`
+	Friends  []MyFriendBody `json:"friends" doc:"At most 200, in order of their ids, near or far, online or not"`
+	Next     string         `json:"next,omitempty" doc:"The cursor of the next page of friends; absent = this was the last"`
+	Requests []PersonBody   `json:"requests" doc:"Who asked me and has no answer, the oldest first"`
+	Asked    []PersonBody   `json:"asked" doc:"Whom I asked and who has not answered, the oldest first"`
+	Blocked  []PersonBody   `json:"blocked" doc:"Whom I block"`
+	Devices  []MyDeviceBody `json:"devices" doc:"With which I am present now, or was lately"`
+	Partial  []string       `json:"partial,omitempty" doc:"Nodes that did not answer; friends there may appear offline"`
+}
+
+// MyFriendBody is a friend as a user may know them.
+type MyFriendBody struct {
+	User presence.PublicID `json:"user" example:"bob"`
+	CardBody
+	State    string          `json:"state" enum:"live,idle,stale,offline" doc:"Also offline of who does not share with me, or I with them"`
+	LastSeen presence.Millis `json:"last_seen,omitempty" doc:"Unix milliseconds of the last report while they shared with me, in steps of five minutes; absent = never, or I hide from them"`
+	Share    ShareBody       `json:"share" doc:"How I share with them; what I share with everyone holds too, and the less revealing wins"`
+}
+
+// PersonBody names somebody.
+type PersonBody struct {
+	User presence.PublicID `json:"user" example:"carol"`
+	CardBody
+}
+
+// MyDeviceBody is a device of the caller.
+type MyDeviceBody struct {
+	Device    presence.DeviceID `json:"device" example:"phone"`
+	Connected bool              `json:"connected"`
+	LastSeen  presence.Millis   `json:"last_seen,omitempty" doc:"Unix milliseconds of its newest fix; absent = none"`
+}
+
+func (p *publicAPI) registerMe() {
+	huma.Register(p.api, huma.Operation{
+		OperationID: "me", Method: http.MethodGet, Path: "/v1/me", Tags: []string{"user"},
+		Summary: "My settings and my people",
+		Description: "All friends, by pages; whom I ask, who asks me, whom I block. The WebSocket's me message tells what changes. " +
+			"Read this once after connecting, and apply again what me messages have said since the reading began.",
+		Security: needsUser, Middlewares: huma.Middlewares{p.asUser},
+	}, p.me)
+	op := huma.Operation{
+		OperationID: "change-me", Method: http.MethodPut, Path: "/v1/me", Tags: []string{"user"},
+		Summary:     "Change my name and my colour",
+		Description: "Friends, and who asks me or is asked by me, see them at once. What is absent stays as it is; an empty string removes it. Ten changes at once, then one each 6 seconds.",
+		Security:    needsUser, Middlewares: huma.Middlewares{p.asUser, jsonBody},
+		DefaultStatus: http.StatusNoContent, MaxBodyBytes: bodyLimit(cardBytes), BodyReadTimeout: bodyWithin,
+	}
+	huma.Register(p.api, op, p.changeMe)
+}
+
+// renames is how often a user may change name or colour.
+var renames = edge.Quota{PerS: 1. / 6, Burst: 10}
+
+func (p *publicAPI) changeMe(ctx context.Context, in *struct{ Body CardChangeBody }) (*struct{}, error) {
+	change, err := in.Body.change()
+	if err != nil {
+		return nil, err
+	}
+	who := callerOf(ctx)
+	if wait := who.most.Renames.Take(p.ports.Hub.At(p.cfg.Now()), renames, 1); wait > 0 {
+		return nil, tooMany(wait)
+	}
+	if err := p.ports.Accounts.SetCard(ctx, who.id, change); err != nil {
+		return nil, p.fail(err)
+	}
+	return nil, nil
+}
+
+type meInput struct {
+	Cursor string `query:"cursor" doc:"next of the page before"`
+}
+
+func (p *publicAPI) me(ctx context.Context, in *meInput) (*struct{ Body MeBody }, error) {
+	who := callerOf(ctx)
+	me, err := p.ports.Accounts.Me(ctx, who.id, in.Cursor)
+	if err != nil {
+		return nil, p.fail(err)
+	}
+	body := MeBody{
+		User: who.public, CardBody: CardBody(me.Card), Share: shareBody(me.Share), Next: me.Next, Partial: me.Partial,
+		Friends:  make([]MyFriendBody, len(me.Friends)),
+		Requests: persons(me.Requests), Asked: persons(me.Asked), Blocked: persons(me.Blocked),
+		Devices: make([]MyDeviceBody, len(me.Devices)),
+	}
+	for i, f := range me.Friends {
+		body.Friends[i] = MyFriendBody{User: f.User, CardBody: CardBody(f.Card), State: f.State.String(), LastSeen: f.LastSeen, Share: shareBody(f.Share)}
+	}
+	for i, d := range me.Devices {
+		body.Devices[i] = MyDeviceBody{Device: d.Device, Connected: d.Conn != 0, LastSeen: d.Last}
+	}
+	return &struct{ Body MeBody }{body}, nil
+}
+
+func persons(all []presence.Person) []PersonBody {
+	out := make([]PersonBody, len(all))
+	for i, p := range all {
+		out[i] = PersonBody{User: p.User, CardBody: CardBody(p.Card)}
+	}
+	return out
+}

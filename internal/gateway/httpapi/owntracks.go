@@ -1,0 +1,252 @@
+package httpapi
+
+import (
+	"encoding/binary"
+	"errors"
+	"hash/fnv"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// The OwnTracks apps in HTTP mode post one JSON object for each event and take
+// a list of such objects in return. What is read here is their location
+// message: tst in unix seconds, vel in km/h, batt in percent.
+
+const (
+	// maxTST is the largest tst that is no time in milliseconds by mistake.
+	maxTST = 99_999_999_999
+	// gpsWeeks is after how many seconds GPS counts its weeks from 0 again. Old
+	// receivers give a time that is so much too early.
+	gpsWeeks = 1024 * 7 * 86_400
+	day      = 86_400
+	// trackerEvery is how often the apps report by themselves, but for the mode in
+	// which they send every move.
+	trackerEvery = presence.Millis(15 * 60 * 1000)
+	movesMode    = 2
+	// lastKnown is how much older than its message a position is that the app had
+	// kept, in ms.
+	lastKnown = presence.Millis(5 * 60 * 1000)
+)
+
+// errNoLocation is an OwnTracks message that holds no position.
+var errNoLocation = errors.New("no location message")
+
+// trackerTypes are the messages of the OwnTracks apps that say where nobody is.
+var trackerTypes = map[string]bool{
+	"beacon": true, "card": true, "cmd": true, "configuration": true, "dump": true, "lwt": true, "request": true,
+	"status": true, "steps": true, "transition": true, "waypoint": true, "waypoints": true,
+}
+
+// trackerFix reads an OwnTracks message. errNoLocation means that there is
+// nothing to record, a *wire.Error that the position can never be taken, and a
+// *Problem that this is no OwnTracks message.
+func trackerFix(body []byte, now presence.Millis) (*presence.Batch, error) {
+	if len(body) == 0 { // what the apps send when a friend is deleted
+		return nil, errNoLocation
+	}
+	var message map[string]jsontext.Value
+	// Lenient, since the name of a Wi-Fi network must not cost a position.
+	err := json.Unmarshal(body, &message, jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
+	if err != nil || message == nil {
+		return nil, noTracker(badBody(err))
+	}
+	switch kind := jsonText(message["_type"]); {
+	case kind == "encrypted":
+		return nil, wire.NewError(wire.BadField, "_type", "encrypted messages cannot be read; remove the encryption key from the app")
+	case trackerTypes[kind]:
+		return nil, errNoLocation
+	case kind != "location":
+		return nil, noTracker(edge.BadField("_type", "this is no message of OwnTracks, whose _type is location, say; other apps can send to /v1/fixes"))
+	}
+	raw, bad := trackerRaw(message, now)
+	if bad != nil {
+		return nil, bad
+	}
+	fix, refused := wire.Checker{Now: now, SeqRequired: true}.Fix(&raw)
+	if refused != nil {
+		if name, ok := trackerNames[refused.Field]; ok {
+			refused.Message = strings.Replace(refused.Message, refused.Field, name, 1)
+			refused.Field = name
+		}
+		return nil, refused
+	}
+	device := presence.DeviceCalled(topicDevice(jsonText(message["topic"])))
+	b := &presence.Batch{Device: device, Fixes: []presence.Fix{fix}, Rests: trackerRests(message, &fix, now), Every: trackerEvery}
+	if mode, _, _ := jsonNumber(message["m"]); mode == movesMode {
+		b.Every = 0
+	}
+	return b, nil
+}
+
+// trackerRests is when the app said that the phone still is where fix says: of a
+// phone at rest comes a ping with the last known position, however old. 0 = fix is
+// new itself.
+func trackerRests(message map[string]jsontext.Value, fix *presence.Fix, now presence.Millis) presence.Millis {
+	ping := jsonText(message["t"]) == "p"
+	created, _, _ := jsonNumber(message["created_at"])
+	if !(created > 0 && created <= maxTST) { // older apps do not say
+		if ping {
+			return now
+		}
+		return 0
+	}
+	said := min(presence.Millis(created)*1000, now)
+	if ping || said-fix.TS >= lastKnown {
+		return said
+	}
+	return 0
+}
+
+// noTracker is p for a body that may be worth keeping, but not for Kith: the apps
+// that read statuses take 422 for that.
+func noTracker(p *edge.Problem) *edge.Problem {
+	p.Status, p.Title = http.StatusUnprocessableEntity, http.StatusText(http.StatusUnprocessableEntity)
+	return p
+}
+
+// trackerNames are the names that OwnTracks has for members of a fix.
+var trackerNames = map[string]string{"lng": "lon", "ts": "tst", "seq": "tst", "speed": "vel", "heading": "cog", "battery": "batt"}
+
+// trackerRaw makes seq of the time and the place, so that a message sent again is the same
+// fix again, and two of one second are two.
+func trackerRaw(message map[string]jsontext.Value, now presence.Millis) (wire.RawFix, *wire.Error) {
+	var raw wire.RawFix
+	number := func(name string, field wire.FixField, into *float64, scale float64) {
+		v, there, ok := jsonNumber(message[name])
+		if !there {
+			return
+		}
+		if !ok {
+			raw.Bad |= field & (wire.FixLat | wire.FixLng | wire.FixTS) // what else is no number is left out
+			return
+		}
+		*into = v * scale
+		raw.Has |= field
+	}
+	number("lat", wire.FixLat, &raw.Lat, 1)
+	number("lon", wire.FixLng, &raw.Lng, 1)
+	number("tst", wire.FixTS, &raw.TS, 1000)
+	number("acc", wire.FixAcc, &raw.Acc, 1)
+	number("alt", wire.FixAlt, &raw.Alt, 1)
+	number("vel", wire.FixSpeed, &raw.Speed, 1/3.6)
+	number("cog", wire.FixHeading, &raw.Heading, 1)
+	number("batt", wire.FixBattery, &raw.Battery, 0.01)
+	raw.Seq, raw.Has = uint64(now), raw.Has|wire.FixSeq
+	if raw.Has&wire.FixTS == 0 {
+		return raw, nil
+	}
+	tst := math.Floor(raw.TS / 1000)
+	if !(tst >= float64(wire.MinTime/1000) && tst <= maxTST) {
+		return raw, wire.NewError(wire.BadTime, "tst", "tst is the time of the position in unix seconds")
+	}
+	if created, _, _ := jsonNumber(message["created_at"]); created-tst >= gpsWeeks-day {
+		tst += gpsWeeks
+	}
+	place := fnv.New32a()
+	_ = binary.Write(place, binary.LittleEndian, [2]float64{raw.Lat, raw.Lng}) // a hash takes all
+	raw.TS, raw.Seq = tst*1000, uint64(tst)*1000+uint64(place.Sum32()%1000)
+	return raw, nil
+}
+
+// jsonNumber reads a JSON number; null is as good as absent. What no float64 can
+// hold becomes infinite, which the checker refuses.
+func jsonNumber(v jsontext.Value) (n float64, there, ok bool) {
+	if len(v) == 0 || v.Kind() == jsontext.KindNull {
+		return 0, false, false
+	}
+	if v.Kind() != jsontext.KindNumber {
+		return 0, true, false
+	}
+	n, _ = strconv.ParseFloat(string(v), 64)
+	return n, true, true
+}
+
+// jsonText is what a JSON string says; "" for anything else.
+func jsonText(v jsontext.Value) string {
+	var s string
+	if len(v) == 0 || v.Kind() != jsontext.KindString || json.Unmarshal(v, &s) != nil {
+		return ""
+	}
+	return s
+}
+
+// topicDevice is the device of owntracks/USER/DEVICE.
+func topicDevice(topic string) string {
+	parts := strings.Split(topic, "/")
+	if len(parts) < 3 {
+		return ""
+	}
+	return parts[2]
+}
+
+// trackerFriend is a friend's position as an OwnTracks app shows it.
+type trackerFriend struct {
+	Type  string `json:"_type"`
+	TID   string `json:"tid"`
+	Topic string `json:"topic"`
+	Lat   degree `json:"lat"`
+	Lon   degree `json:"lon"`
+	TST   int64  `json:"tst"`
+	Acc   *int64 `json:"acc,omitempty"`
+	Vel   *int64 `json:"vel,omitempty"`
+	Cog   *int64 `json:"cog,omitempty"`
+	Batt  *int64 `json:"batt,omitempty"`
+}
+
+// trackerCard gives a friend's name.
+type trackerCard struct {
+	Type string `json:"_type"`
+	TID  string `json:"tid"`
+	Name string `json:"name"`
+}
+
+// degree is written without an exponent, which one of the apps cannot read.
+type degree float64
+
+func (d degree) MarshalJSON() ([]byte, error) { return []byte(degrees(float64(d))), nil }
+
+// trackerAnswer is the view for an OwnTracks app: a location and a card for each
+// friend who has a card.
+func trackerAnswer(near []presence.Near, cards map[presence.PublicID]trackerCard) []byte {
+	near = slices.Clone(near)
+	slices.SortFunc(near, func(a, b presence.Near) int {
+		return strings.Compare(string(a.Position.User), string(b.Position.User))
+	})
+	list := make([]any, 0, 2*len(near))
+	for _, n := range near {
+		f := n.Position
+		card, ok := cards[f.User]
+		if !ok {
+			continue
+		}
+		lat, lng := f.At.Degrees()
+		accuracy := f.Accuracy
+		if f.Precision == presence.Area { // the app would show a point where nobody is
+			accuracy = float32(presence.AreaGrid.Reach())
+		}
+		list = append(list, trackerFriend{
+			Type: "location", TID: card.TID, Topic: "owntracks/" + string(f.User) + "/kith",
+			Lat: degree(lat), Lon: degree(lng), TST: int64(f.TS / 1000),
+			Acc: whole(accuracy, 1), Vel: whole(f.Speed, 3.6), Cog: whole(f.Heading, 1), Batt: whole(f.Battery, 100),
+		}, card)
+	}
+	return mustJSON(list)
+}
+
+func whole(v float32, scale float64) *int64 {
+	if !presence.IsSet(v) {
+		return nil
+	}
+	n := int64(math.Round(float64(v) * scale))
+	return &n
+}

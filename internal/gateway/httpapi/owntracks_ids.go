@@ -1,0 +1,100 @@
+package httpapi
+
+import (
+	"context"
+	"hash/fnv"
+	"slices"
+	"strconv"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// TrackerIDs stores the tid that each friend has in a viewer's OwnTracks app. In HTTP mode
+// both apps identify a friend by the tid alone, so it must never change or be shared.
+type TrackerIDs interface {
+	TrackerIDs(ctx context.Context, viewer presence.UserID) (map[presence.PublicID]string, error)
+	// AddTrackerIDs skips friends who have a tid, and tids that are in use.
+	AddTrackerIDs(ctx context.Context, viewer presence.UserID, ids map[presence.PublicID]string) error
+}
+
+// trackerCards returns the cards of the friends near. A friend whose new tid was taken by
+// a concurrent request has none until the next request.
+func (p *publicAPI) trackerCards(ctx context.Context, near []presence.Near) (map[presence.PublicID]trackerCard, error) {
+	cards := make(map[presence.PublicID]trackerCard, len(near))
+	if len(near) == 0 {
+		return cards, nil
+	}
+	users := make([]presence.PublicID, len(near))
+	for i := range near {
+		users[i] = near[i].Position.User
+	}
+	slices.Sort(users)
+	ids, err := assignTrackerIDs(ctx, p.ports.TrackerIDs, callerOf(ctx).id, users)
+	if err != nil {
+		return nil, err
+	}
+	for _, user := range users {
+		if tid, ok := ids[user]; ok {
+			cards[user] = trackerCard{Type: "card", TID: tid, Name: string(user)}
+		}
+	}
+	people, err := p.ports.Accounts.Cards(ctx, users)
+	for _, person := range people {
+		if card, ok := cards[person.User]; ok && person.Card.Name != "" {
+			card.Name = person.Card.Name
+			cards[person.User] = card
+		}
+	}
+	return cards, err
+}
+
+func assignTrackerIDs(ctx context.Context, db TrackerIDs, viewer presence.UserID, users []presence.PublicID) (map[presence.PublicID]string, error) {
+	if db == nil {
+		return missingTrackerIDs(nil, users), nil
+	}
+	ids, err := db.TrackerIDs(ctx, viewer)
+	if err != nil {
+		return nil, err
+	}
+	missing := missingTrackerIDs(ids, users)
+	if len(missing) == 0 {
+		return ids, nil
+	}
+	if err := db.AddTrackerIDs(ctx, viewer, missing); err != nil {
+		return nil, err
+	}
+	return db.TrackerIDs(ctx, viewer)
+}
+
+// missingTrackerIDs chooses a free tid for each of users who has none in ids.
+func missingTrackerIDs(ids map[presence.PublicID]string, users []presence.PublicID) map[presence.PublicID]string {
+	taken := make(map[string]bool, len(ids))
+	for _, tid := range ids {
+		taken[tid] = true
+	}
+	missing := map[presence.PublicID]string{}
+	for _, user := range users {
+		if ids[user] == "" {
+			missing[user] = trackerID(user, taken)
+		}
+	}
+	return missing
+}
+
+// trackerID takes a free tid: the last two characters of the id, as the apps choose
+// theirs, else another pair. Once all pairs are in use, tids get longer.
+func trackerID(user presence.PublicID, taken map[string]bool) string {
+	const base, pairs = 36, 36 * 36
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(user))
+	tid := string(user[max(0, len(user)-2):])
+	for i := uint64(0); taken[tid]; i++ {
+		if i < pairs {
+			tid = strconv.FormatUint(pairs+(uint64(h.Sum32())+i)%pairs, base)[1:] // zero-padded
+		} else {
+			tid = strconv.FormatUint(i, base)
+		}
+	}
+	taken[tid] = true
+	return tid
+}

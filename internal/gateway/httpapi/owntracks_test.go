@@ -1,0 +1,308 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+func (b *bench) track(body string, headers ...string) *http.Response {
+	return b.callAs("tracker", "POST", "/owntracks", body, headers...)
+}
+
+func TestHT1_OwnTracksLocation(t *testing.T) {
+	b := newBench(t, nil)
+	message := `{"_type":"location","BSSID":"x","acc":12,"alt":40,"batt":87,"bs":1,"cog":270,"conn":"w","created_at":1799999991,
+		"lat":51.5,"lon":-0.12,"m":1,"t":"p","tid":"nn","topic":"owntracks/ann/pixel","tst":1799999990,"vac":3,"vel":36,"inregions":["home"]}`
+	for range 3 { // the apps send again what they do not know to have arrived
+		require.Equal(t, 200, b.track(message).StatusCode)
+	}
+	rows := b.history[b.id("ann")]
+	require.Len(t, rows, 1)
+	require.EqualValues(t, "pixel", rows[0].Device)
+	f := rows[0].Fix
+	require.Equal(t, point(t, 51.5, -0.12), f.At)
+	require.EqualValues(t, 1_799_999_990_000, f.TS)
+	require.InDelta(t, 10, f.Speed, 1e-5, "vel is in km/h")
+	require.InDelta(t, 0.87, f.Battery, 1e-6, "batt is in percent")
+	require.EqualValues(t, 270, f.Heading)
+	require.EqualValues(t, 12, f.Accuracy)
+	require.EqualValues(t, 40, f.Altitude)
+
+	require.Equal(t, 200, b.track(`{"_type":"location","lat":51.6,"lon":-0.12,"tst":1799999990,"topic":"owntracks/ann/pixel"}`).StatusCode)
+	require.Len(t, b.history[b.id("ann")], 2, "V20: two of one second")
+}
+
+func TestOwnTracksDevice(t *testing.T) {
+	for name, tt := range map[string]struct{ topic, header, want string }{
+		"neither":         {"", "", "default"},
+		"topic":           {"owntracks/ann/pixel", "", "pixel"},
+		"header":          {"", "iphone", "iphone"},
+		"both":            {"owntracks/ann/pixel", "iphone", "iphone"},
+		"short topic":     {"owntracks/ann", "", "default"},
+		"long topic":      {"owntracks/ann/pixel/event", "", "pixel"},
+		"topic, no name":  {"owntracks/ann/", "", "default"},
+		"topic, any name": {"owntracks/ann/é", "", "é"},
+		"any header":      {"owntracks/ann/pixel", "é", "é"},
+		"long header":     {"", strings.Repeat("d", 65), "phone-49eee50bcf3d9973"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, nil)
+			message, _ := json.Marshal(map[string]any{"_type": "location", "lat": 1, "lon": 2, "tst": 1799999990, "topic": tt.topic})
+			got := b.track(string(message), "X-Limit-D", tt.header)
+			require.Equal(t, 200, got.StatusCode)
+			require.EqualValues(t, tt.want, b.history[b.id("ann")][0].Device)
+		})
+	}
+}
+
+func TestOwnTracksOtherMessages(t *testing.T) {
+	b := newBench(t, nil)
+	for _, message := range []string{
+		``, `{"_type":"transition","lat":1,"lon":2,"tst":1799999990}`, `{"_type":"waypoints","waypoints":[]}`, `{"_type":"lwt","tst":1}`,
+		`{"_type":"encrypted","data":"AAAA"}`, `{"_type":"card","name":"x","face":"` + strings.Repeat("A", 500_000) + `"}`,
+	} {
+		r := newRequest("POST", "/owntracks", message)
+		r.SetBasicAuth("", b.token("ann"))
+		w := b.serve(r)
+		require.Equal(t, 200, w.Code, message)
+		require.Equal(t, "[]", w.Body.String())
+		require.Equal(t, "application/json", w.Header().Get("Content-Type"))
+	}
+	require.Zero(t, b.reports)
+}
+
+// TestHT9_OwnTracksRefusedForGood: the Android app would send a location that gets
+// no 2xx for ever, and nothing after it.
+func TestHT9_OwnTracksRefusedForGood(t *testing.T) {
+	b := newBench(t, nil)
+	for members, want := range map[string]string{
+		`"lat":91,"lon":2,"tst":1799999990`:    "bad_coordinate lat",
+		`"lat":1,"lon":181,"tst":1799999990`:   "bad_coordinate lon",
+		`"lat":1e999,"lon":1,"tst":1799999990`: "bad_coordinate lat",
+		`"lon":2,"tst":1799999990`:             "bad_field lat",
+		`"lat":1,"tst":1799999990`:             "bad_field lon",
+		`"lat":"1","lon":2,"tst":1799999990`:   "bad_field lat",
+		`"lat":1,"lon":[2],"tst":1799999990`:   "bad_field lon",
+		`"lat":1,"lon":2,"tst":1799999990000`:  "bad_time tst",
+		`"lat":1,"lon":2,"tst":99999999`:       "bad_time tst",
+		`"lat":1,"lon":2,"tst":-1`:             "bad_time tst",
+		`"lat":1,"lon":2,"tst":1e999`:          "bad_time tst",
+		`"lat":1,"lon":2,"tst":1800086401`:     "bad_time tst",
+		`"lat":1,"lon":2,"tst":"now"`:          "bad_field tst",
+	} {
+		r := newRequest("POST", "/owntracks", `{"_type":"location",`+members+`}`)
+		r.SetBasicAuth("", b.token("ann"))
+		code := strings.Fields(want)[0]
+		before := refusedOf(t, b, code)
+		var w *httptest.ResponseRecorder
+		note := traced(b, func() { w = b.serve(r) })[0]
+		require.Equal(t, 200, w.Code, members)
+		require.Equal(t, "[]", w.Body.String())
+		require.Equal(t, before+1, refusedOf(t, b, code), "counted")
+		require.Equal(t, "owntracks "+want, note.Type+" "+note.Note, "shown")
+	}
+	require.Zero(t, b.reports)
+}
+
+// traced returns what a trace of ann notes while do runs.
+func traced(b *bench, do func()) []socket.TraceNote {
+	w, r := httptest.NewRecorder(), newRequest("GET", "/", "")
+	r.SetPathValue("user", "ann")
+	socket.TraceHandler(duringLook{do: do}, b.hub)(w, r)
+	return body[socket.TraceBody](b.t, w, 200).Messages
+}
+
+type duringLook struct {
+	ports.Inspector
+	do func()
+}
+
+func (d duringLook) Look(context.Context, presence.PublicID) (ports.UserLook, error) {
+	d.do()
+	return ports.UserLook{}, nil
+}
+
+// refusedOf is how many fixes were refused with a code.
+func refusedOf(t *testing.T, b *bench, code string) float64 {
+	families, err := b.reg.Gather()
+	require.NoError(t, err)
+	for _, f := range families {
+		for _, m := range f.Metric {
+			if f.GetName() == "kith_refused_fixes_total" && m.Label[0].GetValue() == code {
+				return m.Counter.GetValue()
+			}
+		}
+	}
+	t.Fatalf("there is no code %s", code)
+	return 0
+}
+
+// TestHT9_WhatIsNoOwnTracksMessageIsNotTaken: an app deletes its copy of what is
+// answered with 200.
+func TestHT9_WhatIsNoOwnTracksMessageIsNotTaken(t *testing.T) {
+	b := newBench(t, nil)
+	for _, other := range []string{
+		`{}`, `{"_type":7}`, `{"_type":null}`, `{"_type":"position","lat":1,"lon":2}`, `{"lat":1,"lon":2,"tst":1799999990}`,
+		`{"locations":[{"type":"Feature","geometry":{"type":"Point","coordinates":[2,1]}}]}`,
+		`[]`, `null`, `7`, `{`, `{"_type":"location","lat":NaN}`, strings.Repeat(`{"a":`, 12_000),
+	} {
+		r := newRequest("POST", "/owntracks", other)
+		r.SetBasicAuth("", b.token("ann"))
+		w := b.serve(r)
+		require.Equal(t, http.StatusUnprocessableEntity, w.Code, other)
+		require.Contains(t, w.Body.String(), `"detail":"`)
+	}
+	require.Equal(t, http.StatusRequestEntityTooLarge, b.track(`{"_type":"`+strings.Repeat("x", maxReportBody)+`"}`).StatusCode)
+	require.Equal(t, http.StatusUnsupportedMediaType, b.track(`{}`, "Content-Type", "text/plain").StatusCode)
+	require.Zero(t, b.reports)
+}
+
+func TestOwnTracksOddNamesCostNoPosition(t *testing.T) {
+	b := newBench(t, nil)
+	require.Equal(t, 200, b.track(`{"_type":"location","SSID":"caf`+"\xe9"+`","SSID":"x","lat":1,"lon":2,"tst":1799999990}`).StatusCode)
+	require.Equal(t, 200, b.track(`{"_type":"location","lat":1,"lon":2,"tst":1799999991,"vel":"f","batt":true,"acc":[],"alt":{},"cog":"90"}`).StatusCode)
+	require.Equal(t, 2, b.reports, "what is no measurement is left out")
+}
+
+// TestOwnTracksPings: owntracks/android#1928. A ping has the last known position.
+func TestOwnTracksPings(t *testing.T) {
+	for members, want := range map[string]presence.Batch{
+		`"tst":1799990000,"t":"p","created_at":1799999990`: {Rests: 1_799_999_990_000, Every: trackerEvery},
+		`"tst":1799990000,"t":"p"`:                         {Rests: edgetest.TrackerNow, Every: trackerEvery},
+		`"tst":1799990000,"t":"u","created_at":1799999990`: {Rests: 1_799_999_990_000, Every: trackerEvery},
+		`"tst":1799990000,"t":"p","created_at":1800005000`: {Rests: edgetest.TrackerNow, Every: trackerEvery},
+		`"tst":1799990000,"t":"u","created_at":1799990001`: {Every: trackerEvery},
+		`"tst":1799990000`:                                 {Every: trackerEvery},
+		`"tst":1799999990,"created_at":1799999990,"m":2`:   {},
+	} {
+		b, err := trackerFix([]byte(`{"_type":"location","lat":1,"lon":2,`+members+`}`), edgetest.TrackerNow)
+		require.NoError(t, err)
+		require.Equal(t, want, presence.Batch{Rests: b.Rests, Every: b.Every}, members)
+	}
+}
+
+// TestOwnTracksGPSWeeks: an old receiver is 1 024 weeks behind, its phone is not.
+func TestOwnTracksGPSWeeks(t *testing.T) {
+	for created, want := range map[string]presence.Millis{
+		`,"created_at":1799999995`: 1_799_999_990_000,
+		`,"created_at":"x"`:        1_180_684_790_000,
+		``:                         1_180_684_790_000,
+	} {
+		b, err := trackerFix([]byte(`{"_type":"location","lat":1,"lon":2,"tst":1180684790`+created+`}`), edgetest.TrackerNow)
+		require.NoError(t, err)
+		require.Equal(t, want, b.Fixes[0].TS)
+	}
+}
+
+// TestHT9_ABacklogSentOneByOne is a phone that was offline for hours.
+func TestHT9_ABacklogSentOneByOne(t *testing.T) {
+	b := newBench(t, nil)
+	send := func(n int) *http.Response {
+		return b.track(fmt.Sprintf(`{"_type":"location","lat":1,"lon":2,"tst":%d}`, 1_799_900_000+n))
+	}
+	for n := range 2000 {
+		require.Equal(t, 200, send(n).StatusCode)
+	}
+	full := send(2000)
+	require.Equal(t, http.StatusServiceUnavailable, full.StatusCode, "iOS keeps what gets 5xx, and deletes what gets 429")
+	require.Equal(t, "1", full.Header.Get("Retry-After"))
+	b.now = b.now.Add(time.Second)
+	require.Equal(t, 200, send(2000).StatusCode)
+	require.Len(t, b.history[b.id("ann")], 2001)
+	require.Equal(t, 200, b.call("ann", "GET", "/v1/nearby", "").Code, "reports cost no other calls")
+}
+
+func TestOwnTracksWithoutTimeIsNow(t *testing.T) {
+	b, err := trackerFix([]byte(`{"_type":"location","lat":1,"lon":2,"tst":null,"vel":-1,"cog":-1,"acc":0,"batt":-1}`), edgetest.TrackerNow)
+	require.NoError(t, err)
+	f := b.Fixes[0]
+	require.Equal(t, edgetest.TrackerNow, f.TS)
+	require.EqualValues(t, edgetest.TrackerNow, f.Seq)
+	for _, v := range []float32{f.Speed, f.Heading, f.Accuracy, f.Battery} {
+		require.False(t, presence.IsSet(v), "what the apps send for unknown is unknown")
+	}
+}
+
+func TestOwnTracksAnswersWithFriends(t *testing.T) {
+	b := newBench(t, nil)
+	u := presence.Unset()
+	b.near[b.id("ann")] = []presence.Near{
+		{Position: &presence.Position{User: "bob", At: point(t, 51.6, -0.0000001), TS: 1_799_999_980_999, Accuracy: 12.4, Speed: 10, Heading: 90, Battery: 0.455}},
+		{Position: &presence.Position{User: "a", At: point(t, 1, 2), TS: 1_799_999_981_000, Accuracy: u, Speed: u, Heading: u, Battery: u}},
+		{Position: &presence.Position{User: "cy", At: point(t, 3, 4), TS: 1_799_999_700_000, Accuracy: u, Speed: u, Heading: u, Battery: u, Precision: presence.Area}},
+	}
+	r := newRequest("POST", "/owntracks", `{"_type":"location","lat":51.5,"lon":-0.12,"tst":1799999990}`)
+	r.SetBasicAuth("", b.token("ann"))
+	w := b.serve(r)
+	require.Equal(t, 200, w.Code)
+	require.JSONEq(t, `[
+		{"_type":"location","tid":"a","topic":"owntracks/a/kith","lat":1,"lon":2,"tst":1799999981},
+		{"_type":"card","tid":"a","name":"a"},
+		{"_type":"location","tid":"ob","topic":"owntracks/bob/kith","lat":51.6,"lon":-0.0000001,"tst":1799999980,"acc":12,"vel":36,"cog":90,"batt":46},
+		{"_type":"card","tid":"ob","name":"bob"},
+		{"_type":"location","tid":"cy","topic":"owntracks/cy/kith","lat":3,"lon":4,"tst":1799999700,"acc":1027},
+		{"_type":"card","tid":"cy","name":"cy"}]`, w.Body.String())
+	require.NotContains(t, w.Body.String(), "e-07")
+}
+
+func TestTrackerIDsAreDifferentAndLast(t *testing.T) {
+	taken := map[string]bool{}
+	for i := range 400 {
+		tid := trackerID(presence.PublicID(fmt.Sprintf("friend%03d", i)), taken)
+		require.Len(t, tid, 2)
+	}
+	require.Len(t, taken, 400, "all different")
+	require.Equal(t, "99", trackerID("friend399", map[string]bool{}))
+	require.Equal(t, trackerID("friend399", map[string]bool{"99": true}), trackerID("friend399", map[string]bool{"99": true}))
+	for i := range 2000 { // more than there are pairs
+		trackerID(presence.PublicID(fmt.Sprintf("more%04d", i)), taken)
+	}
+	require.Len(t, taken, 2400, "still all different")
+}
+
+func FuzzOwnTracks(f *testing.F) {
+	f.Add([]byte(`{"_type":"location","lat":51.5,"lon":-0.12,"tst":1799999990,"acc":5,"vel":3,"cog":359,"batt":100,"topic":"owntracks/a/b"}`))
+	f.Add([]byte(`{"_type":"lwt"}`))
+	f.Add([]byte(`{"_type":"location","lat":1e400,"lon":null,"tst":"x"}`))
+	f.Add([]byte(``))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		b, err := trackerFix(body, edgetest.TrackerNow)
+		if err != nil {
+			switch err := err.(type) {
+			case *edge.Problem:
+				require.Equal(t, http.StatusUnprocessableEntity, err.Status)
+				require.NotEmpty(t, err.Detail)
+			case *wire.Error:
+				require.NotEmpty(t, err.Field)
+				require.False(t, err.Temporary)
+			default:
+				require.ErrorIs(t, err, errNoLocation)
+			}
+			return
+		}
+		fix := b.Fixes[0]
+		require.True(t, fix.At.Valid())
+		require.LessOrEqual(t, b.Rests, edgetest.TrackerNow)
+		require.GreaterOrEqual(t, b.Rests, presence.Millis(0))
+		require.LessOrEqual(t, fix.TS, edgetest.TrackerNow+60_000)
+		require.Positive(t, fix.Seq)
+		_, err = presence.ParseDeviceID(string(b.Device))
+		require.NoError(t, err)
+		require.True(t, json.Valid(trackerAnswer([]presence.Near{{Position: &presence.Position{User: "bob", At: fix.At, Accuracy: fix.Accuracy, Speed: fix.Speed, Heading: fix.Heading, Battery: fix.Battery}}}, map[presence.PublicID]trackerCard{"bob": {TID: "ob"}})))
+	})
+}

@@ -1,0 +1,266 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// RoomBody is a room.
+type RoomBody struct {
+	Room     presence.RoomID   `json:"room" example:"ride"`
+	Name     string            `json:"name,omitempty" example:"Sunday ride"`
+	Owner    presence.PublicID `json:"owner,omitempty" example:"ann" doc:"Absent = nobody: all members have left"`
+	Role     string            `json:"role,omitempty" enum:"owner,member,guest" doc:"Of the user who asks"`
+	Open     bool              `json:"open" doc:"Who knows the id may join"`
+	Capacity int               `json:"capacity" doc:"How many may be there at a time"`
+	Created  presence.Millis   `json:"created" doc:"Unix milliseconds"`
+	Until    presence.Millis   `json:"until" doc:"Unix milliseconds of its end"`
+	Peers    int               `json:"peers" doc:"How many are there now"`
+	Pins     []PinBody         `json:"pins" doc:"Points that belong to the room, a meeting point for instance"`
+}
+
+// PinBody is a point that belongs to a room.
+type PinBody struct {
+	Key  string  `json:"key"`
+	Lat  float64 `json:"lat"`
+	Lng  float64 `json:"lng"`
+	Name string  `json:"name,omitempty"`
+}
+
+// RoomPutBody says what a room is to be.
+type RoomPutBody struct {
+	Owner    *string          `json:"owner,omitempty" example:"ann" doc:"Who owns a new room: with an API key only, which has to say it"`
+	Name     *string          `json:"name,omitempty" doc:"At most 64 characters"`
+	Open     *bool            `json:"open,omitempty" doc:"Whether who knows the id may join; of a new room by default true"`
+	Capacity *int             `json:"capacity,omitempty" doc:"2 to 1 000, by default 100"`
+	Until    *presence.Millis `json:"until,omitempty" doc:"Unix milliseconds of its end, at most 30 days ahead; by default in 24 hours"`
+}
+
+// InviteBody is an invite to be made.
+type InviteBody struct {
+	Role  string          `json:"role,omitempty" enum:"member,guest" doc:"Of users who come into a room that is not open; by default guest"`
+	Until presence.Millis `json:"until,omitempty" doc:"Unix milliseconds; absent = until the room ends"`
+	Uses  int             `json:"uses,omitempty" doc:"Absent = as many as come"`
+}
+
+// InvitedBody is a new invite.
+type InvitedBody struct {
+	Invite string `json:"invite"`
+	URL    string `json:"url" doc:"Opens the map page in the room"`
+}
+
+// RoomsBody is a page of rooms.
+type RoomsBody struct {
+	Rooms []RoomBody `json:"rooms"`
+	Next  string     `json:"next,omitempty" doc:"The cursor of the next page; absent = this was the last"`
+}
+
+// RoomPath names a room in a path.
+type RoomPath struct {
+	Room string `path:"room" example:"ride" doc:"1 to 64 characters of A-Z a-z 0-9 . _ ~ @ -"`
+}
+
+var needsEither = []map[string][]string{needsUser[0], needsKey[0]}
+
+const roomBytes = 8 << 10 // more than any body of these calls takes
+
+func (p *publicAPI) registerRooms() {
+	call := func(id, method, path, summary string) huma.Operation {
+		return huma.Operation{
+			OperationID: id, Method: method, Path: path, Summary: summary,
+			Tags: []string{"rooms"}, Security: needsEither, Middlewares: huma.Middlewares{p.asEither},
+		}
+	}
+	withBody := func(op huma.Operation) huma.Operation {
+		op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(roomBytes), bodyWithin
+		op.Middlewares = append(op.Middlewares, jsonBody)
+		return op
+	}
+	op := withBody(call("put-room", http.MethodPut, "/v1/rooms/{room}", "Open a room, or change it"))
+	op.Description = "The user of the token owns the room; an API key names an owner. What is absent of a room that is there stays as it is."
+	body := schemaFor[RoomBody](p.api)
+	op.Responses = map[string]*huma.Response{
+		"200":     answer("The room was there already", "application/json", body),
+		"201":     answer("The room is new", "application/json", body),
+		"default": p.errorsOf(),
+	}
+	huma.Register(p.api, op, p.putRoom)
+	huma.Register(p.api, call("get-room", http.MethodGet, "/v1/rooms/{room}", "Read a room"), p.getRoom)
+	huma.Register(p.api, call("close-room", http.MethodDelete, "/v1/rooms/{room}", "End a room"), p.closeRoom)
+	op = withBody(call("invite-to-room", http.MethodPost, "/v1/rooms/{room}/invites", "Make an invite to a room"))
+	op.DefaultStatus = http.StatusCreated
+	huma.Register(p.api, op, p.inviteToRoom)
+	huma.Register(p.api, call("list-rooms", http.MethodGet, "/v1/rooms", "My rooms; with an API key, all"), p.listRooms)
+}
+
+// keeper returns who keeps rooms here, and the room that is meant.
+func (p *publicAPI) keeper(path *RoomPath) (ports.RoomKeeper, presence.RoomID, error) {
+	id, err := presence.ParseRoomID(path.Room)
+	if err != nil {
+		return nil, "", edge.BadField("room", "room: %v", err)
+	}
+	if p.ports.Rooms == nil {
+		return nil, "", p.fail(ports.ErrNoRooms)
+	}
+	return p.ports.Rooms, id, nil
+}
+
+// failRoom is fail for calls about rooms.
+func (p *publicAPI) failRoom(err error) *edge.Problem {
+	if e := edge.PortError(err); e.Code == wire.TooMany { // not 429: waiting does not help
+		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user owns at most %d rooms and is in at most %d, and a room has at most %d invites", presence.MaxRooms, presence.MaxRooms, presence.MaxInvites)
+	}
+	return p.fail(err)
+}
+
+type putRoomInput struct {
+	RoomPath
+	Body *RoomPutBody
+}
+
+type putRoomOutput struct {
+	Status int
+	Body   RoomBody
+}
+
+func (p *publicAPI) putRoom(ctx context.Context, in *putRoomInput) (*putRoomOutput, error) {
+	rooms, id, err := p.keeper(&in.RoomPath)
+	if err != nil {
+		return nil, err
+	}
+	by := callerOf(ctx).id
+	put, err := in.Body.room(by)
+	if err != nil {
+		return nil, err
+	}
+	info, created, err := rooms.PutRoom(ctx, by, id, put)
+	if err != nil {
+		return nil, p.failRoom(err)
+	}
+	status := http.StatusOK
+	if created {
+		status = http.StatusCreated
+	}
+	return &putRoomOutput{Status: status, Body: roomBody(&info, by)}, nil
+}
+
+func (b *RoomPutBody) room(by presence.UserID) (put ports.RoomPut, err error) {
+	if b == nil {
+		return put, nil
+	}
+	put = ports.RoomPut{Open: b.Open, Capacity: b.Capacity, Until: b.Until}
+	if b.Name != nil {
+		name, bad := wire.RoomName(*b.Name)
+		if bad != nil {
+			return put, edge.WireProblem(bad)
+		}
+		put.Name = &name
+	}
+	if c := b.Capacity; c != nil && (*c < presence.MinCapacity || *c > presence.MaxCapacity) {
+		return put, edge.BadField("capacity", "capacity is from %d to %d", presence.MinCapacity, presence.MaxCapacity)
+	}
+	if b.Until != nil && *b.Until < wire.MinTime {
+		return put, edge.WireProblem(wire.NewError(wire.BadTime, "until", "until is no time of these days; send unix milliseconds."))
+	}
+	if b.Owner == nil {
+		return put, nil
+	}
+	if by != 0 {
+		return put, edge.BadField("owner", "owner is for API keys; the user of the token owns the room")
+	}
+	put.Owner, err = parseUser("owner", *b.Owner)
+	return put, err
+}
+
+func roomBody(r *ports.RoomInfo, by presence.UserID) RoomBody {
+	b := RoomBody{
+		Room: r.Room.ID, Name: r.Room.Name, Owner: r.Owner, Open: r.Room.Open, Capacity: r.Room.Capacity,
+		Created: r.Room.Created, Until: r.Room.Until, Peers: r.Peers, Pins: make([]PinBody, len(r.Room.Spots)),
+	}
+	if by != 0 {
+		b.Role = r.Role.String()
+	}
+	for i, s := range r.Room.Spots {
+		lat, lng := s.At.Degrees()
+		b.Pins[i] = PinBody{Key: s.Key, Lat: lat, Lng: lng, Name: s.Name}
+	}
+	return b
+}
+
+func (p *publicAPI) getRoom(ctx context.Context, in *RoomPath) (*struct{ Body RoomBody }, error) {
+	rooms, id, err := p.keeper(in)
+	if err != nil {
+		return nil, err
+	}
+	by := callerOf(ctx).id
+	info, err := rooms.Room(ctx, by, id)
+	if err != nil {
+		return nil, p.failRoom(err)
+	}
+	return &struct{ Body RoomBody }{roomBody(&info, by)}, nil
+}
+
+func (p *publicAPI) closeRoom(ctx context.Context, in *RoomPath) (*struct{}, error) {
+	rooms, id, err := p.keeper(in)
+	if err != nil {
+		return nil, err
+	}
+	if err := rooms.CloseRoom(ctx, callerOf(ctx).id, id); err != nil {
+		return nil, p.failRoom(err)
+	}
+	return nil, nil
+}
+
+type inviteInput struct {
+	RoomPath
+	Body *InviteBody
+}
+
+func (p *publicAPI) inviteToRoom(ctx context.Context, in *inviteInput) (*struct{ Body InvitedBody }, error) {
+	rooms, id, err := p.keeper(&in.RoomPath)
+	if err != nil {
+		return nil, err
+	}
+	var i ports.RoomInvite
+	if b := in.Body; b != nil {
+		if b.Uses < 0 || b.Uses > wire.MaxInviteUses {
+			return nil, edge.BadField("uses", "uses is from 1 to %d", wire.MaxInviteUses)
+		}
+		i = ports.RoomInvite{Until: b.Until, Uses: b.Uses}
+		if b.Role == presence.MemberRole.String() {
+			i.Role = presence.MemberRole
+		}
+	}
+	done, err := rooms.InviteTo(ctx, callerOf(ctx).id, id, i)
+	if err != nil {
+		return nil, p.failRoom(err)
+	}
+	return &struct{ Body InvitedBody }{InvitedBody{Invite: done.Invite, URL: done.URL}}, nil
+}
+
+type listRoomsInput struct {
+	Cursor string `query:"cursor" doc:"next of the page before"`
+}
+
+func (p *publicAPI) listRooms(ctx context.Context, in *listRoomsInput) (*struct{ Body RoomsBody }, error) {
+	if p.ports.Rooms == nil {
+		return nil, p.fail(ports.ErrNoRooms)
+	}
+	by := callerOf(ctx).id
+	all, next, err := p.ports.Rooms.ListRooms(ctx, by, in.Cursor)
+	if err != nil {
+		return nil, p.failRoom(err)
+	}
+	body := RoomsBody{Rooms: make([]RoomBody, len(all)), Next: next}
+	for i := range all {
+		body.Rooms[i] = roomBody(&all[i], by)
+	}
+	return &struct{ Body RoomsBody }{body}, nil
+}

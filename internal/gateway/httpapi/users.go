@@ -1,0 +1,202 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// ShareBody is how one user shares with another.
+type ShareBody struct {
+	Mode  string          `json:"mode" enum:"exact,area,none"`
+	Until presence.Millis `json:"until,omitempty" doc:"Unix milliseconds at which this ends; absent = it does not"`
+	Then  string          `json:"then,omitempty" enum:"exact,area,none" doc:"The mode from until on; of none without an end, what was shared before it, where absent = exact"`
+}
+
+func shareBody(s presence.Share) ShareBody {
+	b := ShareBody{Mode: s.Mode.String(), Until: s.Until}
+	if s.Until != 0 || s.Then != presence.Exact {
+		b.Then = s.Then.String()
+	}
+	return b
+}
+
+// UserBody is a user as the operator sees it.
+type UserBody struct {
+	User presence.PublicID `json:"user" example:"ann"`
+	CardBody
+	Created presence.Millis `json:"created" doc:"Unix milliseconds"`
+	Share   ShareBody       `json:"share" doc:"How the user shares with everyone"`
+}
+
+// PutBody answers the creation of a user.
+type PutBody struct {
+	User    presence.PublicID `json:"user" example:"ann"`
+	Created bool              `json:"created" doc:"Whether the user is new"`
+}
+
+// StatusBody is where a user stands.
+type StatusBody struct {
+	User     presence.PublicID `json:"user" example:"ann"`
+	State    string            `json:"state" enum:"live,idle,stale,offline"`
+	LastSeen presence.Millis   `json:"last_seen" doc:"Unix milliseconds; 0 = not known"`
+	Node     string            `json:"node" example:"n1" doc:"Empty when offline"`
+}
+
+// UserPath names a user in a path.
+type UserPath struct {
+	User string `path:"user" example:"ann" doc:"1 to 128 characters of A-Z a-z 0-9 . _ ~ @ | + : = ' -, percent-encoded"`
+}
+
+type putOutput struct {
+	Status int
+	Body   PutBody
+}
+
+type presenceOutput struct {
+	Partial string `header:"Kith-Partial" doc:"Nodes that did not answer, separated by commas; their users appear offline. Absent = the answer is complete"`
+	Body    []StatusBody
+}
+
+type presenceInput struct {
+	Body struct {
+		Users []string `json:"users" maxItems:"1000" doc:"Ids of users; those who do not exist are offline"`
+	}
+}
+
+func (p *publicAPI) registerUsers() {
+	op := p.operatorCall("put-user", http.MethodPut, "/v1/users/{user}", "Create a user, or change the name and the colour")
+	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(cardBytes), bodyWithin
+	op.Middlewares = append(op.Middlewares, jsonBody)
+	put := schemaFor[PutBody](p.api)
+	op.Responses = map[string]*huma.Response{
+		"200":     answer("The user was there already", "application/json", put),
+		"201":     answer("The user is new", "application/json", put),
+		"default": p.errorsOf(),
+	}
+	huma.Register(p.api, op, p.putUser)
+	huma.Register(p.api, p.operatorCall("get-user", http.MethodGet, "/v1/users/{user}", "Read a user"), p.getUser)
+	huma.Register(p.api, p.operatorCall("erase-user", http.MethodDelete, "/v1/users/{user}", "Erase a user with friendships and history"), p.eraseUser)
+	op = p.operatorCall("presence", http.MethodPost, "/v1/presence", "Where up to 1 000 users stand, in the order asked")
+	op.Middlewares = append(op.Middlewares, jsonBody)
+	op.MaxBodyBytes = bodyLimit(1 << 20) // 1 000 ids of 128 characters, each as \u0027 if the caller likes
+	op.BodyReadTimeout = bodyWithin
+	huma.Register(p.api, op, p.presence)
+}
+
+func (p *publicAPI) operatorCall(id, method, path, summary string) huma.Operation {
+	return huma.Operation{
+		OperationID: id, Method: method, Path: path, Summary: summary,
+		Tags: []string{"operator"}, Security: needsKey, Middlewares: huma.Middlewares{p.asOperator},
+	}
+}
+
+// bodyLimit makes huma, which refuses a body that reaches its limit, take one
+// of exactly n bytes.
+func bodyLimit(n int64) int64 { return n + 1 }
+
+func parseUser(field, s string) (presence.PublicID, error) {
+	id, err := presence.ParseExistingID(s)
+	if err != nil {
+		return "", edge.BadField(field, "%s: %v", field, err)
+	}
+	return id, nil
+}
+
+// existingUser is parseUser, but accepts a reserved id only if that user is stored.
+func (p *publicAPI) existingUser(ctx context.Context, field, s string) (presence.PublicID, error) {
+	id, err := parseUser(field, s)
+	if err != nil || !id.Reserved() {
+		return id, err
+	}
+	switch _, err := p.ports.Operator.GetUser(ctx, id); {
+	case errors.Is(err, ports.ErrNotFound):
+		return "", edge.BadField(field, "%s: %v", field, presence.ErrPublicID)
+	case err != nil:
+		return "", p.fail(err)
+	}
+	return id, nil
+}
+
+type putInput struct {
+	UserPath
+	Body *CardChangeBody
+}
+
+func (p *publicAPI) putUser(ctx context.Context, in *putInput) (*putOutput, error) {
+	user, err := p.existingUser(ctx, "user", in.User)
+	if err != nil {
+		return nil, err
+	}
+	var change presence.CardChange
+	if in.Body != nil {
+		if change, err = in.Body.change(); err != nil {
+			return nil, err
+		}
+	}
+	created, err := p.ports.Operator.PutUser(ctx, user, change)
+	if err != nil {
+		return nil, p.fail(err)
+	}
+	status := http.StatusOK
+	if created {
+		status = http.StatusCreated
+	}
+	return &putOutput{Status: status, Body: PutBody{User: user, Created: created}}, nil
+}
+
+func (p *publicAPI) getUser(ctx context.Context, in *UserPath) (*struct{ Body UserBody }, error) {
+	user, err := p.existingUser(ctx, "user", in.User)
+	if err != nil {
+		return nil, err
+	}
+	info, err := p.ports.Operator.GetUser(ctx, user)
+	if err != nil {
+		return nil, p.fail(err)
+	}
+	return &struct{ Body UserBody }{UserBody{User: info.User, CardBody: CardBody(info.Card), Created: info.Created, Share: shareBody(info.Share)}}, nil
+}
+
+func (p *publicAPI) eraseUser(ctx context.Context, in *UserPath) (*struct{}, error) {
+	user, err := p.existingUser(ctx, "user", in.User)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.ports.Operator.EraseUser(ctx, user); err != nil {
+		return nil, p.fail(err)
+	}
+	return nil, nil
+}
+
+func (p *publicAPI) presence(ctx context.Context, in *presenceInput) (*presenceOutput, error) {
+	users := make([]presence.PublicID, len(in.Body.Users))
+	for i, s := range in.Body.Users {
+		user, err := p.existingUser(ctx, fmt.Sprintf("users[%d]", i), s)
+		if err != nil {
+			return nil, err
+		}
+		users[i] = user
+	}
+	out := &presenceOutput{Body: make([]StatusBody, 0, len(users))}
+	if len(users) == 0 {
+		return out, nil
+	}
+	got, err := p.ports.Views.Presence(ctx, users)
+	if partial := (*ports.PartialError)(nil); errors.As(err, &partial) {
+		out.Partial = strings.Join(partial.Nodes, ", ")
+	} else if err != nil {
+		return nil, p.fail(err)
+	}
+	for _, s := range got {
+		out.Body = append(out.Body, StatusBody{User: s.User, State: s.State.String(), LastSeen: s.LastSeen, Node: s.Node})
+	}
+	return out, nil
+}

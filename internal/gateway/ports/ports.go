@@ -1,0 +1,317 @@
+package ports
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// The gateway's ports: what it needs of the rest, implemented in node and account.
+
+// Errors that ports return, wrapped or not; each has a code (see codes.go).
+var (
+	ErrNotFound    = errors.New("not found")
+	ErrConflict    = errors.New("conflict")
+	ErrTooMany     = errors.New("too many")
+	ErrUnavailable = errors.New("unavailable")
+	ErrForbidden   = errors.New("forbidden")
+	ErrSelf        = errors.New("that is the user itself")
+	ErrBadCursor   = errors.New("the cursor is not one that a query gave")
+)
+
+// Live is the presence of users on this node. No call of it waits for an actor,
+// but each may wait while the node is over its high-water mark: that is how the
+// node reads its sockets more slowly.
+type Live interface {
+	// Attach adds a connection. The answer comes as Hub.Welcome.
+	Attach(user presence.UserID, conn presence.ConnID, device presence.DeviceID, radius float32)
+	Detach(user presence.UserID, conn presence.ConnID)
+	// Report hands over fixes. All go to history, and the newest may move the user.
+	// Hub.Durable or Hub.Lost is called once, perhaps before Report returns.
+	Report(b *presence.Batch)
+	Rest(user presence.UserID, conn presence.ConnID, device presence.DeviceID)
+	SetRadius(user presence.UserID, radius float32)
+}
+
+// Status is where a user stands.
+type Status struct {
+	User     presence.PublicID
+	State    presence.State
+	LastSeen presence.Millis // 0 = not known
+	Node     string          // "" = offline
+}
+
+// Views answers questions about who is where.
+type Views interface {
+	// Nearby returns the user's view; empty if the user is not present.
+	Nearby(ctx context.Context, user presence.UserID) ([]presence.Near, error)
+	// Presence returns the status of each, in the same order. Users who do not
+	// exist are offline. With a *PartialError, so are the users of the nodes it names.
+	Presence(ctx context.Context, users []presence.PublicID) ([]Status, error)
+}
+
+// FriendOp is what one user does about another.
+type FriendOp string
+
+// The operations, as PROTOCOL.md names them.
+const (
+	OpRequest FriendOp = "request"
+	OpAccept  FriendOp = "accept"
+	OpDecline FriendOp = "decline"
+	OpRemove  FriendOp = "remove"
+	OpBlock   FriendOp = "block"
+	OpUnblock FriendOp = "unblock"
+)
+
+// Accounts is what a user may do about themselves and others.
+type Accounts interface {
+	// Login returns the inner id of a user with a valid token and the user's own
+	// settings, creating the user where the configuration says so; ErrNotFound,
+	// ErrUnavailable.
+	Login(ctx context.Context, user presence.PublicID) (presence.UserID, Self, error)
+	// Attached follows Login when the connection hears what changes. If the settings
+	// are not as told any more, the user's connections are told how they are.
+	Attached(ctx context.Context, user presence.UserID, told Self) error
+	// Cards returns how users are shown, of those who have a name or a colour, in any
+	// order.
+	Cards(ctx context.Context, users []presence.PublicID) ([]presence.Person, error)
+	SetCard(ctx context.Context, user presence.UserID, change presence.CardChange) error
+	Friend(ctx context.Context, user presence.UserID, op FriendOp, other presence.PublicID) error
+	// Share sets the mode towards one friend, or towards everyone (friend ""). then
+	// follows until; nil = as is usual (presence.NewShare).
+	Share(ctx context.Context, user presence.UserID, friend presence.PublicID, mode presence.Mode, until presence.Millis, then *presence.Mode) error
+	// Requests returns the friend requests that wait for an answer of this user.
+	Requests(ctx context.Context, user presence.UserID) ([]presence.Notice, error)
+	// Me returns the user's own settings and people, with a page of the friends.
+	Me(ctx context.Context, user presence.UserID, cursor string) (Me, error)
+	Erase(ctx context.Context, user presence.UserID) error
+}
+
+// Self is a user's own settings.
+type Self struct {
+	Share presence.Share // with everyone
+	Card  presence.Card
+}
+
+// Me is what a user may know of their own settings and people.
+type Me struct {
+	Self
+	Friends                  []MyFriend
+	Next                     string // the cursor of the next page of friends; "" = this was the last
+	Requests, Asked, Blocked []presence.Person
+	Devices                  []DeviceLook
+	Partial                  []string // nodes that did not answer; friends there appear offline
+}
+
+// MyFriend is a friend as a user may know them.
+type MyFriend struct {
+	User     presence.PublicID
+	Card     presence.Card
+	State    presence.State
+	LastSeen presence.Millis // 0 = not known
+	Share    presence.Share  // how the user shares with them
+}
+
+// UserInfo is a user as the operator sees it.
+type UserInfo struct {
+	User    presence.PublicID
+	Created presence.Millis
+	Self
+}
+
+// FriendInfo is one friendship as the operator sees it.
+type FriendInfo struct {
+	User  presence.PublicID
+	Share presence.Share // how the listed user's friend is shared with by the user asked about
+}
+
+// Operator is what an API key may do.
+type Operator interface {
+	// PutUser creates the user if there is none, and changes how the user is shown.
+	PutUser(ctx context.Context, user presence.PublicID, change presence.CardChange) (created bool, err error)
+	GetUser(ctx context.Context, user presence.PublicID) (UserInfo, error)
+	EraseUser(ctx context.Context, user presence.PublicID) error
+	// SetFriends makes or ends a friendship, both ways. ErrConflict: none is made
+	// while one of the two blocks the other.
+	SetFriends(ctx context.Context, a, b presence.PublicID, friends bool) error
+	Friends(ctx context.Context, user presence.PublicID) ([]FriendInfo, error)
+}
+
+// HistoryQuery asks for a page of fixes in time order.
+type HistoryQuery struct {
+	From, To presence.Millis // To 0 = until now
+	Limit    int
+	Cursor   string
+}
+
+// HistoryRow is one fix in history.
+type HistoryRow struct {
+	Device presence.DeviceID
+	Fix    presence.Fix
+}
+
+// Webhooks are the services that are sent events.
+type Webhooks interface {
+	// Resync has the present state sent to all of them. ErrNotFound: there are none.
+	Resync(ctx context.Context) error
+}
+
+// Histories reads what was recorded.
+type Histories interface {
+	// History returns a page and the cursor of the next ("" = no more).
+	History(ctx context.Context, user presence.PublicID, q HistoryQuery) ([]HistoryRow, string, error)
+}
+
+// Readiness says why the node should get no new clients.
+type Readiness interface {
+	// NotReady returns "", or "starting", "draining", Fenced, "store_down" or StoreFull.
+	NotReady() string
+}
+
+// StoreFull is why a node is not ready whose disk takes nothing more. Its users go on seeing
+// each other, so clients that come all the same are let in. Probes are told "store_down".
+const StoreFull = "store_full"
+
+// Fenced is why a node is not ready that Redis has not heard for too long. Its
+// rooms pause; friends go on, so whoever comes all the same is let in.
+const Fenced = "fenced"
+
+// Cluster is what the operator may ask and do about the nodes.
+type Cluster interface {
+	// Cluster returns what this node knows.
+	Cluster(ctx context.Context) (ClusterInfo, error)
+	// Drain begins to drain this node and returns at once; force ends the
+	// process without waiting for the drain.
+	Drain(force bool)
+}
+
+// ClusterInfo is the cluster as one node sees it.
+type ClusterInfo struct {
+	Members   []Member
+	Instances []InstanceInfo
+	Lease     *LeaseInfo  // nil: nobody holds it, or there is no cluster
+	Reaper    *ReaperInfo // nil: there is no Redis
+	Rooms     int         // owned by this node
+	Links     []LinkInfo
+	LastReap  *ReapInfo // nil: no running node has reaped an instance
+	Partial   []string  // names of the nodes that did not answer
+}
+
+// Member is a node that gossip knows.
+type Member struct {
+	Instance presence.Instance
+	Address  string // of its public port
+	State    string // "live", "draining", "suspect", "dead"
+	Self     bool
+	Link     string // HOST:PORT of its link port; "" = a single node
+	Version  string
+	// The counts are 0 for a node that did not answer. Links are those that are up.
+	Users, Rooms, Cells, Links int
+}
+
+// InstanceInfo is a row of the registry, and what the reaper of this node
+// makes of it.
+type InstanceInfo struct {
+	Instance presence.Instance
+	State    string // "live", "draining", "left", "reaping", "absent"
+	Beat     presence.Millis
+	Redis    string        // "fresh", "stale", "absent", "unreachable"
+	Gossip   string        // "alive", "suspect", "dead", "left", "unknown"
+	Verdict  string        // what follows from the two
+	For      time.Duration // how long that has been so
+}
+
+// LeaseInfo says who may reap. Until is known on the node that does; else 0.
+type LeaseInfo struct {
+	Holder presence.Instance
+	Until  presence.Millis
+	Term   uint64 // known on the node that does; else 0
+}
+
+// ReaperInfo is what the reaper of this node is doing.
+type ReaperInfo struct {
+	Phase    string // of this instance: "joining", "serving", "paused", "fenced", "retired"
+	Leading  bool
+	FullView bool              // gossip shows every instance that Redis shows
+	Closed   []string          // why nothing is deleted now; empty = nothing forbids it
+	Purging  presence.Instance // zero = none
+	LastGood presence.Millis   // when the last cycle without an error ended; 0 = never
+}
+
+// LinkInfo is the link to another node.
+type LinkInfo struct {
+	Peer     presence.Instance
+	Up       bool
+	InFlight int // batches not yet acknowledged
+}
+
+// Inspector tells the operator about users, and never where anybody is.
+type Inspector interface {
+	// Sample looks at about n users of this node at random, or at all if there
+	// are no more.
+	Sample(ctx context.Context, n int) (Sample, error)
+	// Look tells about one user; ErrNotFound if there is none.
+	Look(ctx context.Context, user presence.PublicID) (UserLook, error)
+}
+
+// Sample counts users by state.
+type Sample struct{ Of, Live, Idle, Stale int }
+
+// UserLook is one user as their actor knows them.
+type UserLook struct {
+	Session presence.Session // 0 = not present
+	State   presence.State
+	Heard   presence.Millis // 0 = never
+	Radius  float32         // metres
+	Devices []DeviceLook
+	Friends []FriendLook // who are online: near ones first, at most MostFriendLooks
+	Online  int          // all of those
+	Offline int          // friends who are not
+	Unnamed bool         // the store cannot say who the friends are
+	Home    Peer         // nil = this node, or none
+	Partial []string     // nodes that did not answer
+}
+
+// DeviceLook is one device of a user.
+type DeviceLook struct {
+	Device presence.DeviceID
+	Conn   presence.ConnID // 0 = not connected
+	Last   presence.Millis // time of its newest fix; 0 = none
+}
+
+// MostFriendLooks bounds the friends that a UserLook lists.
+const MostFriendLooks = 200
+
+// FriendLook is how a friend stands to a user. It says where nobody is.
+type FriendLook struct {
+	User     presence.PublicID
+	Standing string          // "near", "in range", "far", "unknown", "hidden"
+	Distance string          // of those who are far: "tens of km" and so on
+	Share    presence.Mode   // how the user shares with them
+	Heard    presence.Millis // 0 = not known
+}
+
+// Strangers is how users meet who are no friends. It may be nil: the node does not serve it.
+type Strangers interface {
+	// Meet has the user meet strangers until a time (0 = no more), by a name (nil = as
+	// before), from the call of begin on. What the user is shown comes as Hub.Notify.
+	Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error)
+	// Around returns what the user is shown.
+	Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error)
+	// Greet asks a stranger whom the user is shown to be friends, or blocks them
+	// (OpRequest, OpBlock); ErrNotFound if the user is not shown that stranger.
+	Greet(ctx context.Context, user presence.UserID, op FriendOp, stranger presence.StrangerID) error
+}
+
+// ErrNoStrangers says that this node does not serve strangers.
+var ErrNoStrangers = errors.New("strangers are not served here")
+
+// ReapInfo describes the cleanup after a dead instance.
+type ReapInfo struct {
+	Instance, By presence.Instance
+	At           presence.Millis
+	Reason       string // "stale", "left", "unknown", "superseded", "absent" or "resumed"
+	Rooms, Peers int
+}

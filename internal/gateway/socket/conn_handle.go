@@ -1,0 +1,357 @@
+package socket
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/gobwas/ws"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+var decoded = sync.Pool{New: func() any { return new(wire.Frame) }}
+
+// message deals with one message of the client.
+func (c *Conn) message(b []byte) {
+	if up := c.upstream.Load(); up != nil {
+		up.send(ws.OpText, b)
+		return
+	}
+	f := decoded.Get().(*wire.Frame)
+	bad := wire.Decode(b, f)
+	c.sockets.hub.metrics.framesIn[f.Type].Inc()
+	c.noteFrame(f, bad)
+	c.dispatch(f, b, bad)
+	if cap(f.Fixes) > 64 {
+		f.Fixes = nil
+	}
+	*f = wire.Frame{Fixes: f.Fixes[:0]} // no token stays in the pool
+	decoded.Put(f)
+}
+
+func (c *Conn) dispatch(f *wire.Frame, raw []byte, bad *wire.Error) {
+	hub := c.sockets.hub
+	if !c.attached {
+		switch {
+		case bad != nil:
+			c.refuse(bad)
+		case f.Type == wire.Connect:
+			c.connect(f, raw)
+		default:
+			c.fail(f, wire.NewError(wire.NotConnected, "", ""))
+		}
+		return
+	}
+	if f.Type != wire.Pong && !c.allowFrame(f) && bad == nil {
+		bad = tooOften(f)
+		if f.Type == wire.Fixes {
+			c.refuseAll(f, bad)
+			return
+		}
+	}
+	if bad != nil {
+		if f.Type == wire.Fix {
+			hub.metrics.RefusedFixes[bad.Code].Inc()
+		}
+		c.refuse(bad)
+		return
+	}
+	c.take(f)
+}
+
+// take is the table of what a connected client may send.
+func (c *Conn) take(f *wire.Frame) {
+	if c.user.Guest() && !mayGuest(f.Type) {
+		c.fail(f, wire.NewError(wire.Forbidden, "", "Guests of a room cannot do this."))
+		return
+	}
+	switch f.Type {
+	case wire.Fix:
+		c.takeFix(f)
+	case wire.Fixes:
+		c.takeFixes(f)
+	case wire.Still:
+		c.takeStill(f)
+	case wire.Radius:
+		c.takeRadius(f)
+	case wire.Friend:
+		c.takeFriend(f)
+	case wire.Share:
+		c.takeShare(f)
+	case wire.Token:
+		c.takeToken(f)
+	case wire.Room:
+		c.takeRoom(f)
+	case wire.Strangers:
+		c.takeStrangers(f)
+	case wire.Connect:
+		c.fail(f, wire.NewError(wire.Conflict, "", "This connection is connected already; open another one."))
+	case wire.Pong:
+	}
+}
+
+func tooOften(f *wire.Frame) *wire.Error {
+	e := wire.NewError(wire.TooMany, "", "")
+	e.ID = f.ID
+	if f.Fix.Has&wire.FixSeq != 0 {
+		e.Seq, e.HasSeq = f.Fix.Seq, true
+	}
+	return e
+}
+
+// refuse sends an error.
+func (c *Conn) refuse(e *wire.Error) {
+	c.sockets.hub.metrics.Errors[e.Code].Inc()
+	c.answer(func(b []byte) []byte { return wire.AppendError(b, e) })
+}
+
+// fail sends an error about f.
+func (c *Conn) fail(f *wire.Frame, e *wire.Error) {
+	e.ID = f.ID
+	c.refuse(e)
+}
+
+func (c *Conn) ok(f *wire.Frame) {
+	id := f.ID
+	c.answer(func(b []byte) []byte { return wire.AppendOK(b, id) })
+}
+
+// answerBytes queues bytes that are a frame already.
+func (c *Conn) answerBytes(frame []byte) {
+	c.enqueue(func(p *pending) { p.events = append(p.events, frame...) })
+	c.noteSent("pong", noNote)
+}
+
+func (c *Conn) now() time.Time { return c.sockets.hub.cfg.Now() }
+
+// connect lets the client in. An error of a field leaves it where it was; a
+// token that is not accepted closes the connection.
+func (c *Conn) connect(f *wire.Frame, raw []byte) {
+	hub := c.sockets.hub
+	radius, bad := c.radius(f.RadiusM)
+	if bad != nil {
+		c.fail(f, bad)
+		return
+	}
+	if isGuest(f) {
+		c.connectGuest(f, raw, radius)
+		return
+	}
+	claims, err := c.sockets.auth.User(f.Token, c.now())
+	switch {
+	case errors.Is(err, ports.ErrUnavailable):
+		c.reject(f, wire.NewError(wire.Unavailable, "token", err.Error()), presence.Overloaded)
+		return
+	case errors.Is(err, edge.ErrExpired):
+		c.reject(f, wire.NewError(wire.Unauthorized, "token", err.Error()), presence.TokenExpired)
+		return
+	case err != nil:
+		c.reject(f, wire.NewError(wire.Unauthorized, "token", err.Error()), presence.Unauthorized)
+		return
+	}
+	hub.traces.meet(c, claims.User)
+	ready := make(chan struct{})
+	if !c.enter(&entrance{id: f.ID, ready: ready}) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	var self ports.Self
+	c.user, self, err = c.sockets.ports.Accounts.Login(ctx, claims.User)
+	cancel()
+	switch {
+	case errors.Is(err, ports.ErrNotFound):
+		c.reject(f, wire.NewError(wire.Unauthorized, "token", "The token is valid, but its user does not exist here; ask the operator to create it."), presence.Unauthorized)
+		return
+	case err != nil:
+		c.reject(f, edge.PortError(err), presence.Overloaded)
+		return
+	}
+	if !c.route(f, claims.User, raw) {
+		return
+	}
+	c.attach(claims.User, f.Device)
+	c.mu.Lock()
+	c.expires = c.endOf(claims)
+	if c.entry != nil {
+		c.entry.self = self
+	}
+	c.mu.Unlock()
+	c.attachLive(f, radius)
+	<-ready // of the answer, or of the end
+	c.catchUp(self)
+	c.joinRooms()
+}
+
+// attach takes the connection for that of a user, whose c.user is known.
+func (c *Conn) attach(user presence.PublicID, device presence.DeviceID) {
+	hub := c.sockets.hub
+	c.public, c.device, c.attached = user, device, true
+	c.most = hub.users.Hold(string(user), hub.clock())
+}
+
+// enter marks that connect is being dealt with.
+func (c *Conn) enter(e *entrance) bool {
+	hub := c.sockets.hub
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.phase != waitsForConnect {
+		return false
+	}
+	c.phase, c.entry = entering, e
+	c.deadline = hub.clock() + hub.cfg.CallWithin + hub.cfg.WelcomeWithin
+	hub.pulse.arm(c, c.deadline)
+	return true
+}
+
+// reject sends an error and closes.
+func (c *Conn) reject(f *wire.Frame, e *wire.Error, code presence.CloseCode) {
+	c.fail(f, e)
+	c.close(code, e.Message)
+}
+
+// endOf is when, by the hub's clock, a token ends: at its exp, or, if only the
+// leeway let it in, at the end of that.
+func (c *Conn) endOf(claims edge.Claims) time.Duration {
+	const farAway = 10 * 365 * 24 * time.Hour
+	left := claims.Expires.Sub(c.now())
+	if left <= 0 {
+		left += edge.TokenLeeway
+	}
+	if left > farAway {
+		return 0
+	}
+	return max(c.sockets.hub.clock()+left, 1)
+}
+
+// radius checks a radius that a client asks for; 0 = it asks for none.
+func (c *Conn) radius(metres float64) (float32, *wire.Error) {
+	if math.IsNaN(metres) {
+		return 0, nil
+	}
+	most := c.sockets.hub.cfg.MaxRadius
+	if metres < MinRadius || metres > most {
+		return 0, wire.NewError(wire.BadField, "radius_m", fmt.Sprintf("radius_m goes from %d to %.0f metres.", MinRadius, most))
+	}
+	return float32(metres), nil
+}
+
+// welcome is the actor's answer to connect. It precedes everything else.
+func (c *Conn) welcome(w *presence.Welcome) {
+	hub := c.sockets.hub
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.phase != entering || c.entry == nil {
+		return
+	}
+	answer := wire.Connected{
+		ID: c.entry.id, User: c.public, Room: c.entry.room, Token: c.entry.token, Node: hub.cfg.Node(), Session: w.Session, Now: edge.Millis(c.now()), Share: c.entry.self.Share, Card: c.entry.self.Card,
+		Settings: wire.Settings{
+			RadiusM: float64(w.Radius), ExitRadiusM: float64(w.ExitRadius),
+			FixS: hub.cfg.FixInterval.Seconds(), StaleS: hub.cfg.StaleAfter.Seconds(), PingS: hub.cfg.PingEvery.Seconds(),
+			MaxFrameBytes: hub.cfg.MaxFrameBytes, Strangers: c.sockets.ports.Strangers != nil,
+		},
+	}
+	c.phase = open
+	c.post(func(b []byte) []byte { return wire.AppendConnected(b, &answer) })
+	c.pending.greeting = len(c.pending.events)
+	now := hub.clock()
+	// As if the client had been silent for a while, a different one for each:
+	// clients that came together are not pinged together.
+	c.heard.Store(int64(now - time.Duration(rand.Int64N(int64(hub.cfg.PingEvery)))))
+	hub.metrics.connects.Inc()
+	hub.pulse.arm(c, c.next())
+	close(c.entry.ready)
+	c.entry = nil
+}
+
+// mostRequests is how many friend requests a client is told of when it connects, the
+// oldest first.
+const mostRequests = 100
+
+// catchUp tells the client who waits for an answer, and what has changed of the user's
+// settings since they were read for connected. What cannot be read is told at the
+// next connect.
+func (c *Conn) catchUp(told ports.Self) {
+	hub := c.sockets.hub
+	if !c.alive() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	defer cancel()
+	if err := c.sockets.ports.Accounts.Attached(ctx, c.user, told); err != nil {
+		return
+	}
+	waiting, err := c.sockets.ports.Accounts.Requests(ctx, c.user)
+	if err != nil {
+		return
+	}
+	for _, n := range waiting[:min(len(waiting), mostRequests)] {
+		c.enqueue(func(p *pending) {
+			c.meet(p, n.User)
+			c.event(p, func(b []byte) []byte { return wire.AppendNotice(b, n) })
+		})
+	}
+}
+
+func (c *Conn) takeRadius(f *wire.Frame) {
+	radius, bad := c.radius(f.RadiusM)
+	if bad != nil {
+		c.fail(f, bad)
+		return
+	}
+	c.ok(f) // before the view that follows from it
+	c.setRadius(radius)
+}
+
+func (c *Conn) takeShare(f *wire.Frame) {
+	if f.Until != 0 && f.Until <= edge.Millis(c.now()) {
+		c.fail(f, wire.NewError(wire.BadTime, "until", "until has passed."))
+		return
+	}
+	c.call(f, func(ctx context.Context) error {
+		return c.sockets.ports.Accounts.Share(ctx, c.user, f.User, f.Mode, f.Until, f.Then)
+	})
+}
+
+// call makes one call to the accounts and answers with how it went. Meanwhile
+// nothing is read from the client.
+func (c *Conn) call(f *wire.Frame, do func(context.Context) error) {
+	hub := c.sockets.hub
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	defer cancel()
+	if err := do(ctx); err != nil {
+		c.fail(f, edge.PortError(err))
+		return
+	}
+	c.ok(f)
+}
+
+func (c *Conn) takeToken(f *wire.Frame) {
+	claims, err := c.sockets.auth.User(f.Token, c.now())
+	switch {
+	case errors.Is(err, ports.ErrUnavailable):
+		c.fail(f, wire.NewError(wire.Unavailable, "token", err.Error()))
+		return
+	case err != nil:
+		c.fail(f, wire.NewError(wire.Unauthorized, "token", err.Error()))
+		return
+	case claims.User != c.public:
+		c.fail(f, wire.NewError(wire.Forbidden, "token", "The token is another user's; open another connection for that user."))
+		return
+	}
+	c.mu.Lock()
+	if c.phase == open {
+		c.expires, c.warned = c.endOf(claims), false
+		c.sockets.hub.pulse.arm(c, c.next())
+	}
+	c.mu.Unlock()
+	c.ok(f)
+}

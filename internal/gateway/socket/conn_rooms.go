@@ -1,0 +1,192 @@
+package socket
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// takeRoom carries out an operation on a room. What follows from it waits until the
+// answer is queued (GW18).
+func (c *Conn) takeRoom(f *wire.Frame) {
+	rooms := c.sockets.ports.Rooms
+	if rooms == nil {
+		c.fail(f, edge.PortError(ports.ErrNoRooms))
+		return
+	}
+	c.hold()
+	defer c.letGo()
+	hub := c.sockets.hub
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	defer cancel()
+	done, err := rooms.Call(ctx, c.user, c.id, &ports.RoomCall{RoomCall: f.Call, Op: f.Op, Until: f.Until, On: f.On})
+	if err != nil {
+		c.fail(f, edge.PortError(err))
+		return
+	}
+	if f.Op == "leave" {
+		c.forgetRoom(f.Call.Room)
+	}
+	id := f.ID
+	c.answer(func(b []byte) []byte { return wire.AppendDone(b, id, &done) })
+}
+
+// Signals have their own allowance, in multiples of that for other frames: setting up a
+// WebRTC call of eight takes about 200 at once, and must not crowd out fixes.
+const (
+	signalRate  = 2
+	signalBurst = 6
+)
+
+// allowFrame charges a frame to its sender's allowance.
+func (c *Conn) allowFrame(f *wire.Frame) bool {
+	hub := c.sockets.hub
+	if f.Type == wire.Room && f.Op == "signal" {
+		return c.most.Signals.Take(hub.clock(), edge.Quota{PerS: signalRate * hub.cfg.FixesPerS, Burst: signalBurst * hub.cfg.FrameBurst}, 1) == 0
+	}
+	return c.most.Frames.Take(hub.clock(), edge.Quota{PerS: hub.cfg.FixesPerS, Burst: hub.cfg.FrameBurst}, 1) == 0
+}
+
+// isGuest reports whether a connect is that of somebody without an account.
+func isGuest(f *wire.Frame) bool {
+	return f.Token == "" || strings.HasPrefix(f.Token, ports.GuestToken)
+}
+
+// connectGuest lets a guest in. One who may not come in is sent away.
+func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
+	hub, rooms := c.sockets.hub, c.sockets.ports.Rooms
+	ready := make(chan struct{})
+	if !c.enter(&entrance{id: f.ID, ready: ready}) {
+		return
+	}
+	g, err := ports.Guest{}, ports.ErrNoRooms
+	if rooms != nil {
+		ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+		g, err = rooms.Guest(ctx, f.Call.Invite, f.Token, f.Call.Name)
+		cancel()
+	}
+	if err != nil {
+		bad, code := edge.PortError(err), presence.Unauthorized
+		if bad.Temporary {
+			code = presence.Overloaded
+		}
+		c.reject(f, bad, code)
+		return
+	}
+	c.user = g.ID
+	if f.Token == "" {
+		raw = nil // repeating the invite would create a second guest
+	}
+	if !c.route(f, g.User, raw) {
+		return
+	}
+	c.attach(g.User, f.Device)
+	c.mu.Lock()
+	if c.entry != nil {
+		c.entry.room, c.entry.token = g.Room, g.Token
+	}
+	c.mu.Unlock()
+	c.attachLive(f, radius)
+	<-ready
+	c.joinRooms()
+}
+
+// joinRooms has the client told of the rooms that its user is in. If that fails the client
+// can still join them.
+func (c *Conn) joinRooms() {
+	hub, rooms := c.sockets.hub, c.sockets.ports.Rooms
+	if rooms == nil || !c.alive() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	defer cancel()
+	_ = rooms.Attached(ctx, c.user, c.id)
+}
+
+// mayGuest reports whether guests may send messages of this type: they are in one room,
+// and have no friends and no account.
+func mayGuest(t wire.Type) bool {
+	return t == wire.Fix || t == wire.Fixes || t == wire.Still || t == wire.Room || t == wire.Connect || t == wire.Pong
+}
+
+// held is news of rooms that waits for an answer.
+type held struct {
+	all   []*presence.RoomNews
+	bytes int // see roomNews
+}
+
+// hold keeps the news of rooms back.
+func (c *Conn) hold() {
+	c.mu.Lock()
+	c.held = new(held)
+	c.mu.Unlock()
+}
+
+// letGo queues what was kept back.
+func (c *Conn) letGo() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := c.held.all
+	c.held = nil
+	for _, n := range all {
+		c.tellLocked(n)
+	}
+}
+
+// forgetRoom drops what the client was to be told of a room that its user has left. All
+// that the room has said is here by then.
+func (c *Conn) forgetRoom(room presence.RoomID) {
+	about := func(n *presence.RoomNews) bool { return n.Room == room }
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.held.all = slices.DeleteFunc(c.held.all, about)
+	if c.pending != nil {
+		c.pending.rooms.forget(room)
+	}
+}
+
+// tell queues news of a room.
+func (c *Conn) tell(n *presence.RoomNews) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	h := c.held
+	if h == nil || c.phase != open { // who is being closed gathers nothing more
+		c.tellLocked(n)
+		return
+	}
+	h.all = append(h.all, n)
+	if h.bytes += sizeOf(n); h.bytes > maxRoomBytes {
+		c.tooMuchNews()
+	}
+}
+
+func (c *Conn) tooMuchNews() {
+	c.closeLocked(presence.Slow, "More news of rooms was left unread than is kept; connect again.")
+}
+
+func (c *Conn) tellLocked(n *presence.RoomNews) {
+	if c.phase != open {
+		return
+	}
+	p := c.waiting()
+	c.meetPeers(p, n)
+	p.rooms.apply(n)
+	if n.Event == presence.RoomClosed && c.user.Guest() { // there is nothing else for a guest
+		var frames int
+		p.events, frames = p.rooms.take(p.events, math.MaxInt)
+		p.count += frames
+		c.closeLocked(presence.Unauthorized, "You are in the room no more, or it is over.")
+		return
+	}
+	if p.rooms.bytes > maxRoomBytes {
+		c.tooMuchNews()
+		return
+	}
+	c.wake()
+}

@@ -1,0 +1,143 @@
+package socket
+
+import (
+	"errors"
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// Metrics are the figures of the WebSocket side. No label holds anything
+// of a user.
+type Metrics struct {
+	Conns, waiters, waitingAcks, flushing, traces prometheus.Gauge
+	proxied, forwarded                            prometheus.Gauge
+	upgrades, connects, proxiedCalls              prometheus.Counter
+	RefusedUpgrades                               *prometheus.CounterVec // reason
+	closes                                        *prometheus.CounterVec // code
+	framesIn                                      [wire.Types]prometheus.Counter
+	Errors                                        []prometheus.Counter // by wire.Code
+	RefusedFixes                                  []prometheus.Counter // by wire.Code
+	AckSeconds, PushSeconds                       prometheus.Histogram
+	conflated, bytesOut, bytesIn, slow            prometheus.Counter
+	writeErrors, panics, lost, evictedConns       prometheus.Counter
+}
+
+// latencyBuckets go from 1 ms to 30 s.
+var latencyBuckets = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
+
+func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
+	r := &registrar{reg: reg}
+	m := &Metrics{
+		Conns:           r.gauge("connections", "WebSocket connections, whether or not they have sent connect."),
+		proxied:         r.gauge("proxied_connections", "Those of kith_connections that are proxied to the user's home on another node."),
+		forwarded:       r.gauge("forwarded_connections", "WebSocket connections that other nodes proxy to this one; not part of kith_connections."),
+		proxiedCalls:    r.counter("proxied_calls_total", "HTTP calls that were proxied to another node."),
+		waiters:         r.gauge("waiters", "HTTP calls that wait for history."),
+		waitingAcks:     r.gauge("waiting_acks", "Batches of connected clients that are not durable yet."),
+		flushing:        r.gauge("flushing_connections", "Connections that are being written to."),
+		upgrades:        r.counter("upgrades_total", "WebSocket connections accepted."),
+		connects:        r.counter("connects_total", "WebSocket connections whose token was accepted and who were welcomed."),
+		RefusedUpgrades: r.vec("refused_upgrades_total", "WebSocket connections refused before they began, by reason.", "reason"),
+		closes:          r.vec("closes_total", "WebSocket connections ended, by close code; 1006 = without one.", "code"),
+		traces:          r.gauge("traces", "Looks at single users that go on."),
+		AckSeconds:      r.histogram("ack_seconds", "From the arrival of a fix to its being durable."),
+		PushSeconds:     r.histogram("push_seconds", "From the arrival of a fix to its being written to the first friend's socket."),
+		conflated:       r.counter("conflated_total", "Entries of views that were replaced by newer ones before they were written."),
+		bytesOut:        r.counter("socket_bytes_out_total", "Bytes written to WebSocket connections."),
+		bytesIn:         r.counter("socket_bytes_in_total", "Bytes of messages read from WebSocket connections."),
+		slow:            r.counter("slow_closes_total", "Connections closed because the client did not read."),
+		writeErrors:     r.counter("write_errors_total", "Writes to WebSocket connections that failed."),
+		panics:          r.counter("socket_panics_total", "Connections that ended in a panic."),
+		lost:            r.counter("lost_batches_total", "Batches that did not become durable."),
+		evictedConns:    r.counter("http_evicted_connections_total", "HTTP connections closed because file descriptors ran short."),
+	}
+	for reason := range UpgradeSentences {
+		m.RefusedUpgrades.WithLabelValues(reason)
+	}
+	for _, code := range append([]presence.CloseCode{closeGoingAway, closeNoStatus, CloseAbnormal}, wire.CloseCodes()...) {
+		m.closes.WithLabelValues(strconv.Itoa(int(code)))
+	}
+	m.closes.WithLabelValues("other")
+	frames := r.vec("frames_in_total", "Messages of clients, by type.", "type")
+	for t := wire.NoType; t < wire.Types; t++ {
+		name := t.String()
+		if t == wire.NoType {
+			name = "bad"
+		}
+		m.framesIn[t] = frames.WithLabelValues(name)
+	}
+	m.Errors = byCode(r.vec("errors_total", "Error frames sent to clients, by code.", "code"))
+	m.RefusedFixes = byCode(r.vec("refused_fixes_total", "Fixes refused for good or, on WebSocket connections, for now; by code.", "code"))
+	return m, errors.Join(r.faults...)
+}
+
+func byCode(v *prometheus.CounterVec) []prometheus.Counter {
+	counters := make([]prometheus.Counter, len(wire.Codes())+1)
+	for _, code := range wire.Codes() {
+		counters[code] = v.WithLabelValues(code.String())
+	}
+	return counters
+}
+
+// Closed counts the end of a connection. Codes that Kith does not know count as
+// one, so that no client can add label values.
+func (m *Metrics) Closed(code presence.CloseCode) {
+	label := "other"
+	if _, known := wire.CloseInfo(code); known || code == closeGoingAway || code == closeNoStatus || code == CloseAbnormal {
+		label = strconv.Itoa(int(code))
+	}
+	m.closes.WithLabelValues(label).Inc()
+	if code == presence.Slow {
+		m.slow.Inc()
+	}
+}
+
+// registrar registers metrics of the namespace and gathers what went wrong.
+type registrar struct {
+	reg    prometheus.Registerer
+	faults []error
+}
+
+func (r *registrar) add(c prometheus.Collector) {
+	if err := r.reg.Register(c); err != nil {
+		r.faults = append(r.faults, err)
+	}
+}
+
+func (r *registrar) gauge(name, help string) prometheus.Gauge {
+	g := prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Name: name, Help: help})
+	r.add(g)
+	return g
+}
+
+func (r *registrar) counter(name, help string) prometheus.Counter {
+	c := prometheus.NewCounter(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help})
+	r.add(c)
+	return c
+}
+
+func (r *registrar) vec(name, help, label string) *prometheus.CounterVec {
+	v := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help}, []string{label})
+	r.add(v)
+	return v
+}
+
+func (r *registrar) histogram(name, help string) prometheus.Histogram {
+	h := prometheus.NewHistogram(prometheus.HistogramOpts{Namespace: "kith", Name: name, Help: help, Buckets: latencyBuckets})
+	r.add(h)
+	return h
+}
+
+// UpgradeSentences say why a WebSocket was refused before it began.
+var UpgradeSentences = map[string]string{
+	"not_ready":   "The node is starting, draining, or its database is away.",
+	"origin":      "A browser page of an origin that is not in gateway.origins.",
+	"subprotocol": "The client asks for a subprotocol other than " + Subprotocol + ".",
+	"rate":        "Too many new connections at once; clients are told when to come back.",
+	"full":        "There are as many connections as the limit of open files allows.",
+	"handshake":   "The request is no WebSocket handshake.",
+}

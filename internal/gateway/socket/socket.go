@@ -1,0 +1,204 @@
+package socket
+
+import (
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/gobwas/ws"
+	"golang.org/x/time/rate"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// Subprotocol is what clients may ask for; none is the same.
+const Subprotocol = "kith.v1.json"
+
+// SocketPorts is what the WebSocket side needs of the rest.
+type SocketPorts struct {
+	Live      ports.Live
+	Accounts  ports.Accounts
+	Rooms     ports.Rooms // nil = there are none here
+	Readiness ports.Readiness
+	Strangers ports.Strangers
+	Router    ports.Router // nil = this is the only node
+}
+
+// Sockets takes WebSocket connections: an http.Handler for GET /v1/ws.
+type Sockets struct {
+	hub   *Hub
+	ports SocketPorts
+	auth  *edge.Auth
+	most  int // connections at once
+	node  *rate.Limiter
+	byIP  *edge.Allowances
+	up    ws.HTTPUpgrader
+}
+
+// NewSockets returns the handler. The hub is made first, since the actors' host
+// needs it before there is a Live.
+func NewSockets(hub *Hub, ports SocketPorts, auth *edge.Auth) *Sockets {
+	cfg := &hub.cfg
+	s := &Sockets{
+		hub: hub, ports: ports, auth: auth, most: cfg.MaxConns, node: limiter(cfg.ConnectsPerS),
+		byIP: edge.NewAllowances(),
+		up:   ws.HTTPUpgrader{Timeout: 5 * time.Second, Protocol: func(p string) bool { return p == Subprotocol }},
+	}
+	if files := openFiles() - FileReserve; files > 0 && (s.most == 0 || files < s.most) {
+		s.most = files
+	}
+	return s
+}
+
+func limiter(perS float64) *rate.Limiter {
+	if perS == 0 {
+		return rate.NewLimiter(rate.Inf, 0)
+	}
+	return rate.NewLimiter(rate.Limit(perS), max(1, int(2*perS)))
+}
+
+// ServeHTTP upgrades the request, or refuses it with a Problem. It returns as
+// soon as the connection has its own goroutine, so that the server's buffers of
+// the request are given back.
+func (s *Sockets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if reason, p := s.mayConnect(r); p != nil {
+		s.hub.metrics.RefusedUpgrades.WithLabelValues(reason).Inc()
+		p.Write(w)
+		return
+	}
+	if !s.admit() {
+		s.hub.metrics.RefusedUpgrades.WithLabelValues("full").Inc()
+		comeBack("this node has as many connections as it can hold; try again").Write(w)
+		return
+	}
+	if !s.start(w, r) {
+		s.hub.open.Add(-1)
+		s.hub.metrics.RefusedUpgrades.WithLabelValues("handshake").Inc()
+	}
+}
+
+func (s *Sockets) admit() bool {
+	if n := s.hub.open.Add(1) + s.hub.upstreams.Load(); s.most > 0 && n > int64(s.most) {
+		s.hub.open.Add(-1)
+		return false
+	}
+	return true
+}
+
+// mayConnect checks what can be checked before the upgrade.
+func (s *Sockets) mayConnect(r *http.Request) (reason string, _ *edge.Problem) {
+	now, notReady := s.hub.cfg.Now(), s.ports.Readiness.NotReady()
+	switch {
+	case s.hub.draining.Load():
+		return "not_ready", comeBack("this node is draining; try again")
+	case notReady != "" && notReady != ports.Fenced && notReady != ports.StoreFull:
+		return "not_ready", comeBack("this node is not ready (" + notReady + "); try again")
+	case edge.IsForwarded(r): // the entry node has checked the rest
+	case !s.hub.cfg.Origins.Allows(r):
+		return "origin", edge.NewProblem(http.StatusForbidden, wire.Forbidden, "pages of this origin may not connect; add it to gateway.origins")
+	case !offersOurs(r.Header.Values("Sec-WebSocket-Protocol")):
+		p := edge.NewProblem(http.StatusBadRequest, wire.BadField, "none of the offered subprotocols is served; offer %s, or none", Subprotocol)
+		p.Field = "Sec-WebSocket-Protocol"
+		return "subprotocol", p
+	case !s.ipMay(r, now), !s.node.AllowN(now, 1):
+		return "rate", comeBack("too many connections are being opened; try again")
+	}
+	return "", nil
+}
+
+// comeBack is a refusal for now. Retry-After differs, so that those refused
+// together do not come back together.
+func comeBack(detail string) *edge.Problem {
+	return edge.Unavailable(detail).RetryAfter(time.Second + time.Duration(rand.Int64N(int64(4*time.Second))))
+}
+
+func offersOurs(offers []string) bool {
+	none := true
+	for _, list := range offers {
+		for offer := range strings.SplitSeq(list, ",") {
+			offer = strings.TrimSpace(offer)
+			if offer == Subprotocol {
+				return true
+			}
+			none = none && offer == ""
+		}
+	}
+	return none
+}
+
+// ipMay reports whether one more connection may come from where r came from. An
+// address on this machine stands for a proxy that is not known as one, and may
+// stand for many clients.
+func (s *Sockets) ipMay(r *http.Request, now time.Time) bool {
+	if s.hub.cfg.IPConnects == 0 {
+		return true
+	}
+	ip, ok := s.hub.cfg.Proxies.Client(r)
+	if !ok || ip.IsLoopback() {
+		return true
+	}
+	clock, perS := s.hub.At(now), s.hub.cfg.IPConnects
+	one := s.byIP.Hold(edge.LimitAddress(ip).String(), clock)
+	defer one.LetGo()
+	return one.Requests.Take(clock, edge.Quota{PerS: perS, Burst: max(1, int(5*perS))}, 1) == 0
+}
+
+// start upgrades the request and starts the connection's goroutine.
+func (s *Sockets) start(w http.ResponseWriter, r *http.Request) bool {
+	nc, rw, _, err := s.up.Upgrade(r, w)
+	if err != nil {
+		if nc != nil {
+			_ = nc.Close()
+		}
+		return false
+	}
+	var early []byte
+	if n := rw.Reader.Buffered(); n > 0 { // the client did not wait for our answer
+		early, _ = rw.Reader.Peek(n)
+	}
+	if s.adopt(nc, early, edge.IsForwarded(r)) == nil {
+		_ = nc.Close()
+		return false
+	}
+	return true
+}
+
+// adopt starts the connection's goroutine; early is what was read from it
+// already. Nil if the hub is closed.
+func (s *Sockets) adopt(nc net.Conn, early []byte, forwarded bool) *Conn {
+	hub := s.hub
+	if hub.begin() != nil {
+		return nil
+	}
+	s.prepare(nc)
+	now := hub.clock()
+	c := &Conn{sockets: s, net: nc, id: presence.ConnID(hub.connIDs.Add(1)), deadline: now + hub.cfg.ConnectWithin, since: uint32(now / time.Second)}
+	c.spoke.conn, c.forwarded = c, forwarded
+	c.in.give(early)
+	c.heard.Store(int64(now))
+	hub.conns.put(c.id, c)
+	c.gauge().Inc()
+	hub.metrics.upgrades.Inc()
+	c.mu.Lock() // others know it now, and may close it
+	hub.pulse.arm(c, c.deadline)
+	c.mu.Unlock()
+	if hub.ctx.Err() != nil { // Stop may have looked before the connection was there
+		c.kill()
+	}
+	go c.run()
+	return c
+}
+
+func (s *Sockets) prepare(nc net.Conn) {
+	_ = nc.SetDeadline(time.Time{}) // the server's deadlines for requests
+	if size := s.hub.cfg.SendBuffer; size > 0 {
+		if b, ok := rawConn(nc).(interface{ SetWriteBuffer(int) error }); ok {
+			_ = b.SetWriteBuffer(size)
+		}
+	}
+}

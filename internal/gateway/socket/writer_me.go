@@ -1,0 +1,90 @@
+package socket
+
+import (
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// maxRows is how many changed rows of a user's lists wait for one client at most.
+const maxRows = 8192
+
+// news is what a client does not know yet of its user's own settings and people:
+// the newest of each.
+type news struct {
+	presence.Me
+	index map[rowKey]int // of Rows
+}
+
+type rowKey struct {
+	user presence.PublicID
+	list presence.Relation
+}
+
+func (n *news) empty() bool {
+	return n.Share == nil && n.Card == presence.CardChange{} && len(n.Rows) == 0
+}
+
+func (n *news) apply(m *presence.Me) {
+	if m.Share != nil {
+		n.Share = m.Share
+	}
+	if m.Card.Name != nil {
+		n.Card.Name = m.Card.Name
+	}
+	if m.Card.Color != nil {
+		n.Card.Color = m.Card.Color
+	}
+	for _, row := range m.Rows {
+		key := rowKey{row.User, row.List}
+		if i, ok := n.index[key]; ok {
+			n.Rows[i] = row
+			continue
+		}
+		if n.index == nil {
+			n.index = make(map[rowKey]int)
+		}
+		n.index[key] = len(n.Rows)
+		n.Rows = append(n.Rows, row)
+	}
+}
+
+// take appends all of it to b as text frames, and says how many these are.
+func (n *news) take(b []byte) (_ []byte, frames int) {
+	for !n.empty() {
+		page, rest := n.Me, n.Rows[min(len(n.Rows), wire.PageEntries):]
+		page.Rows = n.Rows[:len(n.Rows)-len(rest)]
+		b = appendText(b, func(b []byte) []byte { return wire.AppendMe(b, &page) })
+		n.Me = presence.Me{Rows: rest}
+		frames++
+	}
+	*n = news{}
+	return b, frames
+}
+
+// tellMe queues what has changed of the user's own settings and people. The caller
+// holds c.mu.
+func (c *Conn) tellMe(m *presence.Me) {
+	p := c.waiting()
+	p.news.apply(m)
+	for i := range m.Rows {
+		if !m.Rows[i].Removed {
+			c.meet(p, m.Rows[i].User)
+		}
+	}
+	if len(p.news.Rows) > maxRows {
+		c.closeLocked(presence.Slow, "Too many changes of your people were left unread.")
+		return
+	}
+	c.wake()
+}
+
+// takeNews moves them to f. The caller holds c.mu.
+func (c *Conn) takeNews(f *batch, p *pending) {
+	if p.news.empty() {
+		return
+	}
+	var frames int
+	f.buf, frames = p.news.take(f.buf)
+	c.framesOut += uint32(frames)
+	c.noteSent("me", noNote)
+}

@@ -1,0 +1,105 @@
+package socket
+
+import (
+	"context"
+	"hash/maphash"
+	"slices"
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+const (
+	// mostMet is how many people a connection remembers to have shown. Beyond it the
+	// client is told again who they are.
+	mostMet = 8192
+	// cardsWithin bounds how long a frame waits for the names of those whom it shows.
+	cardsWithin = time.Second
+	// cardsAgain is how long nobody asks for names after they could not be read.
+	cardsAgain = 10 * time.Second
+)
+
+var metSeed = maphash.MakeSeed()
+
+// meet has the client told who user is before the next frame, if it was not told yet.
+// Only frames that show somebody for the first time come here. The caller holds c.mu.
+func (c *Conn) meet(p *pending, user presence.PublicID) {
+	hash := maphash.String(metSeed, string(user))
+	i, found := slices.BinarySearch(c.met, hash)
+	if found {
+		return
+	}
+	if len(c.met) >= mostMet {
+		c.met, i = nil, 0
+	}
+	c.met = slices.Insert(c.met, i, hash)
+	p.unmet = append(p.unmet, unmet{user: user})
+}
+
+// unmet is somebody of whom the client is to be told who they are.
+type unmet struct {
+	user  presence.PublicID
+	again bool // for they were shown otherwise, so it is told also that they have no name
+}
+
+// meetAgain has the client told of a new name or colour. The caller holds c.mu.
+func (c *Conn) meetAgain(user presence.PublicID) {
+	p := c.waiting()
+	c.meet(p, user)
+	i := slices.IndexFunc(p.unmet, func(u unmet) bool { return u.user == user })
+	if i < 0 {
+		i, p.unmet = len(p.unmet), append(p.unmet, unmet{user: user})
+	}
+	p.unmet[i].again = true
+	c.wake()
+}
+
+// introduce appends a `people` frame. It reads the names after they were taken from what
+// waits, so a change that it misses is told by a notice that follows.
+func (c *Conn) introduce(f *batch, all []unmet) {
+	hub := c.sockets.hub
+	users := make([]presence.PublicID, len(all))
+	for i := range all {
+		users[i] = all[i].user
+	}
+	if !hub.named() {
+		c.leaveNameless(all)
+		return
+	}
+	ctx, cancel := context.WithTimeout(hub.ctx, cardsWithin)
+	defer cancel()
+	people, err := c.sockets.ports.Accounts.Cards(ctx, users)
+	if err != nil {
+		hub.cardsFrom.Store(int64(hub.clock() + cardsAgain))
+		c.leaveNameless(all)
+		return
+	}
+	for _, u := range all {
+		if u.again && !slices.ContainsFunc(people, func(p presence.Person) bool { return p.User == u.user }) {
+			people = append(people, presence.Person{User: u.user})
+		}
+	}
+	if len(people) == 0 {
+		return
+	}
+	f.buf = appendText(f.buf, func(b []byte) []byte { return wire.AppendPeople(b, people) })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.framesOut++
+	c.noteSent("people", noNote)
+}
+
+// named reports whether names can be read, as far as the hub knows.
+func (h *Hub) named() bool { return h.clock() >= time.Duration(h.cardsFrom.Load()) }
+
+// leaveNameless has the client told who these are with what is written after a while.
+func (c *Conn) leaveNameless(all []unmet) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.nameless) >= mostMet { // the next full view brings them
+		c.nameless, c.met = nil, nil
+		return
+	}
+	c.nameless = append(c.nameless, all...)
+}
