@@ -136,14 +136,16 @@ const (
 	Stand
 	// Stop: this Core is done. Always the last effect.
 	Stop
-	// SaveLead (Value *presence.Lead): store which device leads. Not answered.
-	SaveLead
+	// Call (Value, the request): I/O by the service that the host has for the request's
+	// type. Answered by Result, unless that service is one-way. New features use Call
+	// instead of adding an EffectKind.
+	Call
 )
 
 var effectNames = [...]string{
 	Send: "send", Start: "start", Tell: "tell", Consult: "consult", Welcome: "welcome", Push: "push", Notify: "notify", Close: "close", Timer: "timer",
 	LoadFriends: "load-friends", LoadFriend: "load-friend", Remember: "remember", Permit: "permit", Locate: "locate", Reply: "reply",
-	Cache: "cache", Uncache: "uncache", Publish: "publish", Do: "do", Stand: "stand", Stop: "stop", SaveLead: "save-lead",
+	Cache: "cache", Uncache: "uncache", Publish: "publish", Do: "do", Stand: "stand", Stop: "stop", Call: "call",
 }
 
 func (k EffectKind) String() string { return effectNames[k] }
@@ -246,9 +248,9 @@ func (o *Outbox) Remember(r *Remembering) {
 	o.Effects = append(o.Effects, Effect{Kind: Remember, Value: r})
 }
 
-// SaveLead appends a write of the record of the leading device.
-func (o *Outbox) SaveLead(l *presence.Lead) {
-	o.Effects = append(o.Effects, Effect{Kind: SaveLead, Value: l})
+// Call appends a request for I/O. Like a message, a request is immutable once sent.
+func (o *Outbox) Call(request any) {
+	o.Effects = append(o.Effects, Effect{Kind: Call, Value: request})
 }
 
 // Permit asks whether the user may look at strangers.
@@ -315,6 +317,8 @@ func (e *Effect) String() string {
 		return fmt.Sprintf("%v %v %v", e.Kind, e.To, e.Message)
 	case Tell:
 		return fmt.Sprintf("tell conn=%d %v", e.Conn, e.Value)
+	case Call:
+		return fmt.Sprintf("call %T", e.Value)
 	case Consult:
 		return fmt.Sprintf("consult %v", e.Value)
 	case Welcome:

@@ -42,6 +42,7 @@ import (
 //	Disappear      user                      cell  at most once, ordered by Session
 //	ShowCrowd      mirror                    cell  at most once, repeated
 //	CrowdShown     cell                      mirror  answer to ShowCrowd; the host's if there is no such cell
+//	Result         a service                 any   answer to Call
 //	Tick           the host's wheel          any   once per Timer
 //	Resync         cache, account, node      user  idempotent
 //	LinksBroke     links                     user  idempotent
@@ -265,6 +266,14 @@ type Located struct {
 	Err     error
 }
 
+// Result answers a Call. It reaches only the incarnation that made the request.
+type Result struct {
+	silent
+	Request any
+	Value   any // meaningless if Err is set
+	Err     error
+}
+
 // Tick is a Timer come due.
 type Tick struct{ silent }
 
@@ -338,14 +347,16 @@ type Retire struct {
 }
 
 // Review has a user publish how their view differs from what other services were told,
-// unless the view is not known yet. Answered by a []presence.UserID: those of Near who are
-// not known to be in the view.
+// unless the view is not known yet. Answered by true, unless ListMissing is set.
 type Review struct {
 	silent
 	Ask     Ask
 	Near    []presence.UserID // who is near by what was told, in order
 	Spare   []presence.UserID // those of Near who must not be published as gone yet, in order
 	Session presence.Session  // that stored Near; it may be a later one that has died
+	// ListMissing makes the answer a []presence.UserID: those of Near who are not known
+	// to be in the view.
+	ListMissing bool
 }
 
 // Inspect asks an actor for a copy of its state.

@@ -101,7 +101,7 @@ func (n *Node) auditLocal(ctx context.Context, checks []webhook.Check) (webhook.
 	return found, spread.Do(len(checks), viewAskers, func(i int) error {
 		c := &checks[i]
 		answer, err := n.host.Ask(ctx, actors.User(c.User), func(ask actors.Ask) actors.Message {
-			return &actors.Review{Ask: ask, Near: c.Friends, Spare: c.Spare, Session: c.Session}
+			return &actors.Review{Ask: ask, Near: c.Friends, Spare: c.Spare, Session: c.Session, ListMissing: true}
 		})
 		if errors.Is(err, host.ErrNoActor) || errors.Is(err, host.ErrStopped) {
 			return nil

@@ -50,8 +50,8 @@ func (n *Node) openLeads(context.Context) (func(context.Context) error, error) {
 	}, nil
 }
 
-// SaveLead implements host.LeadSaver.
-func (w *leadWriter) SaveLead(l *presence.Lead) {
+// save queues a record. It never blocks.
+func (w *leadWriter) save(l *presence.Lead) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.queued[l.User] != nil || len(w.queued) < maxQueuedLeads {

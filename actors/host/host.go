@@ -385,6 +385,8 @@ func (h *Host) apply(from origin, e *actors.Effect) {
 	case actors.Locate:
 		names, _ := e.Value.([]presence.PublicID)
 		h.locate(from, e.Users, names)
+	case actors.Call:
+		h.call(from, e.Value)
 	case actors.Reply:
 		h.asks.settle(e.Ask, reply{answer: e.Value})
 	case actors.Publish:
@@ -407,8 +409,6 @@ func (h *Host) applyOptional(from origin, e *actors.Effect) {
 		h.ports.Cacher.Uncache(presence.UserID(from.ID), e.Value.(*presence.Entry))
 	case e.Kind == actors.Tell && h.ports.Teller != nil:
 		h.ports.Teller.Tell(e.Conn, e.Value.(*presence.RoomNews))
-	case e.Kind == actors.SaveLead && h.ports.Leads != nil:
-		h.ports.Leads.SaveLead(e.Value.(*presence.Lead))
 	case e.Kind == actors.Stand && h.ports.Stander != nil:
 		h.ports.Stander.Stand(e.Value.(*registry.Standing))
 	default:

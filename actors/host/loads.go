@@ -13,9 +13,9 @@ import (
 // job is one question of an actor to the world outside.
 type job struct {
 	from   origin
-	kind   actors.EffectKind // LoadFriends, LoadFriend, Remember, Permit, Consult or Locate
+	kind   actors.EffectKind // LoadFriends, LoadFriend, Remember, Permit, Consult, Locate or Call
 	friend presence.UserID
-	value  any     // of the effect: Remember, Permit, Consult
+	value  any     // of the effect: Remember, Permit, Consult, Call
 	lookup *lookup // Locate
 }
 
@@ -32,8 +32,8 @@ type loads struct {
 }
 
 var (
-	errLoadQueue = fmt.Errorf("load friends: %w", ErrBusy)
-	errNoAnswer  = errors.New("load friends: the loader failed")
+	errLoadQueue = fmt.Errorf("I/O queue: %w", ErrBusy)
+	errNoAnswer  = errors.New("the I/O handler failed")
 )
 
 func newLoads(h *Host, queue int) *loads {
@@ -120,6 +120,9 @@ func (l *loads) ask(j job) (answer actors.Message) {
 	defer cancel()
 	user := presence.UserID(j.from.ID)
 	switch j.kind {
+	case actors.Call:
+		value, err := l.h.ports.Services.find(j.value).call(ctx, j.value)
+		return &actors.Result{Request: j.value, Value: value, Err: err}
 	case actors.LoadFriends:
 		if a := l.h.ports.Loader.LoadFriends(ctx, user); a != nil {
 			return a
@@ -158,6 +161,8 @@ func (j *job) failed(err error) actors.Message {
 		return &actors.Consulted{Wish: j.value.(*actors.RoomWish), Err: err}
 	case actors.Permit:
 		return &actors.Permitted{Err: err}
+	case actors.Call:
+		return &actors.Result{Request: j.value, Err: err}
 	case actors.Locate:
 		return j.lookup.join(nil)
 	}

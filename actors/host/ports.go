@@ -53,11 +53,6 @@ type Publisher interface {
 	Publish(t *presence.Transition)
 }
 
-// LeadSaver stores which device of a user leads. It never blocks.
-type LeadSaver interface {
-	SaveLead(l *presence.Lead)
-}
-
 // Ports is all that the host needs of the rest of the node.
 type Ports struct {
 	Clients Clients
@@ -66,13 +61,14 @@ type Ports struct {
 	Remote  Remote  // nil = there is no other node
 	Placer  Placer  // nil = all cells are on this node
 
+	Services *Services // nil = every Call fails with ErrNoService
+
 	// What a node alone does without: what is nil is dropped and counted, but for
 	// commands, which are answered with an error.
 	Publisher Publisher
 	Cacher    Cacher
 	Commander Commander
 	Stander   Stander
-	Leads     LeadSaver
 
 	// What a node without rooms does without.
 	Teller  Teller

@@ -46,7 +46,7 @@ func (t *turn) saveLead() {
 		return
 	}
 	if lead := t.lead(); lead != nil {
-		t.out.SaveLead(lead)
+		t.out.Call(lead)
 	}
 }
 

@@ -39,7 +39,7 @@ func (t *turn) publishEnd() {
 // friends have yet to say where they are, it publishes nothing.
 func (t *turn) onReview(m *actors.Review) {
 	if t.located && (!t.ready || t.settling) {
-		t.out.Reply(m.Ask, m.Near)
+		t.answerReview(m, m.Near)
 		return
 	}
 	t.expireFriends()
@@ -53,12 +53,20 @@ func (t *turn) onReview(m *actors.Review) {
 			t.out.Publish(&presence.Transition{User: t.id, Friend: id, At: t.now, Session: max(t.session, m.Session)})
 		}
 	}
-	t.out.Reply(m.Ask, missing)
+	t.answerReview(m, missing)
 	for i := range t.slots {
 		f := t.inSlot(i)
 		if _, told := slices.BinarySearch(m.Near, f.id()); f.has(near) {
 			f.put(published, told)
 			t.publish(f, presence.Away)
 		}
+	}
+}
+
+func (t *turn) answerReview(m *actors.Review, missing []presence.UserID) {
+	if m.ListMissing {
+		t.out.Reply(m.Ask, missing)
+	} else {
+		t.out.Reply(m.Ask, true)
 	}
 }

@@ -60,7 +60,10 @@ func (s *scene) comparePublished(viewer *person, view map[presence.PublicID]bool
 			told = append(told, id)
 		}
 		slices.Sort(told)
-		s.world.Ask(actors.User(viewer.id), func(a actors.Ask) actors.Message { return &actors.Review{Ask: a, Near: told} })
+		answer := s.world.Ask(actors.User(viewer.id), func(a actors.Ask) actors.Message { return &actors.Review{Ask: a, Near: told} })
+		if answer != nil && answer != true {
+			s.fail("Review without ListMissing is answered by %v", answer)
+		}
 		p.silent[viewer.id] = false
 	}
 	for _, friend := range s.people {

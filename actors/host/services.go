@@ -1,0 +1,68 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// ErrNoService is the Result of a request whose type has no handler.
+var ErrNoService = errors.New("no service handles this request")
+
+// Services routes the requests of actors.Call by their concrete type. The zero value is
+// empty. It must not be changed once a host uses it.
+type Services struct {
+	byType map[reflect.Type]service
+}
+
+// service has one of its fields set.
+type service struct {
+	cast func(request any)
+	call func(ctx context.Context, request any) (any, error)
+}
+
+// HandleCall registers a handler that may block until ctx ends. It runs on the workers of
+// Config.LoadWorkers, in no particular order. The caller receives one *actors.Result, also
+// if the handler panics or the queue is full. It panics if R already has a handler.
+func HandleCall[R, V any](s *Services, handle func(ctx context.Context, request R) (V, error)) {
+	s.add(reflect.TypeFor[R](), service{call: func(ctx context.Context, r any) (any, error) { return handle(ctx, r.(R)) }})
+}
+
+// HandleCast registers a handler that never blocks and sends no Result. It runs in the
+// caller's turn: in order for one actor, concurrently for different ones. A panic in it
+// crashes the caller. HandleCast panics if R already has a handler.
+func HandleCast[R any](s *Services, handle func(request R)) {
+	s.add(reflect.TypeFor[R](), service{cast: func(r any) { handle(r.(R)) }})
+}
+
+func (s *Services) add(request reflect.Type, handler service) {
+	if _, taken := s.byType[request]; taken {
+		panic(fmt.Sprintf("host: %v has two handlers", request))
+	}
+	if s.byType == nil {
+		s.byType = map[reflect.Type]service{}
+	}
+	s.byType[request] = handler
+}
+
+func (s *Services) find(request any) service {
+	if s == nil {
+		return service{}
+	}
+	return s.byType[reflect.TypeOf(request)]
+}
+
+func (h *Host) call(from origin, request any) {
+	switch s := h.ports.Services.find(request); {
+	case s.cast != nil:
+		s.cast(request)
+	case s.call != nil:
+		h.loads.submit(job{from: from, kind: actors.Call, value: request})
+	default:
+		h.drop(noPort, 1)
+		h.answer(from, &actors.Result{Request: request, Err: ErrNoService})
+	}
+}
