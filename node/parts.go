@@ -191,7 +191,9 @@ func (n *Node) openHost(ctx context.Context) (func(context.Context) error, error
 	}
 	users.Strangers = n.strangers
 	users.Published = n.common.webhooks.Any()
-	ports := host.Ports{Clients: n.hub, Leads: n.leads, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel{n}}
+	services := new(host.Services)
+	host.HandleCast(services, n.leads.save)
+	ports := host.Ports{Clients: n.hub, Services: services, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel{n}}
 	if n.others != nil {
 		ports.Loader = timedLoader{ports.Loader, &n.others.reads}
 		ports.Remote, ports.Placer = n.others.courier, &n.others.cells
