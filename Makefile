@@ -27,10 +27,10 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run: build ## build and start Kith for trying out: one process, simulated people, loopback only
 	$(OUT)/kith dev
@@ -86,6 +86,11 @@ bench: ## run the benchmarks (10 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='
 	@sh scripts/machine.sh
 	$(GO) run ./internal/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \
 		$(foreach d,$(BENCHDIRS),./$(d)/...) | tee $(OUT)/bench.txt
+
+bench-textbook: export GOMEMLIMIT ?= 20GiB
+bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
+	@sh scripts/machine.sh
+	@$(GO) run ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 
 bench-doc: ## run the benchmarks and put their table into docs/benchmarks.md
 	@KITH_BENCH_DOC='$(CURDIR)/docs/benchmarks.md' $(MAKE) --no-print-directory bench

@@ -224,7 +224,7 @@ type ModuleRule struct {
 var forTests = []string{"internal/binary", "internal/leak", "internal/pgtest", "internal/port", "internal/servers"}
 
 // kits are packages that exist for tests.
-var kits = append([]string{"actors/actorstest", "actors/actorstest/stage", "cluster/clustertest", "registry/registrytest", "store/storetest", "node/nodetest"}, forTests...)
+var kits = append([]string{"actors/actorstest", "actors/actorstest/stage", "cluster/clustertest", "registry/registrytest", "store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
 
 // measuring may import any module, since it measures them by themselves, beside
 // Kith.

@@ -1,0 +1,167 @@
+package actorbench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"runtime/pprof"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Options configure a run of Kith.
+type Options struct {
+	For      time.Duration // whole rounds are measured for at least this long
+	Progress io.Writer
+	Profile  io.Writer // receives a CPU profile of the measurement; nil = none
+}
+
+const (
+	// loginWindow spreads the logins, and so the users' timers, as on a node that has run
+	// for long. It is shorter than the time after which a position is stale.
+	loginWindow = 9 * time.Minute
+	// burst is how many fixes are sent between two checks of the mailboxes.
+	burst = 100
+)
+
+// run is a host on a simulated clock, which advances by one fix interval per round.
+type run struct {
+	people   *population.Population
+	host     *host.Host
+	clock    atomic.Int64 // Unix nanoseconds
+	sent     int
+	progress io.Writer
+	reported time.Time
+}
+
+// Kith logs the population in, warms up for one round, measures, and checks the result.
+func Kith(ctx context.Context, p *population.Population, o Options) (_ Result, err error) {
+	r := &run{people: p, progress: o.Progress, reported: time.Now()}
+	r.clock.Store(time.Now().UnixNano())
+	metrics, clients, users, cfg := prometheus.NewRegistry(), newClients(p), user.Default(), host.Default()
+	cfg.Now, cfg.HighWater, cfg.AdmitWait = r.now, 4096, time.Minute
+	newUser := func(id uint64, now time.Time) actors.Core {
+		return user.New(&users, presence.UserID(id), presence.Session(now.UnixMicro()))
+	}
+	r.host, err = host.New(cfg, host.Ports{Clients: clients, Loader: loader{people: p}}, map[actors.Kind]host.Factory{actors.UserKind: newUser}, metrics, nil)
+	if err != nil {
+		return Result{}, err
+	}
+	defer func() { err = errors.Join(err, r.host.Close(ctx)) }()
+	empty := liveHeap()
+	if err := errors.Join(r.login(ctx), r.round(ctx)); err != nil {
+		return Result{}, err
+	}
+	if o.Profile != nil {
+		err = pprof.StartCPUProfile(o.Profile)
+	}
+	owed := metric(metrics, "kith_deliveries_total", "owed")
+	result := measure(func() (fixes int) {
+		for began := time.Now(); err == nil && (fixes == 0 || time.Since(began) < o.For); fixes += p.Users {
+			err = r.round(ctx)
+		}
+		return fixes
+	})
+	pprof.StopCPUProfile()
+	if err != nil {
+		return Result{}, err
+	}
+	live, decided := metric(metrics, "kith_fixes_total", "live"), metric(metrics, "kith_deliveries_total", "")
+	if int(live) != r.sent+p.Users || int(decided) != r.sent*population.Degree {
+		return Result{}, fmt.Errorf("%.0f of %d fixes were taken, with %.0f of %d friends considered", live, r.sent+p.Users, decided, r.sent*population.Degree)
+	}
+	result.Messages = (metric(metrics, "kith_deliveries_total", "owed") - owed) / float64(result.Fixes)
+	result.BytesPerUser, result.Views = (liveHeap()-empty)/float64(p.Users), len(clients.views)
+	result.InView, err = clients.check(p, r.sent/p.Users)
+	return result, err
+}
+
+func (r *run) now() time.Time { return time.Unix(0, r.clock.Load()) }
+
+func (r *run) login(ctx context.Context) error {
+	for i := range r.people.Users {
+		r.host.Start(address(i), &actors.Attach{Conn: presence.ConnID(i + 1), Device: presence.DeviceID(strings.Clone("phone"))})
+		r.report(i, 0)
+		if (i+1)%(2*burst) == 0 {
+			if err := r.host.Quiesce(ctx); err != nil {
+				return err
+			}
+			r.clock.Add(int64(loginWindow) * 2 * burst / int64(r.people.Users))
+			r.show("logins", i+1)
+		}
+	}
+	r.clock.Add(int64(population.Interval / 2))
+	return nil
+}
+
+// round sends one fix of every user, as fast as the host admits them.
+func (r *run) round(ctx context.Context) error {
+	for n := range r.people.Users {
+		i, step := r.people.Sender(r.sent)
+		if n%burst == 0 {
+			if err := r.host.Admit(ctx, address(i)); err != nil {
+				return err
+			}
+			r.clock.Add(int64(population.Interval) * burst / int64(r.people.Users))
+			r.show("fixes of this round", n)
+		}
+		r.report(i, step)
+		r.sent++
+	}
+	return r.host.Quiesce(ctx)
+}
+
+func (r *run) show(what string, done int) {
+	if time.Since(r.reported) > 10*time.Second {
+		r.reported = time.Now()
+		fmt.Fprintf(r.progress, "%s: %d of %d\n", what, done, r.people.Users)
+	}
+}
+
+func address(i int) actors.Address { return actors.User(presence.UserID(i + 1)) }
+
+func (r *run) report(i, step int) {
+	now := r.clock.Load()
+	m := new(struct {
+		report actors.Report
+		batch  presence.Batch
+		fixes  [1]presence.Fix
+	})
+	m.fixes[0] = presence.Fix{
+		At: r.people.At(i, step), Seq: uint64(step + 1), TS: presence.Millis(now / 1e6), Sent: presence.Millis(now / 1e6),
+		Accuracy: 8, Altitude: presence.Unset(), Speed: population.Speed(i), Heading: float32((i + step) % 360), Battery: 0.8,
+	}
+	m.batch = presence.Batch{User: presence.UserID(i + 1), Device: "phone", Conn: presence.ConnID(i + 1), Fixes: m.fixes[:], Received: presence.Micros(now / 1e3)}
+	m.report.Batch = &m.batch
+	r.host.Send(address(i), &m.report)
+}
+
+// loader answers for the store. Nobody shares an area or meets strangers.
+type loader struct {
+	host.Loader
+	people *population.Population
+}
+
+func (l loader) LoadFriends(_ context.Context, id presence.UserID) *actors.FriendsLoaded {
+	rows := make([]presence.Friendship, population.Degree)
+	for i, friend := range l.people.Friends(int(id - 1)) {
+		rows[i] = presence.Friendship{Friend: presence.UserID(friend + 1), Rev: 1}
+	}
+	return &actors.FriendsLoaded{Self: presence.PublicID(population.Name(int(id - 1))), Friends: rows, AsOf: 1}
+}
+
+func (l loader) LoadFriend(_ context.Context, id, friend presence.UserID) *actors.FriendLoaded {
+	all := l.people.Friends(int(id - 1))
+	return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend, Rev: 1}, Friends: slices.Contains(all[:], int(friend-1))}
+}
