@@ -3,6 +3,7 @@ package sqlite
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
@@ -39,14 +40,36 @@ func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Co
 }
 
 func (b backend) Snapshot(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
-	return b.db.snapshot(ctx, func(tx *sql.Tx) error { return do(ctx, tx) })
+	return b.withReader(ctx, func(ctx context.Context, conn *sql.Conn) error {
+		if _, err := conn.ExecContext(ctx, "BEGIN"); err != nil {
+			return err
+		}
+		defer func() {
+			if _, err := conn.ExecContext(ctx, "ROLLBACK"); err != nil {
+				// Discard the connection: it might keep serving this snapshot.
+				_ = conn.Raw(func(any) error { return driver.ErrBadConn })
+			}
+		}()
+		return do(ctx, conn)
+	})
 }
 
 func (b backend) Read(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
+	return b.withReader(ctx, func(ctx context.Context, conn *sql.Conn) error { return do(ctx, conn) })
+}
+
+// withReader runs do on a reading connection. ctx limits only the wait for it: the
+// queries are short, and making one cancellable costs two goroutines.
+func (b backend) withReader(ctx context.Context, do func(context.Context, *sql.Conn) error) error {
 	if b.db.isClosing() {
 		return mapped(ctx, errClosed)
 	}
-	return mapped(ctx, do(ctx, b.db.read))
+	conn, err := b.db.read.Conn(ctx)
+	if err != nil {
+		return mapped(ctx, err)
+	}
+	defer func() { _ = conn.Close() }()
+	return mapped(ctx, do(context.WithoutCancel(ctx), conn))
 }
 
 func (b backend) UserCreated(id presence.UserID) { b.db.history.exists(id) }

@@ -85,10 +85,7 @@ func connect(ctx context.Context, path string, o Options) (write, read *sql.DB, 
 		_ = write.Close()
 		return nil, nil, err
 	}
-	if read, err = sql.Open("sqlite", dsn(path, o, false)); err != nil {
-		_ = write.Close()
-		return nil, nil, err
-	}
+	read = sql.OpenDB(cachingConnector{write.Driver(), dsn(path, o, false)})
 	read.SetMaxOpenConns(o.Readers)
 	read.SetMaxIdleConns(o.Readers)
 	return write, read, nil

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -46,13 +47,20 @@ func (db *DB) SetCard(ctx context.Context, id presence.UserID, change presence.C
 
 // Cards implements store.Users.
 func (db *DB) Cards(ctx context.Context, users []presence.PublicID) (all []presence.Person, err error) {
-	var ids batch
-	for _, public := range users {
-		ids.add(string(public))
+	const selectCard, hasCard = "SELECT public, name, color FROM ", " AND (name <> '' OR color <> '')"
+	var query, arg string
+	if len(users) == 1 { // the usual case: a friend has come into range
+		query, arg = selectCard+"user WHERE public = ?"+hasCard, string(users[0])
+	} else {
+		var ids batch
+		for _, public := range slices.Compact(slices.Sorted(slices.Values(users))) {
+			ids.add(string(public))
+		}
+		// CROSS JOIN fixes SQLite's join order and, unlike IN, needs no temporary table.
+		query, arg = selectCard+db.dialect.JSONArray+" CROSS JOIN user WHERE public = value ->> 0"+hasCard, ids.json()
 	}
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		all, err = persons(ctx, tx, db.withBatch("public TEXT")+`SELECT public, name, color FROM user
-			WHERE public IN (SELECT public FROM batch) AND (name <> '' OR color <> '')`, ids.json())
+		all, err = persons(ctx, tx, query, arg)
 		return err
 	})
 	return all, err

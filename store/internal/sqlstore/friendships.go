@@ -24,27 +24,6 @@ func oneFriendship(ctx context.Context, q Queryer, id, friend presence.UserID) (
 	return f, found(err)
 }
 
-// Friends implements store.Friendships.
-func (db *DB) Friends(ctx context.Context, id presence.UserID) (r store.Reading, err error) {
-	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		if r.User, err = byID(ctx, tx, id); err != nil {
-			return err
-		}
-		if r.AsOf, err = lastRev(ctx, tx); err != nil {
-			return err
-		}
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			f, err := scanFriendship(rows)
-			r.Friends = append(r.Friends, f)
-			return err
-		}, selectFriendship+" ORDER BY f.friend", int64(id))
-	})
-	if err != nil {
-		return store.Reading{}, err
-	}
-	return r, nil
-}
-
 // Friend implements store.Friendships.
 func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f presence.Friendship, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {

@@ -9,12 +9,19 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-const selectUser = "SELECT id, public, created, mode, until, then_mode, rev, name, color FROM user WHERE "
+const (
+	userColumns = "id, public, created, mode, until, then_mode, rev, name, color"
+	selectUser  = "SELECT " + userColumns + " FROM user WHERE "
+)
+
+// userFields returns the destinations for userColumns.
+func userFields(u *store.User) []any {
+	return []any{&u.ID, &u.Public, &u.Created, &u.All.Mode, &u.All.Until, &u.All.Then, &u.AllRev, &u.Card.Name, &u.Card.Color}
+}
 
 // oneUser reads the user that where picks, or gives ErrNotFound.
 func oneUser(ctx context.Context, q Queryer, where string, arg any) (u store.User, err error) {
-	err = q.QueryRowContext(ctx, selectUser+where, arg).
-		Scan(&u.ID, &u.Public, &u.Created, &u.All.Mode, &u.All.Until, &u.All.Then, &u.AllRev, &u.Card.Name, &u.Card.Color)
+	err = q.QueryRowContext(ctx, selectUser+where, arg).Scan(userFields(&u)...)
 	return u, found(err)
 }
 
