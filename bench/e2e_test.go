@@ -38,7 +38,7 @@ func BenchmarkEndToEnd(b *testing.B) {
 	b.ReportMetric(half.Push.P99, "push-p99-ms")
 	b.ReportMetric(half.Ack.P50, "ack-p50-ms")
 	b.ReportMetric(half.Ack.P99, "ack-p99-ms")
-	b.ReportMetric(100*float64(half.Superseded)/float64(half.Shown), "superseded-%")
+	b.ReportMetric(half.supersededPercent(), "superseded-%")
 	if testing.Verbose() {
 		b.Logf("closed loop: %+v", most)
 		b.Logf("open loop: %+v", half)
@@ -63,10 +63,15 @@ type measured struct {
 
 func startLoad(b *testing.B, addr string) load {
 	b.Helper()
+	return startOrder(b, loadOrder{Addrs: []string{addr}, Users: e2eUsers})
+}
+
+func startOrder(b *testing.B, order loadOrder) load {
+	b.Helper()
 	var open int
-	l := load{startChild(b, "load", loadOrder{Addrs: []string{addr}, Users: e2eUsers}, &open)}
-	if open != e2eUsers {
-		b.Fatalf("%d of %d sockets are open", open, e2eUsers)
+	l := load{startChild(b, "load", order, &open)}
+	if open != order.Users {
+		b.Fatalf("%d of %d sockets are open", open, order.Users)
 	}
 	return l
 }
@@ -78,8 +83,7 @@ func (l load) measure(b *testing.B, server int, p loadPhase) measured {
 	var m measured
 	before := cpuOf(b, server)
 	l.ask(p, &m.loadReport)
-	all := (m.FixesPerS + 1) * (p.Seconds + 1) // with the second before it
-	m.cpu = float64((cpuOf(b, server) - before).Microseconds()) / all
+	m.cpu = float64((cpuOf(b, server) - before).Microseconds()) / float64(m.Total)
 	switch {
 	case m.Refused != "":
 		b.Fatalf("a client was refused: %s", m.Refused)
@@ -91,6 +95,24 @@ func (l load) measure(b *testing.B, server int, p loadPhase) measured {
 	}
 	return m
 }
+
+// series is repeated measurements of one phase.
+type series []measured
+
+func (s series) median(of func(measured) float64) float64 {
+	values := make([]float64, len(s))
+	for i, m := range s {
+		values[i] = of(m)
+	}
+	return median(values)
+}
+
+func (m measured) cpuPerFix() float64 { return m.cpu }
+func (m measured) rate() float64      { return m.FixesPerS }
+func (m measured) p50() float64       { return m.Push.P50 }
+func (m measured) p99() float64       { return m.Push.P99 }
+
+func (m measured) supersededPercent() float64 { return 100 * float64(m.Superseded) / float64(m.Shown) }
 
 // measureLoad runs one phase with clients of its own.
 func measureLoad(b *testing.B, addr string, server int, p loadPhase) measured {

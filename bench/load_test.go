@@ -19,6 +19,8 @@ import (
 type loadOrder struct {
 	Addrs []string // users connect to them in turn
 	Users int
+
+	Centrifugo bool // speak its protocol instead of Kith's
 }
 
 // loadPhase is one thing to measure: closed loop with so many fixes under way on
@@ -32,6 +34,7 @@ type loadPhase struct {
 // loadReport is what was measured.
 type loadReport struct {
 	Sent, Acked int64
+	Total       int64   // sent, including the warm-up
 	FixesPerS   float64 // acknowledged
 	Shown       int64   // fixes seen by a friend, or superseded by a later one seen
 	Superseded  int64   // of them
@@ -52,9 +55,10 @@ const remembered = 1024
 
 // loader is the clients of a load generator.
 type loader struct {
-	clients []*loadClient
-	begun   time.Time
-	shares  [16]struct {
+	clients    []*loadClient
+	begun      time.Time
+	centrifugo bool
+	shares     [16]struct {
 		sync.Mutex
 		push, ack *hdrhistogram.Histogram // µs
 	}
@@ -110,7 +114,7 @@ func playLoad(start json.RawMessage, ask func(any) (json.RawMessage, error)) err
 }
 
 func newLoader(t *town, order loadOrder) (*loader, error) {
-	l := &loader{begun: time.Now()}
+	l := &loader{begun: time.Now(), centrifugo: order.Centrifugo}
 	l.forget()
 	auth, err := gateway.NewAuth(gateway.AuthConfig{HS256Secret: benchSecret})
 	if err != nil {
@@ -120,6 +124,9 @@ func newLoader(t *town, order loadOrder) (*loader, error) {
 		s, err := dial(context.Background(), order.Addrs[i%len(order.Addrs)], i)
 		if err != nil {
 			return nil, err
+		}
+		if order.Centrifugo {
+			return s, enterCentrifugo(s, t, i)
 		}
 		return s, enter(s, auth, presence.UserID(i+1))
 	})
@@ -154,7 +161,7 @@ func (l *loader) forget() {
 // run measures one phase: a second to get going, the time asked for, and then
 // what is still under way may arrive.
 func (l *loader) run(t *town, p loadPhase) loadReport {
-	stop := make(chan struct{})
+	stop, earlier := make(chan struct{}), l.sent()
 	var senders sync.WaitGroup
 	if p.InFlight > 0 {
 		for _, c := range l.clients {
@@ -175,6 +182,7 @@ func (l *loader) run(t *town, p loadPhase) loadReport {
 	r := loadReport{Sent: l.sent() - before, Acked: acked, FixesPerS: float64(acked) / took.Seconds()}
 	close(stop)
 	senders.Wait()
+	r.Total = l.sent() - earlier
 	for end := time.Now().Add(5 * time.Second); l.underWay() > 0 && time.Now().Before(end); {
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -274,7 +282,11 @@ func (c *loadClient) fix(t *town, due time.Duration) error {
 	ts := c.ts
 	c.fixes[seq%remembered] = sentFix{ts, due}
 	c.mu.Unlock()
-	c.frame = appendFix(c.frame[:0], t.at(c.number, int(seq)), seq, ts)
+	if at := t.at(c.number, int(seq)); c.l.centrifugo {
+		c.frame = appendPublish(c.frame[:0], c.number, at, seq, ts)
+	} else {
+		c.frame = appendFix(c.frame[:0], at, seq, ts)
+	}
 	return c.send(c.frame)
 }
 
@@ -296,6 +308,8 @@ func (c *loadClient) read() {
 		}
 		now := time.Since(c.l.begun)
 		switch {
+		case c.l.centrifugo:
+			c.onCentrifugo(b, now)
 		case bytes.HasPrefix(b, friendsType):
 			c.onFriends(b, now)
 		case bytes.HasPrefix(b, ackType):

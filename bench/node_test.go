@@ -19,7 +19,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// process is a kith that serves.
+// process is a server under test.
 type process struct {
 	*exec.Cmd
 	addr string
@@ -37,18 +37,29 @@ func kithCommand(path string, args ...string) *exec.Cmd {
 // serveTown starts a node with all friendships of t in its database. more is flags.
 func serveTown(b *testing.B, t *town, more ...string) *process {
 	b.Helper()
-	dir := b.TempDir()
-	kith, err := binary.Build(dir)
+	return prepareTown(b, buildKith(b), t)(more...)
+}
+
+func buildKith(b *testing.B) string {
+	b.Helper()
+	kith, err := binary.Build(b.TempDir())
 	if err != nil {
 		b.Fatal(err)
 	}
+	return kith
+}
+
+// prepareTown imports t with the given binary, and returns a function that starts the node.
+func prepareTown(b *testing.B, kith string, t *town) func(flags ...string) *process {
+	b.Helper()
+	dir := b.TempDir()
 	public, admin := freeAddress(b), freeAddress(b)
 	config := filepath.Join(dir, "kith.yaml")
 	pairs := filepath.Join(dir, "friends.csv")
 	settings := fmt.Sprintf(`
 node: {name: bench, listen: %q, admin: %q, data: %q}
 auth: {hs256_secret: %q}
-gateway: {fixes_per_s: 1000}
+gateway: {fixes_per_s: 1000, connects_per_s: 100000}
 log: {level: warn, format: json}
 `, public, admin, dir, benchSecret)
 	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {
@@ -60,8 +71,17 @@ log: {level: warn, format: json}
 	if out, err := kithCommand(kith, "import", "friends", pairs, "--config", config).CombinedOutput(); err != nil {
 		b.Fatalf("import: %v\n%s", err, out)
 	}
-	p := &process{Cmd: kithCommand(kith, append([]string{"serve", "--config", config}, more...)...), addr: public}
-	p.Stderr = &p.log
+	return func(flags ...string) *process {
+		p := &process{Cmd: kithCommand(kith, append([]string{"serve", "--config", config}, flags...)...), addr: public}
+		p.start(b)
+		return p
+	}
+}
+
+// start runs the server until the benchmark ends, and waits until it is ready.
+func (p *process) start(b *testing.B) {
+	b.Helper()
+	p.Stdout, p.Stderr = &p.log, &p.log
 	if err := p.Start(); err != nil {
 		b.Fatal(err)
 	}
@@ -72,7 +92,6 @@ log: {level: warn, format: json}
 		}
 	})
 	p.waitReady(b)
-	return p
 }
 
 // stop ends the node, unless it has ended.
