@@ -60,6 +60,7 @@ func prepareTown(b *testing.B, kith string, t *town) func(flags ...string) *proc
 node: {name: bench, listen: %q, admin: %q, data: %q}
 auth: {hs256_secret: %q}
 gateway: {fixes_per_s: 1000, connects_per_s: 100000}
+presence: {max_speed_mps: 0} # the load compresses time: every other fix would be held as a jump
 log: {level: warn, format: json}
 `, public, admin, dir, benchSecret)
 	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {
