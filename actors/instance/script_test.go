@@ -5,10 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -27,23 +25,20 @@ var rewrite = flag.Bool("rewrite", false, "write what the scripts answer into te
 // messages to node n1, and below each the effects that it must answer. "+5s"
 // lets time pass, "wall+5s" the wall clock only, as while a machine is suspended.
 // "ok", "gone", … answer the last command, "ok do=3" the third. Random words
-// are shown as r1, r2, …
+// are shown as r1, r2, … A line "restart" goes on with a new Core.
 func TestScripts(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			text, err := os.ReadFile(file)
-			require.NoError(t, err)
-			got := runScript(t, string(text))
-			if *rewrite {
-				require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
-				return
+	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
+		s := newScript(t, 1)
+		return func(line string) string {
+			if line != "restart" {
+				return strings.Join(s.run(line), "\n")
 			}
-			require.Equal(t, string(text), got, "run with -rewrite if the new effects are right")
-		})
-	}
+			next := newScript(t, s.seed+1)
+			next.clock, next.words = s.clock, s.words
+			s = next
+			return ""
+		}
+	})
 }
 
 // script is one run: the Core, its clocks, and all that it asked.
@@ -62,31 +57,6 @@ func newScript(t *testing.T, seed uint64) *script {
 	require.NoError(t, cfg.Validate())
 	core := instance.New(&cfg, rand.New(rand.NewPCG(seed, 0)))
 	return &script{t: t, core: core, clock: startOfClocks, words: map[string]string{}, seed: seed}
-}
-
-// runScript returns the script with the effects as they are. A line "restart"
-// goes on with a new Core.
-func runScript(t *testing.T, text string) string {
-	s := newScript(t, 1)
-	var answer strings.Builder
-	for _, line := range strings.Split(text, "\n") {
-		switch {
-		case strings.HasPrefix(line, "\t"), line == "" && answer.Len() == 0:
-		case line == "", strings.HasPrefix(line, "#"):
-			answer.WriteString(line + "\n")
-		case line == "restart":
-			answer.WriteString(line + "\n")
-			next := newScript(t, s.seed+1)
-			next.clock, next.words = s.clock, s.words
-			s = next
-		default:
-			answer.WriteString(line + "\n")
-			for _, effect := range s.run(line) {
-				answer.WriteString("\t" + effect + "\n")
-			}
-		}
-	}
-	return strings.TrimRight(answer.String(), "\n") + "\n"
 }
 
 // run is one line: time, then a message.
@@ -160,19 +130,8 @@ func (s *script) name(text string) string {
 
 // message reads "verb key=value…".
 func (s *script) message(words []string) actors.Message {
-	args := map[string]string{}
-	for _, w := range words[1:] {
-		key, value, _ := strings.Cut(w, "=")
-		args[key] = value
-	}
-	number := func(key string) uint64 {
-		if args[key] == "" {
-			return 0
-		}
-		n, err := strconv.ParseUint(args[key], 10, 64)
-		require.NoError(s.t, err, words)
-		return n
-	}
+	c := actorstest.ParseCommand(s.t, strings.Join(words, " "))
+	args, number := c.Args, c.Number
 	switch words[0] {
 	case "begin":
 		return &actors.Begin{}

@@ -150,7 +150,7 @@ func (m *model) step(msg actors.Message) {
 		queue = queue[1:]
 		if m.trace != nil {
 			for i := range out.Effects {
-				fmt.Fprintf(m.trace, "\t%v\n", &out.Effects[i])
+				fmt.Fprintf(m.trace, "%v\n", &out.Effects[i])
 			}
 		}
 		for i := range out.Effects {

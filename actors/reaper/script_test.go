@@ -3,8 +3,6 @@ package reaper_test
 import (
 	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -24,53 +23,32 @@ var rewrite = flag.Bool("rewrite", false, "write what the scripts answer into te
 // it what the reaper asked for meanwhile, at what time and how often. A line that
 // begins with = starts a new cluster.
 func TestScripts(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			text, err := os.ReadFile(file)
-			require.NoError(t, err)
-			got := runScript(t, string(text))
-			if *rewrite {
-				require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
-				return
-			}
-			require.Equal(t, string(text), got, "run with -rewrite if the new answers are right")
-		})
-	}
+	actorstest.RunScripts(t, *rewrite, beginScript)
 }
 
-func runScript(t *testing.T, text string) string {
+func beginScript(t *testing.T) func(string) string {
 	m := newModel()
 	var answer strings.Builder
-	for _, line := range strings.Split(text, "\n") {
-		switch {
-		case strings.HasPrefix(line, "\t"), line == "" && answer.Len() == 0:
-			continue
-		case line == "", strings.HasPrefix(line, "#"):
-			answer.WriteString(line + "\n")
-			continue
-		}
-		answer.WriteString(line + "\n")
+	return func(line string) string {
 		if strings.HasPrefix(line, "=") {
 			m = newModel()
-			continue
+			return ""
 		}
+		answer.Reset()
 		m.events = nil
 		m.script(t, strings.Fields(line), &answer)
 		for _, e := range m.events {
 			if m.trace != nil {
 				break
 			}
-			fmt.Fprintf(&answer, "\t%s %s", e.at.Sub(start).Round(time.Second/4), e.what)
+			fmt.Fprintf(&answer, "%s %s", e.at.Sub(start).Round(time.Second/4), e.what)
 			if e.times > 1 {
 				fmt.Fprintf(&answer, " ×%d", e.times)
 			}
 			answer.WriteByte('\n')
 		}
+		return answer.String()
 	}
-	return strings.TrimRight(answer.String(), "\n") + "\n"
 }
 
 func instances(t *testing.T, words []string) (all []presence.Instance) {
@@ -183,7 +161,7 @@ func (m *model) scriptRare(t *testing.T, verb string, args []string, answer *str
 	case "keeps":
 		delete(m.lost, args[0])
 	case "ended":
-		fmt.Fprintf(answer, "\treplies %v stopped %t\n", m.replies, m.stopped)
+		fmt.Fprintf(answer, "replies %v stopped %t\n", m.replies, m.stopped)
 	case "marker":
 		m.marker = strings.Join(args, "")
 	case "server":
@@ -205,7 +183,7 @@ func (m *model) scriptRare(t *testing.T, verb string, args []string, answer *str
 		m.stand(registry.Serving, true)
 	case "retire":
 		m.step(&actors.Retire{Ask: 9})
-		fmt.Fprintf(answer, "\treplies %v stopped %t\n", m.replies, m.stopped)
+		fmt.Fprintf(answer, "replies %v stopped %t\n", m.replies, m.stopped)
 	case "room": // "room r1 A#1|nobody [closed]"
 		st := &registry.Stamp{Room: presence.RoomID(args[0]), Closed: len(args) > 2, Released: m.time()}
 		if args[1] != "nobody" {
@@ -247,11 +225,11 @@ func (m *model) show(t *testing.T, all []presence.Instance, answer *strings.Buil
 		for _, w := range s.Instances {
 			if w.Instance == i {
 				found = true
-				fmt.Fprintf(answer, "\t%v: %s, %s → %s\n", i, w.Redis, w.Gossip, w.Action)
+				fmt.Fprintf(answer, "%v: %s, %s → %s\n", i, w.Redis, w.Gossip, w.Action)
 			}
 		}
 		if !found {
-			fmt.Fprintf(answer, "\t%v: not known\n", i)
+			fmt.Fprintf(answer, "%v: not known\n", i)
 		}
 	}
 	require.Len(t, s.Matrix, 20)
@@ -260,7 +238,7 @@ func (m *model) show(t *testing.T, all []presence.Instance, answer *strings.Buil
 // count writes what else a person would see.
 func (m *model) count(answer *strings.Builder) {
 	s := m.snapshot()
-	fmt.Fprintf(answer, "\tleads %t, closed %v, brake %t", s.Leading, s.Closed, s.Brake)
+	fmt.Fprintf(answer, "leads %t, closed %v, brake %t", s.Leading, s.Closed, s.Brake)
 	for _, all := range []map[string]uint64{s.Counts.Reaps, s.Counts.Alarms} {
 		for _, k := range sortedKeys(all) {
 			if all[k] > 0 {

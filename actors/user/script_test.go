@@ -3,9 +3,6 @@ package user_test
 import (
 	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -24,72 +22,24 @@ var rewrite = flag.Bool("rewrite", false, "write what the scripts answer into te
 // messages to one user, id 1, and below each the effects that it must answer.
 // In those called cached_… the node has a location cache.
 func TestScripts(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			text, err := os.ReadFile(file)
-			require.NoError(t, err)
-			got := runScript(t, string(text), strings.HasPrefix(filepath.Base(file), "cached_"))
-			if *rewrite {
-				require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
-				return
-			}
-			require.Equal(t, string(text), got, "run with -rewrite if the new effects are right")
-		})
-	}
-}
-
-// runScript returns the script with the effects as they are.
-func runScript(t *testing.T, text string, cached bool) string {
-	cfg := user.Default()
-	cfg.Cached = cached
-	now := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
-	core := user.New(&cfg, 1, presence.Session(now.UnixMicro()))
-	var answer strings.Builder
-	for _, line := range strings.Split(text, "\n") {
-		switch {
-		case strings.HasPrefix(line, "\t"), line == "" && answer.Len() == 0:
-		case line == "", strings.HasPrefix(line, "#"):
-			answer.WriteString(line + "\n")
-		default:
-			answer.WriteString(line + "\n")
-			words := strings.Fields(line)
-			if after, ok := strings.CutPrefix(words[0], "+"); ok {
-				d, err := time.ParseDuration(after)
-				require.NoError(t, err, line)
-				now, words = now.Add(d), words[1:]
-			}
-			var out actors.Outbox
-			core.Step(now, scriptMessage(t, words, now), &out)
-			for i := range out.Effects {
-				answer.WriteString("\t" + strings.ReplaceAll(out.Effects[i].String(), "v=1796040000", "v=…") + "\n")
-			}
+	actorstest.RunScripts(t, *rewrite, func(t *testing.T) func(string) string {
+		cfg := user.Default()
+		cfg.Cached = strings.Contains(t.Name(), "/cached_")
+		now := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
+		core := user.New(&cfg, 1, presence.Session(now.UnixMicro()))
+		return func(line string) string {
+			c := actorstest.ParseCommand(t, line)
+			now = now.Add(c.After)
+			return strings.ReplaceAll(actorstest.Step(core, now, scriptMessage(t, c, now)), "v=1796040000", "v=…")
 		}
-	}
-	return strings.TrimRight(answer.String(), "\n") + "\n"
+	})
 }
 
 // scriptMessage reads "verb key=value…".
-func scriptMessage(t *testing.T, words []string, now time.Time) actors.Message {
-	args := map[string]string{}
-	for _, w := range words[1:] {
-		key, value, _ := strings.Cut(w, "=")
-		args[key] = value
-	}
-	number := func(key string) uint64 {
-		if args[key] == "" {
-			return 0
-		}
-		n, err := strconv.ParseUint(args[key], 10, 64)
-		require.NoError(t, err, words)
-		return n
-	}
+func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Message {
+	args, number := c.Args, c.Number
 	ids := func(key string) (list []presence.UserID) {
-		for _, s := range strings.FieldsFunc(args[key], func(r rune) bool { return r == ',' }) {
-			n, err := strconv.ParseUint(s, 10, 64)
-			require.NoError(t, err, words)
+		for _, n := range c.Numbers(key) {
 			list = append(list, presence.UserID(n))
 		}
 		return list
@@ -104,7 +54,7 @@ func scriptMessage(t *testing.T, words []string, now time.Time) actors.Message {
 	north := func() geo.Point { return geo.Offset(point(t, 37.5, 127), float64(number("north")), 0) }
 	ts := presence.Millis(now.UnixMilli())
 	friendship := presence.Friendship{Friend: presence.UserID(number("friend")), Rev: number("rev")}
-	switch words[0] {
+	switch c.Verb {
 	case "attach":
 		return &actors.Attach{Conn: presence.ConnID(number("conn")), Device: presence.DeviceID(args["device"]), Radius: float32(number("radius"))}
 	case "detach":
@@ -139,7 +89,8 @@ func scriptMessage(t *testing.T, words []string, now time.Time) actors.Message {
 		require.NoError(t, err)
 		return &actors.ShareChanged{Friend: friendship.Friend, Share: presence.Share{Mode: mode}, Rev: friendship.Rev}
 	case "hello":
-		told := scriptMessage(t, append([]string{"told"}, words[1:]...), now).(*actors.Told)
+		c.Verb = "told"
+		told := scriptMessage(t, c, now).(*actors.Told)
 		mode, err := presence.ParseMode(args["mode"])
 		require.NoError(t, err)
 		return &actors.Hello{Told: told, Share: presence.Share{Mode: mode}, Rev: friendship.Rev, AsOf: number("as-of")}
@@ -168,6 +119,6 @@ func scriptMessage(t *testing.T, words []string, now time.Time) actors.Message {
 	case "died":
 		return &actors.NodesDied{Nodes: nodes("nodes")}
 	}
-	t.Fatalf("no such message: %q", words[0])
+	t.Fatalf("no such message: %q", c.Verb)
 	return nil
 }
