@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/servers"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )
@@ -30,40 +31,6 @@ const (
 	// cacheValue is as long as an entry is.
 	cacheValue = `{"lat":48.1234567,"lng":11.1234567,"ts":1800000000123,"acc":8.5,"node":"n1#1800000000000","s":1800000000000000}`
 )
-
-// startRedis starts a redis-server that keeps nothing on disk, for one benchmark.
-func startRedis(b *testing.B) (address string) {
-	b.Helper()
-	for _, program := range []string{"redis-server", "redis-benchmark"} {
-		if _, err := exec.LookPath(program); err != nil {
-			b.Skipf("%s is not installed (Debian: redis-server, redis-tools)", program)
-		}
-	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		b.Fatal(err)
-	}
-	address = l.Addr().String()
-	_ = l.Close()
-	_, port, _ := net.SplitHostPort(address)
-	cmd := exec.Command("redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", b.TempDir(), "--save", "", "--appendonly", "no")
-	if err := cmd.Start(); err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	for range 200 {
-		if conn, err := net.Dial("tcp", address); err == nil {
-			_ = conn.Close()
-			return address
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-	b.Fatal("redis-server does not answer")
-	return ""
-}
 
 // cacheNews counts what a Cache tells.
 type cacheNews struct{ lost, superseded, broken atomic.Int64 }
@@ -166,7 +133,7 @@ func redisBenchmark(b *testing.B, address string, o *redisbridge.CacheOptions, n
 // and what it replaced examined, beside redis-benchmark, which sends the same
 // command with one constant value and looks at no answer.
 func BenchmarkCachePut(b *testing.B) {
-	address := startRedis(b)
+	address := servers.StartRedis(b).Addr
 	s := openCacheSide(b, address)
 	const fixes = 400_000
 	redisBenchmark(b, address, &s.options, fixes) // its keys are there too
@@ -215,7 +182,7 @@ func (s *cacheSide) check(b *testing.B) {
 // BenchmarkCacheLocate is one reading of 400 friends, all of them online, beside
 // the same MGET over a bare connection, whose answer is read and not understood.
 func BenchmarkCacheLocate(b *testing.B) {
-	address := startRedis(b)
+	address := servers.StartRedis(b).Addr
 	s := openCacheSide(b, address)
 	bare, err := net.Dial("tcp", address)
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/servers"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -213,7 +214,7 @@ func newChannels(b *testing.B, people int) *channels {
 		b: b, people: people, length: int64(len(fmt.Sprintf("*3\r\n$7\r\nmessage\r\n$6\r\nwydm00\r\n$%d\r\n%s\r\n", len(stranger), stranger))),
 		publish: strings.Repeat(fmt.Sprintf("*3\r\n$7\r\nPUBLISH\r\n$6\r\nwydm00\r\n$%d\r\n%s\r\n", len(stranger), stranger), people),
 	}
-	address := startRedis(b)
+	address := servers.StartRedis(b).Addr
 	for i := range people + 1 {
 		conn, err := net.Dial("tcp", address)
 		require.NoError(b, err)

@@ -13,9 +13,6 @@ type leakChecked struct{ *testing.M }
 
 func (m leakChecked) Run() int { return leak.Check(m.M.Run, nil) }
 
-// redisVariable says that tests may run redis-server.
-const redisVariable = "KITH_TEST_REDIS"
-
 // TestMain makes the test binary serve as a member of a cluster too (member_test.go).
 func TestMain(m *testing.M) {
 	testscript.Main(leakChecked{m}, map[string]func(){

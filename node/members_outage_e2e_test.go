@@ -114,7 +114,7 @@ func TestMembers_RedisStops(t *testing.T) {
 	}
 	dead := f.follower()
 	before := f.redis.keyspace()
-	f.redis.signal(syscall.SIGSTOP)
+	f.redis.Signal(syscall.SIGSTOP)
 	stopped := time.Now()
 	dead.kill()
 	f.loses(dead, registry.Dead)
@@ -135,7 +135,7 @@ func TestMembers_RedisStops(t *testing.T) {
 		}
 	})
 	back := time.Now()
-	f.redis.signal(syscall.SIGCONT)
+	f.redis.Signal(syscall.SIGCONT)
 	took = f.until("all serve", func() bool {
 		return !slices.ContainsFunc(living, func(m *memberProc) bool { return !m.state().Serves })
 	})

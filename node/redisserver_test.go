@@ -6,79 +6,26 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/internal/servers"
 )
 
 // redisServer is a redis-server of one test, with nobody else's data in it.
 type redisServer struct {
-	t    *testing.T
-	cmd  *exec.Cmd
-	addr string
+	*servers.TestRedis
+	t *testing.T
 }
 
-// startRedis starts one, and ends it with the test. It needs the program that also
-// stands behind KITH_TEST_REDIS.
-func startRedis(t *testing.T) *redisServer {
-	t.Helper()
-	if os.Getenv(redisVariable) == "" {
-		t.Skip(redisVariable + " is not set; make test starts a redis-server")
-	}
-	for range 5 { // somebody else may have taken the port meanwhile
-		r := &redisServer{t: t, addr: nodetest.FreePort(t)}
-		_, port, _ := net.SplitHostPort(r.addr)
-		r.cmd = exec.Command("redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", t.TempDir(),
-			"--save", "", "--appendonly", "no", "--daemonize", "no", "--loglevel", "warning")
-		require.NoError(t, r.cmd.Start())
-		over := make(chan error, 1)
-		go func() { over <- r.cmd.Wait() }()
-		t.Cleanup(func() {
-			_ = r.cmd.Process.Kill() // also one that is stopped
-			over <- <-over
-		})
-		if r.answers(over) {
-			return r
-		}
-	}
-	t.Fatal("no redis-server starts")
-	return nil
-}
+func startRedis(t *testing.T) *redisServer { return &redisServer{servers.StartRedis(t), t} }
 
-// answers waits until it is this server that answers at its port, or has ended.
-func (r *redisServer) answers(over chan error) bool {
-	mine := fmt.Sprintf("process_id:%d\r\n", r.cmd.Process.Pid)
-	tick := time.NewTicker(poll)
-	defer tick.Stop()
-	for end := time.Now().Add(patience); time.Now().Before(end); <-tick.C {
-		select {
-		case err := <-over:
-			over <- err
-			return false
-		default:
-		}
-		if info, err := r.try([][]string{{"INFO", "server"}}); err == nil && strings.Contains(fmt.Sprint(info...), mine) {
-			return true
-		}
-	}
-	return false
-}
-
-func (r *redisServer) url() string { return "redis://" + r.addr + "/0" }
-
-func (r *redisServer) signal(s syscall.Signal) {
-	r.t.Helper()
-	require.NoError(r.t, r.cmd.Process.Signal(s))
-}
+func (r *redisServer) url() string { return "redis://" + r.Addr + "/0" }
 
 // do sends one command and returns the answer: nil, a string, or a list of them.
 func (r *redisServer) do(args ...string) any {
@@ -95,7 +42,7 @@ func (r *redisServer) pipe(commands [][]string) []any {
 }
 
 func (r *redisServer) try(commands [][]string) ([]any, error) {
-	conn, err := net.Dial("tcp", r.addr)
+	conn, err := net.Dial("tcp", r.Addr)
 	if err != nil {
 		return nil, err
 	}

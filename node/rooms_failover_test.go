@@ -143,14 +143,14 @@ func TestRoomStopsWithoutHeartbeats(t *testing.T) {
 	n, redis, alice := onRedis(t, fastTakeover)
 	bob := n.via(n.nodes()[1]).user("bob")
 	bob.look("r")
-	redis.signal(syscall.SIGSTOP)
+	redis.Signal(syscall.SIGSTOP)
 	require.Eventually(t, func() bool {
 		return !slices.ContainsFunc(n.nodes(), func(n *Node) bool { return !n.place.paused() })
 	}, roomPatience, poll)
 	for _, p := range []*roomPeer{alice, bob} {
 		p.refused("unavailable", "send", msg{"room": "r", "text": "refused"})
 	}
-	redis.signal(syscall.SIGCONT)
+	redis.Signal(syscall.SIGCONT)
 	alice.insists("back")
 	bob.readsUntil("back")
 	require.NotContains(t, bob.transcript(), "refused")

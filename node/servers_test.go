@@ -203,15 +203,15 @@ func TestNode_StartsWithWhatMayMend(t *testing.T) {
 	replica := func(t *testing.T) string {
 		r := startRedis(t)
 		primary := startRedis(t)
-		host, port, _ := net.SplitHostPort(primary.addr)
+		host, port, _ := net.SplitHostPort(primary.Addr)
 		r.do("REPLICAOF", host, port)
-		return r.addr
+		return r.Addr
 	}
 	evicts := func(t *testing.T) string {
 		r := startRedis(t)
 		r.do("CONFIG", "SET", "maxmemory", "64mb")
 		r.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
-		return r.addr
+		return r.Addr
 	}
 	locked := func(t *testing.T) string {
 		m := miniredis.RunT(t)

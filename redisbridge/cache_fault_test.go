@@ -51,7 +51,7 @@ func TestCache_server_killed_and_back_empty(t *testing.T) {
 	c := openCache(t, p.url(), brisk)
 	c.put(7, entryAt(37.5, 2, 5))
 	c.all()
-	p.kill(t)
+	p.Kill()
 	c.up(false)
 	c.unknown()
 	c.outage()
@@ -74,7 +74,7 @@ func TestCache_short_restart(t *testing.T) {
 	p := launch(t)
 	c := openCache(t, p.url(), func(o *CacheOptions) { o.Outage = soon })
 	c.put(7, entryAt(1, 2, 5))
-	p.kill(t)
+	p.Kill()
 	c.up(false)
 	e := entryAt(1, 3, 5)
 	c.Put(7, &e)
@@ -90,7 +90,7 @@ func TestCache_restart_with_its_data(t *testing.T) {
 	p := launch(t, "--appendonly", "yes", "--appendfsync", "always")
 	c := openCache(t, p.url(), func(o *CacheOptions) { o.Outage = soon })
 	c.put(7, entryAt(1, 2, 5))
-	p.signal(t, syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	p.again(t)
 	c.hears("discontinuity restarted")
 	require.Len(t, c.find("ann"), 1)
@@ -101,14 +101,14 @@ func TestCache_server_stalled_and_back(t *testing.T) {
 	c := openCache(t, p.url(), brisk)
 	c.put(7, entryAt(1, 2, 5))
 	c.all()
-	p.signal(t, syscall.SIGSTOP)
+	p.Signal(syscall.SIGSTOP)
 	e := entryAt(1, 3, 5)
 	c.Put(7, &e)
 	began := time.Now()
 	c.unknown()
 	require.Less(t, time.Since(began), 10*c.options.Deadline)
 	c.outage()
-	p.signal(t, syscall.SIGCONT)
+	p.Signal(syscall.SIGCONT)
 	c.hears("discontinuity outage")
 	c.put(7, entryAt(1, 4, 5))
 	require.Len(t, c.find("ann"), 1)
@@ -164,7 +164,7 @@ func TestCache_a_server_that_never_answers(t *testing.T) {
 // A node that starts while its cache is away has its users written once it comes.
 func TestCache_away_at_the_start(t *testing.T) {
 	p := launch(t)
-	p.kill(t)
+	p.Kill()
 	c := openCache(t, p.url(), brisk)
 	c.outage()
 	p.again(t)
@@ -307,7 +307,7 @@ func TestCache_standby_takes_over_and_nothing_flaps(t *testing.T) {
 	c.put(7, entryAt(1, 2, 5))
 	require.Len(t, d.find("ann"), 1)
 	c.all()
-	p.kill(t)
+	p.Kill()
 	c.hears("discontinuity takeover")
 	d.hears("discontinuity takeover") // it follows, however patient it is
 	c.put(7, entryAt(1, 3, 5))
@@ -332,13 +332,13 @@ func TestCache_standby_takes_over_and_nothing_flaps(t *testing.T) {
 	require.True(t, c.Stats()[0].Standby)
 	require.Equal(t, before, looks())
 
-	q.signal(t, syscall.SIGSTOP)
+	q.Signal(syscall.SIGSTOP)
 	c.hears("discontinuity takeover")
 	poll(t, soon, "all are back at the primary", func() bool { return !c.Stats()[0].Standby && !d.Stats()[0].Standby })
 	c.put(7, entryAt(1, 4, 5))
 	d.up(true)
 	require.Len(t, d.find("ann"), 1)
-	q.signal(t, syscall.SIGCONT)
+	q.Signal(syscall.SIGCONT)
 }
 
 // A later session's entry stands in the end, whoever writes how often.
@@ -402,7 +402,7 @@ func TestCache_queue_full(t *testing.T) {
 	p := launch(t)
 	const bound = 10
 	c := openCache(t, p.url(), func(o *CacheOptions) { o.Queue, o.Lanes, o.Outage, o.Deadline, o.Failover = bound, 1, soon, soon, soon })
-	p.signal(t, syscall.SIGSTOP)
+	p.Signal(syscall.SIGSTOP)
 	for i := range 3 * bound {
 		e := entryAt(1, 2, 5)
 		e.User = presence.PublicID(fmt.Sprint(i))
@@ -410,7 +410,7 @@ func TestCache_queue_full(t *testing.T) {
 	}
 	require.Equal(t, bound, c.Stats()[0].Queued)
 	require.EqualValues(t, 2*bound, c.Stats()[0].Full)
-	p.signal(t, syscall.SIGCONT)
+	p.Signal(syscall.SIGCONT)
 	c.settle()
 	require.EqualValues(t, bound, c.Stats()[0].Written)
 }
@@ -418,7 +418,7 @@ func TestCache_queue_full(t *testing.T) {
 func TestCache_locate_ends_with_its_context(t *testing.T) {
 	p := launch(t)
 	c := openCache(t, p.url(), func(o *CacheOptions) { o.Outage, o.Deadline, o.Failover = soon, soon, soon })
-	p.signal(t, syscall.SIGSTOP)
+	p.Signal(syscall.SIGSTOP)
 	e := entryAt(1, 2, 5)
 	c.Put(7, &e)
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
@@ -427,7 +427,7 @@ func TestCache_locate_ends_with_its_context(t *testing.T) {
 	_, err := c.Locate(ctx, []presence.PublicID{"ann"})
 	require.ErrorIs(t, err, registry.ErrUnreachable)
 	require.Less(t, time.Since(began), 5*time.Second)
-	p.signal(t, syscall.SIGCONT)
+	p.Signal(syscall.SIGCONT)
 	c.settle()
 	require.Empty(t, c.shards[0].lanes[0].waiters, "who leaves is forgotten")
 	require.Empty(t, c.shards[0].lanes[1].waiters)
@@ -454,7 +454,7 @@ func TestCache_close_while_full_ends_with_its_context(t *testing.T) {
 	c := openCache(t, p.url(), func(o *CacheOptions) {
 		o.Queue, o.Outage, o.Deadline, o.Failover = 100, time.Minute, time.Minute, time.Minute
 	})
-	p.signal(t, syscall.SIGSTOP)
+	p.Signal(syscall.SIGSTOP)
 	for i := range 500 {
 		e := entryAt(1, 2, 5)
 		e.User = presence.PublicID(fmt.Sprint(i))

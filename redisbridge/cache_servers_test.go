@@ -25,9 +25,7 @@ func TestCache_sentinel_promotes(t *testing.T) {
 	settings := filepath.Join(t.TempDir(), "sentinel.conf")
 	require.NoError(t, os.WriteFile(settings, fmt.Appendf(nil,
 		"sentinel monitor kith 127.0.0.1 %d 1\nsentinel down-after-milliseconds kith 500\nsentinel failover-timeout kith 3000\n", p.port), 0o600))
-	s := &process{port: sparePort(t)}
-	s.args = []string{settings, "--sentinel", "--bind", "127.0.0.1", "--port", fmt.Sprint(s.port), "--loglevel", "warning"}
-	require.True(t, s.start(t))
+	s := launch(t, settings, "--sentinel")
 	sentinel := redis.NewSentinelClient(&redis.Options{Addr: s.address(), Protocol: 2, DisableIdentity: true})
 	defer sentinel.Close()
 	poll(t, 30*time.Second, "the sentinel knows the replica", func() bool {
@@ -38,7 +36,7 @@ func TestCache_sentinel_promotes(t *testing.T) {
 	c := openCache(t, "sentinel://"+s.address()+"/kith/0", func(o *CacheOptions) { o.Deadline, o.Outage, o.Failover = time.Second, 30*time.Second, 30*time.Second })
 	c.put(7, entryAt(1, 2, 5))
 	require.Len(t, c.find("ann"), 1)
-	p.kill(t)
+	p.Kill()
 	poll(t, 90*time.Second, "users are written again", func() bool { return c.Stats()[0].Discontinuities > 0 })
 	c.put(7, entryAt(1, 3, 5))
 	require.Len(t, c.find("ann"), 1)

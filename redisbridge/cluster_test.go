@@ -105,7 +105,7 @@ func masterGone(t *testing.T, nodes []*process) {
 	id := must[registry.Done](t, b, registry.Beat{Life: a}).Server
 	for _, n := range nodes {
 		if infoField(n.raw(t).Info(context.Background(), "server").Val(), "run_id") == id {
-			n.kill(t)
+			n.Kill()
 		}
 	}
 	requireUnreachable(t, b)
@@ -131,12 +131,12 @@ func TestCluster_that_was_away_at_the_start(t *testing.T) {
 		poll(t, 30*time.Second, "all know it", func() bool { return strings.Count(n.raw(t).ClusterNodes(ctx).Val(), "slave") == 1 })
 	}
 
-	master.signal(t, syscall.SIGSTOP)
+	master.Signal(syscall.SIGSTOP)
 	b := open(t, master.url(), func(o *Options) { o.Stage = stage })
-	master.signal(t, syscall.SIGCONT)
+	master.Signal(syscall.SIGCONT)
 	a := born(t, b, "a")
 	require.Equal(t, "cluster", b.client.mode())
-	master.kill(t)
+	master.Kill()
 	poll(t, time.Minute, "it beats at the new master", func() bool {
 		r, err := b.Do(ctx, registry.Beat{Life: a})
 		return err == nil && r.(registry.Done).Code == registry.OK

@@ -98,7 +98,7 @@ func cacheFailover(t *testing.T, nodes []*process) {
 		names = append(names, presence.PublicID(strconv.Itoa(i)))
 	}
 	require.NoError(t, c.writeAndRead(ctx, names, c.Put, len(names)))
-	nodes[0].kill(t)
+	nodes[0].Kill()
 	require.NoError(t, replica.Do(ctx, "cluster", "failover", "takeover").Err())
 	poll(t, 45*time.Second, "the cache works before go-redis's default reload", func() bool {
 		return c.writeAndRead(ctx, names, c.Put, len(names)) == nil
@@ -144,7 +144,7 @@ func tlsFlags(t *testing.T, roots *x509.CertPool, host string) (port string, fla
 	roots.AppendCertsFromPEM(text)
 	file := filepath.Join(t.TempDir(), "server.pem")
 	require.NoError(t, os.WriteFile(file, append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), 0o600))
-	port = strconv.Itoa(sparePort(t))
+	port = sparePort(t)
 	return port, []string{"--tls-port", port, "--tls-cert-file", file, "--tls-key-file", file, "--tls-ca-cert-file", file, "--tls-auth-clients", "no"}
 }
 
@@ -159,7 +159,7 @@ func TestConnect_SentinelWithTLSAndUser(t *testing.T) {
 		config := filepath.Join(t.TempDir(), "sentinel.conf")
 		require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, "sentinel monitor main 127.0.0.1 %s 2\nuser watcher on >other &* +@all\n", port), 0o600))
 		port, flags = tlsFlags(t, roots, "localhost")
-		sentinel := launchWith(t, append([]string{config, "--sentinel"}, flags...)...)
+		sentinel := launch(t, append([]string{config, "--sentinel"}, flags...)...)
 		require.NoError(t, sentinel.raw(t).Do(t.Context(), "acl", "setuser", "default", "off").Err())
 
 		target, err := parseURL("rediss://watcher:other@localhost:" + port + "?master_name=main&username=kith&password=pw")

@@ -109,7 +109,7 @@ func TestFacts_ThatAreRefused(t *testing.T) {
 	require.NotErrorIs(t, err, registry.ErrUnreachable)
 	require.ErrorIs(t, b.MayList(ctx), ErrRefused)
 
-	p.kill(t)
+	p.Kill()
 	require.NoError(t, b.MayList(ctx))
 	_, err = b.Facts(ctx)
 	require.ErrorIs(t, err, registry.ErrUnreachable)

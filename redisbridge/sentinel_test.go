@@ -27,7 +27,7 @@ func TestSentinel(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "sentinel.conf")
 	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil,
 		"sentinel monitor main 127.0.0.1 %d 1\nsentinel down-after-milliseconds main 300\nsentinel failover-timeout main 5000\n", primary.port), 0o600))
-	sentinel := launchSentinel(t, config)
+	sentinel := launch(t, config, "--sentinel")
 	poll(t, 20*time.Second, "the sentinel knows the replica", func() bool {
 		known, err := sentinel.raw(t).Do(ctx, "sentinel", "replicas", "main").Slice()
 		return err == nil && len(known) == 1
@@ -41,7 +41,7 @@ func TestSentinel(t *testing.T) {
 	poll(t, 10*time.Second, "the replica has the beat", func() bool {
 		return raw.Get(ctx, b.keys.marker()).Val() == "m"
 	})
-	primary.kill(t)
+	primary.Kill()
 	poll(t, 90*time.Second, "a beat is acknowledged by the promoted replica", func() bool {
 		r, err := b.Do(ctx, registry.Beat{Life: a, Marker: "n"})
 		if err != nil {

@@ -392,9 +392,9 @@ func TestRB3_a_frozen_server_and_its_return(t *testing.T) {
 	p := launch(t)
 	b := open(t, p.url(), brief)
 	a := born(t, b, "a")
-	p.signal(t, syscall.SIGSTOP)
+	p.Signal(syscall.SIGSTOP)
 	requireUnreachable(t, b)
-	p.signal(t, syscall.SIGCONT)
+	p.Signal(syscall.SIGCONT)
 	poll(t, 5*time.Second, "a beat is acknowledged again", func() bool {
 		r, err := b.Do(context.Background(), registry.Beat{Life: a})
 		return err == nil && r.(registry.Done).Code == registry.OK
@@ -406,7 +406,7 @@ func TestA_restarted_server_is_another(t *testing.T) {
 	b := open(t, p.url(), unhurried)
 	a := born(t, b, "a")
 	first := must[registry.Done](t, b, registry.Beat{Life: a, Marker: "m"})
-	p.kill(t)
+	p.Kill()
 	_, err := b.Do(context.Background(), registry.Beat{Life: a})
 	require.ErrorIs(t, err, registry.ErrUnreachable)
 	p.again(t)

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/leak"
+	"github.com/kith-nearby/kith/internal/servers"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -159,14 +160,7 @@ func (m *tiny) scanned(name, key string) []scanItem {
 }
 
 // realRedis is the URL of the shared server.
-func realRedis(tb testing.TB) string {
-	tb.Helper()
-	url := os.Getenv("KITH_TEST_REDIS")
-	if url == "" {
-		tb.Skip("KITH_TEST_REDIS is not set; make test starts a redis-server")
-	}
-	return url
-}
+func realRedis(tb testing.TB) string { return servers.Shared(tb, servers.RedisVariable) }
 
 // onBoth runs a test on miniredis and on a real server.
 func onBoth(t *testing.T, test func(*testing.T, *Bridge)) {

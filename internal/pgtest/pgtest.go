@@ -5,13 +5,14 @@ import (
 	"context"
 	"crypto/rand"
 	"net/url"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/servers"
 )
 
 // URL creates a schema on the server that KITH_TEST_POSTGRES names and returns a URL that
@@ -19,10 +20,7 @@ import (
 // Without a server the test is skipped.
 func URL(t testing.TB) string {
 	t.Helper()
-	server := os.Getenv("KITH_TEST_POSTGRES")
-	if server == "" {
-		t.Skip("KITH_TEST_POSTGRES is not set; make test starts a server")
-	}
+	server := servers.Shared(t, servers.PostgresVariable)
 	u, err := url.Parse(server)
 	require.NoError(t, err)
 	schema := "test_" + strings.ToLower(rand.Text())

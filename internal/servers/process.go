@@ -29,16 +29,20 @@ type Process struct {
 // keyboard reaches it only through Stop. Linux also divides CPU time by session, and each
 // PostgreSQL backend has its own.
 func Launch(cmd *exec.Cmd, dir string) (*Process, error) {
+	if cmd.SysProcAttr == nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	cmd.SysProcAttr.Setsid = true
+	return launch(cmd, dir)
+}
+
+func launch(cmd *exec.Cmd, dir string) (*Process, error) {
 	logFile, err := os.OpenFile(filepath.Join(dir, "log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer logFile.Close()
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, logFile, logFile
-	if cmd.SysProcAttr == nil {
-		cmd.SysProcAttr = &syscall.SysProcAttr{}
-	}
-	cmd.SysProcAttr.Setsid = true
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
@@ -55,7 +59,7 @@ func (p *Process) Ready(ctx context.Context, answers func() bool) error {
 	p.answers = answers
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
+	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !answers() {
 		var why string
@@ -114,7 +118,7 @@ func (p *Process) Exited() bool {
 
 // Restart runs the command of an exited process again and waits until it is ready.
 func (p *Process) Restart(ctx context.Context) (*Process, error) {
-	next, err := Launch(&exec.Cmd{Path: p.cmd.Path, Args: p.cmd.Args, Env: p.cmd.Env, SysProcAttr: p.cmd.SysProcAttr}, p.cmd.Dir)
+	next, err := launch(&exec.Cmd{Path: p.cmd.Path, Args: p.cmd.Args, Env: p.cmd.Env, SysProcAttr: p.cmd.SysProcAttr}, p.cmd.Dir)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,9 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -41,14 +43,23 @@ func Redis(ctx context.Context, dir string, o Options) (*Process, string, error)
 	if err != nil {
 		return nil, "", err
 	}
-	p, err := Launch(exec.Command(
-		Find("redis-server"), "--bind", o.host(), "--port", port.Of(address), "--dir", dir,
-		"--save", "", "--appendonly", "no", "--daemonize", "no", "--protected-mode", "no"), dir)
+	p, err := Launch(redisCommand(address, nil), dir)
 	if err != nil {
 		return nil, "", err
 	}
 	err = p.Ready(ctx, func() bool { return redisAnswers(address) })
 	return p, "redis://" + address + "/0", err
+}
+
+// redisCommand returns the command of a server that keeps its files in its working
+// directory. args may begin with a configuration file.
+func redisCommand(address string, args []string) *exec.Cmd {
+	host, port, _ := net.SplitHostPort(address)
+	listen := []string{"--bind", host, "--port", port, "--protected-mode", "no"}
+	if len(args) == 0 || strings.HasPrefix(args[0], "--") {
+		args = append([]string{"--save", ""}, args...)
+	}
+	return exec.Command(Find("redis-server"), slices.Concat(args, listen)...)
 }
 
 func redisAnswers(address string) bool {

@@ -2,9 +2,7 @@ package e2e
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -17,71 +15,25 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/port"
+	"github.com/kith-nearby/kith/internal/servers"
 )
 
 // redisServer is a redis-server of one test.
 type redisServer struct {
-	t    testing.TB
-	cmd  *exec.Cmd
-	port string
+	*servers.TestRedis
+	t testing.TB
 }
 
-// startRedis starts one, and ends it with the test.
 func startRedis(t testing.TB, args ...string) *redisServer {
-	t.Helper()
-	if os.Getenv("KITH_TEST_REDIS") == "" {
-		t.Skip("KITH_TEST_REDIS is not set; make test starts a redis-server")
-	}
-	for range 5 { // somebody else may have taken the port meanwhile
-		address, err := port.Spare()
-		require.NoError(t, err)
-		r := &redisServer{t: t, port: port.Of(address)}
-		r.cmd = exec.Command("redis-server", append([]string{
-			"--bind", "127.0.0.1", "--port", r.port, "--dir", t.TempDir(), "--daemonize", "no", "--loglevel", "warning",
-		}, args...)...)
-		require.NoError(t, r.cmd.Start())
-		over := make(chan error, 1)
-		go func() { over <- r.cmd.Wait() }()
-		t.Cleanup(func() {
-			_ = r.cmd.Process.Kill() // also one that is stopped
-			over <- <-over
-		})
-		if r.answers(over) {
-			return r
-		}
-	}
-	t.Fatal("no redis-server starts")
-	return nil
+	return &redisServer{servers.StartRedis(t, args...), t}
 }
 
-// answers waits until it is this server that answers at its port, or has ended.
-func (r *redisServer) answers(over chan error) bool {
-	mine := fmt.Sprintf("process_id:%d\r\n", r.cmd.Process.Pid)
-	for end := time.Now().Add(patience); time.Now().Before(end); wait(20 * time.Millisecond) {
-		select {
-		case err := <-over:
-			over <- err
-			return false
-		default:
-		}
-		if out, _ := exec.Command("redis-cli", "-p", r.port, "INFO", "server").Output(); strings.Contains(string(out), mine) {
-			return true
-		}
-	}
-	return false
-}
-
-func (r *redisServer) url() string { return "redis://127.0.0.1:" + r.port + "/0" }
-
-func (r *redisServer) signal(s syscall.Signal) {
-	r.t.Helper()
-	require.NoError(r.t, r.cmd.Process.Signal(s))
-}
+func (r *redisServer) url() string { return "redis://" + r.Addr + "/0" }
 
 // do sends a command and returns the lines of the answer.
 func (r *redisServer) do(args ...string) []string {
 	r.t.Helper()
-	out, err := exec.Command("redis-cli", append([]string{"-p", r.port, "--raw"}, args...)...).CombinedOutput()
+	out, err := exec.Command("redis-cli", append([]string{"-p", port.Of(r.Addr), "--raw"}, args...)...).CombinedOutput()
 	require.NoError(r.t, err, "%s", out)
 	return strings.Fields(string(out))
 }
@@ -212,7 +164,7 @@ func TestE9_RedisStops(t *testing.T) {
 	ann.sees("bob")
 	bob.sees("ann")
 	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
-	r.signal(syscall.SIGSTOP)
+	r.Signal(syscall.SIGSTOP)
 	began := time.Now()
 	eventually(s, patience, "it is fenced", func() bool { return s.ready() == "fenced" })
 	t.Logf("redis stopped: /readyz says fenced after %v", time.Since(began).Round(10*time.Millisecond))
@@ -236,7 +188,7 @@ func TestE9_RedisStops(t *testing.T) {
 	cat.sees("ann")
 	ann.sees("cat")
 
-	r.signal(syscall.SIGCONT)
+	r.Signal(syscall.SIGCONT)
 	back := time.Now()
 	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
 	t.Logf("redis is back: ready after %v", time.Since(back).Round(10*time.Millisecond))
