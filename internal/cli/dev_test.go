@@ -17,10 +17,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/demo"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/sdk/go/kith"
-	"github.com/kith-nearby/kith/sim"
 )
 
 // trial is a kith dev process.
@@ -94,7 +94,7 @@ func (d *trial) end() {
 
 // firstMove connects as alice, who is in the middle of the city, and returns how
 // long after the first line it was when she saw somebody move.
-func (d *trial) firstMove(p persona) time.Duration {
+func (d *trial) firstMove(p demo.Persona) time.Duration {
 	d.t.Helper()
 	var mu sync.Mutex
 	at := map[string]kith.Friend{}
@@ -133,11 +133,11 @@ func (d *trial) firstMove(p persona) time.Duration {
 	}
 }
 
-func (d *trial) personas() []persona {
+func (d *trial) personas() []demo.Persona {
 	d.t.Helper()
 	code, body := d.get(node.PersonasPath, "")
 	require.Equal(d.t, http.StatusOK, code, body)
-	var all []persona
+	var all []demo.Persona
 	require.NoError(d.t, json.Unmarshal([]byte(body), &all))
 	return all
 }
@@ -162,7 +162,7 @@ func TestDev_TheFirstDotMovesWithinTwoSeconds(t *testing.T) {
 func TestDev_PersonasAreForThisMachine(t *testing.T) {
 	d := startDev(t, "--city", "35.6,139.7", "--people", "20", "--seed", "7")
 	all := d.personas()
-	require.Len(t, all, len(devNames))
+	require.Len(t, all, 6)
 	require.Equal(t, "alice", all[0].User)
 	require.Equal(t, "Alice", all[0].Name)
 	require.Equal(t, d.word("alice"), all[0].Token)
@@ -191,29 +191,5 @@ func TestDev_Refuses(t *testing.T) {
 		var out, said strings.Builder
 		require.Equal(t, exitUsage, run(args, &console{out: &out, err: &said, now: time.Now}))
 		require.Contains(t, said.String(), want)
-	}
-}
-
-func TestDevTown_Names(t *testing.T) {
-	berlin, err := sim.FindCity("Berlin")
-	require.NoError(t, err)
-	town, err := newDevTown(berlin, 200, 1)
-	require.NoError(t, err)
-	seen := map[string]bool{}
-	for _, p := range town.personas {
-		require.False(t, seen[p.User])
-		seen[p.User] = true
-	}
-	for _, p := range town.people.People {
-		require.False(t, seen[p.Name], p.Name)
-		seen[p.Name] = true
-	}
-	friends := map[string]int{}
-	for _, pair := range town.pairs {
-		friends[string(pair.A)]++
-		friends[string(pair.B)]++
-	}
-	for _, p := range town.personas {
-		require.Equal(t, len(devNames)-1+1+len(devNear), friends[p.User])
 	}
 }

@@ -2,16 +2,15 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/demo"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
@@ -48,7 +47,7 @@ func (d *trial) operatorGet(path string) (int, string) {
 }
 
 // nodeOf connects as somebody whom only the token names, and returns to which node.
-func (d *trial) nodeOf(p persona) string {
+func (d *trial) nodeOf(p demo.Persona) string {
 	d.t.Helper()
 	at := make(chan string, 1)
 	ctx, stop := context.WithTimeout(d.t.Context(), patience)
@@ -72,7 +71,7 @@ func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 	home := d.nodeOf(all[0])
 	require.Equal(t, []string{home, home}, []string{d.nodeOf(all[0]), d.nodeOf(all[0])})
 	require.Eventually(t, func() bool {
-		code, room := d.operatorGet("/v1/rooms/" + rideRoom)
+		code, room := d.operatorGet("/v1/rooms/ride")
 		return code == http.StatusOK && strings.Contains(room, `"peers":4`)
 	}, patience, 100*time.Millisecond, "the riders meet in their room")
 	const kill = "/dev/nodes/n2/kill"
@@ -101,25 +100,6 @@ func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 
 	d.firstMove(all[0])
 	d.end()
-}
-
-func TestDevNodes_LiveNodesTakeTurns(t *testing.T) {
-	d := &devNodes{nodes: make([]devNode, 3)}
-	for i := range d.nodes {
-		d.nodes[i].way = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, i) })
-	}
-	ask := func(times int) string {
-		w := httptest.NewRecorder()
-		for range times {
-			d.handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v1/ws?user=alice", nil))
-		}
-		return w.Body.String()
-	}
-	require.Equal(t, "012012", ask(6))
-	d.nodes[1].way = nil
-	require.Equal(t, "0202", ask(4))
-	d.nodes[0].way, d.nodes[2].way = nil, nil
-	require.Contains(t, ask(1), "try again")
 }
 
 func TestDev_OneNodeCannotBeKilled(t *testing.T) {

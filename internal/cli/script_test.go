@@ -178,7 +178,7 @@ func TestDev(t *testing.T) {
 			if strings.Contains(example, "radius_m 200") {
 				radius = 200
 			}
-			if radius > 1.1*devOff {
+			if radius > 300 { // bob starts 275 m from alice
 				look := regexp.MustCompile(`(?m)^curl.*/v1/nearby .*$`).FindString(script)
 				require.Eventually(t, func() bool { // what was accepted is on its way
 					answer, err = exec.Command("sh", "-ec", look).CombinedOutput()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/fnv"
 	"io"
 	"os"
 	"strings"
@@ -296,4 +297,11 @@ func lineShower(w io.Writer, whole time.Duration) func(line string, at time.Dura
 		bar.Describe(line)
 		_ = bar.Set64(min(int64(at), int64(whole)-1))
 	}
+}
+
+// meetsStrangers is always the same for a user, and true for about that share of them.
+func meetsStrangers(user string, share float64) bool {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(user))
+	return float64(h.Sum32()%1000) < share*1000
 }

@@ -1,4 +1,4 @@
-package cli
+package demo
 
 import (
 	"context"
@@ -40,7 +40,7 @@ var extra = []struct {
 }
 
 // client is the phone of somebody in the story.
-func (t *devTown) client(n devServer, user string, opt kith.Options) *kith.Client {
+func (t *Town) client(n Server, user string, opt kith.Options) *kith.Client {
 	opt.URL, opt.Device = n.SocketURL(), storyDevice
 	opt.Token = func(context.Context) (string, error) {
 		return t.auth.Issue(presence.PublicID(user), devTTL, time.Now())
@@ -50,8 +50,8 @@ func (t *devTown) client(n devServer, user string, opt kith.Options) *kith.Clien
 
 const storyDevice = "story"
 
-// play lets the story happen until ctx ends.
-func (t *devTown) play(ctx context.Context, n devServer) {
+// Play lets the story happen until ctx ends.
+func (t *Town) Play(ctx context.Context, n Server) {
 	var all sync.WaitGroup
 	visits := make(chan string, 1)
 	all.Go(func() { t.visit(ctx, n, visits) })
@@ -67,7 +67,7 @@ func (t *devTown) play(ctx context.Context, n devServer) {
 
 // befriended is somebody who stays at a place, asks each of those once who come by asks, and
 // says yes to whoever asks them.
-func (t *devTown) befriended(ctx context.Context, n devServer, user string, north, east float64, asks <-chan string) {
+func (t *Town) befriended(ctx context.Context, n Server, user string, north, east float64, asks <-chan string) {
 	asked := make(chan string, 16)
 	c := t.client(n, user, kith.Options{OnNotice: func(n kith.Notice) {
 		if n.Op != "requested" {
@@ -104,7 +104,7 @@ func (t *devTown) befriended(ctx context.Context, n devServer, user string, nort
 
 // visit lets Bob wait along the road, and come to one whom he sees near. While somebody is
 // Bob on the map page, or anywhere else, the story has none.
-func (t *devTown) visit(ctx context.Context, n devServer, visits chan<- string) {
+func (t *Town) visit(ctx context.Context, n Server, visits chan<- string) {
 	const bob = 1
 	start := [2]float64{t.personas[bob].Lat, t.personas[bob].Lng}
 	for ctx.Err() == nil {
@@ -120,7 +120,7 @@ func (t *devTown) visit(ctx context.Context, n devServer, visits chan<- string) 
 
 // elsewhere reports whether a persona has another device than that of the story, or had one
 // lately.
-func (t *devTown) elsewhere(ctx context.Context, n devServer, p *persona) bool {
+func (t *Town) elsewhere(ctx context.Context, n Server, p *Persona) bool {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.PublicURL()+"/v1/me", nil)
 	if err != nil {
 		return true
@@ -141,7 +141,7 @@ func (t *devTown) elsewhere(ctx context.Context, n devServer, p *persona) bool {
 }
 
 // walk is a Bob of the story, until another one comes.
-func (t *devTown) walk(ctx context.Context, n devServer, p *persona, start [2]float64, visits chan<- string) {
+func (t *Town) walk(ctx context.Context, n Server, p *Persona, start [2]float64, visits chan<- string) {
 	ctx, leave := context.WithCancel(ctx)
 	c := t.client(n, p.User, kith.Options{})
 	var running sync.WaitGroup
@@ -198,9 +198,9 @@ const (
 )
 
 // nearest is the persona whom a client sees nearest.
-func (t *devTown) nearest(c *kith.Client) (best kith.Friend, found bool) {
+func (t *Town) nearest(c *kith.Client) (best kith.Friend, found bool) {
 	for f := range c.All() {
-		of := func(p persona) bool { return p.User == f.User }
+		of := func(p Persona) bool { return p.User == f.User }
 		if f.DistanceM < devReach && (!found || f.DistanceM < best.DistanceM) && slices.ContainsFunc(t.personas, of) {
 			best, found = f, true
 		}

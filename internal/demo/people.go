@@ -1,4 +1,4 @@
-package cli
+package demo
 
 import (
 	"cmp"
@@ -37,8 +37,8 @@ const (
 	devInterval = time.Second
 )
 
-// persona is one whom one may be, as the map page reads it.
-type persona struct {
+// Persona is one whom one may be, as the map page reads it.
+type Persona struct {
 	User  string  `json:"user"`
 	Name  string  `json:"name"`
 	Token string  `json:"token"`
@@ -46,28 +46,30 @@ type persona struct {
 	Lng   float64 `json:"lng"`
 }
 
-// devTown is everybody in a kith dev.
-type devTown struct {
+// Town is everybody in a kith dev.
+type Town struct {
+	Personas personas // serves the personas after MoveIn
+
 	city     sim.City
 	people   *sim.Population
-	personas []persona
+	personas []Persona
 	pairs    []store.Pair
 	streets  *sim.Streets // nil = none are known there
 	cards    []presence.Person
 	auth     *edge.Auth // once they have moved in
 }
 
-// newDevTown makes the people of one city.
-func newDevTown(city sim.City, people int, seed uint64) (*devTown, error) {
+// NewTown makes the people of one city.
+func NewTown(city sim.City, people int, seed uint64) (*Town, error) {
 	p, err := sim.Make{
 		Seed: seed, Users: people, Friends: devFriends, SameCity: 1, Town: &city, Scatter: devScatter, Prefix: "-",
 	}.Population()
 	if err != nil {
 		return nil, err
 	}
-	t := &devTown{city: city, people: p, streets: sim.StreetsAt(city.Lat, city.Lng)}
+	t := &Town{city: city, people: p, streets: sim.StreetsAt(city.Lat, city.Lng)}
 	for i, user := range devNames {
-		at := persona{User: user, Name: named(user), Lat: around(city.Lat, i, 7, 0.0019), Lng: around(city.Lng, i, 5, 0.0082)}
+		at := Persona{User: user, Name: named(user), Lat: around(city.Lat, i, 7, 0.0019), Lng: around(city.Lng, i, 5, 0.0082)}
 		if user == "bob" {
 			at.Lat, at.Lng = roadTo(t.streets, city.Lat, city.Lng, devOff)
 		}
@@ -107,7 +109,7 @@ func newDevTown(city sim.City, people int, seed uint64) (*devTown, error) {
 }
 
 // far is how far from the middle somebody lives, metres.
-func (t *devTown) far(h *sim.Human) float64 {
+func (t *Town) far(h *sim.Human) float64 {
 	return math.Hypot(sim.Between([2]float64{t.city.Lat, t.city.Lng}, [2]float64{h.Lat, h.Lng}))
 }
 
@@ -121,7 +123,7 @@ func named(user string) string {
 	return name
 }
 
-func (t *devTown) name(user, name string) {
+func (t *Town) name(user, name string) {
 	t.cards = append(t.cards, presence.Person{User: presence.PublicID(user), Card: presence.Card{Name: name}})
 }
 
@@ -135,13 +137,13 @@ func around(middle float64, i, stride int, step float64) float64 {
 	return math.Round((middle+where*step)*1e4) / 1e4
 }
 
-func (t *devTown) befriend(a, b string) {
+func (t *Town) befriend(a, b string) {
 	t.pairs = append(t.pairs, store.Pair{A: presence.PublicID(a), B: presence.PublicID(b)})
 }
 
-// movesIn makes the users, friendships and tokens of a town on a node where
+// MoveIn makes the users, friendships and tokens of a town on a node where
 // nobody is yet.
-func (t *devTown) movesIn(ctx context.Context, n devServer, cfg *config.Config) error {
+func (t *Town) MoveIn(ctx context.Context, n Server, cfg *config.Config) error {
 	all := func(yield func(store.Pair, error) bool) {
 		for _, pair := range t.pairs {
 			if !yield(pair, nil) {
@@ -165,11 +167,12 @@ func (t *devTown) movesIn(ctx context.Context, n devServer, cfg *config.Config) 
 			return err
 		}
 	}
+	t.Personas.json.Store(t.json())
 	return nil
 }
 
 // json is what the map page reads.
-func (t *devTown) json() *[]byte {
+func (t *Town) json() *[]byte {
 	text, err := json.Marshal(t.personas)
 	if err != nil {
 		panic(err) // strings and finite numbers
@@ -177,8 +180,8 @@ func (t *devTown) json() *[]byte {
 	return &text
 }
 
-// live lets the simulated people live on a node until ctx ends.
-func (t *devTown) live(ctx context.Context, n devServer, seed uint64) error {
+// Live lets the simulated people live on a node until ctx ends.
+func (t *Town) Live(ctx context.Context, n Server, seed uint64) error {
 	cfg := sim.Default()
 	cfg.URL, cfg.People, cfg.Seed = n.SocketURL(), t.people, seed
 	cfg.Token = func(user string) (string, error) { return t.auth.Issue(presence.PublicID(user), devTTL, time.Now()) }
@@ -195,4 +198,14 @@ func (t *devTown) live(ctx context.Context, n devServer, seed uint64) error {
 	}
 	r := s.Run(ctx)
 	return errors.Join(r.Lost...)
+}
+
+// devStrangers has all simulated people meet strangers, by their first names: with fewer
+// there would be many square kilometres in which too few are to be shown.
+func devStrangers(user string) (name string, meets bool) {
+	name = strings.Trim(user, "-0123456789")
+	if name != "" {
+		name = strings.ToUpper(name[:1]) + name[1:]
+	}
+	return name, true
 }

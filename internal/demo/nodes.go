@@ -1,4 +1,4 @@
-package cli
+package demo
 
 import (
 	"context"
@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	mostNodes = 9
+	// MaxNodes is the largest number of nodes in a demo.
+	MaxNodes = 9
 	// away is how long a killed node stays dead.
 	away = 30 * time.Second
 )

@@ -1,4 +1,4 @@
-package cli
+package demo
 
 import (
 	"context"
@@ -24,8 +24,8 @@ const (
 	rideAgain  = 100 * time.Millisecond
 )
 
-// ride lets them ride until ctx ends, and says by which link one joins them.
-func (t *devTown) ride(ctx context.Context, n devServer, w io.Writer) error {
+// Ride lets them ride until ctx ends, and says by which link one joins them.
+func (t *Town) Ride(ctx context.Context, n Server, w io.Writer) error {
 	var all sync.WaitGroup
 	defer all.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -65,7 +65,7 @@ func (t *devTown) ride(ctx context.Context, n devServer, w io.Writer) error {
 }
 
 // openRide makes the room, with a place to meet, and returns the link to it.
-func (t *devTown) openRide(ctx context.Context, leader *kith.Client) (url string, err error) {
+func (t *Town) openRide(ctx context.Context, leader *kith.Client) (url string, err error) {
 	var done kith.RoomAnswer
 	for _, do := range []struct {
 		op     string
@@ -103,7 +103,7 @@ func rideDoes(ctx context.Context, rider *kith.Client, op string, fields map[str
 }
 
 // onRide is a place on the round.
-func (t *devTown) onRide(angle float64) kith.Fix {
+func (t *Town) onRide(angle float64) kith.Fix {
 	const degree = 111_195.0 // metres, of latitude
 	speed, heading := rideSpeed, math.Mod(angle*180/math.Pi+90, 360)
 	return kith.Fix{
