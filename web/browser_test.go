@@ -22,10 +22,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// testrun:needs chromium
-// testrun:needs node
-// testrun:needs npm
-
 // browser is a test's profile in the headless Chromium. There is one at a time: tests
 // with a browser are not parallel.
 type browser struct {

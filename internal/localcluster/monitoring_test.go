@@ -1,7 +1,5 @@
 package localcluster
 
-// testrun:needs prometheus
-
 import (
 	"encoding/json"
 	"fmt"

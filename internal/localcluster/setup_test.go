@@ -1,8 +1,5 @@
 package localcluster
 
-// testrun:needs nginx
-// The tests start their own servers from the programs behind KITH_TEST_REDIS and KITH_TEST_POSTGRES.
-
 import (
 	"bytes"
 	"context"

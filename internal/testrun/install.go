@@ -11,17 +11,21 @@ import (
 	"github.com/kith-nearby/kith/internal/servers"
 )
 
-// prepare installs what the tests ask for and is missing here, where it may. Before
-// that it says what this will be.
+// programs maps the programs that tests run to their Debian packages.
+var programs = map[string]string{
+	"chromium":     "chromium",
+	"curl":         "curl",
+	"etcd":         "etcd-server",
+	"nginx":        "nginx-light",
+	"node":         "nodejs",
+	"npm":          "npm",
+	"postgres":     "postgresql",
+	"prometheus":   "prometheus",
+	"redis-server": "redis-server",
+}
+
+// prepare announces and installs what is missing, where it has permission.
 func prepare(ctx context.Context, out io.Writer, o options) error {
-	asked, err := askedFor(os.DirFS("."))
-	if err != nil {
-		return err
-	}
-	packages := missing(asked)
-	if o.race && !haveCompiler(ctx) {
-		packages = append(packages, "gcc", "libc6-dev")
-	}
 	folders, err := npmFolders(os.DirFS("."))
 	if err != nil {
 		return err
@@ -29,23 +33,16 @@ func prepare(ctx context.Context, out io.Writer, o options) error {
 	for _, folder := range folders {
 		fmt.Fprintf(out, "will install what %s/package-lock.json names, into %s/node_modules\n", folder, folder)
 	}
-	servers.Install(ctx, out, packages)
+	if o.race && !haveCompiler(ctx) {
+		servers.Install(ctx, out, []string{"gcc", "libc6-dev"})
+	}
+	if err := servers.Require(ctx, out, programs); err != nil {
+		if o.ci {
+			return err
+		}
+		fmt.Fprintln(out, "some tests will be skipped:", err)
+	}
 	return npmInstall(ctx, out, ".", folders, o.ci)
-}
-
-// missing returns Debian's packages of the programs that are asked for and not here.
-func missing(asked map[string]bool) (packages []string) {
-	for _, t := range tools {
-		if asked[t.program] && servers.Find(t.program) == "" {
-			packages = append(packages, t.packages...)
-		}
-	}
-	for _, s := range services {
-		if asked[s.variable] && os.Getenv(s.variable) == "" && servers.Find(s.program) == "" {
-			packages = append(packages, s.packages...)
-		}
-	}
-	return packages
 }
 
 // haveCompiler reports whether cgo works, which the race detector needs.

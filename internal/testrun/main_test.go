@@ -1,62 +1,91 @@
 package main
 
 import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
 	"os"
-	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/servers"
 )
 
-// TestMain lets the test binary stand for testrun where go test runs tests through it.
-func TestMain(m *testing.M) {
-	if len(os.Args) > 2 && os.Args[1] == measured {
-		os.Exit(measure(os.Args[2:]))
-	}
-	os.Exit(m.Run())
-}
-
-func TestPrepare_says_first_what_it_installs(t *testing.T) {
-	t.Chdir(t.TempDir())
-	t.Setenv("KITH_TEST_REDIS", "")
-	t.Setenv("PATH", "")
-	asked := map[string]bool{"KITH_TEST_REDIS": true, "curl": true}
-	require.Equal(t, []string{"curl", "redis-server"}, missing(asked))
-	t.Setenv("KITH_TEST_REDIS", "redis://elsewhere")
-	require.Equal(t, []string{"curl"}, missing(asked))
-
-	require.NoError(t, os.WriteFile("package-lock.json", []byte("{}"), 0o600))
+func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
+	t.Setenv("PATH", "") // nothing is installed, and nothing can be
 	var out strings.Builder
-	require.ErrorContains(t, prepare(t.Context(), &out, options{ci: true}), "npm ci in .")
-	require.Equal(t, "will install what ./package-lock.json names, into ./node_modules\n", out.String())
+	require.ErrorContains(t, prepare(t.Context(), &out, options{ci: true}), "redis-server")
+	require.NoError(t, prepare(t.Context(), &out, options{}))
+	require.Contains(t, out.String(), "some tests will be skipped")
 }
 
-func TestInOrder_puts_the_longest_first_and_the_calm_apart(t *testing.T) {
-	const kith = "github.com/kith-nearby/kith/"
-	calm, others := inOrder([]string{kith + "geo", kith + "gateway", kith + "actors/user", kith + "node", kith + "wire", kith + "redisbridge"})
-	require.Equal(t, []string{kith + "actors/user", kith + "geo"}, calm)
-	require.Equal(t, []string{kith + "node", kith + "redisbridge", kith + "gateway", kith + "wire"}, others)
-}
-
-func TestRuns_watch_all_but_the_calm(t *testing.T) {
+func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
 	t.Chdir("../..")
 	runs, err := options{race: true, all: true, args: []string{"-short"}}.runs(t.Context())
 	require.NoError(t, err)
-	require.Len(t, runs, 2)
-	const kith = "github.com/kith-nearby/kith/"
 	require.NotContains(t, runs[0], "-race")
-	require.Contains(t, runs[0], kith+"actors/user")
-	require.Subset(t, runs[1], []string{"-race", "-short", kith + "gateway"})
-	require.NotContains(t, runs[1], kith+"actors/user")
+	require.Contains(t, runs[0], module+"actors/user")
+	require.Subset(t, runs[1], []string{"-race", "-short", module + "node"})
+	require.NotContains(t, runs[1], module+"actors/user")
+	require.Less(t, slices.Index(runs[1], module+"node"), slices.Index(runs[1], module+"account"))
 }
 
-// Who is in the table exists, and the budgets are what two cores do in 10 minutes.
-func TestParts_fit(t *testing.T) {
-	sum := 0
-	for _, p := range parts {
-		require.DirExists(t, filepath.Join("..", "..", p.dir))
-		sum += p.cpu
+func TestStartAll_StartsAndStopsServersThatAreNotGiven(t *testing.T) {
+	servers.Shared(t, servers.RedisVariable)
+	t.Setenv(servers.RedisVariable, "")
+	t.Setenv(servers.PostgresVariable, "given")
+	env, stop, err := startAll(t.Context(), io.Discard, t.TempDir(), options{})
+	defer stop()
+	require.NoError(t, err)
+	require.Len(t, env, 1)
+	u, err := url.Parse(strings.TrimPrefix(env[0], servers.RedisVariable+"="))
+	require.NoError(t, err)
+	conn, err := net.Dial("tcp", u.Host)
+	require.NoError(t, err)
+	require.NoError(t, conn.Close())
+	stop()
+	_, err = net.Dial("tcp", u.Host)
+	require.ErrorIs(t, err, syscall.ECONNREFUSED)
+}
+
+func TestGoTest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs go test")
 	}
-	require.LessOrEqual(t, sum, 16*60)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	dir := t.TempDir()
+	sample := func(tests string, ci bool) error {
+		return goTest(ctx, io.Discard, dir, []string{"-vet=off", "-run", tests, "./testdata"}, []string{"PID_FILE=" + dir + "/pid"}, ci)
+	}
+	require.NoError(t, sample("Pass|Long", true))
+	require.NoError(t, sample("Skip", false))
+	require.ErrorContains(t, sample("Skip", true), "TestSkip was skipped")
+	require.ErrorContains(t, sample("Fail", false), "tests failed")
+
+	result, pid := make(chan error, 1), 0
+	go func() { result <- sample("Hang", false) }()
+	require.Eventually(t, func() bool {
+		text, _ := os.ReadFile(dir + "/pid")
+		pid, _ = strconv.Atoi(string(text))
+		return pid > 0
+	}, 3*time.Minute, 20*time.Millisecond)
+	interrupt()
+	require.ErrorContains(t, <-result, "interrupted")
+	require.Eventually(t, func() bool { return ended(pid) }, time.Minute, 20*time.Millisecond)
+}
+
+// ended reports whether a process has ended, also if nobody has asked how: the
+// first process of a container may be one that never does.
+func ended(pid int) bool {
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	return syscall.Kill(pid, 0) != nil || strings.Contains(string(stat), ") Z ")
 }

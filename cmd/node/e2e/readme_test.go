@@ -20,10 +20,6 @@ import (
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
-// testrun:needs curl
-// testrun:needs node
-// testrun:needs npm
-
 const examples = "../../../examples"
 
 // needPrograms skips the test if a program is missing, except in CI.

@@ -1,0 +1,17 @@
+package sample
+
+import (
+	"os"
+	"strconv"
+	"testing"
+)
+
+func TestPass(t *testing.T) {}
+func TestFail(t *testing.T) { t.Fail() }
+func TestSkip(t *testing.T) { t.Skip("no server") }
+func TestLong(t *testing.T) { t.Skip("runs in make soak") }
+
+func TestHang(t *testing.T) {
+	_ = os.WriteFile(os.Getenv("PID_FILE"), []byte(strconv.Itoa(os.Getpid())), 0o600)
+	select {}
+}
