@@ -84,7 +84,7 @@ var Folders = []Folder{
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
 	{Path: "store/internal/sqlstore", Job: "the SQL that both databases share", May: []string{"store", "presence", "geo"}},
-	{Path: "internal/pgtest", Job: "an empty PostgreSQL store for each test"},
+	{Path: "internal/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
 		May: []string{"store", "store/internal/sqlstore", "presence", "geo"}, Test: []string{"store/storetest"},
@@ -139,8 +139,9 @@ var Folders = []Folder{
 	},
 	{Path: "cmd/kith", Job: "the main function", May: []string{"internal/cli"}},
 	{Path: "cmd/node/...", Job: "the former path of cmd/kith, and end-to-end tests", May: append([]string{"internal/cli"}, everything...), Test: []string{"node/nodetest"}},
-	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: everything, Test: []string{"node/nodetest"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/..."}, everything...)},
+	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "internal/demo", Job: "the simulated town and in-process nodes of kith dev", May: everything},
 	{Path: "internal/arch", Job: "this"},
 	{Path: "internal/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/leak", Job: "finds goroutines that tests leave behind"},
@@ -235,7 +236,7 @@ const measuring = "bench/..."
 var Modules = []ModuleRule{
 	{"github.com/asynkron/protoactor-go", []string{"actors/host"}, false, "Cores do not know what runs them"},
 	{"github.com/redis/go-redis", []string{"redisbridge"}, false, "keys, scripts and error rules for Redis stand in one place"},
-	{"github.com/alicebob/miniredis", []string{"internal/cli"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
+	{"github.com/alicebob/miniredis", []string{"internal/demo"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
 	{"github.com/hashicorp/memberlist", []string{"cluster"}, false, "gossip has traps that one package knows"},
 	{"google.golang.org/grpc", []string{"cluster"}, false, "the link is an interface; what carries it may change"},
 	{"github.com/mmcloughlin/geohash", []string{"geo"}, false, "it is wrong at the poles and at ±180°; geo clamps and validates first"},

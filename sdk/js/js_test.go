@@ -13,10 +13,6 @@ import (
 	"github.com/kith-nearby/kith/internal/binary"
 )
 
-// testrun:needs chromium
-// testrun:needs node
-// testrun:needs npm
-
 // needNode skips where there is no Node.js; CI must have it.
 func needNode(t *testing.T) {
 	t.Helper()
