@@ -32,7 +32,7 @@ type Rooms struct {
 var roomOps = map[string]func(*Rooms, context.Context, *caller, *ports.RoomCall) (ports.RoomDone, error){
 	"create": (*Rooms).create, "join": (*Rooms).join, "leave": (*Rooms).leave, "position": (*Rooms).position,
 	"send": (*Rooms).send, "signal": (*Rooms).signal, "invite": (*Rooms).invite, "pin": (*Rooms).pin,
-	"kick": (*Rooms).kick, "close": (*Rooms).close,
+	"kick": (*Rooms).kick, "close": (*Rooms).close, "revoke": (*Rooms).revoke,
 }
 
 // caller is who asks, on which connection.
@@ -219,6 +219,14 @@ func (r *Rooms) ask(ctx context.Context, by *caller, question func(actors.Ask) a
 
 func (r *Rooms) invite(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
 	return r.InviteTo(ctx, by.user, c.Room, ports.RoomInvite{Role: c.Role, Until: c.Until, Uses: c.Uses})
+}
+
+func (r *Rooms) revoke(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
+	invites, ok := r.Store.(store.InviteRevoker)
+	if !ok {
+		return done, errors.New("the store cannot revoke invites")
+	}
+	return done, invites.RevokeInvites(ctx, c.Room, by.user, r.millis())
 }
 
 func (r *Rooms) pin(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {

@@ -109,6 +109,13 @@ type Stays interface {
 	Back(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Stay, error)
 }
 
+// InviteRevoker withdraws the links to a room.
+type InviteRevoker interface {
+	// RevokeInvites deletes all invites of a room that by owns. A link also reveals the
+	// room's id, so the room stops being open. Peers stay. ErrNotFound, ErrForbidden.
+	RevokeInvites(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) error
+}
+
 // Invites keeps who may come into rooms without being a member.
 type Invites interface {
 	// Invite makes an invite. ErrNotFound, ErrForbidden, ErrFull.

@@ -42,7 +42,7 @@ func parseType(name []byte) Type {
 // Operations of friend and room frames, and the modes in order of presence.Mode.
 var (
 	friendOps = []string{"request", "accept", "decline", "remove", "block", "unblock"}
-	roomOps   = []string{"create", "join", "leave", "position", "send", "signal", "invite", "pin", "kick", "close"}
+	roomOps   = []string{"create", "join", "leave", "position", "send", "signal", "invite", "pin", "kick", "close", "revoke"}
 	modes     = []string{"exact", "area", "none"}
 )
 

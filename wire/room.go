@@ -97,6 +97,7 @@ var roomNeeds = map[string]need{
 	"send":     {must: mRoom, may: mText | mData},
 	"signal":   {must: mRoom | mTo | mData},
 	"invite":   {must: mRoom, may: mRole | mUntil | mUses},
+	"revoke":   {must: mRoom},
 	"pin":      {must: mRoom | mKey, may: mName},
 	"kick":     {must: mRoom},
 	"close":    {must: mRoom},

@@ -11,7 +11,7 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-var roomTests = []test{{"rooms", testRooms}, {"invites", testInvites}, {"visits", testVisits}, {"curbs", testCurbs}, {"limits", testRoomLimits}, {"attendance", testAttendance}}
+var roomTests = []test{{"rooms", testRooms}, {"invites", testInvites}, {"revoke", testRevokeInvites}, {"visits", testVisits}, {"curbs", testCurbs}, {"limits", testRoomLimits}, {"attendance", testAttendance}}
 
 func secret(s string) *store.Secret {
 	sum := store.Secret(sha256.Sum256([]byte(s)))
@@ -122,6 +122,37 @@ func testInvites(t *testing.T, s *fixture) {
 	invite("again", presence.GuestRole, 0)
 	_, _, err = s.Join(ctx, "r", bob.ID, secret("again"), now)
 	require.NoError(t, err, "an invite that is made later")
+}
+
+func testRevokeInvites(t *testing.T, s *fixture) {
+	revoker, ok := s.Store.(store.InviteRevoker)
+	if !ok {
+		t.Skip("the store cannot revoke invites")
+	}
+	ctx := t.Context()
+	ann, bob, eve := s.user(t), s.user(t), s.user(t)
+	join := func(room presence.RoomID, user presence.UserID, invite *store.Secret) error {
+		_, _, err := s.Join(ctx, room, user, invite, now)
+		return err
+	}
+	s.room(t, ann.ID, "r", true)
+	s.room(t, ann.ID, "other", false)
+	require.NoError(t, join("r", bob.ID, nil))
+	require.NoError(t, s.Invite(ctx, "r", bob.ID, store.Invite{Secret: *secret("old")}, now))
+	require.NoError(t, s.Invite(ctx, "other", ann.ID, store.Invite{Secret: *secret("other")}, now))
+
+	require.ErrorIs(t, revoker.RevokeInvites(ctx, "r", bob.ID, now), store.ErrForbidden)
+	require.ErrorIs(t, revoker.RevokeInvites(ctx, "r", eve.ID, now), store.ErrNotFound)
+	require.NoError(t, revoker.RevokeInvites(ctx, "r", ann.ID, now))
+
+	_, err := s.GuestComes(ctx, store.NewGuest{Invite: *secret("old"), Token: *secret("x"), Public: "guest~x"}, now)
+	require.ErrorIs(t, err, store.ErrInvite)
+	require.ErrorIs(t, join("r", eve.ID, secret("old")), store.ErrInvite)
+	require.ErrorIs(t, join("r", eve.ID, nil), store.ErrForbidden, "the link revealed the id")
+	require.NoError(t, join("r", bob.ID, nil), "members stay")
+	require.NoError(t, join("other", eve.ID, secret("other")))
+	require.NoError(t, s.Invite(ctx, "r", ann.ID, store.Invite{Secret: *secret("new")}, now))
+	require.NoError(t, join("r", eve.ID, secret("new")))
 }
 
 func testVisits(t *testing.T, s *fixture) {

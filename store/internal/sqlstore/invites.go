@@ -39,6 +39,19 @@ func (db *DB) Invite(ctx context.Context, id presence.RoomID, by presence.UserID
 	})
 }
 
+// RevokeInvites implements store.InviteRevoker.
+func (db *DB) RevokeInvites(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) error {
+	return db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+		if err := r.owned(by); err != nil {
+			return err
+		}
+		if err := r.exec("DELETE FROM invite WHERE room = ?", r.key()); err != nil {
+			return err
+		}
+		return r.exec("UPDATE room SET open = ? WHERE id = ?", false, r.key())
+	})
+}
+
 // use takes one use of an invite to the room, or gives ErrInvite.
 func (r *roomTx) use(secret store.Secret, now presence.Millis) (as presence.Role, err error) {
 	err = r.tx.QueryRowContext(r.ctx, `UPDATE invite SET uses = uses - 1 WHERE room = ? AND secret = ? AND until > ? AND (uses IS NULL OR uses > 0)
