@@ -60,6 +60,7 @@ channels:
       roomInvite: {$ref: '#/components/messages/roomInvite'}
       roomPin: {$ref: '#/components/messages/roomPin'}
       roomUnpin: {$ref: '#/components/messages/roomUnpin'}
+      roomRevoke: {$ref: '#/components/messages/roomRevoke'}
       roomKick: {$ref: '#/components/messages/roomKick'}
       roomClose: {$ref: '#/components/messages/roomClose'}
       token: {$ref: '#/components/messages/token'}
@@ -113,6 +114,7 @@ operations:
       - {$ref: '#/channels/socket/messages/roomInvite'}
       - {$ref: '#/channels/socket/messages/roomPin'}
       - {$ref: '#/channels/socket/messages/roomUnpin'}
+      - {$ref: '#/channels/socket/messages/roomRevoke'}
       - {$ref: '#/channels/socket/messages/roomKick'}
       - {$ref: '#/channels/socket/messages/roomClose'}
       - {$ref: '#/channels/socket/messages/token'}
@@ -415,6 +417,18 @@ components:
           op: {const: pin}
           room: {$ref: '#/components/schemas/room'}
           key: {type: string, minLength: 1, maxLength: 64, examples: [meet]}
+    roomRevoke:
+      name: room
+      summary: Revoke all invites
+      description: The owner only. Also sets `open` to false, because a link reveals the room's id. Peers stay.
+      payload:
+        type: object
+        required: [type, op, room]
+        properties:
+          type: {const: room}
+          id: {$ref: '#/components/schemas/id'}
+          op: {const: revoke}
+          room: {$ref: '#/components/schemas/room'}
     roomKick:
       name: room
       summary: Send somebody out

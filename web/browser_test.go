@@ -46,7 +46,13 @@ func long(t testing.TB) {
 
 // chromium is the one that all tests share: to start it takes seconds. nil = there is
 // none here.
-var chromium = sync.OnceValues(func() (context.Context, error) {
+var chromium = sync.OnceValues(func() (ctx context.Context, err error) {
+	ctx, endChromium, err = startChromium(filepath.Join(built, "chromium"))
+	return ctx, err
+})
+
+// startChromium starts a browser process on a profile directory. stop waits for its exit.
+func startChromium(profile string) (ctx context.Context, stop func(), err error) {
 	path := ""
 	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
 		if found, err := exec.LookPath(name); err == nil {
@@ -55,27 +61,27 @@ var chromium = sync.OnceValues(func() (context.Context, error) {
 		}
 	}
 	if path == "" {
-		return nil, nil
+		return nil, func() {}, nil
 	}
 	opts := append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(path),
 		chromedp.WSURLReadTimeout(patience),
 		chromedp.NoSandbox, // tests may run as root
 		chromedp.DisableGPU,
-		chromedp.UserDataDir(filepath.Join(built, "chromium")),
+		chromedp.UserDataDir(profile),
 		chromedp.Flag("disable-quic", true),
 		chromedp.Flag("disable-component-update", true),
 		chromedp.WindowSize(1280, 800),
 	)
 	alloc, endAlloc := chromedp.NewExecAllocator(context.Background(), opts...)
 	ctx, end := chromedp.NewContext(alloc)
-	endChromium = func() {
+	stop = sync.OnceFunc(func() {
 		_ = chromedp.Cancel(ctx) // waits for its end
 		end()
 		endAlloc()
-	}
-	return ctx, chromedp.Do(ctx)
-})
+	})
+	return ctx, stop, chromedp.Do(ctx)
+}
 
 // endChromium ends what chromium has started.
 var endChromium = func() {}
@@ -85,12 +91,7 @@ var endChromium = func() {}
 func openBrowser(t testing.TB, origin string) *browser {
 	t.Helper()
 	shared, err := chromium()
-	require.NoError(t, err, "Chromium does not start")
-	if shared == nil {
-		const none = "there is no Chromium here: install Debian's package chromium to run the tests of the page"
-		require.Empty(t, os.Getenv("CI"), none)
-		t.Skip(none)
-	}
+	needChromium(t, shared, err)
 	ctx, end := chromedp.NewContext(shared, chromedp.WithNewBrowserContext())
 	require.NoError(t, chromedp.Do(ctx))
 	b := &browser{t: t, ctx: ctx, origin: origin, allowed: map[string]bool{}}
@@ -103,6 +104,31 @@ func openBrowser(t testing.TB, origin string) *browser {
 		require.Empty(t, b.faults, "what the browser complained about")
 	})
 	return b
+}
+
+// openProfile starts a Chromium of its own whose storage outlasts quit.
+func openProfile(t testing.TB, dir string) (b *browser, quit func()) {
+	t.Helper()
+	ctx, stop, err := startChromium(dir)
+	b = &browser{t: t, ctx: ctx, allowed: map[string]bool{}}
+	t.Cleanup(func() {
+		stop()
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		require.Empty(t, b.faults, "what the browser complained about")
+	})
+	needChromium(t, ctx, err)
+	return b, stop
+}
+
+func needChromium(t testing.TB, started context.Context, err error) {
+	t.Helper()
+	require.NoError(t, err, "Chromium does not start")
+	if started == nil {
+		const none = "there is no Chromium here: install Debian's package chromium to run the tests of the page"
+		require.Empty(t, os.Getenv("CI"), none)
+		t.Skip(none)
+	}
 }
 
 func (b *browser) fault(format string, args ...any) {
@@ -158,7 +184,7 @@ func (b *browser) watch(ev any) {
 
 func (b *browser) local(address string) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme == "data" || u.Scheme == "about" {
+	if err != nil || u.Scheme == "data" || u.Scheme == "about" || u.Scheme == "blob" {
 		return
 	}
 	b.mu.Lock()
