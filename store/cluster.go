@@ -75,4 +75,7 @@ type Database interface {
 	RelationReader
 	Leads
 	TrackerIDs
+	DeviceKeys
+	Revocations
+	SignIns
 }

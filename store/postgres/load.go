@@ -38,7 +38,8 @@ var (
 // webhook, or its trigger would count the waiting events a second time.
 var loadedTables = []string{
 	"user", "counter", "secret", "friendship", "request", "blocked", "kept", "barred", "place", "lookout", "meeting",
-	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device", "history",
+	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device",
+	"device_key", "sign_in", "history",
 }
 
 // loadChunk is the number of rows per COPY and per call of progress.

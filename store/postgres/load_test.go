@@ -62,6 +62,8 @@ func source(t *testing.T) (*sqlite.DB, *sql.DB) {
 	}
 	require.NoError(t, db.Subscribe(ctx, hooks, now))
 	must(db.Publish(ctx, []*presence.Transition{{User: ann, Friend: bob, Near: true, Distance: 7, At: now}}, 10))
+	require.NoError(t, db.AddAppKey(ctx, ann, "pixel", store.Secret{1}, now))
+	require.NoError(t, db.AddSignIn(ctx, ann, store.Secret{2}, now+1))
 	must(db.Erase(ctx, cyd))
 	return db, raw
 }
@@ -79,6 +81,9 @@ func TestLoadKeepsEverything(t *testing.T) {
 	require.Equal(t, want, must(db.Load(ctx, from, noProgress)))
 
 	require.Equal(t, must(from.Friends(ctx, 1)), must(db.Friends(ctx, 1)))
+	require.Equal(t, must(from.DeviceKey(ctx, store.Secret{1})), must(db.DeviceKey(ctx, store.Secret{1})))
+	require.Equal(t, must(from.SignIn(ctx, store.Secret{2}, now)), must(db.SignIn(ctx, store.Secret{2}, now)))
+	require.Zero(t, must(db.RevocationCount(ctx)))
 	q := store.HistoryQuery{User: 1, Limit: 1000}
 	require.Equal(t, must(from.Query(ctx, q)), must(db.Query(ctx, q)))
 	require.EqualValues(t, 2, newUser(t, db, "guest~old"))

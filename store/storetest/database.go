@@ -16,7 +16,7 @@ func RunDatabase(t *testing.T, db store.Database) {
 	for name, run := range map[string]func(*testing.T, *fixture, store.Database){
 		"Leases": testLeases, "NextSession": testNextSession, "ShareExpiry": testShareExpiry, "Subscriptions": testSubscriptions,
 		"LateTransitions": testLateTransitions, "Lookups": testLookups, "Leads": testLeads, "TrackerIDs": testTrackerIDs,
-		"Text": testText, "ImportKeepsDecisions": testImportKeepsDecisions,
+		"Text": testText, "ImportKeepsDecisions": testImportKeepsDecisions, "DeviceKeys": testDeviceKeys, "SignIns": testSignIns,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s, db) })
 	}

@@ -76,6 +76,9 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 		"DELETE FROM tracker_id WHERE user = ?1 OR friend = ?1",
 		"DELETE FROM lookout WHERE user = ?1",
 		"DELETE FROM meeting WHERE user = ?1",
+		countRevocation + " AND EXISTS (SELECT 1 FROM device_key WHERE user = ?1)",
+		"DELETE FROM device_key WHERE user = ?1",
+		"DELETE FROM sign_in WHERE user = ?1",
 		"DELETE FROM user WHERE id = ?1",
 	} {
 		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {

@@ -1,0 +1,48 @@
+package presence
+
+import (
+	"errors"
+	"strings"
+)
+
+// Prefixes of the secrets that a node issues and stores hashed.
+const (
+	AppKeyPrefix     = "kd_" // may report fixes and read the user's view
+	BrowserKeyPrefix = "kb_" // may do everything that a user token may
+	SignInPrefix     = "ki_" // an invite, exchanged once for a browser key
+)
+
+// MaxDeviceKeys bounds a user's app and browser keys together.
+const MaxDeviceKeys = 50
+
+// IsDeviceKey reports whether a credential has the prefix of an app or browser key.
+func IsDeviceKey(s string) bool {
+	return strings.HasPrefix(s, AppKeyPrefix) || strings.HasPrefix(s, BrowserKeyPrefix)
+}
+
+// DeviceKey describes a key without its secret.
+type DeviceKey struct {
+	User     UserID
+	Public   PublicID
+	Device   DeviceID // unique among the user's keys
+	Browser  bool
+	Created  Millis
+	LastSeen Millis // 0 = never used
+}
+
+// SignIn describes an unused invite without its secret.
+type SignIn struct {
+	User    PublicID
+	Name    string
+	Expires Millis
+}
+
+// ParseKeyName checks the device name of a key. The name must survive as one segment of
+// a URL path, or the key could not be revoked.
+func ParseKeyName(s string) (DeviceID, error) {
+	s = strings.TrimSpace(s)
+	if DeviceCalled(s) != DeviceID(s) || strings.Contains(s, "/") || strings.Trim(s, ".") == "" {
+		return "", errors.New("a device name has 1 to 64 characters, no slash or control character, and not only dots")
+	}
+	return DeviceID(s), nil
+}

@@ -1,0 +1,45 @@
+package store
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// DeviceKeys stores the hashes of app and browser keys. Erasing a user revokes them.
+type DeviceKeys interface {
+	// AddAppKey returns ErrNotFound, ErrTaken if a key of the user has this name, or ErrTooMany.
+	AddAppKey(ctx context.Context, user presence.UserID, device presence.DeviceID, key Secret, now presence.Millis) error
+	// DeviceKey returns ErrNotFound for a revoked or unknown key.
+	DeviceKey(ctx context.Context, key Secret) (presence.DeviceKey, error)
+	// DeviceKeys lists a user's keys, oldest first.
+	DeviceKeys(ctx context.Context, user presence.UserID) ([]presence.DeviceKey, error)
+	// TouchKey sets LastSeen. A power failure may undo it.
+	TouchKey(ctx context.Context, key Secret, now presence.Millis) error
+	// RevokeKey deletes a key. ErrNotFound.
+	RevokeKey(ctx context.Context, user presence.UserID, device presence.DeviceID) error
+}
+
+// Revocations lets a node find out cheaply which of the keys in use were revoked.
+type Revocations interface {
+	// RevocationCount changes in every transaction that deletes a key.
+	RevocationCount(ctx context.Context) (int64, error)
+	// RevokedKeys returns those of keys that are not stored.
+	RevokedKeys(ctx context.Context, keys []Secret) ([]Secret, error)
+}
+
+// MaxSignIns bounds a user's unused invites. One more replaces the oldest.
+const MaxSignIns = 20
+
+// SignIns stores the hashes of invites that sign a browser in.
+type SignIns interface {
+	// AddSignIn returns ErrNotFound if the user does not exist.
+	AddSignIn(ctx context.Context, user presence.UserID, invite Secret, expires presence.Millis) error
+	// SignIn returns ErrNotFound for a used, expired or unknown invite.
+	SignIn(ctx context.Context, invite Secret, now presence.Millis) (presence.SignIn, error)
+	// RedeemSignIn atomically replaces an invite with a browser key. A name that is taken
+	// gets a number. ErrNotFound; ErrTooMany, which keeps the invite.
+	RedeemSignIn(ctx context.Context, invite, key Secret, device presence.DeviceID, now presence.Millis) (presence.DeviceKey, error)
+	// CancelSignIns deletes a user's unused invites.
+	CancelSignIns(ctx context.Context, user presence.UserID) error
+}

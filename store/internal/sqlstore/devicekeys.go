@@ -1,0 +1,123 @@
+package sqlstore
+
+import (
+	"context"
+	"database/sql"
+	"encoding/hex"
+	"slices"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+const countRevocation = "UPDATE counter SET value = value + 1 WHERE name = 'revocations'"
+
+func hexHash(s store.Secret) string { return hex.EncodeToString(s[:]) }
+
+func selectKeys(ctx context.Context, q Queryer, where string, arg any) (keys []presence.DeviceKey, err error) {
+	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
+		var k presence.DeviceKey
+		err := rows.Scan(&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen)
+		keys = append(keys, k)
+		return err
+	}, `SELECT u.id, u.public, k.device, k.browser, k.created, k.seen FROM device_key k JOIN user u ON u.id = k.user
+		WHERE `+where+" ORDER BY k.created, k.device", arg)
+	return keys, err
+}
+
+// insertKey returns ErrTaken or ErrTooMany without failing the transaction.
+func insertKey(ctx context.Context, tx Tx, k presence.DeviceKey, key store.Secret, existing []presence.DeviceKey) error {
+	switch {
+	case slices.ContainsFunc(existing, func(e presence.DeviceKey) bool { return e.Device == k.Device }):
+		return store.ErrTaken
+	case len(existing) >= presence.MaxDeviceKeys:
+		return store.ErrTooMany
+	}
+	_, err := tx.ExecContext(ctx, "INSERT INTO device_key (hash, user, device, browser, created, seen) VALUES (?, ?, ?, ?, ?, ?)",
+		hexHash(key), int64(k.User), string(k.Device), k.Browser, int64(k.Created), int64(k.LastSeen))
+	return err
+}
+
+// AddAppKey implements store.DeviceKeys.
+func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presence.DeviceID, key store.Secret, now presence.Millis) error {
+	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+		if _, err := byID(ctx, tx, user); err != nil {
+			return err
+		}
+		existing, err := selectKeys(ctx, tx, "k.user = ?", int64(user))
+		if err != nil {
+			return err
+		}
+		return insertKey(ctx, tx, presence.DeviceKey{User: user, Device: device, Created: now}, key, existing)
+	})
+}
+
+// DeviceKey implements store.DeviceKeys.
+func (db *DB) DeviceKey(ctx context.Context, key store.Secret) (k presence.DeviceKey, err error) {
+	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+		keys, err := selectKeys(ctx, tx, "k.hash = ?", hexHash(key))
+		if err != nil {
+			return err
+		}
+		if len(keys) == 0 {
+			return store.ErrNotFound
+		}
+		k = keys[0]
+		return nil
+	})
+	return k, err
+}
+
+// DeviceKeys implements store.DeviceKeys.
+func (db *DB) DeviceKeys(ctx context.Context, user presence.UserID) (keys []presence.DeviceKey, err error) {
+	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+		keys, err = selectKeys(ctx, tx, "k.user = ?", int64(user))
+		return err
+	})
+	return keys, err
+}
+
+// TouchKey implements store.DeviceKeys.
+func (db *DB) TouchKey(ctx context.Context, key store.Secret, now presence.Millis) error {
+	return db.backend.Write(ctx, Write{Lock: OneRow, Unsynced: true}, func(ctx context.Context, tx Tx) error {
+		_, err := tx.ExecContext(ctx, "UPDATE device_key SET seen = ? WHERE hash = ?", int64(now), hexHash(key))
+		return err
+	})
+}
+
+// RevokeKey implements store.DeviceKeys.
+func (db *DB) RevokeKey(ctx context.Context, user presence.UserID, device presence.DeviceID) error {
+	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+		row := tx.QueryRowContext(ctx, "DELETE FROM device_key WHERE user = ? AND device = ? RETURNING 1", int64(user), string(device))
+		if err := found(row.Scan(new(int))); err != nil {
+			return err
+		}
+		_, err := tx.ExecContext(ctx, countRevocation)
+		return err
+	})
+}
+
+// RevocationCount implements store.Revocations.
+func (db *DB) RevocationCount(ctx context.Context) (n int64, err error) {
+	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+		return tx.QueryRowContext(ctx, "SELECT value FROM counter WHERE name = 'revocations'").Scan(&n)
+	})
+	return n, err
+}
+
+// RevokedKeys implements store.Revocations.
+func (db *DB) RevokedKeys(ctx context.Context, keys []store.Secret) (revoked []store.Secret, err error) {
+	var hashes batch
+	for i, key := range keys {
+		hashes.add(i, hexHash(key))
+	}
+	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
+			var i int
+			err := rows.Scan(&i)
+			revoked = append(revoked, keys[i])
+			return err
+		}, db.withBatch("i", "hash TEXT")+"SELECT i FROM batch WHERE NOT EXISTS (SELECT 1 FROM device_key k WHERE k.hash = batch.hash)", hashes.json())
+	})
+	return revoked, err
+}

@@ -1,0 +1,27 @@
+package postgres
+
+import (
+	"database/sql"
+	"io/fs"
+	"testing"
+
+	"github.com/pressly/goose/v3"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/pgtest"
+	"github.com/kith-nearby/kith/store"
+)
+
+func TestFirstSchemaIsMigrated(t *testing.T) {
+	ctx, address := t.Context(), pgtest.URL(t)
+	p := must(goose.NewProvider(goose.DialectPostgres, must(sql.Open("pgx", address)), must(fs.Sub(migrations, "migrations")), goose.WithTableName("kith_version")))
+	must(p.UpTo(ctx, 1))
+	require.NoError(t, p.Close())
+	pgtest.Exec(t, address, `INSERT INTO "user" (public, created) VALUES ('ann', 1)`)
+
+	db := open(t, address, Options{})
+	ann := must(db.User(ctx, "ann")).ID
+	require.NoError(t, db.AddAppKey(ctx, ann, "pixel", store.Secret{1}, now))
+	require.NoError(t, db.RevokeKey(ctx, ann, "pixel"))
+	require.EqualValues(t, 1, must(db.RevocationCount(ctx)))
+}

@@ -1,0 +1,84 @@
+package storetest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+func failsWith(t *testing.T, want error) func(any, error) {
+	return func(_ any, err error) {
+		t.Helper()
+		require.ErrorIs(t, err, want)
+	}
+}
+
+func testDeviceKeys(t *testing.T, s *fixture, db store.Database) {
+	ctx, ann, bob := t.Context(), s.user(t), s.user(t)
+	a, b := *secret("a"), *secret("b")
+	count, err := db.RevocationCount(ctx)
+	require.NoError(t, err)
+	require.NoError(t, db.AddAppKey(ctx, ann.ID, "téléphone", a, now))
+	require.ErrorIs(t, db.AddAppKey(ctx, ann.ID, "téléphone", b, now), store.ErrTaken)
+	require.NoError(t, db.AddAppKey(ctx, bob.ID, "téléphone", b, now))
+	require.NoError(t, db.TouchKey(ctx, a, now+1))
+	want := presence.DeviceKey{User: ann.ID, Public: ann.Public, Device: "téléphone", Created: now, LastSeen: now + 1}
+	returns(t, want)(db.DeviceKey(ctx, a))
+	returns(t, []presence.DeviceKey{want})(db.DeviceKeys(ctx, ann.ID))
+
+	require.NoError(t, db.RevokeKey(ctx, ann.ID, "téléphone"))
+	require.ErrorIs(t, db.RevokeKey(ctx, ann.ID, "téléphone"), store.ErrNotFound)
+	failsWith(t, store.ErrNotFound)(db.DeviceKey(ctx, a))
+	returns(t, []store.Secret{a})(db.RevokedKeys(ctx, []store.Secret{b, a}))
+	returns(t, count+1)(db.RevocationCount(ctx))
+
+	require.NoError(t, db.AddSignIn(ctx, bob.ID, b, now))
+	succeeds(t)(db.Erase(ctx, bob.ID))
+	returns(t, []store.Secret{b})(db.RevokedKeys(ctx, []store.Secret{b}))
+	returns(t, count+2)(db.RevocationCount(ctx))
+	require.ErrorIs(t, db.AddAppKey(ctx, bob.ID, "late", b, now), store.ErrNotFound)
+	require.ErrorIs(t, db.AddSignIn(ctx, bob.ID, b, now), store.ErrNotFound)
+	require.NoError(t, db.AddSignIn(ctx, ann.ID, b, now), "the erased user's row with this hash is gone")
+}
+
+func testSignIns(t *testing.T, s *fixture, db store.Database) {
+	ctx, u := t.Context(), s.user(t)
+	nth := func(i int) store.Secret { return *secret(fmt.Sprint("sign-in ", i)) }
+	for i := range store.MaxSignIns + 1 {
+		require.NoError(t, db.AddSignIn(ctx, u.ID, nth(i), now+10+presence.Millis(i)))
+	}
+	failsWith(t, store.ErrNotFound)(db.SignIn(ctx, nth(0), now))
+	returns(t, presence.SignIn{User: u.Public, Expires: now + 11})(db.SignIn(ctx, nth(1), now+10))
+	failsWith(t, store.ErrNotFound)(db.RedeemSignIn(ctx, nth(1), nth(100), "expired", now+11))
+
+	name := presence.DeviceID(strings.Repeat("é", 64))
+	results := make(chan error, 4)
+	for i := range cap(results) {
+		go func() {
+			_, err := db.RedeemSignIn(ctx, nth(1), nth(100+i), name, now)
+			results <- err
+		}()
+	}
+	for range cap(results) {
+		if err := <-results; err != nil {
+			require.ErrorIs(t, err, store.ErrNotFound)
+		}
+	}
+	want := presence.DeviceKey{User: u.ID, Public: u.Public, Device: name, Browser: true, Created: now, LastSeen: now}
+	returns(t, []presence.DeviceKey{want})(db.DeviceKeys(ctx, u.ID))
+	want.Device = presence.DeviceID(strings.Repeat("é", 61) + " 2")
+	returns(t, want)(db.RedeemSignIn(ctx, nth(2), nth(110), name, now))
+
+	for i := 2; i < presence.MaxDeviceKeys; i++ {
+		require.NoError(t, db.AddAppKey(ctx, u.ID, presence.DeviceID(fmt.Sprint(i)), nth(200+i), now))
+	}
+	failsWith(t, store.ErrTooMany)(db.RedeemSignIn(ctx, nth(3), nth(111), name, now))
+	succeeds(t)(db.SignIn(ctx, nth(3), now))
+	require.NoError(t, db.CancelSignIns(ctx, u.ID))
+	failsWith(t, store.ErrNotFound)(db.SignIn(ctx, nth(3), now))
+}
