@@ -12,10 +12,11 @@ import (
 	"github.com/kith-nearby/kith/web"
 )
 
-// openHandlers makes the HTTP handlers of both needs.
+// openHandlers makes the HTTP handlers of both ports.
 func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	actorsOf := live{n.host, n.record, n.leave, n.trackers.note}
-	needs := socket.SocketPorts{Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
+	keys, stopKeys := n.openKeys()
+	needs := socket.SocketPorts{Keys: keys, Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
 	if n.rooms != nil {
 		needs.Rooms = n.rooms
 	}
@@ -23,6 +24,7 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	c := httpapi.DefaultHTTPConfig()
 	c.Origins, c.Now, c.Pages = n.origins(opt), n.now, n.pages(opt)
 	c.Instance = func() string { return n.Instance().String() }
+	c.BaseURL, c.BaseURLGuessed = n.PublicURL(), n.cfg.Node.PublicURL == ""
 	var rooms ports.RoomKeeper
 	if n.rooms != nil {
 		rooms = n.rooms
@@ -30,8 +32,8 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
 		Rooms: rooms, Router: n.routerPort(),
 		Live: actorsOf, Views: n.views(), Accounts: n.accounts, Operator: n.accounts,
-		TrackerIDs: n.store,
-		Histories:  histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
+		TrackerIDs: n.store, Keys: keys, SignIns: keys,
+		Histories: histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
 	}, n.auth, sockets, n.log, n.metrics)
 	n.public.server = edge.NewServer(public, n.log)
 	n.hub.LimitConnections(n.public.server)
@@ -43,7 +45,7 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 		n.others.mux.Handle("/", edge.Forwarded(public))
 		n.others.mux.Handle(socket.TraceRoute, edge.Forwarded(admin))
 	}
-	return nothing, nil
+	return stopKeys, nil
 }
 
 // mostDrain is the longest time over which the node spreads the closing of its clients.

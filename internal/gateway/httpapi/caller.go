@@ -21,7 +21,10 @@ type caller struct {
 	id     presence.UserID
 	public presence.PublicID
 	most   *edge.Allowance
+	key    *presence.DeviceKey // nil = a JWT
 }
+
+const invalidToken = `Bearer realm="kith", error="invalid_token"`
 
 type callerKey struct{}
 
@@ -32,9 +35,14 @@ func (p *publicAPI) asUser(ctx huma.Context, next func(huma.Context)) {
 	p.withToken(ctx, next, userCall)
 }
 
-// asReader is asUser for calls that only read the database, and may take long.
+// asReader is asUser for calls that need only the database, and may take long.
 func (p *publicAPI) asReader(ctx huma.Context, next func(huma.Context)) {
 	p.withToken(ctx, next, readCall)
+}
+
+// asViewer is asUser for calls that read the view, which app keys may do too.
+func (p *publicAPI) asViewer(ctx huma.Context, next func(huma.Context)) {
+	p.withToken(ctx, next, viewCall)
 }
 
 // asReporter is asUser for calls that bring fixes.
@@ -45,31 +53,59 @@ func (p *publicAPI) asReporter(ctx huma.Context, next func(huma.Context)) {
 func (p *publicAPI) withToken(ctx huma.Context, next func(huma.Context), kind callKind) {
 	r, _ := humago.Unwrap(ctx)
 	token, problem := bearer(r, `Bearer realm="kith"`)
+	if key, _ := basicPassword(r); strings.HasPrefix(key, presence.AppKeyPrefix) {
+		token, problem = key, nil
+	}
 	if problem != nil {
 		p.refuse(ctx, problem)
 		return
 	}
-	p.admit(ctx, next, token, `Bearer realm="kith", error="invalid_token"`, kind)
+	p.admit(ctx, next, token, invalidToken, kind)
 }
 
-// asTracker lets in requests with a user token as the password of Basic.
+// asTracker lets in requests with a user token as the password of Basic, or an app key.
 func (p *publicAPI) asTracker(ctx huma.Context, next func(huma.Context)) {
 	const challenge = `Basic realm="kith", charset="UTF-8"`
 	r, _ := humago.Unwrap(ctx)
-	_, token, ok := r.BasicAuth()
-	if !ok || len(r.Header.Values("Authorization")) > 1 {
-		p.refuse(ctx, unauthorized(challenge, "send a user token as the password of Basic authentication; the user name may be anything"))
+	token, ok := basicPassword(r)
+	if key, _ := bearer(r, ""); strings.HasPrefix(key, presence.AppKeyPrefix) {
+		token, ok = key, true
+	}
+	if !ok {
+		p.refuse(ctx, unauthorized(challenge, "send an app key or a user token as the password of Basic authentication; the user name may be anything"))
 		return
 	}
-	// A user name may have colons and ends at the first all the same (RFC 7617); a
-	// token has none.
-	token = token[strings.LastIndexByte(token, ':')+1:]
 	p.admit(ctx, next, token, challenge, reportCall)
 }
 
+func basicPassword(r *http.Request) (string, bool) {
+	_, token, ok := r.BasicAuth()
+	if !ok || len(r.Header.Values("Authorization")) > 1 {
+		return "", false
+	}
+	// A user name may have colons and ends at the first all the same (RFC 7617); a
+	// token has none.
+	return token[strings.LastIndexByte(token, ':')+1:], true
+}
+
+// authenticate checks a JWT or a key. For a JWT, the caller's id is still to be looked up.
+func (p *publicAPI) authenticate(ctx context.Context, token string, now time.Time) (*caller, error) {
+	if p.ports.Keys == nil || !presence.IsDeviceKey(token) {
+		claims, err := p.auth.User(token, now)
+		return &caller{public: claims.User}, err
+	}
+	_, key, err := edge.CheckKey(ctx, p.ports.Keys, token)
+	if err != nil {
+		return nil, err
+	}
+	return &caller{id: key.User, public: key.Public, key: key}, nil
+}
+
+func (c *caller) isApp() bool { return c.key != nil && !c.key.Browser }
+
 func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, challenge string, kind callKind) {
 	now := p.cfg.Now()
-	claims, err := p.auth.User(token, now)
+	c, err := p.authenticate(ctx.Context(), token, now)
 	if errors.Is(err, ports.ErrUnavailable) {
 		p.refuse(ctx, edge.Unavailable(err.Error()))
 		return
@@ -78,8 +114,12 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 		p.refuse(ctx, unauthorized(challenge, err.Error()))
 		return
 	}
+	if c.isApp() && kind != reportCall && kind != viewCall {
+		p.refuse(ctx, edge.NewProblem(http.StatusForbidden, wire.Forbidden, "an app key can only report fixes and read /v1/nearby; use a user token"))
+		return
+	}
 	clock := p.ports.Hub.At(now)
-	most := p.ports.Hub.Users().Hold(string(claims.User), clock)
+	most := p.ports.Hub.Users().Hold(string(c.public), clock)
 	defer most.LetGo()
 	used, allowed, full := &most.Requests, edge.Quota{PerS: p.cfg.RequestsPerS, Burst: p.cfg.Requests}, tooMany
 	if kind == reportCall {
@@ -95,12 +135,13 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 		p.refuse(ctx, full(wait))
 		return
 	}
-	id, _, err := p.ports.Accounts.Login(ctx.Context(), claims.User)
-	if err != nil {
-		p.refuse(ctx, p.failLogin(err))
-		return
+	if c.key == nil {
+		if c.id, _, err = p.ports.Accounts.Login(ctx.Context(), c.public); err != nil {
+			p.refuse(ctx, p.failLogin(err))
+			return
+		}
 	}
-	c := &caller{id: id, public: claims.User, most: most}
+	c.most = most
 	if r, w := humago.Unwrap(ctx); p.forward(w, r, c, kind) {
 		return
 	}
@@ -148,7 +189,7 @@ func (p *publicAPI) asEither(ctx huma.Context, next func(huma.Context)) {
 	switch {
 	case problem != nil:
 		p.refuse(ctx, problem)
-	case strings.Count(token, ".") == 2 && !p.auth.APIKey(token):
+	case (strings.Count(token, ".") == 2 || presence.IsDeviceKey(token)) && !p.auth.APIKey(token):
 		p.asUser(ctx, next)
 	default:
 		p.asOperator(ctx, func(ctx huma.Context) { next(huma.WithValue(ctx, callerKey{}, &caller{})) })

@@ -64,7 +64,7 @@ func (p *publicAPI) registerFixes() {
 		OperationID: "report-fixes", Method: http.MethodPost, Path: "/v1/fixes", Tags: []string{"user"},
 		Summary:     "Report up to 1 000 fixes",
 		Description: "What is accepted is durable when this answers. Sending the same again changes nothing. 503 means: the same again, after Retry-After.",
-		Security:    needsUser, Middlewares: huma.Middlewares{p.asReporter, jsonBody},
+		Security:    needsUserOrApp, Middlewares: huma.Middlewares{p.asReporter, jsonBody},
 		MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 	}, p.reportFixes)
 	documentBody(p.api.OpenAPI().Paths["/v1/fixes"].Post, schemaFor[ReportBody](p.api), true)
@@ -111,6 +111,9 @@ func (p *publicAPI) record(ctx context.Context, b *presence.Batch) error {
 		return nil
 	}
 	c, now := callerOf(ctx), p.cfg.Now()
+	if c.isApp() {
+		b.Device = c.key.Device // a key cannot pose as another device
+	}
 	hub := p.ports.Hub
 	wait := c.most.Backlog.Take(hub.At(now), hub.Backlog(), len(b.Fixes))
 	if wait == 0 {

@@ -19,10 +19,11 @@ const openAPIPath = "/docs/openapi.json"
 
 // The ways to prove who one is, as the document names them.
 var (
-	needsUser    = []map[string][]string{{"user": {}}}
-	needsKey     = []map[string][]string{{"operator": {}}}
-	needsTracker = []map[string][]string{{"tracker": {}}}
-	needsNobody  = []map[string][]string{}
+	needsUser      = []map[string][]string{{"user": {}}}
+	needsUserOrApp = []map[string][]string{{"user": {}}, {"app": {}}}
+	needsKey       = []map[string][]string{{"operator": {}}}
+	needsTracker   = []map[string][]string{{"tracker": {}}}
+	needsNobody    = []map[string][]string{}
 )
 
 func openAPIConfig() huma.Config {
@@ -41,9 +42,10 @@ func openAPIConfig() huma.Config {
 			Components: &huma.Components{
 				Schemas: registry,
 				SecuritySchemes: map[string]*huma.SecurityScheme{
-					"user":     {Type: "http", Scheme: "bearer", BearerFormat: "JWT", Description: "A user token: a JWT with sub = the user's id and exp."},
+					"user":     {Type: "http", Scheme: "bearer", BearerFormat: "JWT", Description: "A user token: a JWT with sub = the user's id and exp, or a browser key (kb_…)."},
+					"app":      {Type: "http", Scheme: "bearer", Description: "An app key (kd_…); also accepted as the Basic password."},
 					"operator": {Type: "http", Scheme: "bearer", Description: "An API key of auth.api_keys."},
-					"tracker":  {Type: "http", Scheme: "basic", Description: "Any user name; a user token as password."},
+					"tracker":  {Type: "http", Scheme: "basic", Description: "Any user name; an app key or a user token as password."},
 				},
 			},
 			Servers: []*huma.Server{{URL: "/", Description: "The node that serves this document."}},
@@ -52,6 +54,8 @@ func openAPIConfig() huma.Config {
 				{Name: "user", Description: "What a user does, with a user token."},
 				{Name: "operator", Description: "What the operator's own servers do, with an API key."},
 				{Name: "owntracks", Description: "For the OwnTracks apps."},
+				{Name: "apps", Description: "For tracking apps, with an app key in the path."},
+				{Name: "signin", Description: "Signs a browser in with an invite."},
 			},
 		},
 		Formats:       map[string]huma.Format{"application/json": jsonFormat, "json": jsonFormat}, // the second for problem+json

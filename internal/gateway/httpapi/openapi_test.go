@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -70,7 +69,7 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 					require.Contains(t, doc.Components.SecuritySchemes, scheme)
 				}
 			}
-			require.Equal(t, path == healthPath || path == readyPath, len(op.Security) == 0, path)
+			require.Equal(t, path == healthPath || path == readyPath || path == intakePath || strings.HasPrefix(path, signInPath), len(op.Security) == 0, path)
 			var inPath []string
 			for _, p := range op.Parameters {
 				if p.In == "path" {
@@ -80,11 +79,14 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 			require.ElementsMatch(t, regexp.MustCompile(`\{\w+\}`).FindAllString(path, -1), inPath)
 		}
 	}
-	slices.Sort(described)
-	require.Equal(t, []string{ // the tables of PROTOCOL.md
+	require.ElementsMatch(t, []string{ // the tables of PROTOCOL.md
 		"DELETE /v1/me", "DELETE /v1/rooms/{room}", "DELETE /v1/users/{a}/friends/{b}", "DELETE /v1/users/{user}",
 		"GET /healthz", "GET /readyz", "GET /v1/history", "GET /v1/me", "GET /v1/nearby", "GET /v1/rooms", "GET /v1/rooms/{room}", "GET /v1/strangers", "GET /v1/users/{a}/friends", "GET /v1/users/{user}", "GET /v1/users/{user}/history",
 		"POST /owntracks", "POST /v1/fixes", "POST /v1/presence", "POST /v1/rooms/{room}/invites", "POST /v1/webhooks/resync", "PUT /v1/me", "PUT /v1/rooms/{room}", "PUT /v1/users/{a}/friends/{b}", "PUT /v1/users/{user}",
+		"GET /in/{key}", "POST /in/{key}", "GET /v1/me/devices", "POST /v1/me/devices", "DELETE /v1/me/devices/{device}",
+		"GET /v1/users/{user}/devices", "POST /v1/users/{user}/devices", "DELETE /v1/users/{user}/devices/{device}",
+		"POST /v1/users/{user}/invites", "DELETE /v1/users/{user}/invites",
+		"POST /v1/signin/preview", "POST /v1/signin/redeem", "POST /v1/signin/resume", "POST /v1/signin/end",
 	}, described)
 	for _, ref := range regexp.MustCompile(`"#/components/schemas/(\w+)"`).FindAllSubmatch(raw, -1) {
 		require.Contains(t, doc.Components.Schemas, string(ref[1]))

@@ -42,7 +42,7 @@ func (p *publicAPI) registerOwn() {
 		OperationID: "nearby", Method: http.MethodGet, Path: "/v1/nearby", Tags: []string{"user"},
 		Summary:     "My friends near me",
 		Description: "The same items and the same answer as the WebSocket's view; empty before the first fix.",
-		Security:    needsUser, Middlewares: huma.Middlewares{p.asUser},
+		Security:    needsUserOrApp, Middlewares: huma.Middlewares{p.asViewer},
 		Responses: map[string]*huma.Response{
 			"200":     answer("The view", "application/json", schemaFor[NearbyBody](p.api)),
 			"default": p.errorsOf(),

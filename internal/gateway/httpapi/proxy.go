@@ -16,6 +16,7 @@ type callKind uint8
 
 const (
 	userCall   callKind = iota // at the user's home
+	viewCall                   // a userCall that app keys may make
 	reportCall                 // at the user's home, which it creates if necessary
 	readCall                   // where it arrives; the home only counts it against the user's limits
 )

@@ -21,6 +21,9 @@ import (
 type HTTPConfig struct {
 	Origins edge.Origins // of browser pages that may call
 
+	BaseURL        string // of invites and app settings, without a trailing slash
+	BaseURLGuessed bool   // it is only the listener's address, so a client may name a better one
+
 	RequestsPerS float64 // by one user token, on average; as many more with reports
 	Requests     int     // by one user token, at once
 	Reports      int     // requests with reports by one user token, at once: a backlog sent one by one
@@ -86,6 +89,9 @@ type HTTPPorts struct {
 	Router    ports.Router     // nil = this is the only node
 	Rooms     ports.RoomKeeper // nil = there are none here
 	Hub       *socket.Hub      // confirms what was reported, and knows what users have used up
+
+	Keys    ports.Keys    // nil = only JWTs are accepted
+	SignIns ports.SignIns // set together with Keys
 
 	TrackerIDs TrackerIDs // nil = a tid depends on who else is near
 }
@@ -181,6 +187,10 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerFriends()
 	p.registerWebhooks()
 	p.registerOwnTracks()
+	p.registerIntake()
+	p.registerDevices()
+	p.registerInvites()
+	p.registerSignIn()
 	p.registerDocument(mux)
 	registerDocs(mux)
 }

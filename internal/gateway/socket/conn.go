@@ -45,6 +45,8 @@ type Conn struct {
 	spoke   spoke
 	in      reader
 
+	stopKeyWatch func() // nil unless it uses a browser key; of the reading goroutine
+
 	// Of the reading goroutine.
 	flood    edge.Flood
 	most     *edge.Allowance // of the user; nil until attached
@@ -135,6 +137,7 @@ func (c *Conn) end() {
 		t.leave(c)
 	}
 	c.in.free()
+	c.unwatchKey()
 	hub.pulse.disarm(c)
 	hub.conns.take(c.id)
 	c.gauge().Dec()

@@ -145,7 +145,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 		c.connectGuest(f, raw, radius)
 		return
 	}
-	claims, err := c.sockets.auth.User(f.Token, c.now())
+	claims, err := c.authenticate(f.Token)
 	switch {
 	case errors.Is(err, ports.ErrUnavailable):
 		c.reject(f, wire.NewError(wire.Unavailable, "token", err.Error()), presence.Overloaded)

@@ -27,6 +27,7 @@ type SocketPorts struct {
 	Readiness ports.Readiness
 	Strangers ports.Strangers
 	Router    ports.Router // nil = this is the only node
+	Keys      ports.Keys   // nil = only JWTs are accepted
 }
 
 // Sockets takes WebSocket connections: an http.Handler for GET /v1/ws.

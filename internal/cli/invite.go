@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+)
+
+type inviteCommand struct {
+	Name    *string  `xor:"name" placeholder:"NAME" help:"The name that friends see."`
+	Friends []string `xor:"friends" placeholder:"USER" help:"Make these users friends of this one."`
+	Cancel  bool     `xor:"name,friends" help:"Cancel the user's unused invites instead."`
+	userTarget
+}
+
+// Help shows examples.
+func (inviteCommand) Help() string {
+	return `The link works once, within 7 days. That browser then stays signed in until it is revoked.
+The user and the friends are created if necessary. The link is the last line of the output.
+
+` + operatorHelp + `
+
+Examples:
+
+  kith invite anna --name Anna --friends ben,carla
+  kith invite ben --config kith.yaml
+  kith invite ben --cancel`
+}
+
+// Run prints an invite.
+func (cmd *inviteCommand) Run(c *console) error {
+	if cmd.Cancel {
+		if err := cmd.call(c, http.MethodDelete, "/invites", nil, nil); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintf(c.out, "Cancelled the unused invites of %s. To see the browsers that are signed in: kith device list %[1]s\n", cmd.User)
+		return err
+	}
+	asked := httpapi.NewSignInBody{CardChangeBody: httpapi.CardChangeBody{Name: cmd.Name}}
+	for _, friend := range cmd.Friends {
+		asked.Friends = append(asked.Friends, strings.TrimSpace(friend))
+	}
+	var link httpapi.SignInLinkBody
+	if err := cmd.call(c, http.MethodPost, "/invites", asked, &link); err != nil {
+		return err
+	}
+	warnOfLink(c, link.URL)
+	for _, friend := range link.Blocked {
+		fmt.Fprintf(c.err, "kith: %s and %s did not become friends: one blocks the other\n", link.User, friend)
+	}
+	for _, user := range link.Created {
+		fmt.Fprintf(c.out, "Created user %s.\n", user)
+	}
+	_, err := fmt.Fprintf(c.out, "%sThis link signs one browser in as %s. Send it privately; it expires %s.\n%s\n",
+		qrText(link.URL, terminal(c.out)), link.User, localMinute(link.Expires), link.URL)
+	return err
+}

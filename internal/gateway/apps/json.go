@@ -1,0 +1,117 @@
+package apps
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// lenient keeps a malformed Wi-Fi name from costing a batch.
+var lenient = json.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
+
+// object has undecoded members, so that a wrong type affects only the member itself.
+type object map[string]jsontext.Value
+
+// asObject returns nil if v is not an object.
+func asObject(v jsontext.Value) (o object) {
+	_ = json.Unmarshal(v, &o, lenient)
+	return o
+}
+
+// elements returns at most limit elements of v, or none if v is not an array.
+func elements(v jsontext.Value, limit int) (list []jsontext.Value) {
+	d := jsontext.NewDecoder(bytes.NewBuffer(v), lenient)
+	if start, err := d.ReadToken(); err != nil || start.Kind() != '[' {
+		return nil
+	}
+	for len(list) < limit && d.PeekKind() != ']' {
+		element, err := d.ReadValue()
+		if err != nil {
+			break
+		}
+		list = append(list, slices.Clone(element))
+	}
+	return list
+}
+
+// text returns the content of a string, "" for null, and any other value as it is written.
+func text(v jsontext.Value) (s string) {
+	if v.Kind() != '"' && v.Kind() != 'n' {
+		return string(v)
+	}
+	_ = json.Unmarshal(v, &s, lenient)
+	return s
+}
+
+func decodeJSON(body []byte) (Format, []point, error) {
+	var root object
+	if json.Unmarshal(body, &root, lenient) != nil {
+		return "", nil, errors.New("the body is not a valid JSON object")
+	}
+	switch {
+	case root["_type"] != nil:
+		return OwnTracks, nil, nil
+	case root["locations"].Kind() == '[':
+		points, err := decodeBatch(elements(root["locations"], MaxPoints+1), overlandPoint)
+		// During a backlog, current is the newest position. A later batch repeats it.
+		if current, ok := overlandPoint(asObject(root["current"])); ok {
+			points = append(points, current)
+		}
+		return Overland, points, err
+	case root["location"].Kind() == '[':
+		points, err := decodeBatch(elements(root["location"], MaxPoints+1), traccarPoint)
+		return Traccar, points, err
+	}
+	points, err := decodeBatch([]jsontext.Value{root["location"]}, traccarPoint)
+	return Traccar, points, err
+}
+
+// decodeBatch fails if no item has the expected shape: that is another format, whose
+// sender would delete its data after a 200.
+func decodeBatch(items []jsontext.Value, decode func(object) (p point, recognized bool)) ([]point, error) {
+	if len(items) > MaxPoints {
+		return nil, ErrTooLarge
+	}
+	points, known := make([]point, len(items)), len(items) == 0
+	for i, item := range items {
+		p, recognized := decode(asObject(item))
+		points[i], known = p, known || recognized
+	}
+	if !known {
+		return nil, errUnknown
+	}
+	return points, nil
+}
+
+func traccarPoint(location object) (point, bool) {
+	coords := asObject(location["coords"])
+	return point{
+		lat: text(coords["latitude"]), lng: text(coords["longitude"]), time: text(location["timestamp"]),
+		accuracy: text(coords["accuracy"]), altitude: text(coords["altitude"]), heading: text(coords["heading"]),
+		speed: text(coords["speed"]), speedUnit: 1,
+		battery: text(asObject(location["battery"])["level"]), batteryUnit: 1,
+		mock: text(location["mock"]) == "true",
+	}, coords != nil
+}
+
+func overlandPoint(feature object) (point, bool) {
+	props, geometry := asObject(feature["properties"]), asObject(feature["geometry"])
+	p := point{
+		time:     text(props["timestamp"]),
+		accuracy: text(props["horizontal_accuracy"]), altitude: text(props["altitude"]), heading: text(props["course"]),
+		speed: text(props["speed"]), speedUnit: 1,
+		battery: text(props["battery_level"]), batteryUnit: 1,
+		// A visit combines the place that was left with the time at which iOS reported it.
+		event: text(props["action"]) != "" || text(props["type"]) == "trip",
+	}
+	if at := elements(geometry["coordinates"], 2); len(at) == 2 {
+		p.lng, p.lat = text(at[0]), text(at[1])
+	}
+	if v, _ := parseNumber(text(props["vertical_accuracy"])); v < 0 && p.altitude == "0" { // iOS has no altitude
+		p.altitude = ""
+	}
+	return p, geometry != nil || text(feature["type"]) == "Feature"
+}

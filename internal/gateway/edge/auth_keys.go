@@ -1,0 +1,22 @@
+package edge
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// CheckKey is Auth.User for an app or browser key. Any failure of the database is
+// temporary, because clients discard their key or their queue when they are refused.
+func CheckKey(ctx context.Context, keys ports.Keys, key string) (Claims, *presence.DeviceKey, error) {
+	found, err := keys.Check(ctx, key)
+	switch {
+	case errors.Is(err, ports.ErrNotFound):
+		return Claims{}, nil, refused("the key is unknown or revoked; add the device again, or ask for a new invite")
+	case err != nil:
+		return Claims{}, nil, &tokenError{sentence: "the key cannot be checked now; try again", temporary: true}
+	}
+	return Claims{User: found.Public, Expires: latestExpiry}, &found, nil
+}

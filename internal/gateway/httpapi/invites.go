@@ -1,0 +1,112 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/kith-nearby/kith/internal/gateway/apps"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// NewSignInBody asks for an invite.
+type NewSignInBody struct {
+	CardChangeBody
+	Friends []string `json:"friends,omitempty" maxItems:"100" doc:"Become the user's friends at once, and are created if necessary. The user's own id is skipped"`
+}
+
+// SignInLinkBody is a new invite.
+type SignInLinkBody struct {
+	User    presence.PublicID   `json:"user" example:"ann"`
+	URL     string              `json:"url" doc:"Signs one browser in; the invite is in the fragment, after signin="`
+	QR      string              `json:"qr" doc:"The URL as a QR code, in a data: URL"`
+	Expires presence.Millis     `json:"expires" doc:"Unix milliseconds"`
+	Created []presence.PublicID `json:"created,omitempty" doc:"The users who did not exist before"`
+	Blocked []presence.PublicID `json:"blocked,omitempty" doc:"Did not become friends, because one of the two blocks the other"`
+}
+
+type inviteUserInput struct {
+	UserPath
+	Body *NewSignInBody
+}
+
+func (p *publicAPI) registerInvites() {
+	const path = "/v1/users/{user}/invites"
+	op := p.operatorCall("invite-user", http.MethodPost, path, "Create a link that signs one browser in, and the user if necessary")
+	huma.Register(p.api, withJSON(p.keyCall(op), http.StatusCreated), p.inviteUser)
+	op = p.operatorCall("cancel-invites", http.MethodDelete, path, "Cancel a user's unused invites")
+	huma.Register(p.api, p.keyCall(op), p.cancelInvites)
+}
+
+func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struct{ Body SignInLinkBody }, error) {
+	user, err := p.existingUser(ctx, "user", in.User)
+	if err != nil {
+		return nil, err
+	}
+	asked := cmp.Or(in.Body, &NewSignInBody{})
+	card, err := asked.change()
+	if err != nil {
+		return nil, err
+	}
+	friends := make([]presence.PublicID, len(asked.Friends))
+	for i, s := range asked.Friends {
+		if friends[i], err = p.existingUser(ctx, fmt.Sprintf("friends[%d]", i), s); err != nil {
+			return nil, err
+		}
+	}
+	link := SignInLinkBody{User: user}
+	if problem := p.enroll(ctx, &link, card, friends); problem != nil {
+		return nil, problem
+	}
+	invite, expires, err := p.ports.SignIns.Invite(ctx, user)
+	if err != nil {
+		return nil, p.failKeys(err)
+	}
+	// Browsers do not send the fragment, so proxies and link previews cannot log it.
+	link.URL, link.Expires = p.cfg.BaseURL+"/#signin="+invite, expires
+	link.QR = apps.QRImage(link.URL)
+	return &struct{ Body SignInLinkBody }{link}, nil
+}
+
+// enroll creates the users and friendships of an invite. It can be repeated after a failure.
+func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card presence.CardChange, friends []presence.PublicID) *edge.Problem {
+	put := func(user presence.PublicID, card presence.CardChange) error {
+		created, err := p.ports.Operator.PutUser(ctx, user, card)
+		if created {
+			link.Created = append(link.Created, user)
+		}
+		return err
+	}
+	if err := put(link.User, card); err != nil {
+		return p.fail(err)
+	}
+	for _, friend := range friends {
+		err := put(friend, presence.CardChange{})
+		if err == nil && friend != link.User {
+			err = p.ports.Operator.SetFriends(ctx, link.User, friend, true)
+		}
+		if errors.Is(err, ports.ErrConflict) {
+			link.Blocked = append(link.Blocked, friend)
+		} else if err != nil {
+			return p.fail(err)
+		}
+	}
+	return nil
+}
+
+func (p *publicAPI) cancelInvites(ctx context.Context, in *UserPath) (*struct{}, error) {
+	user, err := parseUser("user", in.User)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.ports.SignIns.CancelInvites(ctx, user); err != nil {
+		return nil, p.failKeys(err)
+	}
+	return nil, nil
+}
