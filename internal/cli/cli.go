@@ -41,6 +41,8 @@ type commands struct {
 	Init    initCommand    `cmd:"" help:"Write a configuration with new secrets."`
 	Serve   serveCommand   `cmd:"" help:"Run a node."`
 	Dev     devCommand     `cmd:"" help:"Try it: a node on this machine with two friends, gone when it ends."`
+	Invite  inviteCommand  `cmd:"" help:"Print a link and a QR code that sign a browser in."`
+	Device  deviceCommand  `cmd:"" help:"Add, list and revoke the keys of phones and browsers."`
 	Token   tokenCommand   `cmd:"" help:"Print a user token."`
 	Import  importCommand  `cmd:"" help:"Bring data into the store."`
 	Replay  replayCommand  `cmd:"" help:"Send recorded positions through WebSockets, faster than they were made."`

@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/presence"
+)
+
+type deviceCommand struct {
+	Add    deviceAddCommand    `cmd:"" help:"Create a key for a tracking app, and print the app's settings."`
+	List   deviceListCommand   `cmd:"" help:"List a user's app keys and signed-in browsers."`
+	Revoke deviceRevokeCommand `cmd:"" help:"Revoke an app key, or sign a browser out."`
+}
+
+type deviceAddCommand struct {
+	Name string `required:"" placeholder:"DEVICE" help:"A name for the device."`
+	App  string `enum:"all,owntracks,traccar,osmand,gpslogger,overland" default:"all" help:"Whose settings to print: ${enum}. owntracks and overland add a QR code."`
+	userTarget
+}
+
+// Help shows examples.
+func (deviceAddCommand) Help() string {
+	return `The key can report positions and see the user's friends until it is revoked. It is shown
+only once, as the last line of the output.
+
+` + operatorHelp + `
+
+Examples:
+
+  kith device add anna --name pixel
+  kith device add anna --name iphone --app owntracks`
+}
+
+// Run creates a key.
+func (cmd *deviceAddCommand) Run(c *console) error {
+	var added httpapi.DeviceKeyBody
+	if err := cmd.call(c, http.MethodPost, "/devices", httpapi.NewDeviceBody{Device: cmd.Name}, &added); err != nil {
+		return err
+	}
+	warnOfLink(c, added.URLs.In)
+	var b strings.Builder
+	for _, app := range added.Apps {
+		if cmd.App != "all" && cmd.App != app.ID {
+			continue
+		}
+		fmt.Fprintf(&b, "%s: %s\n", app.Name, app.Where)
+		for _, s := range app.Settings {
+			fmt.Fprintf(&b, "  %-18s %s\n", s.Name, s.Value)
+		}
+		if app.Link != "" {
+			fmt.Fprintf(&b, "  %-18s %s\n", "or open this link", app.Link)
+		}
+		if app.Note != "" {
+			fmt.Fprintf(&b, "  %s\n", app.Note)
+		}
+		if app.Link != "" && cmd.App == app.ID {
+			b.WriteString(qrText(app.Link, terminal(c.out)))
+		}
+		b.WriteString("\n")
+	}
+	_, err := fmt.Fprintf(c.out, "%sThe key of %s's device %q, which is not shown again:\n%s\n", &b, cmd.User, added.Device, added.Key)
+	return err
+}
+
+type deviceListCommand struct{ userTarget }
+
+// Help shows examples.
+func (deviceListCommand) Help() string {
+	return operatorHelp + `
+
+Example:
+
+  kith device list anna`
+}
+
+// Run prints a table.
+func (cmd *deviceListCommand) Run(c *console) error {
+	var list httpapi.DevicesBody
+	if err := cmd.call(c, http.MethodGet, "/devices", nil, &list); err != nil {
+		return err
+	}
+	w := tabwriter.NewWriter(c.out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "DEVICE\tKIND\tCREATED\tLAST SEEN")
+	for _, d := range list.Devices {
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", d.Device, d.Kind, localMinute(d.Created), localMinute(d.LastSeen))
+	}
+	return w.Flush()
+}
+
+func localMinute(t presence.Millis) string {
+	if t == 0 {
+		return "never"
+	}
+	return time.UnixMilli(int64(t)).Format("2006-01-02 15:04 MST")
+}
+
+type deviceRevokeCommand struct {
+	Name string `required:"" placeholder:"DEVICE" help:"The device, as \"kith device list\" names it."`
+	userTarget
+}
+
+// Help shows examples.
+func (deviceRevokeCommand) Help() string {
+	return `Every node refuses the key at once and closes its sockets within a second. The device's
+history is kept.
+
+` + operatorHelp + `
+
+Example:
+
+  kith device revoke anna --name pixel`
+}
+
+// Run revokes a key.
+func (cmd *deviceRevokeCommand) Run(c *console) error {
+	device, err := presence.ParseKeyName(cmd.Name)
+	if err != nil {
+		return usageError{err}
+	}
+	if err := cmd.call(c, http.MethodDelete, "/devices/"+url.PathEscape(string(device)), nil, nil); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(c.out, "Revoked %s's device %q.\n", cmd.User, device)
+	return err
+}
