@@ -18,7 +18,7 @@ type Core interface {
 // Kind is a kind of actor.
 type Kind uint8
 
-// The kinds. More follow with cells.
+// The built-in kinds. A host.Spec can register any other number.
 const (
 	NoKind Kind = iota
 	UserKind
@@ -140,12 +140,17 @@ const (
 	// type. Answered by Result, unless that service is one-way. New features use Call
 	// instead of adding an EffectKind.
 	Call
+	// Monitor (To): answered by one Down when that actor ends.
+	Monitor
+	// Demonitor (To): cancel that.
+	Demonitor
 )
 
 var effectNames = [...]string{
 	Send: "send", Start: "start", Tell: "tell", Consult: "consult", Welcome: "welcome", Push: "push", Notify: "notify", Close: "close", Timer: "timer",
 	LoadFriends: "load-friends", LoadFriend: "load-friend", Remember: "remember", Permit: "permit", Locate: "locate", Reply: "reply",
 	Cache: "cache", Uncache: "uncache", Publish: "publish", Do: "do", Stand: "stand", Stop: "stop", Call: "call",
+	Monitor: "monitor", Demonitor: "demonitor",
 }
 
 func (k EffectKind) String() string { return effectNames[k] }
@@ -317,6 +322,8 @@ func (e *Effect) String() string {
 		return fmt.Sprintf("%v %v %v", e.Kind, e.To, e.Message)
 	case Tell:
 		return fmt.Sprintf("tell conn=%d %v", e.Conn, e.Value)
+	case Monitor, Demonitor:
+		return fmt.Sprintf("%v %v", e.Kind, e.To)
 	case Call:
 		return fmt.Sprintf("call %T", e.Value)
 	case Consult:

@@ -42,6 +42,8 @@ import (
 //	Disappear      user                      cell  at most once, ordered by Session
 //	ShowCrowd      mirror                    cell  at most once, repeated
 //	CrowdShown     cell                      mirror  answer to ShowCrowd; the host's if there is no such cell
+//	Down           host                      any   once per Monitor
+//	Watch          host                      host  in order; a loss ends the monitor
 //	Result         a service                 any   answer to Call
 //	Tick           the host's wheel          any   once per Timer
 //	Resync         cache, account, node      user  idempotent
@@ -307,8 +309,8 @@ type Superseded struct {
 // session is, it ends as if superseded.
 type Fenced struct{ silent }
 
-// Begin starts the actors that a node has one of. To one that runs it says
-// nothing.
+// Begin starts the actors that a node has one of, and is by default the first message
+// after a restart. A running actor ignores it.
 type Begin struct{ silent }
 
 // Done answers a Do. Reply is nil if Err is not; then it is not known whether the

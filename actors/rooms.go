@@ -97,6 +97,10 @@ func (m *Seated) String() string {
 // StaysChanged tells a user's actor that the user belongs to a room without having joined it.
 type StaysChanged struct{ silent }
 
+// ResumeStays is a Call that makes a user present in all their rooms. The value of its Result
+// is a []presence.Stay.
+type ResumeStays struct{ User presence.UserID }
+
 // Placed says where a peer is.
 type Placed struct {
 	silent
@@ -232,14 +236,13 @@ type Wish uint8
 
 // The wishes, each with the fields of RoomWish that it uses besides Room.
 const (
-	ServeRoom   Wish = iota // begin a tenure: what is the room?
-	ReadCurbs               // User, Visit: may they enter, and what lies between them and the others?
-	NoteAbsent              // Visits are over
-	ReadRoster              // what is the room now, and who is present?
-	ResumeStays             // User, sent by the user's actor: which rooms is the user in?
+	ServeRoom  Wish = iota // begin a tenure: what is the room?
+	ReadCurbs              // User, Visit: may they enter, and what lies between them and the others?
+	NoteAbsent             // Visits are over
+	ReadRoster             // what is the room now, and who is present?
 )
 
-var wishNames = [...]string{ServeRoom: "serve", ReadCurbs: "curbs", NoteAbsent: "absent", ReadRoster: "roster", ResumeStays: "resume"}
+var wishNames = [...]string{ServeRoom: "serve", ReadCurbs: "curbs", NoteAbsent: "absent", ReadRoster: "roster"}
 
 // RoomWish is what a room wants of the store.
 type RoomWish struct {
@@ -265,7 +268,6 @@ type Consulted struct {
 	Outsider bool                       // ReadCurbs: the user does not belong to the room
 	Full     bool                       // ReadCurbs: the user was absent, and the seat has been taken
 	Present  map[presence.UserID]uint64 // ReadRoster, ReadCurbs: visits by user
-	Stays    []presence.Stay            // ResumeStays
 	Err      error                      // the store did not answer
 }
 

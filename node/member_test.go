@@ -158,22 +158,13 @@ func runMember(c *memberConfig) error {
 	server := &http.Server{Handler: p.routes()}
 	go func() { _ = server.Serve(l) }()
 	go p.keeper.run(ctx)
-	keeping, enough := context.WithCancel(ctx)
-	kept := make(chan struct{})
-	go func() {
-		defer close(kept)
-		p.place.keep(keeping, p.host, c.Liveness.Heartbeat)
-	}()
 	p.place.begin(ctx, p.host)
 	fmt.Println("http://" + l.Addr().String())
 	select {
 	case err := <-p.failed:
-		enough()
 		return err
 	case <-signals:
 	}
-	enough()
-	<-kept
 	leave, over := context.WithTimeout(context.Background(), 10*time.Second)
 	defer over()
 	p.host.Send(actors.Self, &actors.Drain{})

@@ -191,6 +191,9 @@ func (o *others) tell(to actors.Address, m actors.Message) {
 func (o *others) Resync(with presence.Node) {
 	o.courier.Resync(with)
 	warnCells(o.users(), with)
+	if h := o.users(); h != nil {
+		h.LinkLost(with)
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	met := o.met.Has(with)
@@ -224,10 +227,11 @@ func (o *others) brokeLocked(with presence.Node) (broke presence.Nodes) {
 func (o *others) changed(v *cluster.View) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	crashed := false
+	crashed, live := false, presence.Nodes{}
 	for i := range v.Others {
 		m := &v.Others[i]
 		if m.Here() {
+			live.Add(m.Node)
 			delete(o.died, m.Node)
 			if m.Epoch < v.Self.Epoch { // it told its news before it knew of us
 				o.met.Add(m.Node)
@@ -241,6 +245,9 @@ func (o *others) changed(v *cluster.View) {
 		o.resyncUsers(h) // what people did to friendships there may have died with it
 	}
 	o.links.Follow(v)
+	if h := o.users(); h != nil {
+		h.SetLiveNodes(live)
+	}
 	o.cells.follow(v, o.users())
 	o.buryLocked()
 }

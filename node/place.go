@@ -223,10 +223,12 @@ func (r *place) paused() bool {
 // serves, and registers as soon as it can.
 const registerWithin = 3 * time.Second
 
-// begin starts the instance and the reaper, and waits up to registerWithin for the
-// registration.
+// begin starts the ledger, the reaper and the instance, and waits up to registerWithin
+// for the registration.
 func (r *place) begin(ctx context.Context, h *host.Host) {
-	r.start(h)
+	h.Start(actors.Ledger, &actors.Stood{})
+	h.Start(actors.Reaper, &actors.Begin{})
+	h.Start(actors.Self, &actors.Begin{}) // last, so that the others hear its first standing
 	if r.silent {
 		return // openRedis has waited for it already
 	}
@@ -244,31 +246,11 @@ func (r *place) begin(ctx context.Context, h *host.Host) {
 	}
 }
 
-// start starts those of a node's own actors that do not run.
-func (r *place) start(h *host.Host) {
-	h.Start(actors.Reaper, &actors.Begin{})
-	h.Start(actors.Self, &actors.Begin{})
-	h.Start(actors.Ledger, &actors.Stood{Standing: *r.standing.Load()})
-}
-
-// keep restarts them if they have crashed, until ctx ends.
-func (r *place) keep(ctx context.Context, h *host.Host, every time.Duration) {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		r.start(h)
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
 // retire gives up the lease and the registration. The node's rooms are deleted before.
 // What retire cannot give up before ctx ends expires, or another node reaps it.
 func (r *place) retire(ctx context.Context, h *host.Host) error {
 	retire := func(ctx context.Context, who actors.Address) {
+		h.Unsupervise(who.Kind)
 		_, err := h.Ask(ctx, who, func(ask actors.Ask) actors.Message { return &actors.Retire{Ask: ask} })
 		if err != nil && !errors.Is(err, host.ErrNoActor) {
 			r.log.Warn("redis did not hear that this node ends; its entries expire, or another node reaps them", "actor", who.Kind.String(), "err", err)

@@ -10,9 +10,6 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/actors/instance"
-	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -149,15 +146,7 @@ func (n *Node) openInstance(ctx context.Context) (func(context.Context) error, e
 	if n.others != nil && !n.place.paused() {
 		n.others.meet(ctx)
 	}
-	running, cancel := context.WithCancel(context.Background())
-	kept := make(chan struct{})
-	go func() {
-		defer close(kept)
-		n.place.keep(running, n.host, n.cfg.Liveness.Heartbeat)
-	}()
 	return func(ctx context.Context) error {
-		cancel()
-		<-kept
 		if n.killed.Load() {
 			return nil
 		}
@@ -168,6 +157,9 @@ func (n *Node) openInstance(ctx context.Context) (func(context.Context) error, e
 // stands handles each change of the instance's standing.
 func (n *Node) stands(before, now *registry.Standing) {
 	n.host.Send(actors.Ledger, &actors.Stood{Standing: *now})
+	if before.Draining && !now.Draining { // the instance's actor has restarted
+		n.host.Send(actors.Self, &actors.Drain{})
+	}
 	switch {
 	case now.Exit && !before.Exit:
 		n.fail(exitReason(now))
@@ -208,19 +200,6 @@ func (n *Node) fail(why error) {
 	select {
 	case n.failed <- why:
 	default:
-	}
-}
-
-// livenessFactories adds the two actors that exist once per node.
-func (n *Node) livenessFactories(factories map[actors.Kind]host.Factory) {
-	c := reaper.Default()
-	c.Config = n.cfg.Liveness.Durations()
-	factories[actors.ReaperKind] = func(uint64, time.Time) actors.Core { return reaper.New(&c, chance()) }
-	factories[actors.LedgerKind] = func(uint64, time.Time) actors.Core { return n.newLedger(&c.Config) }
-	self := instance.Default()
-	self.Config, self.Name = c.Config, n.cfg.Node.Name
-	factories[actors.InstanceKind] = func(uint64, time.Time) actors.Core {
-		return instance.New(&self, chance()) // place.addressed adds its addresses
 	}
 }
 

@@ -33,8 +33,6 @@ func (c counsel) Consult(ctx context.Context, key presence.RoomKey, w *actors.Ro
 		var r store.Roster
 		r, answer.Err = c.node.store.Roster(ctx, key, now)
 		answer.Room, answer.Tenure, answer.Present = &r.Room, r.Tenure, r.Present
-	case actors.ResumeStays:
-		answer.Stays, answer.Err = c.node.store.Resume(ctx, w.User, now)
 	case actors.NoteAbsent:
 		answer.Err = c.node.store.Absent(ctx, key, w.Visits)
 	}
@@ -59,6 +57,14 @@ func (c counsel) admit(ctx context.Context, key presence.RoomKey, now presence.M
 	if a.Outsider, a.Full = errors.Is(a.Err, store.ErrForbidden), errors.Is(a.Err, store.ErrNoSeat); a.Outsider || a.Full {
 		a.Err = nil
 	}
+}
+
+func (n *Node) resumeStays(ctx context.Context, r actors.ResumeStays) ([]presence.Stay, error) {
+	stays, err := n.store.Resume(ctx, r.User, presence.Millis(n.now().UnixMilli()))
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil
+	}
+	return stays, err
 }
 
 // record puts a batch into history, but that of a guest: it is acknowledged, and nothing

@@ -3,20 +3,15 @@ package node
 import (
 	"context"
 	"crypto/rand"
-	"time"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/actors/cell"
-	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// openStrangers makes the rules by which users meet strangers, and the actors where they
-// do. The key is in the store, so all nodes of a cluster give a stranger the same id.
-func (n *Node) openStrangers(ctx context.Context, factories map[actors.Kind]host.Factory) (err error) {
+// openStrangers makes the rules by which users meet strangers. The key is in the store,
+// so all nodes of a cluster give a stranger the same id.
+func (n *Node) openStrangers(ctx context.Context) (err error) {
 	c := &n.cfg.Strangers
 	if !c.Enabled {
 		return nil
@@ -26,12 +21,8 @@ func (n *Node) openStrangers(ctx context.Context, factories map[actors.Kind]host
 	if key, err = n.store.Secret(ctx, "strangers", key); err != nil {
 		return err
 	}
-	if n.strangers, err = presence.NewStrangers(c.RadiusM, c.Tick, c.Rotate, c.MinPeople, c.Most, key); err != nil {
-		return err
-	}
-	factories[actors.CellKind] = func(id uint64, now time.Time) actors.Core { return cell.New(n.strangers, geo.Cell(id), now) }
-	factories[actors.MirrorKind] = func(uint64, time.Time) actors.Core { return cell.NewMirror(n.strangers) }
-	return nil
+	n.strangers, err = presence.NewStrangers(c.RadiusM, c.Tick, c.Rotate, c.MinPeople, c.Most, key)
+	return err
 }
 
 // strangersPort is nil if this node does not serve strangers.

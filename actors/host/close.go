@@ -23,6 +23,9 @@ func (h *Host) Close(ctx context.Context) error {
 }
 
 func (h *Host) shutDown(ctx context.Context) error {
+	for _, k := range h.registered {
+		h.Unsupervise(k.Kind)
+	}
 	h.commands.stop()
 	h.loads.stop()
 	h.locates.stop()
@@ -78,7 +81,10 @@ func (h *Host) Quiesce(ctx context.Context) error {
 // quiet reads all that is done before all that is posted, see tally.
 func (h *Host) quiet() bool {
 	var done, posted int64
-	tallies := []*tally{&h.lones.tally, &h.loads.tally, &h.locates.tally, &h.commands.tally}
+	tallies := []*tally{&h.loads.tally, &h.locates.tally, &h.commands.tally}
+	for _, k := range h.registered {
+		tallies = append(tallies, &k.tally)
+	}
 	for _, s := range h.shards {
 		tallies = append(tallies, s.box.tally)
 	}

@@ -8,10 +8,16 @@ type control struct {
 	actors.Message // nil = nothing for the Core
 
 	start       bool       // start the actor if there is none
+	system      bool       // for the host, see intercept; exempt from the mailbox bound
 	incarnation uint32     // only for this one; 0 = for whichever there is
 	ask         actors.Ask // a question, which must be answered even if nobody gets it
 	alarm       uint32     // a Tick of a lone actor: the number of its timer
 	do          func()     // run by the receiver; the Core does not notice
+}
+
+func (d delivery) system() bool {
+	c, ok := d.msg.(*control)
+	return ok && c.system
 }
 
 // starting wraps m so that it starts its actor, if start is set.

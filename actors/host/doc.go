@@ -1,11 +1,13 @@
 // Package host runs Cores on protoactor. It is the only package that
 // imports it.
 //
-// Users run in shards, as processes run on the BEAM's schedulers: a shard is one
-// protoactor actor that owns some of the users' Cores for life. Its mailbox
+// Each kind of actor is registered with a Spec; docs/actors.md is the overview.
+//
+// Sharded kinds, such as users, run as processes do on the BEAM's schedulers: a shard is
+// one protoactor actor that owns some of a kind's Cores for life. Its mailbox
 // carries (user, message) pairs in chunks; what its Cores send to each other goes
 // through a queue of its own, and what they send to other shards leaves as chunks
-// at the end of a turn. All other kinds of actor are one protoactor actor each
+// at the end of a turn. Dedicated actors are one protoactor actor each
 // (lone). Both have the same mailbox, which protoactor's own would not do for:
 // those can be reached before they can run, never shrink, and one of them spins.
 //
@@ -22,7 +24,7 @@
 //
 // Invariants:
 //
-//	H1  Only a starting message starts an actor. What reaches no actor is
+//	H1  Only a starting message or its supervisor starts an actor. What reaches no actor is
 //	    dropped and counted. Messages between actors of a node are dropped for
 //	    no other reason, except at a lone actor's full mailbox, counted too.
 //	H2  The effects of a Step are applied in order; those of a Step that
@@ -40,7 +42,7 @@
 //	H8  Every Ask ends: by the reply, or with an error at once if there is no
 //	    actor, when the actor ends, when the caller's context does, or at Close.
 //	    Nothing is kept of it.
-//	H9  The answer to LoadFriends, LoadFriend, Locate and Do reaches only the life
+//	H9  The answer to LoadFriends, LoadFriend, Locate, Do and Call reaches only the life
 //	    of the actor that asked. A full queue is answered with an error. A host that
 //	    closes gives none.
 //	H10 Locate finds who had an actor when it was asked. Of two users who ask for
@@ -63,6 +65,10 @@
 //	    of actor at most Config.Commands are under way, and they begin in order.
 //	H18 What Cores send to actors at other nodes leaves in order, starting
 //	    messages included: once a turn from a shard, once a Step from a lone actor.
-//	H19 What a Core sends to a cell goes to the node that the Placer names. What
+//	H19 What a Core sends to a kind with a Placer goes to the node that it names. What
 //	    comes from another node is never forwarded.
+//	H20 An actor is restarted as its Policy says. Past the restart limit it is stopped
+//	    and the failure is escalated once; other actors are unaffected.
+//	H21 A Monitor is answered by exactly one Down when its target ends, unless it was
+//	    cancelled, the watcher has ended or the host closes. A full mailbox does not lose it.
 package host

@@ -3,6 +3,8 @@ package host
 import (
 	"fmt"
 	"log/slog"
+	"path"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,8 +17,9 @@ import (
 // panic's text may hold a message. At most one line a second for each kind of
 // work, with the number of those left out.
 type faults struct {
-	log *slog.Logger
-	now func() time.Time
+	log  *slog.Logger
+	now  func() time.Time
+	name func(actors.Address) string
 
 	mu   sync.Mutex
 	seen map[string]*faultLine
@@ -35,7 +38,7 @@ func (f *faults) report(value any, during string, who actors.Address) {
 	if !speak {
 		return
 	}
-	f.log.Error("panic", "during", during, "actor", who.String(), "type", fmt.Sprintf("%T", value),
+	f.log.Error("panic", "during", during, "actor", f.name(who), "type", fmt.Sprintf("%T", value),
 		"stack", stack.OfPanic(), "more", skipped)
 }
 
@@ -59,15 +62,25 @@ func (f *faults) speak(key string) (skipped int, speak bool) {
 // panicked is what becomes of a Core that panicked: counted, reported, and its
 // clients told to come back. The actor itself is taken away by its owner.
 func (h *Host) panicked(value any, core actors.Core, who actors.Address, m actors.Message) {
-	h.metrics.panics.WithLabelValues(who.Kind.String()).Inc()
+	site, _, _ := strings.Cut(stack.OfPanic(), " ")
+	h.metrics.crashed(h.kinds[who.Kind].Name, path.Base(site), h.clock.now())
 	h.faults.report(value, "step", who)
-	if a, ok := m.(*actors.Attach); ok {
-		// The Core may not know this connection yet, and nobody else will end it.
-		h.closeConnections(who, func() []presence.ConnID { return []presence.ConnID{a.Conn} })
-	}
+	h.refuseAttach(who, m)
 	if c, ok := core.(Connected); ok {
 		h.closeConnections(who, c.Connections)
 	}
+}
+
+// refuseAttach closes the connection of an Attach that no Core has recorded.
+func (h *Host) refuseAttach(who actors.Address, m actors.Message) {
+	if a, ok := m.(*actors.Attach); ok {
+		h.closeConnections(who, func() []presence.ConnID { return []presence.ConnID{a.Conn} })
+	}
+}
+
+// name identifies a local actor in logs.
+func (h *Host) name(who actors.Address) string {
+	return fmt.Sprintf("%s:%d", h.kinds[who.Kind].Name, who.ID)
 }
 
 // closeConnections ends client connections; what a broken Core or a port does

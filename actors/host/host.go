@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"math/bits"
+	"math/rand/v2"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -22,17 +22,22 @@ import (
 
 // Host runs the actors of one node.
 type Host struct {
-	cfg       Config
-	ports     Ports
-	factories map[actors.Kind]Factory
-	log       *slog.Logger
-	clock     clock
-	system    *actor.ActorSystem
-	nursery   *nursery
-	metrics   *metrics
-	registry  prometheus.Registerer // nil = none
+	cfg      Config
+	ports    Ports
+	log      *slog.Logger
+	clock    clock
+	system   *actor.ActorSystem
+	nursery  *nursery
+	metrics  *metrics
+	registry prometheus.Registerer // nil = none
 
-	shards    []*shard
+	registered []*kind
+	kinds      [256]*kind  // by number; nil = not registered
+	placers    [256]Placer // Spec.Placer by number: one load per message instead of two
+	users      *kind
+	monitors   monitors
+
+	shards    []*shard // of all kinds
 	shardPIDs []*actor.PID
 	lones     *lones
 	loads     *loads
@@ -43,7 +48,6 @@ type Host struct {
 	alarms    alarms
 	faults    faults
 	idle      idle
-	counts    [256]atomic.Int64 // actors outside the shards, by kind
 
 	closing   atomic.Bool   // nothing more from outside
 	hurry     atomic.Bool   // what is queued is dropped
@@ -53,15 +57,20 @@ type Host struct {
 	closeErr  error
 }
 
-// New starts a host. factories says how each kind of actor is made; what has no
-// factory cannot be started. reg and log may be nil. It fails on a faulty cfg, on
-// a missing port and on metrics that reg has already.
+// New is Open for unsupervised kinds that are given by their constructors alone. Users
+// are sharded, and all other actors are dedicated.
 func New(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
+	if ports.Clients == nil || ports.Loader == nil {
+		return nil, errors.Join(cfg.Validate(), errors.New("host: clients and loader must be there"))
+	}
+	return Open(cfg, ports, specsOf(factories, ports.Placer), reg, log)
+}
+
+// Open starts a host for the given kinds of actor. reg and log may be nil. It fails on an
+// invalid cfg or Spec, on a missing port, and on metrics that reg already has.
+func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log *slog.Logger) (*Host, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("host: %w", err)
-	}
-	if ports.Clients == nil || ports.Loader == nil {
-		return nil, errors.New("host: clients and loader must be there")
 	}
 	if cfg.Shards == 0 {
 		cfg.Shards = runtime.GOMAXPROCS(0)
@@ -73,7 +82,7 @@ func New(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg prometh
 		log = slog.New(slog.DiscardHandler)
 	}
 	h := &Host{
-		cfg: cfg, ports: ports, factories: maps.Clone(factories), log: log, registry: reg,
+		cfg: cfg, ports: ports, log: log, registry: reg,
 		clock:   clock{now: cfg.Now, start: cfg.Now(), grain: cfg.Tick},
 		metrics: newMetrics(),
 		asks:    newAsks(cfg.Asks),
@@ -81,12 +90,15 @@ func New(cfg Config, ports Ports, factories map[actors.Kind]Factory, reg prometh
 		down:    make(chan struct{}),
 		closed:  make(chan struct{}),
 	}
+	h.faults.name = h.name
+	// Refs start at random, so that a Down for an earlier process matches no monitor.
+	h.monitors = monitors{lastRef: rand.Uint64(), targets: edges{}, watchers: edges{}}
 	h.lones = &lones{h: h}
 	h.loads, h.locates = newLoads(h, cfg.LoadQueue), newLoads(h, cfg.LoadQueue)
 	h.commands = newCommands(h)
 	h.pulse = newPulse(h)
-	for n := range cfg.Shards {
-		h.shards = append(h.shards, newShard(h, n, cfg.Shards))
+	if err := h.register(specs); err != nil {
+		return nil, fmt.Errorf("host: %w", err)
 	}
 	h.metrics.watch(h)
 	if reg != nil {
@@ -135,6 +147,10 @@ func (h *Host) Start(to actors.Address, m actors.Message) {
 // the message in any case.
 func (h *Host) Deliver(d actors.Delivery) {
 	_ = h.Admit(context.Background(), d.To)
+	switch d.Message.(type) {
+	case *actors.Watch, *actors.Down:
+		d = signal(d.To, d.Message)
+	}
 	if d.Start {
 		h.Start(d.To, d.Message)
 	} else {
@@ -172,11 +188,11 @@ func (h *Host) Admit(ctx context.Context, to actors.Address) error {
 }
 
 func (h *Host) box(to actors.Address) (box *mailbox, high int) {
-	if to.Kind == actors.UserKind {
-		return &h.shards[h.shardOf(to.ID)].box, h.cfg.HighWater
+	if s := h.shardFor(to); s != nil {
+		return &s.box, s.kind.Mailbox
 	}
 	if o := h.lones.find(to); o != nil {
-		return &o.box, h.cfg.Mailbox / 2
+		return &o.box, o.box.limit / 2
 	}
 	return nil, 0
 }
@@ -188,7 +204,7 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 	if h.closing.Load() {
 		return nil, ErrClosed
 	}
-	if to.Node != 0 || to == actors.AllRooms {
+	if to.Node != 0 || h.kinds[to.Kind].broadcasts(to.ID) {
 		return nil, ErrNoActor
 	}
 	ask, answer, err := h.asks.ask(to)
@@ -213,19 +229,19 @@ func (h *Host) Resync(pace time.Duration) { h.Everyone(pace, resync) }
 // the end of the first takes its place and begins anew; others go on beside it.
 func (h *Host) Everyone(pace time.Duration, m actors.Message) {
 	ticks := uint64(max(0, pace) / h.cfg.Tick)
-	for _, s := range h.shards {
+	for _, s := range h.users.shards {
 		s.box.post(delivery{msg: &control{do: func() { s.sweepWith(m, ticks) }}}, true)
 	}
 }
 
-// SendAll sends m to all actors of a kind other than users, see Everyone.
+// SendAll sends m to all actors of a Dedicated kind. For users, see Everyone.
 func (h *Host) SendAll(kind actors.Kind, m actors.Message) {
 	for _, to := range h.Addresses(kind) {
 		h.Send(to, m)
 	}
 }
 
-// Addresses lists the actors of a kind other than users.
+// Addresses lists the actors of a Dedicated kind.
 func (h *Host) Addresses(kind actors.Kind) (all []actors.Address) {
 	for _, o := range h.lones.list() {
 		if o.Kind == kind {
@@ -236,18 +252,14 @@ func (h *Host) Addresses(kind actors.Kind) (all []actors.Address) {
 }
 
 // Users is the number of users who have an actor here.
-func (h *Host) Users() int { return h.Count(actors.UserKind) }
+func (h *Host) Users() int { return h.users.count() }
 
 // Count is the number of actors of a kind.
 func (h *Host) Count(kind actors.Kind) int {
-	if kind != actors.UserKind {
-		return int(h.counts[kind].Load())
+	if k := h.kinds[kind]; k != nil {
+		return k.count()
 	}
-	var n int64
-	for _, s := range h.shards {
-		n += s.users.Load()
-	}
-	return int(n)
+	return 0
 }
 
 // Wake makes the host look at Config.Now again, for a clock that was moved. When it
@@ -265,9 +277,17 @@ func (h *Host) timers() int {
 	return n
 }
 
-// shardOf is the shard of a user for life.
+// shardFor returns the shard of a local actor, or nil if its kind is not sharded.
+func (h *Host) shardFor(to actors.Address) *shard {
+	if k := h.kinds[to.Kind]; k != nil && k.shards != nil {
+		return k.shards[h.shardOf(to.ID)]
+	}
+	return nil
+}
+
+// shardOf is the number of an actor's shard among those of its kind.
 func (h *Host) shardOf(id uint64) int {
-	n, _ := bits.Mul64(mix(id), uint64(len(h.shards)))
+	n, _ := bits.Mul64(mix(id), uint64(h.cfg.Shards))
 	return int(n)
 }
 
@@ -290,11 +310,9 @@ func (h *Host) send(to actors.Address, d delivery, start bool) {
 		h.sendAway([]actors.Delivery{{To: to, Message: d.msg, Start: start}})
 		return
 	}
-	if to.Kind != actors.UserKind {
+	if s := h.shardFor(to); s == nil {
 		h.sendLone(to, d, start)
-		return
-	}
-	if h.shards[h.shardOf(to.ID)].box.post(d, true) == closed {
+	} else if s.box.post(d, true) == closed {
 		h.dropDelivery(d, afterStop)
 	}
 }
@@ -302,8 +320,8 @@ func (h *Host) send(to actors.Address, d delivery, start bool) {
 // place returns the address to which a Core's message goes. Messages from outside are not
 // placed, so nodes that disagree on an owner never pass a message back and forth.
 func (h *Host) place(to actors.Address) actors.Address {
-	if to.Kind == actors.CellKind && to.Node == 0 && h.ports.Placer != nil {
-		to.Node = h.ports.Placer.Owner(to.ID)
+	if p := h.placers[to.Kind]; p != nil && to.Node == 0 {
+		to.Node = p.Owner(to.ID)
 	}
 	return to
 }
@@ -318,11 +336,12 @@ func (h *Host) sendAway(all []actors.Delivery) {
 }
 
 func (h *Host) sendLone(to actors.Address, d delivery, start bool) {
-	if to == actors.AllRooms {
+	k := h.kinds[to.Kind]
+	if k.broadcasts(to.ID) {
 		h.SendAll(to.Kind, d.msg)
 		return
 	}
-	if h.factories[to.Kind] == nil {
+	if k == nil {
 		h.dropDelivery(d, noActor)
 		return
 	}
@@ -339,6 +358,9 @@ func (h *Host) sendLone(to actors.Address, d delivery, start bool) {
 			return
 		}
 		got := o.box.post(d, false)
+		if got == refused && d.system() {
+			got = o.box.post(d, true)
+		}
 		if added {
 			h.spawnLone(o)
 		}
@@ -356,7 +378,7 @@ func (h *Host) sendLone(to actors.Address, d delivery, start bool) {
 // answer posts what an actor asked for to the same life of it.
 func (h *Host) answer(to origin, m actors.Message) {
 	c := &control{Message: m, incarnation: to.incarnation}
-	if to.Kind == actors.UserKind {
+	if h.shardFor(to.Address) != nil {
 		h.send(to.Address, delivery{to.ID, c}, false)
 		return
 	}
@@ -367,7 +389,7 @@ func (h *Host) answer(to origin, m actors.Message) {
 }
 
 // apply does what a Core wants done, but for what its owner does itself: Send,
-// Start, Timer, Stop.
+// Start, Monitor, Demonitor, Timer, Stop.
 func (h *Host) apply(from origin, e *actors.Effect) {
 	switch e.Kind {
 	case actors.Welcome:
@@ -416,20 +438,6 @@ func (h *Host) applyOptional(from origin, e *actors.Effect) {
 	}
 }
 
-// make returns a new Core, or nil if there is no way to make one.
-func (h *Host) make(who actors.Address, now time.Time, first actors.Message) (core actors.Core) {
-	factory := h.factories[who.Kind]
-	if factory == nil {
-		return nil
-	}
-	defer func() {
-		if v := recover(); v != nil {
-			h.panicked(v, nil, who, first)
-		}
-	}()
-	return factory(who.ID, now)
-}
-
 func (h *Host) drop(why dropReason, n int) {
 	if n > 0 {
 		h.metrics.dropped[why].Add(float64(n))
@@ -439,7 +447,10 @@ func (h *Host) drop(why dropReason, n int) {
 // dropControl counts a message that reached nobody, and tells whoever asked it.
 // A Tick of an actor that has ended is no loss.
 func (h *Host) dropControl(c *control, why dropReason) {
-	if c.Message == nil || c.alarm != 0 {
+	if w, ok := c.Message.(*watch); ok && !w.Cancel {
+		h.sendSignals(down(w.Watcher, w.target, w.Ref, actors.NoActor))
+	}
+	if c.Message == nil || c.alarm != 0 || c.system {
 		return
 	}
 	if c.incarnation != 0 && why == noActor {

@@ -33,8 +33,8 @@ type lookup struct {
 func (h *Host) locate(from origin, users []presence.UserID, names []presence.PublicID) {
 	l := &lookup{h: h, from: from, asked: users, names: names, online: make([]bool, len(users))}
 	l.until = time.Now().Add(h.cfg.LocateTimeout)
-	l.left.Store(int32(len(h.shards)))
-	for _, s := range h.shards {
+	l.left.Store(int32(len(h.users.shards)))
+	for _, s := range h.users.shards {
 		s.box.post(delivery{msg: &control{do: func() { l.look(s) }}}, true)
 	}
 }

@@ -18,6 +18,7 @@ type lone struct {
 	alarm uint32      // its place among the alarms, plus one; 0 = none yet
 	set   uint32      // number of the timer it set last
 	done  bool
+	why   actors.ExitReason // once done
 
 	box mailbox // any goroutine
 }
@@ -32,6 +33,8 @@ func (o *lone) Receive(c actor.Context) {
 		o.turn(c, m)
 	case *actor.Stopped:
 		o.gone(true)
+		o.box.tally.done.Add(1)
+		o.h.idle.signal()
 	}
 }
 
@@ -46,6 +49,7 @@ func (o *lone) turn(c actor.Context, work *chunk) {
 	}
 	if o.done {
 		o.box.hold(work.items[handled:work.n])
+		o.box.tally.posted.Add(1) // Quiesce waits for gone, which may send Down
 		c.Stop(c.Self())
 	}
 	work.free()
@@ -59,45 +63,45 @@ func (o *lone) turn(c actor.Context, work *chunk) {
 
 func (o *lone) deliver(now time.Time, d delivery, out *actors.Outbox) {
 	m := d.msg
-	if c, ok := m.(*control); ok {
-		switch {
-		case c.do != nil:
-			c.do()
-			return
-		case c.alarm != 0 && c.alarm != o.set: // replaced while its Tick was on its way
-			return
-		case c.incarnation != 0 && c.incarnation != o.incarnation:
-			o.h.dropControl(c, staleFor)
-			return
-		}
-		if c.ask != 0 {
-			o.h.asks.handed(c.ask)
-		}
-		m = c.Message
-	}
-	if o.core == nil {
-		if o.core = o.h.make(o.Address, now, m); o.core == nil {
-			o.h.drop(noFactory, 1)
+	switch c, _ := m.(*control); {
+	case c != nil && c.do != nil:
+		c.do()
+		return
+	case o.core == nil && (c == nil || !c.start): // it has overtaken the starting message
+		o.h.dropDelivery(d, noActor)
+		return
+	case c == nil:
+	case o.core == nil:
+		if o.core, m = o.h.spawn(o.h.kinds[o.Kind], o.ID, now, c); o.core == nil {
 			o.done = true
 			return
 		}
+	case c.alarm != 0 && c.alarm != o.set: // replaced while its Tick was on its way
+		return
+	case c.incarnation != 0 && c.incarnation != o.incarnation:
+		o.h.dropControl(c, staleFor)
+		return
+	case c.system && o.h.intercept(o.Address, c.Message):
+		return
+	default:
+		if m = c.Message; c.ask != 0 {
+			o.h.asks.handed(c.ask)
+		}
 	}
-	if ends := o.run(now, m, out); ends {
-		o.done = true
-	}
+	o.run(now, m, out)
 	out.Reset()
 }
 
-// run is one Step and its effects, and says whether the actor ends with it.
-func (o *lone) run(now time.Time, m actors.Message, out *actors.Outbox) (ends bool) {
-	ends = true
+// run is one Step and its effects.
+func (o *lone) run(now time.Time, m actors.Message, out *actors.Outbox) {
 	defer func() {
 		if v := recover(); v != nil {
+			o.done, o.why = true, actors.Panicked
 			o.h.panicked(v, o.core, o.Address, m)
 		}
 	}()
 	o.core.Step(now, m, out)
-	return o.apply(out)
+	o.done = o.apply(out)
 }
 
 func (o *lone) apply(out *actors.Outbox) (stop bool) {
@@ -120,6 +124,12 @@ func (o *lone) apply(out *actors.Outbox) (stop bool) {
 				remote = make([]actors.Delivery, 0, len(out.Effects)-k)
 			}
 			remote = append(remote, actors.Delivery{To: to, Message: e.Message, Start: start})
+		case actors.Monitor, actors.Demonitor:
+			if d, ok := o.h.monitor(o.Address, e); ok && d.To.Node == 0 {
+				o.h.sendSignals(d)
+			} else if ok {
+				remote = append(remote, d)
+			}
 		case actors.Timer:
 			o.arm(e.At)
 		case actors.Stop:
@@ -149,8 +159,11 @@ func (o *lone) gone(revive bool) {
 	if o.alarm != 0 {
 		o.h.alarms.remove(o.alarm - 1)
 	}
-	o.core = nil
-	o.h.asks.stopped(o.Address)
+	k := o.h.kinds[o.Kind]
+	if o.core != nil {
+		o.h.sendSignals(o.h.exited(k, o.ID, o.core, o.why)...)
+		o.core = nil
+	}
 	next, dropped, left := o.h.lones.replace(o, revive)
 	why := noActor
 	if o.h.closing.Load() {
@@ -169,7 +182,6 @@ func (o *lone) gone(revive bool) {
 type lones struct {
 	h       *Host
 	stripes [lonesStripes]loneStripe
-	tally   tally
 	running sync.WaitGroup
 }
 
@@ -213,14 +225,15 @@ func (l *lones) addLocked(s *loneStripe, a actors.Address) *lone {
 		s.last = 1
 	}
 	o := &lone{h: l.h, origin: origin{a, s.last}}
-	o.box.tally, o.box.lean = &l.tally, true
-	o.box.limit, o.box.low = l.h.cfg.Mailbox, l.h.cfg.Mailbox/4
+	k := l.h.kinds[a.Kind]
+	o.box.tally, o.box.lean = &k.tally, true
+	o.box.limit, o.box.low = k.Mailbox, k.Mailbox/4
 	if s.all == nil {
 		s.all = map[actors.Address]*lone{}
 	}
 	s.all[a] = o
 	l.running.Add(1)
-	l.h.counts[a.Kind].Add(1)
+	k.running.Add(1)
 	return o
 }
 
@@ -231,8 +244,10 @@ func (l *lones) replace(o *lone, revive bool) (next *lone, dropped []delivery, l
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.all, o.Address)
-	l.h.counts[o.Kind].Add(-1)
+	k := l.h.kinds[o.Kind]
+	k.running.Add(-1)
 	all := o.box.finish()
+	revive = revive && !k.supervisor.refuses(o.ID)
 	for i, d := range all {
 		if c, ok := d.msg.(*control); !ok || !c.start || !revive {
 			continue

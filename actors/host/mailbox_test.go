@@ -209,7 +209,7 @@ func TestH11_OneMessageEach(t *testing.T) {
 	for id := range uint64(toys) {
 		h.Send(toyAddress(id), do(func(*toyCore, time.Time, *actors.Outbox) { <-gate }))
 	}
-	for h.lones.tally.posted.Load()-h.lones.tally.done.Load() < toys {
+	for h.kinds[toyKind].tally.posted.Load()-h.kinds[toyKind].tally.done.Load() < toys {
 		runtime.Gosched()
 	}
 	require.Less(t, settles(before, 1000*toys)/toys, int64(1000))

@@ -2,6 +2,8 @@ package host
 
 import (
 	"strconv"
+	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -20,10 +22,11 @@ const (
 	afterStop                   // the host is closed
 	noFactory                   // the actor could not be started
 	noPort                      // an effect for a part that this node does not have
+	crashLoop                   // the supervisor has stopped the actor
 	dropReasons
 )
 
-var dropNames = [...]string{noActor: "no_actor", staleFor: "stale_answer", boxFull: "mailbox_full", afterStop: "closed", noFactory: "not_started", noPort: "no_port"}
+var dropNames = [...]string{noActor: "no_actor", staleFor: "stale_answer", boxFull: "mailbox_full", afterStop: "closed", noFactory: "not_started", noPort: "no_port", crashLoop: "crash_loop"}
 
 // counted says as which metric a counter of Cores appears.
 type counted struct {
@@ -65,12 +68,15 @@ type metrics struct {
 
 	counts     [actors.Counters]prometheus.Counter
 	dropped    [dropReasons]prometheus.Counter
-	panics     *prometheus.CounterVec
 	turns      prometheus.Histogram
 	refused    prometheus.Counter // loads
 	partial    prometheus.Counter // locates
 	waits      prometheus.Counter
 	waitsEnded prometheus.Counter
+
+	panics, restarts, crashLoops *prometheus.CounterVec // by kind
+	lastCrash                    *prometheus.GaugeVec   // by kind and site; one series per kind
+	lastCrashMu                  sync.Mutex
 
 	commandFailures *prometheus.CounterVec   // by command
 	commandSeconds  *prometheus.HistogramVec // by command
@@ -88,9 +94,12 @@ func newMetrics() *metrics {
 	m.partial = m.counter("locates_partial_total", "Searches for friends that found only those on this node.", "", "")
 	m.waits = m.counter("admit_waits_total", "Times that an edge waited for a busy actor.", "", "")
 	m.waitsEnded = m.counter("admit_timeouts_total", "Times that an edge waited as long as it may.", "", "")
-	m.panics = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Namespace: namespace, Name: "actor_panics_total", Help: "Actors ended by a panic, by kind.",
-	}, []string{"kind"})
+	m.panics = m.counterByKind("actor_panics_total", "Actors ended by a panic, by kind.")
+	m.restarts = m.counterByKind("actor_restarts_total", "Actors started again after a failure, by kind.")
+	m.crashLoops = m.counterByKind("actor_crash_loops_total", "Actors stopped for exceeding their restart limit, by kind.")
+	m.lastCrash = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Namespace: namespace, Name: "actor_last_crash_timestamp_seconds", Help: "Time and code location of the last panic, by kind; 0 if there was none.",
+	}, []string{"kind", "site"})
 	m.turns = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "turn_messages", Help: "Messages handled in one turn of a shard.",
 		Buckets: []float64{1, 4, 16, 64, 256, 1024, 4096},
@@ -102,10 +111,7 @@ func newMetrics() *metrics {
 		Namespace: namespace, Name: "command_seconds", Help: "How long commands to Redis, gossip and peers took.",
 		Buckets: []float64{0.001, 0.005, 0.02, 0.1, 0.5, 2, 10},
 	}, []string{"command"})
-	m.collectors = append(m.collectors, m.panics, m.turns, m.commandFailures, m.commandSeconds)
-	for kind := actors.UserKind; kind <= actors.LedgerKind; kind++ {
-		m.panics.WithLabelValues(kind.String())
-	}
+	m.collectors = append(m.collectors, m.lastCrash, m.turns, m.commandFailures, m.commandSeconds)
 	for _, c := range registry.Commands() {
 		m.commandFailures.WithLabelValues(commandName(c))
 	}
@@ -125,6 +131,21 @@ func (m *metrics) counter(name, help, label, value string) prometheus.Counter {
 	return c
 }
 
+func (m *metrics) counterByKind(name, help string) *prometheus.CounterVec {
+	c := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: namespace, Name: name, Help: help}, []string{"kind"})
+	m.collectors = append(m.collectors, c)
+	return c
+}
+
+// crashed records a panic at site, a function and line.
+func (m *metrics) crashed(kind, site string, at time.Time) {
+	m.lastCrashMu.Lock()
+	defer m.lastCrashMu.Unlock()
+	m.lastCrash.DeletePartialMatch(labels("kind", kind))
+	m.lastCrash.WithLabelValues(kind, site).Set(float64(at.UnixMilli()) / 1000)
+	m.panics.WithLabelValues(kind).Inc()
+}
+
 func (m *metrics) gauge(name, help, label, value string, read func() float64) {
 	m.collectors = append(m.collectors, prometheus.NewGaugeFunc(
 		prometheus.GaugeOpts{Namespace: namespace, Name: name, Help: help, ConstLabels: labels(label, value)}, read))
@@ -132,10 +153,15 @@ func (m *metrics) gauge(name, help, label, value string, read func() float64) {
 
 // watch adds the gauges that read h.
 func (m *metrics) watch(h *Host) {
-	for kind := range h.factories {
-		m.gauge("actors", "Actors that run here, by kind.", "kind", kind.String(), func() float64 { return float64(h.Count(kind)) })
+	for _, k := range h.registered {
+		m.gauge("actors", "Actors that run here, by kind.", "kind", k.Name, func() float64 { return float64(k.count()) })
+		m.gauge("actor_mailbox_messages", "Messages queued or being handled, by kind.", "kind", k.Name, func() float64 { return float64(k.queued()) })
+		m.panics.WithLabelValues(k.Name)
+		m.restarts.WithLabelValues(k.Name)
+		m.crashLoops.WithLabelValues(k.Name)
+		m.lastCrash.WithLabelValues(k.Name, "")
 	}
-	for i, s := range h.shards {
+	for i, s := range h.users.shards {
 		m.gauge("shard_queue", "Messages that wait at a shard.", "shard", strconv.Itoa(i), func() float64 { return float64(s.box.depth.Load()) })
 	}
 	m.gauge("loads_queued", "Reads of friendships that wait for a worker.", "", "", func() float64 { return float64(len(h.loads.jobs)) })

@@ -102,7 +102,7 @@ func TestH1_DirectoryAgainstTwin(t *testing.T) {
 			_, r := d.find(id)
 			if have, ok := twin[id]; ok {
 				require.Equal(t, have, life{r.core, r.incarnation})
-				require.Equal(t, user(id), r.address())
+				require.Equal(t, id, r.id)
 			} else {
 				require.Nil(t, r)
 			}
@@ -147,7 +147,7 @@ func TestH1_DirectoryAgainstTwin(t *testing.T) {
 // TestShardsAreEven: ids that follow one another spread over any number of shards.
 func TestShardsAreEven(t *testing.T) {
 	for _, shards := range []int{2, 3, 7, 64} {
-		h := &Host{shards: make([]*shard, shards)}
+		h := &Host{cfg: Config{Shards: shards}}
 		counts := make([]float64, shards)
 		const ids = 200_000
 		for id := range uint64(ids) {

@@ -42,9 +42,9 @@ type Remote interface {
 	Send(all []actors.Delivery)
 }
 
-// Placer names the node of each cell actor, so that Cores need not know it. It never blocks.
+// Placer names the node of each actor of a kind, so that Cores need not know it. It never blocks.
 type Placer interface {
-	Owner(cell uint64) presence.Node
+	Owner(id uint64) presence.Node
 }
 
 // Publisher takes the transitions of views for other services, those of one user in
@@ -59,7 +59,7 @@ type Ports struct {
 	Loader  Loader
 	Locator Locator // nil = online are those who have an actor on this node
 	Remote  Remote  // nil = there is no other node
-	Placer  Placer  // nil = all cells are on this node
+	Placer  Placer  // the Spec.Placer that New gives to cells
 
 	Services *Services // nil = every Call fails with ErrNoService
 

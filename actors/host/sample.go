@@ -14,16 +14,16 @@ func (h *Host) Sample(ctx context.Context, n int) ([]presence.UserID, error) {
 	if h.closing.Load() {
 		return nil, ErrClosed
 	}
-	each := max(1, n/len(h.shards))
+	each := max(1, n/len(h.users.shards))
 	if h.Users() <= n {
 		each = n
 	}
-	parts := make(chan []presence.UserID, len(h.shards))
-	for _, s := range h.shards {
-		s.box.post(delivery{msg: &control{do: func() { parts <- s.directory.sample(each, int(s.users.Load())) }}}, true)
+	parts := make(chan []presence.UserID, len(h.users.shards))
+	for _, s := range h.users.shards {
+		s.box.post(delivery{msg: &control{do: func() { parts <- s.directory.sample(each, int(s.running.Load())) }}}, true)
 	}
 	var all []presence.UserID
-	for range h.shards {
+	for range h.users.shards {
 		select {
 		case part := <-parts:
 			all = append(all, part...)

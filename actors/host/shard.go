@@ -11,11 +11,12 @@ import (
 	"github.com/kith-nearby/kith/actors"
 )
 
-// shard is one protoactor actor that runs many users' Cores, as a scheduler of
+// shard is one protoactor actor that runs many Cores of one kind, as a scheduler of
 // the BEAM runs many processes. All but the fields that say otherwise belong to
 // its turn.
 type shard struct {
 	h         *Host
+	kind      *kind
 	number    int
 	directory directory
 	wheel     Wheel
@@ -30,12 +31,12 @@ type shard struct {
 	warmed    uint64 // see Warmer
 	cold      bool   // no reading ahead any more
 
-	box    mailbox       // any goroutine
-	users  atomic.Int64  // any goroutine may read
-	timers atomic.Int64  // any goroutine may read
-	due    atomic.Uint64 // tick of its next timer; the pulse reads it
-	kicked atomic.Bool   // a kick is on its way; the pulse and the turn set it
-	ended  chan struct{}
+	box     mailbox       // any goroutine
+	running atomic.Int64  // any goroutine may read
+	timers  atomic.Int64  // any goroutine may read
+	due     atomic.Uint64 // tick of its next timer; the pulse reads it
+	kicked  atomic.Bool   // a kick is on its way; the pulse and the turn set it
+	ended   chan struct{}
 }
 
 const (
@@ -48,10 +49,10 @@ const (
 	keepEffects = 4096
 )
 
-func newShard(h *Host, number, shards int) *shard {
-	s := &shard{h: h, number: number, away: make([]*chunk, shards), ended: make(chan struct{})}
+func newShard(h *Host, k *kind, number int) *shard {
+	s := &shard{h: h, kind: k, number: number, away: make([]*chunk, h.cfg.Shards), ended: make(chan struct{})}
 	s.box.tally = new(tally)
-	s.box.low = h.cfg.HighWater / 2
+	s.box.low = k.Mailbox / 2
 	s.due.Store(never)
 	return s
 }
@@ -189,10 +190,8 @@ func (s *shard) control(id uint64, c *control) {
 	}
 	i, r := s.directory.find(id)
 	if r == nil && c.start {
-		if i, r = s.start(id, c.Message); r == nil {
-			s.h.dropControl(c, noFactory)
-			return
-		}
+		s.start(id, c)
+		return
 	}
 	switch {
 	case r == nil:
@@ -201,6 +200,8 @@ func (s *shard) control(id uint64, c *control) {
 	case c.incarnation != 0 && c.incarnation != r.incarnation:
 		s.h.dropControl(c, staleFor)
 		return
+	case c.system && s.h.intercept(s.kind.address(id), c.Message):
+		return
 	}
 	if c.ask != 0 {
 		s.h.asks.handed(c.ask)
@@ -208,21 +209,21 @@ func (s *shard) control(id uint64, c *control) {
 	s.step(i, r, c.Message)
 }
 
-func (s *shard) start(id uint64, first actors.Message) (i uint32, r *record) {
+func (s *shard) start(id uint64, c *control) {
 	if s.directory.full() {
-		return 0, nil
+		s.h.dropControl(c, noFactory)
+		return
 	}
-	core := s.h.make(actors.Address{Kind: actors.UserKind, ID: id}, s.now, first)
-	if core == nil {
-		return 0, nil
+	if core, first := s.h.spawn(s.kind, id, s.now, c); core != nil {
+		s.running.Add(1)
+		i, r := s.directory.add(id, core)
+		s.step(i, r, first)
 	}
-	s.users.Add(1)
-	return s.directory.add(id, core)
 }
 
 func (s *shard) step(i uint32, r *record, m actors.Message) {
-	if ends := s.run(i, r, m); ends {
-		s.remove(i)
+	if ends, why := s.run(i, r, m); ends {
+		s.remove(i, why)
 	}
 	s.out.Reset()
 	if cap(s.out.Effects) > keepEffects {
@@ -231,15 +232,15 @@ func (s *shard) step(i uint32, r *record, m actors.Message) {
 }
 
 // run is one Step and its effects, and says whether the actor ends with it.
-func (s *shard) run(i uint32, r *record, m actors.Message) (ends bool) {
-	ends = true
+func (s *shard) run(i uint32, r *record, m actors.Message) (ends bool, why actors.ExitReason) {
 	defer func() {
 		if v := recover(); v != nil {
-			s.h.panicked(v, r.core, r.address(), m)
+			ends, why = true, actors.Panicked
+			s.h.panicked(v, r.core, s.kind.address(r.id), m)
 		}
 	}()
 	r.core.Step(s.now, m, &s.out)
-	return s.apply(i, r)
+	return s.apply(i, r), actors.Stopped
 }
 
 func (s *shard) apply(i uint32, r *record) (stop bool) {
@@ -247,12 +248,16 @@ func (s *shard) apply(i uint32, r *record) (stop bool) {
 		switch e := &s.out.Effects[k]; e.Kind {
 		case actors.Send, actors.Start:
 			s.send(s.h.place(e.To), e.Message, e.Kind == actors.Start)
+		case actors.Monitor, actors.Demonitor:
+			if d, ok := s.h.monitor(s.kind.address(r.id), e); ok {
+				s.send(d.To, d.Message, false)
+			}
 		case actors.Timer:
 			s.wheel.Arm(i, s.h.clock.due(e.At, s.now))
 		case actors.Stop:
 			return true
 		default:
-			s.h.apply(origin{r.address(), r.incarnation}, e)
+			s.h.apply(origin{s.kind.address(r.id), r.incarnation}, e)
 		}
 	}
 	return false
@@ -264,8 +269,8 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 		return
 	}
 	m = starting(m, start)
-	if to.Kind != actors.UserKind {
-		s.h.sendLone(to, delivery{to.ID, m}, start)
+	if to.Kind != s.kind.Kind {
+		s.h.send(to, delivery{to.ID, m}, start)
 		return
 	}
 	n := s.h.shardOf(to.ID)
@@ -289,7 +294,7 @@ func (s *shard) flush(n int) {
 	if c == nil || c.n == 0 {
 		return
 	}
-	c, taken := s.h.shards[n].box.postChunk(c)
+	c, taken := s.kind.shards[n].box.postChunk(c)
 	if !taken {
 		s.h.drop(afterStop, c.n)
 		c.free()
@@ -316,12 +321,14 @@ func (s *shard) flushAll() {
 	}
 }
 
-func (s *shard) remove(i uint32) {
+func (s *shard) remove(i uint32, why actors.ExitReason) {
 	s.wheel.Cancel(i)
-	who := s.directory.at(i).address()
+	r := *s.directory.at(i)
 	s.directory.remove(i)
-	s.users.Add(-1)
-	s.h.asks.stopped(who)
+	s.running.Add(-1)
+	for _, d := range s.h.exited(s.kind, r.id, r.core, why) {
+		s.send(d.To, d.Message, false)
+	}
 }
 
 // end is the last thing that a shard does: all its actors are gone.
@@ -331,7 +338,7 @@ func (s *shard) end() {
 	s.h.drop(afterStop, s.local.len())
 	s.box.settle(len(left), -s.reported)
 	s.directory, s.wheel, s.local, s.rounds = directory{}, Wheel{}, backlog{}, nil
-	s.users.Store(0)
+	s.running.Store(0)
 	s.timers.Store(0)
 	close(s.ended)
 }

@@ -16,7 +16,7 @@ const tenureBits = 32
 // whether m has to wait.
 func (t *turn) awaitRoom(m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.Consulted, *actors.Tick, *actors.CloseRoom, *actors.Grant:
+	case *actors.Consulted, *actors.Tick, *actors.CloseRoom, *actors.Grant, *actors.Down:
 		return false
 	case *actors.Enter:
 		t.requestGrant(m.Stay.ID)

@@ -84,6 +84,8 @@ func (t *turn) handle(m actors.Message) bool {
 		t.onEnter(m)
 	case *actors.Grant:
 		return t.onGrant(m)
+	case *actors.Down: // the ledger; its successor does not know this room
+		t.changedPeers()
 	case *actors.Resync:
 		t.rereadIn = 0
 	case *actors.Part:
@@ -231,6 +233,7 @@ func (t *turn) roll() {
 			Peer: presence.PeerID(fmt.Sprintf("%d-%d", p.stay.User, p.came)), Guest: presence.GuestID(p.stay.Public), Version: p.came,
 		})
 	}
+	t.out.Monitor(actors.Ledger) // first, so that a Roll which finds no ledger is repeated
 	t.out.Send(actors.Ledger, m)
 }
 

@@ -26,6 +26,8 @@ func (t *turn) betweenHomes(m actors.Message) bool {
 		t.onHandOver(m)
 	case *actors.Renew:
 		t.onRenew(m)
+	case *abandoned:
+		t.onAbandoned(m)
 	case *actors.Fenced:
 		t.handOver()
 	default:

@@ -12,11 +12,12 @@ const roomRetry = time.Second
 
 // route is a user's connection to the actor of a room. One procedure repairs it after an
 // owner's death, drain or panic and after link loss: find the owner, enter again, and ask
-// for the state if news is missing.
+// for the state if news is missing. A Down starts it at once; the periodic Enter covers the rest.
 type route struct {
-	node  presence.Node // the owner
-	known bool          // node is set
-	queue []question    // waiting for known; at most MaxConns
+	node      presence.Node // the owner
+	known     bool          // node is set
+	monitored bool          // the room at node
+	queue     []question    // waiting for known; at most MaxConns
 
 	seq     uint64          // of the latest Enter
 	reviews uint64          // see actors.CurbsChanged
@@ -59,6 +60,33 @@ func (t *turn) enterRoom(in *inRoom, m actors.Enter) {
 		in.shown = t.shownIn(&in.stay)
 		m.Stay, m.Shown, m.Seq, m.Reviews = in.stay, in.shown, in.seq, in.reviews
 		t.out.Start(in.address(), &m)
+		if !in.monitored && t.cfg.RoomCheck > 0 {
+			in.monitored = true
+			t.out.Monitor(in.address())
+		}
+	}
+}
+
+func (t *turn) demonitorRoom(in *inRoom) {
+	if in.monitored {
+		in.monitored = false
+		t.out.Demonitor(in.address())
+	}
+}
+
+// onRoomDown enters again at the same node, which keeps its pin through a panic or a link
+// loss. If that is not confirmed, checkRoom looks for another owner.
+func (t *turn) onRoomDown(m *actors.Down) {
+	in := t.room(presence.RoomKey(m.Actor.ID))
+	if in == nil || m.Actor != in.address() {
+		return
+	}
+	in.monitored = false
+	switch {
+	case in.left && m.Reason != actors.NoConnection:
+		t.finishLeaving(in)
+	case in.since == 0: // otherwise the retry does it, so that a dead room causes no busy loop
+		t.enterRoom(in, actors.Enter{})
 	}
 }
 
@@ -76,6 +104,7 @@ func (t *turn) onRoomFound(m *actors.RoomFound) {
 	if in == nil || in.known && in.node == m.Owner {
 		return
 	}
+	t.demonitorRoom(in)
 	in.node, in.known = m.Owner, true
 	t.enterRoom(in, actors.Enter{Behind: len(in.asked) > 0})
 	for _, q := range in.queue {

@@ -42,7 +42,9 @@ func (t *turn) inRooms(m actors.Message) {
 		t.onSeated(m)
 	case *actors.StaysChanged:
 		t.resumeRooms()
-	case *actors.Consulted:
+	case *actors.Down:
+		t.onRoomDown(m)
+	case *actors.Result:
 		t.onResumed(m)
 	default:
 		t.out.Count(actors.Unhandled, 1)
@@ -120,16 +122,21 @@ func (t *turn) trackInRooms() {
 
 func (t *turn) resumeRooms() {
 	if t.tracked && t.cfg.RoomCheck > 0 {
-		t.out.Consult(&actors.RoomWish{What: actors.ResumeStays, User: t.id})
+		t.out.Call(actors.ResumeStays{User: t.id})
 	}
 }
 
-func (t *turn) onResumed(m *actors.Consulted) {
+func (t *turn) onResumed(m *actors.Result) {
+	if _, ok := m.Request.(actors.ResumeStays); !ok {
+		t.out.Count(actors.Unhandled, 1)
+		return
+	}
 	if m.Err != nil {
 		t.more().resumeAt = t.now + millis(t.cfg.RoomCheck)
 		t.wakeBy(t.extra.resumeAt)
+		return
 	}
-	for _, stay := range m.Stays {
+	for _, stay := range m.Value.([]presence.Stay) {
 		t.onJoin(&actors.Join{Stay: stay})
 	}
 }
@@ -184,6 +191,7 @@ func (t *turn) finishLeaving(in *inRoom) {
 
 func (t *turn) leaveRoom(key presence.RoomKey) {
 	t.refuseQueue(t.room(key), actors.NotThere)
+	t.demonitorRoom(t.room(key))
 	t.extra.rooms = slices.DeleteFunc(t.extra.rooms, func(in inRoom) bool { return in.stay.Room == key })
 	t.slim()
 }

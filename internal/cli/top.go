@@ -26,7 +26,7 @@ type topCommand struct {
 // Help shows examples.
 func (topCommand) Help() string {
 	return `What the operator's page shows, in a terminal: people, rates, latencies, queues,
-how connections ended, what was refused. q ends it.
+actors and their crashes, how connections ended, what was refused. q ends it.
 
 Examples:
 

@@ -38,6 +38,10 @@ func busyStats() *admin.StatsBody {
 		Refusals: []admin.Refused{{Kind: "upgrade", Code: "rate", Sentence: "Too many.", Total: 1200, Rate: 20}},
 		Series:   admin.SeriesStats{EveryS: 5},
 	}
+	s.Actors = []admin.ActorStats{
+		{Kind: "room", Running: 40, Panics: 7, Restarts: 6, CrashLoops: 1, LastCrash: s.At - 90_500, CrashSite: "room.(*turn).onSay:31"},
+		{Kind: "user", Running: 12_000, Mailbox: 17},
+	}
 	for n := range 180 {
 		s.Series.At = append(s.Series.At, presence.Millis(n*5000))
 		v := float64(n % 9)
@@ -59,6 +63,8 @@ func TestTop_SaysWhatANodeDoes(t *testing.T) {
 		"memory       1.0 GiB             600 MiB heap       no limit",
 		"processor    75 % of 2 cores     12,400 goroutines  12,360 of 1,048,576 files",
 		"the last 5m0s",
+		"room   40       0        7       6         1      1m30s ago in room.(*turn).onSay:31",
+		"user   12,000   17       0       0         0      -",
 		"fixes not on disk   31       200,000  7",
 		"questions to users  0        4,096    -",
 		"slow   4101  0.20  3      Nothing was read for too long; connect again.",

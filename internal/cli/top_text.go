@@ -20,6 +20,7 @@ func topText(s *admin.StatsBody, width int) string {
 		(time.Duration(s.Node.UptimeS) * time.Second), s.Node.Version, time.UnixMilli(int64(s.At)).Format(time.TimeOnly))
 	topFigures(&b, s)
 	topLines(&b, &s.Series, width)
+	topActors(&b, s)
 	topQueues(&b, s.Queues)
 	topRefused(&b, "ENDED", s.Closes)
 	topRefused(&b, "REFUSED", s.Refusals)
@@ -135,6 +136,23 @@ func spark(values []float64, top float64) string {
 		out[i] = bars[min(max(n, 0), len(bars)-1)]
 	}
 	return string(out)
+}
+
+func topActors(b *strings.Builder, s *admin.StatsBody) {
+	if len(s.Actors) == 0 { // an older node
+		return
+	}
+	w := aligned(b)
+	fmt.Fprintf(w, "ACTOR\tRUNNING\tMAILBOX\tPANICS\tRESTARTS\tLOOPS\tLAST CRASH\n")
+	for _, a := range s.Actors {
+		last := "-"
+		if a.LastCrash != 0 {
+			last = fmt.Sprintf("%v ago in %s", time.Duration(max(0, s.At-a.LastCrash)/1000)*time.Second, a.CrashSite)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", a.Kind, comma(a.Running), comma(a.Mailbox), comma(a.Panics), comma(a.Restarts), comma(a.CrashLoops), last)
+	}
+	_ = w.Flush() // into a Builder
+	b.WriteByte('\n')
 }
 
 func topQueues(b *strings.Builder, queues []admin.QueueStats) {

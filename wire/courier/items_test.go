@@ -163,7 +163,7 @@ func TestC1_every_field_crosses(t *testing.T) {
 			}
 			change(t, name, field)
 			require.Equal(t, m, through(t, m, 0), "%s does not cross", name)
-			if field.Kind() == reflect.Uint8 && field.Uint() < math.MaxUint8 {
+			if field.Kind() == reflect.Uint8 && field.Uint() < math.MaxUint8 && name != "Address.Kind" { // kinds are an open set
 				field.SetUint(field.Uint() + 1)
 				require.True(t, refused(m), "the type of %s needs a row in enumerations", name)
 			}

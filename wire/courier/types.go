@@ -47,6 +47,10 @@ var messageTypes = [256]actors.Message{
 	44: (*actors.Seated)(nil),
 	45: (*actors.Answered)(nil),
 	46: (*actors.StaysChanged)(nil),
+
+	// Monitors.
+	60: (*actors.Watch)(nil),
+	61: (*actors.Down)(nil),
 }
 
 // The item types that are not encoded as CBOR.
@@ -70,6 +74,7 @@ var enumerations = lastValues(
 	presence.RoomMoved,
 	presence.WhyEnded,
 	actors.NotNow,
+	actors.NoConnection,
 )
 
 func lastValues(values ...any) map[reflect.Type]uint64 {

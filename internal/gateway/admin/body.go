@@ -27,6 +27,7 @@ type StatsBody struct {
 	Refusals []Refused       `json:"refusals"`
 	Closes   []Refused       `json:"closes"`
 	Queues   []QueueStats    `json:"queues"`
+	Actors   []ActorStats    `json:"actors"`
 	Series   SeriesStats     `json:"series"`
 }
 
@@ -139,7 +140,7 @@ func (s *Stats) body(since presence.Millis) StatsBody {
 			Committed: rounded(i.rate("kith_history_committed_rows_total")),
 			Failures:  int(now.sum("kith_history_commit_failures_total")),
 		},
-		Process: processOf(i), Refusals: refusals(i), Closes: closes(i),
+		Process: processOf(i), Refusals: refusals(i), Closes: closes(i), Actors: actorsOf(now),
 		Series: series(moments, s.cfg.Every.Seconds()*float64(s.cfg.Window)),
 	}
 	for _, q := range s.cfg.Queues {
@@ -209,6 +210,7 @@ var dropSentences = map[string]string{
 	"mailbox_full": "An actor has too much to do.",
 	"closed":       "The node is stopping.",
 	"not_started":  "An actor could not be started.",
+	"crash_loop":   "An actor crashed repeatedly and is stopped for a while.",
 }
 
 // refusals lists what was refused, by kind and code.

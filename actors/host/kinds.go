@@ -1,0 +1,137 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// Placement says how the actors of a kind are scheduled on their node.
+type Placement uint8
+
+// The placements.
+const (
+	// Dedicated gives each actor its own mailbox. It suits few or busy actors.
+	Dedicated Placement = iota
+	// Sharded spreads the actors over Config.Shards mailboxes. It suits many small ones.
+	Sharded
+)
+
+// Spec registers a kind of actor.
+type Spec struct {
+	Kind      actors.Kind // the same number on every node
+	Name      string      // in metrics and logs; "" = Kind.String()
+	New       Factory
+	Placement Placement
+	// Mailbox bounds a mailbox, in messages. A dedicated one drops the excess; a shard
+	// makes Admit wait instead. 0 = Config.Mailbox or Config.HighWater.
+	Mailbox int
+	Policy  Policy
+
+	Placer    Placer // chooses the node for addresses without one; nil = this node
+	Broadcast bool   // ID 0 addresses all actors of the kind; Dedicated only
+}
+
+func (s *Spec) validate() error {
+	switch {
+	case s.New == nil:
+		return errors.New("the constructor New is missing")
+	case s.Placement > Sharded:
+		return errors.New("the placement must be Dedicated or Sharded")
+	case s.Mailbox < 0:
+		return errors.New("the mailbox bound must not be negative")
+	case s.Broadcast && s.Placement == Sharded:
+		return errors.New("a sharded kind cannot have a broadcast address")
+	}
+	return s.Policy.validate()
+}
+
+// specsOf converts the argument of New.
+func specsOf(factories map[actors.Kind]Factory, cells Placer) (specs []Spec) {
+	builtin := map[actors.Kind]Spec{
+		actors.UserKind: {Placement: Sharded},
+		actors.RoomKind: {Broadcast: true},
+		actors.CellKind: {Placer: cells},
+	}
+	for _, number := range slices.Sorted(maps.Keys(factories)) {
+		spec := builtin[number]
+		if spec.Kind, spec.New = number, factories[number]; spec.New != nil {
+			specs = append(specs, spec)
+		}
+	}
+	return specs
+}
+
+// kind is a registered Spec and its running actors.
+type kind struct {
+	Spec
+	shards     []*shard     // nil unless Sharded
+	running    atomic.Int64 // dedicated actors
+	tally      tally        // of dedicated mailboxes
+	supervisor supervisor
+}
+
+// register adds the kinds to a host that has not started yet.
+func (h *Host) register(specs []Spec) error {
+	for _, spec := range specs {
+		spec.Name = cmp.Or(spec.Name, spec.Kind.String())
+		if err := spec.validate(); err != nil {
+			return fmt.Errorf("kind %s: %w", spec.Name, err)
+		}
+		if slices.ContainsFunc(h.registered, func(k *kind) bool { return k.Kind == spec.Kind || k.Name == spec.Name }) {
+			return fmt.Errorf("kind %s: its name or its number %d is already registered", spec.Name, spec.Kind)
+		}
+		h.registered = append(h.registered, h.addKind(spec))
+	}
+	// Everyone, Sample and Locate work on the users' shards, even if those stay empty.
+	switch h.users = h.kinds[actors.UserKind]; {
+	case h.users == nil:
+		h.users = h.addKind(Spec{Kind: actors.UserKind, Placement: Sharded})
+	case h.users.Placement != Sharded || h.ports.Clients == nil || h.ports.Loader == nil:
+		return errors.New("kind user: it must be Sharded, and needs the ports Clients and Loader")
+	}
+	return nil
+}
+
+func (h *Host) addKind(spec Spec) *kind {
+	k := &kind{Spec: spec}
+	k.supervisor = supervisor{h: h, kind: k, children: map[uint64]*child{}}
+	k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.Mailbox)
+	if k.Placement == Sharded {
+		k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.HighWater)
+		for n := range h.cfg.Shards {
+			k.shards = append(k.shards, newShard(h, k, n))
+		}
+		h.shards = append(h.shards, k.shards...)
+	}
+	h.kinds[k.Kind], h.placers[k.Kind] = k, k.Placer
+	return k
+}
+
+func (k *kind) address(id uint64) actors.Address { return actors.Address{Kind: k.Kind, ID: id} }
+
+func (k *kind) broadcasts(id uint64) bool { return k != nil && k.Broadcast && id == 0 }
+
+// count is the number of running actors.
+func (k *kind) count() int {
+	n := k.running.Load()
+	for _, s := range k.shards {
+		n += s.running.Load()
+	}
+	return int(n)
+}
+
+// queued is the number of messages in all mailboxes of the kind.
+func (k *kind) queued() int {
+	done := k.tally.done.Load()
+	n := k.tally.posted.Load() - done
+	for _, s := range k.shards {
+		n += s.box.depth.Load()
+	}
+	return int(n)
+}

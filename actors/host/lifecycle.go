@@ -1,0 +1,62 @@
+package host
+
+import (
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// spawn makes the Core for the starting message c, and returns it with its first message.
+// If it returns no Core, it has disposed of c.
+func (h *Host) spawn(k *kind, id uint64, now time.Time, c *control) (core actors.Core, first actors.Message) {
+	_, scheduled := c.Message.(*restart)
+	previous, ok := k.supervisor.admit(id, scheduled)
+	if !ok {
+		h.refuseAttach(k.address(id), c.Message)
+		h.dropControl(c, crashLoop)
+		return nil, nil
+	}
+	defer func() {
+		if v := recover(); v != nil {
+			h.panicked(v, nil, k.address(id), c.Message)
+			k.supervisor.exited(id, nil, actors.Panicked)
+		}
+		if core == nil {
+			h.dropControl(c, noFactory)
+		}
+	}()
+	switch {
+	case k.New == nil:
+		return nil, nil
+	case !scheduled:
+		first = c.Message
+	case k.Policy.Init != nil:
+		first = k.Policy.Init(previous)
+	default:
+		first = &actors.Begin{}
+	}
+	return k.New(id, now), first
+}
+
+// exited reports the end of an actor. Its owner must send the returned signals behind the
+// actor's own messages.
+func (h *Host) exited(k *kind, id uint64, core actors.Core, why actors.ExitReason) []actors.Delivery {
+	h.asks.stopped(k.address(id))
+	if h.closing.Load() {
+		return nil
+	}
+	k.supervisor.exited(id, core, why)
+	return h.monitors.exited(k.address(id), why)
+}
+
+// intercept handles a system message in the turn of a running actor, and reports whether
+// the Core must not see it.
+func (h *Host) intercept(who actors.Address, m actors.Message) bool {
+	switch m := m.(type) {
+	case *actors.Down:
+		return !h.monitors.consume(who, m)
+	case *watch:
+		h.monitors.attach(m)
+	}
+	return true
+}

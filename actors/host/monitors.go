@@ -1,0 +1,168 @@
+package host
+
+import (
+	"sync"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// monitors holds both ends of the monitors that involve this node. Each end is changed in
+// the turn of its actor. The watcher's end decides whether a Down is delivered, so a
+// duplicate or outdated one is harmless. An entry lasts no longer than either actor.
+type monitors struct {
+	mu       sync.Mutex
+	lastRef  uint64
+	targets  edges           // by local watcher
+	watchers edges           // by local target
+	live     *presence.Nodes // nil = not known, so every node counts as live
+}
+
+// edges maps a local actor to its counterparts, each with the monitor's Ref.
+type edges map[actors.Address]map[actors.Address]uint64
+
+func (e edges) add(local, other actors.Address, ref uint64) {
+	if e[local] == nil {
+		e[local] = map[actors.Address]uint64{}
+	}
+	e[local][other] = ref
+}
+
+func (e edges) remove(local, other actors.Address, ref uint64) bool {
+	if have, ok := e[local][other]; !ok || have != ref {
+		return false
+	}
+	if delete(e[local], other); len(e[local]) == 0 {
+		delete(e, local)
+	}
+	return true
+}
+
+// watch is an actors.Watch on the node of its target.
+type watch struct {
+	*actors.Watch
+	target actors.Address
+}
+
+// signal addresses a Watch or a Down. Locally it travels as a system message.
+func signal(to actors.Address, m actors.Message) actors.Delivery {
+	if to.Node == 0 {
+		if w, ok := m.(*actors.Watch); ok {
+			m = &watch{w, to}
+		}
+		m = &control{Message: m, system: true}
+	}
+	return actors.Delivery{To: to, Message: m}
+}
+
+func down(watcher, target actors.Address, ref uint64, why actors.ExitReason) actors.Delivery {
+	return signal(watcher, &actors.Down{Actor: target, Reason: why, Ref: ref})
+}
+
+func (h *Host) sendSignals(all ...actors.Delivery) {
+	for _, d := range all {
+		h.send(d.To, delivery{d.To.ID, d.Message}, false)
+	}
+}
+
+// monitor applies a Monitor or a Demonitor, and returns the signal to send, if any.
+func (h *Host) monitor(watcher actors.Address, e *actors.Effect) (d actors.Delivery, ok bool) {
+	target, m := h.place(e.To), &h.monitors
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if e.To.Node == 0 && h.placers[target.Kind] != nil { // the Placer may have chosen another node before
+		for have := range m.targets[watcher] {
+			if have.Kind == target.Kind && have.ID == target.ID {
+				target = have
+			}
+		}
+	}
+	ref, exists := m.targets[watcher][target]
+	if e.Kind == actors.Demonitor {
+		return signal(target, &actors.Watch{Watcher: watcher, Ref: ref, Cancel: true}), m.targets.remove(watcher, target, ref)
+	}
+	if exists {
+		return d, false
+	}
+	m.lastRef++
+	m.targets.add(watcher, target, m.lastRef)
+	switch {
+	case h.kinds[target.Kind].broadcasts(target.ID):
+		return down(watcher, target, m.lastRef, actors.NoActor), true
+	case target.Node != 0 && (h.ports.Remote == nil || m.dead(target.Node)):
+		return down(watcher, target, m.lastRef, actors.NoConnection), true
+	}
+	return signal(target, &actors.Watch{Watcher: watcher, Ref: m.lastRef}), true
+}
+
+func (m *monitors) dead(node presence.Node) bool {
+	return node != 0 && m.live != nil && !m.live.Has(node)
+}
+
+func (m *monitors) attach(w *watch) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if w.Cancel {
+		m.watchers.remove(w.target, w.Watcher, w.Ref)
+	} else {
+		m.watchers.add(w.target, w.Watcher, w.Ref)
+	}
+}
+
+// consume ends the monitor that d answers, and reports whether it was still active.
+func (m *monitors) consume(watcher actors.Address, d *actors.Down) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.targets.remove(watcher, d.Actor, d.Ref)
+}
+
+// exited removes an actor, and returns the signals for its watchers and its targets.
+func (m *monitors) exited(who actors.Address, why actors.ExitReason) (signals []actors.Delivery) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for watcher, ref := range m.watchers[who] {
+		signals = append(signals, down(watcher, who, ref, why))
+	}
+	for target, ref := range m.targets[who] {
+		signals = append(signals, signal(target, &actors.Watch{Watcher: who, Ref: ref, Cancel: true}))
+	}
+	delete(m.watchers, who)
+	delete(m.targets, who)
+	return signals
+}
+
+// SetLiveNodes names the other nodes that are alive. Present and future monitors of actors
+// on any other node end with actors.NoConnection.
+func (h *Host) SetLiveNodes(live presence.Nodes) {
+	h.monitors.mu.Lock()
+	h.monitors.live = &live
+	h.monitors.mu.Unlock()
+	h.sendSignals(h.monitors.sever(0)...)
+}
+
+// LinkLost reports that messages to or from a node may have been lost. All monitors
+// between the two nodes end with actors.NoConnection.
+func (h *Host) LinkLost(node presence.Node) { h.sendSignals(h.monitors.sever(node)...) }
+
+// sever ends the monitors that involve a dead node, or the node lost unless that is 0.
+func (m *monitors) sever(lost presence.Node) (signals []actors.Delivery) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	cut := func(a actors.Address) bool { return a.Node != 0 && a.Node == lost || m.dead(a.Node) }
+	for watcher, targets := range m.targets {
+		for target, ref := range targets {
+			if cut(target) {
+				signals = append(signals, down(watcher, target, ref, actors.NoConnection))
+			}
+		}
+	}
+	for target, watchers := range m.watchers {
+		for watcher, ref := range watchers {
+			// The other node may have noticed the loss earlier, and set this monitor since.
+			if cut(watcher) && m.watchers.remove(target, watcher, ref) && !m.dead(watcher.Node) {
+				signals = append(signals, down(watcher, target, ref, actors.NoConnection))
+			}
+		}
+	}
+	return signals
+}

@@ -1,0 +1,48 @@
+package actors
+
+import "fmt"
+
+// ExitReason says why a monitored actor is down.
+type ExitReason uint8
+
+// The reasons. A panic's value is not passed on, since it may contain a position.
+const (
+	Stopped      ExitReason = iota // it appended Stop
+	Panicked                       // its constructor, its Step or one of its effects panicked
+	NoActor                        // it was not running when the monitor arrived
+	NoConnection                   // its node died, or the link lost messages; it may still run
+)
+
+var exitNames = [...]string{Stopped: "stopped", Panicked: "panicked", NoActor: "no-actor", NoConnection: "no-connection"}
+
+func (r ExitReason) String() string { return exitNames[r] }
+
+// Down ends a monitor. With the reason Stopped or Panicked, it follows all messages that the
+// actor sent to the receiver.
+type Down struct {
+	silent
+	Actor  Address
+	Reason ExitReason
+	Ref    uint64 // of the Watch; only the host uses it
+}
+
+func (m *Down) String() string { return fmt.Sprintf("down %v %v", m.Actor, m.Reason) }
+
+// Watch carries a Monitor or a Demonitor to the target's host. No Core receives it.
+type Watch struct {
+	silent
+	Watcher Address
+	Ref     uint64 // distinguishes successive monitors of one pair of actors
+	Cancel  bool
+}
+
+// Monitor asks for one Down when target ends. It is ordered with the messages sent to
+// target, so it may directly follow Start. Repeating it before the Down has no effect.
+func (o *Outbox) Monitor(target Address) {
+	o.Effects = append(o.Effects, Effect{Kind: Monitor, To: target})
+}
+
+// Demonitor cancels a monitor, including a Down that is already on its way.
+func (o *Outbox) Demonitor(target Address) {
+	o.Effects = append(o.Effects, Effect{Kind: Demonitor, To: target})
+}

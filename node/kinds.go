@@ -1,0 +1,80 @@
+package node
+
+import (
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/cell"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/instance"
+	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/geo"
+)
+
+const maxRestarts = 5
+
+// onDemand is the policy of actors that their senders start again. One that keeps crashing
+// is stopped alone.
+var onDemand = host.Policy{Restart: host.Temporary, MaxRestarts: maxRestarts, Window: time.Minute, Cooldown: 30 * time.Second}
+
+// essential is the policy of actors without which the node must not run. The window is long
+// because a restarted reaper may wait minutes before it reaches the faulty step again.
+func essential(escalate func(error)) host.Policy {
+	return host.Policy{
+		Restart: host.Permanent, Backoff: 100 * time.Millisecond, MaxBackoff: time.Second,
+		MaxRestarts: maxRestarts, Window: 15 * time.Minute, Escalate: escalate,
+	}
+}
+
+// kinds lists the kinds of actor that this node runs.
+func (n *Node) kinds(newUser host.Factory) []host.Spec {
+	// Clients normally restart a crashed user. If none has after the grace period, the
+	// supervisor does, to sign the user off.
+	users := onDemand
+	users.Restart, users.Backoff, users.Init = host.Transient, n.cfg.Presence.OfflineGrace, user.AfterCrash
+	specs := []host.Spec{
+		{Kind: actors.UserKind, New: newUser, Placement: host.Sharded, Policy: users},
+		{Kind: actors.RoomKind, New: n.roomFactory(), Policy: onDemand, Broadcast: true},
+	}
+	if n.strangers != nil {
+		specs = append(specs, n.strangerKinds()...)
+	}
+	if n.clustered() {
+		specs = append(specs, n.registryKinds()...)
+	}
+	return specs
+}
+
+func (n *Node) strangerKinds() []host.Spec {
+	var placer host.Placer
+	if n.others != nil {
+		placer = &n.others.cells
+	}
+	return []host.Spec{{
+		Kind: actors.CellKind, Policy: onDemand, Placer: placer,
+		New: func(id uint64, now time.Time) actors.Core { return cell.New(n.strangers, geo.Cell(id), now) },
+	}, {
+		Kind: actors.MirrorKind, Policy: onDemand,
+		New: func(uint64, time.Time) actors.Core { return cell.NewMirror(n.strangers) },
+	}}
+}
+
+func (n *Node) registryKinds() []host.Spec {
+	c := reaper.Default()
+	c.Config = n.cfg.Liveness.Durations()
+	self := instance.Default() // place.addressed adds its addresses
+	self.Config, self.Name = c.Config, n.cfg.Node.Name
+	ledger := essential(n.fail)
+	ledger.Init = func(actors.Core) actors.Message { return &actors.Stood{Standing: *n.place.standing.Load()} }
+	return []host.Spec{{
+		Kind: actors.InstanceKind, Policy: essential(n.fail),
+		New: func(uint64, time.Time) actors.Core { return instance.New(&self, chance()) },
+	}, {
+		Kind: actors.ReaperKind, Policy: essential(n.fail),
+		New: func(uint64, time.Time) actors.Core { return reaper.New(&c, chance()) },
+	}, {
+		Kind: actors.LedgerKind, Policy: ledger,
+		New: func(uint64, time.Time) actors.Core { return n.newLedger(&c.Config) },
+	}}
+}
