@@ -177,33 +177,30 @@ func (n *Node) openHost(ctx context.Context) (func(context.Context) error, error
 	users.Routed = n.router != nil
 	guests := users
 	guests.Cached = users.Routed // no friend looks for them, but their sockets need a home
-	factories := map[actors.Kind]host.Factory{
-		actors.UserKind: func(id uint64, now time.Time) actors.Core {
-			if presence.UserID(id).Guest() {
-				return user.New(&guests, presence.UserID(id), n.firstSession(presence.UserID(id), now))
-			}
-			return user.New(&users, presence.UserID(id), n.firstSession(presence.UserID(id), now))
-		},
+	newUser := func(id uint64, now time.Time) actors.Core {
+		if presence.UserID(id).Guest() {
+			return user.New(&guests, presence.UserID(id), n.firstSession(presence.UserID(id), now))
+		}
+		return user.New(&users, presence.UserID(id), n.firstSession(presence.UserID(id), now))
 	}
-	factories[actors.RoomKind] = n.roomFactory()
-	if err := n.openStrangers(ctx, factories); err != nil {
+	if err := n.openStrangers(ctx); err != nil {
 		return nil, err
 	}
 	users.Strangers = n.strangers
 	users.Published = n.common.webhooks.Any()
 	services := new(host.Services)
 	host.HandleCast(services, n.leads.save)
+	host.HandleCall(services, n.resumeStays)
 	ports := host.Ports{Clients: n.hub, Services: services, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel{n}}
 	if n.others != nil {
 		ports.Loader = timedLoader{ports.Loader, &n.others.reads}
-		ports.Remote, ports.Placer = n.others.courier, &n.others.cells
+		ports.Remote = n.others.courier
 	}
 	if n.clustered() {
-		n.livenessFactories(factories)
 		ports.Locator, ports.Cacher, ports.Commander, ports.Stander = n.homes, n.homes, n.place, n.place
 	}
 	var err error
-	if n.host, err = host.New(c, ports, factories, n.metrics, n.log); err != nil {
+	if n.host, err = host.Open(c, ports, n.kinds(newUser), n.metrics, n.log); err != nil {
 		return nil, err
 	}
 	n.users.Store(n.host)

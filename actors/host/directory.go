@@ -11,10 +11,6 @@ type record struct {
 	free        uint32 // where core is nil: the next free record, plus one
 }
 
-func (r *record) address() actors.Address {
-	return actors.Address{Kind: actors.UserKind, ID: r.id}
-}
-
 // directory holds a shard's actors under small numbers, which name their timers
 // too. Records stand in pages and do not move. The zero value is empty.
 //
