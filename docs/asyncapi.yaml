@@ -50,6 +50,7 @@ channels:
       friend: {$ref: '#/components/messages/friend'}
       friendGreet: {$ref: '#/components/messages/friendGreet'}
       share: {$ref: '#/components/messages/share'}
+      far: {$ref: '#/components/messages/far'}
       strangers: {$ref: '#/components/messages/strangers'}
       roomCreate: {$ref: '#/components/messages/roomCreate'}
       roomJoin: {$ref: '#/components/messages/roomJoin'}
@@ -69,6 +70,7 @@ channels:
       friends: {$ref: '#/components/messages/friends'}
       me: {$ref: '#/components/messages/me'}
       people: {$ref: '#/components/messages/people'}
+      farChanged: {$ref: '#/components/messages/farChanged'}
       strangersChanged: {$ref: '#/components/messages/strangersChanged'}
       ack: {$ref: '#/components/messages/ack'}
       ok: {$ref: '#/components/messages/ok'}
@@ -104,6 +106,7 @@ operations:
       - {$ref: '#/channels/socket/messages/friend'}
       - {$ref: '#/channels/socket/messages/friendGreet'}
       - {$ref: '#/channels/socket/messages/share'}
+      - {$ref: '#/channels/socket/messages/far'}
       - {$ref: '#/channels/socket/messages/strangers'}
       - {$ref: '#/channels/socket/messages/roomCreate'}
       - {$ref: '#/channels/socket/messages/roomJoin'}
@@ -128,6 +131,7 @@ operations:
       - {$ref: '#/channels/socket/messages/friends'}
       - {$ref: '#/channels/socket/messages/me'}
       - {$ref: '#/channels/socket/messages/people'}
+      - {$ref: '#/channels/socket/messages/farChanged'}
       - {$ref: '#/channels/socket/messages/strangersChanged'}
       - {$ref: '#/channels/socket/messages/ack'}
       - {$ref: '#/channels/socket/messages/ok'}
@@ -277,6 +281,18 @@ components:
           mode: {enum: [exact, area, none], examples: [area]}
           until: {type: integer, description: When it ends; absent = it does not, examples: [1900000000000]}
           then: {enum: [exact, area, none], description: 'The mode after until. Absent = none; of none, what was shared before it', examples: [area]}
+    far:
+      summary: Start or stop watching friends beyond the radius
+      description: |
+        Answered by `ok` and then a full `far`, which is empty for `on: false`. It ends with
+        the connection. Without `config.far` in `connected`, the answer is `unavailable`.
+      payload:
+        type: object
+        required: [type, 'on']
+        properties:
+          type: {const: far}
+          id: {$ref: '#/components/schemas/id'}
+          'on': {type: boolean, examples: [true]}
     strangers:
       summary: Whether I want to see strangers and be seen by them
       description: |
@@ -535,6 +551,20 @@ components:
         properties:
           type: {const: people}
           people: {type: array, items: {$ref: '#/components/schemas/card'}}
+    farChanged:
+      name: far
+      summary: Changes of the friends beyond the radius
+      description: |
+        Lists every friend who shares and whom only distance keeps out of `friends`. It is
+        empty until the user has a position. It is conflated and split into frames like `friends`.
+      payload:
+        type: object
+        required: [type, full, far, gone]
+        properties:
+          type: {const: far}
+          full: {type: boolean, description: Replaces the list}
+          far: {type: array, items: {$ref: '#/components/schemas/far'}}
+          gone: {type: array, items: {$ref: '#/components/schemas/farGone'}}
     strangersChanged:
       name: strangers
       summary: What changed of the strangers near me
@@ -840,6 +870,7 @@ components:
         stale_s: {type: number, description: Seconds without a report after which a friend disappears}
         ping_s: {type: number, description: Seconds of silence before a ping}
         max_frame_bytes: {type: integer}
+        far: {const: true, description: Absent = friends are visible only within the radius}
         strangers: {const: true, description: Absent = this node does not serve `strangers`}
     name: {type: string, maxLength: 64, description: Absent = none; show the id}
     color: {type: string, pattern: '^#[0-9a-f]{6}$', description: Absent = none; choose one}
@@ -888,6 +919,29 @@ components:
         distance_m: {type: number}
         bearing_deg: {type: number}
         entered: {const: true, description: Only on the transition}
+    far:
+      type: object
+      required: [user, lat, lng, ts, state, precision, distance_m, bearing_deg, error_m]
+      properties:
+        user: {$ref: '#/components/schemas/user'}
+        lat: {type: number}
+        lng: {type: number}
+        ts: {type: integer}
+        acc: {type: number}
+        speed: {type: number}
+        heading: {type: number}
+        battery: {type: number}
+        state: {enum: [live, idle]}
+        precision: {enum: [exact, area], description: 'An area changes every five minutes at most, as in `friends`'}
+        distance_m: {type: number, description: Sent again when the viewer has moved by 1 % of it}
+        bearing_deg: {type: number}
+        error_m: {type: number, description: 'Upper bound of the distance to the position last shared: 500 m or 5 % of distance_m, whichever is more, and at least the radius of an area. Travel since ts is not included'}
+    farGone:
+      type: object
+      required: [user, reason]
+      properties:
+        user: {$ref: '#/components/schemas/user'}
+        reason: {enum: [near, stale, offline, hidden, unfriended], description: 'near: the friend is now in `friends`'}
     gone:
       type: object
       required: [user, reason]

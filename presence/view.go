@@ -115,6 +115,9 @@ type Change struct {
 	Near []Near
 	Gone []Gone
 	Self *Self // nil = unchanged
+	// Far changes the list of friends beyond the radius; nil = unchanged. In it, Away
+	// means that the friend has crossed the radius inwards.
+	Far *Change
 }
 
 // Welcome answers a new connection.

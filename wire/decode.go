@@ -214,7 +214,7 @@ func readItems(s *scanner, items []Item) []Item {
 // need is what the frames of one type must and may have.
 type need struct{ must, may member }
 
-var needs = [Types]need{
+var needs = [typeCount]need{
 	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf},
 	Fixes:     {must: mFixes},
 	Radius:    {must: mRadius},
@@ -223,6 +223,7 @@ var needs = [Types]need{
 	Strangers: {must: mOn, may: mFor | mName},
 	Room:      {must: mOp},
 	Token:     {must: mToken},
+	Far:       {must: mOn},
 }
 
 func (f *Frame) check(s *scanner) *Error {

@@ -18,6 +18,7 @@ type Settings struct {
 	PingS         float64 // seconds of silence before a ping
 	MaxFrameBytes int
 	Strangers     bool // whether users can meet strangers here
+	Far           bool // whether friends are visible at any distance
 }
 
 // Connected answers connect.
@@ -58,6 +59,9 @@ func AppendConnected(b []byte, c *Connected) []byte {
 	b = appendNumber(b, `,"ping_s":`, c.Settings.PingS, 3)
 	b = append(b, `,"max_frame_bytes":`...)
 	b = strconv.AppendInt(b, int64(c.Settings.MaxFrameBytes), 10)
+	if c.Settings.Far {
+		b = append(b, `,"far":true`...)
+	}
 	if c.Settings.Strangers {
 		b = append(b, `,"strangers":true`...)
 	}

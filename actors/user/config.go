@@ -16,6 +16,7 @@ type Config struct {
 	StaleAfter time.Duration // a friend disappears after no fix or still for this long
 	Grace      time.Duration // how long friends still see a user whose last connection closed
 	Mutual     bool          // a user sees only friends with whom they share themselves
+	Far        bool          // friends may watch a user from any distance
 
 	// Cached: each report is written to the location cache too, which knows of every
 	// user who is online where they are and on which node; friends are found there.

@@ -65,6 +65,9 @@
 //	    continues with the stored leader before it tells anybody a position.
 //	U18 A radius ends with the connection that requested it; after the last
 //	    connection, within Grace.
+//	U19 With Far: a connection that watches has a pin for each friend who shares and
+//	    whom only distance keeps out of the view. Quiet zones (U5) are suspended
+//	    towards a user who watches, and towards nobody else.
 //
 // With Cached, where every user is stands in the location cache as exactly as it
 // was reported, whatever it shares: it is where a node finds a user, and nobody

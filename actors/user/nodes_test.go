@@ -157,6 +157,8 @@ func (e *end) Receive(from presence.Node, batch []byte) {
 			m.Node = from
 		case *actors.Hello:
 			m.Told.Node = from
+		case *actors.Subscribe:
+			m.Node = from
 		}
 		for _, id := range users {
 			e.s.arrive(e.node, id, m)

@@ -43,6 +43,7 @@ type person struct {
 	radius  float32
 	located bool
 	at      geo.Point
+	coarse  geo.Point // of an inaccurate fix after at; else zero
 	heard   presence.Millis
 	back    presence.Millis // when they last reported after they had been stale
 	quit    presence.Millis
@@ -97,7 +98,7 @@ func (p *person) started(cfg *user.Config) {
 func (t *twin) pass(now presence.Millis) {
 	for _, p := range t.people {
 		if p.running && p.heldUntil != 0 && now >= p.heldUntil && (len(p.conns) > 0 || p.heldUntil < p.quit) {
-			p.at, p.heldUntil = p.held, 0
+			p.at, p.coarse, p.heldUntil = p.held, geo.Point{}, 0
 		}
 		if p.radiusUntil != 0 && now >= p.radiusUntil {
 			p.radiusUntil = 0
@@ -135,6 +136,7 @@ func (t *twin) hear(p *person, now presence.Millis) {
 func (t *twin) reported(p *person, at geo.Point, coarse bool, since, now presence.Millis) {
 	t.hear(p, now)
 	if coarse {
+		p.coarse = at
 		return
 	}
 	within := func(from geo.Point, speed float64, time presence.Millis) bool {
@@ -153,7 +155,7 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, now presenc
 		}
 		return
 	}
-	p.at, p.located, p.heldUntil = at, true, 0
+	p.at, p.coarse, p.located, p.heldUntil = at, geo.Point{}, true, 0
 }
 
 // verdict of the twin on one viewer and one friend.

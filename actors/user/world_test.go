@@ -79,6 +79,10 @@ type scene struct {
 	listing
 	published published
 	*regions  // nil = there is one node
+
+	// Optional extensions.
+	alsoHappens func(*person)
+	alsoCompare func(viewer *person, view map[presence.PublicID]bool)
 }
 
 func newScene(seed uint64) *scene {
@@ -159,6 +163,9 @@ func (s *scene) play() bool {
 		for range 5 + s.rng.IntN(30) {
 			p := s.people[s.rng.IntN(len(s.people))]
 			s.happen(p)
+			if s.alsoHappens != nil {
+				s.alsoHappens(p)
+			}
 			s.disturb(p)
 			s.disturbNodes()
 			if s.rng.IntN(3) == 0 {
@@ -226,6 +233,9 @@ func (s *scene) compare() {
 		}
 		s.compareClients(viewer, view)
 		s.comparePublished(viewer, view)
+		if s.alsoCompare != nil {
+			s.alsoCompare(viewer, view)
+		}
 	}
 }
 

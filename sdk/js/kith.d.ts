@@ -72,24 +72,36 @@ export interface Gone {
   reason: "away" | "stale" | "offline" | "hidden" | "unfriended" | "replaced";
 }
 
-export interface ViewChange {
+/** A friend beyond the radius. */
+export interface Far extends Omit<Near, "entered"> {
+  /** Upper bound of the distance between this pin and the position last shared, in metres. */
+  error_m: number;
+}
+
+export interface FarGone {
+  user: string;
+  /** "near": the friend is now in the near view. */
+  reason: "near" | Exclude<Gone["reason"], "away">;
+}
+
+export interface ViewChange<Item = Near, Left = Gone> {
   /** The view was replaced as a whole, as after a reconnect; the lists are the difference. */
   full: boolean;
   /** Not in the view before. */
-  entered: Near[];
+  entered: Item[];
   /** In the view before and after. */
-  updated: Near[];
-  gone: Gone[];
+  updated: Item[];
+  gone: Left[];
 }
 
-export interface View extends Iterable<[string, Near]> {
+export interface View<Item = Near, Left = Gone> extends Iterable<[string, Item]> {
   readonly size: number;
-  get(user: string): Near | undefined;
+  get(user: string): Item | undefined;
   has(user: string): boolean;
   /** A Map that never changes; a new one after each change. */
-  readonly snapshot: () => ReadonlyMap<string, Near>;
+  readonly snapshot: () => ReadonlyMap<string, Item>;
   /** Returns what ends the subscription. */
-  subscribe(fn: (change: ViewChange) => void): () => void;
+  subscribe(fn: (change: ViewChange<Item, Left>) => void): () => void;
 }
 
 /** How a user shares, with everyone or with one friend. Both hold, and the less revealing wins. */
@@ -263,6 +275,8 @@ export interface Connected {
     max_frame_bytes: number;
     /** Users can meet strangers here. Absent = they cannot. */
     strangers?: true;
+    /** Friends are visible at any distance. Absent = only within the radius. */
+    far?: true;
   };
   /** Of a guest. */
   room?: string;
@@ -375,6 +389,8 @@ export class KithClient {
   constructor(options: Options);
   readonly state: State;
   readonly view: View;
+  /** Friends beyond the radius; empty unless watchFar() is on. */
+  readonly far: View<Far, FarGone>;
   /** How the user shares and is shown, who their people are, and how others are shown. */
   readonly me: Me;
   /** The rooms that the user is in, by id. After a new connection they are joined again. */
@@ -401,6 +417,8 @@ export class KithClient {
   pauseStills(): void;
   /** Sees as far as that from now on, also over later connections. */
   setRadius(metres: number): Promise<void>;
+  /** Starts or stops watching far friends, also on later connections. Rejects with "unavailable" if connected without `config.far`. */
+  watchFar(on?: boolean): Promise<void>;
   /** Changes how the user is shown to others; "" = none, absent = as it is. */
   setCard(card: Card): Promise<void>;
   friend(op: "request" | "accept" | "decline" | "remove" | "block" | "unblock", user: string): Promise<void>;
@@ -414,7 +432,7 @@ export class KithClient {
   share(share: Share & { user?: string }): Promise<void>;
   /** One operation on a room, with its fields as docs/asyncapi.yaml has them. */
   room(
-    op: "create" | "join" | "leave" | "position" | "send" | "signal" | "invite" | "pin" | "kick" | "close",
+    op: "create" | "join" | "leave" | "position" | "send" | "signal" | "invite" | "revoke" | "pin" | "kick" | "close",
     fields?: Record<string, unknown>,
   ): Promise<RoomAnswer>;
   /** With the option `people`: reads them anew, for `state` and `last_seen`, which no message tells. */

@@ -5,7 +5,9 @@ import { meURL, socketURL, userOf } from "./address.js";
 import { Buffer } from "./buffer.js";
 import { CLOCK, aheadBy, within } from "./clock.js";
 import { identify } from "./device.js";
+import { FarFriends } from "./far.js";
 import { Me } from "./me.js";
+import { Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
 import { Bucket, KithError, Pauses, TIMES, judge } from "./rules.js";
 import { LOST, Socket } from "./socket.js";
@@ -17,7 +19,6 @@ import { View, guarded } from "./view.js";
 export { KithError, indexedDBStorage };
 
 const REPLACED = 4003;
-const MOST_REQUESTS = 64;
 const BURST = 20; // frames with fixes at once; the server takes 50
 const FIXES_PER_S = 400; // in `fixes` frames; the server takes 500
 const FIXES_BURST = 8_000; // the server takes 10 000
@@ -25,6 +26,8 @@ const DEFAULT_PING_S = 25;
 const DEFAULT_FIX_S = 30;
 const NOT_CONNECTED = ["not_connected", "There is no connection; what became of this is not known."];
 const ANOTHER = [0, "the token is another user's; make another client for that user"];
+
+const temporaryError = (code, message) => new KithError(code, message, { temporary: true });
 
 /** One device of one user: one connection, which comes back by itself. */
 export class KithClient {
@@ -37,6 +40,7 @@ export class KithClient {
   #journal;
   #buffer;
   #view;
+  #far;
   #stills;
   #me = new Me((now) => this.#emit("me", now));
   #rooms = new Rooms(
@@ -47,8 +51,7 @@ export class KithClient {
   #guest; // the token of a guest, once an invite has been taken
   #strangers = new Strangers((now) => this.#emit("strangers", now));
   #handlers = new Map();
-  #calls = new Map();
-  #callID = 0;
+  #requests;
 
   #state = "idle";
   #life = 0; // rises with each attempt and each end: what was awaited meanwhile is late
@@ -89,6 +92,8 @@ export class KithClient {
     this.#journal = new Journal(storage, 4 * buffer, (error) => this.#emit("error", new KithError("storage", error?.message ?? String(error))));
     this.#buffer = new Buffer(buffer, this.#journal);
     this.#view = new View(clock);
+    this.#far = new FarFriends(new View(clock), { send: (on) => this.#ask({ type: "far", on }), later: (ms, fn) => this.#after("far", ms, fn) });
+    this.#requests = new Requests(clock, this.#times.request, temporaryError);
     if (stills) this.#stills = new Stills(clock, page, () => this.#rest());
   }
 
@@ -98,6 +103,11 @@ export class KithClient {
 
   get view() {
     return this.#view;
+  }
+
+  /** Friends beyond the radius; see watchFar(). */
+  get far() {
+    return this.#far.view;
   }
 
   /** The user's own settings, how others are shown, and with the option `people` everybody to do with the user. */
@@ -182,6 +192,11 @@ export class KithClient {
       this.#radius = metres;
     }
     this.#opt.radius_m = metres;
+  }
+
+  /** Starts or stops watching friends beyond the radius, also on later connections. */
+  watchFar(on = true) {
+    return this.#far.watch(Boolean(on));
   }
 
   /** Changes how the user is shown to others; "" = none, absent = as it is. */
@@ -336,7 +351,7 @@ export class KithClient {
     this.#connectedAt = 0;
     this.#still = false;
     this.#buffer.rewind();
-    for (const id of [...this.#calls.keys()]) this.#answer(id, new KithError(...NOT_CONNECTED, { temporary: true }));
+    this.#requests.rejectAll(temporaryError(...NOT_CONNECTED));
   }
 
   // What the server says.
@@ -347,6 +362,8 @@ export class KithClient {
         return this.#onConnected(message);
       case "friends":
         return this.#view.apply(message);
+      case "far":
+        return this.#far.apply(message);
       case "self":
         return this.#emit("self", message.position ?? null);
       case "me":
@@ -359,7 +376,7 @@ export class KithClient {
       case "room":
         return this.#rooms.apply(message);
       case "ok":
-        return this.#answer(message.id, undefined, message);
+        return this.#requests.settle(message.id, undefined, message);
       case "error":
         return this.#onError(message);
       case "ping":
@@ -392,6 +409,7 @@ export class KithClient {
     this.#session = session;
     this.#strangers.forget();
     this.#setState({ state: "open" });
+    this.#far.begin(config?.far === true);
     this.#emit("connected", message);
     this.#me.apply({ share, name, color });
     this.#rooms.begin();
@@ -447,7 +465,7 @@ export class KithClient {
       } else if (!temporary && code !== "unauthorized") this.#stop(0, message.message);
       return;
     }
-    if (!this.#answer(id, error)) this.#emit("error", error);
+    if (!this.#requests.settle(id, error)) this.#emit("error", error);
     if (seq === undefined) return;
     if (!this.#buffer.refused(seq, temporary)) return this.#ended(LOST, "a fix was refused for the moment that may be stored already");
     this.#pendingChanged();
@@ -528,27 +546,8 @@ export class KithClient {
   }
 
   #ask(frame) {
-    return new Promise((resolve, reject) => {
-      if (this.#state !== "open") return reject(new KithError(...NOT_CONNECTED, { temporary: true }));
-      if (this.#calls.size >= MOST_REQUESTS) {
-        return reject(new KithError("too_many", "Too many requests wait for their answer.", { temporary: true }));
-      }
-      const id = String(++this.#callID);
-      const late = () => this.#answer(id, new KithError("timeout", "The server did not answer in time.", { temporary: true }));
-      this.#calls.set(id, { resolve, reject, timer: this.#clock.setTimeout(late, this.#times.request) });
-      this.#socket.send({ ...frame, id });
-    });
-  }
-
-  /** Settles a request, and returns whether there is one. */
-  #answer(id, error, said) {
-    const call = this.#calls.get(id);
-    if (call === undefined) return false;
-    this.#calls.delete(id);
-    this.#clock.clearTimeout(call.timer);
-    if (error === undefined) call.resolve(said);
-    else call.reject(error);
-    return true;
+    if (this.#state !== "open") return Promise.reject(temporaryError(...NOT_CONNECTED));
+    return this.#requests.ask((id) => this.#socket.send({ ...frame, id }));
   }
 
   // Around it.

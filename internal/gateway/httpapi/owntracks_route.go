@@ -16,7 +16,7 @@ func (p *publicAPI) registerOwnTracks() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "owntracks", Method: http.MethodPost, Path: "/owntracks", Tags: []string{"owntracks"},
 		Summary: "The OwnTracks apps in HTTP mode",
-		Description: "Takes a location message and answers with the locations and cards of the friends near. " +
+		Description: "Takes a location message and answers with the locations and cards of the friends near, or with presence.far at any distance. " +
 			"Its tst is also its seq, so a message sent again changes nothing. Messages of other types are answered with [], and so is a location " +
 			"that can never be taken: the apps would send it for ever, and nothing after it. What is no OwnTracks message gets 422, " +
 			"and what can be sent later 503, since the apps delete what gets another status of 4xx.",
@@ -53,7 +53,11 @@ func (p *publicAPI) ownTracks(ctx context.Context, in *trackerInput) (*rawOutput
 	if err := p.record(ctx, batch); err != nil {
 		return nil, err
 	}
-	near, err := p.ports.Views.Nearby(ctx, callerOf(ctx).id)
+	visible := p.ports.Views.Nearby
+	if p.ports.Far != nil {
+		visible = p.ports.Far.Friends
+	}
+	near, err := visible(ctx, callerOf(ctx).id)
 	if err != nil {
 		return nil, p.fail(err)
 	}

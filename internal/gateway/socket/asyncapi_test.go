@@ -139,7 +139,7 @@ func TestHT8_AsyncAPIClientMessagesAreWhatTheWireReads(t *testing.T) {
 			}
 		}
 	}
-	require.Len(t, types, int(wire.Types)-1)
+	require.Len(t, types, int(wire.TypeCount())-1)
 }
 
 // serverFrames are frames of each kind, as full and as empty as they can be.
@@ -161,10 +161,14 @@ func serverFrames() map[string][2][]byte {
 	}
 	frames := roomFrames(near(0.5, true)[0].Position)
 	maps.Copy(frames, map[string][2][]byte{
-		"connected": {wire.AppendConnected(nil, &wire.Connected{ID: "q1", User: "ann", Node: "n1", Share: hour, Card: ann, Room: "r", Token: "t", Settings: wire.Settings{Strangers: true}}), wire.AppendConnected(nil, &wire.Connected{User: "ann"})},
+		"connected": {wire.AppendConnected(nil, &wire.Connected{ID: "q1", User: "ann", Node: "n1", Share: hour, Card: ann, Room: "r", Token: "t", Settings: wire.Settings{Strangers: true, Far: true}}), wire.AppendConnected(nil, &wire.Connected{User: "ann"})},
 		"friends":   {wire.AppendFriends(nil, 1, true, near(0.5, true), gone), wire.AppendFriends(nil, 1, false, near(u, false), gone)},
 		"me":        {wire.AppendMe(nil, &presence.Me{Share: &hour, Card: presence.CardChange{Name: &ann.Name, Color: &ann.Color}, Rows: rows}), wire.AppendMe(nil, &presence.Me{})},
 		"people":    both(wire.AppendPeople(nil, []presence.Person{{User: "ann", Card: ann}, {User: "bob"}})),
+		"farChanged": {
+			wire.AppendFar(nil, true, near(0.5, true), gone),
+			wire.AppendFar(nil, false, near(u, false), gone),
+		},
 		"strangersChanged": {
 			wire.AppendStrangers(nil, 1, true, lookout, lookout.Near, []presence.StrangerID{{}}),
 			wire.AppendStrangers(nil, 2, true, &presence.Lookout{}, nil, nil),

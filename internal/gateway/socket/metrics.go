@@ -18,9 +18,9 @@ type Metrics struct {
 	upgrades, connects, proxiedCalls              prometheus.Counter
 	RefusedUpgrades                               *prometheus.CounterVec // reason
 	closes                                        *prometheus.CounterVec // code
-	framesIn                                      [wire.Types]prometheus.Counter
-	Errors                                        []prometheus.Counter // by wire.Code
-	RefusedFixes                                  []prometheus.Counter // by wire.Code
+	framesIn                                      []prometheus.Counter   // by wire.Type
+	Errors                                        []prometheus.Counter   // by wire.Code
+	RefusedFixes                                  []prometheus.Counter   // by wire.Code
 	AckSeconds, PushSeconds                       prometheus.Histogram
 	conflated, bytesOut, bytesIn, slow            prometheus.Counter
 	writeErrors, panics, lost, evictedConns       prometheus.Counter
@@ -63,7 +63,8 @@ func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
 	}
 	m.closes.WithLabelValues("other")
 	frames := r.vec("frames_in_total", "Messages of clients, by type.", "type")
-	for t := wire.NoType; t < wire.Types; t++ {
+	m.framesIn = make([]prometheus.Counter, wire.TypeCount())
+	for t := range wire.TypeCount() {
 		name := t.String()
 		if t == wire.NoType {
 			name = "bad"

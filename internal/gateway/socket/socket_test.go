@@ -231,7 +231,7 @@ func TestGW6_CallsToTheAccounts(t *testing.T) {
 		require.Equal(t, "e", m["id"])
 		require.NotContains(t, m["message"], "boom")
 	}
-	for _, frame := range []string{`{"type":"room","op":"join","room":"r","id":"u"}`, `{"type":"strangers","on":true,"id":"u"}`} {
+	for _, frame := range []string{`{"type":"room","op":"join","room":"r","id":"u"}`, `{"type":"strangers","on":true,"id":"u"}`, `{"type":"far","on":true,"id":"u"}`} {
 		c.send("%s", frame)
 		m := c.read()
 		require.Equal(t, "unavailable", m["code"])

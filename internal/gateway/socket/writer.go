@@ -33,6 +33,7 @@ type pending struct {
 	self      *presence.Self    // likewise
 	rooms     roomNews
 	view      view
+	far       *view         // nil = nothing waits
 	final     []byte        // the close frame, after which nothing comes
 	room      chan struct{} // closed when events are taken; nil = nobody waits
 }
@@ -191,6 +192,9 @@ func (c *Conn) push(change *presence.Change) {
 		return
 	}
 	p := c.waiting()
+	if change.Far != nil {
+		c.pushFar(p, change.Far)
+	}
 	if change.Self != nil {
 		p.self = change.Self
 	}
@@ -202,7 +206,7 @@ func (c *Conn) push(change *presence.Change) {
 	if n := p.view.apply(change); n > 0 {
 		c.sockets.hub.metrics.conflated.Add(float64(n))
 	}
-	if p.view.empty() && len(p.unmet) == 0 && p.news.empty() && p.rooms.empty() && p.strangers == nil && p.self == nil && p.count == 0 && !p.acks && !c.flushing {
+	if p.view.empty() && len(p.unmet) == 0 && p.news.empty() && p.rooms.empty() && p.strangers == nil && p.self == nil && p.far == nil && p.count == 0 && !p.acks && !c.flushing {
 		c.drop()
 		return
 	}
@@ -323,6 +327,9 @@ func (c *Conn) takePage(f *batch) (more bool) {
 	if p.viewed {
 		f.friends(p.version, p.full)
 	}
+	if p.far != nil {
+		f.far(p.far)
+	}
 	return p.more
 }
 
@@ -333,6 +340,8 @@ type page struct {
 	full    bool // and it replaces all before
 	version uint64
 	unmet   []unmet // come before all else
+
+	far *presence.Change // follows the view; nil = none
 }
 
 func (c *Conn) takeWaiting(f *batch) (took page) {
@@ -386,7 +395,8 @@ func (c *Conn) takeWaiting(f *batch) (took page) {
 		c.noteSent("friends", func() string { return viewNote(took.full, len(f.near), len(f.gone)) })
 	}
 	took.version = c.version
-	if took.more = !p.view.empty() || !p.rooms.empty(); !took.more {
+	took.far = c.takeFarPage(p)
+	if took.more = !p.view.empty() || !p.rooms.empty() || p.far != nil; !took.more {
 		f.buf = append(f.buf, p.final...)
 		if len(p.final) > 0 {
 			f.final = true
@@ -394,7 +404,7 @@ func (c *Conn) takeWaiting(f *batch) (took page) {
 		}
 		c.drop()
 	}
-	if !took.more && !took.viewed && len(f.buf) == 0 { // all that waited took itself back
+	if !took.more && !took.viewed && took.far == nil && len(f.buf) == 0 { // all that waited took itself back
 		c.flushing = false
 	}
 	return took

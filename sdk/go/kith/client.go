@@ -36,6 +36,7 @@ type Options struct {
 	// each may be nil. They must not wait long: nothing is read meanwhile.
 	OnConnected func(Connected)
 	OnFriends   func(Friends)
+	OnFar       func(Far)   // see WatchFar
 	OnSelf      func(*Self) // the own position, after each connect and on change; nil = the server has none
 	OnMe        func(Me)
 	OnStrangers func(Strangers)
@@ -83,6 +84,9 @@ type Client struct {
 	calls     map[string]func(answer) // commands that wait for their answer
 	callID    uint64
 	commands  [][]byte
+
+	far        map[string]FarFriend
+	watchesFar bool
 
 	wake  chan struct{} // there is something to send
 	empty chan struct{} // closed and replaced whenever pending may have become empty

@@ -230,6 +230,8 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 		return s.onConnected(text)
 	case "friends":
 		return s.onFriends(text)
+	case "far":
+		return decode(text, s.client.applyFar)
 	case "strangers":
 		return s.onStrangers(text)
 	case "room":

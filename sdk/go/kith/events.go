@@ -12,6 +12,9 @@ func (s *socket) onConnected(text []byte) error {
 	if err := decode(text, func(got Connected) { m = got }); err != nil || s.worked {
 		return err
 	}
+	if err := decode(text, func(o farOffer) { m.Far = o.Config.Far }); err != nil {
+		return err
+	}
 	c := s.client
 	c.mu.Lock()
 	if c.user != "" && c.user != m.User {
@@ -27,6 +30,7 @@ func (s *socket) onConnected(text []byte) error {
 	c.stats.Connections++
 	c.pending.rewind()
 	c.mu.Unlock()
+	c.resumeFar(m.Far)
 	s.worked = true
 	s.maxFrame = m.Config.MaxFrameBytes
 	if ping := time.Duration(m.Config.PingS * float64(time.Second)); ping > 0 {

@@ -66,6 +66,7 @@ type Connected struct {
 		MaxFrameBytes int     `json:"max_frame_bytes"`
 		Strangers     bool    `json:"strangers"` // whether users can meet strangers here
 	} `json:"config"`
+	Far bool `json:"-"` // whether the server shows friends at any distance
 }
 
 // Share is how a user shares, with everyone or with one friend.

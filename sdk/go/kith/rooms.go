@@ -90,7 +90,7 @@ type RoomAnswer struct {
 }
 
 // Room carries out an operation on a room (create, join, leave, position, send, signal,
-// invite, pin, kick, close), with its fields as docs/asyncapi.yaml has them, and waits for
+// invite, revoke, pin, kick, close), with its fields as docs/asyncapi.yaml has them, and waits for
 // the answer.
 func (c *Client) Room(ctx context.Context, op string, fields map[string]any) (RoomAnswer, error) {
 	frame := maps.Clone(fields)

@@ -9,7 +9,8 @@ import * as kith from "../kith.js";
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 
 test("the type declarations compile strictly, and refuse what is wrong", () => {
-  const program = ts.createProgram([path("types.ts")], {
+  const program = ts.createProgram(["types.ts", "../far.js", "../requests.js"].map(path), {
+    allowJs: true,
     strict: true, noEmit: true, skipDefaultLibCheck: true, exactOptionalPropertyTypes: true, noUncheckedIndexedAccess: true, types: [],
     target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext,
   });

@@ -126,3 +126,41 @@ test("the own position is asked for and passed on", async () => {
   w.ws.say({ type: "self", position: BERLIN });
   assert.deepEqual(seen, [null, BERLIN]);
 });
+
+const FAR = { config: { far: true } };
+const farFrame = (full, users, gone = []) => ({ type: "far", full, far: users.map((user) => ({ user, error_m: 500 })), gone });
+
+test("far friends are watched again after a reconnect, where the server offers them", async () => {
+  const w = fakeClient();
+  const users = () => [...w.client.far.snapshot().keys()];
+  await w.client.watchFar(true);
+  await w.open(FAR);
+  assert.deepEqual(w.ws.take("far").map((f) => f.on), [true]);
+  w.ws.say(farFrame(true, ["bob", "cy"]));
+  w.ws.say(farFrame(false, ["di"], [{ user: "cy", reason: "near" }]));
+  await w.comeBack(FAR);
+  assert.deepEqual([users(), w.ws.take("far").length], [["bob", "di"], 1]);
+  w.ws.say(farFrame(true, ["di"]));
+  assert.deepEqual(users(), ["di"]);
+  await w.comeBack();
+  assert.deepEqual([users(), w.ws.take("far")], [[], []]);
+  const refused = w.client.watchFar(true);
+  w.ws.say({ type: "error", id: w.ws.take("far")[0].id, code: "unavailable", temporary: false });
+  await assert.rejects(refused, { code: "unavailable" });
+});
+
+test("watchFar is retried after a rate limit, and off ignores frames under way", async () => {
+  const w = fakeClient();
+  await w.open(FAR);
+  const on = w.client.watchFar(true);
+  w.ws.say({ type: "error", id: w.ws.take("far")[0].id, code: "too_many", temporary: true });
+  await on;
+  await w.clock.pass(2000);
+  assert.equal(w.ws.take("far").length, 1);
+  w.ws.say(farFrame(true, ["bob"]));
+  void w.client.watchFar(false);
+  w.ws.say(farFrame(false, ["cy"]));
+  assert.equal(w.client.far.size, 0);
+  await w.comeBack(FAR);
+  assert.deepEqual(w.ws.take("far"), []);
+});

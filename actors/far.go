@@ -1,0 +1,33 @@
+package actors
+
+import "github.com/kith-nearby/kith/presence"
+
+// WatchFar starts or stops pushing the friends beyond the radius to a connection.
+type WatchFar struct {
+	silent
+	Conn presence.ConnID
+	On   bool
+}
+
+// ListFriends asks for all visible friends, near and far.
+type ListFriends struct {
+	silent
+	Ask Ask // answered by a []presence.Near, once the far friends have replied
+}
+
+// Subscribe asks a friend for a Told after every report, at any distance, or cancels that.
+// A subscription expires unless it is repeated.
+type Subscribe struct {
+	silent
+	From    presence.UserID
+	Node    presence.Node // the sender's home
+	Version presence.Version
+	Cancel  bool
+	Answer  bool // the sender needs the current position
+}
+
+// Subscribed confirms a Subscribe: the sender's node allows sharing at any distance.
+type Subscribed struct {
+	silent
+	From presence.UserID
+}

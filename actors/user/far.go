@@ -1,0 +1,166 @@
+package user
+
+import (
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+const (
+	// farSettle is how long the first list waits for friends who do not reply.
+	farSettle = presence.Millis(1000)
+	// maxFarAsks bounds the ListFriends that wait. One more is answered with what is known.
+	maxFarAsks = MaxDevices
+)
+
+// farView is the list of friends beyond the radius (U19). It exists only while a client
+// looks at it. See docs/design/far.md.
+type farView struct {
+	pins     map[presence.UserID]*pin // the friends subscribed to
+	awaited  int                      // pins without a reply
+	conns    []presence.ConnID        // have the list, and are pushed its changes
+	joining  []presence.ConnID        // wait for the full list
+	asks     []actors.Ask             // likewise
+	settleBy presence.Millis          // when their wait ends at the latest
+	renewAt  presence.Millis
+	change   presence.Change // of this turn
+}
+
+// stepFar handles the messages about far friends, and reports whether m is one.
+func (t *turn) stepFar(m actors.Message) bool {
+	switch m := m.(type) {
+	case *actors.WatchFar:
+		t.onWatchFar(m)
+	case *actors.ListFriends:
+		t.onListFriends(m)
+	case *actors.Subscribe:
+		t.onSubscribe(m)
+	case *actors.Subscribed:
+		if p := t.pinOf(m.From); p != nil {
+			p.confirmedUntil = t.now + subscriptionLease
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+func (t *turn) openFar() *farView {
+	x := t.more()
+	if x.far == nil {
+		x.far = &farView{pins: map[presence.UserID]*pin{}, renewAt: t.now + subscriptionRenewal, settleBy: t.now + farSettle}
+	}
+	return x.far
+}
+
+func (t *turn) onWatchFar(m *actors.WatchFar) {
+	if t.extra != nil && t.extra.far != nil {
+		t.extra.far.dropConns(func(conn presence.ConnID) bool { return conn == m.Conn })
+	}
+	if !m.On {
+		t.out.Push(m.Conn, &presence.Change{Far: &presence.Change{Full: true}})
+		return
+	}
+	v := t.openFar()
+	v.joining = append(v.joining, m.Conn)
+}
+
+func (t *turn) onListFriends(m *actors.ListFriends) {
+	v := t.openFar()
+	if len(v.asks) >= maxFarAsks {
+		t.replyFriends(v, m.Ask)
+		return
+	}
+	v.asks = append(v.asks, m.Ask)
+}
+
+func (v *farView) dropConns(drop func(presence.ConnID) bool) {
+	v.conns, v.joining = slices.DeleteFunc(v.conns, drop), slices.DeleteFunc(v.joining, drop)
+}
+
+// finishFar does what m means for subscribers and for the far view. t.extra is not nil.
+func (t *turn) finishFar(m actors.Message) {
+	all, v := t.extra.subscribers, t.extra.far
+	if all == nil && v == nil || t.stopped() {
+		return
+	}
+	if all != nil {
+		t.serveSubscribers(all)
+	}
+	if v == nil {
+		return
+	}
+	v.dropConns(func(conn presence.ConnID) bool {
+		return !slices.ContainsFunc(t.devices, func(d device) bool { return d.conn == conn })
+	})
+	t.reviewPins(v, m)
+	t.pushFar(v)
+	t.settleFar(v)
+	if len(v.conns)+len(v.joining)+len(v.asks) == 0 {
+		t.closeFar()
+		return
+	}
+	t.wakeBy(v.renewAt)
+}
+
+// stopped reports whether this turn has ended the session.
+func (t *turn) stopped() bool {
+	n := len(t.out.Effects)
+	return n > 0 && t.out.Effects[n-1].Kind == actors.Stop
+}
+
+func (t *turn) pushFar(v *farView) {
+	if len(v.change.Near)+len(v.change.Gone) == 0 {
+		return
+	}
+	change := v.change
+	v.change = presence.Change{}
+	for _, conn := range v.conns {
+		t.out.Push(conn, &presence.Change{Far: &change})
+	}
+}
+
+// settleFar gives the full list to those who wait, once it is complete or time is up.
+func (t *turn) settleFar(v *farView) {
+	if len(v.joining)+len(v.asks) == 0 {
+		return
+	}
+	if t.settling { // it has a deadline of its own
+		v.settleBy = t.extra.settleBy + farSettle
+	}
+	if (v.awaited > 0 || t.settling || t.located && !t.ready) && t.now < v.settleBy {
+		t.wakeBy(v.settleBy)
+		return
+	}
+	for _, conn := range v.joining {
+		t.out.Push(conn, &presence.Change{Far: &presence.Change{Full: true, Near: t.appendPins(nil, v)}})
+	}
+	for _, ask := range v.asks {
+		t.replyFriends(v, ask)
+	}
+	v.conns, v.joining, v.asks = append(v.conns, v.joining...), nil, nil
+}
+
+func (t *turn) replyFriends(v *farView, ask actors.Ask) {
+	t.out.Reply(ask, t.appendPins(t.nearby(), v))
+	if t.conns == 0 {
+		t.allSeen()
+	}
+}
+
+// closeFar cancels with every friend: one who lost their pin may still hold a subscription.
+func (t *turn) closeFar() {
+	cancel := t.newSubscribe()
+	cancel.Cancel = true
+	for i := range t.friends {
+		t.out.Send(t.friends[i].address(), cancel)
+	}
+	t.extra.far = nil
+	t.slim()
+}
+
+func (t *turn) newSubscribe() *actors.Subscribe {
+	t.said++
+	return &actors.Subscribe{From: t.id, Version: presence.Version(t.session) + presence.Version(t.said)}
+}

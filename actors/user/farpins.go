@@ -1,0 +1,150 @@
+package user
+
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// pinDrift is the fraction of a pin's distance that the user moves before it is pushed again.
+const pinDrift = 0.01
+
+// pin is the subscription to one friend. Near friends have one too, so that they cross the
+// radius without a gap.
+type pin struct {
+	position       *presence.Position // nil until the friend replies
+	heard          presence.Millis
+	confirmedUntil presence.Millis // the end of the lease; 0 until the friend replies
+	awaited        bool
+	shown          presence.Near // what clients have; without a Position, nothing
+	shownFrom      geo.Point     // where the user was then
+}
+
+func (s *State) pinOf(id presence.UserID) *pin {
+	if s.extra == nil || s.extra.far == nil {
+		return nil
+	}
+	return s.extra.far.pins[id]
+}
+
+// movePin records a friend's newest position.
+func (s *State) movePin(m *actors.Told) {
+	if p := s.pinOf(m.From); p != nil {
+		p.heard = m.Heard
+		if !sameArea(p.position, m.Position) {
+			p.position = m.Position
+		}
+	}
+}
+
+// dropPin removes a friend from the far view.
+func (s *State) dropPin(id presence.UserID, reason presence.Reason) {
+	if p := s.pinOf(id); p != nil {
+		v := s.extra.far
+		v.hide(p, reason)
+		v.stopWaiting(p)
+		delete(v.pins, id)
+	}
+}
+
+// reviewPins updates the pins that m can have changed. A greeting, in either direction,
+// follows a new session or lost messages, so it renews the subscription.
+func (t *turn) reviewPins(v *farView, m actors.Message) {
+	switch m := m.(type) {
+	case *actors.Told:
+		t.reviewPin(v, t.find(m.From), m.Answer)
+	case *actors.Hello:
+		t.reviewPin(v, t.find(m.Told.From), true)
+	case *actors.Subscribed:
+		t.reviewPin(v, t.find(m.From), false)
+	case *actors.Subscribe, *actors.News:
+	default:
+		_, greeted := m.(*actors.Located)
+		renew := greeted || t.now >= v.renewAt
+		if renew {
+			v.renewAt = t.now + subscriptionRenewal
+		}
+		for i := range t.friends {
+			t.reviewPin(v, &t.friends[i], renew)
+		}
+	}
+}
+
+// reviewPin subscribes to f if the user may see f, and updates the pin. f may be nil.
+func (t *turn) reviewPin(v *farView, f *friend, renew bool) {
+	switch {
+	case f == nil, !t.located, !t.ready:
+		return
+	case t.cfg.Mutual && t.modeTo(f) == presence.None:
+		t.dropPin(f.id(), presence.Hidden)
+		return
+	case f.has(hides), !f.has(knows):
+		t.dropPin(f.id(), presence.Left)
+		return
+	}
+	p := v.pins[f.id()]
+	if p == nil {
+		p, renew = &pin{awaited: true}, true
+		v.pins[f.id()] = p
+		v.awaited++
+	}
+	if renew {
+		m := t.newSubscribe()
+		m.Answer = p.position == nil
+		t.out.Send(f.address(), m)
+	}
+	if p.position != nil && p.confirmedUntil != 0 {
+		v.stopWaiting(p)
+		t.placePin(v, f, p)
+	}
+}
+
+func (t *turn) placePin(v *farView, f *friend, p *pin) {
+	expires := min(p.confirmedUntil, presence.StaleAt(p.heard, millis(t.cfg.StaleAfter), p.position.Lasts))
+	switch {
+	case f.has(near):
+		v.hide(p, presence.Away)
+	case t.now >= expires:
+		v.hide(p, presence.Silent)
+	case p.shown.Position == nil && t.to(f) <= float64(t.radius): // about to enter the near view
+	default:
+		v.show(p, t.at)
+		t.wakeBy(expires)
+	}
+}
+
+func (v *farView) show(p *pin, from geo.Point) {
+	if p.shown.Position == p.position && geo.Distance(from, p.shownFrom) <= pinDrift*float64(p.shown.Distance) {
+		return
+	}
+	at := p.position.At
+	item := presence.Near{Position: p.position, Distance: float32(geo.Distance(from, at)), Bearing: float32(geo.Bearing(from, at))}
+	entered := p.shown.Position == nil
+	p.shown, p.shownFrom = item, from
+	item.Entered = entered
+	v.change.Near = append(v.change.Near, item)
+}
+
+func (v *farView) hide(p *pin, reason presence.Reason) {
+	if p.shown.Position != nil {
+		v.change.Gone = append(v.change.Gone, presence.Gone{User: p.shown.Position.User, Reason: reason})
+		p.shown = presence.Near{}
+	}
+}
+
+func (v *farView) stopWaiting(p *pin) {
+	if p.awaited {
+		p.awaited = false
+		v.awaited--
+	}
+}
+
+// appendPins appends the visible pins in order of user id.
+func (s *State) appendPins(list []presence.Near, v *farView) []presence.Near {
+	for i := range s.friends {
+		if p := v.pins[s.friends[i].id()]; p != nil && p.shown.Position != nil {
+			list = append(list, p.shown)
+		}
+	}
+	return list
+}
