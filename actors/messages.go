@@ -18,6 +18,10 @@ import (
 //	Rest           gateway                   user  at most once, repeated by the client
 //	SetRadius      gateway                   user  once
 //	WatchSelf      gateway                   user  once, after Attach
+//	WatchFar       gateway                   user  once, after Attach
+//	ListFriends    gateway                   user  once, answered by Reply
+//	Subscribe      user                      user  repeated, ordered by Version
+//	Subscribed     user                      user  answer to Subscribe
 //	ShareChanged   account service           user  at most once, ordered by Rev
 //	FriendChanged  account service           user  at most once, ordered by Rev
 //	Erased         account service           user  at most once

@@ -35,6 +35,7 @@ presence:
   stale_after: 10m            # a friend disappears after no fix or still for this long
   offline_grace: 30s          # a friend stays this long after the last connection closed
   mutual: true                # you see those with whom you share
+  far: false                  # true: friends are visible at any distance
   max_speed_mps: 100          # a greater leap is held for a while; 0 = believe every fix
   jump_hold: 1s               # for how long, unless the next fix confirms or contradicts it
 

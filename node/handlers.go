@@ -16,7 +16,7 @@ import (
 func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	actorsOf := live{n.host, n.record, n.leave, n.trackers.note}
 	keys, stopKeys := n.openKeys()
-	needs := socket.SocketPorts{Keys: keys, Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
+	needs := socket.SocketPorts{Keys: keys, Far: n.farPort(), Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
 	if n.rooms != nil {
 		needs.Rooms = n.rooms
 	}
@@ -30,7 +30,7 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 		rooms = n.rooms
 	}
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
-		Rooms: rooms, Router: n.routerPort(),
+		Rooms: rooms, Router: n.routerPort(), Far: n.farPort(),
 		Live: actorsOf, Views: n.views(), Accounts: n.accounts, Operator: n.accounts,
 		TrackerIDs: n.store, Keys: keys, SignIns: keys,
 		Histories: histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,

@@ -166,6 +166,7 @@ func (n *Node) openHost(ctx context.Context) (func(context.Context) error, error
 	users := user.Default()
 	users.Radius, users.MaxRadius = float32(n.cfg.Presence.RadiusM), float32(n.cfg.Presence.MaxRadiusM)
 	users.StaleAfter, users.Grace = n.cfg.Presence.StaleAfter, n.cfg.Presence.OfflineGrace
+	users.Far = n.cfg.Presence.Far
 	users.Mutual, users.MaxSpeed = n.cfg.Presence.Mutual, n.cfg.Presence.MaxSpeedMPS
 	users.JumpHold, users.Cached = n.cfg.Presence.JumpHold, n.clustered()
 	users.RoomsShared, users.RoomCheck = n.others != nil, actors.RoomCheck

@@ -19,19 +19,28 @@ const (
 	Room
 	Token
 	Pong
-	Types // how many there are
+	Far
+	typeCount
 )
 
-var typeNames = [Types]string{
+// Types is the number of types up to Pong.
+//
+// Deprecated: a constant cannot grow without breaking callers. Use TypeCount.
+const Types = Pong + 1
+
+// TypeCount returns the number of types, including NoType.
+func TypeCount() Type { return typeCount }
+
+var typeNames = [typeCount]string{
 	Connect: "connect", Fix: "fix", Fixes: "fixes", Still: "still", Radius: "radius", Friend: "friend",
-	Share: "share", Strangers: "strangers", Room: "room", Token: "token", Pong: "pong",
+	Share: "share", Strangers: "strangers", Room: "room", Token: "token", Pong: "pong", Far: "far",
 }
 
 // String is the type as clients write it; "" for NoType.
 func (t Type) String() string { return typeNames[t] }
 
 func parseType(name []byte) Type {
-	for t := Connect; t < Types; t++ {
+	for t := Connect; t < typeCount; t++ {
 		if typeNames[t] == string(name) {
 			return t
 		}
@@ -70,7 +79,7 @@ type Frame struct {
 	Mode    presence.Mode     // share
 	Until   presence.Millis   // share; 0 = no end
 	Then    *presence.Mode    // share; nil = as is usual
-	On      bool              // strangers
+	On      bool              // strangers, far
 	ForS    float64           // strangers; NaN = not given
 	Call    RoomCall          // room; of connect Invite and Name
 	Name    *string           // strangers; nil = not given

@@ -31,6 +31,9 @@ type extra struct {
 	rooms    []inRoom        // at most presence.MaxRooms, as the store sees to
 	resumeAt presence.Millis // when to ask the store for them again; 0 = not needed
 	meeting  *meeting        // nil = the user does not meet strangers
+
+	far         *farView     // nil = no client watches far friends
+	subscribers *subscribers // nil = no friend watches the user
 }
 
 // syncing is one reading of all friendships under way.
@@ -94,7 +97,7 @@ func (s *State) public() presence.PublicID {
 // slim gives the memory of extra back when nothing is in it.
 func (s *State) slim() {
 	x := s.extra
-	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil {
+	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil && x.far == nil && x.subscribers == nil {
 		s.extra = nil
 	}
 }

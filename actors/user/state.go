@@ -101,15 +101,15 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case *actors.Erased:
 		turn.onErased(m)
 	default:
-		if !turn.betweenHomes(m) && !turn.amongStrangers(m) {
+		if !turn.betweenHomes(m) && !turn.amongStrangers(m) && !turn.stepFar(m) {
 			turn.inRooms(m)
 		}
 	}
-	turn.finish()
+	turn.finish(m)
 }
 
 // finish emits what the turn has collected.
-func (t *turn) finish() {
+func (t *turn) finish(m actors.Message) {
 	t.flush()
 	t.tellRooms()
 	if t.selfChanged {
@@ -117,6 +117,9 @@ func (t *turn) finish() {
 	}
 	if t.leadChanged {
 		t.saveLead()
+	}
+	if t.extra != nil {
+		t.finishFar(m)
 	}
 }
 

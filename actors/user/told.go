@@ -37,6 +37,7 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 	switch m.Kind {
 	case actors.AtPosition:
 		t.hearPosition(f, m)
+		t.movePin(m)
 	case actors.NotShared:
 		t.fade(f)
 	case actors.NoPosition:
@@ -97,6 +98,7 @@ func (t *turn) fade(f *friend) {
 
 // forget drops what f told.
 func (t *turn) forget(f *friend, reason presence.Reason) {
+	t.dropPin(f.id(), reason)
 	if f.has(near) {
 		t.leave(f, reason)
 	}

@@ -37,6 +37,9 @@ func Configure(cfg *config.Config, origin config.Origin, dir string) error {
 	if unset("auth.auto_create") {
 		cfg.Auth.AutoCreate = true
 	}
+	if unset("presence.far") {
+		cfg.Presence.Far = true
+	}
 	if unset("strangers.tick") { // nobody waits five minutes to see what it does
 		cfg.Strangers.Tick = 15 * time.Second
 	}

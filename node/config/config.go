@@ -101,6 +101,8 @@ type Presence struct {
 	OfflineGrace time.Duration `koanf:"offline_grace"`
 	// Mutual: a user sees only those friends with whom they themselves share.
 	Mutual bool `koanf:"mutual"`
+	// Far: friends who share are visible at any distance, not only within the radius.
+	Far bool `koanf:"far"`
 	// MaxSpeedMPS in m/s: a fix that would need more is held for JumpHold, in case
 	// the next one says that it was a mistake; 0 = every fix is believed at once.
 	MaxSpeedMPS float64 `koanf:"max_speed_mps"`

@@ -20,6 +20,8 @@ var messageTypes = [256]actors.Message{
 	6:         (*actors.Resync)(nil),
 	helloType: (*actors.Hello)(nil),
 	8:         (*actors.Superseded)(nil),
+	15:        (*actors.Subscribe)(nil),
+	16:        (*actors.Subscribed)(nil),
 
 	// Strangers.
 	20: (*actors.SeeStrangers)(nil),

@@ -86,6 +86,7 @@ type HTTPPorts struct {
 	Webhooks  ports.Webhooks
 	Readiness ports.Readiness
 	Strangers ports.Strangers
+	Far       ports.Far
 	Router    ports.Router     // nil = this is the only node
 	Rooms     ports.RoomKeeper // nil = there are none here
 	Hub       *socket.Hub      // confirms what was reported, and knows what users have used up

@@ -179,7 +179,7 @@ func (c *Conn) closeLocked(code presence.CloseCode, reason string) {
 	c.phase, c.code = closing, code
 	p := c.waiting()
 	p.view.reset()
-	p.news, p.unmet, p.rooms, p.strangers = news{}, nil, roomNews{}, nil
+	p.news, p.unmet, p.rooms, p.strangers, p.far = news{}, nil, roomNews{}, nil, nil
 	p.final = appendClose(p.final[:0], code, reason)
 	c.release()
 	c.wake()

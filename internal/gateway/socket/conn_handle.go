@@ -90,6 +90,8 @@ func (c *Conn) take(f *wire.Frame) {
 		c.takeToken(f)
 	case wire.Room:
 		c.takeRoom(f)
+	case wire.Far:
+		c.takeFar(f)
 	case wire.Strangers:
 		c.takeStrangers(f)
 	case wire.Connect:
@@ -256,7 +258,7 @@ func (c *Conn) welcome(w *presence.Welcome) {
 		Settings: wire.Settings{
 			RadiusM: float64(w.Radius), ExitRadiusM: float64(w.ExitRadius),
 			FixS: hub.cfg.FixInterval.Seconds(), StaleS: hub.cfg.StaleAfter.Seconds(), PingS: hub.cfg.PingEvery.Seconds(),
-			MaxFrameBytes: hub.cfg.MaxFrameBytes, Strangers: c.sockets.ports.Strangers != nil,
+			MaxFrameBytes: hub.cfg.MaxFrameBytes, Strangers: c.sockets.ports.Strangers != nil, Far: c.sockets.ports.Far != nil,
 		},
 	}
 	c.phase = open

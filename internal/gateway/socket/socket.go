@@ -26,6 +26,7 @@ type SocketPorts struct {
 	Rooms     ports.Rooms // nil = there are none here
 	Readiness ports.Readiness
 	Strangers ports.Strangers
+	Far       ports.Far
 	Router    ports.Router // nil = this is the only node
 	Keys      ports.Keys   // nil = only JWTs are accepted
 }
