@@ -2,7 +2,6 @@ package bench
 
 import (
 	"testing"
-	"time"
 )
 
 const (
@@ -23,7 +22,6 @@ func BenchmarkEndToEnd(b *testing.B) {
 	t := newTown(e2eUsers, degree, 4, perVillage)
 	node := serveTown(b, t)
 	load, pid := startLoad(b, node.addr), node.Process.Pid
-	time.Sleep(time.Second) // first views
 	most := load.measure(b, pid, loadPhase{Seconds: 6, InFlight: inFlight})
 	half := load.measure(b, pid, loadPhase{Seconds: 8, Rate: most.FixesPerS / 2})
 

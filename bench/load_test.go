@@ -63,6 +63,7 @@ type loader struct {
 		push, ack *hdrhistogram.Histogram // µs
 	}
 	acked, shown, superseded atomic.Int64
+	unseen                   atomic.Int64 // pairs of a fix and a friend in range who has yet to see it
 	timed                    atomic.Bool
 	refused                  atomic.Pointer[string]
 }
@@ -70,10 +71,11 @@ type loader struct {
 // loadClient is one user with one socket.
 type loadClient struct {
 	*socket
-	l      *loader
-	number int
-	frame  []byte
-	room   chan struct{} // closed loop: one for each fix that may be sent
+	l       *loader
+	number  int
+	viewers int64 // friends in range
+	frame   []byte
+	room    chan struct{} // closed loop: one for each fix that may be sent
 
 	mu    sync.Mutex
 	sent  uint64 // seq of the last fix
@@ -134,7 +136,7 @@ func newLoader(t *town, order loadOrder) (*loader, error) {
 		return nil, err
 	}
 	for i, s := range sockets {
-		c := &loadClient{socket: s, l: l, number: i, room: make(chan struct{}, remembered), seen: map[int64]uint64{}}
+		c := &loadClient{socket: s, l: l, number: i, viewers: int64(len(t.inRange(i))), room: make(chan struct{}, remembered), seen: map[int64]uint64{}}
 		l.clients = append(l.clients, c)
 	}
 	for _, c := range l.clients {
@@ -143,7 +145,15 @@ func newLoader(t *town, order loadOrder) (*loader, error) {
 			return nil, err
 		}
 	}
+	l.settle()
 	return l, nil
+}
+
+// settle waits, for a limited time, until all fixes are acknowledged and seen.
+func (l *loader) settle() {
+	for end := time.Now().Add(15 * time.Second); (l.underWay() > 0 || l.unseen.Load() > 0) && time.Now().Before(end); {
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 func (l *loader) forget() {
@@ -183,10 +193,7 @@ func (l *loader) run(t *town, p loadPhase) loadReport {
 	close(stop)
 	senders.Wait()
 	r.Total = l.sent() - earlier
-	for end := time.Now().Add(5 * time.Second); l.underWay() > 0 && time.Now().Before(end); {
-		time.Sleep(10 * time.Millisecond)
-	}
-	time.Sleep(200 * time.Millisecond)
+	l.settle()
 	l.timed.Store(false)
 	l.report(&r)
 	return r
@@ -208,6 +215,8 @@ func (l *loader) report(r *loadReport) {
 		r.Refused = *text
 	} else if left := l.underWay(); left > 0 {
 		r.Refused = fmt.Sprintf("%d fixes were never acknowledged", left)
+	} else if left := l.unseen.Load(); left > 0 {
+		r.Refused = fmt.Sprintf("%d pushes never arrived", left)
 	}
 }
 
@@ -275,6 +284,7 @@ func (l *loader) refuse(text string) { l.refused.CompareAndSwap(nil, &text) }
 
 // fix sends the next step of the client's walk, which was due at a time.
 func (c *loadClient) fix(t *town, due time.Duration) error {
+	c.l.unseen.Add(c.viewers)
 	c.mu.Lock()
 	c.sent++
 	seq := c.sent
@@ -384,6 +394,7 @@ func (c *loadClient) shown(user, ts int64, now time.Duration) {
 		return
 	}
 	c.seen[user] = seq
+	defer c.l.unseen.Add(-int64(seq - last))
 	if len(due) == 0 {
 		return
 	}
