@@ -29,6 +29,8 @@ type reader struct {
 	message []byte // the fragments so far of a message
 	inside  bool   // a fragmented message
 	first   [1]byte
+
+	onReadable func(fd uintptr) bool // readFrom, bound once
 }
 
 // wait returns when at least one byte is there. While it waits it holds no

@@ -3,9 +3,10 @@
 // Hub is every connection of the node, for those who speak to clients: the
 // actors' host and the history writer. Sockets takes new connections. A Conn is
 // one connection: its reading goroutine (conn.go, conn_read.go, conn_handle.go,
-// conn_report.go) owns it from the upgrade to the end. There is no writing
-// goroutine; one exists only while something waits to be written (writer.go),
-// at most one for each connection. What waits is kept as state, the newest of
+// conn_report.go) owns it from the upgrade to the end. Writes are made by a
+// shared pool (writer_pool.go), by at most one goroutine for each connection; one
+// that has to wait for its client leaves the pool first (writer.go).
+// What waits is kept as state, the newest of
 // each friend (writer_view.go), and not as a backlog. One timing wheel
 // (wheel.go, pulse.go) serves the deadlines of all connections.
 //
@@ -14,7 +15,8 @@
 // closed 4101); the view of one connection, one entry for each friend; batches
 // not yet durable, three numbers a connection, however many they are; what a caller
 // has used up (edge.Allowances), 64 bytes for each caller until all of it can be had again;
-// messages of watched users, 64 of each, at most 8 users (hub_trace.go).
+// messages of watched users, 64 of each, at most 8 users (hub_trace.go); the queues of
+// the writer pool and of acknowledgements, one entry for each connection.
 //
 // Invariants (cited by tests as TestGW1_…):
 //

@@ -27,6 +27,8 @@ type Hub struct {
 	conns   registry[*Conn]
 	waiters registry[*Waiter]
 	pulse   *pulse
+	writers writerPool
+	acks    ackPacer
 	traces  traces
 	users   *edge.Allowances // of users and guests, over WebSockets and HTTP
 	began   time.Time
@@ -60,6 +62,9 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.work.Go(func() { h.pulse.run(h.clock, h.ctx.Done()) })
+	h.acks.woken = make(chan struct{}, 1)
+	h.work.Go(func() { h.acks.run(h.ctx.Done()) })
+	h.writers.start(&h.work)
 	return h, nil
 }
 
@@ -174,6 +179,7 @@ func (h *Hub) Stop() {
 	h.shut.Unlock()
 	h.cancel()
 	h.conns.each((*Conn).kill)
+	h.writers.stop()
 	h.work.Wait()
 }
 

@@ -1,0 +1,75 @@
+package socket
+
+import (
+	"errors"
+	"io"
+	"net"
+	"syscall"
+)
+
+// useDescriptor lets a plain TCP connection read and write on its descriptor. net.Conn
+// can neither wait for input without a buffer nor try a write without waiting.
+func (c *Conn) useDescriptor() {
+	if tcp, ok := c.net.(*net.TCPConn); ok && directIO {
+		if raw, err := tcp.SyscallConn(); err == nil {
+			c.raw, c.in.onReadable = raw, c.in.readFrom
+		}
+	}
+}
+
+// awaitInput is reader.wait with one system call less.
+func (c *Conn) awaitInput() error {
+	r := &c.in
+	if c.raw == nil || r.to > r.from {
+		return r.wait(c.net)
+	}
+	r.putBuf()
+	if err := c.raw.Read(r.onReadable); err != nil || r.to > 0 {
+		return err
+	}
+	return io.EOF
+}
+
+// readFrom keeps a buffer only if there was input. It returns false to wait for some.
+func (r *reader) readFrom(fd uintptr) (done bool) {
+	buf := readBuffers.Get().(*[readBuffer]byte)
+	n, err := tryReceive(fd, buf[:])
+	for errors.Is(err, syscall.EINTR) {
+		n, err = tryReceive(fd, buf[:])
+	}
+	if n > 0 {
+		r.buf, r.to = buf[:], n
+		return true
+	}
+	readBuffers.Put(buf)
+	return !errors.Is(err, syscall.EAGAIN)
+}
+
+// writeBatch writes what the kernel takes at once, and leaves the rest, and all errors,
+// to the blocking path.
+func (c *Conn) writeBatch(f *batch) bool {
+	f.sent = 0
+	if c.raw != nil {
+		if f.onWritable == nil {
+			f.onWritable = f.sendTo
+		}
+		_ = c.raw.Control(f.onWritable)
+		c.written.Add(int64(f.sent))
+		c.sockets.hub.metrics.bytesOut.Add(float64(f.sent))
+	}
+	if f.sent == len(f.buf) {
+		return true
+	}
+	f.mayBlock()
+	return c.write(f.buf[f.sent:])
+}
+
+func (f *batch) sendTo(fd uintptr) {
+	for f.sent < len(f.buf) {
+		n := trySend(fd, f.buf[f.sent:min(len(f.buf), f.sent+writeChunk)])
+		if n <= 0 {
+			return
+		}
+		f.sent += n
+	}
+}
