@@ -14,6 +14,11 @@ import (
 func Decode(b []byte, f *Frame) *Error {
 	*f = Frame{Fixes: f.Fixes[:0], RadiusM: math.NaN(), ForS: math.NaN()}
 	f.Call.Frame = len(b)
+	if plainFix(b, &f.Fix) {
+		f.Type, f.has = Fix, mType
+		return nil
+	}
+	f.Fix = RawFix{}
 	s := scan(b)
 	defer s.done()
 	f.members(s)

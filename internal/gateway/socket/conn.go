@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/gobwas/ws"
@@ -36,16 +37,19 @@ const (
 )
 
 // Conn is one client connection. Its reading goroutine owns it from the upgrade
-// to the end; writing is done by a goroutine that exists only while something
+// to the end; it has a writing goroutine only while something
 // waits to be written. Many of these lie idle at once: keep it small.
 type Conn struct {
 	sockets *Sockets
 	net     net.Conn
+	raw     syscall.RawConn // nil unless net is plain TCP
 	id      presence.ConnID
 	spoke   spoke
 	in      reader
 
 	stopKeyWatch func() // nil unless it uses a browser key; of the reading goroutine
+
+	nextFlush *Conn // guarded by writerPool.mu
 
 	// Of the reading goroutine.
 	flood    edge.Flood
@@ -68,7 +72,8 @@ type Conn struct {
 	mu        sync.Mutex
 	phase     phase
 	code      presence.CloseCode // why it ends; 0 = does not
-	flushing  bool               // a goroutine writes
+	flushing  bool               // a flush is queued or running
+	ackPaced  bool               // the ackPacer has it
 	warned    bool               // of the end of the token
 	said      bool               // our close frame is written
 	told      bool               // the client's close frame has come
@@ -107,7 +112,7 @@ func (c *Conn) run() {
 // step keeps the stack of a waiting connection small: what a message needs is
 // gone by the time the next one is waited for.
 func (c *Conn) step() bool {
-	if err := c.in.wait(c.net); err != nil {
+	if err := c.awaitInput(); err != nil {
 		return false
 	}
 	return c.receive()

@@ -181,6 +181,7 @@ func (s *Sockets) adopt(nc net.Conn, early []byte, forwarded bool) *Conn {
 	now := hub.clock()
 	c := &Conn{sockets: s, net: nc, id: presence.ConnID(hub.connIDs.Add(1)), deadline: now + hub.cfg.ConnectWithin, since: uint32(now / time.Second)}
 	c.spoke.conn, c.forwarded = c, forwarded
+	c.useDescriptor()
 	c.in.give(early)
 	c.heard.Store(int64(now))
 	hub.conns.put(c.id, c)

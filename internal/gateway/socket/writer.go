@@ -110,14 +110,19 @@ func (c *Conn) drop() {
 	pendings.Put(p)
 }
 
-// wake starts the writing goroutine if there is none. The caller holds c.mu.
+// wake schedules a flush if there is none. The caller holds c.mu.
 func (c *Conn) wake() {
 	if c.flushing || c.phase == dead {
 		return
 	}
 	c.flushing = true
-	c.sockets.hub.work.Add(1) // not 0 before: the reading goroutine is counted too
-	go c.flush()
+	hub := c.sockets.hub
+	hub.work.Add(1)                           // not 0 before: the reading goroutine is counted too
+	if c.raw == nil || hub.cfg.Coalesce > 0 { // the flush would leave the pool at once
+		go c.flush()
+		return
+	}
+	hub.writers.add(c)
 }
 
 // post queues a frame that the client did not ask for. The caller holds c.mu.
@@ -238,7 +243,7 @@ func (c *Conn) acknowledge(seq uint64) {
 	}
 	p := c.waiting()
 	p.ack, p.acks = seq, true
-	c.wake()
+	c.sockets.hub.acks.add(c)
 }
 
 // batch is what a flush has taken to write.
@@ -248,12 +253,24 @@ type batch struct {
 	gone  []presence.Gone
 	fresh []presence.Micros // when what nobody was told before had arrived
 	final bool
+
+	pool       *writerPool      // nil unless its goroutine counts as running there
+	sent       int              // bytes of buf
+	onWritable func(fd uintptr) // sendTo, bound once
 }
 
 var batches = sync.Pool{New: func() any { return new(batch) }}
 
-// flush writes until nothing waits. A panic ends only this connection.
+// flush is flushWith outside the pool.
 func (c *Conn) flush() {
+	f := batches.Get().(*batch)
+	c.flushWith(f)
+	batches.Put(f)
+}
+
+// flushWith writes until nothing waits. A panic ends only this connection.
+func (c *Conn) flushWith(f *batch) {
+	defer f.empty()
 	hub := c.sockets.hub
 	defer hub.work.Done()
 	hub.metrics.flushing.Inc()
@@ -267,12 +284,12 @@ func (c *Conn) flush() {
 	if wait := hub.cfg.Coalesce; wait > 0 {
 		c.gather(wait)
 	}
-	f := batches.Get().(*batch)
-	for c.gatherBatch(f) && c.write(f.buf) {
+	for n := 1; c.gatherBatch(f) && c.writeBatch(f); n++ {
+		if n == pooledBatches || f.final {
+			f.mayBlock()
+		}
 		c.wrote(f)
 	}
-	f.empty()
-	batches.Put(f)
 }
 
 // stopFlush ends a flush that panicked, and closes the connection. What waited is
@@ -303,9 +320,7 @@ func (f *batch) empty() {
 	if cap(f.buf) > 128<<10 {
 		f.buf = nil
 	}
-	clear(f.near[:cap(f.near)])
-	clear(f.gone[:cap(f.gone)])
-	*f = batch{buf: f.buf[:0], near: f.near[:0], gone: f.gone[:0], fresh: f.fresh[:0]}
+	f.final = false
 }
 
 // gatherBatch fills f with about FlushBytes of what waits. False if nothing did:
@@ -322,6 +337,7 @@ func (c *Conn) gatherBatch(f *batch) bool {
 func (c *Conn) takePage(f *batch) (more bool) {
 	p := c.takeWaiting(f)
 	if len(p.unmet) > 0 {
+		f.mayBlock()
 		c.introduce(f, p.unmet)
 	}
 	if p.viewed {
@@ -421,6 +437,8 @@ func (f *batch) friends(version uint64, full bool) {
 	var at int
 	f.buf, at = beginText(f.buf)
 	f.buf = endText(wire.AppendFriends(f.buf, version, full, f.near, f.gone), at)
+	clear(f.near)
+	clear(f.gone)
 }
 
 // wrote does what follows a successful write.
