@@ -60,6 +60,7 @@ func TestOperations_HasEveryMetric(t *testing.T) {
 	for _, with := range []*Cluster{nil, {Secret: []byte(nodetest.Secret)}} {
 		cfg := nodetest.Config(t)
 		cfg.Redis.URL = "redis://" + miniredis.RunT(t).Addr()
+		cfg.Feed.Ring = []string{cfg.Redis.URL}
 		opt := quiet()
 		opt.Cluster = with
 		n, err := Open(t.Context(), cfg, opt)

@@ -22,6 +22,7 @@ type Strangers struct {
 	Rotate    Millis     // how long somebody has the same StrangerID
 	MinPeople int        // of a cell with fewer people nobody is shown
 	Most      int        // how many people one viewer is shown
+	Feed      bool       // cells publish their people to the location feed
 
 	key cipher.Block
 }
@@ -37,10 +38,13 @@ func NewStrangers(radius float64, tick, rotate time.Duration, minPeople, most in
 		return nil, fmt.Errorf("the key of the ids of strangers: %w", err)
 	}
 	return &Strangers{
-		Cells: geo.NewCells(radius + apartStep), Radius: radius, Tick: Millis(tick.Milliseconds()), Rotate: Millis(rotate.Milliseconds()),
+		Cells: StrangerCells(radius), Radius: radius, Tick: Millis(tick.Milliseconds()), Rotate: Millis(rotate.Milliseconds()),
 		MinPeople: minPeople, Most: most, key: block,
 	}, nil
 }
+
+// StrangerCells returns the geohash cells in which strangers meet, for a radius in metres.
+func StrangerCells(radius float64) *geo.Cells { return geo.NewCells(radius + apartStep) }
 
 // AreaTick is how often the told cell of a user may change who meets strangers.
 func (s *Strangers) AreaTick() Millis { return min(AreaTick, s.Tick) }
@@ -153,6 +157,10 @@ func (s *Strangers) ID(viewer, other UserID, tick int64) StrangerID {
 	h := s.hash(viewer, other, tick)
 	return StrangerID(h[:len(StrangerID{})])
 }
+
+// FeedID is the id of user on the location feed at a tick. The feed counts as a viewer of
+// its own, so the id matches none that a client sees.
+func (s *Strangers) FeedID(user UserID, tick int64) StrangerID { return s.ID(MaxUserID, user, tick) }
 
 // Place orders people at a tick, in a way that says nothing about them. Each viewer
 // sees those whose places follow the own one, so that of a crowd everybody is seen by

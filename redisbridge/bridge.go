@@ -71,7 +71,7 @@ func Open(ctx context.Context, o Options) (*Bridge, error) {
 	if o.now == nil {
 		o.now = time.Now
 	}
-	redis.SetLogger(quiet{}) // there is one for the whole process, and it writes to stderr
+	SilenceClient()
 	b := &Bridge{options: o, keys: newKeys(o.Stage), scripts: loadScripts(o.edit)}
 	b.client = newClient(t, b.keys.instances(), o.Liveness.Deadline(), o.hook)
 	err = b.client.detect(ctx)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/rendezvous"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -125,7 +126,7 @@ type Cache struct {
 	keys    keys
 	events  CacheEvents
 	node    atomic.Pointer[presence.Instance]
-	places  shardPlaces
+	places  rendezvous.Table
 	shards  []*cacheShard
 	ttl     string // seconds
 
@@ -154,7 +155,7 @@ func OpenCache(o CacheOptions, events CacheEvents) (*Cache, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	redis.SetLogger(quiet{}) // as in Open
+	SilenceClient()
 	c := &Cache{
 		options: o, keys: newKeys(o.Stage + o.scratch), events: events, ttl: strconv.Itoa(int((o.TTL + time.Second - 1) / time.Second)),
 		closing: make(chan struct{}), closed: make(chan struct{}),
@@ -166,7 +167,7 @@ func OpenCache(o CacheOptions, events CacheEvents) (*Cache, error) {
 		names[i] = t.name
 		c.shards = append(c.shards, newCacheShard(c, t))
 	}
-	c.places = newShardPlaces(names)
+	c.places = rendezvous.New(names)
 	var first sync.WaitGroup
 	for _, s := range c.shards {
 		first.Go(s.look)
@@ -208,11 +209,13 @@ func (c *Cache) stands(e *presence.Entry) string {
 	return strconv.Itoa(int((lasts + time.Second - 1) / time.Second))
 }
 
-func (c *Cache) shard(id presence.PublicID) *cacheShard { return c.shards[c.places.of(hashUser(id))] }
+func (c *Cache) shard(id presence.PublicID) *cacheShard {
+	return c.shards[c.places.Owner(rendezvous.Hash(id))]
+}
 
 func (c *Cache) lane(id presence.PublicID) *cacheLane {
-	h := hashUser(id)
-	s := c.shards[c.places.of(h)]
+	h := rendezvous.Hash(id)
+	s := c.shards[c.places.Owner(h)]
 	return s.lanes[h%uint64(len(s.lanes))]
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/rendezvous"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -86,7 +87,7 @@ func (c *Cache) read(ctx context.Context, names []presence.PublicID) ([]Found, e
 	}
 	shares := make([][]int, len(c.shards))
 	for i, name := range names {
-		at := c.places.of(hashUser(name))
+		at := c.places.Owner(rendezvous.Hash(name))
 		if shares[at] == nil {
 			shares[at] = make([]int, 0, len(names)/len(c.shards)+8)
 		}

@@ -35,7 +35,7 @@ import (
 //	{live}:observed:<name#epoch>         string, as published  what its gossip shows
 //	{live}:left                          stream, MAXLEN ~      departures that the reaper wrote
 //
-// There are no channels: what must reach everybody goes over links.
+// Only the location feed has channels; see FeedChannels. Nodes talk to each other over links.
 type keys struct {
 	prefix string // "kith:<stage>:"
 	live   string // prefix and tag
@@ -44,6 +44,19 @@ type keys struct {
 func newKeys(stage string) keys {
 	prefix := "kith:" + stage + ":"
 	return keys{prefix: prefix, live: prefix + "{live}:"}
+}
+
+// FeedChannels names the pub/sub channels of a stage's location feed.
+type FeedChannels struct {
+	User  string // prefix of a user's channel; the public id follows
+	Cell  string // prefix of a cell's channel; the geohash follows
+	Check string // gets an empty message when a server's permissions are checked
+}
+
+// NewFeedChannels returns the channel names of a stage.
+func NewFeedChannels(stage string) FeedChannels {
+	prefix := newKeys(stage).prefix
+	return FeedChannels{User: prefix + "loc:", Cell: prefix + "cell:", Check: prefix + "check"}
 }
 
 func (k keys) user(id presence.PublicID) string { return k.prefix + userPrefix + string(id) }

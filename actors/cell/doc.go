@@ -25,4 +25,5 @@
 //	C6  A list holds nobody from an earlier tick. A cell that does not answer is left out.
 //	C7  After LinksBroke, users of those nodes are shown at the next tick only if they
 //	    have announced themselves again.
+//	C8  With Feed, each tick publishes the Crowds of at least MinPeople once, by stranger id.
 package cell

@@ -47,7 +47,7 @@ func New(rules *presence.Strangers, id geo.Cell, now time.Time) *State {
 
 // Step handles one message.
 func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
-	at := presence.Millis(now.UnixMilli())
+	at, before := presence.Millis(now.UnixMilli()), s.tick
 	if tick := s.rules.TickAt(at); tick > s.tick {
 		s.turn(tick)
 	}
@@ -63,6 +63,9 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case *actors.Tick:
 	default:
 		out.Count(actors.Unhandled, 1)
+	}
+	if s.rules.Feed && s.tick != before {
+		s.publish(out)
 	}
 	if len(s.people) == 0 {
 		out.Stop()

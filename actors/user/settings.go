@@ -36,7 +36,7 @@ func (t *turn) shareWithAll(mode presence.Mode) {
 	for i := range t.friends {
 		before[i] = t.modeTo(&t.friends[i])
 	}
-	t.all = mode
+	t.setAll(mode)
 	for i := range t.friends {
 		t.shared(&t.friends[i], before[i])
 	}

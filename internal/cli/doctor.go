@@ -20,8 +20,9 @@ type doctorCommand struct{ settings }
 func (doctorCommand) Help() string {
 	return `It checks what a node needs: the configuration, the limit of open files, the data
 directory, the database, each Redis (version, role, eviction, persistence, memory, clock,
-latency), and whether the running nodes of a cluster would admit this one. It writes only
-scratch keys in Redis, and deletes them. It exits 1 on a fault, but not on a warning.
+latency), the servers of the location feed, and whether the running nodes of a cluster would
+admit this one. It writes only scratch keys in Redis, and deletes them. It exits 1 on a
+fault, but not on a warning.
 
 Examples:
 
@@ -68,6 +69,7 @@ func (cmd *doctorCommand) Run(c *console) error {
 			return serverFindings("redis.cache_urls", entries, servers(), "the location cache is at redis.url")
 		}},
 		{"cluster", func() []node.Finding { _, found := stored(); return found }},
+		{"feed", func() []node.Finding { return feedFindings(ctx, &cfg) }},
 	} {
 		for _, f := range part.look() {
 			if f.Level >= node.Faulty {

@@ -1,4 +1,4 @@
-package redisbridge
+package rendezvous
 
 import (
 	"fmt"
@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/kith-nearby/kith/presence"
 )
 
 const placedUsers = 100_000
@@ -28,15 +26,15 @@ func namings(n int) map[string][]string {
 func hashed(format string) []uint64 {
 	hashes := make([]uint64, placedUsers)
 	for i := range hashes {
-		hashes[i] = hashUser(presence.PublicID(fmt.Sprintf(format, i)))
+		hashes[i] = Hash(fmt.Sprintf(format, i))
 	}
 	return hashes
 }
 
-func placed(p shardPlaces, hashes []uint64) []int {
+func placed(p Table, hashes []uint64) []int {
 	at := make([]int, len(hashes))
 	for i, h := range hashes {
-		at[i] = p.of(h)
+		at[i] = p.Owner(h)
 	}
 	return at
 }
@@ -48,7 +46,7 @@ func TestShards_are_balanced(t *testing.T) {
 			for kind, names := range namings(n) {
 				t.Run(fmt.Sprintf("%d %s %s", n, kind, format), func(t *testing.T) {
 					count := make([]int, n)
-					for _, at := range placed(newShardPlaces(names), users) {
+					for _, at := range placed(New(names), users) {
 						count[at]++
 					}
 					for _, c := range count {
@@ -65,11 +63,11 @@ func TestShards_move_only_what_one_had_or_gets(t *testing.T) {
 	for _, n := range []int{2, 3, 8} {
 		for kind, names := range namings(n) {
 			t.Run(fmt.Sprint(n, kind), func(t *testing.T) {
-				before := placed(newShardPlaces(names), users)
+				before := placed(New(names), users)
 				for gone := range n {
 					fewer := slices.Delete(slices.Clone(names), gone, gone+1)
 					moved := 0
-					for i, at := range placed(newShardPlaces(fewer), users) {
+					for i, at := range placed(New(fewer), users) {
 						if before[i] == gone {
 							moved++
 							continue
@@ -89,30 +87,30 @@ func TestShards_agree_whatever_the_order(t *testing.T) {
 	for _, names := range namings(5) {
 		other := slices.Clone(names)
 		slices.Reverse(other)
-		p, q := newShardPlaces(names), newShardPlaces(other)
+		p, q := New(names), New(other)
 		for i := range 10_000 {
-			h := hashUser(presence.PublicID(fmt.Sprint(i)))
-			require.Equal(t, names[p.of(h)], other[q.of(h)])
+			h := Hash(fmt.Sprint(i))
+			require.Equal(t, names[p.Owner(h)], other[q.Owner(h)])
 		}
 	}
 }
 
 // Nodes of different versions must agree: what a stage has placed stays there.
 func TestShards_stay_as_they_are(t *testing.T) {
-	p := newShardPlaces([]string{"a:6379/0", "b:6379/0", "c:6379/0"})
+	p := New([]string{"a:6379/0", "b:6379/0", "c:6379/0"})
 	var at []int
-	for _, id := range []presence.PublicID{"ann", "bo", "cy", "dee", "eve", "flo", "gus", "hal"} {
-		at = append(at, p.of(hashUser(id)))
+	for _, id := range []string{"ann", "bo", "cy", "dee", "eve", "flo", "gus", "hal"} {
+		at = append(at, p.Owner(Hash(id)))
 	}
 	require.Equal(t, []int{2, 2, 1, 0, 2, 2, 2, 1}, at)
 }
 
 func TestLanes_get_the_same_share(t *testing.T) {
-	p := newShardPlaces([]string{"a:6379/0", "b:6379/0"})
+	p := New([]string{"a:6379/0", "b:6379/0"})
 	var count [2][2]int
 	for i := range placedUsers {
-		h := hashUser(presence.PublicID(fmt.Sprint(i)))
-		count[p.of(h)][h%2]++
+		h := Hash(fmt.Sprint(i))
+		count[p.Owner(h)][h%2]++
 	}
 	for _, shard := range count {
 		for _, n := range shard {

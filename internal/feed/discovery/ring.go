@@ -1,0 +1,160 @@
+package discovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/kith-nearby/kith/internal/feed/ring"
+)
+
+const (
+	// rereadInterval bounds how long a silently broken watch can hide a change.
+	rereadInterval = 5 * time.Second
+	retryInterval  = 250 * time.Millisecond
+	// maxVersions is how many versions of the key Load searches for a valid ring.
+	maxVersions = 16
+)
+
+var (
+	// ErrNoRing means that the ring's key does not exist.
+	ErrNoRing = errors.New("etcd has no ring")
+	// ErrConflict means that the ring was written after it had been read.
+	ErrConflict = errors.New("another command or a takeover changed the ring; check kith feed ring status and try again")
+)
+
+// Stored is the state of the ring's key.
+type Stored struct {
+	Ring     ring.Ring // the newest valid version; without slots if there is none
+	Revision int64     // of the key's last write; 0 = it does not exist
+	Problem  error     // why the key's current value is unusable; nil = it is Ring
+
+	readAt int64 // etcd's revision at the time of reading
+}
+
+func (e *Etcd) ringKey() string { return "/kith/" + e.stage + "/config/pub_sub_ring" }
+
+// Load reads the ring. Behind an invalid value it looks for an earlier version, so that a
+// process that starts now agrees with those that refused the value.
+func (e *Etcd) Load(ctx context.Context) (s Stored, err error) {
+	err = e.do(ctx, func(ctx context.Context, client *clientv3.Client) error {
+		reply, err := client.Get(ctx, e.ringKey())
+		if err != nil {
+			return err
+		}
+		if s.readAt = reply.Header.Revision; len(reply.Kvs) == 0 {
+			s.Problem = fmt.Errorf("%w for stage %s; create one with kith feed ring add redis://HOST", ErrNoRing, e.stage)
+			return nil
+		}
+		s.Revision = reply.Kvs[0].ModRevision
+		if s.Ring, err = ring.Decode(reply.Kvs[0].Value); err == nil {
+			return nil
+		}
+		s.Problem = fmt.Errorf("the value of %s is invalid and is ignored: %w", e.ringKey(), err)
+		s.Ring, err = e.validBefore(ctx, client, s.Revision)
+		return err
+	})
+	return s, err
+}
+
+func (e *Etcd) validBefore(ctx context.Context, client *clientv3.Client, revision int64) (ring.Ring, error) {
+	for range maxVersions {
+		reply, err := client.Get(ctx, e.ringKey(), clientv3.WithRev(revision-1))
+		if errors.Is(err, rpctypes.ErrCompacted) {
+			break
+		}
+		if err != nil || len(reply.Kvs) == 0 {
+			return ring.Ring{}, err
+		}
+		if r, err := ring.Decode(reply.Kvs[0].Value); err == nil {
+			return r, nil
+		}
+		revision = reply.Kvs[0].ModRevision
+	}
+	return ring.Ring{}, nil
+}
+
+// Swap stores a valid ring if the key is still at revision, and returns the new revision.
+// Otherwise it returns ErrConflict.
+func (e *Etcd) Swap(ctx context.Context, revision int64, r ring.Ring) (int64, error) {
+	if err := r.Validate(); err != nil {
+		return 0, err
+	}
+	var reply *clientv3.TxnResponse
+	err := e.do(ctx, func(ctx context.Context, client *clientv3.Client) (err error) {
+		reply, err = client.Txn(ctx).
+			If(clientv3.Compare(clientv3.ModRevision(e.ringKey()), "=", revision)).
+			Then(clientv3.OpPut(e.ringKey(), string(r.Encode()))).Commit()
+		return err
+	})
+	switch {
+	case err != nil:
+		return 0, err
+	case !reply.Succeeded:
+		return 0, ErrConflict
+	}
+	return reply.Header.Revision, nil
+}
+
+// Move announces a ring, gives subscribers the time over to subscribe to its servers, and
+// then stores it. If ctx ends meanwhile, Move withdraws the announcement.
+func (e *Etcd) Move(ctx context.Context, from Stored, to ring.Ring, over time.Duration) (int64, error) {
+	if over == 0 {
+		return e.Swap(ctx, from.Revision, to)
+	}
+	announced := from.Ring
+	announced.Next, announced.MoveMS = to.Slots, over.Milliseconds()
+	// Cancelling a write would leave its outcome unknown.
+	writing := context.WithoutCancel(ctx)
+	revision, err := e.Swap(writing, from.Revision, announced)
+	if err != nil {
+		return 0, err
+	}
+	select {
+	case <-time.After(over):
+		return e.Swap(writing, revision, to)
+	case <-ctx.Done():
+		_, err = e.Swap(writing, revision, from.Ring.Settled())
+		return 0, errors.Join(errors.New("interrupted; no channel was moved"), err)
+	}
+}
+
+// Watch calls update with the state of the key: at once, after each change, and every few
+// seconds, until ctx ends. While etcd is unreachable, only Problem is set.
+func (e *Etcd) Watch(ctx context.Context, update func(Stored)) {
+	for {
+		s, err := e.Load(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			s = Stored{Problem: err}
+		}
+		update(s)
+		if err != nil || !e.awaitChange(ctx, s.readAt) {
+			select {
+			case <-time.After(retryInterval):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+// awaitChange waits for a write after a revision, at most for rereadInterval. It returns
+// false if the watch failed. Events serve only as a signal to read again, which also covers
+// compaction, expired logins and an etcd that was restored from a backup.
+func (e *Etcd) awaitChange(ctx context.Context, after int64) bool {
+	client, err := e.connect()
+	if err != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), rereadInterval)
+	defer cancel()
+	reply := <-client.Watch(ctx, e.ringKey(), clientv3.WithRev(after+1))
+	return len(reply.Events) > 0 || ctx.Err() != nil
+}
