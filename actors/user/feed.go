@@ -2,7 +2,7 @@ package user
 
 import "github.com/kith-nearby/kith/presence"
 
-// feedMode is how precisely the location feed may show the user now (U19).
+// feedMode is how precisely the location feed may show the user now (U20).
 func (t *turn) feedMode() presence.Mode {
 	if !t.cfg.Feed || !t.ready || t.id.Guest() {
 		return presence.None

@@ -79,7 +79,7 @@ func onlineFeedUser(t *testing.T) *feedUser {
 	return u
 }
 
-func TestU19_FirstFixWaitsForTheSettings(t *testing.T) {
+func TestU20_FirstFixWaitsForTheSettings(t *testing.T) {
 	for mode, want := range map[presence.Mode]string{
 		presence.Exact: "ann exact 20;", presence.Area: "withdraw;ann area 0;", presence.None: "withdraw;",
 	} {
@@ -92,7 +92,7 @@ func TestU19_FirstFixWaitsForTheSettings(t *testing.T) {
 	require.Equal(t, "withdraw;", u.fix(10)+u.share(presence.Share{Mode: presence.None})+u.load(presence.Exact, 0), "hiding overtakes the load")
 }
 
-func TestU19_Hiding(t *testing.T) {
+func TestU20_Hiding(t *testing.T) {
 	u := onlineFeedUser(t)
 	require.Equal(t, "withdraw;", u.share(presence.Share{Mode: presence.None}))
 	require.Empty(t, u.fix(20)+u.tick(5*time.Minute)+u.share(presence.Share{}), "a hidden fix is not published later")
@@ -101,14 +101,14 @@ func TestU19_Hiding(t *testing.T) {
 	require.Equal(t, "withdraw;", onlineFeedUser(t).step(&actors.Erased{}))
 }
 
-func TestU19_TimedShareEndsBeforeItsTick(t *testing.T) {
+func TestU20_TimedShareEndsBeforeItsTick(t *testing.T) {
 	u := onlineFeedUser(t)
 	require.Equal(t, "ann exact 20;", u.share(presence.Share{Until: u.in(15 * time.Second), Then: presence.None})+u.fix(20))
 	require.Empty(t, u.fix(30))
 	require.Equal(t, "withdraw;", u.tick(0))
 }
 
-func TestU19_AreaFollowsTicks(t *testing.T) {
+func TestU20_AreaFollowsTicks(t *testing.T) {
 	u := onlineFeedUser(t)
 	require.Equal(t, "withdraw;ann area 0;", u.share(presence.Share{Mode: presence.Area}))
 	require.Empty(t, u.fix(400)+u.fix(900)+u.fix(1100), "the time of the crossing is not revealed")
@@ -116,7 +116,7 @@ func TestU19_AreaFollowsTicks(t *testing.T) {
 	require.Equal(t, "withdraw;", u.fix(1200)+u.share(presence.Share{Mode: presence.None})+u.tick(5*time.Minute))
 }
 
-func TestU19_OnlyLiveFixesOfUsers(t *testing.T) {
+func TestU20_OnlyLiveFixesOfUsers(t *testing.T) {
 	u := onlineFeedUser(t)
 	older, newer, coarse := u.report(20), u.report(30), u.report(40)
 	coarse.Batch.Fixes[0].Accuracy = 2 * presence.CoarseAccuracy
