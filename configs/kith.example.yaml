@@ -54,6 +54,10 @@ webhooks: []                  # services that are told who comes near whom; see 
   #   events: [friend.near, friend.gone]
   #   private: false          # true = an address of a private network, and http
 
+feed:                         # live positions for other services; see docs/feed.md
+  ring: []                    # fixed Redis servers: [redis://feed1:6379#s1, redis://feed2:6379#s2]
+  etcd: []                    # or the etcd that holds a changeable ring: [http://etcd1:2379]
+
 store:
   url: "sqlite:kith.db"       # a relative file is inside node.data; or postgres://USER:PASSWORD@HOST/DATABASE
   retention: 0                # how long fixes are kept; 0 = for ever

@@ -18,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/feed/publisher"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
@@ -59,8 +60,9 @@ type Node struct {
 	users     atomic.Pointer[host.Host] // the same host; nil until it runs, since the cache may call earlier
 	accounts  *account.Accounts
 	trackers  *trackers
-	rooms     *account.Rooms      // nil = there are none
-	strangers *presence.Strangers // nil = this node does not serve them
+	rooms     *account.Rooms       // nil = there are none
+	strangers *presence.Strangers  // nil = this node does not serve them
+	feed      *publisher.Publisher // nil = the feed is off
 	stats     *admin.Stats
 	auth      *edge.Auth
 	ready     *readiness

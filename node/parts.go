@@ -39,6 +39,7 @@ func (n *Node) parts(opt Options) []part {
 		func(ctx context.Context) (func(context.Context) error, error) { return n.openOthers(ctx, opt) },
 		func(ctx context.Context) (func(context.Context) error, error) { return n.openRedis(ctx, opt) },
 		n.bounded("the location cache", n.openCache),
+		n.bounded("the location feed", n.openFeed),
 		n.openWriter,
 		n.bounded("the leading devices", n.openLeads),
 		n.bounded("the actors", n.openHost),
@@ -191,6 +192,7 @@ func (n *Node) openHost(ctx context.Context) (func(context.Context) error, error
 	users.Published = n.common.webhooks.Any()
 	services := new(host.Services)
 	host.HandleCast(services, n.leads.save)
+	n.connectFeed(services, &users)
 	host.HandleCall(services, n.resumeStays)
 	ports := host.Ports{Clients: n.hub, Services: services, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel{n}}
 	if n.others != nil {

@@ -188,6 +188,7 @@ func (t *turn) showCell(cell geo.Point) {
 	t.strayed()
 	t.made = [8]*actors.Told{}
 	t.appear()
+	t.feedArea()
 }
 
 // tellArea tells all `area` friends what is owed to them.

@@ -28,6 +28,8 @@ type Config struct {
 
 	// Published: each transition of a view is published to other services.
 	Published bool
+	// Feed: positions are published to the location feed.
+	Feed bool
 	// Strangers are the rules by which users meet strangers; nil = they do not.
 	Strangers *presence.Strangers
 

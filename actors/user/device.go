@@ -240,6 +240,7 @@ func (t *turn) onErased(m *actors.Erased) {
 
 // vanish signs the user off and their clients too.
 func (t *turn) vanish() {
+	t.withdrawFeed()
 	for _, conn := range t.Connections() {
 		t.out.Close(conn, presence.Unauthorized)
 	}

@@ -68,6 +68,9 @@
 //	U19 With Far: a connection that watches has a pin for each friend who shares and
 //	    whom only distance keeps out of the view. Quiet zones (U5) are suspended
 //	    towards a user who watches, and towards nobody else.
+//	U20 Always, with Feed: the feed gets no more than the share with everyone allows, and
+//	    nothing before the store has said what that is. A narrower share or an erasure
+//	    withdraws what is queued. Guests are not published.
 //
 // With Cached, where every user is stands in the location cache as exactly as it
 // was reported, whatever it shares: it is where a node finds a user, and nobody

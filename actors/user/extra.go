@@ -19,6 +19,8 @@ type extra struct {
 	partials uint8 // of readings of the location cache, in a row
 	unread   bool  // all friendships must be read at retryAt
 	held     *held
+	// firstFeed is the newest live fix while the settings are being loaded.
+	firstFeed *presence.FeedPosition
 	// beforeJump is the last confirmed position while the current one is not; else zero.
 	beforeJump  geo.Point
 	radiusUntil presence.Millis // when the radius of a closed connection ends; 0 = never

@@ -50,7 +50,7 @@ func (t *turn) onReport(m *actors.Report) {
 			t.quitAfter(t.trackerQuit(m.Heard))
 			return
 		}
-		t.now = m.Heard // all is as if the node had gone on
+		t.now, t.replaying = m.Heard, true // all is as if the node had gone on
 	}
 	t.out.Count(actors.FixLate, int(m.Late))
 	t.out.Count(actors.FixFuture, int(m.Future))
@@ -145,6 +145,9 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	t.dropHeld()
 	confirmed := t.noteJump()
 	t.moveTo(fix.At)
+	if t.cfg.Feed {
+		t.feedFix(fix, born != 0 && !t.replaying)
+	}
 	if confirmed {
 		t.releaseEvents()
 	}

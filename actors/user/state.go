@@ -135,6 +135,7 @@ type turn struct {
 
 	selfChanged bool // the own position, or how long it holds
 	leadChanged bool // the record of the leading device
+	replaying   bool // the report is restored from history
 
 	from     *friend // whose distance is…
 	distance float64 // …this, in metres; nil = nobody's

@@ -52,7 +52,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	if m.AllRev >= t.allRev {
 		t.allRev = m.AllRev
 		t.setEnd(0, m.All)
-		t.all = m.All.At(t.now)
+		t.setAll(m.All.At(t.now))
 	}
 	t.mindArea(m)
 	t.resumeMeeting(m, x.syncing.met)
@@ -84,6 +84,7 @@ func (t *turn) onLocated(m *actors.Located) {
 	t.dismiss(sync, online, m.Partial)
 	t.lookFurther(m.Partial)
 	t.ready = true
+	t.feedFirst()
 	if t.settling {
 		x.awaited = x.awaited[:0]
 	}

@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/spread",
+	"node/config", "internal/spread", "feed", "internal/feed/...",
 }
 
 // betweenNodes is what the tests of actors/user may import whatever Arrows says: their
@@ -79,7 +79,7 @@ var Folders = []Folder{
 	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "registry", "geo", "internal/rendezvous"}, Test: []string{"registry/registrytest"},
 	},
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
@@ -115,6 +115,20 @@ var Folders = []Folder{
 		Path: "webhook", Job: "tells other services who comes near whom",
 		May: []string{"store", "presence", "wire"}, Test: []string{"store/sqlite"},
 	},
+	{
+		Path: "feed", Job: "the public subscriber of the location feed",
+		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "redisbridge", "presence", "geo"},
+	},
+	{Path: "internal/feed/ring", Job: "the feed's slots, servers and standbys", May: []string{"internal/rendezvous", "redisbridge"}},
+	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring"}},
+	{
+		Path: "internal/feed/publisher", Job: "a node's end of the feed",
+		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "redisbridge", "presence", "wire"},
+		Test: []string{"feed"},
+	},
+	{Path: "internal/feed/latest", Job: "a bounded queue that keeps the newest value of each key"},
+	{Path: "internal/feed/feedtest", Job: "a ring of real servers; for tests", May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/servers"}},
+	{Path: "internal/rendezvous", Job: "the hash that assigns keys to cache and feed servers"},
 	{Path: "web", Job: "the map page and the operator's page, embedded"},
 	{Path: "sdk/js", Job: "the JavaScript client; its tests run from Go"},
 	{Path: "docs", Job: "the manual; embeds the protocol document that a node serves"},
@@ -122,7 +136,7 @@ var Folders = []Folder{
 	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
-		May: []string{"registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/timetext"},
+		May: []string{"registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/timetext", "internal/feed/ring", "internal/feed/discovery"},
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
@@ -222,7 +236,7 @@ type ModuleRule struct {
 }
 
 // forTests may be imported by all tests.
-var forTests = []string{"internal/binary", "internal/leak", "internal/pgtest", "internal/port", "internal/servers"}
+var forTests = []string{"internal/feed/feedtest", "internal/binary", "internal/leak", "internal/pgtest", "internal/port", "internal/servers"}
 
 // kits are packages that exist for tests.
 var kits = append([]string{"actors/actorstest", "actors/actorstest/stage", "cluster/clustertest", "registry/registrytest", "store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
@@ -238,7 +252,8 @@ var Modules = []ModuleRule{
 	{"github.com/redis/go-redis", []string{"redisbridge"}, false, "keys, scripts and error rules for Redis stand in one place"},
 	{"github.com/alicebob/miniredis", []string{"internal/demo"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
 	{"github.com/hashicorp/memberlist", []string{"cluster"}, false, "gossip has traps that one package knows"},
-	{"google.golang.org/grpc", []string{"cluster"}, false, "the link is an interface; what carries it may change"},
+	{"google.golang.org/grpc", []string{"cluster", "internal/feed/discovery"}, false, "the link is an interface; what carries it may change (the etcd client takes gRPC options)"},
+	{"go.etcd.io/etcd", []string{"internal/feed/discovery"}, true, "keys, timeouts and retries for etcd are in one place"},
 	{"github.com/mmcloughlin/geohash", []string{"geo"}, false, "it is wrong at the poles and at ±180°; geo clamps and validates first"},
 	{"github.com/gobwas", []string{"internal/gateway/socket"}, false, "the server's WebSocket has one home"},
 	{

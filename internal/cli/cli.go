@@ -51,6 +51,7 @@ type commands struct {
 	Status  statusCommand  `cmd:"" help:"Show how a node is."`
 	Doctor  doctorCommand  `cmd:"" help:"Look at what a node needs: Redis, limits, files."`
 	Top     topCommand     `cmd:"" help:"Watch what a node is doing."`
+	Feed    feedCommand    `cmd:"" help:"Follow the location feed, or manage its servers."`
 	Drain   drainCommand   `cmd:"" help:"Send a node's clients away and stop it."`
 	Backup  backupCommand  `cmd:"" help:"Copy the SQLite database, also while the node runs."`
 	Restore restoreCommand `cmd:"" help:"Replace the SQLite database with a backup."`

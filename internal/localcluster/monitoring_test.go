@@ -42,7 +42,8 @@ func TestDashboardHasData(t *testing.T) {
 	if servers.Find("prometheus") == "" {
 		t.Skip("prometheus is not installed")
 	}
-	c, dir := newCrowd(t, Options{}, 20, time.Second), t.TempDir()
+	feed := fmt.Sprintf("feed: {ring: [%q]}\n", "redis://"+servers.StartRedis(t).Addr)
+	c, dir := newCrowd(t, Options{Settings: feed}, 20, time.Second), t.TempDir()
 	config := fmt.Sprintf("scrape_configs: [{job_name: kith, scrape_interval: 2s, static_configs: [{targets: [%q, %q, %q]}]}]",
 		c.Nodes[0].Admin, c.Nodes[1].Admin, c.Nodes[2].Admin)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "config.yaml"), []byte(config), 0o600))

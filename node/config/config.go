@@ -16,6 +16,7 @@ type Config struct {
 	Strangers Strangers `koanf:"strangers"`
 	// Webhooks are the services that are told who comes near whom; none = nobody is.
 	Webhooks []Webhook `koanf:"webhooks"`
+	Feed     Feed      `koanf:"feed"`
 	Store    Store     `koanf:"store"`
 	UI       UI        `koanf:"ui"`
 	Log      Log       `koanf:"log"`
@@ -234,6 +235,7 @@ func Default() Config {
 			Enabled: true, RadiusM: 2000, Tick: 5 * time.Minute, Rotate: 24 * time.Hour, MinPeople: 3, Most: 100, CellsPerDay: 30,
 		},
 		Webhooks: []Webhook{},
+		Feed:     Feed{Ring: []string{}, Etcd: []string{}},
 		Store:    Store{URL: "sqlite:kith.db"},
 		UI:       UI{Enabled: true},
 		Log:      Log{Level: "info", Format: "auto"},

@@ -24,6 +24,7 @@ func (c *Config) Validate() error {
 	c.Presence.validate(&fs)
 	c.validateWebhooks(&fs)
 	c.Strangers.validate(&fs)
+	c.Feed.validate(&fs)
 	c.Store.validate(&fs)
 	c.UI.validate(&fs)
 	c.Log.validate(&fs)
