@@ -15,6 +15,7 @@ import (
 var programs = map[string]string{
 	"chromium":     "chromium",
 	"curl":         "curl",
+	"erlc":         "erlang-base",
 	"etcd":         "etcd-server",
 	"nginx":        "nginx-light",
 	"node":         "nodejs",

@@ -42,7 +42,7 @@ func Floor(p *population.Population, d time.Duration) Result {
 		f.states[user].at, f.tables[user][0].step, f.rings[user][0][0] = p.At(user, 0), 1, 1
 	}
 	size := liveHeap() - before
-	r := measure(func() int {
+	r := Measure(func() int {
 		const share = 64 * floorBatch
 		var sent atomic.Int64
 		var threads sync.WaitGroup

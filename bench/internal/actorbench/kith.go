@@ -67,7 +67,7 @@ func Kith(ctx context.Context, p *population.Population, o Options) (_ Result, e
 		err = pprof.StartCPUProfile(o.Profile)
 	}
 	owed := metric(metrics, "kith_deliveries_total", "owed")
-	result := measure(func() (fixes int) {
+	result := Measure(func() (fixes int) {
 		for began := time.Now(); err == nil && (fixes == 0 || time.Since(began) < o.For); fixes += p.Users {
 			err = r.round(ctx)
 		}

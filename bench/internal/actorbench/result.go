@@ -1,7 +1,9 @@
 package actorbench
 
 import (
+	"os"
 	"runtime"
+	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,20 +17,24 @@ type Result struct {
 	Collections  int     // garbage collections that ended during the measurement
 	BytesPerUser float64 // live heap
 	Resident     float64 // bytes of the process at the end of the measurement
+	Views        int     // compared with brute force
 
 	// Of Kith only.
 	Messages float64 // between actors, per fix
 	InView   float64 // friends per sampled view
-	Views    int     // compared with brute force
 }
 
 // FixesPerS is the throughput.
 func (r Result) FixesPerS() float64 { return float64(r.Fixes) / r.Wall.Seconds() }
 
-// measure times work, which returns how many fixes it has handled.
-func measure(work func() int) Result {
+// Measure times work, which returns how many fixes it has handled. CPU time and resident
+// memory include the other processes with the given ids.
+func Measure(work func() int, pids ...int) Result {
 	process := prometheus.NewRegistry()
-	process.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	for _, pid := range append(pids, os.Getpid()) {
+		collector := collectors.NewProcessCollector(collectors.ProcessCollectorOpts{PidFn: func() (int, error) { return pid, nil }})
+		prometheus.WrapRegistererWith(prometheus.Labels{"pid": strconv.Itoa(pid)}, process).MustRegister(collector)
+	}
 	cycles, cpu, began := memory().NumGC, metric(process, "process_cpu_seconds_total", ""), time.Now()
 	r := Result{Fixes: work()}
 	r.Wall, r.CPU = time.Since(began), time.Duration((metric(process, "process_cpu_seconds_total", "")-cpu)*1e9)

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"io"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/bench/internal/actorbench"
+	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/internal/servers"
+)
+
+func TestRivalsEqualBruteForce(t *testing.T) {
+	if testing.Short() || servers.Find("erlc") == "" || servers.Find("redis-server") == "" {
+		t.Skip("runs erl and redis-server")
+	}
+	p, err := population.New(400, 20)
+	require.NoError(t, err)
+	for _, c := range contenders[2:] {
+		t.Run(c.name, func(t *testing.T) {
+			r, err := c.run(t.Context(), p, actorbench.Options{Progress: io.Discard})
+			require.NoError(t, err)
+			require.Equal(t, p.Users, r.Fixes)
+			require.Equal(t, sampled(p), r.Views)
+		})
+	}
+}
+
+func TestCheckFrames_FindsOmittedWork(t *testing.T) {
+	p, err := population.New(400, 40)
+	require.NoError(t, err)
+	user := 0
+	for population.Speed(user) < 10 { // a driver loses friends from view
+		user++
+	}
+	h := handler{sampled: true}
+	for step := range 64 {
+		for slot, friend := range p.Friends(user) {
+			f := fix{User: int32(friend), At: p.At(friend, step)}
+			h.onFriend(slot, &update{f.User, f.At, string(f.appendJSON(nil))})
+		}
+		require.Error(t, checkFrames(p, user, step, h.frames), "the user's own fix is missing")
+		h.onMove(p.At(user, step))
+		require.NoError(t, checkFrames(p, user, step, h.frames))
+	}
+	require.Contains(t, string(h.frames), "away")
+	require.ErrorContains(t, checkFrames(p, user, 63, append(h.frames, `{"near":[{"user":"other"}]}`...)), "not a friend")
+}
