@@ -27,7 +27,7 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-rivals bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -91,6 +91,16 @@ bench-textbook: export GOMEMLIMIT ?= 20GiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
+
+KITH_BENCH_CENTRIFUGO ?= $(abspath $(OUT))/centrifugo
+$(abspath $(OUT))/centrifugo:
+	GOBIN='$(@D)' $(GO) install github.com/centrifugal/centrifugo/v6@v6.9.1
+
+bench-rivals: export GOMEMLIMIT ?= 20GiB
+bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor and Centrifugo (Linux); USERS=200000 NEAR=4 FOR=15s
+	@sh scripts/machine.sh
+	@$(GO) run ./bench/rivals $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
+	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
 
 bench-doc: ## run the benchmarks and put their table into docs/benchmarks.md
 	@KITH_BENCH_DOC='$(CURDIR)/docs/benchmarks.md' $(MAKE) --no-print-directory bench
