@@ -47,7 +47,7 @@ func (n *meshNode) Lost(presence.Node) { n.mesh.b.Error("a message was lost") }
 func (n *meshNode) Owner(uint64) presence.Node { return min(n.number-1, 1) }
 
 func newMesh(b *testing.B, nodes, peers int, factories func(*meshNode) map[actors.Kind]host.Factory) *mesh {
-	m := &mesh{hall: &hall{town: newTown(1, 1, 1, 1), peers: peers}, b: b}
+	m := &mesh{hall: &hall{town: newTown(1, 1, 1, 1), peers: peers, inboxes: make(inboxes, peers)}, b: b}
 	m.clock.Store(time.Date(2026, 12, 18, 12, 1, 0, 0, time.UTC).UnixNano())
 	hosts, couriers := host.Default(), courier.Default()
 	hosts.Now, couriers.Now, couriers.Most = m.now, m.now, 1<<22
@@ -172,10 +172,11 @@ func roomMoveBytes(b *testing.B, nodes, peers int) float64 {
 	var moves []float64
 	for range 5 {
 		m.pass(roomPace) // the peers' heartbeats are not part of a move
-		told := m.positions.Load()
+		_, told := m.received()
 		m.report(0)
 		moves = append(moves, m.pass(0))
-		require.EqualValues(b, peers, m.positions.Load()-told)
+		_, positions := m.received()
+		require.EqualValues(b, peers, positions-told)
 	}
 	b.ReportMetric(m.pass(actors.RoomCheck)/float64(peers)/actors.RoomCheck.Seconds(), "idle-B/peer/s")
 	return median(moves)

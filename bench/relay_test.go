@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -19,6 +20,7 @@ import (
 // once, and keeps, decides and measures nothing.
 type relay struct {
 	town  *town
+	room  socketHub
 	auth  *gateway.Auth
 	conns []atomic.Pointer[net.Conn]
 }
@@ -76,10 +78,13 @@ func (r *relay) serve(nc net.Conn) {
 	if relayFrame(nc, []byte(`{"type":"connected"}`)) != nil {
 		return
 	}
-	for {
-		in, err := wsutil.ReadClientText(nc)
-		if err != nil || r.fix(nc, me, in) != nil {
-			return
+	for fix := r.fix; err == nil; {
+		switch in, err = wsutil.ReadClientText(nc); {
+		case err != nil:
+		case bytes.HasPrefix(in, []byte(`{"type":"room"`)):
+			fix, err = r.room.fix, r.room.join(nc)
+		default:
+			err = fix(nc, me, in)
 		}
 	}
 }

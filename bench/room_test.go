@@ -28,18 +28,16 @@ const (
 // hall is rooms on a host whose clock the benchmark moves, so that a minute of a room takes
 // as long as its work.
 type hall struct {
-	*town     // answers what nobody asks here
-	host      *host.Host
-	clock     atomic.Int64
-	peers     int // of one room
-	seq       uint64
-	positions atomic.Int64 // that clients were told
-	frames    atomic.Int64
-	buffers   sync.Map // of connections: what a socket would be given
+	*town // answers what nobody asks here
+	host  *host.Host
+	clock atomic.Int64
+	peers int // of one room
+	seq   uint64
+	inboxes
 }
 
 func newHall(rooms, peers int) (*hall, error) {
-	h := &hall{town: newTown(1, 1, 1, 1), peers: peers}
+	h := &hall{town: newTown(1, 1, 1, 1), peers: peers, inboxes: make(inboxes, rooms*peers)}
 	h.clock.Store(time.Now().UnixNano())
 	users, halls := user.Default(), room.Default()
 	var err error
@@ -117,42 +115,48 @@ func (h *hall) Consult(_ context.Context, key presence.RoomKey, w *actors.RoomWi
 	}}
 }
 
-// Tell implements host.Teller: the frame goes into a buffer, as the gateway has it.
-func (h *hall) Tell(conn presence.ConnID, n *presence.RoomNews) {
-	if n.Event != presence.PeersMoved {
-		return
+// inboxes stands for the sockets of both sides: a buffer for each connection, from 1.
+type inboxes []struct {
+	frame             []byte
+	frames, positions int64
+	_                 [24]byte // a cache line each
+}
+
+// Tell implements host.Teller. Calls for one connection never overlap.
+func (all inboxes) Tell(conn presence.ConnID, n *presence.RoomNews) {
+	if in := &all[conn-1]; n.Event == presence.PeersMoved {
+		in.frame = wire.AppendRoomNews(in.frame[:0], n)
+		in.frames++
+		in.positions += int64(len(n.Positions))
 	}
-	kept, ok := h.buffers.Load(conn)
-	if !ok {
-		kept, _ = h.buffers.LoadOrStore(conn, &[]byte{})
+}
+
+func (all inboxes) received() (frames, positions int64) {
+	for i := range all {
+		frames, positions = frames+all[i].frames, positions+all[i].positions
 	}
-	buffer := kept.(*[]byte) // of one shard's actor, one after the other
-	*buffer = wire.AppendRoomNews((*buffer)[:0], n)
-	h.positions.Add(int64(len(n.Positions)))
-	h.frames.Add(1)
+	return frames, positions
 }
 
 // simpleHub is what one writes first: a goroutine that takes positions from a channel and
 // copies each to all peers, under one mutex.
 type simpleHub struct {
-	in        chan presence.RoomPosition
-	done      sync.WaitGroup
-	mu        sync.Mutex
-	last      map[presence.PublicID]presence.RoomPosition
-	buffers   [][]byte
-	positions int
+	in   chan presence.RoomPosition
+	done sync.WaitGroup
+	mu   sync.Mutex
+	last map[presence.PublicID]presence.RoomPosition
+	inboxes
 }
 
 func newSimpleHub(peers int) *simpleHub {
-	h := &simpleHub{in: make(chan presence.RoomPosition, peers), last: map[presence.PublicID]presence.RoomPosition{}, buffers: make([][]byte, peers)}
+	h := &simpleHub{in: make(chan presence.RoomPosition, peers), last: map[presence.PublicID]presence.RoomPosition{}, inboxes: make(inboxes, peers)}
 	go func() {
 		for p := range h.in {
-			frame := wire.AppendRoomMoves(nil, "room1", []presence.RoomPosition{p})
+			news := &presence.RoomNews{Room: "room1", Event: presence.PeersMoved, Positions: []presence.RoomPosition{p}}
 			h.mu.Lock()
 			h.last[p.User] = p
-			for i := range h.buffers {
-				h.buffers[i] = append(h.buffers[i][:0], frame...)
-				h.positions++
+			for i := range h.inboxes {
+				h.Tell(presence.ConnID(i+1), news)
 			}
 			h.mu.Unlock()
 			h.done.Done()
@@ -161,8 +165,13 @@ func newSimpleHub(peers int) *simpleHub {
 	return h
 }
 
+// round goes idle after each step, as hall.round does.
 func (h *simpleHub) round(seq int32) {
-	for i := range h.buffers {
+	perStep := len(h.inboxes) / int(roomPace/roomStep)
+	for i := range h.inboxes {
+		if i%perStep == 0 {
+			h.done.Wait()
+		}
 		h.done.Add(1)
 		id := publicID(presence.UserID(i + 1))
 		h.in <- presence.RoomPosition{User: id, Position: &presence.Position{
@@ -190,7 +199,7 @@ func benchmarkRoom(b *testing.B, peers int) {
 	}
 	hub := newSimpleHub(peers)
 	defer close(hub.in)
-	told := h.positions.Load()
+	_, told := h.received()
 	var ours, theirs, ratio, rate, peerRate []float64
 	b.ResetTimer()
 	for i := range b.N {
@@ -208,14 +217,16 @@ func benchmarkRoom(b *testing.B, peers int) {
 	}
 	b.StopTimer()
 	most := int64(b.N) * int64(peers) * int64(peers)
-	if got := h.positions.Load() - told; got < most*9/10 || int64(hub.positions) != most { // the last wait for their turn
-		b.Fatalf("%d positions were told, and %d by the hub; %d moved", got, hub.positions, most)
+	frames, positions := h.received()
+	_, hubPositions := hub.received()
+	if got := positions - told; got < most*9/10 || hubPositions != most { // the last wait for their turn
+		b.Fatalf("%d positions were told, and %d by the hub; %d moved", got, hubPositions, most)
 	}
 	b.ReportMetric(median(ours)*1e3, "cpu-ms/5s")
 	b.ReportMetric(median(theirs)*1e3, "hub-cpu-ms/5s")
 	b.ReportMetric(median(rate)/1e6, "Mpositions/s")
 	b.ReportMetric(median(peerRate)/1e6, "hub-Mpositions/s")
-	b.ReportMetric(float64(h.frames.Load())/float64(b.N)/float64(peers), "frames/peer/5s")
+	b.ReportMetric(float64(frames)/float64(b.N)/float64(peers), "frames/peer/5s")
 	results.add(figure{
 		Name: fmt.Sprintf("CPU of a room of %d, each moving every 5 s, for 5 s", peers), Unit: "ms", Value: median(ours) * 1e3,
 		Peer: "goroutine and mutex", Than: median(theirs) * 1e3, Ratio: median(ratio),
