@@ -105,29 +105,6 @@ func farDistance(a, b Point, dLat, dLng, sum int64) float64 {
 	return EarthRadius * (math.Pi - 2*math.Asin(math.Sqrt(h)))
 }
 
-// Bearing is the initial great-circle bearing from a to b in degrees, clockwise
-// from north, in [0, 360). It is 0 for equal points; from a pole it follows the
-// pole's stored longitude.
-func Bearing(a, b Point) float64 {
-	if a == b {
-		return 0
-	}
-	sin1 := math.Sin(float64(a.Lat) * radiansPerUnit)
-	cos2 := math.Cos(float64(b.Lat) * radiansPerUnit)
-	sin, cos := math.Sincos(float64(int64(b.Lng)-int64(a.Lng)) * (radiansPerUnit / 2))
-	// cos1·sin2 − sin1·cos2·cos(dLng), rewritten so that points next to each
-	// other do not cancel.
-	x := math.Sin(float64(int64(b.Lat)-int64(a.Lat))*radiansPerUnit) + 2*sin1*cos2*sin*sin
-	deg := math.Atan2(2*sin*cos*cos2, x) * 180 / math.Pi
-	if deg < 0 {
-		deg += 360
-	}
-	if deg >= 360 { // a tiny negative rounds up to a full turn
-		deg = 0
-	}
-	return deg
-}
-
 // Offset is the Point reached from p after metres along the great circle that
 // starts at bearing degrees; p itself if one of the two is not finite.
 func Offset(p Point, metres, bearing float64) Point {

@@ -70,17 +70,18 @@ func Reasons() []Reason { return []Reason{Away, Silent, Left, Hidden, Unfriended
 // it, so it is immutable; only Encoded is filled in later, by whoever encodes
 // it first.
 type Position struct {
-	User      PublicID
-	At        geo.Point
-	TS        Millis
-	Accuracy  float32 // metres; NaN = unknown
-	Speed     float32 // m/s; NaN = unknown
-	Heading   float32 // degrees; NaN = unknown
-	Battery   float32 // 0 to 1; NaN = unknown
-	State     State
-	Precision Mode   // Exact or Area
-	Lasts     Millis // of the device that reported last, see Lasts
-	Born      Micros // when the report reached the server, for latency figures
+	User       PublicID
+	At         geo.Point
+	TS         Millis
+	Accuracy   float32 // metres; NaN = unknown
+	Speed      float32 // m/s; NaN = unknown
+	Heading    float32 // degrees; NaN = unknown
+	Battery    float32 // 0 to 1; NaN = unknown
+	State      State
+	Precision  Mode   // Exact or Area
+	FewViewers bool   // encoding it for each viewer costs less than keeping it in Encoded
+	Lasts      Millis // of the device that reported last, see Lasts
+	Born       Micros // when the report reached the server, for latency figures
 
 	// Encoded caches the wire form, which is the same for every receiver.
 	Encoded atomic.Pointer[[]byte]
@@ -91,7 +92,7 @@ type Position struct {
 func (p *Position) Copy() *Position {
 	return &Position{
 		User: p.User, At: p.At, TS: p.TS, Accuracy: p.Accuracy, Speed: p.Speed, Heading: p.Heading,
-		Battery: p.Battery, State: p.State, Precision: p.Precision, Lasts: p.Lasts, Born: p.Born,
+		Battery: p.Battery, State: p.State, Precision: p.Precision, FewViewers: p.FewViewers, Lasts: p.Lasts, Born: p.Born,
 	}
 }
 

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"math"
 	"strconv"
 	"unicode/utf8"
 
@@ -179,38 +178,6 @@ func appendString(b []byte, s string) []byte {
 		i++
 	}
 	return append(b, '"')
-}
-
-var pow10 = [...]int64{1, 10, 100, 1000, 10_000, 100_000, 1_000_000, 10_000_000}
-
-// appendDecimal appends v rounded to so many decimals, without zeros at the
-// end. What no int64 can hold is appended as 0; callers bound their values.
-func appendDecimal(b []byte, v float64, decimals int) []byte {
-	scaled := math.Round(v * float64(pow10[decimals]))
-	if !(math.Abs(scaled) < 1<<62) {
-		return append(b, '0')
-	}
-	return appendScaled(b, int64(scaled), decimals)
-}
-
-// appendScaled appends n / 10^decimals, without zeros at the end.
-func appendScaled(b []byte, n int64, decimals int) []byte {
-	if n < 0 {
-		b = append(b, '-')
-		n = -n
-	}
-	unit := pow10[decimals]
-	b = strconv.AppendInt(b, n/unit, 10)
-	rest := n % unit
-	if rest == 0 {
-		return b
-	}
-	b = append(b, '.')
-	for unit /= 10; rest > 0; unit /= 10 {
-		b = append(b, byte('0'+rest/unit))
-		rest %= unit
-	}
-	return b
 }
 
 // coordinateDecimals is how many decimals a geo.Point holds.

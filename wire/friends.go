@@ -2,7 +2,6 @@ package wire
 
 import (
 	"bytes"
-	"math"
 	"strconv"
 
 	"github.com/kith-nearby/kith/presence"
@@ -53,9 +52,9 @@ func Pages(c *presence.Change, yield func(full bool, near []presence.Near, gone 
 // heading to 0.1°, accuracy to 0.1 m, speed and battery to 0.01. What is not
 // known is left out.
 func AppendNear(b []byte, n *presence.Near) []byte {
-	b = append(b, shared(n.Position)...)
-	b = appendNumber(b, `,"distance_m":`, float64(n.Distance), 1)
-	b = appendAngle(b, `,"bearing_deg":`, n.Bearing)
+	b = appendShared(b, n.Position)
+	b = appendScaled(append(b, `,"distance_m":`...), rounded(float64(n.Distance)*10), 1)
+	b = appendScaled(append(b, `,"bearing_deg":`...), tenths(n.Bearing), 1)
 	if n.Entered {
 		b = append(b, `,"entered":true`...)
 	}
@@ -65,18 +64,26 @@ func AppendNear(b []byte, n *presence.Near) []byte {
 // FirstEncoding reports whether nobody has encoded p so far.
 func FirstEncoding(p *presence.Position) bool { return p.Encoded.Load() == nil }
 
-// shared is the beginning of p's entry, the same for every receiver, without
-// the closing brace. Two who encode at once do the work twice and store the
-// same.
-func shared(p *presence.Position) []byte {
-	if b := p.Encoded.Load(); b != nil {
-		return *b
+// appendShared appends the beginning of p's entry, the same for every receiver, without
+// the closing brace. Two who encode at once do the work twice and store the same.
+func appendShared(b []byte, p *presence.Position) []byte {
+	cached := p.Encoded.Load()
+	if cached != nil && cached != notKept {
+		return append(b, *cached...)
 	}
-	var room [256]byte
-	b := bytes.Clone(appendPosition(room[:0], p)) // kept for long, so without room to spare
-	p.Encoded.Store(&b)
+	from := len(b)
+	b = appendPosition(b, p)
+	if !p.FewViewers {
+		kept := bytes.Clone(b[from:])
+		p.Encoded.Store(&kept)
+	} else if cached == nil {
+		p.Encoded.Store(notKept)
+	}
 	return b
 }
+
+// notKept marks a Position that has been encoded without keeping the result.
+var notKept = new([]byte)
 
 func appendPosition(b []byte, p *presence.Position) []byte {
 	b = appendPlain(b, `{"user":"`, string(p.User))
@@ -91,27 +98,18 @@ func appendMeasured(b []byte, p *presence.Position) []byte {
 	b = append(b, `,"lng":`...)
 	b = appendScaled(b, int64(p.At.Lng), coordinateDecimals)
 	b = append(b, `,"ts":`...)
-	b = strconv.AppendInt(b, int64(p.TS), 10)
+	b = appendScaled(b, int64(p.TS), 0)
 	if p.Accuracy > 0 {
-		b = appendNumber(b, `,"acc":`, float64(min(p.Accuracy, MaxAccuracy)), 1)
+		b = appendScaled(append(b, `,"acc":`...), rounded(float64(min(p.Accuracy, MaxAccuracy))*10), 1)
 	}
 	if presence.IsSet(p.Speed) {
-		b = appendNumber(b, `,"speed":`, float64(p.Speed), 2)
+		b = appendScaled(append(b, `,"speed":`...), rounded(float64(p.Speed)*100), 2)
 	}
 	if presence.IsSet(p.Heading) {
-		b = appendAngle(b, `,"heading":`, p.Heading)
+		b = appendScaled(append(b, `,"heading":`...), tenths(p.Heading), 1)
 	}
 	if presence.IsSet(p.Battery) {
-		b = appendNumber(b, `,"battery":`, float64(p.Battery), 2)
+		b = appendScaled(append(b, `,"battery":`...), rounded(float64(p.Battery)*100), 2)
 	}
 	return appendPlain(b, `,"state":"`, p.State.String())
-}
-
-// appendAngle appends degrees in [0, 360) to 0.1, never 360.
-func appendAngle(b []byte, prefix string, deg float32) []byte {
-	tenths := math.Round(float64(deg) * 10)
-	if tenths >= 3600 {
-		tenths = 0
-	}
-	return appendNumber(b, prefix, tenths/10, 1)
 }

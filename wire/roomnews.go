@@ -73,7 +73,7 @@ func AppendRoomPositions(b []byte, all []presence.RoomPosition) []byte {
 			b = append(b, ',')
 		}
 		if p := all[i].Position; p != nil {
-			b = append(append(b, shared(p)...), '}')
+			b = append(appendShared(b, p), '}')
 		} else {
 			b = append(appendPlain(b, `{"user":"`, string(all[i].User)), `,"hidden":true}`...)
 		}
@@ -84,7 +84,7 @@ func AppendRoomPositions(b []byte, all []presence.RoomPosition) []byte {
 // AppendRoomPeer appends a peer, with what is known of their position.
 func AppendRoomPeer(b []byte, p *presence.RoomPeer) []byte {
 	if p.Position != nil {
-		b = append(b, shared(p.Position)...)
+		b = appendShared(b, p.Position)
 	} else {
 		b = appendPlain(b, `{"user":"`, string(p.User))
 	}

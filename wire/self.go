@@ -12,7 +12,7 @@ func AppendSelf(b []byte, s *presence.Self) []byte {
 	if s.Position == nil {
 		return append(b, '}')
 	}
-	// Not shared(): the first encoding of a position marks its delivery to a friend.
+	// Not appendShared: the first encoding of a position marks its delivery to a friend.
 	b = appendMeasured(append(b, `,"position":{`...), s.Position)
 	if s.Device != "" {
 		b = appendString(append(b, `,"device":`...), string(s.Device))

@@ -28,10 +28,11 @@ const now = presence.Micros(1_800_000_000_000_000)
 
 // stays are fields that do not cross, with the reason.
 var stays = map[string]string{
-	"Position.Encoded": "the receiver encodes for itself",
-	"RoomNews.Encoded": "the receiver encodes for itself",
-	"Erased.Ask":       "a question finds its answer only on the node where it was asked",
-	"Quit.Ask":         "a question finds its answer only on the node where it was asked",
+	"Position.Encoded":    "the receiver encodes for itself",
+	"Position.FewViewers": "the receiver encodes for itself",
+	"RoomNews.Encoded":    "the receiver encodes for itself",
+	"Erased.Ask":          "a question finds its answer only on the node where it was asked",
+	"Quit.Ask":            "a question finds its answer only on the node where it was asked",
 }
 
 // leaves fills the pointers and slices in v, and calls visit for each plain value.
