@@ -197,9 +197,16 @@ func (o *Outbox) Change() *presence.Change { return &o.change }
 // Count adds n to a counter.
 func (o *Outbox) Count(c Counter, n int) { o.Counts[c] += uint64(n) }
 
+// next appends an empty effect. The frequent effects are filled in place, which saves a copy.
+func (o *Outbox) next() *Effect {
+	o.Effects = append(o.Effects, Effect{})
+	return &o.Effects[len(o.Effects)-1]
+}
+
 // Send appends a message to an actor.
 func (o *Outbox) Send(to Address, m Message) {
-	o.Effects = append(o.Effects, Effect{Kind: Send, To: to, Message: m})
+	e := o.next()
+	e.Kind, e.To, e.Message = Send, to, m
 }
 
 // Start appends a message to an actor, which is started if there is none.
@@ -222,7 +229,8 @@ func (o *Outbox) Welcome(conn presence.ConnID, w *presence.Welcome) {
 
 // Push appends a change of view for one connection.
 func (o *Outbox) Push(conn presence.ConnID, c *presence.Change) {
-	o.Effects = append(o.Effects, Effect{Kind: Push, Conn: conn, Change: c})
+	e := o.next()
+	e.Kind, e.Conn, e.Change = Push, conn, c
 }
 
 // Notify appends a notice for one connection.

@@ -18,7 +18,7 @@ func AppendFar(b []byte, full bool, far []presence.Near, gone []presence.Gone) [
 		// Not shared(): the first encoding of a position marks its delivery to a near friend.
 		b = appendPosition(b, n.Position)
 		b = appendNumber(b, `,"distance_m":`, float64(n.Distance), 1)
-		b = appendAngle(b, `,"bearing_deg":`, n.Bearing)
+		b = appendScaled(append(b, `,"bearing_deg":`...), tenths(n.Bearing), 1)
 		b = append(appendNumber(b, `,"error_m":`, presence.FarError(n), 1), '}')
 	}
 	b = append(b, `],"gone":[`...)

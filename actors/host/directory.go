@@ -83,6 +83,29 @@ func (d *directory) find(id uint64) (i uint32, r *record) {
 	}
 }
 
+// home returns the slot at which the search for id begins, or nil, without reading it.
+func (d *directory) home(id uint64) *uint32 {
+	h := hash(id)
+	slots := d.tables[h.table].slots
+	if len(slots) == 0 {
+		return nil
+	}
+	return &slots[h.home&uint64(len(slots)-1)]
+}
+
+// guess returns the first record that find would read, or nil, without reading it.
+func (d *directory) guess(id uint64) *record {
+	h := hash(id)
+	slots := d.tables[h.table].slots
+	mask := uint64(len(slots) - 1)
+	for at := h.home & mask; len(slots) > 0 && slots[at] != 0; at = (at + 1) & mask {
+		if slots[at]&^numberMask == h.mark {
+			return d.at(slots[at]&numberMask - 1)
+		}
+	}
+	return nil
+}
+
 func (d *directory) at(i uint32) *record { return &d.pages[i>>pageBits][i&(pageSize-1)] }
 
 // add gives core a record. The id must have none, and full must be false.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/prefetch"
 )
 
 // Warmer is implemented by a Core whose state is spread over memory. Warm reads
@@ -20,8 +21,8 @@ type Warmer interface {
 }
 
 const (
-	warmAhead  = 8 // deliveries read ahead for
-	warmStages = 3
+	warmAhead  = 16 // deliveries read ahead for
+	warmStages = 4
 )
 
 // warm reads ahead for the first deliveries of ds. A Warm that panics is a fault,
@@ -39,7 +40,14 @@ func (s *shard) warm(ds []delivery) {
 	var cores [warmAhead]Warmer
 	var messages [warmAhead]actors.Message
 	n := 0
-	for i := range min(len(ds), warmAhead) {
+	ds = ds[:min(len(ds), warmAhead)]
+	for i := range ds {
+		prefetch.Value(s.directory.home(ds[i].id))
+	}
+	for i := range ds {
+		prefetch.Value(s.directory.guess(ds[i].id))
+	}
+	for i := range ds {
 		if ds[i].msg == nil {
 			continue
 		}

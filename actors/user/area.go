@@ -193,8 +193,8 @@ func (t *turn) showCell(cell geo.Point) {
 
 // tellArea tells all `area` friends what is owed to them.
 func (t *turn) tellArea(why why) {
-	for i := range t.friends {
-		if f := &t.friends[i]; t.modeTo(f) == presence.Area {
+	for i := range t.everyone() {
+		if f := &t.active[i]; t.modeTo(f) == presence.Area {
 			t.owe(f, why)
 		}
 	}

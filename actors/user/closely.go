@@ -49,12 +49,12 @@ func (t *turn) deviceStates() []DeviceState {
 }
 
 func (t *turn) friendStates() []FriendState {
-	all := make([]FriendState, len(t.friends))
-	for i := range t.friends {
-		f := &t.friends[i]
+	all := make([]FriendState, t.online())
+	for i := range t.everyone() {
+		f := &t.active[i]
 		s := FriendState{User: f.id(), Standing: t.standing(f), Mine: t.modeTo(f)}
-		if slot := t.slotOf(f); slot != nil && slot.shown != nil && s.Standing != StandsHidden {
-			s.Heard = slot.heard()
+		if slot := &f.slot; slot.shown != nil && s.Standing != StandsHidden {
+			s.Heard = slot.heard
 		}
 		if s.Standing == StandsFar {
 			s.Distance = vague(geo.Distance(t.at, f.at))

@@ -74,10 +74,10 @@ func (s *State) lasts() presence.Millis {
 	if len(s.devices) == 0 && s.position != nil { // resumed after a crash
 		return s.position.Lasts
 	}
-	var last device
+	last := &device{}
 	for i := range s.devices {
 		if s.devices[i].heard >= last.heard {
-			last = s.devices[i]
+			last = &s.devices[i]
 		}
 	}
 	lasts := presence.Lasts(presence.Millis(last.every))
@@ -100,7 +100,7 @@ func (t *turn) device(id presence.DeviceID) *device {
 	if len(t.devices) >= MaxDevices {
 		t.forgetDevice()
 	}
-	t.devices = append(grown(t.devices), device{id: id})
+	t.devices = append(grown(t.devices, 1), device{id: id})
 	return &t.devices[len(t.devices)-1]
 }
 
@@ -173,7 +173,7 @@ func (t *turn) onAttach(m *actors.Attach) {
 		full = 0 // everybody's view has changed
 	}
 	t.out.Welcome(m.Conn, &presence.Welcome{Session: t.session, Radius: t.radius, ExitRadius: presence.ExitRadius(t.radius)})
-	if t.position != nil && !t.settling {
+	if t.position != nil && !t.settling() {
 		t.pushFull(full)
 	}
 	if d := t.meets(); d != nil && d.shown != nil {
@@ -225,8 +225,8 @@ func (t *turn) signOff() {
 	t.disappear()
 	told := &actors.Told{Kind: actors.SignedOff}
 	t.address(told, met)
-	for i := range t.friends {
-		t.out.Send(t.friends[i].address(), told)
+	for i := range t.everyone() {
+		t.out.Send(t.active[i].address(), told)
 	}
 	t.out.Stop()
 }
@@ -275,7 +275,7 @@ func (t *turn) onInspect(m *actors.Inspect) {
 	t.expireFriends()
 	s := Snapshot{
 		Session: t.session, State: state, Heard: t.heard, Area: t.areaLook(), Near: t.nearby(),
-		Online: len(t.friends), InRange: len(t.slots), Connections: int(t.conns), Radius: t.radius, Resuming: t.resuming(),
+		Online: t.online(), InRange: t.inRange(), Connections: int(t.conns), Radius: t.radius, Resuming: t.resuming(),
 	}
 	if d := t.meets(); d != nil {
 		s.Strangers = d.shown

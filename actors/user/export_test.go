@@ -9,3 +9,6 @@ func (s *State) ToldCell() (geo.Point, bool) {
 	}
 	return s.area.shown.At, true
 }
+
+// Dormant is the number of dormant friends.
+func (s *State) Dormant() int { return len(s.dormant) }

@@ -126,10 +126,10 @@ func (t *turn) settleFar(v *farView) {
 	if len(v.joining)+len(v.asks) == 0 {
 		return
 	}
-	if t.settling { // it has a deadline of its own
+	if t.settling() { // it has a deadline of its own
 		v.settleBy = t.extra.settleBy + farSettle
 	}
-	if (v.awaited > 0 || t.settling || t.located && !t.ready) && t.now < v.settleBy {
+	if (v.awaited > 0 || t.settling() || t.located && !t.ready) && t.now < v.settleBy {
 		t.wakeBy(v.settleBy)
 		return
 	}
@@ -153,10 +153,10 @@ func (t *turn) replyFriends(v *farView, ask actors.Ask) {
 func (t *turn) closeFar() {
 	cancel := t.newSubscribe()
 	cancel.Cancel = true
-	for i := range t.friends {
-		t.out.Send(t.friends[i].address(), cancel)
+	for i := range t.everyone() {
+		t.out.Send(t.active[i].address(), cancel)
 	}
-	t.extra.far = nil
+	t.extra.far, t.repack = nil, true
 	t.slim()
 }
 

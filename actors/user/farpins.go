@@ -64,8 +64,8 @@ func (t *turn) reviewPins(v *farView, m actors.Message) {
 		if renew {
 			v.renewAt = t.now + subscriptionRenewal
 		}
-		for i := range t.friends {
-			t.reviewPin(v, &t.friends[i], renew)
+		for i := range t.everyone() {
+			t.reviewPin(v, &t.active[i], renew)
 		}
 	}
 }
@@ -141,8 +141,8 @@ func (v *farView) stopWaiting(p *pin) {
 
 // appendPins appends the visible pins in order of user id.
 func (s *State) appendPins(list []presence.Near, v *farView) []presence.Near {
-	for i := range s.friends {
-		if p := v.pins[s.friends[i].id()]; p != nil && p.shown.Position != nil {
+	for i := range s.active {
+		if p := v.pins[s.active[i].id()]; p != nil && p.shown.Position != nil {
 			list = append(list, p.shown)
 		}
 	}

@@ -70,13 +70,13 @@ func (t *turn) resume(c *actors.Checkpoint) {
 		t.take(&c.Fixes[i], 0)
 		t.position.Lasts = c.Lasts // nobody has been shown it yet
 	}
-	if t.settling {
+	if t.settling() {
 		t.extra.resumed, t.extra.settleBy = c, t.now+resumeSettle
 	}
 }
 
 // resuming reports whether the first view of a resumed session is still incomplete.
-func (s *State) resuming() bool { return s.settling && s.extra.resumed != nil }
+func (s *State) resuming() bool { return s.settling() && s.extra.resumed != nil }
 
 // wasNear reports whether f was in the view that is being resumed.
 func (s *State) wasNear(f *friend) bool {
@@ -89,8 +89,8 @@ func (t *turn) greetingsCrossed() bool {
 	if !t.cfg.Routed {
 		return false
 	}
-	for i := range t.slots {
-		f := t.inSlot(i)
+	for i := range t.active {
+		f := &t.active[i]
 		if f.has(knows) && f.has(toldFollows) && !f.has(follows|hides) && t.to(f) <= float64(presence.ExitRadius(t.radius)) {
 			return true
 		}
@@ -125,8 +125,8 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 	if t.resuming() {
 		c.Near = slices.Clone(t.extra.resumed.Near)
 	}
-	for i := range t.slots {
-		if f := t.inSlot(i); f.has(near) {
+	for i := range t.active {
+		if f := &t.active[i]; f.has(near) {
 			c.Near = append(c.Near, f.id())
 		}
 	}

@@ -50,5 +50,5 @@ func TestResume_TheFirstViewWaitsForAFriendWhoMovesToo(t *testing.T) {
 	reply.Version, reply.Answer, reply.Follows = 2, false, true
 	step(&reply)
 	require.False(t, s.resuming())
-	require.True(t, s.find(2).has(near))
+	require.True(t, (&turn{State: s}).find(2).has(near))
 }

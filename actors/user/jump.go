@@ -115,8 +115,8 @@ func (t *turn) noteJump() (ended bool) {
 // releaseEvents publishes what was withheld and still applies, and has friends do the same.
 func (t *turn) releaseEvents() {
 	t.made = [8]*actors.Told{}
-	for i := range t.friends {
-		if f := &t.friends[i]; t.modeTo(f) == presence.Exact {
+	for i := range t.everyone() {
+		if f := &t.active[i]; t.modeTo(f) == presence.Exact {
 			t.owe(f, asked)
 		}
 	}

@@ -38,7 +38,7 @@ func (h homes) of(id presence.UserID) (presence.Node, bool) {
 // onLinksBroke resyncs if a friend is at one of these nodes. Who was told something of
 // us that got lost has us as a friend here, or we have them: the other end resyncs too.
 func (t *turn) onLinksBroke(m *actors.LinksBroke) {
-	if slices.ContainsFunc(t.friends, func(f friend) bool { return m.With.Has(f.node) }) {
+	if t.anyAt(m.With.Has) {
 		t.onResync()
 	}
 }
@@ -46,8 +46,8 @@ func (t *turn) onLinksBroke(m *actors.LinksBroke) {
 // onNodesDied drops the friends who were at these nodes. Those who came back elsewhere
 // have told us so, and those whose hello is under way are added by it.
 func (t *turn) onNodesDied(m *actors.NodesDied) {
-	for i := len(t.friends) - 1; i >= 0; i-- {
-		if f := &t.friends[i]; m.Nodes.Has(f.node) {
+	for i := len(t.everyone()) - 1; i >= 0; i-- {
+		if f := &t.active[i]; m.Nodes.Has(f.node) {
 			t.drop(f, presence.Left)
 		}
 	}

@@ -39,7 +39,7 @@ func (t *turn) owe(f *friend, why why) bool {
 		return false // they hear of no single report
 	case !t.located || (t.cfg.Mutual && f.has(hides)) || mode == presence.Area && !t.areaShown():
 		f.put(hasTold|toldFollows, false)
-		t.tidySlot(f)
+		f.tidySlot()
 		if why&asked == 0 {
 			return false
 		}
@@ -53,13 +53,14 @@ func (t *turn) owe(f *friend, why why) bool {
 	}
 	t.sendPosition(f, mode, follow, why)
 	f.told = at
+	f.rough &^= roughTold
 	f.put(hasTold, true)
 	f.put(toldHidden, false)
 	f.put(toldFollows, follow)
 	if follow {
-		t.giveSlot(f)
+		f.put(ranged, true)
 	} else {
-		t.tidySlot(f)
+		f.tidySlot()
 		t.narrow(f) // it is far from now on
 	}
 	return true
@@ -71,7 +72,7 @@ func (t *turn) oweNothing(f *friend, why why) bool {
 	if t.cfg.Mutual {
 		f.put(follows, false) // it stops telling us
 	}
-	t.tidySlot(f)
+	f.tidySlot()
 	if f.has(toldHidden) && why&asked == 0 {
 		return false
 	}
@@ -92,12 +93,23 @@ func (t *turn) due(f *friend, at geo.Point, mode presence.Mode, follow bool, why
 	case !f.has(hasTold):
 		return true
 	}
-	return geo.Distance(at, f.told) > t.slack(f, mode)
+	return t.leeway(f, mode, at, 0) < 0
 }
 
-// slack is how far we may be from what we told f before it must be told again.
-func (t *turn) slack(f *friend, mode presence.Mode) float64 {
-	return max(0, (geo.Distance(f.told, f.at)-t.reach(f, mode))/2)
+// leeway is how far from a point we may go before f must be told again; below 0, the point
+// is outside the quiet zone. If cheap bounds show that it is enough, it is a lower bound.
+func (t *turn) leeway(f *friend, mode presence.Mode, from geo.Point, enough float64) float64 {
+	reach, doubt := t.reach(f, mode), 0.0
+	if f.rough != 0 {
+		reach += 2 * roughError
+	}
+	if f.rough&roughTold != 0 {
+		doubt = roughError
+	}
+	if bound := (geo.DistanceAtLeast(f.told, f.at)-reach)/2 - geo.DistanceAtMost(from, f.told) - doubt; bound >= enough {
+		return bound
+	}
+	return max(0, (geo.Distance(f.told, f.at)-reach)/2) - geo.Distance(from, f.told) - doubt
 }
 
 // reach is R of the pair.
@@ -118,10 +130,14 @@ func (t *turn) mustFollow(f *friend, at geo.Point, mode presence.Mode) bool {
 	if f.has(toldFollows) && (f.has(jumped) || mode == presence.Exact && t.unconfirmed()) {
 		return true // the pair may still be in range
 	}
-	if mode == presence.Area {
-		return geo.Distance(at, f.at) <= t.reach(f, mode)
+	reach := t.reach(f, mode)
+	switch {
+	case !f.has(ranged) && geo.DistanceAtLeast(at, f.at) > reach:
+		return false
+	case mode == presence.Area:
+		return geo.Distance(at, f.at) <= reach
 	}
-	return t.to(f) <= t.reach(f, mode)
+	return t.to(f) <= reach
 }
 
 // modeTo is how we share with f now.
@@ -200,8 +216,11 @@ func (t *turn) oweReport(moved bool) {
 	if moved && t.farMatter() {
 		sent = t.oweEverybody()
 	} else {
-		for i := len(t.slots) - 1; i >= 0; i-- { // backwards: the slot may be dropped
-			f := t.inSlot(i)
+		for i := len(t.active) - 1; i >= 0; i-- {
+			f := &t.active[i]
+			if !f.has(ranged) {
+				continue
+			}
 			if t.owe(f, reported) {
 				sent++
 			}
@@ -211,7 +230,7 @@ func (t *turn) oweReport(moved bool) {
 		}
 	}
 	t.out.Count(actors.Owed, sent)
-	t.out.Count(actors.Avoided, len(t.friends)-sent)
+	t.out.Count(actors.Avoided, t.online()-sent)
 }
 
 // farMatter reports whether a friend out of range may have to be told: not
@@ -223,19 +242,37 @@ func (t *turn) farMatter() bool {
 // oweEverybody looks at every friend, and finds the margin anew.
 func (t *turn) oweEverybody() (sent int) {
 	t.anchor = t.at
-	margin := float64(farthest)
-	for i := range t.friends {
-		f := &t.friends[i]
+	margin := t.activateDue()
+	for i := range t.active {
+		f := &t.active[i]
 		if t.owe(f, reported) {
 			sent++
 		}
 		if f.has(ranged) {
 			t.look(f, true)
 		}
-		margin = min(margin, t.marginOf(f))
+		margin = min(margin, t.marginOf(f, margin))
 	}
 	t.margin = narrowed(margin)
 	return sent
+}
+
+// activateDue activates the dormant friends who may have to be told, and returns the margin
+// of the others.
+func (t *turn) activateDue() float64 {
+	if !t.packs() {
+		t.everyone()
+	}
+	margin := float64(farthest)
+	for i := len(t.dormant) - 1; i >= 0; i-- {
+		f := t.unpack(&t.dormant[i])
+		if m := t.marginOf(&f, margin); m < 0 {
+			t.activate(i)
+		} else {
+			margin = min(margin, m)
+		}
+	}
+	return margin
 }
 
 // narrowed is metres as a margin; rounding must not add to it.
@@ -245,19 +282,20 @@ func narrowed(metres float64) float32 { return float32(metres) * (1 - 1e-6) }
 func (s *State) lookAtAll() { s.margin = -1 }
 
 // marginOf is how far from the anchor we may go before f, if it is far, could
-// have to be told.
-func (t *turn) marginOf(f *friend) float64 {
+// have to be told. A result above enough may be too low.
+func (t *turn) marginOf(f *friend, enough float64) float64 {
 	mode := t.modeTo(f)
 	if f.has(toldFollows) || !f.has(hasTold) || !f.has(knows) || mode != presence.Exact {
 		return farthest // in range, not told anything, or told at ticks
 	}
 	// A millimetre and a half for rounding, see geo G3. Below 0: always look.
-	return t.slack(f, mode) - geo.Distance(t.anchor, f.told) - 0.0015
+	return t.leeway(f, mode, t.anchor, enough+1) - 0.0015
 }
 
 // narrow takes what f just told, or was told, into the margin.
 func (t *turn) narrow(f *friend) {
-	if t.ready && t.located {
-		t.margin = min(t.margin, narrowed(t.marginOf(f)))
+	if t.ready && t.located && !f.has(toldFollows) {
+		t.repack = true
+		t.margin = min(t.margin, narrowed(t.marginOf(f, float64(t.margin))))
 	}
 }

@@ -28,8 +28,8 @@ func (t *turn) publishEnd() {
 	if !t.cfg.Published {
 		return
 	}
-	for i := range t.slots {
-		if f := t.inSlot(i); f.has(published) {
+	for i := range t.active {
+		if f := &t.active[i]; f.has(published) {
 			t.out.Publish(&presence.Transition{User: t.id, Friend: f.id(), At: t.now, Session: t.session})
 		}
 	}
@@ -38,7 +38,7 @@ func (t *turn) publishEnd() {
 // onReview publishes how the view differs from what other services were told. While
 // friends have yet to say where they are, it publishes nothing.
 func (t *turn) onReview(m *actors.Review) {
-	if t.located && (!t.ready || t.settling) {
+	if t.located && (!t.ready || t.settling()) {
 		t.answerReview(m, m.Near)
 		return
 	}
@@ -54,8 +54,8 @@ func (t *turn) onReview(m *actors.Review) {
 		}
 	}
 	t.answerReview(m, missing)
-	for i := range t.slots {
-		f := t.inSlot(i)
+	for i := range t.active {
+		f := &t.active[i]
 		if _, told := slices.BinarySearch(m.Near, f.id()); f.has(near) {
 			f.put(published, told)
 			t.publish(f, presence.Away)

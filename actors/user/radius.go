@@ -14,7 +14,7 @@ func (t *turn) onSetRadius(m *actors.SetRadius) {
 			d.radius = t.radius
 		}
 	}
-	if t.located && !t.settling {
+	if t.located && !t.settling() {
 		t.pushFull(0)
 	}
 }
@@ -24,12 +24,13 @@ func (t *turn) setRadius(metres float32) {
 	if metres == t.radius {
 		return
 	}
+	t.everyone() // dormant friends have the previous radius
 	t.radius, t.made = metres, [8]*actors.Told{}
 	t.muted = true
 	t.lookAgain(false)
 	t.muted = false
-	for i := range t.friends {
-		t.owe(&t.friends[i], asked)
+	for i := range t.everyone() {
+		t.owe(&t.active[i], asked)
 	}
 	t.lookAtAll()
 }

@@ -121,6 +121,10 @@ func (t *turn) newest(d *device, b *presence.Batch, rests bool) (*presence.Fix, 
 	return best, last
 }
 
+// fewViewers is the number of friends in range up to which the encoding of a position is
+// not kept. Keeping it costs about 180 bytes per user.
+const fewViewers = 6
+
 // take makes fix the user's current one.
 func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	name, first := t.public(), t.position == nil
@@ -128,6 +132,7 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	t.position = &presence.Position{
 		User: name, At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed, Heading: fix.Heading,
 		Battery: fix.Battery, State: presence.Live, Precision: presence.Exact, Lasts: t.lasts(), Born: born,
+		FewViewers: t.extra == nil && len(t.active) <= fewViewers,
 	}
 	if t.still {
 		t.position.State = presence.Idle
@@ -157,7 +162,7 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 // moveTo sets where the user is, for all decisions.
 func (t *turn) moveTo(at geo.Point) {
 	moved := at != t.at || !t.located
-	t.at, t.from = at, nil
+	t.at, t.from = at, 0
 	t.made = [8]*actors.Told{}
 	if !t.located {
 		t.located = true
@@ -172,7 +177,6 @@ func (t *turn) moveTo(at geo.Point) {
 // beginView starts what the first position makes possible: finding friends, and
 // showing them once they have answered.
 func (t *turn) beginView() {
-	t.settling = true
 	t.more().settleBy = t.now + millis(t.cfg.Settle)
 	t.wakeBy(t.extra.settleBy)
 	t.extra.announceAt = 0

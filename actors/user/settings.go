@@ -32,13 +32,13 @@ func (t *turn) onShareChanged(m *actors.ShareChanged) {
 }
 
 func (t *turn) shareWithAll(mode presence.Mode) {
-	before := make([]presence.Mode, len(t.friends))
-	for i := range t.friends {
-		before[i] = t.modeTo(&t.friends[i])
+	before := make([]presence.Mode, t.online())
+	for i := range t.everyone() {
+		before[i] = t.modeTo(&t.active[i])
 	}
 	t.setAll(mode)
-	for i := range t.friends {
-		t.shared(&t.friends[i], before[i])
+	for i := range t.everyone() {
+		t.shared(&t.active[i], before[i])
 	}
 	t.mingle()
 	if t.listed {

@@ -31,21 +31,25 @@ type State struct {
 	located  bool          // at is known
 	ready    bool          // the store has said who the friends are
 	still    bool          // the last report was a still
-	settling bool          // the first view waits for friends to answer
 	conns    uint8         // connected devices
 	tracked  bool          // a device has reported over HTTP
 	listed   bool          // the location cache has an entry of this session
 	recalled bool          // the stored record of the leading device has been merged
 
 	devices []device
-	table
-	extra *extra // what few users need at a time; nil when they do not
+	active  []friend // see table.go
+	dormant []dormant
+	extra   *extra // what few users need at a time; nil when they do not
+
+	firstDevice [1]device // the storage of devices until there is a second
 }
 
 // New returns the Core of a user whose session begins now. Nothing is pushed or
 // told before an Attach or a Report.
 func New(cfg *Config, id presence.UserID, session presence.Session) *State {
-	return &State{cfg: cfg, id: id, session: session, radius: cfg.Radius}
+	s := &State{cfg: cfg, id: id, session: session, radius: cfg.Radius}
+	s.devices = s.firstDevice[:0]
+	return s
 }
 
 var _ actors.Core = (*State)(nil)
@@ -121,6 +125,9 @@ func (t *turn) finish(m actors.Message) {
 	if t.extra != nil {
 		t.finishFar(m)
 	}
+	if t.repack {
+		t.pack()
+	}
 }
 
 // turn is one Step: the state, the time, and what the step has made so far.
@@ -136,15 +143,16 @@ type turn struct {
 	selfChanged bool // the own position, or how long it holds
 	leadChanged bool // the record of the leading device
 	replaying   bool // the report is restored from history
+	repack      bool // an active friend may be able to become dormant
 
-	from     *friend // whose distance is…
-	distance float64 // …this, in metres; nil = nobody's
+	from     presence.UserID // whose distance is…
+	distance float64         // …this, in metres; 0 = nobody's
 }
 
 // to is the distance from the user to f, by what decides.
 func (t *turn) to(f *friend) float64 {
-	if t.from != f {
-		t.from, t.distance = f, geo.Distance(t.at, f.at)
+	if t.from != f.user {
+		t.from, t.distance = f.user, geo.Distance(t.at, f.at)
 	}
 	return t.distance
 }
@@ -190,9 +198,9 @@ func (t *turn) rearm() {
 	if t.conns == 0 {
 		consider(t.quit)
 	}
-	for i := range t.slots {
-		if t.inSlot(i).has(near | published) {
-			consider(t.staleAt(&t.slots[i]))
+	for i := range t.active {
+		if t.active[i].has(near | published) {
+			consider(t.staleAt(&t.active[i].slot))
 		}
 	}
 	if t.area != nil {
@@ -221,30 +229,6 @@ func (t *turn) rearm() {
 	if next != math.MaxInt64 {
 		t.wakeBy(next)
 	}
-}
-
-// Warm reads what a message will need, for the host to overlap such reads of
-// several users: first this State, then what it points to.
-func (s *State) Warm(stage int, m actors.Message) (sum uint64) {
-	switch stage {
-	case 0:
-		sum = uint64(len(s.slots)) + uint64(s.said) + uint64(s.conns)
-	case 1:
-		const line = 64 / 24 // slots to a cache line
-		for i := 0; i < len(s.slots); i += line {
-			sum += uint64(s.slots[i].id)
-		}
-		if len(s.devices) > 0 {
-			sum += uint64(s.devices[0].conn)
-		}
-	case 2:
-		if told, ok := m.(*actors.Told); ok {
-			if i, ok := s.slotPlace(told.From); ok {
-				sum = uint64(s.inSlot(i).bits)
-			}
-		}
-	}
-	return sum
 }
 
 // Connections lists the user's client connections, for the host to close if

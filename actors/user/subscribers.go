@@ -98,7 +98,7 @@ func (t *turn) serveSubscribers(all *subscribers) {
 		all.sweepAt = t.now + subscriptionLease
 	}
 	if len(all.list) == 0 {
-		t.extra.subscribers = nil
+		t.extra.subscribers, t.repack = nil, true
 		t.slim()
 		return
 	}

@@ -85,14 +85,14 @@ func (t *turn) onLocated(m *actors.Located) {
 	t.lookFurther(m.Partial)
 	t.ready = true
 	t.feedFirst()
-	if t.settling {
+	if t.settling() {
 		x.awaited = x.awaited[:0]
 	}
 	t.rows = sync.loaded
-	for i := range t.friends {
-		f := &t.friends[i]
+	for i := range t.everyone() {
+		f := &t.active[i]
 		t.greetNewHome(f, online)
-		if t.owe(f, asked|asking) && t.settling {
+		if t.owe(f, asked|asking) && t.settling() {
 			x.awaited = append(x.awaited, f.id())
 		}
 	}
@@ -112,8 +112,8 @@ func (t *turn) onLocated(m *actors.Located) {
 
 // admit adds the friends who are online, with how we share with them.
 func (t *turn) admit(sync *syncing, online homes) {
-	if len(t.friends) == 0 {
-		t.friends = make([]friend, 0, min(len(online), len(sync.loaded.Friends)))
+	if len(t.everyone()) == 0 {
+		t.active = make([]friend, 0, min(len(online), len(sync.loaded.Friends)))
 	}
 	for i := range sync.loaded.Friends {
 		row := &sync.loaded.Friends[i]
@@ -134,8 +134,8 @@ func (t *turn) admit(sync *syncing, online homes) {
 // dismiss drops everybody who is no friend any more, or not online. partial: who
 // is not found may be online.
 func (t *turn) dismiss(sync *syncing, online homes, partial bool) {
-	for i := len(t.friends) - 1; i >= 0; i-- {
-		f := &t.friends[i]
+	for i := len(t.everyone()) - 1; i >= 0; i-- {
+		f := &t.active[i]
 		if contains(sync.changed, f.id()) {
 			continue
 		}
@@ -347,12 +347,19 @@ func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told)
 		t.introduce(row)
 		return
 	}
+	if x := t.extra; x != nil && x.syncing != nil {
+		x.syncing.arrived = append(x.syncing.arrived, row.Friend)
+	}
+	if told.Kind == actors.AtPosition && t.find(row.Friend) == nil { // most are dormant from the start
+		f := newFriend(row.Friend)
+		t.setShare(&f, row.Mine, row.Rev)
+		t.hear(&f, told)
+		t.store(&f)
+		return
+	}
 	f, added := t.add(row.Friend)
 	if added || f.newer(row.Rev) {
 		t.setShare(f, row.Mine, row.Rev)
-	}
-	if x := t.extra; x != nil && x.syncing != nil {
-		x.syncing.arrived = append(x.syncing.arrived, row.Friend)
 	}
 	t.hear(f, told)
 	if added && told.Kind != actors.AtPosition && !told.Answer {

@@ -9,13 +9,30 @@ import (
 
 // onTold takes in what another user says of itself.
 func (t *turn) onTold(m *actors.Told) {
-	f := t.find(m.From)
-	if f == nil {
+	if i, ok := t.activePlace(m.From); ok {
+		t.hear(&t.active[i], m)
+	} else if i, ok := t.dormantPlace(m.From); ok {
+		t.hearDormant(i, m)
+	} else {
 		t.meet(m)
 		return
 	}
-	t.hear(f, m)
 	t.settle()
+}
+
+// hearDormant hears dormant friend number i. One who only moves stays dormant as a rule, and
+// then nothing is allocated.
+func (t *turn) hearDormant(i int, m *actors.Told) {
+	if m.Kind != actors.AtPosition || !t.packs() {
+		t.hear(t.activate(i), m)
+		return
+	}
+	f := t.unpack(&t.dormant[i])
+	if t.hear(&f, m); t.mayPack(&f) {
+		t.dormant[i] = f.pack()
+	} else {
+		*t.activate(i) = f
+	}
 }
 
 // hear takes in what f says of itself, and tells f what is owed to it then.
@@ -33,7 +50,7 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 		return
 	}
 	f.node = m.Node
-	f.setExitRadius(m.Radius)
+	f.exit = exitSteps(m.Radius)
 	switch m.Kind {
 	case actors.AtPosition:
 		t.hearPosition(f, m)
@@ -53,7 +70,8 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 }
 
 func (t *turn) hearPosition(f *friend, m *actors.Told) {
-	f.at, t.from = m.At, nil
+	f.at, t.from = m.At, 0
+	f.rough &^= roughAt
 	f.put(knows, true)
 	f.put(hides|fades, false)
 	f.put(follows, m.Follows)
@@ -61,13 +79,14 @@ func (t *turn) hearPosition(f *friend, m *actors.Told) {
 	f.put(blurred, m.Position.At != m.At)
 	news := true
 	if m.Follows || f.has(near|toldFollows|published) {
-		slot := t.giveSlot(f)
+		f.put(ranged, true)
+		slot := &f.slot
 		news = !sameArea(slot.shown, m.Position)
 		slot.shown = m.Position
-		slot.setHeard(m.Heard)
+		slot.heard = m.Heard
 	}
 	t.look(f, news)
-	t.tidySlot(f)
+	f.tidySlot()
 }
 
 // sameArea reports whether clients were told of an area what now says. When its user
@@ -86,13 +105,13 @@ func (t *turn) fade(f *friend) {
 		return
 	}
 	f.put(follows, false)
-	slot := t.slotOf(f)
+	slot := &f.slot
 	heard := t.now + millis(t.cfg.Grace) - presence.StaleAt(0, millis(t.cfg.StaleAfter), slot.shown.Lasts)
-	if f.has(fades) || slot.heard() <= heard { // stale before that
+	if f.has(fades) || slot.heard <= heard { // stale before that
 		return
 	}
 	f.put(fades, true)
-	slot.setHeard(heard)
+	slot.heard = heard
 	t.wakeBy(t.now + millis(t.cfg.Grace))
 }
 
@@ -104,10 +123,8 @@ func (t *turn) forget(f *friend, reason presence.Reason) {
 	}
 	t.publish(f, reason)
 	f.put(knows|follows|fades|jumped, false)
-	if slot := t.slotOf(f); slot != nil {
-		slot.shown = nil
-	}
-	t.tidySlot(f)
+	f.slot.shown = nil
+	f.tidySlot()
 }
 
 // drop removes f.
@@ -116,7 +133,7 @@ func (t *turn) drop(f *friend, reason presence.Reason) {
 	id := f.id()
 	t.endShare(id)
 	t.remove(id)
-	t.from = nil
+	t.from = 0
 }
 
 // Bounds of the memory for partings: how long a message can be under way, and
@@ -174,7 +191,7 @@ func (t *turn) answered(id presence.UserID) {
 
 // expireFriends takes those out of the view who have not reported for too long.
 func (t *turn) expireFriends() {
-	for i := len(t.slots) - 1; i >= 0; i-- {
-		t.look(t.inSlot(i), false)
+	for i := len(t.active) - 1; i >= 0; i-- {
+		t.look(&t.active[i], false)
 	}
 }

@@ -16,7 +16,7 @@ func (t *turn) look(f *friend, refresh bool) {
 		f.put(unseen, true)
 		t.out.Count(actors.Entered, 1)
 		t.publish(f, reason)
-		t.wakeBy(t.staleAt(t.slotOf(f)))
+		t.wakeBy(t.staleAt(&f.slot))
 		t.show(f)
 	case in && refresh:
 		t.show(f)
@@ -25,14 +25,14 @@ func (t *turn) look(f *friend, refresh bool) {
 	}
 	if t.cfg.Published && f.has(near) != f.has(published) { // it was withheld
 		t.publish(f, reason)
-		t.tidySlot(f)
+		f.tidySlot()
 	}
 }
 
 // inView is the rule of the view (U1), and why not.
 func (t *turn) inView(f *friend) (bool, presence.Reason) {
-	slot := t.slotOf(f)
-	if slot == nil || slot.shown == nil || !f.has(knows) || !t.located {
+	slot := &f.slot
+	if slot.shown == nil || !t.located {
 		return false, presence.Away
 	}
 	if t.cfg.Mutual && t.modeTo(f) == presence.None {
@@ -40,11 +40,14 @@ func (t *turn) inView(f *friend) (bool, presence.Reason) {
 	}
 	// The first comparison settles it for most friends, and spares a read of slot.shown,
 	// which is rarely in a processor's cache.
-	if t.now >= slot.heard()+millis(t.cfg.StaleAfter) && t.now >= t.staleAt(slot) {
+	if t.now >= slot.heard+millis(t.cfg.StaleAfter) && t.now >= t.staleAt(slot) {
 		if f.has(fades) {
 			return false, presence.Left
 		}
 		return false, presence.Silent
+	}
+	if !f.has(knows) { // after the check above, so that a withheld event still expires
+		return false, presence.Away
 	}
 	limit := t.radius
 	if f.has(near) || f.has(follows) && t.wasNear(f) {
@@ -57,7 +60,7 @@ func (t *turn) inView(f *friend) (bool, presence.Reason) {
 
 // staleAt is when a friend in the view has not reported for too long.
 func (t *turn) staleAt(s *slot) presence.Millis {
-	return presence.StaleAt(s.heard(), millis(t.cfg.StaleAfter), s.shown.Lasts)
+	return presence.StaleAt(s.heard, millis(t.cfg.StaleAfter), s.shown.Lasts)
 }
 
 // leave takes f out of the view.
@@ -68,12 +71,12 @@ func (t *turn) leave(f *friend, reason presence.Reason) {
 	t.out.Count(actors.GoneFor(reason), 1)
 	if seen && t.watched() {
 		c := t.changes()
-		c.Gone = append(c.Gone, presence.Gone{User: t.slotOf(f).shown.User, Reason: reason})
+		c.Gone = append(c.Gone, presence.Gone{User: f.slot.shown.User, Reason: reason})
 	}
 	if f.has(hides) { // it was kept for the view alone
 		f.put(knows|fades, false)
 	}
-	t.tidySlot(f)
+	f.tidySlot()
 }
 
 // show puts f into the change that is pushed at the end of the turn.
@@ -88,7 +91,7 @@ func (t *turn) show(f *friend) {
 
 // item is f as clients see it.
 func (t *turn) item(f *friend) presence.Near {
-	shown := t.slotOf(f).shown
+	shown := f.slot.shown
 	distance := t.to(f)
 	at := f.at
 	if f.has(blurred) {
@@ -105,7 +108,7 @@ func (t *turn) item(f *friend) presence.Near {
 
 // watched reports whether some client is to be pushed what changes.
 func (t *turn) watched() bool {
-	return t.conns > 0 && !t.settling && !t.muted
+	return t.conns > 0 && !t.settling() && !t.muted
 }
 
 // changes is the change that this turn pushes.
@@ -142,16 +145,16 @@ func (t *turn) pushFull(conn presence.ConnID) {
 
 // allSeen notes that a client was shown the whole view.
 func (t *turn) allSeen() {
-	for i := range t.slots {
-		t.inSlot(i).put(unseen, false)
+	for i := range t.active {
+		t.active[i].put(unseen, false)
 	}
 }
 
 // nearby lists the view.
 func (t *turn) nearby() []presence.Near {
 	var list []presence.Near
-	for i := range t.slots {
-		if f := t.inSlot(i); f.has(near) {
+	for i := range t.active {
+		if f := &t.active[i]; f.has(near) {
 			list = append(list, t.item(f))
 		}
 	}
@@ -160,21 +163,34 @@ func (t *turn) nearby() []presence.Near {
 
 // lookAgain looks at everybody in range, after we moved.
 func (t *turn) lookAgain(refresh bool) {
-	for i := len(t.slots) - 1; i >= 0; i-- {
-		t.look(t.inSlot(i), refresh)
+	for i := len(t.active) - 1; i >= 0; i-- {
+		t.look(&t.active[i], refresh)
 	}
 }
+
+// inRange is the number of friends who follow or are followed.
+func (s *State) inRange() (n int) {
+	for i := range s.active {
+		if s.active[i].has(ranged) {
+			n++
+		}
+	}
+	return n
+}
+
+// settling reports whether the first view waits for friends to answer.
+func (s *State) settling() bool { return s.extra != nil && s.extra.settleBy != 0 }
 
 // settle ends the wait of the first view, if all have answered or time is up.
 func (t *turn) settle() {
 	x := t.extra
-	if !t.settling || (t.now < x.settleBy && !(t.ready && x.syncing == nil && len(x.awaited) == 0 && !t.greetingsCrossed())) {
+	if !t.settling() || (t.now < x.settleBy && !(t.ready && x.syncing == nil && len(x.awaited) == 0 && !t.greetingsCrossed())) {
 		return
 	}
 	if t.resuming() {
 		t.allSeen() // nobody has entered: clients had this view before
 	}
-	t.settling = false
+	t.repack = true
 	x.settleBy, x.awaited, x.resumed = 0, nil, nil
 	t.slim()
 	t.pushFull(0)

@@ -21,7 +21,7 @@ var parts = []string{
 var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 
 // everything is all of the project but the command, which R2 forbids.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/table", "internal/timetext"}, parts...)
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/table", "internal/timetext"}, parts...)
 
 // Folders is DESIGN section 3: who may import whom. The most exact path counts.
 var Folders = []Folder{
@@ -40,7 +40,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"actors", "presence", "geo"}, Test: append([]string{"actors/actorstest"}, betweenNodes...),
+		May: []string{"actors", "presence", "geo", "internal/prefetch"}, Test: append([]string{"actors/actorstest"}, betweenNodes...),
 	},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
@@ -61,7 +61,7 @@ var Folders = []Folder{
 	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"}},
 	{
 		Path: "actors/host", Job: "runs Cores on protoactor",
-		May: []string{"actors", "presence", "registry", "internal/stack"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "registry", "internal/stack", "internal/prefetch"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
@@ -158,8 +158,10 @@ var Folders = []Folder{
 	{Path: "internal/demo", Job: "the simulated town and in-process nodes of kith dev", May: everything},
 	{Path: "internal/arch", Job: "this"},
 	{Path: "internal/binary", Job: "builds the kith command for tests that run it"},
+	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
 	{Path: "internal/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/port", Job: "finds ports for servers that tests start again"},
+	{Path: "internal/prefetch", Job: "loads memory into the processor's caches ahead of its use"},
 	{Path: "internal/spread", Job: "does many like things a few at a time"},
 	{Path: "internal/stack", Job: "says where a panic happened, without what was passed"},
 	{Path: "internal/table", Job: "reads CSV files as spreadsheets save them"},

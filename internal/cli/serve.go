@@ -13,6 +13,7 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
+	"github.com/kith-nearby/kith/internal/hugepage"
 	"github.com/kith-nearby/kith/node"
 )
 
@@ -43,6 +44,9 @@ func (cmd *serveCommand) Run(c *console) error {
 	dropped := c.serve()
 	log := newLogger(c.err, cfg.Log)
 	limitMemory(log)
+	serving, stop := context.WithCancel(context.Background())
+	defer stop()
+	go hugepage.Watch(serving)
 	opt := node.Options{Log: log, Dropped: dropped, Version: c.versionName()}
 	open := func(ctx context.Context) (*node.Node, error) {
 		if cfg.Cluster.Enabled() && origin["node.name"] == "default" { // n1 on every machine

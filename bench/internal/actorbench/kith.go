@@ -17,6 +17,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/internal/hugepage"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -59,6 +60,9 @@ func Kith(ctx context.Context, p *population.Population, o Options) (_ Result, e
 		return Result{}, err
 	}
 	defer func() { err = errors.Join(err, r.host.Close(ctx)) }()
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	go hugepage.Watch(running)
 	empty := liveHeap()
 	if err := errors.Join(r.login(ctx), r.round(ctx)); err != nil {
 		return Result{}, err

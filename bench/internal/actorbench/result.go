@@ -8,6 +8,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/kith-nearby/kith/internal/hugepage"
 )
 
 // Result is one measurement.
@@ -30,6 +32,7 @@ func (r Result) FixesPerS() float64 { return float64(r.Fixes) / r.Wall.Seconds()
 // Measure times work, which returns how many fixes it has handled. CPU time and resident
 // memory include the other processes with the given ids.
 func Measure(work func() int, pids ...int) Result {
+	hugepage.Collapse() // as kith serve does; every contender in Go gets the same
 	process := prometheus.NewRegistry()
 	for _, pid := range append(pids, os.Getpid()) {
 		collector := collectors.NewProcessCollector(collectors.ProcessCollectorOpts{PidFn: func() (int, error) { return pid, nil }})

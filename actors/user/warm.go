@@ -1,0 +1,90 @@
+package user
+
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/prefetch"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// warmFriends bounds how many friends are prefetched for one message.
+const warmFriends = 48
+
+// Warm prefetches what a message will need, so that the host can overlap the cache misses
+// of several users. Each stage reads only what an earlier one has prefetched.
+func (s *State) Warm(stage int, m actors.Message) uint64 {
+	if stage == 0 {
+		prefetch.Value(s)
+	}
+	switch m := m.(type) {
+	case *actors.Told:
+		s.warmTold(stage, m)
+	case *actors.Report:
+		s.warmReport(stage, m)
+	case *actors.Hello:
+		if stage == 1 {
+			prefetch.Slice(s.active[:min(len(s.active), warmFriends)])
+			prefetch.Slice(s.dormant[:min(len(s.dormant), warmFriends)])
+		}
+	}
+	return 0
+}
+
+func (s *State) warmTold(stage int, m *actors.Told) {
+	switch {
+	case stage == 0:
+		prefetch.Value(m)
+	case stage == 1:
+		prefetch.Value(m.Position)
+		s.warmSearch(m.From, 0)
+	case len(s.active) > 8:
+		s.warmSearch(m.From, 2*(stage-1))
+	case stage == 2 && m.Position != nil:
+		prefetch.String(string(m.Position.User))
+	}
+}
+
+// warmSearch follows the search for id for so many steps, and prefetches for the next two.
+func (s *State) warmSearch(id presence.UserID, steps int) {
+	rest := s.active
+	for ; len(rest) > 8 && steps > 0; steps-- {
+		if middle := len(rest) / 2; rest[middle].user < id {
+			rest = rest[middle+1:]
+		} else {
+			rest = rest[:middle]
+		}
+	}
+	if n := len(rest); n > 8 {
+		prefetch.Value(&rest[n/4])
+		prefetch.Value(&rest[n/2])
+		prefetch.Value(&rest[(n/2+1+n)/2])
+	} else {
+		prefetch.Slice(rest)
+	}
+}
+
+func (s *State) warmReport(stage int, m *actors.Report) {
+	if stage == 0 {
+		prefetch.Value(m)
+		return
+	}
+	friends := s.active[:min(len(s.active), warmFriends)]
+	switch stage {
+	case 1:
+		prefetch.Value(m.Batch)
+		prefetch.Value(s.position)
+		prefetch.Slice(friends)
+		prefetch.String(string(s.firstDevice[0].id))
+	case 2:
+		prefetch.Slice(m.Batch.Fixes)
+		for i := range friends {
+			prefetch.Value(friends[i].slot.shown)
+		}
+	case 3:
+		for i := range friends {
+			if p := friends[i].slot.shown; p != nil {
+				prefetch.String(string(p.User))
+				prefetch.Value(p.Encoded.Load())
+			}
+		}
+	}
+}

@@ -1,0 +1,34 @@
+// Package hugepage moves a large heap onto huge pages. Among many users nearly every
+// message misses the TLB, which is especially costly in a virtual machine.
+//
+// It acts only on Linux 6.1 or later with transparent huge pages set to "madvise", where the
+// Go runtime requests none. GODEBUG=disablethp=1 turns it off.
+package hugepage
+
+import (
+	"context"
+	"runtime/metrics"
+	"time"
+)
+
+// leastHeap is the size in bytes below which a heap is left alone.
+const leastHeap = 256 << 20
+
+// Watch calls Collapse whenever the heap has reached a new maximum, until ctx ends. At other
+// times it would take back memory that the runtime has released.
+func Watch(ctx context.Context) {
+	mapped, most := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}, uint64(leastHeap)
+	tick := time.NewTicker(2 * time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if metrics.Read(mapped); mapped[0].Value.Uint64() > most+most/32 {
+			most = mapped[0].Value.Uint64()
+			Collapse()
+		}
+	}
+}
