@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
@@ -25,7 +26,15 @@ var exportedFixes = fromEnv("KITH_BENCH_EXPORT", 1_000_000, strconv.Atoi)
 
 // BenchmarkExport compares the peak resident memory of a node that exports a user's whole
 // history, in each format, with that of a node that exports a tenth of it.
-func BenchmarkExport(b *testing.B) {
+func BenchmarkExport(b *testing.B) { compareExports(b, "export", exportTrack) }
+
+// BenchmarkParquet does the same for kith export history, adding the command's memory to the node's.
+func BenchmarkParquet(b *testing.B) { compareExports(b, "Parquet export", exportParquet) }
+
+// exporter exports the first n fixes from a new node.
+type exporter func(b *testing.B, cfg *config.Config, began presence.Millis, n int) (peakMiB, fixesPerS float64)
+
+func compareExports(b *testing.B, name string, export exporter) {
 	for _, database := range []string{"SQLite", "PostgreSQL"} {
 		b.Run(database, func(b *testing.B) {
 			cfg := config.Default()
@@ -34,13 +43,13 @@ func BenchmarkExport(b *testing.B) {
 				cfg.Store.URL = pgtest.URL(b)
 			}
 			began := storeTrack(b, &cfg)
-			tenth, _ := exportTrack(b, &cfg, began, exportedFixes/10)
-			whole, rate := exportTrack(b, &cfg, began, exportedFixes)
+			tenth, _ := export(b, &cfg, began, exportedFixes/10)
+			whole, rate := export(b, &cfg, began, exportedFixes)
 			b.ReportMetric(tenth, "MiB-tenth")
 			b.ReportMetric(whole, "MiB-whole")
 			b.ReportMetric(rate, "fixes/s")
 			results.add(figure{
-				Name: fmt.Sprintf("peak memory, export of %d fixes from %s", exportedFixes, database), Unit: "MiB", Value: whole,
+				Name: fmt.Sprintf("peak memory, %s of %d fixes from %s", name, exportedFixes, database), Unit: "MiB", Value: whole,
 				Peer: "a tenth of them", Than: tenth, Ratio: tenth / whole, Goal: "≥ 0.8 ×", Met: tenth/whole >= 0.8,
 			})
 		})
@@ -91,11 +100,47 @@ func exportTrack(b *testing.B, cfg *config.Config, began presence.Millis, n int)
 		require.Equal(b, n, got, format)
 	}
 	took := time.Since(start)
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Process.Pid))
+	peakMiB, err := peakResident(p.Process.Pid)
 	require.NoError(b, err)
+	return peakMiB, float64(len(marks)*n) / took.Seconds()
+}
+
+// peakResident returns the peak resident memory of a running process, in MiB.
+func peakResident(pid int) (float64, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
 	_, peak, _ := bytes.Cut(status, []byte("VmHWM:"))
 	var kib float64
 	_, err = fmt.Sscan(string(peak), &kib)
+	return kib / 1024, err
+}
+
+func exportParquet(b *testing.B, cfg *config.Config, began presence.Millis, n int) (peakMiB, fixesPerS float64) {
+	const key = "auth.api_keys=the-key-of-the-export-benchmark"
+	p := serveTown(b, &town{friends: [][]presence.UserID{{2}, {1}}}, "--store.url", cfg.Store.URL, "--set", key)
+	defer p.stop()
+	cmd := kithCommand(p.Path, "export", "history", filepath.Join(b.TempDir(), "history.parquet"),
+		"--url", "http://"+p.addr, "--set", key, "--to", fmt.Sprint(int64(began)+int64(n)))
+	var out bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &out
+	start := time.Now()
+	require.NoError(b, cmd.Start())
+	// Sampled until it exits, because a child's rusage starts from its parent's peak.
+	var command float64
+	for range time.Tick(5 * time.Millisecond) {
+		peak, err := peakResident(cmd.Process.Pid)
+		if err != nil {
+			break
+		}
+		command = peak
+	}
+	require.NoError(b, cmd.Wait(), "%s", &out)
+	took := time.Since(start)
+	require.Contains(b, out.String(), "parquet: fixes "+humanize.Comma(int64(n))+", ")
+	server, err := peakResident(p.Process.Pid)
 	require.NoError(b, err)
-	return kib / 1024, float64(len(marks)*n) / took.Seconds()
+	b.Logf("%d fixes: command %.0f MiB, node %.0f MiB", n, command, server)
+	return command + server, float64(n) / took.Seconds()
 }
