@@ -194,3 +194,22 @@ test("a bad option does not make it try for ever", async (t) => {
   const end = await next(odd, "state", ({ state }) => state === "closed");
   assert.match(end.reason, /device/);
 });
+
+test("a far friend is shown by name, on a second connection too, until they come near", async (t) => {
+  const server = await Server.start(t, "presence.far=true");
+  await server.befriend("alice", "bob");
+  const alice = server.client(t, "alice");
+  const bob = server.client(t, "bob");
+  await alice.watchFar(true);
+  await until("bob is connected", () => bob.state === "open");
+  await bob.setCard({ name: "Bob" });
+  alice.fix(HERE);
+  bob.fix(FAR);
+  await until("alice sees bob", () => alice.far.get("bob").lat === FAR.lat && alice.me.cards.get("bob").name === "Bob");
+  await alice.close();
+  alice.start();
+  bob.fix({ ...FAR, lat: 48.1001 });
+  await until("alice sees bob move", () => alice.far.get("bob").lat === 48.1001);
+  bob.fix(NEAR);
+  await until("bob is near", () => alice.view.has("bob") && alice.far.size === 0);
+});
