@@ -32,7 +32,7 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
 		Rooms: rooms, Router: n.routerPort(), Far: n.farPort(),
 		Live: actorsOf, Views: n.views(), Accounts: n.accounts, Operator: n.accounts,
-		TrackerIDs: n.store, Keys: keys, SignIns: keys,
+		TrackerIDs: n.store, Users: n.store, Keys: keys, SignIns: keys,
 		Histories: histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
 	}, n.auth, sockets, n.log, n.metrics)
 	n.public.server = edge.NewServer(public, n.log)

@@ -54,6 +54,12 @@ type UserResolver interface {
 	UserIDs(ctx context.Context, users []presence.PublicID) ([]presence.UserID, error)
 }
 
+// UserLister enumerates the users.
+type UserLister interface {
+	// ListUsers returns up to limit ids that are not less than from, in byte order.
+	ListUsers(ctx context.Context, from presence.PublicID, limit int) ([]presence.PublicID, error)
+}
+
 // RelationReader reads one entry of a user's lists.
 type RelationReader interface {
 	// Relation returns how other stands to id, as id may know it, and how id shares with
@@ -72,6 +78,7 @@ type Database interface {
 	ShareExpiry
 	Subscriptions
 	UserResolver
+	UserLister
 	RelationReader
 	Leads
 	TrackerIDs

@@ -45,6 +45,7 @@ type commands struct {
 	Device  deviceCommand  `cmd:"" help:"Add, list and revoke the keys of phones and browsers."`
 	Token   tokenCommand   `cmd:"" help:"Print a user token."`
 	Import  importCommand  `cmd:"" help:"Bring data into the store."`
+	Export  exportCommand  `cmd:"" help:"Export data from a running node."`
 	Replay  replayCommand  `cmd:"" help:"Send recorded positions through WebSockets, faster than they were made."`
 	Sim     simCommand     `cmd:"" help:"Simulate people, and check what they are shown."`
 	Config  configCommand  `cmd:"" help:"Check or print the configuration."`

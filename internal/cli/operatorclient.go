@@ -28,13 +28,18 @@ reads ./kith.yaml unless --config names another file.`
 // userTarget is the arguments of commands that call a running node about one user.
 type userTarget struct {
 	User string `arg:"" help:"Public id of the user."`
-	URL  string `placeholder:"URL" help:"Where to call the node; by default at node.listen."`
+	nodeTarget
+}
+
+// nodeTarget is the flags of commands that call a running node with an API key.
+type nodeTarget struct {
+	URL string `placeholder:"URL" help:"Where to call the node; by default at node.listen."`
 	source
 }
 
 // endpoint returns the node's address and an API key. It avoids node.public_url, which may
 // not resolve from the server, or not have its proxy yet.
-func (t *userTarget) endpoint(c *console) (base *url.URL, key string, err error) {
+func (t *nodeTarget) endpoint(c *console) (base *url.URL, key string, err error) {
 	if _, err := os.Stat("kith.yaml"); err == nil && t.Config == "" {
 		t.Config = "kith.yaml"
 	}

@@ -95,6 +95,7 @@ type HTTPPorts struct {
 	SignIns ports.SignIns // set together with Keys
 
 	TrackerIDs TrackerIDs // nil = a tid depends on who else is near
+	Users      UserLister // nil = GET /v1/histories is unavailable
 }
 
 // publicAPI is the HTTP API of the public port. Its handlers are methods, in
@@ -184,6 +185,7 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerStrangers()
 	p.registerRooms()
 	p.registerHistory()
+	p.registerHistories()
 	p.registerUsers()
 	p.registerFriends()
 	p.registerWebhooks()
