@@ -19,6 +19,8 @@
 main(Arguments) ->
     [Users, Sampled] = [list_to_integer(A) || A <- Arguments],
     persistent_term:put(handled, counters:new(1, [write_concurrency])),
+    %% All of a user's state is replaced every round, so an old generation only holds garbage.
+    erlang:system_flag(fullsweep_after, 0),
     Pids = [start(User < Sampled) || User <- lists:seq(0, Users - 1)],
     persistent_term:put(pids, list_to_tuple(Pids)),
     process_flag(priority, high),
