@@ -1,10 +1,12 @@
 package node_test
 
 import (
+	"bufio"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
@@ -122,7 +124,21 @@ func TestKeys_BrowserStaysSignedIn(t *testing.T) {
 	require.Contains(t, browser.expect(t, 200, "GET /v1/me/devices", ""), `"current":true`)
 	browser.expect(t, 200, "GET /v1/rooms", "")
 	socket := browser.connect(t, "tab")
+	// Sign out between the header and the body of a request for a new key.
+	slow, err := net.Dial("tcp", strings.TrimPrefix(n.PublicURL(), "http://"))
+	require.NoError(t, err)
+	defer slow.Close()
+	responses := bufio.NewReader(slow)
+	send := func(text string) int {
+		_, _ = io.WriteString(slow, text)
+		resp, err := http.ReadResponse(responses, nil)
+		require.NoError(t, err)
+		require.NoError(t, resp.Body.Close())
+		return resp.StatusCode
+	}
+	require.Equal(t, 100, send("POST /v1/me/devices HTTP/1.1\r\nHost: kith\r\nExpect: 100-continue\r\nContent-Length: 14\r\nAuthorization: Bearer "+browser.token+"\r\n\r\n"))
 	browser.expect(t, 204, "POST /v1/signin/end", "")
+	require.Equal(t, 401, send(`{"device":"x"}`))
 	require.EqualValues(t, 4001, socket.first("closed").Code)
 	browser.expect(t, 401, "GET /v1/me", "")
 	browser.expect(t, 204, "POST /v1/signin/resume", "")
@@ -219,7 +235,11 @@ func TestKeys_Intake(t *testing.T) {
 	resp, err := app.http.PostForm(app.url+alice, url.Values{"lat": {"52.5"}, "lon": {"13.4003"}})
 	require.NoError(t, err)
 	require.NoError(t, resp.Body.Close())
+	adminPage(t, n, "/v1/users/alice/trace") // starts the trace
 	require.Contains(t, app.expect(t, 200, "GET "+alice+"?lat=91&lon=0", ""), "1 not stored")
+	trace := adminPage(t, n, "/v1/users/alice/trace")
+	require.Contains(t, trace, "bad_coordinate")
+	require.NotRegexp(t, anySecret, trace)
 	for _, unknown := range []string{"", "<gpx/>", `{"_type":"weather"}`, `{"points":[]}`} {
 		require.NotRegexp(t, anySecret, app.expect(t, 422, "POST "+alice, unknown))
 	}

@@ -54,6 +54,10 @@ type (
 		UserPath
 		Body NewDeviceBody
 	}
+	addOwnDeviceInput struct {
+		Browser
+		Body NewDeviceBody
+	}
 	revokeDeviceInput struct {
 		UserPath
 		DevicePath
@@ -69,10 +73,7 @@ func (p *publicAPI) registerDevices() {
 			Security: needsUser, Middlewares: huma.Middlewares{p.asReader}, // revoking must work while the home is down
 		})
 	}
-	huma.Register(p.api, withJSON(mine("add-my-device", http.MethodPost, "", "Create a key for a tracking app"), http.StatusCreated),
-		func(ctx context.Context, in *struct{ Body NewDeviceBody }) (*deviceKeyOutput, error) {
-			return p.addDevice(ctx, &addDeviceInput{ownPath(ctx), in.Body})
-		})
+	huma.Register(p.api, withJSON(mine("add-my-device", http.MethodPost, "", "Create a key for a tracking app"), http.StatusCreated), p.addOwnDevice)
 	huma.Register(p.api, mine("my-devices", http.MethodGet, "", "My app keys and signed-in browsers"),
 		func(ctx context.Context, _ *struct{}) (*devicesOutput, error) {
 			return p.listDevices(ctx, new(ownPath(ctx)))
@@ -128,6 +129,19 @@ func (p *publicAPI) failKeys(err error) *edge.Problem {
 		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d devices and browsers; revoke one first", presence.MaxDeviceKeys)
 	}
 	return p.fail(err)
+}
+
+// addOwnDevice checks a browser's key again after the body has arrived. Otherwise the browser
+// could delay the body until it is revoked, and leave a new key behind.
+func (p *publicAPI) addOwnDevice(ctx context.Context, in *addOwnDeviceInput) (*deviceKeyOutput, error) {
+	if callerOf(ctx).key != nil {
+		if _, err := p.browserKey(ctx, &in.Browser); errors.Is(err, ports.ErrNotFound) {
+			return nil, unauthorized(invalidToken, "this browser was signed out; ask for a new invite")
+		} else if err != nil {
+			return nil, p.fail(err)
+		}
+	}
+	return p.addDevice(ctx, &addDeviceInput{ownPath(ctx), in.Body})
 }
 
 func (p *publicAPI) addDevice(ctx context.Context, in *addDeviceInput) (*deviceKeyOutput, error) {

@@ -42,7 +42,7 @@ type SignedInBody struct {
 }
 
 // Browser is what a request says about the browser's sign-in. The cookie is a backup of
-// the key for browsers that purge local storage; only resume and end read it.
+// the key for browsers that purge local storage; only resume and end accept it.
 type Browser struct {
 	key    string
 	secure bool
