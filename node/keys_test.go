@@ -235,7 +235,12 @@ func TestKeys_Intake(t *testing.T) {
 	resp, err := app.http.PostForm(app.url+alice, url.Values{"lat": {"52.5"}, "lon": {"13.4003"}})
 	require.NoError(t, err)
 	require.NoError(t, resp.Body.Close())
-	adminPage(t, n, "/v1/users/alice/trace") // starts the trace
+	watch, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.AdminURL()+"/v1/users/alice/trace", nil)
+	require.NoError(t, err)
+	watch.Header.Set("Accept", "text/event-stream") // messages are traced while a stream is open
+	stream, err := app.http.Do(watch)
+	require.NoError(t, err)
+	defer stream.Body.Close()
 	require.Contains(t, app.expect(t, 200, "GET "+alice+"?lat=91&lon=0", ""), "1 not stored")
 	trace := adminPage(t, n, "/v1/users/alice/trace")
 	require.Contains(t, trace, "bad_coordinate")
