@@ -163,7 +163,7 @@ components:
         properties:
           type: {const: connect}
           id: {$ref: '#/components/schemas/id'}
-          token: {type: string, description: 'A user token: a JWT with sub and exp', examples: [eyJhbGciOiJIUzI1NiJ9.e30.c2ln]}
+          token: {type: string, description: 'A user token: a JWT with sub and exp. Or a browser key (kb_…), whose revocation closes the connection with 4001', examples: [eyJhbGciOiJIUzI1NiJ9.e30.c2ln]}
           device: {type: string, minLength: 1, maxLength: 64, default: default, description: 'No control characters; the same user and device twice closes the older', examples: [phone]}
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
