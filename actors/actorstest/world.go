@@ -82,6 +82,8 @@ type World struct {
 	out     actors.Outbox
 	replies map[actors.Ask]any
 	resyncs map[actors.Address]bool // on their way
+
+	monitors []*monitor
 }
 
 // NewWorld returns an empty World that starts at now.
@@ -201,15 +203,9 @@ func (w *World) Life(of actors.Address) int { return w.life[of] }
 // Answer delivers m now to that incarnation of an actor, if it still runs.
 func (w *World) Answer(to actors.Address, life int, m actors.Message) { w.deliver(to, life, m) }
 
-// Crash removes actors as a panic, or the end of their process, does: nobody is
-// told.
-func (w *World) Crash(all ...actors.Address) {
-	for _, to := range all {
-		delete(w.cores, to)
-		delete(w.frozen, to)
-		w.disarm(to)
-	}
-}
+// Crash removes actors as a panic, or the end of their process, does. Only their monitors
+// are told.
+func (w *World) Crash(all ...actors.Address) { w.exit(actors.Panicked, all...) }
 
 // Running reports whether the actor runs.
 func (w *World) Running(to actors.Address) bool { return w.cores[to] != nil }
@@ -284,6 +280,9 @@ type unheard interface {
 
 // deliver gives m to an actor, now or once it is thawed.
 func (w *World) deliver(to actors.Address, life int, m actors.Message) {
+	if w.signal(m) {
+		return
+	}
 	if s, ok := m.(*starting); ok {
 		w.Start(to, s.Message)
 		return
@@ -425,7 +424,9 @@ func (w *World) apply(from actors.Address, e *actors.Effect) {
 	case actors.Reply:
 		w.replies[e.Ask] = e.Value
 	case actors.Stop:
-		w.Crash(from)
+		w.exit(actors.Stopped, from)
+	case actors.Monitor, actors.Demonitor:
+		w.monitor(from, e)
 	}
 }
 

@@ -178,7 +178,7 @@ func (s *State) plan(id presence.RoomID, r *room) {
 // onStood takes in how the instance stands (L3).
 func (s *State) onStood(now time.Time, is *registry.Standing, out *actors.Outbox) {
 	if *is == s.standing {
-		return // the node repeats it, in case the ledger has restarted
+		return // a restarted ledger may hear it twice
 	}
 	first, anew := s.standing == registry.Standing{}, is.Life != s.standing.Life
 	s.standing = *is

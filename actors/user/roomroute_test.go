@@ -33,3 +33,20 @@ func TestRoomNewsOfAFormerOwnerIsDropped(t *testing.T) {
 	require.Empty(t, news(2, presence.PeersMoved))
 	require.NotContains(t, step(&actors.Superseded{Session: 2}), "room:1", "a handover does not leave the room")
 }
+
+func TestRoomDownStartsTheRepair(t *testing.T) {
+	cfg := user.Default()
+	cfg.RoomsShared, cfg.RoomCheck = true, actors.RoomCheck
+	core := user.New(&cfg, 1, 1)
+	step := func(m actors.Message) string { return actorstest.Step(core, time.UnixMilli(1e12), m) }
+	down := &actors.Down{Actor: actors.Address{Kind: actors.RoomKind, ID: 1, Node: 3}, Reason: actors.Panicked}
+	step(&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1}})
+	require.Contains(t, step(&actors.RoomFound{Room: 1, Owner: 3}), "\nmonitor room:1@3")
+	step(&actors.Seated{Room: 1, Node: 3})
+	require.Regexp(t, "start room:1@3 enter.*\nmonitor room:1@3", step(down))
+	require.Empty(t, step(down), "an unconfirmed Enter is repeated by the timer")
+
+	step(&actors.RoomFound{Room: 1, Owner: 4})
+	require.Regexp(t, "^demonitor room:1@4\nstart room:1@5 .*\nmonitor room:1@5", step(&actors.RoomFound{Room: 1, Owner: 5}))
+	require.Contains(t, step(&actors.News{Room: 1, Visit: 1, Last: true, News: &presence.RoomNews{}}), "demonitor room:1@5")
+}

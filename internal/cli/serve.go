@@ -103,6 +103,7 @@ func runUntil[S running](log *slog.Logger, within time.Duration, open func(conte
 		case <-n.DrainAsked():
 			log.Info("draining", "within", within)
 		case failed = <-n.Failed():
+			log.Error("draining", "err", failed, "within", within)
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), within)

@@ -1,0 +1,69 @@
+package actorstest
+
+import (
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// monitor travels to its target behind the watcher's messages, and returns as a fired.
+// Faults apply in both directions, so a World may lose a Down.
+type monitor struct {
+	actors.Watch
+	target   actors.Address
+	attached bool
+}
+
+type fired struct {
+	actors.Down
+	of *monitor
+}
+
+func (w *World) monitor(watcher actors.Address, e *actors.Effect) {
+	same := func(m *monitor) bool { return m.Watcher == watcher && m.target == e.To }
+	if e.Kind == actors.Demonitor {
+		w.monitors = slices.DeleteFunc(w.monitors, same)
+	} else if !slices.ContainsFunc(w.monitors, same) {
+		m := &monitor{Watch: actors.Watch{Watcher: watcher}, target: e.To}
+		w.monitors = append(w.monitors, m)
+		w.carry(watcher, e.To, m)
+	}
+}
+
+// signal handles the arrival of a monitor or of its Down, and reports whether m is either.
+func (w *World) signal(m actors.Message) bool {
+	switch m := m.(type) {
+	case *monitor:
+		if m.attached = true; !w.Running(m.target) {
+			w.fire(m, actors.NoActor)
+		}
+	case *fired:
+		if i := slices.Index(w.monitors, m.of); i >= 0 {
+			w.monitors = slices.Delete(w.monitors, i, i+1)
+			w.deliver(m.of.Watcher, 0, &m.Down)
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+func (w *World) fire(m *monitor, why actors.ExitReason) {
+	m.attached = false
+	w.carry(m.target, m.Watcher, &fired{actors.Down{Actor: m.target, Reason: why}, m})
+}
+
+// exit removes actors at the same instant, and tells the survivors that monitor them.
+func (w *World) exit(why actors.ExitReason, all ...actors.Address) {
+	for _, to := range all {
+		delete(w.cores, to)
+		delete(w.frozen, to)
+		w.disarm(to)
+	}
+	w.monitors = slices.DeleteFunc(w.monitors, func(m *monitor) bool { return !w.Running(m.Watcher) })
+	for _, m := range w.monitors {
+		if m.attached && !w.Running(m.target) {
+			w.fire(m, why)
+		}
+	}
+}
