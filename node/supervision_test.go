@@ -121,9 +121,7 @@ func undisturbed(t *testing.T, people ...*person) {
 	}
 }
 
-func TestPanicInEachKind_InClusteredTown(t *testing.T) { TestPanicInEachKind(t) }
-
-func TestPanicInEachKind(t *testing.T) {
+func TestPanicInEachKind_InClusteredTown(t *testing.T) {
 	t.Parallel()
 	long(t)
 	redis := startRedis(t)
