@@ -52,9 +52,10 @@ func Pages(c *presence.Change, yield func(full bool, near []presence.Near, gone 
 // heading to 0.1°, accuracy to 0.1 m, speed and battery to 0.01. What is not
 // known is left out.
 func AppendNear(b []byte, n *presence.Near) []byte {
-	b = appendShared(b, n.Position)
-	b = appendScaled(append(b, `,"distance_m":`...), rounded(float64(n.Distance)*10), 1)
-	b = appendScaled(append(b, `,"bearing_deg":`...), tenths(n.Bearing), 1)
+	b, s := reserve(appendShared(b, n.Position))
+	end := s.tenths(s.text(0, `,"distance_m":`), rounded(float64(n.Distance)*10))
+	end = s.tenths(s.text(end, `,"bearing_deg":`), tenths(n.Bearing))
+	b = b[:len(b)+int(end)]
 	if n.Entered {
 		b = append(b, `,"entered":true`...)
 	}
@@ -93,23 +94,22 @@ func appendPosition(b []byte, p *presence.Position) []byte {
 
 // appendMeasured appends the members of p that come from its device.
 func appendMeasured(b []byte, p *presence.Position) []byte {
-	b = append(b, `"lat":`...)
-	b = appendScaled(b, int64(p.At.Lat), coordinateDecimals)
-	b = append(b, `,"lng":`...)
-	b = appendScaled(b, int64(p.At.Lng), coordinateDecimals)
-	b = append(b, `,"ts":`...)
-	b = appendScaled(b, int64(p.TS), 0)
+	b, s := reserve(b)
+	n := s.coordinate(s.text(0, `"lat":`), p.At.Lat)
+	n = s.coordinate(s.text(n, `,"lng":`), p.At.Lng)
+	n = s.millis(s.text(n, `,"ts":`), int64(p.TS))
 	if p.Accuracy > 0 {
-		b = appendScaled(append(b, `,"acc":`...), rounded(float64(min(p.Accuracy, MaxAccuracy))*10), 1)
+		n = s.tenths(s.text(n, `,"acc":`), rounded(float64(min(p.Accuracy, MaxAccuracy))*10))
 	}
 	if presence.IsSet(p.Speed) {
-		b = appendScaled(append(b, `,"speed":`...), rounded(float64(p.Speed)*100), 2)
+		n = s.hundredths(s.text(n, `,"speed":`), rounded(float64(p.Speed)*100))
 	}
 	if presence.IsSet(p.Heading) {
-		b = appendScaled(append(b, `,"heading":`...), tenths(p.Heading), 1)
+		n = s.tenths(s.text(n, `,"heading":`), tenths(p.Heading))
 	}
 	if presence.IsSet(p.Battery) {
-		b = appendScaled(append(b, `,"battery":`...), rounded(float64(p.Battery)*100), 2)
+		n = s.hundredths(s.text(n, `,"battery":`), rounded(float64(p.Battery)*100))
 	}
+	b = b[:len(b)+int(n)]
 	return appendPlain(b, `,"state":"`, p.State.String())
 }
