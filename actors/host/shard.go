@@ -28,8 +28,10 @@ type shard struct {
 	out       actors.Outbox
 	now       time.Time
 	tick      uint64
-	warmed    uint64 // see Warmer
-	cold      bool   // no reading ahead any more
+	batch     [deliveryRun]delivery // taken from local
+	ahead     [8]*record            // of the next deliveries, see warm
+	warmed    uint64                // see Warmer
+	cold      bool                  // no reading ahead any more
 
 	box     mailbox       // any goroutine
 	running atomic.Int64  // any goroutine may read
@@ -44,7 +46,9 @@ const (
 	// for; localPerTurn, what is run before others get what this turn sent them.
 	localPerDelivery = 64
 	localPerTurn     = 4096
-	timersPerTurn    = 1024
+	// deliveryRun is how many deliveries of one queue are made in a row, for reading ahead.
+	deliveryRun   = 64
+	timersPerTurn = 1024
 	// keepEffects is how long an Outbox may stay between Steps: 0.7 MB.
 	keepEffects = 4096
 )
@@ -72,12 +76,9 @@ func (s *shard) turn(c *chunk) {
 	s.now = s.h.clock.now()
 	s.tick = s.h.clock.passed(s.now)
 	handled := s.wakeDue()
-	for i := range c.n {
-		if i%warmAhead == 0 {
-			s.warm(c.items[i:c.n])
-		}
-		s.deliver(c.items[i])
-		handled += 1 + s.drain(localPerDelivery)
+	for some := range slices.Chunk(c.items[:c.n], deliveryRun) {
+		s.deliverAll(some)
+		handled += len(some) + s.drain(len(some)*localPerDelivery)
 	}
 	handled += s.drain(localPerTurn)
 	done := c.n
@@ -158,11 +159,14 @@ func (s *shard) sweepWith(m actors.Message, pace uint64) {
 }
 
 func (s *shard) drain(most int) (handled int) {
-	for ; handled < most && s.local.len() > 0; handled++ {
-		if handled%warmAhead == 0 {
-			s.warm(s.local.items[s.local.head:])
+	for handled < most && s.local.len() > 0 {
+		some := s.batch[:min(most-handled, s.local.len(), deliveryRun)]
+		for i := range some {
+			some[i] = s.local.pop()
 		}
-		s.deliver(s.local.pop())
+		s.deliverAll(some)
+		clear(some)
+		handled += len(some)
 	}
 	return handled
 }

@@ -21,46 +21,56 @@ type Warmer interface {
 }
 
 const (
-	warmAhead  = 16 // deliveries read ahead for
 	warmStages = 4
+	// warmDepth is how many deliveries ahead the first read is made. Two more stages find the
+	// Core in the directory.
+	warmDepth = warmStages + 2
 )
 
-// warm reads ahead for the first deliveries of ds. A Warm that panics is a fault,
-// but of nobody who could be stopped for it: the shard reads ahead no more.
-func (s *shard) warm(ds []delivery) {
-	if len(ds) < 2 || s.cold {
+// deliverAll delivers ds in order. Before each, the following ones advance by one stage,
+// so that memory is fetched while Cores compute.
+func (s *shard) deliverAll(ds []delivery) {
+	if len(ds) == 1 {
+		s.deliver(ds[0])
 		return
 	}
+	for i := -warmDepth; i < len(ds); i++ {
+		if !s.cold {
+			s.warm(ds, i)
+		}
+		if i >= 0 {
+			s.deliver(ds[i])
+		}
+	}
+}
+
+// warm reads ahead for the deliveries after number i. A Warm that panics is a fault,
+// but of nobody who could be stopped for it: the shard reads ahead no more.
+func (s *shard) warm(ds []delivery, i int) {
 	defer func() {
 		if v := recover(); v != nil {
 			s.cold = true
 			s.h.log.Error("reading ahead panicked; this shard goes on without", "shard", s.number, "type", fmt.Sprintf("%T", v))
 		}
 	}()
-	var cores [warmAhead]Warmer
-	var messages [warmAhead]actors.Message
-	n := 0
-	ds = ds[:min(len(ds), warmAhead)]
-	for i := range ds {
-		prefetch.Value(s.directory.home(ds[i].id))
+	n, ring := uint(len(ds)), uint(len(s.ahead))
+	k := uint(i + warmDepth) // wraps around before the first delivery
+	if k < n {
+		prefetch.Value(s.directory.home(ds[k].id))
 	}
-	for i := range ds {
-		prefetch.Value(s.directory.guess(ds[i].id))
-	}
-	for i := range ds {
-		if ds[i].msg == nil {
-			continue
-		}
-		if _, r := s.directory.find(ds[i].id); r != nil {
-			if w, ok := r.core.(Warmer); ok {
-				cores[n], messages[n] = w, ds[i].msg
-				n++
-			}
-		}
+	if k--; k < n {
+		r := s.directory.guess(ds[k].id)
+		prefetch.Value(r)
+		s.ahead[k%ring] = r
 	}
 	for stage := range warmStages {
-		for i, w := range cores[:n] {
-			s.warmed += w.Warm(stage, messages[i])
+		if k--; k >= n || ds[k].msg == nil {
+			continue
+		}
+		if r := s.ahead[k%ring]; r != nil && r.id == ds[k].id {
+			if w, ok := r.core.(Warmer); ok {
+				s.warmed += w.Warm(stage, ds[k].msg)
+			}
 		}
 	}
 }
