@@ -13,7 +13,11 @@ const PersonasPath = "/dev/personas.json"
 func (n *Node) pages(opt Options) http.Handler {
 	var page http.Handler
 	if ui := n.cfg.UI; ui.Enabled {
-		page = web.Pages(web.Options{PublicURL: n.cfg.Node.PublicURL != "", TilesURL: ui.TilesURL, TilesAttribution: ui.TilesAttribution, Dev: opt.Personas != nil, Nodes: opt.Personas != nil && opt.Cluster != nil})
+		page = web.Pages(web.Options{
+			PublicURL: n.cfg.Node.PublicURL != "", TilesURL: ui.TilesURL, TilesAttribution: ui.TilesAttribution,
+			Dev: opt.Personas != nil, Nodes: opt.Personas != nil && opt.Cluster != nil,
+			RadiusM: n.cfg.Presence.RadiusM, MaxRadiusM: n.cfg.Presence.MaxRadiusM,
+		})
 	}
 	if opt.Personas == nil {
 		return page

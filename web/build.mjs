@@ -80,18 +80,22 @@ async function make() {
     names[name.slice(name.lastIndexOf(".") + 1)] ??= name;
     if (/^map-.*\.(js|css)$/.test(name)) names[name.slice(name.lastIndexOf(".") + 1)] = name;
   }
-  for (const [key, name, text] of [
-    ["icon", "icon.svg", readFileSync(join(here, "src/icon.svg"), "utf8")],
-    ["licences", "licences.txt", licences()],
-  ]) {
-    names[key] = hashed(name, text);
-    files.set(`assets/${names[key]}`, Buffer.from(text));
-  }
-  const page = readFileSync(join(here, "src/index.html"), "utf8").replace(/\{\{asset (\w+)\}\}/g, (_, key) => {
-    if (!names[key]) throw new Error(`index.html asks for an asset ${key}, and there is none`);
-    return `./assets/${names[key]}`;
-  });
-  files.set("index.html", Buffer.from(page));
+  const source = (name) => readFileSync(join(here, "src", name));
+  const add = (key, name, content) => {
+    names[key] = hashed(name, content);
+    files.set(`assets/${names[key]}`, Buffer.from(content));
+  };
+  const linked = (name, root) =>
+    String(source(name)).replace(/\{\{asset (\w+)\}\}/g, (_, key) => {
+      if (!names[key]) throw new Error(`${name} asks for an asset ${key}, and there is none`);
+      return `${root}/assets/${names[key]}`;
+    });
+  add("icon", "icon.svg", source("icon.svg"));
+  add("licences", "licences.txt", licences());
+  add("launcher", "icon.png", source("icon-192.png"));
+  add("splash", "icon.png", source("icon-512.png"));
+  add("manifest", "app.webmanifest", linked("app.webmanifest", ".."));
+  files.set("index.html", Buffer.from(linked("index.html", ".")));
   return files;
 }
 

@@ -13,7 +13,7 @@
 //	W4  All files together are below 600 KB as they cross the network, and those of
 //	    maps are asked for only where they are seen.
 //	W5  dist is what src makes.
-//	W6  A token stands only in the URL's fragment, which browsers do not send,
+//	W6  A token or invite is only in the URL's fragment, which browsers do not send,
 //	    and leaves the address bar at once. Nothing is sent with a token that came
 //	    by a link before the person has agreed to it.
 //	W7  The page shows the position that the server has. It reports only what the

@@ -157,7 +157,11 @@ type tileServer struct {
 
 func serveTiles(t *testing.T) *tileServer {
 	s := &tileServer{}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Referer() == "" { // as OpenStreetMap does
+			http.Error(w, "a Referer is required", http.StatusForbidden)
+			return
+		}
 		s.asked.Add(1)
 		w.Header().Set("Content-Type", "image/svg+xml")
 		_, _ = w.Write([]byte(`<svg xmlns="http://www.w3.org/2000/svg" width="256" height="256"><rect width="256" height="256" fill="#cde"/></svg>`))

@@ -29,6 +29,9 @@ type Options struct {
 	// PublicURL says that the operator has set the address in the node's links. Otherwise
 	// the page puts its own address into them.
 	PublicURL bool
+	// RadiusM and MaxRadiusM are the default and the largest radius of a view, in metres.
+	// The page states them to users.
+	RadiusM, MaxRadiusM float64
 }
 
 // Validate says what is wrong with o, if anything.
@@ -72,6 +75,8 @@ type pageConfig struct {
 	Dev       bool       `json:"dev,omitempty"`
 	Nodes     bool       `json:"nodes,omitempty"`
 	PublicURL bool       `json:"publicURL,omitempty"`
+	Radius    float64    `json:"radius,omitempty"`
+	MaxRadius float64    `json:"maxRadius,omitempty"`
 	Tiles     *pageTiles `json:"tiles,omitempty"`
 }
 
@@ -86,13 +91,13 @@ func Pages(o Options) http.Handler {
 	if o.Validate() != nil {
 		o.TilesURL = ""
 	}
-	cfg := pageConfig{Dev: o.Dev, Nodes: o.Nodes, PublicURL: o.PublicURL}
+	cfg := pageConfig{Dev: o.Dev, Nodes: o.Nodes, PublicURL: o.PublicURL, Radius: o.RadiusM, MaxRadius: o.MaxRadiusM}
 	if o.TilesURL != "" {
 		cfg.Tiles = &pageTiles{URL: o.TilesURL, Attribution: o.TilesAttribution}
 	}
 	said, err := json.Marshal(cfg)
 	if err != nil {
-		panic(err) // two strings and a bool
+		panic(err) // only a radius that is not finite
 	}
 	files, err := fs.Sub(dist, "dist")
 	if err != nil {

@@ -111,7 +111,7 @@ func TestW3_Caching(t *testing.T) {
 			plain, err := io.ReadAll(u)
 			require.NoError(t, err)
 			require.Equal(t, body(t, get(t, h, http.MethodGet, url)), string(plain))
-		} else {
+		} else if path.Ext(url) != ".png" {
 			require.Less(t, len(content), 400, "%s is worth compressing", url)
 		}
 		refused := get(t, h, http.MethodGet, url, "Accept-Encoding", "gzip;q=0")
@@ -224,6 +224,21 @@ func TestTilesInThePolicy(t *testing.T) {
 		require.Error(t, o.Validate(), url)
 		require.NotContains(t, get(t, Pages(o), http.MethodGet, "/").Header.Get("Content-Security-Policy"), "data: ")
 	}
+}
+
+func TestScriptsPassESLintAndTypeCheck(t *testing.T) {
+	long(t)
+	if _, err := os.Stat("node_modules/eslint"); err != nil {
+		const none = "ESLint is not installed: run npm ci in web"
+		require.Empty(t, os.Getenv("CI"), none)
+		t.Skip(none)
+	}
+	for _, dir := range []string{".", "src", "test", "operator", "../sdk/js", "../sdk/js/test"} {
+		_, err := os.ReadDir(dir) // makes the test cache depend on the files
+		require.NoError(t, err)
+	}
+	out, err := exec.Command("npm", "run", "lint").CombinedOutput()
+	require.NoError(t, err, "%s", out)
 }
 
 // What of the page needs no browser is tested by node's own runner.

@@ -2,9 +2,13 @@ package web
 
 import (
 	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
 )
 
 // One person opens a room; another comes in by its link, without an account.
@@ -28,14 +32,96 @@ func TestARoomWithAGuestByLink(t *testing.T) {
 	sam.until("sees her on the map", `[...document.querySelectorAll(".leaflet-tooltip")].some((e) => e.textContent === "alice")`)
 	alice.until("sees Sam", peopleOf("Sam"))
 
+	sam.click("#room-chat")
+	sam.has("#room-text", "")
 	sam.fill("#room-text", "hello")
 	sam.button("Send")
-	alice.until("reads it", `document.querySelector("#room-said li")?.textContent === "Sam hello"`)
+	alice.click("#room-chat")
+	alice.until("reads it", `document.querySelector("#room-said li p")?.textContent === "Sam hello"`)
 	sam.run(chromedp.Reload())
 	sam.until("is the same guest after a reload", peopleOf("Sam (you)"))
+	alice.click("#room-people")
+	alice.until("lists Sam", peopleOf("Sam"))
 	eval[bool](sam, `(document.querySelector("#room-leave").click(), true)`)
 	alice.until("sees that Sam has left", "!("+peopleOf("Sam")+")")
-	alice.until("still knows who wrote", `document.querySelector("#room-said li").textContent === "Sam hello"`)
+	alice.click("#room-chat")
+	alice.until("still knows who wrote", `document.querySelector("#room-said li p")?.textContent === "Sam hello"`)
+}
+
+func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
+	n := serve(t)
+	n.call(http.MethodPut, "/v1/users/alice", apiKey, map[string]string{"name": "Alice", "color": "#aa3366"})
+	n.report("alice", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
+	b := openBrowser(t, n.url)
+	alice := b.signIn(n.url, "alice", phone)
+	alice.is("Alice")
+	alice.click("#tab-rooms")
+	alice.submit("#room-new", "Ride")
+	alice.has("#room-until", "Ends")
+	invite := func() string {
+		alice.until("has no old link", `!document.querySelector("#room-link")`)
+		alice.click("#room-invite")
+		alice.has("#room-link", "#room=")
+		return eval[string](alice, `document.querySelector("#room-link").href`)
+	}
+	link := invite()
+	alice.click(".copyable button")
+	alice.until("has copied or selected the link", `/Copied|Selected/.test(document.querySelector(".copyable button").textContent)`)
+	alice.review("room-link")
+
+	sam := b.open(link, phone)
+	sam.has("#guest-name", "")
+	sam.review("guest-door")
+	sam.submit("#guest-name", "Sam")
+	sam.has("#where", "Everyone in this room")
+	sam.until("shows Alice in one colour", `[".room-mark span", '#room-peers [data-user="alice"] .avatar'].every((s) => document.querySelector(s)?.style.getPropertyValue("--who") === "#aa3366")`)
+	require.Less(t, eval[int](sam, `document.querySelector("#where").offsetHeight`), 130)
+	sam.review("guest")
+	sam.click("#where .close")
+	sam.until("has closed the card", `!document.querySelector("#where")`)
+
+	sam.click("#room-chat")
+	for i, text := range []string{strings.Repeat("A long story. ", 70), "<b>See you</b>"} {
+		sam.submit("#room-text", text)
+		sam.until("has sent it", `!document.querySelector("#room-text").value`)
+		alice.has("#tab-rooms .waiting", fmt.Sprint(i+1))
+	}
+	alice.review("room-unread")
+	alice.click("#room-chat")
+	alice.has("#room-said", "<b>See you</b>")
+	alice.has("#room-said time", ":")
+	alice.until("has read them", `!document.querySelector(".waiting")`)
+	alice.onScreen("#room-text")
+	alice.onScreen("#room-said li:last-child")
+	alice.review("chat")
+	alice.run(chromedp.Reload())
+	alice.click("#tab-rooms")
+	alice.until("lists Sam", peopleOf("Sam"))
+	require.False(t, eval[bool](alice, `Boolean(document.querySelector(".waiting"))`), "read messages stay read")
+
+	alice.button("End room")
+	alice.has("dialog[open]", "for everyone")
+	alice.review("confirm")
+	alice.press(kb.Escape, 1)
+	alice.until("has cancelled", `!document.querySelector("dialog")`)
+	alice.confirm("Remove Sam")
+	sam.has("h1", "removed you")
+	sam.review("guest-removed")
+	alice.until("has revoked the links", says("are revoked"))
+
+	link = invite()
+	alice.confirm("Revoke links")
+	valid := invite()
+	sam.visit(link)
+	sam.submit("#guest-name", "Sam")
+	sam.has("h1", "no longer valid")
+	sam.visit(valid)
+	sam.submit("#guest-name", "Sam")
+	sam.until("is back", peopleOf("Sam (you)"))
+	alice.confirm("End room")
+	sam.has("h1", "ended the room")
+	alice.has("#room-end", "ended the room")
+	alice.review("room-ended")
 }
 
 func peopleOf(name string) string {

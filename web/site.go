@@ -44,7 +44,10 @@ var kinds = map[string]string{
 	".css":  "text/css; charset=utf-8",
 	".json": "application/json",
 	".svg":  "image/svg+xml",
+	".png":  "image/png",
 	".txt":  "text/plain; charset=utf-8",
+
+	".webmanifest": "application/manifest+json",
 }
 
 // newSite serves index.html of files at / and the rest by its path. page may

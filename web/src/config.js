@@ -1,10 +1,10 @@
-// What the node says about the page: {dev, nodes, publicURL, tiles: {url, attribution}}.
+// What the node says about the page: {dev, nodes, publicURL, radius, maxRadius, tiles: {url, attribution}}.
 const meta = document.querySelector('meta[name="kith-config"]');
 
 export const config = JSON.parse(meta?.content || "{}");
 
 /** Where the page is. A proxy may serve it under a path prefix. */
-const base = () => new URL("./", location.href).href;
+export const base = () => new URL("./", location.href).href;
 
 export const socketURL = () => `${base()}v1/ws`;
 

@@ -14,13 +14,13 @@ const high = 48;
 const half = 20;
 
 /** What stands over the map, in its pixels; arrows make room for it. */
-const over = () => [...document.querySelectorAll(".toasts, .self, .tools")].map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0);
+const over = () => [...document.querySelectorAll(".toasts, .self, .tools, .leaflet-control-attribution")].map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0);
 
 function arrows(live, map) {
   const { min, max } = map.free();
   const box = { left: min.x + inset, top: min.y + inset + half, right: max.x - inset, bottom: max.y - inset - half };
   const [placed, others, w] = [[], over(), wide()];
-  for (const [, f] of [...live.near].sort(([, a], [, b]) => a.distance_m - b.distance_m)) {
+  for (const f of live.located.sort((a, b) => a.distance_m - b.distance_m)) {
     const p = map.map.latLngToContainerPoint([f.lat, nearestCopy(f.lng, map.map.getCenter().lng)]);
     if (p.x > min.x && p.x < max.x && p.y > min.y && p.y < max.y) continue; // seen
     const at = leaves(box, p);

@@ -19,7 +19,7 @@ export function Avatar({ live, user, card, self, away, small }) {
   return html`<span class="avatar ${away ? "away" : ""} ${small ? "small" : ""}" style=${{ "--who": color, "--ink-on": ink }} aria-hidden="true">${letter}</span>`;
 }
 
-export function People({ live, pin, selected, onSelect }) {
+export function People({ live, pin, selected, onSelect, onShowAll }) {
   useEffect(() => {
     const off = live.on("view", ({ entered, gone }) => entered.length + gone.length > 0 && live.lookAround());
     const timer = setInterval(() => document.hidden || live.lookAround(), lookMs);
@@ -30,21 +30,34 @@ export function People({ live, pin, selected, onSelect }) {
   }, [live]);
   const { near, elsewhere, offline, hidden, ghost } = groups(live);
   const { friends, requests, asked, blocked } = live.mine;
+  const far = live.located.filter((f) => !live.near.has(f.user)).sort((a, b) => a.distance_m - b.distance_m);
+  const unplaced = pin.server === null || pin.stale;
   const rows = { live, selected, onSelect };
   return html`
     <${Ghost} live=${live} />
     <${Requests} live=${live} users=${requests} />
     ${pin.at && !live.ghost && html`<${Group} id="near" title="Near you" people=${near} ...${rows} row=${Near}
-      none=${friends?.size === 0 ? "No friends yet. Ask somebody below." : `No friend within ${metres(live.radius || 0)}. Those who come near appear here by themselves.`} />`}
+      none=${friends?.size === 0 ? "No friends yet. Ask somebody below." : far.length > 0 ? "" : `No friend within ${metres(live.radius || 0)}. Those who come near appear here by themselves.`} />`}
+    <${Group} id="far" title="Farther away" people=${far} ...${rows} row=${Near} />
+    ${far.length > 0 && html`<div class="buttons"><button id="show-all" onClick=${onShowAll}>Show everyone on the map</button></div>`}
     <${Group} id="ghosted" title="Friends" people=${ghost} ...${rows} />
-    <${Group} id="elsewhere" title="Elsewhere" people=${elsewhere} ...${rows} />
+    <${Group} id="elsewhere" title=${unplaced ? "Online" : "Elsewhere"} people=${unplaced ? elsewhere.map((f) => ({ ...f, words: "shown once you share your location" })) : elsewhere} ...${rows} />
     <${Group} id="offline" title="Offline" people=${offline} ...${rows} />
     <${Group} id="hidden-from" title="Hidden by you" people=${hidden} ...${rows} />
+    <p class="hint" id="rule">${rule(live)}</p>
     <${Some} live=${live} title="You asked" users=${asked}>${(user, name) => html`
       <button class="plain" onClick=${() => live.friend("remove", user)}>Take back<span class="hidden"> what I asked ${name}</span></button>`}<//>
     <${Ask} live=${live} />
     <${Some} live=${live} title="Blocked" users=${blocked}>${(user, name) => html`
       <button class="plain" onClick=${() => live.friend("unblock", user)}>Unblock<span class="hidden"> ${name}</span></button>`}<//>`;
+}
+
+/** From how far away friends can see the user on this server. Each friend chooses their own radius. */
+export function rule({ settings }) {
+  if (!settings) return "";
+  if (settings.far) return "Friends you share with see you at any distance.";
+  if (!config.radius) return "Friends see you only when you are near them.";
+  return `Friends see you only when you are near them: within ${metres(config.radius)}${config.maxRadius > config.radius ? `, or up to ${metres(config.maxRadius)} if they widen their range` : ""}.`;
 }
 
 function Group({ id, title, people, none, row = Far, live, selected, onSelect }) {
@@ -83,7 +96,7 @@ function Near({ live, friend, ...more }) {
   const area = friend.precision === "area" ? "about a kilometre exact" : "";
   const sub = [area || gait(friend), age < 5000 ? "now" : ago(age)].filter(Boolean).join(", ");
   const end = html`<span class="far"><b>${metres(friend.distance_m)}</b><span class="sub">${wind(friend.bearing_deg)}</span></span>`;
-  return html`<${Row} live=${live} user=${friend.user} is="near" sub=${sub} end=${end} ...${more}><${Facts} item=${friend} /><//>`;
+  return html`<${Row} live=${live} user=${friend.user} is=${live.near.has(friend.user) ? "near" : "far"} sub=${sub} end=${end} ...${more}><${Facts} item=${friend} /><//>`;
 }
 
 function Facts({ item }) {

@@ -3,6 +3,7 @@
 // once the person has agreed to it: with somebody else's token this person's next
 // places would go to that other account. docs/design/privacy.md has the reasons.
 import { config } from "./config.js";
+import { load, save } from "./saved.js";
 
 const key = "kith.me";
 const followKey = "kith.follow";
@@ -75,7 +76,11 @@ export const forget = () => sessionStorage.removeItem(key);
 
 const place = (p) => (p && Number.isFinite(p.lat) && Number.isFinite(p.lng) ? { lat: p.lat, lng: p.lng } : null);
 
-/** Whether this tab followed the browser's geolocation before a reload. */
-export const wasFollowing = (user) => sessionStorage.getItem(followKey) === user;
+/** Whether geolocation was on before a reload; kept = the sign-in outlasts the tab, and so does this. */
+export const wasFollowing = (user, kept) => (kept ? load(followKey) : sessionStorage.getItem(followKey)) === user;
 
-export const keepFollowing = (user, on) => (on ? sessionStorage.setItem(followKey, user) : sessionStorage.removeItem(followKey));
+export function keepFollowing(user, on, kept) {
+  if (kept) save(followKey, on ? user : null);
+  else if (on) sessionStorage.setItem(followKey, user);
+  else sessionStorage.removeItem(followKey);
+}

@@ -64,21 +64,26 @@ export function Banner({ live }) {
 
 const sentence = (s) => s.charAt(0).toUpperCase() + s.slice(1);
 
-/** Asks for a token; user = whose it must be, "" = anybody's. */
+/** Asks for a link or a token; user = whose the token must be, "" = anybody's. */
 export function TokenForm({ user, onToken }) {
   const [token, setToken] = useState("");
   const [wrong, setWrong] = useState("");
+  const [stay, setStay] = useState(false);
   const submit = (e) => {
     e.preventDefault();
+    // A page on the home screen has no address bar to open a link in.
+    const fragment = token.match(/#(signin|room|token)=\S+/);
+    if (fragment) return location.replace(fragment[0]);
     const whose = userOf(token);
-    if (!whose) return setWrong("This is no token: it has three parts with dots between.");
+    if (!whose) return setWrong("This is no token or invite link. Copy all of it and try again.");
     if (user && whose !== user) return setWrong(`This token is for ${whose}, not for ${user}.`);
-    onToken(token.trim(), whose);
+    onToken(token.trim(), stay);
   };
   return html`<form class="field" onSubmit=${submit}>
-    <label for="token">Token</label>
-    <textarea id="token" required rows="4" spellcheck=${false} autocomplete="off" value=${token} aria-invalid=${wrong !== ""} aria-describedby="token-wrong"
-      onInput=${(e) => { setToken(e.currentTarget.value); setWrong(""); }}></textarea>
+    <label for="token">Invite link or token</label>
+    <input id="token" required autocapitalize="none" spellcheck=${false} autocomplete="off" value=${token} aria-invalid=${wrong !== ""} aria-describedby="token-wrong"
+      onInput=${(e) => { setToken(e.currentTarget.value); setWrong(""); }} />
+    ${!user && userOf(token) && html`<label class="check"><input type="checkbox" checked=${stay} onChange=${(e) => setStay(e.currentTarget.checked)} /> Stay signed in on this browser</label>`}
     <p id="token-wrong" class="wrong" role="alert">${wrong}</p>
     <button class="primary">Connect</button>
   </form>`;

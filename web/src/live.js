@@ -1,11 +1,13 @@
 // The page's one connection and all that it has told: who is near, who has
 // gone and why, what is mine, and how the connection itself is.
 import { KithClient } from "../../sdk/js/kith.js";
+import { call } from "./api.js";
 import { personas, remember } from "./identity.js";
 import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
-import { look, mine } from "./look.js";
+import { look } from "./look.js";
 import { paced } from "./paced.js";
+import { keep } from "./session.js";
 
 /** How many people who went are remembered with their reason. */
 const mostGone = 30;
@@ -17,6 +19,8 @@ const lookMs = 3000;
 const trailMs = 1000;
 /** Who came is shown as new for so long, ms. */
 const freshMs = 1600;
+
+const roomEnds = { kicked: "The owner removed you from the room.", closed: "The owner ended the room.", ended: "The room has ended." };
 
 export class Live {
   constructor(me) {
@@ -39,7 +43,10 @@ export class Live {
     this.offlineAt = Infinity; // since when the browser says that there is no network
     this.onNetwork = (e) => this.set({ offlineAt: e.type === "offline" ? Date.now() : Infinity });
     for (const type of ["online", "offline"]) addEventListener(type, this.onNetwork);
-    this.listeners = { change: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set() };
+    this.roomEnd = ""; // why the user is no longer in a room, until dismissed
+    this.onVisibility = () => this.watchFar();
+    document.addEventListener("visibilitychange", this.onVisibility);
+    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set() };
     this.open();
   }
 
@@ -65,14 +72,20 @@ export class Live {
       client.on("strangers", () => this.emit("change")),
       client.on("drain", (d) => this.emit("say", `The node says goodbye: ${d.reason || "it restarts"}.`)),
       client.view.subscribe((change) => this.onView(change)),
+      client.far.subscribe((change) => this.onFar(change)),
+      client.on("room", (event) => this.onRoom(event)),
     ];
     client.start();
   }
 
   /** Starts anew after a close that the client does not retry. */
   reopen(token) {
-    if (token) remember((this.me.token = token));
-    const gone = [...this.near].map(([user]) => ({ user, reason: "replaced" }));
+    if (token) {
+      this.me.token = token;
+      if (this.me.kept) keep(this.me.user, token);
+      else remember(token);
+    }
+    const gone = this.located.map(({ user }) => ({ user, reason: "replaced" }));
     this.hangUp();
     this.open();
     this.onView({ full: true, entered: [], updated: [], gone }); // the new view is empty
@@ -86,6 +99,7 @@ export class Live {
 
   shut() {
     for (const type of ["online", "offline"]) removeEventListener(type, this.onNetwork);
+    document.removeEventListener("visibilitychange", this.onVisibility);
     this.lookAround = () => {};
     this.hangUp();
   }
@@ -113,6 +127,30 @@ export class Live {
     return this.client.view;
   }
 
+  get far() {
+    return this.client.far;
+  }
+
+  /** A friend's position, near or far. */
+  locate(user) {
+    return this.near.get(user) ?? this.far.get(user);
+  }
+
+  /** All friends who have a position. */
+  get located() {
+    return [...new Map([...this.far, ...this.near]).values()];
+  }
+
+  /** Far friends cost messages, so a hidden tab does not ask for them. */
+  watchFar() {
+    if (this.settings?.far && !this.me.guest) this.client.watchFar(!document.hidden).catch((e) => this.onError(e));
+  }
+
+  /** Calls the HTTP API as this user; see api.js. */
+  async call(method, path, options = {}) {
+    return call(method, path, { ...options, token: await this.freshToken() });
+  }
+
   /** My settings and people, as the server has them: {share, friends, requests, asked, blocked}. */
   get mine() {
     return this.client.me;
@@ -120,11 +158,18 @@ export class Live {
 
   /** How somebody is shown: {name, color, ink, letter}. */
   look(user) {
+    if (user === this.me.user) return this.self;
     const { cards } = this.mine;
     if (this.looks.cards !== cards) this.looks = { cards, of: new Map() };
     const { of } = this.looks;
     if (!of.has(user)) of.set(user, look(user, cards.get(user)));
     return of.get(user);
+  }
+
+  /** Like look, for somebody in a room. Guests have no card. */
+  peerLook({ user, name }) {
+    const known = this.look(user);
+    return name && name !== known.name ? look(user, { name, color: known.color }) : known;
   }
 
   nameOf(user) {
@@ -134,8 +179,8 @@ export class Live {
   /** How I am shown. */
   get self() {
     const { name, color } = this.mine;
-    const key = `${name || this.me.name} ${color}`;
-    if (this.selfFor !== key) [this.selfFor, this.selfLook] = [key, look(this.me.user, { name: name || this.me.name, color }, mine)];
+    const key = `${this.me.user} ${name || this.me.name} ${color}`;
+    if (this.selfFor !== key) [this.selfFor, this.selfLook] = [key, look(this.me.user, { name: name || this.me.name, color })];
     return this.selfLook;
   }
 
@@ -166,6 +211,7 @@ export class Live {
   onConnected(c) {
     welcome(this.me, c);
     this.set({ node: c.node, settings: c.config, clockAhead: c.now - Date.now(), radius: c.config.radius_m });
+    this.watchFar();
     this.emit("connected", c);
   }
 
@@ -207,6 +253,21 @@ export class Live {
     while (this.gone.size > mostGone) this.gone.delete(this.gone.keys().next().value);
     this.emit("view", change);
     this.emit("change");
+  }
+
+  onFar(change) {
+    if (change.gone.length > 0 && !document.hidden) this.lookAround();
+    this.emit("far", change);
+    this.emit("change");
+  }
+
+  onRoom({ event, room, reason }) {
+    if (event === "ending") this.emit("say", `${this.client.rooms.get(room)?.name || "Your room"} ends within 5 minutes.`);
+    if (event === "closed") {
+      this.roomEnd = roomEnds[reason] ?? "You are no longer in the room.";
+      this.emit("say", this.roomEnd);
+    }
+    if (event !== "positions") this.emit("change");
   }
 
   isFresh(user) {

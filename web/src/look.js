@@ -2,8 +2,6 @@
 
 /** Colours of those who have chosen none. White can be read on each. */
 const palette = ["#3b62c4", "#b8620f", "#7a4fb5", "#2f8a4c", "#a2487c", "#4a7a8f", "#b5403a", "#66751c", "#0d7fa8", "#7d5f45"];
-/** My own, if I have chosen none. */
-export const mine = "#0c7a70";
 
 function hash(text) {
   let h = 2166136261;
@@ -28,8 +26,8 @@ function letterOf(name) {
 }
 
 /** {name, color, ink, letter} of a user with this card, of whom the id is always known. */
-export function look(user, card, color = palette[hash(user) % palette.length]) {
+export function look(user, card) {
   const name = card?.name || user;
-  const shown = card?.color || color;
+  const shown = card?.color || palette[hash(user) % palette.length];
   return { name, color: shown, ink: inkOn(shown), letter: letterOf(name) };
 }

@@ -1,7 +1,9 @@
 // The page: who am I, then the map with all that lies over it.
 import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { messageOf } from "./api.js";
 import { config } from "./config.js";
+import { Devices } from "./devices.js";
 import { Edges } from "./edges.js";
 import { Avatar, People } from "./friends.js";
 import { Door, forgetGuest, guestBefore, takeInvite } from "./guest.js";
@@ -16,13 +18,17 @@ import { paced } from "./paced.js";
 import { Pin } from "./pin.js";
 import { Rooms } from "./rooms.js";
 import { Said } from "./said.js";
+import { isKey, resume, signOut, takeSignIn } from "./session.js";
 import { drawSheet, next } from "./sheet.js";
+import { SignIn } from "./signin.js";
 import { seenBy } from "./standing.js";
-import { Strangers } from "./strangers.js";
+import { Strangers, StrangersBar } from "./strangers.js";
 import { Tabs } from "./tabs.js";
 import { Toasts } from "./toasts.js";
+import { Track } from "./track.js";
+import { unread } from "./unread.js";
 import { ByHand, WhereAmI } from "./where.js";
-import { Brand, IsThisYou, Who } from "./who.js";
+import { Brand, IsThisYou, NoRoom, Who } from "./who.js";
 import "./style.css"; // after Leaflet's, which it changes
 
 /** The panel is drawn at most this often, and once a second for the ages. */
@@ -40,6 +46,8 @@ function Page({ town, offered, onSwitch, invited }) {
   const [selected, setSelected] = useState("");
   const [sheet, setSheet] = useState("half");
   const [map, setMap] = useState(null);
+  const [askWhere, setAskWhere] = useState(true);
+  const [newKey, setNewKey] = useState(null);
   const page = useRef(null);
   const panel = useRef(null);
   const element = useRef(null);
@@ -49,15 +57,29 @@ function Page({ town, offered, onSwitch, invited }) {
   const select = (user) => {
     setSelected(user);
     shown.current.select(user);
-    const item = user && live.near.get(user);
+    const item = user && live.locate(user);
     if (!user) return;
     setTab("people");
-    if (item) shown.current.show(item);
+    if (item) shown.current.visit(item);
   };
+  const connectApp = () => {
+    setTab("me");
+    setSheet("tall");
+    requestAnimationFrame(() => document.getElementById("device-name")?.focus());
+  };
+  const showAll = () => {
+    if (sheet === "tall") setSheet("half");
+    map.showAll([pin.at, ...live.located].filter(Boolean));
+  };
+  const openTab = (id) => {
+    setTab(id);
+    if (id === "track" || sheet === "low") setSheet("half");
+  };
+  useEffect(() => void (invited && setTab("rooms")), [invited]);
   useEffect(() => {
     shown.current = new KithMap(element.current, town, () => cover(panel.current), select);
     setMap(shown.current);
-    const draw = paced(() => redraw((n) => n + 1), () => (live.near.size > crowd ? crowdMs : drawMs));
+    const draw = paced(() => redraw((n) => n + 1), () => (live.near.size + live.far.size > crowd ? crowdMs : drawMs));
     said.changed = draw;
     const offs = [live.on("change", draw), pin.on(draw)];
     const ages = setInterval(() => document.hidden || draw(), 1000);
@@ -68,20 +90,24 @@ function Page({ town, offered, onSwitch, invited }) {
     };
   }, [town]);
 
+  const messages = [...live.client.rooms.values()].reduce((n, room) => n + unread(room, live.me.user).length, 0);
+  const nowhere = (pin.server === null || (pin.stale && !pin.following)) && !pin.byHand;
+  const findMe = pin.at ? "Back to me" : "Share my location";
   // A guest has only the room.
-  const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms"], ["me", "Me"]].filter(Boolean);
+  const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms", messages], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
   return html`
     <a class="skip" href="#panel">Skip to the list</a>
     <main class="page sheet-${sheet}" ref=${page}>
       <div class="map" id="map" ref=${element} role="region" aria-label="Map of the friends near you"></div>
       ${map && html`<${Edges} live=${live} map=${map} onSelect=${select} />`}
-      <div class="notices"><${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}<${Toasts} live=${live} said=${said} onSelect=${select} /></div>
-      ${pin.server === null && !pin.byHand && html`<${WhereAmI} pin=${pin} live=${live} />`}
+      <div class="notices"><${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}
+        ${nowhere && askWhere && tab !== "track" && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${connectApp} />`}
+        <${Toasts} live=${live} said=${said} onSelect=${select} /></div>
       <button class="float self" id="self" onClick=${() => setTab("me")}>
         <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin)}</span></span>
       </button>
       <div class="float tools">
-        ${pin.at && html`<button id="find-me" aria-label="Back to me" title="Back to me" onClick=${() => map.findMe()}><svg viewBox="0 0 24 24" aria-hidden="true"><circle cx="12" cy="12" r="7.5" /><circle cx="12" cy="12" r="3" class="full" /><path d="M12 1.5v4M12 18.5v4M1.5 12h4M18.5 12h4" /></svg></button>`}
+        ${(pin.at || (nowhere && !askWhere)) && html`<button id="find-me" aria-label=${findMe} title=${findMe} onClick=${() => (pin.at ? map.findMe() : setAskWhere(true))}><svg viewBox="0 0 24 24" aria-hidden="true"><circle cx="12" cy="12" r="7.5" /><circle cx="12" cy="12" r="3" class="full" /><path d="M12 1.5v4M12 18.5v4M1.5 12h4M18.5 12h4" /></svg></button>`}
         <button class="zoom" aria-label="Closer" onClick=${() => map.zoom(1)}>+</button>
         <button class="zoom" aria-label="Farther" onClick=${() => map.zoom(-1)}>−</button>
       </div>
@@ -89,30 +115,36 @@ function Page({ town, offered, onSwitch, invited }) {
         <button class="handle" aria-expanded=${sheet === "tall"} onClick=${() => setSheet(next(sheet))}><span class="hidden">${sheet === "tall" ? "Show more of the map" : "Show more of the list"}</span></button>
         <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} /></header>
         ${config.nodes && html`<${Nodes} live=${live} />`}
-        <div class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${tab}`} tabindex="0">
-          ${tab === "people" && html`<${People} live=${live} pin=${pin} selected=${selected} onSelect=${select} />
+        <${StrangersBar} live=${live} />
+        <div key=${tab} class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${tab}`} tabindex="0">
+          ${tab === "people" && html`<${People} live=${live} pin=${pin} selected=${selected} onSelect=${select} onShowAll=${showAll} />
             <${Strangers} live=${live} />
             ${offered.length > 1 && html`<div class="card try"><p><b>See the other side:</b> be ${live.self.name} here and somebody else beside it.</p><${Another} live=${live} offered=${offered} /></div>`}`}
-          ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${() => map.map} invited=${live.me.guest ? null : invited} />`}
-          ${tab === "me" && html`<${Me} live=${live} pin=${pin} map=${() => map} offered=${offered} licences=${root.dataset.licences} onSwitch=${onSwitch} />`}
+          ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${live.me.guest ? null : invited} />`}
+          ${tab === "track" && map && html`<${Track} live=${live} map=${map} />`}
+          ${tab === "me" && html`<${Me} live=${live} pin=${pin} map=${() => map} offered=${offered} licences=${root.dataset.licences} onSwitch=${onSwitch}
+            devices=${html`<${Devices} live=${live} created=${newKey} onCreated=${setNewKey} />`} />`}
         </div>
-        <${Tabs} tabs=${tabs} tab=${tab} onTab=${setTab} />
+        <${Tabs} tabs=${tabs} tab=${tab} onTab=${openTab} />
       </section>
     </main>
     <div class="hidden" id="said" role="status" aria-live="polite">${said.sentence}</div>`;
 }
 
-/** How much of the map the panel covers, pixels: of its right side, or of its bottom on a phone. */
+/** How much of the map the panel covers, pixels: of its right side, or of its bottom on a phone. A tall sheet is lowered before anyone looks. */
 function cover(panel) {
   const { left, top } = panel.getBoundingClientRect();
-  return left > innerWidth / 4 ? { right: innerWidth - left, bottom: 0 } : { right: 0, bottom: innerHeight - top };
+  return left > innerWidth / 4 ? { right: innerWidth - left, bottom: 0 } : { right: 0, bottom: Math.min(innerHeight - top, innerHeight / 2) };
 }
 
 let towns = 0;
 
 function settle(me) {
   if (!me) return null;
-  if (!me.guest) remember(me.token);
+  if (me.kept) {
+    forget();
+    forgetGuest();
+  } else if (!me.guest) remember(me.token);
   const live = new Live(me);
   const pin = new Pin(live);
   return { live, pin, said: new Said(live, () => {}), key: ++towns };
@@ -121,21 +153,52 @@ function settle(me) {
 function App({ offered, first, door }) {
   const [invited, setInvited] = useState(door);
   const [signIn, setSignIn] = useState(false);
-  const [town, setTown] = useState(() => settle(first.me));
+  const [town, setTown] = useState(() => settle(first.ask || first.invite !== null ? null : first.me));
+  const [invite, setInvite] = useState(first.invite); // of a sign-in link
+  const [notice, setNotice] = useState(first.notice);
+  const [noRoom, setNoRoom] = useState(""); // why a guest is not in the room
+  const before = useRef(first.me); // who to be if a link is declined
   const [asked, setAsked] = useState(first.ask); // the token of a link
   const [broken, setBroken] = useState(first.broken);
   const be = (me) => {
     town?.pin.shut();
     town?.live.shut();
     setAsked(null);
+    setInvite(null);
     setBroken(false);
+    setNotice("");
+    setNoRoom("");
+    before.current = me;
     setTown(settle(me));
   };
+  const reset = () => {
+    be(null);
+    forget();
+    forgetGuest();
+    setInvited(null);
+  };
+  // A revoked browser or a removed guest must not keep the last positions on screen.
+  useEffect(() => {
+    if (!town) return;
+    const { live } = town;
+    const check = () => {
+      if (live.link.code !== 4001 || !(live.me.guest || isKey(live.me.token))) return;
+      off();
+      reset();
+      if (live.me.guest) setNoRoom(live.roomEnd || (live.me.user ? "You are no longer in the room." : "This link is no longer valid."));
+      else setNotice("This browser has been signed out.");
+    };
+    const off = live.on("change", check);
+    check();
+    return off;
+  }, [town]);
   useEffect(() => {
     document.title = town ? `${town.live.me.name} · Kith` : "Kith";
     const onLink = () => {
-      const invite = takeInvite();
-      if (invite) return setInvited(invite);
+      const code = takeSignIn();
+      if (code !== null) return setInvite(code);
+      const room = takeInvite();
+      if (room) return setInvited(room);
       const link = takeLink();
       if (!link) return; // an anchor of the page
       const { me, ask, broken } = follow(link, offered);
@@ -146,24 +209,27 @@ function App({ offered, first, door }) {
     addEventListener("hashchange", onLink);
     return () => removeEventListener("hashchange", onLink);
   }, [town]);
-  if (asked) {
-    const before = town?.live.me ?? follow(null, offered).me;
-    return html`<${IsThisYou} user=${userOf(asked)} before=${before} onYes=${() => be(person(asked, offered))} onNo=${() => (town ? setAsked(null) : be(before))} />`;
-  }
-  if (!town && invited && !signIn) return html`<${Door} invited=${invited} onBecome=${be} onSignIn=${() => setSignIn(true)} />`;
-  if (!town) return html`<${Who} offered=${offered} broken=${broken} onBecome=${be} />`;
-  const leave = () => {
-    be(null);
-    forget();
-    forgetGuest();
-    setInvited(null);
+  const decline = () => {
+    setAsked(null);
+    setInvite(null);
+    if (!town) be(before.current);
   };
+  if (invite !== null) return html`<${SignIn} key=${invite} invite=${invite} before=${before.current} onDone=${be} onCancel=${decline} />`;
+  if (asked) return html`<${IsThisYou} user=${userOf(asked)} before=${before.current} onYes=${() => be(person(asked, offered))} onNo=${decline} />`;
+  if (!town && invited && !signIn) return html`<${Door} invited=${invited} onBecome=${be} onSignIn=${() => setSignIn(true)} />`;
+  if (noRoom && !invited) return html`<${NoRoom} reason=${noRoom} />`;
+  if (!town) return html`<${Who} offered=${offered} broken=${broken} notice=${notice} onBecome=${be} />`;
+  const leave = () => signOut(town.live.me.token).then(reset, (e) => town.live.emit("say", `You are still signed in. ${messageOf(e)}`));
   return html`<${Page} key=${town.key} town=${town} offered=${offered} onSwitch=${leave} invited=${invited} />`;
 }
 
-const door = takeInvite();
-const link = takeLink(); // before anything is waited for: a token leaves the address bar at once
-const offered = await personas().catch(() => []);
-const first = follow(takeLink() ?? link, offered);
-if (!first.me && !first.ask && !door) first.me = guestBefore();
+// Before anything is waited for: secrets leave the address bar at once.
+const [door, invite, link] = [takeInvite(), takeSignIn(), takeLink()];
+let notice = "";
+const [offered, session] = await Promise.all([
+  personas().catch(() => []),
+  resume().catch(() => void (notice = "Could not check whether you are signed in. Reload the page to try again.")),
+]);
+const first = { ...follow(takeLink() ?? link, offered), invite: takeSignIn() ?? invite, notice };
+first.me ??= follow(null, offered).me ?? (door ? null : guestBefore()) ?? session ?? null;
 render(html`<${App} offered=${offered} first=${first} door=${door} />`, root);

@@ -18,6 +18,8 @@ const bearings = { ArrowUp: 0, ArrowRight: 90, ArrowDown: 180, ArrowLeft: 270 };
 const framed = 4;
 const closest = 16;
 const farthest = 13.5;
+/** Below this zoom, the people of one town overlap. */
+const overview = 9;
 
 export class KithMap {
   /** room() says what lies over the map: {right, bottom} in pixels. */
@@ -32,7 +34,7 @@ export class KithMap {
     this.map.attributionControl.setPrefix(false).setPosition("bottomleft");
     this.addLayers(onSelect);
     this.addPin();
-    this.offs = [pin.on(() => this.onPin()), onTheme(() => this.redraw()), live.on("change", () => this.onChange()), live.on("view", (v) => this.onView(v))];
+    this.offs = [pin.on(() => this.onPin()), onTheme(() => this.redraw()), live.on("change", () => this.onChange()), live.on("view", (v) => this.onView(v)), live.on("far", () => this.onView())];
     said.streetOf = (at) => this.streets?.country?.at(at) ?? "";
     for (const type of ["pointerdown", "wheel", "keydown"]) element.addEventListener(type, () => (this.touched = true), { passive: true });
     this.watcher = new ResizeObserver(() => this.map.invalidateSize({ animate: false }));
@@ -51,7 +53,8 @@ export class KithMap {
       }
       paintRing(ctx, m, pin, live.radius);
     }, { pane: "overlayPane" });
-    if (tiles) L.tileLayer(tiles, { attribution: config.tiles.attribution, maxZoom: 19 }).addTo(map);
+    // OpenStreetMap refuses requests without a Referer, and a proxy may have replaced the page's policy.
+    if (tiles) L.tileLayer(tiles, { attribution: config.tiles.attribution, maxZoom: 19, referrerPolicy: "strict-origin" }).addTo(map);
     else if (config.dev) {
       map.on("moveend", () => this.findStreets());
       this.findStreets();
@@ -130,7 +133,7 @@ export class KithMap {
   // The first view frames the map, and so do the first friends, who may come a moment
   // later: until the person has taken the map or the pin in hand.
   onView() {
-    if (!this.touched && (!this.framed || (this.alone && this.live.near.size > 0))) this.frame();
+    if (!this.touched && (!this.framed || (this.alone && (this.live.near.size > 0 || this.live.far.size > this.farFramed)))) this.frame();
   }
 
   onPin() {
@@ -141,6 +144,7 @@ export class KithMap {
     const { lat, lng } = this.pin.at;
     const shown = L.latLng(lat, nearestCopy(lng, this.map.getCenter().lng));
     const moved = !this.marker.getLatLng().equals(shown, 1e-9);
+    const watched = this.free().contains(this.map.latLngToContainerPoint(this.marker.getLatLng())); // not while looking elsewhere
     if (moved) this.marker.setLatLng(shown);
     if (!this.map.hasLayer(this.marker)) {
       this.marker.addTo(this.map);
@@ -148,7 +152,7 @@ export class KithMap {
       this.onView(); // the view may have come first
     }
     this.dressPin();
-    if (moved && !this.pin.draft && (this.pin.following || !this.touched)) this.keepInSight();
+    if (moved && !this.pin.draft && ((this.pin.following && watched) || !this.touched)) this.keepInSight();
     this.ground.redraw();
     this.people.wake(); // the names make room for the pin
   }
@@ -181,6 +185,8 @@ export class KithMap {
     this.framed = true;
     this.alone = live.near.size === 0;
     const me = L.latLng(pin.at.lat, nearestCopy(pin.at.lng, this.map.getCenter().lng));
+    this.farFramed = live.far.size;
+    if (this.alone && live.far.size > 0) return void this.fitAll([me, ...live.located]);
     const nearest = [...live.near].map(([, f]) => f).sort((a, b) => a.distance_m - b.distance_m).slice(0, framed);
     let around = me.toBounds(nearest.length ? 400 : 2 * live.radius);
     for (const f of nearest) {
@@ -191,9 +197,24 @@ export class KithMap {
     this.lookAt(around.getCenter(), this.fit(around), false);
   }
 
+  /** Brings places into view, and returns their bounds. */
+  fitAll(places) {
+    const bounds = L.latLngBounds(places.map(({ lat, lng }) => [lat, nearestCopy(lng, places[0].lng)]));
+    const middle = this.map.project(bounds.getNorthWest(), 0).add(this.map.project(bounds.getSouthEast(), 0)).divideBy(2);
+    this.lookAt(this.map.unproject(middle, 0), this.fit(bounds), false);
+    return bounds;
+  }
+
+  /** Like fitAll, at the user's request: the map no longer frames itself. */
+  showAll(places) {
+    this.touched = true;
+    return this.fitAll(places);
+  }
+
   /** The nearest zoom at which all of a region is seen. */
   fit(region) {
     const room = this.free().getSize().subtract([110, 130]);
+    room.y = Math.max(room.y, 40); // a low window
     const [a, b] = [this.map.project(region.getNorthWest(), 0), this.map.project(region.getSouthEast(), 0)];
     const zoom = Math.log2(Math.min(room.x / (b.x - a.x), room.y / (b.y - a.y)));
     return Math.max(2, Math.min(closest, Math.floor(zoom * 4) / 4));
@@ -222,7 +243,16 @@ export class KithMap {
   show(item) {
     const at = this.map.latLngToContainerPoint([item.lat, nearestCopy(item.lng, this.map.getCenter().lng)]);
     const { min, max } = this.free();
-    if (!L.bounds(min.add([30, 30]), max.subtract([30, 30])).contains(at)) this.lookAt(item);
+    if (L.bounds(min.add([30, 30]), max.subtract([30, 30])).contains(at)) return;
+    this.touched = true;
+    this.lookAt(item);
+  }
+
+  /** Brings somebody into view, and zooms in from an overview of several cities. */
+  visit(item) {
+    if (this.map.getZoom() >= overview) return this.show(item);
+    this.touched = true;
+    this.lookAt(item, farthest);
   }
 
   redraw() {

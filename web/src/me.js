@@ -1,9 +1,12 @@
 // The tab about me: who I am, who sees me, where I am, and behind "Details" the connection.
 import { useState } from "preact/hooks";
-import { Avatar } from "./friends.js";
+import { Confirm } from "./controls.js";
+import { Avatar, rule } from "./friends.js";
 import { ago, duration, metres } from "./geo.js";
 import { html } from "./html.js";
+import { Install } from "./install.js";
 import { closeText, linkText } from "./link.js";
+import { isKey } from "./session.js";
 import { Sharing } from "./sharing.js";
 
 const least = 500;
@@ -13,12 +16,13 @@ const steps = 60;
 const toStep = (m) => Math.round((Math.log(m / least) / Math.log(most / least)) * steps);
 const toMetres = (step) => Number((least * (most / least) ** (step / steps)).toPrecision(2));
 
-export function Me({ live, pin, map, offered, licences, onSwitch }) {
+export function Me({ live, pin, map, offered, licences, onSwitch, devices }) {
   const open = live.link.state === "open";
   const ghost = live.chosen.has("") ? live.chosen.get("") === "none" : live.ghost;
   return html`
     ${!live.me.guest && html`<${Shown} live=${live} />
     <h2 class="section">Who sees you</h2>
+    <p class="hint">${rule(live)}</p>
     <label class="switch"><span class="who"><span class="name">Ghost</span><span class="sub">Nobody sees you, and you see nobody</span></span>
       <input type="checkbox" role="switch" id="ghost" disabled=${!open} checked=${ghost} onChange=${(e) => live.hide(e.currentTarget.checked)} /><span class="track" aria-hidden="true"></span></label>
     <${Sharing} live=${live} user="" />`}
@@ -31,9 +35,13 @@ export function Me({ live, pin, map, offered, licences, onSwitch }) {
       ${pin.at && html`<button onClick=${() => map().frame()}>Show who is around</button>`}
     </div>
     ${pin.byHand && html`<p class="hint">You can drag your pin, or focus it and use the arrow keys; with Shift it goes farther.</p>`}
-    <${Radius} live=${live} />
-    <h2 class="section">Other people</h2>
-    <div class="buttons"><${Another} live=${live} offered=${offered} /><button onClick=${onSwitch}>Be someone else here</button></div>
+    ${!live.me.guest && html`<${Radius} live=${live} />${devices}<${Install} />`}
+    <h2 class="section">${offered.length > 1 ? "Other people" : "This browser"}</h2>
+    <div class="buttons">
+      ${offered.length > 1 && html`<${Another} live=${live} offered=${offered} />`}
+      ${isKey(live.me.token) ? html`<${Confirm} label="Sign out" question="You will need a new invite link to sign in here again." onConfirm=${onSwitch} />`
+        : html`<button onClick=${onSwitch}>${live.me.kept ? "Sign out" : "Be someone else here"}</button>`}
+    </div>
     <${Details} live=${live} licences=${licences} />`;
 }
 
@@ -83,7 +91,7 @@ function Radius({ live }) {
   const metresNow = dragged ?? live.radius;
   if (!metresNow) return null;
   return html`<div class="field">
-    <label for="radius">Show friends within <b>${metres(metresNow)}</b></label>
+    <label for="radius">${live.settings?.far ? "Count friends as near" : "Show friends"} within <b>${metres(metresNow)}</b></label>
     <input id="radius" type="range" min="0" max=${steps} value=${toStep(metresNow)} aria-valuetext=${metres(metresNow)}
       onInput=${(e) => setDragged(toMetres(Number(e.currentTarget.value)))}
       onChange=${(e) => {
@@ -93,12 +101,12 @@ function Radius({ live }) {
   </div>`;
 }
 
-/** A link that opens another person in a new tab: the next persona, or the question who. */
+/** A link that opens the next persona in a new tab. */
 export function Another({ live, offered }) {
   const i = offered.findIndex((p) => p.user === live.me.user);
-  const next = offered.length > 1 ? offered[(i + 1) % offered.length] : null;
-  const href = next ? `./#user=${encodeURIComponent(next.user)}` : "./";
-  return html`<a class="button another" href=${href} target="_blank" rel="noopener">Open ${next ? next.name || next.user : "another person"} in a new tab <span aria-hidden="true">↗</span></a>`;
+  const next = offered[(i + 1) % offered.length];
+  const href = `./#user=${encodeURIComponent(next.user)}`;
+  return html`<a class="button another" href=${href} target="_blank" rel="noopener">Open ${next.name || next.user} in a new tab <span aria-hidden="true">↗</span></a>`;
 }
 
 function Details({ live, licences }) {

@@ -22,15 +22,21 @@ export class People {
     this.redraw = redraw;
     this.frame = 0;
     this.widths = new Map();
-    this.off = live.on("view", (change) => this.onView(change));
+    this.offs = ["view", "far"].map((event) => live.on(event, (change) => this.onView(change)));
+    for (const item of live.located) this.glide.put(item, performance.now());
   }
 
   onView({ full, entered, updated, gone }) {
     const now = performance.now();
     const still = reducedMotion();
-    for (const item of entered) this.glide.put(item, now, { still, entered: !full || item.entered === true });
-    for (const item of updated) this.glide.put(item, now, { still });
-    for (const { user } of gone) this.glide.remove(user, now, still);
+    // A friend who crosses the radius leaves one list and enters the other.
+    const show = (user, options) => {
+      const item = this.live.locate(user);
+      if (item) this.glide.put(item, now, options);
+      else this.glide.remove(user, now, still);
+    };
+    for (const item of entered) show(item.user, { still, entered: !full || item.entered === true });
+    for (const { user } of [...updated, ...gone]) show(user, { still });
     this.wake();
   }
 
@@ -46,7 +52,7 @@ export class People {
   }
 
   shut() {
-    this.off();
+    for (const off of this.offs) off();
     cancelAnimationFrame(this.frame);
   }
 

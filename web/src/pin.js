@@ -9,6 +9,8 @@ const paceMs = 350;
 const restMs = 250;
 /** A pin that was moved by hand waits this long after the ack for the server's position. */
 const settleMs = 1000;
+/** The close code for a connection that another tab has taken over. */
+const replaced = 4003;
 
 export class Pin {
   constructor(live) {
@@ -23,7 +25,21 @@ export class Pin {
     this.lastSent = -Infinity;
     this.listeners = new Set();
     this.offs = [live.on("connected", () => this.onConnected()), live.on("self", (p) => this.onSelf(p)), live.on("change", () => this.settle())];
-    if (wasFollowing(live.me.user)) this.follow().then((wrong) => wrong && live.emit("say", wrong));
+    if (live.me.kept) this.offs.push(live.on("change", () => this.yieldToNewerTab()));
+    this.resume();
+  }
+
+  resume() {
+    const { live } = this;
+    this.yielded = false;
+    if (wasFollowing(live.me.user, live.me.kept)) this.follow().then((wrong) => wrong && live.emit("say", wrong));
+  }
+
+  // Otherwise this tab would go on recording after the user has stopped in the newer one.
+  yieldToNewerTab() {
+    if (this.live.link.code !== replaced || this.yielded) return;
+    this.yielded = true;
+    this.pause();
   }
 
   get at() {
@@ -65,6 +81,7 @@ export class Pin {
 
   // The client repeats a recent fix by itself. After a longer break the device may be elsewhere.
   onConnected() {
+    if (this.yielded) return this.resume();
     if (!this.fix || this.live.client.pending > 0) return;
     if (this.following) this.follow();
     else if (!document.hidden) this.live.client.still();
@@ -129,7 +146,7 @@ export class Pin {
     if (!("geolocation" in navigator)) return Promise.resolve("This browser does not know where it is.");
     this.stop();
     this.following = true;
-    keepFollowing(this.live.me.user, true);
+    keepFollowing(this.live.me.user, true, this.live.me.kept);
     this.changed();
     return new Promise((resolve) => {
       let last;
@@ -153,12 +170,16 @@ export class Pin {
 
   /** Stops reporting. The page goes on showing the server's position. */
   stop() {
+    keepFollowing(this.live.me.user, false, this.live.me.kept);
+    this.pause();
+  }
+
+  pause() {
     if (this.following) navigator.geolocation.clearWatch(this.watch);
     for (const t of [this.later, this.rest, this.settling]) clearTimeout(t);
     this.fix = this.draft = this.later = this.settling = null;
     this.following = false;
     this.byHand = this.demo;
-    keepFollowing(this.live.me.user, false);
     this.live.client.pauseStills();
     this.changed();
   }

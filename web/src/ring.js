@@ -13,7 +13,7 @@ export function paintRing(ctx, map, pin, radius) {
   const middle = nearestCopy(pin.at.lng, map.getCenter().lng);
   const xy = (p) => onMap(map, p.lat, nearestCopy(p.lng, middle));
   const { x: w, y: h } = map.getSize();
-  if (radius && radius / pixelMetres(map) < Math.hypot(w, h)) {
+  if (radius / pixelMetres(map) > pinRadius * c.unit && radius / pixelMetres(map) < Math.hypot(w, h)) {
     ctx.beginPath();
     for (let i = 0; i <= points; i++) {
       const { x, y } = xy(destination(pin.at, radius, (i * 360) / points));

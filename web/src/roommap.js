@@ -1,15 +1,12 @@
 // The people of a room and its pins on the map, at any distance.
 import L from "leaflet";
 import { nearestCopy } from "./geo.js";
-import { look } from "./look.js";
-
-/** How somebody in a room is called. */
-export const nameOf = (peer) => peer.name || peer.user;
 
 export class RoomMap {
-  constructor(map) {
-    this.map = map;
-    this.layer = L.layerGroup().addTo(map);
+  /** view is the KithMap. */
+  constructor(view, live) {
+    Object.assign(this, { view, live, map: view.map });
+    this.layer = L.layerGroup().addTo(this.map);
     this.marks = new Map(); // key → marker
   }
 
@@ -19,7 +16,8 @@ export class RoomMap {
     const seen = new Set();
     for (const peer of room?.peers.values() ?? []) {
       if (drawn(peer.user) || !Number.isFinite(peer.lat)) continue;
-      this.put(`peer ${peer.user}`, peer, nameOf(peer), avatar(peer), seen);
+      const look = this.live.peerLook(peer);
+      this.put(`peer ${peer.user} ${look.color} ${look.letter}`, peer, look.name, avatar(look), seen);
     }
     for (const pin of room?.pins ?? []) this.put(`pin ${pin.key}`, pin, pin.name || pin.key, flag(), seen);
     for (const [key, mark] of this.marks) {
@@ -35,7 +33,7 @@ export class RoomMap {
     if (!places.length || this.reached === room.room) return;
     this.reached = room.room;
     const near = places.map(({ lat, lng }) => [lat, nearestCopy(lng, this.map.getCenter().lng)]);
-    if (this.map.getZoom() < 9 || !near.some((at) => this.map.getBounds().contains(at))) this.map.fitBounds(near, { padding: [60, 60], maxZoom: 15 });
+    if (this.map.getZoom() < 9 || !near.some((at) => this.map.getBounds().contains(at))) this.view.fitAll(places);
   }
 
   put(key, { lat, lng }, name, html, seen) {
@@ -48,7 +46,7 @@ export class RoomMap {
   }
 
   look(at) {
-    this.map.panTo([at.lat, nearestCopy(at.lng, this.map.getCenter().lng)]);
+    this.view.visit(at);
   }
 
   shut() {
@@ -56,8 +54,7 @@ export class RoomMap {
   }
 }
 
-function avatar(peer) {
-  const { letter, color, ink } = look(peer.user, { name: nameOf(peer) });
+function avatar({ letter, color, ink }) {
   const span = Object.assign(text(letter), { className: "me-dot" });
   span.style.setProperty("--who", color);
   span.style.setProperty("--ink-on", ink);

@@ -65,7 +65,7 @@ export class Said {
     // The list shows who did not come back; whom I hide from did not go.
     const left = gone.filter((g) => g.reason !== "replaced" && g.reason !== "hidden");
     if (left.length > mostNamed) this.say(`${left.length} friends are gone.`);
-    else for (const g of left) this.say(`${live.nameOf(g.user)} is gone`, { more: reasonOf(g.reason), user: g.user, kind: "out" });
+    else for (const g of left) this.say(`${live.nameOf(g.user)} is ${g.reason === "away" && live.settings?.far ? "no longer near" : "gone"}`, { more: reasonOf(g.reason), user: g.user, kind: "out" });
   }
 
   /** Whether a friend has just come close. Somebody who may be anywhere in a circle has not. */

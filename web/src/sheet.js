@@ -34,7 +34,7 @@ export function drawSheet(page, panel, height, set) {
   let from = null; // where a finger began: {y, height, id, moving}
   let last = null; // where it was last: {y, at, speed}
   const down = (e) => {
-    if (!isPhone.matches || e.target.closest("input, select, textarea")) return;
+    if (!isPhone.matches || e.target.closest("input, select, dialog, .room-log")) return;
     // The list itself scrolls once the sheet is tall; its head always moves the sheet.
     if (height === "tall" && e.target.closest(".body")) return;
     from = { y: e.clientY, height: panel.getBoundingClientRect().height, id: e.pointerId, moving: false };

@@ -19,11 +19,12 @@ export function seen(at, now) {
 const left = { away: "elsewhere", stale: "offline", offline: "offline" };
 
 /**
- * How a friend stands to me now: {is, words}. is = near, elsewhere, offline, hidden (by
+ * How a friend stands to me now: {is, words}. is = near, far, elsewhere, offline, hidden (by
  * me), or ghost (I am one, and see nobody).
  */
 export function standing(live, { user, share, state, last_seen: last }) {
   if (live.near.has(user)) return { is: "near", words: "" };
+  if (live.far?.has(user)) return { is: "far", words: "" };
   if (share?.mode === "none") return { is: "hidden", words: "cannot see you" };
   if (live.ghost) return { is: "ghost", words: "not seen while you are a ghost" };
   const gone = live.gone.get(user);
@@ -41,7 +42,7 @@ export function groups(live) {
   const of = { near: [], elsewhere: [], offline: [], hidden: [], ghost: [] };
   for (const f of live.mine.friends?.values() ?? []) {
     const { is, words } = standing(live, f);
-    if (is !== "near") of[is].push({ ...f, is, words });
+    if (is !== "near" && is !== "far") of[is].push({ ...f, is, words });
   }
   for (const [, item] of live.near) of.near.push(item);
   const byName = (a, b) => live.nameOf(a.user).localeCompare(live.nameOf(b.user));
@@ -62,7 +63,8 @@ export function seenBy(live, pin) {
   const { rooms, user } = live.client;
   const shown = [...rooms.values()].filter((room) => Number.isFinite(room.peers.get(user)?.lat)).length;
   const who = ["Friends", "Friends and your room"][shown] ?? `Friends and ${shown} rooms`;
-  return `${who} see ${share.mode === "area" ? "only your area" : "where you are"}`;
+  const strangers = live.client.strangers?.on ? "; strangers see that you are nearby" : "";
+  return `${who} see ${share.mode === "area" ? "only your area" : "where you are"}${strangers}`;
 }
 
 const waiting = (n) => (n === 1 ? "1 place waits to be sent" : `${n} places wait to be sent`);

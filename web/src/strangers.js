@@ -11,7 +11,7 @@ const clock = (ms) => new Date(ms).toLocaleTimeString([], { hour: "2-digit", min
 
 /** Nothing where the node serves no strangers. */
 export function Strangers({ live }) {
-  const { on, near, min_people, next, until } = live.client.strangers;
+  const { on, near, min_people, next } = live.client.strangers;
   const [asked, setAsked] = useState(() => new Set());
   if (!live.settings?.strangers) return null;
   const say = (what) => what.catch((e) => live.emit("say", e.message));
@@ -27,9 +27,17 @@ export function Strangers({ live }) {
           <button class="plain" disabled=${asked.has(id)} onClick=${() => greet(id)}>${asked.has(id) ? "Asked" : "Say hello"}<span class="hidden"> ${name}</span></button>
           <button class="plain" onClick=${() => say(live.client.stranger("block", id))}>Block<span class="hidden"> ${name}</span></button></li>`)}
       </ul>
-      <p class="hint">${near.length === 0 && `Nobody to show. People are shown from ${min_people} in a square kilometre on. `}The next look is at ${clock(next - live.clockAhead)}.</p>
-      <div class="buttons"><button onClick=${() => say(live.client.leaveStrangers())}>Stop (ends at ${clock(until - live.clockAhead)})</button></div>`}
+      <p class="hint">${near.length === 0 && `Nobody to show. People are shown from ${min_people} in a square kilometre on. `}The next look is at ${clock(next - live.clockAhead)}.</p>`}
   </section>`;
+}
+
+/** Stays above every tab while strangers can see the user. */
+export function StrangersBar({ live }) {
+  const { on, until } = live.client.strangers;
+  if (!on) return null;
+  const stop = () => live.client.leaveStrangers().catch((e) => live.emit("say", e.message));
+  return html`<div class="bar" id="strangers-on"><span class="who">${live.ghost ? "Meeting strangers is on" : "Strangers nearby can see you"} until ${clock(until - live.clockAhead)}</span>
+    <button class="plain" onClick=${stop}>Stop<span class="hidden"> meeting strangers</span></button></div>`;
 }
 
 function Join({ onJoin }) {

@@ -1,8 +1,9 @@
 // The first thing that somebody is asked who has no place yet.
 import { useEffect, useRef, useState } from "preact/hooks";
+import { rule } from "./friends.js";
 import { html } from "./html.js";
 
-export function WhereAmI({ pin, live }) {
+export function WhereAmI({ pin, live, onClose, onApp }) {
   const [wrong, setWrong] = useState("");
   const [asking, setAsking] = useState(false);
   const use = async () => {
@@ -10,12 +11,18 @@ export function WhereAmI({ pin, live }) {
     setWrong(await pin.follow());
     setAsking(false);
   };
+  const { guest } = live.me;
+  const who = guest ? "Everyone in this room will see it." : live.ghost ? "You are a ghost, so nobody will see it." : `Share your location to see your friends. ${rule(live)}`;
   return html`<div class="float where" id="where">
     <h2>Where are you?</h2>
-    <p>Friends who are near appear as soon as you share a place. You decide who sees it${live.ghost ? ", and now nobody does" : ""}.</p>
-    <button class="primary big" disabled=${asking} onClick=${use}>${asking ? "Looking for you …" : "Use my location"}</button>
+    <button class="close" aria-label="Not now" onClick=${onClose}>×</button>
+    <p class="sub">${who}</p>
+    <div class="buttons">
+      <button class="primary" disabled=${asking} onClick=${use}>${asking ? "Looking for you …" : "Use my location"}</button>
+      ${!guest && html`<button class="plain" onClick=${onApp}>Use an app</button>`}
+      <button class="plain" onClick=${() => pin.takeInHand()}>Set by hand</button>
+    </div>
     <p class="wrong" role="alert">${wrong}</p>
-    <button class="plain" onClick=${() => pin.takeInHand()}>Set by hand</button>
   </div>`;
 }
 

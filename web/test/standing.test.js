@@ -56,6 +56,8 @@ test("I read who sees me, also who is no friend", () => {
   live.client.rooms.set("search", room({ lat: 1 }));
   live.mine.share = { mode: "area" };
   assert.equal(seenBy(live, pin), "Friends and 2 rooms see only your area");
+  live.client.strangers = { on: true };
+  assert.match(seenBy(live, pin), /strangers see that you are nearby/);
   live.mine.share = none;
   assert.equal(seenBy(live, pin), "Nobody sees you");
 });

@@ -1,0 +1,40 @@
+// A room's messages. Only the list scrolls, so the input stays on screen.
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useRequest } from "./controls.js";
+import { timeText } from "./days.js";
+import { html } from "./html.js";
+import { markRead, unread } from "./unread.js";
+
+/** @import { AskRoom, FieldEvent, Live } from "./types.js" */
+
+/** @param {{live: Live, room: import("../../sdk/js/kith.js").Room, ask: AskRoom}} props */
+export function Chat({ live, room, ask }) {
+  const { user } = live.me;
+  const [text, setText] = useState("");
+  const [firstNew] = useState(() => unread(room, user)[0]);
+  const { run, busy } = useRequest();
+  const log = useRef(/** @type {HTMLElement | null} */ (null));
+  // The list is laid out from its end, where scrollTop is 0, so it follows new messages and resizes.
+  useLayoutEffect(() => {
+    if (!document.hidden && log.current?.clientHeight && log.current.scrollTop > -20) markRead(room, user);
+  });
+  /** @param {Event} event */
+  const send = (event) => {
+    event.preventDefault();
+    if (busy || !text.trim()) return;
+    run(async () => {
+      if (!(await ask("send", { room: room.room, text: text.trim() }))) return;
+      setText((typed) => (typed.startsWith(text) ? typed.slice(text.length) : typed));
+      log.current?.scrollTo(0, 0);
+    });
+  };
+  const messages = room.messages.filter((m) => m.text);
+  return html`<div class="room-log" ref=${log} role="log" aria-label="Messages" tabindex="0">
+      ${messages.length === 0 && html`<p class="sub">No messages yet.</p>`}
+      <ol id="room-said">${messages.map((m) => html`<li key=${m.n} class=${m === firstNew ? "first-new" : ""}>
+        <p><b><bdi>${m.name || room.peers.get(m.user)?.name || live.nameOf(m.user)}</bdi></b> <bdi>${m.text}</bdi></p>
+        <time class="sub" datetime=${new Date(m.ts).toISOString()}>${timeText(m.ts, live.now())}</time></li>`)}</ol>
+    </div>
+    <form class="inline inset" onSubmit=${send}><input id="room-text" aria-label="Message to the room" maxlength="1000" autocomplete="off" enterkeyhint="send" value=${text}
+      onInput=${(/** @type {FieldEvent} */ e) => setText(e.currentTarget.value)} /><button class="primary">Send</button></form>`;
+}

@@ -1,0 +1,61 @@
+// Controls that several tabs use.
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { APIError, messageOf } from "./api.js";
+import { html } from "./html.js";
+
+/** Tracks an action that calls the server: whether it is running, and why it failed. */
+export function useRequest() {
+  const idle = { busy: false, error: "", status: 0 };
+  const [state, setState] = useState(idle);
+  /** @param {() => Promise<unknown>} action */
+  const run = async (action) => {
+    setState({ ...idle, busy: true });
+    try {
+      await action();
+      setState(idle);
+    } catch (error) {
+      setState({ busy: false, error: messageOf(error), status: error instanceof APIError ? error.status : 0 });
+    }
+  };
+  return { ...state, run };
+}
+
+/**
+ * A button that asks before an action that cannot be undone.
+ * @param {{label: string, subject?: string, question: string, onConfirm: () => void}} props
+ *   subject completes the label for screen readers
+ */
+export function Confirm({ label, subject = "", question, onConfirm }) {
+  const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  const [open, setOpen] = useState(false);
+  useLayoutEffect(() => dialog.current?.showModal(), [open]);
+  const close = () => dialog.current?.close();
+  const confirm = () => {
+    close();
+    onConfirm();
+  };
+  return html`<button class="plain" onClick=${() => setOpen(true)}>${label}<span class="hidden"> ${subject}</span></button>
+    ${open && html`<dialog ref=${dialog} aria-label=${`${label} ${subject}`} onClose=${() => setOpen(false)}><p>${question}</p>
+      <div class="buttons"><button onClick=${close}>Cancel</button><button class="danger" onClick=${confirm}>${label}</button></div></dialog>`}`;
+}
+
+/**
+ * A value with a button that copies it.
+ * @param {{label: string, value: string, children?: unknown}} props children replace the plain text
+ */
+export function Copyable({ label, value, children }) {
+  const text = useRef(/** @type {HTMLElement | null} */ (null));
+  const [result, setResult] = useState("");
+  const copy = async () => {
+    try {
+      await navigator.clipboard.writeText(value);
+      setResult("Copied");
+    } catch {
+      // The Clipboard API needs HTTPS and permission.
+      if (text.current) getSelection()?.selectAllChildren(text.current);
+      setResult(document.execCommand("copy") ? "Copied" : "Selected");
+    }
+  };
+  return html`<div class="copyable"><span class="who"><span class="sub">${label}</span><code ref=${text}>${children ?? value}</code></span>
+    <button class="plain" aria-live="polite" onClick=${copy} onBlur=${() => setResult("")}>${result || "Copy"}<span class="hidden"> ${label}</span></button></div>`;
+}

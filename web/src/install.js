@@ -1,0 +1,20 @@
+// Adding the page to a home screen.
+import { html } from "./html.js";
+
+/** @typedef {Event & {prompt: () => Promise<unknown>}} InstallEvent */
+
+/** Only Chromium browsers send this event, and it can prompt once. @type {InstallEvent | null} */
+let offer = null;
+addEventListener("beforeinstallprompt", (event) => (offer = /** @type {InstallEvent} */ (event)));
+
+function install() {
+  offer?.prompt();
+  offer = null;
+}
+
+export function Install() {
+  if (matchMedia("(display-mode: standalone)").matches) return null;
+  return html`<h2 class="section">Home screen</h2>
+    ${offer ? html`<div class="buttons"><button onClick=${install}>Add to home screen</button></div>`
+      : html`<p class="hint">To open Kith like an app, choose “Add to Home Screen” in the browser’s menu. On an iPhone it is under Share.</p>`}`;
+}

@@ -1,0 +1,78 @@
+// The sign-in that all tabs share and that survives a browser restart: the key from an invite,
+// or a pasted token that the user chose to keep.
+import { APIError, call } from "./api.js";
+import { load, save } from "./saved.js";
+
+/** @typedef {{user: string, name: string, token: string, at: null, kept: true}} Session */
+
+const entry = "kith.session";
+
+/** Whether a credential is a browser's revocable key rather than a JWT. @param {unknown} token */
+export const isKey = (token) => typeof token === "string" && token.startsWith("kb_");
+
+/** @param {string} user @param {string} token @returns {Session} */
+export function keep(user, token) {
+  save(entry, { user, token });
+  return { user, name: user, token, at: null, kept: true };
+}
+
+/** Returns the invite in the address, or null, and removes it from the address bar and history. */
+export function takeSignIn() {
+  const invite = new URLSearchParams(location.hash.slice(1)).get("signin");
+  if (invite !== null) history.replaceState(null, "", location.pathname);
+  return invite;
+}
+
+/**
+ * Restores the session, if any. The server also holds the key in a cookie, because Safari
+ * purges localStorage after a week without a visit.
+ */
+export async function resume() {
+  const { user, token } = load(entry) ?? {};
+  if (token && !isKey(token)) return keep(user, token);
+  try {
+    const response = await call("POST", "signin/resume", { token });
+    if (response.status !== 204) {
+      const found = await response.json();
+      return keep(found.user, found.key);
+    }
+  } catch (error) {
+    if (token) return keep(user, token); // an outage signs nobody out
+    throw error;
+  }
+  save(entry, null);
+  return null;
+}
+
+/** Whose invite this is. It stays valid. @param {string} invite @returns {Promise<{user: string, name?: string}>} */
+export const preview = async (invite) => (await call("POST", "signin/preview", { body: { invite } })).json();
+
+/** Uses up an invite, and revokes the key that it replaces. @param {string} invite */
+export async function redeem(invite) {
+  const previous = load(entry)?.token;
+  const { user, key } = await (await call("POST", "signin/redeem", { body: { invite, device: browserName(navigator.userAgent) } })).json();
+  const session = keep(user, key);
+  // Revoking clears the cookie, and resuming sets it again. After a failure, the old key stays in the device list.
+  if (isKey(previous)) await call("POST", "signin/end", { token: previous }).then(resume).catch(() => {});
+  return session;
+}
+
+/** Fails if the server cannot revoke the key, because the cookie would restore it. @param {string} token */
+export async function signOut(token) {
+  try {
+    if (isKey(token)) await call("POST", "signin/end", { token });
+  } catch (error) {
+    if (!(error instanceof APIError && error.status === 401)) throw error;
+  }
+  if (load(entry)?.token === token) save(entry, null);
+}
+
+// The first match counts: most browsers also claim to be the later ones.
+const browsers = { Edge: /Edg/, Opera: /OPR/, "Samsung Internet": /SamsungBrowser/, Firefox: /Firefox|FxiOS/, Chrome: /Chrom|CriOS/, Safari: /Safari/ };
+const systems = { iPhone: /iPhone/, iPad: /iPad/, Android: /Android/, Windows: /Windows/, Mac: /Macintosh/, ChromeOS: /CrOS/, Linux: /Linux/ };
+
+/** A name for the device list, such as "Chrome on Android". @param {string} agent */
+export function browserName(agent) {
+  const [browser = "Browser", system] = [browsers, systems].map((table) => Object.entries(table).find(([, pattern]) => pattern.test(agent))?.[0]);
+  return system ? `${browser} on ${system}` : browser;
+}

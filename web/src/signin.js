@@ -1,0 +1,40 @@
+// The screen behind an invite link. Only the click uses the invite up, so link previews do not.
+import { useEffect, useState } from "preact/hooks";
+import { useRequest } from "./controls.js";
+import { html } from "./html.js";
+import { preview, redeem } from "./session.js";
+import { Card } from "./who.js";
+
+/**
+ * @param {object} props
+ * @param {string} props.invite
+ * @param {{user: string, name: string} | null} props.before who is signed in now
+ * @param {(me: import("./session.js").Session) => void} props.onDone
+ * @param {() => void} props.onCancel
+ */
+export function SignIn({ invite, before, onDone, onCancel }) {
+  const [invited, setInvited] = useState(/** @type {{user: string, name?: string} | null} */ (null));
+  const { run, busy, error, status } = useRequest();
+  const check = () => run(async () => setInvited(await preview(invite)));
+  useEffect(() => void check(), []);
+  if (status === 400 || status === 401) {
+    return html`<${Card}><h1>This link is no longer valid</h1>
+      <p>An invite works once, within 7 days. ${before ? "You are still signed in here." : "Ask the person who sent it for a new one."}</p>
+      <div class="buttons"><button class="primary" onClick=${onCancel}>${before ? `Continue as ${before.name}` : "Use another link"}</button></div><//>`;
+  }
+  if (!invited) {
+    return html`<${Card}><h1>Checking your invite …</h1><p class="wrong" role="alert">${error}</p>
+      ${error && html`<div class="buttons"><button class="primary" onClick=${check}>Try again</button></div>`}<//>`;
+  }
+  const name = invited.name || invited.user;
+  const other = before && before.user !== invited.user;
+  return html`<${Card}><h1>Are you ${name}?</h1>
+    <p>This browser will stay signed in to the account <b class="id">${invited.user}</b>. Its friends will see the location that you share.</p>
+    <p class="hint">The link works once. Continue only if this is you, in the browser that you normally use.</p>
+    ${other && html`<p><b>This signs ${before.name} out of this browser.</b></p>`}
+    <p class="wrong" role="alert">${error}</p>
+    <div class="buttons">
+      <button id="sign-in" class=${other ? "plain" : "primary"} disabled=${busy} onClick=${() => run(async () => onDone(await redeem(invite)))}>Sign in as ${name}</button>
+      <button class=${other ? "primary" : "plain"} disabled=${busy} onClick=${onCancel}>Cancel</button>
+    </div><//>`;
+}
