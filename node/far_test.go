@@ -15,7 +15,7 @@ import (
 )
 
 func newFarTown(t *testing.T) *town {
-	return newTown(t, func(c *config.Config) { c.Presence.Far, c.Presence.OfflineGrace = true, time.Hour })
+	return newTown(t, func(c *config.Config) { c.Presence.Far, c.Presence.OfflineGrace = true, 30*time.Second })
 }
 
 // pinned waits until the far friends are exactly these, by distance in kilometres.
@@ -77,6 +77,8 @@ func TestFar_PinsFollowSharing(t *testing.T) {
 	require.NoError(t, bob.Share(ctx, "", "none", 0))
 	require.NoError(t, cy.Friend(ctx, "block", "ann"))
 	require.NoError(t, di.Friend(ctx, "remove", "ann"))
+	require.Eventually(t, func() bool { return len(ann.Far()) <= 1 }, patience, poll)
+	tw.later(tw.cfg.Presence.OfflineGrace) // hiding looks like going offline
 	ann.pinned(nil)
 	require.NoError(t, bob.Share(ctx, "", "exact", 0))
 	ann.pinned(map[string]float64{"bob": 328})

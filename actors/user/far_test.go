@@ -92,12 +92,8 @@ func TestU19_PinsAreRemovedAtOnce(t *testing.T) {
 		reason presence.Reason
 		cause  func(*farTown)
 	}{
-		"friend hides": {presence.Left, func(tw *farTown) { tw.share("bob", "", presence.None, 0) }},
 		"viewer hides": {presence.Hidden, func(tw *farTown) { tw.share("ann", "bob", presence.None, 0) }},
 		"comes near":   {presence.Away, func(tw *farTown) { tw.fix("bob", tw.home) }},
-		"share ends": {presence.Left, func(tw *farTown) {
-			tw.share("bob", "ann", presence.Exact, presence.Millis(tw.world.Now.UnixMilli())+400)
-		}},
 		"unfriended": {presence.Unfriended, func(tw *farTown) {
 			tw.world.Send(tw.at("ann"), &actors.FriendChanged{Friendship: presence.Friendship{Friend: tw.id("bob"), Rev: 9}, Reason: presence.Unfriended})
 		}},
@@ -114,6 +110,31 @@ func TestU19_PinsAreRemovedAtOnce(t *testing.T) {
 			c.cause(tw)
 			require.Equal(t, []presence.Gone{{User: "bob", Reason: c.reason}}, tw.gone)
 			require.Empty(t, tw.screen.view)
+		})
+	}
+}
+
+func TestU19_HidingLooksLikeGoingOffline(t *testing.T) {
+	for name, leave := range map[string]func(*farTown){
+		"disconnects": func(tw *farTown) { tw.disconnect("bob", tw.phones["bob"]) },
+		"hides": func(tw *farTown) {
+			tw.share("bob", "", presence.None, 0)
+			tw.fix("bob", tw.home)
+		},
+		"share ends": func(tw *farTown) {
+			tw.share("bob", "ann", presence.Exact, presence.Millis(tw.world.Now.UnixMilli())+1)
+			tw.fix("bob", tw.home)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tw := newFarTown(t)
+			tw.look(true)
+			end := tw.world.Now.Add(tw.cfg.Grace)
+			leave(tw)
+			tw.wait(end.Sub(tw.world.Now) - 5*time.Millisecond)
+			require.Equal(t, 1, tw.pushes)
+			tw.wait(10 * time.Millisecond)
+			require.Equal(t, []presence.Gone{{User: "bob", Reason: presence.Left}}, tw.gone)
 		})
 	}
 }
@@ -148,14 +169,20 @@ func TestU19_TheFriendsNodeMustAllowIt(t *testing.T) {
 type farScene struct {
 	*scene
 	screens map[presence.ConnID]*client
-	checked map[presence.Mode]int // pins compared; under None, friends who hide
+	checked map[presence.Mode]int         // pins compared; under None, friends who hide
+	faded   map[fadingPin]presence.Millis // when it was first seen although the friend hides
+}
+
+type fadingPin struct {
+	conn   presence.ConnID
+	friend presence.UserID
 }
 
 func TestU19_PinsEqualTheTwinsInRandomWorlds(t *testing.T) {
 	first, count := worlds(t)
 	checked := map[presence.Mode]int{}
 	for seed := first; seed < first+(count+9)/10; seed++ {
-		s := farScene{newScene(seed), map[presence.ConnID]*client{}, checked}
+		s := farScene{newScene(seed), map[presence.ConnID]*client{}, checked, map[fadingPin]presence.Millis{}}
 		s.cfg.Far, s.world.Tracing = true, count == 1
 		s.world.Faults.Drop /= 10 // each loss causes two resyncs, which lose more
 		if seed%2 == 0 {
@@ -212,9 +239,9 @@ func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
 			pin, shown := screen.view[friend.public]
 			v := s.verdict(&everywhere, friend, s.now())
 			if v == either && friend.located && s.mode(friend, viewer, s.now()) == presence.None {
-				v = mustNot // unlike the near view, without a grace
 				s.checked[presence.None]++
 			}
+			s.checkFading(c.conn, viewer, friend, shown)
 			switch {
 			case shown && (v == mustNot || near[friend.public]), !shown && v == must && !near[friend.public] && !lapsed:
 				s.fail("%s has a pin of %s: %t; the twin disagrees", viewer.public, friend.public, shown)
@@ -222,6 +249,19 @@ func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
 				s.comparePin(viewer, friend, &pin)
 			}
 		}
+	}
+}
+
+// checkFading requires that the pin of a friend who hides lasts no longer than the grace.
+func (s farScene) checkFading(conn presence.ConnID, viewer, friend *person, shown bool) {
+	key, now := fadingPin{conn, friend.id}, s.now()
+	switch first, known := s.faded[key]; {
+	case !shown || !friend.located || s.mode(friend, viewer, now) != presence.None:
+		delete(s.faded, key)
+	case !known || first <= s.hidden(friend, viewer, now):
+		s.faded[key] = now
+	case now-first > presence.Millis(s.cfg.Grace.Milliseconds()):
+		s.fail("%s still has a pin of %s, who hides", viewer.public, friend.public)
 	}
 }
 

@@ -15,6 +15,7 @@ type pin struct {
 	position       *presence.Position // nil until the friend replies
 	heard          presence.Millis
 	confirmedUntil presence.Millis // the end of the lease; 0 until the friend replies
+	fadesAt        presence.Millis // the end of the grace of a friend who hides; else 0
 	awaited        bool
 	shown          presence.Near // what clients have; without a Position, nothing
 	shownFrom      geo.Point     // where the user was then
@@ -30,7 +31,7 @@ func (s *State) pinOf(id presence.UserID) *pin {
 // movePin records a friend's newest position.
 func (s *State) movePin(m *actors.Told) {
 	if p := s.pinOf(m.From); p != nil {
-		p.heard = m.Heard
+		p.heard, p.fadesAt = m.Heard, 0
 		if !sameArea(p.position, m.Position) {
 			p.position = m.Position
 		}
@@ -78,7 +79,7 @@ func (t *turn) reviewPin(v *farView, f *friend, renew bool) {
 	case t.cfg.Mutual && t.modeTo(f) == presence.None:
 		t.dropPin(f.id(), presence.Hidden)
 		return
-	case f.has(hides), !f.has(knows):
+	case f.has(hides) && !t.fadePin(v.pins[f.id()]), !f.has(hides | knows):
 		t.dropPin(f.id(), presence.Left)
 		return
 	}
@@ -97,6 +98,22 @@ func (t *turn) reviewPin(v *farView, f *friend, renew bool) {
 		v.stopWaiting(p)
 		t.placePin(v, f, p)
 	}
+}
+
+// fadePin keeps the last position of a friend who hides for the grace, as if they had
+// disconnected (U9). It reports whether the pin stays. p may be nil.
+func (t *turn) fadePin(p *pin) bool {
+	if p == nil || p.position == nil {
+		return false
+	}
+	if p.fadesAt == 0 {
+		p.fadesAt = t.now + millis(t.cfg.Grace)
+	}
+	if t.now >= p.fadesAt {
+		return false
+	}
+	t.wakeBy(p.fadesAt)
+	return true
 }
 
 func (t *turn) placePin(v *farView, f *friend, p *pin) {
