@@ -67,6 +67,9 @@ func (s *scene) comparePublished(viewer *person, view map[presence.PublicID]bool
 		p.silent[viewer.id] = false
 	}
 	for _, friend := range s.people {
+		if friend.jumpedAt != 0 && view[friend.public] && s.mode(friend, viewer, s.now()) == presence.None {
+			continue // the fix that confirmed the jump may have come after they hid
+		}
 		if p.near[viewer.id][friend.id] != view[friend.public] && !viewer.jumped && !friend.jumped && !(friend.ghost != 0 && !friend.located) {
 			s.fail("%s sees %s: %t; what was published says otherwise", viewer.public, friend.public, view[friend.public])
 		}

@@ -117,7 +117,6 @@ func (t *turn) fade(f *friend) {
 
 // forget drops what f told.
 func (t *turn) forget(f *friend, reason presence.Reason) {
-	t.dropPin(f.id(), reason)
 	if f.has(near) {
 		t.leave(f, reason)
 	}
@@ -129,6 +128,7 @@ func (t *turn) forget(f *friend, reason presence.Reason) {
 
 // drop removes f.
 func (t *turn) drop(f *friend, reason presence.Reason) {
+	t.dropPin(f.id(), reason)
 	t.forget(f, reason)
 	id := f.id()
 	t.endShare(id)
