@@ -26,6 +26,9 @@ func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Co
 		return err
 	}
 	defer b.db.unlock()
+	if w.Lock == sqlstore.Accounts || w.Lock == sqlstore.Everything {
+		defer b.db.cards.Store(new(cardCache))
+	}
 	commit := b.db.commit
 	if w.Unsynced {
 		commit = b.db.tidy

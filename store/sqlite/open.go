@@ -101,6 +101,7 @@ type DB struct {
 	failed      atomic.Pointer[failure]
 	once        sync.Once
 
+	cards       atomic.Pointer[cardCache]
 	history     history
 	damageLog   rate.Sometimes
 	keeper      keeper
@@ -132,6 +133,7 @@ func Open(ctx context.Context, path string, o Options) (*DB, error) {
 		path: path, o: o, damageLog: rate.Sometimes{Interval: time.Minute},
 		lock: make(chan struct{}, 1), closing: make(chan struct{}),
 	}
+	db.cards.Store(new(cardCache))
 	db.relational = sqlstore.New(backend{db}, dialect)
 	background, cancel := context.WithCancel(context.Background())
 	db.cancel = cancel

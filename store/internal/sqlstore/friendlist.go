@@ -17,9 +17,9 @@ import (
 // than the database does. An entry is "public id rev", followed by both shares unless
 // they are the default. Public ids contain neither spaces nor commas.
 const selectFriendList = `SELECT ` + userColumns + `, (SELECT value FROM counter WHERE counter.name = 'rev'),
-	(SELECT coalesce(string_agg(u.public || ' ' || f.friend || ' ' || f.rev ||
-		CASE WHEN (f.mode | f.until | f.then_mode | f.their_mode | f.their_until | f.their_then) = 0 THEN ''
-		ELSE ' ' || concat_ws(' ', f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then) END, ','), '')
+	(SELECT coalesce(string_agg(concat_ws(' ', u.public, f.friend, f.rev,
+		CASE WHEN (f.mode | f.until | f.then_mode | f.their_mode | f.their_until | f.their_then) <> 0
+		THEN concat_ws(' ', f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then) END), ','), '')
 	FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ?1)
 	FROM user WHERE id = ?1`
 
