@@ -107,7 +107,7 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 		}
 	}
 	h.system = newSystem(log)
-	h.nursery = newNursery(h.system.Root)
+	h.nursery = newNursery(h.system.Root, newDispatcher(2*cfg.Shards, h.down))
 	for n, s := range h.shards {
 		pid, err := h.nursery.start(fmt.Sprintf("shard:%d", n), s, &s.box)
 		if err != nil {

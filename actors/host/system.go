@@ -45,10 +45,6 @@ func (resume) HandleFailure(_ *actor.ActorSystem, by actor.Supervisor, child *ac
 // guardian is one value for all: protoactor keeps one guardian per strategy.
 var guardian = resume{}
 
-// dispatcher yields after so many chunks, about half a millisecond of work, so
-// that sockets get their turn on a busy node.
-var dispatcher = actor.NewDefaultDispatcher(8)
-
 // nursery starts protoactor actors. All share one Props, which would cost each
 // 400 bytes; so one is started at a time, and what protoactor asks for meanwhile
 // is that one's.
@@ -61,13 +57,13 @@ type nursery struct {
 	box *mailbox
 }
 
-func newNursery(root *actor.RootContext) *nursery {
+func newNursery(root *actor.RootContext, d dispatcher) *nursery {
 	n := &nursery{root: root}
 	n.props = actor.PropsFromProducer(
 		func() actor.Actor { return n.who },
 		actor.WithMailbox(func() actor.Mailbox { return n.box }),
 		actor.WithGuardian(guardian),
-		actor.WithDispatcher(dispatcher),
+		actor.WithDispatcher(d),
 	)
 	return n
 }
