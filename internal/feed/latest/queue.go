@@ -1,7 +1,10 @@
 // Package latest provides a bounded queue that keeps only the newest value of each key.
 package latest
 
-import "sync"
+import (
+	"hash/maphash"
+	"sync"
+)
 
 // Result says what Put did.
 type Result uint8
@@ -15,26 +18,34 @@ const (
 
 // Queue is a FIFO in which a new value takes the place of an older one with the same key,
 // so a busy key neither starves nor delays others. It is safe for concurrent use.
+//
+// Entries are numbered, and those of one hash bucket are chained from newest to oldest. A
+// chain ends at a number below head, so Take need not update the index, as it would a map.
 type Queue[K comparable, V any] struct {
-	limit int
+	limit uint64
+	seed  maphash.Seed
 	ready chan struct{}
 
-	mu      sync.Mutex
-	entries []entry[K, V] // circular; the length is a power of two
-	head    uint64        // sequence number of the oldest entry
-	index   map[K]uint64  // sequence number of each entry
-	removed int           // entries that are not live
+	mu         sync.Mutex
+	entries    []entry[K, V] // circular; the length is a power of two
+	buckets    []uint64      // number of the newest entry of each; as long as entries
+	head, tail uint64        // numbers of the oldest entry and of the next one, from 1
+	live       int
 }
 
 type entry[K comparable, V any] struct {
 	key   K
 	value V
-	live  bool
+	older uint64 // next in the chain
+	live  bool   // false after Remove
 }
 
 // New returns a queue for at most limit keys. Its memory grows with use.
 func New[K comparable, V any](limit int) *Queue[K, V] {
-	return &Queue[K, V]{limit: limit, ready: make(chan struct{}, 1), entries: make([]entry[K, V], 1), index: map[K]uint64{}}
+	return &Queue[K, V]{
+		limit: uint64(limit), seed: maphash.MakeSeed(), ready: make(chan struct{}, 1),
+		entries: make([]entry[K, V], 1), buckets: make([]uint64, 1), head: 1, tail: 1,
+	}
 }
 
 // Ready receives when the queue may have values. The receiver must then call Take.
@@ -44,32 +55,31 @@ func (q *Queue[K, V]) Ready() <-chan struct{} { return q.ready }
 func (q *Queue[K, V]) Len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.index) - q.removed
+	return q.live
 }
 
 // Put queues a value without waiting.
 func (q *Queue[K, V]) Put(key K, value V) Result {
+	hash := maphash.Comparable(q.seed, key)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if seq, ok := q.index[key]; ok {
-		e := q.at(seq)
-		if e.value = value; e.live {
-			return Replaced
+	e := q.find(key, hash)
+	if e == nil {
+		switch q.tail - q.head {
+		case q.limit:
+			return Full
+		case uint64(len(q.entries)):
+			q.grow()
+		case 0:
+			q.signal()
 		}
-		e.live = true
-		q.removed--
-		return Added
+		e = q.push(key, hash)
 	}
-	switch len(q.index) {
-	case q.limit:
-		return Full
-	case len(q.entries):
-		q.grow()
-	case 0:
-		q.signal()
+	if e.value = value; e.live {
+		return Replaced
 	}
-	seq := q.head + uint64(len(q.index))
-	*q.at(seq), q.index[key] = entry[K, V]{key, value, true}, seq
+	e.live = true
+	q.live++
 	return Added
 }
 
@@ -78,12 +88,12 @@ func (q *Queue[K, V]) Put(key K, value V) Result {
 func (q *Queue[K, V]) Remove(key K) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	seq, ok := q.index[key]
-	if !ok || !q.at(seq).live {
+	e := q.find(key, maphash.Comparable(q.seed, key))
+	if e == nil || !e.live {
 		return false
 	}
-	*q.at(seq) = entry[K, V]{key: key}
-	q.removed++
+	*e = entry[K, V]{key: key, older: e.older}
+	q.live--
 	return true
 }
 
@@ -92,31 +102,48 @@ func (q *Queue[K, V]) Take(buffer []V) []V {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	n := 0
-	for ; n < len(buffer) && len(q.index) > 0; q.head++ {
-		e := q.at(q.head)
+	for ; n < len(buffer) && q.head < q.tail; q.head++ {
+		e := at(q.entries, q.head)
 		if e.live {
 			buffer[n] = e.value
 			n++
-		} else {
-			q.removed--
 		}
-		delete(q.index, e.key)
 		*e = entry[K, V]{}
 	}
-	if len(q.index) > 0 {
+	if q.live -= n; q.head < q.tail {
 		q.signal()
 	}
 	return buffer[:n]
 }
 
-func (q *Queue[K, V]) at(seq uint64) *entry[K, V] { return &q.entries[seq&uint64(len(q.entries)-1)] }
+// at indexes a slice modulo its length, a power of two.
+func at[T any](s []T, i uint64) *T { return &s[i&uint64(len(s)-1)] }
+
+func (q *Queue[K, V]) find(key K, hash uint64) *entry[K, V] {
+	for n := *at(q.buckets, hash); n >= q.head; n = at(q.entries, n).older {
+		if e := at(q.entries, n); e.key == key {
+			return e
+		}
+	}
+	return nil
+}
+
+// push appends an entry without a value.
+func (q *Queue[K, V]) push(key K, hash uint64) *entry[K, V] {
+	e, bucket := at(q.entries, q.tail), at(q.buckets, hash)
+	e.key, e.older, *bucket = key, *bucket, q.tail
+	q.tail++
+	return e
+}
 
 func (q *Queue[K, V]) grow() {
-	larger := make([]entry[K, V], 2*len(q.entries))
-	for seq := q.head; seq < q.head+uint64(len(q.entries)); seq++ {
-		larger[seq&uint64(len(larger)-1)] = *q.at(seq)
+	old, end := q.entries, q.tail
+	q.entries, q.buckets = make([]entry[K, V], 2*len(old)), make([]uint64, 2*len(old))
+	for q.tail = q.head; q.tail < end; {
+		from := at(old, q.tail)
+		to := q.push(from.key, maphash.Comparable(q.seed, from.key))
+		to.value, to.live = from.value, from.live
 	}
-	q.entries = larger
 }
 
 func (q *Queue[K, V]) signal() {
