@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
@@ -72,7 +73,7 @@ func Open(ctx context.Context, endpoints []string, stage string) (*Etcd, error) 
 	c.DialOptions = []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
 		Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 		MinConnectTimeout: requestTimeout,
-	})}
+	}), grpc.WithChainUnaryInterceptor(detectStaleLogin)}
 	e := &Etcd{config: c, stage: stage}
 	e.config.Context, e.cancel = context.WithCancel(ctx)
 	return e, nil
@@ -96,13 +97,37 @@ func (e *Etcd) connect() (_ *clientv3.Client, err error) {
 	return e.client, err
 }
 
+// errStaleLogin means that only a new client can log in. The client sends its old token even
+// with a login. etcd 3.4.23 refuses that after a restart, and the client then retries forever.
+var errStaleLogin = errors.New("the login has expired")
+
+func detectStaleLogin(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	err := invoke(ctx, method, request, reply, conn, options...)
+	if method == "/etcdserverpb.Auth/Authenticate" && errors.Is(rpctypes.Error(err), rpctypes.ErrInvalidAuthToken) {
+		return errStaleLogin
+	}
+	return err
+}
+
+// discard closes a client, which ends its watches and lease renewals.
+func (e *Etcd) discard(client *clientv3.Client) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.client == client {
+		e.client = nil
+		_ = client.Close()
+	}
+}
+
 // do runs requests within requestTimeout.
 func (e *Etcd) do(ctx context.Context, requests func(context.Context, *clientv3.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client, err := e.connect()
 	if err == nil {
-		err = requests(ctx, client)
+		if err = requests(ctx, client); errors.Is(err, errStaleLogin) {
+			e.discard(client)
+		}
 	}
 	switch endpoints := strings.Join(e.config.Endpoints, ", "); {
 	case err == nil:

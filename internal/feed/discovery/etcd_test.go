@@ -51,6 +51,30 @@ func TestRingInEtcd(t *testing.T) {
 	require.Empty(t, load().Ring.Slots)
 }
 
+func TestLoginSurvivesARestart(t *testing.T) {
+	ctx, member := t.Context(), servers.StartEtcd(t)
+	e, err := Open(ctx, []string{strings.Replace(member.URL, "//", "//root:secret@", 1)}, "test")
+	require.NoError(t, err)
+	defer e.Close()
+	client, err := e.connect()
+	require.NoError(t, err)
+	ok := func(_ any, err error) { require.NoError(t, err) }
+	ok(client.UserAdd(ctx, "root", "secret"))
+	ok(client.UserGrantRole(ctx, "root", "root"))
+	ok(client.AuthEnable(ctx))
+
+	reporter := Reporter{Etcd: e}
+	reports := func() bool {
+		stable, _ := reporter.Write(ctx, Report{Node: "n1"})
+		return stable
+	}
+	require.Eventually(t, reports, time.Minute, retryInterval)
+	member.Kill()
+	member.Process, err = member.Restart(ctx)
+	require.NoError(t, err)
+	require.Eventually(t, reports, time.Minute, retryInterval)
+}
+
 func FuzzParseEndpoints(f *testing.F) {
 	for _, seed := range []string{"http://a", "https://u:p@a:1,https://[::1]", "http://a,https://b", "a:2379", "http://u:1/p@a"} {
 		f.Add(seed)

@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -46,35 +47,55 @@ func (e *Etcd) Reports(ctx context.Context) (reports []Report, err error) {
 type Reporter struct {
 	Etcd *Etcd
 
-	lease   clientv3.LeaseID
-	written string // under that lease
+	lease    clientv3.LeaseID
+	renewals <-chan *clientv3.LeaseKeepAliveResponse
 }
 
-// Renew extends the lease, and writes the report if it has changed. Call it several times
-// per ReportTTL. After an error, the report may have been absent for a while.
-func (r *Reporter) Renew(ctx context.Context, report Report) error {
-	ctx, cancel := context.WithTimeout(ctx, ReportTTL/2)
-	defer cancel()
+// forgetAbandonedLease drops a lease that the client has stopped renewing after an outage.
+// etcd may still have it, and the report would vanish just when takeovers resume.
+func (r *Reporter) forgetAbandonedLease() {
+	select {
+	case _, renewing := <-r.renewals:
+		if !renewing {
+			r.lease = clientv3.NoLease
+		}
+	default:
+	}
+}
+
+// Write stores the report if it has changed or expired. The lease is renewed until ctx ends.
+// stable is false if the report was missing or etcd was slow, since the reports of other
+// nodes may then be missing too.
+func (r *Reporter) Write(ctx context.Context, report Report) (stable bool, err error) {
 	value, _ := json.Marshal(report) // strings and integers cannot fail
-	err := r.Etcd.do(ctx, func(ctx context.Context, client *clientv3.Client) error {
+	key, began := r.Etcd.reportPrefix()+report.Node, time.Now()
+	err = r.Etcd.do(ctx, func(request context.Context, client *clientv3.Client) error {
+		reply, err := client.Get(request, key)
+		if err != nil {
+			return err
+		}
+		r.forgetAbandonedLease()
+		stable = len(reply.Kvs) == 1 && reply.Kvs[0].Lease == int64(r.lease)
+		if stable && bytes.Equal(reply.Kvs[0].Value, value) {
+			return nil
+		}
 		if r.lease == clientv3.NoLease {
-			lease, err := client.Grant(ctx, int64(ReportTTL/time.Second))
+			lease, err := client.Grant(request, int64(ReportTTL/time.Second))
 			if err != nil {
+				return err
+			}
+			// KeepAliveOnce would open a stream, and so repeat the login, for each renewal.
+			if r.renewals, err = client.KeepAlive(ctx, lease.ID); err != nil {
 				return err
 			}
 			r.lease = lease.ID
 		}
-		_, err := client.KeepAliveOnce(ctx, r.lease)
-		if err == nil && string(value) != r.written {
-			_, err = client.Put(ctx, r.Etcd.reportPrefix()+report.Node, string(value), clientv3.WithLease(r.lease))
-		}
+		_, err = client.Put(request, key, string(value), clientv3.WithLease(r.lease))
 		return err
 	})
-	if r.written = string(value); err != nil {
-		r.written = ""
-	}
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		r.lease = clientv3.NoLease
+		return false, nil
 	}
-	return err
+	return stable && err == nil && time.Since(began) < ReportTTL/2, err
 }

@@ -126,35 +126,46 @@ func (e *Etcd) Move(ctx context.Context, from Stored, to ring.Ring, over time.Du
 // Watch calls update with the state of the key: at once, after each change, and every few
 // seconds, until ctx ends. While etcd is unreachable, only Problem is set.
 func (e *Etcd) Watch(ctx context.Context, update func(Stored)) {
-	for {
-		s, err := e.Load(ctx)
-		if ctx.Err() != nil {
-			return
+	for ctx.Err() == nil {
+		if err := e.watchUntilBroken(ctx, update); err != nil && ctx.Err() == nil {
+			update(Stored{Problem: err})
 		}
-		if err != nil {
-			s = Stored{Problem: err}
-		}
-		update(s)
-		if err != nil || !e.awaitChange(ctx, s.readAt) {
-			select {
-			case <-time.After(retryInterval):
-			case <-ctx.Done():
-				return
-			}
+		select {
+		case <-time.After(retryInterval):
+		case <-ctx.Done():
 		}
 	}
 }
 
-// awaitChange waits for a write after a revision, at most for rereadInterval. It returns
-// false if the watch failed. Events serve only as a signal to read again, which also covers
-// compaction, expired logins and an etcd that was restored from a backup.
-func (e *Etcd) awaitChange(ctx context.Context, after int64) bool {
-	client, err := e.connect()
-	if err != nil {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), rereadInterval)
+// watchUntilBroken keeps one watch open, because each new one repeats the login. Events only
+// trigger a read, so compaction and missed events need no special handling.
+func (e *Etcd) watchUntilBroken(ctx context.Context, update func(Stored)) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	reply := <-client.Watch(ctx, e.ringKey(), clientv3.WithRev(after+1))
-	return len(reply.Events) > 0 || ctx.Err() != nil
+	var events clientv3.WatchChan
+	for readAt := int64(0); ; {
+		s, err := e.Load(ctx)
+		if err != nil || s.readAt < readAt { // the watch would be ahead of an etcd restored from a backup
+			return err
+		}
+		update(s)
+		if readAt = s.readAt; events == nil {
+			client, err := e.connect()
+			if err != nil {
+				return err
+			}
+			stalled := time.AfterFunc(requestTimeout, cancel)
+			events = client.Watch(clientv3.WithRequireLeader(ctx), e.ringKey(), clientv3.WithRev(readAt+1))
+			stalled.Stop()
+		}
+		select {
+		case reply := <-events:
+			if len(reply.Events) == 0 {
+				return nil
+			}
+		case <-time.After(rereadInterval):
+		case <-ctx.Done():
+			return nil
+		}
+	}
 }

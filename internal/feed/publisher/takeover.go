@@ -19,9 +19,9 @@ func (p *Publisher) vote() {
 	for since := time.Now(); p.ctx.Err() == nil; sleep(p.ctx, probeInterval) {
 		now := p.routing()
 		own := now.report(p.opt.Node)
-		err := reporter.Renew(p.ctx, own)
+		stable, err := reporter.Write(p.ctx, own)
 		switch {
-		case err != nil:
+		case !stable:
 			since = time.Now()
 		case time.Since(since) < discovery.ReportTTL:
 			// The first node to return after an etcd outage must not count as the majority.
