@@ -32,7 +32,15 @@ func Print(w io.Writer, c Config, origin Origin) error {
 }
 
 // show gives the value of a key as YAML.
-func (e entry) show(c *Config) string { return showValue(e.field(c)) }
+func (e entry) show(c *Config) string {
+	switch e.key {
+	case "ui.tiles_attribution": // public HTML, which would be masked as a malformed URL
+		return strconv.Quote(c.UI.TilesAttribution)
+	case "ui.tiles_url":
+		return strings.NewReplacer("%7B", "{", "%7D", "}").Replace(showValue(e.field(c)))
+	}
+	return showValue(e.field(c))
+}
 
 func showValue(v reflect.Value) string {
 	switch value := v.Interface().(type) {
