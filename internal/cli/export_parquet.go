@@ -10,7 +10,7 @@ import (
 )
 
 // parquetGroupRows bounds memory: the writer holds one compressed row group.
-const parquetGroupRows = 100_000
+const parquetGroupRows = 50_000
 
 // parquetRow is the schema of an export. The columns are named as in the HTTP API.
 type parquetRow struct {
@@ -37,7 +37,7 @@ type parquetWriter struct {
 
 func newParquetWriter(w io.Writer) *parquetWriter {
 	return &parquetWriter{GenericWriter: parquet.NewGenericWriter[parquetRow](w,
-		parquet.Compression(&parquet.Snappy), parquet.MaxRowsPerRowGroup(parquetGroupRows))}
+		parquet.Compression(&parquet.Snappy), parquet.PageBufferSize(64<<10), parquet.MaxRowsPerRowGroup(parquetGroupRows))}
 }
 
 func (w *parquetWriter) write(user presence.PublicID, fixes []httpapi.RowBody) error {

@@ -127,6 +127,10 @@ func (t *recent) of(rows []row, from, end place, most int) []row {
 	}
 	var times []presence.Millis
 	for r := range inRange {
+		if len(times)/2 > most { // only the earliest matter
+			slices.Sort(times)
+			times = times[:most]
+		}
 		times = append(times, r.fix.TS)
 	}
 	if len(times) > most {
