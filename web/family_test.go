@@ -138,6 +138,16 @@ func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
 	n.stop()
 	n.start()
 	startBrowser(func(string) string { return n.url })
+	for _, p := range family[:3] {
+		tb := tabs[p.user]
+		tb.is(p.name)
+		// Chromium writes localStorage lazily, and this test quits within seconds.
+		if !eval[bool](tb, `"kith.follow" in localStorage`) {
+			t.Logf("Chromium did not save %s's choice to share", p.user)
+			tb.button("Use my location")
+		}
+		tb.has("#my-pin", "")
+	}
 	allSeeEachOther()
 
 	anna, david = tabs["anna"], tabs["david"]
