@@ -37,6 +37,7 @@ export class Socket {
 
   /** Sends an object, or text that is a frame already. */
   send(frame) {
+    if (this.#ws.readyState > 1) return; // closing: a browser would drop the frame and log an error
     this.#ws.send(typeof frame === "string" ? frame : JSON.stringify(frame));
   }
 
