@@ -43,20 +43,33 @@ func compass(east, north float64) float64 {
 	e, n := math.Abs(east), math.Abs(north)
 	tan := (e - n) / (e + n) // of the angle from the quadrant's diagonal
 	k := int(tan*atanSteps + (atanSteps + 0.5))
-	step := float64(k-atanSteps) * (1.0 / atanSteps)
-	u := (tan - step) / (1 + tan*step) // at most 1/128, so the series leaves out less than 1e-15
-	z := u * u
-	deg := atanTable[k] + (u-u*z*(1.0/3-z*(1.0/5)))*(180/math.Pi)
-	deg = 90 - math.Copysign(45-deg, north)
-	return 180 - math.Copysign(180-deg, east)
+	t := &atanTable[k]
+	d := tan - t.at // at most 1/128, so the series leaves out less than 1e-9°
+	z := d * d
+	q := &quadrants[math.Float64bits(east)>>63<<1|math.Float64bits(north)>>63]
+	return q.diagonal + q.turn*(t.c[0]+t.c[1]*d+z*(t.c[2]+t.c[3]*d+z*t.c[4]))
 }
+
+// quadrants are indexed by the signs of east and north.
+var quadrants = [4]struct{ diagonal, turn float64 }{{45, 1}, {135, -1}, {315, -1}, {225, 1}}
 
 const atanSteps = 64
 
-// atanTable is the arctangent in degrees from −1 to 1, in steps of 1/atanSteps.
-var atanTable = func() (t [2*atanSteps + 1]float64) {
+// series holds the Taylor coefficients of a function at a point.
+type series struct {
+	at float64
+	c  [5]float64
+}
+
+// atanTable expands the arctangent in degrees from −1 to 1, in steps of 1/atanSteps.
+var atanTable = func() (t [2*atanSteps + 1]series) {
 	for k := range t {
-		t[k] = math.Atan(float64(k-atanSteps)/atanSteps) * 180 / math.Pi
+		x := float64(k-atanSteps) / atanSteps
+		r := 1 / (1 + x*x)
+		t[k].at = x
+		for i, c := range [...]float64{math.Atan(x), r, -x * r * r, (x*x - 1.0/3) * r * r * r, x * (1 - x*x) * r * r * r * r} {
+			t[k].c[i] = c * 180 / math.Pi
+		}
 	}
 	return t
 }()

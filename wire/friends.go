@@ -75,12 +75,26 @@ func appendShared(b []byte, p *presence.Position) []byte {
 	from := len(b)
 	b = appendPosition(b, p)
 	if !p.FewViewers {
-		kept := bytes.Clone(b[from:])
-		p.Encoded.Store(&kept)
+		p.Encoded.Store(keep(b[from:]))
 	} else if cached == nil {
 		p.Encoded.Store(notKept)
 	}
 	return b
+}
+
+// keep copies an encoding. One of the usual length follows its slice header in memory, which
+// saves each reader a cache miss.
+func keep(encoded []byte) *[]byte {
+	const usual = 168
+	if len(encoded) > usual {
+		return new(bytes.Clone(encoded))
+	}
+	k := new(struct {
+		header []byte
+		bytes  [usual]byte
+	})
+	k.header = append(k.bytes[:0], encoded...)
+	return &k.header
 }
 
 // notKept marks a Position that has been encoded without keeping the result.

@@ -20,10 +20,10 @@ type record struct {
 // shrinking by itself, so that none takes long to.
 type directory struct {
 	tables [tables]table
-	pages  []*[pageSize]record
-	used   uint32 // numbers given out so far
-	free   uint32 // first free record, plus one
-	last   uint32 // incarnation
+	pages  [][]record // not pointers to arrays, whose nil check would miss the cache
+	used   uint32     // numbers given out so far
+	free   uint32     // first free record, plus one
+	last   uint32     // incarnation
 }
 
 // table is open addressing with linear probing. A slot holds the record's number
@@ -117,7 +117,7 @@ func (d *directory) add(id uint64, core actors.Core) (i uint32, r *record) {
 		i = d.used
 		d.used++
 		if int(i>>pageBits) == len(d.pages) {
-			d.pages = append(d.pages, new([pageSize]record))
+			d.pages = append(d.pages, make([]record, pageSize))
 		}
 	}
 	if d.last++; d.last == 0 {

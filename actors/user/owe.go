@@ -294,8 +294,11 @@ func (t *turn) marginOf(f *friend, enough float64) float64 {
 
 // narrow takes what f just told, or was told, into the margin.
 func (t *turn) narrow(f *friend) {
-	if t.ready && t.located && !f.has(toldFollows) {
-		t.repack = true
+	if !t.ready || !t.located || f.has(toldFollows) {
+		return
+	}
+	t.repack = true
+	if t.margin >= 0 {
 		t.margin = min(t.margin, narrowed(t.marginOf(f, float64(t.margin))))
 	}
 }

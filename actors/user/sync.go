@@ -88,6 +88,7 @@ func (t *turn) onLocated(m *actors.Located) {
 	if t.settling() {
 		x.awaited = x.awaited[:0]
 	}
+	t.lookAtAll()
 	t.rows = sync.loaded
 	for i := range t.everyone() {
 		f := &t.active[i]
@@ -97,7 +98,6 @@ func (t *turn) onLocated(m *actors.Located) {
 		}
 	}
 	t.rows = nil
-	t.lookAtAll()
 	t.lookAgain(false)
 	t.onEstranged(&actors.Estranged{})
 	if d := t.meets(); d != nil && d.looks == 0 {

@@ -83,7 +83,9 @@ func (s *State) warmReport(stage int, m *actors.Report) {
 		for i := range friends {
 			if p := friends[i].slot.shown; p != nil {
 				prefetch.String(string(p.User))
-				prefetch.Value(p.Encoded.Load())
+				if !p.FewViewers {
+					prefetch.From(p.Encoded.Load(), 192) // the bytes usually follow their header
+				}
 			}
 		}
 	}

@@ -15,3 +15,6 @@ func Slice[T any](s []T) {
 
 // String prefetches the bytes of s.
 func String(s string) { lines(unsafe.Pointer(unsafe.StringData(s)), uintptr(len(s))) }
+
+// From prefetches size bytes from p on.
+func From[T any](p *T, size uintptr) { lines(unsafe.Pointer(p), size) }

@@ -20,14 +20,14 @@ const sampledViews = 10_000
 // connection of user i is i+1.
 type clients struct {
 	frames sync.Pool
-	views  [][]presence.Near // each is written by its user's actor only
+	views  []view // each is written by its user's actor only
 }
 
 func newClients(p *population.Population) *clients {
-	c := &clients{views: make([][]presence.Near, min(p.Users, sampledViews))}
+	c := &clients{views: make([]view, min(p.Users, sampledViews))}
 	c.frames.New = func() any { return new([16 << 10]byte) }
 	for i := range c.views {
-		c.views[i] = make([]presence.Near, 0, p.Near)
+		c.views[i] = make(view, 0, p.Near)
 	}
 	return c
 }
@@ -41,25 +41,42 @@ func (c *clients) Push(conn presence.ConnID, change *presence.Change) {
 	wire.AppendFriends(frame[:0], 1000, change.Full, change.Near, change.Gone)
 	c.frames.Put(frame)
 	if int(conn) <= len(c.views) {
-		c.views[conn-1] = apply(c.views[conn-1], change)
+		c.views[conn-1] = c.views[conn-1].apply(change)
 	}
 }
 
-func apply(view []presence.Near, change *presence.Change) []presence.Near {
+type view []entry
+
+type entry struct {
+	name [16]byte // a copy, so that a search does not follow pointers
+	near presence.Near
+}
+
+func (v view) find(user presence.PublicID) (i int, name [16]byte) {
+	copy(name[:], user)
+	for i < len(v) && v[i].name != name {
+		i++
+	}
+	return i, name
+}
+
+func (v view) apply(change *presence.Change) view {
 	if change.Full {
-		view = view[:0]
+		v = v[:0]
 	}
 	for _, near := range change.Near {
-		if i := slices.IndexFunc(view, func(n presence.Near) bool { return n.Position.User == near.Position.User }); i >= 0 {
-			view[i] = near
+		if i, name := v.find(near.Position.User); i < len(v) {
+			v[i].near = near
 		} else {
-			view = append(view, near)
+			v = append(v, entry{name, near})
 		}
 	}
 	for _, gone := range change.Gone {
-		view = slices.DeleteFunc(view, func(n presence.Near) bool { return n.Position.User == gone.User })
+		if i, _ := v.find(gone.User); i < len(v) {
+			v = slices.Delete(v, i, i+1)
+		}
 	}
-	return view
+	return v
 }
 
 type shown struct {
@@ -73,8 +90,12 @@ type shown struct {
 func (c *clients) check(p *population.Population, step int) (float64, error) {
 	total := 0
 	for user, view := range c.views {
+		var near []presence.Near
+		for _, e := range view {
+			near = append(near, e.near)
+		}
 		var frame struct{ Near []shown }
-		if err := json.Unmarshal(wire.AppendFriends(nil, 1, true, view, nil), &frame); err != nil {
+		if err := json.Unmarshal(wire.AppendFriends(nil, 1, true, near, nil), &frame); err != nil {
 			return 0, err
 		}
 		found := 0
