@@ -176,7 +176,7 @@ func firstOurs(stack []uintptr) string {
 // BenchmarkUserMemory is the heap that a user online takes, all included, with
 // 40 friends online of whom 4 are in range, and one connection.
 func BenchmarkUserMemory(b *testing.B) {
-	const goal = 2048
+	const goal = 1600
 	var r memoryReport
 	startChild(b, "memory", townUsers, &r, rateVariable+"=4096").stop()
 	if r.Users != townUsers || r.Friends < 39*r.Users || r.Near < 39*r.Users/10 {
@@ -193,7 +193,7 @@ func BenchmarkUserMemory(b *testing.B) {
 	}
 	results.add(figure{
 		Name: "heap of a user online, 40 friends online, 4 in range", Unit: "B", Value: perUser(r.Growth.Heap),
-		Goal: "≤ 2 048 B", Met: perUser(r.Growth.Heap) <= goal,
+		Goal: "≤ 1 600 B", Met: perUser(r.Growth.Heap) <= goal,
 	})
 }
 
