@@ -1,6 +1,8 @@
 package user
 
 import (
+	"math"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -34,4 +36,21 @@ func TestU13_ExtraIsGivenBack(t *testing.T) {
 	step(0, &actors.Located{})
 	step(time.Second, &actors.Tick{})
 	require.Nil(t, s.extra)
+}
+
+// The other friend may still hold the exact points, so rounding must only shrink a quiet zone.
+func TestU5_PackingNeverWidensAQuietZone(t *testing.T) {
+	cfg, rng := Default(), rand.New(rand.NewPCG(4, 1))
+	turn := turn{State: New(&cfg, 1, 7)}
+	around := func(p geo.Point, metres float64) geo.Point {
+		return geo.Offset(p, rng.Float64()*metres, rng.Float64()*360)
+	}
+	for range 10_000 {
+		f := friend{user: presence.MaxUserID, bits: dormantBits, exit: turn.ownExit(), told: around(geo.Point{}, 2e7)}
+		f.at = around(f.told, 30_000)
+		rough, from := turn.unpack(new(f.pack())), around(f.told, 10_000)
+		require.Equal(t, f.user, rough.user)
+		require.Equal(t, f.pack(), rough.pack(), "errors do not add up")
+		require.LessOrEqual(t, turn.leeway(&rough, presence.Exact, from, 0), turn.leeway(&f, presence.Exact, from, math.Inf(1)))
+	}
 }
