@@ -146,7 +146,8 @@ func simulated(t *testing.T, lie func(frame map[string]any)) sim.Result {
 	cfg.Token = func(user string) (string, error) {
 		return tw.auth.Issue(presence.PublicID(user), time.Hour, time.Now())
 	}
-	cfg.Interval, cfg.For, cfg.Tolerance, cfg.Dropouts, cfg.Grace = time.Second, 2500*time.Millisecond, 1500*time.Millisecond, 0, tw.cfg.Presence.OfflineGrace
+	// Distances are checked only from Tolerance after a first fix, which can be late on a busy machine.
+	cfg.Interval, cfg.For, cfg.Tolerance, cfg.Dropouts, cfg.Grace = time.Second, 8*time.Second, 1500*time.Millisecond, 0, tw.cfg.Presence.OfflineGrace
 	cfg.Mix = sim.Mix{1, 1, 0, 0}
 	s, err := sim.New(cfg)
 	require.NoError(t, err)

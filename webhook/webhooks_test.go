@@ -273,7 +273,7 @@ func TestW1_RetriesComeAtTheirTimes(t *testing.T) {
 			if i < others/4 {
 				time.Sleep(5 * time.Second)
 			} else {
-				time.Sleep(30 * time.Minute)
+				time.Sleep(35 * time.Minute) // in all, longer than the retries with the most jitter
 			}
 		}
 		require.Len(t, r.events(), others, "other pairs do not wait")
