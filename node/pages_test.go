@@ -17,7 +17,7 @@ func TestPages_InServe(t *testing.T) {
 		if enabled {
 			require.Equal(t, http.StatusOK, code)
 			require.Contains(t, body, "<html")
-			require.Contains(t, body, `content="{}"`)
+			require.Contains(t, body, `content="{&#34;radius&#34;:8047,&#34;maxRadius&#34;:50000}"`)
 		} else {
 			require.Equal(t, http.StatusNotFound, code)
 		}

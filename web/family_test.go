@@ -99,19 +99,7 @@ func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
 		tabs[p.user].button("Use my location")
 	}
 	david := tabs["david"]
-	david.has("h1", "Are you David?")
-	david.review("invite")
-	david.click("#sign-in")
-	david.has("#where", "any distance")
-	david.review("first-visit")
-	david.button("Use an app")
-	david.submit("#device-name", "David’s phone #1")
-	david.has("#device-settings", "OwnTracks")
-	david.has("#devices", "not used yet")
-	david.review("device-settings")
-	eval[bool](david, `Object.assign(document.querySelector("#device-settings select"), { value: "traccar" }).dispatchEvent(new Event("change"))`)
-	david.has("#device-settings", "/in/kd_")
-	intake := regexp.MustCompile(`http\S+/in/kd_\w+`).FindString(eval[string](david, `document.querySelector("#device-settings").innerText`))
+	intake := signInAndCreateKey(david)
 	report := func() int {
 		answer, err := http.Get(fmt.Sprintf("%s?lat=%f&lon=13.41", intake, south))
 		require.NoError(t, err)
@@ -157,4 +145,21 @@ func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
 	david.confirm("Revoke David’s phone")
 	david.until("lists only the browser", `document.querySelectorAll("[data-device]").length === 1`)
 	require.Eventually(t, func() bool { return report() == http.StatusUnauthorized }, patience, 10*poll)
+}
+
+// signInAndCreateKey returns the URL that the page shows for Traccar Client.
+func signInAndCreateKey(david *tab) string {
+	david.has("h1", "Are you David?")
+	david.review("invite")
+	david.click("#sign-in")
+	david.has("#where", "any distance")
+	david.review("first-visit")
+	david.button("Use an app")
+	david.submit("#device-name", "David’s phone #1")
+	david.has("#device-settings", "OwnTracks")
+	david.has("#devices", "not used yet")
+	david.review("device-settings")
+	eval[bool](david, `Object.assign(document.querySelector("#device-settings select"), { value: "traccar" }).dispatchEvent(new Event("change"))`)
+	david.has("#device-settings", "/in/kd_")
+	return regexp.MustCompile(`http\S+/in/kd_\w+`).FindString(eval[string](david, `document.querySelector("#device-settings").innerText`))
 }

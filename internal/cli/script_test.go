@@ -136,7 +136,7 @@ func TestExamplesAreRun(t *testing.T) {
 		return err
 	}))
 	for _, example := range examples(t) {
-		if strings.HasPrefix(example, "kith dev") || strings.HasPrefix(example, "kith move") {
+		if strings.HasPrefix(example+" ", "kith dev ") || strings.HasPrefix(example, "kith move") {
 			continue
 		}
 		re := regexp.MustCompile(`(?m)^(exec|enough) ` + regexp.QuoteMeta(example) + `( &\w+&)?$`)
@@ -153,7 +153,7 @@ func TestDev(t *testing.T) {
 	}
 	n := 0
 	for _, example := range examples(t) {
-		if !strings.HasPrefix(example, "kith dev") {
+		if !strings.HasPrefix(example+" ", "kith dev ") {
 			continue
 		}
 		n++
