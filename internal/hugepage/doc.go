@@ -14,17 +14,10 @@ import (
 // leastHeap is the size in bytes below which a heap is left alone.
 const leastHeap = 256 << 20
 
-// mapped is the memory that the runtime has ever used, in bytes.
-func mapped() uint64 {
-	sample := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}
-	metrics.Read(sample)
-	return sample[0].Value.Uint64()
-}
-
 // Watch calls Collapse whenever the heap has reached a new maximum, until ctx ends. At other
 // times it would take back memory that the runtime has released.
 func Watch(ctx context.Context) {
-	most := uint64(leastHeap)
+	mapped, most := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}, uint64(leastHeap)
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
 	for {
@@ -33,8 +26,8 @@ func Watch(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if size := mapped(); size > most+most/32 {
-			most = size
+		if metrics.Read(mapped); mapped[0].Value.Uint64() > most+most/32 {
+			most = mapped[0].Value.Uint64()
 			Collapse()
 		}
 	}
