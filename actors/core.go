@@ -183,11 +183,26 @@ type Outbox struct {
 
 // Reset empties the outbox and lets go of what it pointed to. Counts go on.
 func (o *Outbox) Reset() {
-	clear(o.Effects)
+	// While the collector marks, clearing a struct runs a write barrier for each of its pointers.
+	for i := range o.Effects {
+		switch e := &o.Effects[i]; e.Kind {
+		case Send:
+			e.To, e.Message = Address{}, nil
+		case Push:
+			e.Kind, e.Conn, e.Change = 0, 0, nil
+		default:
+			*e = Effect{}
+		}
+	}
 	o.Effects = o.Effects[:0]
-	clear(o.change.Near)
-	clear(o.change.Gone)
-	o.change = presence.Change{Near: o.change.Near[:0], Gone: o.change.Gone[:0]}
+	c := &o.change
+	for i := range c.Near {
+		c.Near[i].Position = nil
+	}
+	clear(c.Gone)
+	c.Near = c.Near[:0]
+	c.Gone = c.Gone[:0]
+	c.Full, c.Self, c.Far = false, nil, nil
 }
 
 // Change returns an empty Change to fill and push. There is one a Step: nearly
@@ -199,8 +214,13 @@ func (o *Outbox) Count(c Counter, n int) { o.Counts[c] += uint64(n) }
 
 // next appends an empty effect. The frequent effects are filled in place, which saves a copy.
 func (o *Outbox) next() *Effect {
-	o.Effects = append(o.Effects, Effect{})
-	return &o.Effects[len(o.Effects)-1]
+	n := len(o.Effects)
+	if n < cap(o.Effects) {
+		o.Effects = o.Effects[:n+1] // Reset has cleared it
+	} else {
+		o.Effects = append(o.Effects, Effect{})
+	}
+	return &o.Effects[n]
 }
 
 // Send appends a message to an actor.

@@ -1,0 +1,30 @@
+package actors_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// One outbox serves many users, so nothing of a Step may remain for the next.
+func TestResetLeavesNothingBehind(t *testing.T) {
+	var out actors.Outbox
+	near, gone := []presence.Near{{Position: &presence.Position{}}}, []presence.Gone{{User: "ann"}}
+	*out.Change() = presence.Change{Full: true, Near: near, Gone: gone, Self: &presence.Self{}, Far: &presence.Change{}}
+	out.Send(actors.User(1), &actors.Tick{})
+	out.Push(7, out.Change())
+	out.Timer(time.Unix(1, 0))
+	out.Reply(3, "answer")
+	used := out.Effects
+
+	out.Reset()
+	require.Empty(t, out.Effects)
+	require.Equal(t, make([]actors.Effect, 4), used)
+	require.Equal(t, &presence.Change{Near: near[:0], Gone: gone[:0]}, out.Change())
+	require.Nil(t, near[0].Position)
+	require.Zero(t, gone[0])
+}
