@@ -1,0 +1,33 @@
+# Draws the plots of docs/benchmarks.md from its table of actors and from bin/bench.txt.
+# Run it in the repository's root after `make bench`: gnuplot scripts/plots.gp
+
+set terminal pngcairo size 1280,640 font "sans,18" background "white" linewidth 2
+set border 3
+set tics nomirror
+set grid ytics linecolor "#cccccc"
+set key top left Left reverse
+set style data linespoints
+set linetype 1 linecolor "#0072b2" linewidth 2 pointtype 7 pointsize 2
+set linetype 2 linecolor "#d55e00" linewidth 2 pointtype 5 pointsize 2
+set yrange [0:*]
+
+latency(unit) = "< sed -nE 's|^BenchmarkLatency/rate=([0-9]+).*[[:space:]]([0-9.]+) " . unit . ".*|\\1 \\2|p' bin/bench.txt"
+set output "docs/images/latency.png"
+set xlabel "Fixes per second"
+set ylabel "Fix to push, ms"
+set xrange [0:21000]
+plot latency("p99-ms") linetype 1 title "Kith, p99", \
+     latency("relay-p99-ms") linetype 2 title "Relay, p99", \
+     latency("p50-ms") linetype 1 dashtype 2 title "Kith, p50", \
+     latency("relay-p50-ms") linetype 2 dashtype 2 title "Relay, p50"
+
+cost = "< grep '^| Floor |' docs/benchmarks.md | tr -d ','"
+set datafile separator "|"
+set output "docs/images/cost.png"
+set xlabel "Users online"
+set ylabel "CPU per fix, µs"
+set logscale x
+set xrange [1.5e4:1.4e7]
+set xtics ("20,000" 2e4, "200,000" 2e5, "1 million" 1e6, "10 million" 1e7)
+set offsets 0, 0, 2, 0
+plot cost using 3:6 title "Kith", cost using 3:8 title "Floor"
