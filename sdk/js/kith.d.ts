@@ -72,9 +72,11 @@ export interface Gone {
   reason: "away" | "stale" | "offline" | "hidden" | "unfriended" | "replaced";
 }
 
-/** A friend beyond the radius. */
-export interface Far extends Omit<Near, "entered"> {
-  /** Upper bound of the distance between this pin and the position last shared, in metres. */
+/** A friend who is not in the near view: beyond the radius, with only inaccurate fixes (see `acc`), or offline. */
+export interface Far extends Omit<Near, "entered" | "state"> {
+  /** "offline": the last known position, from the time `ts`. Only on servers with `presence.last_known`. */
+  state: Near["state"] | "offline";
+  /** Upper bound of the distance between this pin and the position last shared, in metres. It covers `acc`. */
   error_m: number;
 }
 
@@ -405,7 +407,7 @@ export class KithClient {
   readonly dropped: number;
   /** When something last came from the server, unix milliseconds; 0 = there is no connection. */
   readonly heard: number;
-  /** Connects, and keeps connected until close(). A second call changes nothing. */
+  /** Connects, and keeps connected until close(). A second call changes nothing. Requests wait up to 20 s for the connection. */
   start(): void;
   /** Ends the connection. Resolves once what is unacknowledged is stored. */
   close(): Promise<void>;

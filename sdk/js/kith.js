@@ -7,13 +7,14 @@ import { CLOCK, aheadBy, within } from "./clock.js";
 import { identify } from "./device.js";
 import { FarFriends } from "./far.js";
 import { Me } from "./me.js";
-import { Requests } from "./requests.js";
+import { NOT_CONNECTED, Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
 import { Bucket, KithError, Pauses, TIMES, judge } from "./rules.js";
 import { LOST, Socket } from "./socket.js";
 import { Journal, indexedDBStorage } from "./storage.js";
 import { Stills } from "./stills.js";
 import { Strangers } from "./strangers.js";
+import { getToken } from "./token.js";
 import { View, guarded } from "./view.js";
 
 export { KithError, indexedDBStorage };
@@ -24,8 +25,7 @@ const FIXES_PER_S = 400; // in `fixes` frames; the server takes 500
 const FIXES_BURST = 8_000; // the server takes 10 000
 const DEFAULT_PING_S = 25;
 const DEFAULT_FIX_S = 30;
-const NOT_CONNECTED = ["not_connected", "There is no connection; what became of this is not known."];
-const ANOTHER = [0, "the token is another user's; make another client for that user"];
+const ANOTHER = [0, "the token belongs to another user; create a separate client for that user"];
 
 const temporaryError = (code, message) => new KithError(code, message, { temporary: true });
 
@@ -77,7 +77,7 @@ export class KithClient {
     const { url, token, radius_m, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
     const { fetch = (...args) => globalThis.fetch(...args) } = options;
     if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
-    if (typeof WebSocket !== "function") throw new TypeError("there is no WebSocket here; pass one as the option WebSocket");
+    if (typeof WebSocket !== "function") throw new TypeError("WebSocket is not available; pass an implementation in the WebSocket option");
     const wrong = ["buffer", "perS"].find((key) => options[key] !== undefined && !(options[key] >= 1));
     if (wrong !== undefined) throw new RangeError(`${wrong} must be at least 1`);
     const { clock = CLOCK, random = Math.random, page = globalThis, buffer = 10_000, perS = 4, stills = true, times } = options;
@@ -93,7 +93,7 @@ export class KithClient {
     this.#buffer = new Buffer(buffer, this.#journal);
     this.#view = new View(clock);
     this.#far = new FarFriends(new View(clock), { send: (on) => this.#ask({ type: "far", on }), later: (ms, fn) => this.#after("far", ms, fn) });
-    this.#requests = new Requests(clock, this.#times.request, temporaryError);
+    this.#requests = new Requests(clock, this.#times, temporaryError);
     if (stills) this.#stills = new Stills(clock, page, () => this.#rest());
   }
 
@@ -149,6 +149,7 @@ export class KithClient {
   start() {
     if (this.#state !== "idle" && this.#state !== "closed") return;
     this.#expired = null;
+    this.#requests.start();
     this.#listen("addEventListener");
     void this.#connect();
   }
@@ -202,40 +203,42 @@ export class KithClient {
   /** Changes how the user is shown to others; "" = none, absent = as it is. */
   async setCard({ name, color }) {
     const headers = { "Content-Type": "application/json" };
+    if (this.#state !== "open") await this.#requests.connection();
     await this.#http(meURL(this.#opt.url), { method: "PUT", headers, body: JSON.stringify({ name, color }) });
   }
 
   async friend(op, user) {
-    await this.#ask({ type: "friend", op, user });
+    await this.#request({ type: "friend", op, user });
   }
 
   /** Shows strangers nearby to the user, and the user to them, for a time. */
   async meetStrangers({ for_s, name } = {}) {
-    await this.#ask({ type: "strangers", on: true, for_s, name });
+    await this.#request({ type: "strangers", on: true, for_s, name });
   }
 
   async leaveStrangers() {
-    await this.#ask({ type: "strangers", on: false });
+    await this.#request({ type: "strangers", on: false });
   }
 
   /** Asks a stranger to be friends, or blocks them for good: op is "request" or "block". */
   async stranger(op, id) {
-    await this.#ask({ type: "friend", op, stranger: id });
+    await this.#request({ type: "friend", op, stranger: id });
   }
 
   async share({ user, mode, until, then }) {
-    await this.#ask({ type: "share", user, mode, until, then });
+    await this.#request({ type: "share", user, mode, until, then });
   }
 
   /** One operation on a room. Resolves with what the answer says: room, n, invite, url. */
   async room(op, fields = {}) {
-    const { type, id, ...said } = await this.#ask({ ...fields, type: "room", op });
+    const { type, id, ...said } = await this.#request({ ...fields, type: "room", op });
     if (op === "leave") this.#rooms.leave(fields.room);
     return said;
   }
 
   /** With the option `people`: reads them anew, for what no message tells, as who has come online. */
   async refresh() {
+    if (this.#state !== "open" && this.#opt.people) await this.#requests.connection().catch(() => {});
     if (this.#state === "open" && this.#opt.people) await this.#readPeople();
   }
 
@@ -253,7 +256,7 @@ export class KithClient {
       return this.#ended(LOST, error.message);
     }
     if (life !== this.#life) return;
-    if (token === this.#expired) return this.#stop(4002, "the token has ended, and there is no fresh one");
+    if (token === this.#expired) return this.#stop(4002, "the token has expired, and the token function returned no new one");
     this.#token = token;
     const user = userOf(token);
     // Not even connected: that alone would end the other user's own connection.
@@ -276,13 +279,7 @@ export class KithClient {
 
   async #freshToken() {
     if (this.#guest !== undefined && this.#guest !== this.#expired) return this.#guest;
-    try {
-      const token = await within(this.#opt.token(), this.#times.token, this.#clock, "the token function");
-      if (typeof token === "string" ? token !== "" : token?.invite) return token;
-    } catch (error) {
-      throw new KithError("token", `there is no token: ${error?.message ?? error}`, { temporary: true });
-    }
-    throw new KithError("token", "there is no token: the token function returned none", { temporary: true });
+    return getToken(() => this.#opt.token(), this.#times.token, this.#clock);
   }
 
   #hello() {
@@ -337,6 +334,7 @@ export class KithClient {
 
   #stop(code, reason) {
     this.#hangUp();
+    this.#requests.stop();
     this.#listen("removeEventListener");
     this.#setState({ state: "closed", code, reason });
   }
@@ -351,7 +349,7 @@ export class KithClient {
     this.#connectedAt = 0;
     this.#still = false;
     this.#buffer.rewind();
-    this.#requests.rejectAll(temporaryError(...NOT_CONNECTED));
+    this.#requests.interrupt();
   }
 
   // What the server says.
@@ -413,6 +411,7 @@ export class KithClient {
     this.#emit("connected", message);
     this.#me.apply({ share, name, color });
     this.#rooms.begin();
+    if (this.#state === "open") this.#requests.release(); // a handler may have closed the client
     if (this.#opt.people) void this.#readPeople();
     const wanted = this.#opt.radius_m; // changed since the hello?
     if (wanted !== this.#radius) this.setRadius(wanted).catch((error) => this.#emit("error", error));
@@ -467,7 +466,7 @@ export class KithClient {
     }
     if (!this.#requests.settle(id, error)) this.#emit("error", error);
     if (seq === undefined) return;
-    if (!this.#buffer.refused(seq, temporary)) return this.#ended(LOST, "a fix was refused for the moment that may be stored already");
+    if (!this.#buffer.refused(seq, temporary)) return this.#ended(LOST, "a resent fix was temporarily refused");
     this.#pendingChanged();
     if (this.#buffer.repeats) this.#after("repeat", this.#times.repeat, () => void this.#begin());
   }
@@ -475,10 +474,10 @@ export class KithClient {
   async #readPeople() {
     const life = this.#life;
     try {
-      await this.#me.read((cursor) => within(this.#readMe(cursor), this.#times.request, this.#clock, "the list of people"));
+      await this.#me.read((cursor) => within(this.#readMe(cursor), this.#times.request, this.#clock, "the request"));
     } catch (error) {
       if (life !== this.#life) return;
-      this.#emit("error", new KithError("people", `the people could not be read: ${error?.message ?? error}`, { temporary: true }));
+      this.#emit("error", new KithError("people", `could not load friends, requests and blocks: ${error?.message ?? error}`, { temporary: true }));
       this.#after("people", this.#times.request, () => void this.#readPeople());
     }
   }
@@ -525,7 +524,8 @@ export class KithClient {
   }
 
   #flush() {
-    if (this.#state !== "open" || !this.#ready) return;
+    // Queued requests go first: one of them may hide the user.
+    if (!this.#requests.released || !this.#ready) return;
     if (this.#buffer.uncorrected) return void this.#begin();
     while (this.#buffer.unsent) {
       const { text, n } = this.#buffer.frame(this.#maxFrame);
@@ -548,6 +548,11 @@ export class KithClient {
   #ask(frame) {
     if (this.#state !== "open") return Promise.reject(temporaryError(...NOT_CONNECTED));
     return this.#requests.ask((id) => this.#socket.send({ ...frame, id }));
+  }
+
+  /** A request of the application. Unlike #ask, it waits while the client is connecting. */
+  #request(frame) {
+    return this.#requests.queue((id) => this.#socket.send({ ...frame, id }));
   }
 
   // Around it.

@@ -1,36 +1,89 @@
 // @ts-check
-// Requests that wait for the server's answer.
+// Requests that wait for a connection, or for the server's answer.
 
 const MOST_REQUESTS = 64;
 
+/** @type {[string, string]} */
+export const NOT_CONNECTED = ["not_connected", "The client is not connected. The request was not sent."];
+
+/**
+ * @typedef {object} Request
+ * @property {(answer: unknown) => void} resolve
+ * @property {(error: Error) => void} reject
+ * @property {unknown} [timer]
+ * @property {((id: string) => void) | undefined} send Present until the request is sent.
+ */
+
 export class Requests {
-  /** @type {Map<string, {resolve: (answer: unknown) => void, reject: (error: Error) => void, timer: unknown}>} */
+  /** @type {Map<string, Request>} */
   #waiting = new Map();
   #lastID = 0;
+  #started = false;
+  #released = false;
   #clock;
-  #timeout;
+  #times;
   #error;
 
   /**
    * @param {import("./kith.js").Clock} clock
-   * @param {number} timeout Milliseconds.
+   * @param {{connect: number, request: number}} times Milliseconds to wait for a connection, and for an answer.
    * @param {(code: string, message: string) => Error} error Makes a temporary error.
    */
-  constructor(clock, timeout, error) {
+  constructor(clock, times, error) {
     this.#clock = clock;
-    this.#timeout = timeout;
+    this.#times = times;
     this.#error = error;
   }
 
-  /** @param {(id: string) => void} send Sends the request under this id. */
+  /** Whether the queued requests have been sent on the current connection. */
+  get released() {
+    return this.#released;
+  }
+
+  /**
+   * Sends a request now, ahead of the queued ones.
+   * @param {(id: string) => void} send Sends the request under this id.
+   */
   ask(send) {
-    return new Promise((resolve, reject) => {
-      if (this.#waiting.size >= MOST_REQUESTS) throw this.#error("too_many", "Too many requests wait for their answer.");
-      const id = String(++this.#lastID);
-      const late = () => this.settle(id, this.#error("timeout", "The server did not answer in time."));
-      this.#waiting.set(id, { resolve, reject, timer: this.#clock.setTimeout(late, this.#timeout) });
-      send(id);
-    });
+    return this.#add(send, true);
+  }
+
+  /**
+   * Sends a request now, or queues it until release().
+   * @param {(id: string) => void} send
+   */
+  queue(send) {
+    if (!this.#started) return Promise.reject(this.#error("not_connected", "The client is not running. Call start() first."));
+    return this.#add(send, this.#released);
+  }
+
+  /** Waits for a connection, within the same limits as a request. */
+  connection() {
+    return this.queue((id) => this.settle(id, undefined));
+  }
+
+  /** The client is started: requests may be queued. */
+  start() {
+    this.#started = true;
+  }
+
+  /** The client is closed: rejects all requests until start(). */
+  stop() {
+    this.#started = false;
+    for (const id of this.#waiting.keys()) this.settle(id, this.#error(...NOT_CONNECTED));
+  }
+
+  /** A connection is ready: sends the queued requests in order. */
+  release() {
+    this.#released = true;
+    for (const [id, request] of this.#waiting) this.#send(id, request);
+  }
+
+  /** The connection has ended: rejects the requests that were sent, and queues new ones. */
+  interrupt() {
+    this.#released = false;
+    const error = this.#error("not_connected", "The connection was lost. The request may or may not have succeeded.");
+    for (const [id, { send }] of this.#waiting) if (send === undefined) this.settle(id, error);
   }
 
   /**
@@ -49,8 +102,40 @@ export class Requests {
     return true;
   }
 
-  /** @param {Error} error */
-  rejectAll(error) {
-    for (const id of [...this.#waiting.keys()]) this.settle(id, error);
+  /**
+   * @param {(id: string) => void} send
+   * @param {boolean} now
+   */
+  #add(send, now) {
+    return new Promise((resolve, reject) => {
+      // Until release(), a full queue must not keep the client from rejoining its rooms.
+      const most = now && !this.#released ? 2 * MOST_REQUESTS : MOST_REQUESTS;
+      if (this.#waiting.size >= most) throw this.#error("too_many", "Too many requests are pending.");
+      const id = String(++this.#lastID);
+      /** @type {Request} */
+      const request = { resolve, reject, send };
+      this.#waiting.set(id, request);
+      if (now) return this.#send(id, request);
+      const late = () => this.settle(id, this.#error("not_connected", "Could not connect to the server. The request was not sent."));
+      request.timer = this.#clock.setTimeout(late, this.#times.connect);
+    });
+  }
+
+  /**
+   * @param {string} id
+   * @param {Request} request
+   */
+  #send(id, request) {
+    const { send } = request;
+    if (send === undefined) return;
+    request.send = undefined;
+    this.#clock.clearTimeout(request.timer);
+    const late = () => this.settle(id, this.#error("timeout", "The server did not answer in time."));
+    request.timer = this.#clock.setTimeout(late, this.#times.request);
+    try {
+      send(id);
+    } catch (error) {
+      this.settle(id, /** @type {Error} */ (error));
+    }
   }
 }

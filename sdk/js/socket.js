@@ -23,7 +23,7 @@ export class Socket {
   constructor(url, opt) {
     this.#opt = opt;
     this.#ws = new opt.WebSocket(url, "kith.v1.json");
-    this.#timer = opt.clock.setTimeout(() => this.#giveUp("there was no answer in time"), opt.times.connect);
+    this.#timer = opt.clock.setTimeout(() => this.#giveUp("the connection attempt timed out"), opt.times.connect);
     this.#ws.onopen = () => opt.opened();
     this.#ws.onmessage = ({ data }) => this.#take(data);
     this.#ws.onclose = ({ code, reason }) => this.#end(code, reason, false);
@@ -82,7 +82,7 @@ export class Socket {
   #wasSet() {
     const passed = this.#opt.clock.now() - this.#heard;
     if (this.#ping === 0 || (passed >= -this.#opt.times.slack && passed < LEAP)) return false;
-    this.#giveUp("the device's clock was set");
+    this.#giveUp("the device's clock changed");
     return true;
   }
 
@@ -93,7 +93,7 @@ export class Socket {
     try {
       this.#opt.frame(JSON.parse(data));
     } catch (error) {
-      this.#giveUp(`the server sent what is not by the protocol: ${error.message}`);
+      this.#giveUp(`the server sent an invalid frame: ${error.message}`);
     }
   }
 
@@ -113,7 +113,7 @@ export class Socket {
     this.#probed = clock.now();
     this.#timer = clock.setTimeout(() => {
       if (this.#probed === null) this.#look();
-      else this.#giveUp("the server fell silent");
+      else this.#giveUp("the server stopped responding");
     }, times.pong);
     this.#opt.probe();
   }

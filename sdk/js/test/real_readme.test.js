@@ -1,8 +1,8 @@
 // The quick start of README.md, as written, against `kith dev`.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { execFileSync, spawn } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -35,8 +35,10 @@ function run(t, command, args, cwd) {
 test("the quick start works as written", async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "kith-js-readme-"));
   t.after(() => rmSync(dir, { recursive: true, force: true, maxRetries: 20 }));
-  const copied = readdirSync(here(".")).filter((name) => name.endsWith(".js")); // as the README says
-  for (const name of [...copied, "node_modules"]) symlinkSync(here(name), join(dir, name));
+  writeFileSync(join(dir, "package.json"), "{}");
+  const [npm, ...install] = block("sh").trim().split(" ").map((word) => word.replace("PATH_TO_KITH/sdk/js", here(".")));
+  execFileSync(npm, [...install, "--offline", "--no-audit", "--no-fund"], { cwd: dir });
+  symlinkSync(here("node_modules/ws"), join(dir, "node_modules/ws"));
   writeFileSync(join(dir, "near.mjs"), block("js"));
 
   const dev = run(t, kith(dir), ["dev", "--node.listen", "127.0.0.1:0", "--node.admin", "127.0.0.1:0", "--set", "node.drain_within=1s"], dir);
@@ -47,14 +49,14 @@ test("the quick start works as written", async (t) => {
   });
   const [url] = dev.out.match(/http:\/\/127\.0\.0\.1:\d+/);
 
-  const commands = block("sh", readme.indexOf("Be alice in one terminal")).trim().split("\n");
+  const commands = block("sh", readme.indexOf("Run it in two terminals")).trim().split("\n");
   assert.equal(commands.length, 2);
   const people = commands.map((line) => {
     const words = line.replace("http://127.0.0.1:8080", url).replace("ALICES_TOKEN", tokens.get("alice")).replace("BOBS_TOKEN", tokens.get("bob")).split(" ");
     assert.equal(words.shift(), "node");
-    return run(t, process.execPath, ["--preserve-symlinks", "--preserve-symlinks-main", ...words], dir);
+    return run(t, process.execPath, words, dir);
   });
-  const expected = block("", readme.indexOf("Alice's terminal says")).trim().split("\n");
+  const expected = block("", readme.indexOf("Alice's terminal shows")).trim().split("\n");
   assert.equal(expected.length, 3);
   await until(`alice's terminal says ${expected.at(-1)}`, () => {
     const lines = people[0].out.split("\n").map((line) => line.trim());

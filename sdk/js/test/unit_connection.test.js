@@ -176,7 +176,7 @@ test("J4: 4003 soon after a connection was given up may be that one's doing, onc
   await w.open();
   const silence = async () => {
     await w.clock.pass(35_000);
-    assert.equal(w.take("state").at(-1).reason, "the server fell silent");
+    assert.equal(w.take("state").at(-1).reason, "the server stopped responding");
   };
   await silence();
   await w.clock.pass(250);
@@ -322,7 +322,7 @@ test("V17: after the device's clock was set the server's is looked at anew", asy
       w.clock.set(by);
       if (word) w.ws.say({ type: "ping" });
       else await w.clock.pass(27_000);
-      assert.equal(w.take("state").at(-1).reason, "the device's clock was set");
+      assert.equal(w.take("state").at(-1).reason, "the device's clock changed");
     }
   }
 });
@@ -373,7 +373,7 @@ test("what is not by the protocol ends the connection, what is unknown does not"
     await w.open();
     w.ws.say(frame);
     assert.equal(w.client.state, "waiting", frame);
-    assert.match(w.take("state").at(-1).reason, /not by the protocol/);
+    assert.match(w.take("state").at(-1).reason, /invalid frame/);
   }
   const w = fakeClient();
   await w.open();
