@@ -35,7 +35,7 @@ help: ## list the targets
 run: build ## build and start Kith for trying out: one process, simulated people, loopback only
 	$(OUT)/kith dev
 
-cluster: build ## start a local cluster: Redis, PostgreSQL, three nodes, nginx and simulated people
+cluster: build ## start a local cluster: Redis, PostgreSQL with a standby, three nodes, nginx and simulated people
 	@$(GO) build -o $(OUT)/cluster ./internal/localcluster/run
 	@exec $(OUT)/cluster -kith $(OUT)/kith
 
@@ -49,7 +49,7 @@ dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 # Random cases are the same each time here, and new ones in make soak and make fuzz.
 test: export RAPID_SEED ?= 1
 test: ## run all tests with the race detector and the services that they ask for (what CI runs)
-	$(GO) run ./internal/testrun -race -all -- -timeout 25m -vet=off -p 3 -parallel 4
+	$(GO) run ./internal/testrun -race -all -- -timeout 40m -vet=off -p 3 -parallel 4
 
 race: ## run the short tests with the race detector, twice, in shuffled order
 	$(GO) run ./internal/testrun -race -ci=false -- -short -shuffle on -count 2 -timeout 15m ./...
@@ -58,13 +58,13 @@ check: ## before each commit: format, vet, staticcheck, architecture, short test
 	@$(MAKE) --no-print-directory lint
 	$(GO) test -short -vet=off -timeout 3m ./...
 
-compat: ## check the exported Go API and stored data against the last release
+compat: ## check the exported Go API and stored data against past releases
 	@GO='$(GO)' sh scripts/apidiff.sh
-	$(GO) test -vet=off ./internal/compat
+	$(GO) test -vet=off ./internal/compat -install
 
-faults: build ## inject faults into clusters of real processes (Linux, root); FAULTS=regexp
-	KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(GO) test -tags faults -count 1 -v -timeout 60m -parallel 2 \
-		-run '^TestFault_($(FAULTS))' ./internal/localcluster
+faults: build ## inject faults into clusters of real processes (Linux, root); FAULTS=regexp SCENARIOS=regexp RUNS=1 USERS=4000
+	KITH_TEST_USERS='$(USERS)' KITH_TEST_RUNS='$(RUNS)' KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(GO) test -tags faults -count 1 -v -timeout 3h -parallel 2 \
+		-run '^TestFault_($(FAULTS))/($(SCENARIOS))' ./internal/localcluster
 
 lint: ## check format, and run vet and staticcheck
 	@bad=$$($(GO) tool gofumpt -l .) || exit 1; \

@@ -1,12 +1,13 @@
 // Package account changes friendships, requests, blocks and shares, gives out session
 // numbers, and erases users. It writes each change to the store, and then tells the
-// users' actors.
+// users' actors, directly or through the store's change log.
 package account
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -38,8 +39,15 @@ type Accounts struct {
 	// InspectAll returns the states of those users who have an actor, with one call per node,
 	// and the nodes that did not answer. nil = Inspect is called for each user.
 	InspectAll func(ctx context.Context, ids []presence.UserID) (states map[presence.UserID]user.Snapshot, silent []string, err error)
+	// InspectUsers replaces both in Me. With the public ids it can ask only the users' homes.
+	InspectUsers func(ctx context.Context, users []store.UserRef, closely bool) (states map[presence.UserID]user.Snapshot, silent []string, err error)
+	// Committed is set if the change log is followed and passed to Replay. It then gets the messages
+	// for each change in place of Tell and TellRooms, and returns once the log is applied on this node.
+	Committed func(ctx context.Context, c *store.Change, messages []actors.Delivery) error
 
-	requests lately // friend requests of the last minute
+	requests lately   // friend requests of the last minute
+	replayed lately   // the same, of the change log
+	quitting sync.Map // presence.UserID → the presence.ConnID that is leaving a room now
 	turns    turns
 	leaving  leaving
 }
@@ -68,23 +76,23 @@ func (a *Accounts) ensure(ctx context.Context, user presence.PublicID) (u store.
 	if u, created, err = a.Store.Ensure(ctx, user, a.millis()); !created {
 		return u, created, err
 	}
-	if blockers, err := a.Store.Apart(ctx, u.ID, a.millis()); err == nil { // there are no friends yet
-		for _, other := range blockers {
-			a.Tell(actors.User(other), &actors.Estranged{})
-		}
+	if blockers, _ := a.Store.Apart(ctx, u.ID, a.millis()); len(blockers) > 0 { // there are no friends yet
+		ctx, cancel := writing(ctx)
+		defer cancel()
+		_ = a.publish(ctx, &store.Change{Blockers: blockers}) // the user exists either way
 	}
 	return u, created, nil
 }
 
 func (a *Accounts) self(u *store.User) ports.Self {
-	return ports.Self{Share: u.All.From(a.millis()), Card: u.Card}
+	return ports.Self{Share: u.All.From(a.millis()), Card: u.Card, Access: u.Access}
 }
 
 // Friend carries out what a user does about another.
 func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op ports.FriendOp, other presence.PublicID) error {
 	do, ok := storeOps[op]
 	if !ok {
-		return fmt.Errorf("friend operation %.16q is not known", string(op))
+		return fmt.Errorf("unknown friend operation %.16q", string(op))
 	}
 	them, err := a.lookUp(ctx, other)
 	if err != nil {
@@ -107,17 +115,7 @@ func (a *Accounts) friend(ctx context.Context, user presence.UserID, do store.Op
 	if err != nil {
 		return GatewayError(err)
 	}
-	out, err := a.change(ctx, do, me, them)
-	if err != nil {
-		return err
-	}
-	if do != store.Request && do != store.Greet {
-		a.requests.forget(them.ID, user) // their request is answered: a new one is told at once
-	}
-	if n, ok := noticeFor(do, out); ok && a.audible(n, user, them.ID) {
-		a.Tell(actors.User(them.ID), &actors.Noticed{Notice: presence.Notice{Kind: n, User: me.Public, Stranger: do == store.Greet && n == presence.Requested}})
-	}
-	return nil
+	return a.change(ctx, do, me, them)
 }
 
 // lookUp finds a user by name. For a name that does not exist it returns an id that no
@@ -131,65 +129,20 @@ func (a *Accounts) lookUp(ctx context.Context, name presence.PublicID) (store.Us
 	return u, err
 }
 
-// audible reports whether the other user gets a notice. Repeated requests of one user to
-// another give one notice a minute, until there is an answer. The request itself is
-// stored each time.
-func (a *Accounts) audible(n presence.NoticeKind, asker, asked presence.UserID) bool {
-	return n != presence.Requested || a.requests.first(asker, asked, a.Now())
-}
-
-// noticeFor returns the notice that the other user gets of an operation. A block gives
-// none.
-func noticeFor(op store.Op, out store.Outcome) (presence.NoticeKind, bool) {
-	switch {
-	case out.Requested:
-		return presence.Requested, true
-	case op != store.Befriend && out.Became:
-		return presence.Accepted, true
-	case op == store.Remove && out.Ended:
-		return presence.Removed, true
-	}
-	return 0, false
-}
-
 // change writes one operation, and tells both users' actors what it changed.
-func (a *Accounts) change(ctx context.Context, op store.Op, x, y store.User) (store.Outcome, error) {
-	defer a.turns.lock(x.ID, y.ID)()
+func (a *Accounts) change(ctx context.Context, op store.Op, x, y store.User) error {
+	defer a.ordered(x.ID, y.ID)()
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	out, err := a.Store.Do(ctx, op, x.ID, y.ID, a.millis())
+	stored := op
+	if op == store.Separate && a.Committed == nil {
+		stored = store.Remove // the store may have no change log
+	}
+	out, err := a.Store.Do(ctx, stored, x.ID, y.ID, a.millis())
 	if err != nil {
-		a.doubt(err, x.ID, y.ID)
-		return store.Outcome{}, GatewayError(err)
+		return GatewayError(err)
 	}
-	a.tellRelation(x.ID, y.Public, out.Was, out.Is, out.A.Mine)
-	a.tellRelation(y.ID, x.Public, out.BackWas, out.BackIs, out.B.Mine)
-	if op == store.Block || op == store.Shun || op == store.Unblock {
-		a.Tell(actors.User(y.ID), &actors.Estranged{})
-		a.Tell(actors.User(x.ID), &actors.Estranged{Mine: true})
-	}
-	if !out.Became && !out.Ended {
-		return out, nil
-	}
-	// To the blocked, a block looks as if the blocker had gone offline for good.
-	seen := presence.Unfriended
-	if op == store.Block || op == store.Shun {
-		seen = presence.Left
-	}
-	a.Tell(actors.User(y.ID), &actors.FriendChanged{Friendship: out.B, Friends: out.Became, Reason: seen})
-	a.Tell(actors.User(x.ID), &actors.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: presence.Unfriended})
-	return out, nil
-}
-
-// doubt makes actors read the store again after a write that failed and may have been
-// carried out all the same.
-func (a *Accounts) doubt(err error, users ...presence.UserID) {
-	if refusal(err) {
-		return
-	}
-	for _, id := range users {
-		a.Tell(actors.User(id), &actors.Resync{})
-	}
+	return a.publish(ctx, &store.Change{Pair: &store.PairChange{Op: op, A: x.Ref(), B: y.Ref(), Outcome: out}})
 }
 
 // Share sets how a user shares with one friend, or with everyone.
@@ -204,7 +157,7 @@ func (a *Accounts) Share(ctx context.Context, user presence.UserID, friend prese
 			them.ID = noUser
 		}
 	}
-	defer a.turns.lock(user, them.ID)()
+	defer a.ordered(user, them.ID)()
 	return a.setShare(ctx, user, them.ID, a.millis(), mode, until, then)
 }
 
@@ -218,27 +171,26 @@ func (a *Accounts) setShare(ctx context.Context, user, friend presence.UserID, s
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	_ = a.note(ctx, seen, user) // without it friends know of an earlier time, which is no reason not to hide
-	changed, me := &actors.ShareChanged{Friend: friend}, &presence.Me{}
 	if friend == 0 {
 		u, err := a.Store.SetAll(ctx, user, mode, until, then)
 		if err != nil {
-			a.doubt(err, user)
 			return GatewayError(err)
 		}
-		changed.Share, changed.Rev = u.All, u.AllRev
-		me.Share = &changed.Share
-	} else {
-		f, err := a.Store.SetShare(ctx, user, friend, mode, until, then)
-		if err != nil {
-			a.doubt(err, user)
-			return GatewayError(err)
-		}
-		changed.Share, changed.Rev = f.Mine, f.Rev
-		me.Rows = []presence.Row{{User: f.Public, List: presence.Friends, Share: f.Mine}}
+		return a.publish(ctx, sharedWithAll(&u))
 	}
-	a.Tell(actors.User(user), changed)
-	a.tellMe(user, me)
-	return nil
+	f, err := a.Store.SetShare(ctx, user, friend, mode, until, then)
+	if err != nil {
+		return GatewayError(err)
+	}
+	return a.publish(ctx, sharedWith(user, &f))
+}
+
+func sharedWithAll(u *store.User) *store.Change {
+	return &store.Change{Share: &store.ShareChange{User: u.ID, Share: u.All, Rev: u.AllRev}}
+}
+
+func sharedWith(user presence.UserID, f *presence.Friendship) *store.Change {
+	return &store.Change{Share: &store.ShareChange{User: user, Friend: store.UserRef{ID: f.Friend, Public: f.Public}, Share: f.Mine, Rev: f.Rev}}
 }
 
 // maxRequests is how many open requests a client gets.
@@ -252,6 +204,25 @@ func (a *Accounts) Requests(ctx context.Context, user presence.UserID) ([]presen
 		notices[i] = presence.Notice{Kind: presence.Requested, User: asker.User, Stranger: asker.Stranger}
 	}
 	return notices, GatewayError(err)
+}
+
+// confirm precedes an answer that rests on a read alone, since the call may repeat a write that
+// has not reached the standby. read must still find the user id, or nobody if that is 0.
+func (a *Accounts) confirm(ctx context.Context, id presence.UserID, read func() (store.User, error)) error {
+	db, ok := a.Store.(store.Replicated)
+	if !ok {
+		return nil
+	}
+	if err := db.Sync(ctx); err != nil {
+		return GatewayError(err)
+	}
+	switch u, err := read(); { // a failover may have preceded Sync
+	case err != nil && !errors.Is(err, store.ErrNotFound):
+		return GatewayError(err)
+	case u.ID != id:
+		return fmt.Errorf("%w: the user was created or erased meanwhile", ports.ErrUnavailable)
+	}
+	return nil
 }
 
 func (a *Accounts) millis() presence.Millis { return presence.Millis(a.Now().UnixMilli()) }

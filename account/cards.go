@@ -3,8 +3,8 @@ package account
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 // Cards implements gateway.Accounts.
@@ -16,20 +16,12 @@ func (a *Accounts) Cards(ctx context.Context, users []presence.PublicID) ([]pres
 // SetCard changes how a user is shown, and tells the user's devices and everybody who
 // has the user in a list.
 func (a *Accounts) SetCard(ctx context.Context, user presence.UserID, change presence.CardChange) error {
-	defer a.turns.lock(user, user)()
+	defer a.ordered(user, user)()
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	shown, err := a.Store.SetCard(ctx, user, change)
 	if err != nil || !shown.Changed {
 		return GatewayError(err)
 	}
-	a.tellMe(user, &presence.Me{Card: change})
-	renamed := &actors.Noticed{Notice: presence.Notice{Kind: presence.Renamed, User: shown.User.Public}}
-	for _, viewer := range shown.Viewers {
-		a.Tell(actors.User(viewer), renamed)
-	}
-	for _, stay := range shown.Stays {
-		a.Tell(actors.User(user), &actors.Join{Stay: stay})
-	}
-	return nil
+	return a.publish(ctx, &store.Change{Card: &store.CardChange{Change: change, Shown: shown}})
 }

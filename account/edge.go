@@ -12,6 +12,7 @@ import (
 // edgeErrors maps errors of the store to those of the gateway.
 var edgeErrors = []struct{ store, gateway error }{
 	{store.ErrNotFound, ports.ErrNotFound},
+	{store.ErrSuspended, ports.ErrSuspended},
 	{store.ErrSelf, ports.ErrSelf},
 	{store.ErrBlocked, ports.ErrConflict},
 	{store.ErrTooMany, ports.ErrTooMany},

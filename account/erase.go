@@ -1,19 +1,20 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
 // Erase removes a user with all data.
 func (a *Accounts) Erase(ctx context.Context, user presence.UserID) error {
-	u, err := a.Store.UserByID(ctx, user)
+	read := func() (store.User, error) { return a.Store.UserByID(ctx, user) }
+	u, err := read()
 	if errors.Is(err, store.ErrNotFound) {
-		return GatewayError(err)
+		return cmp.Or(a.confirm(ctx, 0, read), GatewayError(err))
 	}
 	return a.erase(ctx, u, err)
 }
@@ -21,13 +22,20 @@ func (a *Accounts) Erase(ctx context.Context, user presence.UserID) error {
 // EraseUser is Erase by name. If the user is erased already, and part of the history is
 // left, it waits until that is erased too.
 func (a *Accounts) EraseUser(ctx context.Context, user presence.PublicID) error {
-	u, err := a.Store.User(ctx, user)
+	read := func() (store.User, error) { return a.Store.User(ctx, user) }
+	u, err := read()
 	if !errors.Is(err, store.ErrNotFound) {
 		return a.erase(ctx, u, err)
+	}
+	if err := a.confirm(ctx, 0, read); err != nil {
+		return err
 	}
 	id, err := a.Store.Erasing(ctx, user)
 	if err != nil {
 		return GatewayError(err)
+	}
+	if err := a.publish(ctx, &store.Change{}); err != nil { // the earlier call may have failed before this step
+		return err
 	}
 	return a.eraseHistory(ctx, id)
 }
@@ -46,34 +54,14 @@ func (a *Accounts) erase(ctx context.Context, u store.User, err error) error {
 }
 
 func (a *Accounts) eraseIdentity(ctx context.Context, u store.User) error {
-	defer a.turns.lock(u.ID, u.ID)()
+	defer a.ordered(u.ID, u.ID)()
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	e, err := a.Store.Erase(ctx, u.ID)
 	if err != nil {
-		a.doubt(err, u.ID) // the actor stops if the user is gone
 		return GatewayError(err)
 	}
-	a.Tell(actors.User(u.ID), &actors.Erased{})
-	for _, friend := range e.Friends {
-		a.Tell(actors.User(friend), &actors.FriendChanged{
-			Friendship: presence.Friendship{Friend: u.ID, Public: u.Public, Mine: presence.Share{Mode: presence.None}, Rev: e.Rev},
-			Reason:     presence.Left,
-		})
-		a.tellRelation(friend, u.Public, presence.Friends, presence.Unrelated, presence.Share{})
-	}
-	a.TellRooms(&actors.Forget{User: u.Public})
-	for i := range e.Rooms {
-		if room := &e.Rooms[i]; room.Owner == 0 {
-			a.Tell(actors.Room(room.Key), &actors.CloseRoom{})
-		} else {
-			a.Tell(actors.Room(room.Key), &actors.RoomChanged{Room: room})
-		}
-	}
-	for _, other := range e.Others {
-		a.tellRelation(other.User, u.Public, other.List, presence.Unrelated, presence.Share{})
-	}
-	return nil
+	return a.publish(ctx, &store.Change{Erasure: &store.Erasure{User: u.Ref(), Erased: e}})
 }
 
 func (a *Accounts) eraseHistory(ctx context.Context, id presence.UserID) error {

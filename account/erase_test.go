@@ -95,21 +95,3 @@ func TestAccounts_AskingAgainWaitsForTheRest(t *testing.T) {
 	require.ErrorIs(t, r.EraseUser(t.Context(), "alice"), ports.ErrNotFound)
 	require.ErrorIs(t, r.EraseUser(t.Context(), "nobody"), ports.ErrNotFound)
 }
-
-// TestAccounts_AnEraseOfWhichNobodyKnows: the error of a commit does not say that
-// it did not happen, so the user's actor must look.
-func TestAccounts_AnEraseOfWhichNobodyKnows(t *testing.T) {
-	r := newRig(t, "alice")
-	r.Accounts.Store = inDoubt{r.store}
-	require.ErrorIs(t, r.Erase(t.Context(), r.ids["alice"]), ports.ErrUnavailable)
-	require.Equal(t, []string{"alice: *actors.Resync"}, r.tellings())
-}
-
-type inDoubt struct{ store.Store }
-
-func (i inDoubt) Erase(ctx context.Context, id presence.UserID) (store.Erased, error) {
-	if _, err := i.Store.Erase(ctx, id); err != nil {
-		return store.Erased{}, err
-	}
-	return store.Erased{}, store.ErrUnavailable
-}

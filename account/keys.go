@@ -29,7 +29,7 @@ type Keys struct {
 	watched watchedKeys
 }
 
-// NewKeys returns the keys in a database. Watch requires that PollRevocations runs.
+// NewKeys returns the keys in a database. Watch requires that Revoked is called for each revocation.
 func NewKeys(db store.Database, now func() time.Time) *Keys {
 	return &Keys{db: db, now: now, lookups: make(chan struct{}, maxLookups)}
 }

@@ -2,6 +2,7 @@ package account
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
@@ -30,41 +31,30 @@ func (o *turns) lock(x, y presence.UserID) (unlock func()) {
 	}
 }
 
-// tellMe tells all devices of a user what changed in the user's own settings and lists.
-func (a *Accounts) tellMe(user presence.UserID, me *presence.Me) {
-	a.Tell(actors.User(user), &actors.Noticed{Notice: presence.Notice{Kind: presence.Changed, Me: me}})
-}
-
-// tellRelation tells a user's devices that another user moved from one list to another,
-// such as from requests to friends. share is how the user shares with a friend.
-func (a *Accounts) tellRelation(user presence.UserID, other presence.PublicID, was, is presence.Relation, share presence.Share) {
-	me := &presence.Me{}
-	if was != presence.Unrelated {
-		me.Rows = append(me.Rows, presence.Row{User: other, List: was, Removed: true})
-	}
-	switch is {
-	case presence.Unrelated:
-	case presence.Friends:
-		me.Rows = append(me.Rows, presence.Row{User: other, List: is, Share: share})
-	default:
-		me.Rows = append(me.Rows, presence.Row{User: other, List: is})
-	}
-	if len(me.Rows) > 0 {
-		a.tellMe(user, me)
-	}
-}
-
-// Attached implements ports.Accounts.
+// Attached implements ports.Accounts. It reads until nothing differs, because a change may be
+// announced between a reading and its message.
 func (a *Accounts) Attached(ctx context.Context, user presence.UserID, told ports.Self) error {
-	defer a.turns.lock(user, user)()
-	u, err := a.Store.UserByID(ctx, user)
-	if err != nil {
-		return GatewayError(err)
+	defer a.ordered(user, user)()
+	for {
+		u, err := a.Store.UserByID(ctx, user)
+		self := a.self(&u)
+		if err != nil || self == told {
+			return GatewayError(err)
+		}
+		a.Tell(actors.User(user), meChanged(&presence.Me{Share: &self.Share, Card: presence.CardChange{Name: &self.Card.Name, Color: &self.Card.Color}}))
+		told = self
 	}
-	if self := a.self(&u); self != told {
-		a.tellMe(user, &presence.Me{Share: &self.Share, Card: presence.CardChange{Name: &self.Card.Name, Color: &self.Card.Color}})
+}
+
+// Arrive implements socket.Arrivals.
+func (a *Accounts) Arrive(ctx context.Context, user presence.UserID) (self ports.Self, asked, inRooms bool, err error) {
+	db, ok := a.Store.(store.Arrivals)
+	if !ok {
+		return self, false, false, errors.ErrUnsupported
 	}
-	return nil
+	defer a.ordered(user, user)()
+	r, err := db.Arrival(ctx, user)
+	return a.self(&r.User), r.Asked, r.InRooms, GatewayError(err)
 }
 
 // friendPage is how many friends Me returns at a time.
@@ -88,27 +78,27 @@ func (a *Accounts) Me(ctx context.Context, user presence.UserID, cursor string) 
 		people.Friends = people.Friends[:friendPage]
 		me.Next = string(people.Friends[friendPage-1].Public)
 	}
-	self, _, err := a.Inspect(ctx, user, true)
+	friends := make([]store.UserRef, len(people.Friends))
+	for i := range friends {
+		// A friend who hides is looked for like one who is offline, or Partial would differ.
+		friends[i].ID = noUser
+		if f := &people.Friends[i]; a.visible(&people.User, f, now) {
+			friends[i] = store.UserRef{ID: f.Friend, Public: f.Public}
+		}
+	}
+	self, err := a.inspectSelf(ctx, people.User.Ref())
 	if err != nil {
 		return me, err
 	}
 	for _, d := range self.Devices {
 		me.Devices = append(me.Devices, ports.DeviceLook(d))
 	}
-	ids := make([]presence.UserID, len(people.Friends))
-	for i := range ids {
-		// A friend who hides is looked for like one who is offline, or Partial would differ.
-		ids[i] = noUser
-		if f := &people.Friends[i]; a.visible(&people.User, f, now) {
-			ids[i] = f.Friend
-		}
-	}
-	states, silent, err := a.inspectAll(ctx, ids)
+	states, silent, err := a.inspectFriends(ctx, friends)
 	if err != nil {
 		return me, err
 	}
-	me.Friends, me.Partial = make([]ports.MyFriend, len(ids)), silent
-	for i := range ids {
+	me.Friends, me.Partial = make([]ports.MyFriend, len(friends)), silent
+	for i := range friends {
 		me.Friends[i] = a.myFriend(&people.User, &people.Friends[i], states, now)
 	}
 	a.linger(me.Friends, self.Near, now)
@@ -116,6 +106,26 @@ func (a *Accounts) Me(ctx context.Context, user presence.UserID, cursor string) 
 		me.Friends[i].LastSeen = presence.Area.TimeFor(me.Friends[i].LastSeen)
 	}
 	return me, nil
+}
+
+func (a *Accounts) inspectSelf(ctx context.Context, u store.UserRef) (user.Snapshot, error) {
+	if a.InspectUsers == nil {
+		s, _, err := a.Inspect(ctx, u.ID, true)
+		return s, err
+	}
+	states, _, err := a.InspectUsers(ctx, []store.UserRef{u}, true)
+	return states[u.ID], err
+}
+
+func (a *Accounts) inspectFriends(ctx context.Context, friends []store.UserRef) (states map[presence.UserID]user.Snapshot, silent []string, err error) {
+	if a.InspectUsers != nil {
+		return a.InspectUsers(ctx, friends, false)
+	}
+	ids := make([]presence.UserID, len(friends))
+	for i, f := range friends {
+		ids[i] = f.ID
+	}
+	return a.inspectAll(ctx, ids)
 }
 
 func (a *Accounts) inspectAll(ctx context.Context, ids []presence.UserID) (states map[presence.UserID]user.Snapshot, silent []string, err error) {

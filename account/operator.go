@@ -12,10 +12,15 @@ import (
 // PutUser implements ports.Operator.
 func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change presence.CardChange) (bool, error) {
 	u, created, err := a.ensure(ctx, user)
-	if err == nil && change != (presence.CardChange{}) {
+	switch {
+	case err != nil:
+		return created, GatewayError(err)
+	case change != (presence.CardChange{}):
 		return created, a.SetCard(ctx, u.ID, change)
+	case created:
+		return true, nil
 	}
-	return created, GatewayError(err)
+	return false, a.confirm(ctx, u.ID, func() (store.User, error) { return a.Store.User(ctx, user) })
 }
 
 // GetUser reads a user.
@@ -24,7 +29,7 @@ func (a *Accounts) GetUser(ctx context.Context, user presence.PublicID) (ports.U
 	if err != nil {
 		return ports.UserInfo{}, GatewayError(err)
 	}
-	return ports.UserInfo{User: u.Public, Created: u.Created, Self: ports.Self{Share: u.All, Card: u.Card}}, nil
+	return ports.UserInfo{User: u.Public, Created: u.Created, Self: ports.Self{Share: u.All, Card: u.Card, Access: u.Access}}, nil
 }
 
 // SetFriends makes or ends a friendship. Neither user gets a notice, since the operator
@@ -38,12 +43,12 @@ func (a *Accounts) SetFriends(ctx context.Context, x, y presence.PublicID, frien
 	if err != nil {
 		return GatewayError(err)
 	}
-	op := store.Remove
+	op := store.Separate
 	if friends {
 		op = store.Befriend
 	}
-	_, err = a.change(ctx, op, one, other)
-	if op == store.Remove && errors.Is(err, ports.ErrNotFound) {
+	err = a.change(ctx, op, one, other)
+	if !friends && errors.Is(err, ports.ErrNotFound) {
 		return nil // one blocks the other, so they are no friends
 	}
 	return err

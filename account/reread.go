@@ -11,6 +11,8 @@ import (
 // Reread calls tell with the stored values of what a change made on another node names.
 // Changes from different nodes arrive in any order; reading under the user's lock leaves
 // the devices with the last one. If the store fails, tell gets the change itself.
+//
+// Deprecated: The change log delivers changes in order; see Replay.
 func (a *Accounts) Reread(ctx context.Context, user presence.UserID, change *presence.Me, tell func(*presence.Me)) {
 	defer a.turns.lock(user, user)()
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)

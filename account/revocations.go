@@ -15,15 +15,10 @@ const (
 	revocationBatch = 5000 // keys per query
 )
 
-// watchedKeys has one entry for each socket that uses a key.
+// watchedKeys has one callback for each socket that uses a key.
 type watchedKeys struct {
 	mu  sync.Mutex
-	all map[*keyWatch]struct{}
-}
-
-type keyWatch struct {
-	hash    store.Secret
-	revoked func()
+	all map[store.Secret][]*func()
 }
 
 func (w *watchedKeys) empty() bool {
@@ -32,69 +27,71 @@ func (w *watchedKeys) empty() bool {
 	return len(w.all) == 0
 }
 
-func (w *watchedKeys) byHash() map[store.Secret][]func() {
+func (w *watchedKeys) hashes() []store.Secret {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	callbacks := make(map[store.Secret][]func(), len(w.all))
-	for watch := range w.all {
-		callbacks[watch.hash] = append(callbacks[watch.hash], watch.revoked)
-	}
-	return callbacks
+	return slices.Collect(maps.Keys(w.all))
 }
 
 // Watch implements ports.Keys.
 func (k *Keys) Watch(key string, revoked func()) (stop func()) {
-	w, watch := &k.watched, &keyWatch{*hashed(key), revoked}
+	w, hash := &k.watched, *hashed(key)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.all == nil {
-		w.all = map[*keyWatch]struct{}{}
+		w.all = map[store.Secret][]*func(){}
 	}
-	w.all[watch] = struct{}{}
+	w.all[hash] = append(w.all[hash], &revoked)
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		delete(w.all, watch)
+		if w.all[hash] = slices.DeleteFunc(w.all[hash], func(f *func()) bool { return f == &revoked }); len(w.all[hash]) == 0 {
+			delete(w.all, hash)
+		}
 	}
 }
 
-// PollRevocations serves Watch until ctx ends. It polls the database because a message from
-// the revoking node could be lost, or never be sent if that node dies after its commit.
+// Revoked notifies the watchers of a key that the change log reports as revoked.
+func (k *Keys) Revoked(hash store.Secret) {
+	k.watched.mu.Lock()
+	watchers := slices.Clone(k.watched.all[hash])
+	k.watched.mu.Unlock()
+	for _, notify := range watchers {
+		(*notify)()
+	}
+}
+
+// Recheck looks up all watched keys, for a node that has missed entries of the change log.
+func (k *Keys) Recheck(ctx context.Context) error {
+	for hashes := range slices.Chunk(k.watched.hashes(), revocationBatch) {
+		revoked, err := k.db.RevokedKeys(ctx, hashes)
+		if err != nil {
+			return err
+		}
+		for _, hash := range revoked {
+			k.Revoked(hash)
+		}
+	}
+	return nil
+}
+
+// PollRevocations calls Recheck after every revocation, until ctx ends.
+//
+// Deprecated: Follow the change log and call Revoked.
 func (k *Keys) PollRevocations(ctx context.Context) {
-	tick := time.NewTicker(revocationPoll)
-	defer tick.Stop()
 	for handled := int64(-1); ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
-			if !k.watched.empty() {
-				handled = k.notifyRevoked(ctx, handled)
-			}
+		case <-time.After(revocationPoll):
 		}
-	}
-}
-
-// notifyRevoked returns the revocation count up to which all watchers are notified. After
-// an error that is the old count, so the next poll retries.
-func (k *Keys) notifyRevoked(ctx context.Context, handled int64) int64 {
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
-	defer cancel()
-	count, err := k.db.RevocationCount(ctx)
-	if err != nil || count == handled {
-		return handled
-	}
-	callbacks := k.watched.byHash() // after the count: a later watcher's own Check sees these revocations
-	for hashes := range slices.Chunk(slices.Collect(maps.Keys(callbacks)), revocationBatch) {
-		revoked, err := k.db.RevokedKeys(ctx, hashes)
-		if err != nil {
-			return handled
+		if k.watched.empty() {
+			continue
 		}
-		for _, hash := range revoked {
-			for _, notify := range callbacks[hash] {
-				notify()
-			}
+		within, cancel := context.WithTimeout(ctx, writeTimeout)
+		if count, err := k.db.RevocationCount(within); err == nil && count != handled && k.Recheck(within) == nil {
+			handled = count
 		}
+		cancel()
 	}
-	return count
 }

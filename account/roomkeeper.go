@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/url"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -63,7 +62,7 @@ func (r *Rooms) createFor(ctx context.Context, owner presence.UserID, id presenc
 	defer cancel()
 	_, _, err := r.Store.CreateRoom(ctx, n, now)
 	if err == nil {
-		r.Tell(actors.User(owner), &actors.StaysChanged{})
+		_ = r.publish(ctx, &store.Change{Enrolled: owner}) // the room exists either way
 	}
 	return err
 }
@@ -79,7 +78,7 @@ func (r *Rooms) change(ctx context.Context, by presence.UserID, id presence.Room
 	defer cancel()
 	room, err := r.Store.ChangeRoom(ctx, id, by, store.RoomChange{Name: p.Name, Open: p.Open, Capacity: p.Capacity, Until: p.Until}, now)
 	if err == nil {
-		r.changed(&room)
+		r.changed(ctx, &room)
 	}
 	return err
 }
@@ -120,7 +119,7 @@ func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.R
 	defer cancel()
 	key, err := r.Store.CloseRoom(ctx, id, by, r.millis())
 	if err == nil {
-		r.Tell(actors.Room(key), &actors.CloseRoom{})
+		err = r.publish(ctx, &store.Change{RoomClosed: key})
 	}
 	return roomError(err)
 }
@@ -138,5 +137,10 @@ func (r *Rooms) InviteTo(ctx context.Context, by presence.UserID, id presence.Ro
 	if err != nil {
 		return ports.RoomDone{}, roomError(err)
 	}
-	return ports.RoomDone{Invite: secret, URL: r.Page() + "/#room=" + url.QueryEscape(string(id)) + "&invite=" + secret}, nil
+	link := r.Page() + "/#room=" + url.QueryEscape(string(id))
+	// The page shows the name before the person joins. The link works without it.
+	if room, err := r.Store.LookAtRoom(ctx, id, by, now); err == nil && room.Name != "" {
+		link += "&name=" + url.QueryEscape(room.Name)
+	}
+	return ports.RoomDone{Invite: secret, URL: link + "&invite=" + secret}, nil
 }

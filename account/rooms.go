@@ -45,7 +45,7 @@ type caller struct {
 func (r *Rooms) Call(ctx context.Context, user presence.UserID, conn presence.ConnID, c *ports.RoomCall) (ports.RoomDone, error) {
 	do := roomOps[c.Op]
 	if do == nil {
-		return ports.RoomDone{}, fmt.Errorf("room operation %.16q is not known", c.Op)
+		return ports.RoomDone{}, fmt.Errorf("unknown room operation %.16q", c.Op)
 	}
 	done, err := do(r, ctx, &caller{user, conn}, c)
 	return done, roomError(err)
@@ -135,7 +135,7 @@ func (r *Rooms) join(ctx context.Context, by *caller, c *ports.RoomCall) (done p
 		stay.Name, err = c.Name, guests.RenameGuest(ctx, by.user, c.Name)
 	}
 	if err == nil {
-		r.changed(&room) // perhaps the user owns it now
+		r.changed(ctx, &room) // perhaps the user owns it now
 		r.tellCaller(by.user, &actors.Join{Stay: stay, Conn: by.conn})
 	}
 	return ports.RoomDone{Room: c.Room}, err
@@ -144,6 +144,8 @@ func (r *Rooms) join(ctx context.Context, by *caller, c *ports.RoomCall) (done p
 func (r *Rooms) leave(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
 	ctx, end := r.begin(ctx, by.user)
 	defer end()
+	r.quitting.Store(by.user, by.conn) // the change log may reach the actor first
+	defer r.quitting.Delete(by.user)
 	room, err := r.Store.Leave(ctx, c.Room, by.user, r.millis())
 	if err != nil {
 		return done, err
@@ -157,7 +159,9 @@ func (r *Rooms) leave(ctx context.Context, by *caller, c *ports.RoomCall) (done 
 	}); err != nil { // perhaps it was never asked
 		r.tellCaller(by.user, &quit)
 	}
-	r.changed(&room)
+	if !by.user.Guest() { // a guest owns nothing, and is closed at any moment from now on
+		r.changed(ctx, &room)
+	}
 	return done, nil
 }
 
@@ -170,9 +174,9 @@ func (r *Rooms) tellCaller(user presence.UserID, m actors.Message) {
 	r.TellHere(actors.User(user), m)
 }
 
-// changed tells the room's actor what the room is now.
-func (r *Rooms) changed(room *presence.Room) {
-	r.Tell(actors.Room(room.Key), &actors.RoomChanged{Room: room})
+// changed tells the room's actor what the room is now. If that fails, the change log does it later.
+func (r *Rooms) changed(ctx context.Context, room *presence.Room) {
+	_ = r.publish(ctx, &store.Change{Room: room})
 }
 
 func (r *Rooms) position(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
@@ -180,7 +184,7 @@ func (r *Rooms) position(ctx context.Context, by *caller, c *ports.RoomCall) (do
 	defer end()
 	key, err := r.Store.HideIn(ctx, c.Room, by.user, !c.On, r.millis())
 	if err == nil {
-		r.Tell(actors.User(by.user), &actors.HideIn{Room: key, Hidden: !c.On})
+		err = r.publish(ctx, &store.Change{Hiding: &store.Hiding{Room: key, User: by.user, Hidden: !c.On}})
 	}
 	return done, err
 }
@@ -236,7 +240,7 @@ func (r *Rooms) pin(ctx context.Context, by *caller, c *ports.RoomCall) (done po
 	}
 	room, err := r.Store.SetSpot(ctx, c.Room, by.user, s, c.At == nil, r.millis())
 	if err == nil {
-		r.changed(&room)
+		r.changed(ctx, &room)
 	}
 	return done, err
 }
@@ -245,9 +249,7 @@ func (r *Rooms) kick(ctx context.Context, by *caller, c *ports.RoomCall) (done p
 	stay, err := r.Store.Kick(ctx, c.Room, by.user, c.Peer, r.millis())
 	if err == nil {
 		defer r.turns.lock(stay.User, stay.User)() // a Join that came before is told before
-		r.Tell(actors.User(stay.User), &actors.Quit{Room: stay.Room, Why: presence.WhyKicked, Visit: stay.Visit})
-		// The room must stop showing positions even if the user's node is unreachable.
-		r.Tell(actors.Room(stay.Room), &actors.Part{Room: stay.Room, User: stay.User, Why: presence.WhyKicked, Visit: stay.Visit})
+		err = r.publish(ctx, &store.Change{Departure: &store.Departure{Room: stay.Room, User: stay.User, Visit: stay.Visit, Kicked: true}})
 	}
 	return done, err
 }
@@ -320,7 +322,7 @@ func (r *Rooms) Keep(ctx context.Context, before uint64, log *slog.Logger) {
 			return
 		}
 		if err != nil && !failing {
-			log.Warn("rooms: what is over could not be written; trying again", "err", err)
+			log.Warn("cannot store the end of expired rooms; retrying", "err", err)
 		}
 		failing = err != nil
 	}

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -88,7 +87,7 @@ func (a *Accounts) endShares(ctx context.Context) error {
 }
 
 func (a *Accounts) endShare(ctx context.Context, e store.Ending) error {
-	defer a.turns.lock(e.User, e.Friend)()
+	defer a.ordered(e.User, e.Friend)()
 	// Read again: the user may have changed it meanwhile.
 	u, err := a.Store.UserByID(ctx, e.User)
 	share := u.All
@@ -113,25 +112,18 @@ func (a *Accounts) endShare(ctx context.Context, e store.Ending) error {
 // expireShare ends a share unless another node has ended or replaced it. Every node may
 // try; only the one that succeeds notifies the user.
 func (a *Accounts) expireShare(ctx context.Context, db store.ShareExpiry, e store.Ending) error {
-	changed, me := &actors.ShareChanged{Friend: e.Friend}, &presence.Me{}
 	if e.Friend == 0 {
 		u, expired, err := db.ExpireAll(ctx, e.User, a.millis())
 		if err != nil || !expired {
 			return err
 		}
-		changed.Share, changed.Rev = u.All, u.AllRev
-		me.Share = &changed.Share
-	} else {
-		f, expired, err := db.ExpireShare(ctx, e.User, e.Friend, a.millis())
-		if err != nil || !expired {
-			return err
-		}
-		changed.Share, changed.Rev = f.Mine, f.Rev
-		me.Rows = []presence.Row{{User: f.Public, List: presence.Friends, Share: f.Mine}}
+		return a.publish(ctx, sharedWithAll(&u))
 	}
-	a.Tell(actors.User(e.User), changed)
-	a.tellMe(e.User, me)
-	return nil
+	f, expired, err := db.ExpireShare(ctx, e.User, e.Friend, a.millis())
+	if err != nil || !expired {
+		return err
+	}
+	return a.publish(ctx, sharedWith(e.User, &f))
 }
 
 // Leaves says that the user may have reported for the last time, and has an actor that
@@ -162,7 +154,7 @@ func (a *Accounts) Keep(ctx context.Context, log *slog.Logger) {
 		}
 		cancel()
 		if err != nil && !failing {
-			log.Warn("ends of shares and last reports: trying again", "err", err)
+			log.Warn("cannot store expired shares and last-seen times; retrying", "err", err)
 		}
 		failing = err != nil
 	}

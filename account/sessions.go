@@ -115,7 +115,7 @@ func (s *Sessions) keep(ctx context.Context) {
 		cancel()
 		wait = sessionsEvery
 		if err != nil && ctx.Err() == nil {
-			s.log.Warn("session numbers: trying again", "err", err)
+			s.log.Warn("cannot reserve session numbers; retrying", "err", err)
 			wait = sessionsAgain
 		}
 	}

@@ -31,3 +31,13 @@ type Subscribed struct {
 	silent
 	From presence.UserID
 }
+
+// ReadLastKnown is the request of a Call. It is answered by a []presence.Sighting: the last
+// known positions that Viewer may see, of friends who were heard after Since.
+type ReadLastKnown struct {
+	Viewer presence.UserID
+	Since  presence.Millis
+}
+
+// SaveLastKnown has a user save the last known position now, because the node is stopping.
+type SaveLastKnown struct{ silent }

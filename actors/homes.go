@@ -1,11 +1,13 @@
 package actors
 
 import (
+	"fmt"
+
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Messages that move a user between the nodes of a cluster. None of them crosses a link.
+// Messages that move a user between the nodes of a cluster. Only Displaced crosses a link.
 
 // Claimed says that this node has become the user's home.
 type Claimed struct {
@@ -13,6 +15,58 @@ type Claimed struct {
 	User    presence.PublicID
 	Session presence.Session
 	Resume  *Checkpoint // nil = the user was offline
+	Socket  bool        // an Attach follows
+}
+
+// Offer asks whether the user can follow a new connection of Device to another node.
+// It is answered by a Mobility.
+type Offer struct {
+	silent
+	Ask    Ask
+	Device presence.DeviceID
+}
+
+// Mobility is the answer to an Offer. Its values cross between nodes.
+type Mobility uint8
+
+// The values of Mobility.
+const (
+	Stay      Mobility = iota // another device is connected
+	MoveLater                 // a connection or a read is under way
+	MoveNow
+)
+
+// Displaced tells friends that the sender's session has lost to a later one on another node,
+// which may not know them.
+type Displaced struct {
+	silent
+	From    presence.UserID
+	Version presence.Version
+}
+
+func (d *Displaced) String() string { return fmt.Sprintf("displaced from=%d v=%d", d.From, d.Version) }
+
+// Forward is the request of a Call that passes a report on to the user's new home.
+type Forward struct {
+	User   presence.UserID
+	Report *Report
+}
+
+// GreetedAgain is the request of a one-way Call that counts repeated greetings.
+type GreetedAgain int
+
+// Park is the request of a one-way Call. A session that is superseded before the new home has
+// asked for its checkpoint leaves that with the node.
+type Park struct {
+	User       presence.UserID
+	Checkpoint *Checkpoint
+}
+
+// CacheLost says that the location cache may have lost entries. Every user writes theirs
+// again; one who has looked for friends since then looks again.
+type CacheLost struct {
+	silent
+	Since presence.Millis
 }
 
 // HandOver ends the session as Superseded does. It is answered by a *Checkpoint, which
@@ -21,6 +75,7 @@ type HandOver struct {
 	silent
 	Ask     Ask
 	Session presence.Session
+	Device  presence.DeviceID // has connected to the new home, which replaces its connection here; "" = none
 }
 
 // Renew rewrites the user's entry in the location cache, unless a report has done so
@@ -31,7 +86,7 @@ type Renew struct {
 }
 
 // Checkpoint is what a new home needs to continue a session without friends noticing.
-// Friendships and shares are not part of it: the new home reads them from the store.
+// It crosses between nodes of different versions, so its fields are never renamed.
 type Checkpoint struct {
 	Fixes   []presence.Fix // the last precise fix, then a later coarse one; either may be missing
 	Heard   presence.Millis
@@ -44,6 +99,63 @@ type Checkpoint struct {
 	Near    []presence.UserID // the view, sorted; unknown after a crash
 
 	Recalled bool // Devices include the stored record of the leading device, and are newer
+
+	Carried *Carried // nil = the new home reads friendships and settings from the store
+}
+
+// Carried is the part of a Checkpoint that a login reads from the store and the location cache.
+// It is valid only if the new home has missed no account change of the user.
+type Carried struct {
+	All     presence.Share // with everyone
+	AllRev  uint64
+	AsOf    uint32          // low bits of the latest Rev that the actor knows
+	Meeting *CarriedMeeting // nil = the user does not meet strangers
+	Area    *CarriedArea    // nil = the user has never shared an area
+	Friends []CarriedFriend // who are online
+	Looked  presence.Millis // when friends were last looked up in the location cache
+	Settled bool            // the view is complete
+
+	Audience *presence.Audience // nil = the previous home keeps no last known positions
+}
+
+// CarriedFriend is a friend who is online.
+type CarriedFriend struct {
+	User    presence.UserID
+	Node    presence.Node
+	Share   presence.Share   // of the user with this friend
+	Rev     uint32           // low bits
+	Version presence.Version // low 48 bits of the last one heard; 0 = none
+	Near    *CarriedNear     // nil = not in the view
+}
+
+// CarriedNear is what a friend in the view has last told.
+type CarriedNear struct {
+	At    geo.Point
+	Shown *presence.Position
+	Heard presence.Millis
+	Exit  uint16 // the friend's exit radius, in units of 2 m
+
+	Follows, Hides, Fades, Jumped, Unseen bool
+}
+
+// CarriedMeeting is from where a user looks at strangers, and how long the position has been plausible.
+type CarriedMeeting struct {
+	presence.Meeting
+	Last, From    geo.Point
+	LastAt, Since presence.Millis
+	Placed        bool // From is set
+}
+
+// CarriedArea is what `area` friends are shown. A move must not change it between ticks.
+type CarriedArea struct {
+	Places      []presence.Place
+	Dwell       presence.Dwell
+	Shown       *presence.Position
+	Coarse      *presence.Position // what friends get in place of Shown; nil = Shown
+	Heard, Next presence.Millis
+	Stray       float32
+	Unsaved     uint16
+	On          bool
 }
 
 // DeviceCheckpoint is a device's newest fix and its reporting interval.

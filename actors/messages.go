@@ -20,13 +20,15 @@ import (
 //	WatchSelf      gateway                   user  once, after Attach
 //	WatchFar       gateway                   user  once, after Attach
 //	ListFriends    gateway                   user  once, answered by Reply
+//	SaveLastKnown  node                      user  idempotent
 //	Subscribe      user                      user  repeated, ordered by Version
 //	Subscribed     user                      user  answer to Subscribe
-//	ShareChanged   account service           user  at most once, ordered by Rev
-//	FriendChanged  account service           user  at most once, ordered by Rev
-//	Erased         account service           user  at most once
-//	Noticed        account service           user  at most once
-//	Told           user                      user  at most once, ordered by Version; repaired by Resync
+//	ShareChanged   change log                user  at least once, ordered by Rev
+//	FriendChanged  change log                user  at least once, ordered by Rev
+//	Erased         change log                user  at least once
+//	LockedOut      node                      user  at least once
+//	Noticed        change log                user  once, in order
+//	Told           user                      user  at most once, ordered by Version; repaired by a greeting
 //	Hello          user                      user  as its Told; its row is ordered by Rev
 //	FriendsLoaded  store                     user  answer to LoadFriends
 //	FriendLoaded   store                     user  answer to LoadFriend
@@ -35,10 +37,13 @@ import (
 //	Superseded     cache                     user  idempotent by Session
 //	Claimed        node                      user  once per claim; starts the actor
 //	HandOver       node                      user  idempotent by Session; answered by Reply
+//	Offer          node                      user  answered by Reply
+//	Displaced      user                      user  at most once, ordered by Version
+//	CacheLost      cache                     user  idempotent
 //	Renew          node                      user  periodic
 //	Fenced         instance                  user  once
 //	SeeStrangers   gateway                   user  once
-//	Estranged      account service           user  at most once, repaired by Resync
+//	Estranged      change log                user  once
 //	Permitted      store                     user  answer to Permit
 //	LookAround     user                      mirror  at most once, repeated; starts the actor
 //	Surroundings   mirror                    user  answer to LookAround
@@ -50,7 +55,7 @@ import (
 //	Watch          host                      host  in order; a loss ends the monitor
 //	Result         a service                 any   answer to Call
 //	Tick           the host's wheel          any   once per Timer
-//	Resync         cache, account, node      user  idempotent
+//	Resync         cache, change log, node   user  idempotent
 //	LinksBroke     links                     user  idempotent
 //	NodesDied      gossip                    user  idempotent
 //	Begin          node                      instance, reaper  idempotent; starts the actor
@@ -74,7 +79,7 @@ import (
 //	Placed         user                      room  at most once, ordered by Visit; the newest counts
 //	CurbsChanged   user                      room  idempotent
 //	Part           user                      room  once, ordered by Visit
-//	Forget         account service, user     room  idempotent
+//	Forget         change log, user          room  idempotent
 //	RoomChanged    room service              room  idempotent by Rev
 //	CloseRoom      room service              room  idempotent
 //	Greet          room                      user  idempotent
@@ -166,6 +171,9 @@ type Erased struct {
 	silent
 	Ask Ask // answered by true; Stop follows
 }
+
+// LockedOut ends the session of a user who was suspended or disconnected, without a grace period.
+type LockedOut struct{ silent }
 
 // Noticed passes a notice on to the user's clients.
 type Noticed struct {
@@ -268,8 +276,9 @@ type Located struct {
 	Nodes  []presence.Node // where they live, in the order of Online; nil = all here
 	// Partial: beyond this node nobody could be found just now, so those who are
 	// not in Online may be online too.
-	Partial bool
-	Err     error
+	Partial  bool
+	Searched bool // all nodes were asked, so the answer does not depend on the cache
+	Err      error
 }
 
 // Result answers a Call. It reaches only the incarnation that made the request.
@@ -287,7 +296,7 @@ type Tick struct{ silent }
 type Resync struct{ silent }
 
 // LinksBroke tells a user that messages between friends may be lost between this node and
-// others. It is a Resync for those who have a friend there.
+// others. Friends who live there are greeted again.
 type LinksBroke struct {
 	silent
 	With presence.Nodes
@@ -309,8 +318,8 @@ type Superseded struct {
 	Session presence.Session // the later one
 }
 
-// Fenced tells a user's actor that its instance was declared dead: whatever its
-// session is, it ends as if superseded.
+// Fenced tells a user's actor that its instance was declared dead, or that the store has
+// lost commits: whatever its session is, it ends as if superseded.
 type Fenced struct{ silent }
 
 // Begin starts the actors that a node has one of, and is by default the first message

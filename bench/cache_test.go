@@ -154,7 +154,7 @@ func BenchmarkCachePut(b *testing.B) {
 	b.ReportMetric(median(ratios), "x-peer")
 	b.ReportMetric(median(cpu), "cpu-ns/fix")
 	results.add(figure{
-		Name: "fixes into the location cache, what each replaced examined", Unit: "fixes/s", Value: median(rates),
+		Name: "fixes into the location cache, checking each previous value", Unit: "fixes/s", Value: median(rates),
 		Peer: "redis-benchmark, same command", Than: median(peers), Ratio: median(ratios), Goal: "≥ 0.6 × peer", Met: median(ratios) >= 0.6,
 	})
 }

@@ -67,9 +67,13 @@ func measureCluster(b *testing.B, kith string, nodes, shift int) (f clusterFigur
 	c := startCluster(b, kith, nodes)
 	defer c.stop()
 	empty := c.memory(b)
-	f.logins = c.login(b)
+	var tablets []*socket
+	tablets, f.logins = c.login(b)
 	l := load{startChild(b, "load", loadOrder{Addrs: slices.Concat(c.public[shift:], c.public[:shift]), Users: clusterUsers()}, nil)}
 	defer l.stop()
+	for _, s := range tablets {
+		_ = s.nc.Close()
+	}
 	require.Eventually(b, func() bool { return c.metric(b, "kith_loads_queued") == 0 }, time.Minute, time.Second)
 	require.EqualValues(b, shift*clusterUsers(), c.metric(b, "kith_proxied_connections"))
 	phase := loadPhase{Seconds: 10, Rate: 2000}
@@ -135,22 +139,26 @@ func (c *benchCluster) stop() {
 	}
 }
 
-// login connects and disconnects every user, and returns the logins per second. The users
-// keep their homes for the grace period.
-func (c *benchCluster) login(b *testing.B) float64 {
+// login connects a second device of every user, which keeps the user's home in place. It also
+// returns the logins per second.
+func (c *benchCluster) login(b *testing.B) ([]*socket, float64) {
 	auth, err := gateway.NewAuth(gateway.AuthConfig{HS256Secret: benchSecret})
 	require.NoError(b, err)
 	began := time.Now()
-	_, err = openAll(clusterUsers(), func(i int) (*socket, error) {
+	all, err := openAll(clusterUsers(), func(i int) (*socket, error) {
 		s, err := dial(b.Context(), c.public[i%len(c.public)], i)
 		if err != nil {
 			return nil, err
 		}
-		defer s.nc.Close()
-		return s, enter(s, auth, presence.UserID(i+1))
+		user := publicID(presence.UserID(i + 1))
+		token, err := auth.Issue(user, time.Hour, time.Now())
+		if err != nil {
+			return s, err
+		}
+		return s, s.helloAs(user, "tablet", token)
 	})
 	require.NoError(b, err)
-	return float64(clusterUsers()) / time.Since(began).Seconds()
+	return all, float64(clusterUsers()) / time.Since(began).Seconds()
 }
 
 // get returns a page of each node's admin port.

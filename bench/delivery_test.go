@@ -217,7 +217,7 @@ func reportDelivery(b *testing.B, near int, done mark, ours, theirs []spent) {
 	b.ReportMetric(done.owed/done.fixes, "owed/fix")
 	b.ReportMetric(done.avoided/done.fixes, "avoided/fix")
 	results.add(figure{
-		Name: fmt.Sprintf("deliveries through the host at 40 a fix, %d of 40 in range", near), Unit: "M/s", Value: median(rate) / 1e6,
+		Name: fmt.Sprintf("deliveries through the host, 40 per fix, %d of 40 in range", near), Unit: "M/s", Value: median(rate) / 1e6,
 		Peer: "protoactor actor per user", Than: median(peerRate) / 1e6, Ratio: median(ratio), Goal: "≥ 6 × peer", Met: median(ratio) >= 6,
 	})
 }

@@ -161,7 +161,7 @@ func BenchmarkFeedRing(b *testing.B) {
 	})
 	moved := 100 * float64(feedring.Moved(four.Ring, five, users)) / float64(len(users))
 	results.add(figure{Name: "feed: channels moved by adding a fifth server", Unit: "%", Value: moved, Goal: "≤ 25 %", Met: moved <= 25})
-	results.add(figure{Name: "feed: most fixes of one user missed meanwhile", Unit: "fixes", Value: float64(missed), Goal: "≤ 1", Met: missed <= 1})
+	results.add(figure{Name: "feed: most fixes of one user missed while adding it", Unit: "fixes", Value: float64(missed), Goal: "≤ 1", Met: missed <= 1})
 	for i, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSTOP} {
 		fault := []string{"killed", "frozen"}[i]
 		outage := float64(during(func() { r.Redis[i].Signal(signal) })+1) * interval.Seconds()

@@ -177,7 +177,7 @@ func BenchmarkHistory(b *testing.B) {
 	b.ReportMetric(first.fixesPerS()/bare.fixesPerS(), "x-floor")
 	b.ReportMetric(later.cpuPerFix(), "cpu-ns/row")
 	noteHistory("history rows into SQLite, durable and idempotent", first, bare)
-	noteHistory(fmt.Sprintf("the same with %.1f M rows there", float64(first.fixes+loaded.fixes)/1e6), later, bareLater)
+	noteHistory(fmt.Sprintf("history rows into SQLite that already holds %.1f M", float64(first.fixes+loaded.fixes)/1e6), later, bareLater)
 }
 
 func noteHistory(name string, ours, floor spent) {

@@ -22,7 +22,7 @@ func BenchmarkIdleConn(b *testing.B) {
 		order            crowdOrder
 	}{
 		{"connected", "process memory of an idle connection, 10 000 open", "≤ 8 192 B", 8192, crowdOrder{Quiet: true}},
-		{"reported", "the same when its user has 40 friends online, 4 in range", "", 0, crowdOrder{}},
+		{"reported", "process memory of an idle connection with 40 friends online, 4 in range", "", 0, crowdOrder{}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			kith := idle(b, "edge", c.order)

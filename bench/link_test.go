@@ -107,7 +107,7 @@ func BenchmarkLink(b *testing.B) {
 		Than: median(than) / 1e6, Ratio: ratio, Goal: "≥ 0.8 × peer", Met: ratio >= 0.8,
 	})
 	results.add(figure{
-		Name: "CPU of a million of them, both nodes", Unit: "s", Value: median(cpus), Peer: "bare gRPC stream", Than: median(thanCPU),
+		Name: "CPU of both nodes per million positions", Unit: "s", Value: median(cpus), Peer: "bare gRPC stream", Than: median(thanCPU),
 		Ratio: median(thanCPU) / median(cpus),
 	})
 }

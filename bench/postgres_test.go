@@ -123,35 +123,6 @@ func callsPerSecond(b *testing.B, workers int, do func(worker, n int) error) flo
 	return float64(calls.Load()) / time.Since(start).Seconds()
 }
 
-// BenchmarkPostgresAccounts cycles pairs through request, accept, share and remove on three
-// handles. The baseline bounds any single writer: one commit after another.
-func BenchmarkPostgresAccounts(b *testing.B) {
-	const workers = 12
-	ctx, address := b.Context(), pgtest.URL(b)
-	dbs := []*postgres.DB{openPostgres(b, address), openPostgres(b, address), openPostgres(b, address)}
-	importRandom(b, dbs[0], 10_000, 20_000)
-	ours := callsPerSecond(b, workers, func(worker, n int) (err error) {
-		db, x := dbs[worker%len(dbs)], presence.UserID(1+worker+workers*(n/4%400))
-		switch y := x + 5000; n % 4 {
-		case 0:
-			_, err = db.Do(ctx, store.Request, x, y, 1)
-		case 1:
-			_, err = db.Do(ctx, store.Accept, y, x, 1)
-		case 2:
-			_, err = db.SetShare(ctx, x, y, presence.Area, presence.Millis(n), nil)
-		default:
-			_, err = db.Do(ctx, store.Remove, x, y, 1)
-		}
-		return err
-	})
-	conn := barePostgres(b, address)
-	bare := callsPerSecond(b, 1, func(int, int) error {
-		_, err := conn.Exec(ctx, "UPDATE counter SET value = value + 1 WHERE name = $1", "rev")
-		return err
-	})
-	noteRate(b, figure{Name: "account changes on PostgreSQL, three handles", Unit: "changes/s", Value: ours, Peer: "serial one-row commits", Than: bare})
-}
-
 // BenchmarkImportFriends imports 200 000 friendships among 20 000 new users.
 func BenchmarkImportFriends(b *testing.B) {
 	const users, pairs = 20_000, 200_000

@@ -135,7 +135,7 @@ func (t *table) document(path string, complete bool) error {
 		return fmt.Errorf("%s has no place for the table", path)
 	}
 	page = between.ReplaceAllFunc(page, func([]byte) []byte {
-		return []byte("<!-- table -->\n" + t.markdown(machine()) + "<!-- /table -->")
+		return []byte("<!-- table -->\n" + t.byTopic(machine()) + "<!-- /table -->")
 	})
 	return os.WriteFile(path, page, 0o644)
 }

@@ -232,7 +232,7 @@ func benchmarkRoom(b *testing.B, peers int) {
 		Peer: "goroutine and mutex", Than: median(theirs) * 1e3, Ratio: median(ratio),
 	})
 	results.add(figure{
-		Name: fmt.Sprintf("positions told a second in a room of %d, flat out", peers), Unit: "/s", Value: median(rate),
+		Name: fmt.Sprintf("positions delivered in a room of %d, at saturation", peers), Unit: "/s", Value: median(rate),
 		Peer: "goroutine and mutex", Than: median(peerRate), Ratio: median(rate) / median(peerRate),
 	})
 }
@@ -256,7 +256,7 @@ func playRooms(_ json.RawMessage, ask func(any) (json.RawMessage, error)) error 
 	return h.host.Close(context.Background())
 }
 
-// BenchmarkRoomMemory is the heap that a room of 100 takes beyond its users.
+// BenchmarkRoomMemory is the heap that a room of 100 takes excluding its users.
 func BenchmarkRoomMemory(b *testing.B) {
 	var m memoryUse
 	startChild(b, "rooms", 0, &m).stop()
@@ -264,6 +264,6 @@ func BenchmarkRoomMemory(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(each, "B/room")
 	b.ReportMetric(each/memoryFor, "B/peer")
-	results.add(figure{Name: "heap of a room of 100, beyond its users", Unit: "B", Value: each})
-	results.add(figure{Name: "the same for each peer", Unit: "B", Value: each / memoryFor})
+	results.add(figure{Name: "heap of a room of 100, excluding its users", Unit: "B", Value: each})
+	results.add(figure{Name: "heap of a room of 100, per peer", Unit: "B", Value: each / memoryFor})
 }

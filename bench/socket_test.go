@@ -131,7 +131,11 @@ func (s *socket) frame() (ws.OpCode, []byte, error) {
 
 // hello sends a connect and waits for its answer.
 func (s *socket) hello(user presence.PublicID, token string) error {
-	if err := s.send(fmt.Appendf(nil, `{"type":"connect","device":"phone","token":%q}`, token)); err != nil {
+	return s.helloAs(user, "phone", token)
+}
+
+func (s *socket) helloAs(user presence.PublicID, device, token string) error {
+	if err := s.send(fmt.Appendf(nil, `{"type":"connect","device":%q,"token":%q}`, device, token)); err != nil {
 		return err
 	}
 	answer, err := s.next()

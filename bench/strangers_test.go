@@ -190,11 +190,11 @@ func BenchmarkStrangers(b *testing.B) {
 	b.ReportMetric(float64(p99.Microseconds())/1000, "view-p99-ms")
 	b.ReportMetric(median(ours), "cpu-ms/tick-of-1000")
 	b.ReportMetric(median(theirs), "redis-ms/tick-of-1000")
-	results.add(figure{Name: "10 000 strangers in one cell: CPU a person and tick", Unit: "µs", Value: median(cpu)})
-	results.add(figure{Name: "10 000 strangers in one cell: memory a person", Unit: "B", Value: bytes})
+	results.add(figure{Name: "10 000 strangers in one cell: CPU per person and tick", Unit: "µs", Value: median(cpu)})
+	results.add(figure{Name: "10 000 strangers in one cell: memory per person", Unit: "B", Value: bytes})
 	results.add(figure{Name: "10 000 strangers in one cell: a view after its tick, p99", Unit: "ms", Value: float64(p99.Microseconds()) / 1000})
 	results.add(figure{
-		Name: "1 000 strangers in one cell see who is there: CPU a tick", Unit: "ms", Value: median(ours),
+		Name: "1 000 strangers in one cell: CPU per tick", Unit: "ms", Value: median(ours),
 		Peer: "a Redis channel for each cell, nine subscriptions each", Than: median(theirs), Ratio: median(theirs) / median(ours),
 	})
 }

@@ -72,21 +72,21 @@ func (c *Config) Validate() error {
 			faults = append(faults, errors.New("cluster: "+fault))
 		}
 	}
-	check(c.Stage != "" && len(c.Stage) <= 200, "the stage has 1 to 200 bytes")
-	check(len(c.Secret) >= MinSecret, "the secret has at least 16 bytes")
-	check(len(c.OldSecrets) <= MaxOldSecrets, "there are at most 3 old secrets")
+	check(c.Stage != "" && len(c.Stage) <= 200, "the stage must have 1 to 200 bytes")
+	check(len(c.Secret) >= MinSecret, "the secret must have at least 16 bytes")
+	check(len(c.OldSecrets) <= MaxOldSecrets, "at most 3 old secrets are allowed")
 	for _, old := range c.OldSecrets {
-		check(len(old) >= MinSecret, "an old secret has at least 16 bytes")
+		check(len(old) >= MinSecret, "an old secret must have at least 16 bytes")
 	}
-	check(c.Node != "" && len(c.Node) <= 64, "the node's name has 1 to 64 bytes")
-	check(c.Probe >= time.Millisecond, "probe is at least 1ms")
-	check(c.Forget > 0 && c.Retry > 0, "forget and retry are above zero")
-	check(c.Keepalive >= time.Second, "keepalive is at least 1s")
+	check(c.Node != "" && len(c.Node) <= 64, "the node name must have 1 to 64 bytes")
+	check(c.Probe >= time.Millisecond, "probe must be at least 1ms")
+	check(c.Forget > 0 && c.Retry > 0, "forget and retry must be positive")
+	check(c.Keepalive >= time.Second, "keepalive must be at least 1s")
 	return errors.Join(faults...)
 }
 
 // stallTimeout is how long a keepalive may stay unanswered. It is longer than gossip takes
-// to declare a death in the largest cluster, since a broken stream makes both nodes resync.
+// to declare a death in the largest cluster, so that a stall ends no stream to a live node.
 func (c *Config) stallTimeout() time.Duration { return max(c.Keepalive, 5*suspicion*c.Probe) }
 
 func (c *Config) log() *slog.Logger {

@@ -23,12 +23,16 @@
 // Links (tests say TestL1_…):
 //
 //	L1  Batches arrive whole, once, and in the order of Send.
-//	L2  When a batch between two nodes is lost, both are told to resync. A stream that broke
-//	    with nothing under way costs nothing.
-//	L3  A node that takes nothing is waited for, with a window of 1 MiB under way. There
-//	    is no queue here.
+//	L2  When a batch between two nodes is lost, both are told to resync. So are two that meet
+//	    for the first time, or after either has given the other up.
+//	L3  A node that takes nothing is waited for, with a window of 1 MiB under way.
+//	    Without a stream, Send buffers nothing.
 //	L4  A stream begins only between two that know the same secret and mean each other's
 //	    present life.
 //	L5  A new life of this process, or of the other, begins new streams.
 //	L6  Close delivers what was sent. After Kill, and after Close, nothing runs.
+//	L7  A stream that breaks loses nothing: the next one between the same lives resends
+//	    the batches that have not arrived.
+//	L8  With a release that does not acknowledge, nothing is resent, and batches that were
+//	    under way on a broken stream are lost.
 package cluster

@@ -11,7 +11,7 @@ import (
 )
 
 // frame is one message of a stream: 8 bytes of number, little-endian, then the batch.
-// Number 0 is a hello.
+// Number 0 is a hello if it comes first, and otherwise an acknowledgement.
 type frame struct {
 	number uint64
 	batch  []byte
@@ -25,7 +25,20 @@ func (f *frame) free() {
 	*f = frame{}
 }
 
-var errFrame = errors.New("cluster: a frame has at least 8 bytes")
+const numberSize = 8
+
+// encoded is a frame to be sent. It is immutable once it is in a backlog.
+type encoded []byte
+
+func encode(number uint64, batch []byte) encoded {
+	return append(binary.LittleEndian.AppendUint64(make([]byte, 0, numberSize+len(batch)), number), batch...)
+}
+
+func (e encoded) number() uint64 { return binary.LittleEndian.Uint64(e) }
+
+func (e encoded) cost() int { return len(e) - numberSize + frameOverhead }
+
+var errFrame = errors.New("cluster: frame is shorter than 8 bytes")
 
 // codec gives gRPC the bytes as they are.
 type codec struct{}
@@ -33,22 +46,17 @@ type codec struct{}
 func (codec) Name() string { return "kith" }
 
 func (codec) Marshal(v any) (mem.BufferSlice, error) {
-	f := v.(*frame)
-	pool := mem.DefaultBufferPool()
-	b := pool.Get(8 + len(f.batch))
-	binary.LittleEndian.PutUint64(*b, f.number)
-	copy((*b)[8:], f.batch)
-	return mem.BufferSlice{mem.NewBuffer(b, pool)}, nil
+	return mem.BufferSlice{mem.SliceBuffer(v.(encoded))}, nil
 }
 
 func (codec) Unmarshal(data mem.BufferSlice, v any) error {
 	f := v.(*frame)
-	if data.Len() < 8 {
+	if data.Len() < numberSize {
 		return errFrame
 	}
 	f.memory = data.MaterializeToBuffer(mem.DefaultBufferPool())
 	b := f.memory.ReadOnlyData()
-	f.number, f.batch = binary.LittleEndian.Uint64(b), b[8:]
+	f.number, f.batch = binary.LittleEndian.Uint64(b), b[numberSize:]
 	return nil
 }
 
@@ -57,18 +65,38 @@ func (codec) Unmarshal(data mem.BufferSlice, v any) error {
 type hello struct {
 	From, To registry.Life
 	Count    Count
+	// Session is a random id of the sender's state for this pair, and Knows is the Session
+	// that its Count.Expect refers to. A release without acknowledgements sends neither.
+	Session, Knows uint64
 }
 
-func (h *hello) frame() *frame {
+// resumes reports whether both ends remember the same earlier stream.
+func (h *hello) resumes(other *hello) bool {
+	return h.Knows != 0 && h.Knows == other.Session && other.Knows == h.Session
+}
+
+func (h *hello) frame() encoded {
 	b, _ := json.Marshal(h)
-	return &frame{batch: b}
+	return encode(0, b)
 }
 
-var errHello = errors.New("cluster: a stream begins with a hello")
+var errHello = errors.New("cluster: stream does not begin with a hello")
 
 func readHello(f *frame) (h hello, err error) {
 	if f.number != 0 || json.Unmarshal(f.batch, &h) != nil || h.From.Name == "" || h.Count.Next == 0 {
 		return hello{}, errHello
 	}
 	return h, nil
+}
+
+// ackFrame acknowledges all batches with numbers below expect.
+func ackFrame(expect uint64) encoded { return encode(0, binary.LittleEndian.AppendUint64(nil, expect)) }
+
+var errAck = errors.New("cluster: malformed acknowledgement")
+
+func readAck(f *frame) (expect uint64, err error) {
+	if f.number != 0 || len(f.batch) != numberSize {
+		return 0, errAck
+	}
+	return binary.LittleEndian.Uint64(f.batch), nil
 }

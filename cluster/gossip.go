@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"log"
+	"maps"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"time"
@@ -47,6 +49,33 @@ func (c *Config) gossip(all []keys) (*memberlist.Config, error) {
 		return nil, fmt.Errorf("cluster: gossip: %w", err)
 	}
 	return g, nil
+}
+
+// reconcile exchanges state with a random member up to twice a second, while this node
+// misses answers. memberlist gossips a suspicion for a fraction of a second, so one raised
+// during a short cut would never reach the suspect, and would end in a death after the
+// network has returned. TCPTimeout bounds the attempts in progress.
+func (m *Members) reconcile() {
+	tick := time.NewTicker(max(m.cfg.Probe/2, time.Second/2)) // more often would add to an overload
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+		case <-m.done:
+			return
+		}
+		if m.list.GetHealthScore() == 0 {
+			continue
+		}
+		m.mu.Lock()
+		nodes := slices.Collect(maps.Values(m.nodes))
+		leaving := m.own.Leaving
+		m.mu.Unlock()
+		if len(nodes) > 0 && !leaving {
+			address := nodes[rand.N(len(nodes))].Address()
+			m.work.Go(func() { _, _ = m.list.Join([]string{address}) })
+		}
+	}
 }
 
 // chooseKey makes gossip encrypt with the first secret that all members accept. Gossip

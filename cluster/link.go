@@ -9,8 +9,8 @@ import (
 // Link carries batches of bytes between this node and others, in order.
 type Link interface {
 	// Send sends a batch, after all before. It waits while the other node takes nothing
-	// or is out of reach, as long as it is a member. Then, or if the stream breaks
-	// meanwhile, it fails: the batch is lost. Its memory may be used again at once.
+	// or is out of reach, as long as it is a member. Then it fails, and the batch is
+	// lost. Its memory may be used again at once.
 	Send(to presence.Node, batch []byte) error
 	// Lost says that something meant for that node was dropped before it came here. Both
 	// nodes are told to resync.
@@ -35,14 +35,14 @@ const MaxBatch = 1 << 20
 
 // Errors of Send.
 var (
-	ErrGone   = errors.New("cluster: that node is no member")
-	ErrBroken = errors.New("cluster: the stream to that node broke")
+	ErrGone   = errors.New("cluster: that node is not a member")
+	ErrBroken = errors.New("cluster: the stream to that node broke") // Streams resends instead
 	ErrSize   = errors.New("cluster: the batch is too large")
 )
 
 // Count finds losses between two nodes. Each batch has a number. It goes on over
-// streams, and a new stream begins with both ends' Counts, so whatever was under way
-// when one broke is noticed, and one that lost nothing costs nothing.
+// streams, and a new stream begins with both ends' Counts, so each end knows which of
+// its batches have not arrived.
 type Count struct {
 	Next   uint64 // number of the next batch that goes out
 	Expect uint64 // number of the next one that comes in; 0 = any: nothing is known of that node

@@ -64,7 +64,7 @@ func OpenMembers(cfg Config, changed func(*View), nudged func()) (*Members, erro
 		cfg: cfg, name: fmt.Sprintf("%s~%08x", cfg.Node, rand.Uint32()), changed: changed, nudged: nudged,
 		roster: roster{forget: cfg.Forget}, renewed: make(chan struct{}, 1), stood: make(chan struct{}, 1),
 		met: make(chan struct{}), joins: make(chan string, 16), nudges: make(chan struct{}, 1), done: make(chan struct{}),
-		nodes: map[string]memberlist.Node{}, accepts: map[string][]string{}, keys: keys,
+		nodes: map[string]memberlist.Node{}, accepts: map[string][]string{}, keys: keys, own: meta{Log: true},
 	}
 	m.view.Store(m.roster.view())
 	for _, k := range keys {
@@ -87,12 +87,13 @@ func OpenMembers(cfg Config, changed func(*View), nudged func()) (*Members, erro
 	}
 	m.work.Go(m.tell)
 	m.work.Go(m.reach)
+	m.work.Go(m.reconcile)
 	return m, nil
 }
 
 func (m *Members) gauge() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Namespace: "kith", Name: "members", Help: "Instances that gossip shows alive, this one included.",
+		Namespace: "kith", Name: "members", Help: "Instances that gossip reports as alive, including this one.",
 	}, func() float64 {
 		v, n := m.View(), 0
 		for i := range v.Others {
@@ -359,7 +360,7 @@ func (d delegate) note(n *memberlist.Node) {
 		return
 	}
 	if err != nil {
-		m.cfg.log().Warn("a node says nothing of itself that this version understands", "node", n.Name)
+		m.cfg.log().Warn("cannot read a node's gossip metadata; it may run an incompatible version", "node", n.Name)
 		return
 	}
 	m.mu.Lock()
@@ -367,7 +368,7 @@ func (d delegate) note(n *memberlist.Node) {
 	m.nodes[n.Name], m.accepts[n.Name] = *n, acceptedKeys(n.Meta)
 	m.chooseKey()
 	if !m.roster.show(time.Now(), n.Name, member) {
-		m.cfg.log().Error("there are too many nodes: friends of one cannot be seen here", "node", n.Name, "most", MaxOthers)
+		m.cfg.log().Error("too many nodes; the users of one node are not visible from this node", "node", n.Name, "most", MaxOthers)
 	}
 	m.publish()
 }

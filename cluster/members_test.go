@@ -14,7 +14,8 @@ import (
 	"github.com/kith-nearby/kith/registry"
 )
 
-// gossiper is one process of a test cluster, with times a fiftieth of the real ones.
+// gossiper is one process of a test cluster, with times a fifth of the real ones. With less,
+// a pause of a busy machine counts as a death.
 type gossiper struct {
 	*Members
 	life   registry.Life
@@ -26,7 +27,7 @@ type gossiper struct {
 func gossip(t *testing.T, name string, epoch uint64, stage string) *gossiper {
 	t.Helper()
 	c := testConfig(secret)
-	c.Node, c.Stage, c.Probe = name, stage, 20*time.Millisecond
+	c.Node, c.Stage, c.Probe = name, stage, 200*time.Millisecond
 	g := &gossiper{life: member(name, epoch).Life}
 	var err error
 	g.Members, err = OpenMembers(c, func(*View) { g.views.Add(1) }, func() { g.nudges.Add(1) })
@@ -67,10 +68,10 @@ func TestM4_crash_goodbye_and_return(t *testing.T) {
 	b.Stand(b.life, b.at, true)
 	soon(t, "it drains", func() bool { return a.View().Of(b.life.Instance).Draining })
 
-	b.Kill()
-	c.Leave(t.Context())
-	soon(t, "one crashed", a.sees(b.life.Instance, registry.Dead))
+	c.Leave(t.Context()) // first, or a dead node could use up the few copies of the goodbye
 	soon(t, "one said goodbye", a.sees(c.life.Instance, registry.Goodbye))
+	b.Kill()
+	soon(t, "one crashed", a.sees(b.life.Instance, registry.Dead))
 	require.Positive(t, a.views.Load())
 	seen := a.Look()
 	require.True(t, seen.On)

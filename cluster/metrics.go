@@ -5,6 +5,7 @@ import "github.com/prometheus/client_golang/prometheus"
 type linkMetrics struct {
 	in, out traffic
 	resyncs prometheus.Counter
+	resent  prometheus.Counter
 	links   prometheus.Gauge
 }
 
@@ -34,7 +35,8 @@ func newLinkMetrics(reg prometheus.Registerer) (*linkMetrics, error) {
 	}
 	m := &linkMetrics{
 		in: way("in"), out: way("out"),
-		resyncs: counter("link_resyncs_total", "Times that something between this node and another may have been lost.", ""),
+		resyncs: counter("link_resyncs_total", "Times that messages between this node and another may have been lost.", ""),
+		resent:  counter("link_resent_batches_total", "Batches resent because a stream broke before they arrived.", ""),
 		links:   prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Name: "links", Help: "Streams to other nodes."}),
 	}
 	all = append(all, m.links)

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"encoding/binary"
+	"math/rand/v2"
 	"sync"
 
 	"google.golang.org/grpc"
@@ -19,15 +21,26 @@ type peer struct {
 	process    process
 	ctx        context.Context
 	cancel     context.CancelFunc
+	session    uint64
 
-	turn    sync.Mutex // one stream at a time; held while it lasts
-	sending sync.Mutex
+	turn sync.Mutex // one stream at a time; held while it lasts
 
-	mu     sync.Mutex
-	count  Count
-	stream pipe          // nil = none
-	up     chan struct{} // closed when there is a stream
-	end    func()        // ends the stream once all has been sent; nil = none
+	mu      sync.Mutex
+	changed sync.Cond // of the fields below, or ctx has ended
+	count   Count
+	knows   uint64 // the other node's session; 0 = none
+	backlog backlog
+	stream  *stream // nil = none
+	closing bool    // Send takes no more, and the stream ends once all is written
+}
+
+// stream is the state of one gRPC stream. peer.mu guards ack.
+type stream struct {
+	pipe
+	end   func() // ends it after what was written; only the writer calls it
+	abort func() // ends it at once
+	acks  bool   // the other node sends and understands acknowledgements
+	ack   uint64 // to be sent; 0 = none is due
 }
 
 // process owns the connections of Dial. Unlike a stream, they survive when either end
@@ -44,9 +57,22 @@ type pipe interface {
 }
 
 func newPeer(s *Streams, m *Member) *peer {
-	p := &peer{s: s, node: m.Node, self: s.self, life: m.Life, address: m.Link, count: NewCount(), up: make(chan struct{})}
-	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p := &peer{s: s, node: m.Node, self: s.self, life: m.Life, address: m.Link, count: NewCount(), session: rand.Uint64() | 1}
+	p.changed.L = &p.mu
+	ctx, cancel := context.WithCancel(context.Background())
+	p.ctx, p.cancel = ctx, func() {
+		cancel()
+		p.update(func() {})
+	}
 	return p
+}
+
+// update changes the state, and wakes Send and the writer.
+func (p *peer) update(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change()
+	p.changed.Broadcast()
 }
 
 // dial keeps a stream to the node, until it is no member any more.
@@ -63,7 +89,7 @@ func (p *peer) dial(address string) {
 		if met {
 			failures, wait = 0, p.s.cfg.Retry/16
 		} else if failures++; failures == patience {
-			log.Warn("no stream to a node: its users and ours do not see each other", "instance", p.life.String(), "address", address, "err", err)
+			log.Warn("cannot connect to a node; its users and this node's users cannot see each other", "instance", p.life.String(), "address", address, "err", err)
 		}
 		pause(p.ctx, wait)
 		wait = min(2*wait, p.s.cfg.Retry)
@@ -78,18 +104,18 @@ const patience = 6
 func (p *peer) call(conn *grpc.ClientConn) (met bool, err error) {
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
-	stream, err := conn.NewStream(ctx, &description, "/"+service+"/"+method)
+	pipe, err := conn.NewStream(ctx, &description, "/"+service+"/"+method)
 	if err != nil {
 		return false, err
 	}
 	p.turn.Lock()
 	defer p.turn.Unlock()
 	mine := p.hello()
-	if err := stream.SendMsg(mine.frame()); err != nil {
+	if err := pipe.SendMsg(mine.frame()); err != nil {
 		return false, err
 	}
 	var f frame
-	if err := stream.RecvMsg(&f); err != nil {
+	if err := pipe.RecvMsg(&f); err != nil {
 		return false, err
 	}
 	h, err := readHello(&f)
@@ -97,101 +123,144 @@ func (p *peer) call(conn *grpc.ClientConn) (met bool, err error) {
 	if err != nil || h.From != p.life || h.To != p.self {
 		return false, errHello
 	}
-	p.run(stream, h.Count, func() { _ = stream.CloseSend() })
+	p.run(&stream{pipe: pipe, end: func() { _ = pipe.CloseSend() }, abort: cancel}, &mine, &h)
 	return true, nil
 }
 
 func (p *peer) hello() hello {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return hello{From: p.self, To: p.life, Count: p.count}
+	return hello{From: p.self, To: p.life, Count: p.count, Session: p.session, Knows: p.knows}
 }
 
-// run takes what comes over a stream, until it ends. end ends it from here.
-func (p *peer) run(stream pipe, other Count, end func()) {
-	p.mu.Lock()
-	lost := p.count.Meet(other)
-	p.stream, p.end = stream, end
-	close(p.up)
-	p.mu.Unlock()
-	m := p.s.metrics
-	m.links.Inc()
-	defer m.links.Dec()
-	defer func() { _ = p.drop() }() // it has ended
+// meet prepares for a new stream, and reports whether batches were lost. Both ends come to
+// the same answer. p.mu is held.
+func (p *peer) meet(mine, other *hello) (lost bool) {
+	if mine.resumes(other) {
+		p.backlog.trim(other.Count.Expect)
+		p.backlog.written = 0
+		p.s.metrics.resent.Add(float64(len(p.backlog.frames)))
+		return false
+	}
+	p.backlog, p.knows = backlog{}, other.Session
+	return p.count.Meet(other.Count) || other.Session != 0
+}
+
+// run serves a stream after the hellos, until it ends.
+func (p *peer) run(s *stream, mine, other *hello) {
+	var lost bool
+	s.acks = other.Session != 0
+	p.update(func() { lost, p.stream = p.meet(mine, other), s })
+	p.s.metrics.links.Inc()
+	defer p.s.metrics.links.Dec()
+	var writer sync.WaitGroup
+	writer.Go(func() { p.write(s) })
 	if lost {
 		p.s.resync(p.node)
 	}
+	err := p.read(s)
+	p.s.cfg.log().Info("the stream to a node ended", "instance", p.life.String(), "err", err)
+	p.finish()
+	writer.Wait()
+}
+
+// read delivers batches and takes acknowledgements. It never writes: if both nodes' readers
+// waited for flow control, neither would go on.
+func (p *peer) read(s *stream) error {
 	var f frame
-	for {
-		if err := stream.RecvMsg(&f); err != nil {
-			p.s.cfg.log().Info("the stream to a node ended", "instance", p.life.String(), "err", err)
-			return
+	defer f.free()
+	for unacknowledged := 0; ; f.free() {
+		if err := s.RecvMsg(&f); err != nil {
+			return err
 		}
-		m.in.add(len(f.batch))
+		if f.number == 0 {
+			expect, err := readAck(&f)
+			if err != nil {
+				return err
+			}
+			p.update(func() { p.backlog.trim(expect) })
+			continue
+		}
+		p.s.metrics.in.add(len(f.batch))
 		p.mu.Lock()
 		lost := p.count.In(f.number)
 		p.mu.Unlock()
 		if len(f.batch) > 0 {
 			p.s.receiver.Receive(p.node, f.batch)
 		}
-		f.free()
 		if lost {
 			p.s.resync(p.node)
+		}
+		if unacknowledged += len(f.batch) + frameOverhead; s.acks && unacknowledged >= ackEvery {
+			unacknowledged = 0
+			p.update(func() { s.ack = p.count.Expect })
 		}
 	}
 }
 
+// write sends acknowledgements and the backlog. After an error the reader still delivers
+// what has arrived, and then finds that the stream has ended.
+func (p *peer) write(s *stream) {
+	for f := p.next(s); f != nil; f = p.next(s) {
+		if s.SendMsg(f) != nil {
+			return
+		}
+	}
+	s.end()
+}
+
+// next waits for a frame to write. It returns nil when the stream should end.
+func (p *peer) next(s *stream) encoded {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for ; p.stream == s; p.changed.Wait() {
+		if ack := s.ack; ack != 0 {
+			s.ack = 0
+			return ackFrame(ack)
+		}
+		f := p.backlog.next()
+		if f != nil && !s.acks {
+			p.backlog.trim(f.number() + 1)
+			p.changed.Broadcast()
+		}
+		if f != nil || p.closing {
+			return f
+		}
+	}
+	return nil
+}
+
 // close ends the stream once all has been sent, and waits for that.
 func (p *peer) close() {
-	p.sending.Lock()
-	p.finish()
-	p.sending.Unlock()
+	p.update(func() { p.closing = true })
 	p.turn.Lock()
 	defer p.turn.Unlock()
 	p.cancel()
 }
 
-// finish asks the stream to end once all has been sent. p.sending is held, or the
-// stream is known to have ended at the other node.
+// finish aborts the stream, if there is one. Send then waits for the next.
 func (p *peer) finish() {
-	if end := p.drop(); end != nil {
-		end()
+	var s *stream
+	p.update(func() { s, p.stream = p.stream, nil })
+	if s != nil {
+		s.abort()
 	}
 }
 
-// drop takes the stream away: what is sent from now on waits for the next one. It
-// returns what ends the stream, nil = it was dropped before.
-func (p *peer) drop() (end func()) {
+// send adds a batch to the backlog. It waits while that is full or there is no stream, so
+// that the caller can replace outdated messages meanwhile.
+func (p *peer) send(batch []byte) error {
+	f := encode(0, batch)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if end = p.end; end != nil {
-		p.stream, p.end, p.up = nil, nil, make(chan struct{})
-	}
-	return end
-}
-
-func (p *peer) send(batch []byte) error {
-	p.sending.Lock()
-	defer p.sending.Unlock()
-	for {
-		p.mu.Lock()
-		stream, up := p.stream, p.up
-		var number uint64
-		if stream != nil {
-			number = p.count.Out()
-		}
-		p.mu.Unlock()
-		if stream != nil {
-			if stream.SendMsg(&frame{number: number, batch: batch}) != nil {
-				return ErrBroken
-			}
+	for ; !p.closing && p.ctx.Err() == nil; p.changed.Wait() {
+		if p.stream != nil && !p.backlog.full() {
+			binary.LittleEndian.PutUint64(f, p.count.Out())
+			p.backlog.add(f)
+			p.changed.Broadcast()
 			p.s.metrics.out.add(len(batch))
 			return nil
 		}
-		select {
-		case <-up:
-		case <-p.ctx.Done():
-			return ErrGone
-		}
 	}
+	return ErrGone
 }

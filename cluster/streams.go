@@ -217,9 +217,9 @@ func (s *Streams) resync(with presence.Node) {
 }
 
 // accept serves a stream that another node began.
-func (s *Streams) accept(stream grpc.ServerStream) error {
+func (s *Streams) accept(pipe grpc.ServerStream) error {
 	var f frame
-	if err := stream.RecvMsg(&f); err != nil {
+	if err := pipe.RecvMsg(&f); err != nil {
 		return err
 	}
 	h, err := readHello(&f)
@@ -229,7 +229,7 @@ func (s *Streams) accept(stream grpc.ServerStream) error {
 	}
 	p := s.expected(&h)
 	if p == nil {
-		return status.Error(codes.FailedPrecondition, "cluster: this node does not know the other one yet, or is not the one meant")
+		return status.Error(codes.FailedPrecondition, "cluster: the calling node is not known yet, or it called the wrong node")
 	}
 	p.finish() // the node has begun anew, so the stream before has ended
 	p.turn.Lock()
@@ -239,8 +239,8 @@ func (s *Streams) accept(stream grpc.ServerStream) error {
 		defer close(done)
 		defer p.turn.Unlock()
 		mine := p.hello()
-		if stream.SendMsg(mine.frame()) == nil {
-			p.run(stream, h.Count, finish)
+		if pipe.SendMsg(mine.frame()) == nil {
+			p.run(&stream{pipe: pipe, end: finish, abort: finish}, &mine, &h)
 		}
 	})
 	select {

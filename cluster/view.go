@@ -18,6 +18,7 @@ type Member struct {
 	Draining bool   // it takes no new rooms
 	Link     string // HOST:PORT of its link; "" = none
 	Public   string // http(s)://…, where clients reach it
+	Legacy   bool   // its release predates the change log
 }
 
 // Here reports whether m is a member now.

@@ -555,8 +555,10 @@ components:
       name: far
       summary: Changes of the friends beyond the radius
       description: |
-        Lists every friend who shares and whom only distance keeps out of `friends`. It is
-        empty until the user has a position. It is conflated and split into frames like `friends`.
+        Lists every friend who shares and is not in `friends`, because of the distance or because
+        one of the two has only fixes with an `acc` above 1000. With `presence.last_known` it also
+        lists the last known positions of friends who are offline, stale or hiding, at any distance.
+        It is empty until the user has a position. It is conflated and split into frames like `friends`.
       payload:
         type: object
         required: [type, full, far, gone]
@@ -926,22 +928,22 @@ components:
         user: {$ref: '#/components/schemas/user'}
         lat: {type: number}
         lng: {type: number}
-        ts: {type: integer}
-        acc: {type: number}
+        ts: {type: integer, description: 'Of the fix; of an area in steps of five minutes'}
+        acc: {type: number, description: 'An area has it only if it exceeds 1000, rounded up to whole kilometres'}
         speed: {type: number}
         heading: {type: number}
         battery: {type: number}
-        state: {enum: [live, idle]}
+        state: {enum: [live, idle, offline], description: 'offline: the last known position; all fields describe the fix at ts'}
         precision: {enum: [exact, area], description: 'An area changes every five minutes at most, as in `friends`'}
         distance_m: {type: number, description: Sent again when the viewer has moved by 1 % of it}
         bearing_deg: {type: number}
-        error_m: {type: number, description: 'Upper bound of the distance to the position last shared: 500 m or 5 % of distance_m, whichever is more, and at least the radius of an area. Travel since ts is not included'}
+        error_m: {type: number, description: 'Upper bound of the distance to the position last shared: 500 m or 5 % of distance_m, whichever is more, and at least acc plus the radius of an area. Travel since ts is not included'}
     farGone:
       type: object
       required: [user, reason]
       properties:
         user: {$ref: '#/components/schemas/user'}
-        reason: {enum: [near, stale, offline, hidden, unfriended], description: 'near: the friend is now in `friends`'}
+        reason: {enum: [near, stale, offline, hidden, unfriended], description: 'near: the friend is now in `friends`. stale: also the expiry of a last known position'}
     gone:
       type: object
       required: [user, reason]

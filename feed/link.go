@@ -21,6 +21,8 @@ const (
 	pingInterval   = time.Second
 	silenceTimeout = 5 * time.Second
 	retryInterval  = 500 * time.Millisecond // on average
+	// deniedInterval is how often a denied channel is tried again, in case the ACL has changed.
+	deniedInterval = 5 * time.Second
 )
 
 // link maintains the subscriptions on one server. Its goroutine ends when it has none left.
@@ -33,6 +35,12 @@ type link struct {
 	unconfirmed map[string]bool      // subset of wanted
 	sent        map[string]bool      // subscribed on the current connection
 	due         map[string]time.Time // when to act on each difference between wanted and sent
+
+	// Redis refuses a whole SUBSCRIBE if its ACL denies one channel, and does not always say
+	// which. The channels of a refused command are therefore sent again one by one.
+	awaited [][]string      // the channels of each SUBSCRIBE without a reply, oldest first
+	refused map[string]bool // subset of unconfirmed; true = refused alone, so denied
+	warn    rate.Sometimes  // of denied channels
 }
 
 // link returns the link to a server of the ring, and starts it if needed. It requires mu.
@@ -42,6 +50,7 @@ func (s *Subscriber) link(address string) *link {
 		l = &link{
 			s: s, address: address,
 			wanted: map[string]bool{}, unconfirmed: map[string]bool{}, sent: map[string]bool{}, due: map[string]time.Time{},
+			refused: map[string]bool{}, warn: rate.Sometimes{Interval: time.Minute},
 		}
 		s.links[address] = l
 		s.running.Go(l.run)
@@ -63,6 +72,7 @@ func (l *link) add(name string, at time.Time) {
 func (l *link) remove(name string, at time.Time) {
 	delete(l.wanted, name)
 	delete(l.unconfirmed, name)
+	delete(l.refused, name)
 	if l.sent[name] {
 		l.due[name] = at
 	} else {
@@ -95,6 +105,7 @@ func (l *link) reset() ring.Server {
 		delete(l.s.links, l.address)
 		return ""
 	}
+	l.awaited = nil
 	for name := range l.sent {
 		delete(l.sent, name)
 		delete(l.due, name)
@@ -124,7 +135,7 @@ func (l *link) serve(ctx context.Context, url ring.Server) error {
 		return err
 	}
 	defer conn.Close()
-	helpers.Go(func() { fail(conn.Receive(silenceTimeout, l.confirm, l.s.receive)) })
+	helpers.Go(func() { fail(l.receive(conn)) })
 
 	ping := rate.Sometimes{Interval: pingInterval}
 	for {
@@ -132,7 +143,11 @@ func (l *link) serve(ctx context.Context, url ring.Server) error {
 		if idle {
 			return nil
 		}
-		if err = conn.Change(subscribe, unsubscribe); err == nil {
+		err = conn.Change(nil, unsubscribe)
+		for i := 0; err == nil && i < len(subscribe); i++ {
+			err = conn.Change(subscribe[i], nil)
+		}
+		if err == nil {
 			ping.Do(func() { err = conn.Ping() })
 		}
 		if err != nil {
@@ -146,32 +161,86 @@ func (l *link) serve(ctx context.Context, url ring.Server) error {
 	}
 }
 
-// takeDue returns the next batch of changes, and records them as sent.
-func (l *link) takeDue(now time.Time) (subscribe, unsubscribe []string, idle bool) {
+// receive reads from a connection until it fails.
+func (l *link) receive(conn *redisbridge.Subscription) error {
+	for {
+		err := conn.Receive(silenceTimeout, l.confirm, l.s.receive)
+		if !redisbridge.Denied(err) {
+			return err
+		}
+		switch names := l.refuse(time.Now()); len(names) {
+		case 0: // the ACL denies another command
+			return err
+		case 1:
+			l.warn.Do(func() {
+				l.s.log.Warn("a feed server's ACL denies a channel; retrying", "server", l.address, "channel", l.s.redact(names[0]))
+			})
+		}
+	}
+}
+
+// takeDue returns the next batch of changes, and records them as sent. Each element of
+// subscribe is the channels of one command.
+func (l *link) takeDue(now time.Time) (subscribe [][]string, unsubscribe []string, idle bool) {
 	l.s.mu.Lock()
 	defer l.s.mu.Unlock()
+	var together []string
 	for name, at := range l.due {
 		if at.After(now) {
 			continue
 		}
 		delete(l.due, name)
-		if l.wanted[name] {
-			subscribe, l.sent[name] = append(subscribe, name), true
-		} else {
+		switch _, refused := l.refused[name]; {
+		case !l.wanted[name]:
 			unsubscribe = append(unsubscribe, name)
 			delete(l.sent, name)
+		case refused:
+			subscribe, l.sent[name] = append(subscribe, []string{name}), true
+		default:
+			together, l.sent[name] = append(together, name), true
 		}
-		if len(subscribe)+len(unsubscribe) == paceBatch {
+		if len(subscribe)+len(together)+len(unsubscribe) == paceBatch {
 			break
 		}
 	}
+	if len(together) > 0 {
+		subscribe = append(subscribe, together)
+	}
+	l.awaited = append(l.awaited, subscribe...)
 	return subscribe, unsubscribe, len(l.wanted)+len(l.sent) == 0
 }
 
 func (l *link) confirm(name string) {
 	l.s.mu.Lock()
 	defer l.s.mu.Unlock()
+	if len(l.awaited) > 0 && l.awaited[0][0] == name {
+		l.awaited = l.awaited[1:]
+	}
 	if l.sent[name] {
 		delete(l.unconfirmed, name)
+		delete(l.refused, name)
 	}
+}
+
+// refuse schedules the channels of the oldest unanswered SUBSCRIBE again, and returns them.
+func (l *link) refuse(now time.Time) (names []string) {
+	l.s.mu.Lock()
+	defer l.s.mu.Unlock()
+	if len(l.awaited) == 0 {
+		return nil
+	}
+	names, l.awaited = l.awaited[0], l.awaited[1:]
+	denied := len(names) == 1
+	if denied {
+		now = now.Add(deniedInterval)
+	}
+	for _, name := range names {
+		delete(l.sent, name)
+		delete(l.due, name)
+		if l.wanted[name] {
+			l.add(name, now)
+			l.refused[name] = denied
+		}
+	}
+	return names
 }

@@ -13,6 +13,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,6 +32,9 @@ const maxUnread = 1 << 18
 
 // ErrClosed is returned after Close.
 var ErrClosed = errors.New("feed: the subscriber is closed")
+
+// ErrDenied is returned by Wait if a server's ACL denies a followed channel.
+var ErrDenied = errors.New("feed: the Redis ACL denies")
 
 // Options must match the configuration of the nodes. Set either Ring or Etcd.
 type Options struct {
@@ -180,11 +185,12 @@ func (s *Subscriber) FollowNear(lat, lng float64) (stop func(), err error) {
 	return s.follow(s.names.Cell, geohashes)
 }
 
-// Wait returns when the servers have confirmed all subscriptions.
+// Wait returns when the servers have confirmed or denied all subscriptions. In the latter case
+// the error is ErrDenied. The other channels work, and denied ones are tried again.
 func (s *Subscriber) Wait(ctx context.Context) error {
 	for s.ctx.Err() == nil {
-		if s.Stats().Pending == 0 {
-			return nil
+		if s.answered() {
+			return s.deniedError(s.Denied())
 		}
 		select {
 		case <-time.After(10 * time.Millisecond):
@@ -193,6 +199,54 @@ func (s *Subscriber) Wait(ctx context.Context) error {
 		}
 	}
 	return ErrClosed
+}
+
+// answered reports whether every subscription is confirmed or denied.
+func (s *Subscriber) answered() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.links {
+		for name := range l.unconfirmed {
+			if !l.refused[name] {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// Denied returns the sorted names of the followed channels that a server's ACL denies.
+func (s *Subscriber) Denied() (names []string) {
+	s.mu.Lock()
+	for _, l := range s.links {
+		for name, denied := range l.refused {
+			if denied {
+				names = append(names, name)
+			}
+		}
+	}
+	s.mu.Unlock()
+	slices.Sort(names)
+	return slices.Compact(names) // a channel has two servers while it moves
+}
+
+func (s *Subscriber) deniedError(names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	what := s.redact(names[0])
+	if len(names) > 1 {
+		what += fmt.Sprintf(" and %d more", len(names)-1)
+	}
+	return fmt.Errorf("%w %s; grant access with ACL SETUSER", ErrDenied, what)
+}
+
+// redact removes the geohash, which is a position, from a channel's name.
+func (s *Subscriber) redact(name string) string {
+	if strings.HasPrefix(name, s.names.Cell) {
+		return s.names.Cell + "*"
+	}
+	return name
 }
 
 // Next waits for a position. A caller that falls behind gets the newest position of each

@@ -1,11 +1,14 @@
 package feed
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"math"
+	"net"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -93,6 +96,71 @@ func TestFollowWithTheDocumentedACL(t *testing.T) {
 	s.Close()
 	_, err = s.Next(ctx)
 	require.ErrorIs(t, err, ErrClosed)
+}
+
+// command sends one inline command as a user, and returns the first line of the reply.
+func command(t *testing.T, address, user, text string) string {
+	conn, err := net.Dial("tcp", address)
+	require.NoError(t, err)
+	defer conn.Close()
+	require.NoError(t, conn.SetDeadline(time.Now().Add(patience)))
+	_, err = fmt.Fprintf(conn, "AUTH %s PASSWORD\r\n%s\r\n", user, text)
+	require.NoError(t, err)
+	in := bufio.NewScanner(conn)
+	require.True(t, in.Scan() && in.Text() == "+OK" && in.Scan(), in.Text())
+	return in.Text()
+}
+
+func TestDocumentedPatternsWithTheDocumentedACL(t *testing.T) {
+	t.Parallel()
+	redis := servers.StartRedis(t, "--acl-pubsub-default", "allchannels") // the default of Redis 6.2
+	require.Equal(t, "+OK", command(t, redis.Addr, "default", documented(t, `ACL SETUSER .*`)[0][0]))
+	for _, pattern := range documented(t, `PSUBSCRIBE (kith:[\w<>:*]+)`) {
+		for _, verb := range []string{"PSUBSCRIBE ", "PUNSUBSCRIBE "} {
+			require.Equal(t, "*3", command(t, redis.Addr, "feed", verb+strings.Replace(pattern[1], "<stage>", "dev", 1)))
+		}
+	}
+	require.Contains(t, command(t, redis.Addr, "feed", "PSUBSCRIBE *"), "NOPERM")
+}
+
+func TestDeniedChannelsDoNotSilenceOthers(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	redis := servers.StartRedis(t)
+	admin := func(text string) string { return command(t, redis.Addr, "default", text) }
+	require.Equal(t, "+OK", admin("ACL SETUSER feed on >PASSWORD +@all resetchannels &kith:dev:loc:a*"))
+	s, err := Open(ctx, Options{Ring: []string{"redis://feed:PASSWORD@" + redis.Addr}})
+	require.NoError(t, err)
+	defer s.Close()
+	delivers := func(user string) {
+		require.Equal(t, ":1", admin(fmt.Sprintf(`PUBLISH kith:dev:loc:%s '{"user":%[1]q,"lat":1,"lng":2}'`, user)))
+		p, err := s.Next(ctx)
+		require.NoError(t, err)
+		require.Equal(t, user, p.User)
+	}
+
+	_, err = s.Follow("ann", "bob", "amy")
+	require.NoError(t, err)
+	require.ErrorContains(t, s.Wait(ctx), "denies kith:dev:loc:bob")
+	delivers("ann")
+	delivers("amy")
+	require.Equal(t, []string{"kith:dev:loc:bob"}, s.Denied())
+
+	stop, err := s.FollowNear(47.141, 9.521)
+	require.NoError(t, err)
+	err = s.Wait(ctx)
+	require.ErrorIs(t, err, ErrDenied)
+	require.ErrorContains(t, err, "denies kith:dev:cell:* and 9 more")
+	stop()
+
+	// Redis closes the connection of a subscriber that loses a channel.
+	require.Equal(t, "+OK", admin("ACL SETUSER feed resetchannels &kith:dev:loc:ann &kith:dev:loc:bob"))
+	require.Eventually(t, func() bool {
+		return slices.Equal(s.Denied(), []string{"kith:dev:loc:amy"}) && s.Stats().Pending == 1
+	}, patience, poll)
+	delivers("ann")
+	delivers("bob")
 }
 
 func TestResubscriptionsArePaced(t *testing.T) {

@@ -27,8 +27,8 @@ type Point struct {
 
 // Errors of FromDegrees. They never carry the value: a position is a secret.
 var (
-	ErrLat = errors.New("geo: latitude is not a number within -90 and 90")
-	ErrLng = errors.New("geo: longitude is not a number within -180 and 180")
+	ErrLat = errors.New("geo: latitude must be a number between -90 and 90")
+	ErrLng = errors.New("geo: longitude must be a number between -180 and 180")
 )
 
 // FromDegrees returns the Point nearest to lat, lng in WGS84 decimal degrees.
@@ -68,7 +68,7 @@ func (p Point) String() string { return "(hidden)" }
 func (p Point) GoString() string { return "geo.Point(hidden)" }
 
 // ErrHidden is what encoding a Point as JSON gives.
-var ErrHidden = errors.New("geo: a Point is secret and has no JSON form; encode its Degrees where that is meant")
+var ErrHidden = errors.New("geo: a Point is secret and cannot be encoded as JSON; encode its Degrees explicitly")
 
 // MarshalJSON refuses, so that a structured logger cannot leak the position.
 func (p Point) MarshalJSON() ([]byte, error) { return nil, ErrHidden }

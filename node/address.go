@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"net/netip"
 	"time"
@@ -20,7 +21,22 @@ func (n *Node) directURL(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, min(resolveWithin, durations.Deadline()*2/3)) // leaves time for Redis within the deadline of the command
 	defer cancel()
 	own, _ := net.InterfaceAddrs()
+	if n.others != nil { // the only candidate if the interfaces cannot be listed
+		own = append(own, &net.IPNet{IP: n.others.cfg.Advertise.AsSlice()})
+	}
 	return direct(n.public.Addr().String(), outward(ctx, redisbridge.Hosts(n.cfg.Redis.URL)), own)
+}
+
+// ownAddress chooses the address that a cluster node advertises, given the one from which it
+// reaches Redis. It returns loopback only if the machine is known to have no other.
+func ownAddress(way netip.Addr) (netip.Addr, error) {
+	own, err := net.InterfaceAddrs()
+	ip := bestAddress(way, own)
+	if err != nil && ip.IsLoopback() {
+		return netip.Addr{}, fmt.Errorf("cannot list the network interfaces: %w; set cluster.advertise to the address at which other nodes reach this one, "+
+			"or add AF_NETLINK to RestrictAddressFamilies in the systemd unit", err)
+	}
+	return ip, nil
 }
 
 // direct is the URL of a listener. If the listener is bound to every address, direct

@@ -36,13 +36,7 @@ func (n *Node) admit(ctx context.Context) (stop func(), err error) {
 	if err := n.checkPeers(ctx); err != nil {
 		return nil, fmt.Errorf("cannot join the cluster: %w", err)
 	}
-	var partition partitionWatch
-	stopChecks := every(recheckEvery, func(ctx context.Context) {
-		if list := n.place.listing.Load(); list != nil {
-			partition.check(n.others, n.others.members.View(), list.Rows)
-		}
-		n.recheck(ctx)
-	})
+	stopChecks := every(recheckEvery, n.recheck)
 	stopLease := every(databaseLeaseTTL/4, func(ctx context.Context) { n.contact(ctx) })
 	return func() {
 		stopChecks()

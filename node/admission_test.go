@@ -139,7 +139,7 @@ func TestClusterStatus_NamesSilentAndReapedNodes(t *testing.T) {
 	probe := registry.Probe{Life: registry.Life{Instance: n2.Instance()}} // without a public address
 	require.Eventually(t, func() bool { return n1.place.probe(t.Context(), probe) }, time.Minute, 100*time.Millisecond)
 
-	n2.others.closePeers()
+	n2.others.peers.Close()
 	awaitStatus(t, n1, func(c *assert.CollectT, info ports.ClusterInfo) { require.Equal(c, []string{"n2"}, info.Partial) })
 	n2.Kill()
 	awaitStatus(t, openNamed(t, cfg, "n2", Options{}), func(c *assert.CollectT, info ports.ClusterInfo) {

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -26,19 +24,6 @@ func newAuth(cfg *config.Config, log *slog.Logger) (*edge.Auth, error) {
 		HS256Secret: cfg.Auth.HS256Secret.Reveal(), OldSecrets: reveal(cfg.Auth.OldSecrets), APIKeys: reveal(cfg.Auth.APIKeys),
 		Audience: cfg.Auth.Audience, Issuer: cfg.Auth.Issuer, JWKSURL: cfg.Auth.JWKSURL, Log: log,
 	})
-}
-
-// openKeys returns the device keys, and polls for revocations until end is called.
-func (n *Node) openKeys() (keys *account.Keys, end func(context.Context) error) {
-	keys = account.NewKeys(n.store, n.now)
-	ctx, stop := context.WithCancel(context.Background())
-	var polling sync.WaitGroup
-	polling.Go(func() { keys.PollRevocations(ctx) })
-	return keys, func(context.Context) error {
-		stop()
-		polling.Wait()
-		return nil
-	}
 }
 
 // userStored is for edge.Auth.WithStoredUsers. If the database fails it returns true,

@@ -69,8 +69,7 @@ func advertised(ctx context.Context, cfg *config.Config, link, gossip string) (n
 	}
 	ctx, cancel := context.WithTimeout(ctx, resolveWithin)
 	defer cancel()
-	own, _ := net.InterfaceAddrs()
-	return bestAddress(outward(ctx, redisbridge.Hosts(cfg.Redis.URL)), own), nil
+	return ownAddress(outward(ctx, redisbridge.Hosts(cfg.Redis.URL)))
 }
 
 // NameFromAddress returns a name for a cluster node whose node.name is not set, such as

@@ -37,6 +37,9 @@ func fatal(err error) Finding {
 
 func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	all := []Finding{{What: fmt.Sprintf("PostgreSQL %d at %s, connections for %d nodes", f.Version, f.Name, f.MaxConnections/f.Connections)}}
+	if f.Pooled { // the pooler's limits are unknown
+		all[0].What = fmt.Sprintf("PostgreSQL %d through a pooler at %s", f.Version, f.Name)
+	}
 	check := func(found bool, level Grade, what, do string) {
 		if found {
 			all = append(all, Finding{level, what, do})
@@ -50,7 +53,7 @@ func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	check(outdated && f.MayCreate, Fine, "the tables will be created or upgraded at startup", "")
 	check(!f.Durable, Unwise, "a crash can lose acknowledged fixes and reuse user ids", "turn on fsync and synchronous_commit")
 	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can reuse user ids", "set synchronous_standby_names")
-	check(f.Connections > f.MaxConnections, Unwise, "one node can exhaust max_connections", "raise it, or lower pool_max_conns in store.url")
+	check(!f.Pooled && f.Connections > f.MaxConnections, Unwise, "one node can exhaust max_connections or the role's connection limit", "raise it, or lower pool_max_conns in store.url")
 	switch holder := f.Leases[databaseLease]; {
 	case holder == "":
 	case cfg.Cluster.Enabled() && holder == clusterHolder(cfg.Redis.Stage),
@@ -94,8 +97,8 @@ func clusterFindings(ctx context.Context, cfg *config.Config, database *postgres
 	if len(rows) == 0 {
 		all = append(all, Finding{What: "no node is running in this stage"})
 	}
-	if len(rows)*database.Connections > database.MaxConnections {
-		all = append(all, Finding{Unwise, "the running nodes can exhaust PostgreSQL's max_connections", "raise it, or lower pool_max_conns in store.url"})
+	if !database.Pooled && len(rows)*database.Connections > database.MaxConnections {
+		all = append(all, Finding{Unwise, "the running nodes can exhaust PostgreSQL's max_connections or the role's connection limit", "raise it, or lower pool_max_conns in store.url"})
 	}
 	return all
 }
@@ -129,7 +132,7 @@ func peerFinding(ctx context.Context, c *cluster.Config, self *identity, row *re
 	case err != nil:
 		return fatal(err)
 	case other.skew.Abs() >= maxSkew:
-		return Finding{Unwise, fmt.Sprintf("the clock of %s is %v off ours", who, other.skew.Round(time.Millisecond)), "run NTP on all machines"}
+		return Finding{Unwise, fmt.Sprintf("the clock of %s is %v off this machine's", who, other.skew.Round(time.Millisecond)), "run NTP on all machines"}
 	case other.Members < registered:
 		return Finding{Unwise, fmt.Sprintf("%s sees %d of %d registered nodes", who, other.Members, registered), "if all are running, open the gossip port for TCP and UDP"}
 	}

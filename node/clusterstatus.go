@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/peer"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -21,11 +22,11 @@ type nodeStatus struct {
 	LastReap *ports.ReapInfo
 }
 
-const statusCall peerCall[struct{}, nodeStatus] = "status"
+const statusCall peer.Call[struct{}, nodeStatus] = "status"
 
 // serveStatus makes this node answer statusCall.
 func (n *Node) serveStatus() {
-	statusCall.handle(n.others, func(context.Context, struct{}) (nodeStatus, error) {
+	statusCall.Handle(n.others.peers, func(context.Context, struct{}) (nodeStatus, error) {
 		_, looks := n.liveness.newest()
 		return n.status(looks), nil
 	})
@@ -68,7 +69,7 @@ func (o *others) addStatus(ctx context.Context, info *ports.ClusterInfo) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	view := o.members.View()
-	replies, _ := statusCall.askAll(ctx, o, struct{}{})
+	replies, _ := statusCall.AskAll(ctx, o.peers, struct{}{})
 	for _, m := range view.Others {
 		if !m.Here() {
 			continue

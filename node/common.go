@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -15,13 +16,14 @@ import (
 )
 
 // Common is what several nodes of one process have in common: the store, its retention,
-// the names in it, the numbers of sessions, and webhooks. It is open before them and after them.
+// its change log, the names in it, the numbers of sessions, and webhooks. It is open before them and after them.
 type Common struct {
 	store         database
 	election      *election // nil = no other process shares the store
 	stopRetention func()
 	sessions      *account.Sessions
 	names         *account.Names
+	changes       *changelog.Follower
 	webhooks      *webhook.Webhooks
 	residents     *residents
 	now           func() time.Time
@@ -32,7 +34,7 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 	if now == nil {
 		now = time.Now
 	}
-	db, err := OpenDatabase(ctx, cfg, log)
+	db, err := awaitStore(ctx, cfg, log)
 	if err != nil {
 		return nil, err
 	}
@@ -51,6 +53,9 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 		c.stopRetention()
 		c.sessions.Close()
 		return nil, errors.Join(err, db.Close())
+	}
+	if c.changes, err = changelog.Open(ctx, db.(store.ChangeLog), log); err != nil {
+		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }
@@ -75,21 +80,25 @@ func (c *Common) startRetention(cfg *config.Config, log *slog.Logger) error {
 func (c *Common) Close() error {
 	within, cancel := context.WithTimeout(context.Background(), ForcedExit/2)
 	defer cancel()
+	if c.changes != nil {
+		c.changes.Close()
+	}
 	c.webhooks.Close(within)
 	c.stopRetention()
 	c.sessions.Close()
 	return c.store.Close()
 }
 
-// ImportFriends makes all pairs friends, and creates the users that do not exist. It
-// is for a store without clients: running actors are not told.
+// ImportFriends makes all pairs friends, and creates the users that do not exist.
 func (c *Common) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error {
 	_, err := c.store.ImportFriends(ctx, pairs, presence.Millis(c.now().UnixMilli()), func(int) {})
-	return err
+	if err != nil {
+		return err
+	}
+	return c.changes.Sync(ctx)
 }
 
-// SetCards gives people names and colours, and creates those who do not exist. It is for a store without clients, as
-// ImportFriends is.
+// SetCards gives people names and colours, and creates those who do not exist.
 func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 	for i := range people {
 		p := &people[i]
@@ -101,7 +110,7 @@ func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 			return err
 		}
 	}
-	return nil
+	return c.changes.Sync(ctx)
 }
 
 // openCommon takes what the nodes have in common, or opens it for this node alone.
@@ -114,7 +123,8 @@ func (n *Node) openCommon(ctx context.Context, opt Options) (func(context.Contex
 		}
 	}
 	n.store = n.common.store
-	n.ready = &readiness{ping: n.store.Ping, now: n.now}
+	n.ready = &readiness{ping: n.store.Ping}
+	n.metrics.MustRegister(n.ready.gauge())
 	return func(context.Context) error {
 		n.ready.set(draining)
 		n.ready.wait()

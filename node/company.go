@@ -45,7 +45,7 @@ func newCompany(name, stage string, log *slog.Logger) *company {
 func (c *company) gauge() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "kith", Name: "instances_apart",
-		Help: "Other instances that live in the stage, whose users do not see those of this one.",
+		Help: "Other live instances in this stage whose users cannot see the users of this one.",
 	}, func() float64 { return float64(len(c.beating())) })
 }
 
@@ -101,7 +101,7 @@ func (c *company) judge(rows []registry.Row) {
 		default:
 			one.told = true
 			c.log.Error("another instance is live in this stage, and nodes without cluster.secret do not connect to each other: "+
-				"their users do not see one another; it is the younger one and ends by itself, if it is of this version", "instance", other.String(), "stage", c.stage)
+				"their users cannot see each other; the newer instance exits automatically if it runs this version", "instance", other.String(), "stage", c.stage)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (r *place) alone(ctx context.Context, c *company) error {
 	reply, err := r.redis.Do(ctx, registry.List{})
 	if err != nil {
 		r.silent = true
-		r.log.Warn("redis does not answer; going on without until it does", "err", err)
+		r.log.Warn("redis is not responding; continuing without it until it recovers", "err", err)
 		return nil
 	}
 	list, _ := reply.(registry.Listing)
@@ -142,11 +142,11 @@ func (r *place) meet(ctx context.Context, c *company, row *registry.Row) error {
 	answers := r.probe(ctx, registry.Probe{Life: registry.Life{Instance: row.Instance}, Address: row.Addresses.Public})
 	switch {
 	case answers && row.Name == c.name: // registering would end it; its supervisor would restart it, and that would end this node
-		return fmt.Errorf("instance %s, with the same node.name, is live at %s; give each node a name of its own, or stop that one first", row.Instance, row.Addresses.Public)
+		return fmt.Errorf("instance %s, with the same node.name, is live at %s; give each node a unique name, or stop that one first", row.Instance, row.Addresses.Public)
 	case answers:
 		return c.beside(row.Instance)
 	case row.Name != c.name:
-		r.log.Warn("another instance has beaten in this stage a moment ago, and does not answer; if it goes on, the younger of the two ends", "instance", row.Instance.String(), "address", row.Addresses.Public)
+		r.log.Warn("another instance recently sent a heartbeat in this stage but is not responding; if it is still running, the newer of the two will exit", "instance", row.Instance.String(), "address", row.Addresses.Public)
 	}
 	return nil
 }

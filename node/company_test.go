@@ -247,7 +247,7 @@ func TestNode_RenamedAfterAKill(t *testing.T) {
 	log := &nodetest.Buffer{}
 	n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.NewTextHandler(log, nil))})
 	require.NoError(t, err)
-	require.Contains(t, log.String(), "does not answer; if it goes on, the younger of the two ends")
+	require.Contains(t, log.String(), "is not responding; if it is still running, the newer of the two will exit")
 	for range 5 { // looks of the reaper
 		require.Empty(t, n.place.company.beating())
 		list := n.place.lives.Load()

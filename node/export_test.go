@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -30,7 +31,7 @@ func TestExportHasEveryFixOnce(t *testing.T) {
 			require.NoError(t, err)
 			batch := &presence.Batch{User: ann.ID, Device: presence.DeviceCalled(device)}
 			for i := range n {
-				batch.Fixes = append(batch.Fixes, presence.Fix{Seq: uint64(i + 1), TS: began + presence.Millis(i/7)})
+				batch.Fixes = append(batch.Fixes, presence.Fix{At: geo.Point{Lat: 1}, Seq: uint64(i + 1), TS: began + presence.Millis(i/7)})
 			}
 			require.NoError(t, tw.node.store.Append(t.Context(), []*presence.Batch{batch}))
 

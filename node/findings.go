@@ -46,9 +46,9 @@ func redisFindings(f *redisbridge.Facts, d registry.Config, use redisUse) (all [
 	}
 	switch major, minor, known := parseVersion(f.Version); {
 	case !known:
-		say(Unwise, "see that it is 7.0 or later", "its version could not be read")
+		say(Unwise, "check that it is 7.0 or later", "its version could not be read")
 	case major < 6 || major == 6 && minor < 2:
-		say(Fatal, "upgrade to 7.0 or later", "version %s does not know SET with GET and EX", f.Version)
+		say(Fatal, "upgrade to 7.0 or later", "version %s does not support SET with GET and EX", f.Version)
 	case major < 7:
 		say(Unwise, "upgrade to 7.0 or later", "version %s is not tested", f.Version)
 	}
@@ -56,24 +56,24 @@ func redisFindings(f *redisbridge.Facts, d registry.Config, use redisUse) (all [
 	case replica && use == forStandby:
 		// Kith does not promote replicas. A set of servers with automatic promotion is one
 		// server to Kith (sentinel://), and needs no standby.
-		say(Faulty, "REPLICAOF NO ONE: a standby has data of its own", "it is a replica (%s), which cannot take over, since it takes no writes", f.Role)
+		say(Faulty, "run REPLICAOF NO ONE; a standby must be an independent server", "it is a read-only replica (%s), so it cannot take over", f.Role)
 	case replica:
-		say(Faulty, "name the primary, or use sentinel://", "it is a replica (%s), which takes no writes", f.Role)
+		say(Faulty, "use the primary's address, or sentinel://", "it is a read-only replica (%s)", f.Role)
 	}
 	refusals(f, say)
 	evictions(f, use, say)
 	durability(f, use, say)
 	if f.Offset.Abs() > time.Second {
-		say(Unwise, "run NTP on both machines; Kith itself goes by Redis' clock alone", "its clock is %v off ours", f.Offset.Round(time.Millisecond))
+		say(Unwise, "run NTP on both machines; liveness checks use only the Redis clock", "its clock is %v off this machine's", f.Offset.Round(time.Millisecond))
 	}
 	switch deadline := d.Deadline(); {
 	case f.Median > deadline/4:
-		say(Faulty, "move it nearer, or raise liveness.heartbeat", "a round trip takes %v, and a command has %v in all", f.Median.Round(time.Microsecond), deadline)
+		say(Faulty, "move it closer, or raise liveness.heartbeat", "a round trip takes %v, and commands time out after %v", f.Median.Round(time.Microsecond), deadline)
 	case f.Worst > deadline/4:
-		say(Unwise, "look for slow commands (SLOWLOG GET), forks and swapping", "the worst of %d round trips took %v", f.Pings, f.Worst.Round(time.Microsecond))
+		say(Unwise, "look for slow commands (SLOWLOG GET), forks and swapping", "the slowest of %d round trips took %v", f.Pings, f.Worst.Round(time.Microsecond))
 	}
 	if f.MaxClients != nil && *f.MaxClients < 1000 {
-		say(Unwise, "raise maxclients to 10000", "it takes %d connections in all", *f.MaxClients)
+		say(Unwise, "raise maxclients to 10000", "it accepts only %d connections", *f.MaxClients)
 	}
 	return all
 }
@@ -81,13 +81,13 @@ func redisFindings(f *redisbridge.Facts, d registry.Config, use redisUse) (all [
 // refusals finds reasons for which a server answers reads and refuses writes.
 func refusals(f *redisbridge.Facts, say func(Grade, string, string, ...any)) {
 	if f.MaxMemory != nil && f.UsedMemory != nil && *f.MaxMemory > 0 && *f.UsedMemory >= *f.MaxMemory && f.Policy == "noeviction" {
-		say(Faulty, "raise maxmemory", "it takes no writes: it is full, %s of %s are used", size(*f.UsedMemory), size(*f.MaxMemory))
+		say(Faulty, "raise maxmemory", "it refuses writes: its memory is full (%s of %s used)", size(*f.UsedMemory), size(*f.MaxMemory))
 	}
 	if f.Replicas != nil && f.MinReplicas != nil && *f.Replicas < *f.MinReplicas {
-		say(Faulty, "start the replicas, or lower min-replicas-to-write", "it takes no writes: it has %d replicas, and min-replicas-to-write is %d", *f.Replicas, *f.MinReplicas)
+		say(Faulty, "start the replicas, or lower min-replicas-to-write", "it refuses writes: it has %d replicas, and min-replicas-to-write is %d", *f.Replicas, *f.MinReplicas)
 	}
 	if f.Unsaved {
-		say(Faulty, "see its log: most often its disk is full", "it takes no writes: it could not save its data the last time (MISCONF)")
+		say(Faulty, "check its log; the usual cause is a full disk", "it refuses writes: its last save to disk failed (MISCONF)")
 	}
 }
 
@@ -98,11 +98,11 @@ func evictions(f *redisbridge.Facts, use redisUse, say func(Grade, string, strin
 	switch {
 	case !use.liveness():
 	case f.Policy == "":
-		say(Unwise, "see that maxmemory-policy is noeviction", "its eviction policy could not be read")
+		say(Unwise, "check that maxmemory-policy is noeviction", "its eviction policy could not be read")
 	case evicts && limited && f.MaxMemory != nil:
-		say(Fatal, "CONFIG SET maxmemory-policy noeviction, and in redis.conf", "with policy %s it throws away leases and rooms when it is full", f.Policy)
+		say(Fatal, "run CONFIG SET maxmemory-policy noeviction, and set it in redis.conf", "with policy %s it evicts leases and rooms when its memory is full", f.Policy)
 	case evicts:
-		say(Unwise, "set maxmemory-policy to noeviction before anybody sets maxmemory", "its eviction policy is %s", f.Policy)
+		say(Unwise, "set maxmemory-policy to noeviction before setting maxmemory", "its eviction policy is %s", f.Policy)
 	}
 	if f.MaxMemory != nil && f.UsedMemory != nil && *f.MaxMemory > 0 && *f.UsedMemory > *f.MaxMemory/10*8 && (*f.UsedMemory < *f.MaxMemory || f.Policy != "noeviction") {
 		say(Unwise, "raise maxmemory", "%s of %s are used", size(*f.UsedMemory), size(*f.MaxMemory))
@@ -120,7 +120,7 @@ func durability(f *redisbridge.Facts, use redisUse, say func(Grade, string, stri
 	}
 	switch replicas, required := *f.Replicas, *f.MinReplicas; {
 	case use.liveness() && replicas >= 2 && required == 0:
-		say(Unwise, "set min-replicas-to-write 1", "it has replicas and does not wait for any: a failover may forget the last writes, and two may lead for up to liveness.lease")
+		say(Unwise, "set min-replicas-to-write 1", "it accepts writes without a connected replica: a failover may lose the last writes, and two nodes may both be leader for up to liveness.lease")
 	case replicas > 0 && required == replicas:
 		say(Unwise, "add a replica, or lower min-replicas-to-write", "min-replicas-to-write requires all of its replicas: after a failover the new primary refuses writes")
 	}

@@ -4,19 +4,20 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/web"
 )
 
 // openHandlers makes the HTTP handlers of both ports.
 func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	actorsOf := live{n.host, n.record, n.leave, n.trackers.note}
-	keys, stopKeys := n.openKeys()
-	needs := socket.SocketPorts{Keys: keys, Far: n.farPort(), Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
+	needs := socket.SocketPorts{Keys: n.keys, Far: n.farPort(), Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
 	if n.rooms != nil {
 		needs.Rooms = n.rooms
 	}
@@ -32,8 +33,9 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
 		Rooms: rooms, Router: n.routerPort(), Far: n.farPort(),
 		Live: actorsOf, Views: n.views(), Accounts: n.accounts, Operator: n.accounts,
-		TrackerIDs: n.store, Users: n.store, Keys: keys, SignIns: keys,
-		Histories: histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
+		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, Phones: n.phones(),
+		Administration: account.Administration{Accounts: n.accounts, Store: n.store.(store.Administration)},
+		Histories:      histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
 	}, n.auth, sockets, n.log, n.metrics)
 	n.public.server = edge.NewServer(public, n.log)
 	n.hub.LimitConnections(n.public.server)
@@ -42,10 +44,10 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	}, overview{n}, n.metrics, n.log, n.metrics)
 	n.admin.server = edge.NewServer(admin, n.log)
 	if n.others != nil {
-		n.others.mux.Handle("/", edge.Forwarded(public))
-		n.others.mux.Handle(socket.TraceRoute, edge.Forwarded(admin))
+		n.others.peers.Mux.Handle("/", edge.Forwarded(public))
+		n.others.peers.Mux.Handle(socket.TraceRoute, edge.Forwarded(admin))
 	}
-	return stopKeys, nil
+	return nothing, nil
 }
 
 // mostDrain is the longest time over which the node spreads the closing of its clients.
@@ -55,14 +57,28 @@ const mostDrain = 20 * time.Second
 // of node.drain_within. It returns when all are gone, or when three quarters of the time
 // of ctx are over: some clients never close, and other parts need time to end.
 func (n *Node) drainClients(ctx context.Context) {
-	if n.router != nil {
-		n.router.draining.Store(true)
-		defer n.router.evacuate(ctx)
-	}
 	if end, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Until(end)/endShare))
 		defer cancel()
 	}
-	n.hub.Drain(ctx, min(n.cfg.Node.DrainWithin/3, mostDrain), "the node is being stopped")
+	n.hub.Drain(ctx, min(n.cfg.Node.DrainWithin/3, mostDrain), drainReason)
+}
+
+const drainReason = "The server is restarting."
+
+// moveUsers sends all clients and users to other nodes, and reports whether there are any.
+// It leaves a third of the time of ctx for deregistering and for history.
+func (n *Node) moveUsers(ctx context.Context) bool {
+	if n.router == nil || !n.router.BeginDrain() {
+		return false
+	}
+	within := n.cfg.Node.DrainWithin
+	if end, ok := ctx.Deadline(); ok {
+		within = time.Until(end)
+	}
+	ctx, cancel := context.WithTimeout(ctx, within*2/3)
+	defer cancel()
+	n.router.Drain(ctx, drainReason)
+	return true
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/peer"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -30,7 +31,7 @@ type identity struct {
 	skew time.Duration // by how much its clock is at least ahead (or behind) of the caller's
 }
 
-const identityCall peerCall[struct{}, identity] = "identity"
+const identityCall peer.Call[struct{}, identity] = "identity"
 
 // maxSkew is the clock difference from which a node warns. The ticks of strangers
 // tolerate about twice as much.
@@ -73,14 +74,14 @@ func wrongSecret(link string) error {
 // identify asks the node at a link address who it is. It always opens a new connection,
 // since an old one does not show that the node still accepts any.
 func identify(ctx context.Context, c *cluster.Config, link string, now func() time.Time) (identity, error) {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peer.Timeout)
 	defer cancel()
 	via := &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(context.Context, string, string) (net.Conn, error) { return cluster.Dial(ctx, c, link) },
 	}
 	sent := now()
-	other, err := identityCall.send(ctx, via, link, struct{}{})
+	other, err := identityCall.Send(ctx, via, link, struct{}{})
 	other.skew = clockSkew(sent, other.Now, now())
 	return other, err
 }

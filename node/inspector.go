@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/peer"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -73,7 +74,7 @@ func (i inspector) Look(ctx context.Context, public presence.PublicID) (ports.Us
 		look.Partial = silent
 		if r, there := found[ids[0]]; there {
 			node, _, _ := i.others.find(r.Home)
-			s, here, look.Home = r.Snapshot, true, peerRoute{i.others, node}
+			s, here, look.Home = r.Snapshot, true, peer.Route{Net: i.others.peers, Node: node}
 		}
 	}
 	look.Online = len(s.Friends)
@@ -119,26 +120,26 @@ func queues() []admin.Queue {
 	return []admin.Queue{
 		{
 			Name: "messages between users", Depth: []string{"kith_shard_queue"}, Bound: h.HighWater * runtime.GOMAXPROCS(0),
-			Drops: []string{"kith_admit_timeouts_total"}, Full: "sockets are read more slowly; counted is who waited too long and went on",
+			Drops: []string{"kith_admit_timeouts_total"}, Full: "sockets are read more slowly; waits that time out are counted",
 		},
 		{
 			Name: "fixes not on disk", Depth: []string{"kith_history_queued_rows"}, Bound: w.QueueRows,
-			Drops: []string{"kith_history_dropped_rows_total"}, Full: "they get no ack; clients keep them and send them again",
+			Drops: []string{"kith_history_dropped_rows_total"}, Full: "no ack is sent; clients resend the fixes",
 		},
 		{
 			Name: "reads of friendships", Depth: []string{"kith_loads_queued"}, Bound: h.LoadQueue,
-			Drops: []string{"kith_loads_refused_total"}, Full: "they are tried again later",
+			Drops: []string{"kith_loads_refused_total"}, Full: "they are retried later",
 		},
-		{Name: "questions to users", Depth: []string{"kith_asks_pending"}, Bound: h.Asks, Full: "calls get 503"},
+		{Name: "requests to user actors", Depth: []string{"kith_asks_pending"}, Bound: h.Asks, Full: "calls get 503"},
 		{
 			Name: "HTTP calls, public port", Depth: []string{"kith_http_busy", "port", "public"}, Bound: api.InFlight,
-			Drops: []string{"kith_http_refused_full_total", "port", "public"}, Full: "more get 503",
+			Drops: []string{"kith_http_refused_full_total", "port", "public"}, Full: "further calls get 503",
 		},
-		{Name: "HTTP calls that wait for the disk", Depth: []string{"kith_waiters"}, Bound: api.InFlight, Full: "as above"},
+		{Name: "HTTP calls waiting for the disk", Depth: []string{"kith_waiters"}, Bound: api.InFlight, Full: "as above"},
 		{Name: "batches without an ack", Depth: []string{"kith_waiting_acks"}, Full: "bounded by the fixes not on disk"},
 		{
 			Name: "sockets being written to", Depth: []string{"kith_flushing_connections"}, Drops: []string{"kith_slow_closes_total"},
-			Full: "who reads nothing for 10 s is closed with 4101",
+			Full: "a client that reads nothing for 10 s is closed with 4101",
 		},
 	}
 }

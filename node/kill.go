@@ -14,7 +14,7 @@ const farewell = time.Second
 func (n *Node) Quit() {
 	ctx, cancel := context.WithTimeout(context.Background(), farewell)
 	defer cancel()
-	n.hub.Drain(ctx, 0, "it has ended")
+	n.hub.Drain(ctx, 0, "the node has stopped")
 	n.Kill()
 }
 

@@ -112,17 +112,8 @@ func (w *leadWriter) flush(ctx context.Context) error {
 	return nil
 }
 
-// loadLead reads the record of a user's devices and, if there are several, their fixes.
-// It returns nil if the store keeps no such records.
-func (l Loader) loadLead(ctx context.Context, id presence.UserID) (*presence.Lead, error) {
-	leads, ok := l.Store.(store.Leads)
-	if !ok {
-		return nil, nil
-	}
-	state, err := leads.Lead(ctx, id)
-	if err != nil {
-		return nil, err
-	}
+// loadLead decodes the record of a user's devices and, if there are several, reads their fixes.
+func (l Loader) loadLead(ctx context.Context, id presence.UserID, state string) *presence.Lead {
 	var devices []presence.LeadDevice
 	if json.Unmarshal([]byte(state), &devices) != nil {
 		devices = nil // missing or damaged; the actor writes a new one
@@ -135,7 +126,7 @@ func (l Loader) loadLead(ctx context.Context, id presence.UserID) (*presence.Lea
 			}
 		}
 	}
-	return &presence.Lead{User: id, Devices: devices}, nil
+	return &presence.Lead{User: id, Devices: devices}
 }
 
 // newestFix returns the last precise fix of a device in [from, to), or nil. Unreadable

@@ -18,31 +18,47 @@ type Loader struct {
 	Now         func() time.Time
 }
 
-// LoadFriends reads the friendships of a user, and the Places.
+// LoadFriends reads the friendships of a user, and the settings.
 func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
 	if id.Guest() {
 		return l.loadGuest(ctx, id)
 	}
-	r, err := l.Store.Friends(ctx, id)
-	var places []presence.Place
-	if err == nil {
-		places, err = l.Store.Places(ctx, id)
+	logins, ok := l.Store.(store.Logins)
+	if !ok {
+		logins = separateReads{l.Store}
 	}
-	var meeting presence.Meeting
-	if err == nil && l.CellsPerDay > 0 {
-		meeting, err = l.Store.Meeting(ctx, id)
-	}
-	var lead *presence.Lead
-	if err == nil {
-		lead, err = l.loadLead(ctx, id)
-	}
+	r, err := logins.Login(ctx, id)
 	switch {
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, store.ErrNotFound), r.User.Access.Suspended:
 		return &actors.FriendsLoaded{Gone: true}
 	case err != nil:
 		return &actors.FriendsLoaded{Err: err}
 	}
-	return &actors.FriendsLoaded{Self: r.User.Public, All: r.User.All, AllRev: r.User.AllRev, Friends: r.Friends, AsOf: r.AsOf, Places: places, Meeting: meeting, Lead: lead}
+	loaded := &actors.FriendsLoaded{Self: r.User.Public, All: r.User.All, AllRev: r.User.AllRev, Friends: r.Friends, AsOf: r.AsOf, Places: r.Places}
+	if l.CellsPerDay > 0 {
+		loaded.Meeting = r.Meeting
+	}
+	if _, ok := l.Store.(store.Leads); ok {
+		loaded.Lead = l.loadLead(ctx, id, r.Lead)
+	}
+	return loaded
+}
+
+// separateReads implements store.Logins for a store that does not.
+type separateReads struct{ store.Store }
+
+func (s separateReads) Login(ctx context.Context, id presence.UserID) (l store.Login, err error) {
+	if l.Reading, err = s.Friends(ctx, id); err != nil {
+		return l, err
+	}
+	if l.Places, err = s.Places(ctx, id); err != nil {
+		return l, err
+	}
+	l.Meeting, err = s.Meeting(ctx, id)
+	if leads, ok := s.Store.(store.Leads); ok && err == nil {
+		l.Lead, err = leads.Lead(ctx, id)
+	}
+	return l, err
 }
 
 // loadGuest reads a guest of a room, who has no friends.

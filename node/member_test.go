@@ -143,7 +143,7 @@ func runMember(c *memberConfig) error {
 	}
 	p := &memberProcess{gossip: &script{}, failed: make(chan error, 1)}
 	p.place = newPlace(bridge, p.gossip, c.Liveness, time.Now, log)
-	p.ready = &readiness{ping: nothing, now: time.Now, fenced: p.place.paused}
+	p.ready = &readiness{ping: nothing, fenced: p.place.paused}
 	p.ready.set(serving)
 	p.keeper = newKeeper(bridge, c.Liveness)
 	p.place.changed = func(before, now *registry.Standing) {

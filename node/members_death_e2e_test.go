@@ -294,7 +294,7 @@ func TestMembers_TwoOfOneName(t *testing.T) {
 	older.running = false // it ends with the next beat, and gossip may come later
 	newer := f.start(older.name)
 	require.Equal(t, 1, older.exit())
-	require.Contains(t, older.log.String(), "another process has registered under node.name; give each node its own")
+	require.Contains(t, older.log.String(), "another process has registered under node.name; give each node a unique name")
 	t.Logf("two of one name: the older ended after %v", time.Since(began).Round(10*time.Millisecond))
 	f.until("the older one's rows are gone", func() bool { return f.purged(older.life.Instance) })
 	require.Positive(t, f.reasons()["superseded"], "it was not waited for")

@@ -22,6 +22,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/routing"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -56,9 +57,11 @@ type Node struct {
 	hub       *socket.Hub
 	writer    *store.Writer
 	leads     *leadWriter
+	lastKnown *lastKnown
 	host      *host.Host
 	users     atomic.Pointer[host.Host] // the same host; nil until it runs, since the cache may call earlier
 	accounts  *account.Accounts
+	keys      *account.Keys
 	trackers  *trackers
 	rooms     *account.Rooms       // nil = there are none
 	strangers *presence.Strangers  // nil = this node does not serve them
@@ -71,13 +74,13 @@ type Node struct {
 	// All of these are nil in memory-only mode.
 	bridge   *redisbridge.Bridge
 	place    *place
-	homes    *homes
+	homes    *routing.Directory
 	cache    *redisbridge.Cache
 	batches  cacheSeconds
 	liveness *livenessMetrics
 
-	others *others // nil = there are none
-	router *router // nil = there are no others
+	others *others         // nil = there are none
+	router *routing.Router // nil = there are no others
 
 	public, admin listener
 	failed        chan error // what ends the node: a listener broke, or another has its name
@@ -138,14 +141,18 @@ const ForcedExit = 2 * time.Second
 // Close waits for nothing more. A second Close waits for the first.
 //
 // Draining clients, and the parts that end before the history writer, may use at most
-// half of the time. The other half is for writing history.
+// half of the time. The other half is for writing history. In a cluster, moving users to
+// other nodes takes up to two thirds of the time first.
 func (n *Node) Close(ctx context.Context) error {
 	n.closeOnce.Do(func() {
 		n.ready.set(draining)
 		n.host.Send(actors.Self, &actors.Drain{})
+		moved := n.moveUsers(ctx)
 		before, cancel := share(ctx, 2)
 		defer cancel()
-		n.drainClients(before)
+		if !moved {
+			n.drainClients(before)
+		}
 		n.closeErr = n.end(before, ctx)
 	})
 	return n.closeErr
@@ -222,8 +229,7 @@ func (n *Node) ForceAsked() <-chan struct{} { return n.forceAsked }
 // call Close.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// ImportFriends makes all pairs friends, and creates the users that do not exist. It
-// is for a node without clients: running actors are not told.
+// ImportFriends makes all pairs friends, and creates the users that do not exist.
 func (n *Node) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error {
 	return n.common.ImportFriends(ctx, pairs)
 }

@@ -20,8 +20,18 @@ type database interface{ store.Database }
 
 // OpenDatabase opens the database that store.url names.
 func OpenDatabase(ctx context.Context, cfg *config.Config, log *slog.Logger) (store.Database, error) {
+	return openDatabase(ctx, cfg, postgres.Options{Logger: log})
+}
+
+// awaitStore is OpenDatabase for a node. It waits for a PostgreSQL server that is down or starting.
+func awaitStore(ctx context.Context, cfg *config.Config, log *slog.Logger) (store.Database, error) {
+	return openDatabase(ctx, cfg, postgres.Options{Logger: log, Wait: true})
+}
+
+func openDatabase(ctx context.Context, cfg *config.Config, o postgres.Options) (store.Database, error) {
+	log := o.Logger
 	if cfg.Store.Postgres() {
-		db, err := postgres.Open(ctx, cfg.Store.URL, postgres.Options{Logger: log})
+		db, err := postgres.Open(ctx, cfg.Store.URL, o)
 		if err != nil {
 			return nil, err
 		}
@@ -43,7 +53,7 @@ func OpenStore(ctx context.Context, cfg *config.Config, log *slog.Logger) (*sqli
 	}
 	path := DatabaseFile(cfg)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return nil, fmt.Errorf("make the data directory: %w; set node.data to one that this user may write to", err)
+		return nil, fmt.Errorf("create the data directory: %w; set node.data to a directory that this user can write to", err)
 	}
 	st, err := sqlite.Open(ctx, path, sqlite.Options{Logger: log})
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +13,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/peer"
+	"github.com/kith-nearby/kith/internal/routing"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 	"github.com/kith-nearby/kith/wire/courier"
@@ -37,17 +38,14 @@ type others struct {
 	members *cluster.Members
 	links   *cluster.Streams
 	courier *courier.Courier
-	changes chan remoteChange
 	cells   cellPlacement
 	users   func() *host.Host // nil until there is one
 	grace   time.Duration     // how long friends see the users of a dead node
 	pace    time.Duration     // over which users resync
 	reads   readTime
 
-	// HTTP between nodes, see peers.go.
-	mux       *http.ServeMux
-	transport *http.Transport
-	port      listener
+	peers   *peer.Net
+	changes atomic.Pointer[routing.Changes] // nil until the node follows the change log
 
 	standing atomic.Pointer[registry.Standing] // nil until the node has registered
 	buried   atomic.Pointer[presence.Nodes]    // dead for longer than grace
@@ -57,7 +55,8 @@ type others struct {
 	funeral *time.Timer                 // of who died first; nil = nobody waits for it
 	died    map[presence.Node]time.Time // when gossip gave them up; at most cluster.MaxOthers
 	broke   map[presence.Node]time.Time // when messages to or from them were lost last
-	met     presence.Nodes              // may have told us, or missed, what people did to friendships
+	dropped []presence.Instance         // buried, but perhaps only cut off; at most cluster.MaxOthers
+	met     presence.Nodes              // have had a stream with this node, or were there before it
 }
 
 // openOthers reserves the database, and starts gossip and links if the node is part of a cluster.
@@ -85,8 +84,7 @@ func (n *Node) openOthers(ctx context.Context, opt Options) (func(context.Contex
 // newOthers starts gossip and links. Both wait for the node's life.
 func (n *Node) newOthers(ctx context.Context, opt Options) (*others, error) {
 	o := &others{
-		changes: make(chan remoteChange, maxRereads),
-		users:   n.users.Load, grace: n.cfg.Presence.OfflineGrace, pace: n.cfg.Presence.FixInterval,
+		users: n.users.Load, grace: n.cfg.Presence.OfflineGrace, pace: n.cfg.Presence.FixInterval,
 		died: map[presence.Node]time.Time{}, broke: map[presence.Node]time.Time{},
 	}
 	o.buried.Store(new(presence.Nodes))
@@ -114,7 +112,9 @@ func (n *Node) newOthers(ctx context.Context, opt Options) (*others, error) {
 		o.links.Kill()
 		return nil, fmt.Errorf("%w; choose another address with cluster.gossip", err)
 	}
-	o.servePeers(n.log)
+	o.peers = peer.New(o.links, o.members, n.log)
+	identityCall.Handle(o.peers, o.identity)
+	o.peers.Serve()
 	n.log.Info("cluster addresses", "gossip", o.members.Address(), "link", o.links.Address())
 	return o, nil
 }
@@ -123,7 +123,7 @@ func (n *Node) newOthers(ctx context.Context, opt Options) (*others, error) {
 func (o *others) leave(ctx context.Context) {
 	within, cancel := share(ctx, endShare) // a node that has just died takes nothing
 	defer cancel()
-	o.closePeers()
+	o.peers.Close()
 	o.courier.Close(within)
 	o.links.Close(within)
 	goodbye, cancel := share(ctx, endShare) // nor do others that leave too
@@ -142,7 +142,7 @@ func (o *others) isolated() bool {
 const meetWithin = 3 * time.Second
 
 // meet waits until those who live are known, so that the first users find their friends
-// there, and what people do to friendships is told there.
+// there.
 func (o *others) meet(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, meetWithin)
 	defer cancel()
@@ -155,7 +155,7 @@ func (o *others) meet(ctx context.Context) {
 // kill cuts gossip and links. Nobody is told.
 func (o *others) kill() {
 	o.links.Kill()
-	o.closePeers()
+	o.peers.Close()
 	o.members.Kill()
 	o.end()
 	o.courier.Close(context.Background()) // without links, what waits is lost at once
@@ -167,45 +167,57 @@ func (o *others) Receive(from presence.Node, batch []byte) { o.courier.Receive(f
 // deliver hands what came over a link to the actors here. While they have too much to do,
 // the other node waits.
 func (o *others) deliver(d actors.Delivery) {
-	if h := o.users(); h != nil && !o.divert(d) {
+	if h := o.users(); h != nil {
 		h.Deliver(d)
 	}
 }
 
-// tell sends m to a user at every other node: who is just moving is at any of them.
-func (o *others) tell(to actors.Address, m actors.Message) {
+// tellLegacy sends messages to all nodes that do not follow the change log.
+func (o *others) tellLegacy(messages ...actors.Delivery) {
 	view := o.members.View()
-	all := make([]actors.Delivery, 0, len(view.Others))
+	var all []actors.Delivery
 	for i := range view.Others {
-		if other := &view.Others[i]; other.Here() {
-			to.Node = other.Node
-			all = append(all, actors.Delivery{To: to, Message: m})
+		if other := &view.Others[i]; other.Legacy && other.Here() {
+			for _, d := range messages {
+				d.To.Node = other.Node
+				all = append(all, d)
+			}
 		}
 	}
-	o.courier.Send(all)
+	if all != nil {
+		o.courier.Send(all)
+	}
 }
 
-// Resync implements cluster.Receiver. What people do to friendships is told at every
-// node, so if that was lost, anybody here may be concerned: all users resync. A node that
-// has just begun has only greeted friends, and been greeted, before the first stream.
+// Resync implements cluster.Receiver. Friends on the two nodes greet each other again. That is
+// not enough with a legacy node, which sends account changes over the link.
 func (o *others) Resync(with presence.Node) {
 	o.courier.Resync(with)
 	warnCells(o.users(), with)
 	if h := o.users(); h != nil {
 		h.LinkLost(with)
 	}
+	legacy := o.legacy(with)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	met := o.met.Has(with)
+	h, met := o.users(), o.met.Has(with)
 	o.met.Add(with)
-	switch h := o.users(); {
-	case h == nil: // nobody is here yet
-	case met:
-		h.SendAll(actors.RoomKind, &actors.Resync{})
-		o.resyncUsers(h)
-	default:
-		h.Everyone(o.pace, &actors.LinksBroke{With: o.brokeLocked(with)})
+	if h == nil { // nobody is here yet
+		return
 	}
+	if met {
+		h.SendAll(actors.RoomKind, &actors.Resync{})
+	}
+	if met && legacy {
+		o.resyncUsers(h)
+		return
+	}
+	h.Everyone(greetingSpread(h.Users(), o.pace), &actors.LinksBroke{With: o.brokeLocked(with)})
+}
+
+func (o *others) legacy(node presence.Node) bool {
+	m := o.members.View().Find(node)
+	return m != nil && m.Legacy
 }
 
 // brokeLocked adds a node to those of the time that a round takes, and returns them all:
@@ -227,7 +239,7 @@ func (o *others) brokeLocked(with presence.Node) (broke presence.Nodes) {
 func (o *others) changed(v *cluster.View) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	crashed, live := false, presence.Nodes{}
+	resync, live := false, presence.Nodes{}
 	for i := range v.Others {
 		m := &v.Others[i]
 		if m.Here() {
@@ -238,18 +250,24 @@ func (o *others) changed(v *cluster.View) {
 			}
 		} else if _, known := o.died[m.Node]; !known {
 			o.died[m.Node] = time.Now()
-			crashed = crashed || m.State == registry.Dead
+			resync = resync || m.Legacy && m.State == registry.Dead // account changes may have died with it
 		}
 	}
-	if h := o.users(); crashed && h != nil {
-		o.resyncUsers(h) // what people did to friendships there may have died with it
-	}
+	o.dropped = slices.DeleteFunc(o.dropped, func(i presence.Instance) bool {
+		m := v.Process(i)
+		back := m != nil && m.Here()
+		resync = resync || back // users here have forgotten their friends there
+		return back
+	})
 	o.links.Follow(v)
 	if h := o.users(); h != nil {
 		h.SetLiveNodes(live)
 	}
 	o.cells.follow(v, o.users())
 	o.buryLocked()
+	if h := o.users(); resync && h != nil {
+		o.resyncUsers(h)
+	}
 }
 
 func (o *others) bury() {
@@ -266,6 +284,7 @@ func (o *others) buryLocked() {
 	for node, at := range o.died {
 		if left := o.grace - time.Since(at); left <= 0 {
 			dead.Add(node)
+			o.noteDropped(node)
 		} else if wait < 0 || left < wait {
 			wait = left
 		}
@@ -279,6 +298,16 @@ func (o *others) buryLocked() {
 	if h := o.users(); h != nil && dead != (presence.Nodes{}) {
 		h.Everyone(0, &actors.NodesDied{Nodes: dead})
 	}
+}
+
+// noteDropped remembers a node that is being buried, unless it has left or lives on under another number.
+func (o *others) noteDropped(node presence.Node) {
+	v := o.members.View()
+	m := v.Find(node)
+	if o.buried.Load().Has(node) || m == nil || m.State != registry.Dead || v.Process(m.Instance).Here() {
+		return
+	}
+	o.dropped = append(o.dropped[max(0, len(o.dropped)+1-cluster.MaxOthers):], m.Instance)
 }
 
 // end has nobody buried any more.

@@ -42,8 +42,10 @@ func (n *Node) parts(opt Options) []part {
 		n.bounded("the location feed", n.openFeed),
 		n.openWriter,
 		n.bounded("the leading devices", n.openLeads),
+		n.bounded("the last known positions", n.openLastKnown),
 		n.bounded("the actors", n.openHost),
 		n.openAccounts,
+		n.openChanges,
 		n.openRouter,
 		n.openTrackers,
 		n.openAudit,
@@ -52,7 +54,7 @@ func (n *Node) parts(opt Options) []part {
 		n.bounded("the public port", func(context.Context) (func(context.Context) error, error) {
 			return n.bind(&n.public, n.cfg.Node.Listen, opt)
 		}),
-		n.bounded("the place in the registry", n.openInstance),
+		n.bounded("the registry entry", n.openInstance),
 		func(context.Context) (func(context.Context) error, error) { return n.openHandlers(opt) },
 	}
 }
@@ -74,7 +76,7 @@ func (n *Node) bounded(what string, open part) part {
 			defer cancel()
 			err := end(within)
 			if errors.Is(err, context.DeadlineExceeded) {
-				n.log.Warn(what+" did not end in time; the node goes on ending without it", "err", err)
+				n.log.Warn(what+" did not stop in time; shutdown continues without it", "err", err)
 				return nil
 			}
 			return err
@@ -120,7 +122,7 @@ func (n *Node) openHub(opt Options) (func(context.Context) error, error) {
 	n.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "kith_log_dropped_total", Help: "Lines of the log that nobody took in time.",
+			Name: "kith_log_dropped_total", Help: "Log lines dropped because the output was blocked.",
 		}, func() float64 {
 			if opt.Dropped == nil {
 				return 0
@@ -176,14 +178,11 @@ func (n *Node) openHost(ctx context.Context) (func(context.Context) error, error
 	}
 	c := host.Default()
 	c.Now = n.now
-	users.Routed = n.router != nil
+	users.Routed = n.others != nil
 	guests := users
 	guests.Cached = users.Routed // no friend looks for them, but their sockets need a home
 	newUser := func(id uint64, now time.Time) actors.Core {
-		if presence.UserID(id).Guest() {
-			return user.New(&guests, presence.UserID(id), n.firstSession(presence.UserID(id), now))
-		}
-		return user.New(&users, presence.UserID(id), n.firstSession(presence.UserID(id), now))
+		return n.newUser(&users, &guests, presence.UserID(id), now)
 	}
 	if err := n.openStrangers(ctx); err != nil {
 		return nil, err
@@ -193,11 +192,15 @@ func (n *Node) openHost(ctx context.Context) (func(context.Context) error, error
 	services := new(host.Services)
 	host.HandleCast(services, n.leads.save)
 	n.connectFeed(services, &users)
+	n.lastKnown.connect(services, &users)
 	host.HandleCall(services, n.resumeStays)
 	ports := host.Ports{Clients: n.hub, Services: services, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel{n}}
 	if n.others != nil {
 		ports.Loader = timedLoader{ports.Loader, &n.others.reads}
 		ports.Remote = n.others.courier
+		host.HandleCall(services, n.homes.Forward)
+		host.HandleCast(services, n.homes.Park)
+		host.HandleCast(services, n.homes.CountGreetings)
 	}
 	if n.clustered() {
 		ports.Locator, ports.Cacher, ports.Commander, ports.Stander = n.homes, n.homes, n.place, n.place
@@ -216,16 +219,32 @@ func (n *Node) openHost(ctx context.Context) (func(context.Context) error, error
 	return func(ctx context.Context) error {
 		n.common.residents.leave(n.host)
 		n.common.webhooks.Shaken() // users who were here may come back at another node
+		n.saveLastKnown(ctx)
 		return n.host.Close(ctx)
 	}, nil
+}
+
+// newUser returns the Core of a user or guest whose actor starts now. In a cluster,
+// actors.Claimed then replaces its session number.
+func (n *Node) newUser(users, guests *user.Config, id presence.UserID, now time.Time) actors.Core {
+	if id.Guest() {
+		users = guests
+	}
+	switch {
+	case n.others == nil:
+		return user.New(users, id, n.common.sessions.Next(now))
+	case n.homes.Departed(id):
+		return user.Departed{User: id}
+	}
+	return user.New(users, id, presence.Session(now.UnixMicro()))
 }
 
 func (n *Node) openAccounts(context.Context) (func(context.Context) error, error) {
 	names := n.common.names
 	n.accounts = &account.Accounts{
 		Store: n.store, Names: names, AutoCreate: n.cfg.Auth.AutoCreate, Mutual: n.cfg.Presence.Mutual, Grace: n.cfg.Presence.OfflineGrace,
-		Tell: n.tell, TellRooms: func(m actors.Message) { n.tell(actors.AllRooms, m) }, Now: n.now,
-		InspectAll: n.views().inspectAll,
+		Tell: n.host.Send, TellRooms: func(m actors.Message) { n.host.Send(actors.AllRooms, m) }, Committed: n.committed, Now: n.now,
+		InspectAll: n.views().inspectAll, InspectUsers: n.views().inspectUsers,
 		Inspect: func(ctx context.Context, id presence.UserID, closely bool) (user.Snapshot, bool, error) {
 			return n.views().inspect(ctx, id, actors.Inspect{Closely: closely})
 		},
@@ -246,14 +265,6 @@ func (n *Node) openAccounts(context.Context) (func(context.Context) error, error
 		}
 		return n.accounts.Flush(ctx)
 	}, nil
-}
-
-// tell sends a message to a user, wherever the user's actor is.
-func (n *Node) tell(to actors.Address, m actors.Message) {
-	n.host.Send(to, m)
-	if n.others != nil {
-		n.others.tell(to, m)
-	}
 }
 
 // leave has the user's last report written while the actor still knows it: within the

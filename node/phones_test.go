@@ -76,7 +76,7 @@ func (p *phone) send() (answer string) {
 
 // incurable is what no server can take.
 var incurable = []string{
-	`"lat":52.5,"tst":0`, `"lat":91,"tst":1`, `"lat":91,"tst":%d`, `"lat":"52.5","tst":%d`, `"tst":%d`, `"lat":52.5,"tst":%d000`,
+	`"lat":52.5,"tst":0`, `"lat":91,"tst":1`, `"lat":91,"tst":%d`, `"lat":"north","tst":%d`, `"tst":%d`, `"lat":52.5,"tst":%d0`,
 	`"lat":52.5,"tst":"now"`, `"lat":null,"tst":%d`, `"lat":52.5,"lon":181,"tst":%d`, `"lat":52.5,"tst":-%d`,
 }
 

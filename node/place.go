@@ -240,7 +240,7 @@ func (r *place) begin(ctx context.Context, h *host.Host) {
 		select {
 		case <-look.C:
 		case <-ctx.Done():
-			r.log.Warn("not registered in redis yet; friends are served, rooms are not; trying again", "err", r.why())
+			r.log.Warn("not registered in redis yet; rooms are unavailable, friends are unaffected; retrying", "err", r.why())
 			return
 		}
 	}
@@ -253,7 +253,7 @@ func (r *place) retire(ctx context.Context, h *host.Host) error {
 		h.Unsupervise(who.Kind)
 		_, err := h.Ask(ctx, who, func(ask actors.Ask) actors.Message { return &actors.Retire{Ask: ask} })
 		if err != nil && !errors.Is(err, host.ErrNoActor) {
-			r.log.Warn("redis did not hear that this node ends; its entries expire, or another node reaps them", "actor", who.Kind.String(), "err", err)
+			r.log.Warn("could not deregister from redis; this node's entries will expire or be removed by another node", "actor", who.Kind.String(), "err", err)
 		}
 	}
 	// The ledger goes first, but leaves time for the goodbye, which frees any remaining pins.

@@ -1,9 +1,7 @@
 package node
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -20,7 +18,6 @@ import (
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"
 )
 
@@ -229,85 +226,6 @@ func TestRegistry_PausedByTheClockAlone(t *testing.T) {
 	r.Stand(&registry.Standing{Life: registry.Life{Instance: n1}, Phase: registry.Fenced, Until: now.Add(time.Hour)})
 	require.True(t, r.paused())
 	require.Equal(t, []registry.Phase{registry.Serving, registry.Fenced}, told)
-}
-
-// fakeDirectory is a location cache that answers as told.
-type fakeDirectory struct {
-	directory
-	found []redisbridge.Found
-	err   error
-}
-
-func (d fakeDirectory) Locate(context.Context, []presence.PublicID) ([]redisbridge.Found, error) {
-	return d.found, d.err
-}
-
-func TestHomes_WhoIsFoundElsewhere(t *testing.T) {
-	found := func(i int, node presence.Instance) redisbridge.Found {
-		return redisbridge.Found{Index: i, Entry: presence.Entry{Node: node}}
-	}
-	h := &homes{alive: func(i presence.Instance) bool { return i == n2 }}
-	ids := []presence.UserID{11, 12, 13, 14}
-	for _, fault := range []error{nil, errors.New("one shard is away")} {
-		h.cache = fakeDirectory{found: []redisbridge.Found{found(0, n1), found(2, n2), found(3, presence.Instance{Name: "n2", Epoch: 2})}, err: fault}
-		located := h.Locate(t.Context(), 1, ids, nil)
-		require.Equal(t, ids, located.Asked)
-		require.Equal(t, []presence.UserID{13}, located.Online)
-		require.Equal(t, fault != nil, located.Partial)
-		require.NoError(t, located.Err)
-	}
-}
-
-// noteDirectory notes what is written.
-type noteDirectory struct {
-	directory
-	node         presence.Instance
-	put, dropped []presence.Entry
-}
-
-func (d *noteDirectory) Node() presence.Instance                   { return d.node }
-func (d *noteDirectory) Put(_ presence.UserID, e *presence.Entry)  { d.put = append(d.put, *e) }
-func (d *noteDirectory) Drop(_ presence.UserID, e *presence.Entry) { d.dropped = append(d.dropped, *e) }
-
-func TestHomes_EntriesNameTheInstanceOfThatMoment(t *testing.T) {
-	cache := &noteDirectory{node: n1}
-	h := &homes{cache: cache}
-	first := &presence.Entry{User: "ann", Session: 1}
-	h.Cache(7, first)
-	cache.node.Epoch++
-	h.Cache(7, &presence.Entry{User: "ann", Session: 2})
-	h.Uncache(7, &presence.Entry{User: "ann", Session: 2})
-	again := presence.Instance{Name: n1.Name, Epoch: n1.Epoch + 1}
-	require.Equal(t, []presence.Entry{{User: "ann", Node: n1, Session: 1}, {User: "ann", Node: again, Session: 2}}, cache.put)
-	require.Equal(t, []presence.Entry{{User: "ann", Node: again, Session: 2}}, cache.dropped)
-	require.Equal(t, presence.Entry{User: "ann", Session: 1}, *first, "an entry is immutable")
-}
-
-func TestHomes_WhatTheCacheFindsOut(t *testing.T) {
-	var (
-		told   []actors.Message
-		raised []presence.Session
-		again  int
-		log    bytes.Buffer
-	)
-	h := &homes{
-		alive: func(i presence.Instance) bool { return i == n2 }, log: slog.New(slog.NewTextHandler(&log, nil)),
-		raise: func(s presence.Session) { raised = append(raised, s) },
-		tell: func(to actors.Address, m actors.Message) {
-			require.Equal(t, actors.User(7), to)
-			told = append(told, m)
-		},
-		resync: func() { again++ },
-	}
-	h.Lost(7)
-	h.Superseded(7, n2, 99)
-	require.Empty(t, raised, "the user is there now")
-	h.Superseded(7, n1, 100)
-	require.Equal(t, []presence.Session{100}, raised, "nobody is there: the next session here must be later")
-	require.Equal(t, []actors.Message{&actors.Resync{}, &actors.Superseded{Session: 99}, &actors.Superseded{Session: 100}}, told)
-	h.Discontinuity("a", redisbridge.DataLost)
-	require.Equal(t, 1, again)
-	require.Contains(t, log.String(), "data-lost")
 }
 
 func TestNode_WithRedis(t *testing.T) {

@@ -7,15 +7,22 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/store/sqlite"
 )
 
-// pingEvery is how long an answer of the database counts.
 const (
 	pingEvery   = time.Second
 	pingTimeout = 2 * time.Second
+	// While the database is down, callers get pings sooner, but at least pingGap apart. A
+	// caller waits at most recheckTimeout for one.
+	pingGap        = 50 * time.Millisecond
+	recheckTimeout = 500 * time.Millisecond
 )
+
+const storeDown = "store_down"
 
 // phase is where a node stands in its life.
 type phase int32
@@ -26,13 +33,11 @@ const (
 	draining
 )
 
-// readiness implements ports.Readiness. It answers from the last ping of the database
-// and never waits for one. A call that finds the last ping too old starts the next; only
-// one runs at a time.
+// readiness implements ports.Readiness. While the node serves, one goroutine pings the
+// database, so the answer does not depend on how often anyone asks.
 type readiness struct {
 	phase atomic.Int32
 	ping  func(context.Context) error
-	now   func() time.Time
 	// fenced reports that Redis has not heard this node for too long; nil = there is
 	// no Redis, or the node is in a cluster, where a Redis outage must not remove every
 	// node from the load balancer.
@@ -41,16 +46,27 @@ type readiness struct {
 	// cannot see its users; nil = a single node.
 	joining func() bool
 
-	mu      sync.Mutex
-	asked   time.Time
-	pinging bool
-	down    string // why the store cannot be used, or ""
+	stop    context.CancelFunc // ends the pings; nil before the node serves
+	recheck chan struct{}      // asks for an early ping
 	wg      sync.WaitGroup
+
+	mu       sync.Mutex
+	down     string        // why the store cannot be used, or ""
+	nextPing chan struct{} // closed when a ping that has not begun yet has ended
 }
 
+// set enters a phase. A node enters serving once.
 func (r *readiness) set(p phase) {
-	r.mu.Lock() // so that no ping begins once set has returned
+	r.mu.Lock()
 	defer r.mu.Unlock()
+	if p == serving {
+		var ctx context.Context
+		ctx, r.stop = context.WithCancel(context.Background())
+		r.recheck, r.nextPing = make(chan struct{}, 1), make(chan struct{})
+		r.wg.Go(func() { r.watch(ctx) })
+	} else if r.stop != nil {
+		r.stop()
+	}
 	r.phase.Store(int32(p))
 }
 
@@ -65,7 +81,7 @@ func (r *readiness) NotReady() string {
 	if r.joining != nil && r.joining() {
 		return "starting"
 	}
-	if why := r.storeDown(); why != "" { // first: a fenced node still takes users
+	if why := r.currentStoreState(); why != "" { // first: a fenced node still takes users
 		return why
 	}
 	if r.fenced != nil && r.fenced() {
@@ -74,34 +90,77 @@ func (r *readiness) NotReady() string {
 	return ""
 }
 
-func (r *readiness) storeDown() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	now := r.now()
-	if phase(r.phase.Load()) == serving && !r.pinging && now.Sub(r.asked) >= pingEvery {
-		r.asked, r.pinging = now, true
-		r.wg.Go(r.look)
+// currentStoreState confirms an outage with a new ping, so that no client is refused by a
+// database that has just returned.
+func (r *readiness) currentStoreState() string {
+	down, pinged := r.storeState()
+	if down != storeDown {
+		return down
 	}
-	return r.down
+	select {
+	case r.recheck <- struct{}{}:
+	default:
+	}
+	select {
+	case <-pinged:
+	case <-time.After(recheckTimeout):
+	}
+	down, _ = r.storeState()
+	return down
 }
 
-func (r *readiness) look() {
-	ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
-	defer cancel()
-	err := r.ping(ctx)
+func (r *readiness) storeState() (down string, nextPing <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.pinging = false
+	return r.down, r.nextPing
+}
+
+func (r *readiness) watch(ctx context.Context) {
+	for ctx.Err() == nil {
+		r.check(ctx)
+		pauseFor(ctx, pingGap)
+		select {
+		case <-time.After(pingEvery - pingGap):
+		case <-r.recheck:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (r *readiness) check(ctx context.Context) {
+	r.mu.Lock()
+	done := r.nextPing
+	r.nextPing = make(chan struct{})
+	r.mu.Unlock()
+	defer close(done)
+
+	within, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	err := r.ping(within)
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	switch {
+	case ctx.Err() != nil: // the node is stopping
 	case err == nil:
 		r.down = ""
 	case errors.Is(err, sqlite.ErrNoWrites):
 		r.down = ports.StoreFull
 	default:
-		r.down = "store_down"
+		r.down = storeDown
 	}
 }
 
-// wait waits for a running ping. Set another phase than serving first, so that no new
-// one starts.
+// gauge exports the result of the last ping.
+func (r *readiness) gauge() prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "kith_store_up", Help: "1 if the database answered the last ping and accepts writes.",
+	}, func() float64 {
+		if down, _ := r.storeState(); down != "" {
+			return 0
+		}
+		return 1
+	})
+}
+
+// wait waits for the pings to end. Set another phase than serving first.
 func (r *readiness) wait() { r.wg.Wait() }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/routing"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -107,30 +108,25 @@ func (n *Node) openCache(context.Context) (func(context.Context) error, error) {
 	o.TTL = max(n.cfg.Presence.StaleAfter, time.Second)
 	n.batches = newCacheSeconds()
 	o.RoundTrip, o.Now = n.batches.observe, n.now
-	n.homes = &homes{
-		alive: n.place.alive, log: n.log,
-		raise: n.common.sessions.Raise,
-		tell: func(to actors.Address, m actors.Message) {
+	n.homes = &routing.Directory{
+		Alive: n.place.alive, Raise: n.common.sessions.Raise, Now: n.now, Log: n.log,
+		RenewEvery: max(min(n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter/4), 100*time.Millisecond),
+		Users: func() routing.Users {
 			if h := n.users.Load(); h != nil {
-				h.Send(to, m)
+				return h
 			}
+			return nil
 		},
-		resync: func() {
-			if h := n.users.Load(); h != nil { // no user has an actor before
-				h.Resync(n.cfg.Presence.FixInterval)
-			}
-		},
-	}
-	if n.others != nil {
-		n.router = newRouter(n)
-		n.homes.find, n.homes.router = n.others.find, n.router
 	}
 	cache, err := redisbridge.OpenCache(o, n.homes)
 	if err != nil {
 		return nil, fmt.Errorf("redis.cache_urls: %w", err)
 	}
-	n.homes.cache, n.cache = cache, cache
-	return cache.Close, nil
+	n.homes.Entries, n.cache = cache, cache
+	return func(ctx context.Context) error {
+		defer n.homes.Close()
+		return cache.Close(ctx)
+	}, nil
 }
 
 // openInstance registers the node and starts its reaper.
@@ -171,8 +167,8 @@ func (n *Node) stands(before, now *registry.Standing) {
 		n.host.Everyone(0, &actors.Fenced{})
 	}
 	if n.others != nil {
-		if now.Lost || now.Phase == registry.Fenced { // the cache may notice the loss only after the resync below
-			n.router.doubtCache()
+		if now.Lost || now.Phase == registry.Fenced { // the cache may notice the loss only later
+			n.homes.Doubt()
 		}
 		n.others.stands(now, n.PublicURL())
 	}
@@ -183,16 +179,16 @@ func (n *Node) stands(before, now *registry.Standing) {
 		n.self.Store(&now.Instance)
 		n.cache.SetNode(now.Instance)
 	}
-	if now.Lost || now.Life != before.Life {
-		n.host.Resync(n.cfg.Presence.FixInterval)
+	if (now.Lost || now.Life != before.Life) && n.host.Users() > 0 {
+		n.homes.Rewrite()
 	}
 }
 
 func exitReason(s *registry.Standing) error {
 	if s.Phase == registry.Fenced {
-		return errors.New("another process has registered under node.name; give each node its own")
+		return errors.New("another process has registered under node.name; give each node a unique name")
 	}
-	return errors.New("other nodes reach redis and this one does not, for minutes; ending so that users go elsewhere")
+	return errors.New("this node has been unable to reach redis for minutes while other nodes can; exiting so that users reconnect elsewhere")
 }
 
 // fail ends the node, as a drain does. Only the first reason counts.

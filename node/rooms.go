@@ -109,7 +109,7 @@ func (n *Node) openRooms(ctx context.Context) (_ func(context.Context) error, er
 			return nil, err
 		}
 	}
-	n.rooms = &account.Rooms{Accounts: n.accounts, Ask: n.host.Ask, Page: n.PublicURL, TellHere: n.host.Send}
+	n.rooms = &account.Rooms{Accounts: n.accounts, Ask: n.host.Ask, Page: n.PublicURL}
 	stop := n.common.lead("rooms", func(ctx context.Context) {
 		var sweeping sync.WaitGroup
 		if n.others != nil {

@@ -3,13 +3,18 @@ package node
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	dto "github.com/prometheus/client_model/go"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -33,7 +38,7 @@ func routedPair(t *testing.T, skew time.Duration) (older, fresh *roomNode) {
 	require.NoError(t, older.ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) { yield(store.Pair{A: "alice", B: "bob"}, nil) }))
 	for _, n := range []*roomNode{older, fresh} {
 		require.Eventually(t, func() bool {
-			replies, _ := inspectCall.askAll(t.Context(), n.others, inspectRequest{})
+			replies, _ := inspectCall.AskAll(t.Context(), n.others.peers, inspectRequest{})
 			return len(replies) == 1
 		}, roomPatience, 20*time.Millisecond)
 	}
@@ -69,7 +74,7 @@ func TestRouter_AnUnreachableHomeIsNamedAndKeepsItsUsers(t *testing.T) {
 	entry, home := routedPair(t, 0)
 	entry.user("alice")
 	home.user("bob")
-	home.others.closePeers() // gossip goes on
+	home.others.peers.Close() // gossip goes on
 
 	status, _ := entry.http("bob", http.MethodPost, "/v1/fixes", msg{"fixes": []msg{{"seq": 1, "lat": 1, "lng": 1}}})
 	require.Equal(t, http.StatusServiceUnavailable, status)
@@ -102,4 +107,68 @@ func TestRouter_AGuestHasOneHome(t *testing.T) {
 	second.send(msg{"type": "connect", "token": first.hello["token"], "device": "second"})
 	require.Equal(t, first.hello["session"], second.await("connected", nil)["session"])
 	second.event("state")
+}
+
+// The old home has not read a change when the user leaves it, and the new home has read it
+// before the user arrives.
+func TestRouter_AMovingUserMissesNoChange(t *testing.T) {
+	older, fresh := routedPair(t, 0)
+	bob, alice := fresh.user("bob"), older.user("alice")
+	bob.at(1, 1, 1)
+	alice.at(1, 1, 1)
+	alice.await("friends", func(m msg) bool { return len(m["near"].([]any)) > 0 })
+	older.common.changes.Close()
+	ids, err := fresh.common.names.Resolve(t.Context(), []presence.PublicID{"alice", "bob"})
+	require.NoError(t, err)
+	_, err = fresh.store.SetShare(t.Context(), ids[0], ids[1], presence.None, 0, nil)
+	require.NoError(t, err)
+	require.NoError(t, fresh.common.changes.Sync(t.Context()))
+
+	alice = fresh.user("alice")
+	require.Equal(t, fresh.Instance().String(), alice.hello["node"])
+	require.Empty(t, alice.await("friends", nil)["near"], "sharing is mutual")
+}
+
+func TestRouter_AReportFollowsAUserWhoHasJustMoved(t *testing.T) {
+	older, fresh := routedPair(t, 0)
+	bob, alice := older.user("bob"), older.user("alice")
+	bob.at(1, 1, 1)
+	alice.at(1, 1, 1)
+	alice.await("friends", func(m msg) bool { return len(m["near"].([]any)) > 0 })
+	require.Equal(t, fresh.Instance().String(), fresh.user("alice").hello["node"])
+
+	ids, err := older.common.names.Resolve(t.Context(), []presence.PublicID{"alice"})
+	require.NoError(t, err)
+	at, err := geo.FromDegrees(1.0001, 1)
+	require.NoError(t, err)
+	fix := presence.Fix{At: at, Seq: 2, TS: presence.Millis(time.Now().UnixMilli()), Accuracy: 5}
+	older.host.Start(actors.User(ids[0]), user.NewReport(&presence.Batch{User: ids[0], Device: presence.DefaultDevice, Fixes: []presence.Fix{fix}}))
+	bob.await("friends", func(m msg) bool {
+		near := m["near"].([]any)
+		return len(near) > 0 && near[0].(map[string]any)["lat"] == 1.0001
+	})
+	_, here, err := older.views().local(t.Context(), ids[0], actors.Inspect{})
+	require.NoError(t, err)
+	require.False(t, here, "the report has started no second session")
+}
+
+// The old session writes its entry between the new home's claim and the handover, and ends.
+func TestRouter_ASupersededSessionLeavesItsCheckpoint(t *testing.T) {
+	older, fresh := routedPair(t, 0)
+	bob, alice := older.user("bob"), older.user("alice")
+	bob.at(1, 1, 1)
+	alice.at(1, 1, 1)
+	alice.await("friends", func(m msg) bool { return len(m["near"].([]any)) > 0 })
+	ids, err := older.common.names.Resolve(t.Context(), []presence.PublicID{"alice"})
+	require.NoError(t, err)
+	last, err := older.store.NextSession(t.Context(), ids[0], presence.Session(time.Now().Add(time.Minute).UnixMicro()))
+	require.NoError(t, err)
+	older.homes.Superseded(ids[0], fresh.Instance(), last+store.SessionStep) // the number of the next claim
+	require.EqualValues(t, presence.Moved, alice.closed())
+
+	require.Len(t, fresh.user("alice").await("friends", nil)["near"], 1)
+	families, err := fresh.metrics.Gather()
+	require.NoError(t, err)
+	reads := families[slices.IndexFunc(families, func(f *dto.MetricFamily) bool { return f.GetName() == "kith_friend_reads_total" })]
+	require.Zero(t, reads.GetMetric()[0].GetCounter().GetValue(), "lists read")
 }

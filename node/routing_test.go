@@ -182,7 +182,7 @@ func TestRouting_NobodyNoticesAChangeOfHomes(t *testing.T) {
 
 func TestRouting_TheSessionSurvivesItsEntryNode(t *testing.T) {
 	r := routingRing(t, nil)
-	r.as("alice", 0).at(t, 0)
+	r.as("alice", 0).connect(t, "tablet").at(0)
 	before := r.as("alice", 1).connect(t, "phone")
 	r.kill(1)
 	before.first("closed")

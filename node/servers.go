@@ -89,7 +89,7 @@ func ExerciseServers(ctx context.Context, cfg *config.Config, entries []Server) 
 			result := Finding{What: "writes, reads and scripts work"}
 			if err := exerciseRedis(ctx, cfg, &entries[i]); err != nil {
 				result = Finding{
-					Faulty, "a trial failed (" + err.Error() + ")",
+					Faulty, "a test command failed (" + err.Error() + ")",
 					"allow the user ~kith:" + cfg.Redis.Stage + ":* +@all -@dangerous +info, and check that every node of a Redis Cluster is reachable",
 				}
 			}
@@ -120,23 +120,23 @@ func hasFault(found []Finding) bool {
 
 // silentRedis is the finding for a server that does not answer. A node starts all the
 // same, since the server may be back soon.
-const silentRedis = "it does not answer"
+const silentRedis = "it is not responding"
 
 // silent is the finding for a server that does not answer because of cause.
 func silent(cause string) Finding {
 	f := Finding{Faulty, silentRedis + " (" + cause + ")", "start it, or check the address and the firewall"}
 	switch {
 	case strings.Contains(cause, "certificate"):
-		f.Do = "let SSL_CERT_FILE name a file with the certificate of who signed it, or correct the address"
+		f.Do = "set SSL_CERT_FILE to the file of its CA certificate, or correct the address"
 	case strings.Contains(cause, "DB index"):
-		f.Do = "write a database number that it has"
+		f.Do = "use a database number that exists on the server"
 	}
 	return f
 }
 
 // lookAtRedis checks one server. No finding contains its URL.
 func lookAtRedis(ctx context.Context, cfg *config.Config, e *Server) []Finding {
-	const credentials = "check the address, the user with its permissions, and the password"
+	const credentials = "check the address, the user, the user's permissions and the password"
 	durations := cfg.Liveness.Durations()
 	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: e.url, Stage: cfg.Redis.Stage, Liveness: durations})
 	if err != nil {

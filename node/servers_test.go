@@ -228,15 +228,15 @@ func TestNode_StartsWithWhatMayMend(t *testing.T) {
 		redis, cache, standby func(*testing.T) string
 		warns, refuses        string
 	}{
-		"replica":            {redis: replica, cache: good, standby: good, warns: "redis.url: it is a replica"},
-		"cache is a replica": {redis: good, cache: replica, standby: good, warns: "redis.cache_urls, entry 1: it is a replica"},
-		"standby is one":     {redis: good, cache: good, standby: replica, warns: "redis.cache_urls, entry 1, standby: it is a replica (slave), which cannot take over"},
+		"replica":            {redis: replica, cache: good, standby: good, warns: "redis.url: it is a read-only replica"},
+		"cache is a replica": {redis: good, cache: replica, standby: good, warns: "redis.cache_urls, entry 1: it is a read-only replica"},
+		"standby is one":     {redis: good, cache: good, standby: replica, warns: "redis.cache_urls, entry 1, standby: it is a read-only replica (slave), so it cannot take over"},
 		"loads":              {redis: loading, cache: loading, standby: loading, warns: "redis.url: " + silentRedis},
 		"evicts":             {redis: evicts, cache: good, standby: good, refuses: "redis.url: with policy allkeys-lru"},
 		"cache evicts":       {redis: good, cache: evicts, standby: evicts},
-		"locked":             {redis: locked, cache: good, standby: good, refuses: "redis.url: redis lets nobody in"},
-		"cache is locked":    {redis: good, cache: locked, standby: good, refuses: "redis.cache_urls, entry 1: redis lets nobody in"},
-		"standby is locked":  {redis: good, cache: good, standby: locked, refuses: "redis.cache_urls, entry 1, standby: redis lets nobody in"},
+		"locked":             {redis: locked, cache: good, standby: good, refuses: "redis.url: redis rejected the user name or password"},
+		"cache is locked":    {redis: good, cache: locked, standby: good, refuses: "redis.cache_urls, entry 1: redis rejected the user name or password"},
+		"standby is locked":  {redis: good, cache: good, standby: locked, refuses: "redis.cache_urls, entry 1, standby: redis rejected the user name or password"},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

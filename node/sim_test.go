@@ -88,18 +88,18 @@ func TestSim_FindsWhatIsChangedOnTheWay(t *testing.T) {
 		lie             func(frame map[string]any)
 	}{
 		{name: "nothing", lie: func(map[string]any) {}},
-		{name: "places", kind: "wrong", why: "is shown where they never were", lie: func(f map[string]any) {
+		{name: "places", kind: "wrong", why: "is shown at a position that was never reported", lie: func(f map[string]any) {
 			for _, n := range near(f) {
 				n["lat"] = n["lat"].(float64) + 0.00001
 			}
 		}},
-		{name: "distances", kind: "wrong", why: "is shown at a distance that is not so", lie: func(f map[string]any) {
+		{name: "distances", kind: "wrong", why: "is shown at the wrong distance", lie: func(f map[string]any) {
 			for _, n := range near(f) {
 				n["distance_m"] = n["distance_m"].(float64) + 1
 			}
 		}},
-		{name: "friends", kind: "missing", why: "is near and not shown", lie: func(f map[string]any) { f["near"] = []any{} }},
-		{name: "strangers", kind: "ghost", why: "is no friend", lie: func(f map[string]any) {
+		{name: "friends", kind: "missing", why: "is in range but not shown", lie: func(f map[string]any) { f["near"] = []any{} }},
+		{name: "strangers", kind: "ghost", why: "is not a friend", lie: func(f map[string]any) {
 			for _, n := range near(f) {
 				n["user"] = "nobody"
 			}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +25,7 @@ const (
 // for a phone at rest.
 type trackers struct {
 	store store.Store
+	drops *dropLog
 
 	mu   sync.Mutex
 	news map[presence.UserID]store.Tracker
@@ -31,14 +33,14 @@ type trackers struct {
 
 // openTrackers shows again who was here before a restart, and keeps who is here now.
 func (n *Node) openTrackers(context.Context) (func(context.Context) error, error) {
-	n.trackers = &trackers{store: n.store, news: map[presence.UserID]store.Tracker{}}
+	n.trackers = &trackers{store: n.store, drops: newDropLog(n.store.(store.DroppedPoints)), news: map[presence.UserID]store.Tracker{}}
 	ctx, stop := context.WithCancel(context.Background())
 	var work sync.WaitGroup
 	work.Go(func() {
 		if n.others != nil {
 			n.watchTrackers(ctx)
 		} else if err := n.restore(ctx, n.restoreAll); err != nil && ctx.Err() == nil {
-			n.log.Warn("phones without a connection are seen again with their next message", "err", err)
+			n.log.Warn("could not restore HTTP-only phones; they will reappear with their next report", "err", err)
 		}
 	})
 	work.Go(func() { n.trackers.keep(ctx) })
@@ -48,6 +50,7 @@ func (n *Node) openTrackers(context.Context) (func(context.Context) error, error
 		if n.killed.Load() {
 			return nil
 		}
+		n.trackers.drops.flush(ctx)
 		return n.trackers.write(ctx)
 	}, nil
 }
@@ -77,28 +80,49 @@ func (t *trackers) keep(ctx context.Context) {
 		select {
 		case <-tick.C:
 			_ = t.write(ctx)
+			t.drops.flush(ctx)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
+// previous returns the last report of a user over HTTP, or the zero value.
+func (t *trackers) previous(ctx context.Context, user presence.UserID) (store.Tracker, error) {
+	t.mu.Lock()
+	last, known := t.news[user]
+	t.mu.Unlock()
+	if known {
+		return last, nil
+	}
+	all, err := t.store.Trackers(ctx, 0, user-1, 1)
+	if err != nil || len(all) == 0 || all[0].User != user {
+		return store.Tracker{}, err
+	}
+	return all[0], nil
+}
+
 func (t *trackers) write(ctx context.Context) error {
 	t.mu.Lock()
-	all := make([]store.Tracker, 0, len(t.news))
-	for _, one := range t.news {
-		all = append(all, one)
-	}
-	clear(t.news)
+	all := slices.Collect(maps.Values(t.news))
 	t.mu.Unlock()
-	for len(all) > 0 {
-		some := all[:min(trackedBatch, len(all))]
+	defer t.forget(all) // until then, previous would find older rows in the store
+	for some := range slices.Chunk(all, trackedBatch) {
 		if err := t.store.SaveTrackers(ctx, some); err != nil {
 			return err
 		}
-		all = all[len(some):]
 	}
 	return nil
+}
+
+func (t *trackers) forget(all []store.Tracker) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, one := range all {
+		if t.news[one.User] == one {
+			delete(t.news, one.User)
+		}
+	}
 }
 
 // restore passes the trackers that are not stale yet to do, in batches.
@@ -118,6 +142,26 @@ func (n *Node) restore(ctx context.Context, do func(context.Context, []store.Tra
 	}
 }
 
+// restoreStopped restores the trackers among users whose actors this node has stopped, until ctx ends.
+func (n *Node) restoreStopped(ctx context.Context, stopped <-chan []presence.UserID) {
+	for {
+		select {
+		case users := <-stopped:
+			slices.Sort(users)
+			restore := func(ctx context.Context, all []store.Tracker) error {
+				return n.restoreAll(ctx, slices.DeleteFunc(all, func(t store.Tracker) bool {
+					_, found := slices.BinarySearch(users, t.User)
+					return !found
+				}))
+			}
+			for n.restore(ctx, restore) != nil && pauseFor(ctx, maxRestorePause) {
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 func (n *Node) restoreAll(ctx context.Context, all []store.Tracker) error {
 	return spread.Do(len(all), restorers, func(i int) error { return n.restoreOne(ctx, &all[i]) })
 }
@@ -129,13 +173,8 @@ func (n *Node) restoreOne(ctx context.Context, t *store.Tracker) error {
 	if err != nil || page.Next != "" {
 		return err
 	}
-	b := &presence.Batch{User: t.User, Device: t.Device, Received: presence.Micros(t.Heard) * 1000, Rests: t.Rests, Every: t.Every}
-	for i := range page.Rows {
-		if row := &page.Rows[i]; row.Device == t.Device {
-			b.Fixes = []presence.Fix{row.Fix}
-		}
-	}
-	if len(b.Fixes) > 0 {
+	if last := lastOf(page.Rows, t.Device); last != nil {
+		b := &presence.Batch{User: t.User, Device: t.Device, Fixes: []presence.Fix{*last}, Received: presence.Micros(t.Heard) * 1000, Rests: t.Rests, Every: t.Every}
 		if home, err := n.claimTracker(ctx, t.User); !home {
 			return err
 		}

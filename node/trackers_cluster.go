@@ -20,30 +20,40 @@ const maxRestorePause = 5 * time.Second
 
 var errHomeMayRun = errors.New("an unreachable node may still serve the user")
 
-// watchTrackers restores trackers without a home whenever the membership changes. Each node
+// watchTrackers restores trackers without a home at the start, and whenever a node has gone. Each node
 // takes its share, so no lease has to expire first and no node ends up with all of them.
 func (n *Node) watchTrackers(ctx context.Context) {
 	var seen *cluster.View
 	var retryAt time.Time // zero = nothing is left to do
 	backoff := membersPoll
 	for pauseFor(ctx, membersPoll) {
-		if view := n.others.members.View(); view != seen {
-			seen, retryAt, backoff = view, time.Now(), membersPoll
+		view := n.others.members.View()
+		if seen == nil || view != seen && anyGone(seen, view) {
+			retryAt, backoff = time.Now(), membersPoll
 		}
+		seen = view
 		if retryAt.IsZero() || time.Now().Before(retryAt) || n.ready.NotReady() != "" {
 			continue
 		}
 		retryAt = time.Time{}
 		if err := n.restore(ctx, n.restoreShare); err != nil {
-			n.log.Debug("some HTTP-only phones are not restored yet", "err", err)
+			n.log.Debug("some HTTP-only phones have not been restored yet", "err", err)
 			retryAt, backoff = time.Now().Add(backoff), min(2*backoff, maxRestorePause)
 		}
 	}
 }
 
+// anyGone reports whether a node has stopped serving between two views, which reassigns its share.
+func anyGone(before, now *cluster.View) bool {
+	return slices.ContainsFunc(now.Others, func(m cluster.Member) bool {
+		was := before.Of(m.Instance)
+		return (!m.Here() || m.Draining) && (was == nil || was.State != m.State || was.Draining != m.Draining)
+	})
+}
+
 // restoreShare restores those trackers that fall to this node and have no actor anywhere.
 func (n *Node) restoreShare(ctx context.Context, all []store.Tracker) error {
-	all = slices.DeleteFunc(all, func(t store.Tracker) bool { return n.router.fallback(t.User) != 0 })
+	all = slices.DeleteFunc(all, func(t store.Tracker) bool { return n.router.Fallback(t.User) != 0 })
 	ids := make([]presence.UserID, len(all))
 	for i := range all {
 		ids[i] = all[i].User
@@ -53,7 +63,7 @@ func (n *Node) restoreShare(ctx context.Context, all []store.Tracker) error {
 		return err
 	}
 	if len(silent) > 0 {
-		return fmt.Errorf("no answer from %s", strings.Join(silent, ", "))
+		return fmt.Errorf("no response from %s", strings.Join(silent, ", "))
 	}
 	homeless := sync.OnceValue(func() bool { return n.seesAllNodes(ctx) })
 	return spread.Do(len(all), restorers, func(i int) error {
@@ -79,5 +89,5 @@ func (n *Node) claimTracker(ctx context.Context, id presence.UserID) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	return n.claim(ctx, id, u.Public)
+	return n.router.Claim(ctx, id, u.Public)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,15 +14,19 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/peer"
+	"github.com/kith-nearby/kith/internal/routing"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/redisbridge"
+	"github.com/kith-nearby/kith/store"
 )
 
 // viewAskers is how many actors are asked at a time for one list of users.
 const viewAskers = 64
 
 // inspectCall returns those of the users who have an actor on the receiver.
-const inspectCall peerCall[inspectRequest, residentsByID] = "inspect"
+const inspectCall peer.Call[inspectRequest, residentsByID] = "inspect"
 
 type inspectRequest struct {
 	Users   []presence.UserID
@@ -42,24 +47,28 @@ type views struct {
 	host   *host.Host
 	names  *account.Names
 	node   func() presence.Instance
-	others *others // nil = there are none
+	others *others                // nil = there are none
+	router func() *routing.Router // nil likewise; it opens after the parts that use views
 }
 
 func (n *Node) views() views {
-	return views{host: n.users.Load(), names: n.common.names, node: n.Instance, others: n.others}
+	return views{host: n.users.Load(), names: n.common.names, node: n.Instance, others: n.others, router: func() *routing.Router { return n.router }}
 }
 
 // Nearby returns the user's view. After a change of homes it waits until that is complete.
 func (v views) Nearby(ctx context.Context, id presence.UserID) ([]presence.Near, error) {
 	for {
-		s, _, err := v.local(ctx, id, actors.Inspect{Shown: true})
+		s, here, err := v.local(ctx, id, actors.Inspect{Shown: true})
+		if !here && err == nil && v.others != nil && v.router().JustLeft(id) { // the view is not empty, only elsewhere
+			return nil, routing.ErrMoving
+		}
 		if !s.Resuming {
 			return s.Near, err
 		}
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-ctx.Done():
-			return nil, errMoving
+			return nil, routing.ErrMoving
 		}
 	}
 }
@@ -70,7 +79,11 @@ func (v views) Presence(ctx context.Context, users []presence.PublicID) ([]ports
 	if err != nil {
 		return nil, account.GatewayError(err)
 	}
-	found, silent, err := v.find(ctx, ids)
+	named := make([]store.UserRef, len(ids))
+	for i, id := range ids {
+		named[i] = store.UserRef{ID: id, Public: users[i]}
+	}
+	found, silent, err := v.locate(ctx, named, false)
 	if err != nil {
 		return nil, err
 	}
@@ -100,11 +113,89 @@ func (v views) inspect(ctx context.Context, id presence.UserID, how actors.Inspe
 // inspectAll implements account.Accounts.InspectAll.
 func (v views) inspectAll(ctx context.Context, ids []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error) {
 	found, silent, err := v.find(ctx, ids)
-	states := make(map[presence.UserID]user.Snapshot, len(found))
-	for id, r := range found {
+	return found.snapshots(), silent, err
+}
+
+// inspectUsers implements account.Accounts.InspectUsers.
+func (v views) inspectUsers(ctx context.Context, users []store.UserRef, closely bool) (map[presence.UserID]user.Snapshot, []string, error) {
+	found, silent, err := v.locate(ctx, users, closely)
+	return found.snapshots(), silent, err
+}
+
+func (all residentsByID) snapshots() map[presence.UserID]user.Snapshot {
+	states := make(map[presence.UserID]user.Snapshot, len(all))
+	for id, r := range all {
 		states[id] = r.Snapshot
 	}
-	return states, silent, err
+	return states
+}
+
+// locate asks the local actors, and then the homes that the location cache names for the other
+// users. While the cache may lack entries, it asks all nodes instead. Ids of 0 are skipped.
+func (v views) locate(ctx context.Context, users []store.UserRef, closely bool) (found residentsByID, silent []string, err error) {
+	ids := make([]presence.UserID, len(users))
+	for i, u := range users {
+		ids[i] = u.ID
+	}
+	if found, err = v.residents(ctx, inspectRequest{ids, closely}); err != nil || v.others == nil {
+		return found, nil, err
+	}
+	var missing []presence.UserID
+	var names []presence.PublicID
+	for _, u := range users {
+		if _, here := found[u.ID]; !here && u.ID != 0 {
+			missing, names = append(missing, u.ID), append(names, u.Public)
+		}
+	}
+	if len(missing) == 0 {
+		return found, nil, nil
+	}
+	var elsewhere residentsByID
+	if entries, err := v.router().Cache.Locate(ctx, names); err != nil || v.router().Directory.Unsure() {
+		elsewhere, silent = v.remote(ctx, missing, closely)
+	} else {
+		elsewhere, silent = v.askHomes(ctx, missing, entries, closely)
+	}
+	maps.Copy(found, elsewhere)
+	return found, silent, nil
+}
+
+// askHomes asks each live node that the entries name, once and about its own users only.
+func (v views) askHomes(ctx context.Context, ids []presence.UserID, entries []redisbridge.Found, closely bool) (found residentsByID, silent []string) {
+	type home struct {
+		node presence.Node
+		name string
+	}
+	homes := map[home][]presence.UserID{}
+	for _, e := range entries {
+		switch m, known := v.router().Member(e.Node); {
+		case !known: // gossip has not shown it yet
+			silent = append(silent, e.Node.Name)
+		case m != nil:
+			h := home{m.Node, m.Name}
+			homes[h] = append(homes[h], ids[e.Index])
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, peer.Timeout)
+	defer cancel()
+	found = residentsByID{}
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	for h, users := range homes {
+		calls.Go(func() {
+			reply, err := inspectCall.Ask(ctx, v.others.peers, h.node, inspectRequest{users, closely})
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				silent = append(silent, h.name)
+				return
+			}
+			maps.Copy(found, reply)
+		})
+	}
+	calls.Wait()
+	slices.Sort(silent)
+	return found, slices.Compact(silent)
 }
 
 // find asks the local actors, and then each other node once. Ids of 0 are skipped.
@@ -129,9 +220,9 @@ func (v views) remote(ctx context.Context, ids []presence.UserID, closely bool) 
 	if v.others == nil || len(ids) == 0 {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peer.Timeout)
 	defer cancel()
-	replies, silent := inspectCall.askAll(ctx, v.others, inspectRequest{ids, closely})
+	replies, silent := inspectCall.AskAll(ctx, v.others.peers, inspectRequest{ids, closely})
 	found = residentsByID{}
 	for _, reply := range replies {
 		for id, r := range reply {
@@ -146,8 +237,18 @@ func (v views) remote(ctx context.Context, ids []presence.UserID, closely bool) 
 	return found, silent
 }
 
-// answer asks the actors on this node.
+// answer is residents without the views, which stay on this node.
 func (v views) answer(ctx context.Context, q inspectRequest) (residentsByID, error) {
+	found, err := v.residents(ctx, q)
+	for id, r := range found {
+		r.Near, r.Strangers = nil, nil
+		found[id] = r
+	}
+	return found, err
+}
+
+// residents asks the actors on this node.
+func (v views) residents(ctx context.Context, q inspectRequest) (residentsByID, error) {
 	found := residentsByID{}
 	var mu sync.Mutex
 	return found, spread.Do(len(q.Users), viewAskers, func(i int) error {
@@ -156,7 +257,6 @@ func (v views) answer(ctx context.Context, q inspectRequest) (residentsByID, err
 		}
 		s, here, err := v.local(ctx, q.Users[i], actors.Inspect{Closely: q.Closely})
 		if here {
-			s.Near, s.Strangers = nil, nil
 			mu.Lock()
 			defer mu.Unlock()
 			found[q.Users[i]] = resident{s, v.node()}

@@ -38,8 +38,8 @@ func (n CardChange) On(c Card) Card {
 
 // Errors of ParseName and ParseColor; each is a sentence for a person.
 var (
-	ErrName  = errors.New("a name has at most 64 characters, all on one line")
-	ErrColor = errors.New("a colour is #rrggbb, as in #3b62c4")
+	ErrName  = errors.New("a name must be a single line of at most 64 characters")
+	ErrColor = errors.New("a colour must have the form #rrggbb, such as #3b62c4")
 )
 
 // ParseName returns the name without spaces around it, and without the marks that turn

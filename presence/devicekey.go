@@ -28,6 +28,7 @@ type DeviceKey struct {
 	Browser  bool
 	Created  Millis
 	LastSeen Millis // 0 = never used
+	Access   Access // of the user
 }
 
 // SignIn describes an unused invite without its secret.
@@ -42,7 +43,7 @@ type SignIn struct {
 func ParseKeyName(s string) (DeviceID, error) {
 	s = strings.TrimSpace(s)
 	if DeviceCalled(s) != DeviceID(s) || strings.Contains(s, "/") || strings.Trim(s, ".") == "" {
-		return "", errors.New("a device name has 1 to 64 characters, no slash or control character, and not only dots")
+		return "", errors.New("a device name must have 1 to 64 characters, without slashes or control characters, and must not consist only of dots")
 	}
 	return DeviceID(s), nil
 }

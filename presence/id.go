@@ -18,7 +18,7 @@ import (
 type PublicID string
 
 // ErrPublicID says what a PublicID looks like.
-var ErrPublicID = errors.New("a user id has 1 to 128 characters of A-Z a-z 0-9 . _ ~ @ | + : = ' - and begins with neither guest~ nor s~")
+var ErrPublicID = errors.New("a user id has 1 to 128 characters from A-Z a-z 0-9 . _ ~ @ | + : = ' - and does not begin with guest~ or s~")
 
 // MaxPublicID bounds a PublicID and a GuestID, MaxIDLength all other ids, in bytes.
 const (
@@ -126,7 +126,7 @@ type (
 // Errors that say what the ids of a room look like.
 var (
 	ErrRoomID  = errors.New("ids of rooms and peers have 1 to 64 characters of A-Z a-z 0-9 . _ ~ @ -")
-	ErrGuestID = errors.New("who is in a room has an id of 1 to 128 characters of A-Z a-z 0-9 . _ ~ @ | + : = ' -")
+	ErrGuestID = errors.New("a peer id has 1 to 128 characters of A-Z a-z 0-9 . _ ~ @ | + : = ' -")
 )
 
 // ParseRoomID returns s as a RoomID, or ErrRoomID.

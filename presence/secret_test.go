@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -28,12 +29,16 @@ func secret(t *testing.T) geo.Point {
 	return p
 }
 
+// address matches a printed pointer, whose digits are arbitrary. A coordinate is shorter.
+var address = regexp.MustCompile(`[0-9a-f]{11,}|\b(0x)?c0[0-9a-f]{8}\b`)
+
 // requireHidden fails if text shows part of a coordinate, in degrees or units,
 // decimal or hexadecimal.
 func requireHidden(t *testing.T, text string) {
 	t.Helper()
+	text = address.ReplaceAllString(strings.ToLower(text), "")
 	for _, digits := range []string{"37.5", "3756", "126.9", "1269", "5665", "9780", "1664528", "4bafc"} {
-		require.NotContains(t, strings.ToLower(text), digits)
+		require.NotContains(t, text, digits)
 	}
 }
 

@@ -24,7 +24,7 @@ var modeNames = [...]string{Exact: "exact", Area: "area", None: "none"}
 func (m Mode) String() string { return modeNames[m] }
 
 // ErrMode lists the modes.
-var ErrMode = errors.New("mode is one of exact, area, none")
+var ErrMode = errors.New("mode must be exact, area or none")
 
 // ParseMode returns the mode called s, or ErrMode.
 func ParseMode(s string) (Mode, error) {

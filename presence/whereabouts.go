@@ -54,6 +54,22 @@ type Whereabouts struct {
 	found int       // the Place remembered since they came here, while they have not settled at it; 0 = none
 }
 
+// Dwell is the state of a Whereabouts besides its Places.
+type Dwell struct {
+	At        geo.Point
+	Since     Millis
+	Sum, Best float64
+	Found     int
+}
+
+// Dwell returns what ResumeWhereabouts needs besides the Places.
+func (w *Whereabouts) Dwell() Dwell { return Dwell{w.at, w.since, w.sum, w.best, w.found} }
+
+// ResumeWhereabouts returns the Whereabouts that had this state.
+func ResumeWhereabouts(places []Place, d Dwell) Whereabouts {
+	return Whereabouts{Places: places, at: d.At, since: d.Since, sum: d.Sum, best: d.Best, found: d.Found}
+}
+
 // Distances of the rule, in metres. Noise of 25 m puts one fix of thousands 100 m
 // off, and two that far apart.
 const (

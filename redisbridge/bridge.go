@@ -78,9 +78,9 @@ func Open(ctx context.Context, o Options) (*Bridge, error) {
 	switch {
 	case refusedUs(err):
 		b.client.close()
-		return nil, fmt.Errorf("redis lets nobody in with this user and password: %w", told(err))
+		return nil, fmt.Errorf("redis rejected the user name or password: %w", told(err))
 	case err != nil:
-		o.Logger.Warn("redis does not answer; it is tried again", "err", told(err))
+		o.Logger.Warn("redis is not responding; retrying", "err", told(err))
 	}
 	return b, nil
 }
@@ -91,7 +91,7 @@ func (b *Bridge) Close() error {
 	return nil
 }
 
-var errStage = errors.New("a stage has 1 to 64 characters of A-Z a-z 0-9 . _ ~ @ -")
+var errStage = errors.New("a stage must have 1 to 64 characters from A-Z a-z 0-9 . _ ~ @ -")
 
 func checkStage(stage string) error {
 	legal := func(r rune) bool {

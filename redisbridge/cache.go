@@ -97,7 +97,7 @@ type CacheEvents interface {
 	// entry stands again.
 	Superseded(user presence.UserID, by presence.Instance, session presence.Session)
 	// Discontinuity says that entries of a shard may have been lost, unnoticed; all
-	// users should resync.
+	// should be written again.
 	Discontinuity(shard string, why DiscontinuityKind)
 }
 
@@ -111,10 +111,12 @@ const (
 	DataLost                          // the server has another dataset than before
 	ServerRestarted                   // the process behind the address is another
 	ServerChanged                     // the other server of the shard has taken over
+	EntriesExpired                    // the shard was out for so long that entries may have expired
 )
 
 var discontinuityNames = [...]string{
 	NoDiscontinuity: "none", AfterOutage: "outage", DataLost: "data-lost", ServerRestarted: "restarted", ServerChanged: "takeover",
+	EntriesExpired: "expired",
 }
 
 func (k DiscontinuityKind) String() string { return discontinuityNames[k] }

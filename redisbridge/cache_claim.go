@@ -14,7 +14,7 @@ var claimScript = redis.NewScript(cacheSource("cache_claim"))
 
 // ErrContended says that others wrote a user's entry each time between reading
 // and writing it. The client should come again.
-var ErrContended = errors.New("several nodes claim this user at once; try again")
+var ErrContended = errors.New("several nodes are claiming this user at once; try again")
 
 // claimTries is how often Claim compares anew; each costs a round trip, and fails
 // only if somebody wrote within the last.

@@ -128,7 +128,7 @@ func (s *cacheServer) look(ctx context.Context, key, marker string, term uint64)
 	return saw
 }
 
-const errLookReply = ours("a script answered with something else; are other versions of Kith on this stage?")
+const errLookReply = ours("unexpected reply from a script; check for other versions of Kith in this stage")
 
 func lookReply(reply []any) (marker string, term uint64, err error) {
 	if len(reply) != 2 {

@@ -124,7 +124,13 @@ func (s *cacheShard) read(ctx context.Context, names []presence.PublicID, share 
 	if err = asked.answered(min(len(share), maxKeys), answered, err); err != nil {
 		err = s.unreachable(err)
 	}
-	found := make([]Found, 0, len(share))
+	online := 0
+	for _, text := range values {
+		if text != "" {
+			online++
+		}
+	}
+	found := make([]Found, 0, online)
 	for i, text := range values {
 		if text == "" {
 			continue
@@ -140,7 +146,7 @@ func (s *cacheShard) read(ctx context.Context, names []presence.PublicID, share 
 	return found, err
 }
 
-const errOut = ours("no answer for long")
+const errOut = ours("prolonged outage")
 
 // question is what is asked of a shard's server on behalf of somebody who waits.
 type question struct {
@@ -186,7 +192,9 @@ func (s *cacheShard) values(ctx context.Context, client *cacheClient, names []pr
 	}
 	var cmds []redis.Cmder
 	for chunk := range slices.Chunk(share, maxKeys) {
-		cmds = append(cmds, redis.NewStringSliceCmd(ctx, s.mget(names, chunk)...))
+		m := mgets.Get().(*mget)
+		defer mgets.Put(m)
+		cmds = append(cmds, redis.NewStringSliceCmd(ctx, m.of(s.cache.keys, names, chunk)...))
 	}
 	if len(cmds) == 1 {
 		cmd := cmds[0].(*redis.StringSliceCmd)
@@ -209,26 +217,23 @@ func (s *cacheShard) values(ctx context.Context, client *cacheClient, names []pr
 	return texts, answered, err
 }
 
-// mget is the command that reads the entries of those names that chunk lists. All
-// keys stand in one string: one allocation instead of one each.
-func (s *cacheShard) mget(names []presence.PublicID, chunk []int) []any {
-	k := s.cache.keys
-	size := 0
-	for _, i := range chunk {
-		size += len(k.prefix) + len(userPrefix) + len(names[i])
+// mget holds the arguments of a command that reads entries. Allocating them for each login
+// would cost more than sending them.
+type mget struct {
+	keys [maxKeys]cacheKey
+	args [1 + maxKeys]any
+}
+
+var mgets = sync.Pool{New: func() any { return new(mget) }}
+
+// of returns the command for those names that chunk lists. It is valid until m is used again.
+func (m *mget) of(k keys, names []presence.PublicID, chunk []int) []any {
+	m.args[0] = "mget"
+	for n, i := range chunk {
+		m.keys[n].b = k.appendUser(m.keys[n].b[:0], names[i])
+		m.args[1+n] = &m.keys[n]
 	}
-	text := make([]byte, 0, size)
-	for _, i := range chunk {
-		text = k.appendUser(text, names[i])
-	}
-	args := make([]any, 1, 1+len(chunk))
-	args[0] = "mget"
-	rest := string(text)
-	for _, i := range chunk {
-		n := len(k.prefix) + len(userPrefix) + len(names[i])
-		args, rest = append(args, rest[:n]), rest[n:]
-	}
-	return args
+	return m.args[:1+len(chunk)]
 }
 
 // exactly returns the n values that cmd has read.

@@ -97,7 +97,7 @@ func openCache(tb testing.TB, url string, change ...func(*CacheOptions)) *cacheC
 		cancel()
 		_ = c.Close(ctx)
 		require.NotContains(tb, c.log.String(), "37.5")
-		require.NotContains(tb, c.log.String(), "ann")
+		require.NotRegexp(tb, `\bann\b`, c.log.String())
 	})
 	return c
 }

@@ -31,6 +31,7 @@ type cacheShard struct {
 	patience patience
 	seen     bool // it has been well once
 	owed     DiscontinuityKind
+	outSince time.Duration // when it last answered before it was given up
 }
 
 // retry is between looks at a shard that has just failed: until it is given up,
@@ -266,13 +267,17 @@ func (s *cacheShard) conclude(active *cacheServer, now *cacheSight, silence time
 	log := s.cache.options.Logger.With(slog.String("shard", s.name))
 	switch {
 	case out && !wasOut:
-		s.patience.givenUp(s.now() - silence)
-		log.Error("the location cache is out; users who arrive are not found until it is back",
+		s.outSince = s.now() - silence
+		s.patience.givenUp(s.outSince)
+		log.Error("the location cache is down; users who connect cannot be found until it recovers",
 			slog.Duration("for", silence), slog.String("cause", cause(now.err)))
 	case wasOut && !out:
 		s.patience.takenBack(s.now())
 		s.seen = true // one that is away when the node starts has missed writes too
 		s.owe(AfterOutage)
+		if s.now()-s.outSince > s.cache.options.TTL/2 { // entries are renewed long before they expire
+			s.owed = EntriesExpired
+		}
 	}
 	s.mu.Lock()
 	up := now.answered && now.writes && !out
@@ -296,7 +301,7 @@ func (s *cacheShard) tell(log *slog.Logger) {
 	why := s.owed
 	s.owed = NoDiscontinuity
 	s.counts.discontinuities.Add(1)
-	log.Warn("entries of the location cache may have been lost; users are written again",
+	log.Warn("entries of the location cache may have been lost; rewriting them",
 		slog.String("why", why.String()), slog.Bool("standby", s.standby.Active == 1))
 	s.cache.events.Discontinuity(s.name, why)
 }

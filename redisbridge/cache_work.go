@@ -134,7 +134,7 @@ func (w *cacheWork) failing() (which [workKinds]bool, err error) {
 	defer w.mu.Unlock()
 	for kind, k := range w.kinds {
 		if which[kind] = !k.since.IsZero(); which[kind] && err == nil {
-			err = oursf("it answers, but %s fail: %s", workNames[kind], k.why)
+			err = oursf("it responds, but %s fail: %s", workNames[kind], k.why)
 		}
 	}
 	return which, err

@@ -190,9 +190,11 @@ func TestCache_a_server_that_only_answers_looks(t *testing.T) {
 				e := entryAt(37.5, 2, 5)
 				c.Put(7, &e)
 				require.Equal(t, dropped+1, c.Stats()[0].Dropped, "nothing waits")
-				began := time.Now()
-				c.unknown()
-				require.Less(t, time.Since(began), c.options.Deadline, "nobody waits")
+				poll(t, soon, "a lookup fails without waiting for its deadline", func() bool {
+					began := time.Now()
+					c.unknown()
+					return time.Since(began) < c.options.Deadline
+				})
 				require.False(t, c.has("discontinuity outage"))
 				require.True(t, c.shards[0].out.Load())
 
@@ -355,6 +357,6 @@ func TestCacheWork(t *testing.T) {
 	sizes, _ = w.unproven(0)
 	require.Equal(t, [workKinds]int{writing: 3}, sizes, "what fails is not trusted")
 	_, err := w.failing()
-	require.EqualError(t, err, "it answers, but writes fail: no connection")
+	require.EqualError(t, err, "it responds, but writes fail: no connection")
 	require.NotErrorIs(t, err, registry.ErrUnreachable)
 }

@@ -97,7 +97,7 @@ func cause(err error) string {
 	case errors.As(err, &before):
 		return before.Error()
 	case errors.Is(err, redis.Nil):
-		return "it answers that there is none" // such as a master of this name
+		return "it reports that the item does not exist" // such as a master of this name
 	case errors.As(err, &said):
 		return refusalOf(said.Error())
 	case errors.Is(err, context.Canceled):
@@ -107,7 +107,7 @@ func cause(err error) string {
 	case errors.Is(err, redis.ErrPoolTimeout):
 		return "no connection is free"
 	case timedOut(err):
-		return "no answer in time"
+		return "timed out"
 	}
 	return noConnection(err)
 }
@@ -152,26 +152,26 @@ func noConnection(err error) string {
 	)
 	switch {
 	case errors.As(err, &name):
-		return "the name of its host is not known"
+		return "its host name cannot be resolved"
 	case errors.As(err, &signer):
-		return "its certificate is signed by nobody known here"
+		return "its certificate is signed by an unknown authority"
 	case errors.As(err, &host):
 		return "its certificate is for another name"
 	case errors.As(err, &invalid):
-		return "its certificate is not valid, or no more"
+		return "its certificate is invalid or has expired"
 	case errors.As(err, &plain):
-		return "it does not speak TLS"
+		return "it does not use TLS"
 	case errors.As(err, &alert):
 		return "TLS was refused"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return "there is no way to it"
+		return "it is unreachable"
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return "the connection was closed"
 	case errors.As(err, &number), strings.Contains(err.Error(), "redis: can't parse"), strings.Contains(err.Error(), "redis: invalid"):
-		return "what it answers is not Redis"
+		return "its reply is not in the Redis protocol"
 	}
 	return "no connection"
 }

@@ -24,7 +24,7 @@ const expectations = 4
 
 // errContended is what is left when others change a row faster than it can be
 // looked at: it was not changed, and asking again later is right.
-const errContended = ours("others keep changing this row")
+const errContended = ours("too many concurrent changes to this row")
 
 // Do carries out a command that goes to Redis. An error wraps
 // registry.ErrUnreachable, says that it is not known whether the command was
@@ -167,7 +167,7 @@ func (b *Bridge) carryOutRoom(ctx context.Context, s *server, c registry.Command
 	case registry.Departures:
 		return b.departures(ctx, s, c)
 	}
-	return nil, oursf("%T is no command of Redis", c)
+	return nil, oursf("%T is not a Redis command", c)
 }
 
 func (b *Bridge) lease() int64     { return millis(b.options.Liveness.Lease) }
@@ -175,7 +175,7 @@ func millis(d time.Duration) int64 { return d.Milliseconds() }
 
 func tooMany(n int) error {
 	if n > maxItems {
-		return oursf("%d items are more than one command may touch (%d)", n, maxItems)
+		return oursf("%d items exceed the limit for one command (%d)", n, maxItems)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ const (
 )
 
 // ErrRefused is that a server answers, and refuses this user.
-var ErrRefused = errors.New("redis refuses this user")
+var ErrRefused = errors.New("redis rejected this user")
 
 // Facts asks the server about itself. An error wraps ErrRefused or
 // registry.ErrUnreachable.

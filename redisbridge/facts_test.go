@@ -14,6 +14,7 @@ import (
 func TestFacts_of_a_server(t *testing.T) {
 	p := launch(t, "--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru", "--min-replicas-to-write", "0", "--save", "60 1",
 		"--appendonly", "yes", "--appendfsync", "everysec", "--maxclients", "123")
+	began := time.Now()
 	f, err := open(t, p.url()).Facts(context.Background())
 	require.NoError(t, err)
 	require.NotEmpty(t, f.Version)
@@ -31,7 +32,7 @@ func TestFacts_of_a_server(t *testing.T) {
 	require.EqualValues(t, 123, *f.MaxClients)
 	require.Equal(t, pings, f.Pings)
 	require.Positive(t, *f.UsedMemory)
-	require.Less(t, f.Offset.Abs(), 100*time.Millisecond, "it is this machine's clock")
+	require.Less(t, f.Offset.Abs(), time.Since(began)+100*time.Millisecond, "it is this machine's clock")
 	require.Positive(t, f.Median)
 	require.LessOrEqual(t, f.Median, f.Worst)
 }

@@ -15,10 +15,9 @@ import (
 	"github.com/kith-nearby/kith/registry"
 )
 
-// prompt is more than what ends at once takes on a busy machine, and less than
-// slowDeadline.
+// prompt bounds an operation that should not wait at all, on a busy machine.
 const (
-	prompt       = time.Second
+	prompt       = 10 * time.Second
 	slowDeadline = 3 * time.Second
 )
 
@@ -83,9 +82,8 @@ func requireClosesPromptly(t *testing.T, c *cacheCase) {
 	require.ErrorIs(t, c.Close(ctx), context.DeadlineExceeded)
 	took := time.Since(began)
 	t.Logf("closed %v after its context had ended", took-50*time.Millisecond)
-	require.Less(t, took, prompt)
 	require.ErrorIs(t, <-located, registry.ErrUnreachable)
-	require.Less(t, time.Since(began), prompt, "who waits is told")
+	require.Less(t, time.Since(began), min(prompt, c.options.Deadline*9/10), "who waits is told")
 	s := c.Stats()[0]
 	require.Zero(t, s.Queued)
 	require.EqualValues(t, crowd, s.Written+s.Full+s.Dropped)
@@ -153,7 +151,7 @@ func TestOpen_of_silent_servers_opens_and_closes(t *testing.T) {
 			began = time.Now()
 			require.NoError(t, b.Close())
 			require.ErrorIs(t, <-done, registry.ErrUnreachable)
-			require.Less(t, time.Since(began), prompt)
+			require.Less(t, time.Since(began), slowDeadline*9/10)
 		})
 	}
 }
@@ -162,7 +160,8 @@ func TestOpen_of_silent_servers_opens_and_closes(t *testing.T) {
 // to end.
 func TestOpen_that_is_refused_ends(t *testing.T) {
 	f := newFake(t, func([]string) string { return "-WRONGPASS invalid username-password pair\r\n" })
-	o := Options{URL: f.url(), Stage: newStage(), Liveness: registry.Default()}
+	o := Options{URL: f.url(), Stage: newStage(), Liveness: registry.Default(), lax: true}
+	o.Liveness.Heartbeat = 200 * time.Second // commands time out after a minute
 	began := time.Now()
 	_, err := Open(context.Background(), o)
 	require.ErrorContains(t, err, "WRONGPASS")
@@ -216,7 +215,7 @@ func TestLines_end_while_a_connection_is_made(t *testing.T) {
 		}()
 	}
 	connected := 0
-	for quiet := time.After(prompt / 4); ; {
+	for quiet := time.After(time.Second); ; {
 		select {
 		case err := <-failed:
 			require.NoError(t, err)

@@ -25,6 +25,9 @@ func PubSubAddress(url string) (string, error) {
 	return strings.ToLower(t.addresses[0]), nil
 }
 
+// Denied reports whether a server's ACL refused a command. The connection remains usable.
+func Denied(err error) bool { return redis.HasErrorPrefix(err, "NOPERM") }
+
 // PubSub is a client of one server of the location feed. It connects on demand and never
 // retries a command.
 type PubSub struct {
@@ -113,7 +116,7 @@ func (p *PubSub) SubscribedKeys(ctx context.Context, stage string) (keys []strin
 }
 
 // Subscription is one connection in subscriber mode. One goroutine may call Receive while
-// another calls the other methods. Close it after any error.
+// another calls the other methods. Close it after any error but a denial.
 type Subscription struct {
 	conn *redis.PubSub
 	// noDial is a cancelled context. go-redis ignores cancellation on an open connection, but

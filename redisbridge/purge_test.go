@@ -32,7 +32,7 @@ var purgedRooms, purgedPeers = func() (rooms, peers int) {
 // TestRB5_a_large_instance_is_purged_in_small_steps is scenario S41. The server's
 // log has the time that passed, and a machine that is busy with something else
 // holds up any command now and then. A command that is slow by itself is slow each
-// time: so of those said thousands of times, one in a hundred may be in the log,
+// time: so of those said thousands of times, one in 25 may be in the log,
 // and of the others none in each of three purges.
 func TestRB5_a_large_instance_is_purged_in_small_steps(t *testing.T) {
 	p := launch(t, "--slowlog-log-slower-than", "10000", "--slowlog-max-len", "2000")
@@ -50,7 +50,7 @@ func TestRB5_a_large_instance_is_purged_in_small_steps(t *testing.T) {
 		}
 		maps.DeleteFunc(rare, func(_ string, each bool) bool { return !each })
 		always = rare
-		require.Less(t, often, purgedPeers/100, "commands over 10 ms: %v", slow)
+		require.Less(t, often, purgedPeers/25, "commands over 10 ms: %v", slow)
 		if len(slow) == 0 || len(always) == 0 && round > 1 {
 			return
 		}

@@ -14,7 +14,7 @@ type decoder struct{ err error }
 
 func (d *decoder) fail(what, text string) {
 	if d.err == nil {
-		d.err = oursf("what stands in Redis is no %s (it has %d bytes); are other versions of Kith on this stage?", what, len(text))
+		d.err = oursf("the value in Redis is not a valid %s (%d bytes); check for other versions of Kith in this stage", what, len(text))
 	}
 }
 

@@ -176,7 +176,7 @@ func answerOf(r *redis.Cmd) ([]string, error) {
 	return reply, nil
 }
 
-const errNoList = ours("a script answered with something else than texts")
+const errNoList = ours("a script returned a value that is not a string")
 
 func unknown(results []*redis.Cmd) bool {
 	for _, r := range results {
@@ -210,5 +210,5 @@ func (s *server) teach(ctx context.Context, calls []call, results []*redis.Cmd) 
 
 // errReply is an answer that no script of this version gives.
 func errReply(name string, reply []string) error {
-	return oursf("script %s answered with %d values; are other versions of Kith on this stage?", name, len(reply))
+	return oursf("script %s returned %d values; check for other versions of Kith in this stage", name, len(reply))
 }

@@ -30,7 +30,7 @@ func parseShards(texts []string) ([]shardTarget, error) {
 			return nil, fmt.Errorf("cache server %d: %w", i+1, err)
 		}
 		if before, ok := taken[s.name]; ok {
-			return nil, fmt.Errorf("cache servers %d and %d have the same name, %q; give one of them another with #NAME at its end", before+1, i+1, s.name)
+			return nil, fmt.Errorf("cache servers %d and %d have the same name, %q; append #NAME to one URL to rename it", before+1, i+1, s.name)
 		}
 		taken[s.name], shards[i] = i, s
 	}
@@ -76,10 +76,10 @@ const (
 )
 
 var (
-	errName = fmt.Errorf("what follows # is its name: 1 to %d printable characters, without #, | and @; "+
-		"a # in a password is written %%23", maxName)
-	errOwnName = fmt.Errorf("it is called by its host (or master), port and database, which has more than %d characters, "+
-		"or some that cannot be printed; give it a name with #NAME at its end", maxOwnName)
+	errName = fmt.Errorf("the name after # must have 1 to %d printable characters, without #, | or @; "+
+		"write a # in a password as %%23", maxName)
+	errOwnName = fmt.Errorf("its default name (host or master, port and database) has more than %d characters "+
+		"or unprintable ones; append #NAME to the URL to name it", maxOwnName)
 )
 
 func legalName(name string, most int) bool {

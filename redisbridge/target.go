@@ -54,11 +54,11 @@ func parseURL(text string) (target, error) {
 	case "sentinel":
 		port = "26379"
 		if len(path) == 0 {
-			return target{}, fmt.Errorf("%w: it does not name the master", errURL)
+			return target{}, fmt.Errorf("%w: the master name is missing", errURL)
 		}
 		t.master, path = path[0], path[1:]
 	default:
-		return target{}, fmt.Errorf("%w: its scheme is none of these", errURL)
+		return target{}, fmt.Errorf("%w: unknown scheme", errURL)
 	}
 	if t.db, err = database(path); err != nil {
 		return target{}, err
@@ -73,7 +73,7 @@ func parseURL(text string) (target, error) {
 func parseFailoverURL(u *url.URL, query url.Values) (target, error) {
 	for name := range query {
 		if !slices.Contains([]string{"master_name", "addr", "username", "password"}, name) {
-			return target{}, fmt.Errorf("%w: a parameter is none of these", errURL)
+			return target{}, fmt.Errorf("%w: unknown parameter", errURL)
 		}
 	}
 	u.Host = withPort(u.Host, "26379")
@@ -97,7 +97,7 @@ func (t *target) query(query url.Values, port string) error {
 		case name == "sentinel_password" && t.master != "":
 			t.sentinelPassword = values[0]
 		default:
-			return fmt.Errorf("%w: a parameter is none of these", errURL)
+			return fmt.Errorf("%w: unknown parameter", errURL)
 		}
 	}
 	return nil

@@ -53,7 +53,7 @@ func TestOpen_checks_what_it_gets(t *testing.T) {
 	require.ErrorContains(t, err, "heartbeat")
 	m.RequireUserAuth("u", "p")
 	_, err = Open(context.Background(), Options{URL: "redis://u:wrong@" + m.Addr(), Stage: "s", Liveness: registry.Default()})
-	require.ErrorContains(t, err, "lets nobody in")
+	require.ErrorContains(t, err, "rejected the user name or password")
 	require.NotContains(t, err.Error(), "wrong@")
 	born(t, open(t, "redis://u:p@"+m.Addr()), "a")
 }

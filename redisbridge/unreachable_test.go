@@ -78,12 +78,12 @@ func requireUnreachable(t *testing.T, b *Bridge, secrets ...string) {
 				began := time.Now()
 				reply, err := b.Do(context.Background(), every[i])
 				took := time.Since(began)
-				for n := 0; n < 3 && took > within+50*time.Millisecond; n++ { // the machine may have been busy
+				for n := 0; n < 3 && took > within+time.Second; n++ { // the machine may have been busy
 					began = time.Now()
 					reply, err = b.Do(context.Background(), every[i])
 					took = time.Since(began)
 				}
-				if err == nil || reply != nil || took > within+50*time.Millisecond {
+				if err == nil || reply != nil || took > within+time.Second {
 					t.Errorf("%T: %v, %v after %v", every[i], reply, err, took)
 					continue
 				}

@@ -47,7 +47,7 @@ func ParseState(s string) (State, error) {
 			return State(i), nil
 		}
 	}
-	return Absent, fmt.Errorf("%q is no state of an instance", s)
+	return Absent, fmt.Errorf("%q is not a valid instance state", s)
 }
 
 // Seen is what one instance's gossip says of another.

@@ -51,7 +51,7 @@ func FindCity(name string) (City, error) {
 		lng, errLng := strconv.ParseFloat(strings.TrimSpace(after), 64)
 		if errLat == nil && errLng == nil {
 			if !(lat >= -85 && lat <= 85 && lng >= -180 && lng <= 180) {
-				return City{}, fmt.Errorf("nobody lives at %.20q; write LAT,LNG with a latitude within ±85 and a longitude within ±180", name)
+				return City{}, fmt.Errorf("invalid location %.20q; write LAT,LNG with a latitude within ±85 and a longitude within ±180", name)
 			}
 			return City{Name: name, People: 1, Lat: lat, Lng: lng}, nil
 		}
@@ -61,5 +61,5 @@ func FindCity(name string) (City, error) {
 			return c, nil
 		}
 	}
-	return City{}, fmt.Errorf("there is no city %.40q of 250 000 people or more; write another, or LAT,LNG", name)
+	return City{}, fmt.Errorf("unknown city %.40q; use a city of at least 250,000 people, or LAT,LNG", name)
 }

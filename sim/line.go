@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-var errNoNetwork = errors.New("sim: there is no network here")
+var errNoNetwork = errors.New("sim: simulated network outage")
 
 // line is the network of one phone. It can be cut, so that the other end notices
 // at once, or frozen, so that it does not.

@@ -151,7 +151,7 @@ func (o *oracle) judgeFriend(b int32, item seen, in bool, inner, outer float64, 
 	nearest, farthest := reach(o.mine, o.other)
 	switch {
 	case !in && farthest <= inner:
-		return missing, "is near and not shown", 1
+		return missing, "is in range but not shown", 1
 	case !in || nearest > outer:
 		if in {
 			return ghost, "is too far away", 1
@@ -159,7 +159,7 @@ func (o *oracle) judgeFriend(b int32, item seen, in bool, inner, outer float64, 
 		return kinds, "", 1
 	case farthest <= inner:
 		if i, known := t.find(item.ts, item.at, o.began); known && i < t.settled(before, shown) {
-			return wrong, "is shown where they were before", 1
+			return wrong, "is shown at an outdated position", 1
 		}
 	}
 	return kinds, "", 1

@@ -66,14 +66,14 @@ func TestM3_AtRestEachPairIsJudged(t *testing.T) {
 // TestOracle_FindsEachLie plays with servers that are wrong in one way.
 func TestOracle_FindsEachLie(t *testing.T) {
 	for lie, want := range map[string]string{
-		"hides":               "missing: is near and not shown",
+		"hides":               "missing: is in range but not shown",
 		"keeps the far":       "ghost: is too far away",
 		"keeps the gone":      "ghost: is offline",
-		"moves":               "wrong: is shown where they never were",
-		"stretches":           "wrong: is shown at a distance that is not so",
-		"turns":               "wrong: is shown at a distance that is not so",
-		"gives wrong reasons": "wrong: is said to be offline and is there",
-		"stays behind":        "wrong: is shown where they were before",
+		"moves":               "wrong: is shown at a position that was never reported",
+		"stretches":           "wrong: is shown at the wrong distance",
+		"turns":               "wrong: is shown at the wrong distance",
+		"gives wrong reasons": "wrong: is reported as offline but is online",
+		"stays behind":        "wrong: is shown at an outdated position",
 	} {
 		t.Run(lie, func(t *testing.T) {
 			found := map[string]int{}
@@ -119,7 +119,7 @@ func TestOracle_CountsAFaultOnce(t *testing.T) {
 		w.run(w.now + time.Second)
 	}
 	require.Len(t, w.faults, 1)
-	require.Equal(t, Fault{Kind: "missing", Why: "is near and not shown", Viewer: "ada", Friend: "adam", At: 23 * time.Second}, w.faults[0])
+	require.Equal(t, Fault{Kind: "missing", Why: "is in range but not shown", Viewer: "ada", Friend: "adam", At: 23 * time.Second}, w.faults[0])
 	w.people[0].view = view
 	w.judge(0)
 	w.people[0].view, w.rest = map[int32]seen{}, true

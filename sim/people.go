@@ -54,7 +54,7 @@ func (m Make) Population() (*Population, error) {
 	case !(m.Friends >= 0 && m.Friends <= mostFriends/4):
 		return nil, fmt.Errorf("%v friends on average; use 0 to %d", m.Friends, mostFriends/4)
 	case !(m.SameCity >= 0 && m.SameCity <= 1):
-		return nil, fmt.Errorf("a share of %v of friends in the same city; use 0 to 1", m.SameCity)
+		return nil, fmt.Errorf("the share of friends in the same city is %v; use 0 to 1", m.SameCity)
 	case m.Town == nil && (m.Cities < 1 || m.Cities > len(Cities())):
 		return nil, fmt.Errorf("%d cities; use 1 to %d", m.Cities, len(Cities()))
 	case !(m.Scatter > 0 && m.Scatter <= 100_000):
@@ -171,7 +171,7 @@ func (p *Population) pair(a, b int32) {
 }
 
 // ErrNoPair says that a graph has nobody in it.
-var ErrNoPair = errors.New("there is no pair in the graph")
+var ErrNoPair = errors.New("the graph has no friendships")
 
 // fromGraph makes the first Users people of a graph. Whoever comes later lives
 // where a friend does, as often as SameCity says.

@@ -89,12 +89,12 @@ func TestPopulation_Refuses(t *testing.T) {
 	for want, change := range map[string]func(*Make){
 		"1 people":         func(m *Make) { m.Users = 1 },
 		"friends on aver":  func(m *Make) { m.Friends = -1 },
-		"share of 2":       func(m *Make) { m.SameCity = 2 },
+		"same city is 2":   func(m *Make) { m.SameCity = 2 },
 		"0 cities":         func(m *Make) { m.Cities = 0 },
 		"homes scattered":  func(m *Make) { m.Scatter = math.NaN() },
 		"100001 people":    func(m *Make) { m.Users = mostUsers + 1 },
 		"1000000 cities":   func(m *Make) { m.Cities = 1_000_000 },
-		"share of NaN":     func(m *Make) { m.SameCity = math.NaN() },
+		"same city is NaN": func(m *Make) { m.SameCity = math.NaN() },
 		"NaN friends on a": func(m *Make) { m.Friends = math.NaN() },
 	} {
 		m := makeOf(10)

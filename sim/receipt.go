@@ -71,7 +71,7 @@ func (v *viewer) friend(name string, now time.Duration) (int32, bool) {
 			return b, true
 		}
 	}
-	o.fault(ghost, "is no friend", v.person, name, now)
+	o.fault(ghost, "is not a friend", v.person, name, now)
 	return 0, false
 }
 
@@ -92,17 +92,17 @@ func (v *viewer) near(b int32, f *kith.Friend, exit float64, now time.Duration, 
 	last, before := v.last[b]
 	switch {
 	case i < 0 && known:
-		o.fault(wrong, "is shown where they never were", v.person, f.User, now)
+		o.fault(wrong, "is shown at a position that was never reported", v.person, f.User, now)
 		return
 	case i < 0: // so old that it is forgotten
 		return
 	case m.is == late:
-		o.fault(wrong, "is shown by a report that came late", v.person, f.User, now)
+		o.fault(wrong, "is shown at the position of a late fix", v.person, f.User, now)
 		return
 	case before && i < last:
-		o.fault(wrong, "is moved back to where they were", v.person, f.User, now)
+		o.fault(wrong, "moved back to an earlier position", v.person, f.User, now)
 	case !v.distance(&m.vector, f):
-		o.fault(wrong, "is shown at a distance that is not so", v.person, f.User, now)
+		o.fault(wrong, "is shown at the wrong distance", v.person, f.User, now)
 	case m.is == live && f.DistanceM > exit+slop:
 		o.fault(ghost, "is shown beyond the radius", v.person, f.User, now)
 	}
@@ -155,17 +155,17 @@ func (v *viewer) gone(b int32, reason string, radius float64, now time.Duration)
 	switch reason {
 	case "away":
 		if _, farthest := reach(v.mine, v.other); sure && len(v.mine) > 0 && farthest < chordOf(radius-slop) {
-			o.fault(wrong, "is said to be away and is near", v.person, name, now)
+			o.fault(wrong, "is reported as away but is in range", v.person, name, now)
 		}
 	case "offline":
 		if sure || early {
-			o.fault(wrong, "is said to be offline and is there", v.person, name, now)
+			o.fault(wrong, "is reported as offline but is online", v.person, name, now)
 		}
 	case "stale":
 		if sure {
-			o.fault(wrong, "is said to be stale and reports", v.person, name, now)
+			o.fault(wrong, "is reported as stale but is sending fixes", v.person, name, now)
 		}
 	default:
-		o.fault(wrong, "is said to be "+reason, v.person, name, now)
+		o.fault(wrong, "is reported as "+reason, v.person, name, now)
 	}
 }

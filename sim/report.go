@@ -24,7 +24,7 @@ func (r *Result) Line(before *Result) string {
 	seconds := max((r.Took - before.Took).Seconds(), 0.001)
 	what := ""
 	if r.Resting {
-		what = "coming to rest, "
+		what = "settling, "
 	}
 	return fmt.Sprintf("%.0fs %s%d/%d online, %.0f fixes/s, %.0f shown/s, ack %s, push %s, near %d, faults %d",
 		r.Took.Seconds(), what, r.Open, r.Users, float64(r.Fixes-before.Fixes)/seconds, float64(r.Pushes-before.Pushes)/seconds,
@@ -59,12 +59,12 @@ func (r *Result) Print(w io.Writer) {
 	seconds := max(r.Took.Seconds(), 0.001)
 	line("time", "%v", r.Took.Round(100*time.Millisecond))
 	line("fixes", "%d sent (%.1f/s), %d acknowledged, %d refused, %d dropped, %d pending", r.Fixes, float64(r.Fixes)/seconds, r.Acked, r.Refused, r.Dropped, r.Pending)
-	line("", "of them %d late and %d coarse; %d times sent twice; %d stills", r.Late, r.Coarse, r.Duplicates, r.Stills)
-	line("friends shown", "%d times (%.1f/s), %d times come near, %d times gone%s", r.Pushes, float64(r.Pushes)/seconds, r.Entered, sum(r.Gone), byName(r.Gone))
+	line("", "including %d late and %d coarse; %d sent twice; %d stills", r.Late, r.Coarse, r.Duplicates, r.Stills)
+	line("friends shown", "%d times (%.1f/s), %d came into range, %d left%s", r.Pushes, float64(r.Pushes)/seconds, r.Entered, sum(r.Gone), byName(r.Gone))
 	if r.Strangers > 0 {
 		line("strangers", "shown %d times", r.Strangers)
 	}
-	line("connections", "%d of %d people, %d losses of the network; closed by the node %d%s; errors %d%s", r.Connections, r.Users, r.Outages,
+	line("connections", "%d of %d people, %d network outages; closed by the node %d%s; errors %d%s", r.Connections, r.Users, r.Outages,
 		sum(r.Closes), byName(r.Closes), sum(r.Errors), byName(r.Errors))
 	fmt.Fprintf(w, "\n%-14s %10s %10s\n", "latency", "fix→ack", "fix→push")
 	for _, p := range percentiles {
@@ -72,7 +72,7 @@ func (r *Result) Print(w io.Writer) {
 	}
 	fmt.Fprintf(w, "%-14s %10s %10s\n", "  100 %", r.Ack.row(100), r.Push.row(100))
 	fmt.Fprintf(w, "%-14s %10d %10d\n\n", "  count", r.Ack.Count(), r.Push.Count())
-	line("judged", "%d times whether one person sees a friend", r.Pairs)
+	line("judged", "%d checks of whether a person sees a friend", r.Pairs)
 	line("faults", "%d%s", r.Faulty(), byName(r.Faults))
 	for _, f := range r.Examples {
 		line("", "%s at %.1fs: to %s, %s %s", f.Kind, f.At.Seconds(), f.Viewer, f.Friend, f.Why)
@@ -130,11 +130,11 @@ func byName(counts map[string]int) string {
 func (r *Result) Err() error {
 	switch {
 	case r.Faulty() > 0:
-		return fmt.Errorf("%d faults%s: somebody was shown what is not so", r.Faulty(), byName(r.Faults))
+		return fmt.Errorf("%d faults%s: clients were shown incorrect data", r.Faulty(), byName(r.Faults))
 	case r.GaveUp > 0:
 		return fmt.Errorf("%d people gave up: %w", r.GaveUp, r.Lost[0])
 	case r.Unsettled > 0:
-		return fmt.Errorf("%d people were not connected, or had no acknowledgement of their fixes, %v after the end; check the node's log", r.Unsettled, restWithin)
+		return fmt.Errorf("%d people were disconnected or had unacknowledged fixes %v after the end; check the node's log", r.Unsettled, restWithin)
 	case r.Refused > 0 || r.Dropped > 0:
 		return fmt.Errorf("%d fixes were refused and %d dropped%s", r.Refused, r.Dropped, byName(r.Errors))
 	}

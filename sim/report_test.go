@@ -57,7 +57,7 @@ func TestResult_LatenciesAndErr(t *testing.T) {
 	r.Refused = 1
 	require.ErrorContains(t, r.Err(), "1 fixes were refused")
 	r.Unsettled = 2
-	require.ErrorContains(t, r.Err(), "2 people were not connected")
+	require.ErrorContains(t, r.Err(), "2 people were disconnected")
 	r.GaveUp, r.Lost = 1, []error{errors.New("why")}
 	require.ErrorContains(t, r.Err(), "1 people gave up: why")
 	r.Faults = map[string]int{"ghost": 3}
@@ -74,20 +74,20 @@ func TestConfig_Validate(t *testing.T) {
 	c := good()
 	require.NoError(t, c.Validate())
 	for want, change := range map[string]func(*Config){
-		"write ws://":            func(c *Config) { c.URL = "http://x" },
-		"there are no people":    func(c *Config) { c.People = nil },
-		"no tokens":              func(c *Config) { c.Token = nil },
-		"it is to run for -1ns":  func(c *Config) { c.For = -1 },
-		"the time scale is 0":    func(c *Config) { c.TimeScale = 0 },
-		"every 100ms":            func(c *Config) { c.Interval, c.TimeScale = time.Second, 10 },
-		"the interval is 0s":     func(c *Config) { c.Interval = 0 },
-		"0 people join a second": func(c *Config) { c.Joins = 0 },
-		"-1 dropouts an hour":    func(c *Config) { c.Dropouts = -1 },
-		"the tolerance is 1s":    func(c *Config) { c.Tolerance = time.Second },
-		"silent for 10m0s":       func(c *Config) { c.Interval = 5 * time.Minute },
-		"hold a leap for 3s":     func(c *Config) { c.Hold = 3 * time.Second },
-		"the grace is negative":  func(c *Config) { c.Grace = -1 },
-		"late fixes is 2":        func(c *Config) { c.Flaws.Late = 2 },
+		"write ws://":              func(c *Config) { c.URL = "http://x" },
+		"people and their tokens":  func(c *Config) { c.People = nil },
+		"tokens are required":      func(c *Config) { c.Token = nil },
+		"the duration is -1ns":     func(c *Config) { c.For = -1 },
+		"the time scale is 0":      func(c *Config) { c.TimeScale = 0 },
+		"every 100ms":              func(c *Config) { c.Interval, c.TimeScale = time.Second, 10 },
+		"the interval is 0s":       func(c *Config) { c.Interval = 0 },
+		"0 people join per second": func(c *Config) { c.Joins = 0 },
+		"-1 dropouts per hour":     func(c *Config) { c.Dropouts = -1 },
+		"the tolerance is 1s":      func(c *Config) { c.Tolerance = time.Second },
+		"stale after 10m0s":        func(c *Config) { c.Interval = 5 * time.Minute },
+		"implausible jump for 3s":  func(c *Config) { c.Hold = 3 * time.Second },
+		"the grace is negative":    func(c *Config) { c.Grace = -1 },
+		"late fixes is 2":          func(c *Config) { c.Flaws.Late = 2 },
 	} {
 		c := good()
 		change(&c)

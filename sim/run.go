@@ -60,20 +60,20 @@ func (c *Config) Validate() error {
 		}
 	}
 	share := func(name string, v float64) { fault(!(v >= 0 && v <= 1), "%s is %v; use 0 to 1", name, v) }
-	fault(c.People == nil || c.Token == nil, "there are no people, or no tokens for them")
-	fault(!strings.HasPrefix(c.URL, "ws://") && !strings.HasPrefix(c.URL, "wss://"), "the URL is not a WebSocket; write ws://HOST:PORT/v1/ws")
-	fault(c.For < 0, "it is to run for %v; use a time, or 0 for no end", c.For)
+	fault(c.People == nil || c.Token == nil, "people and their tokens are required")
+	fault(!strings.HasPrefix(c.URL, "ws://") && !strings.HasPrefix(c.URL, "wss://"), "the URL is not a WebSocket URL; write ws://HOST:PORT/v1/ws")
+	fault(c.For < 0, "the duration is %v; use a positive duration, or 0 for no limit", c.For)
 	fault(!(c.TimeScale > 0 && c.TimeScale <= 1000), "the time scale is %v; use more than 0, up to 1000", c.TimeScale)
 	fault(c.Interval < time.Millisecond || c.Interval > time.Hour, "the interval is %v; use 1ms to 1h", c.Interval)
 	if c.TimeScale > 0 {
-		fault(float64(c.Interval)/c.TimeScale < float64(250*time.Millisecond), "each person would report every %v; a node takes few reports a second, so use 250ms or more",
+		fault(float64(c.Interval)/c.TimeScale < float64(250*time.Millisecond), "each person would report every %v, which exceeds the node's rate limit; use 250ms or more",
 			time.Duration(float64(c.Interval)/c.TimeScale))
 	}
-	fault(!(c.Joins > 0 && c.Joins <= 10_000), "%v people join a second; use more than 0, up to 10000", c.Joins)
-	fault(!(c.Dropouts >= 0 && c.Dropouts <= 3600), "%v dropouts an hour; use 0 to 3600", c.Dropouts)
+	fault(!(c.Joins > 0 && c.Joins <= 10_000), "%v people join per second; use more than 0, up to 10000", c.Joins)
+	fault(!(c.Dropouts >= 0 && c.Dropouts <= 3600), "%v dropouts per hour; use 0 to 3600", c.Dropouts)
 	least := c.Hold + 500*time.Millisecond
-	fault(c.Tolerance < least || c.Tolerance > 10*time.Minute, "the tolerance is %v; use %v to 10m: the node may hold a leap for %v", c.Tolerance, least, c.Hold)
-	fault(c.TimeScale > 0 && 2.2*float64(c.Interval)/c.TimeScale > float64(c.Stale), "each person would report every %v, and the node takes who is silent for %v for stale; use less than half of that",
+	fault(c.Tolerance < least || c.Tolerance > 10*time.Minute, "the tolerance is %v; use %v to 10m, because the node may delay an implausible jump for %v", c.Tolerance, least, c.Hold)
+	fault(c.TimeScale > 0 && 2.2*float64(c.Interval)/c.TimeScale > float64(c.Stale), "each person would report every %v, but positions go stale after %v; use less than half of that",
 		time.Duration(float64(c.Interval)/c.TimeScale), c.Stale)
 	fault(c.Grace < 0, "the grace is negative")
 	share("the share of duplicates", c.Flaws.Duplicates)

@@ -55,7 +55,7 @@ func (p *person) onStrangers(m kith.Strangers) {
 		}
 		_, friends := slices.BinarySearch(people[p.number].Friends, other)
 		if friends || other == p.number {
-			o.fault(ghost, "no stranger, and shown as one", p.number, s.Name, now)
+			o.fault(ghost, "is wrongly shown as a stranger", p.number, s.Name, now)
 			continue
 		}
 		if p.phone.way.gait != staying || p.sim.people[other].phone.way.gait != staying {
@@ -64,7 +64,7 @@ func (p *person) onStrangers(m kith.Strangers) {
 		a, b := spotAt(people[p.number].Lat, people[p.number].Lng).vector(), spotAt(people[other].Lat, people[other].Lng).vector()
 		far, bucket := metres(&a, &b)/1000, kilometres[s.Bucket]
 		if far < bucket[0]-awry || far > bucket[1]+awry {
-			o.fault(wrong, "a stranger who is "+s.Bucket+" km away", p.number, s.Name, now)
+			o.fault(wrong, "is wrongly shown as "+s.Bucket+" km away", p.number, s.Name, now)
 		}
 	}
 }

@@ -46,7 +46,7 @@ var Liechtenstein = sync.OnceValue(func() *Streets {
 		var class int
 		var steps []int
 		if json.Unmarshal(road[0], &class) != nil || json.Unmarshal(road[2], &steps) != nil {
-			panic("a road has another form")
+			panic("a road has an invalid format")
 		}
 		if class == 0 {
 			continue

@@ -55,12 +55,12 @@ func ParseMix(text string) (Mix, error) {
 			}
 		}
 		if err != nil || !found || !(share >= 0 && share <= 1e6) {
-			return m, fmt.Errorf("%.40q is no share of people; write still=40,walk=35,drive=20,train=5", part)
+			return m, fmt.Errorf("invalid share %.40q; write still=40,walk=35,drive=20,train=5", part)
 		}
 		sum += share
 	}
 	if sum == 0 {
-		return m, fmt.Errorf("%.40q is nobody; write still=40,walk=35,drive=20,train=5", text)
+		return m, fmt.Errorf("the shares in %.40q add up to zero; write still=40,walk=35,drive=20,train=5", text)
 	}
 	return m, nil
 }

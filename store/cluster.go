@@ -67,6 +67,12 @@ type RelationReader interface {
 	Relation(ctx context.Context, id presence.UserID, other presence.PublicID) (presence.Relation, presence.Share, error)
 }
 
+// Replicated is a store whose reads may see commits that a failover could still lose.
+type Replicated interface {
+	// Sync returns once all that was visible when it was called would survive a failover.
+	Sync(ctx context.Context) error
+}
+
 // Database is everything that store/sqlite and store/postgres implement. Unlike Store,
 // it may gain methods in any release.
 type Database interface {

@@ -20,6 +20,19 @@ type DeviceKeys interface {
 	RevokeKey(ctx context.Context, user presence.UserID, device presence.DeviceID) error
 }
 
+// DroppedPoints stores how many points of each device were dropped, and why.
+type DroppedPoints interface {
+	// AddDrops adds to the totals of devices, with at most one entry for each. A user keeps the
+	// MaxDrops newest totals. Adding or revoking an app key resets the total of its device.
+	AddDrops(ctx context.Context, drops map[presence.UserID][]presence.Drop) error
+	// Drops returns a user's totals in order of device.
+	Drops(ctx context.Context, user presence.UserID) ([]presence.Drop, error)
+}
+
+// MaxDrops bounds the devices of a user whose dropped points are counted. It exceeds
+// presence.MaxDeviceKeys because a user token can name any device.
+const MaxDrops = 64
+
 // Revocations lets a node find out cheaply which of the keys in use were revoked.
 type Revocations interface {
 	// RevocationCount changes in every transaction that deletes a key.

@@ -33,10 +33,10 @@ func DefaultRetentionConfig() RetentionConfig {
 func (c *RetentionConfig) Validate() error {
 	var faults []error
 	if c.Age < 0 {
-		faults = append(faults, errors.New("retention: age must not be below 0"))
+		faults = append(faults, errors.New("retention: age must not be negative"))
 	}
 	if c.Age > 0 && c.Every <= 0 {
-		faults = append(faults, errors.New("retention: every must be above 0"))
+		faults = append(faults, errors.New("retention: every must be positive"))
 	}
 	if c.Age > 0 && c.Chunk < 1 {
 		faults = append(faults, errors.New("retention: chunk must be at least 1"))
@@ -86,7 +86,7 @@ func (c *RetentionConfig) prune(ctx context.Context, h Pruner) {
 		total += n
 		if err != nil {
 			if ctx.Err() == nil {
-				c.Logger.Warn("retention: trying again later", "err", err, "removed", total)
+				c.Logger.Warn("retention: deletion failed; will retry", "err", err, "removed", total)
 			}
 			return
 		}

@@ -10,10 +10,10 @@ import (
 // Errors of rooms. No such room, one whose time is over, and a user who is not in it
 // are all ErrNotFound. ErrTooMany is a limit of the user's.
 var (
-	ErrTaken     = errors.New("store: a room has this id already")
+	ErrTaken     = errors.New("store: a room with this id already exists")
 	ErrForbidden = errors.New("store: the user may not do this in the room")
-	ErrInvite    = errors.New("store: the invite is of no use")
-	ErrFull      = errors.New("store: the room can hold no more")
+	ErrInvite    = errors.New("store: the invite is invalid or has expired")
+	ErrFull      = errors.New("store: a limit of the room has been reached")
 )
 
 // Secret is the SHA-256 of an invite or of a guest's token.

@@ -35,9 +35,9 @@ var (
 	ErrNotFound    = errors.New("store: not found")
 	ErrSelf        = errors.New("store: the two users are the same")
 	ErrBlocked     = errors.New("store: one of the two users blocks the other")
-	ErrTooMany     = errors.New("store: a user can have no more friends")
-	ErrUnavailable = errors.New("store: the database does not answer")
-	ErrCursor      = errors.New("store: the cursor is not one that a query gave")
+	ErrTooMany     = errors.New("store: a user has reached the friend limit")
+	ErrUnavailable = errors.New("store: the database is not responding")
+	ErrCursor      = errors.New("store: invalid cursor")
 )
 
 // MaxFriends is how many friends a user can have.
@@ -54,6 +54,7 @@ type User struct {
 	All     presence.Share // how the user shares with everyone
 	AllRev  uint64
 	Card    presence.Card
+	Access  presence.Access
 }
 
 // Shown is what a change of a Card did.
@@ -134,6 +135,7 @@ const (
 	Befriend           // by the operator: friends at once; ErrBlocked if one blocks the other
 	Greet              // Request by a, who does not know who b is: no list of a's has b until they are friends, who then share their area
 	Shun               // Block by a, who does not know who b is
+	Separate           // Remove by the operator; only for stores with a ChangeLog
 )
 
 // Asker is somebody who asked to be a user's friend.

@@ -71,8 +71,8 @@ func (c *WriterConfig) Validate() error {
 	check(c.GroupRows >= 1, "group rows must be at least 1")
 	check(c.BacklogRows >= c.GroupRows, "backlog rows must be at least group rows")
 	check(c.QueueRows >= c.BacklogRows, "queue rows must be at least backlog rows")
-	check(c.GroupWait > 0, "group wait must be above 0")
-	check(c.RetryMin > 0 && c.RetryMax >= c.RetryMin, "retry times must be above 0, the larger one last")
+	check(c.GroupWait > 0, "group wait must be positive")
+	check(c.RetryMin > 0 && c.RetryMax >= c.RetryMin, "retry delays must be positive, with the larger one last")
 	return errors.Join(faults...)
 }
 
@@ -272,7 +272,7 @@ func (w *Writer) commit(ctx context.Context, group []*presence.Batch) bool {
 		if err == nil {
 			w.metrics.seconds.Observe(time.Since(start).Seconds())
 			if try > 0 {
-				w.c.Logger.Info("history: writing again", "tries", try+1)
+				w.c.Logger.Info("history: commits have resumed", "tries", try+1)
 			}
 			w.durable(group)
 			return true

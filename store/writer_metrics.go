@@ -34,11 +34,11 @@ func newWriterMetrics(reg prometheus.Registerer, lag func() (time.Duration, int)
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: namespace, Subsystem: subsystem, Name: name, Help: help}, value)
 	}
 	m := &writerMetrics{
-		committed: counter("committed_rows_total", "Rows made durable, doubles included."),
+		committed: counter("committed_rows_total", "Rows made durable, including duplicates."),
 		dropped:   counter("dropped_rows_total", "Rows that were lost because the queue was full or the node closed."),
-		failures:  counter("commit_failures_total", "Commits that failed; each is tried again."),
-		seconds:   histogram("commit_seconds", "How long a commit took that succeeded.", prometheus.ExponentialBuckets(0.0005, 2, 14)),
-		group:     histogram("group_rows", "Rows in a commit.", []float64{1, 3, 10, 30, 100, 300, 1000, 3000, 10_000, 30_000}),
+		failures:  counter("commit_failures_total", "Failed commits; each is retried."),
+		seconds:   histogram("commit_seconds", "Duration of successful commits.", prometheus.ExponentialBuckets(0.0005, 2, 14)),
+		group:     histogram("group_rows", "Rows per commit.", []float64{1, 3, 10, 30, 100, 300, 1000, 3000, 10_000, 30_000}),
 	}
 	m.all = []prometheus.Collector{
 		m.committed, m.dropped, m.failures, m.seconds, m.group,

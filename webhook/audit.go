@@ -9,114 +9,198 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// Check asks a user's actor to publish how its view differs from the stored one.
-type Check struct {
-	store.Near
-	Spare []presence.UserID // those of Friends who must not be reported gone yet, sorted
-}
+const (
+	// maxAgenda bounds an auditor's planned checks, and thereby its suspects.
+	// The rest wait for a later audit.
+	maxAgenda = 1 << 18
+	// auditPage is how many users are checked together.
+	auditPage = 1024
+	// routinePerTick paces the periodic audit, in users.
+	routinePerTick = 4 * auditPage
+	// censusTicks is how often the local users are listed, to find arrivals and departures.
+	censusTicks = 2
+	// departureTicks lets the new home take over a view before the old one checks it.
+	departureTicks = 3 * censusTicks
+)
 
-// Missing has, for each checked user with an actor, the stored friends who are not in view.
-type Missing map[presence.UserID][]presence.UserID
-
-// maxSuspects bounds an auditor's memory, in users. The rest wait for a later audit.
-const maxSuspects = 1 << 18
-
-// auditor replaces the review in a cluster. There, a user may be between two nodes at any
-// moment, so one look proves nothing. A friend is reported gone only after being missing
-// for Config.Return, with no new session of the user in between.
+// auditor replaces the review in a cluster, and runs in every process. It decides which
+// stored views to check, and when. docs/design/jobs.md explains its rules.
 type auditor struct {
 	*Webhooks
-	suspects map[presence.UserID]suspect
+	tick    time.Duration
+	confirm time.Duration // least time for which a friend is missing before being reported gone
+	self    store.Home
+
+	began     time.Time         // of the current check
+	residents []presence.UserID // at the last census, in order
+	routine   []presence.UserID // what is left of the periodic audit
+	agenda    map[presence.UserID]time.Time
+	suspects  map[presence.UserID]suspect
+	vacancies map[store.Home]*vacancy
+	legacy    time.Time // when a node that records no home was last running
 }
 
-// suspect is a user whose view lacked friends that are stored as near.
-type suspect struct {
-	session presence.Session
-	since   map[presence.UserID]time.Time // by friend
+// vacancy is a home that has stored views and is not running.
+type vacancy struct {
+	since   time.Time // when it was known to have stopped; zero = it may be beyond a partition
+	crashed bool      // its users are offline unless they return within the grace from since
+	sweep   time.Time // when to check its views next
+	stored  time.Time // when it last had views
 }
 
-// audit checks all users when the membership changes, again once they have settled, and
-// every reviewEvery. In between it follows up on suspects and serves Resync.
+func (w *Webhooks) auditTick() time.Duration { return min(time.Second, w.c.Return/4) }
+
+// audit runs until ctx ends. What an error interrupts is tried again at the next tick.
 func (w *Webhooks) audit(ctx context.Context) {
-	a := auditor{Webhooks: w}
-	var last, nextFull time.Time
-	for shaken := true; pause(ctx, min(time.Second, w.c.Return/4)); {
-		select {
-		case <-w.shaken:
-			shaken = true
-		default:
-		}
-		now := time.Now()
-		full := shaken || now.After(nextFull)
-		if (full || len(a.suspects) > 0 && now.Sub(last) >= w.c.Return/4) && a.pass(ctx, full) == nil {
-			if shaken {
-				nextFull = now.Add(w.c.Return)
-			} else if full {
-				nextFull = time.Now().Add(reviewEvery)
-			}
-			last, shaken = time.Now(), false
-		}
-		w.repeat(ctx)
+	a := auditor{
+		Webhooks: w, tick: w.auditTick(), confirm: min(5*time.Second, w.c.Cluster.Grace/2),
+		agenda: map[presence.UserID]time.Time{}, suspects: map[presence.UserID]suspect{}, vacancies: map[store.Home]*vacancy{},
 	}
-}
-
-// pass checks all users with a stored view, or only the suspects.
-func (a *auditor) pass(ctx context.Context, full bool) error {
-	next := map[presence.UserID]suspect{}
-	for after := presence.UserID(0); ; {
-		told, err := a.store.Told(ctx, after, atATime)
-		if err != nil {
-			return err
+	var nextRoutine time.Time
+	for ticks := 0; pause(ctx, a.tick); ticks++ {
+		if self := w.homes.Self(); self != a.self || len(w.shaken) > 0 {
+			a.self, nextRoutine = self, time.Time{}
 		}
-		if len(told) == 0 {
-			a.suspects = next
-			return nil
-		}
-		after = told[len(told)-1].User
-		var checks []Check
-		for _, near := range told {
-			if _, suspected := a.suspects[near.User]; full || suspected {
-				checks = append(checks, Check{near, slices.DeleteFunc(slices.Clone(near.Friends), func(friend presence.UserID) bool {
-					return time.Since(a.missingSince(&near, friend)) >= a.c.Return
-				})})
-			}
-		}
-		if len(checks) > 0 {
-			a.check(ctx, checks, next)
-		}
-	}
-}
-
-// missingSince returns when a friend was first found missing; now if never.
-func (a *auditor) missingSince(near *store.Near, friend presence.UserID) time.Time {
-	if s := a.suspects[near.User]; s.session == near.Session && !s.since[friend].IsZero() {
-		return s.since[friend]
-	}
-	return time.Now()
-}
-
-// check runs checks, publishes for users without an actor, and adds the suspects to next.
-func (a *auditor) check(ctx context.Context, checks []Check, next map[presence.UserID]suspect) {
-	found, complete := a.c.Cluster.Audit(ctx, checks)
-	for _, c := range checks {
-		missing, online := found[c.User]
-		if !online {
-			missing = c.Friends
-		}
-		if len(missing) == 0 || len(next) >= maxSuspects {
+		if a.findVacancies(ctx) != nil {
 			continue
 		}
-		s := suspect{c.Session, map[presence.UserID]time.Time{}}
-		next[c.User] = s
-		if !online && !complete {
-			continue // unknown: the time starts when every node answers
+		if ticks%censusTicks == 0 {
+			a.census(ctx)
 		}
-		for _, friend := range missing {
-			s.since[friend] = a.missingSince(&c.Near, friend)
-			if _, spared := slices.BinarySearch(c.Spare, friend); !online && !spared {
-				// With the stored session, this loses against a user who has just returned.
-				a.Publish(&presence.Transition{User: c.User, Friend: friend, At: a.now(), Session: c.Session})
+		a.sweep(ctx)
+		a.followUp(ctx)
+		if len(a.routine) == 0 && time.Now().After(nextRoutine) && a.planRoutine(ctx) == nil {
+			nextRoutine = time.Now().Add(reviewEvery)
+		}
+		if n := min(len(a.routine), routinePerTick); a.checkAll(ctx, a.routine[:n], true) == nil {
+			a.routine = a.routine[n:]
+		}
+	}
+}
+
+// plan puts a user on the agenda, and reports whether there was room.
+func (a *auditor) plan(user presence.UserID, at time.Time) bool {
+	_, planned := a.agenda[user]
+	if planned = planned || len(a.agenda) < maxAgenda; planned {
+		a.agenda[user] = at
+	}
+	return planned
+}
+
+// census plans checks of the users who have arrived or departed since the last one.
+func (a *auditor) census(ctx context.Context) {
+	users, err := a.homes.Users(ctx)
+	if err != nil {
+		return
+	}
+	slices.Sort(users)
+	now := time.Now()
+	for was, is := a.residents, users; len(was)+len(is) > 0; {
+		switch {
+		case len(was) == 0 || len(is) > 0 && is[0] < was[0]:
+			a.plan(is[0], now)
+			is = is[1:]
+		case len(is) == 0 || was[0] < is[0]:
+			delete(a.suspects, was[0])
+			a.plan(was[0], now.Add(departureTicks*a.tick))
+			was = was[1:]
+		default:
+			was, is = was[1:], is[1:]
+		}
+	}
+	a.residents = users
+	for _, user := range a.takeSought() {
+		a.plan(user, now)
+	}
+}
+
+// followUp checks the users on the agenda whose time has come.
+func (a *auditor) followUp(ctx context.Context) {
+	var due []presence.UserID
+	now := time.Now()
+	for user, at := range a.agenda {
+		if !at.After(now) {
+			due = append(due, user)
+		}
+	}
+	_ = a.checkAll(ctx, due, false) // they stay on the agenda
+}
+
+// planRoutine lists the local users, and those whose views this process is responsible for.
+func (a *auditor) planRoutine(ctx context.Context) error {
+	users, err := a.viewers(ctx, a.self)
+	if err != nil {
+		return err
+	}
+	select {
+	case <-a.shaken:
+	default:
+	}
+	users = append(users, a.residents...)
+	slices.Sort(users)
+	a.routine = slices.Compact(users)
+	return nil
+}
+
+func (a *auditor) viewers(ctx context.Context, home store.Home) (all []presence.UserID, err error) {
+	for after := presence.UserID(0); ; after = all[len(all)-1] {
+		page, err := a.views.Viewers(ctx, home, after, routinePerTick)
+		if all = append(all, page...); err != nil || len(page) < routinePerTick {
+			return all, err
+		}
+	}
+}
+
+// findVacancies compares the homes in the store with the membership. Every process does so,
+// in order to know the times if it takes over the sweep.
+func (a *auditor) findVacancies(ctx context.Context) error {
+	stored, err := a.views.ViewHomes(ctx)
+	if err != nil {
+		return err
+	}
+	roster, now := a.homes.Roster(), time.Now()
+	if slices.Contains(roster.Running, 0) {
+		a.legacy = now
+	}
+	for _, home := range stored {
+		if a.vacancies[home] == nil {
+			a.vacancies[home] = &vacancy{crashed: home != 0}
+		}
+		a.vacancies[home].stored = now
+	}
+	for home, v := range a.vacancies {
+		// A legacy node may have taken over its users without recording that.
+		v.crashed = v.crashed && !slices.Contains(roster.Left, home) && now.Sub(a.legacy) > a.c.Return
+		switch {
+		case home == a.self, slices.Contains(roster.Running, home), now.Sub(v.stored) > 2*a.c.Return:
+			delete(a.vacancies, home)
+		case v.since.IsZero() && roster.Complete:
+			v.since, v.sweep = now, now
+			if v.crashed { // by then, the users who return have a new home
+				v.sweep = now.Add(a.c.Cluster.Grace - a.confirm)
 			}
 		}
+	}
+	return nil
+}
+
+// sweep checks the views of the homes that have stopped, if this process holds the lease.
+func (a *auditor) sweep(ctx context.Context) {
+	for home, v := range a.vacancies {
+		if !a.sweeping.Load() || v.since.IsZero() || time.Now().Before(v.sweep) {
+			continue
+		}
+		if users, err := a.viewers(ctx, home); err == nil && a.checkAll(ctx, users, false) == nil {
+			v.sweep = time.Now().Add(a.c.Return)
+		}
+	}
+}
+
+// leadSweep is the job of the lease holder. It also serves Resync.
+func (w *Webhooks) leadSweep(ctx context.Context) {
+	w.sweeping.Store(true)
+	defer w.sweeping.Store(false)
+	for pause(ctx, w.auditTick()) {
+		w.repeat(ctx)
 	}
 }

@@ -11,7 +11,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
+
+func leadAlways(_ string, job func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { job(ctx) })
+	return func() { cancel(); running.Wait() }
+}
 
 // joinCluster reopens the webhooks as the leader of a cluster in which no user has an
 // actor. While silent is set, a node does not answer.
@@ -21,14 +29,9 @@ func (s *stage) joinCluster() (silent *atomic.Bool) {
 	s.c.Cluster = &Cluster{
 		Subscriptions: s.db,
 		Audit:         func(context.Context, []Check) (Missing, bool) { return nil, !silent.Load() },
-		Lead: func(_ string, job func(context.Context)) func() {
-			ctx, cancel := context.WithCancel(context.Background())
-			var running sync.WaitGroup
-			running.Go(func() { job(ctx) })
-			return func() { cancel(); running.Wait() }
-		},
+		Lead:          leadAlways,
 	}
-	s.open(s.db)
+	s.open(struct{ store.Events }{s.db}) // as a program built on an earlier release would
 	return silent
 }
 

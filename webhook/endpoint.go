@@ -33,9 +33,9 @@ func (e *Endpoint) name() string {
 
 // Faults of an endpoint.
 var (
-	ErrURL     = errors.New("is not a URL of https")
-	ErrPlain   = errors.New("is without TLS, and says who is near whom")
-	ErrPrivate = errors.New("is no public address")
+	ErrURL     = errors.New("is not an https URL")
+	ErrPlain   = errors.New("does not use TLS, which would expose the events")
+	ErrPrivate = errors.New("is not a public address")
 	ErrSecret  = errors.New("is not 24 to 64 bytes in base64")
 )
 
@@ -103,7 +103,7 @@ func (e *Endpoint) lookUp(ctx context.Context, dns resolver) error {
 	}
 	for _, ip := range all {
 		if !public(ip) {
-			return fmt.Errorf("its name resolves to an address that %w; set private: true if that is meant", ErrPrivate)
+			return fmt.Errorf("its name resolves to an address that %w; set private: true to allow it", ErrPrivate)
 		}
 	}
 	return nil

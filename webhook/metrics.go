@@ -14,20 +14,20 @@ type metrics struct {
 func newMetrics() *metrics {
 	m := &metrics{
 		events: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_webhook_events_total", Help: "Events sent to a webhook, by its place in the list and what became of them.",
+			Name: "kith_webhook_events_total", Help: "Events sent to a webhook, by its position in the list and by outcome.",
 		}, []string{"webhook", "outcome"}),
 		waiting: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "kith_webhook_waiting", Help: "Events that a webhook has not taken yet.",
+			Name: "kith_webhook_waiting", Help: "Events that a webhook has not accepted yet.",
 		}, []string{"webhook"}),
 		paused: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "kith_webhook_paused", Help: "1 from when an endpoint asks for a pause until it accepts an event again.",
 		}, []string{"webhook", "reason"}),
 		delay: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "kith_webhook_delay_seconds", Help: "From a transition to when a webhook took its event.",
+			Name: "kith_webhook_delay_seconds", Help: "Time from a transition until a webhook accepted its event.",
 			Buckets: []float64{0.05, 0.1, 0.2, 0.5, 1, 5, 30, 300, 3600},
 		}),
 		transitions: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_webhook_transitions_total", Help: "Friends who came into a view or left it, by whether the store has taken that.",
+			Name: "kith_webhook_transitions_total", Help: "Friends entering or leaving a view, by whether the transition was stored.",
 		}, []string{"outcome"}),
 	}
 	m.transitions.WithLabelValues("stored")

@@ -42,7 +42,7 @@ func (w *Webhooks) record(ctx context.Context) {
 				}
 				break
 			}
-			if !closed && len(all) < group && !pause(ctx, groupWait) {
+			if !closed && len(all) < w.group && !pause(ctx, groupWait) {
 				return
 			}
 			if all, _ = w.next(); !w.write(ctx, all) {
@@ -56,20 +56,34 @@ func (w *Webhooks) record(ctx context.Context) {
 func (w *Webhooks) next() (all []*presence.Transition, closed bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.queue[:min(len(w.queue), group)], w.closed
+	return w.queue[:min(len(w.queue), w.group)], w.closed
+}
+
+// congested reports whether the queue is at least half full.
+func (w *Webhooks) congested() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.queue) >= w.c.queue/2
+}
+
+func (w *Webhooks) storeGroup(ctx context.Context, all []*presence.Transition) (events int, err error) {
+	if w.c.Cluster == nil {
+		return w.store.Publish(ctx, all, MaxWaiting)
+	}
+	return w.views.PublishFrom(ctx, w.homes.Self(), all, MaxWaiting)
 }
 
 // write has a group written, for as many tries as it takes.
 func (w *Webhooks) write(ctx context.Context, all []*presence.Transition) bool {
-	events, err := w.store.Publish(ctx, all, MaxWaiting)
+	events, err := w.storeGroup(ctx, all)
 	for tries := 0; err != nil; tries++ {
 		if tries == 0 {
-			w.c.Log.Warn("webhooks: the store takes no events; trying again", "err", err)
+			w.c.Log.Warn("webhooks: cannot store events; retrying", "err", err)
 		}
 		if !pause(ctx, storePause) {
 			return false
 		}
-		events, err = w.store.Publish(ctx, all, MaxWaiting)
+		events, err = w.storeGroup(ctx, all)
 	}
 	w.metrics.transitions.WithLabelValues("stored").Add(float64(len(all)))
 	w.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/presence"
@@ -36,11 +37,15 @@ const (
 	awayPause = 100 * time.Millisecond
 	awayProbe = time.Minute
 
-	gather     = 50 * time.Millisecond // from one round of sending to the next, at least
-	storePause = time.Second           // until the store is tried again after an error
-	idle       = 10 * time.Minute      // when a sender looks for events though nobody has woken it
-	warnEvery  = 10 * time.Minute      // between log lines about a throttled endpoint
+	gather     = 50 * time.Millisecond  // between rounds of sending, unless there is a backlog
+	refillFor  = 250 * time.Millisecond // how long a round reuses slots
+	storePause = time.Second            // until the store is tried again after an error
+	idle       = 10 * time.Minute       // when a sender looks for events though nobody has woken it
+	warnEvery  = 10 * time.Minute       // between log lines about a throttled endpoint
 )
+
+// maxRound bounds the events that one round reads and sends.
+const maxRound = 16 * Slots
 
 // sender sends the events of one endpoint.
 type sender struct {
@@ -56,10 +61,14 @@ type sender struct {
 
 	woken   chan struct{}
 	results chan result
+	jobs    chan *store.Event
+	working sync.WaitGroup
 
 	// Of the sender's goroutine.
 	sent     map[pair]struct{} // whose event is under way, or not settled yet
 	running  int
+	workers  int
+	started  int // requests of the last round
 	over     []store.Event
 	refused  []store.Event
 	failures int       // in a row
@@ -84,10 +93,18 @@ type result struct {
 func (s *sender) run(ctx context.Context) {
 	defer s.client.CloseIdleConnections()
 	defer s.metrics.setState(s.label(), 0, &backoff{}) // another node may take over
+	s.jobs, s.workers = make(chan *store.Event, Slots), 0
+	defer s.working.Wait()
+	defer close(s.jobs)
 	s.back = s.now()
 	for ctx.Err() == nil {
 		began := time.Now()
-		timer := time.NewTimer(min(s.round(ctx), s.poll))
+		wait := s.round(ctx)
+		if wait == 0 {
+			s.collect()
+			continue
+		}
+		timer := time.NewTimer(min(wait, s.poll))
 		select {
 		case <-ctx.Done():
 		case <-s.woken:
@@ -119,29 +136,55 @@ func (s *sender) run(ctx context.Context) {
 
 func (s *sender) away() bool { return s.failures >= awayAfter }
 
-// round writes down what became of events and sends what is due. It returns when to do so
-// again at the latest.
+// free is how many more requests may run now.
+func (s *sender) free() int {
+	if s.away() {
+		return min(s.backoff.window, awaySlots) - s.running
+	}
+	return s.backoff.window - s.running
+}
+
+// healthy reports whether the endpoint accepts events and has not asked for a pause lately.
+func (s *sender) healthy() bool { return s.failures == 0 && s.backoff.window == Slots }
+
+// round records the outcome of finished requests and sends what is due. It returns when to
+// do so again at the latest; 0 if the endpoint keeps up and more events wait.
 func (s *sender) round(ctx context.Context) time.Duration {
+	limit := max(s.free(), awaySlots)
+	if s.healthy() {
+		limit = min(max(Slots, 2*s.started), maxRound)
+	}
+	s.started = 0
 	if s.settle(ctx) != nil {
 		return storePause
 	}
-	free := s.backoff.window - s.running
-	if s.away() {
-		free = min(free, awaySlots-s.running)
-	}
-	if free <= 0 {
+	if s.free() <= 0 && !s.healthy() {
 		return idle
 	}
-	events, all, err := s.store.Waiting(ctx, s.place, max(free, awaySlots)+len(s.sent))
+	limit += len(s.sent)
+	events, all, err := s.store.Waiting(ctx, s.place, limit)
 	if err != nil {
 		return storePause
 	}
 	s.metrics.setState(s.label(), all, &s.backoff)
-	next, now := idle, s.now()
-	if now.Before(s.backoff.until) {
-		return s.backoff.until.Sub(now)
+	if wait := s.backoff.until.Sub(s.now()); wait > 0 {
+		return wait
 	}
-	atOnce := 1 + min(len(events), free)/int(gather/time.Millisecond) // in each millisecond, so that nobody else waits for a processor
+	next := s.dispatch(ctx, events)
+	if s.healthy() && s.started >= Slots && len(events) == limit {
+		return 0
+	}
+	return next
+}
+
+// dispatch starts requests for the events that are due, and returns the time until another
+// one is. While the endpoint is healthy, it reuses the slots of finished requests. It does so
+// for a limited time, because the store may have replaced the events meanwhile.
+func (s *sender) dispatch(ctx context.Context, events []store.Event) time.Duration {
+	next, now := idle, s.now()
+	expired := time.NewTimer(refillFor)
+	defer expired.Stop()
+	atOnce := 1 + len(events)/int(gather/time.Millisecond) // in each millisecond, so that nobody else waits for a processor
 	for i := range events {
 		e := &events[i]
 		if _, sent := s.sent[pairOf(e)]; sent {
@@ -151,22 +194,51 @@ func (s *sender) round(ctx context.Context) time.Duration {
 			next = min(next, wait)
 			continue
 		}
-		if free == 0 {
+		if s.free() <= 0 && !s.awaitSlot(expired.C) || ctx.Err() != nil {
 			break
 		}
-		free--
 		s.last = now
 		s.sent[pairOf(e)] = struct{}{}
 		s.running++
-		go func(e store.Event) {
-			err := s.send(ctx, &e)
-			s.results <- result{e, err, s.now()}
-		}(*e)
-		if free%atOnce == 0 {
+		s.start(ctx, e)
+		if s.started++; s.started%atOnce == 0 && s.started < Slots {
 			pause(ctx, time.Millisecond)
 		}
 	}
+	if len(s.over)+len(s.refused) > 0 {
+		next = min(next, gather)
+	}
 	return next
+}
+
+// start passes an event to a goroutine. These last as long as run, which saves growing a
+// new stack for each request. There are at most Slots.
+func (s *sender) start(ctx context.Context, e *store.Event) {
+	s.jobs <- e
+	if s.workers >= s.running {
+		return
+	}
+	s.workers++
+	s.working.Go(func() {
+		for e := range s.jobs {
+			err := s.send(ctx, e)
+			s.results <- result{*e, err, s.now()}
+		}
+	})
+}
+
+// awaitSlot waits for a request to a healthy endpoint to succeed.
+func (s *sender) awaitSlot(expired <-chan time.Time) bool {
+	if !s.healthy() {
+		return false
+	}
+	select {
+	case r := <-s.results:
+		s.note(&r)
+		return s.healthy()
+	case <-expired:
+		return false
+	}
 }
 
 // due is when to send an event.
@@ -208,7 +280,7 @@ func (s *sender) note(r *result) {
 		s.backoff.succeeded(now)
 		if s.away() || wasGone && !s.backoff.gone {
 			s.back = now
-			s.log.Info("a webhook takes events again", "webhook", s.label())
+			s.log.Info("a webhook is accepting events again", "webhook", s.label())
 		}
 		s.failures = 0
 		return
@@ -227,7 +299,7 @@ func (s *sender) note(r *result) {
 		s.backoff.pause(now, minPause)
 	}
 	if s.failures == awayAfter {
-		s.log.Warn("a webhook takes no events; they wait", "webhook", s.label(), "err", r.err)
+		s.log.Warn("a webhook is failing; its events are queued", "webhook", s.label(), "err", r.err)
 	}
 	e.Tries++
 	if e.Tries > len(Retries) && now.Sub(time.UnixMilli(int64(e.Of.At))) > longest {
@@ -248,7 +320,7 @@ func (s *sender) obey(now time.Time, e *statusError) {
 		s.log.Error("a webhook answered 410 Gone and is paused; its events are kept. Restore the endpoint or remove it from webhooks", "webhook", s.label())
 	case !s.backoff.gone && now.Sub(s.warned) >= warnEvery:
 		s.warned = now
-		s.log.Warn("a webhook asked for a pause; its events wait", "webhook", s.label(), "status", e.status, "pause", s.backoff.until.Sub(now).Round(time.Second))
+		s.log.Warn("a webhook asked for a pause; its events are queued", "webhook", s.label(), "status", e.status, "pause", s.backoff.until.Sub(now).Round(time.Second))
 	}
 }
 

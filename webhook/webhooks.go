@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -57,6 +58,12 @@ type Webhooks struct {
 	users   Users
 	metrics *metrics
 	senders []*sender
+	group   int // transitions that are written at a time
+
+	// In a cluster.
+	views    store.StoredViews
+	homes    Homes
+	sweeping atomic.Bool // this process holds the lease
 
 	woken   chan struct{} // there is something in queue
 	shaken  chan struct{} // see Shaken
@@ -67,6 +74,7 @@ type Webhooks struct {
 
 	mu     sync.Mutex
 	queue  []*presence.Transition
+	sought []presence.UserID // see Sought
 	lost   bool
 	closed bool
 }
@@ -81,7 +89,7 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	w := &Webhooks{
-		c: c, store: st, users: users, metrics: newMetrics(),
+		c: c, store: st, users: users, metrics: newMetrics(), group: group,
 		woken: make(chan struct{}, 1), shaken: make(chan struct{}, 1), resync: make(chan struct{}, 1), written: make(chan struct{}),
 	}
 	if c.queue == 0 {
@@ -89,6 +97,9 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 	}
 	if c.dns == nil {
 		w.c.dns = net.DefaultResolver.LookupNetIP
+	}
+	if c.Cluster != nil {
+		w.joinCluster()
 	}
 	rows := make([]store.Webhook, len(c.Endpoints))
 	for i := range c.Endpoints {
@@ -104,9 +115,7 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 	}
 	running, stop := context.WithCancel(context.Background())
 	w.stop = stop
-	review := w.keep
 	if c.Cluster != nil {
-		review = w.audit
 		w.tasks.Go(func() { w.renew(running, rows) })
 	}
 	if len(w.senders) == 0 {
@@ -117,7 +126,13 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 		w.tasks.Go(func() { w.lead(running, "webhook-"+s.to.name()[:12], s.run) })
 	}
 	w.tasks.Go(func() { w.record(running) })
-	w.tasks.Go(func() { w.lead(running, "webhook-audit", review) })
+	if c.Cluster == nil {
+		w.tasks.Go(func() { w.keep(running) })
+		return w, nil
+	}
+	w.tasks.Go(func() { w.audit(running) })
+	// Nodes of release bac7e9d elect an auditor of their own, under the name webhook-audit.
+	w.tasks.Go(func() { w.lead(running, "webhook-sweep", w.leadSweep) })
 	return w, nil
 }
 

@@ -347,11 +347,61 @@ func TestW6_WhatFindsNoRoomIsPublishedAgain(t *testing.T) {
 			s.set(p.user, p.friend, !s.near[p])
 		}
 		s.w.mu.Lock()
-		require.LessOrEqual(t, len(s.w.queue), 20)
+		queued := len(s.w.queue)
 		s.w.mu.Unlock()
+		require.LessOrEqual(t, queued, 20)
 		time.Sleep(time.Minute)
 		db.is.Store(false)
 		time.Sleep(2 * time.Minute)
 		s.agrees(r)
+	})
+}
+
+// counting is a store that counts the reads of a sender.
+type counting struct {
+	store.Events
+	reads atomic.Int32
+}
+
+func (c *counting) Waiting(ctx context.Context, webhook, limit int) ([]store.Event, int, error) {
+	c.reads.Add(1)
+	return c.Events.Waiting(ctx, webhook, limit)
+}
+
+// parallel counts the requests that run at the same time.
+type parallel struct {
+	http.RoundTripper
+	delay    func()
+	running  atomic.Int32
+	exceeded atomic.Bool
+}
+
+func (p *parallel) RoundTrip(q *http.Request) (*http.Response, error) {
+	defer p.running.Add(-1)
+	if p.running.Add(1) > Slots {
+		p.exceeded.Store(true)
+	}
+	p.delay()
+	return p.RoundTripper.RoundTrip(q)
+}
+
+func TestSender_ABacklogIsReadInLargeRounds(t *testing.T) {
+	const people = 46
+	r := newReceiver(t)
+	play(t, people, r, func(s *stage) {
+		s.kill()
+		var all []*presence.Transition
+		for i := range people * people {
+			all = append(all, &presence.Transition{User: presence.UserID(1 + i/people), Friend: presence.UserID(1 + i%people), Near: true, At: now()})
+		}
+		_, err := s.db.Publish(s.t.Context(), all, MaxWaiting)
+		require.NoError(s.t, err)
+		db, transport := &counting{Events: s.db}, &parallel{RoundTripper: r, delay: func() { time.Sleep(10 * time.Millisecond) }}
+		s.c.transport = transport
+		s.open(db)
+		time.Sleep(time.Second)
+		require.Len(s.t, r.events(), len(all))
+		require.False(s.t, transport.exceeded.Load())
+		require.Less(s.t, int(db.reads.Load()), len(all)/Slots)
 	})
 }

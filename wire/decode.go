@@ -202,7 +202,7 @@ func readItems(s *scanner, items []Item) []Item {
 		item := &items[len(items)-1]
 		if !s.open('{') {
 			s.skip()
-			item.Err = NewError(BadField, "fixes", "Each of fixes must be an object.")
+			item.Err = NewError(BadField, "fixes", "Each item of fixes must be an object.")
 			continue
 		}
 		for s.more() {
@@ -281,7 +281,7 @@ func (f *Frame) checkType() *Error {
 		return f.checkRoom()
 	case Share:
 		if f.has&mUntil != 0 && f.Until != 0 && f.Until < MinTime {
-			return NewError(BadTime, "until", "until is no time of these days; send unix milliseconds.")
+			return NewError(BadTime, "until", "until is out of range; send Unix milliseconds.")
 		}
 	}
 	return nil
@@ -290,9 +290,9 @@ func (f *Frame) checkType() *Error {
 func checkCount(n int) *Error {
 	switch {
 	case n == 0:
-		return NewError(BadField, "fixes", "fixes must hold at least one fix.")
+		return NewError(BadField, "fixes", "fixes must contain at least one fix.")
 	case n > MaxFixes:
-		return NewError(TooLarge, "fixes", "fixes holds more than 1000 fixes; send them in parts.")
+		return NewError(TooLarge, "fixes", "fixes contains more than 1000 fixes; send them in parts.")
 	}
 	return nil
 }
@@ -301,14 +301,14 @@ func checkCount(n int) *Error {
 var memberNames = map[member]struct{ name, must string }{
 	mType:     {"type", "must be a string."},
 	mID:       {"id", "must be a string of at most 64 characters."},
-	mToken:    {"token", "must be a string that is not empty."},
+	mToken:    {"token", "must be a non-empty string."},
 	mDevice:   {"device", "must have 1 to 64 characters, and no control characters."},
 	mRadius:   {"radius_m", "must be a number of metres."},
 	mFixes:    {"fixes", "must be an array of fixes."},
-	mOp:       {"op", "must be one of the operations of this type of message."},
+	mOp:       {"op", "must be a valid operation for this message type."},
 	mUser:     {"user", "must be a user id: " + presence.ErrPublicID.Error() + "."},
 	mMode:     {"mode", "must be exact, area or none."},
-	mUntil:    {"until", "must be a time in unix milliseconds."},
+	mUntil:    {"until", "must be a time in Unix milliseconds."},
 	mThen:     {"then", "must be exact, area or none."},
 	mSelf:     {"self", "must be true or false."},
 	mOn:       {"on", "must be true or false."},
@@ -317,14 +317,14 @@ var memberNames = map[member]struct{ name, must string }{
 	mName:     {"name", "must be a string."},
 	mOpen:     {"open", "must be true or false."},
 	mCapacity: {"capacity", "must be a whole number from 2 to 1000."},
-	mInvite:   {"invite", "must be a string that is not empty."},
+	mInvite:   {"invite", "must be a non-empty string."},
 	mText:     {"text", "must be a string."},
 	mData:     {"data", "must be JSON, nested at most 64 deep."},
 	mTo:       {"to", "must be the id of a peer."},
 	mRole:     {"role", "must be guest or member."},
 	mUses:     {"uses", "must be a whole number above 0."},
-	mKey:      {"key", "must be a string that is not empty."},
-	mStranger: {"stranger", "must be the id of somebody in the list of strangers."},
+	mKey:      {"key", "must be a non-empty string."},
+	mStranger: {"stranger", "must be an id from the list of strangers."},
 }
 
 func badMember(m member) *Error {

@@ -152,9 +152,9 @@ func (c Checker) time(r *RawFix, f *presence.Fix) *Error {
 	}
 	switch {
 	case !(r.TS >= float64(MinTime)):
-		return NewError(BadTime, "ts", "ts looks like seconds; send unix milliseconds.")
+		return NewError(BadTime, "ts", "ts looks like seconds; send Unix milliseconds.")
 	case r.TS > float64(c.Now+FarAhead):
-		return NewError(BadTime, "ts", "ts is more than a day ahead; check the clock of the device.")
+		return NewError(BadTime, "ts", "ts is more than a day ahead; check the device's clock.")
 	}
 	f.Sent = presence.Millis(r.TS)
 	f.TS = f.Sent

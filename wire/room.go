@@ -119,7 +119,7 @@ func (f *Frame) checkRoom() *Error {
 		f.Call.Open = true
 	}
 	if f.has&n.may&mUntil != 0 && f.Until != 0 && f.Until < MinTime {
-		return NewError(BadTime, "until", "until is no time of these days; send unix milliseconds.")
+		return NewError(BadTime, "until", "until is out of range; send Unix milliseconds.")
 	}
 	if err := f.Call.tooLong(f.Op); err != nil {
 		return err
@@ -168,7 +168,7 @@ func (c *RoomCall) tooLong(op string) *Error {
 	case op == "send" && len(c.Data) > MaxData:
 		return NewError(TooLarge, "data", "data has more than 16384 bytes.")
 	case op == "signal" && c.Frame > MaxSignal:
-		return NewError(TooLarge, "data", "A signal has at most 65000 bytes with all that is around its data.")
+		return NewError(TooLarge, "data", "A signal must not exceed 65000 bytes, including its envelope.")
 	}
 	return nil
 }

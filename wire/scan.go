@@ -249,7 +249,7 @@ func (s *scanner) problem() *Error {
 	sentence := ""
 	switch {
 	case errors.Is(s.err, jsontext.ErrDuplicateName):
-		sentence = "A name stands twice in one object."
+		sentence = "An object has a duplicate key."
 	case errors.Is(s.err, errTooDeep):
 		sentence = "Objects and arrays are nested too deeply."
 	case errors.Is(s.err, errLongNumber):

@@ -16,9 +16,9 @@ func (f *Frame) checkFriend() *Error {
 	case f.has&mStranger == 0:
 		return nil
 	case f.has&mUser != 0:
-		return NewError(BadField, "stranger", "Name a user or a stranger, not both.")
+		return NewError(BadField, "stranger", "Specify a user or a stranger, not both.")
 	case f.Op != "request" && f.Op != "block":
-		return NewError(BadField, "op", "Of a stranger op is request or block.")
+		return NewError(BadField, "op", "For a stranger, op must be request or block.")
 	}
 	return nil
 }
@@ -31,7 +31,7 @@ func (f *Frame) checkStrangers() *Error {
 	}
 	name, err := presence.ParseName(f.Call.Name)
 	if err != nil {
-		return NewError(BadField, "name", "name is refused: "+err.Error()+".")
+		return NewError(BadField, "name", "name is invalid: "+err.Error()+".")
 	}
 	f.Name = &name
 	return nil

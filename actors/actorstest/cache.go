@@ -12,6 +12,8 @@ import (
 type Cache struct {
 	TTL  time.Duration // of an entry
 	Away bool          // it does not answer: nothing is written, and nobody is found
+	// Name returns a public id that a Core does not know. May be nil.
+	Name func(presence.UserID) presence.PublicID
 
 	entries map[presence.PublicID]cached
 }
@@ -62,7 +64,11 @@ func (c *Cache) remove(e *presence.Entry) {
 func (c *Cache) locate(now time.Time, ids []presence.UserID, names []presence.PublicID) *actors.Located {
 	located := &actors.Located{Asked: ids, Partial: c.Away}
 	for i, id := range ids {
-		if _, ok := c.Get(now, names[i]); ok && !c.Away {
+		name := names[i]
+		if name == "" && c.Name != nil {
+			name = c.Name(id)
+		}
+		if _, ok := c.Get(now, name); ok && !c.Away {
 			located.Online = append(located.Online, id)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 var (
 	ErrNoActor = errors.New("no such actor on this node")
 	ErrStopped = errors.New("the actor stopped before it answered")
-	ErrBusy    = errors.New("too much to do")
+	ErrBusy    = errors.New("the node is overloaded")
 	ErrClosed  = errors.New("the host is closed")
 )
 

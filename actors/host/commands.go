@@ -40,9 +40,9 @@ type command struct {
 }
 
 var (
-	errNoCommander   = errors.New("there is nobody to carry out commands")
+	errNoCommander   = errors.New("no command handler is configured")
 	errCommander     = errors.New("the commander failed")
-	errCommandsQueue = errors.Join(errors.New("too many commands wait"), ErrBusy)
+	errCommandsQueue = errors.Join(errors.New("too many commands are pending"), ErrBusy)
 )
 
 func newCommands(h *Host) *commands {

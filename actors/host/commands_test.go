@@ -213,9 +213,9 @@ func TestH13_CloseCancelsCommands(t *testing.T) {
 // TestH13_CloseDoesNotWaitForAStuckCommander longer than it may.
 func TestH13_CloseDoesNotWaitForAStuckCommander(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		release := make(chan struct{})
+		gate, release := context.WithCancel(t.Context())
 		stuck := commander(func(context.Context, registry.Command) (registry.Reply, error) {
-			<-release
+			<-gate.Done()
 			return nil, errors.New("too late")
 		})
 		ports := &fakePorts{}
@@ -226,7 +226,7 @@ func TestH13_CloseDoesNotWaitForAStuckCommander(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		require.ErrorIs(t, h.Close(ctx), context.DeadlineExceeded)
-		close(release)
+		release()
 		synctest.Wait()
 		h.commands.running.Wait()
 	})

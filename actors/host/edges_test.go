@@ -3,7 +3,6 @@ package host
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
@@ -106,10 +106,10 @@ func TestH12_GateStaysShutAboveLowWater(t *testing.T) {
 				h := newHost(t, cfg, &fakePorts{}, l.factories())
 				release := stuck(h, to)
 				defer release()
-				second := make(chan struct{})
+				second, releaseSecond := context.WithCancel(t.Context())
 				for n := range 1000 {
 					if n == 600 {
-						h.Send(to, do(func(*toyCore, time.Time, *actors.Outbox) { <-second }))
+						h.Send(to, do(func(*toyCore, time.Time, *actors.Outbox) { <-second.Done() }))
 					}
 					h.Send(to, resync)
 				}
@@ -121,7 +121,7 @@ func TestH12_GateStaysShutAboveLowWater(t *testing.T) {
 				release()
 				require.Len(t, l.heard(to.Kind), 600)
 				require.False(t, admitted.Load())
-				close(second)
+				releaseSecond()
 				require.Len(t, l.heard(to.Kind), 1000)
 				require.True(t, admitted.Load())
 			})
@@ -283,9 +283,7 @@ func TestH13_CloseInTheMiddle(t *testing.T) {
 			}
 		})
 	}
-	for handled.Load() < 20_000 {
-		runtime.Gosched()
-	}
+	assert.Eventually(t, func() bool { return handled.Load() >= 20_000 }, time.Minute, time.Millisecond)
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 	defer cancel()
 	_ = h.Close(ctx) // its error depends on how far it came
@@ -308,6 +306,7 @@ func TestH13_CloseInTheMiddle(t *testing.T) {
 func TestH13_CloseWithAStuckActor(t *testing.T) {
 	both(t, func(t *testing.T, h *Host, _ *fakePorts, to actors.Address) {
 		release := stuck(h, to)
+		defer release()
 		h.Send(to, do(func(*toyCore, time.Time, *actors.Outbox) { t.Error("run after Close gave up") }))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -337,12 +336,12 @@ func TestH13_CloseWaitsForNobodyOutside(t *testing.T) {
 func closeOverQuestions(t *testing.T, ask actors.Message, stubborn bool) {
 	cfg := testConfig()
 	cfg.LoadWorkers, cfg.LoadTimeout, cfg.LocateTimeout = 2, time.Hour, time.Hour
-	release := make(chan struct{})
+	gate, release := context.WithCancel(t.Context())
 	var asked atomic.Int64
 	hang := func(ctx context.Context) {
 		asked.Add(1)
 		if stubborn {
-			<-release
+			<-gate.Done()
 		}
 		<-ctx.Done()
 	}
@@ -378,7 +377,7 @@ func closeOverQuestions(t *testing.T, ask actors.Message, stubborn bool) {
 		require.NoError(t, err)
 		require.Zero(t, time.Since(began))
 	}
-	close(release)
+	release()
 	synctest.Wait()
 	require.EqualValues(t, 2, asked.Load(), "nobody is asked anew")
 	require.NoError(t, h.Quiesce(t.Context()), "nothing is left uncounted")

@@ -222,7 +222,10 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 }
 
 // Resync sends every user a Resync, as Everyone does.
-func (h *Host) Resync(pace time.Duration) { h.Everyone(pace, resync) }
+func (h *Host) Resync(pace time.Duration) {
+	h.metrics.resyncs.Inc()
+	h.Everyone(pace, resync)
+}
 
 // Everyone sends m to every user who has an actor here, spread evenly over pace,
 // and to none who comes later. A second one with a message of the same type before

@@ -159,7 +159,9 @@ func newHostFor(t testing.TB, cfg Config, factories map[actors.Kind]Factory) *Ho
 
 func closeHost(t testing.TB, h *Host) {
 	t.Helper()
-	require.NoError(t, h.Close(context.Background()))
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute) // a failed test may leave an actor blocked
+	defer cancel()
+	require.NoError(t, h.Close(ctx))
 }
 
 // hosted runs f in a synctest bubble with a host whose users and toys are

@@ -124,10 +124,12 @@ func (l *loads) ask(j job) (answer actors.Message) {
 		value, err := l.h.ports.Services.find(j.value).call(ctx, j.value)
 		return &actors.Result{Request: j.value, Value: value, Err: err}
 	case actors.LoadFriends:
+		l.h.metrics.readAll.Inc()
 		if a := l.h.ports.Loader.LoadFriends(ctx, user); a != nil {
 			return a
 		}
 	case actors.LoadFriend:
+		l.h.metrics.readOne.Inc()
 		if a := l.h.ports.Loader.LoadFriend(ctx, user, j.friend); a != nil {
 			return a
 		}

@@ -92,6 +92,10 @@ func (l *lookup) elsewhere(ctx context.Context) (answer *actors.Located) {
 
 // others are those who are not here.
 func (l *lookup) others() (ids []presence.UserID, names []presence.PublicID) {
+	ids = make([]presence.UserID, 0, len(l.asked))
+	if l.names != nil {
+		names = make([]presence.PublicID, 0, len(l.asked))
+	}
 	for i, id := range l.asked {
 		if l.online[i] {
 			continue
@@ -129,6 +133,7 @@ func (l *lookup) join(beyond *actors.Located) *actors.Located {
 		}
 	}
 	answer := l.found()
+	answer.Searched = beyond.Searched
 	if answer.Partial = beyond.Partial; answer.Partial {
 		l.h.metrics.partial.Inc()
 	}

@@ -35,9 +35,9 @@ type counted struct {
 
 func countedMetrics() map[actors.Counter]counted {
 	const (
-		fixes      = "Fixes by what became of them on the live path."
-		deliveries = "Messages to a friend: owed and sent, or avoided by a quiet zone."
-		told       = "Things told between users that were not taken, by why."
+		fixes      = "Fixes on the live path, by outcome."
+		deliveries = "Updates for friends: sent, or avoided by a quiet zone."
+		told       = "Updates between users that were ignored, by reason."
 	)
 	all := map[actors.Counter]counted{
 		actors.Entered:         {name: "near_total", help: "Friends who entered a view."},
@@ -52,8 +52,8 @@ func countedMetrics() map[actors.Counter]counted {
 		actors.ToldLate:        {"told_ignored_total", told, "reason", "late"},
 		actors.ToldUnknown:     {"told_ignored_total", told, "reason", "unknown"},
 		actors.PendingFull:     {"told_ignored_total", told, "reason", "pending_full"},
-		actors.RoomWaitingFull: {name: "room_waiting_full_total", help: "Messages to rooms refused because too many waited for the store."},
-		actors.Unhandled:       {name: "messages_unhandled_total", help: "Messages that a Core does not know."},
+		actors.RoomWaitingFull: {name: "room_waiting_full_total", help: "Messages to rooms refused because too many were waiting for the store."},
+		actors.Unhandled:       {name: "messages_unhandled_total", help: "Messages of a type that the receiving Core does not handle."},
 	}
 	for _, r := range presence.Reasons() {
 		all[actors.GoneFor(r)] = counted{"gone_total", "Friends who left a view, by reason.", "reason", r.String()}
@@ -71,6 +71,9 @@ type metrics struct {
 	turns      prometheus.Histogram
 	refused    prometheus.Counter // loads
 	partial    prometheus.Counter // locates
+	resyncs    prometheus.Counter
+	readAll    prometheus.Counter
+	readOne    prometheus.Counter
 	waits      prometheus.Counter
 	waitsEnded prometheus.Counter
 
@@ -90,10 +93,13 @@ func newMetrics() *metrics {
 	for r := range dropReasons {
 		m.dropped[r] = m.counter("messages_dropped_total", "Messages that reached no actor, by reason.", "reason", dropNames[r])
 	}
-	m.refused = m.counter("loads_refused_total", "Reads of friendships refused because too many wait.", "", "")
+	m.refused = m.counter("loads_refused_total", "Friendship reads refused because the queue was full.", "", "")
 	m.partial = m.counter("locates_partial_total", "Searches for friends that found only those on this node.", "", "")
-	m.waits = m.counter("admit_waits_total", "Times that an edge waited for a busy actor.", "", "")
-	m.waitsEnded = m.counter("admit_timeouts_total", "Times that an edge waited as long as it may.", "", "")
+	m.resyncs = m.counter("full_resyncs_total", "Times that all users of this node were told to reload their friendships.", "", "")
+	const reads = "Friendship reads from the database: all of a user's, or a single one."
+	m.readAll, m.readOne = m.counter("friend_reads_total", reads, "kind", "all"), m.counter("friend_reads_total", reads, "kind", "one")
+	m.waits = m.counter("admit_waits_total", "Times that the gateway waited for a busy actor.", "", "")
+	m.waitsEnded = m.counter("admit_timeouts_total", "Times that the gateway timed out waiting for a busy actor.", "", "")
 	m.panics = m.counterByKind("actor_panics_total", "Actors ended by a panic, by kind.")
 	m.restarts = m.counterByKind("actor_restarts_total", "Actors started again after a failure, by kind.")
 	m.crashLoops = m.counterByKind("actor_crash_loops_total", "Actors stopped for exceeding their restart limit, by kind.")
@@ -105,7 +111,7 @@ func newMetrics() *metrics {
 		Buckets: []float64{1, 4, 16, 64, 256, 1024, 4096},
 	})
 	m.commandFailures = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Namespace: namespace, Name: "command_failures_total", Help: "Commands of which it is not known whether they were carried out, by command.",
+		Namespace: namespace, Name: "command_failures_total", Help: "Commands with an unknown outcome, by command.",
 	}, []string{"command"})
 	m.commandSeconds = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "command_seconds", Help: "How long commands to Redis, gossip and peers took.",
@@ -154,7 +160,7 @@ func (m *metrics) gauge(name, help, label, value string, read func() float64) {
 // watch adds the gauges that read h.
 func (m *metrics) watch(h *Host) {
 	for _, k := range h.registered {
-		m.gauge("actors", "Actors that run here, by kind.", "kind", k.Name, func() float64 { return float64(k.count()) })
+		m.gauge("actors", "Actors running on this node, by kind.", "kind", k.Name, func() float64 { return float64(k.count()) })
 		m.gauge("actor_mailbox_messages", "Messages queued or being handled, by kind.", "kind", k.Name, func() float64 { return float64(k.queued()) })
 		m.panics.WithLabelValues(k.Name)
 		m.restarts.WithLabelValues(k.Name)
@@ -162,19 +168,19 @@ func (m *metrics) watch(h *Host) {
 		m.lastCrash.WithLabelValues(k.Name, "")
 	}
 	for i, s := range h.users.shards {
-		m.gauge("shard_queue", "Messages that wait at a shard.", "shard", strconv.Itoa(i), func() float64 { return float64(s.box.depth.Load()) })
+		m.gauge("shard_queue", "Messages queued at a shard.", "shard", strconv.Itoa(i), func() float64 { return float64(s.box.depth.Load()) })
 	}
-	m.gauge("loads_queued", "Reads of friendships that wait for a worker.", "", "", func() float64 { return float64(len(h.loads.jobs)) })
-	m.gauge("commands_running", "Commands that are being carried out.", "", "", func() float64 {
+	m.gauge("loads_queued", "Friendship reads waiting for a worker.", "", "", func() float64 { return float64(len(h.loads.jobs)) })
+	m.gauge("commands_running", "Commands in progress.", "", "", func() float64 {
 		busy, _ := h.commands.count()
 		return float64(busy)
 	})
-	m.gauge("commands_waiting", "Commands that wait for others of their kind of actor.", "", "", func() float64 {
+	m.gauge("commands_waiting", "Commands queued behind others from the same kind of actor.", "", "", func() float64 {
 		_, waiting := h.commands.count()
 		return float64(waiting)
 	})
-	m.gauge("asks_pending", "Questions to actors that wait for an answer.", "", "", func() float64 { return float64(h.asks.pending()) })
-	m.gauge("timers", "Timers that are set.", "", "", func() float64 { return float64(h.timers()) })
+	m.gauge("asks_pending", "Requests to actors that are waiting for a response.", "", "", func() float64 { return float64(h.asks.pending()) })
+	m.gauge("timers", "Active timers.", "", "", func() float64 { return float64(h.timers()) })
 }
 
 func (m *metrics) register(reg prometheus.Registerer) error {

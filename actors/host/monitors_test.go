@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"fmt"
 	"testing"
 
@@ -117,16 +118,17 @@ func TestH21_NodeOrLinkFails(t *testing.T) {
 func TestH21_FullMailboxKeepsDown(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, spec Spec) {
 		spec.Mailbox = 2
-		h, release := openToys(t, spec, Ports{}), make(chan struct{})
+		h := openToys(t, spec, Ports{})
+		gate, release := context.WithCancel(t.Context())
 		h.Start(toyAddress(1), startAndMonitor(toyAddress(2)))
 		h.after(0)
 		for range 5 {
-			h.Send(toyAddress(1), effects(func(*actors.Outbox) { <-release }))
+			h.Send(toyAddress(1), effects(func(*actors.Outbox) { <-gate.Done() }))
 		}
 		require.Equal(t, map[Placement]int{Dedicated: 2, Sharded: 5}[spec.Placement], h.kinds[toyKind].queued())
 		h.Send(toyAddress(2), crash())
 		h.after(0)
-		close(release)
+		release()
 		h.hearsDown(t, toyAddress(2), actors.Panicked)
 	})
 }

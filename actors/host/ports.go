@@ -31,7 +31,8 @@ type Loader interface {
 // never fails: an error is part of the answer.
 type Locator interface {
 	// Locate says which of ids are online, none of whom has an actor here. names
-	// are their public ids in the same order, or nil if self does not know them.
+	// are their public ids in the same order, or nil if self does not know them; one
+	// that it does not know is "".
 	// What self has cached before is seen by it. Neither slice may be changed.
 	Locate(ctx context.Context, self presence.UserID, ids []presence.UserID, names []presence.PublicID) *actors.Located
 }

@@ -59,13 +59,13 @@ func TestSampleIsOfThoseWhoRun(t *testing.T) {
 func TestSampleEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHostFor(t, testConfig(), map[actors.Kind]Factory{actors.UserKind: scripted(nil)})
-		release := make(chan struct{})
-		h.Start(user(1), do(func(*toyCore, time.Time, *actors.Outbox) { <-release }))
+		gate, release := context.WithCancel(t.Context())
+		h.Start(user(1), do(func(*toyCore, time.Time, *actors.Outbox) { <-gate.Done() }))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := h.Sample(ctx, 5)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		close(release)
+		release()
 		closeHost(t, h)
 		_, err = h.Sample(t.Context(), 5)
 		require.ErrorIs(t, err, ErrClosed)

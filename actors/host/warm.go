@@ -50,7 +50,7 @@ func (s *shard) warm(ds []delivery, i int) {
 	defer func() {
 		if v := recover(); v != nil {
 			s.cold = true
-			s.h.log.Error("reading ahead panicked; this shard goes on without", "shard", s.number, "type", fmt.Sprintf("%T", v))
+			s.h.log.Error("prefetching panicked and is disabled for this shard", "shard", s.number, "type", fmt.Sprintf("%T", v))
 		}
 	}()
 	n, ring := uint(len(ds)), uint(len(s.ahead))

@@ -30,7 +30,7 @@ func (c *Config) Validate() error {
 		faults = append(faults, errors.New("name is empty; each node of a cluster needs its own"))
 	}
 	if c.exit() <= c.TTL {
-		faults = append(faults, fmt.Errorf("exit is %v; it must be more than ttl (%v), for a pause mends by itself", c.exit(), c.TTL))
+		faults = append(faults, fmt.Errorf("exit is %v; it must be more than ttl (%v), so that a paused node can recover", c.exit(), c.TTL))
 	}
 	return errors.Join(faults...)
 }

@@ -18,6 +18,7 @@ import (
 type area struct {
 	where   presence.Whereabouts
 	shown   *presence.Position // what `area` friends are shown; nil = nothing yet
+	coarse  *presence.Position // what they get in its place after a coarse fix; else nil
 	heard   presence.Millis    // when the user had last reported then
 	stray   float32            // how far the user may be from shown, metres
 	next    presence.Millis    // the tick at which shown is made anew; 0 = no report since the last
@@ -83,6 +84,9 @@ func (t *turn) trackArea() {
 	if a == nil || !a.on || !t.located {
 		return
 	}
+	if t.vague { // such fixes say nothing of resting places
+		return
+	}
 	accuracy := presence.Unset()
 	if t.position.At == t.at {
 		accuracy = t.position.Accuracy
@@ -129,6 +133,10 @@ func (t *turn) showArea() bool {
 	a := t.area
 	if a.saving != 0 {
 		return false
+	}
+	if t.vague {
+		t.showCell(presence.AreaGrid.Snap(t.at))
+		return true
 	}
 	cell, changed := a.where.Next(t.now)
 	a.unsaved |= changed
@@ -184,6 +192,7 @@ func (t *turn) showCell(cell geo.Point) {
 		Accuracy: presence.Unset(), Speed: presence.Unset(), Heading: presence.Unset(),
 		Battery: p.Battery, State: p.State, Precision: presence.Area, Lasts: p.Lasts,
 	}
+	a.coarse = t.coarseArea(a.shown)
 	a.heard, a.stray = t.heard, leastStray
 	t.strayed()
 	t.made = [8]*actors.Told{}

@@ -253,10 +253,17 @@ func TestU14_CacheAwayLosesNobody(t *testing.T) {
 func TestU14_CacheAwayIsAskedEverLessOften(t *testing.T) {
 	tw, c, _ := cachedPair(t)
 	c.Away = true
-	n := tw.loads()
+	n, lookups := tw.loads(), 0
+	watch := tw.world.Watch
+	tw.world.Watch = func(from actors.Address, e *actors.Effect) {
+		if watch(from, e); e.Kind == actors.Locate {
+			lookups++
+		}
+	}
 	tw.world.Send(tw.at("ann"), &actors.Resync{})
 	tw.wait(time.Hour)
-	require.Equal(t, 9+(3600-255)/256, *n, "after 0, 1, 3, 7 … 255 s, then each 256 s")
+	require.Equal(t, 9+(3600-255)/256, lookups, "after 0, 1, 3, 7 … 255 s, then each 256 s")
+	require.Equal(t, 1, *n, "the friendships are read once")
 }
 
 func TestU14_EntryCostsOneAllocationAReport(t *testing.T) {
@@ -324,7 +331,7 @@ type listing struct {
 // useCache gives the scene a location cache.
 func (s *scene) useCache() {
 	s.cfg.Cached = true
-	s.cache = &actorstest.Cache{TTL: s.cfg.StaleAfter}
+	s.cache = &actorstest.Cache{TTL: s.cfg.StaleAfter, Name: func(id presence.UserID) presence.PublicID { return s.people[id-1].public }}
 	s.world.Cache = s.cache
 	s.sessions, s.superseded = map[presence.UserID]presence.Session{}, map[presence.UserID]bool{}
 	s.world.Factory = func(to actors.Address, now time.Time) actors.Core {
@@ -340,7 +347,7 @@ func (s *scene) useCache() {
 
 // disturb lets something happen to the cache.
 func (s *scene) disturb(p *person) {
-	if s.cache == nil {
+	if s.cache == nil || s.steadyCache {
 		return
 	}
 	switch s.rng.IntN(25) {

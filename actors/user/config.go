@@ -17,6 +17,7 @@ type Config struct {
 	Grace      time.Duration // how long friends still see a user whose last connection closed
 	Mutual     bool          // a user sees only friends with whom they share themselves
 	Far        bool          // friends may watch a user from any distance
+	LastKnown  time.Duration // with Far: how long after their last report friends stay in the far list
 
 	// Cached: each report is written to the location cache too, which knows of every
 	// user who is online where they are and on which node; friends are found there.
@@ -84,6 +85,7 @@ func (c Config) Validate() error {
 	fault(presence.ExitRadius(c.MaxRadius) > farthest, "max radius is %v m; its exit radius may be %d at most", c.MaxRadius, farthest)
 	fault(c.StaleAfter < time.Millisecond, "stale after is %v; the least is 1ms", c.StaleAfter)
 	fault(c.Grace < 0, "grace is negative")
+	fault(c.LastKnown < 0, "last known is negative")
 	fault(c.RoomCheck < 0, "room check is negative")
 	fault(c.Settle < 0, "settle is negative")
 	fault(!(c.MaxSpeed >= 0), "max speed is %v m/s; 0 switches it off", c.MaxSpeed)

@@ -24,5 +24,6 @@ func (t *turn) onAbandoned(m *abandoned) {
 	}
 	crashed := turn{State: m.state, now: t.now, out: t.out}
 	crashed.recalled = false // see saveLead
+	crashed.last = nil
 	crashed.signOff()
 }

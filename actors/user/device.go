@@ -151,6 +151,10 @@ func (t *turn) quitAfter(at presence.Millis) {
 
 // onAttach adds a connection.
 func (t *turn) onAttach(m *actors.Attach) {
+	if x := t.extra; x != nil && x.expected {
+		x.expected = false
+		t.slim()
+	}
 	d := t.device(m.Device)
 	if d.conn != 0 && d.conn != m.Conn {
 		t.disconnect(d.conn)
@@ -219,6 +223,7 @@ func (t *turn) signOff() {
 	if t.contested() {
 		t.saveLead()
 	}
+	t.saveLastKnown()
 	t.partRooms(presence.WhyOffline)
 	t.delist()
 	t.publishEnd()

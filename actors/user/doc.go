@@ -53,7 +53,7 @@
 //	    entry, and friends are looked for only after an entry was written. The
 //	    session's end takes the entry back, unless a later session has it
 //	    (Superseded) or the instance was declared dead (Fenced): then the user goes
-//	    without a word to friends. No Superseded ends a session that is as late as
+//	    without signing off. No Superseded ends a session that is as late as
 //	    the one it speaks of, whenever it arrives.
 //	U15 Friends may live at several nodes. What a link loses (LinksBroke) and a node
 //	    that dies (NodesDied) changes no view at rest. Whoever was there is seen for a
@@ -71,6 +71,16 @@
 //	U20 Always, with Feed: the feed gets no more than the share with everyone allows, and
 //	    nothing before the store has said what that is. A narrower share or an erasure
 //	    withdraws what is queued. Guests are not published.
+//	U21 With Cached: a greeting is repeated until the friend answers or is known to be
+//	    offline. Neither that nor a lost message causes all friendships to be read.
+//	U22 A session that is handed over with its friends continues without a read, and
+//	    neither its view nor what `area` friends are shown changes.
+//	U23 With Far: a user who has only coarse fixes is in friends' far lists at any
+//	    distance, and has all friends in their own. Near views, rooms, strangers and the
+//	    feed treat the user as without a position. An area states a coarse accuracy.
+//	U24 With LastKnown: a friend who is neither in the view nor has a live pin stays in
+//	    the far list with the last position that the viewer was allowed to see during
+//	    this friendship. Nothing that the friend reports while hiding changes it.
 //
 // With Cached, where every user is stands in the location cache as exactly as it
 // was reported, whatever it shares: it is where a node finds a user, and nobody

@@ -92,8 +92,39 @@ func (t *turn) onSuperseded(m *actors.Superseded) {
 	if m.Session <= t.session { // it was meant for one that has ended
 		return
 	}
+	if t.cfg.Routed {
+		t.out.Call(actors.Park{User: t.id, Checkpoint: t.checkpoint()})
+	}
+	t.said++
+	displaced := &actors.Displaced{From: t.id, Version: presence.Version(t.session) + presence.Version(t.said)}
+	for i := range t.everyone() {
+		t.out.Send(t.active[i].address(), displaced)
+	}
 	t.handOver()
 }
+
+// onCacheLost writes the entry again. A lookup since the loss may have missed friends.
+func (t *turn) onCacheLost(m *actors.CacheLost) {
+	if !t.listed {
+		return
+	}
+	t.cache(true)
+	switch x := t.extra; {
+	case !t.located:
+	case x != nil && x.syncing != nil && x.syncing.sought == nil:
+		x.syncing.doubted = true
+	case x != nil && x.unread: // it may have been waiting for the cache, with ever longer pauses
+		x.retryAt, x.partials = t.now, 0
+		t.retryStore()
+	case t.lookedAt() >= m.Since:
+		t.sync()
+	}
+}
+
+// second is the time for State.looked, rounded up.
+func (t *turn) second() uint32 { return uint32(t.now/1000) + 1 }
+
+func (s *State) lookedAt() presence.Millis { return presence.Millis(s.looked) * 1000 }
 
 // handOver ends the session without a word to friends, and sends clients to
 // wherever the user's home is now.

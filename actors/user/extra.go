@@ -9,8 +9,7 @@ import (
 // extra holds what a user needs seldom, or for moments only, so that the others
 // pay one pointer for it.
 type extra struct {
-	settleBy presence.Millis // when the first view goes out at the latest; 0 = not settling
-	awaited  []presence.UserID
+	settleBy presence.Millis    // when the first view goes out at the latest; 0 = not settling
 	resumed  *actors.Checkpoint // while settling; nil = the session is new
 	syncing  *syncing
 	waiting  []waiting // friendships to be read from the store
@@ -18,7 +17,16 @@ type extra struct {
 	failures uint8 // of the store, in a row
 	partials uint8 // of readings of the location cache, in a row
 	unread   bool  // all friendships must be read at retryAt
-	held     *held
+	// rows are the friendships for which the location cache gave a partial answer. They
+	// spare the read at retryAt; nil = they have changed.
+	rows *actors.FriendsLoaded
+	held *held
+
+	unanswered []greeting      // in order of id
+	greetAt    presence.Millis // when to greet them again; 0 = never
+	repeats    uint8           // of greetings, in a row
+	expected   bool            // the user was claimed for a connection that has not attached yet
+
 	// firstFeed is the newest live fix while the settings are being loaded.
 	firstFeed *presence.FeedPosition
 	// beforeJump is the last confirmed position while the current one is not; else zero.
@@ -38,8 +46,11 @@ type extra struct {
 	subscribers *subscribers // nil = no friend watches the user
 }
 
-// syncing is one reading of all friendships under way.
+// syncing is one reading of all friendships under way, or one search for silent friends.
 type syncing struct {
+	sought  []presence.UserID     // the silent friends; nil = all friendships are read
+	doubted bool                  // the location cache has lost entries meanwhile
+	kept    bool                  // loaded is from an earlier attempt; the friends found then were greeted
 	loaded  *actors.FriendsLoaded // nil until the store has answered
 	changed []presence.UserID     // whose friendship changed meanwhile: what was read is outdated
 	arrived []presence.UserID     // friends who came online meanwhile; the directory may not know them
@@ -99,7 +110,7 @@ func (s *State) public() presence.PublicID {
 // slim gives the memory of extra back when nothing is in it.
 func (s *State) slim() {
 	x := s.extra
-	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil && x.far == nil && x.subscribers == nil {
+	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && len(x.unanswered) == 0 && !x.expected && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil && x.far == nil && x.subscribers == nil {
 		s.extra = nil
 	}
 }

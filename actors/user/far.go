@@ -25,6 +25,7 @@ type farView struct {
 	settleBy presence.Millis          // when their wait ends at the latest
 	renewAt  presence.Millis
 	change   presence.Change // of this turn
+	last     lastPins
 }
 
 // stepFar handles the messages about far friends, and reports whether m is one.
@@ -40,6 +41,13 @@ func (t *turn) stepFar(m actors.Message) bool {
 		if p := t.pinOf(m.From); p != nil {
 			p.confirmedUntil = t.now + subscriptionLease
 		}
+	case *actors.SaveLastKnown: // see keepLastKnown
+	case *actors.Result:
+		request, ok := m.Request.(*actors.ReadLastKnown)
+		if ok {
+			t.onLastKnownRead(request, m)
+		}
+		return ok
 	default:
 		return false
 	}
@@ -50,6 +58,7 @@ func (t *turn) openFar() *farView {
 	x := t.more()
 	if x.far == nil {
 		x.far = &farView{pins: map[presence.UserID]*pin{}, renewAt: t.now + subscriptionRenewal, settleBy: t.now + farSettle}
+		x.far.last.byFriend = map[presence.UserID]*lastPin{}
 	}
 	return x.far
 }
@@ -63,6 +72,11 @@ func (t *turn) onWatchFar(m *actors.WatchFar) {
 		return
 	}
 	v := t.openFar()
+	if t.cfg.Routed {
+		t.awaitLastPins(v, commitDelay)
+	} else {
+		t.awaitLastPins(v, 0)
+	}
 	v.joining = append(v.joining, m.Conn)
 }
 
@@ -72,6 +86,7 @@ func (t *turn) onListFriends(m *actors.ListFriends) {
 		t.replyFriends(v, m.Ask)
 		return
 	}
+	t.awaitLastPins(v, 0)
 	v.asks = append(v.asks, m.Ask)
 }
 
@@ -95,6 +110,10 @@ func (t *turn) finishFar(m actors.Message) {
 		return !slices.ContainsFunc(t.devices, func(d device) bool { return d.conn == conn })
 	})
 	t.reviewPins(v, m)
+	if t.last != nil {
+		t.reviewLastPins(v, m)
+		v.joinReplacements()
+	}
 	t.pushFar(v)
 	t.settleFar(v)
 	if len(v.conns)+len(v.joining)+len(v.asks) == 0 {
@@ -129,7 +148,7 @@ func (t *turn) settleFar(v *farView) {
 	if t.settling() { // it has a deadline of its own
 		v.settleBy = t.extra.settleBy + farSettle
 	}
-	if (v.awaited > 0 || t.settling() || t.located && !t.ready) && t.now < v.settleBy {
+	if (v.awaited > 0 || v.last.awaited || t.settling() || len(t.extra.unanswered) > 0 || t.located && !t.ready) && t.now < v.settleBy {
 		t.wakeBy(v.settleBy)
 		return
 	}

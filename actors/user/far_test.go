@@ -1,6 +1,7 @@
 package user_test
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -224,6 +225,7 @@ func (s farScene) toggle(p *person) {
 // comparePins requires that near and far friends together are what the twin shows to a
 // viewer whose radius spans the earth.
 func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
+	viewer = evenIfCoarse(viewer)
 	everywhere := *viewer
 	everywhere.radius = 30_000_000
 	lapsed := s.cfg.Cached && s.now()-viewer.heard >= presence.Millis(s.cfg.StaleAfter.Milliseconds())
@@ -236,6 +238,7 @@ func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
 			s.fail("%s has no list, or a faulty one: %v", viewer.public, screen.faults)
 		}
 		for _, friend := range s.people {
+			friend = evenIfCoarse(friend)
 			pin, shown := screen.view[friend.public]
 			v := s.verdict(&everywhere, friend, s.now())
 			if v == either && friend.located && s.mode(friend, viewer, s.now()) == presence.None {
@@ -250,6 +253,16 @@ func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
 			}
 		}
 	}
+}
+
+// evenIfCoarse returns p with a position, if p has only coarse fixes (U23).
+func evenIfCoarse(p *person) *person {
+	if p.located || !p.running || p.coarse == (geo.Point{}) {
+		return p
+	}
+	vague := *p
+	vague.located, vague.at = true, p.coarse
+	return &vague
 }
 
 // checkFading requires that the pin of a friend who hides lasts no longer than the grace.
@@ -268,7 +281,7 @@ func (s farScene) checkFading(conn presence.ConnID, viewer, friend *person, show
 func (s farScene) comparePin(viewer, friend *person, pin *presence.Near) {
 	mode, at := s.mode(friend, viewer, s.now()), friend.at
 	if mode == presence.Area {
-		at, _ = s.told(friend.id)
+		at = s.cores[friend.id].ShownCell()
 	} else if friend.coarse != (geo.Point{}) {
 		at = friend.coarse
 	}
@@ -276,7 +289,10 @@ func (s farScene) comparePin(viewer, friend *person, pin *presence.Near) {
 	if pin.Position.Precision != mode || pin.Position.At != at {
 		s.fail("%s has %s as %v, %.0f m off", viewer.public, friend.public, pin.Position.Precision, geo.Distance(pin.Position.At, at))
 	}
-	if ratio := geo.Distance(viewer.at, at) / float64(pin.Distance); ratio < 0.989 || ratio > 1.011 {
-		s.fail("%s is %.3f times as far from %s as shown", viewer.public, ratio, friend.public)
+	from := func(p geo.Point) bool {
+		return math.Abs(geo.Distance(p, at)-float64(pin.Distance)) <= 0.011*float64(pin.Distance)
+	}
+	if !from(viewer.at) && !from(viewer.coarse) {
+		s.fail("%s is %.0f m from %s, not %.0f m", viewer.public, geo.Distance(viewer.at, at), friend.public, pin.Distance)
 	}
 }

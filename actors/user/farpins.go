@@ -1,6 +1,9 @@
 package user
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -14,8 +17,10 @@ const pinDrift = 0.01
 type pin struct {
 	position       *presence.Position // nil until the friend replies
 	heard          presence.Millis
-	confirmedUntil presence.Millis // the end of the lease; 0 until the friend replies
-	fadesAt        presence.Millis // the end of the grace of a friend who hides; else 0
+	confirmedUntil presence.Millis    // the end of the lease; 0 until the friend replies
+	fadesAt        presence.Millis    // the end of the grace of a friend who hides; else 0
+	live           *presence.Position // position, from when it was last found to hold; else nil
+	liveHeard      presence.Millis
 	awaited        bool
 	shown          presence.Near // what clients have; without a Position, nothing
 	shownFrom      geo.Point     // where the user was then
@@ -39,9 +44,12 @@ func (s *State) movePin(m *actors.Told) {
 }
 
 // dropPin removes a friend from the far view.
-func (s *State) dropPin(id presence.UserID, reason presence.Reason) {
-	if p := s.pinOf(id); p != nil {
-		v := s.extra.far
+func (t *turn) dropPin(id presence.UserID, reason presence.Reason) {
+	if p := t.pinOf(id); p != nil {
+		v := t.extra.far
+		if reason == presence.Left {
+			t.keepPin(v, id, p)
+		}
 		v.hide(p, reason)
 		v.stopWaiting(p)
 		delete(v.pins, id)
@@ -118,15 +126,20 @@ func (t *turn) fadePin(p *pin) bool {
 
 func (t *turn) placePin(v *farView, f *friend, p *pin) {
 	expires := min(p.confirmedUntil, presence.StaleAt(p.heard, millis(t.cfg.StaleAfter), p.position.Lasts))
+	if t.now < expires {
+		p.live, p.liveHeard = p.position, p.heard
+		t.wakeBy(expires)
+	} else {
+		t.keepPin(v, f.id(), p)
+	}
 	switch {
 	case f.has(near):
 		v.hide(p, presence.Away)
 	case t.now >= expires:
 		v.hide(p, presence.Silent)
-	case p.shown.Position == nil && t.to(f) <= float64(t.radius): // about to enter the near view
+	case p.shown.Position == nil && !t.vague && !f.vague() && t.to(f) <= float64(t.radius): // about to enter the near view
 	default:
-		v.show(p, t.at)
-		t.wakeBy(expires)
+		v.show(p, t.standpoint())
 	}
 }
 
@@ -158,9 +171,13 @@ func (v *farView) stopWaiting(p *pin) {
 
 // appendPins appends the visible pins in order of user id.
 func (s *State) appendPins(list []presence.Near, v *farView) []presence.Near {
-	for i := range s.active {
-		if p := v.pins[s.active[i].id()]; p != nil && p.shown.Position != nil {
+	ids := slices.AppendSeq(slices.Collect(maps.Keys(v.pins)), maps.Keys(v.last.byFriend))
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if p := v.pins[id]; p != nil && p.shown.Position != nil {
 			list = append(list, p.shown)
+		} else if l := v.last.byFriend[id]; l != nil && l.pin.shown.Position != nil {
+			list = append(list, l.pin.shown)
 		}
 	}
 	return list

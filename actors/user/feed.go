@@ -4,7 +4,7 @@ import "github.com/kith-nearby/kith/presence"
 
 // feedMode is how precisely the location feed may show the user now (U20).
 func (t *turn) feedMode() presence.Mode {
-	if !t.cfg.Feed || !t.ready || t.id.Guest() {
+	if !t.cfg.Feed || !t.ready || t.vague || t.id.Guest() {
 		return presence.None
 	}
 	if t.extra != nil {

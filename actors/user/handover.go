@@ -10,9 +10,12 @@ import (
 const (
 	// claimHolds is how long a new actor waits for the socket or report it was claimed for.
 	claimHolds = presence.Millis(1000)
-	// resumeSettle replaces Config.Settle in a resumed session. Clients keep their previous
-	// view meanwhile, and friends may be changing homes too.
-	resumeSettle = presence.Millis(5000)
+	// resumeSettle replaces Config.Settle in a resumed session, and counts from the greetings.
+	// Clients keep their previous view meanwhile, and friends may be changing homes too.
+	resumeSettle = presence.Millis(10_000)
+	// resumeRead is how long the first view waits for the user's and the friends' reads of their
+	// friendships. After a crash, all users of the node are reading theirs.
+	resumeRead = presence.Millis(30_000)
 )
 
 // betweenHomes handles the messages about the user's home, and reports whether m is one.
@@ -24,6 +27,12 @@ func (t *turn) betweenHomes(m actors.Message) bool {
 		t.onClaimed(m)
 	case *actors.HandOver:
 		t.onHandOver(m)
+	case *actors.Offer:
+		t.out.Reply(m.Ask, t.mobility(m.Device))
+	case *actors.Displaced:
+		t.onDisplaced(m)
+	case *actors.CacheLost:
+		t.onCacheLost(m)
 	case *actors.Renew:
 		t.onRenew(m)
 	case *abandoned:
@@ -43,6 +52,9 @@ func (t *turn) onClaimed(m *actors.Claimed) {
 	}
 	t.setName(m.User)
 	t.quitAfter(t.now + claimHolds)
+	if m.Socket {
+		t.more().expected = true
+	}
 	if m.Resume != nil && t.position == nil {
 		t.resume(m.Resume)
 		return
@@ -66,13 +78,43 @@ func (t *turn) resume(c *actors.Checkpoint) {
 	}
 	t.recalled = c.Recalled
 	t.heard, t.still = min(c.Heard, t.now), c.Still
+	carried := c.Carried != nil && len(c.Fixes) > 0 && t.more().syncing == nil
+	if carried {
+		t.extra.syncing = &syncing{} // the first fix must not start one
+	}
 	for i := range c.Fixes {
 		t.take(&c.Fixes[i], 0)
 		t.position.Lasts = c.Lasts // nobody has been shown it yet
 	}
 	if t.settling() {
-		t.extra.resumed, t.extra.settleBy = c, t.now+resumeSettle
+		t.extra.resumed, t.extra.settleBy = c, t.now+resumeRead
 	}
+	if carried {
+		t.takeOver(c.Carried)
+	}
+}
+
+// awaitAnswers starts a resumed session's wait for the answers to its greetings. A session that
+// had to read its friendships keeps its deadline, since friends may still be reading theirs.
+func (t *turn) awaitAnswers(carried bool) {
+	if !t.resuming() || t.ready {
+		return
+	}
+	if x := t.extra; carried || x.settleBy < t.now+resumeSettle {
+		x.settleBy = t.now + resumeSettle
+	}
+	t.wakeBy(t.extra.settleBy)
+}
+
+// mobility says whether the user can follow a new connection of device to another node.
+func (t *turn) mobility(id presence.DeviceID) actors.Mobility {
+	switch {
+	case slices.ContainsFunc(t.devices, func(d device) bool { return d.conn != 0 && d.id != id }):
+		return actors.Stay
+	case t.extra != nil && t.extra.expected, t.located && !t.ready:
+		return actors.MoveLater
+	}
+	return actors.MoveNow
 }
 
 // resuming reports whether the first view of a resumed session is still incomplete.
@@ -91,7 +133,7 @@ func (t *turn) greetingsCrossed() bool {
 	}
 	for i := range t.active {
 		f := &t.active[i]
-		if f.has(knows) && f.has(toldFollows) && !f.has(follows|hides) && t.to(f) <= float64(presence.ExitRadius(t.radius)) {
+		if f.has(knows) && f.has(toldFollows) && !f.has(follows|hides) && !f.vague() && t.to(f) <= float64(presence.ExitRadius(t.radius)) {
 			return true
 		}
 	}
@@ -103,7 +145,13 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 		t.out.Reply(m.Ask, (*actors.Checkpoint)(nil))
 		return
 	}
+	t.saveLastKnown()
 	t.out.Reply(m.Ask, t.checkpoint())
+	for i := range t.devices {
+		if d := &t.devices[i]; m.Device != "" && d.id == m.Device && d.conn != 0 {
+			t.disconnect(d.conn)
+		}
+	}
 	t.handOver()
 }
 
@@ -114,7 +162,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 	}
 	if p := t.position; p != nil {
 		fix := presence.Fix{At: p.At, TS: p.TS, Accuracy: p.Accuracy, Speed: p.Speed, Heading: p.Heading, Battery: p.Battery}
-		if t.located && fix.Coarse() {
+		if t.precise() && fix.Coarse() {
 			c.Fixes = append(c.Fixes, presence.Fix{At: t.at, TS: p.TS})
 		}
 		c.Fixes = append(c.Fixes, fix)
@@ -131,6 +179,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 		}
 	}
 	slices.Sort(c.Near)
+	c.Carried = t.carried()
 	return c
 }
 

@@ -1,6 +1,7 @@
 package user
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -51,4 +52,114 @@ func TestResume_TheFirstViewWaitsForAFriendWhoMovesToo(t *testing.T) {
 	step(&reply)
 	require.False(t, s.resuming())
 	require.True(t, (&turn{State: s}).find(2).has(near))
+}
+
+// move hands a session over, and returns the new one and the effects of its start.
+func move(t *testing.T, old *State, now time.Time) (*State, *actors.Outbox) {
+	var out actors.Outbox
+	old.Step(now, &actors.HandOver{Ask: 1, Session: old.session + 1e6}, &out)
+	c := out.Effects[0].Value.(*actors.Checkpoint)
+	require.NotNil(t, c.Carried)
+	out.Reset()
+	s := New(old.cfg, old.id, 1)
+	s.Step(now, &actors.Claimed{User: "alice", Session: old.session + 1e6, Resume: c}, &out)
+	return s, &out
+}
+
+// loggedIn is alice, whose friend 2 is online and far away.
+func loggedIn(now time.Time, share presence.Share) *State {
+	cfg := Default()
+	cfg.Cached, cfg.Routed, cfg.Far, cfg.MaxSpeed = true, true, true, 0
+	s := New(&cfg, 1, 1)
+	for _, m := range []actors.Message{
+		&actors.Attach{Conn: 1, Device: "phone"},
+		reportAt(now, 1, geo.Point{Lat: 1e7}),
+		&actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob", Mine: share, Rev: 1}}},
+		&actors.Located{Online: []presence.UserID{2}, Nodes: []presence.Node{7}},
+		&actors.Remembered{},
+		farFriend(now, 1),
+	} {
+		s.Step(now, m, new(actors.Outbox))
+	}
+	return s
+}
+
+func reportAt(now time.Time, seq uint64, at geo.Point) *actors.Report {
+	fix := presence.Fix{At: at, Seq: seq, TS: presence.Millis(now.UnixMilli())}
+	return &actors.Report{Batch: &presence.Batch{User: 1, Conn: 1, Device: "phone", Fixes: []presence.Fix{fix}}}
+}
+
+func farFriend(now time.Time, v presence.Version) *actors.Told {
+	return &actors.Told{From: 2, Node: 7, Version: v, Radius: 8449, Heard: presence.Millis(now.UnixMilli()), Position: &presence.Position{User: "bob"}}
+}
+
+func TestU22_AMoveShowsAreaFriendsNothingNew(t *testing.T) {
+	now := time.UnixMilli(1_800_000_000_500)
+	s := loggedIn(now, presence.Share{Mode: presence.Area})
+	shown := s.area.shown.At
+	s.Step(now, reportAt(now, 2, geo.Point{Lat: 1e7 + 2e5}), new(actors.Outbox))
+	s, out := move(t, s, now)
+	greetings := 0
+	for _, e := range out.Effects {
+		require.NotContains(t, []actors.EffectKind{actors.LoadFriends, actors.Locate}, e.Kind)
+		if told, ok := e.Message.(*actors.Told); ok {
+			greetings++
+			require.True(t, told.At == shown && told.Position.Precision == presence.Area)
+			require.EqualValues(t, 7, e.To.Node)
+		}
+	}
+	require.Equal(t, 1, greetings)
+	s.Step(now, &actors.Attach{Conn: 1, Device: "phone"}, out)
+	s.Step(now.Add(10*time.Minute), &actors.Tick{}, out)
+	for s.area.saving != 0 {
+		s.Step(now.Add(10*time.Minute), &actors.Remembered{}, out)
+	}
+	require.True(t, s.area.shown.At != shown, "the next tick shows the move")
+}
+
+func TestU22_AShareEndsAtTheNewHome(t *testing.T) {
+	now := time.UnixMilli(1_800_000_000_000)
+	s, out := move(t, loggedIn(now, presence.Share{Until: presence.Millis(now.UnixMilli() + 1000), Then: presence.None}), now)
+	out.Reset()
+	s.Step(now.Add(time.Second), &actors.Tick{}, out)
+	require.Equal(t, actors.NotShared, out.Effects[0].Message.(*actors.Told).Kind)
+}
+
+func TestU22_TheFarListWaitsForTheAnswers(t *testing.T) {
+	now := time.UnixMilli(1_800_000_000_000)
+	s, out := move(t, loggedIn(now, presence.Share{}), now)
+	s.Step(now, &actors.ListFriends{Ask: 1}, out)
+	for _, m := range []actors.Message{farFriend(now, 2), &actors.Subscribed{From: 2}, farFriend(now, 3)} {
+		s.Step(now, m, out)
+	}
+	i := slices.IndexFunc(out.Effects, func(e actors.Effect) bool { return e.Kind == actors.Reply })
+	require.Len(t, out.Effects[i].Value, 1)
+}
+
+func TestResume_ASlowReadCausesNoIncompleteView(t *testing.T) {
+	for name, c := range map[string]struct{ read, wait time.Duration }{
+		"the user's read":   {read: 25 * time.Second, wait: 10 * time.Second},
+		"the friend's read": {read: time.Second, wait: 29 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := Default()
+			cfg.Cached, cfg.Routed = true, true
+			now := time.UnixMilli(1_800_000_000_000)
+			s := New(&cfg, 1, 1)
+			step := func(after time.Duration, m actors.Message) {
+				now = now.Add(after)
+				s.Step(now, m, new(actors.Outbox))
+			}
+			heard := presence.Millis(now.UnixMilli())
+			step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: heard}}, Heard: heard}})
+			step(0, &actors.Attach{Conn: 1, Device: "phone"})
+			step(c.read, &actors.Tick{})
+			step(0, &actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob"}}})
+			step(0, &actors.Located{Online: []presence.UserID{2}})
+			step(c.wait-time.Second, &actors.Tick{})
+			require.True(t, s.resuming())
+			step(time.Second, &actors.Tick{})
+			require.False(t, s.resuming())
+		})
+	}
 }

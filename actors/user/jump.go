@@ -37,7 +37,7 @@ func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {
 		return false
 	case d.jump != nil:
 		from = d.jump.from
-	case d.is(leading) && t.located:
+	case d.is(leading) && t.precise():
 		from = t.at
 	case !d.anchor.known():
 		return false

@@ -108,7 +108,7 @@ func (t *turn) stale(d *device) bool {
 // yields reports whether leader gives way to another device that has just sent a fix.
 func (t *turn) yields(leader *device, e evidence) bool {
 	switch {
-	case leader == nil, t.stale(leader), !t.located:
+	case leader == nil, t.stale(leader), !t.precise():
 		return true
 	case !e.first && !e.moved:
 		return false

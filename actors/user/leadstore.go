@@ -71,7 +71,7 @@ func (s *State) contested() bool {
 // led so far, and nobody has been told its position (U3). It keeps the lead only if it
 // would have taken it from the stored leader.
 func (t *turn) recall(stored *presence.Lead) {
-	if stored == nil || t.recalled || !t.located {
+	if stored == nil || t.recalled || !t.precise() {
 		return
 	}
 	t.recalled = true

@@ -35,20 +35,19 @@ func (h homes) of(id presence.UserID) (presence.Node, bool) {
 	return presence.Node(h[i]), true
 }
 
-// onLinksBroke resyncs if a friend is at one of these nodes. Who was told something of
-// us that got lost has us as a friend here, or we have them: the other end resyncs too.
-func (t *turn) onLinksBroke(m *actors.LinksBroke) {
-	if t.anyAt(m.With.Has) {
-		t.onResync()
-	}
-}
-
 // onNodesDied drops the friends who were at these nodes. Those who came back elsewhere
 // have told us so, and those whose hello is under way are added by it.
 func (t *turn) onNodesDied(m *actors.NodesDied) {
-	for i := len(t.everyone()) - 1; i >= 0; i-- {
-		if f := &t.active[i]; m.Nodes.Has(f.node) {
-			t.drop(f, presence.Left)
+	if t.anyAt(m.Nodes.Has) {
+		for i := len(t.everyone()) - 1; i >= 0; i-- {
+			switch f := &t.active[i]; {
+			case !m.Nodes.Has(f.node):
+			case t.awaits(f.id()): // it may have moved too, and not know our home
+				t.dropPin(f.id(), presence.Left)
+				t.forget(f, presence.Left)
+			default:
+				t.drop(f, presence.Left)
+			}
 		}
 	}
 	x := t.extra
@@ -56,21 +55,6 @@ func (t *turn) onNodesDied(m *actors.NodesDied) {
 		return
 	}
 	x.waiting = slices.DeleteFunc(x.waiting, func(w waiting) bool { return w.told != nil && m.Nodes.Has(w.told.Node) })
-	if x.syncing != nil {
-		x.syncing.again = true // it may have found them there
-	}
+	t.settle()
 	t.slim()
-}
-
-// greetNewHome also greets f at the home that the directory names, if f last spoke from
-// another. Two friends who both moved during a partition would otherwise keep writing to
-// each other's former homes. The directory may be the outdated one, so only f's answer
-// changes f.node.
-func (t *turn) greetNewHome(f *friend, online homes) {
-	if home, found := online.of(f.id()); found && home != f.node {
-		spokeFrom := f.node
-		f.node = home
-		t.owe(f, asked|asking)
-		f.node = spokeFrom
-	}
 }

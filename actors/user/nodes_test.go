@@ -14,14 +14,19 @@ import (
 )
 
 // Views are the twin's also where friends live at several nodes, whose links are late
-// and lose batches, and which die.
+// and lose batches, which die, and between which users move.
 func TestU15_ViewsEqualTheTwinsOverNodes(t *testing.T) {
 	first, count := worlds(t)
-	var carried, broken, died int
+	var carried, broken, died, moves, cheap int
 	for seed := first; seed < first+count; seed++ {
 		s := newScene(seed)
 		s.useCache()
 		s.useNodes()
+		s.alsoHappens, s.cfg.Routed = s.mayMove, true
+		s.cache.TTL = time.Hour * 24 // in place of Renew
+		if seed%2 == 0 {             // a full resync would repair what moves have lost
+			s.cfg.MaxSpeed, s.steadyCache = 0, true
+		}
 		s.world.Tracing = count == 1
 		if !s.play() {
 			if count == 1 {
@@ -30,12 +35,14 @@ func TestU15_ViewsEqualTheTwinsOverNodes(t *testing.T) {
 			t.Fatalf("seed %d: %s\nrun again with KITH_SEED=%d", seed, s.failure, seed)
 		}
 		carried, broken, died = carried+s.carried, broken+s.broken, died+s.died
+		moves, cheap = moves+s.moves, cheap+s.cheapMoves
 	}
-	t.Logf("%d worlds: %d batches carried, links broken %d times, %d nodes died", count, carried, broken, died)
+	t.Logf("%d worlds: %d batches carried, links broken %d times, %d nodes died, %d moves (%d without a read)", count, carried, broken, died, moves, cheap)
 	if count >= 100 {
 		require.Greater(t, carried, 1000)
 		require.Greater(t, broken, 10)
 		require.Greater(t, died, 10)
+		require.Greater(t, cheap, 100)
 	}
 }
 
@@ -53,7 +60,9 @@ type regions struct {
 	waiting map[clustertest.Way][]byte             // for others to go along
 	broke   map[presence.UserID]*actors.LinksBroke // on its way
 
-	carried, broken, died int
+	moving presence.UserID // who is being handed over
+
+	carried, broken, died, moves, cheapMoves int
 }
 
 // useNodes spreads the people of a scene with a cache over nodes.
@@ -76,7 +85,9 @@ func (s *scene) useNodes() {
 		if id := presence.UserID(from.ID); e.Kind == actors.Cache && !s.cache.Away {
 			s.listed[id] = s.homes[id]
 		}
-		watch(from, e)
+		if presence.UserID(from.ID) != s.moving || e.Kind != actors.Stop && e.Kind != actors.Close {
+			watch(from, e)
+		}
 	}
 	s.world.Post, s.world.Found = s.post, s.found
 }
@@ -183,6 +194,52 @@ func (e *end) Resync(with presence.Node) {
 			})
 		}
 		broke.With.Add(with)
+	}
+}
+
+// mayMove sometimes moves all users of p's node at once, so that their greetings cross.
+func (s *scene) mayMove(p *person) {
+	if s.rng.IntN(8) > 0 {
+		return
+	}
+	from := s.homes[p.id]
+	for _, other := range s.people {
+		if s.homes[other.id] == from {
+			s.move(other)
+		}
+	}
+}
+
+// move hands p over to a random node, where the clients reconnect. Messages that are on
+// their way to the former home are lost.
+func (s *scene) move(p *person) {
+	if _, listed := s.cache.Get(s.world.Now, p.public); !listed || !p.running || !p.located || len(p.conns) == 0 || s.disturbed || s.cfg.MaxSpeed != 0 {
+		return
+	}
+	to, from := actors.User(p.id), s.homes[p.id]
+	s.latest = max(s.latest+1_000_000, presence.Session(s.world.Now.UnixMicro()))
+	s.moving = p.id
+	c := s.world.Ask(to, func(a actors.Ask) actors.Message { return &actors.HandOver{Ask: a, Session: s.latest} }).(*actors.Checkpoint)
+	s.moving = 0
+	s.world.Start(to, &actors.Begin{}) // chooses the node
+	s.listed[p.id] = s.homes[p.id]
+	s.cache.Put(s.world.Now, presence.Entry{User: p.public, Session: s.sessions[p.id], First: true})
+	if s.moves++; c.Carried != nil {
+		s.cheapMoves++
+		for i := range c.Carried.Friends {
+			if f := &c.Carried.Friends[i]; f.Node == 0 {
+				f.Node = from
+			}
+		}
+	}
+	s.world.Send(to, &actors.Claimed{User: p.public, Session: s.sessions[p.id], Resume: c})
+	for _, device := range devices {
+		if p.conns[device] != nil {
+			s.conns++
+			fresh := &client{conn: s.conns, owner: p, radius: p.radius, view: map[presence.PublicID]presence.Near{}}
+			s.clients[fresh.conn], p.conns[device] = fresh, fresh
+			s.world.Send(to, &actors.Attach{Conn: fresh.conn, Device: device, Radius: p.radius})
+		}
 	}
 }
 

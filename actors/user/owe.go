@@ -1,6 +1,8 @@
 package user
 
 import (
+	"cmp"
+
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -123,6 +125,9 @@ func (t *turn) reach(f *friend, mode presence.Mode) float64 {
 
 // mustFollow reports whether every report of ours is owed to f.
 func (t *turn) mustFollow(f *friend, at geo.Point, mode presence.Mode) bool {
+	if t.vague {
+		return false
+	}
 	if !f.has(knows) || f.has(hides) {
 		// Where they are we may not know, but they may see us.
 		return f.has(hides) && !t.cfg.Mutual
@@ -171,6 +176,9 @@ func (t *turn) sendPosition(f *friend, mode presence.Mode, follow bool, why why)
 		if mode == presence.Area {
 			t.blur(told)
 		}
+		if t.vague {
+			told.Radius = vagueRadius
+		}
 		t.made[form] = told
 	}
 	t.post(f, t.made[form])
@@ -204,7 +212,7 @@ func (t *turn) address(told *actors.Told, why why) {
 // positionFor is what a friend with mode is shown.
 func (s *State) positionFor(mode presence.Mode) *presence.Position {
 	if mode == presence.Area {
-		return s.area.shown
+		return cmp.Or(s.area.coarse, s.area.shown)
 	}
 	return s.position
 }

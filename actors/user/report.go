@@ -139,12 +139,13 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	}
 	if fix.Coarse() {
 		t.out.Count(actors.FixCoarse, 1)
-		t.oweReport(false)
+		t.takeCoarse(first)
 		t.refresh()
-		if first {
-			t.pushFull(0) // nobody can be near yet, and the client is to know that
-		}
 		return
+	}
+	wasVague := t.vague
+	if wasVague {
+		t.endVague()
 	}
 	t.out.Count(actors.FixLive, 1)
 	t.dropHeld()
@@ -157,6 +158,9 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 		t.releaseEvents()
 	}
 	t.refresh()
+	if wasVague && t.extra.syncing.loaded != nil { // the record came while it was of no use
+		t.recall(t.extra.syncing.loaded.Lead)
+	}
 }
 
 // moveTo sets where the user is, for all decisions.
@@ -180,7 +184,7 @@ func (t *turn) beginView() {
 	t.more().settleBy = t.now + millis(t.cfg.Settle)
 	t.wakeBy(t.extra.settleBy)
 	t.extra.announceAt = 0
-	if t.extra.syncing == nil { // else it is for the name, and goes on to find friends
+	if sync := t.extra.syncing; sync == nil || sync.sought != nil { // else it is for the name, and goes on to find friends
 		t.sync()
 	}
 }

@@ -277,7 +277,7 @@ func (t *turn) tellRooms() {
 
 // shownIn is what a room may show of the user: no more than everybody may see (U16).
 func (t *turn) shownIn(stay *presence.Stay) (shown actors.Shown) {
-	if stay.Hidden || !t.ready || !t.located || t.all == presence.None {
+	if stay.Hidden || !t.ready || !t.precise() || t.all == presence.None {
 		return shown
 	}
 	if t.all == presence.Exact {

@@ -114,6 +114,10 @@ func scriptMessage(t *testing.T, c actorstest.Command, now time.Time) actors.Mes
 		return &actors.Erased{Ask: 5}
 	case "resync":
 		return &actors.Resync{}
+	case "displaced":
+		return &actors.Displaced{From: presence.UserID(number("from")), Version: presence.Version(number("v"))}
+	case "cache-lost":
+		return &actors.CacheLost{Since: ts - 1000*presence.Millis(number("ago"))}
 	case "broke":
 		return &actors.LinksBroke{With: nodes("with")}
 	case "died":

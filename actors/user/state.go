@@ -29,6 +29,7 @@ type State struct {
 	allRev   uint64
 	all      presence.Mode // how the user shares with everyone
 	located  bool          // at is known
+	vague    bool          // but only from coarse fixes, see coarse.go
 	ready    bool          // the store has said who the friends are
 	still    bool          // the last report was a still
 	conns    uint8         // connected devices
@@ -36,10 +37,13 @@ type State struct {
 	listed   bool          // the location cache has an entry of this session
 	recalled bool          // the stored record of the leading device has been merged
 
+	looked uint32 // when friends were last looked up in the location cache, in Unix seconds
+
 	devices []device
 	active  []friend // see table.go
 	dormant []dormant
-	extra   *extra // what few users need at a time; nil when they do not
+	extra   *extra     // what few users need at a time; nil when they do not
+	last    *lastKnown // nil without Config.LastKnown
 
 	firstDevice [1]device // the storage of devices until there is a second
 }
@@ -49,6 +53,9 @@ type State struct {
 func New(cfg *Config, id presence.UserID, session presence.Session) *State {
 	s := &State{cfg: cfg, id: id, session: session, radius: cfg.Radius}
 	s.devices = s.firstDevice[:0]
+	if cfg.Far && cfg.LastKnown > 0 && !id.Guest() {
+		s.last = &lastKnown{urgent: true}
+	}
 	return s
 }
 
@@ -104,6 +111,8 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		turn.onInspect(m)
 	case *actors.Erased:
 		turn.onErased(m)
+	case *actors.LockedOut:
+		turn.vanish()
 	default:
 		if !turn.betweenHomes(m) && !turn.amongStrangers(m) && !turn.stepFar(m) {
 			turn.inRooms(m)
@@ -121,6 +130,9 @@ func (t *turn) finish(m actors.Message) {
 	}
 	if t.leadChanged {
 		t.saveLead()
+	}
+	if t.last != nil && !t.stopped() {
+		t.audienceChanged = t.keepLastKnown(m)
 	}
 	if t.extra != nil {
 		t.finishFar(m)
@@ -144,6 +156,8 @@ type turn struct {
 	leadChanged bool // the record of the leading device
 	replaying   bool // the report is restored from history
 	repack      bool // an active friend may be able to become dormant
+
+	audienceChanged bool // see lastKnown
 
 	from     presence.UserID // whose distance is…
 	distance float64         // …this, in metres; 0 = nobody's
@@ -181,6 +195,7 @@ func (t *turn) onTick() {
 	t.tickStrangers()
 	t.settle()
 	t.retryStore()
+	t.repeatGreetings()
 	t.announceNow()
 	t.forgetPartings()
 	t.checkRooms()
@@ -209,6 +224,7 @@ func (t *turn) rearm() {
 	if x := t.extra; x != nil {
 		consider(x.settleBy)
 		consider(x.retryAt)
+		consider(x.greetAt)
 		consider(x.radiusUntil)
 		consider(x.announceAt)
 		if x.held != nil {

@@ -75,7 +75,7 @@ func (t *turn) onSeeStrangers(m *actors.SeeStrangers) {
 		return
 	}
 	t.goMeeting(m.Meeting)
-	if !t.located {
+	if !t.precise() {
 		t.showStrangers(nil)
 		return
 	}
@@ -108,7 +108,7 @@ func (t *turn) resumeMeeting(m *actors.FriendsLoaded, met bool) {
 // mingle lets strangers see the user from the next tick on, and shows who is there.
 func (t *turn) mingle() {
 	d := t.meets()
-	if d == nil || !t.ready || !t.located {
+	if d == nil || !t.ready || !t.precise() {
 		return
 	}
 	d.looks = 0
@@ -131,7 +131,7 @@ func (t *turn) partFromStrangers() {
 // cell is made anew.
 func (t *turn) appear() {
 	d := t.meets()
-	if d == nil || t.area == nil || t.area.shown == nil {
+	if d == nil || t.vague || t.area == nil || t.area.shown == nil {
 		return
 	}
 	if t.all == presence.None {
@@ -184,7 +184,7 @@ func (t *turn) lookAround() {
 	d := t.meets()
 	d.looks = t.cfg.Strangers.Looks(t.id, t.now)
 	t.wakeBy(d.looks)
-	if t.all == presence.None || t.area == nil || t.area.shown == nil {
+	if t.all == presence.None || t.vague || t.area == nil || t.area.shown == nil {
 		t.showStrangers(nil)
 		return
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // MaxWaiting bounds the friendships that a user has being read at a time. One
-// more introduction is dropped; the next Resync of either end brings it back.
+// more introduction is dropped, and its sender repeats it.
 const MaxWaiting = 512
 
 // onResync repairs whatever may have been lost.
@@ -23,6 +23,7 @@ func (t *turn) onResync() {
 // sync reads all friendships, finds out who is online, and introduces us.
 func (t *turn) sync() {
 	x := t.more()
+	x.rows = nil
 	if x.syncing != nil {
 		x.syncing.again = true
 		return
@@ -34,7 +35,7 @@ func (t *turn) sync() {
 // onFriendsLoaded takes in all friendships, and asks who is online.
 func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	x := t.extra
-	if x == nil || x.syncing == nil || x.syncing.loaded != nil {
+	if x == nil || x.syncing == nil || x.syncing.loaded != nil || x.syncing.sought != nil {
 		return
 	}
 	if m.Err != nil {
@@ -64,37 +65,51 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	t.locate(m.Friends)
 }
 
-// onLocated makes the table of friends what the store and the directory say,
-// and introduces us to everybody in it.
+// onLocated ends a sync, or a search for silent friends.
 func (t *turn) onLocated(m *actors.Located) {
 	x := t.extra
-	if x == nil || x.syncing == nil || x.syncing.loaded == nil {
-		return
-	}
-	if m.Err != nil {
-		t.syncFailed()
+	if x == nil || x.syncing == nil || x.syncing.loaded == nil && x.syncing.sought == nil {
 		return
 	}
 	sync := x.syncing
 	x.syncing = nil
+	switch {
+	case sync.sought != nil:
+		t.onSought(sync, m)
+	case m.Err != nil:
+		t.syncFailed()
+		return
+	default:
+		t.meetFriends(sync, m)
+	}
+	if sync.again {
+		t.sync()
+	}
+	t.settle()
+	t.slim()
+}
+
+// meetFriends makes the table of friends what the store and the directory say,
+// and introduces us to everybody in it.
+func (t *turn) meetFriends(sync *syncing, m *actors.Located) {
 	online := homesOf(m)
 	slices.Sort(sync.changed)
 	slices.Sort(sync.arrived)
 	t.admit(sync, online)
-	t.dismiss(sync, online, m.Partial)
-	t.lookFurther(m.Partial)
+	partial := m.Partial || sync.doubted && !m.Searched
+	t.dismiss(sync, online, partial)
+	t.lookFurther(sync, partial)
+	if t.looked = t.second(); m.Searched {
+		t.looked = 0
+	}
+	t.awaitAnswers(false)
 	t.ready = true
 	t.feedFirst()
-	if t.settling() {
-		x.awaited = x.awaited[:0]
-	}
 	t.lookAtAll()
 	t.rows = sync.loaded
 	for i := range t.everyone() {
-		f := &t.active[i]
-		t.greetNewHome(f, online)
-		if t.owe(f, asked|asking) && t.settling() {
-			x.awaited = append(x.awaited, f.id())
+		if f := &t.active[i]; !sync.kept || !f.has(spoke) {
+			t.greetAt(f, online)
 		}
 	}
 	t.rows = nil
@@ -103,11 +118,6 @@ func (t *turn) onLocated(m *actors.Located) {
 	if d := t.meets(); d != nil && d.looks == 0 {
 		t.mingle()
 	}
-	if sync.again {
-		t.sync()
-	}
-	t.settle()
-	t.slim()
 }
 
 // admit adds the friends who are online, with how we share with them.
@@ -139,10 +149,12 @@ func (t *turn) dismiss(sync *syncing, online homes, partial bool) {
 		if contains(sync.changed, f.id()) {
 			continue
 		}
-		_, found := online.of(f.id())
-		switch row := rowOf(sync.loaded, f.id()); {
+		id := f.id()
+		_, found := online.of(id)
+		switch row := rowOf(sync.loaded, id); {
 		case row == nil && f.newer(sync.loaded.AsOf):
 			t.drop(f, presence.Left) // nobody said why: it may be a block
+			t.dropLastPin(id, presence.Left)
 		case !partial && !found && !contains(sync.arrived, f.id()):
 			t.drop(f, presence.Left)
 		}
@@ -184,7 +196,12 @@ func contains(sorted []presence.UserID, id presence.UserID) bool {
 // changedMeanwhile notes that what a sync under way may have read of id is
 // outdated: it leaves id as it is, and all is read once more.
 func (t *turn) changedMeanwhile(id presence.UserID) {
-	if x := t.extra; x != nil && x.syncing != nil {
+	x := t.extra
+	if x == nil {
+		return
+	}
+	x.rows = nil
+	if x.syncing != nil && x.syncing.sought == nil {
 		x.syncing.changed = append(x.syncing.changed, id)
 		x.syncing.again = true
 	}
@@ -192,22 +209,22 @@ func (t *turn) changedMeanwhile(id presence.UserID) {
 
 func (t *turn) syncFailed() {
 	t.extra.syncing = nil
-	t.extra.unread = true
+	t.extra.unread, t.extra.rows = true, nil
 	t.retryLater()
 }
 
 // maxPartials bounds the pause after readings of the cache that found nobody: with
-// a Retry of a second, 256. Each reads all friendships from the store again.
+// a Retry of a second, 256.
 const maxPartials = 8
 
 // lookFurther looks for friends again after a while, if not all could be found.
-func (t *turn) lookFurther(partial bool) {
+func (t *turn) lookFurther(sync *syncing, partial bool) {
 	x := t.extra
 	if !partial {
 		x.partials = 0
 		return
 	}
-	x.unread = true
+	x.unread, x.rows = true, sync.loaded
 	if x.retryAt == 0 {
 		x.retryAt = t.now + millis(t.cfg.Retry)<<x.partials
 		x.partials = min(x.partials+1, maxPartials)
@@ -232,9 +249,17 @@ func (t *turn) retryStore() {
 		return
 	}
 	x.retryAt = 0
-	if x.unread {
+	switch rows := x.rows; {
+	case !x.unread:
+	case rows == nil:
 		x.unread = false
 		t.sync()
+	case x.syncing != nil: // a search for silent friends
+		t.lookFurther(&syncing{loaded: rows}, true)
+	default:
+		x.unread, x.rows, x.syncing = false, nil, &syncing{loaded: rows, kept: true}
+		t.enlist()
+		t.locate(rows.Friends)
 	}
 	for i := range x.waiting {
 		if x.waiting[i].failed {

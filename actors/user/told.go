@@ -37,7 +37,6 @@ func (t *turn) hearDormant(i int, m *actors.Told) {
 
 // hear takes in what f says of itself, and tells f what is owed to it then.
 func (t *turn) hear(f *friend, m *actors.Told) {
-	t.answered(m.From)
 	why := met
 	if m.Answer {
 		why = asked
@@ -49,6 +48,7 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 		}
 		return
 	}
+	t.answered(m.From)
 	f.node = m.Node
 	f.exit = exitSteps(m.Radius)
 	switch m.Kind {
@@ -132,6 +132,7 @@ func (t *turn) drop(f *friend, reason presence.Reason) {
 	t.forget(f, reason)
 	id := f.id()
 	t.endShare(id)
+	t.answered(id)
 	t.remove(id)
 	t.from = 0
 }
@@ -171,21 +172,6 @@ func (t *turn) forgetPartings() {
 	if x := t.extra; x != nil {
 		x.partings = slices.DeleteFunc(x.partings, func(p parting) bool { return t.now >= p.until })
 		t.slim()
-	}
-}
-
-// answered notes that the first view need not wait for id any more.
-func (t *turn) answered(id presence.UserID) {
-	x := t.extra
-	if x == nil {
-		return
-	}
-	for i, awaited := range x.awaited {
-		if awaited == id {
-			x.awaited[i] = x.awaited[len(x.awaited)-1]
-			x.awaited = x.awaited[:len(x.awaited)-1]
-			return
-		}
 	}
 }
 

@@ -32,7 +32,7 @@ func (t *turn) look(f *friend, refresh bool) {
 // inView is the rule of the view (U1), and why not.
 func (t *turn) inView(f *friend) (bool, presence.Reason) {
 	slot := &f.slot
-	if slot.shown == nil || !t.located {
+	if slot.shown == nil || !t.precise() || f.vague() {
 		return false, presence.Away
 	}
 	if t.cfg.Mutual && t.modeTo(f) == presence.None {
@@ -184,14 +184,17 @@ func (s *State) settling() bool { return s.extra != nil && s.extra.settleBy != 0
 // settle ends the wait of the first view, if all have answered or time is up.
 func (t *turn) settle() {
 	x := t.extra
-	if !t.settling() || (t.now < x.settleBy && !(t.ready && x.syncing == nil && len(x.awaited) == 0 && !t.greetingsCrossed())) {
+	if !t.settling() || (t.now < x.settleBy && !(t.ready && x.syncing == nil && len(x.unanswered) == 0 && !t.greetingsCrossed())) {
 		return
 	}
 	if t.resuming() {
 		t.allSeen() // nobody has entered: clients had this view before
 	}
 	t.repack = true
-	x.settleBy, x.awaited, x.resumed = 0, nil, nil
+	x.settleBy, x.resumed = 0, nil
+	if !t.cfg.Cached {
+		x.unanswered = nil
+	}
 	t.slim()
 	t.pushFull(0)
 }

@@ -81,6 +81,7 @@ type scene struct {
 	*regions  // nil = there is one node
 
 	// Optional extensions.
+	steadyCache bool // nothing happens to the cache
 	alsoHappens func(*person)
 	alsoCompare func(viewer *person, view map[presence.PublicID]bool)
 }
@@ -179,6 +180,9 @@ func (s *scene) play() bool {
 		s.world.Faults = actorstest.Faults{}
 		s.mend()
 		s.pass(faults.Delay*3 + 4*time.Second) // the last losses, and the resync after them
+		if s.regions != nil {
+			s.pass(35 * time.Second) // the longest pause between greetings
+		}
 		s.world.Rest(0)
 		s.world.Faults = faults
 		s.quiet = true
@@ -224,6 +228,9 @@ func (s *scene) compare() {
 			v := s.verdict(viewer, friend, s.now())
 			if v == must && s.cfg.Cached && s.now()-viewer.heard >= presence.Millis(s.cfg.StaleAfter.Milliseconds()) {
 				v = either // the viewer's entry has lapsed, so that who comes does not find them until they report
+			}
+			if age := s.now() - friend.heard - presence.Millis(s.cfg.StaleAfter.Milliseconds()); s.regions != nil && age >= 0 && age <= 5000 {
+				v = either // times cross links as ages, so a delay makes a report look younger
 			}
 			if (v == must && !view[friend.public]) || (v == mustNot && view[friend.public]) {
 				s.fail("at %s %s sees %s: %t; the twin says otherwise: %.1f m, radius %.0f, share %v, heard %d ms ago, mutual=%t, max speed %.0f",
@@ -301,7 +308,8 @@ func (s *scene) watch(from actors.Address, e *actors.Effect) {
 
 func (s *scene) watchTold(from, to *person, told *actors.Told) {
 	onGrid := told.At == presence.AreaGrid.Snap(told.At) && told.Position.At == presence.AreaGrid.Snap(told.Position.At)
-	if told.Position.Precision == presence.Area && (!onGrid || presence.IsSet(told.Position.Speed) || presence.IsSet(told.Position.Heading) || presence.IsSet(told.Position.Accuracy)) {
+	coarse := s.cfg.Far && told.Position.Coarse() && int(told.Position.Accuracy)%1000 == 0
+	if told.Position.Precision == presence.Area && (!onGrid || presence.IsSet(told.Position.Speed) || presence.IsSet(told.Position.Heading) || presence.IsSet(told.Position.Accuracy) && !coarse) {
 		s.fail("%s tells %s more than an area", from.public, to.public)
 	}
 	if !s.quiet {

@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/spread", "feed", "internal/feed/...",
+	"node/config", "internal/changelog", "internal/peer", "internal/routing", "internal/spread", "feed", "internal/feed/...",
 }
 
 // betweenNodes is what the tests of actors/user may import whatever Arrows says: their
@@ -84,6 +84,7 @@ var Folders = []Folder{
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
 	{Path: "store/internal/sqlstore", Job: "the SQL that both databases share", May: []string{"store", "presence", "geo"}},
+	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
@@ -127,7 +128,7 @@ var Folders = []Folder{
 		Test: []string{"feed"},
 	},
 	{Path: "internal/feed/latest", Job: "a bounded queue that keeps the newest value of each key"},
-	{Path: "internal/feed/feedtest", Job: "a ring of real servers; for tests", May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/servers"}},
+	{Path: "internal/feed/feedtest", Job: "a ring of real servers; for tests", May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/port", "internal/servers"}},
 	{Path: "internal/rendezvous", Job: "the hash that assigns keys to cache and feed servers"},
 	{Path: "web", Job: "the map page and the operator's page, embedded"},
 	{Path: "sdk/js", Job: "the JavaScript client; its tests run from Go"},
@@ -141,6 +142,12 @@ var Folders = []Folder{
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/spread"}, Test: []string{"store/sqlite"},
+	},
+	{Path: "internal/peer", Job: "calls between the nodes of a cluster", May: []string{"cluster", "presence"}},
+	{
+		Path: "internal/routing", Job: "finds users' homes, and moves users between nodes",
+		May:  []string{"account", "actors", "actors/host", "cluster", "internal/gateway/ports", "internal/peer", "internal/spread", "presence", "redisbridge", "store"},
+		Test: []string{"geo"},
 	},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: parts, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
 	{
@@ -168,7 +175,7 @@ var Folders = []Folder{
 	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
 	{Path: "internal/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/servers", "internal/binary"}},
 	{Path: "internal/servers", Job: "installs, starts and stops real servers", May: []string{"internal/port"}},
-	{Path: "internal/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "presence"}},
+	{Path: "internal/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "node/config", "presence", "store/postgres"}},
 	{
 		Path: "internal/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
 		May: []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/port", "internal/servers"},

@@ -18,14 +18,32 @@ const adminTimeout = 5 * time.Second
 
 // adminFlag names the admin port of the node to be asked.
 type adminFlag struct {
-	Admin string `placeholder:"URL" help:"Admin port of the node, http://…; by default that of the configuration."`
+	Admin string `placeholder:"URL" help:"URL of the node's admin port; by default node.admin."`
 }
 
-func (f adminFlag) base(cfg *config.Config) string {
-	if f.Admin != "" {
-		return strings.TrimRight(f.Admin, "/")
+func (f adminFlag) port(cfg *config.Config) nodePort { return portAt(f.Admin, cfg.Node.Admin) }
+
+// nodePort is an HTTP port of a node.
+type nodePort struct {
+	base  string // without a slash at the end
+	local bool   // the address is where the configuration has this machine's node listen
+}
+
+// portAt returns the port that a flag names, or else the one at a listen address. It is never
+// node.public_url, which may not resolve from the server, lack its proxy, or lead to another node.
+func portAt(flag, listen string) nodePort {
+	if flag != "" {
+		return nodePort{base: strings.TrimRight(flag, "/")}
 	}
-	return "http://" + config.Reachable(cfg.Node.Admin)
+	return nodePort{base: "http://" + config.Reachable(listen), local: true}
+}
+
+// transportFor returns a transport that ignores HTTP_PROXY for a node on this machine.
+func transportFor(local bool) http.RoundTripper {
+	if local {
+		return &http.Transport{DisableKeepAlives: true}
+	}
+	return http.DefaultTransport
 }
 
 // errNoAnswer says that nothing listens there, or not any more.
@@ -33,16 +51,20 @@ var errNoAnswer = errors.New("no node answers")
 
 // call makes a request and decodes the JSON of its answer into out. An answer
 // with another status than those of ok is an error.
-func call(ctx context.Context, method, url string, out any, ok ...int) error {
+func (p nodePort) call(ctx context.Context, method, path string, out any, ok ...int) error {
+	url := p.base + path
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, url, nil)
 	if err != nil {
-		return usageError{fmt.Errorf("%s is not a URL; write http://HOST:PORT", url)}
+		return usageError{fmt.Errorf("%s is not a valid URL; use http://HOST:PORT", url)}
 	}
-	resp, err := http.DefaultClient.Do(req)
+	if p.local {
+		req.Host = "localhost" // the admin port accepts this name at any address
+	}
+	resp, err := (&http.Client{Transport: transportFor(p.local)}).Do(req)
 	if err != nil {
-		return fmt.Errorf("%w at %s; check that it runs and that --config, --admin or --url name it (%w)", errNoAnswer, url, errors.Unwrap(err))
+		return fmt.Errorf("%w at %s; check that it is running and that --config, --admin or --url is correct (%w)", errNoAnswer, url, errors.Unwrap(err))
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 4<<20))
@@ -52,12 +74,12 @@ func call(ctx context.Context, method, url string, out any, ok ...int) error {
 	for _, status := range ok {
 		if resp.StatusCode == status {
 			if err := json.Unmarshal(body, out); err != nil {
-				return fmt.Errorf("what answers at %s is not a Kith node (%w)", url, err)
+				return fmt.Errorf("the server at %s is not a Kith node (%w)", url, err)
 			}
 			return nil
 		}
 	}
-	return fmt.Errorf("%s %s answered %s; check that this is the port of a Kith node", method, url, resp.Status)
+	return fmt.Errorf("%s %s returned %s; check that this is the port of a Kith node", method, url, resp.Status)
 }
 
 // clusterView is the part of GET /v1/cluster that the commands show.

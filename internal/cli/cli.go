@@ -38,31 +38,32 @@ func terminal(w io.Writer) bool {
 
 // commands is the command line, for kong.
 type commands struct {
-	Init    initCommand    `cmd:"" help:"Write a configuration with new secrets."`
+	Init    initCommand    `cmd:"" help:"Create a configuration file with new secrets."`
 	Serve   serveCommand   `cmd:"" help:"Run a node."`
-	Dev     devCommand     `cmd:"" help:"Try it: a node on this machine with two friends, gone when it ends."`
+	Dev     devCommand     `cmd:"" help:"Run a temporary demo with simulated people."`
 	Invite  inviteCommand  `cmd:"" help:"Print a link and a QR code that sign a browser in."`
+	User    userCommand    `cmd:"" help:"List, remove, suspend and disconnect users."`
 	Device  deviceCommand  `cmd:"" help:"Add, list and revoke the keys of phones and browsers."`
 	Token   tokenCommand   `cmd:"" help:"Print a user token."`
-	Import  importCommand  `cmd:"" help:"Bring data into the store."`
+	Import  importCommand  `cmd:"" help:"Import data into the database."`
 	Export  exportCommand  `cmd:"" help:"Export data from a running node."`
-	Replay  replayCommand  `cmd:"" help:"Send recorded positions through WebSockets, faster than they were made."`
-	Sim     simCommand     `cmd:"" help:"Simulate people, and check what they are shown."`
+	Replay  replayCommand  `cmd:"" help:"Replay recorded positions over WebSockets."`
+	Sim     simCommand     `cmd:"" help:"Simulate users and verify what they see."`
 	Config  configCommand  `cmd:"" help:"Check or print the configuration."`
-	Status  statusCommand  `cmd:"" help:"Show how a node is."`
-	Doctor  doctorCommand  `cmd:"" help:"Look at what a node needs: Redis, limits, files."`
-	Top     topCommand     `cmd:"" help:"Watch what a node is doing."`
+	Status  statusCommand  `cmd:"" help:"Show the status of a node and its cluster."`
+	Doctor  doctorCommand  `cmd:"" help:"Check a node's configuration, database, Redis and system limits."`
+	Top     topCommand     `cmd:"" help:"Show live statistics of a node."`
 	Feed    feedCommand    `cmd:"" help:"Follow the location feed, or manage its servers."`
-	Drain   drainCommand   `cmd:"" help:"Send a node's clients away and stop it."`
-	Backup  backupCommand  `cmd:"" help:"Copy the SQLite database, also while the node runs."`
+	Drain   drainCommand   `cmd:"" help:"Disconnect a node's clients gracefully and stop it."`
+	Backup  backupCommand  `cmd:"" help:"Back up the SQLite database, even while the node is running."`
 	Restore restoreCommand `cmd:"" help:"Replace the SQLite database with a backup."`
 	Move    moveCommand    `cmd:"" help:"Copy a stopped node's SQLite database to PostgreSQL."`
 	Version versionCommand `cmd:"" help:"Print the version."`
 }
 
-const about = `Kith shows each person the friends near them, live.
+const about = `Kith is a server for sharing live locations with friends.
 
-Exit codes: 0 done, 1 it did not work, 2 the command line or the configuration is wrong.`
+Exit codes: 0 success, 1 failure, 2 invalid command line or configuration.`
 
 // usageError is a fault in what was asked for.
 type usageError struct{ error }

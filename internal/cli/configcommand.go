@@ -1,13 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/kith-nearby/kith/node/config"
 )
 
 type configCommand struct {
-	Check configCheckCommand `cmd:"" help:"Say whether a node would start with it, or all that is wrong."`
+	Check configCheckCommand `cmd:"" help:"Validate the configuration and list all errors."`
 	Print configPrintCommand `cmd:"" help:"Print all keys with their values and where each comes from. Secrets are masked."`
 }
 
@@ -30,7 +31,7 @@ func (cmd *configCheckCommand) Run(c *console) error {
 			set++
 		}
 	}
-	_, err = fmt.Fprintf(c.out, "the configuration is good: %d of %d keys set, the others have their defaults\n", set, len(origin))
+	_, err = fmt.Fprintf(c.out, "%s is valid: %d of %d keys are set; the rest use their defaults\n", cmp.Or(cmd.Config, "the configuration"), set, len(origin))
 	return err
 }
 

@@ -13,23 +13,23 @@ import (
 )
 
 type devCommand struct {
-	City   string `default:"Vaduz" placeholder:"NAME" help:"Where it is: NAME, NAME,COUNTRY or LAT,LNG."`
-	People int    `default:"200" help:"How many simulated people."`
-	Seed   uint64 `default:"1" help:"The same seed makes the same people."`
-	Nodes  int    `default:"1" placeholder:"N" help:"How many nodes share the people, 1 to 9; the page can kill them."`
+	City   string `default:"Vaduz" placeholder:"NAME" help:"Location of the demo: NAME, NAME,COUNTRY or LAT,LNG."`
+	People int    `default:"200" help:"Number of simulated people."`
+	Seed   uint64 `default:"1" help:"Random seed; the same seed gives the same people."`
+	Nodes  int    `default:"1" placeholder:"N" help:"Number of nodes, 1 to 9. The map page can kill them to show failover."`
 	settings
 }
 
 // Help shows examples.
 func (devCommand) Help() string {
-	return `Listens on this machine only, on ports 8080 and 9090 or on free ones if those are
-taken. Simulated people walk through the streets of Vaduz, ten times as fast as real ones.
-You can be alice, bob, carol, dave, erin or frank. Bob comes up the road to you. All data
-is removed at the end.
+	return `Listens on loopback only, on ports 8080 and 9090, or on free ports if those are in use.
+Simulated people walk the streets of Vaduz at ten times normal speed. Sign in as alice, bob,
+carol, dave, erin or frank; Bob walks towards you. All data is deleted on exit, and
+./kith.yaml is not read.
 
-With --nodes, several nodes share the people, behind a round-robin balancer.
-The map page has a button that kills the node you are at: you come back at another one,
-your friends see nothing of it, and the node returns after 30 seconds.
+With --nodes, several nodes run behind a round-robin load balancer. A button on the map page
+kills your node: you reconnect to another, your friends notice nothing, and the node
+restarts after 30 seconds.
 
 Examples:
 
@@ -38,7 +38,7 @@ Examples:
   kith dev --presence.radius_m 200
   kith dev --city Tokyo --people 500 --set ui.tiles_url=https://tiles.example.org/{z}/{x}/{y}.png --set ui.tiles_attribution=Example
 
-Of other cities than Vaduz Kith has no streets: ui.tiles_url is where the map gets tiles.`
+Only the streets of Vaduz are built in. For other cities, set ui.tiles_url.`
 }
 
 // Run serves until a signal.
@@ -54,10 +54,11 @@ func (cmd *devCommand) Run(c *console) error {
 	if cmd.Nodes < 1 || cmd.Nodes > demo.MaxNodes {
 		return usageError{fmt.Errorf("--nodes is %d; use 1 to %d", cmd.Nodes, demo.MaxNodes)}
 	}
+	cmd.noDefault = true // that file describes a real server, with its data and secrets
 	cfg, origin, faults := cmd.read(c)
 	dir, err := os.MkdirTemp("", "kith-dev-")
 	if err != nil {
-		return fmt.Errorf("make a directory for temporary data: %w", err)
+		return fmt.Errorf("create a temporary directory: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	if err := config.Join(faults, demo.Configure(&cfg, origin, dir)); err != nil {
@@ -80,7 +81,7 @@ func (cmd *devCommand) Run(c *console) error {
 		people.Go(func() { town.Play(ctx, n) })
 		people.Go(func() {
 			if err := town.Live(ctx, n, cmd.Seed); err != nil {
-				opt.Log.Warn("simulated people left", "err", err)
+				opt.Log.Warn("the simulation stopped", "err", err)
 			}
 		})
 		if err := town.Introduce(n, &cfg, cmd.Nodes, opt.Version, c.out); err != nil || !cfg.UI.Enabled {
@@ -88,7 +89,7 @@ func (cmd *devCommand) Run(c *console) error {
 		}
 		people.Go(func() {
 			if err := town.Ride(ctx, n, c.out); err != nil && ctx.Err() == nil {
-				opt.Log.Warn("there is no room to join", "err", err)
+				opt.Log.Warn("cannot create the demo room", "err", err)
 			}
 		})
 		return nil

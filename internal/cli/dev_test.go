@@ -185,7 +185,7 @@ func TestDev_PersonasAreForThisMachine(t *testing.T) {
 
 func TestDev_Refuses(t *testing.T) {
 	for want, args := range map[string][]string{
-		`--city: there is no city "Nowhere"`:  {"dev", "--city", "Nowhere"},
+		`--city: unknown city "Nowhere"`:      {"dev", "--city", "Nowhere"},
 		"--people: 1 people; use 2 to 100000": {"dev", "--people", "1"},
 	} {
 		var out, said strings.Builder

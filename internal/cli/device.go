@@ -8,6 +8,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +22,7 @@ type deviceCommand struct {
 
 type deviceAddCommand struct {
 	Name string `required:"" placeholder:"DEVICE" help:"A name for the device."`
-	App  string `enum:"all,owntracks,traccar,osmand,gpslogger,overland" default:"all" help:"Whose settings to print: ${enum}. owntracks and overland add a QR code."`
+	App  string `enum:"all,owntracks,traccar,osmand,gpslogger,overland" default:"all" help:"Print the settings of this app only: ${enum}. owntracks and overland include a QR code."`
 	userTarget
 }
 
@@ -64,7 +66,7 @@ func (cmd *deviceAddCommand) Run(c *console) error {
 		}
 		b.WriteString("\n")
 	}
-	_, err := fmt.Fprintf(c.out, "%sThe key of %s's device %q, which is not shown again:\n%s\n", &b, cmd.User, added.Device, added.Key)
+	_, err := fmt.Fprintf(c.out, "%sKey for %s's device %q (shown only once):\n%s\n", &b, cmd.User, added.Device, added.Key)
 	return err
 }
 
@@ -72,7 +74,9 @@ type deviceListCommand struct{ userTarget }
 
 // Help shows examples.
 func (deviceListCommand) Help() string {
-	return operatorHelp + `
+	return `If points of a device were dropped, their number and the last reason follow the table.
+
+` + operatorHelp + `
 
 Example:
 
@@ -90,6 +94,11 @@ func (cmd *deviceListCommand) Run(c *console) error {
 	for _, d := range list.Devices {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", d.Device, d.Kind, localMinute(d.Created), localMinute(d.LastSeen))
 	}
+	for _, d := range list.Devices {
+		if x := d.Dropped; x != nil {
+			fmt.Fprintf(w, "\n%s: %s dropped, most recently at %s (%s).\n  %s\n", d.Device, english.Plural(int(x.Count), "point", ""), localMinute(x.At), x.Code, x.Message)
+		}
+	}
 	return w.Flush()
 }
 
@@ -101,7 +110,7 @@ func localMinute(t presence.Millis) string {
 }
 
 type deviceRevokeCommand struct {
-	Name string `required:"" placeholder:"DEVICE" help:"The device, as \"kith device list\" names it."`
+	Name string `required:"" placeholder:"DEVICE" help:"The device name, as shown by \"kith device list\"."`
 	userTarget
 }
 

@@ -68,8 +68,7 @@ func (d *trial) nodeOf(p demo.Persona) string {
 func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 	d := startDev(t, "--nodes", "3", "--people", "20")
 	all := d.personas()
-	home := d.nodeOf(all[0])
-	require.Equal(t, []string{home, home}, []string{d.nodeOf(all[0]), d.nodeOf(all[0])})
+	require.Contains(t, []string{"n1", "n2", "n3"}, d.nodeOf(all[0]))
 	require.Eventually(t, func() bool {
 		code, room := d.operatorGet("/v1/rooms/ride")
 		return code == http.StatusOK && strings.Contains(room, `"peers":4`)
@@ -96,7 +95,7 @@ func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 	require.Equal(t, http.StatusNoContent, code)
 	code, said = d.post("/dev/nodes/n3/kill", "", "")
 	require.Equal(t, http.StatusConflict, code)
-	require.Contains(t, said, "n3 is the last living node")
+	require.Contains(t, said, "n3 is the last running node")
 
 	d.firstMove(all[0])
 	d.end()

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
@@ -18,11 +20,11 @@ type doctorCommand struct{ settings }
 
 // Help shows examples.
 func (doctorCommand) Help() string {
-	return `It checks what a node needs: the configuration, the limit of open files, the data
-directory, the database, each Redis (version, role, eviction, persistence, memory, clock,
-latency), the servers of the location feed, and whether the running nodes of a cluster would
-admit this one. It writes only scratch keys in Redis, and deletes them. It exits 1 on a
-fault, but not on a warning.
+	return `Checks the configuration, the identity provider's keys, the limit on open files,
+the data directory, the database, each Redis (version, role, eviction,
+persistence, memory, clock, latency), the servers of the location feed, and whether the
+running nodes of a cluster would admit this one. It writes only scratch keys in Redis, and
+deletes them. It exits with 1 on an error, but not on a warning.
 
 Examples:
 
@@ -55,18 +57,19 @@ func (cmd *doctorCommand) Run(c *console) error {
 		name string
 		look func() []node.Finding
 	}{
-		{"configuration", func() []node.Finding { return []node.Finding{{What: "every key has a value that works"}} }},
+		{"configuration", func() []node.Finding { return []node.Finding{{What: "all values are valid"}} }},
+		{"auth.jwks_url", func() []node.Finding { return keySetFindings(ctx, cfg.Auth.JWKSURL) }},
 		{"open files", func() []node.Finding { return fileFindings(openFiles()) }},
 		{"node.data", func() []node.Finding { return dataFindings(cfg.Node.Data) }},
 		{"store.url", func() []node.Finding { found, _ := stored(); return found }},
 		{"redis.url", func() []node.Finding {
-			return serverFindings("redis.url", entries, servers(), "a single node in memory-only mode")
+			return serverFindings("redis.url", entries, servers(), singleNode(&cfg))
 		}},
 		{"redis.cache_urls", func() []node.Finding {
 			if cfg.Redis.URL == "" {
 				return nil
 			}
-			return serverFindings("redis.cache_urls", entries, servers(), "the location cache is at redis.url")
+			return serverFindings("redis.cache_urls", entries, servers(), "the location cache uses redis.url")
 		}},
 		{"cluster", func() []node.Finding { _, found := stored(); return found }},
 		{"feed", func() []node.Finding { return feedFindings(ctx, &cfg) }},
@@ -82,9 +85,32 @@ func (cmd *doctorCommand) Run(c *console) error {
 		}
 	}
 	if faults > 0 {
-		return fmt.Errorf("%s to mend, see above", plural(faults, "fault"))
+		return fmt.Errorf("found %s; see above", plural(faults, "problem"))
 	}
 	return nil
+}
+
+// keySetFindings fetches the identity provider's keys as a node does.
+func keySetFindings(ctx context.Context, url string) []node.Finding {
+	if url == "" {
+		return nil
+	}
+	set, err := edge.FetchKeySet(ctx, url)
+	if err != nil {
+		return []node.Finding{{Level: node.Faulty, What: "cannot fetch the key set: " + err.Error(), Do: "use the jwks_uri of the provider's discovery document, and check that this machine reaches it"}}
+	}
+	all := []node.Finding{{What: plural(len(set.Usable), "usable signing key")}}
+	if len(set.Usable) == 0 {
+		all[0] = node.Finding{Level: node.Faulty, What: "the key set has no usable signing key", Do: "have the provider sign with an RSA, ECDSA or Ed25519 key"}
+	}
+	for _, key := range set.Skipped {
+		f := node.Finding{What: fmt.Sprintf("key %.64q is skipped: %v", key.ID, key.Err)}
+		if !errors.Is(key.Err, edge.ErrEncryptionKey) {
+			f.Level, f.Do = node.Unwise, "tokens signed with it are refused"
+		}
+		all = append(all, f)
+	}
+	return all
 }
 
 // storeFindings checks the database, and the cluster that shares it.
@@ -130,14 +156,14 @@ const fewFiles = 16_384
 func fileFindings(limit uint64) []node.Finding {
 	switch {
 	case limit == 0:
-		return []node.Finding{{Level: node.Unwise, What: "the limit could not be read", Do: "see that ulimit -Hn says 1048576"}}
+		return []node.Finding{{Level: node.Unwise, What: "the limit could not be read", Do: "check that ulimit -Hn prints 1048576"}}
 	case limit < fewFiles:
 		return []node.Finding{{
-			Level: node.Unwise, What: fmt.Sprintf("at most %d, so %d clients", limit, max(0, int64(limit)-socket.FileReserve)),
-			Do: "raise the hard limit, as LimitNOFILE=1048576 in the unit does",
+			Level: node.Unwise, What: fmt.Sprintf("the limit is %d, enough for %d clients", limit, max(0, int64(limit)-socket.FileReserve)),
+			Do: "raise the hard limit, for example with LimitNOFILE=1048576 in the systemd unit",
 		}}
 	}
-	return []node.Finding{{What: fmt.Sprintf("at most %d", limit)}}
+	return []node.Finding{{What: fmt.Sprintf("the limit is %d", limit)}}
 }
 
 // dataFindings tries to write where the node would.
@@ -148,14 +174,14 @@ func dataFindings(dir string) []node.Finding {
 			parent = filepath.Dir(parent) // a node makes all that is missing
 		}
 		if err := writable(parent); err != nil {
-			return []node.Finding{{Level: node.Faulty, What: "it is not there and cannot be made: " + err.Error(), Do: "make it, or choose another"}}
+			return []node.Finding{{Level: node.Faulty, What: "it does not exist and cannot be created: " + err.Error(), Do: "create it, or choose another directory"}}
 		}
-		return []node.Finding{{What: "it will be made"}}
+		return []node.Finding{{What: "it will be created"}}
 	}
 	if err := writable(dir); err != nil {
-		return []node.Finding{{Level: node.Faulty, What: err.Error(), Do: "give it to the user that runs the node, or choose another"}}
+		return []node.Finding{{Level: node.Faulty, What: err.Error(), Do: "make it writable by the user that runs the node, or choose another directory"}}
 	}
-	return []node.Finding{{What: "can be written to"}}
+	return []node.Finding{{What: "writable"}}
 }
 
 // databaseFindings looks at who can read a database, what lies beside it, and copies
@@ -169,14 +195,14 @@ func databaseFindings(path string) []node.Finding {
 	for _, file := range near {
 		info, err := os.Stat(file)
 		if err == nil && info.Mode().IsRegular() && info.Mode()&0o077 != 0 {
-			all = append(all, node.Finding{Level: node.Unwise, What: fmt.Sprintf("others on this machine may read %s, which has positions", file), Do: "chmod 600 it"})
+			all = append(all, node.Finding{Level: node.Unwise, What: fmt.Sprintf("other local users can read %s, which contains positions", file), Do: "restrict it with chmod 600"})
 		}
 	}
 	switch _, err := os.Stat(path); {
 	case len(all) > 0:
 		return all
 	case os.IsNotExist(err):
-		return []node.Finding{{What: path + " will be made"}}
+		return []node.Finding{{What: path + " will be created"}}
 	}
 	return []node.Finding{{What: path}}
 }

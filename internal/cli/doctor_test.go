@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,15 +18,15 @@ import (
 
 func TestFindings_OfFiles(t *testing.T) {
 	require.Equal(t, node.Unwise, fileFindings(0)[0].Level)
-	require.Contains(t, fileFindings(1024)[0].What, "so 960 clients")
-	require.Contains(t, fileFindings(10)[0].What, "so 0 clients")
+	require.Contains(t, fileFindings(1024)[0].What, "enough for 960 clients")
+	require.Contains(t, fileFindings(10)[0].What, "enough for 0 clients")
 	require.Equal(t, node.Fine, fileFindings(1 << 20)[0].Level)
 	require.NotZero(t, openFiles())
 
 	dir := t.TempDir()
-	require.Equal(t, []node.Finding{{What: "can be written to"}}, dataFindings(dir))
-	require.Equal(t, []node.Finding{{What: "it will be made"}}, dataFindings(filepath.Join(dir, "new")))
-	require.Equal(t, []node.Finding{{What: "it will be made"}}, dataFindings(filepath.Join(dir, "not", "there")))
+	require.Equal(t, []node.Finding{{What: "writable"}}, dataFindings(dir))
+	require.Equal(t, []node.Finding{{What: "it will be created"}}, dataFindings(filepath.Join(dir, "new")))
+	require.Equal(t, []node.Finding{{What: "it will be created"}}, dataFindings(filepath.Join(dir, "not", "there")))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "file"), nil, 0o600))
 	require.Equal(t, node.Faulty, dataFindings(filepath.Join(dir, "file", "under"))[0].Level)
 	require.NoError(t, os.Remove(filepath.Join(dir, "file")))
@@ -45,22 +48,51 @@ func TestDoctor(t *testing.T) {
 	}
 	out, _, code := doctor()
 	require.Equal(t, exitOK, code, out)
-	require.Contains(t, out, "memory-only mode")
+	require.Contains(t, out, "single node; data in ")
 
 	out, fault, code := doctor("--set", "redis.url=redis://"+server.Addr(), "--set", "redis.cache_urls=redis://"+cache.Addr()+"|redis://:geheim@"+closed+"#one")
 	require.Equal(t, exitFailed, code, out)
-	require.Contains(t, fault, "1 fault to mend")
-	require.Regexp(t, `FAULT +redis.cache_urls +entry 1, standby: it does not answer \(connection refused\); start it`, out)
+	require.Contains(t, fault, "found 1 problem")
+	require.Regexp(t, `FAULT +redis.cache_urls +entry 1, standby: it is not responding \(connection refused\); start it`, out)
 	require.NotContains(t, out+fault, "geheim")
 
 	server.RequireAuth("another")
 	out, fault, code = doctor("--set", "redis.url=redis://:geheim@"+server.Addr())
 	require.Equal(t, exitFailed, code, out)
-	require.Regexp(t, `FAULT +redis.url +redis lets nobody in with this user and password`, out)
+	require.Regexp(t, `FAULT +redis.url +redis rejected the user name or password`, out)
 	require.Regexp(t, `ok +redis.cache_urls +not set`, out)
 	require.NotContains(t, out+fault, "geheim")
 
 	_, fault, code = doctor("--set", "redis.url=http://x")
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, fault, "redis.url: is not the address")
+	require.Contains(t, fault, "redis.url: is not a valid Redis URL")
+}
+
+func TestDoctor_FetchesTheKeySet(t *testing.T) {
+	t.Parallel()
+	const (
+		good       = `{"kid":"a","kty":"OKP","crv":"Ed25519","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo","x5t":"?"}`
+		bad        = `{"kid":"b","kty":"EC","crv":"P-256","x":"AQ","y":"AQ"}`
+		encrypting = `{"kid":"c","kty":"RSA","use":"enc"}`
+	)
+	for body, want := range map[string]string{
+		`{"keys":[` + good + "," + bad + "," + encrypting + "]}": `(?s)ok +auth.jwks_url +1 usable.*warn +auth.jwks_url +key "b".*ok +auth.jwks_url +key "c"`,
+		`{"keys":[` + bad + "," + encrypting + "]}":              `FAULT +auth.jwks_url +the key set has no usable`,
+		`{"issuer":"provider"}`:                                  `FAULT +auth.jwks_url +cannot fetch the key set: .*jwks_uri`,
+		"":                                                       `FAULT +auth.jwks_url +cannot fetch the key set: EOF`,
+	} {
+		provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if body == "" {
+				panic(http.ErrAbortHandler)
+			}
+			fmt.Fprint(w, body)
+		}))
+		var out strings.Builder
+		env := []string{"KITH_AUTH_JWKS_URL=" + provider.URL + "?key=geheim", "KITH_AUTH_AUDIENCE=kith", "KITH_AUTH_ISSUER=provider", "KITH_NODE_DATA=" + t.TempDir()}
+		code := run([]string{"doctor"}, &console{out: &out, err: &out, env: env, now: time.Now})
+		provider.Close()
+		require.Regexp(t, want, out.String())
+		require.Equal(t, strings.HasPrefix(want, "FAULT"), code == exitFailed)
+		require.NotContains(t, out.String(), "geheim")
+	}
 }

@@ -13,14 +13,14 @@ const drainLook = 250 * time.Millisecond
 
 type drainCommand struct {
 	adminFlag
-	Force bool `help:"End the node at once, even while it drains: clients are not told when to return."`
+	Force bool `help:"Stop the node immediately, even during a drain. Clients are not told when to reconnect."`
 	source
 }
 
 // Help shows examples.
 func (drainCommand) Help() string {
-	return `The node gets no new clients, tells those that it has when to return, writes what
-it still holds of history, and ends. This command waits for the end.
+	return `The node stops accepting clients, tells connected clients when to reconnect, writes queued
+history, and exits. This command waits until it has exited.
 
 Examples:
 
@@ -35,7 +35,7 @@ func (cmd *drainCommand) Run(c *console) error {
 	}
 	ctx, stop := untilSignal(context.Background())
 	defer stop()
-	base := cmd.base(&cfg)
+	port := cmd.port(&cfg)
 	var answer struct {
 		State string `json:"state"`
 	}
@@ -44,7 +44,7 @@ func (cmd *drainCommand) Run(c *console) error {
 		times = 2 // asked again, a node ends at once
 	}
 	for range times {
-		err := call(ctx, http.MethodPost, base+"/v1/drain", &answer, http.StatusAccepted)
+		err := port.call(ctx, http.MethodPost, "/v1/drain", &answer, http.StatusAccepted)
 		if err != nil && !(answer.State != "" && errors.Is(err, errNoAnswer)) {
 			return err
 		}
@@ -52,30 +52,30 @@ func (cmd *drainCommand) Run(c *console) error {
 	fmt.Fprintf(c.out, "%s, for at most %v\n", answer.State, cfg.Node.DrainWithin)
 	ctx, cancel := context.WithTimeout(ctx, cfg.Node.DrainWithin+adminTimeout)
 	defer cancel()
-	return watchDrain(ctx, c, base)
+	return watchDrain(ctx, c, port)
 }
 
 // watchDrain shows how many users are left until the node does not answer.
-func watchDrain(ctx context.Context, c *console, base string) error {
+func watchDrain(ctx context.Context, c *console, port nodePort) error {
 	tick := time.NewTicker(drainLook)
 	defer tick.Stop()
 	for {
 		var cluster clusterView
-		err := call(ctx, http.MethodGet, base+"/v1/cluster", &cluster, http.StatusOK)
+		err := port.call(ctx, http.MethodGet, "/v1/cluster", &cluster, http.StatusOK)
 		switch {
 		case ctx.Err() != nil:
-			return errors.New("the node still runs; watch its log, or end it with: kith drain --force")
+			return errors.New("the node is still running; check its log, or stop it with: kith drain --force")
 		case errors.Is(err, errNoAnswer):
 			if terminal(c.out) {
 				fmt.Fprint(c.out, "\r\x1b[K")
 			}
-			_, err := fmt.Fprintln(c.out, "drained: the node has ended")
+			_, err := fmt.Fprintln(c.out, "drained: the node has stopped")
 			return err
 		case err != nil:
 			return err
 		}
 		if terminal(c.out) {
-			fmt.Fprintf(c.out, "\r\x1b[K%d users left", cluster.users())
+			fmt.Fprintf(c.out, "\r\x1b[K%d users remaining", cluster.users())
 		}
 		select {
 		case <-tick.C:

@@ -19,23 +19,23 @@ import (
 )
 
 type exportCommand struct {
-	History exportHistoryCommand `cmd:"" help:"Write the location history of all users, or some, to a Parquet file."`
+	History exportHistoryCommand `cmd:"" help:"Export the location history of all or selected users to a Parquet file."`
 }
 
 type exportHistoryCommand struct {
-	File   string   `arg:"" default:"history.parquet" help:"The file to create; by default history.parquet. - = standard output."`
-	Format string   `enum:"parquet" default:"parquet" help:"File format. The HTTP API has CSV, GPX and GeoJSON."`
+	File   string   `arg:"" default:"history.parquet" help:"The file to create; defaults to history.parquet. Use - for standard output."`
+	Format string   `enum:"parquet" default:"parquet" help:"File format. The HTTP API also offers CSV, GPX and GeoJSON."`
 	User   []string `sep:"none" placeholder:"USER,..." help:"Export only these users; may be repeated."`
 	From   string   `placeholder:"TIME" help:"Start, inclusive: a date, a time or Unix milliseconds."`
 	To     string   `placeholder:"TIME" help:"End, exclusive; a date means the start of that day."`
-	TZ     string   `name:"tz" placeholder:"ZONE" help:"Time zone of --from and --to, such as Europe/Berlin; by default UTC."`
+	TZ     string   `name:"tz" placeholder:"ZONE" help:"Time zone of --from and --to, such as Europe/Berlin; defaults to UTC."`
 	nodeTarget
 }
 
 // Help shows examples.
 func (exportHistoryCommand) Help() string {
-	return `The file has exact positions, whatever users share, and is readable only by its owner.
-It gets its name only when it is complete.
+	return `The file contains exact positions, regardless of sharing settings, and is readable only by
+its owner. It appears under its name only when it is complete. Fixes at 0, 0 are omitted.
 
 ` + operatorHelp + `
 
@@ -61,10 +61,11 @@ func (cmd *exportHistoryCommand) Run(c *console) error {
 	ctx, stop := untilSignal(context.Background())
 	defer stop()
 	progress := &exportProgress{show: lineShower(c.err, 0), shown: time.Now()}
-	history := &historyClient{base: base, key: key, query: url.Values{"from": {cmd.From}, "to": {cmd.To}, "tz": {cmd.TZ}}, status: progress.status}
+	history := &historyClient{base: base, local: cmd.URL == "", key: key, query: url.Values{"from": {cmd.From}, "to": {cmd.To}, "tz": {cmd.TZ}}, status: progress.status}
 	export := func(w io.Writer) error {
 		file := newParquetWriter(w)
 		if err := history.read(ctx, users, func(user presence.PublicID, fixes []httpapi.RowBody) error {
+			fixes = slices.DeleteFunc(fixes, func(f httpapi.RowBody) bool { return f.Lat == 0 && f.Lng == 0 })
 			progress.add(user, len(fixes))
 			return file.write(user, fixes)
 		}); err != nil {

@@ -25,6 +25,7 @@ const (
 // historyClient reads history from the HTTP API, page by page.
 type historyClient struct {
 	base    *url.URL
+	local   bool // see nodePort
 	key     string
 	query   url.Values
 	status  func(doing string)
@@ -100,7 +101,7 @@ func (h *historyClient) fetch(ctx context.Context, address string) (_ *historyPa
 		return nil, false, err
 	}
 	req.Header.Set("Authorization", "Bearer "+h.key)
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := transportFor(h.local).RoundTrip(req)
 	if err != nil {
 		return nil, h.reached, fmt.Errorf("%w at %s; start it with kith serve, or name it with --config or --url (%w)", errNoAnswer, h.base.Redacted(), err)
 	}

@@ -73,6 +73,7 @@ func storeHistories(t *testing.T, cfg *config.Config, start int64) (rows []parqu
 			}
 			batch.Fixes, rows = append(batch.Fixes, fix), append(rows, row)
 		}
+		batch.Fixes = append(batch.Fixes, presence.Fix{Seq: 9999, TS: presence.Millis(start + 2)}) // at 0, 0: not exported
 		require.NoError(t, db.Append(t.Context(), []*presence.Batch{batch}))
 	}
 	return rows
@@ -112,14 +113,14 @@ func faultyNode(t *testing.T, second http.HandlerFunc) string {
 			second(w, r)
 			return
 		}
-		fmt.Fprint(w, `{"users":[{"user":"ann","fixes":[{"seq":1}]}],"next":"2"}`)
+		fmt.Fprint(w, `{"users":[{"user":"ann","fixes":[{"seq":1,"lat":1}]}],"next":"2"}`)
 	}))
 	t.Cleanup(server.Close)
 	return server.URL
 }
 
 func TestExportRetriesAPageWithoutDuplicates(t *testing.T) {
-	const page = `{"users":[{"user":"ann","fixes":[{"seq":2}]}]}`
+	const page = `{"users":[{"user":"ann","fixes":[{"seq":2,"lat":1}]}]}`
 	var attempts atomic.Int32
 	url := faultyNode(t, func(w http.ResponseWriter, _ *http.Request) {
 		switch attempts.Add(1) {
@@ -131,7 +132,7 @@ func TestExportRetriesAPageWithoutDuplicates(t *testing.T) {
 			fmt.Fprint(w, page)
 		}
 	})
-	require.Equal(t, []parquetRow{{User: "ann", Seq: 1}, {User: "ann", Seq: 2}}, exportedRows(t, url))
+	require.Equal(t, []parquetRow{{User: "ann", Seq: 1, Lat: 1}, {User: "ann", Seq: 2, Lat: 1}}, exportedRows(t, url))
 }
 
 func TestExportThatFailsLeavesNothingReadable(t *testing.T) {

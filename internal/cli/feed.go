@@ -13,7 +13,7 @@ type feedCommand struct {
 		Status  ringStatusCommand  `cmd:"" help:"Show the feed's servers and the nodes that use them."`
 		Add     ringAddCommand     `cmd:"" help:"Add feed servers or standbys."`
 		Remove  ringRemoveCommand  `cmd:"" help:"Remove a feed slot or standby."`
-		Replace ringReplaceCommand `cmd:"" help:"Give a feed slot another server."`
+		Replace ringReplaceCommand `cmd:"" help:"Replace the server of a feed slot."`
 	} `cmd:"" help:"Show or change the feed's Redis servers."`
 }
 

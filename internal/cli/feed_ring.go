@@ -21,7 +21,7 @@ type ringChange struct {
 
 type ringAddCommand struct {
 	URLs    []string `arg:"" name:"url" sep:"none" help:"redis://HOST:PORT, optionally followed by #NAME to name the slot."`
-	Standby bool     `help:"Add standbys, which take the slots of servers that die."`
+	Standby bool     `help:"Add standbys, which take over the slots of failed servers."`
 	ringChange
 }
 

@@ -24,7 +24,7 @@ type ringStatusCommand struct{ source }
 
 // Help shows examples.
 func (ringStatusCommand) Help() string {
-	return `It exits 1 if the ring cannot be read, or if this machine or a node cannot use a slot's server.
+	return `Exits with 1 if the ring cannot be read, or if this machine or a node cannot use a slot's server.
 
 Examples:
 
@@ -67,7 +67,7 @@ func (cmd *ringStatusCommand) Run(c *console) error {
 		}
 		fmt.Fprintf(w, "%s\t%s\n", f.Level, f)
 		if f.Level >= node.Faulty {
-			err = errors.New("the feed has faults, see above")
+			err = errors.New("the feed has problems; see above")
 		}
 	}
 	return errors.Join(w.Flush(), err)
@@ -134,10 +134,10 @@ func (f *feedStatus) problems() (all []node.Finding) {
 		add(node.Faulty, "correct it, or overwrite it with any kith feed ring change", "%v", f.Problem)
 	}
 	if len(f.Ring.Next) > 0 {
-		add(node.Unwise, "if its command was killed, run that again", "a change is in progress")
+		add(node.Unwise, "if the command was interrupted, run it again", "a change is in progress")
 	}
 	if f.Revision != 0 && len(f.Ring.Standbys) == 0 {
-		add(node.Unwise, "add one with kith feed ring add --standby", "there is no standby for a server that dies")
+		add(node.Unwise, "add one with kith feed ring add --standby", "there is no standby to replace a failed server")
 	}
 	for _, s := range f.servers {
 		level := node.Faulty

@@ -86,15 +86,26 @@ func (cmd *feedTailCommand) Run(c *console) error {
 	if err != nil {
 		return usageError{err}
 	}
+	reading, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
 	notice.Go(func() {
-		if s.Wait(ctx) == nil {
-			log.Info("subscribed; waiting for positions", "channels", s.Stats().Channels, "stage", cfg.Redis.Stage)
+		err := s.Wait(ctx)
+		denied := len(s.Denied())
+		switch allowed := s.Stats().Channels - denied; {
+		case err != nil && !errors.Is(err, feed.ErrDenied): // interrupted
+		case allowed == 0:
+			fail(err)
+		default:
+			log.Info("subscribed; waiting for positions", "channels", allowed, "denied", denied, "stage", cfg.Redis.Stage)
 		}
 	})
 	out := json.NewEncoder(c.out)
 	for n := uint(0); cmd.Count == 0 || n < cmd.Count; n++ {
-		position, err := s.Next(ctx)
+		position, err := s.Next(reading)
 		if err != nil {
+			if cause := context.Cause(reading); errors.Is(cause, feed.ErrDenied) {
+				return cause
+			}
 			return nil // interrupted
 		}
 		if err := out.Encode(position); err != nil {

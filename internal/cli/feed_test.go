@@ -21,6 +21,8 @@ func TestFeedScripts(t *testing.T) {
 	stopped := servers.StartRedis(t)
 	stopped.Kill()
 	variables := []string{"PUBLIC=" + public, "STOPPED=" + stopped.Addr}
+	limited := servers.StartRedis(t, "--user", "default", "on", "nopass", "+@all", "resetchannels", "&kith:dev:loc:alice")
+	variables = append(variables, "LIMITED="+limited.Addr)
 	for i := range 4 {
 		variables = append(variables, fmt.Sprintf("FEED%d=%s", i+1, servers.StartRedis(t).Addr))
 	}

@@ -18,11 +18,11 @@ import (
 )
 
 type importCommand struct {
-	Friends importFriendsCommand `cmd:"" help:"Make the pairs of a file friends, and users of those who are none yet."`
+	Friends importFriendsCommand `cmd:"" help:"Import friendships from a CSV file, creating missing users."`
 }
 
 type importFriendsCommand struct {
-	File string `arg:"" placeholder:"FILE.csv" help:"CSV with one pair of public ids per line, with or without a header; - = standard input."`
+	File string `arg:"" placeholder:"FILE.csv" help:"CSV file with one pair of user ids per line and an optional header; - reads standard input."`
 	pairFormat
 	source
 }
@@ -32,9 +32,8 @@ func (importFriendsCommand) Help() string {
 	return `The whole file is checked first: if a line is invalid, nothing is imported. Importing
 again changes nothing. A row may have at most 1 MiB, and piped input 256 MiB.
 
-With SQLite, stop the node first. With PostgreSQL nodes may run, but users who are online
-see imported friends only from their next session; PUT /v1/users/{a}/friends/{b} takes
-effect at once.
+With SQLite, stop the node first. With PostgreSQL nodes may run, and users who are online
+see imported friends at once.
 
 Examples:
 
@@ -72,17 +71,22 @@ func (cmd *importFriendsCommand) Run(c *console) error {
 			return fmt.Errorf("import %s: user %s: %w; nothing was imported", cmd.File, user, err)
 		}
 	}
+	similar, err := db.(store.Administration).SimilarUsers(ctx, file.users)
+	if err != nil {
+		return fmt.Errorf("import %s: %w; nothing was imported", cmd.File, err)
+	}
 	update, finish := showProgress(c, "importing", int64(file.pairs))
 	stats, err := db.ImportFriends(ctx, cmd.pairs(file.text, notesTo(io.Discard)), presence.Millis(c.now().UnixMilli()), func(done int) { update(int64(done)) })
 	finish()
 	if stats.Pairs > 0 {
-		fmt.Fprintf(c.out, "%d pairs: %d new friendships, %d there already, %d users created\n", stats.Pairs, stats.Friends, stats.Known, stats.Users)
+		warnOfAllSimilar(c, similar)
+		fmt.Fprintf(c.out, "%d pairs: %d new friendships, %d existing, %d users created\n", stats.Pairs, stats.Friends, stats.Known, stats.Users)
 		if left := stats.Self + stats.TooMany + stats.Blocked; left > 0 {
-			fmt.Fprintf(c.out, "%d left out: %d name one user twice, %d have too many friends, %d block each other\n", left, stats.Self, stats.TooMany, stats.Blocked)
+			fmt.Fprintf(c.out, "%d skipped: %d with the same user twice, %d over the friend limit, %d blocked\n", left, stats.Self, stats.TooMany, stats.Blocked)
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("import %s: %w; importing again goes on where it ended", cmd.File, err)
+		return fmt.Errorf("import %s: %w; run the import again to continue", cmd.File, err)
 	}
 	return nil
 }
@@ -95,6 +99,7 @@ type checkedFile struct {
 	text     io.Reader // from its beginning
 	pairs    int
 	reserved map[presence.PublicID]bool // ids that are valid only if they are stored already
+	users    []presence.PublicID        // the first maxSpellings
 }
 
 // check reads the whole input without touching the database.
@@ -108,7 +113,8 @@ func (cmd *importFriendsCommand) check(c *console, in io.Reader, size int64) (ch
 	update, finish := showProgress(c, "checking", size)
 	defer finish()
 	var fault error
-	for pair, err := range cmd.pairs(read, notesTo(c.err)) {
+	notes := notesTo(c.err)
+	for pair, err := range cmd.pairs(read, notes) {
 		fault = err
 		for _, user := range []presence.PublicID{pair.A, pair.B} {
 			if user.Reserved() {
@@ -119,11 +125,14 @@ func (cmd *importFriendsCommand) check(c *console, in io.Reader, size int64) (ch
 			update(read.n)
 		}
 	}
+	for _, id := range notes.spellings {
+		file.users = append(file.users, presence.PublicID(id))
+	}
 	switch {
 	case piped.Len() > maxPiped:
-		fault = errors.New("piped input is limited to 256 MiB; save it to a file and name that")
+		fault = errors.New("piped input is limited to 256 MiB; save it to a file and import that")
 	case file.pairs == 0:
-		fault = errors.New("there is no pair in it; write one pair of ids per line, as in: alice,bob")
+		fault = errors.New("the file has no pairs; write one pair of ids per line, such as alice,bob")
 	}
 	return file, fault
 }
@@ -134,7 +143,7 @@ func openForImport(ctx context.Context, c *console, cfg *config.Config) (store.D
 	if !cfg.Store.Postgres() {
 		name = node.DatabaseFile(cfg)
 		if _, err := os.Stat(name); err != nil {
-			name += ", made new"
+			name += " (new)"
 		}
 	}
 	db, err := node.OpenDatabase(ctx, cfg, quietLogger())
@@ -155,7 +164,7 @@ func openInput(c *console, path string) (io.ReadCloser, int64, error) {
 	}
 	info, err := f.Stat()
 	if err == nil && info.IsDir() {
-		err = errors.New("it is a directory; name a file")
+		err = errors.New("it is a directory, not a file")
 	}
 	if err != nil {
 		_ = f.Close()

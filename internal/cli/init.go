@@ -23,7 +23,8 @@ type initCommand struct {
 // Help shows examples.
 func (initCommand) Help() string {
 	return `The file holds new random secrets and is readable only by its owner. An existing file
-is never overwritten. It sets presence.far, so that friends see each other at any distance.
+is never overwritten. It sets presence.far, so that friends see each other at any distance,
+and presence.last_known, so that an offline friend's last position stays visible for 7 days.
 
 ` + tilesNotice + `
 
@@ -46,6 +47,7 @@ auth:
   api_keys: [%q]
 presence:
   far: true  # friends see each other at any distance; false = only when near
+  last_known: 168h  # how long an offline friend's last position stays on the map; 0s = not at all
 
 %s%s`
 
@@ -77,9 +79,10 @@ func (cmd *initCommand) Run(c *console) error {
 	if err := createPrivate(cmd.Config, text); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(c.out, `wrote %s; start the server with: kith serve --config %[1]s
+	_, err := fmt.Fprintf(c.out, `Wrote %s. Start the server with: kith serve --config %[1]s
 Then invite each person: kith invite anna --name Anna --friends ben --config %[1]s
 Friends see each other at any distance (presence.far).
+An offline friend's last position stays visible for 7 days (presence.last_known).
 %s
 `, cmd.Config, streets)
 	return err

@@ -52,6 +52,9 @@ func (cmd *inviteCommand) Run(c *console) error {
 	}
 	for _, user := range link.Created {
 		fmt.Fprintf(c.out, "Created user %s.\n", user)
+		if other := link.Similar[user]; other != "" {
+			warnOfSimilar(c, user, other)
+		}
 	}
 	_, err := fmt.Fprintf(c.out, "%sThis link signs one browser in as %s. Send it privately; it expires %s.\n%s\n",
 		qrText(link.URL, terminal(c.out)), link.User, localMinute(link.Expires), link.URL)

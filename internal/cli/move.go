@@ -84,7 +84,7 @@ func (cmd *moveCommand) move(ctx context.Context, c *console, file string) error
 	}
 	fmt.Fprintf(c.out, "%s: users %d, friendships %d, rooms %d, fixes %d\n", outcome, moved.Users, moved.Friendships, moved.Rooms, moved.Fixes)
 	if moved.Damaged > 0 {
-		fmt.Fprintf(c.err, "kith: %d fixes are damaged in the SQLite file and were left out\n", moved.Damaged)
+		fmt.Fprintf(c.err, "kith: %d fixes are damaged in the SQLite file and were skipped\n", moved.Damaged)
 	}
 	fmt.Fprintln(c.out, "Set store.url to the PostgreSQL URL and start the node. Once it works, delete the SQLite file: it still holds positions.")
 	return nil

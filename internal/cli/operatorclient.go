@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,49 +9,41 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
-	"strings"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // operatorTimeout exceeds the node's own limit on a call, so that its error arrives.
 const operatorTimeout = 25 * time.Second
 
-const operatorHelp = `The node must be running. The command calls it with the first key of auth.api_keys, and
-reads ./kith.yaml unless --config names another file.`
+const operatorHelp = `The node must be running. The command calls it with the first key of auth.api_keys.`
 
 // userTarget is the arguments of commands that call a running node about one user.
 type userTarget struct {
-	User string `arg:"" help:"Public id of the user."`
+	User string `arg:"" help:"The user's id."`
 	nodeTarget
 }
 
 // nodeTarget is the flags of commands that call a running node with an API key.
 type nodeTarget struct {
-	URL string `placeholder:"URL" help:"Where to call the node; by default at node.listen."`
+	URL string `placeholder:"URL" help:"URL of the node; by default node.listen."`
 	source
 }
 
-// endpoint returns the node's address and an API key. It avoids node.public_url, which may
-// not resolve from the server, or not have its proxy yet.
+// endpoint returns the node's address and an API key.
 func (t *nodeTarget) endpoint(c *console) (base *url.URL, key string, err error) {
-	if _, err := os.Stat("kith.yaml"); err == nil && t.Config == "" {
-		t.Config = "kith.yaml"
-	}
 	cfg, _, err := t.read(c, nil)
 	if err != nil {
 		return nil, "", err
 	}
 	if len(cfg.Auth.APIKeys) == 0 {
-		return nil, "", usageError{errors.New("auth.api_keys is empty; name the node's configuration with --config, or set KITH_AUTH_API_KEYS to one of its keys")}
+		return nil, "", usageError{errors.New("auth.api_keys is empty; pass the node's configuration with --config, or set KITH_AUTH_API_KEYS to one of its keys")}
 	}
-	base, err = url.Parse(cmp.Or(strings.TrimRight(t.URL, "/"), "http://"+config.Reachable(cfg.Node.Listen)))
+	base, err = url.Parse(portAt(t.URL, cfg.Node.Listen).base)
 	if err != nil || base.Host == "" {
-		return nil, "", usageError{errors.New("the node's address is not valid; write --url http://HOST:PORT")}
+		return nil, "", usageError{errors.New("the node's address is invalid; use --url http://HOST:PORT")}
 	}
 	return base, cfg.Auth.APIKeys[0].Reveal(), nil
 }
@@ -62,6 +53,11 @@ func (t *userTarget) call(c *console, method, path string, in, out any) error {
 	if _, err := presence.ParseExistingID(t.User); err != nil {
 		return usageError{err}
 	}
+	return t.request(c, method, "/v1/users/"+url.PathEscape(t.User)+path, in, out)
+}
+
+// request sends in to a path of the node, and decodes the response into out. Both may be nil.
+func (t *nodeTarget) request(c *console, method, path string, in, out any) error {
 	base, key, err := t.endpoint(c)
 	if err != nil {
 		return err
@@ -74,16 +70,16 @@ func (t *userTarget) call(c *console, method, path string, in, out any) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), operatorTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, base.String()+"/v1/users/"+url.PathEscape(t.User)+path, &body)
+	req, err := http.NewRequestWithContext(ctx, method, base.String()+path, &body)
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Authorization", "Bearer "+key)
 	req.Header.Set("Content-Type", "application/json")
 	// No redirects: they turn DELETE into GET, and a revocation would only seem to succeed.
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := transportFor(t.URL == "").RoundTrip(req)
 	if err != nil {
-		return fmt.Errorf("%w at %s; start it with kith serve, or name it with --config or --url (%w)", errNoAnswer, base.Redacted(), err)
+		return fmt.Errorf("%w at %s; start it with kith serve, or check --config and --url (%w)", errNoAnswer, base.Redacted(), err)
 	}
 	defer resp.Body.Close()
 	return decodeResponse(resp, out)
@@ -98,7 +94,7 @@ func decodeResponse(resp *http.Response, out any) error {
 	case body.Decode(&problem) != nil || problem.Detail == "":
 		return fmt.Errorf("unexpected response (%s); check that --url or node.listen names the public port of a Kith node", resp.Status)
 	case status == http.StatusUnauthorized:
-		return usageError{errors.New("the node refuses the API key; use the configuration that it was started with")}
+		return usageError{errors.New("the node rejected the API key; use the configuration that it was started with")}
 	case status == http.StatusBadRequest:
 		return usageError{&problem}
 	}

@@ -123,7 +123,7 @@ func TestProcess_ASecondSignalEndsItAtOnce(t *testing.T) {
 	late, began := nodetest.Lateness(t), time.Now()
 	require.Equal(t, exitFailed, p.exit(t, patience))
 	require.Less(t, time.Since(began)-late(), mostDrain/2)
-	require.Contains(t, p.log.String(), "ended at once by a second signal")
+	require.Contains(t, p.log.String(), "stopped immediately by a second signal")
 	require.Equal(t, 1, nodetest.History(t, cfg, "user0"))
 }
 
@@ -135,9 +135,9 @@ func TestProcess_ADrainThatIsForcedEndsItAtOnce(t *testing.T) {
 	late, began := nodetest.Lateness(t), time.Now()
 	said, err := exec.Command("kith", "drain", "--force", "--config", file).CombinedOutput()
 	require.NoError(t, err, "%s", said)
-	require.Contains(t, string(said), "drained: the node has ended")
+	require.Contains(t, string(said), "drained: the node has stopped")
 	require.Equal(t, exitFailed, p.exit(t, patience))
 	require.Less(t, time.Since(began)-late(), mostDrain/2)
-	require.Contains(t, p.log.String(), "ended at once, as asked on the admin port")
+	require.Contains(t, p.log.String(), "stopped immediately by a request on the admin port")
 	require.Equal(t, 1, nodetest.History(t, cfg, "user0"))
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
@@ -10,23 +11,26 @@ import (
 )
 
 type replayCommand struct {
-	File   string        `arg:"" placeholder:"FILE.csv" help:"CSV with a header: vehicle, id or user; t_unix or time; lat; lng or lon; and, if there, accuracy_m, speed_mps, heading_deg or bearing_deg, outlier. Or a history export. - = standard input."`
-	URL    string        `name:"url" placeholder:"ws://…" help:"WebSocket of the node; by default that of the configuration."`
-	Speed  float64       `default:"1" help:"How many times faster than it was recorded."`
+	File   string        `arg:"" placeholder:"FILE.csv" help:"A CSV file with the columns id, time, lat and lng, or a CSV history export. Use - for standard input."`
+	URL    string        `name:"url" placeholder:"ws://…" help:"WebSocket URL of the node. Defaults to node.listen, or to node.public_url if nothing listens there."`
+	Speed  float64       `default:"1" help:"Playback speed as a multiple of real time."`
 	MaxGap time.Duration `placeholder:"TIME" help:"Shorten pauses in the recording to this length."`
-	Radius float64       `placeholder:"M" help:"Metres that each client asks to see; by default the node's."`
-	TTL    time.Duration `name:"ttl" default:"24h" help:"How long the tokens hold that it makes."`
+	Radius float64       `placeholder:"M" help:"View radius of each client in metres. Defaults to the node's setting."`
+	TTL    time.Duration `name:"ttl" default:"24h" help:"Lifetime of the generated tokens."`
 	trackFormat
 	signing
 }
 
 // Help shows examples.
 func (replayCommand) Help() string {
-	return `Each id of the file becomes a user with a WebSocket of its own. Their tokens are
-signed with the node's auth.hs256_secret. Users see each other if
-they are friends (kith import friends). Times are moved to now. At great speed
-people seem to leap; presence.max_speed_mps: 0 lets the node believe it.
-If a connection breaks, the client reconnects and resends unacknowledged fixes.
+	return `Each id in the file connects as a user, with a token signed by auth.hs256_secret.
+Users see each other if they are friends (see kith import friends). Times are shifted
+to the present. At high speeds the node treats movements as impossible jumps; set
+presence.max_speed_mps to 0 to allow them. If a connection breaks, the client
+reconnects and resends unacknowledged fixes.
+
+Optional columns are accuracy, altitude, speed, heading, battery, mock and outlier.
+Incomplete rows are skipped and reported.
 
 Examples:
 
@@ -52,7 +56,7 @@ func (cmd *replayCommand) Run(c *console) error {
 		url = socketURL(&cfg)
 	}
 	if !strings.HasPrefix(url, "ws://") && !strings.HasPrefix(url, "wss://") {
-		return usageError{fmt.Errorf("--url is not a WebSocket; write ws://HOST:PORT/v1/ws")}
+		return usageError{fmt.Errorf("--url is not a WebSocket URL; write ws://HOST:PORT/v1/ws")}
 	}
 	in, _, err := openInput(c, cmd.File)
 	if err != nil {
@@ -78,11 +82,16 @@ func socketURL(cfg *config.Config) string {
 	return "ws" + strings.TrimPrefix(baseURL(cfg), "http") + "/v1/ws"
 }
 
-// baseURL is where clients find a node with this configuration, without a slash
-// at the end.
+// baseURL is the node on this machine, or node.public_url if none listens here: simulated
+// clients may run on any machine. It has no slash at the end.
 func baseURL(cfg *config.Config) string {
+	listen := config.Reachable(cfg.Node.Listen)
 	if cfg.Node.PublicURL != "" {
-		return strings.TrimRight(cfg.Node.PublicURL, "/")
+		conn, err := net.DialTimeout("tcp", listen, adminTimeout)
+		if err != nil {
+			return strings.TrimRight(cfg.Node.PublicURL, "/")
+		}
+		_ = conn.Close()
 	}
-	return "http://" + config.Reachable(cfg.Node.Listen)
+	return "http://" + listen
 }

@@ -84,7 +84,7 @@ func (r *replay) run(ctx context.Context) error {
 	stopShowing()
 	live.Wait()
 	if ctx.Err() != nil {
-		flushed = errors.Join(errors.New("stopped by a signal before the end"), flushed)
+		flushed = errors.Join(errors.New("interrupted by a signal"), flushed)
 	}
 	return errors.Join(r.report(), flushed)
 }
@@ -150,7 +150,7 @@ func (r *replay) connected(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-time.After(wait):
 		}
-		return fmt.Errorf("%d of %d clients could connect to %s; check that the node runs there (kith status)", open, len(r.clients), r.url)
+		return fmt.Errorf("%d of %d clients connected to %s; check with kith status that the node is running", open, len(r.clients), r.url)
 	}
 }
 
@@ -259,13 +259,13 @@ func (r *replay) report() error {
 	took := r.console.now().Sub(r.began)
 	out := r.console.out
 	fmt.Fprintf(out, "users          %d\n", r.rec.users)
-	fmt.Fprintf(out, "duration       %v at %v times the speed\n", took.Round(100*time.Millisecond), r.speed)
+	fmt.Fprintf(out, "duration       %v at %vx speed\n", took.Round(100*time.Millisecond), r.speed)
 	fmt.Fprintf(out, "fixes          %d sent, %d acknowledged, %d refused, %d dropped\n", r.sent, all.Acked, all.Refused, all.Dropped)
 	if r.rec.outliers > 0 {
-		fmt.Fprintf(out, "outliers       %d left out\n", r.rec.outliers)
+		fmt.Fprintf(out, "outliers       %d skipped\n", r.rec.outliers)
 	}
-	fmt.Fprintf(out, "friends near   %d times entered\n", r.entered)
-	fmt.Fprintf(out, "friends gone   %d times%s\n", totalOf(r.gone), byName(r.gone))
+	fmt.Fprintf(out, "friends near   %d events\n", r.entered)
+	fmt.Fprintf(out, "friends gone   %d events%s\n", totalOf(r.gone), byName(r.gone))
 	fmt.Fprintf(out, "connections    %d%s\n", all.Connections, byName(r.errors))
 	switch {
 	case len(r.lost) > 0:

@@ -15,14 +15,15 @@ import (
 
 	"github.com/kith-nearby/kith/internal/hugepage"
 	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/config"
 )
 
 type serveCommand struct{ settings }
 
 // Help shows examples.
 func (serveCommand) Help() string {
-	return `Settings come from the file, then from KITH_ variables, then from flags; later ones
-win. SIGTERM or SIGINT drains the node; a second one ends it at once.
+	return `Flags override KITH_ variables, which override the configuration file. SIGTERM or SIGINT
+drains the node; a second signal stops it immediately.
 
 Nodes with the same store.url (PostgreSQL), redis.url and cluster.secret form a cluster.
 
@@ -59,10 +60,18 @@ func (cmd *serveCommand) Run(c *console) error {
 	return runUntil(log, cfg.Node.DrainWithin, open, func(n *node.Node) error {
 		log.Info("serving", "version", c.versionName(), "instance", n.Instance().String(), "public", n.PublicURL(), "admin", n.AdminURL())
 		if cfg.Redis.URL == "" {
-			log.Info("no redis is set: a single node in memory-only mode")
+			log.Info(singleNode(&cfg))
 		}
 		return nil
 	})
+}
+
+// singleNode describes a node without Redis.
+func singleNode(cfg *config.Config) string {
+	if cfg.Store.Postgres() {
+		return "single node; data in PostgreSQL"
+	}
+	return "single node; data in " + node.DatabaseFile(cfg)
 }
 
 // limitMemory makes the garbage collector heed the memory limit of the cgroup.
@@ -114,9 +123,9 @@ func runUntil[S running](log *slog.Logger, within time.Duration, open func(conte
 	case err = <-closed:
 		return errors.Join(failed, err)
 	case s := <-signals:
-		err = fmt.Errorf("ended at once by a second signal (%v)", s)
+		err = fmt.Errorf("stopped immediately by a second signal (%v)", s)
 	case <-n.ForceAsked():
-		err = errors.New("ended at once, as asked on the admin port")
+		err = errors.New("stopped immediately by a request on the admin port")
 	case <-ctx.Done():
 		err = fmt.Errorf("the drain took longer than node.drain_within (%v)", within)
 	}

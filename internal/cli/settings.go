@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"maps"
+	"os"
 	"reflect"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
@@ -13,9 +14,13 @@ import (
 
 // source is the flags that say where the configuration is. Others win over them.
 type source struct {
-	Config string            `short:"c" placeholder:"FILE" help:"Configuration file (YAML)."`
-	Set    map[string]string `mapsep:"none" placeholder:"KEY=VALUE" help:"Set a key of the configuration; may be repeated."`
+	Config string            `short:"c" placeholder:"FILE" help:"Configuration file; by default ./kith.yaml, if it exists."`
+	Set    map[string]string `mapsep:"none" placeholder:"KEY=VALUE" help:"Set a configuration key; may be repeated."`
+
+	noDefault bool // ./kith.yaml is not read
 }
+
+const defaultConfig = "kith.yaml"
 
 // load reads the configuration and checks what can be checked without serving.
 // flags are keys that the command has flags for.
@@ -25,6 +30,9 @@ func (s *source) load(c *console, flags map[string]string) (config.Config, confi
 }
 
 func (s *source) read(c *console, flags map[string]string) (config.Config, config.Origin, error) {
+	if _, err := os.Lstat(defaultConfig); err == nil && s.Config == "" && !s.noDefault {
+		s.Config = defaultConfig
+	}
 	all := maps.Clone(s.Set)
 	if all == nil {
 		all = map[string]string{}
@@ -39,7 +47,7 @@ func (s *source) read(c *console, flags map[string]string) (config.Config, confi
 
 // signing is the flags of commands that make tokens.
 type signing struct {
-	Secret string `placeholder:"SECRET" help:"The node's auth.hs256_secret. Others on this machine see flags; KITH_AUTH_HS256_SECRET they do not."`
+	Secret string `placeholder:"SECRET" help:"The node's auth.hs256_secret. Prefer KITH_AUTH_HS256_SECRET: other local users can see flags."`
 	source
 }
 
@@ -66,18 +74,18 @@ func (s *signing) load(c *console) (config.Config, *edge.Auth, error) {
 type settings struct {
 	source
 
-	NodeName   *string `name:"node.name" group:"Keys of the configuration" placeholder:"NAME" help:"Name of the node."`
-	NodeListen *string `name:"node.listen" group:"Keys of the configuration" placeholder:"HOST:PORT" help:"Public address."`
-	NodeAdmin  *string `name:"node.admin" group:"Keys of the configuration" placeholder:"HOST:PORT" help:"Address for metrics and the operator."`
-	NodeData   *string `name:"node.data" group:"Keys of the configuration" placeholder:"DIR" help:"Directory for data."`
-	PublicURL  *string `name:"node.public_url" group:"Keys of the configuration" placeholder:"URL" help:"How clients reach the node."`
-	Secret     *string `name:"auth.hs256_secret" group:"Keys of the configuration" placeholder:"SECRET" help:"Signs user tokens. Others on this machine see flags; KITH_AUTH_HS256_SECRET they do not."`
-	AutoCreate *string `name:"auth.auto_create" group:"Keys of the configuration" placeholder:"BOOL" help:"Make users at their first connect."`
-	RadiusM    *string `name:"presence.radius_m" group:"Keys of the configuration" placeholder:"M" help:"Metres within which a friend is shown."`
-	StaleAfter *string `name:"presence.stale_after" group:"Keys of the configuration" placeholder:"TIME" help:"When a silent friend disappears."`
-	StoreURL   *string `name:"store.url" group:"Keys of the configuration" placeholder:"URL" help:"Database, such as sqlite:kith.db."`
-	LogLevel   *string `name:"log.level" group:"Keys of the configuration" placeholder:"LEVEL" help:"debug, info, warn or error."`
-	LogFormat  *string `name:"log.format" group:"Keys of the configuration" placeholder:"FORMAT" help:"auto, text or json."`
+	NodeName   *string `name:"node.name" group:"Configuration keys" placeholder:"NAME" help:"Name of the node."`
+	NodeListen *string `name:"node.listen" group:"Configuration keys" placeholder:"HOST:PORT" help:"Public address."`
+	NodeAdmin  *string `name:"node.admin" group:"Configuration keys" placeholder:"HOST:PORT" help:"Address of the admin port: metrics and the operator's page."`
+	NodeData   *string `name:"node.data" group:"Configuration keys" placeholder:"DIR" help:"Data directory."`
+	PublicURL  *string `name:"node.public_url" group:"Configuration keys" placeholder:"URL" help:"URL at which clients reach the node."`
+	Secret     *string `name:"auth.hs256_secret" group:"Configuration keys" placeholder:"SECRET" help:"Secret that signs user tokens. Prefer KITH_AUTH_HS256_SECRET: other local users can see flags."`
+	AutoCreate *string `name:"auth.auto_create" group:"Configuration keys" placeholder:"BOOL" help:"Create users when they first connect."`
+	RadiusM    *string `name:"presence.radius_m" group:"Configuration keys" placeholder:"M" help:"Radius within which friends are shown, in metres."`
+	StaleAfter *string `name:"presence.stale_after" group:"Configuration keys" placeholder:"TIME" help:"Time without a report after which a friend disappears."`
+	StoreURL   *string `name:"store.url" group:"Configuration keys" placeholder:"URL" help:"Database, such as sqlite:kith.db."`
+	LogLevel   *string `name:"log.level" group:"Configuration keys" placeholder:"LEVEL" help:"debug, info, warn or error."`
+	LogFormat  *string `name:"log.format" group:"Configuration keys" placeholder:"FORMAT" help:"auto, text or json."`
 }
 
 // read reads the configuration. It does not check it.

@@ -19,52 +19,51 @@ import (
 )
 
 type simCommand struct {
-	URL  string        `name:"url" placeholder:"ws://…" help:"WebSocket of the node; by default that of the configuration."`
+	URL  string        `name:"url" placeholder:"ws://…" help:"WebSocket URL of the node; by default node.listen, or node.public_url if nothing listens there."`
 	For  time.Duration `placeholder:"TIME" help:"How long to run; by default until Ctrl-C."`
-	Seed uint64        `default:"1" help:"The same seed makes the same people, friends and ways."`
+	Seed uint64        `default:"1" help:"Random seed; the same seed gives the same people, friendships and routes."`
 
-	Users    int     `default:"200" group:"People" help:"How many."`
-	City     string  `group:"People" placeholder:"NAME" help:"All live in this one: NAME, NAME,COUNTRY or LAT,LNG."`
-	Cities   int     `default:"10" group:"People" help:"In how many cities they live, drawn by size."`
-	Scatter  float64 `default:"3000" group:"People" placeholder:"M" help:"How far from the middle of their city, metres (standard deviation)."`
-	Friends  float64 `default:"20" group:"People" help:"Friends of one person, on average."`
-	SameCity float64 `default:"0.7" group:"People" help:"Share of them who live in the same city, 0 to 1."`
-	Graph    string  `group:"People" placeholder:"FILE.csv" help:"Take friendships from a file, one pair of ids per line, instead of making them up."`
-	Prefix   string  `group:"People" placeholder:"TEXT" help:"Begin of all ids; by default one that differs for each kind of population."`
+	Users    int     `default:"200" group:"People" help:"Number of users."`
+	City     string  `group:"People" placeholder:"NAME" help:"Place all users in one city: NAME, NAME,COUNTRY or LAT,LNG."`
+	Cities   int     `default:"10" group:"People" help:"Number of cities, chosen at random and weighted by population."`
+	Scatter  float64 `default:"3000" group:"People" placeholder:"M" help:"Distance from the city centre, in metres (standard deviation)."`
+	Friends  float64 `default:"20" group:"People" help:"Average number of friends per user."`
+	SameCity float64 `default:"0.7" group:"People" help:"Fraction of friends who live in the same city, 0 to 1."`
+	Graph    string  `group:"People" placeholder:"FILE.csv" help:"Read friendships from a file, one pair of ids per line, instead of generating them."`
+	Prefix   string  `group:"People" placeholder:"TEXT" help:"Prefix of all user ids; by default derived from the population's settings."`
 
-	Interval   time.Duration `default:"30s" group:"Behaviour" help:"Between two reports of one person."`
-	TimeScale  float64       `default:"1" group:"Behaviour" help:"They move, report and lose their network so many times faster."`
-	Mix        string        `default:"still=40,walk=35,drive=20,train=5" group:"Behaviour" help:"Shares of people who stay, walk, drive and ride."`
-	Dropouts   float64       `default:"6" group:"Behaviour" help:"How often one person loses the network, an hour."`
-	Duplicates float64       `default:"0.03" group:"Behaviour" help:"Share of fixes that are sent twice."`
-	Late       float64       `default:"0.03" group:"Behaviour" help:"Share of fixes that an older one follows."`
-	Coarse     float64       `default:"0.01" group:"Behaviour" help:"Share of fixes less accurate than a kilometre."`
-	Joins      float64       `default:"100" group:"Behaviour" help:"People who begin to connect, a second."`
-	Strangers  float64       `group:"Behaviour" placeholder:"SHARE" help:"Share of people who let strangers near them see them, 0 to 1."`
-	Radius     float64       `group:"Behaviour" placeholder:"M" help:"Metres that each asks to see; by default the node's."`
+	Interval   time.Duration `default:"30s" group:"Behaviour" help:"Time between a user's reports."`
+	TimeScale  float64       `default:"1" group:"Behaviour" help:"Speed-up factor for movement, reports and network dropouts."`
+	Mix        string        `default:"still=40,walk=35,drive=20,train=5" group:"Behaviour" help:"Proportions of users who stay still, walk, drive and take trains."`
+	Dropouts   float64       `default:"6" group:"Behaviour" help:"Network dropouts per user per hour."`
+	Duplicates float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are sent twice."`
+	Late       float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are followed by an older one."`
+	Coarse     float64       `default:"0.01" group:"Behaviour" help:"Fraction of fixes with an accuracy worse than 1 km."`
+	Joins      float64       `default:"100" group:"Behaviour" help:"New connections per second."`
+	Strangers  float64       `group:"Behaviour" placeholder:"SHARE" help:"Fraction of users who are visible to nearby strangers, 0 to 1."`
+	Radius     float64       `group:"Behaviour" placeholder:"M" help:"Radius that each user requests, in metres; by default the node's."`
 
-	Tolerance time.Duration `default:"3s" group:"Behaviour" help:"The longest that a message may be under way; twice the worst of the last minute, if that is more."`
+	Tolerance time.Duration `default:"3s" group:"Behaviour" help:"Allowed delivery delay; raised to twice the worst delay of the last minute if that is longer."`
 
-	APIKey     string `name:"api-key" group:"Friendships" placeholder:"KEY" help:"One of the node's auth.api_keys. Others on this machine see flags; KITH_AUTH_API_KEYS they do not."`
-	NoSetup    bool   `group:"Friendships" help:"Users and friendships are in the store; make none and look for none."`
+	APIKey     string `name:"api-key" group:"Friendships" placeholder:"KEY" help:"One of the node's auth.api_keys. Prefer KITH_AUTH_API_KEYS: other local users can see flags."`
+	NoSetup    bool   `group:"Friendships" help:"Assume that the users and friendships exist; do not create or check them."`
 	WriteGraph string `group:"Friendships" placeholder:"FILE.csv" help:"Only write the friendships, for kith import friends."`
 
-	HDR         string     `name:"hdr" placeholder:"FILE" help:"Write both latencies there, in the text form of HdrHistogram."`
+	HDR         string     `name:"hdr" placeholder:"FILE" help:"Write both latency histograms to this file, in HdrHistogram's text format."`
 	GraphFormat pairFormat `embed:"" group:"Format of the --graph file"`
 	signing
 }
 
 // Help shows examples.
 func (simCommand) Help() string {
-	return `People with homes, friends and phones who move, report, lose their network and come
-back, each over a WebSocket of their own. What they are shown is compared with
-where they are: a friend who is missing, one who must not be there, or one shown
-wrongly is a fault, and makes the exit code 1. The rules are those of the
-configuration: of a node elsewhere, say them with --set presence.KEY=VALUE.
+	return `Simulated users move, report, lose their network and reconnect, each over their own
+WebSocket. What they see is compared with the true positions: a missing, unexpected or
+misplaced friend is a fault and sets the exit code to 1. The expected behaviour comes from
+the configuration; for a remote node, pass its settings with --set presence.KEY=VALUE.
 
-Their tokens are signed with the node's auth.hs256_secret. Users and friendships
-are made with one of auth.api_keys, where they are not there yet; for very many,
-write them to a file and import that while the node is stopped.
+Tokens are signed with the node's auth.hs256_secret. Missing users and friendships are
+created with one of auth.api_keys. For a large population, write the friendships to a file
+and import it while the node is stopped.
 
 Examples:
 
@@ -119,7 +118,7 @@ func (cmd *simCommand) Run(c *console) error {
 		return err
 	}
 	if r.Pairs == 0 && people.Pairs > 0 {
-		return errors.New("no pair of friends was ever connected for long enough to be judged; run it longer (--for), and check the node's log")
+		return errors.New("no pair of friends was connected long enough to be checked; run it longer (--for), and check the node's log")
 	}
 	return nil
 }
@@ -206,7 +205,7 @@ func (cmd *simCommand) key(cfg *config.Config) (string, error) {
 	if len(cfg.Auth.APIKeys) > 0 {
 		return cfg.Auth.APIKeys[0].Reveal(), nil
 	}
-	return "", usageError{errors.New("making friendships needs one of the node's auth.api_keys: set KITH_AUTH_API_KEYS, or bring them in with --write-graph and kith import friends, and use --no-setup")}
+	return "", usageError{errors.New("creating friendships requires one of the node's auth.api_keys: set KITH_AUTH_API_KEYS, or import them with --write-graph and kith import friends, and use --no-setup")}
 }
 
 func (cmd *simCommand) writeGraph(c *console, people *sim.Population) error {
@@ -224,7 +223,7 @@ func (cmd *simCommand) writeGraph(c *console, people *sim.Population) error {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.out, "%d friendships of %d people; bring them in with: kith import friends %s\n", people.Pairs, len(people.People), cmd.WriteGraph)
+	_, err = fmt.Fprintf(c.out, "%d friendships of %d people; import them with: kith import friends %s\n", people.Pairs, len(people.People), cmd.WriteGraph)
 	return err
 }
 

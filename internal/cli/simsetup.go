@@ -86,7 +86,7 @@ func (s *simSetup) run(ctx context.Context) (outsiders []string, err error) {
 		}
 	}
 	if made := s.made.Load(); made > 0 && err == nil {
-		fmt.Fprintf(s.console.out, "%-14s %d made, %d there already\n", "friendships", made, int64(s.people.Pairs)-made)
+		fmt.Fprintf(s.console.out, "%-14s %d created, %d existing\n", "friendships", made, int64(s.people.Pairs)-made)
 	}
 	return outsiders, err
 }
@@ -126,7 +126,7 @@ func (s *simSetup) user(ctx context.Context, i int32, index map[string]int32) (m
 		delete(there, f)
 	}
 	for f := range there {
-		return nil, nil, fmt.Errorf("%s and %s are friends on the node, and not in this population; use another --prefix, or a new database",
+		return nil, nil, fmt.Errorf("%s and %s are friends on the node but not in this population; use another --prefix, or a new database",
 			s.people.People[i].Name, s.people.People[f].Name)
 	}
 	return missing, others, nil
@@ -144,9 +144,9 @@ func (s *simSetup) call(ctx context.Context, method, path string, out any) error
 		status, body, err := s.once(ctx, method, path)
 		switch {
 		case err != nil:
-			return fmt.Errorf("%w at %s; check that it runs there (kith status): %w", errNoAnswer, s.base, err)
+			return fmt.Errorf("%w at %s; check that it is running (kith status): %w", errNoAnswer, s.base, err)
 		case status == http.StatusUnauthorized || status == http.StatusForbidden:
-			return fmt.Errorf("the node at %s does not take the API key; use one of its auth.api_keys", s.base)
+			return fmt.Errorf("the node at %s rejected the API key; use one of its auth.api_keys", s.base)
 		case (status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable) && s.console.now().Sub(began) < setupPatient:
 			select {
 			case <-time.After(setupPause):
@@ -154,7 +154,7 @@ func (s *simSetup) call(ctx context.Context, method, path string, out any) error
 				return ctx.Err()
 			}
 		case status >= 300:
-			return fmt.Errorf("%s %s answered %d: %.200s", method, path, status, body)
+			return fmt.Errorf("%s %s returned %d: %.200s", method, path, status, body)
 		case out != nil:
 			return json.Unmarshal(body, out)
 		default:

@@ -10,20 +10,21 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/node/config"
 )
 
 type statusCommand struct {
 	adminFlag
-	Live bool   `help:"Only ask whether the process lives, as a health check that restarts it should."`
-	URL  string `name:"url" placeholder:"URL" help:"Public port of the node, http://…; by default that of the configuration."`
+	Live bool   `help:"Check only that the process is alive, for a liveness probe."`
+	URL  string `name:"url" placeholder:"URL" help:"URL of the node's public port; by default node.listen."`
 	source
 }
 
 // Help shows examples.
 func (statusCommand) Help() string {
-	return "It shows all nodes of the cluster, as the node that is asked sees them.\nIt exits 1 if the node does not answer or should get no clients.\n\nExamples:\n\n  kith status --config kith.yaml\n  kith status --live --config kith.yaml"
+	return "Shows all nodes of the cluster, as seen by the queried node.\nExits with 1 if the node does not respond or is not ready for clients.\n\nExamples:\n\n  kith status --config kith.yaml\n  kith status --live --config kith.yaml"
 }
 
 // Run asks both ports.
@@ -34,27 +35,18 @@ func (cmd *statusCommand) Run(c *console) error {
 	}
 	ctx, stop := untilSignal(context.Background())
 	defer stop()
-	public := cmd.URL
-	switch {
-	case public != "":
-	case cmd.Live: // a proxy that fails is no reason to restart the node
-		public = "http://" + config.Reachable(cfg.Node.Listen)
-	default:
-		public = baseURL(&cfg)
-	}
-	if cmd.Live {
-		if err := call(ctx, http.MethodGet, public+"/healthz", &struct{}{}, http.StatusOK); err != nil {
+	var cluster clusterView
+	if !cmd.Live {
+		if err := cmd.port(&cfg).call(ctx, http.MethodGet, "/v1/cluster", &cluster, http.StatusOK); err != nil {
 			return err
 		}
+	}
+	ready, err := cmd.health(ctx, &cfg)
+	if err != nil {
+		return err
+	}
+	if cmd.Live {
 		_, err := fmt.Fprintln(c.out, "alive")
-		return err
-	}
-	var cluster clusterView
-	if err := call(ctx, http.MethodGet, cmd.base(&cfg)+"/v1/cluster", &cluster, http.StatusOK); err != nil {
-		return err
-	}
-	var ready httpapi.ReadyBody
-	if err := call(ctx, http.MethodGet, public+"/readyz", &ready, http.StatusOK, http.StatusServiceUnavailable); err != nil {
 		return err
 	}
 	if err := cluster.printMembers(c.out); err != nil {
@@ -70,6 +62,21 @@ func (cmd *statusCommand) Run(c *console) error {
 	return err
 }
 
+// health asks the node whether it is ready, or with --live only whether it answers.
+func (cmd *statusCommand) health(ctx context.Context, cfg *config.Config) (ready httpapi.ReadyBody, err error) {
+	switch public := portAt(cmd.URL, cfg.Node.Listen); {
+	case cmd.Admin != "" && cmd.URL == "": // node.listen may belong to another node
+		var stats admin.StatsBody
+		err = cmd.port(cfg).call(ctx, http.MethodGet, "/v1/stats", &stats, http.StatusOK)
+		ready = httpapi.ReadyBody{Ready: stats.Node.State == "serving", Reason: stats.Node.State}
+	case cmd.Live:
+		err = public.call(ctx, http.MethodGet, "/healthz", &struct{}{}, http.StatusOK)
+	default:
+		err = public.call(ctx, http.MethodGet, "/readyz", &ready, http.StatusOK, http.StatusServiceUnavailable)
+	}
+	return ready, err
+}
+
 // printMembers shows the nodes, and the links of the one that was asked.
 func (v *clusterView) printMembers(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
@@ -77,7 +84,7 @@ func (v *clusterView) printMembers(out io.Writer) error {
 	for _, m := range v.Members {
 		self := ""
 		if m.Self {
-			self = "this one"
+			self = "this node"
 		}
 		count := func(n int) any {
 			if m.State == "suspect" || m.State == "dead" {
@@ -105,7 +112,7 @@ func (v *clusterView) printMembers(out io.Writer) error {
 // asked sees it.
 func (v *clusterView) printRegistry(out io.Writer) error {
 	if v.Reaper == nil {
-		_, err := fmt.Fprintln(out, "memory-only mode: no redis")
+		_, err := fmt.Fprintln(out, "single node; no Redis")
 		return err
 	}
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
@@ -117,15 +124,15 @@ func (v *clusterView) printRegistry(out io.Writer) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	lease := "lease: nobody has it"
+	lease := "lease: not held"
 	if l := v.Lease; l != nil {
 		lease = "lease: " + l.Holder
 		if v.Reaper.Leading {
-			lease += fmt.Sprintf(" (this one, term %d)", l.Term)
+			lease += fmt.Sprintf(" (this node, term %d)", l.Term)
 		}
 	}
 	if len(v.Reaper.Closed) > 0 {
-		lease += "; nothing is claimed now: " + strings.Join(v.Reaper.Closed, ", ")
+		lease += "; reaping is paused: " + strings.Join(v.Reaper.Closed, ", ")
 	}
 	if v.Reaper.Purging != "" {
 		lease += "; purging " + v.Reaper.Purging

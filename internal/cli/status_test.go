@@ -2,6 +2,9 @@ package cli
 
 import (
 	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -23,11 +26,34 @@ func TestStatus_OfANodeWithRedis(t *testing.T) {
 	defer func() { require.NoError(t, n.Close(context.Background())) }()
 	first := n.Instance()
 	var out strings.Builder
-	shows := regexp.MustCompile(`(?s)REGISTRY +STATE +REDIS +GOSSIP +VERDICT +FOR\n` + first.String() + ` +live .* spare .*lease: ` + first.String() + ` \(this one, term .*this instance is serving\nready\n`)
+	shows := regexp.MustCompile(`(?s)REGISTRY +STATE +REDIS +GOSSIP +VERDICT +FOR\n` + first.String() + ` +live .* spare .*lease: ` + first.String() + ` \(this node, term .*this instance is serving\nready\n`)
 	require.Eventually(t, func() bool {
 		out.Reset()
 		cmd := statusCommand{adminFlag: adminFlag{n.AdminURL()}, URL: n.PublicURL()}
 		require.NoError(t, cmd.Run(&console{out: &out, err: &out, now: time.Now}))
 		return shows.MatchString(out.String())
 	}, patience, poll, "%s", &out)
+}
+
+func TestStatus_WithAdminAsksOnlyThatNode(t *testing.T) {
+	t.Parallel()
+	n, err := node.Open(t.Context(), nodetest.Config(t), node.Options{Log: quietLogger()})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, n.Close(context.Background())) }()
+	for want, more := range map[string][]string{"\nready\n": nil, "alive\n": {"--live"}} {
+		var out strings.Builder
+		args := append([]string{"status", "--admin", n.AdminURL(), "--set", "node.listen=127.0.0.1:1"}, more...)
+		require.Equal(t, exitOK, run(args, &console{out: &out, err: &out, now: time.Now}), "%s", &out)
+		require.Contains(t, out.String(), want)
+	}
+}
+
+// An admin port that is bound to a private address refuses that address as Host.
+func TestCommands_CallTheConfiguredAdminPortAsLocalhost(t *testing.T) {
+	t.Parallel()
+	port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.Host) }))
+	defer port.Close()
+	var out strings.Builder
+	run([]string{"top", "--json", "--set", "node.admin=" + port.Listener.Addr().String()}, &console{out: &out, err: &out, now: time.Now})
+	require.Equal(t, "\"localhost\"\n", out.String())
 }

@@ -8,8 +8,8 @@ import (
 )
 
 type tokenCommand struct {
-	User string        `arg:"" help:"Public id of the user."`
-	TTL  time.Duration `name:"ttl" default:"24h" help:"How long the token holds, such as 15m or 365d."`
+	User string        `arg:"" help:"The user's id."`
+	TTL  time.Duration `name:"ttl" default:"24h" help:"Lifetime of the token, such as 15m or 365d."`
 	signing
 }
 

@@ -18,15 +18,15 @@ const topEvery = time.Second
 
 type topCommand struct {
 	adminFlag
-	Once bool `help:"Print one snapshot as text and end, as is done where the output is no terminal."`
-	JSON bool `name:"json" help:"Print one snapshot as JSON, as GET /v1/stats has it, and end."`
+	Once bool `help:"Print one snapshot as text and exit. This is the default if the output is not a terminal."`
+	JSON bool `name:"json" help:"Print one snapshot as JSON, in the format of GET /v1/stats, and exit."`
 	source
 }
 
 // Help shows examples.
 func (topCommand) Help() string {
-	return `What the operator's page shows, in a terminal: people, rates, latencies, queues,
-actors and their crashes, how connections ended, what was refused. q ends it.
+	return `Shows the operator's page in a terminal: users, rates, latencies, queues, actors and their
+crashes, close codes and refused requests. Press q to quit.
 
 Examples:
 
@@ -43,17 +43,17 @@ func (cmd *topCommand) Run(c *console) error {
 	}
 	ctx, stop := untilSignal(context.Background())
 	defer stop()
-	url := cmd.base(&cfg) + "/v1/stats"
+	port := cmd.port(&cfg)
 	if cmd.JSON {
 		var raw json.RawMessage
-		if err := call(ctx, http.MethodGet, url, &raw, http.StatusOK); err != nil {
+		if err := port.call(ctx, http.MethodGet, "/v1/stats", &raw, http.StatusOK); err != nil {
 			return err
 		}
 		_, err := fmt.Fprintf(c.out, "%s\n", raw)
 		return err
 	}
 	var first admin.StatsBody
-	if err := call(ctx, http.MethodGet, url, &first, http.StatusOK); err != nil {
+	if err := port.call(ctx, http.MethodGet, "/v1/stats", &first, http.StatusOK); err != nil {
 		return err
 	}
 	in, isFile := c.in.(*os.File)
@@ -63,7 +63,7 @@ func (cmd *topCommand) Run(c *console) error {
 	}
 	return runTop(ctx, c, &first, func(ctx context.Context) (*admin.StatsBody, error) {
 		s := &admin.StatsBody{}
-		err := call(ctx, http.MethodGet, url, s, http.StatusOK)
+		err := port.call(ctx, http.MethodGet, "/v1/stats", s, http.StatusOK)
 		if errors.Is(err, errNoAnswer) {
 			err = errNoAnswer // without what to do: it did answer before
 		}

@@ -82,14 +82,14 @@ func (s topScreen) View() tea.View {
 }
 
 func (s topScreen) text() string {
-	last := "q ends"
+	last := "q to quit"
 	if s.err != nil {
-		last = fmt.Sprintf("%v since %v ago   q ends", s.err, s.now().Sub(s.heard).Round(time.Second))
+		last = fmt.Sprintf("%v; last update %v ago   q to quit", s.err, s.now().Sub(s.heard).Round(time.Second))
 	}
 	lines := strings.Split(strings.TrimRight(topText(s.stats, s.width), "\n"), "\n")
 	if room := s.height - 1; s.height > 0 && len(lines) > room {
 		lines = lines[:max(0, room)]
-		last += "   more fits into a taller window"
+		last += "   enlarge the window to see more"
 	}
 	return strings.Join(append(lines, cut(last, s.width)), "\n")
 }

@@ -56,27 +56,27 @@ func TestTop_SaysWhatANodeDoes(t *testing.T) {
 	for _, line := range []string{
 		"n1#17  serving  up 1h2m5s  kith v1.2.3  ",
 		"people       12,345 connections  12,000 users      75 % live, 20 % idle, 5 % stale of 200",
-		"fixes        412/s               9.55/s stored     31 wait, the oldest for 47 ms",
-		"deliveries   4,021/s owed        12,000/s avoided  75 %",
-		"to a friend  0.6 ms half         1.50 s 99 %",
-		"to disk      41.2 ms half        99 ms 99 %",
+		"fixes        412/s               9.55/s stored     31 queued, oldest 47 ms",
+		"deliveries   4,021/s sent        12,000/s avoided  75 %",
+		"to a friend  0.6 ms median       1.50 s p99",
+		"to disk      41.2 ms median      99 ms p99",
 		"memory       1.0 GiB             600 MiB heap       no limit",
-		"processor    75 % of 2 cores     12,400 goroutines  12,360 of 1,048,576 files",
-		"the last 5m0s",
+		"cpu          75 % of 2 cores     12,400 goroutines  12,360 of 1,048,576 files",
+		"last 5m0s",
 		"room   40       0        7       6         1      1m30s ago in room.(*turn).onSay:31",
 		"user   12,000   17       0       0         0      -",
 		"fixes not on disk   31       200,000  7",
 		"questions to users  0        4,096    -",
-		"slow   4101  0.20  3      Nothing was read for too long; connect again.",
+		"slow    4101  0.20  3      Nothing was read for too long; connect again.",
 		"upgrade  rate  20.0  1,200  Too many.",
 	} {
 		require.Contains(t, text, line)
 	}
-	require.Regexp(t, `fixes/s     .*▁▂▃▄▅▆▇█ ▁▂▃▄▅▆▇█.*  at most 8.00`, text)
-	require.Contains(t, text, "at most 0 ms", "nothing was measured")
+	require.Regexp(t, `fixes/s     .*▁▂▃▄▅▆▇█ ▁▂▃▄▅▆▇█.*  peak 8.00`, text)
+	require.Contains(t, text, "peak 0 ms", "nothing was measured")
 	empty := topText(&admin.StatsBody{}, 0)
-	require.Contains(t, empty, "none waits")
-	require.NotContains(t, empty, "the last")
+	require.Contains(t, empty, "none queued")
+	require.NotContains(t, empty, "last ")
 }
 
 // Whatever the window, no line is wider and the screen no higher; how to leave
@@ -92,11 +92,11 @@ func TestTop_FitsTheWindow(t *testing.T) {
 				require.LessOrEqual(t, utf8.RuneCountInString(line), width)
 			}
 			if width > 20 {
-				require.Contains(t, lines[len(lines)-1], "q ends")
+				require.Contains(t, lines[len(lines)-1], "q to quit")
 			}
 		}
 	}
-	require.Contains(t, topScreen{stats: busyStats(), width: 80, height: 10}.text(), "more fits into a taller window")
+	require.Contains(t, topScreen{stats: busyStats(), width: 80, height: 10}.text(), "enlarge the window to see more")
 }
 
 func TestTop_TakesAnswersAndKeys(t *testing.T) {
@@ -112,7 +112,7 @@ func TestTop_TakesAnswersAndKeys(t *testing.T) {
 	m, next = m.Update(asked{err: errNoAnswer})
 	require.NotNil(t, next, "it goes on asking")
 	require.Contains(t, m.View().Content, "999 connections", "what was known stays")
-	require.Contains(t, m.View().Content, "no node answers since 1m30s ago")
+	require.Contains(t, m.View().Content, "no node answers; last update 1m30s ago")
 	m, _ = m.Update(asked{stats: later})
 	require.NotContains(t, m.View().Content, "no node answers")
 	_, none := m.Update(tea.KeyPressMsg{Code: 'x', Text: "x"})

@@ -22,7 +22,7 @@ func topText(s *admin.StatsBody, width int) string {
 	topLines(&b, &s.Series, width)
 	topActors(&b, s)
 	topQueues(&b, s.Queues)
-	topRefused(&b, "ENDED", s.Closes)
+	topRefused(&b, "CLOSED", s.Closes)
 	topRefused(&b, "REFUSED", s.Refusals)
 	return cut(b.String(), width)
 }
@@ -47,20 +47,20 @@ func topFigures(b *strings.Builder, s *admin.StatsBody) {
 	l, p := &s.Live, &s.Process
 	w := aligned(b)
 	fmt.Fprintf(w, "people\t%s connections\t%s users\t%s\n", comma(l.Connections), comma(l.Users), statesText(l))
-	waits := "none waits"
+	waits := "none queued"
 	if s.History.Rows > 0 {
-		waits = fmt.Sprintf("%s wait, the oldest for %s", comma(s.History.Rows), secondsText(&s.History.LagS))
+		waits = fmt.Sprintf("%s queued, oldest %s", comma(s.History.Rows), secondsText(&s.History.LagS))
 	}
 	fmt.Fprintf(w, "fixes\t%s/s\t%s/s stored\t%s\n", rateText(l.Fixes), rateText(s.History.Committed), waits)
-	fmt.Fprintf(w, "deliveries\t%s/s owed\t%s/s avoided\t%s\n", rateText(l.Owed), rateText(l.Avoided), partText(l.Avoided, l.Owed+l.Avoided))
-	fmt.Fprintf(w, "to a friend\t%s half\t%s 99 %%\n", secondsText(l.Push50), secondsText(l.Push99))
-	fmt.Fprintf(w, "to disk\t%s half\t%s 99 %%\n", secondsText(l.Ack50), secondsText(l.Ack99))
+	fmt.Fprintf(w, "deliveries\t%s/s sent\t%s/s avoided\t%s\n", rateText(l.Owed), rateText(l.Avoided), partText(l.Avoided, l.Owed+l.Avoided))
+	fmt.Fprintf(w, "to a friend\t%s median\t%s p99\n", secondsText(l.Push50), secondsText(l.Push99))
+	fmt.Fprintf(w, "to disk\t%s median\t%s p99\n", secondsText(l.Ack50), secondsText(l.Ack99))
 	limit := "no limit"
 	if p.Limit > 0 {
 		limit = "limit " + humanize.IBytes(uint64(p.Limit))
 	}
 	fmt.Fprintf(w, "memory\t%s\t%s heap\t%s\n", humanize.IBytes(uint64(max(p.Resident, p.Heap))), humanize.IBytes(uint64(p.Heap)), limit)
-	fmt.Fprintf(w, "processor\t%s of %d cores\t%s goroutines\t%s of %s files\n",
+	fmt.Fprintf(w, "cpu\t%s of %d cores\t%s goroutines\t%s of %s files\n",
 		partText(p.Cores, float64(p.AllCores)), p.AllCores, comma(p.Goroutines), comma(p.Files), comma(p.MostFiles))
 	_ = w.Flush() // into a Builder
 	b.WriteByte('\n')
@@ -100,11 +100,11 @@ func topLines(b *strings.Builder, s *admin.SeriesStats, width int) {
 		for _, v := range values {
 			top = max(top, v)
 		}
-		fmt.Fprintf(b, "%-*s%s  at most %s\n", sparkLabel, name, spark(values, top), write(top))
+		fmt.Fprintf(b, "%-*s%s  peak %s\n", sparkLabel, name, spark(values, top), write(top))
 	}
-	fmt.Fprintf(b, "the last %v\n", time.Duration(s.EveryS*float64(len(s.At)-from))*time.Second)
+	fmt.Fprintf(b, "last %v\n", time.Duration(s.EveryS*float64(len(s.At)-from))*time.Second)
 	line("fixes/s", s.Fixes, rateText)
-	line("owed/s", s.Owed, rateText)
+	line("sent/s", s.Owed, rateText)
 	line("avoided/s", s.Avoided, rateText)
 	seconds := func(v float64) string { return secondsText(&v) }
 	line("to a friend", known(s.Push99), seconds)
@@ -157,7 +157,7 @@ func topActors(b *strings.Builder, s *admin.StatsBody) {
 
 func topQueues(b *strings.Builder, queues []admin.QueueStats) {
 	w := aligned(b)
-	fmt.Fprintf(w, "QUEUE\tWAITING\tBOUND\tDROPPED\n")
+	fmt.Fprintf(w, "QUEUE\tWAITING\tLIMIT\tDROPPED\n")
 	for _, q := range queues {
 		bound, drops := "-", "-"
 		if q.Bound > 0 {

@@ -69,6 +69,7 @@ type trackReader struct {
 	notes   *fileNotes
 	index   map[trackID]int // into tracks
 	devices map[string]int
+	skipped skippedRows
 	rounded int // times written like 1.79E+12
 }
 
@@ -87,42 +88,58 @@ func readRecording(r io.Reader, format trackFormat, notes *fileNotes) (*recordin
 		return nil, err
 	}
 	if len(in.Sample) == 0 {
-		return nil, errors.New("the file is empty; it needs a header, as in: id,t_unix,lat,lng")
+		return nil, errors.New("the file is empty; it needs a header such as id,t_unix,lat,lng")
 	}
 	header := in.Sample[max(in.Header, 0)]
 	t := trackReader{format: format, columns: findColumns(header.Fields), zone: zone, notes: notes, index: map[trackID]int{}, devices: map[string]int{}}
 	if t.columns.device >= 0 && t.columns.id < 0 && format.User == "" {
 		t.format.User = exportUser
-		notes.add("a history export names no user: replaying it as %q; choose another with --user", exportUser)
+		notes.add("a history export has no user column; replaying it as %q (use --user to change this)", exportUser)
 	}
 	if err := t.columns.check(t.format.User == ""); err != nil {
 		return nil, err
 	}
 	for _, row := range in.Sample[:max(in.Header, 0)] {
-		if _, err := t.columns.fix(row, zone); err == nil {
+		if _, err := t.columns.fix(row, zone, notesTo(io.Discard)); err == nil {
 			return nil, fmt.Errorf("line %d is a position above the header in line %d; move the header to the top", row.Line, header.Line)
 		}
 	}
 	if in.Header > 0 {
 		notes.add("skipped the lines above the header in line %d", header.Line)
 	}
+	t.columns.explain(header.Fields, notes)
+	return t.read(in, header)
+}
+
+// read collects the rows below the header.
+func (t *trackReader) read(in *table.Reader, header table.Row) (*recording, error) {
 	for row, err := range in.Rows(header.Line + 1) {
 		switch {
 		case err != nil:
 			return nil, err
 		case slices.Equal(row.Fields, header.Fields): // files were concatenated
 		case row.Line == header.Line+1 && !strings.ContainsAny(strings.Join(row.Fields, ""), "0123456789"):
-			notes.add("skipped line %d, which has no number and looks like a row of units", row.Line)
+			t.notes.add("skipped line %d, which looks like a row of units", row.Line)
 		default:
-			if err := in.Fits(header, row); err != nil {
+			if err := t.take(in, header, row); err != nil {
 				return nil, err
-			}
-			if err := t.add(row); err != nil {
-				return nil, fmt.Errorf("line %d: %w", row.Line, err)
 			}
 		}
 	}
 	return t.finish()
+}
+
+// take adds a row, or skips it if it is incomplete.
+func (t *trackReader) take(in *table.Reader, header, row table.Row) error {
+	if err := in.Fits(header, row); err != nil && !row.Shorter(header) {
+		return err
+	}
+	if what, incomplete := t.lacks(header, row); incomplete {
+		t.skipped.add(what, row.Line)
+	} else if err := t.add(row); err != nil {
+		return fmt.Errorf("line %d: %w", row.Line, err)
+	}
+	return nil
 }
 
 func (t *trackReader) add(row table.Row) error {
@@ -139,7 +156,7 @@ func (t *trackReader) add(row table.Row) error {
 	if err != nil {
 		return err
 	}
-	fix, err := t.columns.fix(row, t.zone)
+	fix, err := t.columns.fix(row, t.zone, t.notes)
 	if err != nil {
 		if totalLabel.MatchString(row.Field(0)) {
 			return errors.New("this looks like a row of totals; remove it")
@@ -170,9 +187,15 @@ func (t *trackReader) add(row table.Row) error {
 }
 
 func (t *trackReader) finish() (*recording, error) {
-	if t.points == 0 {
-		return nil, errors.New("there is no position in it")
+	switch skipped := t.skipped.String(); {
+	case skipped != "" && (t.points == 0 || t.skipped.positions() > t.points): // the layout is probably misread
+		return nil, fmt.Errorf("most rows are incomplete (%s); complete or remove them", skipped)
+	case t.points == 0:
+		return nil, errors.New("the file contains no positions")
+	case skipped != "":
+		t.notes.add("skipped %s", skipped)
 	}
+	t.scaleBattery()
 	slices.SortFunc(t.tracks, func(a, b track) int { return cmp.Or(cmp.Compare(a.user, b.user), a.device-b.device) })
 	for i, tr := range t.tracks {
 		if i == 0 || tr.user != t.tracks[i-1].user {

@@ -17,8 +17,10 @@ import (
 
 // columns holds the index of each column of a recording; -1 = there is none.
 type columns struct {
-	id, t, date, lat, lng, acc, speed, heading, outlier int
-	device, alt, battery, mock                          int // in Kith's own export only
+	id, t, date, lat, lng, outlier, mock int
+	device                               int // in Kith's own export only
+
+	acc, alt, speed, heading, battery measurement
 
 	seconds  bool   // the time column is t_unix, whose unit is known
 	repeated string // a column that is used and occurs twice
@@ -29,7 +31,7 @@ func findColumns(header []string) columns {
 	for i, h := range header {
 		names[i] = table.Name(h)
 	}
-	c := columns{device: -1, alt: -1, battery: -1, mock: -1}
+	c := columns{device: -1}
 	// find returns the leftmost column that has a name of the first group that matches.
 	find := func(groups ...string) int {
 		for _, group := range groups {
@@ -52,15 +54,36 @@ func findColumns(header []string) columns {
 	c.date = slices.Index(names, "date")
 	c.lat = find("lat", "latitude latdeg latitudedeg locationlat")
 	c.lng = find("lng", "lon long longitude lngdeg londeg longitudedeg locationlong")
-	c.acc = find("accuracym", "accuracy acc")
-	c.speed = find("speedmps", "speedms")
-	c.heading = find("headingdeg bearingdeg", "heading bearing")
-	c.outlier = find("outlier")
+	c.acc, c.alt = findMeasurement(header, find, accuracyColumns), findMeasurement(header, find, altitudeColumns)
+	c.speed, c.heading = findMeasurement(header, find, speedColumns), findMeasurement(header, find, headingColumns)
+	if c.battery = findMeasurement(header, find, batteryColumns); strings.Contains(c.battery.title, "%") {
+		c.battery.factor = percent
+	}
+	c.outlier, c.mock = find("outlier"), find("mock")
 	if slices.Contains(names, "device") && slices.Contains(names, "seq") && slices.Contains(names, "ts") {
-		// In other files the units of these columns are unknown.
-		c.device, c.alt, c.speed, c.battery, c.mock = find("device"), find("alt"), find("speedmps", "speed"), find("battery"), find("mock")
+		c.device = find("device")
 	}
 	return c
+}
+
+// explain notes the columns that are not read, and a unit that is assumed.
+func (c *columns) explain(header []string, notes *fileNotes) {
+	if c.device >= 0 {
+		return
+	}
+	used := []int{c.id, c.t, c.date, c.lat, c.lng, c.outlier, c.mock, c.acc.at, c.alt.at, c.speed.at, c.heading.at, c.battery.at}
+	var ignored []string
+	for i, title := range header {
+		if title != "" && !slices.Contains(used, i) {
+			ignored = append(ignored, title)
+		}
+	}
+	if len(ignored) > 0 {
+		notes.add("ignored columns: %s", strings.Join(ignored, ", "))
+	}
+	if c.speed.loose && c.speed.factor == 1 {
+		notes.add("reading %s as metres per second; for another unit, name the column speed_kmh, speed_mph or speed_knots", c.speed.title)
+	}
 }
 
 func isTrackHeader(fields []string) bool {
@@ -72,10 +95,10 @@ func (c *columns) check(needID bool) error {
 	var faults []error
 	need := func(absent bool, names string) {
 		if absent {
-			faults = append(faults, errors.New("the header has no column "+names))
+			faults = append(faults, errors.New("the header has no column named "+names))
 		}
 	}
-	need(needID && c.id < 0, "vehicle or id or user; pass --user if the file is one person's track")
+	need(needID && c.id < 0, "id, user or vehicle; pass --user if the file is one person's track")
 	need(c.t < 0, "t_unix or time")
 	need(c.lat < 0, "lat")
 	need(c.lng < 0, "lng or lon")
@@ -86,7 +109,7 @@ func (c *columns) check(needID bool) error {
 }
 
 // fix reads a row. TS is the recorded time.
-func (c *columns) fix(row table.Row, zone *time.Location) (f kith.Fix, fault error) {
+func (c *columns) fix(row table.Row, zone *time.Location, notes *fileNotes) (f kith.Fix, fault error) {
 	note := func(name string, err error) {
 		if err != nil && fault == nil {
 			fault = fmt.Errorf("%s %w", name, err)
@@ -94,45 +117,27 @@ func (c *columns) fix(row table.Row, zone *time.Location) (f kith.Fix, fault err
 	}
 	hasComma := func(at int) bool { return strings.Contains(row.Field(at), ",") }
 	decimalComma := hasComma(c.lat) || hasComma(c.lng)
-	number := func(at int, name string, decimalComma bool) *float64 {
-		if table.Missing(row.Field(at)) {
-			return nil
-		}
-		v, err := table.Number(row.Field(at), decimalComma)
-		note(name, err)
-		return &v
-	}
 	coordinate := func(at int, name string) float64 {
-		if v := number(at, name, hasComma(at)); v != nil { // an angle has no thousands
-			return *v
-		}
-		note(name, errMissing)
-		return 0
+		v, err := table.Number(row.Field(at), hasComma(at)) // an angle has no thousands
+		note(name, err)
+		return v
 	}
 	var err error
 	f.TS, err = c.time(row, decimalComma, zone)
 	note("the time", err)
 	f.Lat, f.Lng = coordinate(c.lat, "lat"), coordinate(c.lng, "lng")
-	f.Accuracy, f.Speed = number(c.acc, "accuracy_m", decimalComma), number(c.speed, "speed_mps", hasComma(c.speed))
-	f.Altitude, f.Battery = number(c.alt, "alt", decimalComma), number(c.battery, "battery", decimalComma)
-	if f.Heading = number(c.heading, "heading_deg", hasComma(c.heading)); f.Heading != nil {
-		*f.Heading = math.Mod(math.Mod(*f.Heading, 360)+360, 360)
-	}
+	fault = cmp.Or(fault, c.measure(&f, row, decimalComma, notes))
 	f.Mock, err = table.Bool(row.Field(c.mock))
 	note("mock", err)
 	_, err = geo.FromDegrees(f.Lat, f.Lng)
 	return f, cmp.Or(fault, err)
 }
 
-var errMissing = errors.New("is missing; fill it in or remove the row")
-
 // time returns unix milliseconds.
 func (c *columns) time(row table.Row, decimalComma bool, zone *time.Location) (int64, error) {
 	text := row.Field(c.t)
 	n, err := table.Number(text, decimalComma)
 	switch {
-	case table.Missing(text):
-		return 0, errMissing
 	case errors.Is(err, table.ErrThousands):
 		return 0, err
 	case err != nil:
@@ -142,11 +147,11 @@ func (c *columns) time(row table.Row, decimalComma bool, zone *time.Location) (i
 		}
 		return t.UnixMilli(), err
 	case n < 0 || n >= 1e13:
-		return 0, errors.New("is not in unix seconds or milliseconds")
+		return 0, errors.New("is not in Unix seconds or milliseconds")
 	case n >= 1e11:
 		return int64(n), nil
 	case n < 1e8 && !c.seconds:
-		return 0, errors.New("is too small for unix time and may be a spreadsheet's day number; format it as a date, or name the column t_unix if it counts seconds")
+		return 0, errors.New("is too small for Unix time and may be a spreadsheet's day number; format it as a date, or name the column t_unix if it counts seconds")
 	}
 	return int64(math.Round(n * 1000)), nil
 }

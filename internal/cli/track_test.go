@@ -33,18 +33,59 @@ func TestRecordingOfOrdinaryFiles(t *testing.T) {
 	}
 }
 
+func TestRecordingSkipsIncompleteRows(t *testing.T) {
+	const header, good = "id,time,lat,lng,accuracy_m\n", "x,1790000000,37.49,127,5\n"
+	for row, want := range map[string]string{
+		"x,1790000001,,,": "a position", "x,1790000001,37.49,NULL,5": "a position", "x,1790000001,0.0,0,5": "a position", "Total,,,,12": "a position",
+		"x,,37.49,127,5": "a time", ",1790000001,37.49,127,5": "a user", "x,1790000001,37.49,12": "all columns",
+	} {
+		var notes strings.Builder
+		rec, err := readRecording(strings.NewReader(header+good+row+"\n"+good), trackFormat{}, notesTo(&notes))
+		require.NoError(t, err, row)
+		require.Equal(t, 2, rec.points, row)
+		require.Equal(t, "kith: skipped 1 row without "+want+": line 3\n", notes.String())
+	}
+}
+
+func TestRecordingReadsOptionalColumns(t *testing.T) {
+	const complete = "12 455 10 270 0.85"
+	for _, tt := range []struct{ header, row, want, note string }{
+		{"elevation,accuracy,bearing,speed,satellites,provider,battery", "455,12,270,10,9,gps,85", complete, "ignored columns: satellites, provider"},
+		{"Altitude (m),hacc,Course,Speed (km/h),Battery (%)", "455,12,270,36,85%", complete, ""},
+		{"alt,acc,cog,vel,batt", "455,12,270,36,85", complete, ""},
+		{"altitude_ft,speed_knots,battery_level", "1492.782,19.43844,0.85", "- 455 10 - 0.85", ""},
+		{"speed_mph,battery_percent,course", "22.36936,1,-1", "- - 10 - 0.01", ""},
+		{"speed", "10", "- - 10 - -", "reading speed as metres per second"},
+		{"direction", "inbound", "- - - - -", "line 2: direction is not a number"},
+	} {
+		var notes strings.Builder
+		rec, err := readRecording(strings.NewReader("time,lat,lon,"+tt.header+"\n1790000000,37.49,127,"+tt.row), trackFormat{User: "x"}, notesTo(&notes))
+		require.NoError(t, err, tt.header)
+		f, got := rec.tracks[0].points[0].fix, []string{}
+		for _, v := range []*float64{f.Accuracy, f.Altitude, f.Speed, f.Heading, f.Battery} {
+			if got = append(got, "-"); v != nil {
+				got[len(got)-1] = fmt.Sprintf("%.4g", *v)
+			}
+		}
+		require.Equal(t, tt.want, strings.Join(got, " "), tt.header)
+		require.Contains(t, notes.String(), tt.note)
+		require.Equal(t, tt.note == "", notes.Len() == 0, notes.String())
+	}
+}
+
 func TestRecordingErrorsNameTheCause(t *testing.T) {
 	const header = "id,time,lat,lng,accuracy_m,speed_mps\n"
 	for text, want := range map[string]string{
-		header + "x,1790000000,37,49,127,02,,":                 "line 2 has 8 columns",
-		header + "x,1790000000,37.49,12":                       "line 2 has 4 columns",
-		header + "x,01/02/2026 10:00,37.49,127,,":              "line 2: the time could be day/month",
-		header + "x,46286.59,37.49,127,,":                      "day number",
-		header + `x,1790000000,37.49,127,"1,200",`:             "decimals or thousands",
-		header + "x,1.79E+12,37.49,127,,\nx,1.79E+12,37,127,,": "lines 2 and 3 have the same time",
-		"id,time,lat,lng,lat\n":                                "lat twice",
-		"a,1790000000,37,127,,\n" + header:                     "above the header",
-		"time,lat,lng\n":                                       "pass --user",
+		header + "x,1790000000,37,49,127,02,,":                                                "line 2 has 8 columns",
+		header + "x,1790000000,37.49,12":                                                      "1 row without all columns: line 2",
+		header + "x,1790000000,37.49,127,,\n,1790000001,37.49,127,,\n,1790000002,37.49,127,,": "2 rows without a user: lines 3, 4",
+		header + "x,01/02/2026 10:00,37.49,127,,":                                             "line 2: the time could be day/month",
+		header + "x,46286.59,37.49,127,,":                                                     "day number",
+		header + `x,1790000000,37.49,127,"1,200",`:                                            "decimals or thousands",
+		header + "x,1.79E+12,37.49,127,,\nx,1.79E+12,37,127,,":                                "lines 2 and 3 have the same time",
+		"id,time,lat,lng,lat\n":                                                               "lat twice",
+		"a,1790000000,37,127,,\n" + header:                                                    "above the header",
+		"time,lat,lng\n":                                                                      "pass --user",
 	} {
 		_, err := scheduled(text, trackFormat{}, 0)
 		require.ErrorContains(t, err, want)

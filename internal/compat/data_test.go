@@ -1,8 +1,8 @@
 package compat
 
 import (
-	"compress/gzip"
-	"database/sql"
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,24 +19,40 @@ import (
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store/postgres"
 )
 
-var formats = []string{"sqlite-2", "sqlite-12"}
+var formats = []string{"sqlite-2", "sqlite-12", "sqlite-14", "postgres-2"}
 
+// TestMigrationKeepsEveryRow allows new tables, columns and rows, but no changed value.
 func TestMigrationKeepsEveryRow(t *testing.T) {
 	for _, format := range formats {
 		t.Run(format, func(t *testing.T) {
 			cfg := nodetest.Config(t)
-			file := node.DatabaseFile(&cfg)
-			unpack(t, format, file)
-			before := countRows(t, file)
-			require.Equal(t, 5, before["user"])
-			db, err := node.OpenStore(t.Context(), &cfg, slog.New(slog.DiscardHandler))
+			db := restore(t, format, &cfg)
+			before := map[string][]string{}
+			for _, query := range db.queries(t) {
+				before[query] = db.rows(t, query)
+			}
+			require.NotEmpty(t, before)
+
+			var store io.Closer
+			var err error
+			if cfg.Store.Postgres() {
+				store, err = postgres.Open(t.Context(), db.address, postgres.Options{})
+			} else {
+				store, err = node.OpenStore(t.Context(), &cfg, slog.New(slog.DiscardHandler))
+			}
 			require.NoError(t, err)
-			require.NoError(t, db.Close())
-			after := countRows(t, file)
-			for table, rows := range before {
-				require.GreaterOrEqual(t, after[table], rows, table)
+			require.NoError(t, store.Close())
+
+			for query, rows := range before {
+				after := db.rows(t, query)
+				for _, row := range rows {
+					if !slices.Contains(after, row) {
+						t.Errorf("%s: this row is lost or changed: %.200s", query, row)
+					}
+				}
 			}
 		})
 	}
@@ -47,8 +64,10 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 			var recorded struct {
 				Now   int64
 				Calls []struct {
-					User presence.PublicID // "" = the API key
+					User presence.PublicID // "" = Key
+					Key  string            // of a device or browser; "" = the API key
 					Path string
+					Post json.RawMessage // nil = a GET request
 					Body any
 				}
 			}
@@ -58,7 +77,7 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 			require.NotEmpty(t, recorded.Calls)
 
 			cfg, age := nodetest.Config(t), time.Since(time.UnixMilli(recorded.Now))
-			unpack(t, format, node.DatabaseFile(&cfg))
+			restore(t, format, &cfg)
 			now := func() time.Time { return time.Now().Add(-age) } // rooms expire
 			n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler), Now: now})
 			require.NoError(t, err)
@@ -66,50 +85,24 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 			auth, err := node.NewAuth(&cfg)
 			require.NoError(t, err)
 			for _, call := range recorded.Calls {
-				bearer := nodetest.Key
+				bearer := cmp.Or(call.Key, nodetest.Key)
 				if call.User != "" {
 					bearer, err = auth.Issue(call.User, time.Hour, now())
 					require.NoError(t, err)
 				}
-				requireIncludes(t, call.Body, get(t, n.PublicURL()+call.Path, bearer), fmt.Sprint(call.User, call.Path))
+				requireIncludes(t, call.Body, request(t, n.PublicURL()+call.Path, bearer, call.Post), fmt.Sprint(call.User, call.Path))
 			}
 		})
 	}
 }
 
-func unpack(t *testing.T, format, to string) {
-	f, err := os.Open(filepath.Join("testdata", format+".db.gz"))
+func request(t *testing.T, url, bearer string, post []byte) (body any) {
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, bytes.NewReader(post))
 	require.NoError(t, err)
-	defer f.Close()
-	r, err := gzip.NewReader(f)
-	require.NoError(t, err)
-	content, err := io.ReadAll(r)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(to, content, 0o600))
-}
-
-func countRows(t *testing.T, file string) map[string]int {
-	db, err := sql.Open("sqlite", file)
-	require.NoError(t, err)
-	defer db.Close()
-	tables, err := db.Query(`SELECT name FROM sqlite_schema WHERE type = 'table'`)
-	require.NoError(t, err)
-	defer tables.Close()
-	counts := map[string]int{}
-	for tables.Next() {
-		var name string
-		var rows int
-		require.NoError(t, tables.Scan(&name))
-		require.NoError(t, db.QueryRow(fmt.Sprintf("SELECT count(*) FROM %q", name)).Scan(&rows))
-		counts[name] = rows
+	if post != nil {
+		req.Method = http.MethodPost
+		req.Header.Set("Content-Type", "application/json")
 	}
-	require.NoError(t, tables.Err())
-	return counts
-}
-
-func get(t *testing.T, url, bearer string) (body any) {
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	require.NoError(t, err)
 	req.Header.Set("Authorization", "Bearer "+bearer)
 	resp, err := http.DefaultClient.Do(req)
 	require.NoError(t, err)

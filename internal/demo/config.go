@@ -17,7 +17,7 @@ func Configure(cfg *config.Config, origin config.Origin, dir string) error {
 	unset := func(key string) bool { return origin[key] == "default" }
 	var fs config.Faults
 	if !unset("node.data") || !unset("store.url") {
-		fs = append(fs, config.Fault{Key: "node.data, store.url", Wrong: "kith dev keeps nothing", Do: "use kith serve, or leave them out"})
+		fs = append(fs, config.Fault{Key: "node.data, store.url", Wrong: "kith dev uses temporary storage", Do: "use kith serve, or remove these settings"})
 	}
 	cfg.Node.Data = dir
 	for key, addr := range map[string]*string{"node.listen": &cfg.Node.Listen, "node.admin": &cfg.Node.Admin} {

@@ -25,7 +25,7 @@ func (d *devNodes) handler() http.Handler {
 			return
 		}
 		if !asThisMachine(r) {
-			http.Error(w, "ask for it as localhost", http.StatusForbidden)
+			http.Error(w, "this path is available only through localhost", http.StatusForbidden)
 			return
 		}
 		guarded.ServeHTTP(w, r)
@@ -42,7 +42,7 @@ func (d *devNodes) forward(w http.ResponseWriter, r *http.Request) {
 
 func away503(w http.ResponseWriter) {
 	w.Header().Set("Retry-After", "1")
-	http.Error(w, "the node has just ended; try again", http.StatusServiceUnavailable)
+	http.Error(w, "the node has just stopped; try again", http.StatusServiceUnavailable)
 }
 
 // next returns the next live node in turn, or nil if there is none.

@@ -27,7 +27,7 @@ func (t *Town) Introduce(n Server, cfg *config.Config, nodes int, version string
 	return err
 }
 
-const devText = `kith %s, for trying: all of it is gone when it ends (Ctrl-C)
+const devText = `kith %s demo. Press Ctrl-C to stop it and delete its data.
 
   map        %s/
   http       %s
@@ -35,12 +35,12 @@ const devText = `kith %s, for trying: all of it is gone when it ends (Ctrl-C)
   api        %s/docs/openapi.json
   admin      %s/
 %s
-%d simulated people around %s, and two whom you may be. Tokens for 24 hours:
+%d simulated people around %s. Sign in as Alice or Bob. Tokens, valid for 24 hours:
 
   alice      %s
   bob        %s
 
-An API key, for what your backend does:
+An API key for your backend:
 
   backend    %s
 %s
@@ -54,11 +54,11 @@ curl -sS %s/v1/nearby -H 'Authorization: Bearer %s'
 `
 
 const devShared = `
-%d nodes share the people. The map has a button that kills the node you are at.
+%d nodes are running. A button on the map kills the node that you are connected to.
 `
 
 const devLook = `
-See it: each in a tab of its own.
+Open each link in its own tab:
 
   %s/#user=%s&token=%s
   %s/#user=%s&token=%s

@@ -183,9 +183,9 @@ func (d *devNodes) kill(name string) error {
 	}
 	switch {
 	case as == nil || d.returns.Err() != nil:
-		return errStays(fmt.Sprintf("No node %q lives here.", name))
+		return errStays(fmt.Sprintf("No node named %q is running.", name))
 	case living == 1:
-		return errStays(name + " is the last living node. It cannot be killed.")
+		return errStays(name + " is the last running node and cannot be killed.")
 	}
 	n := as.run
 	as.run, as.way, as.back = nil, nil, time.Now().Add(away)
@@ -213,7 +213,7 @@ func (d *devNodes) revive(as *devNode) {
 		if err == nil || d.returns.Err() != nil {
 			return
 		}
-		d.opt.Log.Warn("a killed node does not return yet", "node", as.name, "err", err)
+		d.opt.Log.Warn("cannot restart a killed node yet", "node", as.name, "err", err)
 		d.mu.Lock()
 		as.back = time.Now().Add(away)
 		d.mu.Unlock()

@@ -152,10 +152,10 @@ func (t *Town) MoveIn(ctx context.Context, n Server, cfg *config.Config) error {
 		}
 	}
 	if err := n.ImportFriends(ctx, all); err != nil {
-		return fmt.Errorf("make the people: %w", err)
+		return fmt.Errorf("create the simulated users: %w", err)
 	}
 	if err := n.SetCards(ctx, t.cards); err != nil {
-		return fmt.Errorf("name the people: %w", err)
+		return fmt.Errorf("set the names of the simulated users: %w", err)
 	}
 	var err error
 	if t.auth, err = node.NewAuth(cfg); err != nil {

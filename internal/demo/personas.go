@@ -15,13 +15,13 @@ type personas struct{ json atomic.Pointer[[]byte] }
 // from elsewhere whose name leads here must not read the tokens.
 func (p *personas) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !asThisMachine(r) {
-		http.Error(w, "ask for it as localhost", http.StatusForbidden)
+		http.Error(w, "this path is available only through localhost", http.StatusForbidden)
 		return
 	}
 	said := p.json.Load()
 	if said == nil {
 		w.Header().Set("Retry-After", "1")
-		http.Error(w, "they are not there yet", http.StatusServiceUnavailable)
+		http.Error(w, "the demo users are not ready yet", http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

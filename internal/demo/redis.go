@@ -19,7 +19,7 @@ type devRedis struct {
 func startRedis() (*devRedis, error) {
 	r := &devRedis{server: miniredis.NewMiniRedis(), over: make(chan struct{}), ended: make(chan struct{})}
 	if err := r.server.Start(); err != nil {
-		return nil, fmt.Errorf("start a Redis in this process; or set redis.url: %w", err)
+		return nil, fmt.Errorf("start the embedded Redis (or set redis.url): %w", err)
 	}
 	r.server.Server().SetPreHook(aboutItself)
 	go r.age()

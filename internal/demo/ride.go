@@ -44,7 +44,7 @@ func (t *Town) Ride(ctx context.Context, n Server, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "Four people ride together in a room. Join them, without an account:\n\n  %s\n\n", url)
+	fmt.Fprintf(w, "Four cyclists share a room. Join them without an account:\n\n  %s\n\n", url)
 	for _, rider := range riders[1:] {
 		if _, err := rideDoes(ctx, rider, "join", nil); err != nil {
 			return err
@@ -73,7 +73,7 @@ func (t *Town) openRide(ctx context.Context, leader *kith.Client) (url string, e
 	}{
 		{"create", map[string]any{"name": "Evening ride", "until": time.Now().Add(devTTL).UnixMilli()}},
 		{"pin", map[string]any{"key": "meet", "name": "Meet here", "lat": t.city.Lat, "lng": t.city.Lng}},
-		{"send", map[string]any{"text": "We ride around the pin until everybody is here."}},
+		{"send", map[string]any{"text": "We'll circle the pin until everyone arrives."}},
 		{"invite", nil},
 	} {
 		if done, err = rideDoes(ctx, leader, do.op, do.fields); err != nil {

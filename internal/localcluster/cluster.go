@@ -1,9 +1,10 @@
 // Package localcluster runs a cluster of real processes on one machine: Redis, PostgreSQL,
-// three `kith serve` nodes and nginx. `make cluster` runs it interactively; the tests of
+// `kith serve` nodes and nginx. `make cluster` runs it interactively; the tests of
 // this package inject faults into it.
 package localcluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -29,8 +30,15 @@ type Options struct {
 	Binary   string // absolute path of the kith command
 	Listen   string // address of nginx; "" = a spare loopback port
 	Settings string // additional YAML sections for all nodes
+	Cluster  string // more keys of the section cluster, each after a comma
 	Single   bool   // one node on SQLite without Redis, for comparison
-	Servers  servers.Options
+	Standby  bool   // PostgreSQL has a synchronous standby, and store.url lists both
+	Sentinel bool   // a sentinel monitors Redis, and redis.url names the sentinel
+	Nodes    int    // at the start; 0 = 3
+	// RoundRobin makes nginx take the nodes in turn. It then has no readiness check, which
+	// would take a turn too, and so does not avoid a frozen node.
+	RoundRobin bool
+	Servers    servers.Options
 	// Hosts places each node in a network namespace, on the default ports; nil = loopback.
 	Hosts []Host
 }
@@ -42,15 +50,17 @@ type Host struct{ Namespace, IP string }
 type Cluster struct {
 	Dir      string // holds the configuration, and a directory with a log for each process
 	URL      string // of nginx
-	RedisURL string
+	RedisURL string // of the primary
 	APIKey   string
 	Nodes    []*Node
 
-	Redis, Postgres *servers.Process
+	Redis, Postgres, Standby *servers.Process
 
-	opt   Options
-	auth  *edge.Auth
-	nginx *servers.Process
+	opt             Options
+	auth            *edge.Auth
+	nginx, sentinel *servers.Process
+
+	primaryURL, standbyURL, sentinelAddress string
 }
 
 // Start starts all processes and returns when every node is ready.
@@ -69,30 +79,25 @@ func Start(ctx context.Context, opt Options) (_ *Cluster, err error) {
 		return nil, err
 	}
 	settings := fmt.Sprintf("auth: {hs256_secret: %q, api_keys: [%q], auto_create: true}\n", secret, c.APIKey)
-	names := []string{"n1"}
+	nodes := 1
 	if !opt.Single {
-		var storeURL string
-		if c.Redis, c.RedisURL, err = servers.Redis(ctx, filepath.Join(c.Dir, "redis"), opt.Servers); err != nil {
+		var storeURL, redisURL string
+		if redisURL, err = c.startRedis(ctx); err != nil {
 			return nil, fmt.Errorf("start Redis: %w", err)
 		}
-		if c.Postgres, storeURL, err = servers.Postgres(ctx, filepath.Join(c.Dir, "postgres"), opt.Servers); err != nil {
+		if storeURL, err = c.startPostgres(ctx); err != nil {
 			return nil, fmt.Errorf("start PostgreSQL: %w", err)
 		}
-		settings += fmt.Sprintf("store: {url: %q}\nredis: {url: %q}\ncluster: {secret: %q}\n", storeURL, c.RedisURL, rand.Text()+rand.Text())
-		names = append(names, "n2", "n3")
+		settings += fmt.Sprintf("store: {url: %q}\nredis: {url: %q}\ncluster: {secret: %q%s}\n", storeURL, redisURL, rand.Text()+rand.Text(), opt.Cluster)
+		nodes = cmp.Or(opt.Nodes, 3)
 	}
 	if err := os.WriteFile(c.Config(), []byte(settings+opt.Settings), 0o600); err != nil {
 		return nil, err
 	}
-	for i, name := range names {
-		n := &Node{Name: name, cluster: c}
-		if opt.Hosts != nil {
-			n.Host = opt.Hosts[i]
-		}
-		if err := n.choosePorts(); err != nil {
+	for range nodes {
+		if _, err := c.newNode(); err != nil {
 			return nil, err
 		}
-		c.Nodes = append(c.Nodes, n)
 	}
 	if err := c.startNginx(ctx); err != nil {
 		return nil, fmt.Errorf("start nginx: %w", err)
@@ -105,6 +110,16 @@ func Start(ctx context.Context, opt Options) (_ *Cluster, err error) {
 	return c, nil
 }
 
+// startRedis starts Redis, and the sentinel if there is one. It returns redis.url.
+func (c *Cluster) startRedis(ctx context.Context) (_ string, err error) {
+	c.Redis, c.RedisURL, err = servers.Redis(ctx, filepath.Join(c.Dir, "redis"), c.opt.Servers)
+	if err != nil || !c.opt.Sentinel {
+		return c.RedisURL, err
+	}
+	c.sentinel, c.sentinelAddress, err = servers.Sentinel(ctx, filepath.Join(c.Dir, "sentinel"), c.RedisURL, c.opt.Servers)
+	return "sentinel://" + c.sentinelAddress + "/" + servers.SentinelGroup, err
+}
+
 // Close stops all processes and deletes their data.
 func (c *Cluster) Close() {
 	for _, n := range c.Nodes {
@@ -113,7 +128,7 @@ func (c *Cluster) Close() {
 		}
 	}
 	var stopping sync.WaitGroup
-	for _, p := range []*servers.Process{c.nginx, c.Redis, c.Postgres} {
+	for _, p := range []*servers.Process{c.nginx, c.sentinel, c.Redis, c.Postgres, c.Standby} {
 		if p != nil {
 			stopping.Go(p.Stop)
 		}

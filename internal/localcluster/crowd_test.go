@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,7 +29,8 @@ const orbit = 400
 // phones, remembers every fix, and receives the webhooks.
 type crowd struct {
 	*Cluster
-	t        *testing.T
+	t        *testing.T // the running test: owner, or one of its subtests
+	owner    *testing.T
 	interval time.Duration // between two fixes of a person
 	people   []*person
 	byName   map[string]*person
@@ -51,10 +54,16 @@ type person struct {
 	sim.Human
 	friends    map[string]*person
 	token      string
-	devices    []*kith.Client // none = reports over HTTP
-	stationary bool           // sends one fix, then only "still"
-	ctx        context.Context
-	leave      context.CancelFunc
+	devices    []*kith.Client       // none = reports over HTTP
+	hangUp     []context.CancelFunc // ends the Run of a device; used by its goroutine
+	stationary bool                 // sends one fix, then only "still"
+	phase      time.Duration        // of the fixes within the interval
+	leave      func()               // disconnects, and stops the fixes
+	running    sync.WaitGroup
+
+	online  atomic.Bool
+	settled atomic.Bool // online since the crowd last rested, so friends in range have no excuse
+	excused atomic.Bool // has left, and may still be shown
 
 	// Written by the person's goroutine, and read while the crowd rests.
 	last    kith.Fix
@@ -62,15 +71,27 @@ type person struct {
 	pending []kith.Fix // not yet accepted over HTTP
 }
 
-func (p *person) left() bool { return p.ctx.Err() != nil }
+func (p *person) left() bool { return !p.online.Load() }
 
 func (p *person) String() string {
 	return fmt.Sprintf("%s (%d sockets, stationary %t)", p.Name, len(p.devices), p.stationary)
 }
 
-// newCrowd starts a cluster and returns when all views on it are correct.
+// newCrowd is a crowd in one city, with about 10 friends each.
 func newCrowd(t *testing.T, opt Options, users int, interval time.Duration) *crowd {
-	c := &crowd{t: t, interval: interval, byName: map[string]*person{}, told: map[[2]string]webhookEvent{}}
+	city, err := sim.FindCity("Berlin")
+	require.NoError(t, err)
+	population, err := sim.Make{Seed: 1, Users: users, Friends: 10, SameCity: 1, Town: &city, Scatter: 4500, Prefix: "-"}.Population()
+	require.NoError(t, err)
+	c := emptyCrowd(t, opt, interval)
+	require.NoError(t, c.Import(Pairs(population)))
+	c.populate(population.People, func(i int) (int, bool) { return [10]int{1, 2, 1, 0, 1, 1, 2, 1, 1, 1}[i%10], i%7 == 3 })
+	return c
+}
+
+// emptyCrowd starts a cluster and a receiver for its webhooks.
+func emptyCrowd(t *testing.T, opt Options, interval time.Duration) *crowd {
+	c := &crowd{t: t, owner: t, interval: interval, byName: map[string]*person{}, told: map[[2]string]webhookEvent{}}
 	receiver := httptest.NewUnstartedServer(c)
 	if host := opt.Servers.Host; host != "" {
 		require.NoError(t, receiver.Listener.Close())
@@ -82,71 +103,124 @@ func newCrowd(t *testing.T, opt Options, users int, interval time.Duration) *cro
 	t.Cleanup(receiver.Close)
 	opt.Settings += fmt.Sprintf("webhooks: [{url: %q, secret: whsec_a2l0aC10cmllcy13ZWJob29rcy1oZXJl, private: true}]\n", receiver.URL)
 	c.Cluster = start(t, opt)
-
-	city, err := sim.FindCity("Berlin")
-	require.NoError(t, err)
-	population, err := sim.Make{Seed: 1, Users: users, Friends: 10, SameCity: 1, Town: &city, Scatter: 4500, Prefix: "-"}.Population()
-	require.NoError(t, err)
-	require.NoError(t, c.Import(Pairs(population)))
-	c.mu.Lock()
-	for i, h := range population.People {
-		c.add(i, h)
-	}
-	for _, pair := range Pairs(population) {
-		a, b := c.byName[pair[0]], c.byName[pair[1]]
-		a.friends[b.Name], b.friends[a.Name] = b, a
-	}
-	c.mu.Unlock()
-
-	var running, reported sync.WaitGroup
-	t.Cleanup(running.Wait)
-	for i, p := range c.people {
-		for _, d := range p.devices {
-			running.Go(func() { assert.NoError(t, d.Run(p.ctx), p.Name) })
-		}
-		reported.Add(1)
-		running.Go(func() { c.move(p, float64(i), sync.OnceFunc(reported.Done)) })
-		time.Sleep(interval / time.Duration(users))
-	}
-	reported.Wait()
-	c.rest()
-	_ = c.takeFalseEvents() // the first meetings
 	return c
 }
 
-func (c *crowd) add(i int, h sim.Human) {
-	p := &person{Human: h, friends: map[string]*person{}, stationary: i%7 == 3}
-	p.ctx, p.leave = context.WithCancel(c.t.Context())
+// populate connects people whose friendships are stored, and returns when all views are correct.
+func (c *crowd) populate(people []sim.Human, kind func(i int) (sockets int, stationary bool)) {
+	c.mu.Lock()
+	for i, h := range people {
+		p := &person{Human: h, friends: map[string]*person{}, phase: c.interval * time.Duration(i) / time.Duration(len(people))}
+		var sockets int
+		sockets, p.stationary = kind(i)
+		c.add(p, sockets)
+	}
+	for _, p := range c.people {
+		for _, i := range p.Friends {
+			p.friends[c.people[i].Name] = c.people[i]
+		}
+	}
+	c.mu.Unlock()
+	for _, p := range c.people {
+		c.t.Cleanup(p.running.Wait)
+		c.arrive(p)
+		time.Sleep(7 * time.Millisecond)
+	}
+	c.rest()
+}
+
+func (c *crowd) add(p *person, sockets int) {
 	var err error
 	p.token, err = c.Token(p.Name)
 	require.NoError(c.t, err)
-	for d := range [10]int{1, 2, 1, 0, 1, 1, 2, 1, 1, 1}[i%10] {
+	for d := range sockets {
 		p.devices = append(p.devices, kith.New(kith.Options{
 			URL: c.SocketURL(), Device: fmt.Sprint("d", d), OnFriends: c.watch(p),
-			Token: func(context.Context) (string, error) { return p.token, nil },
+			HTTP:     &http.Client{Transport: address(fmt.Sprintf("198.18.%d.%d", len(c.people)/256, len(c.people)%256))},
+			Token:    func(context.Context) (string, error) { return p.token, nil },
+			OnClosed: func(error) { p.hangUp[d]() },
 		}))
 	}
+	p.hangUp = make([]context.CancelFunc, sockets)
 	c.people, c.byName[p.Name] = append(c.people, p), p
 }
 
-// move reports a position once per interval, at 15 m/s, until the person leaves.
-func (c *crowd) move(p *person, angle float64, reported func()) {
-	for began := time.Now(); !p.left(); angle += 15 * c.interval.Seconds() / orbit {
-		c.moving.RLock()
-		if !p.stationary || p.last.Seq == 0 {
-			p.report(c.t, kith.Fix{
-				Lat: p.Lat + orbit*math.Cos(angle)/degree, Lng: p.Lng + orbit*math.Sin(angle)/degree/math.Cos(p.Lat*math.Pi/180),
-				Seq: p.last.Seq + 1, TS: time.Now().UnixMilli(),
-			})
-		}
-		_ = c.post(p) // repeated with the next fix
-		c.moving.RUnlock()
-		reported()
-		select {
-		case <-time.After(c.interval - time.Since(began)%c.interval): // keeps people spread out after a rest
-		case <-p.ctx.Done():
-		}
+// address is a transport that names a person's own IP address, as a proxy before nginx would.
+// Otherwise a crowd outside loopback would share one address's connection limit.
+type address string
+
+func (a address) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set("X-Forwarded-For", string(a))
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+// arrive connects a person who is offline, and reports a first position.
+func (c *crowd) arrive(p *person) {
+	p.running.Wait()
+	ctx, cancel := context.WithCancel(c.owner.Context())
+	p.leave = func() {
+		p.settled.Store(false)
+		p.online.Store(false)
+		cancel()
 	}
+	p.online.Store(true)
+	p.excused.Store(false)
+	c.step(p)
+	for i := range p.devices {
+		p.running.Go(func() { c.connect(ctx, p, i) })
+	}
+	p.running.Go(func() { c.move(ctx, p) })
+}
+
+// retryPause is the time after which a client of the textbook population tries again.
+func retryPause() time.Duration { return 200*time.Millisecond + rand.N(1500*time.Millisecond) }
+
+// connect keeps a device connected. It replaces the SDK's backoff with retryPause.
+func (c *crowd) connect(ctx context.Context, p *person, device int) {
+	for ctx.Err() == nil {
+		var once context.Context
+		once, p.hangUp[device] = context.WithCancel(ctx)
+		if !assert.NoError(c.owner, p.devices[device].Run(once), p.Name) {
+			return
+		}
+		sleep(ctx, retryPause())
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// move reports a position once per interval until ctx ends.
+func (c *crowd) move(ctx context.Context, p *person) {
+	for due := false; ctx.Err() == nil; {
+		c.moving.RLock()
+		if due && !p.stationary {
+			c.step(p)
+		}
+		err := c.post(ctx, p)
+		c.moving.RUnlock()
+		pause := c.interval - time.Duration(time.Now().Add(-p.phase).UnixNano())%c.interval
+		if due = true; err != nil {
+			retry := retryPause()
+			pause, due = min(pause, retry), pause < retry
+		}
+		sleep(ctx, pause)
+	}
+}
+
+// step reports the person's present position on a circle, travelled at 15 m/s.
+func (c *crowd) step(p *person) {
+	now := time.Now()
+	angle := p.phase.Seconds()*1000 + 15*float64(now.UnixMilli())/1000/orbit
+	p.report(c.owner, kith.Fix{
+		Lat: p.Lat + orbit*math.Cos(angle)/degree, Lng: p.Lng + orbit*math.Sin(angle)/degree/math.Cos(p.Lat*math.Pi/180),
+		Seq: p.last.Seq + 1, TS: now.UnixMilli(),
+	})
 }
 
 func (p *person) report(t *testing.T, f kith.Fix) {
@@ -162,11 +236,11 @@ func (p *person) report(t *testing.T, f kith.Fix) {
 	}
 }
 
-func (c *crowd) post(p *person) error {
+func (c *crowd) post(ctx context.Context, p *person) error {
 	if len(p.pending) == 0 {
 		return nil
 	}
-	err := call(p.ctx, http.MethodPost, c.URL+"/v1/fixes", p.token, map[string]any{"device": "http", "fixes": p.pending}, nil)
+	err := call(ctx, http.MethodPost, c.URL+"/v1/fixes", p.token, map[string]any{"device": "http", "fixes": p.pending}, nil)
 	if err == nil {
 		p.pending = nil
 	}
@@ -181,8 +255,11 @@ func (c *crowd) watch(p *person) func(kith.Friends) {
 		for _, g := range m.Gone {
 			c.noteEvent(p, g.User, "gone: "+g.Reason)
 		}
+		if !m.Full {
+			return
+		}
 		for name := range p.friends {
-			if m.Full && !slices.ContainsFunc(m.Near, func(f kith.Friend) bool { return f.User == name }) {
+			if !slices.ContainsFunc(m.Near, func(f kith.Friend) bool { return f.User == name }) {
 				c.noteEvent(p, name, "absent from a full view")
 			}
 		}
@@ -198,14 +275,14 @@ func (c *crowd) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if pair := [2]string{e.Data.User, e.Data.Friend}; e.Data.N > c.told[pair].Data.N {
+	if pair := [2]string{e.Data.User, e.Data.Friend}; c.byName[e.Data.User] != nil && e.Data.N > c.told[pair].Data.N {
 		c.told[pair] = e
 		c.noteEvent(c.byName[e.Data.User], e.Data.Friend, "webhook "+e.Type)
 	}
 }
 
 func (c *crowd) noteEvent(p *person, friend, what string) {
-	if f := p.friends[friend]; f != nil && alwaysNear(p, f) {
+	if f := p.friends[friend]; f != nil && p.settled.Load() && f.settled.Load() && alwaysNear(p, f) {
 		c.falseEvents = append(c.falseEvents, fmt.Sprintf("%s %v about %v: %s", time.Now().Format(time.StampMilli), p, f, what))
 	}
 }

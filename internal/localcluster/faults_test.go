@@ -14,26 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// largeCrowd is 1 000 people on a cluster with default timings.
-func largeCrowd(t *testing.T, opt Options) *crowd {
-	c := newCrowd(t, opt, 1000, 5*time.Second)
-	eventually(t, patience, c.seenMoving)
-	return c
-}
-
-func TestFault_Kill(t *testing.T) {
-	t.Parallel()
-	kill(largeCrowd(t, Options{}))
-}
-
-func TestFault_RollingRestart(t *testing.T) {
-	t.Parallel()
-	rollingRestart(largeCrowd(t, Options{}), 70*time.Second) // beyond the grace and a fix interval
-}
-
 func TestFault_Freeze(t *testing.T) {
 	t.Parallel()
-	c := largeCrowd(t, Options{})
+	c := busyCrowd(t, Options{})
 	rename := func(at *Node, user, i int) error {
 		return call(t.Context(), http.MethodPut, "http://"+at.Public+"/v1/users/"+c.people[user].Name, c.APIKey, map[string]string{"name": fmt.Sprint("name ", i)}, nil)
 	}
@@ -64,33 +47,20 @@ func TestFault_Freeze(t *testing.T) {
 
 func TestFault_RestartAtOtherPorts(t *testing.T) {
 	t.Parallel()
-	c := largeCrowd(t, Options{})
+	c := busyCrowd(t, Options{})
 	n := c.Nodes[1]
 	n.Kill()
 	c.depart()
 	require.NoError(t, n.choosePorts())
 	require.NoError(t, n.Start(t.Context()))
-	require.NoError(t, c.writeNginxConfig())
-	c.nginx.Signal(syscall.SIGHUP)
+	c.reloadNginx(t)
 	c.unfriend(n)
-	c.verify()
-}
-
-func TestFault_RedisRestartsEmpty(t *testing.T) {
-	t.Parallel()
-	c := largeCrowd(t, Options{})
-	c.Redis.Kill()
-	c.depart()
-	var err error
-	c.Redis, err = c.Redis.Restart(t.Context())
-	require.NoError(t, err)
-	c.unfriend(c.Nodes[1])
 	c.verify()
 }
 
 func TestFault_RedisDown(t *testing.T) {
 	t.Parallel()
-	c := largeCrowd(t, Options{})
+	c := busyCrowd(t, Options{})
 	redis(t, c.Cluster, "SAVE")
 	c.Redis.Kill()
 	c.depart()
@@ -110,7 +80,7 @@ func TestFault_RedisDown(t *testing.T) {
 
 func TestFault_PostgresDown(t *testing.T) {
 	t.Parallel()
-	c := largeCrowd(t, Options{})
+	c := busyCrowd(t, Options{})
 	c.Postgres.Signal(syscall.SIGQUIT) // immediate shutdown: the next start is a crash recovery
 	c.Postgres.Wait()
 	c.depart()
@@ -136,7 +106,7 @@ func TestFault_OneWayPartition(t *testing.T) {
 
 // partition separates the first node from the others. All still reach nginx and the databases.
 func partition(t *testing.T, directions ...direction) {
-	c := largeCrowd(t, namespaces(t))
+	c := busyCrowd(t, namespaces(t, 3))
 	heal := drop(t, c.Nodes[0], addressesOf(c.Nodes[1], c.Nodes[2]), directions...)
 	over := time.After(40 * time.Second)
 	c.depart()

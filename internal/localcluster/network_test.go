@@ -61,14 +61,14 @@ func redis(t *testing.T, c *Cluster, args ...string) string {
 
 var networks atomic.Int32
 
-// namespaces creates three hosts on a bridge. The databases listen on the bridge's address.
-func namespaces(t *testing.T) Options {
+// namespaces creates hosts on a bridge. The databases listen on the bridge's address.
+func namespaces(t *testing.T, hosts int) Options {
 	ip := func(format string, args ...any) { run(t, "ip", strings.Fields(fmt.Sprintf(format, args...))...) }
 	n := networks.Add(1)
 	opt := Options{Servers: servers.Options{Host: fmt.Sprintf("10.77.%d.1", n)}}
 	ip("link add bridge%d up type bridge", n)
 	ip("address add %s/24 dev bridge%d", opt.Servers.Host, n)
-	for i := range 3 {
+	for i := range hosts {
 		h := Host{Namespace: fmt.Sprintf("kith%d-%d", n, i+1), IP: fmt.Sprintf("10.77.%d.%d", n, 11+i)}
 		ip("netns add %s", h.Namespace)
 		ip("link add %s type veth peer name eth0 netns %[1]s", h.Namespace)
@@ -99,5 +99,12 @@ func drop(t *testing.T, n *Node, match string, directions ...direction) (heal fu
 	for _, d := range directions {
 		nft(t, n.Host, fmt.Sprintf("table ip fault { chain %s { type filter hook %[1]s priority 0; %s drop; }; }", d.hook, fmt.Sprintf(match, d.peer)))
 	}
+	return func() { nft(t, n.Host, "delete table ip fault") }
+}
+
+// cutLinks applies an nftables verdict to the link traffic that reaches a node. Gossip
+// continues. Resets pass, so that both ends of a rejected connection learn of it.
+func cutLinks(t *testing.T, n *Node, verdict string) (heal func()) {
+	nft(t, n.Host, fmt.Sprintf("table ip fault { chain input { type filter hook input priority 0; tcp flags & rst == rst accept; tcp sport 7947 %s; tcp dport 7947 %[1]s; }; }", verdict))
 	return func() { nft(t, n.Host, "delete table ip fault") }
 }

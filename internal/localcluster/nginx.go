@@ -6,12 +6,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/kith-nearby/kith/configs"
 	"github.com/kith-nearby/kith/internal/port"
 	"github.com/kith-nearby/kith/internal/servers"
 )
+
+// exampleServers matches the servers of one upstream group in the example configuration.
+var exampleServers = regexp.MustCompile(`( *server n\d\.example\.com:8080 .*\n)+`)
 
 func (c *Cluster) startNginx(ctx context.Context) (err error) {
 	if c.opt.Listen == "" {
@@ -42,9 +46,17 @@ func (c *Cluster) writeNginxConfig() error {
 		section += fmt.Sprintf("  %s_temp_path %[1]s;\n", module)
 	}
 	changes := []string{"http {\n", section, "listen 80;", "listen " + c.opt.Listen + ";"}
-	for i := range 3 {
-		changes = append(changes, fmt.Sprintf("n%d.example.com:8080", i+1), c.Nodes[i%len(c.Nodes)].Public)
+	if c.opt.RoundRobin {
+		changes = append(changes, "hash $request_id;", "", "auth_request /.ready;", "",
+			"fail_timeout=5s", "max_fails=0", "error timeout;", "error timeout http_503;")
 	}
-	text := strings.NewReplacer(changes...).Replace(configs.Nginx)
+	text := exampleServers.ReplaceAllStringFunc(configs.Nginx, func(group string) (lines string) {
+		first, _, _ := strings.Cut(group, "\n")
+		for i := range max(len(c.Nodes), 3) { // nginx retries only on another entry
+			lines += strings.Replace(first, "n1.example.com:8080", c.Nodes[i%len(c.Nodes)].Public, 1) + "\n"
+		}
+		return lines
+	})
+	text = strings.NewReplacer(changes...).Replace(text)
 	return os.WriteFile(filepath.Join(c.Dir, "nginx", "nginx.conf"), []byte(text), 0o600)
 }

@@ -23,6 +23,16 @@ type Node struct {
 	cluster      *Cluster
 }
 
+// newNode appends a node to Nodes. It is not started, and nginx does not know it yet.
+func (c *Cluster) newNode() (*Node, error) {
+	n := &Node{Name: fmt.Sprint("n", len(c.Nodes)+1), cluster: c}
+	if c.opt.Hosts != nil {
+		n.Host = c.opt.Hosts[len(c.Nodes)]
+	}
+	c.Nodes = append(c.Nodes, n)
+	return n, n.choosePorts()
+}
+
 func (n *Node) choosePorts() (err error) {
 	if n.Namespace != "" {
 		n.Public, n.Admin = n.IP+":8080", n.IP+":9090"

@@ -14,13 +14,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/servers"
 	"github.com/kith-nearby/kith/sim"
 )
 
-// TestFault_Replay replays a recording into one node, and into a cluster that loses a node
-// midway. Final views and history must be the same.
+// TestFault_Replay replays a recording into one node, and into the cluster of `make cluster`
+// with a fault midway. Final views and history must be the same.
 func TestFault_Replay(t *testing.T) {
 	t.Parallel()
 	recording, err := os.ReadFile(filepath.Join(cmp.Or(os.Getenv("KITH_TEST_DATA"), "../../../shared/data"), "bus_route14.csv"))
@@ -41,8 +43,8 @@ func TestFault_Replay(t *testing.T) {
 		}
 	}
 
-	replay := func(single bool) (views, history []string) {
-		c := start(t, Options{Single: single, Settings: "presence: {max_speed_mps: 0}\n"})
+	replay := func(t *testing.T, fault func(*testing.T, *Cluster)) (views, history []string) {
+		c := start(t, Options{Single: fault == nil, Standby: true, Settings: "presence: {max_speed_mps: 0}\n"})
 		for i, user := range users {
 			url := c.URL + "/v1/users/" + user
 			require.NoError(t, call(t.Context(), http.MethodPut, url, c.APIKey, nil, nil))
@@ -50,14 +52,21 @@ func TestFault_Replay(t *testing.T) {
 				require.NoError(t, call(t.Context(), http.MethodPut, url+"/friends/"+friend, c.APIKey, nil, nil))
 			}
 		}
-		if !single {
-			defer time.AfterFunc(30*time.Second, c.Nodes[0].Kill).Stop()
-		}
 		cmd := c.Command("replay", "-", "--speed", "144", "--url", c.SocketURL())
 		cmd.Stdin = bytes.NewReader(recording)
-		out, err := cmd.CombinedOutput()
-		require.NoError(t, err, "%s", out)
-		require.Equal(t, !single, c.Nodes[0].Exited())
+		dir := t.TempDir()
+		player, err := servers.Launch(cmd, dir)
+		require.NoError(t, err)
+		defer player.Kill()
+		if fault != nil {
+			time.Sleep(30 * time.Second)
+			require.False(t, player.Exited(), "the replay ended before the fault")
+			fault(t, c)
+		}
+		assert.Eventually(t, player.Exited, patience, 20*time.Millisecond)
+		player.Kill()
+		out, _ := os.ReadFile(filepath.Join(dir, "log"))
+		require.Zero(t, player.Wait(), "%s", out)
 		time.Sleep(2 * time.Second) // views remain for the offline grace
 		for _, user := range users {
 			view, err := c.nearby(t.Context(), user)
@@ -71,11 +80,18 @@ func TestFault_Replay(t *testing.T) {
 		}
 		return views, history
 	}
-	wantViews, wantHistory := replay(true)
+	wantViews, wantHistory := replay(t, nil)
 	require.NotEmpty(t, wantViews)
 	require.Len(t, wantHistory, len(rows)-1)
-	views, history := replay(false)
-	require.Equal(t, wantHistory, history)
-	require.ElementsMatch(t, wantViews, views)
-	t.Logf("%d fixes and %d entries of final views are equal", len(history), len(views))
+	for name, fault := range map[string]func(*testing.T, *Cluster){
+		"NodeKilled": func(_ *testing.T, c *Cluster) { c.Nodes[0].Kill() },
+		"Failover":   func(t *testing.T, c *Cluster) { require.NoError(t, c.Failover(t.Context())) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			views, history := replay(t, fault)
+			require.Equal(t, wantHistory, history)
+			require.ElementsMatch(t, wantViews, views)
+			t.Logf("%d fixes and %d entries of final views are equal", len(history), len(views))
+		})
+	}
 }

@@ -25,6 +25,8 @@ import (
 
 const (
 	livePrefix = "kith:dev:{live}:"
+	// noRebalancing leaves members at the nodes that the tests choose.
+	noRebalancing = ", rebalance: false"
 	// reapWithin exceeds a lease (90 s), staleness (45 s) and its confirmation (60 s).
 	reapWithin = 5 * time.Minute
 )
@@ -223,7 +225,7 @@ func TestFault_RoomOwnerWithLeaseKilled(t *testing.T) { killRoomOwner(t, 0) }
 
 func killRoomOwner(t *testing.T, afterLeaseHolder int) {
 	t.Parallel()
-	c := start(t, Options{})
+	c := start(t, Options{Cluster: noRebalancing})
 	victim := c.Nodes[(leaseHolder(t, c)+afterLeaseHolder)%len(c.Nodes)]
 	r := newRooms(t, c, victim, 200)
 	// These rooms have no living peer after the crash, so only the reaper can remove them.
@@ -250,7 +252,7 @@ func killRoomOwner(t *testing.T, afterLeaseHolder int) {
 
 func TestFault_RoomOwnerDrains(t *testing.T) {
 	t.Parallel()
-	c := start(t, Options{})
+	c := start(t, Options{Cluster: noRebalancing})
 	r := newRooms(t, c, c.Nodes[0], 200)
 	r.takeOver(c.Nodes[0], syscall.SIGTERM, 5*time.Second)
 	require.Empty(t, r.ownedBy(c.Nodes[0]))
@@ -271,7 +273,9 @@ func TestFault_CutOffFromGossipIsNotReaped(t *testing.T) {
 // neverReaped drops a node's packets for longer than it takes to reap a dead node.
 func neverReaped(t *testing.T, match func(c *Cluster, node int) string) {
 	t.Parallel()
-	c := start(t, namespaces(t))
+	opt := namespaces(t, 3)
+	opt.Cluster = noRebalancing
+	c := start(t, opt)
 	index := (leaseHolder(t, c) + 1) % len(c.Nodes)
 	n := c.Nodes[index]
 	r := newRooms(t, c, n, 5)

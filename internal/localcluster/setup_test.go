@@ -34,9 +34,9 @@ func start(t *testing.T, opt Options) *Cluster {
 			t.Skipf("%s is not installed", program)
 		}
 	}
-	var err error
-	opt.Binary, err = binary.Build(t.TempDir())
-	require.NoError(t, err)
+	if opt.Binary == "" {
+		opt.Binary = currentBinary(t)
+	}
 	c, err := Start(t.Context(), opt)
 	require.NoError(t, err)
 	t.Cleanup(func() {
@@ -49,6 +49,12 @@ func start(t *testing.T, opt Options) *Cluster {
 		}
 	})
 	return c
+}
+
+func currentBinary(t *testing.T) string {
+	path, err := binary.Build(t.TempDir())
+	require.NoError(t, err)
+	return path
 }
 
 // eventually polls check until it succeeds and returns how long that took.

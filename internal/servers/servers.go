@@ -25,6 +25,9 @@ import (
 type Options struct {
 	Host    string // IP address to listen on; "" = loopback
 	Durable bool   // PostgreSQL flushes commits to disk
+	// Template is the data directory of a stopped PostgreSQL server. If it is set, Postgres
+	// starts on a copy of it.
+	Template string
 }
 
 func (o Options) host() string { return cmp.Or(o.Host, "127.0.0.1") }
@@ -77,8 +80,16 @@ func redisAnswers(address string) bool {
 	return string(answer[:n]) == "+PONG\r\n"
 }
 
-// Postgres starts a server in dir, which it creates, and returns the URL of an empty database.
+// Postgres starts a server in dir, which it creates, and returns the URL of its database.
 func Postgres(ctx context.Context, dir string, o Options) (*Process, string, error) {
+	if o.Template != "" {
+		return startPostgres(ctx, dir, o, "cp", "-a", o.Template)
+	}
+	return startPostgres(ctx, dir, o, "initdb", "-U", "kith", "-A", "trust", "-E", "UTF8", "--locale=C")
+}
+
+// startPostgres creates dir/data with cp or a tool of PostgreSQL, and starts a server on it.
+func startPostgres(ctx context.Context, dir string, o Options, tool string, args ...string) (*Process, string, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, "", err
 	}
@@ -91,13 +102,16 @@ func Postgres(ctx context.Context, dir string, o Options) (*Process, string, err
 		return nil, "", err
 	}
 	bin, data := filepath.Dir(postgres), filepath.Join(dir, "data")
-	initdb := exec.CommandContext(ctx, filepath.Join(bin, "initdb"),
-		"-D", data, "-U", "kith", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync")
-	initdb.SysProcAttr, initdb.Dir = as, dir
-	if text, err := initdb.CombinedOutput(); err != nil {
-		return nil, "", fmt.Errorf("initdb: %w\n%s", err, text)
+	create := exec.CommandContext(ctx, filepath.Join(bin, tool), append(args, "-D", data, "--no-sync")...)
+	create.SysProcAttr, create.Dir = as, dir
+	if tool == "cp" {
+		create = exec.CommandContext(ctx, tool, append(args, data)...)
 	}
-	if err := os.WriteFile(filepath.Join(data, "pg_hba.conf"), []byte("host all all samenet trust\n"), 0o600); err != nil {
+	if text, err := create.CombinedOutput(); err != nil {
+		return nil, "", fmt.Errorf("%s: %w\n%s", tool, err, text)
+	}
+	const access = "host all all samenet trust\nhost replication all samenet trust\n"
+	if err := os.WriteFile(filepath.Join(data, "pg_hba.conf"), []byte(access), 0o600); err != nil {
 		return nil, "", err
 	}
 	address, err := o.address()
@@ -105,7 +119,8 @@ func Postgres(ctx context.Context, dir string, o Options) (*Process, string, err
 		return nil, "", err
 	}
 	server := exec.Command(postgres, "-D", data, "-h", o.host(), "-p", port.Of(address),
-		"-c", "unix_socket_directories=", "-c", "fsync="+strconv.FormatBool(o.Durable), "-c", "max_connections=400")
+		"-c", "unix_socket_directories=", "-c", "fsync="+strconv.FormatBool(o.Durable), "-c", "max_connections=400",
+		"-c", "dynamic_shared_memory_type=mmap") // a killed server leaves nothing in /dev/shm
 	server.SysProcAttr = as
 	p, err := Launch(server, dir)
 	if err != nil {

@@ -52,3 +52,15 @@ func StartRedis(tb testing.TB, args ...string) *TestRedis {
 	tb.Fatalf("start redis-server: %v", err)
 	return nil
 }
+
+// Dir returns a temporary directory for the directories of Postgres and Standby. They
+// run as another user when the tests run as root, and that user cannot enter tb.TempDir.
+func Dir(tb testing.TB) string {
+	tb.Helper()
+	dir, err := os.MkdirTemp("", "kith-servers-")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
+}

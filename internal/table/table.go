@@ -51,6 +51,9 @@ func (r Row) Values() []string {
 	return slices.DeleteFunc(slices.Clone(r.Fields), func(f string) bool { return f == "" })
 }
 
+// Shorter reports whether r ends before the last column that header names.
+func (r Row) Shorter(header Row) bool { return len(r.Fields) < header.width() }
+
 // width is the number of fields without the empty ones at the end.
 func (r Row) width() int {
 	n := len(r.Fields)
@@ -214,7 +217,7 @@ func (r *Reader) Rows(from int) iter.Seq2[Row, error] {
 // off or a value contains the separator. A trailing separator is allowed.
 func (r *Reader) Fits(header, row Row) error {
 	switch n := len(row.Fields); {
-	case n < header.width():
+	case row.Shorter(header):
 		return fmt.Errorf("line %d has %d columns, but the header has %d; complete or remove the row", row.Line, n, header.width())
 	case n != len(header.Fields) && row.width() > header.width(), n > len(header.Fields)+1 && r.opt.Separator == ',':
 		return fmt.Errorf("line %d has %d columns, but the header has %d; put quotes around values that contain %q", row.Line, n, header.width(), r.opt.Separator)

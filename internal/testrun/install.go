@@ -20,6 +20,7 @@ var programs = map[string]string{
 	"nginx":        "nginx-light",
 	"node":         "nodejs",
 	"npm":          "npm",
+	"pgbouncer":    "pgbouncer",
 	"postgres":     "postgresql",
 	"prometheus":   "prometheus",
 	"redis-server": "redis-server",

@@ -21,6 +21,9 @@ func (c *Config) validateCluster(fs *Faults) {
 	cl := &c.Cluster
 	address(fs, "cluster.gossip", cl.Gossip)
 	address(fs, "cluster.link", cl.Link)
+	if cl.MovesPerS < 0 || cl.MovesPerS > 100_000 {
+		fs.add("cluster.moves_per_s", fmt.Sprintf("is %d", cl.MovesPerS), "use 1 to 100000, or 0 for the default")
+	}
 	if !cl.Enabled() {
 		needsSecret := func(key string, set bool) {
 			if set {
@@ -33,15 +36,15 @@ func (c *Config) validateCluster(fs *Faults) {
 		return
 	}
 	if strings.HasPrefix(c.Store.URL, "sqlite:") {
-		fs.add("store.url", "names SQLite, which the nodes of a cluster cannot share",
+		fs.add("store.url", "is an SQLite database, which the nodes of a cluster cannot share",
 			"write postgres://USER:PASSWORD@HOST/DATABASE (kith move copies the data), or remove cluster.secret")
 	}
 	if c.Redis.URL == "" {
-		fs.add("redis.url", "is empty, and the nodes of a cluster find each other through Redis", "write redis://HOST, or remove cluster.secret")
+		fs.add("redis.url", "is empty, but the nodes of a cluster need Redis to find each other", "write redis://HOST, or remove cluster.secret")
 	}
 	cl.validateSecrets(fs)
 	if cl.Advertise != "" && !isHost(cl.Advertise) {
-		fs.add("cluster.advertise", "is not an address that other nodes could reach", "write an IP address or a DNS name, without a port")
+		fs.add("cluster.advertise", "is not an address that other nodes can reach", "write an IP address or a DNS name, without a port")
 	}
 	for i, seed := range cl.Join {
 		if !isHost(seed) && !isHostPort(seed) {
@@ -61,15 +64,15 @@ func (c *Config) validateCluster(fs *Faults) {
 
 func (c *Cluster) validateSecrets(fs *Faults) {
 	if len(c.Secret) < minClusterSecret {
-		fs.add("cluster.secret", fmt.Sprintf("has %d bytes and can be guessed", len(c.Secret)),
-			fmt.Sprintf("use at least %d: openssl rand -hex 32", minClusterSecret))
+		fs.add("cluster.secret", fmt.Sprintf("is too short (%d bytes)", len(c.Secret)),
+			fmt.Sprintf("use at least %d bytes: openssl rand -hex 32", minClusterSecret))
 	}
 	if len(c.OldSecrets) > maxOldSecrets {
 		fs.add("cluster.old_secrets", fmt.Sprintf("has more than %d entries", maxOldSecrets), "remove those that no node uses")
 	}
 	for i, old := range c.OldSecrets {
 		if len(old) < minClusterSecret {
-			fs.add("cluster.old_secrets", fmt.Sprintf("entry %d has %d bytes and can be guessed", i+1, len(old)), "remove it")
+			fs.add("cluster.old_secrets", fmt.Sprintf("entry %d is too short (%d bytes)", i+1, len(old)), "remove it")
 		}
 	}
 }

@@ -57,7 +57,7 @@ type Auth struct {
 	// Audience must be in the aud of user tokens, and Issuer their iss; "" = not checked.
 	Audience string `koanf:"audience"`
 	Issuer   string `koanf:"issuer"`
-	// JWKSURL is where the keys of RS256 and ES256 tokens are; "" = none.
+	// JWKSURL is an identity provider's set of public keys; "" = none.
 	JWKSURL string `koanf:"jwks_url"`
 	// APIKeys are the operator's, at least 16 bytes each; none = the operator's
 	// calls are closed.
@@ -104,6 +104,9 @@ type Presence struct {
 	Mutual bool `koanf:"mutual"`
 	// Far: friends who share are visible at any distance, not only within the radius.
 	Far bool `koanf:"far"`
+	// LastKnown is how long after their last report friends who are offline, stale or
+	// hiding stay in the far list; 0 = not at all. It has no effect without Far.
+	LastKnown time.Duration `koanf:"last_known"`
 	// MaxSpeedMPS in m/s: a fix that would need more is held for JumpHold, in case
 	// the next one says that it was a mistake; 0 = every fix is believed at once.
 	MaxSpeedMPS float64 `koanf:"max_speed_mps"`
@@ -191,6 +194,11 @@ type Cluster struct {
 	Secret Secret `koanf:"secret"`
 	// OldSecrets are accepted as well, while the secret is being changed.
 	OldSecrets []Secret `koanf:"old_secrets"`
+	// MovesPerS is how many users a node sends to others per second when it drains or
+	// rebalances. A drain exceeds it only to end within node.drain_within. 0 = the default.
+	MovesPerS int `koanf:"moves_per_s"`
+	// Rebalance makes a node with more than its share of clients ask some to reconnect.
+	Rebalance bool `koanf:"rebalance"`
 }
 
 // Liveness is how a dead node is told from a slow one. Not used in memory-only
@@ -240,7 +248,7 @@ func Default() Config {
 		UI:       UI{Enabled: true},
 		Log:      Log{Level: "info", Format: "auto"},
 		Redis:    Redis{CacheURLs: []string{}, Stage: "dev"},
-		Cluster:  Cluster{Gossip: ":7946", Link: ":7947", Join: []string{}, OldSecrets: []Secret{}},
+		Cluster:  Cluster{Gossip: ":7946", Link: ":7947", Join: []string{}, OldSecrets: []Secret{}, MovesPerS: 200, Rebalance: true},
 		Liveness: Liveness{
 			Heartbeat: 5 * time.Second, TTL: 30 * time.Second, Stale: 45 * time.Second, Confirm: time.Minute,
 			Lease: 90 * time.Second, Renew: 30 * time.Second, Unknown: 5 * time.Minute, Grace: 50 * time.Second,

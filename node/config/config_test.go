@@ -91,19 +91,19 @@ auth: {api_keys: [{a: b}], hs256_secret: [x]}
 	})
 	require.Error(t, err)
 	for _, want := range []string{
-		"the configuration has 13 faults:",
-		"node.lisen (file " + file + "): there is no such key; did you mean node.listen?",
+		"the configuration has 13 errors:",
+		"node.lisen (file " + file + "): unknown key; did you mean node.listen?",
 		"node.name (file " + file + "): is a number, not text; put it in quotes",
 		"presence.stale_after (file " + file + "): is a number, not a duration; write a number with a unit",
 		`presence.radius_m (file ` + file + `): "far" is not a number`,
 		"presence.mutual (file " + file + "): is text, not true or false",
 		"gateway (file " + file + "): is a list, not a section",
-		"nonsense (file " + file + "): there is no such key",
-		"node.listen (file " + file + "): there is no such key",
+		"nonsense (file " + file + "): unknown key",
+		"node.listen (file " + file + "): unknown key",
 		"auth.api_keys (file " + file + "): entry 1 is a section, not text",
 		"auth.hs256_secret (file " + file + "): is a list, not text",
 		"gateway.max_frame_bytes (env KITH_GATEWAY_MAX_FRAME_BYTES): is not a whole number",
-		"log.levle (flag --log.levle): there is no such key; did you mean log.level?",
+		"log.levle (flag --log.levle): unknown key; did you mean log.level?",
 		`store.retention (flag --store.retention): "1 month" is not a duration`,
 	} {
 		require.ErrorContains(t, err, want)
@@ -113,7 +113,7 @@ auth: {api_keys: [{a: b}], hs256_secret: [x]}
 func TestG1_JoinLeavesOutWhatFollowsFromAFault(t *testing.T) {
 	c, _, err := Load(Sources{Env: []string{"KITH_PRESENCE_RADIUS_M=far", "KITH_LOG_LEVEL=loud", "KITH_UNKNOWN=1", "KITH_REDIS_URL=http://x"}})
 	err = Join(err, c.ValidateServe())
-	require.ErrorContains(t, err, "has 4 faults:")
+	require.ErrorContains(t, err, "has 4 errors:")
 	for _, want := range []string{"presence.radius_m (env", "log.level: ", "redis.url: ", "auth.hs256_secret: "} {
 		require.ErrorContains(t, err, want)
 	}
@@ -139,9 +139,9 @@ func TestG5_NoVariableStopsANode(t *testing.T) {
 	require.Equal(t, Default(), c)
 	require.Empty(t, UnknownVariables(append(services, "KITH_NODE_LISTEN=:1", "PATH=/bin")))
 	require.Equal(t, []string{
-		"the variable KITH_ belongs to no key and is not used",
-		"the variable KITH_NODE_LISTN belongs to no key and is not used; did you mean KITH_NODE_LISTEN?",
-		"the variable KITH_PORT belongs to no key and is not used",
+		"the variable KITH_ matches no configuration key and is ignored",
+		"the variable KITH_NODE_LISTN matches no configuration key and is ignored; did you mean KITH_NODE_LISTEN?",
+		"the variable KITH_PORT matches no configuration key and is ignored",
 	}, UnknownVariables(wrong))
 }
 
@@ -163,18 +163,18 @@ func TestSecretsFromFiles(t *testing.T) {
 
 func TestG1_WholeFiles(t *testing.T) {
 	_, _, err := Load(Sources{File: filepath.Join(t.TempDir(), "none.yaml")})
-	require.ErrorContains(t, err, "there is no such file; check the path")
+	require.ErrorContains(t, err, "no such file; check the path")
 	_, _, err = Load(Sources{File: t.TempDir()})
 	require.ErrorContains(t, err, "cannot be read")
 	_, _, err = Load(Sources{File: write(t, "auth:\n  hs256_secret: \"geheim\n")})
 	require.ErrorContains(t, err, "bad syntax at line")
 	require.NotContains(t, err.Error(), "geheim")
 	_, _, err = Load(Sources{File: write(t, "- a\n- b\n")})
-	require.ErrorContains(t, err, "is not YAML with sections and keys")
+	require.ErrorContains(t, err, "is not a valid YAML mapping")
 	_, _, err = Load(Sources{File: write(t, "node:\n  name: n1\n---\nauth:\n  auto_create: true\n")})
-	require.ErrorContains(t, err, "has a second document")
+	require.ErrorContains(t, err, "contains a second YAML document")
 	_, _, err = Load(Sources{File: write(t, "---\n---\nnode:\n  name: n1\n")})
-	require.ErrorContains(t, err, "has a second document", "the first is empty")
+	require.ErrorContains(t, err, "contains a second YAML document", "the first is empty")
 	c, _, err := Load(Sources{File: write(t, "---\nnode:\nauth: {}\n---\n")})
 	require.NoError(t, err)
 	require.Equal(t, Default(), c)
@@ -192,47 +192,47 @@ func TestG2_Validate(t *testing.T) {
 			c.Presence.FixInterval, c.Presence.StaleAfter, c.Presence.OfflineGrace = 300*time.Millisecond, 6*time.Second, 0
 		}, nil},
 		{"any free port twice", func(c *Config) { c.Node.Listen, c.Node.Admin = "127.0.0.1:0", "127.0.0.1:0" }, nil},
-		{"no secret", func(c *Config) { c.Auth.HS256Secret = "" }, []string{"auth.hs256_secret: is empty, so no token could be checked; set KITH_AUTH_HS256_SECRET"}},
-		{"short secret and key", func(c *Config) { c.Auth.HS256Secret, c.Auth.APIKeys = "short", []Secret{"k"} }, []string{"auth.hs256_secret: has 5 bytes", "auth.api_keys: entry 1 has 1 bytes"}},
-		{"one secret for all", func(c *Config) { c.Auth.APIKeys = []Secret{Secret(good), Secret(good)} }, []string{"entry 2 is there twice", "is also auth.hs256_secret"}},
+		{"no secret", func(c *Config) { c.Auth.HS256Secret = "" }, []string{"auth.hs256_secret: is empty, so tokens cannot be verified; set KITH_AUTH_HS256_SECRET"}},
+		{"short secret and key", func(c *Config) { c.Auth.HS256Secret, c.Auth.APIKeys = "short", []Secret{"k"} }, []string{"auth.hs256_secret: is too short (5 bytes)", "auth.api_keys: entry 1 is too short"}},
+		{"one secret for all", func(c *Config) { c.Auth.APIKeys = []Secret{Secret(good), Secret(good)} }, []string{"entry 2 is a duplicate", "equals auth.hs256_secret"}},
 		{"cluster", func(c *Config) {
 			c.Cluster.Join, c.Cluster.Secret, c.Auth.JWKSURL = []string{"a:1"}, "x", "https://k"
-		}, []string{"store.url: names SQLite", "redis.url: is empty", "cluster.secret: ", "auth.jwks_url: "}},
+		}, []string{"store.url: is an SQLite database", "redis.url: is empty", "cluster.secret: ", "auth.jwks_url: "}},
 		{"redis", func(c *Config) {
 			c.Redis.URL = "redis://:geheim@r:6379/0"
 			c.Redis.CacheURLs = []string{"redis://a#one", "rediss://b|redis://c:1/2#two", "sentinel://s:1/main/0?sentinel=t:1"}
 		}, nil},
 		{"not redis", func(c *Config) {
 			c.Redis.URL, c.Redis.CacheURLs = "geheim:6379", []string{"redis://a", "redis://a|redis://b|redis://c", "redis://a|", "http://a"}
-		}, []string{"redis.url: is not the address", "redis.cache_urls: has a fault: "}},
-		{"no number", func(c *Config) { c.Redis.URL = "redis://h/geheim" }, []string{"redis.url: is not the address"}},
-		{"no master", func(c *Config) { c.Redis.URL = "sentinel://h:1" }, []string{"redis.url: is not the address"}},
-		{"twice", func(c *Config) { c.Redis.URL, c.Redis.CacheURLs = "redis://r", []string{"redis://a#x", "redis://b#x"} }, []string{"redis.cache_urls: has a fault: "}},
+		}, []string{"redis.url: is not a valid Redis URL", "redis.cache_urls: is invalid: "}},
+		{"no number", func(c *Config) { c.Redis.URL = "redis://h/geheim" }, []string{"redis.url: is not a valid Redis URL"}},
+		{"no master", func(c *Config) { c.Redis.URL = "sentinel://h:1" }, []string{"redis.url: is not a valid Redis URL"}},
+		{"twice", func(c *Config) { c.Redis.URL, c.Redis.CacheURLs = "redis://r", []string{"redis://a#x", "redis://b#x"} }, []string{"redis.cache_urls: is invalid: "}},
 		{"cache alone", func(c *Config) { c.Redis.CacheURLs = []string{"redis://a"} }, []string{"redis.cache_urls: is set without redis.url"}},
 		{"same port", func(c *Config) { c.Node.Listen, c.Node.Admin = ":80", "127.0.0.1:80" }, []string{"node.admin: is the same address"}},
 		{"addresses", func(c *Config) { c.Node.Listen, c.Cluster.Gossip, c.Node.PublicURL = "8080", ":99999", "example.com" }, []string{"node.listen: ", "cluster.gossip: ", "node.public_url: "}},
 		{"names", func(c *Config) { c.Node.Name, c.Redis.Stage, c.Node.Data = "a b", "", " " }, []string{"node.name: ", "redis.stage: ", "node.data: "}},
 		{"radius", func(c *Config) { c.Presence.RadiusM = 60_000 }, []string{"presence.radius_m: is more than presence.max_radius_m"}},
 		{"radius range", func(c *Config) { c.Presence.RadiusM, c.Presence.MaxRadiusM = 1, 1e9 }, []string{"presence.radius_m: is 1;", "presence.max_radius_m: is 1e+09;"}},
-		{"stale", func(c *Config) { c.Presence.StaleAfter = 40 * time.Second }, []string{"presence.stale_after: is under twice presence.fix_interval"}},
+		{"stale", func(c *Config) { c.Presence.StaleAfter = 40 * time.Second }, []string{"presence.stale_after: is less than twice presence.fix_interval"}},
 		{"negative", func(c *Config) { c.Presence.OfflineGrace, c.Store.Retention = -1, -1 }, []string{"presence.offline_grace: ", "store.retention: "}},
 		{"store", func(c *Config) { c.Store.URL = "postgres://u:geheim/@h/d" }, []string{"store.url: is not a PostgreSQL URL"}},
-		{"tiles", func(c *Config) { c.UI.TilesURL = "https://tiles.example/geheim" }, []string{"ui.tiles_url: is no address of tiles"}},
-		{"tiles of nobody", func(c *Config) { c.UI.TilesURL = "https://tiles.example/{z}/{x}/{y}" }, []string{"ui.tiles_attribution: is empty"}},
+		{"tiles", func(c *Config) { c.UI.TilesURL = "https://tiles.example/geheim" }, []string{"ui.tiles_url: is not a tile URL template"}},
+		{"tiles of nobody", func(c *Config) { c.UI.TilesURL = "https://tiles.example/{z}/{x}/{y}" }, []string{"ui.tiles_attribution: is required"}},
 		{"tiles of somebody", func(c *Config) {
 			c.UI.TilesURL, c.UI.TilesAttribution = "https://tiles.example/{z}/{x}/{y}", "Somebody"
 		}, nil},
-		{"no store", func(c *Config) { c.Store.URL = "kith.db" }, []string{"store.url: names no database"}},
-		{"log", func(c *Config) { c.Log.Level, c.Log.Format = "loud", "xml" }, []string{`log.level: "loud" is none of its values; use one of debug, info, warn, error`, "log.format: "}},
+		{"no store", func(c *Config) { c.Store.URL = "kith.db" }, []string{"store.url: is not a database URL"}},
+		{"log", func(c *Config) { c.Log.Level, c.Log.Format = "loud", "xml" }, []string{`log.level: "loud" is not a valid value; use one of debug, info, warn, error`, "log.format: "}},
 		{"gateway", func(c *Config) {
 			c.Gateway.Origins, c.Gateway.MaxFrameBytes, c.Gateway.FixesPerS = []string{"https://a.example/x"}, 10, 0
 		}, []string{"gateway.origins: entry 1", "gateway.max_frame_bytes: is 10;", "gateway.fixes_per_s: is 0;"}},
-		{"liveness", func(c *Config) { c.Liveness = Liveness{Heartbeat: 2, TTL: 3, Stale: 3, Lease: 5, Renew: 2} }, []string{"liveness.ttl: is under twice", "liveness.stale: is not more", "liveness.lease: is under 3 times", "liveness.lease: is not more than 3", "liveness.confirm: ", "liveness.grace: "}},
+		{"liveness", func(c *Config) { c.Liveness = Liveness{Heartbeat: 2, TTL: 3, Stale: 3, Lease: 5, Renew: 2} }, []string{"liveness.ttl: is less than twice", "liveness.stale: must exceed", "liveness.lease: is less than 3 times", "liveness.lease: must exceed 3", "liveness.confirm: ", "liveness.grace: "}},
 		{"liveness in milliseconds", func(c *Config) {
 			ms := time.Millisecond
 			c.Liveness = Liveness{Heartbeat: 50 * ms, TTL: 300 * ms, Stale: 450 * ms, Confirm: 600 * ms, Lease: 900 * ms, Renew: 300 * ms, Unknown: 3000 * ms, Grace: 500 * ms}
 		}, nil},
-		{"few beats", func(c *Config) { c.Liveness.Heartbeat, c.Liveness.Unknown = 10*time.Second, time.Second }, []string{"liveness.stale: is under 6 heartbeats", "liveness.unknown: is under liveness.confirm"}},
+		{"few beats", func(c *Config) { c.Liveness.Heartbeat, c.Liveness.Unknown = 10*time.Second, time.Second }, []string{"liveness.stale: is less than 6 heartbeats", "liveness.unknown: is less than liveness.confirm"}},
 		{"drain", func(c *Config) { c.Node.DrainWithin = 0 }, []string{"node.drain_within: is 0s; use 10ms to 1h0m0s"}},
 	}
 	for _, tc := range cases {

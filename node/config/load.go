@@ -71,10 +71,10 @@ func (l *loading) file(path string) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		l.whole(from, "there is no such file", "check the path, or start from configs/kith.example.yaml")
+		l.whole(from, "no such file", "check the path, or start from configs/kith.example.yaml")
 		return
 	case err == nil && info.Size() > maxFile:
-		l.whole(from, "is larger than 1 MiB", "name a configuration file")
+		l.whole(from, "is larger than 1 MiB", "specify a configuration file")
 		return
 	}
 	text, err := readSome(path)
@@ -91,18 +91,18 @@ func (l *loading) file(path string) {
 // text takes the YAML of a file.
 func (l *loading) text(from string, text []byte) {
 	if documents(text) > 1 {
-		l.whole(from, "has a second document, after a line ---", "put all sections into one")
+		l.whole(from, "contains a second YAML document after a --- line", "put all sections into one document")
 		return
 	}
 	tree, err := yaml.Parser().Unmarshal(text)
 	if err != nil {
-		l.whole(from, "is not YAML with sections and keys: "+lineOf(err), syntaxAdvice(text, err))
+		l.whole(from, "is not a valid YAML mapping: "+lineOf(err), syntaxAdvice(text, err))
 		return
 	}
 	for key := range tree {
 		if strings.Contains(key, ".") { // koanf would read it as a key of a section
 			section, rest, _ := strings.Cut(key, ".")
-			l.faults = append(l.faults, Fault{Key: key, From: from, Wrong: "there is no such key", Do: fmt.Sprintf("write %q below %q, indented", rest, section)})
+			l.faults = append(l.faults, Fault{Key: key, From: from, Wrong: "unknown key", Do: fmt.Sprintf("write %q below %q, indented", rest, section)})
 			delete(tree, key)
 		}
 	}
@@ -230,7 +230,7 @@ func readSome(path string) ([]byte, error) {
 	case err != nil:
 		return nil, errors.Unwrap(err)
 	case len(text) > maxFile:
-		return nil, errors.New("it is larger than 1 MiB")
+		return nil, errors.New("the file is larger than 1 MiB")
 	}
 	return text, nil
 }
@@ -292,7 +292,7 @@ func (l *loading) unknown(key, from, near string) {
 	if strings.Contains(key, "\u00a0") {
 		do = "it contains a no-break space; retype the line"
 	}
-	l.faults = append(l.faults, Fault{Key: key, From: from, Wrong: "there is no such key", Do: do})
+	l.faults = append(l.faults, Fault{Key: key, From: from, Wrong: "unknown key", Do: do})
 }
 
 func keyNames() []string {

@@ -147,7 +147,7 @@ func toList(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 	if text, ok := raw.(string); ok && t.Elem().Kind() == reflect.Struct {
 		list, ok := sectionsIn(text)
 		if !ok {
-			return v, "is no list of sections", `write it as JSON: [{"url": …, "secret": …}]`
+			return v, "is not a list of sections", `write it as JSON: [{"url": …, "secret": …}]`
 		}
 		raw = list
 	}

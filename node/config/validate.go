@@ -44,7 +44,7 @@ func (c *Config) ValidateServe() error {
 		fs = err.(Faults)
 	}
 	if c.Auth.HS256Secret == "" && c.Auth.JWKSURL == "" {
-		fs.add("auth.hs256_secret", "is empty, so no token could be checked",
+		fs.add("auth.hs256_secret", "is empty, so tokens cannot be verified",
 			"set "+EnvName("auth.hs256_secret")+" to the output of: openssl rand -hex 32")
 	}
 	return fs.Err()
@@ -57,7 +57,7 @@ func (c *Config) Warnings() (all []string) {
 	}
 	if host, _, err := net.SplitHostPort(c.Node.Admin); err == nil && host != "localhost" {
 		if ip, err := netip.ParseAddr(host); err != nil || !ip.IsLoopback() {
-			all = append(all, "node.admin listens beyond this machine: whoever reaches it sees who is online and may end the node; keep it behind a firewall")
+			all = append(all, "node.admin is not a loopback address: anyone who can reach it can see who is online and stop the node; keep it behind a firewall")
 		}
 	}
 	return all
@@ -70,22 +70,22 @@ func (n *Node) validate(fs *Faults) {
 	address(fs, "node.listen", n.Listen)
 	address(fs, "node.admin", n.Admin)
 	if strings.TrimSpace(n.Data) == "" {
-		fs.add("node.data", "is empty", "name a directory that the node may write to, such as ./data")
+		fs.add("node.data", "is empty", "specify a writable directory, such as ./data")
 	}
 	if n.PublicURL != "" && !isURL(n.PublicURL, "http", "https") {
-		fs.add("node.public_url", "is not an address that clients could use", "write https://HOST, or leave it empty")
+		fs.add("node.public_url", "is not an HTTP or HTTPS URL", "write https://HOST, or leave it empty")
 	}
 	between(fs, "node.drain_within", n.DrainWithin, 10*time.Millisecond, time.Hour)
 }
 
 func (a *Auth) validate(fs *Faults) {
 	if n := len(a.HS256Secret); n > 0 && n < edge.MinSecret {
-		fs.add("auth.hs256_secret", fmt.Sprintf("has %d bytes and can be guessed", n),
-			fmt.Sprintf("use at least %d: openssl rand -hex 32", edge.MinSecret))
+		fs.add("auth.hs256_secret", fmt.Sprintf("is too short (%d bytes)", n),
+			fmt.Sprintf("use at least %d bytes: openssl rand -hex 32", edge.MinSecret))
 	}
 	for i, old := range a.OldSecrets {
 		if len(old) < edge.MinSecret {
-			fs.add("auth.old_secrets", fmt.Sprintf("entry %d has %d bytes and can be guessed", i+1, len(old)), "remove it; its tokens are then refused")
+			fs.add("auth.old_secrets", fmt.Sprintf("entry %d is too short (%d bytes)", i+1, len(old)), "remove it; tokens signed with it will be refused")
 		}
 	}
 	if a.JWKSURL != "" && !isURL(a.JWKSURL, "http", "https") {
@@ -97,16 +97,16 @@ func (a *Auth) validate(fs *Faults) {
 	seen := map[Secret]bool{}
 	for i, key := range a.APIKeys {
 		if len(key) < edge.MinAPIKey {
-			fs.add("auth.api_keys", fmt.Sprintf("entry %d has %d bytes and can be guessed", i+1, len(key)),
-				fmt.Sprintf("use at least %d: openssl rand -hex 32", edge.MinAPIKey))
+			fs.add("auth.api_keys", fmt.Sprintf("entry %d is too short (%d bytes)", i+1, len(key)),
+				fmt.Sprintf("use at least %d bytes: openssl rand -hex 32", edge.MinAPIKey))
 		}
 		if seen[key] {
-			fs.add("auth.api_keys", fmt.Sprintf("entry %d is there twice", i+1), "remove one of the two")
+			fs.add("auth.api_keys", fmt.Sprintf("entry %d is a duplicate", i+1), "remove one of the two")
 		}
 		seen[key] = true
 	}
 	if a.HS256Secret != "" && seen[a.HS256Secret] {
-		fs.add("auth.api_keys", "one is also auth.hs256_secret, so whoever holds it could be any user", "use another for each")
+		fs.add("auth.api_keys", "a key equals auth.hs256_secret, so its holder could sign in as any user", "use different values")
 	}
 }
 
@@ -120,7 +120,7 @@ func (g *Gateway) validate(fs *Faults) {
 	inRange(fs, "gateway.max_frame_bytes", float64(g.MaxFrameBytes), 1024, 1<<20)
 	inRange(fs, "gateway.fixes_per_s", g.FixesPerS, 0.01, 1000)
 	if _, err := edge.ParseProxies(g.TrustedProxies); err != nil {
-		fs.add("gateway.trusted_proxies", "has an entry that is no address: "+err.Error(), "write addresses, or ranges such as 10.0.0.0/8")
+		fs.add("gateway.trusted_proxies", "has an invalid address: "+err.Error(), "write addresses, or ranges such as 10.0.0.0/8")
 	}
 	inRange(fs, "gateway.connects_per_s", g.ConnectsPerS, 0, 1e6)
 	inRange(fs, "gateway.ip_connects_per_s", g.IPConnectsPerS, 0, 1e6)
@@ -137,15 +137,16 @@ func (p *Presence) validate(fs *Faults) {
 	inRange(fs, "presence.radius_m", p.RadiusM, minRadius, maxRadius)
 	inRange(fs, "presence.max_radius_m", p.MaxRadiusM, minRadius, maxRadius)
 	if p.RadiusM > p.MaxRadiusM {
-		fs.add("presence.radius_m", "is more than presence.max_radius_m", "lower the one or raise the other")
+		fs.add("presence.radius_m", "is more than presence.max_radius_m", "lower it, or raise presence.max_radius_m")
 	}
 	between(fs, "presence.fix_interval", p.FixInterval, 10*time.Millisecond, time.Hour)
 	between(fs, "presence.stale_after", p.StaleAfter, 20*time.Millisecond, 24*time.Hour)
 	between(fs, "presence.offline_grace", p.OfflineGrace, 0, time.Hour)
+	between(fs, "presence.last_known", p.LastKnown, 0, 10*365*24*time.Hour)
 	inRange(fs, "presence.max_speed_mps", p.MaxSpeedMPS, 0, 1e6)
 	between(fs, "presence.jump_hold", p.JumpHold, 0, time.Hour)
 	if p.StaleAfter < 2*p.FixInterval {
-		fs.add("presence.stale_after", "is under twice presence.fix_interval, so one lost fix would hide a user", "raise it, or lower presence.fix_interval")
+		fs.add("presence.stale_after", "is less than twice presence.fix_interval, so one lost fix would hide a user", "raise it, or lower presence.fix_interval")
 	}
 }
 
@@ -162,9 +163,9 @@ func (u *UI) validate(fs *Faults) {
 	pages := web.Options{TilesURL: u.TilesURL, TilesAttribution: u.TilesAttribution}
 	switch {
 	case pages.Validate() != nil:
-		fs.add("ui.tiles_url", "is no address of tiles", "write https://HOST/{z}/{x}/{y}.png, or leave it empty")
+		fs.add("ui.tiles_url", "is not a tile URL template", "write https://HOST/{z}/{x}/{y}.png, or leave it empty")
 	case u.TilesURL != "" && strings.TrimSpace(u.TilesAttribution) == "":
-		fs.add("ui.tiles_attribution", "is empty, and whoever makes map tiles wants to be named", "write what their terms ask for")
+		fs.add("ui.tiles_attribution", "is required with ui.tiles_url", "use the attribution that the tile provider requires")
 	}
 }
 
@@ -172,11 +173,11 @@ func (s *Store) validate(fs *Faults) {
 	scheme, rest, _ := strings.Cut(s.URL, ":")
 	switch {
 	case s.Postgres():
-		if u, err := url.Parse(s.URL); err != nil || strings.Contains(u.Path+u.Fragment, "@") { // the error would quote the password
+		if !validPostgresURL(s.URL) {
 			fs.add("store.url", "is not a PostgreSQL URL", "write postgres://USER:PASSWORD@HOST:PORT/DATABASE, and percent-encode special characters in the password")
 		}
 	case scheme != "sqlite" || rest == "":
-		fs.add("store.url", "names no database", "write sqlite:FILE, such as sqlite:kith.db, or postgres://USER:PASSWORD@HOST/DATABASE")
+		fs.add("store.url", "is not a database URL", "write sqlite:FILE, such as sqlite:kith.db, or postgres://USER:PASSWORD@HOST/DATABASE")
 	}
 	if s.Retention != 0 {
 		between(fs, "store.retention", s.Retention, time.Minute, 100*365*24*time.Hour)
@@ -194,13 +195,13 @@ func (r *Redis) validate(fs *Faults) {
 		fs.add("redis.stage", "is not a stage name", "use 1 to 32 characters of a-z 0-9 -")
 	}
 	if err := redisbridge.CheckURL(r.URL); r.URL != "" && err != nil {
-		fs.add("redis.url", "is not the address of a Redis", err.Error())
+		fs.add("redis.url", "is not a valid Redis URL", err.Error())
 	}
 	if len(r.CacheURLs) > 0 && r.URL == "" {
-		fs.add("redis.cache_urls", "is set without redis.url, which says who is alive", "set redis.url too, or remove it")
+		fs.add("redis.cache_urls", "is set without redis.url", "set redis.url too, or remove it")
 	}
 	if err := redisbridge.CheckShards(r.CacheURLs); len(r.CacheURLs) > 0 && err != nil {
-		fs.add("redis.cache_urls", "has a fault: "+err.Error(), "write one URL for each share of the users, or URL|STANDBY")
+		fs.add("redis.cache_urls", "is invalid: "+err.Error(), "write one URL or URL|STANDBY for each cache shard")
 	}
 }
 
@@ -221,28 +222,28 @@ func (l *Liveness) validate(fs *Faults) {
 		between(fs, d.key, d.value, time.Millisecond, time.Hour)
 	}
 	if l.TTL < 2*l.Heartbeat {
-		fs.add("liveness.ttl", "is under twice liveness.heartbeat, so one lost heartbeat would fence the node", "raise it, or lower liveness.heartbeat")
+		fs.add("liveness.ttl", "is less than twice liveness.heartbeat, so one lost heartbeat would fence the node", "raise it, or lower liveness.heartbeat")
 	}
 	switch {
 	case l.Stale <= l.TTL+l.Heartbeat:
-		fs.add("liveness.stale", "is not more than liveness.ttl and a heartbeat, so a node could be suspected while it serves", "set it to 1.5 times liveness.ttl")
+		fs.add("liveness.stale", "must exceed liveness.ttl plus one heartbeat, or a node could be suspected while it is still serving", "set it to 1.5 times liveness.ttl")
 	case l.Stale < 6*l.Heartbeat:
-		fs.add("liveness.stale", "is under 6 heartbeats, so a few lost ones would make a node suspect", "raise it, or lower liveness.heartbeat")
+		fs.add("liveness.stale", "is less than 6 heartbeats, so a few lost heartbeats would make a node suspect", "raise it, or lower liveness.heartbeat")
 	}
 	if l.Confirm < 2*l.Heartbeat {
-		fs.add("liveness.confirm", "is under twice liveness.heartbeat, so the second look would see the same beat", "raise it, or lower liveness.heartbeat")
+		fs.add("liveness.confirm", "is less than twice liveness.heartbeat, so both checks could see the same heartbeat", "raise it, or lower liveness.heartbeat")
 	}
 	if l.Lease < 3*l.Renew {
-		fs.add("liveness.lease", "is under 3 times liveness.renew, so a slow renewal would lose it", "raise it, or lower liveness.renew")
+		fs.add("liveness.lease", "is less than 3 times liveness.renew, so a slow renewal would lose the lease", "raise it, or lower liveness.renew")
 	}
 	if l.Lease <= 3*l.Heartbeat {
-		fs.add("liveness.lease", "is not more than 3 heartbeats, so there would be no time to act in", "raise it, or lower liveness.heartbeat")
+		fs.add("liveness.lease", "must exceed 3 heartbeats, or the lease would expire before it could be used", "raise it, or lower liveness.heartbeat")
 	}
 	if l.Unknown < l.Confirm {
-		fs.add("liveness.unknown", "is under liveness.confirm, so silence would count for more than evidence", "raise it")
+		fs.add("liveness.unknown", "is less than liveness.confirm, so a node unknown to gossip would be removed sooner than one reported dead", "raise it")
 	}
 	if l.Grace < l.Heartbeat {
-		fs.add("liveness.grace", "is under liveness.heartbeat, so nobody could report back in time", "raise it")
+		fs.add("liveness.grace", "is less than liveness.heartbeat, so nodes could not send a heartbeat in time after an outage", "raise it")
 	}
 }
 
@@ -254,7 +255,7 @@ func address(fs *Faults, key, value string) {
 			return
 		}
 	}
-	fs.add(key, "is not an address to listen on", "write HOST:PORT or :PORT, such as 127.0.0.1:8080")
+	fs.add(key, "is not a valid listen address", "write HOST:PORT or :PORT, such as 127.0.0.1:8080")
 }
 
 // sameAddress reports whether two listeners would meet: the same port on the
@@ -306,5 +307,5 @@ func oneOf(fs *Faults, key, value string, allowed ...string) {
 			return
 		}
 	}
-	fs.add(key, fmt.Sprintf("%q is none of its values", brief(value)), "use one of "+strings.Join(allowed, ", "))
+	fs.add(key, fmt.Sprintf("%q is not a valid value", brief(value)), "use one of "+strings.Join(allowed, ", "))
 }

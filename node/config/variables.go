@@ -27,7 +27,7 @@ func UnknownVariables(environ []string) (warnings []string) {
 		if near := nearest(name, names); near != "" {
 			did = fmt.Sprintf("; did you mean %s?", near)
 		}
-		warnings = append(warnings, fmt.Sprintf("the variable %s belongs to no key and is not used%s", name, did))
+		warnings = append(warnings, fmt.Sprintf("the variable %s matches no configuration key and is ignored%s", name, did))
 	}
 	slices.Sort(warnings)
 	return warnings

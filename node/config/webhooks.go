@@ -44,17 +44,17 @@ func (c *Config) validateWebhooks(fs *Faults) {
 		case webhook.ErrURL:
 			fault("url", err.Error(), "write https://HOST/PATH")
 		default:
-			fault("url", err.Error(), "write https://HOST/PATH of a public address, or set private: true if that is meant")
+			fault("url", err.Error(), "write https://HOST/PATH with a public address, or set private: true to allow this URL")
 		}
 		if err := webhook.CheckProxy(w.Proxy.Reveal()); err != nil {
 			fault("proxy", err.Error(), "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")
 		}
 		if seen[w.URL] {
-			fault("url", "is there twice", "remove one of the two")
+			fault("url", "is a duplicate", "remove one of the two")
 		}
 		seen[w.URL] = true
 		if len(w.Secret) < 1 || len(w.Secret) > 2 {
-			fault("secret", "is missing, or there are more than two", "write whsec_ and the output of: openssl rand -base64 32")
+			fault("secret", "must have one or two values", "write whsec_ and the output of: openssl rand -base64 32")
 		}
 		for _, secret := range w.Secret {
 			if err := webhook.CheckSecret(secret.Reveal()); err != nil {
@@ -63,7 +63,7 @@ func (c *Config) validateWebhooks(fs *Faults) {
 		}
 		for _, kind := range w.Events {
 			if !slices.Contains(wire.Events, kind) {
-				fault("events", fmt.Sprintf("has %q, which is no event", brief(kind)), "use "+strings.Join(wire.Events, ", "))
+				fault("events", fmt.Sprintf("has the unknown event type %q", brief(kind)), "use "+strings.Join(wire.Events, ", "))
 			}
 		}
 	}
@@ -95,11 +95,11 @@ func toStruct(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 	for name, value := range section {
 		i, known := names[name]
 		if !known {
-			return v, fmt.Sprintf("has %q, and there is no such key", brief(name)), "use " + strings.Join(keysIn(t), ", ")
+			return v, fmt.Sprintf("has the unknown key %q", brief(name)), "use " + strings.Join(keysIn(t), ", ")
 		}
 		one, wrong, do := convert(value, t.Field(i).Type)
 		if wrong != "" {
-			return v, "has a fault: " + name + " " + wrong, do
+			return v, "is invalid: " + name + " " + wrong, do
 		}
 		v.Field(i).Set(one)
 	}

@@ -40,16 +40,16 @@ func TestWebhooks_AreAListOfSections(t *testing.T) {
 
 func TestWebhooks_Faults(t *testing.T) {
 	for _, c := range [][2]string{
-		{`7`, "webhooks (flag --webhooks): is no list of sections; write it as JSON"},
+		{`7`, "webhooks (flag --webhooks): is not a list of sections; write it as JSON"},
 		{`[7]`, "entry 1 is a number, not a section; write {url: …, secret: …}"},
-		{`[{"ulr": "x"}]`, `has "ulr", and there is no such key; use url, secret, events, private`},
+		{`[{"ulr": "x"}]`, `has the unknown key "ulr"; use url, secret, events, private`},
 		{`[{"private": "perhaps"}]`, "private is text, not true or false"},
-		{`[{"secret": "` + hookSecret + `"}]`, "entry 1: url is not a URL of https; write https://HOST/PATH"},
-		{`[{"url": "https://h", "secret": "` + hookSecret + `"}, {"url": "https://10.0.0.1", "secret": "` + hookSecret + `"}]`, "entry 2: url is no public address; write https://HOST/PATH of a public address, or set private: true"},
-		{`[{"url": "http://h", "secret": "` + hookSecret + `"}]`, "entry 1: url is without TLS"},
-		{`[{"url": "https://h"}]`, "entry 1: secret is missing"},
+		{`[{"secret": "` + hookSecret + `"}]`, "entry 1: url is not an https URL; write https://HOST/PATH"},
+		{`[{"url": "https://h", "secret": "` + hookSecret + `"}, {"url": "https://10.0.0.1", "secret": "` + hookSecret + `"}]`, "entry 2: url is not a public address; write https://HOST/PATH with a public address, or set private: true"},
+		{`[{"url": "http://h", "secret": "` + hookSecret + `"}]`, "entry 1: url does not use TLS"},
+		{`[{"url": "https://h"}]`, "entry 1: secret must have one or two values"},
 		{`[{"url": "https://h", "secret": "geheim"}]`, "entry 1: secret is not 24 to 64 bytes in base64; write whsec_ and the output of: openssl rand -base64 32"},
-		{`[{"url": "https://h", "secret": "` + hookSecret + `", "events": ["friend"]}]`, `entry 1: events has "friend", which is no event; use friend.near, friend.gone`},
+		{`[{"url": "https://h", "secret": "` + hookSecret + `", "events": ["friend"]}]`, `entry 1: events has the unknown event type "friend"; use friend.near, friend.gone`},
 	} {
 		text, want := c[0], c[1]
 		c, _, err := Load(Sources{Flags: map[string]string{"webhooks": text}})

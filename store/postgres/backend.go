@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
@@ -25,28 +24,51 @@ const (
 )
 
 func (db *DB) lockSQL(function string, key int) string {
-	return fmt.Sprintf("SELECT %s(%d, %d);", function, db.schema, key)
+	return fmt.Sprintf("SELECT %s(%d, %d)", function, db.schema, key)
 }
 
-// begin returns the statements that start a write, or "" if it needs no transaction.
-func (db *DB) begin(w sqlstore.Write) string {
-	begin := "BEGIN;"
+// opening returns the statements that start a write, or nil if it needs no transaction.
+func (s *session) opening(w sqlstore.Write) []string {
+	begin, lock := s.begin(readWrite), s.db.lockSQL
 	if w.Unsynced {
-		begin += "SET LOCAL synchronous_commit = off;"
+		begin = append(begin, "SET LOCAL synchronous_commit = off")
 	}
 	switch w.Lock {
 	case sqlstore.Accounts:
-		return begin + db.lockSQL(exclusive, accountsKey)
+		return append(begin, lock(exclusive, accountsKey))
 	case sqlstore.Outbox:
-		return begin + db.lockSQL(exclusive, outboxKey)
+		return append(begin, lock(exclusive, outboxKey))
 	case sqlstore.Activity:
-		return begin + db.lockSQL(shared, eraseKey) + db.lockSQL(exclusive, activityKey)
+		return append(begin, lock(shared, eraseKey), lock(exclusive, activityKey))
 	case sqlstore.OneUser:
-		return begin + db.lockSQL(shared, eraseKey) + db.lockSQL(exclusive, firstUserKey+int(w.User%(1<<30)))
+		return append(begin, lock(shared, eraseKey), lock(exclusive, firstUserKey+int(w.User%(1<<30))))
 	case sqlstore.Everything:
-		return begin + db.lockSQL(exclusive, eraseKey) + db.lockSQL(exclusive, outboxKey) + db.lockSQL(exclusive, accountsKey)
+		return append(begin, lock(exclusive, eraseKey), lock(exclusive, outboxKey), lock(exclusive, accountsKey))
 	}
-	return ""
+	return nil
+}
+
+// commit ends the transaction of a write.
+func (s *session) commit(ctx context.Context, w sqlstore.Write) error {
+	if !s.detach() { // cancelling a commit would leave its outcome unknown
+		<-ctx.Done()
+		return ctx.Err()
+	}
+	if w.Unsynced {
+		return s.script(ctx, "COMMIT")
+	}
+	return s.script(ctx, durableCommit...)
+}
+
+// oneRow runs a write that needs no transaction. A statement that changes its row waits
+// for the standby by itself.
+func (s *session) oneRow(ctx context.Context, w sqlstore.Write, do func(context.Context, sqlstore.Tx) error) error {
+	return s.autocommit(ctx, func() error {
+		if err := do(ctx, s); err != nil || !s.unchanged || w.Unsynced {
+			return err
+		}
+		return s.script(ctx, awaitStandby)
+	})
 }
 
 // newGates admits two writers per lock: one holds it, and the next already waits in the server.
@@ -64,37 +86,27 @@ type backend struct{ db *DB }
 func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Context, sqlstore.Tx) error) error {
 	db := b.db
 	if gate := db.gates[w.Lock]; gate != nil {
-		select {
-		case gate <- struct{}{}:
-			defer func() { <-gate }()
-		case <-time.After(db.o.Timeout):
-			return errTimeout
-		case <-ctx.Done():
-			return mapped(ctx.Err())
+		if err := db.enter(ctx, gate); err != nil {
+			return err
 		}
+		defer func() { <-gate }()
 	}
-	db.writers.Add(1)
-	defer db.writers.Add(-1)
 	pool := db.pool
 	if w.Lock == sqlstore.LeaseRow {
 		pool = db.control
 	}
-	err := db.use(ctx, pool, func(ctx context.Context, s *session) error {
-		begin := db.begin(w)
-		if begin == "" {
-			return do(ctx, s)
+	err := db.write(ctx, pool, func(ctx context.Context, s *session) error {
+		opening := s.opening(w)
+		if opening == nil {
+			return s.oneRow(ctx, w, do)
 		}
-		if err := s.script(ctx, begin); err != nil {
+		if err := s.script(ctx, opening...); err != nil {
 			return err
 		}
 		if err := do(ctx, s); err != nil {
 			return err
 		}
-		if !s.detach() { // cancelling a commit would leave its outcome unknown
-			<-ctx.Done()
-			return ctx.Err()
-		}
-		return s.script(ctx, "COMMIT")
+		return s.commit(ctx, w)
 	})
 	if err == nil && w.Committed != nil {
 		w.Committed()
@@ -104,7 +116,7 @@ func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Co
 
 func (b backend) Snapshot(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
 	return b.db.use(ctx, b.db.pool, func(ctx context.Context, s *session) error {
-		if err := s.script(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"); err != nil {
+		if err := s.script(ctx, s.begin(snapshot)...); err != nil {
 			return err
 		}
 		if err := do(ctx, s); err != nil {
@@ -115,7 +127,19 @@ func (b backend) Snapshot(ctx context.Context, do func(context.Context, sqlstore
 }
 
 func (b backend) Read(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
-	return b.db.use(ctx, b.db.pool, func(ctx context.Context, s *session) error { return do(ctx, s) })
+	return b.db.read(ctx, b.db.pool, do)
+}
+
+// Poll is Read for one small, frequent query. It shares a connection only with Ping, Sync's
+// first read and the check for stalled transactions, so no writer or slow read delays it (G6).
+func (b backend) Poll(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
+	return b.db.read(ctx, b.db.control, do)
+}
+
+func (db *DB) read(ctx context.Context, p *pool, do func(context.Context, sqlstore.Tx) error) error {
+	return db.use(ctx, p, func(ctx context.Context, s *session) error {
+		return s.autocommit(ctx, func() error { return do(ctx, s) })
+	})
 }
 
 // UserCreated has nothing to do: Append looks users up in their table.

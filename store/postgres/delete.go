@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
 const (
@@ -16,15 +17,16 @@ const (
 // deleteHistory deletes up to limit rows that where selects, in short transactions.
 // It skips rows that another process is deleting.
 func (db *DB) deleteHistory(ctx context.Context, where string, arg int64, limit int) (deleted int, err error) {
-	err = db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
-		for deleted < limit {
-			done, err := s.ExecContext(ctx, `DELETE FROM history WHERE ctid = ANY (ARRAY (
-				SELECT ctid FROM history WHERE `+where+` LIMIT ?2 FOR UPDATE SKIP LOCKED))`, arg, min(limit-deleted, deleteStep))
-			if err != nil {
+	err = db.write(ctx, db.pool, func(ctx context.Context, s *session) error {
+		for n := int64(deleteStep); n == deleteStep && deleted < limit; deleted += int(n) {
+			if err := s.autocommit(ctx, func() error {
+				done, err := s.ExecContext(ctx, `DELETE FROM history WHERE ctid = ANY (ARRAY (
+					SELECT ctid FROM history WHERE `+where+` LIMIT ?2 FOR UPDATE SKIP LOCKED))`, arg, min(limit-deleted, deleteStep))
+				if err == nil {
+					n, err = done.RowsAffected()
+				}
 				return err
-			}
-			n, err := done.RowsAffected()
-			if deleted += int(n); err != nil || n < deleteStep {
+			}); err != nil {
 				return err
 			}
 		}
@@ -45,7 +47,7 @@ func (db *DB) EraseHistory(ctx context.Context, id presence.UserID) error {
 			return err
 		}
 		var left bool
-		if err := db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
+		if err := (backend{db}).Write(ctx, sqlstore.Write{Lock: sqlstore.OneRow}, func(ctx context.Context, s sqlstore.Tx) error {
 			if _, err := s.ExecContext(ctx, "DELETE FROM erasing WHERE user = ?1 AND NOT EXISTS (SELECT FROM history WHERE user = ?1)", id); err != nil {
 				return err
 			}

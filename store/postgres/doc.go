@@ -9,4 +9,8 @@
 //	    holder waits for no other advisory lock.
 //	G3  A process that stalls in a transaction delays the others for less than 5 s.
 //	G4  Errors contain no password and no stored value.
+//	G5  A write that is not Unsynced succeeds only once the synchronous standby has
+//	    everything that it wrote or read, even if it changed nothing.
+//	G6  Writers that wait, for a lock or the standby, cannot take all connections of a pool.
+//	G7  Behind a pooler, no setting, lock or prepared statement outlives its transaction.
 package postgres

@@ -23,16 +23,20 @@ const sameStore = "datname = current_database() AND application_name LIKE concat
 // evictStalled finds connections of this store and role that
 // block another while the server waits for their client. It terminates them and, unless
 // they are this handle's, all other transactions of their handle.
+//
+// It also terminates this handle's connections that wait for the standby long after their
+// call has ended. The driver cancels that wait, but its request can be lost or come too early.
 const evictStalled = `WITH ours AS MATERIALIZED (
-		SELECT pid, application_name, wait_event_type, state_change, xact_start FROM pg_stat_activity
+		SELECT pid, application_name, wait_event_type, wait_event, state_change, xact_start FROM pg_stat_activity
 		WHERE usename = session_user AND ` + sameStore + `
 	), stalled AS (
-		SELECT * FROM ours WHERE wait_event_type = 'Client' AND state_change < now() - ? * interval '1 millisecond'
+		SELECT * FROM ours WHERE wait_event_type = 'Client' AND state_change < now() - ?1 * interval '1 millisecond'
 			AND pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM ours WHERE wait_event_type = 'Lock')
 	)
 	SELECT count(pg_terminate_backend(pid)) FROM ours WHERE pid IN (SELECT pid FROM stalled)
-		OR xact_start IS NOT NULL AND application_name <> current_setting('application_name')
-			AND application_name IN (SELECT application_name FROM stalled)`
+		OR xact_start IS NOT NULL AND application_name <> ?2
+			AND application_name IN (SELECT application_name FROM stalled)
+		OR application_name = ?2 AND wait_event = 'SyncRep' AND state_change < now() - ?3 * interval '1 millisecond'`
 
 func (db *DB) evictLoop() {
 	for {
@@ -41,12 +45,14 @@ func (db *DB) evictLoop() {
 		case <-db.life.Done():
 			return
 		}
-		if db.writers.Load() == 0 {
+		db.pool.regrow()
+		db.control.regrow()
+		if len(db.pool.writers)+len(db.control.writers) == 0 {
 			continue
 		}
 		var evicted int
 		err := db.use(db.life, db.control, func(ctx context.Context, s *session) error {
-			return s.QueryRowContext(ctx, evictStalled, stalledAfter.Milliseconds()).Scan(&evicted)
+			return s.QueryRowContext(ctx, evictStalled, stalledAfter.Milliseconds(), db.applicationName(), 2*db.o.Timeout.Milliseconds()).Scan(&evicted)
 		})
 		db.report("store: cannot check for stalled transactions", err)
 		if evicted > 0 {

@@ -61,12 +61,15 @@ func (db *DB) Append(ctx context.Context, batches []*presence.Batch) error {
 			}
 		}
 	}
-	var pipeline pgx.Batch // one round trip and one implicit transaction
-	pipeline.Queue(db.lockSQL(shared, eraseKey))
-	pipeline.Queue(insertHistory, rows.args()...)
-	db.writers.Add(1)
-	defer db.writers.Add(-1)
-	return db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
+	return db.write(ctx, db.pool, func(ctx context.Context, s *session) error {
+		var pipeline pgx.Batch // one round trip
+		for _, statement := range append(s.begin(readWrite), db.lockSQL(shared, eraseKey)) {
+			pipeline.Queue(statement)
+		}
+		pipeline.Queue(insertHistory, rows.args()...)
+		for _, statement := range durableCommit {
+			pipeline.Queue(statement)
+		}
 		return s.native(func(c *pgx.Conn) error { return c.SendBatch(ctx, &pipeline).Close() })
 	})
 }
@@ -109,7 +112,7 @@ func (db *DB) Query(ctx context.Context, q store.HistoryQuery) (page store.Histo
 	}
 	err = db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
 		// Without statistics on this user the planner would sort their whole history for each page.
-		if err := s.script(ctx, "BEGIN READ ONLY; SET LOCAL enable_sort = off"); err != nil {
+		if err := s.script(ctx, append(s.begin(snapshot), "SET LOCAL enable_sort = off")...); err != nil {
 			return err
 		}
 		if err := s.native(func(c *pgx.Conn) error {

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"fmt"
 	"io/fs"
-	"time"
 )
 
 // Facts describes a server and the store on it.
@@ -17,7 +16,8 @@ type Facts struct {
 	Durable        bool // fsync and synchronous_commit are on
 	Standbys       int
 	Synchronous    bool // commits wait for a standby
-	MaxConnections int  // available to ordinary roles
+	Pooled         bool // the URL names a pooler
+	MaxConnections int  // available to this role
 	Connections    int  // that one node opens at most
 
 	Schema, NewestSchema int               // 0 = no tables yet
@@ -31,41 +31,73 @@ const serverFacts = `SELECT current_setting('server_version_num')::integer / 100
 	current_setting('fsync')::boolean AND current_setting('synchronous_commit') <> 'off',
 	(SELECT count(*) FROM pg_stat_replication),
 	current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
-	current_setting('max_connections')::integer - current_setting('superuser_reserved_connections')::integer,
-	to_regclass('kith_version') IS NOT NULL`
+	least(current_setting('max_connections')::integer - current_setting('superuser_reserved_connections')::integer,
+		(SELECT least(nullif(rolconnlimit, -1), nullif(datconnlimit, -1)) FROM pg_roles, pg_database
+			WHERE rolname = session_user AND NOT rolsuper AND datname = current_database()))`
 
-// Inspect connects as Open does, but changes nothing.
+// Inspect connects as Open does, but changes nothing. If no host is writable, it describes a read-only one.
 func Inspect(ctx context.Context, address string) (Facts, error) {
-	config, connections, err := parseURL(address)
-	if err != nil {
-		return Facts{}, err
+	f, err := inspect(ctx, address, false)
+	if hasCode(err, codeReadOnly) {
+		return inspect(ctx, address, true)
 	}
+	return f, err
+}
+
+func inspect(ctx context.Context, address string, acceptReadOnly bool) (Facts, error) {
 	files, err := fs.ReadDir(migrations, "migrations")
 	if err != nil {
 		return Facts{}, err
 	}
-	db := &DB{o: Options{Timeout: 10 * time.Second}, config: config, id: "inspect", life: ctx}
-	db.control = db.newPool(1)
-	defer func() { _ = db.control.Close() }()
-	f := Facts{Name: db.Name(), Connections: connections + controlConnections, NewestSchema: len(files), Leases: map[string]string{}}
+	db, err := newDB(address, Options{})
+	if err != nil {
+		return Facts{}, err
+	}
+	defer func() { _ = db.Close() }()
+	db.acceptReadOnly = acceptReadOnly
+	f := Facts{Connections: db.pool.size + db.control.size, NewestSchema: len(files), Leases: map[string]string{}}
 	if err = db.findSchema(ctx); err == nil {
-		err = mapped(f.read(ctx, db.control))
+		err = db.use(ctx, db.control, func(ctx context.Context, s *session) error {
+			f.Name, f.Pooled = db.Name(), s.pooled
+			return f.read(ctx, s.conn)
+		})
 	}
 	if err != nil {
-		return Facts{}, fmt.Errorf("%s: %w%s", f.Name, err, advice(err))
+		return Facts{}, fmt.Errorf("PostgreSQL database %s: %w%s", db.config.Database, err, advice(err))
 	}
 	return f, nil
 }
 
-func (f *Facts) read(ctx context.Context, conn *sql.DB) error {
-	var migrated bool
-	err := conn.QueryRowContext(ctx, serverFacts).Scan(&f.Version, &f.ReadOnly, &f.MayCreate, &f.Durable, &f.Standbys, &f.Synchronous, &f.MaxConnections, &migrated)
-	if err != nil || !migrated {
+// checkVacant returns the error with which the first migration would fail on another application's table.
+func checkVacant(ctx context.Context, conn *sql.Conn) error {
+	for _, table := range loadedTables {
+		var exists bool
+		if err := conn.QueryRowContext(ctx, "SELECT "+hasTable, table).Scan(&exists); err != nil {
+			return err
+		}
+		if exists {
+			return &serverError{"42P07", fmt.Sprintf("relation %q already exists", table)}
+		}
+	}
+	return nil
+}
+
+func (f *Facts) read(ctx context.Context, conn *sql.Conn) error {
+	err := conn.QueryRowContext(ctx, serverFacts).Scan(&f.Version, &f.ReadOnly, &f.MayCreate, &f.Durable, &f.Standbys, &f.Synchronous, &f.MaxConnections)
+	if err != nil {
 		return err
 	}
-	err = conn.QueryRowContext(ctx, "SELECT coalesce(max(version_id), 0) FROM kith_version").Scan(&f.Schema)
-	if err != nil || f.Schema == 0 || f.Schema > f.NewestSchema {
+	version, err := schemaVersion(ctx, conn)
+	if f.Schema = max(version, 0); err != nil || f.Schema > f.NewestSchema {
 		return err
+	}
+	if f.Schema == 0 {
+		if err := checkVacant(ctx, conn); err != nil {
+			if version, _ = schemaVersion(ctx, conn); version <= 0 { // else a node has just migrated
+				return err
+			}
+		}
+		return nil
 	}
 	if err := conn.QueryRowContext(ctx, "SELECT (SELECT value FROM secret WHERE name = 'database')").Scan(&f.ID); err != nil {
 		return err

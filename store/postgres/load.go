@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -39,7 +40,7 @@ var (
 var loadedTables = []string{
 	"user", "counter", "secret", "friendship", "request", "blocked", "kept", "barred", "place", "lookout", "meeting",
 	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device",
-	"device_key", "sign_in", "history",
+	"device_key", "sign_in", "last_known", "dropped", "history",
 }
 
 // loadChunk is the number of rows per COPY and per call of progress.
@@ -50,16 +51,15 @@ const loadChunk = 10_000
 // is called with the step, such as "copying history", and the rows done in it.
 func (db *DB) Load(ctx context.Context, from Source, progress func(step string, rows int)) (Loaded, error) {
 	l := loader{from: from, progress: progress}
-	pool := db.newPool(1) // the settings below must not reach other calls
-	defer func() { _ = pool.Close() }()
-	err := db.use(ctx, pool, func(ctx context.Context, s *session) error {
+	err := db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
 		if err := awaitSoleUse(ctx, s); err != nil {
 			return err
 		}
 		s.timeout.Stop()
 		return s.native(func(c *pgx.Conn) error {
 			// The name exempts it from eviction, and the lock makes starting nodes wait.
-			if _, err := c.Exec(ctx, noTimeouts+"SET application_name = 'kith move'; BEGIN;"+db.lockSQL(exclusive, migrationKey)); err != nil {
+			opening := append(s.begin(readWrite), noTimeouts, "SET LOCAL application_name = 'kith move'", db.lockSQL(exclusive, migrationKey))
+			if _, err := c.Exec(ctx, strings.Join(opening, ";")); err != nil {
 				return err
 			}
 			l.conn = c
@@ -69,13 +69,19 @@ func (db *DB) Load(ctx context.Context, from Source, progress func(step string, 
 	return l.result, err
 }
 
-// awaitSoleUse allows the connections of a process that has just exited two seconds to close.
+// awaitSoleUse fails if a node uses the store. A node behind a pooler shows only by the lease
+// that all nodes renew. After a process has exited, its connections get two seconds to close,
+// and its lease seven to expire.
 func awaitSoleUse(ctx context.Context, s *session) error {
-	for range 20 {
-		var others bool
-		if err := s.QueryRowContext(ctx, `SELECT EXISTS (SELECT FROM pg_stat_activity WHERE `+sameStore+`
-			AND application_name <> current_setting('application_name'))`).Scan(&others); err != nil || !others {
+	for attempt := range 70 {
+		var connected, leased bool
+		err := s.QueryRowContext(ctx, `SELECT EXISTS (SELECT FROM pg_stat_activity WHERE `+sameStore+` AND application_name <> ?),
+			EXISTS (SELECT FROM lease WHERE name = 'deployment' AND expires > `+dialect.NowMillis+`)`, s.db.applicationName()).Scan(&connected, &leased)
+		if err != nil || !connected && !leased {
 			return err
+		}
+		if connected && attempt >= 20 {
+			break
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
@@ -118,7 +124,7 @@ func (l *loader) run(ctx context.Context) error {
 		rows[table] = got.rows
 	}
 	r.Users, r.Friendships, r.Rooms, r.Fixes = rows["user"], rows["friendship"]/2, rows["room"], rows["history"]
-	_, err := l.conn.Exec(ctx, "COMMIT")
+	_, err := l.conn.Exec(ctx, strings.Join(durableCommit, ";"))
 	return err
 }
 

@@ -64,6 +64,8 @@ func source(t *testing.T) (*sqlite.DB, *sql.DB) {
 	must(db.Publish(ctx, []*presence.Transition{{User: ann, Friend: bob, Near: true, Distance: 7, At: now}}, 10))
 	require.NoError(t, db.AddAppKey(ctx, ann, "pixel", store.Secret{1}, now))
 	require.NoError(t, db.AddSignIn(ctx, ann, store.Secret{2}, now+1))
+	must(db.Suspend(ctx, bob))
+	must(db.Disconnect(ctx, bob, now))
 	must(db.Erase(ctx, cyd))
 	return db, raw
 }
@@ -88,6 +90,7 @@ func TestLoadKeepsEverything(t *testing.T) {
 	require.Equal(t, must(from.Query(ctx, q)), must(db.Query(ctx, q)))
 	require.EqualValues(t, 2, newUser(t, db, "guest~old"))
 	require.Equal(t, "a\uFFFDb", must(db.UserByID(ctx, 2)).Card.Name)
+	require.Equal(t, presence.Access{Suspended: true, NotBefore: now, Lockouts: 2}, must(db.UserByID(ctx, 2)).Access)
 	events, waiting, err := db.Waiting(ctx, 0, 10)
 	require.NoError(t, err)
 	require.Len(t, events, 1)
@@ -133,7 +136,7 @@ func TestLoadCoversEveryColumn(t *testing.T) {
 	_, raw := source(t)
 	var from, to string
 	require.NoError(t, raw.QueryRow(`SELECT group_concat(t.name || '.' || c.name, ' ') FROM sqlite_schema t, pragma_table_info(t.name) c
-		WHERE t.type = 'table' AND t.name NOT IN ('log', 'run', 'pack', 'mark', 'displaced', 'lease', 'erasing', 'sqlite_sequence', 'goose_db_version')`).Scan(&from))
+		WHERE t.type = 'table' AND t.name NOT IN ('log', 'run', 'pack', 'mark', 'displaced', 'lease', 'erasing', 'change_log', 'sqlite_sequence', 'goose_db_version')`).Scan(&from))
 	require.NoError(t, db.pool.QueryRow(`SELECT string_agg(table_name || '.' || column_name, ' ') FROM information_schema.columns
 		WHERE table_schema = current_schema() AND table_name = ANY ($1) AND table_name <> 'history'`, loadedTables).Scan(&to))
 	require.ElementsMatch(t, strings.Fields(from), strings.Fields(to))

@@ -25,3 +25,15 @@ func TestFirstSchemaIsMigrated(t *testing.T) {
 	require.NoError(t, db.RevokeKey(ctx, ann, "pixel"))
 	require.EqualValues(t, 1, must(db.RevocationCount(ctx)))
 }
+
+// Earlier releases read the version table with goose.
+func TestGooseAcceptsTheVersionTable(t *testing.T) {
+	address := pgtest.URL(t)
+	open(t, address, Options{})
+	p := must(goose.NewProvider(goose.DialectPostgres, must(sql.Open("pgx", address)), must(fs.Sub(migrations, "migrations")), goose.WithTableName("kith_version")))
+	defer func() { _ = p.Close() }()
+	have, newest, err := p.GetVersions(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, newest, have)
+	require.Empty(t, must(p.Up(t.Context())))
+}

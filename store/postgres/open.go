@@ -4,21 +4,14 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"database/sql"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"net"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
@@ -30,12 +23,9 @@ type Options struct {
 	Timeout time.Duration
 	// Logger receives failures of background work. Default: none.
 	Logger *slog.Logger
+	// Wait makes Open retry until the server accepts writes, ctx ends or an error is permanent.
+	Wait bool
 }
-
-const (
-	defaultConnections = 16
-	controlConnections = 2
-)
 
 // relational lets DB embed the shared store without exporting a field.
 type relational = sqlstore.DB
@@ -48,12 +38,15 @@ type DB struct {
 	config  *pgx.ConnConfig
 	id      string // identifies this handle in application_name
 	schema  int32  // its OID, the first key of all advisory locks
-	pool    *sql.DB
-	control *sql.DB // for pings, leases and evictions, which must work while pool is exhausted
+	pool    *pool
+	control *pool // for pings, polls, leases and evictions, which must work while pool is exhausted
+
+	hosts          []*host
+	current        atomic.Pointer[host] // the last that was found writable
+	acceptReadOnly bool                 // only for Inspect
 
 	gates      map[sqlstore.Lock]chan struct{} // writers queue here, without a connection
 	statements sync.Map                        // SQL text of this program → *statement
-	writers    atomic.Int32                    // calls that may be waiting for a lock
 	erased     chan struct{}                   // wakes the eraser
 
 	life    context.Context // ends with Close
@@ -64,97 +57,76 @@ type DB struct {
 var _ store.Database = (*DB)(nil)
 
 // Open connects to a postgres:// or postgresql:// URL and creates or upgrades the tables.
-// Besides libpq's parameters, the URL may have pool_max_conns (default 16).
+// The URL may list several hosts, of which the writable one is used, and may name a
+// transaction pooler. Besides libpq's parameters, it may have pool_max_conns (default 16).
 func Open(ctx context.Context, address string, o Options) (*DB, error) {
+	db, err := newDB(address, o)
+	if err != nil {
+		return nil, err
+	}
+	db.workers.Go(db.evictLoop)
+	if err := db.await(ctx); err != nil {
+		_ = db.Close()
+		return nil, fmt.Errorf("open PostgreSQL database %s: %w%s", db.config.Database, err, advice(err))
+	}
+	db.workers.Go(db.eraseLoop)
+	return db, nil
+}
+
+// newDB returns a handle that has not connected yet.
+func newDB(address string, o Options) (*DB, error) {
 	config, connections, err := parseURL(address)
 	if err != nil {
 		return nil, err
 	}
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	db := &DB{o: o, config: config, id: rand.Text()[:10], gates: newGates(), erased: make(chan struct{}, 1)}
+	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], gates: newGates(), erased: make(chan struct{}, 1)}
+	db.current.Store(db.hosts[0])
 	db.relational = sqlstore.New(backend{db}, dialect)
-	db.pool, db.control = db.newPool(connections), db.newPool(controlConnections)
+	forReads := (connections + 4) / 8
+	db.pool, db.control = db.newPool(connections, connections-forReads), db.newPool(controlConnections, 1)
 	db.life, db.cancel = context.WithCancel(context.Background())
-	db.workers.Go(db.evictLoop)
-	if err = db.findSchema(ctx); err == nil {
-		err = db.migrate(ctx)
-	}
-	if err != nil {
-		_ = db.Close()
-		return nil, fmt.Errorf("open PostgreSQL database %s: %w%s", db.Name(), err, advice(err))
-	}
-	db.workers.Go(db.eraseLoop)
 	return db, nil
 }
 
-// Name returns host:port/database, without credentials.
-func (db *DB) Name() string {
-	return net.JoinHostPort(db.config.Host, strconv.Itoa(int(db.config.Port))) + "/" + db.config.Database
-}
-
-func parseURL(address string) (config *pgx.ConnConfig, connections int, err error) {
-	scheme, rest, _ := strings.Cut(address, "://")
-	credentials := rest[:max(strings.LastIndexByte(rest, '@'), 0)]
-	// An unescaped delimiter would turn part of the password into a host or database name, which errors show.
-	if scheme != "postgres" && scheme != "postgresql" || strings.ContainsAny(credentials, "/?#@") {
-		return nil, 0, ErrURL
-	}
-	if config, err = pgx.ParseConfig(address); err != nil {
-		if file, ok := errors.AsType[*fs.PathError](err); ok {
-			return nil, 0, fmt.Errorf("the PostgreSQL URL names a file that cannot be read: %w", file)
+// await prepares the store, and retries as Options.Wait says.
+func (db *DB) await(ctx context.Context) error {
+	var logged time.Time
+	for {
+		err := db.prepare(ctx)
+		if err == nil || !db.o.Wait || ctx.Err() != nil || db.permanent(err) {
+			return err
 		}
-		return nil, 0, ErrURL // pgx quotes the URL
-	}
-	connections = defaultConnections
-	if text, ok := config.RuntimeParams["pool_max_conns"]; ok {
-		if connections, err = strconv.Atoi(text); err != nil || connections < 1 {
-			return nil, 0, errors.New("pool_max_conns in the PostgreSQL URL must be a positive integer")
+		if time.Since(logged) > 10*time.Second {
+			logged = time.Now()
+			db.o.Logger.Warn("waiting for PostgreSQL", "err", err.Error()+advice(err))
 		}
-		delete(config.RuntimeParams, "pool_max_conns")
+		select {
+		case <-time.After(500 * time.Millisecond):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
-	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 5*time.Second)
-	return config, connections, nil
 }
 
-const currentSchema = "(SELECT oid FROM pg_namespace WHERE nspname = current_schema())"
-
-// sessionSettings turns sequential scans off because every frequent query has an index,
-// and a plan cached while a table was small would be kept until the next ANALYZE.
-const sessionSettings = `SET default_transaction_isolation = 'read committed'; SET client_encoding = 'UTF8';
-	SET enable_seqscan = off; SET jit = off;
-	SET statement_timeout = %[1]d; SET idle_in_transaction_session_timeout = %[1]d;
-	SET tcp_keepalives_idle = 30; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3;
-	SELECT set_config('application_name', concat('kith ', ` + currentSchema + `, ' %[2]s'), false)`
-
-func (db *DB) newPool(size int) *sql.DB {
-	pool := stdlib.OpenDB(*db.config, stdlib.OptionShouldPing(isStale), stdlib.OptionAfterConnect(db.configure))
-	pool.SetMaxOpenConns(size)
-	pool.SetMaxIdleConns(size)
-	pool.SetConnMaxIdleTime(5 * time.Minute)
-	return pool
-}
-
-func (db *DB) configure(ctx context.Context, conn *pgx.Conn) error {
-	ctx, cancel := context.WithTimeout(ctx, db.o.Timeout) // database/sql also connects in the background
-	defer cancel()
-	_, err := conn.Exec(ctx, fmt.Sprintf(sessionSettings, db.o.Timeout.Milliseconds(), db.id))
-	if err != nil {
-		_ = conn.Close(ctx)
+func (db *DB) prepare(ctx context.Context) error {
+	if db.schema == 0 {
+		if err := db.findSchema(ctx); err != nil {
+			return err
+		}
 	}
-	return err
+	if err := db.migrate(ctx); err != nil || !db.o.Wait {
+		return err
+	}
+	if err := db.Sync(ctx); err != nil {
+		return fmt.Errorf("wait for the synchronous standby: %w", err)
+	}
+	return nil
 }
 
-// isStale pings a connection that has been idle. The driver's own ping would spend the
-// caller's whole deadline on a connection that the network has dropped silently.
-func isStale(ctx context.Context, p stdlib.ShouldPingParams) bool {
-	if p.IdleDuration < time.Second {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	return p.Conn.Ping(ctx) != nil
-}
+// Name returns host:port/database for the host in use, without credentials.
+func (db *DB) Name() string { return db.current.Load().address + "/" + db.config.Database }
 
 func (db *DB) findSchema(ctx context.Context) error {
 	return db.use(ctx, db.control, func(ctx context.Context, s *session) error {
@@ -178,7 +150,7 @@ func (db *DB) Ping(ctx context.Context) error {
 		var readOnly bool
 		err := s.QueryRowContext(ctx, "SELECT current_setting('transaction_read_only')::boolean").Scan(&readOnly)
 		if readOnly {
-			return &pgconn.PgError{Code: codeReadOnly, Message: "the server is read-only"}
+			return errReadOnly
 		}
 		return err
 	})

@@ -163,14 +163,14 @@ func TestG3_QueuedConnectionsAreEvictedTogether(t *testing.T) {
 		go func() { _, _ = frozen.SetAll(t.Context(), ann, presence.Area, 0, nil) }()
 		go func() { _, _ = frozen.Erase(t.Context(), ann) }()
 	}
-	eventually(t, func() bool { return connections(db, frozen, "wait_event = 'advisory'") == 4 })
+	eventually(t, func() bool { return connections(db, frozen, "wait_event = 'advisory'") == 3 })
 	r.locked(func() { r.frozen = true })
 	release()
 	start := time.Now()
 	must(db.SetAll(t.Context(), ann, presence.None, 0, nil))
 	t.Log("held up for", time.Since(start))
 	eventually(t, func() bool { return must(log.Stat()).Size() > 0 })
-	require.Regexp(t, "connections=[45]", string(must(os.ReadFile(log.Name()))), "the fifth is its own check for stalls")
+	require.Regexp(t, "connections=[34]", string(must(os.ReadFile(log.Name()))), "the fourth is its own check for stalls")
 }
 
 func TestLoginsAndFixesBypassTheAccountsLock(t *testing.T) {
@@ -262,6 +262,8 @@ func TestOpenSaysWhatToDo(t *testing.T) {
 	refused("CREATE SCHEMA", func(u *url.URL) { u.RawQuery = strings.Replace(u.RawQuery, "search_path=", "search_path=no_", 1) })
 	pgtest.Exec(t, address, `CREATE TABLE "user" ()`)
 	refused("a database of its own", func(*url.URL) {})
+	pgtest.Exec(t, address, `DROP TABLE "user"`)
+	open(t, address, Options{})
 	pgtest.Exec(t, address, "INSERT INTO kith_version (version_id, is_applied) VALUES (999, true)")
 	refused("newer version", func(u *url.URL) { u.Scheme = "postgresql" })
 }

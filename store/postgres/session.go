@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -16,10 +17,12 @@ type session struct {
 	conn    *sql.Conn
 	timeout *time.Timer // restarted by each statement
 	detach  func() bool // stops the caller's context from cancelling the session
+	*connState
+	unchanged bool // a statement has affected no row
 }
 
 // use runs do on a connection of pool and maps its error.
-func (db *DB) use(caller context.Context, pool *sql.DB, do func(context.Context, *session) error) error {
+func (db *DB) use(caller context.Context, pool *pool, do func(context.Context, *session) error) error {
 	if caller.Err() != nil {
 		return mapped(caller.Err())
 	}
@@ -36,16 +39,23 @@ func (db *DB) use(caller context.Context, pool *sql.DB, do func(context.Context,
 	defer s.timeout.Stop()
 	defer s.detach()
 	var err error
-	if s.conn, err = pool.Conn(ctx); err == nil {
+	if s.conn, err = db.acquire(ctx, pool); err == nil {
 		defer func() { s.release(ctx, err) }()
-		err = do(ctx, s)
+		_ = s.native(func(c *pgx.Conn) error { // cannot fail before the first statement
+			s.connState = stateOf(c.PgConn())
+			return nil
+		})
+		s.unreplicated = false
+		if err = do(ctx, s); s.unreplicated {
+			err = errUnreplicated
+		}
 	}
 	switch {
 	case err == nil:
 		return nil
 	case db.life.Err() != nil:
 		return errClosed
-	case ctx.Err() != nil:
+	case ctx.Err() != nil && (caller.Err() != nil || !atLimit(err)): // a limit says more than "timed out"
 		return context.Cause(ctx)
 	}
 	return mapped(err)
@@ -73,10 +83,43 @@ func (s *session) native(do func(*pgx.Conn) error) error {
 }
 
 // script runs statements without arguments in one round trip.
-func (s *session) script(ctx context.Context, statements string) error {
+func (s *session) script(ctx context.Context, statements ...string) error {
 	s.timeout.Reset(s.db.o.Timeout)
-	_, err := s.conn.ExecContext(ctx, statements)
+	_, err := s.conn.ExecContext(ctx, strings.Join(statements, ";"))
 	return err
+}
+
+// Statements that start a transaction.
+const (
+	readWrite = "BEGIN ISOLATION LEVEL READ COMMITTED"
+	snapshot  = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
+)
+
+// begin returns the statements that open a transaction. Like those of durableCommit, each
+// can also be sent in a pipeline.
+func (s *session) begin(start string) []string {
+	if s.pooled {
+		return []string{start, s.db.overrides(true)}
+	}
+	return []string{start}
+}
+
+// durableCommit ends a transaction whose success promises durability (G5).
+var durableCommit = []string{awaitStandby, "COMMIT"}
+
+// autocommit runs statements that need no transaction. It opens one if nothing else can
+// override the role's settings.
+func (s *session) autocommit(ctx context.Context, do func() error) error {
+	if !s.badDefaults {
+		return do()
+	}
+	if err := s.script(ctx, s.begin(readWrite)...); err != nil {
+		return err
+	}
+	if err := do(); err != nil {
+		return err
+	}
+	return s.script(ctx, "COMMIT")
 }
 
 func (s *session) prepare(query string, args []any) (string, []any) {
@@ -95,7 +138,12 @@ func (s *session) prepare(query string, args []any) (string, []any) {
 
 func (s *session) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
 	query, args = s.prepare(query, args)
-	return s.conn.ExecContext(ctx, query, args...)
+	result, err := s.conn.ExecContext(ctx, query, args...)
+	if err == nil {
+		n, _ := result.RowsAffected() // pgx never fails here
+		s.unchanged = s.unchanged || n == 0
+	}
+	return result, err
 }
 
 func (s *session) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {

@@ -14,6 +14,10 @@ var dialect = sqlstore.Dialect{
 	NowMillis: "(extract(epoch FROM clock_timestamp()) * 1000)::bigint",
 	RandomID:  "uuid_send(gen_random_uuid())",
 	JSONArray: "jsonb_array_elements(?1::jsonb)",
+	Among:     "= ANY (ARRAY(%s))",
+	Arrays:    true,
+
+	FriendColumns: true,
 }
 
 // statement is a query of sqlstore in PostgreSQL's syntax.

@@ -16,6 +16,7 @@ var dialect = sqlstore.Dialect{
 	NowMillis: "CAST(unixepoch('subsec') * 1000 AS INTEGER)",
 	RandomID:  "randomblob(16)",
 	JSONArray: "json_each(?1)",
+	Among:     "IN (%s)",
 }
 
 // backend implements sqlstore.Backend. The writer lock stands for every sqlstore.Lock.
@@ -59,6 +60,10 @@ func (b backend) Snapshot(ctx context.Context, do func(context.Context, sqlstore
 
 func (b backend) Read(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
 	return b.withReader(ctx, func(ctx context.Context, conn *sql.Conn) error { return do(ctx, conn) })
+}
+
+func (b backend) Poll(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
+	return b.Read(ctx, do)
 }
 
 // withReader runs do on a reading connection. ctx limits only the wait for it: the

@@ -5,11 +5,9 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
-	"time"
 )
 
 // PartialSuffix is appended to the name of the target while Backup or Restore writes it.
@@ -22,30 +20,6 @@ func Backup(ctx context.Context, database, to string) error {
 		return fmt.Errorf("%s exists; choose another name", to)
 	}
 	return copyVerified(ctx, database, to, func() error { return nil })
-}
-
-// Restore replaces a database, which must not be in use, with a copy of a backup. An
-// existing database and its write-ahead log are renamed to aside.
-func Restore(ctx context.Context, backup, database, aside string) error {
-	if _, err := os.Lstat(aside); err == nil {
-		return fmt.Errorf("%s exists; move it away", aside)
-	}
-	if _, err := create(database + "-owner"); err != nil {
-		return err
-	}
-	lock, err := own(ctx, database, time.Second)
-	if err != nil {
-		return opening(database, err)
-	}
-	defer lock.release()
-	return copyVerified(ctx, backup, database, func() error {
-		for _, suffix := range []string{"", "-wal", "-shm", "-journal"} {
-			if err := os.Rename(database+suffix, aside+suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
-		}
-		return nil
-	})
 }
 
 // copyVerified copies a database, checks and flushes the copy, calls makeRoom, and only then

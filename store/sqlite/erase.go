@@ -32,7 +32,7 @@ func (db *DB) removeHistory(ctx context.Context, users []presence.UserID) error 
 	if err := db.dropEmptyRuns(ctx); err != nil {
 		return err
 	}
-	db.eraser.traces.Store(true)
+	db.eraser.traces.Add(1)
 	return db.change(ctx, func(ctx context.Context, tx *sql.Tx) error {
 		for _, id := range users {
 			db.history.displaced.remove(id)

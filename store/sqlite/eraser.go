@@ -16,9 +16,9 @@ import (
 type eraser struct {
 	woken chan struct{}
 	done  sync.WaitGroup
-	// traces says that the WAL may hold pages as they were before an erase. It is so at
-	// the start too: the process before may have ended in between.
-	traces atomic.Bool
+	// traces counts the deletions whose former pages the WAL may still hold. It is not 0 at
+	// the start: the process before may have ended in between.
+	traces atomic.Int64
 
 	// For those who wait for the end of an erase.
 	mu   sync.Mutex
@@ -28,7 +28,7 @@ type eraser struct {
 
 func (e *eraser) start(ctx context.Context, db *DB) {
 	e.woken, e.turn = make(chan struct{}, 1), make(chan struct{})
-	e.traces.Store(true)
+	e.traces.Store(1)
 	e.done.Go(func() { e.loop(ctx, db) })
 	e.wake()
 }
@@ -72,10 +72,11 @@ func (e *eraser) loop(ctx context.Context, db *DB) {
 		if err == nil && len(users) > 0 {
 			err = db.removeHistory(ctx, users)
 		}
-		if err == nil && e.traces.Load() {
+		if traces := e.traces.Load(); err == nil && traces > 0 {
 			var done bool
-			done, err = db.restartWAL(ctx, "TRUNCATE")
-			e.traces.Store(!done)
+			if done, err = db.restartWAL(ctx, "TRUNCATE"); done {
+				e.traces.Add(-traces)
+			}
 		}
 		if ctx.Err() != nil {
 			return
@@ -84,9 +85,9 @@ func (e *eraser) loop(ctx context.Context, db *DB) {
 		var rest <-chan time.Time
 		switch {
 		case err != nil:
-			db.o.Logger.Error("store: the history of erased users is not removed; trying again", "err", err)
+			db.o.Logger.Error("store: cannot delete the history of erased users; retrying", "err", err)
 			rest = time.After(keeperPause)
-		case e.traces.Load(): // a query, such as a backup, reads the WAL
+		case e.traces.Load() > 0: // a query, such as a backup, reads the WAL
 			rest = time.After(keeperPause)
 		case len(users) > 0:
 			continue
@@ -112,13 +113,21 @@ func (db *DB) erased(ctx context.Context) (ids []presence.UserID, err error) {
 }
 
 // EraseHistory implements store.Erasures. The eraser does the work; this waits
-// for it.
+// for it. It also trims the change log, which names the user, so readers of the log should
+// have caught up.
 func (db *DB) EraseHistory(ctx context.Context, id presence.UserID) error {
+	switch trimmed, err := sqlstore.TrimErasure(ctx, db.relational, id); {
+	case err != nil:
+		return err
+	case trimmed:
+		db.eraser.traces.Add(1)
+		db.eraser.wake()
+	}
 	for tries := 0; ; tries++ {
 		turn := db.eraser.next()
 		left, err := db.isErasing(ctx, id)
 		switch {
-		case err != nil || !left && !db.eraser.traces.Load():
+		case err != nil || !left && db.eraser.traces.Load() == 0:
 			return err
 		case db.history.disabled != nil:
 			return db.history.disabled

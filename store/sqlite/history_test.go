@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -322,6 +323,8 @@ func TestS6_AnEraseThatIsCutGoesOn(t *testing.T) {
 	ids := fillRuns(t, db, 3, 300)
 	settled(t, db)
 	require.NoError(t, db.acquire(t.Context())) // somebody writes for long, from the moment of Erase on
+	unlock := sync.OnceFunc(db.unlock)
+	defer unlock()
 	require.NoError(t, db.commit(t.Context(), func(ctx context.Context, tx *sql.Tx) error {
 		_, err := sqlstore.EraseIdentity(ctx, tx, ids[0])
 		return err
@@ -335,7 +338,7 @@ func TestS6_AnEraseThatIsCutGoesOn(t *testing.T) {
 	id, err := db.Erasing(t.Context(), "fill-0")
 	require.NoError(t, err)
 	require.Equal(t, ids[0], id)
-	db.unlock()
+	unlock()
 	require.Eventually(t, func() bool {
 		_, err := db.Erasing(t.Context(), "fill-0")
 		return errors.Is(err, store.ErrNotFound)

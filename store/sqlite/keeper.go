@@ -71,7 +71,7 @@ func (k *keeper) loop(ctx context.Context, db *DB) {
 		}
 		var rest <-chan time.Time
 		if err != nil {
-			db.o.Logger.Error("store: history is not put in order; trying again", "err", err)
+			db.o.Logger.Error("store: cannot compact history; retrying", "err", err)
 			rest = time.After(keeperPause)
 		} else if worked {
 			continue

@@ -71,7 +71,7 @@ func (o Options) withDefaults() Options {
 
 func (o Options) validate() error {
 	if o.Synchronous != "FULL" && o.Synchronous != "NORMAL" {
-		return fmt.Errorf("synchronous is FULL or NORMAL, not %q", o.Synchronous)
+		return fmt.Errorf("synchronous must be FULL or NORMAL, not %q", o.Synchronous)
 	}
 	return nil
 }
@@ -141,6 +141,9 @@ func Open(ctx context.Context, path string, o Options) (*DB, error) {
 		_ = db.release()
 		return nil, opening(path, err)
 	}
+	// No other process reads the log, which may be large after an import or name an erased user.
+	// After a failure, such as a full disk, a node trims it later.
+	_ = db.TrimChanges(ctx, 0)
 	if db.history.disabled == nil {
 		db.keeper.start(background, db)
 		db.eraser.start(background, db)
@@ -167,7 +170,7 @@ func (db *DB) open(ctx, background context.Context) (err error) {
 		return err
 	}
 	if err := narrow(db.path); err != nil {
-		db.o.Logger.Warn("store: others on this machine may read the database; chmod 600 its files", "err", err)
+		db.o.Logger.Warn("store: other users of this machine can read the database; chmod 600 its files", "err", err)
 	}
 	if db.write, db.read, err = connect(ctx, db.path, db.o); err != nil {
 		return err

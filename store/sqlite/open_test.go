@@ -161,3 +161,17 @@ func countRows(t *testing.T, db *DB, user presence.UserID) int {
 	require.Empty(t, page.Next)
 	return len(page.Rows)
 }
+
+func TestOpenTrimsTheChangeLog(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "kith.db")
+	db := openAt(t, path, Options{})
+	u, _, err := db.Ensure(t.Context(), "ann", 1)
+	require.NoError(t, err)
+	_, err = db.Erase(t.Context(), u.ID)
+	require.NoError(t, err)
+	require.NoError(t, db.Close())
+
+	var rows, bodies int
+	require.NoError(t, openAt(t, path, Options{}).read.QueryRow("SELECT count(*), count(body) FROM change_log").Scan(&rows, &bodies))
+	require.Equal(t, []int{1, 0}, []int{rows, bodies})
+}

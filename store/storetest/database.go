@@ -17,6 +17,10 @@ func RunDatabase(t *testing.T, db store.Database) {
 		"Leases": testLeases, "NextSession": testNextSession, "ShareExpiry": testShareExpiry, "Subscriptions": testSubscriptions,
 		"LateTransitions": testLateTransitions, "Lookups": testLookups, "Leads": testLeads, "TrackerIDs": testTrackerIDs,
 		"Text": testText, "ImportKeepsDecisions": testImportKeepsDecisions, "DeviceKeys": testDeviceKeys, "SignIns": testSignIns,
+		"StoredViews": testStoredViews, "EventNames": testEventNames, "GroupedTransitions": testGroupedTransitions,
+		"ChangeLog": testChangeLog, "TrimChanges": testTrimChanges, "GroupedChanges": testGroupedChanges,
+		"Logins": testLogins, "ConcurrentLookups": testConcurrentLookups, "Lockouts": testLockouts, "SimilarUsers": testSimilarUsers,
+		"DroppedPoints": testDroppedPoints,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s, db) })
 	}

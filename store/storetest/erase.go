@@ -75,6 +75,11 @@ func testEraseTogether(t *testing.T, s *fixture) {
 	s.fill(t, me.ID, "d", 2000)
 	var writers sync.WaitGroup
 	stop := make(chan struct{})
+	finish := sync.OnceFunc(func() {
+		close(stop)
+		writers.Wait()
+	})
+	defer finish()
 	writers.Go(func() {
 		for i := 0; ; i++ {
 			select {
@@ -93,8 +98,7 @@ func testEraseTogether(t *testing.T, s *fixture) {
 	require.Empty(t, s.all(t, store.HistoryQuery{User: me.ID}))
 	require.NoError(t, s.EraseHistory(ctx, me.ID))
 	require.Empty(t, s.all(t, store.HistoryQuery{User: me.ID}))
-	close(stop)
-	writers.Wait()
+	finish()
 	require.Empty(t, s.all(t, store.HistoryQuery{User: me.ID}))
 	s.append(t, batch(other.ID, "last", plain(1, now)))
 	require.NotEmpty(t, s.all(t, store.HistoryQuery{User: other.ID}))

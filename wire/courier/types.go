@@ -22,6 +22,7 @@ var messageTypes = [256]actors.Message{
 	8:         (*actors.Superseded)(nil),
 	15:        (*actors.Subscribe)(nil),
 	16:        (*actors.Subscribed)(nil),
+	17:        (*actors.Displaced)(nil),
 
 	// Strangers.
 	20: (*actors.SeeStrangers)(nil),

@@ -154,7 +154,7 @@ func TestDemo_ThousandsOfFriendships(t *testing.T) {
 	began := time.Now()
 	said := s.run("import", "friends", file)
 	t.Logf("%s(%v)", said, time.Since(began).Round(time.Millisecond))
-	require.Contains(t, said, fmt.Sprintf("%d pairs: %d new friendships, 0 there already, %d users created", pairs, pairs, len(friends)))
+	require.Contains(t, said, fmt.Sprintf("%d pairs: %d new friendships, 0 existing, %d users created", pairs, pairs, len(friends)))
 
 	s.start()
 	asked, most := 0, ""

@@ -81,7 +81,8 @@ func TestE3_OnlyTheLastDeviceTakesTheUserAway(t *testing.T) {
 	for _, p := range friends {
 		p.quiet(0) // once, and nothing else
 		p.mu.Lock()
-		require.Empty(t, p.view)
+		shown := len(p.view)
 		p.mu.Unlock()
+		require.Zero(t, shown)
 	}
 }

@@ -59,6 +59,7 @@ func background(t *testing.T, dir, script string, env ...string) (await func(tex
 	out := &nodetest.Buffer{}
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(environment(), env...), out, out
+	cmd.WaitDelay = prompt // a child of the killed shell may keep the output open
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() })
 	return func(text string) {
@@ -80,7 +81,7 @@ func serveAsInReadme(t *testing.T) *server {
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(s.dir, "examples", name), text, 0o600))
 	}
-	const build, start = "make build\n", "bin/kith serve --config kith.yaml\n"
+	const build, start = "make build\n", "bin/kith serve\n"
 	blocks := shellBlocks(t, examples+"/../README.md")
 	i := slices.IndexFunc(blocks, func(block string) bool { return strings.HasSuffix(block, start) })
 	require.NotEqual(t, -1, i, "README.md does not start a server")

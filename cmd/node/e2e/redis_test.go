@@ -271,11 +271,11 @@ func TestE9_KilledAndRestarted(t *testing.T) {
 		var code int
 		out, code = s.tell("status")
 		require.Equal(t, 0, code, "%s", out)
-		return strings.Contains(out, "(this one, term ")
+		return strings.Contains(out, "(this node, term ")
 	})
 	require.Regexp(t, regexp.MustCompile(`(?m)^REGISTRY +STATE +REDIS +GOSSIP +VERDICT +FOR$`), out)
 	require.Regexp(t, regexp.MustCompile(`(?m)^n1#\d+ +live +fresh +\w+ +spare +\d+s$`), out)
-	require.Regexp(t, regexp.MustCompile(`(?m)^lease: n1#\d+ \(this one, term \d+\)`), out)
+	require.Regexp(t, regexp.MustCompile(`(?m)^lease: n1#\d+ \(this node, term \d+\)`), out)
 	require.Contains(t, out, "this instance is serving\nready\n")
 }
 
@@ -295,7 +295,7 @@ func TestE9_WhoElseMayStart(t *testing.T) {
 	namesake := prepare(t, onRedis(r)...)
 	out, code = namesake.tell("serve")
 	require.Equal(t, 1, code, "%s", out)
-	require.Regexp(t, `instance n1#\d+, with the same node.name, is live at http://127.0.0.1:\d+; give each node a name of its own`, out)
+	require.Regexp(t, `instance n1#\d+, with the same node.name, is live at http://127.0.0.1:\d+; give each node a unique name`, out)
 	s.alive()
 	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
 

@@ -134,7 +134,7 @@ func (p *replay) run(show func(moment)) bool {
 			key := pair{s.viewer, s.friend}
 			p.want[key] = append(p.want[key], s.what)
 		}
-		if !p.await(k) {
+		if !p.await(k) || p.overtaken(m) {
 			return false
 		}
 		p.check(m)
@@ -267,6 +267,21 @@ func (p *replay) allSeen(m moment) bool {
 		}
 	}
 	return true
+}
+
+// overtaken reports whether a user went stale while the node had yet to handle the fix of m,
+// which tooLate cannot see once that fix is sent.
+func (p *replay) overtaken(m moment) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range m.sees {
+		key := pair{s.viewer, s.friend}
+		if got := p.seen[key][len(p.want[key])-1]; got.what == "stale" && s.what != "stale" {
+			p.late = fmt.Sprintf("%s went stale before a fix was handled, %.0f s into the file", s.friend, p.into(m))
+			return true
+		}
+	}
+	return false
 }
 
 // check compares what m makes seen, and when.

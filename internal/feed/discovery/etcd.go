@@ -18,20 +18,30 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 )
 
-// requestTimeout limits each operation on etcd.
-const requestTimeout = 5 * time.Second
+const (
+	// requestTimeout limits each operation on etcd.
+	requestTimeout = 5 * time.Second
+	// memberTimeout is how long a member gets before the next one is tried. It is short enough
+	// to renew a report's lease elsewhere in time, and grows with each round over the members.
+	memberTimeout = time.Second
+)
 
 // Etcd is a client for the keys of one stage. It is safe for concurrent use.
+//
+// It uses one member until a request fails there, and then moves its requests, watches and
+// lease renewals to the next. The etcd client's own round robin would keep sending to a
+// member that is frozen or has no leader.
 type Etcd struct {
 	config clientv3.Config
 	stage  string
 	cancel context.CancelFunc
 
 	mu     sync.Mutex
-	client *clientv3.Client // nil before the first request
+	client *clientv3.Client // nil before the first request, and after a failure
+	member int              // index of the endpoint in use
 }
 
 // CheckEndpoints validates the URLs of etcd members. Errors do not repeat them.
@@ -67,15 +77,11 @@ func Open(ctx context.Context, endpoints []string, stage string) (*Etcd, error) 
 	if err != nil {
 		return nil, err
 	}
-	c.Logger, c.DialTimeout = zap.NewNop(), requestTimeout
-	c.DialKeepAliveTime, c.DialKeepAliveTimeout = 10*time.Second, requestTimeout
-	// gRPC's default backoff would keep a node on an old ring for two minutes after an outage.
-	c.DialOptions = []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
-		Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
-		MinConnectTimeout: requestTimeout,
-	}), grpc.WithChainUnaryInterceptor(detectStaleLogin)}
+	c.Logger = zap.NewNop()
+	c.MaxUnaryRetries = 3 // enough to renew a login; do handles the rest
+	c.DialOptions = []grpc.DialOption{grpc.WithChainUnaryInterceptor(failFast)}
 	e := &Etcd{config: c, stage: stage}
-	e.config.Context, e.cancel = context.WithCancel(ctx)
+	e.config.Context, e.cancel = context.WithCancel(clientv3.WithRequireLeader(ctx))
 	return e, nil
 }
 
@@ -88,11 +94,15 @@ func (e *Etcd) Close() {
 }
 
 // connect creates the client on first use, because with a password that needs a running etcd.
-func (e *Etcd) connect() (_ *clientv3.Client, err error) {
+func (e *Etcd) connect(timeout time.Duration) (_ *clientv3.Client, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.client == nil {
-		e.client, err = clientv3.New(e.config)
+		c := e.config
+		c.Endpoints, c.DialTimeout = []string{c.Endpoints[e.member]}, timeout
+		if e.client, err = clientv3.New(c); err != nil {
+			e.member = (e.member + 1) % len(e.config.Endpoints)
+		}
 	}
 	return e.client, err
 }
@@ -101,32 +111,63 @@ func (e *Etcd) connect() (_ *clientv3.Client, err error) {
 // with a login. etcd 3.4.23 refuses that after a restart, and the client then retries forever.
 var errStaleLogin = errors.New("the login has expired")
 
-func detectStaleLogin(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
-	err := invoke(ctx, method, request, reply, conn, options...)
+// failFast reports a refused connection and a stale login instead of waiting for them to pass.
+func failFast(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	err := invoke(ctx, method, request, reply, conn, append(options, grpc.WaitForReady(false))...)
 	if method == "/etcdserverpb.Auth/Authenticate" && errors.Is(rpctypes.Error(err), rpctypes.ErrInvalidAuthToken) {
 		return errStaleLogin
 	}
 	return err
 }
 
-// discard closes a client, which ends its watches and lease renewals.
+// discard closes a client, which ends its watches and lease renewals, and selects the next member.
 func (e *Etcd) discard(client *clientv3.Client) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.client == client {
-		e.client = nil
+		e.client, e.member = nil, (e.member+1)%len(e.config.Endpoints)
 		_ = client.Close()
 	}
 }
 
-// do runs requests within requestTimeout.
-func (e *Etcd) do(ctx context.Context, requests func(context.Context, *clientv3.Client) error) error {
+// isFinal reports whether every member would give the same result.
+func isFinal(err error) bool {
+	var refusal rpctypes.EtcdError
+	return err == nil || errors.As(err, &refusal) && refusal.Code() != codes.Unavailable
+}
+
+// try runs requests on the current member, and leaves a member that fails.
+func (e *Etcd) try(ctx context.Context, timeout time.Duration, requests func(context.Context, *clientv3.Client) error) error {
+	client, err := e.connect(timeout)
+	if err != nil {
+		return err
+	}
+	attempt, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), timeout)
+	defer cancel()
+	if err = requests(attempt, client); !isFinal(err) && !errors.Is(ctx.Err(), context.Canceled) {
+		e.discard(client)
+	}
+	return err
+}
+
+// do runs requests on a member that has a leader, within requestTimeout. It may repeat them.
+func (e *Etcd) do(ctx context.Context, requests func(context.Context, *clientv3.Client) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	client, err := e.connect()
-	if err == nil {
-		if err = requests(ctx, client); errors.Is(err, errStaleLogin) {
-			e.discard(client)
+	members := len(e.config.Endpoints)
+	for attempt := 0; ; attempt++ {
+		timeout := requestTimeout
+		if members > 1 {
+			timeout = min(timeout, memberTimeout*time.Duration(1+attempt/members))
+		}
+		if err = e.try(ctx, timeout, requests); isFinal(err) {
+			break
+		}
+		if (attempt+1)%members == 0 {
+			pause(ctx)
+		}
+		if ctx.Err() != nil {
+			break
 		}
 	}
 	switch endpoints := strings.Join(e.config.Endpoints, ", "); {
@@ -136,5 +177,13 @@ func (e *Etcd) do(ctx context.Context, requests func(context.Context, *clientv3.
 		return fmt.Errorf("etcd at %s does not respond; check its address, certificate and quorum", endpoints)
 	default:
 		return fmt.Errorf("etcd at %s: %w", endpoints, err)
+	}
+}
+
+// pause waits for retryInterval, or until ctx ends.
+func pause(ctx context.Context) {
+	select {
+	case <-time.After(retryInterval):
+	case <-ctx.Done():
 	}
 }

@@ -56,7 +56,7 @@ func TestLoginSurvivesARestart(t *testing.T) {
 	e, err := Open(ctx, []string{strings.Replace(member.URL, "//", "//root:secret@", 1)}, "test")
 	require.NoError(t, err)
 	defer e.Close()
-	client, err := e.connect()
+	client, err := e.connect(requestTimeout)
 	require.NoError(t, err)
 	ok := func(_ any, err error) { require.NoError(t, err) }
 	ok(client.UserAdd(ctx, "root", "secret"))

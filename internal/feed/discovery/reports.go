@@ -51,16 +51,19 @@ type Reporter struct {
 	renewals <-chan *clientv3.LeaseKeepAliveResponse
 }
 
-// forgetAbandonedLease drops a lease that the client has stopped renewing after an outage.
-// etcd may still have it, and the report would vanish just when takeovers resume.
-func (r *Reporter) forgetAbandonedLease() {
-	select {
-	case _, renewing := <-r.renewals:
-		if !renewing {
-			r.lease = clientv3.NoLease
+// renew keeps the lease alive through client, unless that is already happening. Renewals end
+// after an outage and after a change of member, while etcd may still have the lease.
+func (r *Reporter) renew(ctx context.Context, client *clientv3.Client) (err error) {
+	for renewing := r.renewals != nil; renewing; {
+		select {
+		case _, renewing = <-r.renewals:
+		default:
+			return nil
 		}
-	default:
 	}
+	// KeepAliveOnce would open a stream, and so repeat the login, for each renewal.
+	r.renewals, err = client.KeepAlive(ctx, r.lease)
+	return err
 }
 
 // Write stores the report if it has changed or expired. The lease is renewed until ctx ends.
@@ -69,26 +72,22 @@ func (r *Reporter) forgetAbandonedLease() {
 func (r *Reporter) Write(ctx context.Context, report Report) (stable bool, err error) {
 	value, _ := json.Marshal(report) // strings and integers cannot fail
 	key, began := r.Etcd.reportPrefix()+report.Node, time.Now()
+	stable = true
 	err = r.Etcd.do(ctx, func(request context.Context, client *clientv3.Client) error {
 		reply, err := client.Get(request, key)
 		if err != nil {
 			return err
 		}
-		r.forgetAbandonedLease()
-		stable = len(reply.Kvs) == 1 && reply.Kvs[0].Lease == int64(r.lease)
-		if stable && bytes.Equal(reply.Kvs[0].Value, value) {
-			return nil
-		}
+		stable = stable && len(reply.Kvs) == 1 && reply.Kvs[0].Lease == int64(r.lease)
 		if r.lease == clientv3.NoLease {
 			lease, err := client.Grant(request, int64(ReportTTL/time.Second))
 			if err != nil {
 				return err
 			}
-			// KeepAliveOnce would open a stream, and so repeat the login, for each renewal.
-			if r.renewals, err = client.KeepAlive(ctx, lease.ID); err != nil {
-				return err
-			}
-			r.lease = lease.ID
+			r.lease, r.renewals = lease.ID, nil
+		}
+		if err := r.renew(ctx, client); err != nil || stable && bytes.Equal(reply.Kvs[0].Value, value) {
+			return err
 		}
 		_, err = client.Put(request, key, string(value), clientv3.WithLease(r.lease))
 		return err

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// rereadInterval bounds how long a silently broken watch can hide a change.
-	rereadInterval = 5 * time.Second
+	// rereadInterval bounds how long a silently broken watch can hide a change. A member that
+	// has lost its leader takes several seconds to cancel a watch, and a frozen one never does.
+	rereadInterval = time.Second
 	retryInterval  = 250 * time.Millisecond
 	// maxVersions is how many versions of the key Load searches for a valid ring.
 	maxVersions = 16
@@ -46,7 +47,7 @@ func (e *Etcd) Load(ctx context.Context) (s Stored, err error) {
 		if err != nil {
 			return err
 		}
-		if s.readAt = reply.Header.Revision; len(reply.Kvs) == 0 {
+		if s = (Stored{readAt: reply.Header.Revision}); len(reply.Kvs) == 0 {
 			s.Problem = fmt.Errorf("%w for stage %s; create one with kith feed ring add redis://HOST", ErrNoRing, e.stage)
 			return nil
 		}
@@ -84,20 +85,26 @@ func (e *Etcd) Swap(ctx context.Context, revision int64, r ring.Ring) (int64, er
 	if err := r.Validate(); err != nil {
 		return 0, err
 	}
-	var reply *clientv3.TxnResponse
-	err := e.do(ctx, func(ctx context.Context, client *clientv3.Client) (err error) {
-		reply, err = client.Txn(ctx).
-			If(clientv3.Compare(clientv3.ModRevision(e.ringKey()), "=", revision)).
-			Then(clientv3.OpPut(e.ringKey(), string(r.Encode()))).Commit()
-		return err
+	var written int64
+	key, value, attempts := e.ringKey(), string(r.Encode()), 0
+	err := e.do(ctx, func(ctx context.Context, client *clientv3.Client) error {
+		attempts++
+		reply, err := client.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", revision)).
+			Then(clientv3.OpPut(key, value)).Else(clientv3.OpGet(key)).Commit()
+		if err != nil {
+			return err
+		}
+		if reply.Succeeded {
+			written = reply.Header.Revision
+		} else if found := reply.Responses[0].GetResponseRange().Kvs; attempts > 1 && len(found) == 1 && string(found[0].Value) == value {
+			written = found[0].ModRevision // an earlier attempt succeeded, but its reply was lost
+		}
+		return nil
 	})
-	switch {
-	case err != nil:
-		return 0, err
-	case !reply.Succeeded:
-		return 0, ErrConflict
+	if err == nil && written == 0 {
+		err = ErrConflict
 	}
-	return reply.Header.Revision, nil
+	return written, err
 }
 
 // Move announces a ring, gives subscribers the time over to subscribe to its servers, and
@@ -123,17 +130,14 @@ func (e *Etcd) Move(ctx context.Context, from Stored, to ring.Ring, over time.Du
 	}
 }
 
-// Watch calls update with the state of the key: at once, after each change, and every few
-// seconds, until ctx ends. While etcd is unreachable, only Problem is set.
+// Watch calls update with the state of the key: at once, after each change, and every
+// second, until ctx ends. While etcd is unreachable, only Problem is set.
 func (e *Etcd) Watch(ctx context.Context, update func(Stored)) {
 	for ctx.Err() == nil {
 		if err := e.watchUntilBroken(ctx, update); err != nil && ctx.Err() == nil {
 			update(Stored{Problem: err})
 		}
-		select {
-		case <-time.After(retryInterval):
-		case <-ctx.Done():
-		}
+		pause(ctx)
 	}
 }
 
@@ -150,7 +154,7 @@ func (e *Etcd) watchUntilBroken(ctx context.Context, update func(Stored)) error 
 		}
 		update(s)
 		if readAt = s.readAt; events == nil {
-			client, err := e.connect()
+			client, err := e.connect(requestTimeout)
 			if err != nil {
 				return err
 			}

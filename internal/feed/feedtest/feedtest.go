@@ -25,11 +25,21 @@ type Ring struct {
 	*discovery.Etcd
 	Member *servers.TestEtcd
 	Redis  []*servers.TestRedis // the slots s1, s2 and so on, then the standbys
+
+	endpoints []string
 }
 
 // Start starts the servers and stores the ring. They stop when the test ends.
 func Start(tb testing.TB, slots, standbys int) *Ring {
-	r := &Ring{Member: servers.StartEtcd(tb)}
+	member := servers.StartEtcd(tb)
+	r := StartOn(tb, []string{member.URL}, slots, standbys)
+	r.Member = member
+	return r
+}
+
+// StartOn is Start with a running etcd. Member is nil.
+func StartOn(tb testing.TB, endpoints []string, slots, standbys int) *Ring {
+	r := &Ring{endpoints: endpoints}
 	var value ring.Ring
 	var err error
 	for i := range slots + standbys {
@@ -50,7 +60,7 @@ func Start(tb testing.TB, slots, standbys int) *Ring {
 }
 
 // Endpoints is the value of feed.etcd.
-func (r *Ring) Endpoints() []string { return []string{r.Member.URL} }
+func (r *Ring) Endpoints() []string { return r.endpoints }
 
 // Stored reads the ring from etcd.
 func (r *Ring) Stored(tb testing.TB) discovery.Stored {

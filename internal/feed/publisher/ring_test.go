@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -29,7 +30,11 @@ type fleet struct {
 
 func newFleet(t *testing.T, slots, standbys, users int) *fleet {
 	t.Parallel()
-	f := &fleet{Ring: feedtest.Start(t, slots, standbys), t: t}
+	return fleetOn(t, feedtest.Start(t, slots, standbys), users)
+}
+
+func fleetOn(t *testing.T, r *feedtest.Ring, users int) *fleet {
+	f := &fleet{Ring: r, t: t}
 	for i := range 3 {
 		f.nodes = append(f.nodes, open(t, Options{Etcd: f.Endpoints(), Node: fmt.Sprint("n", i), CacheFile: filepath.Join(t.TempDir(), "ring.json")}))
 	}
@@ -171,4 +176,36 @@ func TestF4_EtcdOutage(t *testing.T) {
 	require.NoError(t, err)
 	f.Redis[0].Kill()
 	f.awaitDelivery()
+}
+
+func TestF5_TakeoverWithAFaultyEtcdMember(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(*feedtest.Member){
+		"cut off": (*feedtest.Member).Isolate,
+		"frozen":  func(m *feedtest.Member) { m.Signal(syscall.SIGSTOP) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			members, endpoints := feedtest.StartCluster(t)
+			f := fleetOn(t, feedtest.StartOn(t, endpoints, 1, 1), 10)
+			fault(members[0])
+			eventually(t, func() bool { return members[1].Healthy() && members[2].Healthy() })
+
+			// Each of these is like a command that starts now.
+			for range members {
+				command, err := discovery.Open(t.Context(), endpoints, feedtest.Stage)
+				require.NoError(t, err)
+				defer command.Close()
+				stored, err := command.Load(t.Context())
+				require.NoError(t, err)
+				_, err = command.Move(t.Context(), stored, stored.Ring, time.Millisecond)
+				require.NoError(t, err)
+			}
+
+			f.Redis[0].Kill()
+			killed := time.Now()
+			eventually(t, func() bool { return f.round(200 * time.Millisecond) })
+			t.Logf("delivery resumed after %v", time.Since(killed))
+		})
+	}
 }

@@ -135,7 +135,7 @@ func (s *server) publish(ctx context.Context, batch []message) bool {
 	if err != nil && ctx.Err() == nil {
 		s.warn.Do(func() { s.p.opt.Log.Warn("publishing to a feed server failed", "server", s.address, "err", err) })
 	}
-	return err == nil || confirmed > 0 // an ACL may deny only some channels
+	return err == nil || confirmed > 0 || redisbridge.Denied(err) // an ACL may deny only some channels
 }
 
 func (s *server) probe(ctx context.Context) {

@@ -88,9 +88,9 @@ func guardAdmin(hosts []string, next http.Handler) http.Handler {
 		named := slices.ContainsFunc(hosts, func(h string) bool { return h == "*" || strings.EqualFold(h, name) })
 		switch {
 		case !named && !edge.LoopbackHost(r.Host) && r.URL.Path != "/metrics": // which names nobody
-			edge.NewProblem(http.StatusForbidden, wire.Forbidden, "the admin port is not called by this name; use localhost, or add the name to node.admin_hosts").Write(w)
+			edge.NewProblem(http.StatusForbidden, wire.Forbidden, "the admin port does not accept this host name; use localhost, or add the name to node.admin_hosts").Write(w)
 		case cross.Check(r) != nil || embedded(r):
-			edge.NewProblem(http.StatusForbidden, wire.Forbidden, "pages of other sites may not use the admin port").Write(w)
+			edge.NewProblem(http.StatusForbidden, wire.Forbidden, "cross-site requests to the admin port are not allowed").Write(w)
 		default:
 			next.ServeHTTP(w, r)
 		}
@@ -106,7 +106,7 @@ func embedded(r *http.Request) bool {
 // drain begins to drain; asked again, it ends the process at once.
 func (a *admin) drain(w http.ResponseWriter, _ *http.Request) {
 	force := a.drains.Add(1) > 1
-	a.log.Info("drain asked for on the admin port", "force", force)
+	a.log.Info("drain requested on the admin port", "force", force)
 	state := "draining"
 	if force {
 		state = "stopping"
@@ -195,7 +195,7 @@ var reapReasons = map[string]string{
 func (a *admin) showCluster(w http.ResponseWriter, r *http.Request) {
 	info, err := a.cluster.Cluster(r.Context())
 	if err != nil {
-		a.log.Warn("the cluster cannot be shown", "err", err)
+		a.log.Warn("cannot read the cluster's state", "err", err)
 		edge.PortProblem(err).Write(w)
 		return
 	}

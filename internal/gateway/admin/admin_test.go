@@ -158,5 +158,5 @@ func TestAdminLogsDrains(t *testing.T) {
 	var log bytes.Buffer
 	h := NewAdminHandler(AdminConfig{}, &fakeCluster{}, edgetest.NewRegistry(), slog.New(slog.NewTextHandler(&log, nil)), edgetest.NewRegistry())
 	edgetest.Ask(h, "POST", "/v1/drain")
-	require.Contains(t, log.String(), "drain asked for")
+	require.Contains(t, log.String(), "drain requested")
 }

@@ -197,20 +197,20 @@ func closes(i interval) []Refused {
 
 // strayCloses are the ends that are no close code of Kith's.
 var strayCloses = map[string][2]string{
-	"1001":  {"going_away", "The client left: a page was closed."},
+	"1001":  {"going_away", "The client left, for example by closing the page."},
 	"1005":  {"no_code", "The client closed without a code."},
 	"1006":  {"broken", "The connection broke without a close frame."},
-	"other": {"other", "The client closed with a code of its own."},
+	"other": {"other", "The client closed with a custom code."},
 }
 
 // dropSentences say why a message reached no actor.
 var dropSentences = map[string]string{
-	"no_actor":     "The user is offline; what changed is read when they return.",
-	"stale_answer": "The user left and came back before the answer.",
-	"mailbox_full": "An actor has too much to do.",
+	"no_actor":     "The user is offline and will load the change when they return.",
+	"stale_answer": "The user's session restarted before the reply arrived.",
+	"mailbox_full": "An actor is overloaded.",
 	"closed":       "The node is stopping.",
 	"not_started":  "An actor could not be started.",
-	"crash_loop":   "An actor crashed repeatedly and is stopped for a while.",
+	"crash_loop":   "An actor crashed repeatedly and is paused.",
 }
 
 // refusals lists what was refused, by kind and code.

@@ -188,7 +188,7 @@ func (s *Stats) show(w http.ResponseWriter, r *http.Request) {
 	if text := r.URL.Query().Get("since"); text != "" {
 		var err error
 		if since, err = strconv.ParseInt(text, 10, 64); err != nil {
-			edge.BadField("since", "since is a time in unix milliseconds").Write(w)
+			edge.BadField("since", "since must be a time in Unix milliseconds").Write(w)
 			return
 		}
 	}

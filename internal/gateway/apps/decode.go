@@ -28,14 +28,16 @@ const MaxPoints = 5000
 // ErrTooLarge is returned for a batch of more than MaxPoints.
 var ErrTooLarge = fmt.Errorf("a batch may have at most %d points; lower the batch size in the app", MaxPoints)
 
-var errUnknown = errors.New("the request is in no known format: send the parameters lat and lon in the query or as a form, " +
-	"or the JSON of OwnTracks (_type), Traccar Client (location.coords) or Overland (GeoJSON features in locations)")
+var errUnknown = errors.New("the request is in no known format; send lat and lon as query or form parameters, " +
+	"or send the JSON of OwnTracks (_type), Traccar Client (location.coords) or Overland (GeoJSON features in locations)")
 
 // Report is a decoded request.
 type Report struct {
 	Format  Format
 	Fixes   []presence.Fix // in rising Seq, which is the order of time
 	Refused []*wire.Error  // one for each point that can never be stored
+	// Rests is the time of the newest heartbeat, if no fix is newer; see presence.Batch.
+	Rests presence.Millis
 }
 
 // Decode recognizes a request by its content, because apps send unreliable content types.
@@ -56,14 +58,30 @@ func Decode(query string, body []byte, now presence.Millis) (Report, error) {
 		return Report{}, err
 	}
 	for i := range points {
-		if fix, refused := points[i].fix(now); refused != nil {
-			r.Refused = append(r.Refused, refused)
-		} else {
-			r.Fixes = append(r.Fixes, fix)
-		}
+		r.add(&points[i], now)
+	}
+	if slices.ContainsFunc(r.Fixes, func(f presence.Fix) bool { return min(f.TS, now) > r.Rests }) {
+		r.Rests = 0
 	}
 	slices.SortStableFunc(r.Fixes, func(a, b presence.Fix) int { return cmp.Compare(a.Seq, b.Seq) })
 	return r, nil
+}
+
+func (r *Report) add(p *point, now presence.Millis) {
+	fix, refused := p.fix(now)
+	if p.heartbeat || refused == ErrZeroZero {
+		if at, ok := p.saidAt(now); ok {
+			r.Rests = max(r.Rests, at)
+			if p.lat == "" && p.lng == "" {
+				return
+			}
+		}
+	}
+	if refused != nil {
+		r.Refused = append(r.Refused, refused)
+	} else {
+		r.Fixes = append(r.Fixes, fix)
+	}
 }
 
 // Response is the body of the 200 that acknowledges r. Overland keeps its batch unless it

@@ -37,7 +37,25 @@ var samples = []struct{ name, query, body, want string }{
 	{"Traccar 9", "", `{"location":` + location + `,"device_id":"7"}`, complete},
 	{"Traccar 9 batch", "", `{"location":[{"coords":{}},` + location + `]}`, complete + "; bad_time"},
 	{"Traccar 10", "", "id=7&" + at + "&timestamp=1767225600&accuracy=12.0&altitude=455.0&speed=19.44&bearing=270.0&batt=85&charge=false", complete},
-	{"Traccar 10 heartbeat", "", "id=7&timestamp=1767225600&batt=85", "bad_field"},
+	{"Traccar 10 heartbeat", "", "id=7&timestamp=1767225600&batt=85", "rests +0ms"},
+	{"heartbeat without id or time", "batt=85&lat=&lon=", "", "rests +5000ms"},
+	{"heartbeat in milliseconds", "deviceid=7&timestamp=1767225600000&charge=true&alarm=sos", "", "rests +0ms"},
+	{"Traccar 9 heartbeat", "", `{"location":` + strings.Replace(location, `"extras":{}`, `"extras":{"heartbeat":true}`, 1) + `}`, complete + "; rests +0ms"},
+	{"Traccar 9 heartbeat without a position", "", `{"location":{"timestamp":"2026-01-01T00:00:00Z","event":"heartbeat"}}`, "rests +0ms"},
+	{"heartbeat before a position", "", `{"location":[{"timestamp":"2025-12-31T23:00:00Z","heartbeat":true},` + location + `]}`, complete},
+	{"Overland paused", "", overland(`"motion"`, `"action":"paused_location_updates","motion"`), "rests +0ms"},
+	{"0, 0", "lat=0.0&lon=-0&timestamp=1767225600", "", "bad_coordinate; rests +0ms"},
+	{"on the equator", "lat=0&lon=9&timestamp=1767225600", "", "0,9 +0ms"},
+	{"OwnTracks names", "_type=location&" + at + "&tst=1767225600&acc=12&alt=455&vel=10&cog=270&batt=85", "", complete},
+	{"other names", "Lat=47.141&LONG=-9.5209&timeOffset=2026-01-01T01:00:00%2B01:00&acc=12&ele=455&spd_kph=36&course=270&bat=85", "", complete},
+	{"location", "id=7&timestamp=1767225600&location=47.141%2C+-9.5209", "", place + "+0ms"},
+	{"microseconds", at + "&ts=1767225600123000", "", place + "+123ms"},
+	{"nanoseconds", at + "&ts=1767225600123000000", "", place + "+123ms"},
+	{"seconds since 2001", at + "&tst=788918400.25", "", place + "+250ms"},
+	{"a space in the time", at + "&time=2026-01-01+01:00:00+01", "", place + "+0ms"},
+	{"Overland strings", "", overland("-9.5209,47.141", `" -9.5209","47.141"`, ":455", `:"455"`, ":12", `:"12"`, ":0.85", `:"0.85"`), complete},
+	{"Overland queue from before OwnTracks mode", "", feature, complete},
+	{"Overland queue from OwnTracks mode", "", `{"locations":[{"_type":"location","lat":47.141,"lon":-9.5209,"tst":788918400,"acc":12,"batt":85}]}`, place + "+0ms acc=12 battery=0.85"},
 	{"OsmAnd", at + "&timestamp=1767225600000&hdop=12.0&altitude=455.0&speed=10.0&bearing=270.0&batproc=85", "", complete},
 	{"OsmAnd with a Traccar server's URL", "id=7&" + at + "&timestamp=1767225600123&speed=10.0", "", place + "+123ms speed=10"},
 	{"GPSLogger default", "lat=47.141&longitude=-9.5209&time=2026-01-01T00%3A00%3A00.250Z&s=10.0", "", place + "+250ms speed=10"},
@@ -79,6 +97,9 @@ func decoded(t *testing.T, query, body string) string {
 	for _, e := range r.Refused {
 		lines = append(lines, e.Code.String())
 	}
+	if r.Rests != 0 {
+		lines = append(lines, fmt.Sprintf("rests %+dms", r.Rests-sent))
+	}
 	return strings.Join(lines, "; ")
 }
 
@@ -90,9 +111,9 @@ func TestSamples(t *testing.T) {
 
 func TestUnknownFormats(t *testing.T) {
 	for reason, bodies := range map[string][]string{
-		"no known format": {"", "<gpx/>", "lat=47.141", "{}", `{"location":"home"}`, `{"locations":[{"latitudeE7":471410000}]}`, "id=7&timestamp=1767225600&location=47.141,9"},
+		"no known format": {"", "<gpx/>", "lat=47.141", "{}", `{"location":"home"}`, `{"locations":[{"latitudeE7":471410000}]}`, "id=7&timestamp=1767225600&y=47.141&x=9.5", "id=7&notificationToken=a"},
 		"valid JSON":      {`{"locations":[` + feature, `[` + location + `]`},
-		"decimal degrees": {"lat=%LAT&lon=%LON", "lat={0}&lon={1}", "lat=47,141&lon=9,5"},
+		"decimal degrees": {"lat=%LAT&lon=%LON", "lat={0}&lon={1}", "lat=47,141&lon=9,5", "id=7&timestamp=1767225600&location=47,141,9,5"},
 		"time zone":       {at + "&time=%TIME", at + "&time=2026-01-01T00:00:00"},
 		"batch size":      {`{"locations":[` + strings.Repeat("0,", MaxPoints) + "0]}"},
 	} {
@@ -126,6 +147,7 @@ func TestSetupMatchesDecoder(t *testing.T) {
 	}
 	require.Equal(t, complete, decoded(t, expand.Replace(byID["osmand"].Settings[0].Value), "batt=85"))
 	require.Equal(t, complete, decoded(t, expand.Replace(byID["gpslogger"].Settings[0].Value), ""))
+	require.Contains(t, byID["traccar"].Note, "SOS button reaches nobody")
 	link, err := url.Parse(byID["owntracks"].Link)
 	require.NoError(t, err)
 	config, err := base64.StdEncoding.DecodeString(link.Query().Get("inline"))
@@ -143,6 +165,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			require.Zero(t, r)
 		}
+		require.True(t, r.Rests == 0 || wire.MinTime <= r.Rests && r.Rests <= now)
 		var previous uint64
 		for _, fix := range r.Fixes {
 			lat, lng := fix.At.Degrees()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -37,13 +38,16 @@ func elements(v jsontext.Value, limit int) (list []jsontext.Value) {
 	return list
 }
 
+// Text is text for the decoder of OwnTracks messages.
+func Text(v jsontext.Value) string { return text(v) }
+
 // text returns the content of a string, "" for null, and any other value as it is written.
 func text(v jsontext.Value) (s string) {
 	if v.Kind() != '"' && v.Kind() != 'n' {
 		return string(v)
 	}
 	_ = json.Unmarshal(v, &s, lenient)
-	return s
+	return strings.TrimSpace(s)
 }
 
 func decodeJSON(body []byte) (Format, []point, error) {
@@ -61,6 +65,9 @@ func decodeJSON(body []byte) (Format, []point, error) {
 			points = append(points, current)
 		}
 		return Overland, points, err
+	case text(root["type"]) == "Feature": // in OwnTracks mode, Overland sends the entries of its queue singly
+		p, _ := overlandPoint(root)
+		return Overland, []point{p}, nil
 	case root["location"].Kind() == '[':
 		points, err := decodeBatch(elements(root["location"], MaxPoints+1), traccarPoint)
 		return Traccar, points, err
@@ -88,17 +95,29 @@ func decodeBatch(items []jsontext.Value, decode func(object) (p point, recognize
 
 func traccarPoint(location object) (point, bool) {
 	coords := asObject(location["coords"])
+	// The versions of Traccar Client 9 mark a heartbeat in different ways.
+	heartbeat := text(location["event"]) == "heartbeat" || text(location["heartbeat"]) == "true" ||
+		text(asObject(location["extras"])["heartbeat"]) == "true"
 	return point{
 		lat: text(coords["latitude"]), lng: text(coords["longitude"]), time: text(location["timestamp"]),
 		accuracy: text(coords["accuracy"]), altitude: text(coords["altitude"]), heading: text(coords["heading"]),
 		speed: text(coords["speed"]), speedUnit: 1,
 		battery: text(asObject(location["battery"])["level"]), batteryUnit: 1,
-		mock: text(location["mock"]) == "true",
-	}, coords != nil
+		mock: text(location["mock"]) == "true", heartbeat: heartbeat,
+	}, coords != nil || heartbeat
 }
 
 func overlandPoint(feature object) (point, bool) {
+	if text(feature["_type"]) == "location" { // queued before the user left OwnTracks mode
+		return point{
+			lat: text(feature["lat"]), lng: text(feature["lon"]), time: text(feature["tst"]),
+			accuracy: text(feature["acc"]), battery: text(feature["batt"]), batteryUnit: percent,
+		}, true
+	}
 	props, geometry := asObject(feature["properties"]), asObject(feature["geometry"])
+	if text(props["action"]) == "paused_location_updates" { // iOS has found the phone at rest
+		return point{time: text(props["timestamp"]), heartbeat: true}, true
+	}
 	p := point{
 		time:     text(props["timestamp"]),
 		accuracy: text(props["horizontal_accuracy"]), altitude: text(props["altitude"]), heading: text(props["course"]),

@@ -3,6 +3,8 @@ package apps
 import (
 	"errors"
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -20,7 +22,7 @@ func parseParameters(s string) parameters {
 		if plain, err := url.QueryUnescape(value); err == nil {
 			value = plain
 		}
-		all[name] = strings.TrimSpace(value)
+		all[strings.ToLower(strings.TrimSpace(name))] = strings.TrimSpace(value)
 	}
 	return all
 }
@@ -35,42 +37,75 @@ func (all parameters) first(names ...string) string {
 	return ""
 }
 
-func decodeParameters(query, form string) ([]point, error) {
-	if len(form) > maxForm {
-		return nil, errUnknown
+// The names of each value, in order of preference.
+var (
+	timeNames     = []string{"timestamp", "time", "tst", "ts", "timeoffset", "datetime", "fixtime"}
+	accuracyNames = []string{"accuracy", "acc"}
+	altitudeNames = []string{"altitude", "alt", "elevation", "ele"}
+	headingNames  = []string{"bearing", "heading", "dir", "direction", "course", "cog"}
+	speedNames    = []string{"speed", "spd", "s", "vel"} // published URLs fill vel with m/s, unlike OwnTracks
+	batteryNames  = []string{"batt", "battery", "batproc", "bat"}
+	measuredNames = slices.Concat(timeNames, accuracyNames, altitudeNames, headingNames, speedNames, batteryNames, []string{"hdop", "spd_kph"})
+)
+
+// degrees matches text that begins like a coordinate.
+var degrees = regexp.MustCompile(`^-?\d{1,3}\.\d`)
+
+// isHeartbeat reports whether a request without lat and lon is meant to have no position. One
+// with coordinates under unknown names is not: after a 200 its sender would delete them.
+func (all parameters) isHeartbeat() bool {
+	for name, value := range all {
+		if name != "id" && degrees.MatchString(value) && !slices.Contains(measuredNames, name) {
+			return false
+		}
 	}
-	all := parseParameters(query + "&" + form)
+	return all.first(timeNames...) != "" || all.first(batteryNames...) != ""
+}
+
+func (all parameters) point() point {
 	p := point{
-		lat: all.first("lat", "latitude"), lng: all.first("lon", "lng", "longitude"),
-		time: all.first("timestamp", "time"), timeOptional: true,
-		accuracy: all.first("accuracy", "acc"), altitude: all.first("altitude", "alt"),
-		heading: all.first("bearing", "heading", "dir", "direction"),
-		speed:   all.first("speed", "spd", "s"), speedUnit: 1,
-		battery: all.first("batt", "battery", "batproc"), batteryUnit: percent,
+		lat: all.first("lat", "latitude"), lng: all.first("lon", "lng", "longitude", "long"),
+		time: all.first(timeNames...), timeOptional: true,
+		accuracy: all.first(accuracyNames...), altitude: all.first(altitudeNames...), heading: all.first(headingNames...),
+		speed: all.first(speedNames...), speedUnit: 1,
+		battery: all.first(batteryNames...), batteryUnit: percent,
 		mock: all["mock"] == "true",
+	}
+	if lat, lng, ok := strings.Cut(all["location"], ","); ok && p.lat == "" && p.lng == "" {
+		p.lat, p.lng = strings.TrimSpace(lat), strings.TrimSpace(lng)
 	}
 	// The apps use the same names with different units. Only OsmAnd counts milliseconds.
 	// Traccar Client always sends id, and never hdop or time.
 	osmAnd := isMillis(p.time)
 	traccar := all["id"] != "" && !osmAnd && all.first("hdop", "time") == ""
-	if traccar && all["speed"] != "" {
+	switch {
+	case traccar && all["speed"] != "":
 		p.speedUnit = knot
+	case p.speed == "":
+		p.speed, p.speedUnit = all["spd_kph"], kmPerHour
 	}
 	if osmAnd && p.accuracy == "" {
 		p.accuracy = all["hdop"] // metres, despite the name
 	}
+	p.heartbeat = p.lat == "" && p.lng == "" && all["location"] == "" && all.isHeartbeat()
+	return p
+}
+
+func decodeParameters(query, form string) ([]point, error) {
+	if len(form) > maxForm {
+		return nil, errUnknown
+	}
+	p := parseParameters(query + "&" + form).point()
 	_, latOK := parseNumber(p.lat)
 	_, lngOK := parseNumber(p.lng)
 	_, timeOK := parseTime(p.time)
 	switch {
-	case traccar && timeOK && p.lat == "" && p.lng == "" && all["location"] == "":
-		// A heartbeat without a position must not block the app's queue.
-	case p.lat == "" || p.lng == "":
+	case !p.heartbeat && (p.lat == "" || p.lng == ""):
 		return nil, errUnknown
-	case !latOK || !lngOK:
-		return nil, errors.New("lat and lon must be decimal degrees with a point; check the placeholders in the app's URL")
+	case !p.heartbeat && (!latOK || !lngOK):
+		return nil, errors.New("lat and lon must be decimal degrees, written with a decimal point; check the placeholders in the app's URL")
 	case p.time != "" && !timeOK:
-		return nil, errors.New("the timestamp must be Unix seconds, Unix milliseconds or ISO 8601 with a time zone; check the placeholders in the app's URL")
+		return nil, errors.New("the timestamp must be Unix time, or ISO 8601 with a time zone; check the placeholders in the app's URL")
 	}
 	return []point{p}, nil
 }

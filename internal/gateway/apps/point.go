@@ -4,25 +4,25 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
-	"math"
 	"strconv"
-	"strings"
-	"time"
 
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
 
 // Factors that convert to the units of a fix.
 const (
-	knot    = 1852.0 / 3600
-	percent = 0.01
+	knot      = 1852.0 / 3600
+	kmPerHour = 1 / 3.6
+	percent   = 0.01
 )
 
-const (
-	day = 86_400_000 // ms
-	// gpsRollover is the period of GPS's week number. Old receivers report that much too early.
-	gpsRollover = 1024 * 7 * day
+// Refusals that all formats share.
+var (
+	ErrZeroZero = wire.NewError(wire.BadCoordinate, "lat", "The position is at latitude and longitude zero, which phones report when they have no GPS fix.")
+	ErrTime     = wire.NewError(wire.BadTime, "timestamp", "The timestamp is missing, unreadable or before 1973.")
+	ErrFuture   = wire.NewError(wire.BadTime, "timestamp", "The timestamp is more than a day in the future; check the phone's clock.")
 )
 
 // point is a position as an app wrote it. An empty string means absent.
@@ -34,12 +34,13 @@ type point struct {
 	mock                        bool
 	timeOptional                bool // a single point may use the server's time
 	event                       bool // it describes a visit or a trip instead of a position
+	heartbeat                   bool // it says that the phone is at rest, with or without a position
 }
 
 // fix converts and checks p. An unreadable measurement is left out.
 func (p *point) fix(now presence.Millis) (presence.Fix, *wire.Error) {
 	if p.event {
-		return presence.Fix{}, wire.NewError(wire.BadField, "action", "Visits, trips and app events are not stored.")
+		return presence.Fix{}, wire.NewError(wire.BadField, "action", "Overland's visits, trip summaries and app events are not stored.")
 	}
 	raw := wire.RawFix{Mock: p.mock, Has: wire.FixMock}
 	read := func(field wire.FixField, text string) float64 {
@@ -53,18 +54,36 @@ func (p *point) fix(now presence.Millis) (presence.Fix, *wire.Error) {
 	raw.Acc, raw.Alt, raw.Heading = read(wire.FixAcc, p.accuracy), read(wire.FixAlt, p.altitude), read(wire.FixHeading, p.heading)
 	raw.Speed, raw.Battery = read(wire.FixSpeed, p.speed)*p.speedUnit, read(wire.FixBattery, p.battery)*p.batteryUnit
 	if p.time != "" || !p.timeOptional {
-		ms, _ := parseTime(p.time)
-		if !(ms >= float64(wire.MinTime)) {
-			return presence.Fix{}, wire.NewError(wire.BadTime, "timestamp", "The timestamp is missing, unreadable or before 1973.")
-		}
-		if age := float64(now) - ms - gpsRollover; -day < age && age < 30*day {
-			ms += gpsRollover
+		ms, refused := p.millis(now)
+		if refused != nil {
+			return presence.Fix{}, refused
 		}
 		raw.TS, raw.Has = ms, raw.Has|wire.FixTS
 	}
 	fix, refused := wire.Checker{Now: now}.Fix(&raw)
+	if refused == nil && fix.At == (geo.Point{}) {
+		refused = ErrZeroZero
+	}
 	fix.Seq = sequence(&fix)
 	return fix, refused
+}
+
+// millis returns the time that p states, in Unix milliseconds.
+func (p *point) millis(now presence.Millis) (float64, *wire.Error) {
+	ms, _, refused := Time(p.time, now)
+	if age := float64(now) - ms - gpsRollover; -day < age && age < 30*day {
+		ms += gpsRollover
+	}
+	return ms, refused
+}
+
+// saidAt returns the time of a heartbeat, at most now.
+func (p *point) saidAt(now presence.Millis) (presence.Millis, bool) {
+	if p.time == "" {
+		return now, true
+	}
+	ms, refused := p.millis(now)
+	return min(presence.Millis(ms), now), refused == nil
 }
 
 // sequence derives a seq, which the apps lack, from time and place. A resent point is then
@@ -78,26 +97,4 @@ func sequence(f *presence.Fix) uint64 {
 func parseNumber(s string) (float64, bool) {
 	v, err := strconv.ParseFloat(s, 64)
 	return v, err == nil || errors.Is(err, strconv.ErrRange)
-}
-
-func isMillis(s string) bool {
-	v, _ := parseNumber(s)
-	return v >= float64(wire.MinTime)
-}
-
-// parseTime converts Unix seconds, Unix milliseconds or ISO 8601 with a zone to Unix milliseconds.
-func parseTime(s string) (ms float64, ok bool) {
-	if v, ok := parseNumber(s); ok {
-		if !isMillis(s) {
-			v *= 1000
-		}
-		return math.Round(v), true
-	}
-	s = strings.ReplaceAll(s, " ", "+") // older GPSLogger versions do not escape the offset
-	for _, layout := range [...]string{time.RFC3339, "2006-01-02T15:04:05Z0700"} {
-		if t, err := time.Parse(layout, s); err == nil {
-			return float64(t.UnixMilli()), true
-		}
-	}
-	return 0, false
 }

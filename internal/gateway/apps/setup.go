@@ -13,7 +13,7 @@ import (
 type AppSetup struct {
 	ID       string       `json:"id" example:"owntracks"`
 	Name     string       `json:"name" example:"OwnTracks"`
-	Where    string       `json:"where" doc:"Where the app has these settings"`
+	Where    string       `json:"where" doc:"Where to find these settings in the app"`
 	Settings []AppSetting `json:"settings"`
 	Note     string       `json:"note,omitempty"`
 	Link     string       `json:"link,omitempty" doc:"Opens the app and applies the settings; contains the key"`
@@ -28,7 +28,7 @@ type AppSetting struct {
 
 // DeviceURLs are the endpoints of an app key.
 type DeviceURLs struct {
-	OwnTracks string `json:"owntracks" doc:"Takes the key as the Basic password"`
+	OwnTracks string `json:"owntracks" doc:"Requires the key as the Basic authentication password"`
 	In        string `json:"in" doc:"Contains the key"`
 }
 
@@ -49,7 +49,8 @@ func Setup(base, key string) (DeviceURLs, []AppSetup) {
 	}, {
 		ID: "traccar", Name: "Traccar Client", Where: "Settings",
 		Settings: []AppSetting{{"Server URL", urls.In}},
-		Note:     "Any device identifier works. Set a heartbeat or turn stop detection off to stay visible at rest.",
+		Note: "Any device identifier works. To stay visible at rest, set the heartbeat to 300 seconds or turn stop detection off. " +
+			"The SOS button reaches nobody: Kith stores it as an ordinary position and raises no alarm.",
 	}, {
 		ID: "osmand", Name: "OsmAnd", Where: "Plugins > Trip recording > Settings > Online tracking",
 		Settings: []AppSetting{{"Web address", urls.In + "?lat={0}&lon={1}&timestamp={2}&hdop={3}&altitude={4}&speed={5}&bearing={6}"}},
@@ -57,11 +58,13 @@ func Setup(base, key string) (DeviceURLs, []AppSetup) {
 	}, {
 		ID: "gpslogger", Name: "GPSLogger", Where: "Logging details > Log to custom URL",
 		Settings: []AppSetting{{"URL", urls.In + "?lat=%LAT&lon=%LON&time=%TIME&acc=%ACC&alt=%ALT&spd=%SPD&dir=%DIR&batt=%BATT"}, {"HTTP Method", "GET"}},
+		Note:     "To stay visible at rest, set the distance filter to 0.",
 	}, {
 		ID: "overland", Name: "Overland", Where: "Settings",
 		Settings: []AppSetting{{"Receiver Endpoint", urls.In}},
-		Note:     "Leave the access token empty. Friends see a position only after its batch is sent, so choose a send interval of 5 minutes or less.",
-		Link:     "overland://setup?url=" + url.QueryEscape(urls.In),
+		Note: "Leave the access token empty. Friends see a position only after its batch is sent, so choose a send interval of 5 minutes or less. " +
+			"To stay visible at rest, do not let the app pause updates automatically.",
+		Link: "overland://setup?url=" + url.QueryEscape(urls.In),
 	}}
 	for i := range all {
 		if all[i].Link != "" {

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/MicahParks/keyfunc/v3"
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -43,6 +42,7 @@ var (
 type Claims struct {
 	User    presence.PublicID
 	Expires time.Time // the token's exp, without leeway
+	Issued  time.Time // its iat; zero = it has none
 }
 
 // AuthConfig says who may come in.
@@ -55,7 +55,7 @@ type AuthConfig struct {
 	// Dev accepts short secrets and keys, and makes up a random secret if there
 	// is none.
 	Dev bool
-	// JWKSURL is an identity provider's key set for RS256 and ES256 tokens. It requires
+	// JWKSURL is an identity provider's set of public keys. It requires
 	// Audience and Issuer, and makes HS256Secret optional.
 	JWKSURL string
 	Log     *slog.Logger // receives failures to fetch the key set; nil = none
@@ -83,14 +83,14 @@ func NewAuth(cfg AuthConfig) (*Auth, error) {
 		_, _ = rand.Read(secret) // never fails: crypto/rand ends the process instead
 	case len(secret) == 0 && cfg.JWKSURL != "":
 	case len(secret) < MinSecret && !cfg.Dev:
-		faults = append(faults, fmt.Errorf("auth.hs256_secret has %d bytes and needs at least %d; make one with: openssl rand -hex 32", len(secret), MinSecret))
+		faults = append(faults, fmt.Errorf("auth.hs256_secret has %d bytes and needs at least %d; generate one with: openssl rand -hex 32", len(secret), MinSecret))
 	}
 	a := &Auth{secret: secret, audience: cfg.Audience, issuer: cfg.Issuer}
 	if len(secret) > 0 || len(cfg.OldSecrets) > 0 {
 		a.algorithms = append(a.algorithms, jwt.SigningMethodHS256.Alg())
 	}
 	if cfg.JWKSURL != "" {
-		a.algorithms = append(a.algorithms, jwt.SigningMethodRS256.Alg(), jwt.SigningMethodES256.Alg())
+		a.algorithms = append(a.algorithms, providerAlgorithms()...)
 		a.provider = &providerKeys{url: cfg.JWKSURL, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))}
 		if cfg.Audience == "" || cfg.Issuer == "" {
 			faults = append(faults, errors.New("auth.jwks_url requires auth.audience and auth.issuer"))
@@ -174,7 +174,7 @@ func (a *Auth) APIKey(key string) bool {
 func (a *Auth) User(token string, now time.Time) (Claims, error) {
 	switch {
 	case token == "":
-		return Claims{}, refused("there is no token; send a user token")
+		return Claims{}, refused("the token is missing; send a user token")
 	case len(token) > MaxTokenBytes:
 		return Claims{}, refused("the token is longer than %d bytes", MaxTokenBytes)
 	case token[0] == '"' || token[0] == '\'' || strings.HasPrefix(token, "Bearer "):
@@ -197,13 +197,17 @@ func (a *Auth) User(token string, now time.Time) (Claims, error) {
 		return Claims{}, err
 	}
 	if a.audience != "" && !slices.Contains(rc.Audience, a.audience) || a.issuer != "" && rc.Issuer != a.issuer {
-		return Claims{}, refused("the token was made for another service: its aud or iss is not that of this node")
+		return Claims{}, refused("the token was issued for another service: its aud or iss does not match this server")
 	}
 	user, err := a.parseUser(rc.subject())
 	if err != nil {
 		return Claims{}, refused("the token's sub is not a user id: %v", err)
 	}
-	return Claims{User: user, Expires: rc.ExpiresAt.Time}, nil
+	claims := Claims{User: user, Expires: rc.ExpiresAt.Time}
+	if rc.IssuedAt != nil {
+		claims.Issued = rc.IssuedAt.Time
+	}
+	return claims, nil
 }
 
 // Issue returns a user token that holds from now for ttl.
@@ -215,7 +219,7 @@ func (a *Auth) Issue(user presence.PublicID, ttl time.Duration, now time.Time) (
 		return "", errors.New("issue a token: auth.hs256_secret is not set; set it, or get a token from the identity provider")
 	}
 	if ttl < time.Second || now.Add(ttl).After(latestExpiry) {
-		return "", errors.New("issue a token: its time to live must be at least 1s and end before the year 10000")
+		return "", errors.New("issue a token: its time to live must be at least 1s, and it must expire before the year 10000")
 	}
 	claims := jwt.RegisteredClaims{
 		Subject:   string(user),
@@ -237,22 +241,22 @@ func (a *Auth) Issue(user presence.PublicID, ttl time.Duration, now time.Time) (
 // explainParse turns the parser's error into a sentence that holds nothing of
 // the token but the name of its algorithm, which is cut and quoted.
 func (a *Auth) explainParse(parsed *jwt.Token, err error) error {
-	accepted := strings.Join(a.algorithms, " or ")
+	accepted := strings.Join(a.algorithms, ", ")
 	switch {
 	case errors.Is(err, errKeyPending):
 		return errKeyPending
-	case errors.Is(err, keyfunc.ErrKeyfunc):
-		return refused("the identity provider has no signing key for the token's kid and alg; get a fresh token")
+	case errors.Is(err, errNoKey):
+		return refused("the identity provider has no signing key for the token's kid and alg; get a new token")
 	case errors.Is(err, jwt.ErrTokenMalformed) && parsed != nil && hasJSONClaims(parsed.Raw):
 		return refused("the token is not a JWT with valid claims: exp, nbf and iat must be unix seconds; iss, aud and jti must be strings")
 	case errors.Is(err, jwt.ErrTokenMalformed):
-		return refused("the token is not a JWT: three base64url parts with dots between them")
+		return refused("the token is not a JWT: expected three base64url parts separated by dots")
 	case errors.Is(err, jwt.ErrTokenSignatureInvalid) && parsed != nil && parsed.Method != nil && !slices.Contains(a.algorithms, parsed.Method.Alg()):
-		return refused("the token is signed with %.10q; only %s is taken", parsed.Method.Alg(), accepted)
+		return refused("the token is signed with %.10q; the accepted algorithms are %s", parsed.Method.Alg(), accepted)
 	case errors.Is(err, jwt.ErrTokenSignatureInvalid):
-		return refused("the token's signature does not match; it was signed with another secret or changed on the way")
+		return refused("the token's signature does not match; it was signed with another secret or has been modified")
 	}
-	return refused("the token cannot be verified; only JWTs signed with %s are taken", accepted)
+	return refused("the token cannot be verified; only JWTs signed with %s are accepted", accepted)
 }
 
 // hasJSONClaims reports whether token is well formed apart from the types of its claims.
@@ -265,11 +269,11 @@ func hasJSONClaims(token string) bool {
 func checkTimes(rc *jwt.RegisteredClaims, now time.Time) error {
 	switch {
 	case rc.ExpiresAt == nil:
-		return refused("the token has no exp; tokens must end")
+		return refused("the token has no exp; an expiry time is required")
 	case rc.ExpiresAt.After(latestExpiry):
 		return refused("the token's exp is after the year 9999; it must be unix seconds")
 	case !now.Before(rc.ExpiresAt.Add(TokenLeeway)):
-		return &tokenError{sentence: "the token's exp has passed; get a fresh one", expired: true}
+		return &tokenError{sentence: "the token has expired; get a new one", expired: true}
 	}
 	if err := notBefore("nbf", rc.NotBefore, now); err != nil {
 		return err

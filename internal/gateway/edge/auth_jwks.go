@@ -3,14 +3,14 @@ package edge
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
-	"net/http"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/MicahParks/jwkset"
-	"github.com/MicahParks/keyfunc/v3"
 	"github.com/golang-jwt/jwt/v5"
 )
 
@@ -25,47 +25,61 @@ const (
 // may be valid.
 var errKeyPending = &tokenError{sentence: "the token's signing key is not known yet; try again shortly", temporary: true}
 
+var errNoKey = errors.New("no key for the token")
+
 // providerKeys caches an identity provider's JSON Web Key Set. Fetches happen on demand, in
 // the calling goroutine. Cached keys stay in use while the provider is down.
 type providerKeys struct {
 	url    string
 	log    *slog.Logger
-	cached atomic.Pointer[keySet]
+	cached atomic.Pointer[fetchedKeys]
 
 	fetching sync.Mutex
 	tried    time.Time // guarded by fetching
+	skipped  string    // as last logged; guarded by fetching
 }
 
-type keySet struct {
-	keyfunc jwt.Keyfunc
+type fetchedKeys struct {
+	*KeySet
 	fetched time.Time
 }
 
-// key returns the public key that verifies a token.
+// key returns the public keys that may verify a token.
 func (p *providerKeys) key(token *jwt.Token, now time.Time) (any, error) {
 	fresh := false
 	if set := p.cached.Load(); set != nil && now.Sub(set.fetched).Abs() >= JwksMaxAge && p.fetching.TryLock() {
 		fresh = p.refresh(now)
 		p.fetching.Unlock()
 	}
-	key, err := p.lookUp(token)
-	if fresh || !errors.Is(err, jwkset.ErrKeyNotFound) {
-		return key, err
+	kid, _ := token.Header["kid"].(string)
+	keys, known := p.lookUp(token, kid)
+	if !known && !fresh {
+		p.fetching.Lock()
+		fresh = p.refresh(now)
+		p.fetching.Unlock()
+		keys, known = p.lookUp(token, kid)
 	}
-	p.fetching.Lock()
-	defer p.fetching.Unlock()
-	fresh = p.refresh(now)
-	if key, err = p.lookUp(token); !fresh && errors.Is(err, jwkset.ErrKeyNotFound) {
+	switch {
+	case !known && !fresh && (kid != "" || p.cached.Load() == nil):
 		return nil, errKeyPending
+	case len(keys.Keys) == 0:
+		return nil, errNoKey
 	}
-	return key, err
+	return keys, nil
 }
 
-func (p *providerKeys) lookUp(token *jwt.Token) (any, error) {
-	if set := p.cached.Load(); set != nil {
-		return set.keyfunc(token)
+// lookUp also reports whether the cached set knows the token's key. Without a matching kid,
+// only the signature can tell.
+func (p *providerKeys) lookUp(token *jwt.Token, kid string) (keys jwt.VerificationKeySet, known bool) {
+	set := p.cached.Load()
+	if set == nil {
+		return keys, false
 	}
-	return nil, jwkset.ErrKeyNotFound
+	keys, named := set.match(kid, token.Method.Alg())
+	signed := token.Raw[:strings.LastIndexByte(token.Raw, '.')]
+	return keys, named || slices.ContainsFunc(keys.Keys, func(key jwt.VerificationKey) bool {
+		return token.Method.Verify(signed, token.Signature, key) == nil
+	})
 }
 
 // refresh reports whether it replaced the cached keys.
@@ -74,38 +88,33 @@ func (p *providerKeys) refresh(now time.Time) bool {
 		return false
 	}
 	p.tried = now
-	keys, err := fetchKeys(p.url)
+	set, err := FetchKeySet(context.Background(), p.url)
 	if err != nil {
 		p.log.Warn("cannot fetch signing keys; check auth.jwks_url and the identity provider", "cached", p.cached.Load() != nil, "err", err)
 		return false
 	}
-	p.cached.Store(&keySet{keys.Keyfunc, now})
+	p.cached.Store(&fetchedKeys{set, now})
+	p.logSkipped(set)
 	return true
 }
 
-func fetchKeys(url string) (keyfunc.Keyfunc, error) {
-	storage, err := jwkset.NewStorageFromHTTP(url, jwkset.HTTPClientStorageOptions{HTTPTimeout: jwksTimeout, Client: &http.Client{
-		Transport: jwksTransport{&http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}},
-	}})
-	if err != nil {
-		return nil, err
+// logSkipped logs one line whenever the skipped keys change, or no usable key is left.
+func (p *providerKeys) logSkipped(set *KeySet) {
+	level, message := slog.LevelInfo, "skipping keys of the identity provider; kith doctor lists them"
+	var reasons []string
+	for _, k := range set.Skipped {
+		reasons = append(reasons, fmt.Sprintf("%.64q: %v", k.ID, k.Err))
+		if !errors.Is(k.Err, ErrEncryptionKey) {
+			level = slog.LevelWarn
+		}
 	}
-	if all, err := storage.KeyReadAll(context.Background()); err != nil || len(all) == 0 {
-		return nil, errors.New("the response has no keys; use the jwks_uri of the provider's discovery document")
+	if len(set.Usable) == 0 {
+		level, message = slog.LevelError, "the identity provider has no usable signing key; run kith doctor"
 	}
-	return keyfunc.New(keyfunc.Options{Storage: storage, UseWhitelist: []jwkset.USE{jwkset.UseSig, ""}})
-}
-
-// jwksTransport limits the size of responses and refuses redirects to plain HTTP.
-type jwksTransport struct{ next http.RoundTripper }
-
-func (t jwksTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if req.Response != nil && req.URL.Scheme != "https" {
-		return nil, errors.New("redirected to a URL without TLS")
+	slices.Sort(reasons) // some providers shuffle their keys
+	keys := fmt.Sprintf("%.1000s", strings.Join(reasons, "; "))
+	if keys != "" && message+keys != p.skipped {
+		p.log.Log(context.Background(), level, message, "keys", keys)
 	}
-	resp, err := t.next.RoundTrip(req)
-	if err == nil {
-		resp.Body = http.MaxBytesReader(nil, resp.Body, JwksMaxBytes)
-	}
-	return resp, err
+	p.skipped = message + keys
 }

@@ -3,14 +3,19 @@ package edge_test
 import (
 	"crypto"
 	"crypto/ecdsa"
+	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -31,6 +36,7 @@ type identityProvider struct {
 	now     time.Time
 	body    atomic.Value // string; "" = down
 	fetches atomic.Int32
+	log     strings.Builder
 }
 
 func newIdentityProvider(t *testing.T, secret string) *identityProvider {
@@ -45,21 +51,38 @@ func newIdentityProvider(t *testing.T, secret string) *identityProvider {
 	}))
 	t.Cleanup(server.Close)
 	var err error
-	p.auth, err = edge.NewAuth(edge.AuthConfig{JWKSURL: server.URL, HS256Secret: secret, Audience: "kith", Issuer: "provider"})
+	p.auth, err = edge.NewAuth(edge.AuthConfig{
+		JWKSURL: server.URL, HS256Secret: secret, Audience: "kith", Issuer: "provider", Log: slog.New(slog.NewTextHandler(&p.log, nil)),
+	})
 	require.NoError(t, err)
 	return p
 }
 
 func (p *identityProvider) publish(keys map[string]crypto.Signer) {
-	var set jwkset.JWKSMarshal
+	var set []any
 	for id, key := range keys {
-		jwk, err := jwkset.NewJWKFromKey(key.Public(), jwkset.JWKOptions{Metadata: jwkset.JWKMetadataOptions{KID: id}})
-		require.NoError(p.t, err)
-		set.Keys = append(set.Keys, jwk.Marshal())
+		set = append(set, jwkOf(p.t, key, members{"kid": id}))
 	}
-	text, err := json.Marshal(set)
+	p.serve(set...)
+}
+
+func (p *identityProvider) serve(keys ...any) {
+	text, err := json.Marshal(members{"keys": keys})
 	require.NoError(p.t, err)
 	p.body.Store(string(text))
+}
+
+type members = map[string]any
+
+// jwkOf returns the JWK of a key's public half, with members added or replaced.
+func jwkOf(t *testing.T, key crypto.Signer, more members) (m members) {
+	jwk, err := jwkset.NewJWKFromKey(key.Public(), jwkset.JWKOptions{})
+	require.NoError(t, err)
+	text, err := json.Marshal(jwk.Marshal())
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &m))
+	maps.Copy(m, more)
+	return m
 }
 
 // verify signs a token, with one claim changed if given, and verifies it.
@@ -69,7 +92,9 @@ func (p *identityProvider) verify(alg, id string, key any, claim ...string) erro
 		claims[claim[0]] = claim[1]
 	}
 	token := jwt.NewWithClaims(jwt.GetSigningMethod(alg), claims)
-	token.Header["kid"] = id
+	if id != "" {
+		token.Header["kid"] = id
+	}
 	signed, err := token.SignedString(key)
 	require.NoError(p.t, err)
 	got, err := p.auth.User(signed, p.now)
@@ -97,7 +122,7 @@ func TestJWKS_AlgorithmsAndClaims(t *testing.T) {
 		for name, err := range map[string]error{
 			"audience":             p.verify("RS256", "rs", rs, "aud", "other"),
 			"issuer":               p.verify("RS256", "rs", rs, "iss", "other"),
-			"algorithm":            p.verify("RS512", "rs", rs),
+			"algorithm":            p.verify("HS512", "rs", []byte(secret)),
 			"unsigned":             p.verify("none", "rs", jwt.UnsafeAllowNoneSignatureType),
 			"public key as secret": p.verify("HS256", "rs", x509.MarshalPKCS1PublicKey(&rs.PublicKey)),
 			"key of another type":  p.verify("ES256", "rs", es),
@@ -143,4 +168,107 @@ func TestJWKS_UnknownKeysCauseFewFetches(t *testing.T) {
 		p.now = p.now.Add(edge.JwksInterval / 100)
 	}
 	require.EqualValues(t, 3, p.fetches.Load())
+}
+
+func TestJWKS_EachKeyVerifiesOnlyItsOwnAlgorithms(t *testing.T) {
+	t.Parallel()
+	must := func(key crypto.Signer, err error) crypto.Signer {
+		require.NoError(t, err)
+		return key
+	}
+	rs, ed := must(rsa.GenerateKey(rand.Reader, 2048)), ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	signers := map[string]crypto.Signer{
+		"RS256": rs, "RS384": rs, "RS512": rs, "PS256": rs, "PS384": rs, "PS512": rs, "EdDSA": ed, "Ed25519": ed, "ES256": ecKey(t),
+		"ES384": must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader)), "ES512": must(ecdsa.GenerateKey(elliptic.P521(), rand.Reader)),
+	}
+	p := newIdentityProvider(t, strings.Repeat("s", edge.MinSecret))
+	var set []any
+	for alg, key := range signers {
+		set = append(set, jwkOf(t, key, members{"kid": "only " + alg, "alg": alg}), jwkOf(t, key, members{"kid": "like " + alg}))
+	}
+	p.serve(set...)
+	for alg, key := range signers {
+		require.NoError(t, p.verify(alg, "", key), alg)
+		for other, otherKey := range signers {
+			synonyms := strings.HasPrefix(alg, "Ed") && strings.HasPrefix(other, "Ed")
+			require.Equal(t, alg == other || synonyms, p.verify(alg, "only "+other, key) == nil, "%s token, key for %s", alg, other)
+			require.Equal(t, key.Public().(interface{ Equal(crypto.PublicKey) bool }).Equal(otherKey.Public()),
+				p.verify(alg, "like "+other, key) == nil, "%s token, key like that of %s", alg, other)
+		}
+	}
+	require.Error(t, p.verify("HS256", "like EdDSA", []byte(ed.Public().(ed25519.PublicKey))))
+}
+
+func TestJWKS_ABadKeyDoesNotAffectTheOthers(t *testing.T) {
+	t.Parallel()
+	good, other := ecKey(t), ecKey(t)
+	point, err := other.PublicKey.Bytes()
+	require.NoError(t, err)
+	for name, c := range map[string]struct {
+		change members
+		usable bool
+	}{
+		"x5t in hexadecimal": {members{"x5t": strings.Repeat("AB", 20), "x5t#S256": "?"}, true},
+		"x5c":                {members{"x5c": []string{"not a certificate"}}, true},
+		"x5c as a string":    {members{"x5c": "MIIB", "x5u": "http://example.com"}, true},
+		"padded base64":      {members{"x": base64.URLEncoding.EncodeToString(point[1:33]), "y": base64.StdEncoding.EncodeToString(point[33:])}, true},
+		"key_ops verify":     {members{"key_ops": []string{"verify", "other"}, "use": "sig"}, true},
+		"no kid":             {members{"kid": nil}, true},
+		"key_ops encrypt":    {members{"key_ops": []string{"encrypt"}}, false},
+		"use enc":            {members{"use": "enc"}, false},
+		"alg for encryption": {members{"alg": "ECDH-ES"}, false},
+		"alg of RSA":         {members{"alg": "RS256"}, false},
+		"unknown kty":        {members{"kty": "AKP"}, false},
+		"unknown curve":      {members{"crv": "secp256k1"}, false},
+		"not on the curve":   {members{"x": "AQ"}, false},
+		"x as a number":      {members{"x": 1}, false},
+		"symmetric":          {members{"kty": "oct", "k": "c2VjcmV0"}, false},
+		"short RSA":          {members{"kty": "RSA", "n": "AQAB", "e": "AQAB"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, odd := newIdentityProvider(t, ""), jwkOf(t, other, members{"kid": "odd"})
+			maps.Copy(odd, c.change)
+			p.serve(odd, jwkOf(t, good, members{"kid": "good"}))
+			for range 3 {
+				require.NoError(t, p.verify("ES256", "good", good))
+				err := p.verify("ES256", "odd", other)
+				require.Equal(t, c.usable, err == nil, "%v", err)
+				require.NotErrorIs(t, err, ports.ErrUnavailable)
+				require.Error(t, p.verify("HS256", "odd", []byte("secret")))
+				p.now = p.now.Add(edge.JwksMaxAge)
+			}
+			logged := map[bool]int{false: 1}[c.usable]
+			require.Equal(t, logged, strings.Count(p.log.String(), "odd"), p.log.String())
+		})
+	}
+}
+
+func TestJWKS_KeysWithTheSameIDOrNone(t *testing.T) {
+	t.Parallel()
+	p, first, second, encrypting := newIdentityProvider(t, ""), ecKey(t), ecKey(t), ecKey(t)
+	set := []any{
+		jwkOf(t, first, members{"kid": "1"}), jwkOf(t, second, members{"kid": "1"}),
+		jwkOf(t, encrypting, members{"kid": "1", "use": "enc"}), nil, "text",
+	}
+	for range 2 {
+		p.serve(set...)
+		require.NoError(t, p.verify("ES256", "1", first))
+		require.NoError(t, p.verify("ES256", "1", second))
+		require.Error(t, p.verify("ES256", "1", encrypting))
+		require.Error(t, p.verify("ES256", "", encrypting))
+		slices.Reverse(set)
+		p.now = p.now.Add(edge.JwksMaxAge)
+	}
+
+	for _, id := range []string{"", "1"} {
+		for _, key := range []crypto.Signer{ecKey(t), ecKey(t)} {
+			p.serve(jwkOf(t, key, nil))
+			p.now = p.now.Add(edge.JwksMaxAge / 2)
+			require.NoError(t, p.verify("ES256", id, key), "a rotation is noticed without a new kid")
+		}
+	}
+
+	p.serve(jwkOf(t, first, members{"kid": "1", "use": "enc"}))
+	p.now = p.now.Add(edge.JwksMaxAge)
+	require.ErrorContains(t, p.verify("ES256", "1", first), "identity provider has no")
 }

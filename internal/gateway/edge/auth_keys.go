@@ -10,6 +10,7 @@ import (
 
 // CheckKey is Auth.User for an app or browser key. Any failure of the database is
 // temporary, because clients discard their key or their queue when they are refused.
+// A disconnect deletes the keys that it ends, so the claims of any other pass Access.NotBefore.
 func CheckKey(ctx context.Context, keys ports.Keys, key string) (Claims, *presence.DeviceKey, error) {
 	found, err := keys.Check(ctx, key)
 	switch {
@@ -18,5 +19,5 @@ func CheckKey(ctx context.Context, keys ports.Keys, key string) (Claims, *presen
 	case err != nil:
 		return Claims{}, nil, &tokenError{sentence: "the key cannot be checked now; try again", temporary: true}
 	}
-	return Claims{User: found.Public, Expires: latestExpiry}, &found, nil
+	return Claims{User: found.Public, Expires: latestExpiry, Issued: latestExpiry}, &found, nil
 }

@@ -28,8 +28,8 @@ func TestHT4_UserTokens(t *testing.T) {
 	}{
 		{"plain", nil, ""},
 		{"expired within leeway", jwt.MapClaims{"exp": at(-59 * time.Second)}, ""},
-		{"expired at the end of leeway", jwt.MapClaims{"exp": at(-60 * time.Second)}, "exp has passed; get a fresh one"},
-		{"expired in 1970", jwt.MapClaims{"exp": 0}, "exp has passed"},
+		{"expired at the end of leeway", jwt.MapClaims{"exp": at(-60 * time.Second)}, "has expired; get a new one"},
+		{"expired in 1970", jwt.MapClaims{"exp": 0}, "has expired"},
 		{"no exp", jwt.MapClaims{"exp": nil}, "no exp"},
 		{"exp null", jwt.MapClaims{"exp": []any(nil)}, "no exp"},
 		{"exp as text", jwt.MapClaims{"exp": "soon"}, "must be unix seconds"},
@@ -61,7 +61,7 @@ func TestHT4_UserTokens(t *testing.T) {
 			require.ErrorIs(t, err, edge.ErrUnauthorized)
 			require.ErrorContains(t, err, tt.fails)
 			require.Zero(t, got)
-			require.Equal(t, strings.Contains(err.Error(), "has passed"), errors.Is(err, edge.ErrExpired))
+			require.Equal(t, strings.Contains(err.Error(), "has expired"), errors.Is(err, edge.ErrExpired))
 		})
 	}
 }
@@ -77,7 +77,7 @@ func TestHT4_ForgedTokens(t *testing.T) {
 	b64 := base64.RawURLEncoding.EncodeToString
 
 	tests := []struct{ name, token, fails string }{
-		{"none", edgetest.Sign(t, jwt.SigningMethodNone, jwt.UnsafeAllowNoneSignatureType, edgetest.Claims(nil), nil), "only HS256"},
+		{"none", edgetest.Sign(t, jwt.SigningMethodNone, jwt.UnsafeAllowNoneSignatureType, edgetest.Claims(nil), nil), "algorithms are HS256"},
 		{"none in capitals", b64([]byte(`{"alg":"None","typ":"JWT"}`)) + "." + parts[1] + ".", "only JWTs signed with HS256"},
 		{"HS512 with the right secret", edgetest.Sign(t, jwt.SigningMethodHS512, []byte(edgetest.Secret), edgetest.Claims(nil), nil), `signed with "HS512"`},
 		{"RS256", edgetest.Sign(t, jwt.SigningMethodRS256, rsaKey, edgetest.Claims(nil), nil), `signed with "RS256"`},
@@ -93,7 +93,7 @@ func TestHT4_ForgedTokens(t *testing.T) {
 		{"crit", edgetest.Sign(t, jwt.SigningMethodHS256, []byte(edgetest.Secret), edgetest.Claims(nil), map[string]any{"crit": []string{"exp"}}), "crit"},
 		{"key from the header", edgetest.Sign(t, jwt.SigningMethodHS256, []byte("attacker"), edgetest.Claims(nil), map[string]any{"jwk": map[string]string{"kty": "oct", "k": b64([]byte("attacker"))}}), "signature does not match"},
 		{"huge", strings.Repeat("a", edge.MaxTokenBytes+1), "longer than 8192"},
-		{"empty", "", "no token"},
+		{"empty", "", "token is missing"},
 		{"not base64", "a b.c d.e f", "not a JWT"},
 		{"bytes", "\x00\xff.\x00.\x00", "not a JWT"},
 	}
@@ -117,7 +117,7 @@ func TestIssue(t *testing.T) {
 	require.NoError(t, err)
 	got, err := a.User(token, edgetest.Now)
 	require.NoError(t, err)
-	require.Equal(t, edge.Claims{User: "ann@example.org", Expires: edgetest.Now.Add(24 * time.Hour)}, got)
+	require.Equal(t, edge.Claims{User: "ann@example.org", Expires: edgetest.Now.Add(24 * time.Hour), Issued: edgetest.Now}, got)
 	_, err = a.User(token, edgetest.Now.Add(25*time.Hour))
 	require.ErrorIs(t, err, edge.ErrExpired)
 

@@ -26,7 +26,7 @@ func ProxyCall(w http.ResponseWriter, r *http.Request, to ports.Peer) {
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-			Unavailable("the node that serves this user does not answer; try again").Write(w)
+			Unavailable("the node that serves this user is not responding; try again").Write(w)
 		},
 		ErrorLog: log.New(io.Discard, "", 0),
 	}

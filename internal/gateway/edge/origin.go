@@ -82,7 +82,7 @@ func (o Origins) CORS(next http.Handler) http.Handler {
 		}
 		if !o.Allows(r) {
 			if r.Method != http.MethodGet && r.Method != http.MethodHead {
-				NewProblem(http.StatusForbidden, wire.Forbidden, "pages of this origin may not call; add it to gateway.origins").Write(w)
+				NewProblem(http.StatusForbidden, wire.Forbidden, "requests from this origin are not allowed; add it to gateway.origins").Write(w)
 				return
 			}
 			next.ServeHTTP(w, r)

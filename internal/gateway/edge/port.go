@@ -63,7 +63,7 @@ func (e *Port) route(w http.ResponseWriter, r *http.Request) {
 				defer func() { <-slots }()
 			default:
 				e.Seen.full.Inc()
-				Unavailable("the node serves as many requests as it can; try again").Write(w)
+				Unavailable("the server is handling too many requests; try again").Write(w)
 				return
 			}
 		}
@@ -139,7 +139,7 @@ func (e *Port) noCall(muxAnswer http.Handler, w http.ResponseWriter, r *http.Req
 	muxAnswer.ServeHTTP(said, r)
 	if said.status == http.StatusMethodNotAllowed {
 		allow := said.header.Get("Allow")
-		NewProblem(http.StatusMethodNotAllowed, wire.NotFound, "this path has no %s; it has %s", r.Method, allow).With("Allow", allow).Write(w)
+		NewProblem(http.StatusMethodNotAllowed, wire.NotFound, "method %s is not allowed for this path; use %s", r.Method, allow).With("Allow", allow).Write(w)
 		return
 	}
 	if e.Pages != nil && !strings.HasPrefix(r.URL.Path, "/v1/") {
@@ -150,7 +150,7 @@ func (e *Port) noCall(muxAnswer http.Handler, w http.ResponseWriter, r *http.Req
 }
 
 func (e *Port) noPath() *Problem {
-	return NewProblem(http.StatusNotFound, wire.NotFound, "there is nothing at this path; %s says what there is", e.Hint)
+	return NewProblem(http.StatusNotFound, wire.NotFound, "no such path; see %s", e.Hint)
 }
 
 // muted keeps the status and header of an answer and drops its body.
@@ -264,10 +264,10 @@ func NewHTTPMetrics(reg prometheus.Registerer, port string, busy func() float64)
 	reg = prometheus.WrapRegistererWith(prometheus.Labels{"port": port}, reg)
 	m := &httpMetrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_http_requests_total", Help: "HTTP requests answered, without WebSockets.",
+			Name: "kith_http_requests_total", Help: "HTTP requests completed, excluding WebSockets.",
 		}, []string{"route", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "kith_http_request_seconds", Help: "Time from a request's header to the end of its answer.",
+			Name: "kith_http_request_seconds", Help: "Time from a request's header to the end of its response.",
 			Buckets: []float64{.001, .005, .025, .1, .25, .5, 1, 2.5, 10},
 		}, []string{"route"}),
 		full: prometheus.NewCounter(prometheus.CounterOpts{
@@ -278,7 +278,7 @@ func NewHTTPMetrics(reg prometheus.Registerer, port string, busy func() float64)
 		}),
 	}
 	reg.MustRegister(m.requests, m.seconds, m.full, m.panics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "kith_http_busy", Help: "HTTP requests being served, without WebSockets and calls with an API key.",
+		Name: "kith_http_busy", Help: "HTTP requests in progress, excluding WebSockets and calls with an API key.",
 	}, busy))
 	m.AddRoute("none")
 	return m

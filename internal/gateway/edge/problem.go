@@ -19,11 +19,11 @@ const ProblemType = "application/problem+json"
 // Problem is every error of the HTTP API: RFC 9457 with a code of PROTOCOL.md.
 // It holds nothing of the request but the name of a field.
 type Problem struct {
-	Title  string `json:"title" example:"Bad Request" doc:"The HTTP status in words"`
+	Title  string `json:"title" example:"Bad Request" doc:"The HTTP status text"`
 	Status int    `json:"status" example:"400" doc:"The HTTP status"`
-	Code   string `json:"code" enum:"bad_json,bad_field,bad_coordinate,bad_time,unauthorized,forbidden,not_found,conflict,too_many,too_large,unavailable,internal" doc:"What is wrong, for programs"`
-	Detail string `json:"detail" example:"limit is from 1 to 10000" doc:"What is wrong and what to do, for people"`
-	Field  string `json:"field,omitempty" example:"limit" doc:"The field, parameter or header at fault, if one is"`
+	Code   string `json:"code" enum:"bad_json,bad_field,bad_coordinate,bad_time,unauthorized,forbidden,not_found,conflict,too_many,too_large,unavailable,internal" doc:"A machine-readable error code"`
+	Detail string `json:"detail" example:"limit must be from 1 to 10000" doc:"A description of the error and its remedy"`
+	Field  string `json:"field,omitempty" example:"limit" doc:"The invalid field, parameter or header, if any"`
 
 	header http.Header
 }
@@ -103,11 +103,11 @@ func WireProblem(e *wire.Error) *Problem {
 func PortProblem(err error) *Problem {
 	switch {
 	case errors.Is(err, ports.ErrBadCursor):
-		return BadField("cursor", "the cursor is not one that this query gave; start again without it")
+		return BadField("cursor", "the cursor is not valid for this query; start again without it")
 	case errors.Is(err, ports.ErrSelf):
 		return BadField("b", "the two users are the same; a user cannot be their own friend")
 	case errors.Is(err, ports.ErrTooMany): // not 429: waiting does not help
-		return NewProblem(http.StatusConflict, wire.TooMany, "one of the two users can have no more friends")
+		return NewProblem(http.StatusConflict, wire.TooMany, "one of the two users has reached the friend limit")
 	}
 	return WireProblem(PortError(err))
 }

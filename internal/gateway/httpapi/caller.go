@@ -22,6 +22,10 @@ type caller struct {
 	public presence.PublicID
 	most   *edge.Allowance
 	key    *presence.DeviceKey // nil = a JWT
+	claims edge.Claims         // zero if another node has checked them
+	access presence.Access
+
+	checked time.Time // when this node began to authenticate the caller
 }
 
 const invalidToken = `Bearer realm="kith", error="invalid_token"`
@@ -72,7 +76,7 @@ func (p *publicAPI) asTracker(ctx huma.Context, next func(huma.Context)) {
 		token, ok = key, true
 	}
 	if !ok {
-		p.refuse(ctx, unauthorized(challenge, "send an app key or a user token as the password of Basic authentication; the user name may be anything"))
+		p.refuse(ctx, unauthorized(challenge, "send an app key or a user token as the Basic authentication password; the user name is ignored"))
 		return
 	}
 	p.admit(ctx, next, token, challenge, reportCall)
@@ -88,24 +92,29 @@ func basicPassword(r *http.Request) (string, bool) {
 	return token[strings.LastIndexByte(token, ':')+1:], true
 }
 
-// authenticate checks a JWT or a key. For a JWT, the caller's id is still to be looked up.
-func (p *publicAPI) authenticate(ctx context.Context, token string, now time.Time) (*caller, error) {
+// authenticate checks a JWT or a key, unless the entry node has. For a JWT that it checks, the
+// caller's id is still to be looked up.
+func (p *publicAPI) authenticate(r *http.Request, token string, now time.Time) (*caller, error) {
+	if c := vouchedCaller(r, now); c != nil {
+		return c, nil
+	}
 	if p.ports.Keys == nil || !presence.IsDeviceKey(token) {
 		claims, err := p.auth.User(token, now)
-		return &caller{public: claims.User}, err
+		return &caller{public: claims.User, claims: claims}, err
 	}
-	_, key, err := edge.CheckKey(ctx, p.ports.Keys, token)
+	claims, key, err := edge.CheckKey(r.Context(), p.ports.Keys, token)
 	if err != nil {
 		return nil, err
 	}
-	return &caller{id: key.User, public: key.Public, key: key}, nil
+	return &caller{id: key.User, public: key.Public, key: key, claims: claims, access: key.Access}, nil
 }
 
 func (c *caller) isApp() bool { return c.key != nil && !c.key.Browser }
 
 func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, challenge string, kind callKind) {
 	now := p.cfg.Now()
-	c, err := p.authenticate(ctx.Context(), token, now)
+	r, w := humago.Unwrap(ctx)
+	c, err := p.authenticate(r, token, now)
 	if errors.Is(err, ports.ErrUnavailable) {
 		p.refuse(ctx, edge.Unavailable(err.Error()))
 		return
@@ -131,26 +140,39 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 		return
 	}
 	defer most.Calls.Add(-1)
-	if wait := used.Take(clock, allowed, 1); wait > 0 {
+	if wait := kind.take(ctx.Context(), used, clock, allowed); wait > 0 {
 		p.refuse(ctx, full(wait))
 		return
 	}
-	if c.key == nil {
-		if c.id, _, err = p.ports.Accounts.Login(ctx.Context(), c.public); err != nil {
-			p.refuse(ctx, p.failLogin(err))
-			return
-		}
-	}
-	c.most = most
-	if r, w := humago.Unwrap(ctx); p.forward(w, r, c, kind) {
+	if problem := p.login(ctx.Context(), c, challenge); problem != nil {
+		p.refuse(ctx, problem)
 		return
 	}
-	next(huma.WithValue(ctx, callerKey{}, c))
+	c.most, c.checked = most, now
+	if p.forward(w, r, c, kind) {
+		return
+	}
+	p.serveUntilLockout(huma.WithValue(ctx, callerKey{}, c), next, challenge)
+}
+
+// login looks up the user of a JWT, and checks the caller's access.
+func (p *publicAPI) login(ctx context.Context, c *caller, challenge string) *edge.Problem {
+	if c.id == 0 {
+		id, self, err := p.ports.Accounts.Login(ctx, c.public)
+		if err != nil {
+			return p.failLogin(err)
+		}
+		c.id, c.access = id, self.Access
+	}
+	if err := c.claims.Allowed(c.access); err != nil {
+		return noAccess(err, challenge)
+	}
+	return nil
 }
 
 func (p *publicAPI) failLogin(err error) *edge.Problem {
 	if errors.Is(err, ports.ErrNotFound) {
-		return edge.NewProblem(http.StatusNotFound, wire.NotFound, "the token is good, but its user does not exist here; the operator can create it with PUT /v1/users/{user}")
+		return edge.NewProblem(http.StatusNotFound, wire.NotFound, "the token is valid, but its user does not exist; the operator can create it with PUT /v1/users/{user}")
 	}
 	return p.fail(err)
 }
@@ -164,9 +186,9 @@ func (p *publicAPI) asOperator(ctx huma.Context, next func(huma.Context)) {
 		return
 	}
 	if !p.auth.APIKey(key) {
-		detail := "this is not one of the API keys of auth.api_keys"
+		detail := "the API key is not listed in auth.api_keys"
 		if strings.Count(key, ".") == 2 {
-			detail = "this call needs an API key; user tokens cannot make it"
+			detail = "this call requires an API key, not a user token"
 		}
 		p.refuse(ctx, unauthorized(`Bearer realm="kith operator", error="invalid_token"`, detail))
 		return
@@ -214,13 +236,13 @@ func unauthorized(challenge, detail string) *edge.Problem {
 }
 
 func tooMany(wait time.Duration) *edge.Problem {
-	return edge.NewProblem(http.StatusTooManyRequests, wire.TooMany, "too many requests; wait as long as Retry-After says").RetryAfter(wait)
+	return edge.NewProblem(http.StatusTooManyRequests, wire.TooMany, "too many requests; retry after the time in Retry-After").RetryAfter(wait)
 }
 
 // sendLater is tooMany for who brings fixes: apps delete what is answered with 4xx, and
 // send again what is answered with 5xx.
 func sendLater(wait time.Duration) *edge.Problem {
-	return edge.Unavailable("more came than is taken of one user at a time; send the same again after as long as Retry-After says").RetryAfter(wait)
+	return edge.Unavailable("this user is reporting too fast; repeat the request after the time in Retry-After").RetryAfter(wait)
 }
 
 // refuse answers from a middleware, where huma writes no headers of errors.
@@ -238,7 +260,7 @@ func jsonBody(ctx huma.Context, next func(huma.Context)) {
 		return
 	}
 	if coding := r.Header.Get("Content-Encoding"); coding != "" && !strings.EqualFold(coding, "identity") {
-		p := edge.NewProblem(http.StatusUnsupportedMediaType, wire.BadField, "send the body as it is, without a Content-Encoding")
+		p := edge.NewProblem(http.StatusUnsupportedMediaType, wire.BadField, "compressed bodies are not supported; omit Content-Encoding")
 		p.Field = "Content-Encoding"
 		p.Write(w)
 		return

@@ -7,14 +7,14 @@ import (
 
 // CardBody is how a user is shown.
 type CardBody struct {
-	Name  string `json:"name,omitempty" example:"Carol" doc:"Absent = none; then the id is shown"`
-	Color string `json:"color,omitempty" example:"#3b62c4" doc:"Absent = none; then the app chooses"`
+	Name  string `json:"name,omitempty" example:"Carol" doc:"If absent, the id is shown"`
+	Color string `json:"color,omitempty" example:"#3b62c4" doc:"If absent, the app chooses one"`
 }
 
 // CardChangeBody changes how a user is shown.
 type CardChangeBody struct {
-	Name  *string `json:"name,omitempty" example:"Carol" doc:"At most 64 characters; empty = none"`
-	Color *string `json:"color,omitempty" example:"#3b62c4" doc:"#rrggbb; empty = none"`
+	Name  *string `json:"name,omitempty" example:"Carol" doc:"At most 64 characters; an empty string removes it"`
+	Color *string `json:"color,omitempty" example:"#3b62c4" doc:"#rrggbb; an empty string removes it"`
 }
 
 // cardBytes is more than any CardChangeBody takes.

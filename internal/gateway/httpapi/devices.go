@@ -25,7 +25,7 @@ type NewDeviceBody struct {
 // DeviceKeyBody is a new app key.
 type DeviceKeyBody struct {
 	Device presence.DeviceID `json:"device" example:"pixel"`
-	Key    string            `json:"key" doc:"Returned only this once; valid until revoked"`
+	Key    string            `json:"key" doc:"Returned only once; valid until revoked"`
 	URLs   apps.DeviceURLs   `json:"urls"`
 	Apps   []apps.AppSetup   `json:"apps"`
 }
@@ -40,8 +40,9 @@ type DeviceBody struct {
 	Device   presence.DeviceID `json:"device" example:"pixel"`
 	Kind     string            `json:"kind" enum:"app,browser"`
 	Created  presence.Millis   `json:"created" doc:"Unix milliseconds"`
-	LastSeen presence.Millis   `json:"last_seen,omitempty" doc:"Unix milliseconds of the last request or connect, to the minute; absent = never used"`
+	LastSeen presence.Millis   `json:"last_seen,omitempty" doc:"Time of the last request or connection in Unix milliseconds, accurate to a minute; absent if never used"`
 	Current  bool              `json:"current,omitempty" doc:"This request was made with this key"`
+	Dropped  *DroppedBody      `json:"dropped,omitempty"`
 }
 
 // DevicePath names a device in a path.
@@ -74,7 +75,7 @@ func (p *publicAPI) registerDevices() {
 		})
 	}
 	huma.Register(p.api, withJSON(mine("add-my-device", http.MethodPost, "", "Create a key for a tracking app"), http.StatusCreated), p.addOwnDevice)
-	huma.Register(p.api, mine("my-devices", http.MethodGet, "", "My app keys and signed-in browsers"),
+	huma.Register(p.api, mine("my-devices", http.MethodGet, "", "List my app keys and signed-in browsers"),
 		func(ctx context.Context, _ *struct{}) (*devicesOutput, error) {
 			return p.listDevices(ctx, new(ownPath(ctx)))
 		})
@@ -87,7 +88,7 @@ func (p *publicAPI) registerDevices() {
 		return p.keyCall(p.operatorCall(id, method, "/v1/users/{user}/devices"+path, summary))
 	}
 	huma.Register(p.api, withJSON(theirs("add-device", http.MethodPost, "", "Create a key for a user's tracking app"), http.StatusCreated), p.addDevice)
-	huma.Register(p.api, theirs("devices", http.MethodGet, "", "A user's app keys and signed-in browsers"), p.listDevices)
+	huma.Register(p.api, theirs("devices", http.MethodGet, "", "List a user's app keys and signed-in browsers"), p.listDevices)
 	huma.Register(p.api, theirs("revoke-device", http.MethodDelete, "/{device}", "Revoke a user's app key or browser"), p.revokeDevice)
 }
 
@@ -97,7 +98,7 @@ func ownPath(ctx context.Context) UserPath { return UserPath{string(callerOf(ctx
 func (p *publicAPI) keyCall(op huma.Operation) huma.Operation {
 	if p.ports.Keys == nil || p.ports.SignIns == nil {
 		op.Middlewares = append(op.Middlewares, func(ctx huma.Context, _ func(huma.Context)) {
-			p.refuse(ctx, edge.NewProblem(http.StatusNotFound, wire.NotFound, "this server has no device keys or invites"))
+			p.refuse(ctx, edge.NewProblem(http.StatusNotFound, wire.NotFound, "this server does not support device keys or invites"))
 		})
 	}
 	return op
@@ -122,9 +123,9 @@ func parseKeyName(s string) (presence.DeviceID, error) {
 func (p *publicAPI) failKeys(err error) *edge.Problem {
 	switch {
 	case errors.Is(err, ports.ErrNotFound):
-		return edge.NewProblem(http.StatusNotFound, wire.NotFound, "there is no such user; check the id, or create the user with kith invite")
+		return edge.NewProblem(http.StatusNotFound, wire.NotFound, "no such user; check the id, or create the user with kith invite")
 	case errors.Is(err, ports.ErrConflict):
-		return edge.NewProblem(http.StatusConflict, wire.Conflict, "a device has this name already; choose another name, or revoke that device")
+		return edge.NewProblem(http.StatusConflict, wire.Conflict, "a device with this name already exists; choose another name or revoke that device")
 	case errors.Is(err, ports.ErrTooMany):
 		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d devices and browsers; revoke one first", presence.MaxDeviceKeys)
 	}
@@ -141,7 +142,7 @@ func (p *publicAPI) addOwnDevice(ctx context.Context, in *addOwnDeviceInput) (*d
 			return nil, p.fail(err)
 		}
 	}
-	return p.addDevice(ctx, &addDeviceInput{ownPath(ctx), in.Body})
+	return p.addUnlessLockedOut(ctx, &addDeviceInput{ownPath(ctx), in.Body})
 }
 
 func (p *publicAPI) addDevice(ctx context.Context, in *addDeviceInput) (*deviceKeyOutput, error) {
@@ -178,10 +179,16 @@ func (p *publicAPI) listDevices(ctx context.Context, in *UserPath) (*devicesOutp
 	if err != nil {
 		return nil, p.failKeys(err)
 	}
+	var drops []presence.Drop
+	if len(keys) > 0 {
+		if drops, err = p.drops(ctx, keys[0].User); err != nil {
+			return nil, p.fail(err)
+		}
+	}
 	who, _ := ctx.Value(callerKey{}).(*caller) // nil for an operator
 	devices := make([]DeviceBody, len(keys))
 	for i, k := range keys {
-		devices[i] = DeviceBody{Device: k.Device, Kind: "app", Created: k.Created, LastSeen: k.LastSeen}
+		devices[i] = DeviceBody{Device: k.Device, Kind: "app", Created: k.Created, LastSeen: k.LastSeen, Dropped: droppedOf(drops, k.Device)}
 		if k.Browser {
 			devices[i].Kind, devices[i].Current = "browser", who != nil && who.key != nil && who.key.Device == k.Device
 		}
@@ -200,7 +207,7 @@ func (p *publicAPI) revokeDevice(ctx context.Context, in *revokeDeviceInput) (*s
 	}
 	switch err := p.ports.Keys.Revoke(ctx, user, device); {
 	case errors.Is(err, ports.ErrNotFound):
-		return nil, edge.NewProblem(http.StatusNotFound, wire.NotFound, "there is no such user or device; list the user's devices to see their names")
+		return nil, edge.NewProblem(http.StatusNotFound, wire.NotFound, "no such user or device; list the user's devices to see their names")
 	case err != nil:
 		return nil, p.fail(err)
 	}

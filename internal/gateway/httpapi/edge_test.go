@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -22,7 +23,7 @@ import (
 
 func TestHT3_UnknownPathsAndMethods(t *testing.T) {
 	b := newBench(t, nil)
-	for _, path := range []string{"/", "/v1", "/v1/", "/v1/nope", "/v1/nearby/", "/v1/users", "/v1/users/", "/v1//nearby", "/v1/./nearby", "/v1/x/../nearby", "/healthz/x", "/owntracks/x", "/debug/pprof/", "/metrics", "/v1/cluster"} {
+	for _, path := range []string{"/", "/v1", "/v1/", "/v1/nope", "/v1/nearby/", "/v1/users/", "/v1//nearby", "/v1/./nearby", "/v1/x/../nearby", "/healthz/x", "/owntracks/x", "/debug/pprof/", "/metrics", "/v1/cluster"} {
 		w := b.call("ann", "GET", path, "")
 		p := edgetest.Problem(t, w, http.StatusNotFound, "not_found")
 		require.Contains(t, p.Detail, "/docs/openapi.json", path)
@@ -247,7 +248,7 @@ func TestHT5_LogAndMetricsHoldNothingOfTheRequest(t *testing.T) {
 	b.callAs("tracker", "POST", "/owntracks", `{"_type":"location","lat":51.5074,"lon":-0.1278,"tst":1799999990}`)
 	families, err := b.reg.Gather()
 	require.NoError(t, err)
-	all := b.log.String()
+	all := regexp.MustCompile(`time=\S+`).ReplaceAllString(b.log.String(), "") // seconds can read as 51.5
 	for _, f := range families {
 		all += f.String()
 	}

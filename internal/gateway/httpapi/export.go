@@ -38,23 +38,23 @@ var exports = map[string]export{
 // RowBody is one fix of history. What the device did not send is absent.
 type RowBody struct {
 	Device   presence.DeviceID `json:"device"`
-	Seq      uint64            `json:"seq" doc:"Rising per device"`
-	TS       presence.Millis   `json:"ts" doc:"Unix milliseconds: the time that counts"`
+	Seq      uint64            `json:"seq" doc:"Increases with each fix of a device"`
+	TS       presence.Millis   `json:"ts" doc:"Time of the fix in Unix milliseconds"`
 	Sent     presence.Millis   `json:"sent,omitempty" doc:"The device's own time, if it differs from ts"`
 	Lat      float64           `json:"lat" doc:"Degrees"`
 	Lng      float64           `json:"lng" doc:"Degrees"`
-	Accuracy *float32          `json:"acc,omitempty" doc:"Metres, radius of 68 %"`
+	Accuracy *float32          `json:"acc,omitempty" doc:"Metres; radius of 68% confidence"`
 	Altitude *float32          `json:"alt,omitempty" doc:"Metres"`
 	Speed    *float32          `json:"speed,omitempty" doc:"m/s"`
 	Heading  *float32          `json:"heading,omitempty" doc:"Degrees in [0, 360)"`
 	Battery  *float32          `json:"battery,omitempty" doc:"0 to 1"`
-	Mock     bool              `json:"mock,omitempty" doc:"A program made this position up"`
+	Mock     bool              `json:"mock,omitempty" doc:"The position is simulated"`
 }
 
 // HistoryBody is a page of history.
 type HistoryBody struct {
 	Fixes []RowBody `json:"fixes"`
-	Next  string    `json:"next,omitempty" doc:"The cursor of the next page; absent = this was the last"`
+	Next  string    `json:"next,omitempty" doc:"Cursor of the next page; absent on the last page"`
 }
 
 func rowBody(r *ports.HistoryRow) RowBody {

@@ -69,6 +69,17 @@ func TestExportHasTheWholeRange(t *testing.T) {
 	require.Len(t, body[HistoryBody](t, w, 200).Fixes, 1000, "JSON is always paged")
 }
 
+func TestExportLeavesOutFixesAtZeroZero(t *testing.T) {
+	b := newBench(t, nil)
+	rows := manyRows(4)
+	rows[0].Fix.At, rows[2].Fix.At.Lat, rows[3].Fix.At.Lng = point(t, 0, 0), 0, 0
+	b.history[b.id("ann")] = rows
+	for format, mark := range map[string]string{"gpx": "<trkpt", "geojson": `"Point"`, "csv": "phone"} {
+		require.Equal(t, 3, strings.Count(b.call("ann", "GET", "/v1/history?format="+format, "").Body.String(), mark), format)
+	}
+	require.Len(t, body[HistoryBody](t, b.call("ann", "GET", "/v1/history", ""), 200).Fixes, 4, "JSON has every accepted fix")
+}
+
 // hookedHistory calls before for each page.
 type hookedHistory struct {
 	*bench

@@ -31,28 +31,28 @@ type ReportBody struct {
 type FixBody struct {
 	Lat      float64  `json:"lat" minimum:"-90" maximum:"90" doc:"Degrees"`
 	Lng      float64  `json:"lng" minimum:"-180" maximum:"180" doc:"Degrees"`
-	Seq      uint64   `json:"seq" maximum:"9007199254740991" doc:"Rising per device"`
-	TS       int64    `json:"ts,omitempty" doc:"Unix milliseconds; absent = the server's time. Send it: a fix sent again is known by it"`
-	Accuracy *float64 `json:"acc,omitempty" doc:"Metres, radius of 68 %"`
+	Seq      uint64   `json:"seq" maximum:"9007199254740991" doc:"Increases with each fix of a device"`
+	TS       int64    `json:"ts,omitempty" doc:"Unix milliseconds; defaults to the server's time. Required to recognize a resent fix as a duplicate"`
+	Accuracy *float64 `json:"acc,omitempty" doc:"Metres; radius of 68% confidence"`
 	Altitude *float64 `json:"alt,omitempty" doc:"Metres"`
 	Speed    *float64 `json:"speed,omitempty" doc:"m/s"`
 	Heading  *float64 `json:"heading,omitempty" doc:"Degrees"`
 	Battery  *float64 `json:"battery,omitempty" doc:"0 to 1"`
-	Mock     bool     `json:"mock,omitempty" doc:"A program made this position up"`
+	Mock     bool     `json:"mock,omitempty" doc:"The position is simulated"`
 }
 
 // ReportedBody answers a report.
 type ReportedBody struct {
-	Accepted int           `json:"accepted" doc:"How many fixes are durable"`
+	Accepted int           `json:"accepted" doc:"Number of fixes stored durably"`
 	Refused  []RefusedBody `json:"refused"`
 }
 
 // RefusedBody is a fix that is nowhere: not in history and not in a view.
 type RefusedBody struct {
-	Index   int    `json:"index" doc:"Its place in the request, from 0"`
+	Index   int    `json:"index" doc:"Zero-based position in the request"`
 	Code    string `json:"code" enum:"bad_field,bad_coordinate,bad_time"`
 	Field   string `json:"field,omitempty"`
-	Message string `json:"message" doc:"What is wrong, for people"`
+	Message string `json:"message" doc:"Human-readable reason"`
 }
 
 type rawInput struct {
@@ -62,8 +62,8 @@ type rawInput struct {
 func (p *publicAPI) registerFixes() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "report-fixes", Method: http.MethodPost, Path: "/v1/fixes", Tags: []string{"user"},
-		Summary:     "Report up to 1 000 fixes",
-		Description: "What is accepted is durable when this answers. Sending the same again changes nothing. 503 means: the same again, after Retry-After.",
+		Summary:     "Report up to 1,000 fixes",
+		Description: "Accepted fixes are durable when the response is sent. The request is idempotent. Requests beyond the rate limit are delayed for a few seconds. After a 503, retry once Retry-After has passed.",
 		Security:    needsUserOrApp, Middlewares: huma.Middlewares{p.asReporter, jsonBody},
 		MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 	}, p.reportFixes)
@@ -82,8 +82,9 @@ func (p *publicAPI) reportFixes(ctx context.Context, in *rawInput) (*struct{ Bod
 		return nil, edge.WireProblem(bad)
 	}
 	out := &struct{ Body ReportedBody }{ReportedBody{Refused: []RefusedBody{}}}
-	check := wire.Checker{Now: presence.Millis(p.cfg.Now().UnixMilli()), SeqRequired: true}
+	check := wire.Checker{Now: p.millis(), SeqRequired: true}
 	fixes := make([]presence.Fix, 0, len(report.Fixes))
+	var refused []*wire.Error
 	for i := range report.Fixes {
 		item := &report.Fixes[i]
 		bad := item.Err
@@ -94,12 +95,13 @@ func (p *publicAPI) reportFixes(ctx context.Context, in *rawInput) (*struct{ Bod
 				continue
 			}
 		}
-		p.ports.Hub.RefusedFix(callerOf(ctx).public, "fixes", bad)
+		refused = append(refused, bad)
 		out.Body.Refused = append(out.Body.Refused, RefusedBody{Index: i, Code: bad.Code.String(), Field: bad.Field, Message: bad.Message})
 	}
 	if err := p.record(ctx, &presence.Batch{Device: report.Device, Fixes: fixes}); err != nil {
 		return nil, err
 	}
+	p.drop(ctx, report.Device, "fixes", refused...)
 	out.Body.Accepted = len(fixes)
 	return out, nil
 }
@@ -110,18 +112,11 @@ func (p *publicAPI) record(ctx context.Context, b *presence.Batch) error {
 	if len(b.Fixes) == 0 {
 		return nil
 	}
-	c, now := callerOf(ctx), p.cfg.Now()
-	if c.isApp() {
-		b.Device = c.key.Device // a key cannot pose as another device
-	}
-	hub := p.ports.Hub
-	wait := c.most.Backlog.Take(hub.At(now), hub.Backlog(), len(b.Fixes))
-	if wait == 0 {
-		wait = c.most.Fixes.Take(hub.At(now), edge.Quota{PerS: p.cfg.FixesPerS, Burst: p.cfg.Fixes}, len(b.Fixes))
-	}
-	if wait > 0 {
+	if wait := p.takeFixes(ctx, len(b.Fixes)); wait > 0 {
 		return sendLater(wait)
 	}
+	c, now, hub := callerOf(ctx), p.cfg.Now(), p.ports.Hub
+	b.Device = c.device(b.Device)
 	slices.SortStableFunc(b.Fixes, func(a, b presence.Fix) int { return cmp.Compare(a.Seq, b.Seq) })
 	waiter := hub.Await()
 	defer waiter.Close()
@@ -130,7 +125,7 @@ func (p *publicAPI) record(ctx context.Context, b *presence.Batch) error {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Durable) // begun here: Report waits too while the node is busy
 	defer cancel()
 	if waiter.Wait(ctx) != nil {
-		return edge.Unavailable("the fixes are not known to be durable; send the same again")
+		return edge.Unavailable("could not confirm that the fixes were stored; retry the request")
 	}
 	return nil
 }

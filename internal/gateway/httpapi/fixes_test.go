@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -156,7 +157,7 @@ func TestHT1_WithoutTheDatabaseNothingIsAccepted(t *testing.T) {
 		HTTPPorts{Live: slow, Accounts: b, Hub: b.hub, Readiness: b}, b.auth, http.NotFoundHandler(), edgetest.Discard(), edgetest.NewRegistry())
 	w := b.call("ann", "POST", "/v1/fixes", fixes(1))
 	p := edgetest.Problem(t, w, http.StatusServiceUnavailable, "unavailable")
-	require.Contains(t, p.Detail, "send the same again")
+	require.Contains(t, p.Detail, "retry the request")
 	require.NotEmpty(t, w.Header().Get("Retry-After"))
 	slow.lose = true
 	edgetest.Problem(t, b.call("ann", "POST", "/v1/fixes", fixes(1)), http.StatusServiceUnavailable, "unavailable")
@@ -174,25 +175,47 @@ func (f *forgetful) Report(b *presence.Batch) {
 	}
 }
 
+// paced runs a test in virtual time, which the bench's limits follow.
+func paced(t *testing.T, change func(*HTTPConfig), test func(*testing.T, *bench)) {
+	var began time.Time
+	b := newBench(t, func(c *HTTPConfig) {
+		c.Now = func() time.Time { return edgetest.Now.Add(time.Since(began)) }
+		change(c)
+	})
+	synctest.Test(t, func(t *testing.T) {
+		began, b.t = time.Now(), t
+		test(t, b)
+	})
+}
+
 func TestHT6_FixesHaveALimitOfTheirOwn(t *testing.T) {
-	b := newBench(t, func(c *HTTPConfig) { c.Fixes, c.FixesPerS = wire.MaxFixes, 10 })
-	require.Equal(t, 200, b.call("ann", "POST", "/v1/fixes", fixes(wire.MaxFixes)).Code)
-	w := b.call("ann", "POST", "/v1/fixes", fixes(30))
-	edgetest.Problem(t, w, http.StatusServiceUnavailable, "unavailable")
-	require.Equal(t, "3", w.Header().Get("Retry-After"))
-	b.now = b.now.Add(3 * time.Second)
-	require.Equal(t, 200, b.call("ann", "POST", "/v1/fixes", fixes(30)).Code)
+	paced(t, func(c *HTTPConfig) { c.Fixes, c.FixesPerS = wire.MaxFixes, 10 }, func(t *testing.T, b *bench) {
+		began := time.Now()
+		require.Equal(t, 200, b.call("ann", "POST", "/v1/fixes", fixes(wire.MaxFixes)).Code)
+		require.Equal(t, 200, b.call("ann", "POST", "/v1/fixes", fixes(30)).Code)
+		require.Equal(t, 3*time.Second, time.Since(began), "a short wait delays the request")
+		w := b.call("ann", "POST", "/v1/fixes", fixes(300))
+		edgetest.Problem(t, w, http.StatusServiceUnavailable, "unavailable")
+		require.Equal(t, "30", w.Header().Get("Retry-After"), "a long one refuses it")
+	})
 }
 
 func TestHT6_FixesCountOverSocketsAndHTTP(t *testing.T) {
-	b := newBench(t, nil)
-	conn := b.hub.Users().Hold("ann", 0)
-	require.Zero(t, conn.Backlog.Take(0, b.hub.Backlog(), b.hub.Backlog().Burst))
-	w := b.call("ann", "POST", "/v1/fixes", fixes(wire.MaxFixes))
-	edgetest.Problem(t, w, http.StatusServiceUnavailable, "unavailable")
-	require.Equal(t, "2", w.Header().Get("Retry-After"))
-	b.now = b.now.Add(2 * time.Second)
-	require.Equal(t, 200, b.call("ann", "POST", "/v1/fixes", fixes(wire.MaxFixes)).Code)
+	paced(t, func(*HTTPConfig) {}, func(t *testing.T, b *bench) {
+		began, conn := time.Now(), b.hub.Users().Hold("ann", 0)
+		require.Zero(t, conn.Backlog.Take(0, b.hub.Backlog(), b.hub.Backlog().Burst))
+		require.Equal(t, 200, b.call("ann", "POST", "/v1/fixes", fixes(wire.MaxFixes)).Code)
+		require.Equal(t, 2*time.Second, time.Since(began))
+	})
+}
+
+// Overland's largest batches follow each other without a pause.
+func TestHT9_ABacklogInBatchesIsSlowedDown(t *testing.T) {
+	paced(t, func(c *HTTPConfig) { c.Fixes = wire.MaxFixes }, func(t *testing.T, b *bench) {
+		for n := range 3 {
+			require.Equal(t, 200, b.call("ann", "POST", "/v1/fixes", fixes(wire.MaxFixes)).Code, "batch %d", n)
+		}
+	})
 }
 
 // serveBench starts a real server, whose deadlines only a real socket has.

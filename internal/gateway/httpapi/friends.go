@@ -13,7 +13,7 @@ import (
 // FriendBody is one friend of a user, as the operator sees it.
 type FriendBody struct {
 	User  presence.PublicID `json:"user" example:"bob"`
-	Share ShareBody         `json:"share" doc:"How the user asked about shares with this friend"`
+	Share ShareBody         `json:"share" doc:"How the user in the path shares with this friend"`
 }
 
 // FriendsBody is all friends of a user.
@@ -35,7 +35,7 @@ func (p *publicAPI) registerFriends() {
 		func(ctx context.Context, in *pairInput) (*struct{}, error) { return nil, p.setFriends(ctx, in, true) })
 	huma.Register(p.api, p.operatorCall("end-friends", http.MethodDelete, "/v1/users/{a}/friends/{b}", "End the friendship of two users"),
 		func(ctx context.Context, in *pairInput) (*struct{}, error) { return nil, p.setFriends(ctx, in, false) })
-	huma.Register(p.api, p.operatorCall("list-friends", http.MethodGet, "/v1/users/{a}/friends", "All friends of a user"), p.friends)
+	huma.Register(p.api, p.operatorCall("list-friends", http.MethodGet, "/v1/users/{a}/friends", "List a user's friends"), p.friends)
 }
 
 func (p *publicAPI) setFriends(ctx context.Context, in *pairInput, friends bool) error {

@@ -19,7 +19,7 @@ const (
 const InstanceHeader = "Kith-Instance"
 
 type healthOutput struct {
-	Instance string `header:"Kith-Instance" doc:"The instance that answers"`
+	Instance string `header:"Kith-Instance" doc:"The responding instance"`
 	Body     struct {
 		Status string `json:"status" example:"ok"`
 	}
@@ -33,14 +33,14 @@ type readyOutput struct {
 // ReadyBody says whether a node should get new clients.
 type ReadyBody struct {
 	Ready  bool   `json:"ready"`
-	Reason string `json:"reason,omitempty" enum:"starting,draining,fenced,store_down" doc:"Why it should not"`
+	Reason string `json:"reason,omitempty" enum:"starting,draining,fenced,store_down" doc:"Why the node is not ready"`
 }
 
 func (p *publicAPI) registerHealth() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "health", Method: http.MethodGet, Path: healthPath, Tags: []string{"health"},
-		Summary:     "Is the process working?",
-		Description: "200 while the process works, whatever Redis or the database does.",
+		Summary:     "Check liveness",
+		Description: "200 while the process is running, regardless of Redis and the database.",
 	}, func(context.Context, *struct{}) (*healthOutput, error) {
 		var out healthOutput
 		out.Body.Status = "ok"
@@ -52,10 +52,10 @@ func (p *publicAPI) registerHealth() {
 	ready := schemaFor[ReadyBody](p.api)
 	huma.Register(p.api, huma.Operation{
 		OperationID: "ready", Method: http.MethodGet, Path: readyPath, Tags: []string{"health"},
-		Summary: "Should the node get new clients?",
+		Summary: "Check readiness for new clients",
 		Responses: map[string]*huma.Response{
-			"200": answer("It should", "application/json", ready),
-			"503": answer("It should not, for the reason given", "application/json", ready),
+			"200": answer("Ready", "application/json", ready),
+			"503": answer("Not ready; see reason", "application/json", ready),
 		},
 	}, func(context.Context, *struct{}) (*readyOutput, error) {
 		if why := p.ports.Readiness.NotReady(); why != "" {

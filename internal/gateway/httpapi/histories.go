@@ -28,8 +28,8 @@ type UserLister interface {
 
 // HistoriesBody is a page of the history of all users.
 type HistoriesBody struct {
-	Users []UserHistoryBody `json:"users" doc:"In byte order of id. A user can continue on the next page"`
-	Next  string            `json:"next,omitempty" doc:"The cursor of the next page, which can follow an empty one; absent on the last"`
+	Users []UserHistoryBody `json:"users" doc:"Sorted by id, bytewise. A user's fixes may continue on the next page"`
+	Next  string            `json:"next,omitempty" doc:"Cursor of the next page; absent on the last page. An empty page is not necessarily the last"`
 }
 
 // UserHistoryBody is one user's part of a page.
@@ -39,14 +39,14 @@ type UserHistoryBody struct {
 }
 
 type historiesInput struct {
-	From   string `query:"from" example:"2026-01-31" doc:"Start, inclusive: an ISO 8601 date or time, or unix milliseconds"`
-	To     string `query:"to" example:"2026-02-01" doc:"End, exclusive, written like from"`
-	TZ     string `query:"tz" example:"Europe/Berlin" doc:"IANA time zone or UTC offset for a from or to that has no offset; absent = UTC"`
-	Cursor string `query:"cursor" maxLength:"1024" doc:"The next of the previous page, with the same from and to"`
+	From   string `query:"from" example:"2026-01-31" doc:"Start, inclusive: an ISO 8601 date or time, or Unix milliseconds"`
+	To     string `query:"to" example:"2026-02-01" doc:"End, exclusive, in the same forms as from"`
+	TZ     string `query:"tz" example:"Europe/Berlin" doc:"IANA time zone or UTC offset for a from or to that has no offset; defaults to UTC"`
+	Cursor string `query:"cursor" maxLength:"1024" doc:"The value of next in the previous response; from and to must be unchanged"`
 }
 
 func (p *publicAPI) registerHistories() {
-	huma.Register(p.api, p.operatorCall("all-histories", http.MethodGet, "/v1/histories", "The fixes of all users"),
+	huma.Register(p.api, p.operatorCall("all-histories", http.MethodGet, "/v1/histories", "List the fixes of all users"),
 		func(ctx context.Context, in *historiesInput) (*struct{ Body HistoriesBody }, error) {
 			q, problem := (&HistoryParams{From: in.From, To: in.To, TZ: in.TZ, Limit: exportPage}).query()
 			if problem != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/timetext"
@@ -31,12 +32,12 @@ const (
 // sees no embedded type that is not. Times are read by
 // parseTime, which is why they are strings here.
 type HistoryParams struct {
-	From   string `query:"from" example:"2026-01-31T12:00:00Z" doc:"First moment: an ISO 8601 date or time, or unix milliseconds; absent = the first fix"`
-	To     string `query:"to" example:"1798761600000" doc:"End, exclusive, written like from; a date is the start of that day; absent = now"`
-	Limit  int    `query:"limit" minimum:"1" maximum:"10000" doc:"Most fixes in one answer; absent = 1000 for json, the whole range for other formats"`
-	Cursor string `query:"cursor" maxLength:"512" doc:"The next of the answer before, with the same from and to"`
-	Format string `query:"format" enum:"json,geojson,gpx,csv" default:"json" doc:"How the answer is written; other formats than json give the next page in the Link header only"`
-	TZ     string `query:"tz" example:"Europe/Berlin" doc:"IANA time zone or UTC offset for a from or to that has no offset; absent = UTC"`
+	From   string `query:"from" example:"2026-01-31T12:00:00Z" doc:"Start, inclusive: an ISO 8601 date or time, or Unix milliseconds; defaults to the first fix"`
+	To     string `query:"to" example:"1798761600000" doc:"End, exclusive, in the same forms as from; a date means the start of that day; defaults to now"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"10000" doc:"Maximum number of fixes per response; defaults to 1000 for json and to the whole range for other formats"`
+	Cursor string `query:"cursor" maxLength:"512" doc:"The value of next in the previous response; from and to must be unchanged"`
+	Format string `query:"format" enum:"json,geojson,gpx,csv" default:"json" doc:"Response format. Formats other than json omit fixes at 0, 0 and give the next page only in the Link header"`
+	TZ     string `query:"tz" example:"Europe/Berlin" doc:"IANA time zone or UTC offset for a from or to that has no offset; defaults to UTC"`
 }
 
 type ownHistoryInput struct{ HistoryParams }
@@ -48,20 +49,20 @@ type userHistoryInput struct {
 
 type historyOutput struct {
 	ContentType string `header:"Content-Type"`
-	Disposition string `header:"Content-Disposition" doc:"A file name, for formats that people save"`
-	Link        string `header:"Link" doc:"The next page, as rel=\"next\"; absent = this was the last"`
+	Disposition string `header:"Content-Disposition" doc:"A file name, for formats other than json"`
+	Link        string `header:"Link" doc:"The next page, as rel=\"next\"; absent on the last page"`
 	Body        func(huma.Context)
 }
 
 func (p *publicAPI) registerHistory() {
 	own := huma.Operation{
-		OperationID: "own-history", Method: http.MethodGet, Path: "/v1/history", Summary: "My fixes in time order",
+		OperationID: "own-history", Method: http.MethodGet, Path: "/v1/history", Summary: "List my fixes in time order",
 		Tags: []string{"user"}, Security: needsUser, Middlewares: huma.Middlewares{p.asReader}, Responses: p.historyResponses(),
 	}
 	huma.Register(p.api, own, func(ctx context.Context, in *ownHistoryInput) (*historyOutput, error) {
 		return p.history(ctx, callerOf(ctx).public, &in.HistoryParams, "/v1/history")
 	})
-	theirs := p.operatorCall("user-history", http.MethodGet, "/v1/users/{user}/history", "A user's fixes in time order")
+	theirs := p.operatorCall("user-history", http.MethodGet, "/v1/users/{user}/history", "List a user's fixes in time order")
 	theirs.Responses = p.historyResponses()
 	huma.Register(p.api, theirs, func(ctx context.Context, in *userHistoryInput) (*historyOutput, error) {
 		user, err := p.existingUser(ctx, "user", in.User)
@@ -108,7 +109,9 @@ func (p *publicAPI) history(ctx context.Context, user presence.PublicID, in *His
 		for {
 			edge.ExtendAnswer(w)
 			for i := range rows {
-				document.row(&rows[i])
+				if f.file == "" || rows[i].Fix.At != (geo.Point{}) { // 0, 0 would draw a line to the Gulf of Guinea
+					document.row(&rows[i])
+				}
 			}
 			if next == "" || !in.whole() {
 				break
@@ -230,9 +233,9 @@ func parseTime(field, s string, zone *time.Location) (presence.Millis, *edge.Pro
 	case notNumber != nil || strings.Trim(fraction, "0123456789") != "":
 		return 0, badTime(field, field+" "+err.Error())
 	case n > math.MaxInt64/1_000_000: // beyond what any database keeps as a time
-		return 0, badTime(field, field+" is too far ahead; send unix milliseconds or RFC 3339")
+		return 0, badTime(field, field+" is too far in the future; send Unix milliseconds or RFC 3339")
 	case n != 0 && n < int64(wire.MinTime):
-		return 0, badTime(field, field+" looks like seconds; send unix milliseconds or RFC 3339")
+		return 0, badTime(field, field+" looks like seconds; send Unix milliseconds or RFC 3339")
 	}
 	return presence.Millis(n), nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
@@ -21,12 +22,13 @@ type IntakeRequest struct {
 	Key string `path:"key" doc:"An app key"`
 
 	query     string
+	agent     string
 	ownTracks bool // it has the header that these apps send
 }
 
 // Resolve implements huma.Resolver.
 func (in *IntakeRequest) Resolve(ctx huma.Context) []error {
-	in.query, in.ownTracks = ctx.URL().RawQuery, ctx.Header("X-Limit-U") != ""
+	in.query, in.agent, in.ownTracks = ctx.URL().RawQuery, ctx.Header("User-Agent"), ctx.Header("X-Limit-U") != ""
 	return nil
 }
 
@@ -41,7 +43,7 @@ func (p *publicAPI) registerIntake() {
 			OperationID: "intake-" + strings.ToLower(method), Method: method, Path: intakePath, Tags: []string{"apps"},
 			Summary: "Report from OwnTracks, Traccar Client, OsmAnd, GPSLogger or Overland",
 			Description: "The format is recognized from the query and the body; phones.md lists fields and units. " +
-				"200: every point is durable or permanently refused. 422: the format is not understood. 503: send the same again.",
+				"200: every point was stored, or dropped and counted in the device list. 422: the format was not recognized. 503: retry the request.",
 			Middlewares:  huma.Middlewares{p.asApp},
 			MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 			Responses: map[string]*huma.Response{
@@ -57,6 +59,21 @@ func (p *publicAPI) registerIntake() {
 	post, object := p.api.OpenAPI().Paths[intakePath].Post, &huma.Schema{Type: huma.TypeObject}
 	documentBody(post, object, false)
 	post.RequestBody.Content["application/x-www-form-urlencoded"] = &huma.MediaType{Schema: object}
+	p.allowTrailingSlash(http.MethodGet, intakePath)
+	p.allowTrailingSlash(http.MethodPost, intakePath)
+}
+
+// allowTrailingSlash serves a route also with a slash at its end. Apps do not follow a redirect
+// of a POST.
+func (p *publicAPI) allowTrailingSlash(method, path string) {
+	mux := p.api.Adapter()
+	mux.Handle(&huma.Operation{Method: method, Path: path + "/{$}"}, func(ctx huma.Context) {
+		r, w := humago.Unwrap(ctx)
+		trimmed := *r.URL
+		trimmed.Path, trimmed.RawPath = strings.TrimSuffix(trimmed.Path, "/"), strings.TrimSuffix(trimmed.RawPath, "/")
+		r.URL = &trimmed
+		mux.ServeHTTP(w, r)
+	})
 }
 
 // asApp admits requests with an app key in the path. Other credentials are too powerful for a URL.
@@ -70,21 +87,20 @@ func (p *publicAPI) asApp(ctx huma.Context, next func(huma.Context)) {
 }
 
 func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, error) {
-	report, err := apps.Decode(in.query, in.RawBody, presence.Millis(p.cfg.Now().UnixMilli()))
+	now := p.millis()
+	report, err := apps.Decode(in.query, in.RawBody, now)
 	switch {
 	case report.Format == apps.OwnTracks, err != nil && in.ownTracks && len(in.RawBody) == 0: // it posts nothing when a friend is deleted
-		return p.ownTracks(ctx, &trackerInput{RawBody: in.RawBody})
+		return p.ownTracks(ctx, &trackerInput{RawBody: in.RawBody, Agent: in.agent})
 	case errors.Is(err, apps.ErrTooLarge):
 		return nil, edge.NewProblem(http.StatusRequestEntityTooLarge, wire.TooLarge, "%v", err)
 	case err != nil:
 		return nil, edge.NewProblem(http.StatusUnprocessableEntity, wire.BadField, "%v", err)
 	}
-	if err := p.record(ctx, &presence.Batch{Fixes: report.Fixes}); err != nil {
+	if err := p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests}, now); err != nil {
 		return nil, err
 	}
-	for _, refused := range report.Refused {
-		p.ports.Hub.RefusedFix(callerOf(ctx).public, string(report.Format), refused)
-	}
+	p.drop(ctx, "", string(report.Format), report.Refused...)
 	contentType, body := report.Response()
 	return &rawOutput{ContentType: contentType, Body: body}, nil
 }

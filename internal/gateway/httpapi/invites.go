@@ -29,6 +29,8 @@ type SignInLinkBody struct {
 	Expires presence.Millis     `json:"expires" doc:"Unix milliseconds"`
 	Created []presence.PublicID `json:"created,omitempty" doc:"The users who did not exist before"`
 	Blocked []presence.PublicID `json:"blocked,omitempty" doc:"Did not become friends, because one of the two blocks the other"`
+
+	Similar map[presence.PublicID]presence.PublicID `json:"similar,omitempty" doc:"For each created user, an existing user whose id differs only in case"`
 }
 
 type inviteUserInput struct {
@@ -60,7 +62,7 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 			return nil, err
 		}
 	}
-	link := SignInLinkBody{User: user}
+	link := SignInLinkBody{User: user, Similar: map[presence.PublicID]presence.PublicID{}}
 	if problem := p.enroll(ctx, &link, card, friends); problem != nil {
 		return nil, problem
 	}
@@ -77,6 +79,9 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 // enroll creates the users and friendships of an invite. It can be repeated after a failure.
 func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card presence.CardChange, friends []presence.PublicID) *edge.Problem {
 	put := func(user presence.PublicID, card presence.CardChange) error {
+		if err := p.noteSimilar(ctx, link, user); err != nil {
+			return err
+		}
 		created, err := p.ports.Operator.PutUser(ctx, user, card)
 		if created {
 			link.Created = append(link.Created, user)
@@ -98,6 +103,17 @@ func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card prese
 		}
 	}
 	return nil
+}
+
+func (p *publicAPI) noteSimilar(ctx context.Context, link *SignInLinkBody, user presence.PublicID) error {
+	if p.ports.Administration == nil {
+		return nil
+	}
+	other, err := p.ports.Administration.SimilarUser(ctx, user)
+	if other != "" {
+		link.Similar[user] = other
+	}
+	return err
 }
 
 func (p *publicAPI) cancelInvites(ctx context.Context, in *UserPath) (*struct{}, error) {

@@ -15,12 +15,12 @@ type MeBody struct {
 	User presence.PublicID `json:"user" example:"ann"`
 	CardBody
 	Share    ShareBody      `json:"share" doc:"How I share with everyone"`
-	Friends  []MyFriendBody `json:"friends" doc:"At most 200, in order of their ids, near or far, online or not"`
-	Next     string         `json:"next,omitempty" doc:"The cursor of the next page of friends; absent = this was the last"`
-	Requests []PersonBody   `json:"requests" doc:"Who asked me and has no answer, the oldest first"`
-	Asked    []PersonBody   `json:"asked" doc:"Whom I asked and who has not answered, the oldest first"`
-	Blocked  []PersonBody   `json:"blocked" doc:"Whom I block"`
-	Devices  []MyDeviceBody `json:"devices" doc:"With which I am present now, or was lately"`
+	Friends  []MyFriendBody `json:"friends" doc:"At most 200, ordered by id, regardless of distance and presence"`
+	Next     string         `json:"next,omitempty" doc:"The cursor of the next page of friends; absent on the last"`
+	Requests []PersonBody   `json:"requests" doc:"Pending friend requests to me, oldest first"`
+	Asked    []PersonBody   `json:"asked" doc:"Pending friend requests from me, oldest first"`
+	Blocked  []PersonBody   `json:"blocked" doc:"Users I have blocked"`
+	Devices  []MyDeviceBody `json:"devices" doc:"My current and recent devices"`
 	Partial  []string       `json:"partial,omitempty" doc:"Nodes that did not answer; friends there may appear offline"`
 }
 
@@ -28,9 +28,9 @@ type MeBody struct {
 type MyFriendBody struct {
 	User presence.PublicID `json:"user" example:"bob"`
 	CardBody
-	State    string          `json:"state" enum:"live,idle,stale,offline" doc:"Also offline of who does not share with me, or I with them"`
+	State    string          `json:"state" enum:"live,idle,stale,offline" doc:"Also offline if either of us does not share with the other"`
 	LastSeen presence.Millis `json:"last_seen,omitempty" doc:"Unix milliseconds of the last report while they shared with me, in steps of five minutes; absent = never, or I hide from them"`
-	Share    ShareBody       `json:"share" doc:"How I share with them; what I share with everyone holds too, and the less revealing wins"`
+	Share    ShareBody       `json:"share" doc:"How I share with them. My setting for everyone also applies, and the stricter one wins"`
 }
 
 // PersonBody names somebody.
@@ -44,20 +44,21 @@ type MyDeviceBody struct {
 	Device    presence.DeviceID `json:"device" example:"phone"`
 	Connected bool              `json:"connected"`
 	LastSeen  presence.Millis   `json:"last_seen,omitempty" doc:"Unix milliseconds of its newest fix; absent = none"`
+	Dropped   *DroppedBody      `json:"dropped,omitempty"`
 }
 
 func (p *publicAPI) registerMe() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "me", Method: http.MethodGet, Path: "/v1/me", Tags: []string{"user"},
-		Summary: "My settings and my people",
-		Description: "All friends, by pages; whom I ask, who asks me, whom I block. The WebSocket's me message tells what changes. " +
-			"Read this once after connecting, and apply again what me messages have said since the reading began.",
+		Summary: "Read my settings, friends and requests",
+		Description: "Returns friends in pages, pending requests and blocked users. The WebSocket's me message reports changes. " +
+			"Read this once after connecting, then reapply the me messages that arrived during the request.",
 		Security: needsUser, Middlewares: huma.Middlewares{p.asUser},
 	}, p.me)
 	op := huma.Operation{
 		OperationID: "change-me", Method: http.MethodPut, Path: "/v1/me", Tags: []string{"user"},
 		Summary:     "Change my name and my colour",
-		Description: "Friends, and who asks me or is asked by me, see them at once. What is absent stays as it is; an empty string removes it. Ten changes at once, then one each 6 seconds.",
+		Description: "Friends and users with a pending request see the change immediately. Absent fields are unchanged; an empty string removes the value. Limited to one change every 6 seconds, with a burst of 10.",
 		Security:    needsUser, Middlewares: huma.Middlewares{p.asUser, jsonBody},
 		DefaultStatus: http.StatusNoContent, MaxBodyBytes: bodyLimit(cardBytes), BodyReadTimeout: bodyWithin,
 	}
@@ -83,7 +84,7 @@ func (p *publicAPI) changeMe(ctx context.Context, in *struct{ Body CardChangeBod
 }
 
 type meInput struct {
-	Cursor string `query:"cursor" doc:"next of the page before"`
+	Cursor string `query:"cursor" doc:"The value of next on the previous page"`
 }
 
 func (p *publicAPI) me(ctx context.Context, in *meInput) (*struct{ Body MeBody }, error) {
@@ -103,6 +104,9 @@ func (p *publicAPI) me(ctx context.Context, in *meInput) (*struct{ Body MeBody }
 	}
 	for i, d := range me.Devices {
 		body.Devices[i] = MyDeviceBody{Device: d.Device, Connected: d.Conn != 0, LastSeen: d.Last}
+	}
+	if body.Devices, err = p.withDrops(ctx, who.id, body.Devices); err != nil {
+		return nil, p.fail(err)
 	}
 	return &struct{ Body MeBody }{body}, nil
 }

@@ -44,15 +44,15 @@ func openAPIConfig() huma.Config {
 				SecuritySchemes: map[string]*huma.SecurityScheme{
 					"user":     {Type: "http", Scheme: "bearer", BearerFormat: "JWT", Description: "A user token: a JWT with sub = the user's id and exp, or a browser key (kb_…)."},
 					"app":      {Type: "http", Scheme: "bearer", Description: "An app key (kd_…); also accepted as the Basic password."},
-					"operator": {Type: "http", Scheme: "bearer", Description: "An API key of auth.api_keys."},
+					"operator": {Type: "http", Scheme: "bearer", Description: "An API key from auth.api_keys."},
 					"tracker":  {Type: "http", Scheme: "basic", Description: "Any user name; an app key or a user token as password."},
 				},
 			},
 			Servers: []*huma.Server{{URL: "/", Description: "The node that serves this document."}},
 			Tags: []*huma.Tag{
 				{Name: "health", Description: "For load balancers."},
-				{Name: "user", Description: "What a user does, with a user token."},
-				{Name: "operator", Description: "What the operator's own servers do, with an API key."},
+				{Name: "user", Description: "Calls made with a user token."},
+				{Name: "operator", Description: "Calls made by your backend, with an API key."},
 				{Name: "owntracks", Description: "For the OwnTracks apps."},
 				{Name: "apps", Description: "For tracking apps, with an app key in the path."},
 				{Name: "signin", Description: "Signs a browser in with an invite."},
@@ -78,7 +78,7 @@ func (p *publicAPI) document() ([]byte, error) {
 			if op.Security == nil {
 				op.Security = needsNobody
 			}
-			op.Responses["4XX"] = answer("What is wrong with the call; see its code", edge.ProblemType, schemaFor[edge.Problem](p.api))
+			op.Responses["4XX"] = answer("The call failed; see code", edge.ProblemType, schemaFor[edge.Problem](p.api))
 		}
 	}
 	raw, err := json.Marshal(p.api.OpenAPI())

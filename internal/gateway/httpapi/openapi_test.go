@@ -86,6 +86,7 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 		"GET /in/{key}", "POST /in/{key}", "GET /v1/me/devices", "POST /v1/me/devices", "DELETE /v1/me/devices/{device}",
 		"GET /v1/users/{user}/devices", "POST /v1/users/{user}/devices", "DELETE /v1/users/{user}/devices/{device}",
 		"POST /v1/users/{user}/invites", "DELETE /v1/users/{user}/invites",
+		"GET /v1/users", "POST /v1/users/{user}/disconnect", "PUT /v1/users/{user}/suspension", "DELETE /v1/users/{user}/suspension",
 		"POST /v1/signin/preview", "POST /v1/signin/redeem", "POST /v1/signin/resume", "POST /v1/signin/end",
 	}, described)
 	for _, ref := range regexp.MustCompile(`"#/components/schemas/(\w+)"`).FindAllSubmatch(raw, -1) {

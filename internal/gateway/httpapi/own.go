@@ -21,13 +21,13 @@ type NearBody struct {
 	User      string   `json:"user"`
 	Lat       float64  `json:"lat" doc:"Degrees"`
 	Lng       float64  `json:"lng" doc:"Degrees"`
-	TS        int64    `json:"ts" doc:"Unix milliseconds of the fix; of an area in steps of five minutes"`
-	Accuracy  *float64 `json:"acc,omitempty" doc:"Metres, radius of 68 %"`
+	TS        int64    `json:"ts" doc:"Time of the fix in Unix milliseconds; in steps of five minutes for an area"`
+	Accuracy  *float64 `json:"acc,omitempty" doc:"Radius of 68% confidence, in metres"`
 	Speed     *float64 `json:"speed,omitempty" doc:"m/s"`
 	Heading   *float64 `json:"heading,omitempty" doc:"Degrees in [0, 360)"`
 	Battery   *float64 `json:"battery,omitempty" doc:"0 to 1"`
 	State     string   `json:"state" enum:"live,idle"`
-	Precision string   `json:"precision" enum:"exact,area" doc:"area: lat and lng are the middle of about a square kilometre, and all that is said here changes every five minutes at most"`
+	Precision string   `json:"precision" enum:"exact,area" doc:"With area, lat and lng are the centre of a cell of about a square kilometre, and the entry changes at most every five minutes"`
 	Distance  float64  `json:"distance_m" doc:"Metres"`
 	Bearing   float64  `json:"bearing_deg" doc:"Degrees from north, as seen by the caller"`
 }
@@ -41,7 +41,7 @@ func (p *publicAPI) registerOwn() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "nearby", Method: http.MethodGet, Path: "/v1/nearby", Tags: []string{"user"},
 		Summary:     "My friends near me",
-		Description: "The same items and the same answer as the WebSocket's view; empty before the first fix.",
+		Description: "The same items as the WebSocket's view; empty before the first fix.",
 		Security:    needsUserOrApp, Middlewares: huma.Middlewares{p.asViewer},
 		Responses: map[string]*huma.Response{
 			"200":     answer("The view", "application/json", schemaFor[NearbyBody](p.api)),
@@ -50,7 +50,7 @@ func (p *publicAPI) registerOwn() {
 	}, p.nearby)
 	huma.Register(p.api, huma.Operation{
 		OperationID: "erase-me", Method: http.MethodDelete, Path: "/v1/me", Tags: []string{"user"},
-		Summary:  "Erase all of mine: friendships, history, presence",
+		Summary:  "Erase my account, including friendships and history",
 		Security: needsUser, Middlewares: huma.Middlewares{p.asUser},
 	}, p.eraseMe)
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
@@ -47,10 +49,17 @@ var trackerTypes = map[string]bool{
 	"status": true, "steps": true, "transition": true, "waypoint": true, "waypoints": true,
 }
 
+// trackerReport is a decoded OwnTracks message.
+type trackerReport struct {
+	presence.Batch
+	said     presence.Millis // when the app made the message
+	overland bool            // its time counts from 2001, as in Overland's OwnTracks mode
+}
+
 // trackerFix reads an OwnTracks message. errNoLocation means that there is
 // nothing to record, a *wire.Error that the position can never be taken, and a
-// *Problem that this is no OwnTracks message.
-func trackerFix(body []byte, now presence.Millis) (*presence.Batch, error) {
+// *Problem that this is no OwnTracks message. A *wire.Error comes with a report without fixes.
+func trackerFix(body []byte, now presence.Millis) (*trackerReport, error) {
 	if len(body) == 0 { // what the apps send when a friend is deleted
 		return nil, errNoLocation
 	}
@@ -60,32 +69,55 @@ func trackerFix(body []byte, now presence.Millis) (*presence.Batch, error) {
 	if err != nil || message == nil {
 		return nil, noTracker(badBody(err))
 	}
+	r := &trackerReport{said: now}
+	r.Device = presence.DeviceCalled(topicDevice(jsonText(message["topic"])))
 	switch kind := jsonText(message["_type"]); {
 	case kind == "encrypted":
-		return nil, wire.NewError(wire.BadField, "_type", "encrypted messages cannot be read; remove the encryption key from the app")
+		return r, wire.NewError(wire.BadField, "_type", "Encrypted messages cannot be read; remove the encryption key from the app.")
 	case trackerTypes[kind]:
 		return nil, errNoLocation
 	case kind != "location":
-		return nil, noTracker(edge.BadField("_type", "this is no message of OwnTracks, whose _type is location, say; other apps can send to /v1/fixes"))
+		return nil, noTracker(edge.BadField("_type", "not an OwnTracks message: _type is missing or unknown; other apps can use /in/KEY or /v1/fixes"))
 	}
-	raw, bad := trackerRaw(message, now)
-	if bad != nil {
-		return nil, bad
+	if refused := r.read(message, now); refused != nil {
+		named := *refused // some refusals are shared
+		if name, ok := trackerNames[named.Field]; ok {
+			if rest, ok := strings.CutPrefix(named.Message, named.Field); ok {
+				named.Message = name + rest
+			}
+			named.Field = name
+		}
+		return r, &named
+	}
+	return r, nil
+}
+
+// read fills r from a location message.
+func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Millis) *wire.Error {
+	if mode, _, _ := jsonNumber(message["m"]); mode != movesMode {
+		r.Every = trackerEvery
+	}
+	if created, _, refused := apps.Time(apps.Text(message["created_at"]), now); refused == nil {
+		r.said = min(presence.Millis(created), now)
+	}
+	raw, refused := r.raw(message, now)
+	if refused != nil {
+		return refused
+	}
+	if (raw.Has|raw.Bad)&(wire.FixLat|wire.FixLng) == 0 && jsonText(message["t"]) == "p" {
+		r.Rests = r.said
+		return nil
 	}
 	fix, refused := wire.Checker{Now: now, SeqRequired: true}.Fix(&raw)
-	if refused != nil {
-		if name, ok := trackerNames[refused.Field]; ok {
-			refused.Message = strings.Replace(refused.Message, refused.Field, name, 1)
-			refused.Field = name
-		}
-		return nil, refused
+	switch {
+	case refused != nil:
+		return refused
+	case fix.At == geo.Point{}:
+		r.Rests = max(trackerRests(message, &fix, now), min(fix.TS, now))
+		return apps.ErrZeroZero
 	}
-	device := presence.DeviceCalled(topicDevice(jsonText(message["topic"])))
-	b := &presence.Batch{Device: device, Fixes: []presence.Fix{fix}, Rests: trackerRests(message, &fix, now), Every: trackerEvery}
-	if mode, _, _ := jsonNumber(message["m"]); mode == movesMode {
-		b.Every = 0
-	}
-	return b, nil
+	r.Fixes, r.Rests = []presence.Fix{fix}, trackerRests(message, &fix, now)
+	return nil
 }
 
 // trackerRests is when the app said that the phone still is where fix says: of a
@@ -115,11 +147,11 @@ func noTracker(p *edge.Problem) *edge.Problem {
 }
 
 // trackerNames are the names that OwnTracks has for members of a fix.
-var trackerNames = map[string]string{"lng": "lon", "ts": "tst", "seq": "tst", "speed": "vel", "heading": "cog", "battery": "batt"}
+var trackerNames = map[string]string{"lng": "lon", "ts": "tst", "timestamp": "tst", "seq": "tst", "speed": "vel", "heading": "cog", "battery": "batt"}
 
-// trackerRaw makes seq of the time and the place, so that a message sent again is the same
+// raw makes seq of the time and the place, so that a message sent again is the same
 // fix again, and two of one second are two.
-func trackerRaw(message map[string]jsontext.Value, now presence.Millis) (wire.RawFix, *wire.Error) {
+func (r *trackerReport) raw(message map[string]jsontext.Value, now presence.Millis) (wire.RawFix, *wire.Error) {
 	var raw wire.RawFix
 	number := func(name string, field wire.FixField, into *float64, scale float64) {
 		v, there, ok := jsonNumber(message[name])
@@ -127,7 +159,7 @@ func trackerRaw(message map[string]jsontext.Value, now presence.Millis) (wire.Ra
 			return
 		}
 		if !ok {
-			raw.Bad |= field & (wire.FixLat | wire.FixLng | wire.FixTS) // what else is no number is left out
+			raw.Bad |= field & (wire.FixLat | wire.FixLng) // what else is no number is left out
 			return
 		}
 		*into = v * scale
@@ -135,40 +167,39 @@ func trackerRaw(message map[string]jsontext.Value, now presence.Millis) (wire.Ra
 	}
 	number("lat", wire.FixLat, &raw.Lat, 1)
 	number("lon", wire.FixLng, &raw.Lng, 1)
-	number("tst", wire.FixTS, &raw.TS, 1000)
 	number("acc", wire.FixAcc, &raw.Acc, 1)
 	number("alt", wire.FixAlt, &raw.Alt, 1)
-	number("vel", wire.FixSpeed, &raw.Speed, 1/3.6)
+	speedUnit := 1 / 3.6
+	if status := apps.Text(message["bs"]); status == "true" || status == "false" {
+		speedUnit = 1 // the published recipe for GPSLogger, which has m/s; OwnTracks sends a number in bs
+	}
+	number("vel", wire.FixSpeed, &raw.Speed, speedUnit)
 	number("cog", wire.FixHeading, &raw.Heading, 1)
 	number("batt", wire.FixBattery, &raw.Battery, 0.01)
 	raw.Seq, raw.Has = uint64(now), raw.Has|wire.FixSeq
-	if raw.Has&wire.FixTS == 0 {
+	text := apps.Text(message["tst"])
+	if text == "" {
 		return raw, nil
 	}
-	tst := math.Floor(raw.TS / 1000)
-	if !(tst >= float64(wire.MinTime/1000) && tst <= maxTST) {
-		return raw, wire.NewError(wire.BadTime, "tst", "tst is the time of the position in unix seconds")
+	var refused *wire.Error
+	if raw.TS, r.overland, refused = apps.Time(text, now); refused != nil {
+		return raw, refused
 	}
-	if created, _, _ := jsonNumber(message["created_at"]); created-tst >= gpsWeeks-day {
-		tst += gpsWeeks
+	if created, _, _ := jsonNumber(message["created_at"]); created <= maxTST && created-raw.TS/1000 >= gpsWeeks-day {
+		raw.TS += gpsWeeks * 1000
 	}
 	place := fnv.New32a()
 	_ = binary.Write(place, binary.LittleEndian, [2]float64{raw.Lat, raw.Lng}) // a hash takes all
-	raw.TS, raw.Seq = tst*1000, uint64(tst)*1000+uint64(place.Sum32()%1000)
+	raw.Seq, raw.Has = uint64(raw.TS/1000)*1000+uint64(place.Sum32()%1000), raw.Has|wire.FixTS
 	return raw, nil
 }
 
-// jsonNumber reads a JSON number; null is as good as absent. What no float64 can
-// hold becomes infinite, which the checker refuses.
+// jsonNumber reads a JSON number, also within a string; null and "" are as good as absent. What no
+// float64 can hold becomes infinite, which the checker refuses.
 func jsonNumber(v jsontext.Value) (n float64, there, ok bool) {
-	if len(v) == 0 || v.Kind() == jsontext.KindNull {
-		return 0, false, false
-	}
-	if v.Kind() != jsontext.KindNumber {
-		return 0, true, false
-	}
-	n, _ = strconv.ParseFloat(string(v), 64)
-	return n, true, true
+	text := apps.Text(v)
+	n, err := strconv.ParseFloat(text, 64)
+	return n, text != "", err == nil || errors.Is(err, strconv.ErrRange)
 }
 
 // jsonText is what a JSON string says; "" for anything else.
@@ -233,6 +264,9 @@ func trackerAnswer(near []presence.Near, cards map[presence.PublicID]trackerCard
 		accuracy := f.Accuracy
 		if f.Precision == presence.Area { // the app would show a point where nobody is
 			accuracy = float32(presence.AreaGrid.Reach())
+			if f.Coarse() {
+				accuracy += f.Accuracy
+			}
 		}
 		list = append(list, trackerFriend{
 			Type: "location", TID: card.TID, Topic: "owntracks/" + string(f.User) + "/kith",

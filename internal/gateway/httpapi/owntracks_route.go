@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
@@ -15,44 +17,59 @@ import (
 func (p *publicAPI) registerOwnTracks() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "owntracks", Method: http.MethodPost, Path: "/owntracks", Tags: []string{"owntracks"},
-		Summary: "The OwnTracks apps in HTTP mode",
-		Description: "Takes a location message and answers with the locations and cards of the friends near, or with presence.far at any distance. " +
-			"Its tst is also its seq, so a message sent again changes nothing. Messages of other types are answered with [], and so is a location " +
-			"that can never be taken: the apps would send it for ever, and nothing after it. What is no OwnTracks message gets 422, " +
-			"and what can be sent later 503, since the apps delete what gets another status of 4xx.",
+		Summary: "Report from OwnTracks in HTTP mode",
+		Description: "Accepts a location message and returns the locations and cards of nearby friends, or of all friends if presence.far is on. " +
+			"A resent message is stored once. Other message types get 200 and []. So does an invalid location, which would otherwise block " +
+			"the app's queue; it is counted in the device list. A body that is not an OwnTracks message gets 422. " +
+			"Temporary failures get 503, because the apps delete a message after other 4xx statuses.",
 		Security: needsTracker, Middlewares: huma.Middlewares{p.asTracker, jsonBody},
 		MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 		Responses: map[string]*huma.Response{
-			"200":     answer("Friends near, as OwnTracks messages", "application/json", &huma.Schema{Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeObject}}),
+			"200":     answer(`Nearby friends as OwnTracks messages. Overland gets {"result":"ok"} instead`, "application/json", &huma.Schema{Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeObject}}),
 			"default": p.errorsOf(),
 		},
 	}, p.ownTracks)
 	documentBody(p.api.OpenAPI().Paths["/owntracks"].Post, &huma.Schema{Type: huma.TypeObject}, false)
+	p.allowTrailingSlash(http.MethodPost, "/owntracks")
 }
 
 type trackerInput struct {
 	RawBody []byte `contentType:"application/json"`
-	Device  string `header:"X-Limit-D" doc:"The device; absent = that of the message's topic"`
+	Device  string `header:"X-Limit-D" doc:"Device name; defaults to the one in the message's topic"`
+	Agent   string `header:"User-Agent" hidden:"true"`
 }
 
 func (p *publicAPI) ownTracks(ctx context.Context, in *trackerInput) (*rawOutput, error) {
-	batch, err := trackerFix(in.RawBody, presence.Millis(p.cfg.Now().UnixMilli()))
-	if err == nil && in.Device != "" {
-		batch.Device = presence.DeviceCalled(in.Device)
-	}
+	report, err := trackerFix(in.RawBody, p.millis())
 	var refused *wire.Error
 	switch {
-	case errors.As(err, &refused):
-		p.ports.Hub.RefusedFix(callerOf(ctx).public, "owntracks", refused)
-		fallthrough
 	case errors.Is(err, errNoLocation):
-		return &rawOutput{ContentType: "application/json", Body: []byte("[]")}, nil
-	case err != nil:
+		return noFriends(), nil
+	case err != nil && !errors.As(err, &refused):
 		return nil, err
 	}
-	if err := p.record(ctx, batch); err != nil {
+	if in.Device != "" {
+		report.Device = presence.DeviceCalled(in.Device)
+	}
+	if err := p.recordApp(ctx, &report.Batch, report.said); err != nil {
 		return nil, err
 	}
+	if refused != nil {
+		p.drop(ctx, report.Device, "owntracks", refused)
+	}
+	switch {
+	case report.overland || strings.HasPrefix(in.Agent, "Overland"):
+		contentType, body := (&apps.Report{Format: apps.Overland}).Response()
+		return &rawOutput{ContentType: contentType, Body: body}, nil
+	case refused != nil:
+		return noFriends(), nil
+	}
+	return p.trackerFriends(ctx)
+}
+
+func noFriends() *rawOutput { return &rawOutput{ContentType: "application/json", Body: []byte("[]")} }
+
+func (p *publicAPI) trackerFriends(ctx context.Context) (*rawOutput, error) {
 	visible := p.ports.Views.Nearby
 	if p.ports.Far != nil {
 		visible = p.ports.Far.Friends
@@ -63,7 +80,7 @@ func (p *publicAPI) ownTracks(ctx context.Context, in *trackerInput) (*rawOutput
 	}
 	cards, err := p.trackerCards(ctx, near)
 	if err != nil {
-		return nil, edge.Unavailable("the position is stored, but the friends could not be read; send the same again")
+		return nil, edge.Unavailable("the position was stored, but the friends could not be loaded; retry the request")
 	}
 	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards)}, nil
 }

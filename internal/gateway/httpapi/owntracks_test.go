@@ -96,14 +96,14 @@ func TestHT9_OwnTracksRefusedForGood(t *testing.T) {
 		`"lat":1e999,"lon":1,"tst":1799999990`: "bad_coordinate lat",
 		`"lon":2,"tst":1799999990`:             "bad_field lat",
 		`"lat":1,"tst":1799999990`:             "bad_field lon",
-		`"lat":"1","lon":2,"tst":1799999990`:   "bad_field lat",
+		`"lat":"x","lon":2,"tst":1799999990`:   "bad_field lat",
 		`"lat":1,"lon":[2],"tst":1799999990`:   "bad_field lon",
-		`"lat":1,"lon":2,"tst":1799999990000`:  "bad_time tst",
+		`"lat":0,"lon":0,"tst":1799999990`:     "bad_coordinate lat",
 		`"lat":1,"lon":2,"tst":99999999`:       "bad_time tst",
 		`"lat":1,"lon":2,"tst":-1`:             "bad_time tst",
 		`"lat":1,"lon":2,"tst":1e999`:          "bad_time tst",
 		`"lat":1,"lon":2,"tst":1800086401`:     "bad_time tst",
-		`"lat":1,"lon":2,"tst":"now"`:          "bad_field tst",
+		`"lat":1,"lon":2,"tst":"now"`:          "bad_time tst",
 	} {
 		r := newRequest("POST", "/owntracks", `{"_type":"location",`+members+`}`)
 		r.SetBasicAuth("", b.token("ann"))
@@ -209,22 +209,44 @@ func TestOwnTracksGPSWeeks(t *testing.T) {
 	}
 }
 
-// TestHT9_ABacklogSentOneByOne is a phone that was offline for hours.
+// TestHT9_ABacklogSentOneByOne is a file of GPSLogger, which starts again after any error.
 func TestHT9_ABacklogSentOneByOne(t *testing.T) {
+	paced(t, func(c *HTTPConfig) { c.RequestsPerS, c.Reports = 10, 20 }, func(t *testing.T, b *bench) {
+		began := time.Now()
+		for n := range 120 {
+			require.Equal(t, 200, b.track(fmt.Sprintf(`{"_type":"location","lat":1,"lon":2,"tst":%d}`, 1_799_900_000+n)).StatusCode, "row %d", n)
+		}
+		require.Equal(t, 10*time.Second, time.Since(began), "the limit holds")
+		require.Len(t, b.history[b.id("ann")], 120)
+		require.Equal(t, 200, b.call("ann", "GET", "/v1/nearby", "").Code, "reports cost no other calls")
+	})
+}
+
+func TestOwnTracksNumbersAndTimes(t *testing.T) {
+	const at = `"lat":1.5,"lon":2,"acc":12,"alt":40,"cog":90,"batt":50,"vel":36,`
+	for _, members := range []string{
+		`"lat":"1.5","lon":" 2","acc":"12.0","alt":"40.0","cog":"90","batt":"50.0","vel":"36","tst":"1799999990"`,
+		`"lat":"1.5","lon":"2","acc":"12.0","alt":"40.0","cog":"90","batt":"50.0","vel":"10.0","tst":"1799999990","bs":"false"`,
+		at + `"tst":821692790`, at + `"tst":1799999990000`, at + `"tst":"1799999990000000"`, at + `"tst":"2027-01-15T07:59:50.000Z"`,
+	} {
+		b, err := trackerFix([]byte(`{"_type":"location",`+members+`}`), edgetest.TrackerNow)
+		require.NoError(t, err, members)
+		f := b.Fixes[0]
+		require.Equal(t, point(t, 1.5, 2), f.At)
+		require.Equal(t, "1799999990000 12 40 90 0.5 10", fmt.Sprint(f.TS, f.Accuracy, f.Altitude, f.Heading, f.Battery, f.Speed), members)
+	}
+}
+
+func TestOwnTracksAnswersOverland(t *testing.T) {
 	b := newBench(t, nil)
-	send := func(n int) *http.Response {
-		return b.track(fmt.Sprintf(`{"_type":"location","lat":1,"lon":2,"tst":%d}`, 1_799_900_000+n))
+	for message, agent := range map[string]string{
+		`"lat":1,"tst":821692790`: "", `"lat":91,"tst":821692790`: "", `"lat":1,"tst":1799999990`: "Overland/1.3 (iPhone; iOS 17.2; Scale/3.00)",
+	} {
+		r := newRequest("POST", "/owntracks", `{"_type":"location","lon":2,`+message+`}`)
+		r.SetBasicAuth("", b.token("ann"))
+		r.Header.Set("User-Agent", agent)
+		require.JSONEq(t, `{"result":"ok"}`, b.serve(r).Body.String(), message)
 	}
-	for n := range 2000 {
-		require.Equal(t, 200, send(n).StatusCode)
-	}
-	full := send(2000)
-	require.Equal(t, http.StatusServiceUnavailable, full.StatusCode, "iOS keeps what gets 5xx, and deletes what gets 429")
-	require.Equal(t, "1", full.Header.Get("Retry-After"))
-	b.now = b.now.Add(time.Second)
-	require.Equal(t, 200, send(2000).StatusCode)
-	require.Len(t, b.history[b.id("ann")], 2001)
-	require.Equal(t, 200, b.call("ann", "GET", "/v1/nearby", "").Code, "reports cost no other calls")
 }
 
 func TestOwnTracksWithoutTimeIsNow(t *testing.T) {

@@ -108,7 +108,7 @@ func explainJSON(err error) string {
 	var syntactic *jsontext.SyntacticError
 	switch {
 	case errors.Is(err, jsontext.ErrDuplicateName):
-		return "the body is not valid JSON: an object has the same name twice"
+		return "the body is not valid JSON: an object has a duplicate key"
 	case errors.As(err, &syntactic):
 		return fmt.Sprintf("the body is not valid JSON: see byte %d", syntactic.ByteOffset)
 	}

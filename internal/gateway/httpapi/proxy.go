@@ -37,7 +37,7 @@ func (p *publicAPI) forward(w http.ResponseWriter, r *http.Request, c *caller, k
 	home, err := p.ports.Router.Route(r.Context(), ports.RouteQuery{User: c.id, Public: c.public, Claim: kind == reportCall, Forwarded: edge.IsForwarded(r)})
 	switch {
 	case kind == readCall:
-		return home != nil && overLimit(w, r, home)
+		return home != nil && overLimit(w, r, vouching{home, c})
 	case err != nil:
 		p.fail(err).Write(w)
 	case home == nil:
@@ -47,7 +47,7 @@ func (p *publicAPI) forward(w http.ResponseWriter, r *http.Request, c *caller, k
 		if r.ContentLength != 0 {
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyWithin))
 		}
-		edge.ProxyCall(w, r, home)
+		edge.ProxyCall(w, r, vouching{home, c})
 	}
 	return true
 }

@@ -16,14 +16,14 @@ import (
 type RoomBody struct {
 	Room     presence.RoomID   `json:"room" example:"ride"`
 	Name     string            `json:"name,omitempty" example:"Sunday ride"`
-	Owner    presence.PublicID `json:"owner,omitempty" example:"ann" doc:"Absent = nobody: all members have left"`
-	Role     string            `json:"role,omitempty" enum:"owner,member,guest" doc:"Of the user who asks"`
-	Open     bool              `json:"open" doc:"Who knows the id may join"`
-	Capacity int               `json:"capacity" doc:"How many may be there at a time"`
+	Owner    presence.PublicID `json:"owner,omitempty" example:"ann" doc:"Absent if all members have left"`
+	Role     string            `json:"role,omitempty" enum:"owner,member,guest" doc:"The caller's role"`
+	Open     bool              `json:"open" doc:"Whether anyone who knows the id may join"`
+	Capacity int               `json:"capacity" doc:"Maximum number of people present"`
 	Created  presence.Millis   `json:"created" doc:"Unix milliseconds"`
-	Until    presence.Millis   `json:"until" doc:"Unix milliseconds of its end"`
-	Peers    int               `json:"peers" doc:"How many are there now"`
-	Pins     []PinBody         `json:"pins" doc:"Points that belong to the room, a meeting point for instance"`
+	Until    presence.Millis   `json:"until" doc:"When the room ends, in Unix milliseconds"`
+	Peers    int               `json:"peers" doc:"Number of people present"`
+	Pins     []PinBody         `json:"pins" doc:"The room's pins, such as a meeting point"`
 }
 
 // PinBody is a point that belongs to a room.
@@ -36,18 +36,18 @@ type PinBody struct {
 
 // RoomPutBody says what a room is to be.
 type RoomPutBody struct {
-	Owner    *string          `json:"owner,omitempty" example:"ann" doc:"Who owns a new room: with an API key only, which has to say it"`
+	Owner    *string          `json:"owner,omitempty" example:"ann" doc:"The owner of a new room; required with an API key, and not allowed otherwise"`
 	Name     *string          `json:"name,omitempty" doc:"At most 64 characters"`
-	Open     *bool            `json:"open,omitempty" doc:"Whether who knows the id may join; of a new room by default true"`
-	Capacity *int             `json:"capacity,omitempty" doc:"2 to 1 000, by default 100"`
-	Until    *presence.Millis `json:"until,omitempty" doc:"Unix milliseconds of its end, at most 30 days ahead; by default in 24 hours"`
+	Open     *bool            `json:"open,omitempty" doc:"Whether anyone who knows the id may join; true by default for a new room"`
+	Capacity *int             `json:"capacity,omitempty" doc:"2 to 1,000; 100 by default"`
+	Until    *presence.Millis `json:"until,omitempty" doc:"When the room ends, in Unix milliseconds: at most 30 days ahead; by default in 24 hours"`
 }
 
 // InviteBody is an invite to be made.
 type InviteBody struct {
-	Role  string          `json:"role,omitempty" enum:"member,guest" doc:"Of users who come into a room that is not open; by default guest"`
+	Role  string          `json:"role,omitempty" enum:"member,guest" doc:"The role of users who join a private room with this invite; guest by default"`
 	Until presence.Millis `json:"until,omitempty" doc:"Unix milliseconds; absent = until the room ends"`
-	Uses  int             `json:"uses,omitempty" doc:"Absent = as many as come"`
+	Uses  int             `json:"uses,omitempty" doc:"Maximum number of uses; unlimited if absent"`
 }
 
 // InvitedBody is a new invite.
@@ -59,7 +59,7 @@ type InvitedBody struct {
 // RoomsBody is a page of rooms.
 type RoomsBody struct {
 	Rooms []RoomBody `json:"rooms"`
-	Next  string     `json:"next,omitempty" doc:"The cursor of the next page; absent = this was the last"`
+	Next  string     `json:"next,omitempty" doc:"The cursor of the next page; absent on the last"`
 }
 
 // RoomPath names a room in a path.
@@ -83,21 +83,21 @@ func (p *publicAPI) registerRooms() {
 		op.Middlewares = append(op.Middlewares, jsonBody)
 		return op
 	}
-	op := withBody(call("put-room", http.MethodPut, "/v1/rooms/{room}", "Open a room, or change it"))
-	op.Description = "The user of the token owns the room; an API key names an owner. What is absent of a room that is there stays as it is."
+	op := withBody(call("put-room", http.MethodPut, "/v1/rooms/{room}", "Create or update a room"))
+	op.Description = "The token's user owns the room; with an API key, set owner. In an update, absent fields are unchanged."
 	body := schemaFor[RoomBody](p.api)
 	op.Responses = map[string]*huma.Response{
-		"200":     answer("The room was there already", "application/json", body),
-		"201":     answer("The room is new", "application/json", body),
+		"200":     answer("The room already existed", "application/json", body),
+		"201":     answer("The room was created", "application/json", body),
 		"default": p.errorsOf(),
 	}
 	huma.Register(p.api, op, p.putRoom)
 	huma.Register(p.api, call("get-room", http.MethodGet, "/v1/rooms/{room}", "Read a room"), p.getRoom)
 	huma.Register(p.api, call("close-room", http.MethodDelete, "/v1/rooms/{room}", "End a room"), p.closeRoom)
-	op = withBody(call("invite-to-room", http.MethodPost, "/v1/rooms/{room}/invites", "Make an invite to a room"))
+	op = withBody(call("invite-to-room", http.MethodPost, "/v1/rooms/{room}/invites", "Create an invite to a room"))
 	op.DefaultStatus = http.StatusCreated
 	huma.Register(p.api, op, p.inviteToRoom)
-	huma.Register(p.api, call("list-rooms", http.MethodGet, "/v1/rooms", "My rooms; with an API key, all"), p.listRooms)
+	huma.Register(p.api, call("list-rooms", http.MethodGet, "/v1/rooms", "List my rooms, or all rooms with an API key"), p.listRooms)
 }
 
 // keeper returns who keeps rooms here, and the room that is meant.
@@ -115,7 +115,7 @@ func (p *publicAPI) keeper(path *RoomPath) (ports.RoomKeeper, presence.RoomID, e
 // failRoom is fail for calls about rooms.
 func (p *publicAPI) failRoom(err error) *edge.Problem {
 	if e := edge.PortError(err); e.Code == wire.TooMany { // not 429: waiting does not help
-		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user owns at most %d rooms and is in at most %d, and a room has at most %d invites", presence.MaxRooms, presence.MaxRooms, presence.MaxInvites)
+		return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can own at most %d rooms and join at most %d, and a room can have at most %d invites", presence.MaxRooms, presence.MaxRooms, presence.MaxInvites)
 	}
 	return p.fail(err)
 }
@@ -164,16 +164,16 @@ func (b *RoomPutBody) room(by presence.UserID) (put ports.RoomPut, err error) {
 		put.Name = &name
 	}
 	if c := b.Capacity; c != nil && (*c < presence.MinCapacity || *c > presence.MaxCapacity) {
-		return put, edge.BadField("capacity", "capacity is from %d to %d", presence.MinCapacity, presence.MaxCapacity)
+		return put, edge.BadField("capacity", "capacity must be from %d to %d", presence.MinCapacity, presence.MaxCapacity)
 	}
 	if b.Until != nil && *b.Until < wire.MinTime {
-		return put, edge.WireProblem(wire.NewError(wire.BadTime, "until", "until is no time of these days; send unix milliseconds."))
+		return put, edge.WireProblem(wire.NewError(wire.BadTime, "until", "until is out of range; send Unix milliseconds."))
 	}
 	if b.Owner == nil {
 		return put, nil
 	}
 	if by != 0 {
-		return put, edge.BadField("owner", "owner is for API keys; the user of the token owns the room")
+		return put, edge.BadField("owner", "owner requires an API key; with a user token, that user owns the room")
 	}
 	put.Owner, err = parseUser("owner", *b.Owner)
 	return put, err
@@ -231,7 +231,7 @@ func (p *publicAPI) inviteToRoom(ctx context.Context, in *inviteInput) (*struct{
 	var i ports.RoomInvite
 	if b := in.Body; b != nil {
 		if b.Uses < 0 || b.Uses > wire.MaxInviteUses {
-			return nil, edge.BadField("uses", "uses is from 1 to %d", wire.MaxInviteUses)
+			return nil, edge.BadField("uses", "uses must be from 1 to %d", wire.MaxInviteUses)
 		}
 		i = ports.RoomInvite{Until: b.Until, Uses: b.Uses}
 		if b.Role == presence.MemberRole.String() {
@@ -246,7 +246,7 @@ func (p *publicAPI) inviteToRoom(ctx context.Context, in *inviteInput) (*struct{
 }
 
 type listRoomsInput struct {
-	Cursor string `query:"cursor" doc:"next of the page before"`
+	Cursor string `query:"cursor" doc:"The value of next on the previous page"`
 }
 
 func (p *publicAPI) listRooms(ctx context.Context, in *listRoomsInput) (*struct{ Body RoomsBody }, error) {

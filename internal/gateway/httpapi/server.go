@@ -47,7 +47,7 @@ func DefaultHTTPConfig() HTTPConfig {
 		RequestsPerS: 10,
 		Requests:     40,
 		Reports:      2000,
-		FixesPerS:    5,
+		FixesPerS:    200,
 		Fixes:        20_000,
 		OperatorPerS: 500,
 		OperatorMost: 1000,
@@ -93,9 +93,12 @@ type HTTPPorts struct {
 
 	Keys    ports.Keys    // nil = only JWTs are accepted
 	SignIns ports.SignIns // set together with Keys
+	Phones  ports.Phones  // nil = repeated fixes are no heartbeats, and dropped points are not listed
 
 	TrackerIDs TrackerIDs // nil = a tid depends on who else is near
 	Users      UserLister // nil = GET /v1/histories is unavailable
+
+	Administration ports.Administration // nil = its calls are unavailable
 }
 
 // publicAPI is the HTTP API of the public port. Its handlers are methods, in
@@ -155,7 +158,7 @@ func NewPublicHandler(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, sockets 
 		Seen:   edge.NewHTTPMetrics(reg, "public", func() float64 { return float64(len(users)) }),
 	}
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "kith_http_callers", Help: "Users and API keys whose use is remembered for their limits: who is connected, or called lately.",
+		Name: "kith_http_callers", Help: "Users and API keys tracked for rate limits: those that are connected or called recently.",
 	}, func() float64 { return float64(ports.Hub.Users().Size() + p.operators.Size()) }))
 	for path, item := range p.api.OpenAPI().Paths {
 		for _, op := range []*huma.Operation{item.Get, item.Put, item.Post, item.Patch, item.Delete} {
@@ -187,6 +190,7 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerHistory()
 	p.registerHistories()
 	p.registerUsers()
+	p.registerAdministration()
 	p.registerFriends()
 	p.registerWebhooks()
 	p.registerOwnTracks()

@@ -23,7 +23,7 @@ const (
 
 // RedeemBody presents an invite.
 type RedeemBody struct {
-	Invite string `json:"invite" doc:"What follows signin= in the link"`
+	Invite string `json:"invite" doc:"The text after signin= in the link"`
 	Device string `json:"device,omitempty" example:"Firefox on Android" doc:"Names the browser in the list of devices; a name that is taken gets a number"`
 }
 
@@ -92,7 +92,7 @@ func (p *publicAPI) registerSignIn() {
 	step := func(name, summary string) huma.Operation {
 		return p.keyCall(huma.Operation{OperationID: "signin-" + name, Method: http.MethodPost, Path: signInPath + name, Summary: summary, Tags: []string{"signin"}})
 	}
-	huma.Register(p.api, withJSON(step("preview", "Read whom an invite signs in, without using it"), http.StatusOK), p.previewInvite)
+	huma.Register(p.api, withJSON(step("preview", "Preview an invite without using it"), http.StatusOK), p.previewInvite)
 	huma.Register(p.api, withJSON(step("redeem", "Exchange an invite for a browser key"), http.StatusCreated), p.redeemInvite)
 	resume := step("resume", "Check the browser key in the Authorization header or the cookie, and renew the cookie")
 	resume.Responses = map[string]*huma.Response{"204": {Description: "Not signed in"}, "default": p.errorsOf()}
@@ -141,6 +141,8 @@ func (p *publicAPI) resumeSignIn(ctx context.Context, in *Browser) (*signedInOut
 		return &signedInOutput{Status: http.StatusNoContent}, nil
 	case err != nil:
 		return nil, p.fail(err)
+	case key.Access.Suspended:
+		return nil, p.fail(ports.ErrSuspended)
 	}
 	return in.signedIn(http.StatusOK, in.key, key), nil
 }

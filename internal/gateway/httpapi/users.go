@@ -17,8 +17,8 @@ import (
 // ShareBody is how one user shares with another.
 type ShareBody struct {
 	Mode  string          `json:"mode" enum:"exact,area,none"`
-	Until presence.Millis `json:"until,omitempty" doc:"Unix milliseconds at which this ends; absent = it does not"`
-	Then  string          `json:"then,omitempty" enum:"exact,area,none" doc:"The mode from until on; of none without an end, what was shared before it, where absent = exact"`
+	Until presence.Millis `json:"until,omitempty" doc:"When this mode ends, in Unix milliseconds; absent if it has no end"`
+	Then  string          `json:"then,omitempty" enum:"exact,area,none" doc:"The mode after until. For none without an end, the previous mode, which is exact if absent"`
 }
 
 func shareBody(s presence.Share) ShareBody {
@@ -35,6 +35,8 @@ type UserBody struct {
 	CardBody
 	Created presence.Millis `json:"created" doc:"Unix milliseconds"`
 	Share   ShareBody       `json:"share" doc:"How the user shares with everyone"`
+
+	Suspended bool `json:"suspended,omitempty" doc:"Absent unless the user is suspended"`
 }
 
 // PutBody answers the creation of a user.
@@ -47,7 +49,7 @@ type PutBody struct {
 type StatusBody struct {
 	User     presence.PublicID `json:"user" example:"ann"`
 	State    string            `json:"state" enum:"live,idle,stale,offline"`
-	LastSeen presence.Millis   `json:"last_seen" doc:"Unix milliseconds; 0 = not known"`
+	LastSeen presence.Millis   `json:"last_seen" doc:"Unix milliseconds; 0 if unknown"`
 	Node     string            `json:"node" example:"n1" doc:"Empty when offline"`
 }
 
@@ -68,24 +70,24 @@ type presenceOutput struct {
 
 type presenceInput struct {
 	Body struct {
-		Users []string `json:"users" maxItems:"1000" doc:"Ids of users; those who do not exist are offline"`
+		Users []string `json:"users" maxItems:"1000" doc:"User ids; unknown users are reported as offline"`
 	}
 }
 
 func (p *publicAPI) registerUsers() {
-	op := p.operatorCall("put-user", http.MethodPut, "/v1/users/{user}", "Create a user, or change the name and the colour")
+	op := p.operatorCall("put-user", http.MethodPut, "/v1/users/{user}", "Create a user, or update the name and colour")
 	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(cardBytes), bodyWithin
 	op.Middlewares = append(op.Middlewares, jsonBody)
 	put := schemaFor[PutBody](p.api)
 	op.Responses = map[string]*huma.Response{
-		"200":     answer("The user was there already", "application/json", put),
-		"201":     answer("The user is new", "application/json", put),
+		"200":     answer("The user already existed", "application/json", put),
+		"201":     answer("The user was created", "application/json", put),
 		"default": p.errorsOf(),
 	}
 	huma.Register(p.api, op, p.putUser)
 	huma.Register(p.api, p.operatorCall("get-user", http.MethodGet, "/v1/users/{user}", "Read a user"), p.getUser)
 	huma.Register(p.api, p.operatorCall("erase-user", http.MethodDelete, "/v1/users/{user}", "Erase a user with friendships and history"), p.eraseUser)
-	op = p.operatorCall("presence", http.MethodPost, "/v1/presence", "Where up to 1 000 users stand, in the order asked")
+	op = p.operatorCall("presence", http.MethodPost, "/v1/presence", "Read the presence of up to 1,000 users, in the order given")
 	op.Middlewares = append(op.Middlewares, jsonBody)
 	op.MaxBodyBytes = bodyLimit(1 << 20) // 1 000 ids of 128 characters, each as \u0027 if the caller likes
 	op.BodyReadTimeout = bodyWithin
@@ -162,7 +164,7 @@ func (p *publicAPI) getUser(ctx context.Context, in *UserPath) (*struct{ Body Us
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	return &struct{ Body UserBody }{UserBody{User: info.User, CardBody: CardBody(info.Card), Created: info.Created, Share: shareBody(info.Share)}}, nil
+	return &struct{ Body UserBody }{UserBody{User: info.User, CardBody: CardBody(info.Card), Created: info.Created, Share: shareBody(info.Share), Suspended: info.Access.Suspended}}, nil
 }
 
 func (p *publicAPI) eraseUser(ctx context.Context, in *UserPath) (*struct{}, error) {

@@ -17,8 +17,8 @@ var (
 	ErrTooMany     = errors.New("too many")
 	ErrUnavailable = errors.New("unavailable")
 	ErrForbidden   = errors.New("forbidden")
-	ErrSelf        = errors.New("that is the user itself")
-	ErrBadCursor   = errors.New("the cursor is not one that a query gave")
+	ErrSelf        = errors.New("the two users are the same")
+	ErrBadCursor   = errors.New("invalid cursor")
 )
 
 // Live is the presence of users on this node. No call of it waits for an actor,
@@ -93,6 +93,8 @@ type Accounts interface {
 type Self struct {
 	Share presence.Share // with everyone
 	Card  presence.Card
+
+	Access presence.Access // set by the operator; the caller of Login enforces it
 }
 
 // Me is what a user may know of their own settings and people.
@@ -306,7 +308,7 @@ type Strangers interface {
 }
 
 // ErrNoStrangers says that this node does not serve strangers.
-var ErrNoStrangers = errors.New("strangers are not served here")
+var ErrNoStrangers = errors.New("meeting strangers is disabled")
 
 // ReapInfo describes the cleanup after a dead instance.
 type ReapInfo struct {

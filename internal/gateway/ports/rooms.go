@@ -12,15 +12,15 @@ import (
 // Errors of rooms; each has a code (see codes.go).
 var (
 	ErrNotInRoom = errors.New("not in such a room")
-	ErrRoomTaken = errors.New("a room has this id already")
-	ErrRoomFull  = errors.New("the room can hold no more")
+	ErrRoomTaken = errors.New("a room with this id already exists")
+	ErrRoomFull  = errors.New("the room cannot hold more")
 	ErrNoSeat    = fmt.Errorf("%w people", ErrRoomFull)
-	ErrInvite    = errors.New("the invite is of no use")
+	ErrInvite    = errors.New("the invite is invalid")
 	ErrTooOften  = errors.New("too often")
 	ErrPast      = errors.New("the time has passed")
 	ErrTooLate   = errors.New("the time is too far ahead")
 	ErrNoOwner   = errors.New("a room needs an owner")
-	ErrNoRooms   = errors.New("rooms are not served here")
+	ErrNoRooms   = errors.New("rooms are disabled")
 )
 
 // RoomCall is an operation of PROTOCOL.md on a room, as the wire has checked it.

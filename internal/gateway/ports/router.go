@@ -20,8 +20,9 @@ type Router interface {
 type RouteQuery struct {
 	User      presence.UserID
 	Public    presence.PublicID
-	Claim     bool // it makes the user present, so a user without a home gets one
-	Forwarded bool // it came from another node and must not be forwarded again
+	Device    presence.DeviceID // of a socket, which may take the user's home along; "" = a call
+	Claim     bool              // it makes the user present, so a user without a home gets one
+	Forwarded bool              // it came from another node and must not be forwarded again
 }
 
 // Peer is another node. Requests sent to it reach its Forwarded handler.

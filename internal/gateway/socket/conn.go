@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/gobwas/ws"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -47,7 +46,8 @@ type Conn struct {
 	spoke   spoke
 	in      reader
 
-	stopKeyWatch func() // nil unless it uses a browser key; of the reading goroutine
+	stopKeyWatch func()     // nil unless it uses a browser key; of the reading goroutine
+	pass         *edge.Pass // nil for a guest and before the login; of the reading goroutine
 
 	nextFlush *Conn // guarded by writerPool.mu
 
@@ -143,9 +143,10 @@ func (c *Conn) end() {
 	}
 	c.in.free()
 	c.unwatchKey()
+	hub.lockouts.Release(c.pass)
 	hub.pulse.disarm(c)
 	hub.conns.take(c.id)
-	c.gauge().Dec()
+	c.count(-1)
 	if !c.forwarded { // the entry node counts it
 		hub.metrics.Closed(code)
 	}
@@ -156,12 +157,15 @@ func (c *Conn) end() {
 	}
 }
 
-// gauge is the metric that counts the connection.
-func (c *Conn) gauge() prometheus.Gauge {
+// count adds n to the number of connections of c's kind.
+func (c *Conn) count(n int64) {
+	hub := c.sockets.hub
 	if c.forwarded {
-		return c.sockets.hub.metrics.forwarded
+		hub.metrics.forwarded.Add(float64(n))
+		return
 	}
-	return c.sockets.hub.metrics.Conns
+	hub.metrics.Conns.Add(float64(n))
+	hub.clients.Add(n)
 }
 
 // close begins the end: what waits is written, then a close frame with the

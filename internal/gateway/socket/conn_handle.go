@@ -70,7 +70,7 @@ func (c *Conn) dispatch(f *wire.Frame, raw []byte, bad *wire.Error) {
 // take is the table of what a connected client may send.
 func (c *Conn) take(f *wire.Frame) {
 	if c.user.Guest() && !mayGuest(f.Type) {
-		c.fail(f, wire.NewError(wire.Forbidden, "", "Guests of a room cannot do this."))
+		c.fail(f, wire.NewError(wire.Forbidden, "", "Room guests cannot do this."))
 		return
 	}
 	switch f.Type {
@@ -95,7 +95,7 @@ func (c *Conn) take(f *wire.Frame) {
 	case wire.Strangers:
 		c.takeStrangers(f)
 	case wire.Connect:
-		c.fail(f, wire.NewError(wire.Conflict, "", "This connection is connected already; open another one."))
+		c.fail(f, wire.NewError(wire.Conflict, "", "This connection is already signed in; open a new one."))
 	case wire.Pong:
 	}
 }
@@ -148,15 +148,8 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 		return
 	}
 	claims, err := c.authenticate(f.Token)
-	switch {
-	case errors.Is(err, ports.ErrUnavailable):
-		c.reject(f, wire.NewError(wire.Unavailable, "token", err.Error()), presence.Overloaded)
-		return
-	case errors.Is(err, edge.ErrExpired):
-		c.reject(f, wire.NewError(wire.Unauthorized, "token", err.Error()), presence.TokenExpired)
-		return
-	case err != nil:
-		c.reject(f, wire.NewError(wire.Unauthorized, "token", err.Error()), presence.Unauthorized)
+	if err != nil {
+		c.rejectToken(f, err)
 		return
 	}
 	hub.traces.meet(c, claims.User)
@@ -170,13 +163,13 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	cancel()
 	switch {
 	case errors.Is(err, ports.ErrNotFound):
-		c.reject(f, wire.NewError(wire.Unauthorized, "token", "The token is valid, but its user does not exist here; ask the operator to create it."), presence.Unauthorized)
+		c.reject(f, wire.NewError(wire.Unauthorized, "token", "The token is valid, but its user does not exist; ask the operator to create it."), presence.Unauthorized)
 		return
 	case err != nil:
 		c.reject(f, edge.PortError(err), presence.Overloaded)
 		return
 	}
-	if !c.route(f, claims.User, raw) {
+	if !c.admit(f, claims, self.Access) || !c.route(f, claims.User, raw) || c.signedOut() {
 		return
 	}
 	c.attach(claims.User, f.Device)
@@ -188,8 +181,43 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	c.mu.Unlock()
 	c.attachLive(f, radius)
 	<-ready // of the answer, or of the end
-	c.catchUp(self)
-	c.joinRooms()
+	changed, inRooms := c.arrive(self)
+	if changed {
+		c.catchUp(self)
+	}
+	if inRooms {
+		c.joinRooms()
+	}
+}
+
+func (c *Conn) rejectToken(f *wire.Frame, err error) {
+	code, end := wire.Unauthorized, presence.Unauthorized
+	switch {
+	case errors.Is(err, ports.ErrUnavailable):
+		code, end = wire.Unavailable, presence.Overloaded
+	case errors.Is(err, edge.ErrExpired):
+		end = presence.TokenExpired
+	}
+	c.reject(f, wire.NewError(code, "token", err.Error()), end)
+}
+
+// Arrivals is an optional extension of Accounts, which saves most connections two reads.
+type Arrivals interface {
+	// Arrive returns the user's settings, and whether there may be friend requests and rooms.
+	Arrive(ctx context.Context, user presence.UserID) (self ports.Self, asked, inRooms bool, err error)
+}
+
+// arrive reports whether catchUp and joinRooms may find something to do.
+func (c *Conn) arrive(told ports.Self) (changed, inRooms bool) {
+	hub := c.sockets.hub
+	accounts, ok := c.sockets.ports.Accounts.(Arrivals)
+	if !ok || !c.alive() {
+		return true, true
+	}
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	defer cancel()
+	self, asked, inRooms, err := accounts.Arrive(ctx, c.user)
+	return err != nil || asked || self != told, err != nil || inRooms
 }
 
 // attach takes the connection for that of a user, whose c.user is known.
@@ -240,7 +268,7 @@ func (c *Conn) radius(metres float64) (float32, *wire.Error) {
 	}
 	most := c.sockets.hub.cfg.MaxRadius
 	if metres < MinRadius || metres > most {
-		return 0, wire.NewError(wire.BadField, "radius_m", fmt.Sprintf("radius_m goes from %d to %.0f metres.", MinRadius, most))
+		return 0, wire.NewError(wire.BadField, "radius_m", fmt.Sprintf("radius_m must be from %d to %.0f metres.", MinRadius, most))
 	}
 	return float32(metres), nil
 }
@@ -315,7 +343,7 @@ func (c *Conn) takeRadius(f *wire.Frame) {
 
 func (c *Conn) takeShare(f *wire.Frame) {
 	if f.Until != 0 && f.Until <= edge.Millis(c.now()) {
-		c.fail(f, wire.NewError(wire.BadTime, "until", "until has passed."))
+		c.fail(f, wire.NewError(wire.BadTime, "until", "until is in the past."))
 		return
 	}
 	c.call(f, func(ctx context.Context) error {
@@ -346,7 +374,11 @@ func (c *Conn) takeToken(f *wire.Frame) {
 		c.fail(f, wire.NewError(wire.Unauthorized, "token", err.Error()))
 		return
 	case claims.User != c.public:
-		c.fail(f, wire.NewError(wire.Forbidden, "token", "The token is another user's; open another connection for that user."))
+		c.fail(f, wire.NewError(wire.Forbidden, "token", "The token belongs to another user; open another connection for that user."))
+		return
+	}
+	if err := claims.Allowed(c.pass.Access()); err != nil { // a later lockout closes the connection
+		c.fail(f, edge.AccessError(err))
 		return
 	}
 	c.mu.Lock()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
 )
 
 // authenticate checks the token of a connect message. A connection that uses a browser key
@@ -24,6 +25,28 @@ func (c *Conn) authenticate(token string) (edge.Claims, error) {
 		return edge.Claims{}, errors.New("an app key works only over HTTP; connect with a user token or a browser key")
 	}
 	return claims, err
+}
+
+// admit checks the user's access, and has the connection closed when the user is locked out.
+// Both the entry node and the home of a proxied connection do so.
+func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access presence.Access) bool {
+	err := claims.Allowed(access)
+	if err == nil {
+		c.pass, err = c.sockets.hub.lockouts.Admit(c.user, access, c.lockOut)
+	}
+	if err != nil {
+		c.reject(f, edge.AccessError(err), presence.Unauthorized)
+	}
+	return err == nil
+}
+
+func (c *Conn) lockOut(why error) { c.close(presence.Unauthorized, edge.AccessError(why).Message) }
+
+// signedOut reports whether the connection is closing because its credential has become invalid.
+func (c *Conn) signedOut() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.code == presence.Unauthorized
 }
 
 func (c *Conn) unwatchKey() {

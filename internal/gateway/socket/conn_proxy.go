@@ -44,7 +44,7 @@ func (c *Conn) route(f *wire.Frame, user presence.PublicID, connect []byte) (loc
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
 	for c.alive() && ctx.Err() == nil {
-		home, err := router.Route(ctx, ports.RouteQuery{User: c.user, Public: user, Claim: true, Forwarded: c.forwarded})
+		home, err := router.Route(ctx, ports.RouteQuery{User: c.user, Public: user, Device: f.Device, Claim: true, Forwarded: c.forwarded})
 		if connect == nil || err == nil && home == nil {
 			return true
 		}

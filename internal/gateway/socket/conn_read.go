@@ -178,7 +178,7 @@ func (r *reader) discard(nc net.Conn) {
 func (c *Conn) receive() bool {
 	h, err := c.in.header(c.net)
 	if errors.Is(err, ws.ErrHeaderLengthMSB) {
-		return c.broken(wire.CloseTooBig, "A frame announces a length with its highest bit set.")
+		return c.broken(wire.CloseTooBig, "The frame length is invalid: its highest bit is set.")
 	}
 	if err != nil {
 		return false
@@ -231,7 +231,7 @@ func (c *Conn) control(op ws.OpCode, p []byte) bool {
 		}
 		code, reason := ws.ParseCloseFrameDataUnsafe(p)
 		if len(p) == 1 {
-			return c.broken(wire.CloseProtocol, "A close frame has one byte.")
+			return c.broken(wire.CloseProtocol, "A close frame cannot have a one-byte payload.")
 		}
 		if !utf8.ValidString(reason) {
 			return c.broken(wire.CloseUTF8, "The reason of a close frame is not valid UTF-8.")
@@ -257,7 +257,7 @@ func (c *Conn) control(op ws.OpCode, p []byte) bool {
 // text; a client that sends binary ones is written for something else.
 func (c *Conn) data(h ws.Header, p []byte) bool {
 	if h.OpCode == ws.OpBinary {
-		return c.broken(presence.BadRequest, "Binary messages are not understood; send JSON objects in text frames.")
+		return c.broken(presence.BadRequest, "Binary messages are not supported; send JSON objects in text frames.")
 	}
 	if !h.Fin || c.in.inside {
 		c.in.message = append(c.in.message, p...)

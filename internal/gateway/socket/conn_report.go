@@ -32,7 +32,9 @@ func (c *Conn) takeFixes(f *wire.Frame) {
 		c.refuseAll(f, tooOften(f))
 		return
 	}
-	c.rest(wait)
+	if c.rest(wait); c.signedOut() { // a report would show the user again
+		return
+	}
 	now := c.now()
 	check := wire.Checker{Now: edge.Millis(now), SeqRequired: true}
 	fixes := make([]presence.Fix, 0, len(f.Fixes))

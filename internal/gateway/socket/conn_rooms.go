@@ -167,7 +167,7 @@ func (c *Conn) tell(n *presence.RoomNews) {
 }
 
 func (c *Conn) tooMuchNews() {
-	c.closeLocked(presence.Slow, "More news of rooms was left unread than is kept; connect again.")
+	c.closeLocked(presence.Slow, "The client left too many room events unread; connect again.")
 }
 
 func (c *Conn) tellLocked(n *presence.RoomNews) {
@@ -181,7 +181,7 @@ func (c *Conn) tellLocked(n *presence.RoomNews) {
 		var frames int
 		p.events, frames = p.rooms.take(p.events, math.MaxInt)
 		p.count += frames
-		c.closeLocked(presence.Unauthorized, "You are in the room no more, or it is over.")
+		c.closeLocked(presence.Unauthorized, "You are no longer in the room, or it has ended.")
 		return
 	}
 	if p.rooms.bytes > maxRoomBytes {

@@ -14,23 +14,70 @@ import (
 // connections are refused from now on. It returns when all have ended; those
 // that have not when ctx ends, or when Drain is called once more, are cut off.
 func (h *Hub) Drain(ctx context.Context, window time.Duration, reason string) {
+	began, sent := h.clock(), 0
+	h.drainAll(ctx, reason, window, func(left int) bool {
+		sent++
+		return h.waitUntil(ctx, began+time.Duration(float64(window)*float64(sent-1)/float64(sent-1+left)))
+	})
+}
+
+// clusterRetry is the longest pause that clients are told to make when other nodes can take them.
+const clusterRetry = 250 * time.Millisecond
+
+// DrainBy is Drain for a node whose clients can reconnect elsewhere at once. next sets the
+// pace: it returns when the next of left clients may go, or false when all must.
+func (h *Hub) DrainBy(ctx context.Context, next func(left int) bool, reason string) {
+	h.drainAll(ctx, reason, clusterRetry, func(left int) bool { return next(left) && !h.hurried() })
+}
+
+func (h *Hub) drainAll(ctx context.Context, reason string, retry time.Duration, next func(left int) bool) {
 	if !h.startDrain() {
 		return
 	}
-	var all []*Conn
-	h.conns.each(func(c *Conn) { all = append(all, c) })
-	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	began := h.clock()
+	all := h.shuffled(func(*Conn) bool { return true })
 	for i, c := range all {
-		at := began + time.Duration(float64(window)*float64(i)/float64(len(all)))
-		if !h.waitUntil(ctx, at) {
+		if c.alive() && !next(len(all)-i) {
 			break
 		}
-		retry := time.Duration(rand.Int64N(int64(max(window, 0)) + 1))
-		c.drain(retry, reason)
+		c.drain(time.Duration(rand.Int64N(int64(max(retry, 0))+1)), reason)
 	}
 	h.waitEmpty(ctx, reason)
 	h.conns.each((*Conn).kill)
+}
+
+// shedAfter keeps a client from being asked to reconnect twice in a row.
+const shedAfter = 10 * time.Second
+
+// Shed asks up to n random clients to reconnect, each once next has returned true.
+func (h *Hub) Shed(n int, next func() bool) (asked int) {
+	now := h.clock()
+	for _, c := range h.shuffled(func(c *Conn) bool { return !c.forwarded && now-time.Duration(c.since)*time.Second >= shedAfter }) {
+		if !c.established() {
+			continue
+		}
+		if asked == n || !next() {
+			break
+		}
+		c.close(presence.Moved, "The servers are rebalancing; connect again.")
+		asked++
+	}
+	return asked
+}
+
+func (h *Hub) shuffled(take func(*Conn) bool) (all []*Conn) {
+	h.conns.each(func(c *Conn) {
+		if take(c) {
+			all = append(all, c)
+		}
+	})
+	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return all
+}
+
+func (c *Conn) established() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.phase == open || c.phase == proxied
 }
 
 // startDrain makes the first call the one that drains; later ones hurry it.

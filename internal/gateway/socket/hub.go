@@ -33,8 +33,11 @@ type Hub struct {
 	users   *edge.Allowances // of users and guests, over WebSockets and HTTP
 	began   time.Time
 
+	lockouts edge.Lockouts
+
 	connIDs, waiterIDs atomic.Uint64
 	open               atomic.Int64 // connections, or upgrades on their way to be one
+	clients            atomic.Int64 // connections that no other node proxies
 	upstreams          atomic.Int64 // of proxied connections; each takes another file descriptor
 	cardsFrom          atomic.Int64 // clock: until then nobody asks for names
 
@@ -84,11 +87,17 @@ func micros(t time.Time) presence.Micros { return presence.Micros(t.UnixMicro())
 // Users returns what users and guests have used of their limits.
 func (h *Hub) Users() *edge.Allowances { return h.users }
 
+// Lockouts returns the register of this node's sockets and calls, by user.
+func (h *Hub) Lockouts() *edge.Lockouts { return &h.lockouts }
+
 // CountProxiedCall counts an HTTP call that is forwarded to its user's home.
 func (h *Hub) CountProxiedCall() { h.metrics.proxiedCalls.Inc() }
 
 // Len is how many connections there are.
 func (h *Hub) Len() int { return int(h.open.Load()) }
+
+// Clients is how many clients are connected to this node itself.
+func (h *Hub) Clients() int { return int(h.clients.Load()) }
 
 // Welcome tells a connection that its user's actor has taken it.
 func (h *Hub) Welcome(conn presence.ConnID, w *presence.Welcome) {

@@ -12,7 +12,7 @@ var ErrLost = &lostError{}
 
 type lostError struct{}
 
-func (*lostError) Error() string        { return "the database does not take fixes at the moment" }
+func (*lostError) Error() string        { return "the database is not accepting fixes" }
 func (*lostError) Is(target error) bool { return target == ports.ErrUnavailable }
 
 // Waiter stands in for a connection where somebody waits for one batch: give its

@@ -33,19 +33,19 @@ func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
 	r := &registrar{reg: reg}
 	m := &Metrics{
 		Conns:           r.gauge("connections", "WebSocket connections, whether or not they have sent connect."),
-		proxied:         r.gauge("proxied_connections", "Those of kith_connections that are proxied to the user's home on another node."),
+		proxied:         r.gauge("proxied_connections", "Connections in kith_connections that are proxied to the user's home on another node."),
 		forwarded:       r.gauge("forwarded_connections", "WebSocket connections that other nodes proxy to this one; not part of kith_connections."),
 		proxiedCalls:    r.counter("proxied_calls_total", "HTTP calls that were proxied to another node."),
-		waiters:         r.gauge("waiters", "HTTP calls that wait for history."),
+		waiters:         r.gauge("waiters", "HTTP calls waiting for their fixes to be stored."),
 		waitingAcks:     r.gauge("waiting_acks", "Batches of connected clients that are not durable yet."),
 		flushing:        r.gauge("flushing_connections", "Connections that are being written to."),
 		upgrades:        r.counter("upgrades_total", "WebSocket connections accepted."),
-		connects:        r.counter("connects_total", "WebSocket connections whose token was accepted and who were welcomed."),
-		RefusedUpgrades: r.vec("refused_upgrades_total", "WebSocket connections refused before they began, by reason.", "reason"),
+		connects:        r.counter("connects_total", "WebSocket connections that completed the login."),
+		RefusedUpgrades: r.vec("refused_upgrades_total", "WebSocket connections refused before the upgrade, by reason.", "reason"),
 		closes:          r.vec("closes_total", "WebSocket connections ended, by close code; 1006 = without one.", "code"),
-		traces:          r.gauge("traces", "Looks at single users that go on."),
-		AckSeconds:      r.histogram("ack_seconds", "From the arrival of a fix to its being durable."),
-		PushSeconds:     r.histogram("push_seconds", "From the arrival of a fix to its being written to the first friend's socket."),
+		traces:          r.gauge("traces", "User traces in progress."),
+		AckSeconds:      r.histogram("ack_seconds", "Time from the arrival of a fix until it is durable."),
+		PushSeconds:     r.histogram("push_seconds", "Time from the arrival of a fix until it is written to the first friend's socket."),
 		conflated:       r.counter("conflated_total", "Entries of views that were replaced by newer ones before they were written."),
 		bytesOut:        r.counter("socket_bytes_out_total", "Bytes written to WebSocket connections."),
 		bytesIn:         r.counter("socket_bytes_in_total", "Bytes of messages read from WebSocket connections."),
@@ -62,7 +62,7 @@ func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
 		m.closes.WithLabelValues(strconv.Itoa(int(code)))
 	}
 	m.closes.WithLabelValues("other")
-	frames := r.vec("frames_in_total", "Messages of clients, by type.", "type")
+	frames := r.vec("frames_in_total", "Client messages, by type.", "type")
 	m.framesIn = make([]prometheus.Counter, wire.TypeCount())
 	for t := range wire.TypeCount() {
 		name := t.String()
@@ -72,7 +72,7 @@ func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
 		m.framesIn[t] = frames.WithLabelValues(name)
 	}
 	m.Errors = byCode(r.vec("errors_total", "Error frames sent to clients, by code.", "code"))
-	m.RefusedFixes = byCode(r.vec("refused_fixes_total", "Fixes refused for good or, on WebSocket connections, for now; by code.", "code"))
+	m.RefusedFixes = byCode(r.vec("refused_fixes_total", "Fixes refused permanently or, on WebSocket connections, temporarily; by code.", "code"))
 	return m, errors.Join(r.faults...)
 }
 
@@ -135,10 +135,10 @@ func (r *registrar) histogram(name, help string) prometheus.Histogram {
 
 // UpgradeSentences say why a WebSocket was refused before it began.
 var UpgradeSentences = map[string]string{
-	"not_ready":   "The node is starting, draining, or its database is away.",
-	"origin":      "A browser page of an origin that is not in gateway.origins.",
-	"subprotocol": "The client asks for a subprotocol other than " + Subprotocol + ".",
-	"rate":        "Too many new connections at once; clients are told when to come back.",
-	"full":        "There are as many connections as the limit of open files allows.",
-	"handshake":   "The request is no WebSocket handshake.",
+	"not_ready":   "The node is starting or draining, or its database is down.",
+	"origin":      "The page's origin is not in gateway.origins.",
+	"subprotocol": "The client requested a subprotocol other than " + Subprotocol + ".",
+	"rate":        "Too many new connections at once; clients are told when to retry.",
+	"full":        "The limit on open files allows no more connections.",
+	"handshake":   "The request is not a WebSocket handshake.",
 }

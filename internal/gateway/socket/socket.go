@@ -75,7 +75,7 @@ func (s *Sockets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if !s.admit() {
 		s.hub.metrics.RefusedUpgrades.WithLabelValues("full").Inc()
-		comeBack("this node has as many connections as it can hold; try again").Write(w)
+		comeBack("this node has reached its connection limit; try again").Write(w)
 		return
 	}
 	if !s.start(w, r) {
@@ -102,9 +102,9 @@ func (s *Sockets) mayConnect(r *http.Request) (reason string, _ *edge.Problem) {
 		return "not_ready", comeBack("this node is not ready (" + notReady + "); try again")
 	case edge.IsForwarded(r): // the entry node has checked the rest
 	case !s.hub.cfg.Origins.Allows(r):
-		return "origin", edge.NewProblem(http.StatusForbidden, wire.Forbidden, "pages of this origin may not connect; add it to gateway.origins")
+		return "origin", edge.NewProblem(http.StatusForbidden, wire.Forbidden, "connections from this origin are not allowed; add it to gateway.origins")
 	case !offersOurs(r.Header.Values("Sec-WebSocket-Protocol")):
-		p := edge.NewProblem(http.StatusBadRequest, wire.BadField, "none of the offered subprotocols is served; offer %s, or none", Subprotocol)
+		p := edge.NewProblem(http.StatusBadRequest, wire.BadField, "none of the offered subprotocols is supported; offer %s, or none", Subprotocol)
 		p.Field = "Sec-WebSocket-Protocol"
 		return "subprotocol", p
 	case !s.ipMay(r, now), !s.node.AllowN(now, 1):
@@ -185,7 +185,7 @@ func (s *Sockets) adopt(nc net.Conn, early []byte, forwarded bool) *Conn {
 	c.in.give(early)
 	c.heard.Store(int64(now))
 	hub.conns.put(c.id, c)
-	c.gauge().Inc()
+	c.count(1)
 	hub.metrics.upgrades.Inc()
 	c.mu.Lock() // others know it now, and may close it
 	hub.pulse.arm(c, c.deadline)

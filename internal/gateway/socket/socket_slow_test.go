@@ -1,6 +1,7 @@
 package socket
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -70,12 +71,12 @@ func TestGW15_WhoReadsSlowlyStays(t *testing.T) {
 	})
 	nc := s.connectRaw("alice", 2048)
 	id := s.connID()
-	stop := make(chan struct{})
-	pushed := make(chan int)
+	pushing, stop := context.WithCancel(t.Context())
+	pushed := make(chan int, 1)
 	go func() {
 		for round := 0; ; round++ {
 			select {
-			case <-stop:
+			case <-pushing.Done():
 				pushed <- round
 				return
 			default:
@@ -112,7 +113,7 @@ func TestGW15_WhoReadsSlowlyStays(t *testing.T) {
 	for began := time.Now(); time.Since(began) < 2*s.hub.cfg.StallAfter; {
 		read()
 	}
-	close(stop)
+	stop()
 	rounds := <-pushed
 	for _, code := range []string{"4101", "4102", "1006"} {
 		require.Zero(t, testutil.ToFloat64(s.hub.metrics.closes.WithLabelValues(code)), code)

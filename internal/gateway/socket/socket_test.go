@@ -1,6 +1,7 @@
 package socket
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -294,23 +295,18 @@ func TestGW8_AFencedNodeStillTakesUsers(t *testing.T) {
 // while they are being taken in; the race detector looks on.
 func TestGW8_ClosedAsItIsAdopted(t *testing.T) {
 	s := newStage(t, func(c *SocketConfig) { c.ConnectsPerS, c.IPConnects = 0, 0 })
-	done := make(chan struct{})
+	ctx, stop := context.WithCancel(t.Context())
 	var closing sync.WaitGroup
+	defer closing.Wait()
+	defer stop()
 	closing.Go(func() {
-		for {
-			select {
-			case <-done:
-				return
-			default:
-				s.hub.conns.each(func(c *Conn) { c.close(presence.Draining, "") })
-			}
+		for ctx.Err() == nil {
+			s.hub.conns.each(func(c *Conn) { c.close(presence.Draining, "") })
 		}
 	})
 	for range 100 {
 		require.Equal(t, 101, statusOf(t, s, nil).StatusCode)
 	}
-	close(done)
-	closing.Wait()
 }
 
 func TestGW8_ConnectRates(t *testing.T) {

@@ -27,7 +27,7 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 		f.ForS = strangersFor.Seconds()
 	}
 	if f.ForS < 1 || f.ForS > strangersForMost.Seconds() {
-		c.fail(f, wire.NewError(wire.BadField, "for_s", "for_s goes from 1 to 86400 seconds."))
+		c.fail(f, wire.NewError(wire.BadField, "for_s", "for_s must be from 1 to 86400 seconds."))
 		return
 	}
 	until := presence.Millis(0)

@@ -132,7 +132,7 @@ func (c *Conn) post(build func([]byte) []byte) {
 	}
 	p := c.waiting()
 	if p.count >= maxEvents {
-		c.closeLocked(presence.Slow, "More than 64 answers and notices were left unread.")
+		c.closeLocked(presence.Slow, "The client left more than 64 replies and notices unread.")
 		return
 	}
 	c.event(p, build)

@@ -72,7 +72,7 @@ func (c *Conn) tellMe(m *presence.Me) {
 		}
 	}
 	if len(p.news.Rows) > maxRows {
-		c.closeLocked(presence.Slow, "Too many changes of your people were left unread.")
+		c.closeLocked(presence.Slow, "The client left too many friend list updates unread.")
 		return
 	}
 	c.wake()

@@ -40,12 +40,12 @@ func run(ctx context.Context, binary string) error {
 	if err != nil {
 		return err
 	}
-	opt := localcluster.Options{Binary: path, Settings: "strangers: {tick: 15s}\n"}
+	opt := localcluster.Options{Binary: path, Standby: true, Settings: "strangers: {tick: 15s}\n"}
 	if l, err := net.Listen("tcp", "127.0.0.1:8080"); err == nil {
 		opt.Listen = l.Addr().String()
 		_ = l.Close()
 	}
-	fmt.Println("Starting Redis, PostgreSQL, nginx and three nodes…")
+	fmt.Println("Starting Redis, PostgreSQL with a standby, nginx and three nodes…")
 	c, err := localcluster.Start(ctx, opt)
 	if err != nil {
 		return err
@@ -63,14 +63,16 @@ func run(ctx context.Context, binary string) error {
 	for _, n := range c.Nodes {
 		fmt.Printf("  %-8s operator's page http://%s/   crash it: kill -9 %d\n", n.Name, n.Admin, n.PID())
 	}
+	fmt.Printf("  %-8s fail over to the standby: kill -9 %d\n", "postgres", c.Postgres.PID())
 	fmt.Printf("\n  status   %s status --set node.admin=%s\n  API key  %s\n  config   %s\n  logs     %s/*/log\n",
 		binary, c.Nodes[0].Admin, c.APIKey, c.Config(), c.Dir)
 	fmt.Printf("\nA node restarts %v after it exits. Ctrl-C stops everything and deletes the data.\n", restartAfter)
-	return supervise(ctx, c.Nodes)
+	return supervise(ctx, c)
 }
 
-// supervise restarts nodes that have exited, until ctx is canceled.
-func supervise(ctx context.Context, nodes []*localcluster.Node) error {
+// supervise restarts nodes that have exited and promotes the standby when the primary
+// has, until ctx is canceled.
+func supervise(ctx context.Context, c *localcluster.Cluster) error {
 	down := map[string]time.Time{}
 	for {
 		select {
@@ -78,7 +80,13 @@ func supervise(ctx context.Context, nodes []*localcluster.Node) error {
 		case <-ctx.Done():
 			return nil
 		}
-		for _, n := range nodes {
+		if c.Standby != nil && c.Postgres.Exited() {
+			if err := c.Failover(ctx); err != nil {
+				return err
+			}
+			fmt.Println("the PostgreSQL primary is down; the standby was promoted")
+		}
+		for _, n := range c.Nodes {
 			switch since, known := down[n.Name]; {
 			case !n.Exited():
 			case !known:

@@ -137,7 +137,7 @@ var ErrFix = errors.New("kith: the position of the fix is not finite")
 
 // ErrUser says that a later token was for another user than the first. The fixes
 // that wait are not theirs, so nothing was sent.
-var ErrUser = errors.New("kith: the token is another user's; make another Client for that user")
+var ErrUser = errors.New("kith: the token belongs to another user; create a separate Client for that user")
 
 // Fix queues one position report and returns its Seq. TS is by the device's clock, and
 // is corrected if that is wrong; 0, or one that is many years off, becomes now. An

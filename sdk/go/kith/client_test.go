@@ -287,7 +287,7 @@ func TestL4_AnExpiredTokenIsReplacedAndARefusedOneIsNot(t *testing.T) {
 	require.Equal(t, 4001, closed.Code)
 
 	err = start(t, s, Options{Token: func(context.Context) (string, error) { return "", errors.New("none") }}).ended(t)
-	require.ErrorContains(t, err, "there is no token")
+	require.ErrorContains(t, err, "kith: no token")
 }
 
 // S1: what waits is the first user's, whoever the later tokens are for.

@@ -29,7 +29,7 @@ type ClosedError struct {
 }
 
 func (e *ClosedError) Error() string {
-	return fmt.Sprintf("the server closed the connection for good: %d %s", e.Code, e.Reason)
+	return fmt.Sprintf("the server closed the connection permanently: %d %s", e.Code, e.Reason)
 }
 
 // judge reads the close code out of the error with which a connection ended.

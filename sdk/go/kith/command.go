@@ -8,8 +8,8 @@ import (
 
 // Errors of what waits for an answer: Friend, Share, SetRadius, Room.
 var (
-	ErrNotConnected = errors.New("kith: there is no connection")
-	ErrTooMany      = errors.New("kith: too many commands wait for their answer")
+	ErrNotConnected = errors.New("kith: not connected")
+	ErrTooMany      = errors.New("kith: too many commands are pending")
 )
 
 // Friend carries out a friend operation (request, accept, decline, remove,

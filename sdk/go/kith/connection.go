@@ -21,7 +21,7 @@ const (
 	subprotocol  = "kith.v1.json"
 )
 
-var errToken = errors.New("kith: there is no token")
+var errToken = errors.New("kith: no token")
 
 // connection is one life of the socket. worked says that the server answered the
 // connect.
@@ -100,7 +100,7 @@ func (s *socket) run(ctx context.Context) error {
 }
 
 // errClockSet: the next connection finds the server's clock anew.
-var errClockSet = errors.New("kith: the device's clock was set")
+var errClockSet = errors.New("kith: the device's clock changed")
 
 // read handles frames until the connection ends.
 func (s *socket) read(ctx context.Context) error {
@@ -223,7 +223,7 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 		ID   string `json:"id"`
 	}
 	if err := json.Unmarshal(text, &head); err != nil {
-		return fmt.Errorf("the server sent what is not JSON: %w", err)
+		return fmt.Errorf("the server sent invalid JSON: %w", err)
 	}
 	switch head.Type {
 	case "connected":
@@ -270,7 +270,7 @@ func (s *socket) put(ctx context.Context, text []byte) {
 func decode[T any](text []byte, use func(T)) error {
 	var v T
 	if err := json.Unmarshal(text, &v); err != nil {
-		return fmt.Errorf("the server sent a frame that is not by the protocol: %w", err)
+		return fmt.Errorf("the server sent an invalid frame: %w", err)
 	}
 	use(v)
 	return nil

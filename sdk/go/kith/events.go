@@ -134,7 +134,7 @@ func (s *socket) onError(text []byte) error {
 
 // errAgain ends a connection on which a fix was refused for the moment that may
 // be stored already: an ack of a later one would cover it.
-var errAgain = errors.New("a fix that was sent before is refused for the moment")
+var errAgain = errors.New("a resent fix was temporarily refused")
 
 // settle changes what is pending and wakes who waits for it in Flush.
 func (c *Client) settle(change func(*Client)) {

@@ -6,11 +6,16 @@ import (
 	"maps"
 )
 
-// FarFriend is a friend beyond the radius. Entered is never set.
+// FarFriend is a friend who is not in View: beyond the radius, with only inaccurate fixes (see
+// Accuracy), or Offline. Entered is never set.
 type FarFriend struct {
 	Friend
-	ErrorM float64 `json:"error_m"` // upper bound of the distance to the position last shared, metres
+	ErrorM float64 `json:"error_m"` // upper bound of the distance to the position last shared, metres; covers Accuracy
 }
+
+// Offline reports whether f is a last known position, from the time TS. Such items exist only
+// on servers with presence.last_known, and may be within the radius.
+func (f FarFriend) Offline() bool { return f.State == "offline" }
 
 // Far is a change of the list of far friends.
 type Far struct {

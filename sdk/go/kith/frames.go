@@ -29,7 +29,7 @@ type Friend struct {
 	Speed     *float64 `json:"speed"`
 	Heading   *float64 `json:"heading"`
 	Battery   *float64 `json:"battery"`
-	State     string   `json:"state"`     // live, idle
+	State     string   `json:"state"`     // live, idle; in a FarFriend also offline
 	Precision string   `json:"precision"` // exact, area
 	Entered   bool     `json:"entered"`   // true only on the transition
 }
@@ -103,7 +103,7 @@ type ServerError struct {
 	Temporary bool    `json:"temporary"`
 }
 
-func (e *ServerError) Error() string { return "the server says " + e.Code + ": " + e.Message }
+func (e *ServerError) Error() string { return "server error " + e.Code + ": " + e.Message }
 
 // Notice is a `request` or `friend` frame.
 type Notice struct {

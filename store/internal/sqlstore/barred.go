@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"crypto/sha256"
+	"database/sql"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -34,8 +35,18 @@ func bar(ctx context.Context, tx Tx, u store.User) error {
 
 // unbar makes what bar has kept hold for u, who is new.
 func unbar(ctx context.Context, tx Tx, u store.User) error {
+	var blockers []presence.UserID
+	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
+		blockers = append(blockers, 0)
+		return rows.Scan(&blockers[len(blockers)-1])
+	}, "INSERT INTO blocked (user, other, stranger) SELECT user, ?1, stranger FROM barred WHERE former = ?2 AND mode IS NULL RETURNING user",
+		int64(u.ID), former(u.Public)); err != nil {
+		return err
+	}
+	if blockers != nil {
+		logChange(tx, store.Change{Blockers: blockers})
+	}
 	for _, q := range [...]string{
-		"INSERT INTO blocked (user, other, stranger) SELECT user, ?1, stranger FROM barred WHERE former = ?2 AND mode IS NULL",
 		"INSERT INTO kept SELECT user, ?1, mode, until, then_mode FROM barred WHERE former = ?2 AND mode IS NOT NULL",
 		"DELETE FROM barred WHERE former = ?2",
 	} {

@@ -30,7 +30,7 @@ func (db *DB) SetCard(ctx context.Context, id presence.UserID, change presence.C
 		}, selectStay+"s.user = ? AND s.here = 1", int64(id)); err != nil {
 			return err
 		}
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
+		err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
 			var viewer presence.UserID
 			err := rows.Scan(&viewer)
 			s.Viewers = append(s.Viewers, viewer)
@@ -38,6 +38,8 @@ func (db *DB) SetCard(ctx context.Context, id presence.UserID, change presence.C
 		}, `SELECT friend FROM friendship WHERE user = ?1 UNION SELECT asker FROM request WHERE asked = ?1 AND stranger <> 1
 			UNION SELECT asked FROM request WHERE asker = ?1 UNION SELECT user FROM blocked WHERE other = ?1 AND stranger = 0
 			UNION SELECT o.user FROM stay s JOIN stay o ON o.room = s.room AND o.here = 1 AND o.user <> ?1 WHERE s.user = ?1 AND s.here = 1`, int64(id))
+		logChange(tx, store.Change{Card: &store.CardChange{Change: change, Shown: s}})
+		return err
 	})
 	if err != nil {
 		return store.Shown{}, err
@@ -59,9 +61,5 @@ func (db *DB) Cards(ctx context.Context, users []presence.PublicID) (all []prese
 		// CROSS JOIN fixes SQLite's join order and, unlike IN, needs no temporary table.
 		query, arg = selectCard+db.dialect.JSONArray+" CROSS JOIN user WHERE public = value ->> 0"+hasCard, ids.json()
 	}
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		all, err = persons(ctx, tx, query, arg)
-		return err
-	})
-	return all, err
+	return lookUp(ctx, db, func(p *presence.Person) []any { return []any{&p.User, &p.Card.Name, &p.Card.Color} }, query, arg)
 }

@@ -29,15 +29,27 @@ func (db *DB) NextSession(ctx context.Context, user presence.UserID, atLeast pre
 		table, user = "guest", user-presence.FirstGuest
 	}
 	err = db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
-		return found(tx.QueryRowContext(ctx, "UPDATE "+table+" SET session = "+greatest("session + ?1", "?2")+" WHERE id = ?3 RETURNING session",
-			store.SessionStep, int64(atLeast), int64(user)).Scan(&next))
+		s := Statement{
+			"UPDATE " + table + " SET session = " + greatest("session + ?1", "?2") + " WHERE id = ?3 RETURNING session",
+			[]any{store.SessionStep, int64(atLeast), int64(user)},
+			[]any{&next},
+		}
+		if p, ok := tx.(Pipeliner); ok { // cheaper than the rows of database/sql
+			return p.Pipeline(ctx, []Statement{s})
+		}
+		return s.run(ctx, tx)
 	})
+	if err == nil && next == 0 {
+		err = store.ErrNotFound
+	}
 	return next, err
 }
 
+const selectRev = "SELECT value FROM counter WHERE name = 'rev'"
+
 // lastRev is the latest Rev that was given to anything.
 func lastRev(ctx context.Context, q Queryer) (rev uint64, err error) {
-	err = q.QueryRowContext(ctx, "SELECT value FROM counter WHERE name = 'rev'").Scan(&rev)
+	err = q.QueryRowContext(ctx, selectRev).Scan(&rev)
 	return rev, err
 }
 

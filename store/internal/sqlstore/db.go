@@ -21,10 +21,14 @@ type DB struct {
 	backend  Backend
 	dialect  Dialect
 	webhooks atomic.Pointer[[]int64] // row ids, in the order in which this process listed them
+	groups   groups
+	lookups  lookups
 }
 
 // New returns the store on a backend.
-func New(b Backend, d Dialect) *DB { return &DB{backend: b, dialect: d} }
+func New(b Backend, d Dialect) *DB {
+	return &DB{backend: b, dialect: d, groups: groups{leader: make(chan struct{}, 1)}, lookups: lookups{turn: make(chan struct{}, 1)}}
+}
 
 // Backend runs transactions and maps driver errors to those of package store.
 type Backend interface {
@@ -34,6 +38,8 @@ type Backend interface {
 	Snapshot(ctx context.Context, do func(context.Context, Tx) error) error
 	// Read runs do outside a transaction, which is enough for a single query.
 	Read(ctx context.Context, do func(context.Context, Tx) error) error
+	// Poll is Read for small, frequent queries that must not wait behind other calls.
+	Poll(ctx context.Context, do func(context.Context, Tx) error) error
 	// UserCreated and UserErased are called from Write.Committed.
 	UserCreated(id presence.UserID)
 	UserErased(id presence.UserID)
@@ -44,6 +50,10 @@ type Dialect struct {
 	NowMillis string // the database's clock, in Unix milliseconds
 	RandomID  string // 16 random bytes
 	JSONArray string // a table with the elements of the JSON array ?1 in the column value
+	Among     string // "is in the result of the query %s", evaluated by index lookups
+	Arrays    bool   // it has PostgreSQL's arrays and unnest
+
+	FriendColumns bool // the database runs selectFriendColumns
 }
 
 // Lock names the transactions that must not overlap. A backend may exclude more:
@@ -52,10 +62,10 @@ type Lock int
 
 // Each of the first four locks excludes itself and Everything.
 const (
-	Accounts   Lock = iota // users, friendships, rooms and the revision counter
+	Accounts   Lock = iota // users, friendships, rooms, the revision counter and the change log
 	Outbox                 // webhooks and their events
 	Activity               // last-seen times, trackers and leads
-	OneUser                // places, lookouts, tracker ids and the meeting of Write.User
+	OneUser                // places, lookouts and tracker ids of Write.User
 	Everything             // erasing a user
 	OneRow                 // no lock: one statement writes one row
 	LeaseRow               // OneRow that should not queue behind other work
@@ -100,11 +110,6 @@ func ScanAll(ctx context.Context, q Queryer, scan func(rows *sql.Rows) error, qu
 // CleanText replaces NUL and invalid UTF-8, which PostgreSQL rejects, with U+FFFD.
 func CleanText(s string) string {
 	return strings.ReplaceAll(strings.ToValidUTF8(s, "\uFFFD"), "\x00", "\uFFFD")
-}
-
-// change runs do under the Accounts lock.
-func (db *DB) change(ctx context.Context, do func(context.Context, Tx) error) error {
-	return db.backend.Write(ctx, Write{Lock: Accounts}, do)
 }
 
 // greatest is the portable form of SQLite's max(a, b).

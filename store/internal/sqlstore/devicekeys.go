@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
+// countRevocation serves nodes that predate the change log, to which a trigger adds deleted keys.
 const countRevocation = "UPDATE counter SET value = value + 1 WHERE name = 'revocations'"
 
 func hexHash(s store.Secret) string { return hex.EncodeToString(s[:]) }
@@ -17,10 +18,10 @@ func hexHash(s store.Secret) string { return hex.EncodeToString(s[:]) }
 func selectKeys(ctx context.Context, q Queryer, where string, arg any) (keys []presence.DeviceKey, err error) {
 	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
 		var k presence.DeviceKey
-		err := rows.Scan(&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen)
+		err := rows.Scan(&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen, &k.Access.Suspended, &k.Access.NotBefore, &k.Access.Lockouts)
 		keys = append(keys, k)
 		return err
-	}, `SELECT u.id, u.public, k.device, k.browser, k.created, k.seen FROM device_key k JOIN user u ON u.id = k.user
+	}, `SELECT u.id, u.public, k.device, k.browser, k.created, k.seen, `+accessColumns+` FROM device_key k JOIN user u ON u.id = k.user
 		WHERE `+where+" ORDER BY k.created, k.device", arg)
 	return keys, err
 }
@@ -41,14 +42,17 @@ func insertKey(ctx context.Context, tx Tx, k presence.DeviceKey, key store.Secre
 // AddAppKey implements store.DeviceKeys.
 func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presence.DeviceID, key store.Secret, now presence.Millis) error {
 	return db.change(ctx, func(ctx context.Context, tx Tx) error {
-		if _, err := byID(ctx, tx, user); err != nil {
+		if _, err := activeUser(ctx, tx, user); err != nil {
 			return err
 		}
 		existing, err := selectKeys(ctx, tx, "k.user = ?", int64(user))
 		if err != nil {
 			return err
 		}
-		return insertKey(ctx, tx, presence.DeviceKey{User: user, Device: device, Created: now}, key, existing)
+		if err := insertKey(ctx, tx, presence.DeviceKey{User: user, Device: device, Created: now}, key, existing); err != nil {
+			return err
+		}
+		return resetDrops(ctx, tx, user, device)
 	})
 }
 
@@ -90,6 +94,9 @@ func (db *DB) RevokeKey(ctx context.Context, user presence.UserID, device presen
 	return db.change(ctx, func(ctx context.Context, tx Tx) error {
 		row := tx.QueryRowContext(ctx, "DELETE FROM device_key WHERE user = ? AND device = ? RETURNING 1", int64(user), string(device))
 		if err := found(row.Scan(new(int))); err != nil {
+			return err
+		}
+		if err := resetDrops(ctx, tx, user, device); err != nil {
 			return err
 		}
 		_, err := tx.ExecContext(ctx, countRevocation)

@@ -12,7 +12,7 @@ import (
 // Erase implements store.Erasures. The same transaction adds the user to the table
 // erasing, from which the backend learns whose history to delete.
 func (db *DB) Erase(ctx context.Context, id presence.UserID) (e store.Erased, err error) {
-	err = db.backend.Write(ctx, Write{Lock: Everything, Committed: func() { db.backend.UserErased(id) }}, func(ctx context.Context, tx Tx) error {
+	err = db.logged(ctx, Write{Lock: Everything, Committed: func() { db.backend.UserErased(id) }}, func(ctx context.Context, tx *loggedTx) error {
 		if err := db.partForever(ctx, tx, id); err != nil {
 			return err
 		}
@@ -60,6 +60,9 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 	if e.Rooms, err = leaveRooms(ctx, tx, id); err != nil {
 		return e, err
 	}
+	if err := revokeKeys(ctx, tx, id, ""); err != nil {
+		return e, err
+	}
 	for _, q := range [...]string{
 		"DELETE FROM friendship WHERE (user, friend) IN (SELECT friend, user FROM friendship WHERE user = ?1)",
 		"DELETE FROM friendship WHERE user = ?1",
@@ -72,19 +75,19 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 		"DELETE FROM barred WHERE user = ?1",
 		"DELETE FROM place WHERE user = ?1",
 		"DELETE FROM tracker WHERE user = ?1",
+		"DELETE FROM dropped WHERE user = ?1",
 		"DELETE FROM lead_device WHERE user = ?1",
 		"DELETE FROM tracker_id WHERE user = ?1 OR friend = ?1",
+		"DELETE FROM last_known WHERE user = ?1",
 		"DELETE FROM lookout WHERE user = ?1",
 		"DELETE FROM meeting WHERE user = ?1",
-		countRevocation + " AND EXISTS (SELECT 1 FROM device_key WHERE user = ?1)",
-		"DELETE FROM device_key WHERE user = ?1",
-		"DELETE FROM sign_in WHERE user = ?1",
 		"DELETE FROM user WHERE id = ?1",
 	} {
 		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {
 			return e, err
 		}
 	}
+	logChange(tx, store.Change{Erasure: &store.Erasure{User: u.Ref(), Erased: e}})
 	return e, nil
 }
 

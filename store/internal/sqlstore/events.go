@@ -4,84 +4,10 @@ import (
 	"context"
 	"database/sql"
 	"encoding/hex"
-	"errors"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
-
-// notStale rejects a transition (at ?5, session ?6) that a former home of the user
-// publishes late.
-const notStale = "NOT (?6 <> 0 AND ?6 < told.session AND (told.near = 1 OR ?5 <= told.at))"
-
-// news notes a transition if it is one, and returns its number. Nobody can be gone who
-// was never near.
-const news = `INSERT INTO told (user, friend, n, near, distance, at, session)
-	SELECT ?1, ?2, value + 1, ?3, ?4, ?5, ?6 FROM counter WHERE name = 'told'
-		AND (SELECT count(*) FROM user WHERE id IN (?1, ?2)) = 2
-		AND (?3 = 1 OR EXISTS (SELECT 1 FROM told WHERE user = ?1 AND friend = ?2))
-	ON CONFLICT (user, friend) DO UPDATE SET n = told.n + 1, near = ?3, distance = ?4, at = ?5, session = coalesce(nullif(?6, 0), told.session)
-		WHERE told.near <> ?3 AND ` + notStale + `
-	RETURNING n`
-
-// record stores a transition and returns its number, or 0 if it is not news.
-func record(ctx context.Context, tx Tx, t *presence.Transition) (n int64, err error) {
-	args := []any{int64(t.User), int64(t.Friend), t.Near, float64(t.Distance), int64(t.At), int64(t.Session)}
-	if err = tx.QueryRowContext(ctx, news, args...).Scan(&n); !errors.Is(err, sql.ErrNoRows) {
-		return n, err
-	}
-	if t.Session == 0 {
-		return 0, nil
-	}
-	_, err = tx.ExecContext(ctx, "UPDATE told SET session = ?6 WHERE user = ?1 AND friend = ?2 AND session <> ?6 AND "+notStale, args...)
-	return 0, err
-}
-
-// Publish implements store.Events.
-func (db *DB) Publish(ctx context.Context, all []*presence.Transition, most int) (events int, err error) {
-	err = db.backend.Write(ctx, Write{Lock: Outbox, Background: true}, func(ctx context.Context, tx Tx) error {
-		to, err := subscribers(ctx, tx)
-		if err != nil || len(to) == 0 {
-			return err
-		}
-		for _, t := range all {
-			n, err := record(ctx, tx, t)
-			if err != nil {
-				return err
-			}
-			if n == 0 {
-				continue
-			}
-			for _, w := range to {
-				made, err := db.enqueue(ctx, tx, &w, t, n, w.waiting >= most)
-				if err != nil {
-					return err
-				}
-				events += made
-			}
-		}
-		return nil
-	})
-	return events, err
-}
-
-// enqueue adds the event of a transition to those that wait for a webhook.
-func (db *DB) enqueue(ctx context.Context, tx Tx, w *subscriber, t *presence.Transition, n int64, full bool) (int, error) {
-	if full {
-		if _, err := tx.ExecContext(ctx, "DELETE FROM event WHERE user = ? AND friend = ? AND webhook = ?", int64(t.User), int64(t.Friend), w.id); err != nil {
-			return 0, err
-		}
-	}
-	if t.Near && !w.Near || !t.Near && !w.Gone {
-		return 0, nil
-	}
-	_, err := tx.ExecContext(ctx, `INSERT INTO event (webhook, user, friend, user_name, friend_name, message, n, near, distance, at, due)
-		SELECT ?1, u.id, f.id, u.public, f.public, `+db.dialect.RandomID+`, ?4, ?5, ?6, ?7,
-			CASE WHEN EXISTS (SELECT 1 FROM event WHERE user = ?2 AND friend = ?3 AND webhook = ?1) THEN NULL ELSE ?7 END
-		FROM user u, user f WHERE u.id = ?2 AND f.id = ?3`,
-		w.id, int64(t.User), int64(t.Friend), n, t.Near, float64(t.Distance), int64(t.At))
-	return 1, err
-}
 
 // Waiting implements store.Events.
 func (db *DB) Waiting(ctx context.Context, webhook, limit int) (events []store.Event, all int, err error) {
@@ -115,19 +41,27 @@ func (db *DB) Settle(ctx context.Context, webhook int, over, refused []store.Eve
 	if err != nil {
 		return err
 	}
+	var later, done batch
+	for i := range refused {
+		later.add(refused[i].Number, refused[i].Tries, refused[i].Due)
+	}
+	for i := range over {
+		done.add(over[i].Number, over[i].Of.User, over[i].Of.Friend)
+	}
+	listed := "event.id " + db.among("SELECT id FROM batch")
+	var all []Statement
+	if len(later) > 0 {
+		all = append(all, Statement{Args: []any{later.json()}, Query: db.withBatch("id", "tries", "due") +
+			"UPDATE event SET tries = batch.tries, due = batch.due FROM batch WHERE event.id = batch.id AND " + listed})
+	}
+	if len(done) > 0 {
+		with, arg := db.withRows(done, "id", "user", "friend")
+		all = append(all, Statement{Args: []any{arg}, Query: with + "DELETE FROM event WHERE " + listed},
+			Statement{Args: []any{arg, id}, Query: with + "UPDATE event SET due = at WHERE due IS NULL AND id " + db.among("SELECT "+firstEvent+" FROM batch")})
+	}
 	return db.backend.Write(ctx, Write{Lock: Outbox, Background: true, Unsynced: true}, func(ctx context.Context, tx Tx) error {
-		for i := range refused {
-			if _, err := tx.ExecContext(ctx, "UPDATE event SET tries = ?, due = ? WHERE id = ?", refused[i].Tries, int64(refused[i].Due), refused[i].Number); err != nil {
-				return err
-			}
-		}
-		for i := range over {
-			if _, err := tx.ExecContext(ctx, "DELETE FROM event WHERE id = ?", over[i].Number); err != nil {
-				return err
-			}
-			t := &over[i].Of
-			if _, err := tx.ExecContext(ctx, `UPDATE event SET due = at WHERE due IS NULL
-				AND id = (SELECT min(id) FROM event WHERE user = ? AND friend = ? AND webhook = ?)`, int64(t.User), int64(t.Friend), id); err != nil {
+		for _, s := range all {
+			if err := s.run(ctx, tx); err != nil {
 				return err
 			}
 		}

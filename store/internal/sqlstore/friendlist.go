@@ -2,41 +2,25 @@ package sqlstore
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
-// selectFriendList is one statement, so it sees one state without a transaction. It
-// returns the friends as one text, because database/sql spends more time on each value
-// than the database does. An entry is "public id rev", followed by both shares unless
-// they are the default. Public ids contain neither spaces nor commas.
-const selectFriendList = `SELECT ` + userColumns + `, (SELECT value FROM counter WHERE counter.name = 'rev'),
-	(SELECT coalesce(string_agg(concat_ws(' ', u.public, f.friend, f.rev,
-		CASE WHEN (f.mode | f.until | f.then_mode | f.their_mode | f.their_until | f.their_then) <> 0
-		THEN concat_ws(' ', f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then) END), ','), '')
-	FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ?1)
-	FROM user WHERE id = ?1`
-
-// Friends implements store.Friendships.
-func (db *DB) Friends(ctx context.Context, id presence.UserID) (r store.Reading, err error) {
-	var list string
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return found(tx.QueryRowContext(ctx, selectFriendList, int64(id)).Scan(append(userFields(&r.User), &r.AsOf, &list)...))
-	})
-	if err == nil {
-		r.Friends, err = parseFriendList(list)
-	}
-	if err != nil {
-		return store.Reading{}, err
-	}
-	return r, nil
-}
+// selectFriendList completes selectSettings. It returns the friends as one text, because
+// database/sql spends more time on each value than the database does. An entry is
+// "public id rev", followed by both shares unless they are the default. Public ids contain
+// neither spaces nor commas.
+const (
+	selectFriendList = `, (SELECT coalesce(string_agg(concat_ws(' ', u.public, f.friend, f.rev,
+		CASE WHEN ` + hasShares + ` THEN concat_ws(' ', ` + shareColumns + `) END), ','), '')
+	FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ?1)` + whereSelf
+	shareColumns = "f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then"
+	hasShares    = "(f.mode | f.until | f.then_mode | f.their_mode | f.their_until | f.their_then) <> 0"
+)
 
 var errFriendList = errors.New("store: a friendship or a friend's id is malformed")
 

@@ -32,3 +32,20 @@ func FuzzParseFriendList(f *testing.F) {
 		}
 	})
 }
+
+func FuzzParseFriendColumns(f *testing.F) {
+	const two, seven = "\x00\x00\x00\x00\x00\x00\x00\x02", "\x00\x00\x00\x00\x00\x00\x00\x07"
+	f.Add([]byte(seven+two), "bob al", []byte(two+seven), []byte(seven+two), " 2 7 1 0 0 0 0 0")
+	f.Add([]byte(seven), "bob al", []byte(two), []byte{1}, "")
+	f.Fuzz(func(t *testing.T, ids []byte, names string, friends, revs []byte, shares string) {
+		all, err := (&friendColumns{ids, names, friends, revs, shares}).parse()
+		if err != nil {
+			require.Empty(t, all)
+			return
+		}
+		require.Len(t, all, len(ids)/8)
+		for i := 1; i < len(all); i++ {
+			require.LessOrEqual(t, all[i-1].Friend, all[i].Friend)
+		}
+	})
+}

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 
 	"github.com/kith-nearby/kith/presence"
@@ -10,17 +9,15 @@ import (
 )
 
 const selectFriendship = `SELECT f.friend, u.public, f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, f.rev
-	FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ?`
+	FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ? AND f.friend = ?`
 
-type scanner interface{ Scan(dest ...any) error }
-
-func scanFriendship(s scanner) (f presence.Friendship, err error) {
-	err = s.Scan(&f.Friend, &f.Public, &f.Mine.Mode, &f.Mine.Until, &f.Mine.Then, &f.Theirs.Mode, &f.Theirs.Until, &f.Theirs.Then, &f.Rev)
-	return f, err
+// friendshipFields returns the destinations for selectFriendship.
+func friendshipFields(f *presence.Friendship) []any {
+	return []any{&f.Friend, &f.Public, &f.Mine.Mode, &f.Mine.Until, &f.Mine.Then, &f.Theirs.Mode, &f.Theirs.Until, &f.Theirs.Then, &f.Rev}
 }
 
-func oneFriendship(ctx context.Context, q Queryer, id, friend presence.UserID) (presence.Friendship, error) {
-	f, err := scanFriendship(q.QueryRowContext(ctx, selectFriendship+" AND f.friend = ?", int64(id), int64(friend)))
+func oneFriendship(ctx context.Context, q Queryer, id, friend presence.UserID) (f presence.Friendship, err error) {
+	err = q.QueryRowContext(ctx, selectFriendship, int64(id), int64(friend)).Scan(friendshipFields(&f)...)
 	return f, found(err)
 }
 
@@ -52,64 +49,81 @@ func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now p
 }
 
 func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update func(presence.Share) presence.Share) (f presence.Friendship, changed bool, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
-		if f, err = oneFriendship(ctx, tx, id, friend); err != nil {
-			return err
+	read := Statement{selectFriendship, []any{int64(id), int64(friend)}, friendshipFields(&f)}
+	err = db.submit(ctx, &member{users: []presence.UserID{id, friend}, reads: []Statement{read}, do: func(_ context.Context, tx *loggedTx) error {
+		if f.Friend == 0 {
+			return store.ErrNotFound
 		}
 		mine := update(f.Mine)
 		if changed = mine != f.Mine; !changed {
 			return nil
 		}
-		if err := turn(ctx, tx, id, friend, f.Mine.Mode, mine.Mode); err != nil {
-			return err
-		}
-		f.Mine = mine
-		if f.Rev, err = nextRev(ctx, tx); err != nil {
-			return err
-		}
-		if _, err = tx.ExecContext(ctx, "UPDATE friendship SET mode = ?, until = ?, then_mode = ?, rev = ? WHERE user = ? AND friend = ?",
-			mine.Mode, int64(mine.Until), mine.Then, int64(f.Rev), int64(id), int64(friend)); err != nil {
-			return err
-		}
-		_, err = tx.ExecContext(ctx, "UPDATE friendship SET their_mode = ?, their_until = ?, their_then = ?, rev = ? WHERE user = ? AND friend = ?",
-			mine.Mode, int64(mine.Until), mine.Then, int64(f.Rev), int64(friend), int64(id))
-		return err
-	})
+		turn(tx, id, friend, f.Mine.Mode, mine.Mode)
+		f.Mine, f.Rev = mine, tx.nextRev()
+		tx.putFriendship(id, &f)
+		logChange(tx, store.Change{Share: &store.ShareChange{User: id, Friend: store.UserRef{ID: friend, Public: f.Public}, Share: mine, Rev: f.Rev}})
+		return nil
+	}})
 	if err != nil {
 		return presence.Friendship{}, false, err
 	}
 	return f, changed, nil
 }
 
+// putFriendship creates or updates both directions of a friendship of id. A member may not
+// refuse after this call, or after keep.
+func (l *loggedTx) putFriendship(id presence.UserID, f *presence.Friendship) {
+	put := func(user, friend presence.UserID, mine, theirs presence.Share) {
+		l.friendships.add(int64(user), int64(friend), int(mine.Mode), int64(mine.Until), int(mine.Then), int(theirs.Mode), int64(theirs.Until), int(theirs.Then), f.Rev)
+	}
+	put(id, f.Friend, f.Mine, f.Theirs)
+	put(f.Friend, id, f.Theirs, f.Mine)
+}
+
+// keep stores how user shared with a former friend, unless that was the default (S7).
+func (l *loggedTx) keep(user, friend presence.UserID, s presence.Share) {
+	if s.Mode != presence.Exact || s.Until != 0 {
+		l.kept.add(int64(user), int64(friend), int(s.Mode), int64(s.Until), int(s.Then))
+	}
+}
+
+// queueRows writes the rows of a wave. PostgreSQL prepares the tables' constraints anew for each
+// statement, which costs more than a row. An upsert uses the index whatever the statistics say,
+// and SQLite needs WHERE to parse it.
+func (l *loggedTx) queueRows() {
+	const shares = "mode = excluded.mode, until = excluded.until, then_mode = excluded.then_mode"
+	if l.friendships != nil {
+		l.later(l.db.withBatch("a", "b", "m", "u", "t", "their_m", "their_u", "their_t", "r")+`
+			INSERT INTO friendship (user, friend, mode, until, then_mode, their_mode, their_until, their_then, rev, since)
+			SELECT batch.*, (SELECT seen FROM user WHERE id = a) FROM batch WHERE true ON CONFLICT (user, friend) DO UPDATE SET `+shares+`,
+				their_mode = excluded.their_mode, their_until = excluded.their_until, their_then = excluded.their_then, rev = excluded.rev,
+				began = coalesce(friendship.began, friendship.rev),
+				area_rev = CASE WHEN friendship.mode = 1 THEN excluded.rev ELSE friendship.area_rev END`, l.friendships.json())
+	}
+	if l.kept != nil {
+		l.later(l.db.withBatch("a", "b", "m", "u", "t")+"INSERT INTO kept SELECT * FROM batch WHERE true ON CONFLICT (user, friend) DO UPDATE SET "+shares, l.kept.json())
+	}
+	l.friendships, l.kept = nil, nil
+}
+
 // Requests implements store.Friendships.
-func (db *DB) Requests(ctx context.Context, id presence.UserID, limit int) (all []store.Asker, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var a store.Asker
-			err := rows.Scan(&a.User, &a.Stranger)
-			all = append(all, a)
-			return err
-		}, `SELECT u.public, r.stranger <> 0 FROM request r JOIN user u ON u.id = r.asker
-			WHERE r.asked = ? ORDER BY r.id LIMIT ?`, int64(id), max(limit, 0))
-	})
-	return all, err
+func (db *DB) Requests(ctx context.Context, id presence.UserID, limit int) ([]store.Asker, error) {
+	return lookUp(ctx, db, func(a *store.Asker) []any { return []any{&a.User, &a.Stranger} },
+		`SELECT u.public, r.stranger <> 0 FROM request r JOIN user u ON u.id = r.asker
+		WHERE r.asked = ? ORDER BY r.id LIMIT ?`, int64(id), max(limit, 0))
 }
 
 // Relation implements store.RelationReader.
 func (db *DB) Relation(ctx context.Context, id presence.UserID, other presence.PublicID) (r presence.Relation, mine presence.Share, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		p := pair{ctx: ctx, tx: tx, a: store.User{ID: id}}
-		if p.b, err = byPublic(ctx, tx, other); err != nil && !errors.Is(err, store.ErrNotFound) {
+		them, err := byPublic(ctx, tx, other)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
-		if err := p.load(); err != nil {
-			return err
-		}
-		if r, _ = p.relations(); !p.friends {
-			return nil
-		}
-		f, err := oneFriendship(ctx, tx, id, p.b.ID)
-		mine = f.Mine
+		p := pair{a: store.UserRef{ID: id}, b: them.Ref()}
+		err = p.read().run(ctx, tx)
+		r, _ = p.relations()
+		mine = p.mine
 		return err
 	})
 	return r, mine, err

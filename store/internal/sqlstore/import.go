@@ -53,7 +53,7 @@ func (im *importer) importPairs(ctx context.Context, pairs []store.Pair, now pre
 		}
 		*total = im.stats
 	}
-	return im.db.backend.Write(ctx, Write{Lock: Accounts, Committed: committed}, func(ctx context.Context, tx Tx) error {
+	return im.db.logged(ctx, Write{Lock: Accounts, Committed: committed}, func(ctx context.Context, tx *loggedTx) error {
 		if err := im.findUsers(ctx, tx); err != nil {
 			return err
 		}
@@ -204,12 +204,13 @@ func (im *importer) states(ctx context.Context, tx Tx) (map[edge]int, error) {
 }
 
 // befriend makes each pair friends, or counts why not.
-func (im *importer) befriend(ctx context.Context, tx Tx) error {
+func (im *importer) befriend(ctx context.Context, tx *loggedTx) error {
 	states, err := im.states(ctx, tx)
 	if err != nil {
 		return err
 	}
 	var unrelated batch
+	var imported []store.ImportedPair
 	for _, names := range im.pairs {
 		im.stats.Pairs++
 		a, b, e := im.users[names.A], im.users[names.B], im.edge(names)
@@ -225,6 +226,7 @@ func (im *importer) befriend(ctx context.Context, tx Tx) error {
 		default:
 			if states[e] != edgePending {
 				unrelated.add(int64(a.id), int64(b.id), len(unrelated))
+				imported = append(imported, store.ImportedPair{{ID: a.id, Public: names.A}, {ID: b.id, Public: names.B}})
 			} else if err := befriendPending(ctx, tx, e); err != nil {
 				return err
 			}
@@ -233,6 +235,9 @@ func (im *importer) befriend(ctx context.Context, tx Tx) error {
 			b.friends++
 			im.stats.Friends++
 		}
+	}
+	if imported != nil {
+		logChange(tx, store.Change{Imported: imported})
 	}
 	if err := tx.QueryRowContext(ctx, "UPDATE counter SET value = value + ? WHERE name = 'rev' RETURNING value", len(unrelated)).Scan(&im.rev); err != nil {
 		return err
@@ -243,11 +248,11 @@ func (im *importer) befriend(ctx context.Context, tx Tx) error {
 	return err
 }
 
-func befriendPending(ctx context.Context, tx Tx, e edge) error {
-	p := pair{ctx: ctx, tx: tx, a: store.User{ID: e[0]}, b: store.User{ID: e[1]}}
-	if err := p.load(); err != nil {
+func befriendPending(ctx context.Context, tx *loggedTx, e edge) error {
+	p := pair{a: store.UserRef{ID: e[0]}, b: store.UserRef{ID: e[1]}}
+	m := p.member(store.Befriend, new(store.Outcome))
+	if err := tx.runWave(ctx, m); err != nil {
 		return err
 	}
-	_, err := p.befriend()
-	return err
+	return errors.Join(m.err, tx.flush(ctx))
 }

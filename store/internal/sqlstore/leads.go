@@ -13,9 +13,10 @@ func (db *DB) SaveLeads(ctx context.Context, all []store.Lead) error {
 	for _, l := range all {
 		rows.add(int64(l.User), int64(l.Saved), l.State)
 	}
+	// The scalar subquery is always an index lookup; EXISTS may read all users.
 	return db.backend.Write(ctx, Write{Lock: Activity}, func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, db.withBatch("id", "saved", "state TEXT")+`INSERT INTO lead_device (user, saved, state)
-			SELECT * FROM batch WHERE EXISTS (SELECT 1 FROM user WHERE id = batch.id)
+			SELECT * FROM batch WHERE (SELECT true FROM user WHERE id = batch.id)
 			ON CONFLICT (user) DO UPDATE SET saved = excluded.saved, state = excluded.state
 			WHERE lead_device.saved <= excluded.saved`, rows.json())
 		return err

@@ -1,27 +1,36 @@
 package sqlstore
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
 // pair is two users and what stands between them, within a transaction. a is
-// the one who acts.
+// the one who acts. Operations queue their writes, and update the fields to match.
 type pair struct {
-	ctx      context.Context
-	tx       Tx
-	now      presence.Millis
-	a, b     store.User
-	friends  bool
-	asked    way // a asked b
-	wasAsked way // b asked a
-	blocks   way // a blocks b
-	blocked  way // b blocks a
+	ctx          context.Context
+	tx           *loggedTx
+	now          presence.Millis
+	a, b         store.UserRef // Public is "" if there is no such user
+	friends      bool
+	mine, theirs presence.Share // of friends: how a shares with b, and b with a
+	asked        way            // a asked b
+	wasAsked     way            // b asked a
+	blocks       way            // a blocks b
+	blocked      way            // b blocks a
+
+	open, related int // a's open requests to known users; a's friends and requests. Read for Request and Greet.
+	prospect      *prospect
+}
+
+// prospect is what a new friendship depends on.
+type prospect struct {
+	friends [2]int            // of a and of b
+	kept    [2]presence.Share // a's and b's, from their last friendship
 }
 
 // way is something that one user has done about another: not, knowing whom, or not
@@ -35,11 +44,25 @@ const (
 )
 
 const selectPair = `SELECT
-	EXISTS (SELECT 1 FROM friendship WHERE user = ?1 AND friend = ?2),
+	coalesce((SELECT public FROM user WHERE id = ?1), ''), coalesce((SELECT public FROM user WHERE id = ?2), ''),
+	f.user IS NOT NULL, coalesce(f.mode, 0), coalesce(f.until, 0), coalesce(f.then_mode, 0),
+	coalesce(f.their_mode, 0), coalesce(f.their_until, 0), coalesce(f.their_then, 0),
 	coalesce((SELECT 1 + stranger FROM request WHERE asker = ?1 AND asked = ?2), 0),
 	coalesce((SELECT 1 + stranger FROM request WHERE asker = ?2 AND asked = ?1), 0),
 	coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?1 AND other = ?2), 0),
-	coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = ?1), 0)`
+	coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = ?1), 0)
+	FROM (SELECT 1) one LEFT JOIN friendship f ON f.user = ?1 AND f.friend = ?2`
+
+const selectLimits = `SELECT count(CASE WHEN stranger <> 1 THEN 1 END), count(*) + (SELECT count(*) FROM friendship WHERE user = ?1)
+	FROM request WHERE asker = ?1`
+
+// selectProspect counts b's friends only if b has asked or ?3 is set. Otherwise the time of
+// a refusal would tell a user who blocks a from one who does not exist (S5).
+const selectProspect = `SELECT (SELECT count(*) FROM friendship WHERE user = ?1),
+	CASE WHEN ?3 = 1 OR EXISTS (SELECT 1 FROM request WHERE asker = ?2 AND asked = ?1)
+		THEN (SELECT count(*) FROM friendship WHERE user = ?2) ELSE 0 END,
+	coalesce(k.mode, 0), coalesce(k.until, 0), coalesce(k.then_mode, 0), coalesce(t.mode, 0), coalesce(t.until, 0), coalesce(t.then_mode, 0)
+	FROM (SELECT 1) one LEFT JOIN kept k ON k.user = ?1 AND k.friend = ?2 LEFT JOIN kept t ON t.user = ?2 AND t.friend = ?1`
 
 // relations is how b stands to a and a to b, as each of them may know it.
 func (p *pair) relations() (b, a presence.Relation) {
@@ -60,60 +83,78 @@ func relation(friends bool, asked, wasAsked, blocks way) presence.Relation {
 	return presence.Unrelated
 }
 
-// load fills in what stands between p.a and p.b.
-func (p *pair) load() error {
-	return p.tx.QueryRowContext(p.ctx, selectPair, int64(p.a.ID), int64(p.b.ID)).
-		Scan(&p.friends, &p.asked, &p.wasAsked, &p.blocks, &p.blocked)
+// read fills in what stands between p.a and p.b.
+func (p *pair) read() Statement {
+	return Statement{selectPair, p.ids(), []any{
+		&p.a.Public, &p.b.Public, &p.friends, &p.mine.Mode, &p.mine.Until, &p.mine.Then, &p.theirs.Mode, &p.theirs.Until, &p.theirs.Then,
+		&p.asked, &p.wasAsked, &p.blocks, &p.blocked,
+	}}
 }
+
+func (p *pair) readProspect(unasked bool) Statement {
+	p.prospect = new(prospect)
+	n, a, b := &p.prospect.friends, &p.prospect.kept[0], &p.prospect.kept[1]
+	return Statement{selectProspect, p.ids(unasked), []any{&n[0], &n[1], &a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then}}
+}
+
+func (p *pair) ids(more ...any) []any { return append([]any{int64(p.a.ID), int64(p.b.ID)}, more...) }
 
 // Do implements store.Friendships.
 func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now presence.Millis) (out store.Outcome, err error) {
 	if a == b {
 		return store.Outcome{}, store.ErrSelf
 	}
-	var hidden error // what a is told although it was done
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
-		hidden = nil
-		p := pair{ctx: ctx, tx: tx, now: now}
-		if p.a, err = byID(ctx, tx, a); err != nil {
-			return err
-		}
-		var nobody error
-		if p.b, nobody = byID(ctx, tx, b); nobody != nil && !errors.Is(nobody, store.ErrNotFound) {
-			return nobody
-		}
-		// Also of nobody: who blocks must not take longer to be not found (S5).
-		p.b.ID = b
-		if err := p.load(); err != nil {
-			return err
-		}
-		switch {
-		case nobody == nil && p.blocked != 0 && op == store.Unblock: // else two who block each other could never end it
-			hidden = store.ErrNotFound
-			return p.unblock(p.a, p.b)
-		case nobody != nil, !p.exists(op):
-			return store.ErrNotFound
-		case op == store.Befriend && p.blocks+p.blocked != 0:
-			return store.ErrBlocked
-		}
-		was, backWas := p.relations()
-		if out, err = p.do(op); err != nil {
-			return err
-		}
-		if err := p.load(); err != nil {
-			return err
-		}
-		is, backIs := p.relations()
-		if is != was {
-			out.Was, out.Is = was, is
-		}
-		if backIs != backWas {
-			out.BackWas, out.BackIs = backWas, backIs
-		}
-		return nil
-	})
-	if err = cmp.Or(err, hidden); err != nil {
+	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
+	if err := db.submit(ctx, p.member(op, &out)); err != nil {
 		return store.Outcome{}, err
+	}
+	if !p.exists(op) { // an Unblock, which was carried out
+		return store.Outcome{}, store.ErrNotFound
+	}
+	return out, nil
+}
+
+// member returns op as a part of a group. It reads the same rows for a user who does not
+// exist as for one who blocks a (S5).
+func (p *pair) member(op store.Op, out *store.Outcome) *member {
+	m := &member{users: []presence.UserID{p.a.ID, p.b.ID}, reads: []Statement{p.read()}}
+	switch op {
+	case store.Request, store.Greet:
+		m.reads = append(m.reads, Statement{selectLimits, []any{int64(p.a.ID)}, []any{&p.open, &p.related}})
+	case store.Accept, store.Befriend:
+		m.reads = append(m.reads, p.readProspect(op == store.Befriend))
+	}
+	m.do = func(ctx context.Context, tx *loggedTx) (err error) {
+		p.ctx, p.tx = ctx, tx
+		queued := len(tx.pending)
+		if *out, err = p.apply(op); err == nil && (out.Became || len(tx.pending) > queued) {
+			logChange(tx, store.Change{Pair: &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: *out}})
+		}
+		return err
+	}
+	return m
+}
+
+func (p *pair) apply(op store.Op) (out store.Outcome, err error) {
+	switch {
+	case p.a.Public == "", p.b.Public == "":
+		return out, store.ErrNotFound
+	case op == store.Unblock: // also if b blocks a: else two who block each other could never end it
+	case !p.exists(op):
+		return out, store.ErrNotFound
+	case op == store.Befriend && p.blocks+p.blocked != 0:
+		return out, store.ErrBlocked
+	}
+	was, backWas := p.relations()
+	if out, err = p.do(op); err != nil {
+		return out, err
+	}
+	is, backIs := p.relations()
+	if is != was {
+		out.Was, out.Is = was, is
+	}
+	if backIs != backWas {
+		out.BackWas, out.BackIs = backWas, backIs
 	}
 	return out, nil
 }
@@ -124,7 +165,7 @@ func (p *pair) exists(op store.Op) bool {
 	return p.blocked == 0 || op == store.Befriend || op == store.Shun
 }
 
-func (p *pair) do(op store.Op) (store.Outcome, error) {
+func (p *pair) do(op store.Op) (out store.Outcome, err error) {
 	switch op {
 	case store.Request:
 		return p.request(knowing)
@@ -132,29 +173,31 @@ func (p *pair) do(op store.Op) (store.Outcome, error) {
 		return p.request(blindly)
 	case store.Accept:
 		if p.friends || p.wasAsked != 0 {
-			return p.befriend()
+			return p.befriend(p.asked)
 		}
-		return store.Outcome{}, store.ErrNotFound
+		return out, store.ErrNotFound
 	case store.Decline:
 		if p.wasAsked == 0 {
-			return store.Outcome{}, store.ErrNotFound
+			return out, store.ErrNotFound
 		}
-		return store.Outcome{}, p.unask(p.b, p.a)
-	case store.Remove:
+		p.unask(&p.wasAsked, p.b, p.a)
+	case store.Remove, store.Separate:
 		if p.friends {
-			return p.end()
+			return p.end(), nil
 		}
-		return store.Outcome{}, p.unask(p.a, p.b)
+		p.unask(&p.asked, p.a, p.b)
 	case store.Block:
-		return p.block(knowing)
+		return p.block(knowing), nil
 	case store.Shun:
-		return p.block(blindly)
+		return p.block(blindly), nil
 	case store.Unblock:
-		return store.Outcome{}, p.unblock(p.a, p.b)
+		p.unblock(&p.blocks, p.a, p.b)
 	case store.Befriend:
-		return p.befriend()
+		return p.befriend(p.asked)
+	default:
+		return out, fmt.Errorf("store: no such operation: %d", op)
 	}
-	return store.Outcome{}, fmt.Errorf("store: no such operation: %d", op)
+	return out, nil
 }
 
 // request asks b. Who asks someone they block has changed their mind, so the
@@ -162,158 +205,125 @@ func (p *pair) do(op store.Op) (store.Outcome, error) {
 func (p *pair) request(as way) (store.Outcome, error) {
 	// Greetings of strangers do not count, since they cannot be withdrawn. The check comes
 	// first, so that its result does not reveal whether b is a stranger whom a has greeted.
-	if as == knowing && !p.friends && p.wasAsked == 0 && (p.asked == 0 || p.asked == blindly) {
-		var open int
-		if err := p.tx.QueryRowContext(p.ctx, "SELECT count(*) FROM request WHERE asker = ? AND stranger <> 1", int64(p.a.ID)).Scan(&open); err != nil {
-			return store.Outcome{}, err
-		}
-		if open >= store.MaxOpenRequests {
-			return store.Outcome{}, store.ErrTooMany
-		}
+	if as == knowing && !p.friends && p.wasAsked == 0 && (p.asked == 0 || p.asked == blindly) && p.open >= store.MaxOpenRequests {
+		return store.Outcome{}, store.ErrTooMany
 	}
 	switch {
 	case p.wasAsked != 0:
-		p.asked = max(p.asked, as)
-		return p.befriend()
+		return p.befriend(max(p.asked, as))
 	case p.asked == blindly && as == knowing: // a has come to know who it is, and may not know that it is the same
-		return store.Outcome{}, p.exec("UPDATE request SET stranger = ?3 WHERE asker = ?1 AND asked = ?2", p.a, p.b, knownSince-1)
+		p.asked = knownSince
+		p.tx.later("UPDATE request SET stranger = ?3 WHERE asker = ?1 AND asked = ?2", p.ids(knownSince-1)...)
+		return store.Outcome{}, nil
 	case p.friends || p.asked != 0:
 		return store.Outcome{}, nil
-	}
-	// What a user has asked for counts, so that requests have a bound as well.
-	var n int
-	if err := p.tx.QueryRowContext(p.ctx, `SELECT (SELECT count(*) FROM friendship WHERE user = ?1)
-		+ (SELECT count(*) FROM request WHERE asker = ?1)`, int64(p.a.ID)).Scan(&n); err != nil {
-		return store.Outcome{}, err
-	}
-	if n >= store.MaxFriends {
+	case p.related >= store.MaxFriends: // what a user has asked for counts, so that requests have a bound as well
 		return store.Outcome{}, store.ErrTooMany
 	}
-	if err := p.unblock(p.a, p.b); err != nil {
-		return store.Outcome{}, err
-	}
-	err := p.exec("INSERT INTO request (asker, asked, stranger) VALUES (?, ?, ?)", p.a, p.b, as-1)
-	return store.Outcome{Requested: true}, err
+	p.unblock(&p.blocks, p.a, p.b)
+	p.asked = as
+	p.tx.later("INSERT INTO request (asker, asked, stranger) VALUES (?, ?, ?)", p.ids(as-1)...)
+	return store.Outcome{Requested: true}, nil
 }
 
 // befriend makes the two friends, who share as they did when they last were (S7).
-// Neither may block the other.
-func (p *pair) befriend() (store.Outcome, error) {
+// Neither may block the other. asked is how a has asked, or asks now.
+func (p *pair) befriend(asked way) (store.Outcome, error) {
 	if p.friends {
 		return store.Outcome{}, nil
 	}
-	for _, u := range [...]store.User{p.a, p.b} {
-		var n int
-		if err := p.tx.QueryRowContext(p.ctx, "SELECT count(*) FROM friendship WHERE user = ?", int64(u.ID)).Scan(&n); err != nil {
-			return store.Outcome{}, err
-		}
-		if n >= store.MaxFriends {
-			return store.Outcome{}, store.ErrTooMany
-		}
-	}
-	if err := p.clear(); err != nil {
-		return store.Outcome{}, err
-	}
-	if max(p.asked, p.wasAsked) >= blindly {
-		if err := p.exec(`INSERT INTO kept (user, friend, mode, until, then_mode) VALUES (?1, ?2, ?3, 0, 0), (?2, ?1, ?3, 0, 0)
-			ON CONFLICT (user, friend) DO UPDATE SET mode = `+greatest("kept.mode", "?3")+`,
-				then_mode = CASE WHEN kept.until = 0 THEN 0 ELSE `+greatest("kept.then_mode", "?3")+` END`, p.a, p.b, presence.Area); err != nil {
+	if p.prospect == nil { // two requests have crossed
+		if err := p.readProspect(true).run(p.ctx, p.tx); err != nil {
 			return store.Outcome{}, err
 		}
 	}
-	rev, err := nextRev(p.ctx, p.tx)
-	if err != nil {
-		return store.Outcome{}, err
+	if slices.Max(p.prospect.friends[:]) >= store.MaxFriends {
+		return store.Outcome{}, store.ErrTooMany
 	}
-	if _, err := p.tx.ExecContext(p.ctx, `INSERT INTO friendship (user, friend, mode, until, then_mode, their_mode, their_until, their_then, rev, since)
-		SELECT p.user, p.friend, coalesce(k.mode, 0), coalesce(k.until, 0), coalesce(k.then_mode, 0),
-			coalesce(t.mode, 0), coalesce(t.until, 0), coalesce(t.then_mode, 0), ?3, (SELECT seen FROM user WHERE id = p.user)
-		FROM (SELECT ?1 AS user, ?2 AS friend UNION ALL SELECT ?2, ?1) p
-			LEFT JOIN kept k USING (user, friend) LEFT JOIN kept t ON t.user = p.friend AND t.friend = p.user`,
-		int64(p.a.ID), int64(p.b.ID), int64(rev)); err != nil {
-		return store.Outcome{}, err
+	mine, theirs := p.prospect.kept[0], p.prospect.kept[1]
+	if mine != (presence.Share{}) || theirs != (presence.Share{}) {
+		p.tx.later("DELETE FROM kept WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.ids()...)
 	}
-	if err := p.exec("DELETE FROM kept WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.a, p.b); err != nil {
-		return store.Outcome{}, err
+	if max(asked, p.wasAsked) >= blindly {
+		mine, theirs = atMostArea(mine), atMostArea(theirs)
 	}
-	out := store.Outcome{Became: true}
-	if out.A, err = oneFriendship(p.ctx, p.tx, p.a.ID, p.b.ID); err != nil {
-		return store.Outcome{}, err
+	p.unask(&p.asked, p.a, p.b)
+	p.unask(&p.wasAsked, p.b, p.a)
+	p.unblock(&p.blocks, p.a, p.b)
+	p.unblock(&p.blocked, p.b, p.a)
+	p.friends = true
+	rev := p.tx.nextRev()
+	out := store.Outcome{
+		Became: true,
+		A:      presence.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: mine, Theirs: theirs, Rev: rev},
+		B:      presence.Friendship{Friend: p.a.ID, Public: p.a.Public, Mine: theirs, Theirs: mine, Rev: rev},
 	}
-	out.B, err = oneFriendship(p.ctx, p.tx, p.b.ID, p.a.ID)
-	return out, err
+	p.tx.putFriendship(p.a.ID, &out.A)
+	return out, nil
+}
+
+// atMostArea is how users share who met as strangers.
+func atMostArea(s presence.Share) presence.Share {
+	tight := presence.Share{Mode: presence.Tighter(s.Mode, presence.Area), Until: s.Until}
+	if s.Until != 0 {
+		tight.Then = presence.Tighter(s.Then, presence.Area)
+	}
+	return tight
 }
 
 // endedWith is an ended friendship with u.
-func endedWith(u store.User, rev uint64) presence.Friendship {
+func endedWith(u store.UserRef, rev uint64) presence.Friendship {
 	none := presence.Share{Mode: presence.None}
 	return presence.Friendship{Friend: u.ID, Public: u.Public, Mine: none, Theirs: none, Rev: rev}
 }
 
 // end ends the friendship, and keeps how the two shared (S7). What the Outcome
 // shows of it shares nothing.
-func (p *pair) end() (store.Outcome, error) {
-	rev, err := nextRev(p.ctx, p.tx)
-	if err != nil {
-		return store.Outcome{}, err
-	}
-	if err := p.exec(`INSERT INTO kept SELECT user, friend, mode, until, then_mode FROM friendship
-		WHERE (user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1) AND (mode <> 0 OR until <> 0)
-		ON CONFLICT (user, friend) DO UPDATE SET mode = excluded.mode, until = excluded.until, then_mode = excluded.then_mode`, p.a, p.b); err != nil {
-		return store.Outcome{}, err
-	}
-	if err := p.exec("DELETE FROM friendship WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.a, p.b); err != nil {
-		return store.Outcome{}, err
-	}
-	return store.Outcome{Ended: true, A: endedWith(p.b, rev), B: endedWith(p.a, rev)}, nil
+func (p *pair) end() store.Outcome {
+	p.tx.keep(p.a.ID, p.b.ID, p.mine)
+	p.tx.keep(p.b.ID, p.a.ID, p.theirs)
+	p.friends = false
+	p.tx.later("DELETE FROM friendship WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.ids()...)
+	rev := p.tx.nextRev()
+	return store.Outcome{Ended: true, A: endedWith(p.b, rev), B: endedWith(p.a, rev)}
 }
 
-func (p *pair) block(as way) (out store.Outcome, err error) {
+func (p *pair) block(as way) (out store.Outcome) {
 	switch {
 	case p.blocks == blindly && as == knowing:
-		return out, p.exec("UPDATE blocked SET stranger = 0 WHERE user = ? AND other = ?", p.a, p.b)
+		p.blocks = knowing
+		p.tx.later("UPDATE blocked SET stranger = 0 WHERE user = ? AND other = ?", p.ids()...)
+		return out
 	case p.blocks != 0:
-		return out, nil
+		return out
 	}
 	since := p.now
 	if p.friends {
-		if out, err = p.end(); err != nil {
-			return store.Outcome{}, err
-		}
-		since = 0 // b must not meet as a stranger who was a friend a moment ago
+		out, since = p.end(), 0 // b must not meet as a stranger who was a friend a moment ago
 	}
-	if err := errors.Join(p.unask(p.a, p.b), p.unask(p.b, p.a)); err != nil {
-		return store.Outcome{}, err
+	p.unask(&p.asked, p.a, p.b)
+	p.unask(&p.wasAsked, p.b, p.a)
+	if p.blocked != 0 { // to b it looks as if a were erased, so no list of b's has a; a block of b's holds
+		p.blocked = blindly
+		p.tx.later("UPDATE blocked SET stranger = 1 WHERE user = ?2 AND other = ?1", p.ids()...)
 	}
-	// To b it looks as if a were erased, so no list of b's has a; a block of b's holds.
-	if err := p.exec("UPDATE blocked SET stranger = 1 WHERE user = ? AND other = ?", p.b, p.a); err != nil {
-		return store.Outcome{}, err
-	}
-	return out, p.exec("INSERT INTO blocked (user, other, stranger, since) VALUES (?, ?, ?, ?)", p.a, p.b, as-1, int64(since))
+	p.blocks = as
+	p.tx.later("INSERT INTO blocked (user, other, stranger, since) VALUES (?, ?, ?, ?)", p.ids(as-1, int64(since))...)
+	return out
 }
 
-// clear removes requests and blocks in both directions.
-func (p *pair) clear() error {
-	for _, do := range [...]func(from, to store.User) error{p.unask, p.unblock} {
-		if err := do(p.a, p.b); err != nil {
-			return err
-		}
-		if err := do(p.b, p.a); err != nil {
-			return err
-		}
+// unask deletes the request that the field describes, if there is one.
+func (p *pair) unask(field *way, asker, asked store.UserRef) {
+	if *field != 0 {
+		*field = 0
+		p.tx.later("DELETE FROM request WHERE asker = ? AND asked = ?", int64(asker.ID), int64(asked.ID))
 	}
-	return nil
 }
 
-func (p *pair) unask(asker, asked store.User) error {
-	return p.exec("DELETE FROM request WHERE asker = ? AND asked = ?", asker, asked)
-}
-
-func (p *pair) unblock(user, other store.User) error {
-	return p.exec("DELETE FROM blocked WHERE user = ? AND other = ?", user, other)
-}
-
-func (p *pair) exec(query string, one, two store.User, more ...any) error {
-	_, err := p.tx.ExecContext(p.ctx, query, append([]any{int64(one.ID), int64(two.ID)}, more...)...)
-	return err
+// unblock deletes the block that the field describes, if there is one.
+func (p *pair) unblock(field *way, user, other store.UserRef) {
+	if *field != 0 {
+		*field = 0
+		p.tx.later("DELETE FROM blocked WHERE user = ? AND other = ?", int64(user.ID), int64(other.ID))
+	}
 }

@@ -2,29 +2,26 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 
 	"github.com/kith-nearby/kith/presence"
 )
 
+const selectPlaces = "SELECT lat, lng, cell_lat, cell_lng, days, last FROM place WHERE user = ? ORDER BY number"
+
+func placeFields(p *presence.Place) []any {
+	return []any{&p.At.Lat, &p.At.Lng, &p.Cell.Lat, &p.Cell.Lng, &p.Days, &p.Last}
+}
+
 // Places implements store.Places.
-func (db *DB) Places(ctx context.Context, id presence.UserID) (all []presence.Place, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var p presence.Place
-			err := rows.Scan(&p.At.Lat, &p.At.Lng, &p.Cell.Lat, &p.Cell.Lng, &p.Days, &p.Last)
-			all = append(all, p)
-			return err
-		}, "SELECT lat, lng, cell_lat, cell_lng, days, last FROM place WHERE user = ? ORDER BY number", int64(id))
-	})
-	return all, err
+func (db *DB) Places(ctx context.Context, id presence.UserID) ([]presence.Place, error) {
+	return lookUp(ctx, db, placeFields, selectPlaces, int64(id))
 }
 
 // SavePlace implements store.Places.
 func (db *DB) SavePlace(ctx context.Context, id presence.UserID, index int, p presence.Place) error {
 	if index < 0 || index >= presence.MaxPlaces {
-		return fmt.Errorf("store: there is no place number %d", index)
+		return fmt.Errorf("store: unknown place number %d", index)
 	}
 	return db.backend.Write(ctx, Write{Lock: OneUser, User: id}, func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, id); err != nil {

@@ -58,7 +58,10 @@ func (r *roomTx) changed(now presence.Millis) error {
 	if err := r.exec("UPDATE room SET rev = ? WHERE id = ?", int64(rev), r.key()); err != nil {
 		return err
 	}
-	return r.whole(now)
+	err = r.whole(now)
+	room := r.room
+	logChange(r.tx, store.Change{Room: &room})
+	return err
 }
 
 // whole reads the room with its spots.
@@ -133,6 +136,9 @@ func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Mill
 		if err := r.exec("INSERT INTO stay (room, user, role, here, visit, since) VALUES (?, ?, ?, ?, ?5, ?5)",
 			r.key(), int64(n.Owner), presence.MemberRole, n.Here, int64(rev)); err != nil {
 			return err
+		}
+		if !n.Here {
+			logChange(tx, store.Change{Enrolled: n.Owner})
 		}
 		room = r.room
 		stay, err = r.stay(n.Owner)
@@ -237,6 +243,7 @@ func (db *DB) CloseRoom(ctx context.Context, id presence.RoomID, by presence.Use
 			return err
 		}
 		key = r.room.Key
+		logChange(r.tx, store.Change{RoomClosed: key})
 		return r.remove(r.key())
 	})
 	return key, err

@@ -14,7 +14,11 @@ func (db *DB) Seen(ctx context.Context, all []store.Sighting) error {
 	for _, s := range all {
 		rows.add(int64(s.User), int64(s.At))
 	}
-	return db.backend.Write(ctx, Write{Lock: Activity}, func(ctx context.Context, tx Tx) error {
+	w := Write{Lock: Activity}
+	if len(all) == 1 { // precedes each change of a share, and cannot deadlock
+		w.Lock = OneRow
+	}
+	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, db.withBatch("id", "at")+`UPDATE user SET seen = b.at
 			FROM (SELECT id, max(at) AS at FROM batch GROUP BY id) b WHERE user.id = b.id AND seen < b.at`, rows.json())
 		return err
@@ -23,18 +27,16 @@ func (db *DB) Seen(ctx context.Context, all []store.Sighting) error {
 
 // turn keeps what friends know of when id was last seen, before id's share goes from
 // was to is: with one friend, or with everyone (0).
-func turn(ctx context.Context, tx Tx, id, friend presence.UserID, was, is presence.Mode) error {
-	if (was == presence.None) == (is == presence.None) {
-		return nil
-	}
-	if is != presence.None {
-		_, err := tx.ExecContext(ctx, "UPDATE friendship SET since = u.seen FROM user u WHERE u.id = ?1 AND user = ?1 AND ?2 IN (0, friend)",
+func turn(tx *loggedTx, id, friend presence.UserID, was, is presence.Mode) {
+	switch {
+	case (was == presence.None) == (is == presence.None):
+	case is != presence.None:
+		tx.later("UPDATE friendship SET since = u.seen FROM user u WHERE u.id = ?1 AND user = ?1 AND ?2 IN (0, friend)",
 			int64(id), int64(friend))
-		return err
+	default:
+		tx.later(`UPDATE friendship SET seen = u.seen FROM user u WHERE u.id = ?1 AND user = ?1 AND ?2 IN (0, friend)
+			AND u.seen > since AND u.mode <> ?3 AND friendship.mode <> ?3`, int64(id), int64(friend), presence.None)
 	}
-	_, err := tx.ExecContext(ctx, `UPDATE friendship SET seen = u.seen FROM user u WHERE u.id = ?1 AND user = ?1 AND ?2 IN (0, friend)
-		AND u.seen > since AND u.mode <> ?3 AND friendship.mode <> ?3`, int64(id), int64(friend), presence.None)
-	return err
 }
 
 // Ending implements store.Circles.

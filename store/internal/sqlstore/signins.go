@@ -12,7 +12,7 @@ import (
 // AddSignIn implements store.SignIns.
 func (db *DB) AddSignIn(ctx context.Context, user presence.UserID, invite store.Secret, expires presence.Millis) error {
 	return db.change(ctx, func(ctx context.Context, tx Tx) error {
-		if _, err := byID(ctx, tx, user); err != nil {
+		if _, err := activeUser(ctx, tx, user); err != nil {
 			return err
 		}
 		if _, err := tx.ExecContext(ctx, `DELETE FROM sign_in WHERE user = ?1 AND hash NOT IN
@@ -25,8 +25,12 @@ func (db *DB) AddSignIn(ctx context.Context, user presence.UserID, invite store.
 }
 
 func selectSignIn(ctx context.Context, q Queryer, invite store.Secret, now presence.Millis) (user presence.UserID, s presence.SignIn, err error) {
-	err = q.QueryRowContext(ctx, `SELECT u.id, u.public, u.name, s.expires FROM sign_in s JOIN user u ON u.id = s.user
-		WHERE s.hash = ? AND s.expires > ?`, hexHash(invite), int64(now)).Scan(&user, &s.User, &s.Name, &s.Expires)
+	var suspended bool
+	err = q.QueryRowContext(ctx, `SELECT u.id, u.public, u.name, s.expires, u.suspended FROM sign_in s JOIN user u ON u.id = s.user
+		WHERE s.hash = ? AND s.expires > ?`, hexHash(invite), int64(now)).Scan(&user, &s.User, &s.Name, &s.Expires, &suspended)
+	if suspended {
+		err = store.ErrSuspended
+	}
 	return user, s, found(err)
 }
 

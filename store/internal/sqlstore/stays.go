@@ -141,13 +141,15 @@ func (r *roomTx) inherit(now presence.Millis) error {
 // Leave implements store.Stays.
 func (db *DB) Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (room presence.Room, err error) {
 	err = db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
-		if _, err := r.stay(user); err != nil {
+		was, err := r.stay(user)
+		if err != nil {
 			return err
 		}
+		logChange(r.tx, store.Change{Departure: &store.Departure{Room: was.Room, User: user, Visit: was.Visit}})
 		if err := r.takeOut(user, now); err != nil {
 			return err
 		}
-		err := r.whole(now)
+		err = r.whole(now)
 		room = r.room
 		return err
 	})
@@ -224,6 +226,7 @@ func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, 
 				return err
 			}
 		}
+		logChange(r.tx, store.Change{Departure: &store.Departure{Room: was.Room, User: was.User, Visit: was.Visit, Kicked: true}})
 		return r.takeOut(was.User, now)
 	})
 	return was, err
@@ -236,6 +239,7 @@ func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.User
 			return err
 		}
 		key = r.room.Key
+		logChange(r.tx, store.Change{Hiding: &store.Hiding{Room: key, User: user, Hidden: hidden}})
 		return r.exec("UPDATE stay SET hidden = ? WHERE room = ? AND user = ?", hidden, r.key(), int64(user))
 	})
 	return key, err
@@ -243,16 +247,10 @@ func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.User
 
 // Back implements store.Stays.
 func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Millis) (all []presence.Stay, err error) {
-	const present = "s.user = ? AND s.here = 1 AND r.until > ? ORDER BY s.since"
-	read := func(ctx context.Context, tx Tx) error {
-		all = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			s, err := scanStay(rows.Scan)
-			all = append(all, s)
-			return err
-		}, selectStay+present, int64(user), int64(now))
-	}
-	if err := db.backend.Read(ctx, read); err != nil || len(all) == 0 { // nearly everybody is in no room
+	const present = "s.user = ? AND s.here = 1 AND r.until > ?"
+	rooms, err := lookUp(ctx, db, func(room *int64) []any { return []any{room} },
+		"SELECT s.room FROM stay s JOIN room r ON r.id = s.room WHERE "+present, int64(user), int64(now))
+	if len(rooms) == 0 { // nearly everybody is in no room
 		return nil, err
 	}
 	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
@@ -263,7 +261,12 @@ func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Milli
 		if _, err := tx.ExecContext(ctx, "UPDATE stay SET visit = ? WHERE user = ? AND here = 1", int64(visit), int64(user)); err != nil {
 			return err
 		}
-		return read(ctx, tx)
+		all = nil
+		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
+			s, err := scanStay(rows.Scan)
+			all = append(all, s)
+			return err
+		}, selectStay+present+" ORDER BY s.since", int64(user), int64(now))
 	})
 	return all, err
 }

@@ -113,9 +113,12 @@ func (db *DB) Secret(ctx context.Context, name string, fresh []byte) (secret []b
 func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence.Millis, name *string) (m presence.Meeting, err error) {
 	var text string
 	set(&text, name)
-	err = db.backend.Write(ctx, Write{Lock: OneUser, User: id}, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, id); err != nil {
 			return err
+		}
+		if until == 0 {
+			logChange(tx, store.Change{StrangersOff: id})
 		}
 		return tx.QueryRowContext(ctx, `INSERT INTO meeting (user, until, name) VALUES (?1, ?2, ?3)
 			ON CONFLICT (user) DO UPDATE SET until = ?2, name = CASE WHEN ?4 = 1 THEN ?3 ELSE meeting.name END

@@ -34,7 +34,7 @@ func subscribers(ctx context.Context, q Queryer) (all []subscriber, err error) {
 func (db *DB) webhookID(index int) (int64, error) {
 	ids := db.webhooks.Load()
 	if ids == nil || index < 0 || index >= len(*ids) {
-		return 0, fmt.Errorf("store: there is no webhook number %d", index)
+		return 0, fmt.Errorf("store: unknown webhook number %d", index)
 	}
 	return (*ids)[index], nil
 }

@@ -38,7 +38,7 @@ func (db *DB) Trackers(ctx context.Context, since presence.Millis, after presenc
 			err := rows.Scan(&t.User, &t.Device, &t.TS, &t.Heard, &t.Rests, &t.Every)
 			all = append(all, t)
 			return err
-		}, "SELECT user, device, ts, heard, rests, every FROM tracker WHERE user > ? AND heard > ? ORDER BY user LIMIT ?", int64(after), int64(since), max(limit, 0))
+		}, "SELECT user, device, ts, heard, rests, every FROM tracker WHERE user > ? AND heard > ?"+notLockedOut+" ORDER BY user LIMIT ?", int64(after), int64(since), max(limit, 0))
 	})
 	return all, err
 }

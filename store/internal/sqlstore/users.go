@@ -10,13 +10,16 @@ import (
 )
 
 const (
-	userColumns = "id, public, created, mode, until, then_mode, rev, name, color"
+	userColumns = "id, public, created, mode, until, then_mode, rev, name, color, " + accessColumns
 	selectUser  = "SELECT " + userColumns + " FROM user WHERE "
 )
 
 // userFields returns the destinations for userColumns.
 func userFields(u *store.User) []any {
-	return []any{&u.ID, &u.Public, &u.Created, &u.All.Mode, &u.All.Until, &u.All.Then, &u.AllRev, &u.Card.Name, &u.Card.Color}
+	return []any{
+		&u.ID, &u.Public, &u.Created, &u.All.Mode, &u.All.Until, &u.All.Then, &u.AllRev, &u.Card.Name, &u.Card.Color,
+		&u.Access.Suspended, &u.Access.NotBefore, &u.Access.Lockouts,
+	}
 }
 
 // oneUser reads the user that where picks, or gives ErrNotFound.
@@ -41,21 +44,13 @@ func byID(ctx context.Context, q Queryer, id presence.UserID) (store.User, error
 }
 
 // User implements store.Users.
-func (db *DB) User(ctx context.Context, public presence.PublicID) (u store.User, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		u, err = byPublic(ctx, tx, public)
-		return err
-	})
-	return u, err
+func (db *DB) User(ctx context.Context, public presence.PublicID) (store.User, error) {
+	return lookUpOne(ctx, db, userFields, selectUser+"public = ?", string(public))
 }
 
 // UserByID implements store.Users.
-func (db *DB) UserByID(ctx context.Context, id presence.UserID) (u store.User, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		u, err = byID(ctx, tx, id)
-		return err
-	})
-	return u, err
+func (db *DB) UserByID(ctx context.Context, id presence.UserID) (store.User, error) {
+	return lookUpOne(ctx, db, userFields, selectUser+"id = ?", int64(id))
 }
 
 // Ensure implements store.Users.
@@ -67,10 +62,10 @@ func (db *DB) Ensure(ctx context.Context, public presence.PublicID, now presence
 	if _, err := presence.ParsePublicID(string(public)); err != nil {
 		return store.User{}, false, err
 	}
-	err = db.backend.Write(ctx, Write{Lock: Accounts, Committed: func() { db.backend.UserCreated(u.ID) }}, func(ctx context.Context, tx Tx) error {
+	err = db.submit(ctx, &member{committed: func() { db.backend.UserCreated(u.ID) }, do: func(ctx context.Context, tx *loggedTx) error {
 		u, created, err = ensure(ctx, tx, public, now)
 		return err
-	})
+	}})
 	if err != nil {
 		return store.User{}, false, err
 	}
@@ -83,10 +78,13 @@ func ensure(ctx context.Context, tx Tx, public presence.PublicID, now presence.M
 		return u, false, err
 	}
 	u = store.User{Public: public, Created: now}
-	if err := tx.QueryRowContext(ctx, "INSERT INTO user (public, created) VALUES (?, ?) RETURNING id", string(public), int64(now)).Scan(&u.ID); err != nil {
-		return store.User{}, false, err
+	var barred bool
+	err = tx.QueryRowContext(ctx, "INSERT INTO user (public, created) VALUES (?1, ?2) RETURNING id, EXISTS (SELECT 1 FROM barred WHERE former = ?3)",
+		string(public), int64(now), former(public)).Scan(&u.ID, &barred)
+	if err == nil && barred {
+		err = unbar(ctx, tx, u)
 	}
-	return u, true, unbar(ctx, tx, u)
+	return u, true, err
 }
 
 // SetAll implements store.Users.
@@ -110,25 +108,22 @@ func expireAt(now presence.Millis) func(presence.Share) presence.Share {
 }
 
 func (db *DB) updateAll(ctx context.Context, id presence.UserID, update func(presence.Share) presence.Share) (u store.User, changed bool, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
-		if u, err = byID(ctx, tx, id); err != nil {
-			return err
+	read := Statement{selectUser + "id = ?", []any{int64(id)}, userFields(&u)}
+	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: []Statement{read}, do: func(_ context.Context, tx *loggedTx) error {
+		if u.ID == 0 {
+			return store.ErrNotFound
 		}
 		all := update(u.All)
 		if changed = all != u.All; !changed {
 			return nil
 		}
-		if err := turn(ctx, tx, id, 0, u.All.Mode, all.Mode); err != nil {
-			return err
-		}
-		u.All = all
-		if u.AllRev, err = nextRev(ctx, tx); err != nil {
-			return err
-		}
-		_, err = tx.ExecContext(ctx, "UPDATE user SET mode = ?, until = ?, then_mode = ?, rev = ? WHERE id = ?",
+		turn(tx, id, 0, u.All.Mode, all.Mode)
+		u.All, u.AllRev = all, tx.nextRev()
+		tx.later("UPDATE user SET mode = ?, until = ?, then_mode = ?, rev = ?, area_rev = CASE WHEN mode = 1 THEN ?4 ELSE area_rev END WHERE id = ?",
 			all.Mode, int64(all.Until), all.Then, int64(u.AllRev), int64(id))
-		return err
-	})
+		logChange(tx, store.Change{Share: &store.ShareChange{User: id, Share: all, Rev: u.AllRev}})
+		return nil
+	}})
 	if err != nil {
 		return store.User{}, false, err
 	}

@@ -1,0 +1,84 @@
+package account
+
+import (
+	"context"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// noteTimeout limits how long an unreachable node delays a lockout.
+const noteTimeout = 200 * time.Millisecond
+
+// Administration implements ports.Administration. Accounts.Committed must be set, and must
+// apply lockouts to sockets and actors.
+type Administration struct {
+	Accounts *Accounts
+	Store    store.Administration
+}
+
+// ListUsers implements ports.Administration.
+func (a Administration) ListUsers(ctx context.Context, after presence.PublicID, limit int) ([]ports.ListedUser, error) {
+	page, err := a.Store.UserPage(ctx, after, limit)
+	users := make([]ports.ListedUser, len(page))
+	for i, u := range page {
+		users[i] = ports.ListedUser{User: u.Public, Name: u.Card.Name, Seen: u.Seen, Suspended: u.Access.Suspended}
+	}
+	return users, GatewayError(err)
+}
+
+// SimilarUser implements ports.Administration.
+func (a Administration) SimilarUser(ctx context.Context, id presence.PublicID) (presence.PublicID, error) {
+	similar, err := a.Store.SimilarUsers(ctx, []presence.PublicID{id})
+	return similar[id], GatewayError(err)
+}
+
+// SetSuspended implements ports.Administration.
+func (a Administration) SetSuspended(ctx context.Context, user presence.PublicID, suspended bool) error {
+	if suspended {
+		return a.lockOut(ctx, user, a.Store.Suspend)
+	}
+	u, err := a.Accounts.Store.User(ctx, user)
+	if err == nil {
+		err = a.Store.Unsuspend(ctx, u.ID)
+	}
+	return GatewayError(err)
+}
+
+// Disconnect implements ports.Administration. iat has a precision of one second, so it refuses
+// all tokens of the current second, and returns when the next has begun.
+func (a Administration) Disconnect(ctx context.Context, user presence.PublicID) error {
+	var notBefore time.Time
+	err := a.lockOut(ctx, user, func(ctx context.Context, id presence.UserID) (store.Lockout, error) {
+		notBefore = a.Accounts.Now().Truncate(time.Second).Add(time.Second)
+		return a.Store.Disconnect(ctx, id, presence.Millis(notBefore.UnixMilli()))
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case <-time.After(min(notBefore.Sub(a.Accounts.Now()), time.Second)):
+		return nil
+	case <-ctx.Done():
+		return GatewayError(ctx.Err())
+	}
+}
+
+func (a Administration) lockOut(ctx context.Context, user presence.PublicID, write func(context.Context, presence.UserID) (store.Lockout, error)) error {
+	u, err := a.Accounts.Store.User(ctx, user)
+	if err != nil {
+		return GatewayError(err)
+	}
+	ctx, cancel := writing(ctx)
+	defer cancel()
+	brief, stop := context.WithTimeout(ctx, noteTimeout)
+	defer stop()
+	_ = a.Accounts.note(brief, a.Accounts.millis(), u.ID) // the actor is about to end; without this, last_seen is earlier
+	l, err := write(ctx, u.ID)
+	if err != nil {
+		return GatewayError(err)
+	}
+	return a.Accounts.publish(ctx, &store.Change{Lockout: &l})
+}

@@ -1,0 +1,226 @@
+package account
+
+import (
+	"context"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// publish makes a change that this node has committed take effect.
+func (a *Accounts) publish(ctx context.Context, c *store.Change) error {
+	messages := a.messages(c, &a.requests)
+	if a.Committed != nil {
+		return GatewayError(a.Committed(ctx, c, messages))
+	}
+	for _, d := range messages {
+		if d.To == actors.AllRooms {
+			a.TellRooms(d.Message)
+		} else {
+			a.Tell(d.To, d.Message)
+		}
+	}
+	return nil
+}
+
+// Replay returns the messages for a change that was read from the change log. Call it once
+// per change, in order.
+func (a *Accounts) Replay(c *store.Change) []actors.Delivery { return a.messages(c, &a.replayed) }
+
+// ordered keeps the messages about two users in the order of the writes, until unlock. The
+// change log does that by itself.
+func (a *Accounts) ordered(x, y presence.UserID) (unlock func()) {
+	if a.Committed != nil {
+		return func() {}
+	}
+	return a.turns.lock(x, y)
+}
+
+// messages returns what actors are told of c. requests throttles the notices of friend requests.
+func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement) {
+	switch {
+	case c.Pair != nil:
+		all.pair(c.Pair)
+		all.notice(c.Pair, requests, a.Now())
+	case c.Share != nil:
+		all.share(c.Share)
+	case c.Card != nil:
+		all.card(c.Card)
+	case c.Erasure != nil:
+		all.erasure(c.Erasure)
+	case c.Lockout != nil: // an actor that is changing homes must read the user again
+		all.user(c.Lockout.User, &actors.Resync{})
+	case c.Imported != nil:
+		all.imported(c.Imported)
+	case c.Blockers != nil:
+		for _, blocker := range c.Blockers {
+			all.user(blocker, &actors.Estranged{})
+		}
+	case c.StrangersOff != 0: // SeeStrangers could overtake a later one that turns them on
+		all.user(c.StrangersOff, &actors.Resync{})
+	case c.Room != nil:
+		all.room(c.Room.Key, &actors.RoomChanged{Room: c.Room})
+	case c.RoomClosed != 0:
+		all.room(c.RoomClosed, &actors.CloseRoom{})
+	case c.Enrolled != 0:
+		all.user(c.Enrolled, &actors.StaysChanged{})
+	case c.Departure != nil:
+		conn, _ := a.quitting.Load(c.Departure.User)
+		asker, _ := conn.(presence.ConnID)
+		all.departure(c.Departure, asker)
+	case c.Hiding != nil:
+		all.user(c.Hiding.User, &actors.HideIn{Room: c.Hiding.Room, Hidden: c.Hiding.Hidden})
+	}
+	return all
+}
+
+// announcement collects the messages for one change.
+type announcement []actors.Delivery
+
+func (all *announcement) user(id presence.UserID, m actors.Message) {
+	*all = append(*all, actors.Delivery{To: actors.User(id), Message: m})
+}
+
+func (all *announcement) room(key presence.RoomKey, m actors.Message) {
+	*all = append(*all, actors.Delivery{To: actors.Room(key), Message: m})
+}
+
+// meChanged tells all devices of a user what changed in the user's own settings and lists.
+func meChanged(me *presence.Me) actors.Message {
+	return &actors.Noticed{Notice: presence.Notice{Kind: presence.Changed, Me: me}}
+}
+
+// relation tells a user's devices that another user moved from one list to another,
+// such as from requests to friends. share is how the user shares with a friend.
+func (all *announcement) relation(user presence.UserID, other presence.PublicID, was, is presence.Relation, share presence.Share) {
+	me := &presence.Me{}
+	if was != presence.Unrelated {
+		me.Rows = append(me.Rows, presence.Row{User: other, List: was, Removed: true})
+	}
+	switch is {
+	case presence.Unrelated:
+	case presence.Friends:
+		me.Rows = append(me.Rows, presence.Row{User: other, List: is, Share: share})
+	default:
+		me.Rows = append(me.Rows, presence.Row{User: other, List: is})
+	}
+	if len(me.Rows) > 0 {
+		all.user(user, meChanged(me))
+	}
+}
+
+func (all *announcement) pair(c *store.PairChange) {
+	out, x, y := &c.Outcome, c.A, c.B
+	all.relation(x.ID, y.Public, out.Was, out.Is, out.A.Mine)
+	all.relation(y.ID, x.Public, out.BackWas, out.BackIs, out.B.Mine)
+	block := c.Op == store.Block || c.Op == store.Shun
+	if block || c.Op == store.Unblock {
+		all.user(y.ID, &actors.Estranged{})
+		all.user(x.ID, &actors.Estranged{Mine: true})
+	}
+	if !out.Became && !out.Ended {
+		return
+	}
+	// To the blocked, a block looks as if the blocker had gone offline for good.
+	seen := presence.Unfriended
+	if block {
+		seen = presence.Left
+	}
+	all.user(y.ID, &actors.FriendChanged{Friendship: out.B, Friends: out.Became, Reason: seen})
+	all.user(x.ID, &actors.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: presence.Unfriended})
+}
+
+// notice tells B of an operation by A. Blocks and the operator's changes give no notice, and
+// repeated requests give one a minute until there is an answer.
+func (all *announcement) notice(c *store.PairChange, requests *lately, now time.Time) {
+	if c.Op != store.Request && c.Op != store.Greet {
+		requests.forget(c.B.ID, c.A.ID) // B's request is answered: a new one is told at once
+	}
+	n := presence.Notice{User: c.A.Public}
+	switch out := &c.Outcome; {
+	case out.Requested && requests.first(c.A.ID, c.B.ID, now):
+		n.Kind, n.Stranger = presence.Requested, c.Op == store.Greet
+	case out.Became && c.Op != store.Befriend:
+		n.Kind = presence.Accepted
+	case out.Ended && c.Op == store.Remove:
+		n.Kind = presence.Removed
+	default:
+		return
+	}
+	all.user(c.B.ID, &actors.Noticed{Notice: n})
+}
+
+func (all *announcement) share(c *store.ShareChange) {
+	me := &presence.Me{Share: &c.Share}
+	if c.Friend.ID != 0 {
+		me = &presence.Me{Rows: []presence.Row{{User: c.Friend.Public, List: presence.Friends, Share: c.Share}}}
+	}
+	all.user(c.User, &actors.ShareChanged{Friend: c.Friend.ID, Share: c.Share, Rev: c.Rev})
+	all.user(c.User, meChanged(me))
+}
+
+func (all *announcement) card(c *store.CardChange) {
+	u := &c.Shown.User
+	all.user(u.ID, meChanged(&presence.Me{Card: c.Change}))
+	renamed := &actors.Noticed{Notice: presence.Notice{Kind: presence.Renamed, User: u.Public}}
+	for _, viewer := range c.Shown.Viewers {
+		all.user(viewer, renamed)
+	}
+	for _, stay := range c.Shown.Stays {
+		all.user(u.ID, &actors.Join{Stay: stay})
+	}
+}
+
+func (all *announcement) erasure(c *store.Erasure) {
+	u, e := c.User, &c.Erased
+	all.user(u.ID, &actors.Erased{})
+	ended := &actors.FriendChanged{
+		Friendship: presence.Friendship{Friend: u.ID, Public: u.Public, Mine: presence.Share{Mode: presence.None}, Rev: e.Rev},
+		Reason:     presence.Left,
+	}
+	for _, friend := range e.Friends {
+		all.user(friend, ended)
+		all.relation(friend, u.Public, presence.Friends, presence.Unrelated, presence.Share{})
+	}
+	*all = append(*all, actors.Delivery{To: actors.AllRooms, Message: &actors.Forget{User: u.Public}})
+	for i := range e.Rooms {
+		if room := &e.Rooms[i]; room.Owner == 0 {
+			all.room(room.Key, &actors.CloseRoom{})
+		} else {
+			all.room(room.Key, &actors.RoomChanged{Room: room})
+		}
+	}
+	for _, other := range e.Others {
+		all.relation(other.User, u.Public, other.List, presence.Unrelated, presence.Share{})
+	}
+}
+
+// imported makes each user read the friendships once, however many are new.
+func (all *announcement) imported(pairs []store.ImportedPair) {
+	changed := map[presence.UserID]*presence.Me{}
+	for _, pair := range pairs {
+		for i, u := range pair {
+			me := changed[u.ID]
+			if me == nil {
+				me = &presence.Me{}
+				changed[u.ID] = me
+				all.user(u.ID, meChanged(me))
+				all.user(u.ID, &actors.Resync{})
+			}
+			me.Rows = append(me.Rows, presence.Row{User: pair[1-i].Public, List: presence.Friends})
+		}
+	}
+}
+
+// departure takes a user out of a room. asker is the connection that asked to leave, or 0.
+func (all *announcement) departure(c *store.Departure, asker presence.ConnID) {
+	if !c.Kicked {
+		all.user(c.User, &actors.Quit{Room: c.Room, Why: presence.WhyLeft, Visit: c.Visit, Conn: asker})
+		return
+	}
+	all.user(c.User, &actors.Quit{Room: c.Room, Why: presence.WhyKicked, Visit: c.Visit})
+	// The room must stop showing positions even if the user's node is unreachable.
+	all.room(c.Room, &actors.Part{Room: c.Room, User: c.User, Why: presence.WhyKicked, Visit: c.Visit})
+}

@@ -1,0 +1,126 @@
+package user
+
+import (
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// current reports whether the friend table is complete, and no read is pending that could change it.
+func (s *State) current() bool {
+	x := s.extra
+	return s.ready && (x == nil || !x.unread && len(x.waiting) == 0 && (x.syncing == nil || x.syncing.sought != nil && !x.syncing.again))
+}
+
+// carried returns what spares the next home all reads, or nil.
+func (t *turn) carried() *actors.Carried {
+	if !t.current() || t.vague {
+		return nil
+	}
+	c := &actors.Carried{
+		All: t.shareOf(0, t.all), AllRev: t.allRev, AsOf: t.asOf, Looked: t.lookedAt(), Settled: !t.settling(),
+		Friends: make([]actors.CarriedFriend, 0, t.online()),
+	}
+	if k := t.last; k != nil && k.loaded {
+		c.Audience = k.audience.Clone()
+	}
+	if d := t.meets(); d != nil {
+		c.Meeting = &actors.CarriedMeeting{Meeting: d.Meeting, Last: d.last, From: d.from, LastAt: d.lastAt, Since: d.since, Placed: d.placed}
+	}
+	if a := t.area; a != nil {
+		c.Area = &actors.CarriedArea{
+			Places: slices.Clone(a.where.Places), Dwell: a.where.Dwell(), Shown: a.shown, Coarse: a.coarse, Heard: a.heard,
+			Stray: a.stray, Next: a.next, Unsaved: a.unsaved | a.saving, On: a.on,
+		}
+	}
+	for i := range t.everyone() {
+		c.Friends = append(c.Friends, t.carriedFriend(&t.active[i]))
+	}
+	return c
+}
+
+func (t *turn) carriedFriend(f *friend) actors.CarriedFriend {
+	c := actors.CarriedFriend{User: f.id(), Node: f.node, Share: t.shareOf(f.id(), f.mode()), Rev: f.rev}
+	if f.has(spoke) {
+		c.Version = presence.Version(f.versionHigh)<<32 | presence.Version(f.versionLow)
+	}
+	if f.has(near) {
+		shown := f.slot.shown.Copy()
+		shown.Born = 0
+		c.Near = &actors.CarriedNear{
+			At: f.at, Shown: shown, Heard: f.slot.heard, Exit: f.exit,
+			Follows: f.has(follows), Hides: f.has(hides), Fades: f.has(fades), Jumped: f.has(jumped), Unseen: f.has(unseen),
+		}
+	}
+	return c
+}
+
+// shareOf is the share with a friend (0 = everyone) whose present mode is given, with its end.
+func (s *State) shareOf(id presence.UserID, mode presence.Mode) presence.Share {
+	if s.extra != nil {
+		if i := slices.IndexFunc(s.extra.ends, func(e shareEnd) bool { return e.friend == id }); i >= 0 {
+			return s.extra.ends[i].share
+		}
+	}
+	return presence.Share{Mode: mode}
+}
+
+// takeOver continues with the friend table of the previous home, and greets everybody in it.
+// The user is located and has no friends yet.
+func (t *turn) takeOver(c *actors.Carried) {
+	x := t.extra
+	x.syncing = nil
+	t.asOf, t.allRev, t.looked = c.AsOf, c.AllRev, uint32(c.Looked/1000)
+	t.all = c.All.At(t.now)
+	t.setEnd(0, c.All)
+	if a := c.Area; a != nil {
+		t.area = &area{where: presence.ResumeWhereabouts(slices.Clone(a.Places), a.Dwell), shown: a.Shown, coarse: a.Coarse, heard: a.Heard, stray: a.Stray, next: a.Next, unsaved: a.Unsaved, on: a.On}
+	}
+	if m := c.Meeting; m != nil && m.Until > t.now && t.cfg.Strangers != nil {
+		t.goMeeting(m.Meeting)
+		d := t.meets()
+		d.last, d.from, d.lastAt, d.since, d.placed = m.Last, m.From, m.LastAt, m.Since, m.Placed
+	}
+	t.active = make([]friend, 0, len(c.Friends))
+	for i := range c.Friends {
+		t.takeFriend(&c.Friends[i])
+	}
+	t.enlist()
+	t.awaitAnswers(true)
+	t.ready = true
+	t.lookAtAll()
+	if c.Settled {
+		x.settleBy, x.resumed = 0, nil
+	}
+	t.lookAgain(false)
+	for i := range t.active {
+		t.greet(&t.active[i])
+	}
+	t.mingle()
+	t.resumeAudience(c.Audience)
+	t.repack = true
+	t.rearm()
+	t.settle()
+}
+
+func (t *turn) takeFriend(c *actors.CarriedFriend) {
+	f, _ := t.add(c.User)
+	f.node = c.Node
+	t.setShare(f, c.Share, uint64(c.Rev))
+	if c.Version != 0 {
+		f.supersedes(c.Version)
+	}
+	n := c.Near
+	if n == nil || n.Shown == nil {
+		return
+	}
+	f.at, f.exit, f.slot = n.At, n.Exit, slot{shown: n.Shown, heard: n.Heard}
+	f.put(knows|ranged|near, true)
+	f.put(follows, n.Follows)
+	f.put(hides, n.Hides)
+	f.put(fades, n.Fades)
+	f.put(jumped, n.Jumped)
+	f.put(unseen, n.Unseen)
+	f.put(blurred, n.Shown.At != n.At)
+}

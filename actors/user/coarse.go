@@ -1,0 +1,58 @@
+package user
+
+import (
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// With Far, a session that has only coarse fixes is vague (U23). It greets friends and takes
+// part in far lists. It follows nobody, so it never enters a near view, not even on a node
+// that does not know this rule.
+
+// vagueRadius is the exit radius that a vague user states. Real ones exceed MinRadius.
+const vagueRadius = 10
+
+// precise reports whether at comes from a fix that is not coarse.
+func (s *State) precise() bool { return s.located && !s.vague }
+
+// vague reports whether f has only coarse fixes.
+func (f *friend) vague() bool { return f.exit == exitSteps(vagueRadius) }
+
+// takeCoarse handles a position that is too inaccurate to decide who is near.
+func (t *turn) takeCoarse(first bool) {
+	if t.cfg.Far && !t.precise() {
+		t.vague = true
+		t.moveTo(t.position.At)
+		return
+	}
+	t.oweReport(false)
+	if first {
+		t.pushFull(0) // nobody can be near yet, and the client is to know that
+	}
+}
+
+// endVague makes the precise fix that follows begin the view, as a first fix does.
+func (t *turn) endVague() {
+	t.vague, t.located, t.ready = false, false, false
+	if a := t.area; a != nil {
+		a.shown, a.coarse = nil, nil
+	}
+}
+
+// standpoint is from where far friends are measured: at, unless a coarse fix rules that out.
+func (s *State) standpoint() geo.Point {
+	if p := s.position; p.At != s.at && geo.Distance(p.At, s.at) > float64(p.Accuracy) {
+		return p.At
+	}
+	return s.at
+}
+
+// coarseArea returns what replaces the cell in shown if the user's position is coarse and
+// that cell would mislead, or nil. The accuracy is rounded up to whole kilometres.
+func (t *turn) coarseArea(shown *presence.Position) *presence.Position {
+	p := t.position
+	if !t.cfg.Far || !p.Coarse() || !t.vague && geo.Distance(p.At, shown.At) <= float64(p.Accuracy) {
+		return nil
+	}
+	return p.AsArea()
+}

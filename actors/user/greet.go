@@ -1,0 +1,162 @@
+package user
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// A greeting asks a friend for an answer. It can be lost: the friend may have changed homes,
+// or a link or a node may have failed. Unanswered greetings are therefore repeated, each time
+// at the home that the directory names then (U21).
+
+// maxGreetingBackoff bounds the pause between repeats: with a Retry of a second, 2 s to 32 s.
+const maxGreetingBackoff = 4
+
+// greeting is a friend in the table who owes an answer.
+type greeting struct {
+	id   presence.UserID
+	name presence.PublicID // "" = not known
+}
+
+func (x *extra) greetingOf(id presence.UserID) (int, bool) {
+	return slices.BinarySearchFunc(x.unanswered, id, func(g greeting, id presence.UserID) int { return cmp.Compare(g.id, id) })
+}
+
+// awaits reports whether id owes an answer.
+func (s *State) awaits(id presence.UserID) (found bool) {
+	if s.extra != nil {
+		_, found = s.extra.greetingOf(id)
+	}
+	return found
+}
+
+// greet tells f where we are, and expects an answer.
+func (t *turn) greet(f *friend) {
+	if t.owe(f, asked|asking) {
+		t.expect(f)
+	}
+}
+
+// greetAt also greets f at the home that the directory names, if f last spoke from another.
+// The directory may be the outdated one, so only f's answer changes f.node.
+func (t *turn) greetAt(f *friend, online homes) {
+	if home, found := online.of(f.id()); found && home != f.node {
+		spokeFrom := f.node
+		f.node = home
+		t.owe(f, asked|asking)
+		f.node = spokeFrom
+	}
+	t.greet(f)
+}
+
+// expect notes that f owes an answer. Without a location cache, only the first view waits for it.
+func (t *turn) expect(f *friend) {
+	if !t.cfg.Cached && !t.settling() {
+		return
+	}
+	x := t.more()
+	i, found := x.greetingOf(f.id())
+	if !found {
+		x.unanswered = slices.Insert(x.unanswered, i, greeting{id: f.id()})
+	}
+	if row := rowOf(t.rows, f.id()); row != nil {
+		x.unanswered[i].name = row.Public
+	} else if f.slot.shown != nil {
+		x.unanswered[i].name = f.slot.shown.User
+	}
+	t.greetLater()
+}
+
+func (t *turn) greetLater() {
+	if x := t.extra; t.cfg.Cached && x.greetAt == 0 && len(x.unanswered) > 0 {
+		x.greetAt = t.now + 2*millis(t.cfg.Retry)<<x.repeats
+		t.wakeBy(x.greetAt)
+	}
+}
+
+// answered notes that id owes no answer any more.
+func (t *turn) answered(id presence.UserID) {
+	x := t.extra
+	if x == nil {
+		return
+	}
+	if i, found := x.greetingOf(id); found {
+		if x.unanswered = slices.Delete(x.unanswered, i, i+1); len(x.unanswered) == 0 {
+			x.unanswered, x.greetAt, x.repeats = nil, 0, 0
+		}
+	}
+}
+
+// repeatGreetings looks up the homes of the friends who have not answered, if that is due.
+func (t *turn) repeatGreetings() {
+	x := t.extra
+	if x == nil || x.greetAt == 0 || t.now < x.greetAt {
+		return
+	}
+	x.greetAt, x.repeats = 0, min(x.repeats+1, maxGreetingBackoff)
+	if x.syncing != nil {
+		t.greetLater()
+		return
+	}
+	ids, names := make([]presence.UserID, len(x.unanswered)), make([]presence.PublicID, len(x.unanswered))
+	for i, g := range x.unanswered {
+		ids[i], names[i] = g.id, g.name
+	}
+	x.syncing = &syncing{sought: ids}
+	t.out.LocateNamed(ids, names)
+}
+
+// onSought greets the silent friends again, and drops those who are offline.
+func (t *turn) onSought(sync *syncing, m *actors.Located) {
+	online, repeated := homesOf(m), 0
+	for _, id := range sync.sought {
+		if !t.awaits(id) {
+			continue
+		}
+		f := t.find(id)
+		home, found := online.of(id)
+		if !found && !m.Partial && m.Err == nil {
+			t.drop(f, presence.Left)
+			t.looked = max(t.looked, t.second())
+			continue
+		}
+		if found && !f.has(spoke) {
+			f.node = home
+		}
+		t.greetAt(f, online)
+		repeated++
+	}
+	if repeated > 0 && t.cfg.Routed {
+		t.out.Call(actors.GreetedAgain(repeated))
+	}
+	t.greetLater()
+}
+
+// onLinksBroke greets the friends at these nodes again. Their side does the same.
+func (t *turn) onLinksBroke(m *actors.LinksBroke) {
+	if slices.ContainsFunc(t.rooms(), func(in inRoom) bool { return m.With.Has(in.node) }) {
+		t.reviewRooms()
+	}
+	if !t.anyAt(m.With.Has) {
+		return
+	}
+	if x := t.extra; x != nil {
+		x.greetAt, x.repeats = 0, 0
+		t.greetLater()
+	}
+	for i := range t.everyone() {
+		if f := &t.active[i]; m.With.Has(f.node) {
+			t.greet(f)
+		}
+	}
+}
+
+// onDisplaced looks for a friend whose session has lost to a later one, unless that has spoken.
+func (t *turn) onDisplaced(m *actors.Displaced) {
+	if f := t.find(m.From); f != nil && f.supersedes(m.Version) {
+		t.expect(f)
+	}
+}

@@ -1,0 +1,195 @@
+package user
+
+import (
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+const (
+	// longestUnsaved bounds how long a report waits for the store, and so what a crash loses.
+	longestUnsaved = presence.Millis(5 * 60_000)
+	// maxShareChanges is the number of changes after which all friendships are read again.
+	// That removes former friends from the audience.
+	maxShareChanges = 256
+)
+
+// lastKnown decides what the store keeps of the user's position for each friend (U24).
+// It exists only with Config.LastKnown.
+type lastKnown struct {
+	audience presence.Audience
+	loaded   bool
+	areas    bool            // somebody has `area`
+	nextEnd  presence.Millis // of a share; 0 = none
+	changes  uint16          // since the audience was read
+
+	// What friends were last allowed to see under the present audience, by mode.
+	shared [presence.None]shared
+	saveAt presence.Millis // 0 = the store has it
+	urgent bool            // the next position is saved at once
+
+	cell      *presence.Position // the area that was made last…
+	cellSince presence.Millis    // …and when
+}
+
+type shared struct {
+	position     *presence.Position // nil = nothing
+	heard, stale presence.Millis
+	asOf         uint64 // of the audience while the position was live; later friends get nothing
+}
+
+// keepLastKnown ends every turn of a user who has t.last. It reports whether the audience
+// has changed.
+func (t *turn) keepLastKnown(m actors.Message) (changed bool) {
+	k := t.last
+	if next := t.nextAudience(m); next != nil {
+		changed = t.setAudience(next)
+	}
+	if !k.loaded {
+		return changed
+	}
+	t.noteShared()
+	now := k.urgent || t.now >= k.saveAt
+	switch m.(type) {
+	case *actors.Detach:
+		now = now || t.conns == 0
+	case *actors.SaveLastKnown:
+		now = true
+	}
+	if now {
+		t.saveLastKnown()
+	}
+	t.wakeBy(k.saveAt)
+	t.wakeBy(k.nextEnd)
+	return changed
+}
+
+// nextAudience returns a copy of the audience with m applied, or nil if that cannot differ.
+func (t *turn) nextAudience(m actors.Message) (next *presence.Audience) {
+	k := t.last
+	switch m := m.(type) {
+	case *actors.ShareChanged:
+		next = t.changeAudience(m.Friend, m.Share, m.Rev)
+	case *actors.FriendChanged:
+		share := m.Friendship.Mine
+		if !m.Friends {
+			share = presence.Share{Mode: presence.None}
+		}
+		next = t.changeAudience(m.Friendship.Friend, share, m.Friendship.Rev)
+	case *actors.FriendsLoaded:
+		if m.Err == nil && !m.Gone {
+			next, k.loaded, k.changes = k.audience.Clone(), true, 0
+			next.Set(0, m.All, m.AllRev)
+			next.Read(m.Friends, m.AsOf)
+		}
+	}
+	if next == nil && k.nextEnd != 0 && t.now >= k.nextEnd {
+		next = k.audience.Clone()
+	}
+	return next
+}
+
+func (t *turn) changeAudience(friend presence.UserID, share presence.Share, rev uint64) *presence.Audience {
+	k := t.last
+	if k.changes++; k.changes%maxShareChanges == 0 {
+		t.sync()
+	}
+	next := k.audience.Clone()
+	next.Set(friend, share, rev)
+	return next
+}
+
+// setAudience reports whether next differs in a share or its revision. If so, the previous audience first
+// gets its last position, which the friends who are excluded from now on keep.
+func (t *turn) setAudience(next *presence.Audience) (changed bool) {
+	k := t.last
+	k.nextEnd = next.Advance(t.now)
+	if changed = next.All != k.audience.All || next.AllRev != k.audience.AllRev || !slices.Equal(next.Except, k.audience.Except); changed {
+		t.storeShared(t.graceEnd())
+		k.shared, k.urgent = [presence.None]shared{}, true
+	}
+	k.audience = *next
+	k.areas = next.All.Mode == presence.Area ||
+		slices.ContainsFunc(next.Except, func(f presence.Friendship) bool { return next.Mode(f.Friend) == presence.Area })
+	return changed
+}
+
+// graceEnd is when the user would go offline if all connections closed now.
+func (t *turn) graceEnd() presence.Millis {
+	end := t.now + millis(t.cfg.Grace)
+	if t.conns == 0 {
+		return min(end, t.quit)
+	}
+	return end
+}
+
+// noteShared records what friends may see now. That is nothing while the user is stale,
+// since the position may be from a time of hiding.
+func (t *turn) noteShared() {
+	k := t.last
+	if !t.ready || !t.located || k.audience.All.Mode == presence.None {
+		return
+	}
+	note := func(mode presence.Mode, s shared) {
+		if t.now < s.stale && s != k.shared[mode] {
+			k.shared[mode] = s
+			if k.saveAt == 0 { // before the user goes stale
+				k.saveAt = t.now + min(longestUnsaved, millis(t.cfg.StaleAfter)/2)
+			}
+		}
+	}
+	staleAfter := millis(t.cfg.StaleAfter)
+	stale := presence.StaleAt(t.heard, staleAfter, t.position.Lasts)
+	if k.audience.All.Mode == presence.Exact {
+		note(presence.Exact, shared{t.position, t.heard, stale, k.audience.AsOf})
+	}
+	if k.areas && (t.now < stale && t.areaShown() || t.area != nil && t.area.shown != nil) {
+		if cell := t.positionFor(presence.Area); cell != k.cell {
+			k.cell, k.cellSince = cell, t.now
+		}
+		note(presence.Area, shared{k.cell, k.cellSince, presence.StaleAt(t.areaHeard(), staleAfter, k.cell.Lasts), k.audience.AsOf})
+		k.urgent = k.urgent || k.saveAt != 0 && k.cellSince == t.now // at most once per tick
+	}
+}
+
+// saveLastKnown stores what the store does not have yet.
+func (t *turn) saveLastKnown() {
+	if k := t.last; k != nil && k.saveAt != 0 {
+		t.storeShared(0)
+		k.urgent = false
+	}
+}
+
+func (t *turn) storeShared(lingers presence.Millis) {
+	k := t.last
+	if k.saveAt = 0; k.shared == [presence.None]shared{} {
+		return
+	}
+	a := &k.audience
+	sighting := func(friend presence.UserID, rev uint64) presence.Sighting {
+		s := presence.Sighting{Friend: friend, AllRev: a.AllRev}
+		if mode := a.Mode(friend); mode != presence.None {
+			shared := k.shared[mode]
+			s.Position, s.Heard, s.Lingers, s.Rev = shared.position, shared.heard, min(lingers, shared.stale), max(rev, shared.asOf)
+		}
+		return s
+	}
+	update := &presence.LastKnown{User: t.id, Taken: t.now, Sightings: []presence.Sighting{sighting(0, 0)}}
+	for _, f := range a.Except {
+		update.Sightings = append(update.Sightings, sighting(f.Friend, f.Rev))
+	}
+	t.out.Call(update)
+}
+
+// resumeAudience continues with the audience of the previous home, or reads it.
+func (t *turn) resumeAudience(a *presence.Audience) {
+	switch {
+	case t.last == nil:
+	case a == nil:
+		t.sync()
+	default:
+		t.last.loaded = true
+		t.setAudience(a.Clone())
+	}
+}

@@ -1,0 +1,194 @@
+package user
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// commitDelay is how long a read waits for a write that a friend's node may have just begun.
+const commitDelay = presence.Millis(100)
+
+// lastPins are the last known positions in a far view (U24). One is shown while its friend
+// is neither in the near view nor has a live pin.
+type lastPins struct {
+	byFriend map[presence.UserID]*lastPin
+	reading  *actors.ReadLastKnown // under way; nil = none, or its answer will be outdated
+	readAt   presence.Millis       // 0 = not planned
+	awaited  bool                  // the next full list waits for a read
+}
+
+type lastPin struct {
+	presence.Sighting
+	offline *presence.Position // Position, with that state
+	pin     pin
+}
+
+// readLastPins plans a read.
+func (t *turn) readLastPins(v *farView, after presence.Millis) {
+	if l := &v.last; l.readAt == 0 || l.readAt > t.now+after {
+		l.readAt = t.now + after
+	}
+}
+
+// awaitLastPins makes the next full list wait for a read. Call it before the client joins.
+func (t *turn) awaitLastPins(v *farView, after presence.Millis) {
+	if t.last == nil {
+		return
+	}
+	if len(v.joining)+len(v.asks) == 0 {
+		v.settleBy = t.now + farSettle
+	}
+	if v.last.awaited = true; v.last.reading == nil {
+		t.readLastPins(v, after)
+	}
+}
+
+// keepPin turns a pin that was live into a last known position. The store may not have it yet.
+func (t *turn) keepPin(v *farView, id presence.UserID, p *pin) {
+	switch {
+	case t.last == nil:
+	case p.live != nil:
+		v.setLastPin(presence.Sighting{Friend: id, Position: p.live, Heard: min(p.liveHeard, t.now)})
+	case p.awaited: // the friend has left or hidden instead of replying
+		v.last.reading, v.last.awaited = nil, true
+		t.readLastPins(v, commitDelay)
+	}
+	p.live = nil
+}
+
+func (v *farView) setLastPin(s presence.Sighting) {
+	l := v.last.byFriend[s.Friend]
+	if l == nil {
+		l = new(lastPin)
+		v.last.byFriend[s.Friend] = l
+	}
+	if was, is := l.Position, s.Position; was != nil && was.At == is.At && was.TS == is.TS && was.Precision == is.Precision {
+		if l.Sighting = s; was.State == is.State {
+			l.Position = was
+		}
+		return
+	}
+	l.Sighting, l.offline = s, s.Position.Copy()
+	l.offline.State, l.offline.Born = presence.Offline, 0
+}
+
+// dropLastPin removes the last known position of a former friend.
+func (s *State) dropLastPin(id presence.UserID, reason presence.Reason) {
+	if s.extra == nil || s.extra.far == nil {
+		return
+	}
+	if v := s.extra.far; v.last.byFriend[id] != nil {
+		v.hide(&v.last.byFriend[id].pin, reason)
+		delete(v.last.byFriend, id)
+	}
+}
+
+// onLastKnownRead takes in the stored positions. One that this view has seen live stays if
+// it is newer, as after a crash of the friend's node, unless the stored one is coarser.
+func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) {
+	if t.extra == nil || t.extra.far == nil || t.extra.far.last.reading != request {
+		return
+	}
+	v := t.extra.far
+	v.last.reading, v.last.awaited = nil, false
+	if m.Err != nil {
+		t.readLastPins(v, 5*millis(t.cfg.Retry))
+		return
+	}
+	t.readLastPins(v, subscriptionRenewal)
+	for _, s := range m.Value.([]presence.Sighting) {
+		if l := v.last.byFriend[s.Friend]; l == nil || l.Position.TS <= s.Position.TS || l.Position.Precision < s.Position.Precision {
+			v.setLastPin(s)
+		}
+	}
+}
+
+// reviewLastPins updates what m can have changed. The live pins are up to date.
+func (t *turn) reviewLastPins(v *farView, m actors.Message) {
+	outdated, only := t.audienceChanged, presence.UserID(0)
+	switch m := m.(type) {
+	case *actors.Told:
+		only = m.From
+	case *actors.Hello:
+		only = m.Told.From
+	case *actors.Subscribed:
+		only = m.From
+	case *actors.FriendChanged:
+		if !m.Friends {
+			t.dropLastPin(m.Friendship.Friend, m.Reason)
+			outdated = true
+		}
+	case *actors.FriendsLoaded:
+		for _, id := range slices.Sorted(maps.Keys(v.last.byFriend)) {
+			if m.Err == nil && rowOf(m, id) == nil {
+				t.dropLastPin(id, presence.Left)
+			}
+		}
+		outdated = true
+	}
+	if outdated {
+		v.last.reading = nil
+		t.readLastPins(v, commitDelay)
+	}
+	switch {
+	case !t.located || !t.ready || !t.last.loaded:
+	case only != 0 && !outdated:
+		t.placeLastPin(v, only)
+	default:
+		for _, id := range slices.Sorted(maps.Keys(v.last.byFriend)) {
+			t.placeLastPin(v, id)
+		}
+	}
+	if l := &v.last; l.reading == nil && l.readAt != 0 && t.now >= l.readAt {
+		l.reading, l.readAt = &actors.ReadLastKnown{Viewer: t.id, Since: t.now - millis(t.cfg.LastKnown)}, 0
+		t.out.Call(l.reading)
+	} else if l.reading == nil {
+		t.wakeBy(l.readAt)
+	}
+}
+
+func (t *turn) placeLastPin(v *farView, id presence.UserID) {
+	l := v.last.byFriend[id]
+	if l == nil {
+		return
+	}
+	f, p, from := t.find(id), v.pins[id], t.standpoint()
+	switch expires := l.Heard + millis(t.cfg.LastKnown); {
+	case t.cfg.Mutual && t.last.audience.Mode(id) == presence.None:
+		t.dropLastPin(id, presence.Hidden)
+	case t.now >= expires:
+		t.dropLastPin(id, presence.Silent)
+	case f != nil && f.has(near), p != nil && p.live != nil:
+		v.hide(&l.pin, presence.Away)
+	case t.now < l.Lingers && l.pin.shown.Position != l.offline:
+		// A friend who had disconnected instead would still be live, in one list or the other.
+		if t.vague || l.Position.Coarse() || geo.Distance(t.at, l.Position.At) > float64(t.radius) {
+			l.pin.position = l.Position
+			v.show(&l.pin, from)
+		} else {
+			v.hide(&l.pin, presence.Away)
+		}
+		t.wakeBy(l.Lingers)
+	default:
+		l.pin.position = l.offline
+		v.show(&l.pin, from)
+		t.wakeBy(expires)
+	}
+}
+
+// joinReplacements turns the removal of one kind of pin and the arrival of the other kind
+// into one update.
+func (v *farView) joinReplacements() {
+	c := &v.change
+	c.Gone = slices.DeleteFunc(c.Gone, func(g presence.Gone) bool {
+		i := slices.IndexFunc(c.Near, func(n presence.Near) bool { return n.Position.User == g.User })
+		if i >= 0 {
+			c.Near[i].Entered = false
+		}
+		return i >= 0
+	})
+}

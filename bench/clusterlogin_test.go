@@ -1,0 +1,251 @@
+package bench
+
+import (
+	"bytes"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/pgtest"
+	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// BenchmarkClusterLogin measures the CPU that a login costs three nodes and PostgreSQL.
+// Each user who logs in has 400 friends: 40 are online already, and 4 of those are in
+// range. A login is the upgrade, connect, the first fix with its acknowledgement, and the
+// appearance of the friends in range. KITH_BENCH_RELEASE names the binary of an earlier
+// release to compare with.
+func BenchmarkClusterLogin(b *testing.B) {
+	users, rounds := 1000, 3
+	if testing.Short() {
+		users, rounds = 100, 1
+	}
+	binaries := []string{buildKith(b)}
+	if release := os.Getenv("KITH_BENCH_RELEASE"); release != "" {
+		binaries = append(binaries, release)
+	}
+	l := newLoginBench(b, users, binaries[len(binaries)-1])
+	var nodes, postgres [2][]float64
+	for range rounds {
+		for i, kith := range binaries {
+			n, p := l.measure(b, kith)
+			nodes[i], postgres[i] = append(nodes[i], n), append(postgres[i], p)
+		}
+	}
+	b.ReportMetric(0, "ns/op")
+	report := func(metric, of string, cpu [2][]float64) {
+		f := figure{Name: "three nodes: CPU of " + of + " per login with 400 friends", Unit: "µs", Value: median(cpu[0])}
+		b.ReportMetric(f.Value, metric)
+		if cpu[1] != nil {
+			ratios := make([]float64, rounds)
+			for i := range ratios {
+				ratios[i] = cpu[1][i] / cpu[0][i]
+			}
+			f.Peer, f.Than, f.Ratio = "previous release", median(cpu[1]), median(ratios)
+			f.Goal, f.Met = "≥ 2 × peer", f.Ratio >= 2
+		}
+		results.add(f)
+	}
+	report("node-us/login", "the nodes", nodes)
+	report("postgres-us/login", "PostgreSQL", postgres)
+}
+
+// arrivalTown has n users who log in, then n friends of theirs who are online, then the
+// friends who stay offline. Only the first n have a list of friends.
+func arrivalTown(n int) *town {
+	const inRange, online, offline = 4, 40, 360
+	absent := max(n, offline)
+	all := 2*n + absent
+	t := &town{homes: make([]geo.Point, all), friends: make([][]presence.UserID, all), village: make([]int, all)}
+	corner, _ := geo.FromDegrees(45, 5)
+	for i := range all {
+		if t.village[i] = -1; i < 2*n {
+			v := i % n / inRange
+			t.village[i], t.homes[i] = v, geo.Offset(geo.Offset(corner, float64(v/16)*villageGap, 0), float64(v%16)*villageGap, 90)
+		}
+	}
+	for i := range n {
+		for k := range online {
+			t.friends[i] = append(t.friends[i], presence.UserID(1+n+(i-i%inRange+k)%n))
+		}
+		for k := range offline {
+			t.friends[i] = append(t.friends[i], presence.UserID(1+2*n+(i*offline+k)%absent))
+		}
+	}
+	return t
+}
+
+// loginBench has its own PostgreSQL, so that all of that server's CPU time is the logins'.
+type loginBench struct {
+	users    int
+	town     *town
+	postgres *servers.Process
+	server   string // PostgreSQL's URL
+	redis    string
+	dir      string
+}
+
+// newLoginBench imports the town into a database, of which each round gets a copy.
+func newLoginBench(b *testing.B, users int, kith string) *loginBench {
+	l := &loginBench{users: users, town: arrivalTown(users), redis: servers.Shared(b, servers.RedisVariable), dir: servers.Dir(b)}
+	var err error
+	l.postgres, l.server, err = servers.Postgres(b.Context(), filepath.Join(l.dir, "postgres"), servers.Options{})
+	require.NoError(b, err)
+	b.Cleanup(l.postgres.Stop)
+	pgtest.Exec(b, l.server, "CREATE DATABASE town")
+	load := kithCommand(kith, "import", "friends", "-", "--config", l.configure(b, "town"))
+	load.Stdin = bytes.NewReader(l.town.csv())
+	out, err := load.CombinedOutput()
+	require.NoError(b, err, "%s", out)
+	return l
+}
+
+func (l *loginBench) url(database string) string {
+	return strings.Replace(l.server, "/postgres?", "/"+database+"?", 1)
+}
+
+// configure writes the settings of a new cluster, and returns their path.
+func (l *loginBench) configure(b *testing.B, database string) string {
+	path := filepath.Join(l.dir, "kith.yaml")
+	require.NoError(b, os.WriteFile(path, fmt.Appendf(nil, `
+node: {data: %q}
+store: {url: %q}
+redis: {url: %q, stage: %q}
+auth: {hs256_secret: %q}
+cluster: {secret: %q, gossip: "127.0.0.1:0", link: "127.0.0.1:0"}
+gateway: {connects_per_s: 10000}
+log: {level: warn}
+`, b.TempDir(), l.url(database), l.redis, strings.ToLower(rand.Text()), benchSecret, rand.Text()+rand.Text()), 0o600))
+	return path
+}
+
+// measure returns the CPU of all nodes and of PostgreSQL per login, in µs, less what they
+// use when idle.
+func (l *loginBench) measure(b *testing.B, kith string) (nodes, postgres float64) {
+	const size = 3
+	pgtest.Exec(b, l.server, "CREATE DATABASE round TEMPLATE town")
+	defer pgtest.Exec(b, l.server, "DROP DATABASE round WITH (FORCE)")
+	config, c := l.configure(b, "round"), &benchCluster{}
+	defer c.stop()
+	for i := range size {
+		public, admin := freeAddress(b), freeAddress(b)
+		p := &process{addr: public, Cmd: kithCommand(kith, "serve", "--config", config,
+			"--set", fmt.Sprint("node.name=n", i), "--set", "node.listen="+public, "--set", "node.admin="+admin)}
+		p.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as servers.Launch does, and for its reason
+		p.start(b)
+		c.nodes, c.public, c.admin = append(c.nodes, p), append(c.public, public), append(c.admin, admin)
+	}
+	require.Eventually(b, func() bool { return c.metric(b, "kith_links") == size*(size-1) }, time.Minute, 100*time.Millisecond)
+	pgtest.Exec(b, l.url("round"), "VACUUM ANALYZE") // or autovacuum would do it during the logins
+
+	used := func(after time.Duration) (u usage) {
+		time.Sleep(after)
+		for _, p := range c.nodes {
+			u.nodes += cpuOf(b, p.Process.Pid)
+		}
+		u.postgres, u.at = familyCPU(b, l.postgres.PID()), time.Now()
+		return u
+	}
+	const settle = 500 * time.Millisecond // for the work that no client waits for
+
+	defer closeAll(l.logIn(b, c, l.users)) // these also open the connections to the database
+	idle, before := used(settle), used(2*time.Second)
+	defer closeAll(l.logIn(b, c, 0))
+	after := used(settle)
+	// An idle cluster uses CPU too, and on a busy machine the logins take many times as long.
+	longer := after.at.Sub(before.at).Seconds() / before.at.Sub(idle.at).Seconds()
+	each := func(idle, before, after time.Duration) (net, gross float64) {
+		gross = float64((after - before).Microseconds()) / float64(l.users)
+		return gross - longer*float64((before-idle).Microseconds())/float64(l.users), gross
+	}
+	nodes, nodesGross := each(idle.nodes, before.nodes, after.nodes)
+	postgres, postgresGross := each(idle.postgres, before.postgres, after.postgres)
+	b.Logf("%s: %.1f s; nodes %.0f µs (%.0f with idle use), PostgreSQL %.0f µs (%.0f)",
+		filepath.Base(kith), after.at.Sub(before.at).Seconds(), nodes, nodesGross, postgres, postgresGross)
+	return nodes, postgres
+}
+
+// usage is the CPU time used until a moment.
+type usage struct {
+	at              time.Time
+	nodes, postgres time.Duration
+}
+
+// logIn logs in l.users users from the given one on, at the nodes in turn.
+func (l *loginBench) logIn(b *testing.B, c *benchCluster, first int) []*socket {
+	auth, err := gateway.NewAuth(gateway.AuthConfig{HS256Secret: benchSecret})
+	require.NoError(b, err)
+	sockets, err := openAll(l.users, func(i int) (*socket, error) {
+		i += first
+		s, err := dial(b.Context(), c.public[i%len(c.public)], i)
+		if err != nil {
+			return nil, err
+		}
+		_ = s.nc.SetDeadline(time.Now().Add(2 * time.Minute))
+		if err := enter(s, auth, presence.UserID(i+1)); err != nil {
+			return nil, err
+		}
+		if err := s.send(appendFix(nil, l.town.at(i, 0), 1, time.Now().UnixMilli())); err != nil {
+			return nil, err
+		}
+		if err := awaitView(s, l.town.inRange(i)); err != nil {
+			return nil, err
+		}
+		go func() { // answers pings until the socket is closed
+			for _, err := s.next(); err == nil; _, err = s.next() {
+			}
+		}()
+		return s, nil
+	})
+	require.NoError(b, err)
+	return sockets
+}
+
+func closeAll(sockets []*socket) {
+	for _, s := range sockets {
+		_ = s.nc.Close()
+	}
+}
+
+// familyCPU is what a process and its children, running or ended, have used so far.
+func familyCPU(b *testing.B, pid int) (used time.Duration) {
+	paths, err := filepath.Glob("/proc/[0-9]*/stat")
+	require.NoError(b, err)
+	id := strconv.Itoa(pid)
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			continue // it has ended
+		}
+		fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+		if filepath.Base(filepath.Dir(path)) == id { // cutime and cstime, in units of 10 ms
+			for _, field := range fields[13:15] {
+				ticks, err := strconv.Atoi(field)
+				require.NoError(b, err)
+				used += time.Duration(ticks) * 10 * time.Millisecond
+			}
+		} else if fields[1] != id {
+			continue
+		}
+		// stat rounds down to 10 ms, which adds up over fifty backends. Each has one thread.
+		var running time.Duration
+		if text, err = os.ReadFile(filepath.Join(filepath.Dir(path), "schedstat")); err == nil {
+			_, err = fmt.Sscan(string(text), &running)
+			require.NoError(b, err)
+		}
+		used += running
+	}
+	require.Positive(b, used, "the kernel keeps no /proc/PID/schedstat")
+	return used
+}

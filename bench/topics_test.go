@@ -1,0 +1,66 @@
+package bench
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// topics are the sections of the table in docs/benchmarks.md. A figure goes into the
+// first one that matches its name.
+var topics = []struct {
+	title string
+	names *regexp.Regexp
+}{
+	{"Fixes on one node", regexp.MustCompile(`^(CPU of a node|fixes end to end|fix to)`)},
+	{"Memory per user", regexp.MustCompile(`^(process memory|heap of a user)`)},
+	{"Connecting", regexp.MustCompile(`login|full view`)},
+	{"Clusters", regexp.MustCompile(`nodes|node to node|proxied`)},
+	{"History, import and export", regexp.MustCompile(`history|export|imported`)},
+	{"Location cache and feed", regexp.MustCompile(`location cache|feed`)},
+	{"Rooms and strangers", regexp.MustCompile(`room|strangers`)},
+	{"Actors and encoding", regexp.MustCompile(`^(deliveries|fix through|frame:)`)},
+	{"Other", regexp.MustCompile(``)},
+}
+
+// byTopic is the table for the manual, which states the present: it has no goals and no
+// comparisons with earlier releases.
+func (t *table) byTopic(machine string) string {
+	rows := make([]string, len(topics))
+	for _, runs := range t.lines {
+		f := middle(runs)
+		peer, ratio := "–", "–"
+		if f.Peer != "" && f.Peer != "previous release" {
+			peer, ratio = f.Peer+": "+quantity(f.Than, f.Unit), quantity(f.Ratio, "×")
+		}
+		for i, topic := range topics {
+			if topic.names.MatchString(f.Name) {
+				rows[i] += fmt.Sprintf("| %s | %s | %s | %s |\n", f.Name, quantity(f.Value, f.Unit), peer, ratio)
+				break
+			}
+		}
+	}
+	var b strings.Builder
+	b.WriteString(machine + "\n")
+	for i, topic := range topics {
+		if rows[i] != "" {
+			fmt.Fprintf(&b, "\n### %s\n\n| Measurement | Kith | Baseline in the same run | Ratio |\n|---|--:|---|--:|\n%s", topic.title, rows[i])
+		}
+	}
+	return b.String()
+}
+
+func TestTable_for_the_manual_is_grouped_and_has_no_goals_or_releases(t *testing.T) {
+	var results table
+	results.add(figure{Name: "something new", Unit: "ns", Value: 1.5})
+	results.add(figure{Name: "CPU of a login", Unit: "µs", Value: 700, Peer: "previous release", Than: 2100, Ratio: 3})
+	results.add(figure{Name: "fix to push", Unit: "ms", Value: 2, Peer: "relay", Than: 1, Ratio: 0.5, Goal: "≥ 0.5"})
+	const head = "\n\n| Measurement | Kith | Baseline in the same run | Ratio |\n|---|--:|---|--:|\n"
+	require.Equal(t, "a machine\n"+
+		"\n### Fixes on one node"+head+"| fix to push | 2.00 ms | relay: 1.00 ms | 0.500 × |\n"+
+		"\n### Connecting"+head+"| CPU of a login | 700 µs | – | – |\n"+
+		"\n### Other"+head+"| something new | 1.50 ns | – | – |\n", results.byTopic("a machine"))
+}

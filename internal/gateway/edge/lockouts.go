@@ -1,0 +1,148 @@
+package edge
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+var (
+	errDisconnected = refused("the operator signed this user out; get a new token or ask for a new invite")
+	errUndated      = refused("the token has no iat, which is required once a user has been disconnected; get a token with iat")
+)
+
+// Allowed returns why a user with this access may not use a valid credential, or nil. The
+// error is a ports.ErrSuspended or an ErrUnauthorized.
+func (c Claims) Allowed(a presence.Access) error {
+	switch {
+	case a.Suspended:
+		return ports.ErrSuspended
+	case a.NotBefore == 0:
+		return nil
+	case c.Issued.IsZero():
+		return errUndated
+	case Millis(c.Issued) < a.NotBefore:
+		return errDisconnected
+	}
+	return nil
+}
+
+// AccessError is the client's view of an error of Claims.Allowed or Lockouts.
+func AccessError(err error) *wire.Error {
+	if errors.Is(err, ErrUnauthorized) {
+		return wire.NewError(wire.Unauthorized, "token", err.Error())
+	}
+	return PortError(err)
+}
+
+// lockoutMemory is the least time for which a lockout is remembered. It exceeds the time
+// between a login's read of the user and its call of Admit.
+const lockoutMemory = time.Minute
+
+// Lockouts ends the sockets and calls of users who are suspended or disconnected. It holds one
+// Pass for each of them, and the lockouts of two periods of lockoutMemory. Its zero value is ready.
+type Lockouts struct {
+	mu         sync.Mutex
+	passes     map[presence.UserID][]*Pass
+	young, old map[presence.UserID]presence.Access
+	rotated    time.Time // when young was begun
+}
+
+// Pass is an admitted socket or call.
+type Pass struct {
+	user   presence.UserID
+	access presence.Access
+	end    func(why error)
+}
+
+// Access returns what the pass was admitted with.
+func (p *Pass) Access() presence.Access { return p.access }
+
+// Admit registers a socket or call whose login has read access. It fails if the user has been
+// locked out since that read. Otherwise end, which must not block, is called at every later
+// lockout until Release.
+func (l *Lockouts) Admit(user presence.UserID, access presence.Access, end func(why error)) (*Pass, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if latest := l.latest(user); latest.Lockouts > access.Lockouts {
+		return nil, lockedOut(latest)
+	}
+	if l.passes == nil {
+		l.passes = map[presence.UserID][]*Pass{}
+	}
+	p := &Pass{user, access, end}
+	l.passes[user] = append(l.passes[user], p)
+	return p, nil
+}
+
+// Release forgets a pass, which may be nil.
+func (l *Lockouts) Release(p *Pass) {
+	if p == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.passes[p.user] = slices.DeleteFunc(l.passes[p.user], func(q *Pass) bool { return q == p }); len(l.passes[p.user]) == 0 {
+		delete(l.passes, p.user)
+	}
+}
+
+// Apply ends the passes that predate a lockout. It then calls signOff, which must not block,
+// unless the user has logged in again. Lockouts may be repeated and arrive in any order.
+func (l *Lockouts) Apply(user presence.UserID, access presence.Access, now time.Time, signOff func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.latest(user).Lockouts >= access.Lockouts {
+		return
+	}
+	if l.young == nil || now.Sub(l.rotated) >= lockoutMemory {
+		l.young, l.old, l.rotated = map[presence.UserID]presence.Access{}, l.young, now
+	}
+	l.young[user] = access
+	returned := false
+	for _, p := range l.passes[user] {
+		if p.access.Lockouts >= access.Lockouts {
+			returned = true
+		} else {
+			p.end(lockedOut(access))
+		}
+	}
+	if !returned {
+		signOff() // under the lock, so that it precedes the messages of the next login
+	}
+}
+
+// Reset forgets all lockouts, since the database may have lost them. It returns the lowest count
+// of lockouts that each admitted user's passes have read.
+func (l *Lockouts) Reset() map[presence.UserID]uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.young, l.old = nil, nil
+	counts := make(map[presence.UserID]uint64, len(l.passes))
+	for user, passes := range l.passes {
+		counts[user] = passes[0].access.Lockouts
+		for _, p := range passes {
+			counts[user] = min(counts[user], p.access.Lockouts)
+		}
+	}
+	return counts
+}
+
+func (l *Lockouts) latest(user presence.UserID) presence.Access {
+	if a, ok := l.young[user]; ok {
+		return a
+	}
+	return l.old[user]
+}
+
+func lockedOut(a presence.Access) error {
+	if a.Suspended {
+		return ports.ErrSuspended
+	}
+	return errDisconnected
+}

@@ -1,0 +1,49 @@
+package edge
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+func TestLockouts_ALoginThatRacesIsRefused(t *testing.T) {
+	var l Lockouts
+	now := time.Unix(1_800_000_000, 0)
+	l.Apply(1, presence.Access{Suspended: true, Lockouts: 1}, now, func() {})
+	l.Apply(2, presence.Access{Lockouts: 1}, now.Add(lockoutMemory), func() {})
+	_, err := l.Admit(1, presence.Access{}, nil) // it read the user before the commit
+	require.ErrorIs(t, err, ports.ErrSuspended)
+	_, err = l.Admit(2, presence.Access{}, nil)
+	require.ErrorIs(t, err, ErrUnauthorized)
+
+	pass, err := l.Admit(1, presence.Access{Lockouts: 1}, nil) // after the suspension was lifted
+	require.NoError(t, err)
+	l.Release(pass)
+	l.Apply(3, presence.Access{Lockouts: 1}, now.Add(2*lockoutMemory), func() {})
+	require.Empty(t, l.passes)
+	require.Zero(t, l.latest(1), "memory is bounded")
+}
+
+func TestLockouts_ALateLockoutSparesANewLogin(t *testing.T) {
+	var l Lockouts
+	var events []string
+	admit := func(name string, lockouts uint64) {
+		_, err := l.Admit(1, presence.Access{Lockouts: lockouts}, func(error) { events = append(events, name) })
+		require.NoError(t, err)
+	}
+	apply := func(lockouts uint64) []string {
+		events = nil
+		l.Apply(1, presence.Access{Lockouts: lockouts}, time.Time{}, func() { events = append(events, "session") })
+		return events
+	}
+	admit("old", 0)
+	admit("new", 1)
+	require.Equal(t, []string{"old"}, apply(1))
+	require.Equal(t, []string{"old", "new", "session"}, apply(2))
+	require.Empty(t, apply(2))
+	require.Empty(t, apply(1))
+}

@@ -1,0 +1,64 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// recordApp is record for tracking apps, whose heartbeats have no position or repeat the last
+// one. Either becomes the device's last fix with Rests set, which also brings back a user
+// whose actor has ended; history ignores the duplicate. said is when the app made the report.
+func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said presence.Millis) error {
+	c := callerOf(ctx)
+	b.Device = c.device(b.Device)
+	if len(b.Fixes) == 0 {
+		return p.recordRest(ctx, b)
+	}
+	fix := &b.Fixes[0]
+	oneTime := !slices.ContainsFunc(b.Fixes, func(f presence.Fix) bool { return f.TS != fix.TS })
+	if oneTime && b.Rests < said && p.ports.Phones != nil {
+		repeats, err := p.ports.Phones.Repeats(ctx, c.id, b.Device, fix)
+		if err != nil {
+			return p.fail(err)
+		}
+		if repeats {
+			b.Rests = said
+		}
+	}
+	return p.record(ctx, b)
+}
+
+// recordRest handles a report without fixes.
+func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
+	if b.Rests == 0 {
+		return nil
+	}
+	user := callerOf(ctx).id
+	if p.ports.Phones != nil {
+		switch last, err := p.ports.Phones.LastFix(ctx, user, b.Device); {
+		case err == nil:
+			b.Fixes = []presence.Fix{last}
+			return p.record(ctx, b)
+		case !errors.Is(err, ports.ErrNotFound):
+			return p.fail(err)
+		}
+	}
+	if p.millis()-b.Rests < lastKnown { // Rest has no time, and the app may have queued the heartbeat
+		p.ports.Live.Rest(user, 0, b.Device)
+	}
+	return nil
+}
+
+func (p *publicAPI) millis() presence.Millis { return presence.Millis(p.cfg.Now().UnixMilli()) }
+
+// device returns the device that a report belongs to. A key cannot pose as another device.
+func (c *caller) device(named presence.DeviceID) presence.DeviceID {
+	if c.isApp() {
+		return c.key.Device
+	}
+	return named
+}

@@ -1,0 +1,61 @@
+package httpapi
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+const (
+	// voucherHeader must be a hop-by-hop header. edge.ProxyCall drops those that a client has
+	// sent, also on nodes of earlier releases, which would pass any other header on.
+	voucherHeader = "Proxy-Authorization"
+	voucherScheme = "Kith "
+	// voucherLasts keeps a call that was delayed between the nodes from outliving a revocation
+	// or an erasure. After it, or if the clocks differ by more, the home checks the token itself.
+	voucherLasts = 500 * time.Millisecond
+)
+
+// voucher passes an authenticated caller from the entry node to the user's home.
+type voucher struct {
+	User     presence.UserID
+	Public   presence.PublicID
+	Key      *presence.DeviceKey `json:",omitempty"`
+	Lockouts uint64              `json:",omitempty"` // see presence.Access
+	Checked  int64               // unix ms, before the database was read
+}
+
+// vouching is a home to which requests are sent with a voucher.
+type vouching struct {
+	ports.Peer
+	caller *caller
+}
+
+func (v vouching) RoundTrip(r *http.Request) (*http.Response, error) {
+	c := v.caller
+	text, _ := json.Marshal(voucher{c.id, c.public, c.key, c.access.Lockouts, c.checked.UnixMilli()}) // cannot fail on these types
+	out := *r
+	out.Header = r.Header.Clone()
+	out.Header.Set(voucherHeader, voucherScheme+base64.StdEncoding.EncodeToString(text))
+	return v.Peer.RoundTrip(&out)
+}
+
+// vouchedCaller returns the caller that a valid voucher names, or nil.
+func vouchedCaller(r *http.Request, now time.Time) *caller {
+	encoded, ok := strings.CutPrefix(r.Header.Get(voucherHeader), voucherScheme)
+	if !ok || !edge.IsForwarded(r) {
+		return nil
+	}
+	var v voucher
+	text, err := base64.StdEncoding.DecodeString(encoded)
+	if err != nil || json.Unmarshal(text, &v) != nil || v.User == 0 || now.Sub(time.UnixMilli(v.Checked)).Abs() > voucherLasts {
+		return nil
+	}
+	return &caller{id: v.User, public: v.Public, key: v.Key, access: presence.Access{Lockouts: v.Lockouts}}
+}

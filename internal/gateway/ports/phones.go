@@ -1,0 +1,21 @@
+package ports
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Phones remembers what devices without a connection have reported.
+type Phones interface {
+	// LastFix returns the newest fix in history that says where a device is. ErrNotFound, ErrUnavailable.
+	LastFix(ctx context.Context, user presence.UserID, device presence.DeviceID) (presence.Fix, error)
+	// Repeats reports whether a fix that has just arrived is a heartbeat: it has the time of the
+	// device's newest fix, and is neither an immediate retry nor part of a backlog. ErrUnavailable.
+	Repeats(ctx context.Context, user presence.UserID, device presence.DeviceID, fix *presence.Fix) (bool, error)
+	// AddDrop adds to a device's total. Drops shows it on every node at once, or within a
+	// second if the user causes many.
+	AddDrop(ctx context.Context, user presence.UserID, drop presence.Drop)
+	// Drops returns the totals of a user's devices. ErrUnavailable.
+	Drops(ctx context.Context, user presence.UserID) ([]presence.Drop, error)
+}

@@ -1,0 +1,39 @@
+package routing
+
+import (
+	"testing"
+
+	"github.com/fxamacker/cbor/v2"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+func TestTransfer_CrossesWholeAndSuitsALegacyNode(t *testing.T) {
+	at := geo.Point{Lat: 1, Lng: 2}
+	sent := transfer{Log: 7, Nodes: map[presence.Node]presence.Instance{0: n1, 4: n2}, Checkpoint: actors.Checkpoint{
+		Fixes: []presence.Fix{{At: at, TS: 5}}, Heard: 6,
+		Carried: &actors.Carried{
+			All: presence.Share{Mode: presence.Area, Until: 9},
+			Area: &actors.CarriedArea{
+				Places: []presence.Place{{At: at, Days: 2}}, Dwell: presence.Dwell{At: at, Sum: 0.5}, Shown: &presence.Position{At: at},
+			},
+			Friends: []actors.CarriedFriend{{User: 2, Node: 4, Near: &actors.CarriedNear{At: at, Shown: &presence.Position{User: "bob", At: at}}}},
+		},
+	}}
+	data, err := cbor.Marshal(&sent)
+	require.NoError(t, err)
+	var got transfer
+	require.NoError(t, cbor.Unmarshal(data, &got))
+	require.Equal(t, sent, got)
+
+	var legacy struct {
+		Fixes []presence.Fix
+		Heard presence.Millis
+	}
+	require.NoError(t, cbor.Unmarshal(data, &legacy))
+	require.Equal(t, sent.Fixes, legacy.Fixes)
+	require.Equal(t, sent.Heard, legacy.Heard)
+}

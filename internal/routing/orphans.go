@@ -1,0 +1,94 @@
+package routing
+
+import (
+	"context"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// orphan is a user whose home has died, and whom friends still see for the grace period.
+// Only the user's own actor may tell friends a position, so a friend's new session would
+// lack the user until some node resumes that actor.
+type orphan struct {
+	user presence.UserID
+	home presence.Instance
+}
+
+// maxOrphans bounds the queue. Users who do not fit are resumed when they reconnect, or
+// when the next friend looks for them.
+const maxOrphans = 1 << 16
+
+// onlineUntil returns when the user of an entry goes offline, given that its home is gone.
+func (r *Router) onlineUntil(e *presence.Entry) presence.Millis {
+	last := max(e.TS, e.Rested)
+	if at, ok := r.Members.DiedAt(e.Node); ok {
+		last = presence.Millis(r.cfg.Now().Add(-time.Since(at)).UnixMilli())
+	}
+	return max(e.Until, last+presence.Millis(r.cfg.Grace.Milliseconds()))
+}
+
+// resumable reports whether friends may still see the position in another instance's entry.
+func (r *Router) resumable(e *presence.Entry) bool {
+	return e.Located && !r.isSelf(e.Node) && r.onlineUntil(e) > presence.Millis(r.cfg.Now().UnixMilli())
+}
+
+// reconstruct makes a checkpoint from a cache entry. History supplies the whole fix: the
+// entry lacks speed and battery, and may hold only the centre of an area.
+func (r *Router) reconstruct(ctx context.Context, user presence.UserID, e *presence.Entry) *actors.Checkpoint {
+	c := &actors.Checkpoint{Heard: max(e.TS, e.Rested), Still: e.Rested != 0, Tracked: e.Until != 0, Lasts: e.Lasts, Until: r.onlineUntil(e), Radius: e.Radius}
+	page, _ := r.Store.Query(ctx, store.HistoryQuery{User: user, From: e.TS, Limit: 16}) // on an error, the entry must do
+	for i := range page.Rows {
+		if fix := page.Rows[i].Fix; fix.TS == e.TS && (fix.At == e.At || presence.AreaGrid.Snap(fix.At) == e.At) {
+			c.Fixes = []presence.Fix{fix}
+			return c
+		}
+	}
+	if unset := presence.Unset(); presence.AreaGrid.Snap(e.At) != e.At {
+		c.Fixes = []presence.Fix{{At: e.At, TS: e.TS, Accuracy: e.Accuracy, Speed: unset, Heading: unset, Battery: unset}}
+	}
+	return c
+}
+
+// orphaned reports whether an entry is an orphan's, and if so queues the user for rescue.
+func (r *Router) orphaned(user presence.UserID, e *presence.Entry) bool {
+	if m, known := r.Member(e.Node); m != nil || !known || !r.resumable(e) {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.queued[user] && len(r.queued) < maxOrphans {
+		r.queued[user] = true
+		r.orphans <- orphan{user, e.Node}
+	}
+	return true
+}
+
+// rescue finds new homes for queued orphans until ctx ends.
+func (r *Router) rescue(ctx context.Context) {
+	for {
+		byHome := map[presence.Instance][]presence.UserID{}
+		for range max(1, len(r.orphans)) {
+			select {
+			case o := <-r.orphans:
+				byHome[o.home] = append(byHome[o.home], o.user)
+			case <-ctx.Done():
+				return
+			}
+		}
+		for home, users := range byHome {
+			if r.Members.Stopped(ctx, home) {
+				if err := r.rehome(ctx, home, users); err != nil && ctx.Err() == nil {
+					r.cfg.Log.Warn("could not resume users of a dead node", "instance", home.String(), "err", err)
+				}
+			}
+			r.mu.Lock()
+			for _, user := range users {
+				delete(r.queued, user)
+			}
+			r.mu.Unlock()
+		}
+	}
+}

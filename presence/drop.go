@@ -1,0 +1,10 @@
+package presence
+
+// Drop summarizes the points of one device that were refused although their request succeeded.
+type Drop struct {
+	Device  DeviceID
+	Count   int64
+	At      Millis // of the last refusal
+	Code    string // its error code
+	Message string // its reason, which never contains a position
+}

@@ -1,0 +1,115 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Errors of ChangeLog.Changes. After either, the reader continues at LastChange.
+var (
+	ErrLogGap      = errors.New("store: entries of the change log were trimmed or cannot be read")
+	ErrLogDiverged = errors.New("store: the database has lost committed changes")
+)
+
+// ChangeLog lists the changes that concern online users and rooms. An entry is written in the
+// transaction of its changes, and entries become visible in the order of their positions.
+type ChangeLog interface {
+	// LastChange returns the position of the newest entry. The log is never empty.
+	LastChange(ctx context.Context) (LogPosition, error)
+	// Changes returns the next entries after a position, and whether more may follow.
+	Changes(ctx context.Context, after LogPosition) (entries []LogEntry, more bool, err error)
+	// TrimChanges removes the content of entries that are at least age old.
+	TrimChanges(ctx context.Context, age time.Duration) error
+}
+
+// LogPosition identifies an entry. Numbers rise, with gaps. At tells apart entries that got
+// the same number before and after a failover.
+type LogPosition struct {
+	Number int64
+	At     presence.Millis // by the database's clock
+}
+
+// LogEntry holds the changes of one transaction.
+type LogEntry struct {
+	LogPosition
+	Changes []Change
+}
+
+// Change is one committed change; exactly one field is set. Nodes of different versions read
+// the same log, so fields of these types may be added but never renamed.
+type Change struct {
+	Pair     *PairChange       `cbor:",omitempty"`
+	Share    *ShareChange      `cbor:",omitempty"`
+	Card     *CardChange       `cbor:",omitempty"`
+	Erasure  *Erasure          `cbor:",omitempty"`
+	Imported []ImportedPair    `cbor:",omitempty"`
+	Blockers []presence.UserID `cbor:",omitempty"` // of an erased id that was created again
+	Revoked  *Secret           `cbor:",omitempty"` // a device key
+	Lockout  *Lockout          `cbor:",omitempty"`
+
+	StrangersOff presence.UserID `cbor:",omitempty"`
+
+	Room       *presence.Room   `cbor:",omitempty"` // after the change
+	RoomClosed presence.RoomKey `cbor:",omitempty"`
+	Enrolled   presence.UserID  `cbor:",omitempty"` // owns a new room without being present
+	Departure  *Departure       `cbor:",omitempty"`
+	Hiding     *Hiding          `cbor:",omitempty"`
+}
+
+// UserRef names a user by both ids.
+type UserRef struct {
+	_      struct{} `cbor:",toarray"`
+	ID     presence.UserID
+	Public presence.PublicID
+}
+
+// Ref returns the ids of u.
+func (u *User) Ref() UserRef { return UserRef{ID: u.ID, Public: u.Public} }
+
+// PairChange is an operation by A on B.
+type PairChange struct {
+	Op      Op
+	A, B    UserRef
+	Outcome Outcome
+}
+
+// ShareChange is how User now shares with Friend, or with everyone if Friend is zero.
+type ShareChange struct {
+	User   presence.UserID
+	Friend UserRef
+	Share  presence.Share
+	Rev    uint64
+}
+
+// CardChange is a new name or colour.
+type CardChange struct {
+	Change presence.CardChange
+	Shown  Shown
+}
+
+// Erasure is the removal of a user.
+type Erasure struct {
+	User   UserRef
+	Erased Erased
+}
+
+// ImportedPair is a new friendship with default shares.
+type ImportedPair [2]UserRef
+
+// Departure is the end of a user's membership of a room.
+type Departure struct {
+	Room   presence.RoomKey
+	User   presence.UserID
+	Visit  uint64
+	Kicked bool
+}
+
+// Hiding sets whether a user's position is shown in a room.
+type Hiding struct {
+	Room   presence.RoomKey
+	User   presence.UserID
+	Hidden bool
+}

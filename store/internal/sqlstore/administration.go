@@ -1,0 +1,119 @@
+package sqlstore
+
+import (
+	"context"
+	"strings"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+const accessColumns = "suspended <> 0, not_before, lockouts"
+
+// notLockedOut keeps a restart from showing a user again who was locked out after their last report.
+const notLockedOut = " AND (SELECT suspended = 0 AND not_before <= tracker.heard FROM user WHERE id = tracker.user)"
+
+// lockoutFields returns the destinations for id and accessColumns.
+func lockoutFields(l *store.Lockout) []any {
+	return []any{&l.User, &l.Access.Suspended, &l.Access.NotBefore, &l.Access.Lockouts}
+}
+
+// activeUser is byID, but returns ErrSuspended for a suspended user.
+func activeUser(ctx context.Context, q Queryer, id presence.UserID) (store.User, error) {
+	u, err := byID(ctx, q, id)
+	if err == nil && u.Access.Suspended {
+		err = store.ErrSuspended
+	}
+	return u, err
+}
+
+// UserPage implements store.Administration.
+func (db *DB) UserPage(ctx context.Context, after presence.PublicID, limit int) (page []store.ListedUser, err error) {
+	err = db.readBatch(ctx, collect(&page, func(u *store.ListedUser) []any { return append(userFields(&u.User), &u.Seen) },
+		"SELECT "+userColumns+", seen FROM user WHERE public > ? ORDER BY public LIMIT ?", string(after), limit))
+	return page, err
+}
+
+// SimilarUsers implements store.Administration.
+func (db *DB) SimilarUsers(ctx context.Context, ids []presence.PublicID) (map[presence.PublicID]presence.PublicID, error) {
+	var wanted batch
+	for _, id := range ids {
+		wanted.add(string(id), strings.ToLower(string(id))) // the database's locale may fold I differently
+	}
+	similar := map[presence.PublicID]presence.PublicID{}
+	return similar, db.readBatch(ctx, Query{
+		db.withBatch("wanted TEXT", "folded TEXT") + `SELECT wanted, coalesce((SELECT public FROM user WHERE lower(public) = folded ORDER BY created, id LIMIT 1), '')
+			FROM batch WHERE NOT EXISTS (SELECT 1 FROM user WHERE public = wanted)`,
+		[]any{wanted.json()},
+		func(row Row) error {
+			var id, other presence.PublicID
+			err := row.Scan(&id, &other)
+			if other != "" {
+				similar[id] = other
+			}
+			return err
+		},
+	})
+}
+
+// Suspend implements store.Administration.
+func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout, err error) {
+	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+		l, err = lockOut(ctx, tx, "suspended = 1", int64(id))
+		return err
+	})
+	return l, err
+}
+
+// Unsuspend implements store.Administration. It logs nothing, since every login reads the user.
+func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
+	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+		return found(tx.QueryRowContext(ctx, "UPDATE user SET suspended = 0 WHERE id = ? RETURNING 1", int64(id)).Scan(new(int)))
+	})
+}
+
+// Disconnect implements store.Administration.
+func (db *DB) Disconnect(ctx context.Context, id presence.UserID, notBefore presence.Millis) (l store.Lockout, err error) {
+	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+		if l, err = lockOut(ctx, tx, "not_before = "+greatest("not_before", "?2"), int64(id), int64(notBefore)); err != nil {
+			return err
+		}
+		return revokeKeys(ctx, tx, id, " AND browser <> 0")
+	})
+	return l, err
+}
+
+// lockOut applies an assignment to user ?1, and logs the lockout.
+func lockOut(ctx context.Context, tx Tx, assignment string, args ...any) (l store.Lockout, err error) {
+	row := tx.QueryRowContext(ctx, "UPDATE user SET "+assignment+", lockouts = lockouts + 1 WHERE id = ?1 RETURNING id, "+accessColumns, args...)
+	if err := row.Scan(lockoutFields(&l)...); err != nil {
+		return l, found(err)
+	}
+	logChange(tx, store.Change{Lockout: &l})
+	return l, nil
+}
+
+// revokeKeys deletes a user's unused invites, and the keys that a further condition selects.
+func revokeKeys(ctx context.Context, tx Tx, id presence.UserID, and string) error {
+	for _, q := range [...]string{
+		countRevocation + " AND EXISTS (SELECT 1 FROM device_key WHERE user = ?1" + and + ")",
+		"DELETE FROM device_key WHERE user = ?1" + and,
+		"DELETE FROM sign_in WHERE user = ?1",
+	} {
+		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Lockouts implements store.Administration.
+func (db *DB) Lockouts(ctx context.Context, ids []presence.UserID) (all []store.Lockout, err error) {
+	var wanted batch
+	for i, id := range ids {
+		wanted.add(i, int64(id))
+	}
+	err = db.readBatch(ctx, collect(&all, lockoutFields,
+		db.withBatch("i", "wanted")+"SELECT id, "+accessColumns+" FROM batch JOIN user ON id = wanted WHERE lockouts > 0", wanted.json()))
+	return all, err
+}

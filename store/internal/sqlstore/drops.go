@@ -1,0 +1,56 @@
+package sqlstore
+
+import (
+	"context"
+	"database/sql"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// AddDrops implements store.DroppedPoints.
+func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]presence.Drop) error {
+	var rows, users batch
+	for user, all := range drops {
+		users.add(int64(user))
+		for _, d := range all {
+			rows.add(int64(user), string(d.Device), d.Count, int64(d.At), d.Code, d.Message)
+		}
+	}
+	return db.backend.Write(ctx, Write{Lock: Activity, Unsynced: true}, func(ctx context.Context, tx Tx) error {
+		_, err := tx.ExecContext(ctx, db.withBatch("id", "device TEXT", "points", "latest", "code TEXT", "message TEXT")+`
+			INSERT INTO dropped (user, device, points, latest, code, message)
+			SELECT * FROM batch WHERE EXISTS (SELECT 1 FROM user WHERE id = batch.id)
+			ON CONFLICT (user, device) DO UPDATE SET points = dropped.points + excluded.points,
+				latest = CASE WHEN excluded.latest < dropped.latest THEN dropped.latest ELSE excluded.latest END,
+				code = CASE WHEN excluded.latest < dropped.latest THEN dropped.code ELSE excluded.code END,
+				message = CASE WHEN excluded.latest < dropped.latest THEN dropped.message ELSE excluded.message END`, rows.json())
+		if err != nil {
+			return err
+		}
+		_, err = tx.ExecContext(ctx, db.withBatch("id")+`DELETE FROM dropped WHERE (user, device) IN (
+			SELECT user, device FROM (
+				SELECT user, device, row_number() OVER (PARTITION BY user ORDER BY latest DESC, device) AS n
+				FROM dropped WHERE user IN (SELECT id FROM batch)) ranked
+			WHERE n > ?)`, users.json(), store.MaxDrops)
+		return err
+	})
+}
+
+// Drops implements store.DroppedPoints.
+func (db *DB) Drops(ctx context.Context, user presence.UserID) (all []presence.Drop, err error) {
+	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
+			var d presence.Drop
+			err := rows.Scan(&d.Device, &d.Count, &d.At, &d.Code, &d.Message)
+			all = append(all, d)
+			return err
+		}, "SELECT device, points, latest, code, message FROM dropped WHERE user = ? ORDER BY device", int64(user))
+	})
+	return all, err
+}
+
+func resetDrops(ctx context.Context, tx Tx, user presence.UserID, device presence.DeviceID) error {
+	_, err := tx.ExecContext(ctx, "DELETE FROM dropped WHERE user = ? AND device = ?", int64(user), string(device))
+	return err
+}

@@ -1,0 +1,59 @@
+package sqlstore
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// Friends implements store.Friendships.
+func (db *DB) Friends(ctx context.Context, id presence.UserID) (store.Reading, error) {
+	l, err := db.Login(ctx, id)
+	return l.Reading, err
+}
+
+// Login implements store.Logins.
+func (db *DB) Login(ctx context.Context, id presence.UserID) (store.Login, error) {
+	if db.dialect.FriendColumns {
+		var list friendColumns
+		return db.login(ctx, selectSettings+selectFriendColumns, id, list.fields(), list.parse)
+	}
+	var list string
+	return db.login(ctx, selectSettings+selectFriendList, id, []any{&list}, func() ([]presence.Friendship, error) { return parseFriendList(list) })
+}
+
+// selectSettings begins one statement, so the user, the revision and the friends are of one
+// state without a transaction.
+const (
+	selectSettings = `SELECT ` + userColumns + `, (SELECT value FROM counter WHERE counter.name = 'rev'),
+	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), coalesce(meets_until, 0), coalesce(meets_as, '')`
+	fromSelf  = ` FROM user LEFT JOIN (SELECT until AS meets_until, name AS meets_as FROM meeting WHERE user = ?1) m ON true`
+	whereSelf = fromSelf + ` WHERE id = ?1`
+)
+
+// login runs a query that begins with selectSettings. Its other columns are scanned into more,
+// which parse turns into the friends.
+func (db *DB) login(ctx context.Context, query string, id presence.UserID, more []any, parse func() ([]presence.Friendship, error)) (l store.Login, err error) {
+	fields := append(append(userFields(&l.User), &l.AsOf, &l.Lead, &l.Meeting.Until, &l.Meeting.Name), more...)
+	err = db.readBatch(ctx,
+		Query{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
+		collect(&l.Places, placeFields, selectPlaces, int64(id)))
+	if err == nil && l.User.ID == 0 {
+		err = store.ErrNotFound
+	}
+	if err == nil {
+		l.Friends, err = parse()
+	}
+	if err != nil {
+		return store.Login{}, err
+	}
+	return l, nil
+}
+
+// Arrival implements store.Arrivals.
+func (db *DB) Arrival(ctx context.Context, id presence.UserID) (store.Arrival, error) {
+	return lookUpOne(ctx, db, func(a *store.Arrival) []any { return append(userFields(&a.User), &a.Asked, &a.InRooms) },
+		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = ?1), EXISTS (SELECT 1 FROM stay WHERE user = ?1 AND here = 1)
+		FROM user WHERE id = ?1`, int64(id))
+}

@@ -1,0 +1,35 @@
+package store
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Login is what a user's actor reads when it starts.
+type Login struct {
+	Reading
+	Places  []presence.Place
+	Meeting presence.Meeting
+	Lead    string // see Leads.Lead
+}
+
+// Logins combines Friends, Places, Meeting and Lead in one round trip to the database.
+type Logins interface {
+	// Login returns all of them, or ErrNotFound.
+	Login(ctx context.Context, id presence.UserID) (Login, error)
+}
+
+// Arrival is what a new connection needs to know of its user. Most users have neither
+// requests nor rooms, so it only says whether those are worth reading.
+type Arrival struct {
+	User    User
+	Asked   bool // friend requests wait for an answer
+	InRooms bool // present in a room, which may have ended
+}
+
+// Arrivals reads an Arrival with one query.
+type Arrivals interface {
+	// Arrival returns ErrNotFound if there is no such user.
+	Arrival(ctx context.Context, id presence.UserID) (Arrival, error)
+}

@@ -1,0 +1,31 @@
+package postgres
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/kith-nearby/kith/store/internal/sqlstore"
+)
+
+// ReadBatch implements sqlstore.BatchReader. It bypasses the rows of database/sql, each of
+// which starts a goroutine.
+func (b backend) ReadBatch(ctx context.Context, all []sqlstore.Query) error {
+	return b.db.use(ctx, b.db.pool, func(ctx context.Context, s *session) error {
+		var batch pgx.Batch
+		for _, q := range all {
+			text, args := s.prepare(q.Text, q.Args)
+			batch.Queue(text, args...).Query(func(rows pgx.Rows) error {
+				for rows.Next() {
+					if err := q.Each(rows); err != nil {
+						return err
+					}
+				}
+				return rows.Err()
+			})
+		}
+		return s.autocommit(ctx, func() error {
+			return s.native(func(c *pgx.Conn) error { return c.SendBatch(ctx, &batch).Close() })
+		})
+	})
+}

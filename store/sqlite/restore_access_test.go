@@ -1,0 +1,49 @@
+package sqlite
+
+import (
+	"database/sql"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const selectAccess = "SELECT concat_ws(' ', public, suspended, not_before) FROM user"
+
+func TestRestore_AppliesLockouts(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann", "bob", "cat", "dan")
+	s.addKey("bob", "pixel")
+	s.ok(s.Suspend(s.ctx, s.id("cat")))
+	s.ok(s.Disconnect(s.ctx, s.id("dan"), 1000))
+	s.addKey("dan", "kept")
+	backup := s.backup()
+
+	s.ok(s.Suspend(s.ctx, s.id("ann")))
+	s.ok(s.Disconnect(s.ctx, s.id("bob"), 2000))
+	s.ok(s.Unsuspend(s.ctx, s.id("cat")))
+	s.ok(s.Suspend(s.ctx, s.id("new1")))
+	s.ok(s.Disconnect(s.ctx, s.id("new2"), 3000))
+	for range 2 {
+		report := s.restore(backup)
+		require.Equal(t, "ann 1 0, bob 0 2000, cat 1 0, dan 0 1000, new1 1 0, new2 0 3000", s.list(selectAccess))
+		require.Equal(t, "kept, pixel", s.list("SELECT device FROM device_key"))
+		require.Subset(t, report.Applied, []Restriction{{"users suspended", 2}, {"users disconnected", 2}})
+	}
+}
+
+func TestRestore_KeepsLockoutsInABackupOfAnOlderSchema(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann", "bob")
+	backup := s.backup()
+	old, err := sql.Open("sqlite", fileURL(backup, nil))
+	s.ok(err)
+	p, err := migrator(old)
+	s.ok(err)
+	s.ok(p.DownTo(s.ctx, 14)) // the schema of the last release without lockouts
+	s.ok(old.Close())
+
+	s.ok(s.Suspend(s.ctx, s.id("ann")))
+	s.ok(s.Disconnect(s.ctx, s.id("bob"), 2000))
+	s.restore(backup)
+	require.Equal(t, "ann 1 0, bob 0 2000", s.list(selectAccess))
+}

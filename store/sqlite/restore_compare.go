@@ -1,0 +1,92 @@
+package sqlite
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store/internal/sqlstore"
+)
+
+// comparedColumns lists what a restore reads from the replaced database.
+var comparedColumns = map[string]string{
+	"user":       "id public created mode until then_mode name suspended not_before",
+	"friendship": "user friend mode until then_mode",
+	"kept":       "user friend mode until then_mode",
+	"blocked":    "user other stranger",
+	"barred":     "former user mode until then_mode stranger",
+	"request":    "asker asked",
+	"device_key": "hash",
+	"sign_in":    "hash",
+	"meeting":    "user until",
+	"room":       "id public created open until",
+	"stay":       "room user role hidden here",
+	"guest":      "id public",
+	"invite":     "secret uses",
+	"kicked":     "room former",
+	"spot":       "room key",
+}
+
+func oldColumns(ctx context.Context, conn *sql.Conn, table string) (columns []string, err error) {
+	err = sqlstore.ScanAll(ctx, conn, func(rows *sql.Rows) error {
+		var name string
+		err := rows.Scan(&name)
+		columns = append(columns, name)
+		return err
+	}, "SELECT name FROM pragma_table_info(?, 'old')", table)
+	return columns, err
+}
+
+// checkTables verifies the compared tables of old. Damage elsewhere, as in history, does not matter.
+func checkTables(ctx context.Context, conn *sql.Conn) error {
+	for table := range comparedColumns {
+		columns, err := oldColumns(ctx, conn, table)
+		verdict := "ok"
+		if err == nil && len(columns) > 0 {
+			err = conn.QueryRowContext(ctx, "PRAGMA old.integrity_check("+table+")").Scan(&verdict)
+		}
+		if err != nil {
+			return err
+		}
+		if verdict != "ok" {
+			return fmt.Errorf("its table %s is damaged", table)
+		}
+	}
+	return nil
+}
+
+// createViews presents each compared table of old as old_TABLE, whatever its schema version:
+// a missing table is empty, and a missing column is NULL.
+func createViews(ctx context.Context, conn *sql.Conn) error {
+	for table, list := range comparedColumns {
+		have, err := oldColumns(ctx, conn, table)
+		if err != nil {
+			return err
+		}
+		columns, from := strings.Fields(list), "FROM old."+table
+		for i, column := range columns {
+			if !slices.Contains(have, column) {
+				columns[i] = "NULL AS " + column
+			}
+		}
+		if len(have) == 0 {
+			from = "WHERE 0"
+		}
+		if _, err := conn.ExecContext(ctx, "CREATE TEMP VIEW old_"+table+" AS SELECT "+strings.Join(columns, ", ")+" "+from); err != nil {
+			return err
+		}
+	}
+	// Users are matched by public id, as tokens are. Their row ids may differ.
+	_, err := conn.ExecContext(ctx, `
+		CREATE TEMP VIEW same_user AS SELECT u.id, o.id AS old_id FROM main.user u JOIN old_user o USING (public);
+		CREATE TEMP VIEW same_room AS SELECT r.id, o.id AS old_id, r.public, r.until, r.rev FROM main.room r JOIN old_room o USING (public, created);
+		CREATE TEMP VIEW same_stay AS SELECT s.*, r.public, r.until, r.old_id AS old_room, coalesce(
+				(SELECT old_id FROM same_user WHERE id = s.user),
+				(SELECT o.id - g.id + s.user FROM main.guest g JOIN old_guest o USING (public) WHERE g.id = s.user - `+strconv.FormatInt(int64(presence.FirstGuest), 10)+`)) AS old_user
+			FROM main.stay s JOIN same_room r ON r.id = s.room`)
+	return err
+}

@@ -1,0 +1,69 @@
+package storetest
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+func testLockouts(t *testing.T, s *fixture, all store.Database) {
+	db := all.(interface {
+		store.Database
+		store.Administration
+	})
+	ctx, u, other := t.Context(), s.user(t), s.user(t)
+	key, invite := *secret("lockout key"), *secret("lockout invite")
+	require.NoError(t, db.AddAppKey(ctx, u.ID, "pixel", key, now))
+	require.NoError(t, db.AddSignIn(ctx, u.ID, invite, now+1))
+	require.NoError(t, db.SaveTrackers(ctx, []store.Tracker{{User: u.ID, Device: "pixel", TS: now, Heard: now}}))
+	restored := func() bool {
+		all, err := db.Trackers(ctx, 0, u.ID-1, 1)
+		require.NoError(t, err)
+		return slices.ContainsFunc(all, func(t store.Tracker) bool { return t.User == u.ID })
+	}
+	log := readLog(t, all)
+
+	want := store.Lockout{User: u.ID, Access: presence.Access{Suspended: true, Lockouts: 1}}
+	returns(t, want)(db.Suspend(ctx, u.ID))
+	require.Equal(t, []store.Change{{Lockout: &want}}, log.next())
+	found, err := db.DeviceKey(ctx, key)
+	require.NoError(t, err)
+	require.Equal(t, want.Access, found.Access)
+	_, err = db.RedeemSignIn(ctx, invite, *secret("lockout browser"), "browser", now)
+	require.ErrorIs(t, err, store.ErrSuspended)
+	require.False(t, restored())
+
+	require.NoError(t, db.Unsuspend(ctx, u.ID))
+	succeeds(t)(db.SignIn(ctx, invite, now))
+	require.True(t, restored())
+	browser, second := *secret("lockout browser"), *secret("lockout second invite")
+	require.NoError(t, db.AddSignIn(ctx, u.ID, second, now+1))
+	succeeds(t)(db.RedeemSignIn(ctx, second, browser, "browser", now))
+
+	succeeds(t)(db.Disconnect(ctx, u.ID, now+1000))
+	want.Access = presence.Access{NotBefore: now + 1000, Lockouts: 3}
+	returns(t, want)(db.Disconnect(ctx, u.ID, now)) // from a node whose clock is behind
+	require.Contains(t, log.next(), store.Change{Lockout: &want})
+	returns(t, []store.Secret{browser})(db.RevokedKeys(ctx, []store.Secret{key, browser}))
+	_, err = db.SignIn(ctx, invite, now)
+	require.ErrorIs(t, err, store.ErrNotFound)
+	require.False(t, restored())
+	returns(t, []store.Lockout{want})(db.Lockouts(ctx, []presence.UserID{u.ID, other.ID}))
+
+	succeeds(t)(db.Erase(ctx, u.ID))
+	_, err = db.Suspend(ctx, u.ID)
+	require.ErrorIs(t, err, store.ErrNotFound)
+	require.ErrorIs(t, db.Unsuspend(ctx, u.ID), store.ErrNotFound)
+}
+
+func testSimilarUsers(t *testing.T, _ *fixture, db store.Database) {
+	for _, id := range []presence.PublicID{"Iris", "IRIS"} {
+		_, _, err := db.Ensure(t.Context(), id, now)
+		require.NoError(t, err)
+	}
+	returns(t, map[presence.PublicID]presence.PublicID{"iRis": "Iris"})(db.(store.Administration).SimilarUsers(t.Context(), []presence.PublicID{"iRis", "IRIS", "irish"}))
+}
