@@ -7,6 +7,21 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations: {summary: "The node does not answer scrapes. Check its process and log."}
+      - alert: KithAbsent
+        expr: absent(up{job="kith"})
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "Prometheus finds no node to scrape. Check the pods and the service discovery."}
+      - alert: KithDatabaseDown
+        expr: kith_store_up == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The database is unreachable, read-only or full. Repair it; do not restart the node."}
+      - alert: KithChangesDelayed
+        expr: kith_change_log_lag_seconds > 5
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The node cannot read the change log, so blocks and revocations may not apply. Check its database connection."}
       - alert: KithHistoryStalled
         expr: kith_history_lag_seconds > 5
         for: 1m

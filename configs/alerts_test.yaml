@@ -11,6 +11,33 @@ tests:
         exp_samples: [{labels: '{alertname="KithDown"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'up{job="kith"}', values: 1+0x10 stale}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithAbsent"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - &up {series: 'up{job="kith"}', values: 1+0x31}
+      - {series: 'kith_store_up', values: 1+0x10 0+0x20}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithDatabaseDown"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - *up
+      - {series: 'kith_change_log_lag_seconds', values: 0+0x10 30+0x20}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithChangesDelayed"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - *up
       - {series: 'kith_history_lag_seconds', values: 0+0x10 30+0x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -19,6 +46,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithHistoryStalled"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_instance_serving', values: 1+0x10 0+0x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -27,6 +55,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithRedisUnreachable"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_cache_up', values: 1+0x10 0+0x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -35,6 +64,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithCacheDown"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_members{instance="a"}', values: 2+0x10 1+0x20}
       - {series: 'kith_members{instance="b"}', values: 2+0x10 2+0x20}
     promql_expr_test:
@@ -44,6 +74,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithClusterSplit"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_links', values: 2+0x10 1+0x20}
       - {series: 'kith_members', values: 3+0x10 3+0x20}
     promql_expr_test:
@@ -53,6 +84,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithLinkDown"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_push_seconds_bucket{le="1"}', values: 0+60x10 600+0x20}
       - {series: 'kith_push_seconds_bucket{le="5"}', values: 0+60x31}
       - {series: 'kith_push_seconds_bucket{le="+Inf"}', values: 0+60x31}
@@ -63,6 +95,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithSlowPushes"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_admit_waits_total', values: 0+0x10 60+60x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -71,6 +104,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithOverloaded"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_actor_panics_total', values: 0+0x10 60+60x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -79,6 +113,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithPanics"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_reaper_leading', values: 1+0x10 0+0x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -87,6 +122,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithNoReaper"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_reaper_alarms_total', values: 0+0x10 60+60x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -95,6 +131,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithReaperAlarm"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'kith_webhook_waiting', values: 3+0x10 2000+0x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}
@@ -103,6 +140,7 @@ tests:
         exp_samples: [{labels: '{alertname="KithWebhookBacklog"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
       - {series: 'process_open_fds{job="kith"}', values: 10+0x10 95+0x20}
       - {series: 'process_max_fds{job="kith"}', values: 100+0x10 100+0x20}
     promql_expr_test:
