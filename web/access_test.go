@@ -80,12 +80,12 @@ func TestKeyboardOnly(t *testing.T) {
 	alice.press(kb.Enter, 1)
 	alice.tabTo(`.sharing input`)
 	alice.press(kb.ArrowRight, 1)
-	bob.until("sees only an area", `document.querySelector('[data-user="alice"] .sub')?.textContent.includes("about a kilometre")`)
+	bob.until("sees only an area", `document.querySelector('[data-user="alice"] .sub')?.textContent.includes("approximate")`)
 
 	alice.tabTo("#ask-user")
 	alice.press("carol", 1)
 	alice.press(kb.Enter, 1)
-	alice.until("has asked", says("You asked carol."))
+	alice.until("has asked", says("Friend request sent to carol."))
 
 	alice.tabTo("#tab-people")
 	alice.press(kb.ArrowLeft, 1) // around, to the last one

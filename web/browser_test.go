@@ -248,7 +248,7 @@ func (b *browser) beAt(origin, user string, lat, lng float64, actions ...step) *
 	eval[bool](tb, fmt.Sprintf(`(sessionStorage.setItem("kith.follow", %q), document.querySelector("#is-this-you :last-child").click(), true)`, user))
 	tb.until("is connected and knows who is near", connected+` && document.querySelector("#my-pin") && document.querySelector("#said").textContent`)
 	tb.source("this browser")
-	tb.button("Set by hand")
+	tb.button("Set manually")
 	tb.until("lists people", `(document.querySelector("#tab-people").click(), document.querySelector("#ask-user"))`)
 	return tb
 }

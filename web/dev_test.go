@@ -78,7 +78,7 @@ func TestDev(t *testing.T) {
 		return true;
 	})()`)
 	t.Logf("somebody moves after %v", time.Since(began))
-	tb.until("sees Bob come", `/^BBob is near2\d0 m, on /.test(document.querySelector(".toast.in")?.textContent)`)
+	tb.until("sees Bob come", `/^BBob is nearby2\d0 m, on /.test(document.querySelector(".toast.in")?.textContent)`)
 	t.Logf("Bob has come near after %v", time.Since(began))
 	tb.until("shows it", `new Promise((done) => setTimeout(() => done(true), 500))`)
 	tb.capture("map") // the picture of README.md

@@ -6,6 +6,7 @@
 //	W1  The page loads nothing and sends nothing anywhere but to the node that
 //	    served it, and to the tile server if the operator set one. The
 //	    Content-Security-Policy says so, and so does a test with a browser.
+//	    A link to a maps app passes on coordinates only when the user follows it.
 //	W2  No script and no style stands in the page itself: the policy has no
 //	    unsafe-inline and no unsafe-eval.
 //	W3  A file under /assets has the hash of its content in its name and may be

@@ -36,7 +36,7 @@ func serveAsDocumented(t *testing.T, tiles string) (*node, map[string]string) {
 	for _, line := range regexp.MustCompile(`(?m)^   kith .*$`).FindAllString(string(guide), -1) {
 		args := strings.Fields(strings.ReplaceAll(line, "https://kith.example.com", n.url))[1:]
 		if args[0] == "serve" {
-			require.Equal(t, []string{"serve", "--config", "kith.yaml"}, args, "what start runs")
+			require.Equal(t, []string{"serve"}, args, "what start runs")
 			n.start()
 			continue
 		}
@@ -74,7 +74,7 @@ func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
 			own := strings.NewReplacer("127.0.0.1", p.user+".localhost")
 			b.allow(own.Replace(n.url))
 			b.grantLocation(own.Replace(n.url))
-			tabs[p.user] = b.open(own.Replace(address(p.user)), phone, place(p.lat, p.lng, 10))
+			tabs[p.user] = b.open(own.Replace(address(p.user)), phone, place(p.lat, p.lng, 10), exposeSocket)
 		}
 		return quit
 	}
@@ -139,6 +139,7 @@ func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
 	allSeeEachOther()
 
 	anna, david = tabs["anna"], tabs["david"]
+	checkLastKnownPosition(anna, "david", south, 13.41)
 	anna.source("this browser")
 	anna.has(`[aria-pressed="true"]`, "Stop using my location")
 	david.click("#tab-me")

@@ -37,7 +37,7 @@ const connected = `document.querySelector("#link")?.dataset.state === "open"`
 
 // pendingIs looks at what the tab Me says of unacknowledged fixes.
 func pendingIs(want string) string {
-	return fmt.Sprintf(`(document.querySelector("#tab-me").click(), [...document.querySelectorAll("dt")].some((dt) => dt.textContent === "Waiting to be sent" && dt.nextSibling.textContent === %q)) && (document.querySelector("#tab-people").click(), true)`, want)
+	return fmt.Sprintf(`(document.querySelector("#tab-me").click(), [...document.querySelectorAll("dt")].some((dt) => dt.textContent === "Unsent updates" && dt.nextSibling.textContent === %q)) && (document.querySelector("#tab-people").click(), true)`, want)
 }
 
 // says looks for a sentence that screen readers hear.
@@ -64,7 +64,7 @@ func TestTwoPeopleMeet(t *testing.T) {
 	alice.drag(-160, 0)
 	took := time.Since(began)
 	requireSoon(t, alice.shows("bob"), bob.shows("alice"))
-	bob.until("says so", says("alice is near: "))
+	bob.until("says so", says("alice is nearby: "))
 	fixes.requirePaced(t, took)
 	alice.until("shows tiles", `document.querySelectorAll(".leaflet-tile-loaded").length > 4`)
 	require.Equal(t, "Tiles by us", strings.TrimSpace(eval[string](alice, `document.querySelector(".leaflet-control-attribution").textContent`)))
@@ -73,16 +73,15 @@ func TestTwoPeopleMeet(t *testing.T) {
 
 	alice.drag(260, 0)
 	requireSoon(t, alice.misses("bob", "elsewhere"), bob.misses("alice", "elsewhere"))
-	bob.until("says why", says("alice is gone: moved out of range."))
+	bob.until("says why", says("alice is no longer nearby."))
 	alice.drag(-260, 0)
 	bob.shows("alice")
 
 	b.whileDown(func() {
-		began := time.Now()
 		wires.freeze(true)
 		alice.run(offline(true))
-		alice.until("says that it is offline", `document.querySelector("#link").textContent.includes("Offline")`)
-		require.Less(t, time.Since(began), 6*time.Second, "P8: that is known before the connection is lost")
+		alice.until("says that it is offline before the connection is lost (P8)",
+			`document.querySelector("#link[data-state=open]")?.textContent.includes("Offline") === true`)
 		wires.setCut(true)
 		wires.freeze(false)
 		bob.misses("alice", "offline")
@@ -94,7 +93,7 @@ func TestTwoPeopleMeet(t *testing.T) {
 	})
 	alice.shows("bob")
 	bob.shows("alice")
-	alice.until("has nothing left to send", pendingIs("nothing"))
+	alice.until("has nothing left to send", pendingIs("none"))
 
 	b.whileDown(func() {
 		n.stop()
@@ -109,7 +108,7 @@ func TestTwoPeopleMeet(t *testing.T) {
 	})
 	alice.shows("bob")
 	bob.shows("alice")
-	alice.until("has nothing left to send", pendingIs("nothing"))
+	alice.until("has nothing left to send", pendingIs("none"))
 	distance := func(tb *tab) string {
 		return eval[string](tb, `document.querySelector("#near .row .far b")?.textContent ?? ""`)
 	}

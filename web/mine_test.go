@@ -92,19 +92,19 @@ func TestP1_ThreeDevicesAgree(t *testing.T) {
 		tb.run(chromedp.Click(chromedp.CSS("#tab-me")), chromedp.Click(chromedp.CSS("label.switch")))
 	}
 	ghost(first)
-	agree("is a ghost", seenBy("Nobody sees you")+` && document.querySelectorAll('.row[data-is="near"]').length === 0`, alice...)
+	agree("is a ghost", seenBy("Your location is hidden")+` && document.querySelectorAll('.row[data-is="near"]').length === 0`, alice...)
 	for _, tb := range alice {
-		tb.until("says what that means", `[...document.querySelectorAll(".toast")].map((e) => e.textContent).join() === "You are a ghost: nobody sees you and you see nobody."`)
+		tb.until("says what that means", `[...document.querySelectorAll(".toast")].map((e) => e.textContent).join() === "Ghost mode is on. Your location is hidden, and you cannot see your friends."`)
 	}
 	bob.misses("alice", "offline")
 	ghost(second)
-	agree("is seen", seenBy("Friends see where you are")+" && "+near("bob"), alice...)
+	agree("is seen", seenBy("Friends can see your location")+" && "+near("bob"), alice...)
 	first.run(chromedp.Click(chromedp.CSS("#tab-me")), chromedp.Click(chromedp.CSS(`.sharing input[value="area"]`)))
-	agree("shows an area", seenBy("Friends see only your area"), alice...)
+	agree("shows an area", seenBy("Friends can see only your area"), alice...)
 	ghost(second)
-	agree("is a ghost", seenBy("Nobody sees you"), alice...)
+	agree("is a ghost", seenBy("Your location is hidden"), alice...)
 	ghost(first)
-	agree("shows an area again", seenBy("Friends see only your area"), alice...)
+	agree("shows an area again", seenBy("Friends can see only your area"), alice...)
 
 	// Hidden from one friend for a while, and then as before.
 	second.run(chromedp.Click(chromedp.CSS("#tab-people")), chromedp.Click(chromedp.CSS(`.row[data-user="bob"] .row-head`)))
@@ -130,7 +130,7 @@ func TestP1_ThreeDevicesAgree(t *testing.T) {
 	n.call(http.MethodPut, "/v1/users/zoe", apiKey, nil)
 	first.ask("hana")
 	second.run(chromedp.Click(chromedp.CSS(`.row[data-user="emil"] .row-head`)))
-	second.button("End friendship")
+	second.button("Remove friend")
 	second.button("Block")
 	bob.ask("zoe")
 	goran := b.be("goran", homeLat, outLng)
@@ -138,15 +138,15 @@ func TestP1_ThreeDevicesAgree(t *testing.T) {
 	for user, is := range map[string]string{"bob": "near", "farah": "offline"} {
 		agree("has "+user, standing(user, is), alice...)
 	}
-	for list, user := range map[string]string{"You asked": "hana", "Blocked": "emil"} {
+	for list, user := range map[string]string{"Sent requests": "hana", "Blocked": "emil"} {
 		agree("has "+user, fmt.Sprintf(`document.querySelector('[aria-label="%s"] [data-user="%s"]')`, list, user), alice...)
 	}
 	agree("is asked by goran", `document.querySelector('.request[data-user="goran"]')?.textContent.includes("Dr gorangoran wants to be your friend")`, alice...)
 	first.capture("everybody")
 	first.button("Accept")
-	second.button("Take back")
+	second.button("Cancel request")
 	first.button("Unblock")
-	agree("has goran", standing("goran", "elsewhere")+` && !document.querySelector('.request, [aria-label="Blocked"], [aria-label="You asked"]')`, alice...)
+	agree("has goran", standing("goran", "elsewhere")+` && !document.querySelector('.request, [aria-label="Blocked"], [aria-label="Sent requests"]')`, alice...)
 }
 
 // ask asks somebody to be a friend.
@@ -194,6 +194,6 @@ func TestP12_UsesMyLocation(t *testing.T) {
 	radius(kb.End, "50 km")
 	alice.shows("bob")
 	alice.run(chromedp.Click(chromedp.CSS("#tab-me")))
-	alice.button("Set by hand")
+	alice.button("Set manually")
 	alice.until("no longer follows", `document.querySelector('[aria-pressed="true"]') === null`)
 }

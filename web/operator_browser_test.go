@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,11 +23,10 @@ func (n *node) walk(user string, metres float64) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ws, _, err := websocket.Dial(ctx, "ws"+strings.TrimPrefix(n.url, "http")+"/v1/ws", nil)
 	require.NoError(n.t, err)
-	done := make(chan struct{}, 2)
+	var running sync.WaitGroup
 	n.t.Cleanup(func() {
 		cancel()
-		<-done
-		<-done
+		running.Wait()
 		_ = ws.CloseNow()
 	})
 	send := func(m map[string]any) error {
@@ -35,16 +35,14 @@ func (n *node) walk(user string, metres float64) {
 		return ws.Write(ctx, websocket.MessageText, text)
 	}
 	require.NoError(n.t, send(map[string]any{"type": "connect", "token": token(user, time.Hour), "device": "phone"}))
-	go func() { // what comes is read, so that the connection goes on
-		defer func() { done <- struct{}{} }()
+	running.Go(func() { // what comes is read, so that the connection goes on
 		for {
 			if _, _, err := ws.Read(ctx); err != nil {
 				return
 			}
 		}
-	}()
-	go func() {
-		defer func() { done <- struct{}{} }()
+	})
+	running.Go(func() {
 		tick := time.NewTicker(300 * time.Millisecond)
 		defer tick.Stop()
 		for seq := 1; send(map[string]any{"type": "fix", "lat": homeLat + (metres+float64(seq))/111_195, "lng": homeLng, "seq": seq}) == nil; seq++ {
@@ -54,7 +52,7 @@ func (n *node) walk(user string, metres float64) {
 				return
 			}
 		}
-	}()
+	})
 }
 
 // card is the value of the card of a title.
@@ -95,12 +93,12 @@ func TestOperator_SeesANodeWork(t *testing.T) {
 	n.call(http.MethodPut, "/v1/users/idler", apiKey, nil)
 
 	tb.until("counts connections", card("Connections")+` === "8"`)
-	tb.until("counts fixes", `Number(`+card("Fixes a second")+`) > 5`)
-	tb.until("counts deliveries", `Number(`+card("Deliveries owed a second")+`) > 5`)
-	tb.until("measures both latencies", card("Fix to disk")+` !== "–" && `+card("Fix to a friend’s socket")+` !== "–"`)
+	tb.until("counts fixes", `Number(`+card("Fixes per second")+`) > 5`)
+	tb.until("counts deliveries", `Number(`+card("Deliveries per second")+`) > 5`)
+	tb.until("measures both latencies", card("Storage latency, p99")+` !== "–" && `+card("Delivery latency, p99")+` !== "–"`)
 	tb.until("draws", `[...document.querySelectorAll("path.look-0")].every((p) => p.closest(".legend") || p.getAttribute("d").includes("L"))`)
-	tb.until("knows states", `document.querySelector("#cards").textContent.includes("100 % live")`)
-	tb.until("lists queues", row("#queues", "fixes not on disk")+`.includes("200,000")`)
+	tb.until("knows states", `document.querySelector("#cards").textContent.includes("100% live")`)
+	tb.until("lists queues", `document.querySelector("#queues tbody").textContent.includes("200,000")`)
 
 	// One user, live; a friend stops sharing meanwhile.
 	tb.watches("alice")
@@ -118,14 +116,14 @@ func TestOperator_SeesANodeWork(t *testing.T) {
 	tb.until("stops", `document.querySelector("#trace-say").textContent.startsWith("Stopped")`)
 	b.whileDown(func() { // the browser logs a 404 as an error
 		tb.run(chromedp.Focus(chromedp.CSS("#trace-user")), chromedp.KeyEvent("nobody\r"))
-		tb.until("says that there is none", `document.querySelector("#trace-say").textContent === "There is no user nobody."`)
+		tb.until("says that there is none", `document.querySelector("#trace-say").textContent === "No such user: nobody."`)
 	})
 
 	// Refusals say what they mean, and link to more.
 	ws, _, err := websocket.Dial(t.Context(), "ws"+strings.TrimPrefix(n.url, "http")+"/v1/ws", nil)
 	require.NoError(t, err)
 	require.NoError(t, ws.Write(t.Context(), websocket.MessageText, []byte(`{"type":"connect","token":"wrong"}`)))
-	tb.until("lists the close", row("#closes", "4001")+`.includes("The token is not accepted")`)
+	tb.until("lists the close", row("#closes", "4001")+`.includes("unauthorized: ")`)
 	_ = ws.CloseNow()
 	require.Equal(t, n.admin+"/operator/codes.html#close-4001", eval[string](tb, `[...document.querySelectorAll("#closes a")].find((a) => a.textContent === "4001").href`))
 	codes := b.open(n.admin + "/operator/codes.html#close-4001")
@@ -140,8 +138,8 @@ func TestOperator_SeesANodeWork(t *testing.T) {
 	tb.until("goes on", `document.querySelector("#state").textContent.includes("serving")`)
 	b.whileDown(func() {
 		tb.run(chromedp.Focus(chromedp.CSS("#drain")), chromedp.KeyEvent("\r"), chromedp.KeyEvent("\t\r"))
-		tb.until("shows the drain", `document.querySelector("#drained-text").textContent.includes("still to be sent away")`)
-		tb.until("shows the end", `document.querySelector("#drained-text").textContent.startsWith("The node has ended") && document.querySelector("#state").textContent.includes("no answer")`)
+		tb.until("shows the drain", `document.querySelector("#drained-text").textContent.includes("still connected")`)
+		tb.until("shows the end", `document.querySelector("#drained-text").textContent.startsWith("The node has stopped") && document.querySelector("#state").textContent.includes("not responding")`)
 		require.NoError(t, <-n.over)
 		n.cmd = nil
 		n.start() // on the same admin port: the page goes on
@@ -173,7 +171,7 @@ func TestOperator_Looks(t *testing.T) {
 	b := openBrowser(t, n.admin)
 	for _, look := range operatorLooks {
 		tb := b.open(n.admin+"/", chromedp.EmulateViewport(look.width, look.height), scheme(look.scheme))
-		tb.until("has figures", card("Fix to disk")+` !== "–"`)
+		tb.until("has figures", card("Storage latency, p99")+` !== "–"`)
 		tb.watches("alice")
 		tb.until("knows friends", row("#trace-body table", "bob")+`.includes("near")`)
 		require.True(t, eval[bool](tb, `document.documentElement.scrollWidth <= innerWidth`), "%s: it scrolls sideways", look.name)

@@ -154,7 +154,7 @@ func codesPage(section string) string {
 </head>
 <body>
 <main class="codes">
-<p><a href="../">Back to the figures</a></p>
+<p><a href="../">Back to the dashboard</a></p>
 <h1>Codes</h1>
 `)
 	open := false

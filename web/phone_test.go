@@ -76,10 +76,11 @@ func TestPhone_SaysWhoCanSeeTheUser(t *testing.T) {
 	tb.has(`.row[data-user="bob"]`, "")
 	require.False(t, eval[bool](tb, standing("bob", "far")))
 	tb.submit("#strangers-name", "Al")
-	tb.has("#self", "strangers see")
+	tb.has("#self", "strangers can see")
 	tb.onScreen("#strangers-on button")
 	tb.review("strangers")
 	tb.click("#tab-me")
 	tb.click("#strangers-on button")
-	tb.until("has stopped", seenBy("Friends see where you are")+` && !document.querySelector("#strangers-on")`)
+	tb.until("has stopped", seenBy("Friends can see your location")+` && !document.querySelector("#strangers-on")`)
+	checkHousehold(n, tb)
 }

@@ -1,10 +1,12 @@
 package web
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -19,17 +21,17 @@ func TestARoomWithAGuestByLink(t *testing.T) {
 	eval[bool](alice, `(document.querySelector("#tab-rooms").click(), true)`)
 	alice.until("has rooms", `document.querySelector("#room-new")`)
 	alice.fill("#room-new", "Ride")
-	alice.button("Open a new one")
+	alice.button("Create room")
 	alice.until("is in it", `document.querySelector('#room-peers [data-user="alice"]')`)
 	eval[bool](alice, `(document.querySelector("#room-invite").click(), true)`)
 	alice.until("has a link", `document.querySelector("#room-link")`)
 
 	sam := b.open(eval[string](alice, `document.querySelector("#room-link").href`))
-	sam.until("is asked for a name", `document.querySelector("#guest-name")`)
+	sam.has("h1", "the room “Ride”")
 	sam.fill("#guest-name", "Sam")
 	eval[bool](sam, `(document.querySelector("#enter-room").click(), true)`)
 	sam.until("sees Alice, and how far she is", `document.querySelector('#room-peers [data-user="alice"]')`)
-	sam.until("sees her on the map", `[...document.querySelectorAll(".leaflet-tooltip")].some((e) => e.textContent === "alice")`)
+	sam.until("sees her on the map", `document.querySelector('[data-pin="alice"]')`)
 	alice.until("sees Sam", peopleOf("Sam"))
 
 	sam.click("#room-chat")
@@ -56,8 +58,17 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	alice := b.signIn(n.url, "alice", phone)
 	alice.is("Alice")
 	alice.click("#tab-rooms")
+	alice.choose("#room-lifetime", "604800000")
 	alice.submit("#room-new", "Ride")
 	alice.has("#room-until", "Ends")
+	var list struct {
+		Rooms []struct {
+			Room  string
+			Until int64
+		}
+	}
+	require.NoError(t, json.Unmarshal(n.call(http.MethodGet, "/v1/rooms", apiKey, nil), &list))
+	require.WithinDuration(t, time.Now().Add(7*24*time.Hour), time.UnixMilli(list.Rooms[0].Until), time.Hour)
 	invite := func() string {
 		alice.until("has no old link", `!document.querySelector("#room-link")`)
 		alice.click("#room-invite")
@@ -74,7 +85,7 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	sam.review("guest-door")
 	sam.submit("#guest-name", "Sam")
 	sam.has("#where", "Everyone in this room")
-	sam.until("shows Alice in one colour", `[".room-mark span", '#room-peers [data-user="alice"] .avatar'].every((s) => document.querySelector(s)?.style.getPropertyValue("--who") === "#aa3366")`)
+	sam.until("shows Alice in her colour", `document.querySelector('#room-peers [data-user="alice"] .avatar')?.style.getPropertyValue("--who") === "#aa3366"`)
 	require.Less(t, eval[int](sam, `document.querySelector("#where").offsetHeight`), 130)
 	sam.review("guest")
 	sam.click("#where .close")
@@ -107,7 +118,7 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	alice.confirm("Remove Sam")
 	sam.has("h1", "removed you")
 	sam.review("guest-removed")
-	alice.until("has revoked the links", says("are revoked"))
+	alice.until("has revoked the links", says("been revoked"))
 
 	link = invite()
 	alice.confirm("Revoke links")
@@ -118,6 +129,7 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	sam.visit(valid)
 	sam.submit("#guest-name", "Sam")
 	sam.until("is back", peopleOf("Sam (you)"))
+	checkRoomAtOneSpot(n, alice, list.Rooms[0].Room)
 	alice.confirm("End room")
 	sam.has("h1", "ended the room")
 	alice.has("#room-end", "ended the room")

@@ -89,7 +89,7 @@ func TestSignIn_APastedTokenCanOutlastTheTab(t *testing.T) {
 	newer.click("#tab-me")
 	newer.button("Stop using my location")
 	tb.until("has learned of that", `!localStorage.getItem("kith.follow")`)
-	tb.button("Connect here")
+	tb.button("Reconnect")
 	tb.is("anna")
 	tb.has(`[aria-pressed="false"]`, "Use my location")
 

@@ -40,7 +40,7 @@ func TestW6_TokenAndTabs(t *testing.T) {
 		tb.run(chromedp.Click(chromedp.CSS("form .primary")))
 	}
 	paste("not a token")
-	tb.until("says what is wrong", `document.querySelector("#token-wrong").textContent.startsWith("This is no token")`)
+	tb.until("says what is wrong", `document.querySelector("#token-wrong").textContent.startsWith("This is not a valid")`)
 	good := token("alice", time.Hour)
 	paste(good[:len(good)-4] + "AAAA")
 	tb.until("asks for another", `document.querySelector(".banner #token")`)
@@ -53,12 +53,12 @@ func TestW6_TokenAndTabs(t *testing.T) {
 	tb.is("alice")
 
 	second := b.be("alice", homeLat, homeLng)
-	tb.until("says why it ended", `document.querySelector(".banner")?.textContent.includes("opened somewhere else")`)
+	tb.until("says why it ended", `document.querySelector(".banner")?.textContent.includes("open in another tab")`)
 	tb.run(chromedp.Click(chromedp.CSS(".banner .primary")))
 	tb.is("alice")
-	second.until("says why it ended", `document.querySelector(".banner")?.textContent.includes("opened somewhere else")`)
+	second.until("says why it ended", `document.querySelector(".banner")?.textContent.includes("open in another tab")`)
 	second.run(chromedp.Click(chromedp.CSS("#tab-me")))
-	second.button("someone else")
+	second.button("Switch user")
 	second.until("asks who", `document.querySelector("#token") && !location.hash`)
 }
 
@@ -79,7 +79,7 @@ func TestS1_LinkOfSomebodyElse(t *testing.T) {
 	t.Cleanup(evil.Close)
 	b.allow(evil.URL)
 	tb := b.be("anna", homeLat, homeLng)
-	tb.until("has nothing left to send", pendingIs("nothing"))
+	tb.until("has nothing left to send", pendingIs("none"))
 	sent := make(chan string, 1)
 	require.NoError(t, chromedp.Listen(tb.ctx, func(ev any) {
 		if ev, ok := ev.(*network.EventWebSocketFrameSent); ok && strings.Contains(string(ev.Response.PayloadData), mallets) {

@@ -113,7 +113,7 @@ export function chart(spec) {
     svg.replaceChildren(...parts);
     const last = data.at.length - 1;
     spec.lines.forEach((line, n) => say(values[n], spec.write(data[line.column][last])));
-    svg.setAttribute("aria-label", `${spec.title}: ${spec.lines.map((l) => `${l.name} ${spec.write(data[l.column][last])}`).join(", ")} now. Arrow keys look back.`);
+    svg.setAttribute("aria-label", `${spec.title}: ${spec.lines.map((l) => `${l.name} ${spec.write(data[l.column][last])}`).join(", ")}. Use the arrow keys for earlier values.`);
   }
 
   svg.addEventListener("pointermove", (e) => {

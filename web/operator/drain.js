@@ -7,7 +7,7 @@ let most = 0; // connections when the drain began
 let phase = ""; // "", "asked", "draining", "ended"
 
 $("drain").addEventListener("click", () => {
-  say($("drain-what"), last ? `${last.node.instance} has ${count(last.live.connections)} connections of ${count(last.live.users)} users.` : "");
+  say($("drain-what"), last ? `${last.node.instance} has ${count(last.live.connections)} connections from ${count(last.live.users)} users.` : "");
   $("drain-dialog").showModal();
 });
 
@@ -20,7 +20,7 @@ $("drain-dialog").addEventListener("close", async () => {
   } catch (e) {
     phase = "";
     $("drained").hidden = false;
-    say($("drained-text"), `The node did not take it: ${e.message}.`);
+    say($("drained-text"), `Could not start the drain: ${e.message.replace(/\.$/, "")}.`);
     return;
   }
   begin();
@@ -44,7 +44,7 @@ function reset() {
 function step(left) {
   most = Math.max(most, left);
   $("drained-bar").value = most ? 1 - left / most : 1;
-  say($("drained-text"), left ? `${count(left)} of ${count(most)} clients are still to be sent away.` : "All clients are away; history is being written.");
+  say($("drained-text"), left ? `${count(left)} of ${count(most)} clients are still connected.` : "All clients have disconnected. Writing history.");
 }
 
 /**
@@ -63,6 +63,6 @@ export function draining(s) {
   phase = "ended";
   say($("drained-title"), "Drained");
   $("drained-bar").value = 1;
-  say($("drained-text"), "The node has ended. This page goes on when it is started again.");
+  say($("drained-text"), "The node has stopped. This page will resume when it restarts.");
   return true;
 }

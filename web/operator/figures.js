@@ -3,28 +3,28 @@ import { $, h, say, table } from "./dom.js";
 import { age, bytes, count, duration, latency, rate } from "./format.js";
 import { chart } from "./chart.js";
 
-const percent = (part, all) => (all > 0 ? `${part > 0 && part < all / 200 ? "under 1" : Math.round((100 * part) / all)} %` : "–");
+const percent = (part, all) => (all > 0 ? `${part > 0 && part < all / 200 ? "<1" : Math.round((100 * part) / all)}%` : "–");
 
 /** The cards: title, value, what stands below, and when it is a warning. */
 const cards = [
-  { title: "Connections", value: (s) => count(s.live.connections), note: (s) => `of ${count(s.process.most_files)} files` },
+  { title: "Connections", value: (s) => count(s.live.connections), note: (s) => `open file limit ${count(s.process.most_files)}` },
   { title: "Users", value: (s) => count(s.live.users), note: states },
-  { title: "Fixes a second", value: (s) => rate(s.live.fixes_per_s), note: (s) => `${rate(s.history.committed_per_s)} stored` },
+  { title: "Fixes per second", value: (s) => rate(s.live.fixes_per_s), note: (s) => `${rate(s.history.committed_per_s)} stored per second` },
   {
-    title: "Deliveries owed a second",
+    title: "Deliveries per second",
     value: (s) => rate(s.live.owed_per_s),
-    note: (s) => `${percent(s.live.avoided_per_s, s.live.owed_per_s + s.live.avoided_per_s)} avoided`,
+    note: (s) => `${percent(s.live.avoided_per_s, s.live.owed_per_s + s.live.avoided_per_s)} avoided by quiet zones`,
   },
   {
-    title: "Fix to a friend’s socket",
+    title: "Delivery latency, p99",
     value: (s) => latency(s.live.push_p99_s),
-    note: (s) => `99 % within, half within ${latency(s.live.push_p50_s)}`,
+    note: (s) => `median ${latency(s.live.push_p50_s)}`,
     bad: (s) => s.live.push_p99_s > 1,
   },
   {
-    title: "Fix to disk",
+    title: "Storage latency, p99",
     value: (s) => latency(s.live.ack_p99_s),
-    note: (s) => (s.history.lag_s > 1 ? `the oldest of ${count(s.history.queued_rows)} waits for ${latency(s.history.lag_s)}` : `99 % within, half within ${latency(s.live.ack_p50_s)}`),
+    note: (s) => (s.history.lag_s > 1 ? `${count(s.history.queued_rows)} queued, oldest ${latency(s.history.lag_s)}` : `median ${latency(s.live.ack_p50_s)}`),
     bad: (s) => s.live.ack_p99_s > 1 || s.history.lag_s > 5,
   },
   {
@@ -34,7 +34,7 @@ const cards = [
     bad: (s) => s.process.limit_bytes > 0 && s.process.resident_bytes > 0.9 * s.process.limit_bytes,
   },
   {
-    title: "Processor",
+    title: "CPU",
     value: (s) => `${percent(s.process.cpu_cores, s.process.all_cores)}`,
     note: (s) => `of ${s.process.all_cores} cores, ${count(s.process.goroutines)} goroutines`,
     bad: (s) => s.process.cpu_cores > 0.9 * s.process.all_cores,
@@ -44,9 +44,9 @@ const cards = [
 /** The states of the users: of all, or of a sample. */
 function states(s) {
   const of = s.live.users_by_state_sampled;
-  if (!of.of) return "states not known yet";
+  if (!of.of) return "states not sampled yet";
   const parts = ["live", "idle", "stale"].filter((name) => of[name] > 0);
-  return parts.map((name) => `${percent(of[name], of.of)} ${name}`).join(", ") + (of.of < s.live.users ? `, of ${of.of}` : "");
+  return parts.map((name) => `${percent(of[name], of.of)} ${name}`).join(", ") + (of.of < s.live.users ? ` (sample of ${of.of})` : "");
 }
 
 const cardParts = cards.map((card) => {
@@ -58,26 +58,26 @@ const cardParts = cards.map((card) => {
 });
 
 const charts = [
-  { title: "People", unit: "connections and users", least: 4, write: (v) => (v === null ? "–" : count(v)), lines: [{ name: "connections", column: "connections", look: 0 }, { name: "users", column: "users", look: 1 }] },
-  { title: "Fixes", unit: "a second", least: 1, write: (v) => (v === null ? "–" : rate(v)), lines: [{ name: "fixes", column: "fixes_per_s", look: 0 }] },
+  { title: "Connections and users", unit: "", least: 4, write: (v) => (v === null ? "–" : count(v)), lines: [{ name: "connections", column: "connections", look: 0 }, { name: "users", column: "users", look: 1 }] },
+  { title: "Fixes", unit: "per second", least: 1, write: (v) => (v === null ? "–" : rate(v)), lines: [{ name: "fixes", column: "fixes_per_s", look: 0 }] },
   {
     title: "Deliveries",
-    unit: "a second",
+    unit: "per second",
     least: 4,
     write: (v) => (v === null ? "–" : rate(v)),
-    lines: [{ name: "owed", column: "owed_per_s", look: 0 }, { name: "avoided by quiet zones", column: "avoided_per_s", look: 1 }],
+    lines: [{ name: "required", column: "owed_per_s", look: 0 }, { name: "avoided by quiet zones", column: "avoided_per_s", look: 1 }],
   },
   {
     title: "Latency",
-    unit: "what 99 % and half are within",
+    unit: "p99 and median",
     log: true,
     least: 0.0001,
     write: latency,
     lines: [
-      { name: "to disk, 99 %", column: "ack_p99_s", look: 0 },
-      { name: "half", column: "ack_p50_s", look: 2 },
-      { name: "to a friend, 99 %", column: "push_p99_s", look: 1 },
-      { name: "half", column: "push_p50_s", look: 3 },
+      { name: "storage p99", column: "ack_p99_s", look: 0 },
+      { name: "storage median", column: "ack_p50_s", look: 2 },
+      { name: "delivery p99", column: "push_p99_s", look: 1 },
+      { name: "delivery median", column: "push_p50_s", look: 3 },
     ],
   },
 ].map((spec) => {
@@ -96,19 +96,19 @@ function fill(s) {
       const part = q.depth / q.bound;
       let meter = cell.firstElementChild;
       if (!meter) {
-        meter = h("meter", { min: 0, max: 1, low: 0.25, high: 0.75, optimum: 0, "aria-label": `${q.name}, part that is full` });
+        meter = h("meter", { min: 0, max: 1, low: 0.25, high: 0.75, optimum: 0, "aria-label": `${q.name}, usage` });
         cell.append(meter, h("span", { class: "muted" }));
       }
       meter.value = part;
       say(cell.lastElementChild, ` ${percent(q.depth, q.bound)}`);
     },
   });
-  table($("queues").tBodies[0], s.queues, (q) => q.name, (q) => [q.name, count(q.depth), q.bound ? count(q.bound) : "–", box(q), q.drops === null ? "–" : count(q.drops), q.full], "none");
+  table($("queues").tBodies[0], s.queues, (q) => q.name, (q) => [q.name, count(q.depth), q.bound ? count(q.bound) : "–", box(q), q.drops === null ? "–" : count(q.drops), q.full], "No queues.");
   const ended = (r) => [meaning(r), `${r.name ? `${r.name}: ` : ""}${r.sentence}`, rate(r.per_s), count(r.total)];
-  table($("closes").tBodies[0], s.closes, (r) => r.code, ended, "No connection has ended yet.");
-  const kinds = { upgrade: "connection", message: "message", fix: "fix", actor: "actor’s message", http: "HTTP call" };
+  table($("closes").tBodies[0], s.closes, (r) => r.code, ended, "No connections have closed yet.");
+  const kinds = { upgrade: "connection", message: "message", fix: "fix", actor: "actor message", http: "HTTP request" };
   const refused = (r) => [kinds[r.kind], meaning(r), r.sentence, rate(r.per_s), count(r.total)];
-  table($("refusals").tBodies[0], s.refusals, (r) => `${r.kind} ${r.code}`, refused, "Nothing was refused.");
+  table($("refusals").tBodies[0], s.refusals, (r) => `${r.kind} ${r.code}`, refused, "No rejections.");
 }
 
 /** Shows a snapshot and the history so far (by columns, oldest first). */
@@ -136,10 +136,10 @@ export function showCluster(c) {
   };
   $("cluster").hidden = !c.reaper;
   table($("members").tBodies[0], c.members, (m) => m.instance, cells, "");
-  say($("cluster-partial"), c.partial ? `No answer from ${c.partial.join(", ")}.` : "");
+  say($("cluster-partial"), c.partial ? `No response from ${c.partial.join(", ")}.` : "");
   const r = c.last_reap;
   const reaped = r
-    ? `Last reaped: ${r.instance} (rooms: ${count(r.rooms)}, peers: ${count(r.peers)}), ${age(r.at, Date.now())}, because ${r.detail}.`
-    : "No running node has reaped an instance.";
+    ? `Last failed instance cleaned up: ${r.instance} (rooms: ${count(r.rooms)}, peers: ${count(r.peers)}), ${age(r.at, Date.now())}, because ${r.detail}.`
+    : "No running node has cleaned up a failed instance.";
   say($("cluster-reaper"), `Reaper lease: ${c.lease?.holder ?? "free"}. ${reaped}`);
 }

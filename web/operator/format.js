@@ -12,7 +12,7 @@ export const rate = (x) => (x >= 100 ? whole : x >= 10 ? tenths : hundredths).fo
 /** Seconds as a latency; null = nothing was measured. */
 export function latency(s) {
   if (s === null || s === undefined) return "–";
-  if (s >= 30) return "over 30 s";
+  if (s >= 30) return "> 30 s";
   if (s >= 1) return `${hundredths.format(s)} s`;
   return `${(s >= 0.1 ? whole : s >= 0.01 ? tenths : hundredths).format(s * 1000)} ms`;
 }

@@ -72,8 +72,8 @@ async function run() {
     try {
       await look();
     } catch {
-      state("no answer", false);
-      if (!draining(null)) banner(`The node does not answer${heard ? `; it last did ${age(heard, Date.now())}` : ""}. This page goes on asking.`);
+      state("not responding", false);
+      if (!draining(null)) banner(`The node is not responding${heard ? ` (last response: ${age(heard, Date.now())})` : ""}. Retrying.`);
     }
   }
   setTimeout(run, every);
@@ -86,7 +86,7 @@ async function watchCluster() {
       const answer = await fetch("./v1/cluster", { signal: AbortSignal.timeout(5000) });
       showCluster(await answer.json());
     } catch {
-      say($("cluster-partial"), "This node does not answer; the table is out of date.");
+      say($("cluster-partial"), "The node is not responding, so this table may be out of date.");
     }
   }
   setTimeout(watchCluster, 2 * every);

@@ -10,7 +10,7 @@ $("trace-form").addEventListener("submit", (e) => {
   watch($("trace-user").value.trim());
 });
 $("trace-user").addEventListener("focus", (e) => e.target.select());
-$("trace-stop").addEventListener("click", () => stop("Stopped; nothing is noted any more."));
+$("trace-stop").addEventListener("click", () => stop("Stopped. Messages are no longer recorded."));
 
 function stop(why) {
   watching?.abort();
@@ -20,18 +20,18 @@ function stop(why) {
 }
 
 async function watch(user) {
-  stop(`Asking for ${user}…`);
+  stop(`Loading ${user}…`);
   $("trace-body").hidden = true;
   const mine = (watching = new AbortController());
   $("trace-stop").hidden = false;
   try {
     const answer = await fetch(`./v1/users/${encodeURIComponent(user)}/trace`, { headers: { Accept: "text/event-stream" }, signal: mine.signal });
-    if (!answer.ok) throw new Error(answer.status === 404 ? `There is no user ${user}` : (await answer.json()).detail);
+    if (!answer.ok) throw new Error(answer.status === 404 ? `No such user: ${user}` : (await answer.json()).detail);
     for await (const event of events(answer.body)) {
       if (event.name === "end") throw new Error(event.data.detail);
       show(event.data);
     }
-    throw new Error("The node ended it");
+    throw new Error("The node closed the trace");
   } catch (e) {
     if (mine.signal.aborted) return;
     stop(`${e.message.replace(/\.$/, "")}.`);
@@ -69,42 +69,42 @@ const part = (title, columns) => {
 };
 
 const facts = h("dl", { class: "facts" });
-const connections = part("Connections", [["device"], ["since"], ["last heard"], ["in", "n"], ["out", "n"], ["bytes out", "n"], ["waiting", "n"], ["ping"]]);
-const devices = part("Devices", [["device"], ["newest fix"], ["connected"]]);
-const friends = part("Friends online", [["friend"], ["stands"], ["distance"], ["shares with them"], ["last report"]]);
-const messages = part("Messages", [["time"], ["way"], ["type"], ["note"], ["connection", "n"]]);
+const connections = part("Connections", [["Device"], ["Connected"], ["Last frame"], ["Frames in", "n"], ["Frames out", "n"], ["Bytes out", "n"], ["Queued", "n"], ["Ping"]]);
+const devices = part("Devices", [["Device"], ["Latest fix"], ["Connected"]]);
+const friends = part("Friends online", [["Friend"], ["Status"], ["Distance"], ["Sharing"], ["Last report"]]);
+const messages = part("Messages", [["Time"], ["Direction"], ["Type"], ["Note"], ["Connection", "n"]]);
 friends.box.classList.add("tall");
 messages.box.classList.add("tall");
 $("trace-body").append(facts, h("div", { class: "pair" }, h("div", {}, connections.box, devices.box), h("div", {}, friends.box)), messages.box);
 
 function show(t) {
-  say($("trace-say"), `Watching ${t.user}: looked at ${clock(t.at)}.`);
+  say($("trace-say"), `Watching ${t.user}: updated at ${clock(t.at)}.`);
   $("trace-body").hidden = false;
   const stand = {};
   for (const f of t.friends.list) stand[f.standing] = (stand[f.standing] ?? 0) + 1;
   const rows = [
     ["State", t.state],
     ["Last report", age(t.heard, t.at)],
-    ["Session", t.session ? `${t.session}, began ${age(t.session / 1000, t.at)}` : "none"],
+    ["Session", t.session ? `${t.session}, started ${age(t.session / 1000, t.at)}` : "none"],
     ["Radius", t.session ? `${count(t.radius_m)} m` : "–"],
     ["Friends", `${count(t.friends.online)} online, ${count(t.friends.offline)} offline`],
-    ["Of those online", Object.entries(stand).map(([word, n]) => `${n} ${word}`).join(", ") || "–"],
+    ["Online friends", Object.entries(stand).map(([word, n]) => `${n} ${word}`).join(", ") || "–"],
   ];
   keep(facts, rows, (r) => r[0], (r) => h("div", {}, h("dt", {}, r[0]), h("dd")), (e, r) => say(e.lastChild, r[1]));
   table(
     connections.body,
     t.connections,
     (c) => String(c.conn),
-    (c) => [c.device, age(c.since, t.at), age(c.heard, t.at), count(c.frames_in), count(c.frames_out), bytes(c.bytes_out), count(c.queue), c.closing ? "closing" : c.pinged ? "waits for pong" : "–"],
+    (c) => [c.device, age(c.since, t.at), age(c.heard, t.at), count(c.frames_in), count(c.frames_out), bytes(c.bytes_out), count(c.queue), c.closing ? "closing" : c.pinged ? "awaiting pong" : "–"],
     "Not connected to this node.",
   );
-  table(devices.body, t.devices, (d) => d.device, (d) => [d.device, age(d.last_fix, t.at), d.conn ? `yes (${d.conn})` : "no"], "None is known.");
+  table(devices.body, t.devices, (d) => d.device, (d) => [d.device, age(d.last_fix, t.at), d.conn ? `yes (${d.conn})` : "no"], "No known devices.");
   table(
     friends.body,
     t.friends.list,
     (f) => f.user,
     (f) => [f.user, f.standing, f.distance || "–", f.share, f.heard ? age(f.heard, t.at) : "–"],
-    t.friends.unnamed ? "The database is away, so they cannot be named." : "No friend is online.",
+    t.friends.unnamed ? "Names are unavailable because the database is down." : "No friends are online.",
   );
   const listed = t.friends.list.length;
   say(friends.title, listed < t.friends.online ? `Friends online: ${count(listed)} of ${count(t.friends.online)}` : "Friends online");
@@ -113,6 +113,6 @@ function show(t) {
     t.messages,
     (m) => String(m.n),
     (m) => [clock(m.at), m.in ? "→ in" : "← out", m.type, m.note || "–", String(m.conn)],
-    "None since you began to watch.",
+    "No messages since the trace started.",
   );
 }

@@ -26,7 +26,7 @@ export async function call(method, path, { token, body, signal = AbortSignal.tim
   });
   if (response.ok) return response;
   const { detail } = await response.json().catch(() => ({}));
-  throw new APIError(response.status, detail ?? `The server answered with status ${response.status}. Try again later.`);
+  throw new APIError(response.status, detail ?? `The server returned status ${response.status}. Try again later.`);
 }
 
 /** @param {unknown} error */

@@ -1,12 +1,16 @@
 // The user's signed-in browsers and device keys, and the settings for tracking apps.
 import { useEffect, useRef, useState } from "preact/hooks";
+import { messageOf } from "./api.js";
 import { base } from "./config.js";
 import { Confirm, Copyable, useRequest } from "./controls.js";
+import { timeText } from "./days.js";
+import { ago } from "./geo.js";
 import { html } from "./html.js";
 import { seen } from "./standing.js";
 
 /** @import { FieldEvent, Live } from "./types.js" */
-/** @typedef {{device: string, kind: "app" | "browser", last_seen?: number, current?: true}} Device */
+/** @typedef {{device: string, kind: "app" | "browser", last_seen?: number, current?: true, dropped?: Dropped}} Device */
+/** @typedef {{count: number, at: number, code: string, message: string}} Dropped */
 /** @typedef {{id: string, name: string, where: string, settings: {name: string, value: string}[], note?: string, link?: string, qr?: string}} App */
 /** @typedef {{device: string, apps: App[]}} NewKey */
 
@@ -46,16 +50,24 @@ export function Devices({ live, created, onCreated }) {
   });
   return html`<section id="devices" aria-labelledby="devices-title">
     <h2 class="section" id="devices-title">Your devices</h2>
-    <ul class="rows">${devices.map(({ device, kind, last_seen, current }) => html`<li class="row asked" key=${device} data-device=${device}>
+    <ul class="rows">${devices.map(({ device, kind, last_seen, current, dropped }) => html`<li class="row asked" key=${device} data-device=${device}>
       <span class="who"><span class="name">${device}</span>
-        <span class="sub">${current ? "This browser" : `${kind === "app" ? "App" : "Browser"} · ${last_seen ? `used ${seen(last_seen, live.now())}` : "not used yet"}`}</span></span>
-      ${!current && html`<${Confirm} label="Revoke" subject=${device} question=${`“${device}” loses access to your account at once.`} onConfirm=${() => revoke(device)} />`}</li>`)}</ul>
+        <span class="sub">${current ? "This browser" : `${kind === "app" ? "App" : "Browser"} · ${last_seen ? `last used ${seen(last_seen, live.now())}` : "not used yet"}`}</span>
+        ${dropped && html`<span class="sub dropped">${droppedText(dropped, live.now())}</span>`}</span>
+      ${!current && html`<${Confirm} label="Revoke" subject=${device} question=${`“${device}” will lose access to your account immediately.`} onConfirm=${() => revoke(device)} />`}</li>`)}</ul>
     ${created ? html`<${Settings} created=${created} onDone=${() => onCreated(null)} />` : html`<form class="field" onSubmit=${create}>
       <label for="device-name">Connect a phone app<span class="sub block">This page shares your location only while it is on screen. An app such as OwnTracks continues in the background.</span></label>
-      <div class="inline"><input id="device-name" required maxlength="64" autocomplete="off" placeholder="Name of the phone" value=${name}
+      <div class="inline"><input id="device-name" required maxlength="64" autocomplete="off" placeholder="Phone name" value=${name}
         onInput=${(/** @type {FieldEvent} */ e) => setName(e.currentTarget.value)} /><button class="primary" disabled=${change.busy}>Create key</button></div></form>`}
     <p class="hint wrong" role="alert">${change.error || listing.error}</p>
   </section>`;
+}
+
+/** How many of a device's points the server dropped, and why. @param {Dropped} dropped @param {number} now */
+export function droppedText({ count, at, code, message }, now) {
+  const points = count === 1 ? "1 point dropped" : `${count.toLocaleString()} points dropped, most recently`;
+  const when = now - at < 86_400_000 ? ago(now - at) : `on ${timeText(at, now)}`;
+  return `${points} ${when}. ${messageOf(message || code).replace(/\.?$/, ".")}`;
 }
 
 /** @param {{created: NewKey, onDone: () => void}} props */

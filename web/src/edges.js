@@ -1,9 +1,11 @@
 // Friends beyond the edge of the map: an arrow to each of the nearest.
 import { useEffect, useState } from "preact/hooks";
 import { Avatar } from "./friends.js";
-import { leaves, metres, nearestCopy } from "./geo.js";
+import { leaves, nearestCopy } from "./geo.js";
 import { html } from "./html.js";
 import { paced } from "./paced.js";
+import { isOffline } from "./places.js";
+import { distanceText } from "./precision.js";
 
 const most = 4;
 /** How far arrows stay from the edges of what is seen of the map, pixels. */
@@ -20,9 +22,10 @@ function arrows(live, map) {
   const { min, max } = map.free();
   const box = { left: min.x + inset, top: min.y + inset + half, right: max.x - inset, bottom: max.y - inset - half };
   const [placed, others, w] = [[], over(), wide()];
-  for (const f of live.located.sort((a, b) => a.distance_m - b.distance_m)) {
+  for (const f of live.located.sort((a, b) => isOffline(a) - isOffline(b) || a.distance_m - b.distance_m)) {
     const p = map.map.latLngToContainerPoint([f.lat, nearestCopy(f.lng, map.map.getCenter().lng)]);
     if (p.x > min.x && p.x < max.x && p.y > min.y && p.y < max.y) continue; // seen
+    if (map.people.fills(map.map, f, { min, max })) continue;
     const at = leaves(box, p);
     if (!at) continue;
     const side = at.x > (box.left + box.right) / 2 ? "right" : "left";
@@ -53,5 +56,5 @@ export function Edges({ live, map, onSelect }) {
   return arrows(live, map).map(({ f, x, y, angle, side }) => html`
     <button key=${f.user} class="float edge ${side}" data-edge=${f.user} style=${{ left: `${x}px`, top: `${y}px` }} onClick=${() => onSelect(f.user)}>
       <svg class="arrow" viewBox="0 0 12 12" aria-hidden="true"><path transform=${`rotate(${Math.round(angle)} 6 6)`} d="M2 1.5 11 6l-9 4.5L4 6z" /></svg>
-      <${Avatar} live=${live} user=${f.user} small /><span class="edge-name">${live.nameOf(f.user)} <span class="sub">${metres(f.distance_m)}</span></span></button>`);
+      <${Avatar} live=${live} user=${f.user} away=${isOffline(f)} small /><span class="edge-name">${live.nameOf(f.user)} <span class="sub">${isOffline(f) ? "offline" : distanceText(f)}</span></span></button>`);
 }

@@ -1,10 +1,12 @@
 // The list of everybody: who asks, friends near and not near, whom I asked and block.
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { config } from "./config.js";
-import { ago, metres, wind } from "./geo.js";
+import { Distance, Facts } from "./facts.js";
+import { ago, metres } from "./geo.js";
 import { html } from "./html.js";
 import { idPattern } from "./identity.js";
 import { look } from "./look.js";
+import { isVague } from "./precision.js";
 import { EndFriendship, Sharing, ending } from "./sharing.js";
 import { groups } from "./standing.js";
 
@@ -15,7 +17,7 @@ const lookMs = 30_000;
 
 /** Somebody's letter on their colour; card = {name, color} where there is no connection that knows them. */
 export function Avatar({ live, user, card, self, away, small }) {
-  const { color, ink, letter } = self ? live.self : live ? live.look(user) : look(user, card);
+  const { color, ink, letter } = self ? live.self : live ? live.look(user) : card?.letter ? card : look(user, card);
   return html`<span class="avatar ${away ? "away" : ""} ${small ? "small" : ""}" style=${{ "--who": color, "--ink-on": ink }} aria-hidden="true">${letter}</span>`;
 }
 
@@ -28,25 +30,26 @@ export function People({ live, pin, selected, onSelect, onShowAll }) {
       clearInterval(timer);
     };
   }, [live]);
-  const { near, elsewhere, offline, hidden, ghost } = groups(live);
+  const { near, far, elsewhere, offline, hidden, ghost } = groups(live);
   const { friends, requests, asked, blocked } = live.mine;
-  const far = live.located.filter((f) => !live.near.has(f.user)).sort((a, b) => a.distance_m - b.distance_m);
   const unplaced = pin.server === null || pin.stale;
   const rows = { live, selected, onSelect };
+  const showAll = html`<div class="buttons"><button id="show-all" onClick=${onShowAll}>Show everyone on the map</button></div>`;
   return html`
     <${Ghost} live=${live} />
     <${Requests} live=${live} users=${requests} />
-    ${pin.at && !live.ghost && html`<${Group} id="near" title="Near you" people=${near} ...${rows} row=${Near}
-      none=${friends?.size === 0 ? "No friends yet. Ask somebody below." : far.length > 0 ? "" : `No friend within ${metres(live.radius || 0)}. Those who come near appear here by themselves.`} />`}
-    <${Group} id="far" title="Farther away" people=${far} ...${rows} row=${Near} />
-    ${far.length > 0 && html`<div class="buttons"><button id="show-all" onClick=${onShowAll}>Show everyone on the map</button></div>`}
+    ${pin.at && !live.ghost && html`<${Group} id="near" title="Nearby" people=${near} ...${rows}
+      none=${friends?.size === 0 ? "No friends yet. Add one below." : far.length > 0 ? "" : `No friends within ${metres(live.radius || 0)}. They appear here when they are nearby.`} />`}
+    <${Group} id="far" title="Farther away" people=${far} ...${rows} />
+    ${far.length > 0 && showAll}
     <${Group} id="ghosted" title="Friends" people=${ghost} ...${rows} />
-    <${Group} id="elsewhere" title=${unplaced ? "Online" : "Elsewhere"} people=${unplaced ? elsewhere.map((f) => ({ ...f, words: "shown once you share your location" })) : elsewhere} ...${rows} />
+    <${Group} id="elsewhere" title=${unplaced ? "Online" : "Out of range"} people=${unplaced ? elsewhere.map((f) => ({ ...f, words: "share your location to see theirs" })) : elsewhere} ...${rows} />
     <${Group} id="offline" title="Offline" people=${offline} ...${rows} />
-    <${Group} id="hidden-from" title="Hidden by you" people=${hidden} ...${rows} />
+    ${far.length === 0 && live.located.length > near.length && showAll}
+    <${Group} id="hidden-from" title="Not sharing with" people=${hidden} ...${rows} />
     <p class="hint" id="rule">${rule(live)}</p>
-    <${Some} live=${live} title="You asked" users=${asked}>${(user, name) => html`
-      <button class="plain" onClick=${() => live.friend("remove", user)}>Take back<span class="hidden"> what I asked ${name}</span></button>`}<//>
+    <${Some} live=${live} title="Sent requests" users=${asked}>${(user, name) => html`
+      <button class="plain" onClick=${() => live.friend("remove", user)}>Cancel<span class="hidden"> request to ${name}</span></button>`}<//>
     <${Ask} live=${live} />
     <${Some} live=${live} title="Blocked" users=${blocked}>${(user, name) => html`
       <button class="plain" onClick=${() => live.friend("unblock", user)}>Unblock<span class="hidden"> ${name}</span></button>`}<//>`;
@@ -55,12 +58,12 @@ export function People({ live, pin, selected, onSelect, onShowAll }) {
 /** From how far away friends can see the user on this server. Each friend chooses their own radius. */
 export function rule({ settings }) {
   if (!settings) return "";
-  if (settings.far) return "Friends you share with see you at any distance.";
-  if (!config.radius) return "Friends see you only when you are near them.";
-  return `Friends see you only when you are near them: within ${metres(config.radius)}${config.maxRadius > config.radius ? `, or up to ${metres(config.maxRadius)} if they widen their range` : ""}.`;
+  if (settings.far) return "Friends you share with can see you at any distance.";
+  if (!config.radius) return "Friends can see you only when you are nearby.";
+  return `Friends can see you only within ${metres(config.radius)}${config.maxRadius > config.radius ? `, or up to ${metres(config.maxRadius)} if they widen their range` : ""}.`;
 }
 
-function Group({ id, title, people, none, row = Far, live, selected, onSelect }) {
+function Group({ id, title, people, none, live, selected, onSelect }) {
   const [most, setMost] = useState(page);
   if (!people.length && !none) return null;
   const shown = people.slice(0, most);
@@ -69,13 +72,20 @@ function Group({ id, title, people, none, row = Far, live, selected, onSelect })
   return html`<section aria-labelledby=${`${id}-title`}>
     <h2 class="section" id=${`${id}-title`}>${title}${people.length > 0 && html` · <span class="count">${people.length}</span>`}</h2>
     ${!people.length && html`<p class="hint">${none}</p>`}
-    <ul class="rows" id=${id}>${shown.map((f) => html`<${row} key=${f.user} live=${live} friend=${f} open=${f.user === selected} onSelect=${onSelect} />`)}</ul>
-    ${people.length > shown.length && html`<button class="plain wide" onClick=${() => setMost(most + page)}>Show more of ${people.length}</button>`}
+    <ul class="rows" id=${id}>${shown.map((f) => html`<${Number.isFinite(f.lat) ? Near : Far} key=${f.user} live=${live} friend=${f} open=${f.user === selected} onSelect=${onSelect} />`)}</ul>
+    ${people.length > shown.length && html`<button class="plain wide" onClick=${() => setMost(most + page)}>Show more (${people.length} in total)</button>`}
   </section>`;
 }
 
+/** A ref for a row, which is scrolled into view when it opens. */
+export function useRevealed(open) {
+  const row = useRef(null);
+  useLayoutEffect(() => void (open && row.current.scrollIntoView({ block: "nearest" })), [open]);
+  return row;
+}
+
 function Row({ live, user, is, away, open, onSelect, sub, end, children }) {
-  return html`<li class="row ${open ? "open" : ""} ${live.isFresh(user) ? "fresh" : ""}" data-user=${user} data-is=${is}>
+  return html`<li ref=${useRevealed(open)} class="row ${open ? "open" : ""} ${live.isFresh(user) ? "fresh" : ""}" data-user=${user} data-is=${is}>
     <button class="row-head" aria-expanded=${open} onClick=${() => onSelect(open ? "" : user)}>
       <${Avatar} live=${live} user=${user} away=${away} />
       <span class="who"><span class="name">${live.nameOf(user)}</span><span class="sub">${sub}</span></span>${end}
@@ -86,26 +96,17 @@ function Row({ live, user, is, away, open, onSelect, sub, end, children }) {
 
 /** How somebody gets about at a speed in m/s. */
 function gait({ state, speed }) {
-  if (state === "idle" || speed < 0.3) return "at rest";
+  if (state === "idle" || speed < 0.3) return "stationary";
   if (!Number.isFinite(speed)) return "";
-  return speed < 2.5 ? "walking" : speed < 8 ? "cycling" : speed < 38 ? "driving" : "by train";
+  return speed < 2.5 ? "walking" : speed < 8 ? "cycling" : speed < 38 ? "driving" : "travelling fast";
 }
 
 function Near({ live, friend, ...more }) {
   const age = live.now() - friend.ts;
-  const area = friend.precision === "area" ? "about a kilometre exact" : "";
-  const sub = [area || gait(friend), age < 5000 ? "now" : ago(age)].filter(Boolean).join(", ");
-  const end = html`<span class="far"><b>${metres(friend.distance_m)}</b><span class="sub">${wind(friend.bearing_deg)}</span></span>`;
-  return html`<${Row} live=${live} user=${friend.user} is=${live.near.has(friend.user) ? "near" : "far"} sub=${sub} end=${end} ...${more}><${Facts} item=${friend} /><//>`;
-}
-
-function Facts({ item }) {
-  const facts = [
-    ["Exact to", item.precision === "area" ? "a square kilometre" : item.acc ? `± ${metres(item.acc)}` : "not told"],
-    Number.isFinite(item.speed) && ["Speed", `${Math.round(item.speed * 3.6)} km/h`],
-    Number.isFinite(item.battery) && ["Battery", `${Math.round(item.battery * 100)} %`],
-  ].filter(Boolean);
-  return html`<dl class="facts">${facts.map(([k, v]) => html`<div key=${k}><dt>${k}</dt><dd>${v}</dd></div>`)}</dl>`;
+  const away = friend.is === "offline";
+  const sub = [isVague(friend) ? "approximate" : !away && gait(friend), away ? friend.words : age < 5000 ? "now" : ago(age)].filter(Boolean).join(", ");
+  return html`<${Row} live=${live} user=${friend.user} is=${friend.is} away=${away} sub=${sub} end=${html`<${Distance} item=${friend} />`} ...${more}>
+    <${Facts} item=${friend} now=${live.now()} /><//>`;
 }
 
 const Far = ({ live, friend, ...more }) => html`<${Row} live=${live} user=${friend.user} is=${friend.is} away=${true} sub=${friend.words} ...${more} />`;
@@ -115,9 +116,9 @@ function Ghost({ live }) {
   if (!live.ghost) return null;
   const share = live.shareWith("");
   return html`<div class="card" id="is-ghost">
-    <p><b>You are a ghost:</b> nobody sees you${live.near.size ? "" : " and you see nobody"}.</p>
+    <p><b>Ghost mode is on.</b> Your location is hidden${live.near.size ? "" : ", and you cannot see your friends"}.</p>
     ${share.until > 0 && html`<p class="sub">${ending(live, share)}</p>`}
-    <div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Be seen again</button></div>
+    <div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Turn off ghost mode</button></div>
   </div>`;
 }
 
@@ -147,8 +148,8 @@ function Ask({ live }) {
     if (await live.friend("request", user.trim())) setUser("");
   };
   return html`<form class="field" onSubmit=${submit}>
-    <label for="ask-user">Add a friend by their id${config.dev && html`<span class="sub">, linus for example</span>`}</label>
+    <label for="ask-user">Add a friend by user ID${config.dev && html`<span class="sub"> (for example, linus)</span>`}</label>
     <div class="inline"><input id="ask-user" required pattern=${idPattern} autocomplete="off" autocapitalize="none" spellcheck=${false} value=${user} onInput=${(e) => setUser(e.currentTarget.value)} />
-    <button class="primary">Ask</button></div>
+    <button class="primary">Send request</button></div>
   </form>`;
 }

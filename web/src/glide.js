@@ -2,6 +2,8 @@
 // friend now is, leaves a short trail, and shows for a moment that its friend
 // came or went. No clock of its own: every call is given the time in ms.
 import { distance, nearestCopy } from "./geo.js";
+import { isOffline } from "./places.js";
+import { isVague } from "./precision.js";
 
 const glideMs = 900;
 /** Who reports again within this goes on evenly until the next report. */
@@ -38,8 +40,10 @@ export class Glide {
       dot.steady = pause < steadyMs;
       dot.ms = dot.steady ? Math.max(pause, 250) : glideMs;
       dot.from = from;
-      dot.since = still || moved < 0.5 || moved > leap ? -Infinity : now;
-      if (moved > leap) dot.trail = [];
+      // The way to or from an area, a coarse fix or a last known position is unknown.
+      const jumps = moved > leap || [dot.item, item].some((one) => isVague(one) || isOffline(one));
+      dot.since = still || moved < 0.5 || jumps ? -Infinity : now;
+      if (jumps) dot.trail = [];
     }
     dot.to = to;
     dot.item = item;

@@ -1,6 +1,6 @@
 // The grid: degrees on a map of countries, metres from where my pin first stood
 // on a map of streets. It needs no data, so that no view is ever blank.
-import { EARTH, metres, nice } from "./geo.js";
+import { EARTH, nice } from "./geo.js";
 import { theme } from "./theme.js";
 
 /** From this zoom on the grid counts metres. */
@@ -71,8 +71,13 @@ export class Grid {
   }
 }
 
-const degreesOf = (v, plus, minus) => (v === 0 ? "0°" : `${Math.abs(Math.round(v * 10) / 10)}° ${v > 0 ? plus : minus}`);
-const offset = (m, plus, minus) => (Math.abs(m) < 1e-6 ? "start" : `${metres(Math.abs(m)).replace(".0 ", " ")} ${m > 0 ? plus : minus}`);
+const degreesOf = (v, plus, minus) => `${Math.abs(Math.round(v * 10) / 10)}° ${v < 0 ? minus : plus}`;
+
+/** Exact to the metre, because neighbouring lines may be metres apart and 100 km from the origin. */
+function offset(m, plus, minus) {
+  const whole = Math.round(Math.abs(m));
+  return `${whole < 1000 ? `${whole} m` : `${whole / 1000} km`} ${m < 0 ? minus : plus}`;
+}
 
 function meridian({ ctx, map, size, colour, text }, lng, label) {
   const x = Math.round(map.latLngToContainerPoint([map.getCenter().lat, lng]).x) + 0.5;

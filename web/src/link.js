@@ -5,18 +5,18 @@ import { userOf } from "./identity.js";
 
 const closes = {
   1006: "the connection was lost",
-  4000: "the node did not understand this page",
-  4001: "the token was not accepted",
-  4002: "the token has run out",
-  4003: "this person was opened somewhere else",
-  4004: "the connection was not used in time",
-  4005: "too much was sent",
-  4100: "the node is being restarted",
+  4000: "the server rejected a message from this page",
+  4001: "your sign-in was rejected",
+  4002: "your sign-in has expired",
+  4003: "this account is open in another tab",
+  4004: "signing in timed out",
+  4005: "the rate limit was exceeded",
+  4100: "the server is restarting",
   4101: "the connection was too slow",
-  4102: "the node heard nothing for too long",
-  4103: "the node had a fault",
-  4104: "the node is overloaded",
-  4200: "the connection has moved to another node",
+  4102: "the connection timed out",
+  4103: "the server had an internal error",
+  4104: "the server is overloaded",
+  4200: "the connection moved to another server",
 };
 
 /** Why the last connection ended, in words. */
@@ -30,14 +30,14 @@ export function linkText(link, cutOff = false) {
     case "open":
       return { short: "Live", long: "connected", tone: "good" };
     case "connecting":
-      return { short: "Connecting", long: why ? `connecting again: ${why}` : "connecting", tone: "busy" };
+      return { short: "Connecting", long: why ? `reconnecting: ${why}` : "connecting", tone: "busy" };
     case "waiting": {
       const s = Math.max(0, Math.ceil((link.retryAt - Date.now()) / 1000));
       const offline = navigator.onLine === false;
-      return { short: offline ? "Offline" : `Again in ${s} s`, long: `${offline ? "this device is offline" : why || "the node is not reached"}; next try in ${s} s`, tone: "bad" };
+      return { short: offline ? "Offline" : `Retrying in ${s} s`, long: `${offline ? "this device is offline" : why || "the server is unreachable"}; retrying in ${s} s`, tone: "bad" };
     }
     case "closed":
-      return { short: "Closed", long: why || "closed", tone: "bad" };
+      return { short: "Disconnected", long: why || "disconnected", tone: "bad" };
     default:
       return { short: "Starting", long: "starting", tone: "busy" };
   }
@@ -58,7 +58,7 @@ export function Banner({ live }) {
   if (link.state !== "closed") return null;
   const needsToken = link.code === 4001 || link.code === 4002;
   return html`<div class="banner"><p>${sentence(linkText(link).long)}.</p>
-    ${needsToken ? html`<${TokenForm} user=${live.me.user} onToken=${(t) => live.reopen(t)} />` : html`<button class="primary" onClick=${() => live.reopen()}>Connect here</button>`}
+    ${needsToken ? html`<${TokenForm} user=${live.me.user} onToken=${(t) => live.reopen(t)} />` : html`<button class="primary" onClick=${() => live.reopen()}>Reconnect</button>`}
   </div>`;
 }
 
@@ -75,7 +75,7 @@ export function TokenForm({ user, onToken }) {
     const fragment = token.match(/#(signin|room|token)=\S+/);
     if (fragment) return location.replace(fragment[0]);
     const whose = userOf(token);
-    if (!whose) return setWrong("This is no token or invite link. Copy all of it and try again.");
+    if (!whose) return setWrong("This is not a valid invite link or token. Check that you copied all of it.");
     if (user && whose !== user) return setWrong(`This token is for ${whose}, not for ${user}.`);
     onToken(token.trim(), stay);
   };
@@ -85,6 +85,6 @@ export function TokenForm({ user, onToken }) {
       onInput=${(e) => { setToken(e.currentTarget.value); setWrong(""); }} />
     ${!user && userOf(token) && html`<label class="check"><input type="checkbox" checked=${stay} onChange=${(e) => setStay(e.currentTarget.checked)} /> Stay signed in on this browser</label>`}
     <p id="token-wrong" class="wrong" role="alert">${wrong}</p>
-    <button class="primary">Connect</button>
+    <button class="primary">Sign in</button>
   </form>`;
 }

@@ -7,6 +7,7 @@ import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
 import { look } from "./look.js";
 import { paced } from "./paced.js";
+import { Places } from "./places.js";
 import { keep } from "./session.js";
 
 /** How many people who went are remembered with their reason. */
@@ -33,6 +34,7 @@ export class Live {
     this.pending = 0;
     this.gone = new Map(); // user → {user, reason, at}
     this.fresh = new Map(); // user → when they came near, for a moment
+    this.places = new Places((user) => this.near.get(user) ?? this.far.get(user), (user) => this.onFar({ full: false, entered: [], updated: [], gone: [{ user, reason: "replaced" }] }));
     this.chosen = new Map(); // user or "" → the mode that was chosen and is on its way to the server
     this.before = new Map(); // user or "" → the mode before the one that holds
     this.radius = 0;
@@ -70,7 +72,7 @@ export class Live {
       client.on("friend", (f) => this.onFriend(f)),
       client.on("me", (me) => this.onMe(me)),
       client.on("strangers", () => this.emit("change")),
-      client.on("drain", (d) => this.emit("say", `The node says goodbye: ${d.reason || "it restarts"}.`)),
+      client.on("drain", () => this.emit("say", "The server is restarting.")),
       client.view.subscribe((change) => this.onView(change)),
       client.far.subscribe((change) => this.onFar(change)),
       client.on("room", (event) => this.onRoom(event)),
@@ -133,12 +135,12 @@ export class Live {
 
   /** A friend's position, near or far. */
   locate(user) {
-    return this.near.get(user) ?? this.far.get(user);
+    return this.places.all.get(user);
   }
 
   /** All friends who have a position. */
   get located() {
-    return [...new Map([...this.far, ...this.near]).values()];
+    return [...this.places.all.values()];
   }
 
   /** Far friends cost messages, so a hidden tab does not ask for them. */
@@ -226,15 +228,16 @@ export class Live {
   }
 
   onRequest(user) {
-    this.emit("say", `${this.nameOf(user)} asks to be your friend.`, { user });
+    this.emit("say", `${this.nameOf(user)} sent you a friend request.`, { user });
   }
 
   onFriend({ user, op }) {
     const name = this.nameOf(user);
-    this.emit("say", op === "accepted" ? `${name} is your friend now.` : `${name} is no longer your friend.`, { user });
+    this.emit("say", op === "accepted" ? `${name} is now your friend.` : `${name} is no longer your friend.`, { user });
   }
 
   onView(change) {
+    this.places.apply(change, Boolean(this.settings?.far));
     const at = Date.now();
     for (const [user, since] of this.fresh) if (at - since > freshMs) this.fresh.delete(user);
     for (const item of change.entered) {
@@ -256,6 +259,7 @@ export class Live {
   }
 
   onFar(change) {
+    this.places.apply(change, Boolean(this.settings?.far));
     if (change.gone.length > 0 && !document.hidden) this.lookAround();
     this.emit("far", change);
     this.emit("change");
@@ -290,9 +294,9 @@ export class Live {
   /** One friend operation. Says what came of it; true if it was done. */
   async friend(op, user) {
     const name = this.nameOf(user);
-    const ended = this.mine.asked?.has(user) ? `You no longer ask ${name}.` : `${name} is no longer your friend.`;
-    const done = { request: `You asked ${name}.`, accept: `You and ${name} are friends now.`, decline: `You declined ${name}.`,
-      remove: ended, block: `${name} is blocked.`, unblock: `${name} is no longer blocked.` }[op];
+    const ended = this.mine.asked?.has(user) ? `Friend request to ${name} cancelled.` : `${name} is no longer your friend.`;
+    const done = { request: `Friend request sent to ${name}.`, accept: `${name} is now your friend.`, decline: `Friend request from ${name} declined.`,
+      remove: ended, block: `${name} is blocked.`, unblock: `${name} is unblocked.` }[op];
     try {
       await this.client.friend(op, user);
     } catch (e) {
@@ -328,7 +332,7 @@ export class Live {
     const told = new Promise((resolve) => (off = this.client.on("me", resolve)));
     try {
       await this.client.share({ ...(user ? { user } : {}), mode, ...(until ? { until, then } : {}) });
-      if (user && mode === "none") this.emit("say", `You are hidden from ${this.nameOf(user)}.`, { user });
+      if (user && mode === "none") this.emit("say", `Your location is hidden from ${this.nameOf(user)}.`, { user });
       await Promise.race([told, new Promise((wake) => setTimeout(wake, tellMs))]); // until then the old one would be drawn
     } catch (e) {
       this.emit("say", e.message);

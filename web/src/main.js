@@ -54,13 +54,19 @@ function Page({ town, offered, onSwitch, invited }) {
   const shown = useRef(null); // the map, for whom a render is too late
   useEffect(() => drawSheet(page.current, panel.current, sheet, setSheet), [sheet]);
 
-  const select = (user) => {
+  /** peer is given by a row of a room; a pin of the room also opens its row there. */
+  const select = (user, peer = shown.current.people.peers.get(user)) => {
+    if (user && user === live.me.user && !peer) return showTab("me");
     setSelected(user);
     shown.current.select(user);
-    const item = user && live.locate(user);
     if (!user) return;
-    setTab("people");
+    showTab(peer ? "rooms" : "people");
+    const item = shown.current.people.locate(user) ?? peer;
     if (item) shown.current.visit(item);
+  };
+  const showTab = (id) => {
+    setTab(id);
+    setSheet((height) => (height === "low" ? "half" : height));
   };
   const connectApp = () => {
     setTab("me");
@@ -72,6 +78,7 @@ function Page({ town, offered, onSwitch, invited }) {
     map.showAll([pin.at, ...live.located].filter(Boolean));
   };
   const openTab = (id) => {
+    if (selected && id === "rooms" && tab !== id) select(""); // or the room would open at this person's card
     setTab(id);
     if (id === "track" || sheet === "low") setSheet("half");
   };
@@ -83,7 +90,10 @@ function Page({ town, offered, onSwitch, invited }) {
     said.changed = draw;
     const offs = [live.on("change", draw), pin.on(draw)];
     const ages = setInterval(() => document.hidden || draw(), 1000);
+    const resized = new ResizeObserver(() => shown.current.people.wake()); // the sheet covers and uncovers pins
+    resized.observe(panel.current);
     return () => {
+      resized.disconnect();
       clearInterval(ages);
       for (const off of offs) off();
       shown.current.shut();
@@ -92,13 +102,13 @@ function Page({ town, offered, onSwitch, invited }) {
 
   const messages = [...live.client.rooms.values()].reduce((n, room) => n + unread(room, live.me.user).length, 0);
   const nowhere = (pin.server === null || (pin.stale && !pin.following)) && !pin.byHand;
-  const findMe = pin.at ? "Back to me" : "Share my location";
+  const findMe = pin.at ? "Centre on my location" : "Share my location";
   // A guest has only the room.
   const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms", messages], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
   return html`
     <a class="skip" href="#panel">Skip to the list</a>
     <main class="page sheet-${sheet}" ref=${page}>
-      <div class="map" id="map" ref=${element} role="region" aria-label="Map of the friends near you"></div>
+      <div class="map" id="map" ref=${element} role="region" aria-label="Map"></div>
       ${map && html`<${Edges} live=${live} map=${map} onSelect=${select} />`}
       <div class="notices"><${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}
         ${nowhere && askWhere && tab !== "track" && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${connectApp} />`}
@@ -108,8 +118,8 @@ function Page({ town, offered, onSwitch, invited }) {
       </button>
       <div class="float tools">
         ${(pin.at || (nowhere && !askWhere)) && html`<button id="find-me" aria-label=${findMe} title=${findMe} onClick=${() => (pin.at ? map.findMe() : setAskWhere(true))}><svg viewBox="0 0 24 24" aria-hidden="true"><circle cx="12" cy="12" r="7.5" /><circle cx="12" cy="12" r="3" class="full" /><path d="M12 1.5v4M12 18.5v4M1.5 12h4M18.5 12h4" /></svg></button>`}
-        <button class="zoom" aria-label="Closer" onClick=${() => map.zoom(1)}>+</button>
-        <button class="zoom" aria-label="Farther" onClick=${() => map.zoom(-1)}>−</button>
+        <button class="zoom" aria-label="Zoom in" onClick=${() => map.zoom(1)}>+</button>
+        <button class="zoom" aria-label="Zoom out" onClick=${() => map.zoom(-1)}>−</button>
       </div>
       <section class="panel" id="panel" ref=${panel} aria-label="Friends and settings" tabindex="-1">
         <button class="handle" aria-expanded=${sheet === "tall"} onClick=${() => setSheet(next(sheet))}><span class="hidden">${sheet === "tall" ? "Show more of the map" : "Show more of the list"}</span></button>
@@ -119,8 +129,8 @@ function Page({ town, offered, onSwitch, invited }) {
         <div key=${tab} class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${tab}`} tabindex="0">
           ${tab === "people" && html`<${People} live=${live} pin=${pin} selected=${selected} onSelect=${select} onShowAll=${showAll} />
             <${Strangers} live=${live} />
-            ${offered.length > 1 && html`<div class="card try"><p><b>See the other side:</b> be ${live.self.name} here and somebody else beside it.</p><${Another} live=${live} offered=${offered} /></div>`}`}
-          ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${live.me.guest ? null : invited} />`}
+            ${offered.length > 1 && html`<div class="card try"><p><b>Try both sides.</b> Stay signed in as ${live.self.name} here, and open another user in a second tab.</p><${Another} live=${live} offered=${offered} /></div>`}`}
+          ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${live.me.guest ? null : invited} selected=${selected} onSelect=${select} />`}
           ${tab === "track" && map && html`<${Track} live=${live} map=${map} />`}
           ${tab === "me" && html`<${Me} live=${live} pin=${pin} map=${() => map} offered=${offered} licences=${root.dataset.licences} onSwitch=${onSwitch}
             devices=${html`<${Devices} live=${live} created=${newKey} onCreated=${setNewKey} />`} />`}
@@ -133,6 +143,7 @@ function Page({ town, offered, onSwitch, invited }) {
 
 /** How much of the map the panel covers, pixels: of its right side, or of its bottom on a phone. A tall sheet is lowered before anyone looks. */
 function cover(panel) {
+  if (!panel) return { right: 0, bottom: 0 }; // the map may paint once more after the page is gone
   const { left, top } = panel.getBoundingClientRect();
   return left > innerWidth / 4 ? { right: innerWidth - left, bottom: 0 } : { right: 0, bottom: Math.min(innerHeight - top, innerHeight / 2) };
 }

@@ -5,11 +5,14 @@ import { CanvasLayer } from "./canvaslayer.js";
 import { config } from "./config.js";
 import { Grid } from "./grid.js";
 import { Land } from "./land.js";
+import { pin as pinRadius } from "./marks.js";
 import { People } from "./people.js";
+import { PinButtons } from "./pinbuttons.js";
+import { extentOf, isVague } from "./precision.js";
 import { paintRing } from "./ring.js";
 import { StreetLayer, hasStreets } from "./streetlayer.js";
 import { nearestCopy, nice } from "./geo.js";
-import { onTheme, reducedMotion } from "./theme.js";
+import { onTheme, reducedMotion, theme } from "./theme.js";
 
 /** A key moves the pin by about this many pixels, and with Shift ten times it. */
 const keyPixels = 14;
@@ -24,7 +27,7 @@ const overview = 9;
 export class KithMap {
   /** room() says what lies over the map: {right, bottom} in pixels. */
   constructor(element, { live, pin, said }, room, onSelect) {
-    Object.assign(this, { live, pin, room });
+    Object.assign(this, { live, pin, room, onSelect });
     const start = pin.at ?? live.me.at;
     const motion = !reducedMotion();
     this.map = L.map(element, {
@@ -59,16 +62,32 @@ export class KithMap {
       map.on("moveend", () => this.findStreets());
       this.findStreets();
     }
-    this.crowd = new CanvasLayer((ctx, m, size) => this.people.paint(ctx, m, size, pin), { pane: "overlayPane" });
-    this.people = new People(live, () => this.crowd.redraw());
+    this.crowd = new CanvasLayer((ctx, m, size) => this.paintPeople(ctx, size), { pane: "overlayPane" });
+    this.people = new People(live, () => this.crowd.redraw(), (item) => this.onArea(item));
+    this.buttons = new PinButtons(map, onSelect);
     this.ground.addTo(map);
     this.crowd.addTo(map);
     map.on("click", (e) => {
-      const user = this.people.hit(map, e.containerPoint);
+      const user = this.people.hit(e.containerPoint);
       if (user || pin.at || !pin.byHand) onSelect(user);
       else pin.moveTo(e.latlng, true);
     });
-    map.on("mousemove", (e) => map.getContainer().classList.toggle("over-friend", this.people.hit(map, e.containerPoint) !== ""));
+    map.on("mousemove", (e) => map.getContainer().classList.toggle("over-friend", this.people.hit(e.containerPoint) !== ""));
+  }
+
+  paintPeople(ctx, size) {
+    const { people } = this;
+    const free = this.free();
+    people.paint(ctx, this.map, size, this.pin, free);
+    const inset = pinRadius * theme().unit;
+    const reachable = people.crowded ? [] : people.drawn.filter(({ at }) => at.x > inset && at.x < free.max.x - inset && at.y > inset && at.y < free.max.y);
+    this.buttons.show(reachable.map(({ dot, look, at }) => ({ user: dot.user, label: look.name, at })));
+  }
+
+  // A view of a few streets would suggest that the person is in one of them.
+  onArea(item) {
+    if (item.user === this.people.selected) this.visit(item);
+    else if (!this.touched && this.live.near.has(item.user)) this.frame();
   }
 
   findStreets() {
@@ -82,6 +101,7 @@ export class KithMap {
     this.marker = L.marker(this.map.getCenter(), { icon, keyboard: false, zIndexOffset: 1000, autoPan: true });
     this.marker.on("drag", () => this.pin.moveTo(this.marker.getLatLng(), false));
     this.marker.on("dragend", () => this.pin.moveTo(this.marker.getLatLng(), true));
+    this.marker.on("click", () => this.onSelect(this.live.me.user));
     this.marker.on("add", () => {
       const el = this.marker.getElement();
       el.id = "my-pin";
@@ -98,7 +118,7 @@ export class KithMap {
     this.marker.dragging[byHand ? "enable" : "disable"]();
     el.tabIndex = byHand ? 0 : -1;
     el.setAttribute("role", byHand ? "button" : "img");
-    el.setAttribute("aria-label", byHand ? "My pin. Arrow keys move it, with Shift farther." : "My position");
+    el.setAttribute("aria-label", byHand ? "Your pin. Move it with the arrow keys; hold Shift for larger steps." : "Your location");
     el.classList.toggle("stale", stale);
     const dot = el.firstChild;
     const { letter, color, ink } = this.live.self;
@@ -190,7 +210,8 @@ export class KithMap {
     const nearest = [...live.near].map(([, f]) => f).sort((a, b) => a.distance_m - b.distance_m).slice(0, framed);
     let around = me.toBounds(nearest.length ? 400 : 2 * live.radius);
     for (const f of nearest) {
-      const wider = L.latLngBounds(around.getSouthWest(), around.getNorthEast()).extend([f.lat, nearestCopy(f.lng, me.lng)]);
+      const wider = L.latLngBounds(around.getSouthWest(), around.getNorthEast());
+      for (const { lat, lng } of extentOf(f)) wider.extend([lat, nearestCopy(lng, me.lng)]);
       if (this.fit(wider) < farthest) break;
       around = wider;
     }
@@ -199,7 +220,7 @@ export class KithMap {
 
   /** Brings places into view, and returns their bounds. */
   fitAll(places) {
-    const bounds = L.latLngBounds(places.map(({ lat, lng }) => [lat, nearestCopy(lng, places[0].lng)]));
+    const bounds = L.latLngBounds(places.flatMap(extentOf).map(({ lat, lng }) => [lat, nearestCopy(lng, places[0].lng)]));
     const middle = this.map.project(bounds.getNorthWest(), 0).add(this.map.project(bounds.getSouthEast(), 0)).divideBy(2);
     this.lookAt(this.map.unproject(middle, 0), this.fit(bounds), false);
     return bounds;
@@ -250,6 +271,7 @@ export class KithMap {
 
   /** Brings somebody into view, and zooms in from an overview of several cities. */
   visit(item) {
+    if (isVague(item)) return void this.showAll([item]);
     if (this.map.getZoom() >= overview) return this.show(item);
     this.touched = true;
     this.lookAt(item, farthest);

@@ -26,8 +26,30 @@ export function circle(ctx, at, r, colour) {
   ctx.globalAlpha = 1;
 }
 
-// One kilometre of grid hides where in it an `area` friend is: half its diagonal.
-export const areaRadius = 707;
+/** The cell of an area share, box = [left, top, right, bottom]. */
+export function cell(ctx, [left, top, right, bottom], colour, filled) {
+  ctx.save();
+  ctx.strokeStyle = ctx.fillStyle = colour;
+  ctx.lineWidth = 2;
+  ctx.setLineDash([7, 5]);
+  ctx.strokeRect(left, top, right - left, bottom - top);
+  ctx.globalAlpha = 0.16;
+  if (filled) ctx.fillRect(left, top, right - left, bottom - top);
+  ctx.restore();
+}
+
+/** Connects a pin that was moved aside with its true position. */
+export function leader(ctx, from, to, c) {
+  ctx.strokeStyle = c.ink;
+  ctx.lineWidth = 1.5 * c.unit;
+  ctx.globalAlpha = 0.6;
+  ctx.beginPath();
+  ctx.moveTo(from.x, from.y);
+  ctx.lineTo(to.x, to.y);
+  ctx.stroke();
+  ctx.globalAlpha = 1;
+  halo(ctx, from, 1.5 * c.unit, c.ink, 3 * c.unit, 0.8);
+}
 
 /** Radius of a friend's pin, pixels, its edge included. */
 export const pin = 22;
@@ -76,14 +98,14 @@ class Sprites {
 const pins = new Sprites(2000);
 const labels = new Sprites(300);
 
-/** Draws a friend as a large pin with a letter, or as one dot of many. */
-export function person(ctx, { color, ink, letter }, at, small, c) {
+/** Draws a friend as a large pin with a letter, or as one dot of many. An area has a square. */
+export function person(ctx, { color, ink, letter, square }, at, small, c) {
   const r = (small ? dot : pin) * c.unit;
   const half = Math.ceil(r + (small ? 2 : 10) * c.unit); // room for the shadow; whole, so that nothing is scaled
-  const s = pins.get(small ? color : `${color} ${letter}`, 2 * half, 2 * half, c, (own) => {
+  const s = pins.get(`${color} ${square} ${small || letter}`, 2 * half, 2 * half, c, (own) => {
     own.translate(half, half);
-    disc(own, r, c.pinEdge, small ? 0 : 7 * c.unit);
-    disc(own, r - (small ? 1.5 : 3) * c.unit, color, 0);
+    disc(own, r, c.pinEdge, small ? 0 : 7 * c.unit, square);
+    disc(own, r - (small ? 1.5 : 3) * c.unit, color, 0, square);
     if (small) return;
     own.font = `700 ${16 * c.unit}px ${c.font}`;
     own.textAlign = "center";
@@ -96,13 +118,14 @@ export function person(ctx, { color, ink, letter }, at, small, c) {
   ctx.drawImage(s, x - half, y - half, 2 * half, 2 * half);
 }
 
-function disc(ctx, r, colour, shadow) {
+function disc(ctx, r, colour, shadow, square) {
   ctx.save();
   ctx.shadowColor = "rgb(0 0 0 / 35%)";
   ctx.shadowBlur = shadow * Math.min(2, window.devicePixelRatio || 1);
   ctx.shadowOffsetY = shadow / 3;
   ctx.beginPath();
-  ctx.arc(0, 0, r, 0, 2 * Math.PI);
+  if (square) ctx.rect(-0.85 * r, -0.85 * r, 1.7 * r, 1.7 * r);
+  else ctx.arc(0, 0, r, 0, 2 * Math.PI);
   ctx.fillStyle = colour;
   ctx.fill();
   ctx.restore();

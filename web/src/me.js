@@ -21,26 +21,26 @@ export function Me({ live, pin, map, offered, licences, onSwitch, devices }) {
   const ghost = live.chosen.has("") ? live.chosen.get("") === "none" : live.ghost;
   return html`
     ${!live.me.guest && html`<${Shown} live=${live} />
-    <h2 class="section">Who sees you</h2>
+    <h2 class="section">Who can see you</h2>
     <p class="hint">${rule(live)}</p>
-    <label class="switch"><span class="who"><span class="name">Ghost</span><span class="sub">Nobody sees you, and you see nobody</span></span>
+    <label class="switch"><span class="who"><span class="name">Ghost mode</span><span class="sub">Hides your location. You cannot see your friends while it is on.</span></span>
       <input type="checkbox" role="switch" id="ghost" disabled=${!open} checked=${ghost} onChange=${(e) => live.hide(e.currentTarget.checked)} /><span class="track" aria-hidden="true"></span></label>
     <${Sharing} live=${live} user="" />`}
-    <h2 class="section">Where you are</h2>
+    <h2 class="section">Your location</h2>
     ${pin.server && html`<p class="hint" id="source">${source(pin, live)}</p>`}
     <div class="buttons">
       <${Follow} pin=${pin} live=${live} />
-      ${!pin.demo && html`<button onClick=${() => (pin.byHand ? pin.stop() : pin.takeInHand())}>${pin.byHand ? "Stop setting by hand" : "Set by hand"}</button>`}
-      ${pin.byHand && html`<button onClick=${() => map().bringPin()}>Put my pin here</button>`}
-      ${pin.at && html`<button onClick=${() => map().frame()}>Show who is around</button>`}
+      ${!pin.demo && html`<button onClick=${() => (pin.byHand ? pin.stop() : pin.takeInHand())}>${pin.byHand ? "Stop setting manually" : "Set manually"}</button>`}
+      ${pin.byHand && html`<button onClick=${() => map().bringPin()}>Move my pin to the map centre</button>`}
+      ${pin.at && html`<button onClick=${() => map().frame()}>Show nearby friends</button>`}
     </div>
-    ${pin.byHand && html`<p class="hint">You can drag your pin, or focus it and use the arrow keys; with Shift it goes farther.</p>`}
+    ${pin.byHand && html`<p class="hint">Drag your pin, or focus it and use the arrow keys. Hold Shift for larger steps.</p>`}
     ${!live.me.guest && html`<${Radius} live=${live} />${devices}<${Install} />`}
-    <h2 class="section">${offered.length > 1 ? "Other people" : "This browser"}</h2>
+    <h2 class="section">${offered.length > 1 ? "Demo users" : "This browser"}</h2>
     <div class="buttons">
       ${offered.length > 1 && html`<${Another} live=${live} offered=${offered} />`}
       ${isKey(live.me.token) ? html`<${Confirm} label="Sign out" question="You will need a new invite link to sign in here again." onConfirm=${onSwitch} />`
-        : html`<button onClick=${onSwitch}>${live.me.kept ? "Sign out" : "Be someone else here"}</button>`}
+        : html`<button onClick=${onSwitch}>${live.me.kept ? "Sign out" : "Switch user"}</button>`}
     </div>
     <${Details} live=${live} licences=${licences} />`;
 }
@@ -48,8 +48,8 @@ export function Me({ live, pin, map, offered, licences, onSwitch, devices }) {
 /** Which device the server has my position from. */
 function source({ server, fix }, live) {
   const other = server.device?.startsWith("js-") ? "another browser" : server.device ? `“${server.device}”` : "another device";
-  const said = `${server.mock ? "Set by hand in" : "From"} ${server.this_device ? "this browser" : other}, ${ago(live.now() - server.ts)}.`;
-  return fix && !server.this_device ? `${said} This browser takes over when it moves and that device does not.` : said;
+  const said = `${server.mock ? "Set manually in" : "From"} ${server.this_device ? "this browser" : other}, ${ago(live.now() - server.ts)}.`;
+  return fix && !server.this_device ? `${said} This browser will take over if it moves while that device is stationary.` : said;
 }
 
 /** My name and colour, as friends see them. */
@@ -91,7 +91,7 @@ function Radius({ live }) {
   const metresNow = dragged ?? live.radius;
   if (!metresNow) return null;
   return html`<div class="field">
-    <label for="radius">${live.settings?.far ? "Count friends as near" : "Show friends"} within <b>${metres(metresNow)}</b></label>
+    <label for="radius">${live.settings?.far ? "Count friends as nearby" : "Show friends"} within <b>${metres(metresNow)}</b></label>
     <input id="radius" type="range" min="0" max=${steps} value=${toStep(metresNow)} aria-valuetext=${metres(metresNow)}
       onInput=${(e) => setDragged(toMetres(Number(e.currentTarget.value)))}
       onChange=${(e) => {
@@ -112,14 +112,14 @@ export function Another({ live, offered }) {
 function Details({ live, licences }) {
   const { link, node, pending } = live;
   const rows = [
-    ["Your id", live.me.user],
+    ["User ID", live.me.user],
     ["Connection", linkText(link, live.cutOff).long],
-    ["Waiting to be sent", pending === 0 ? "nothing" : `${pending} ${pending === 1 ? "place" : "places"}`],
+    ["Unsent updates", pending === 0 ? "none" : pending],
     node && ["Node", node],
-    live.settings && ["Your place goes out every", duration(live.settings.fix_s * 1000)],
-    link.last && ["Last interruption", `${closeText(link.last)} (${link.last.code})`],
+    live.settings && ["Update interval", duration(live.settings.fix_s * 1000)],
+    link.last && ["Last disconnection", `${closeText(link.last)} (${link.last.code})`],
   ].filter(Boolean);
   return html`<details class="details"><summary>Details</summary>
     <dl class="facts column">${rows.map(([k, v]) => html`<div key=${k}><dt>${k}</dt><dd>${v}</dd></div>`)}</dl>
-    <p class="hint"><a href=${licences}>Licences of what this page is made with</a></p></details>`;
+    <p class="hint"><a href=${licences}>Third-party licences</a></p></details>`;
 }

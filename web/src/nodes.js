@@ -25,12 +25,12 @@ export function Nodes({ live }) {
   }, []);
   const here = live.link.state === "open" ? live.node.split("#")[0] : "";
   const living = nodes.filter((n) => !n.back_s);
-  const dead = nodes.filter((n) => n.back_s).map((n) => `${n.name} is back in ${n.back_s} s`);
+  const dead = nodes.filter((n) => n.back_s).map((n) => `${n.name} restarts in ${n.back_s} s`);
   const last = living.length === 1;
-  const press = () => (last ? live.emit("say", `${here} is the last living node. It cannot be killed.`) : kill(here, live).then(refresh, () => {}));
+  const press = () => (last ? live.emit("say", `${here} is the last running node and cannot be killed.`) : kill(here, live).then(refresh, () => {}));
   return html`<section class="nodes" aria-label="Nodes">
-    <span class="who"><span class="name" id="node" data-node=${here}>${here ? `You are at ${here}` : "Looking for another node"}</span>
-      <span class="sub">${dead.join(", ") || `one of ${nodes.length} that live`}</span></span>
-    <button class="danger" id="kill" disabled=${!here} aria-disabled=${last} onClick=${press}>${last ? "The last one stays" : "Kill this node"}</button>
+    <span class="who"><span class="name" id="node" data-node=${here}>${here ? `Connected to ${here}` : "Reconnecting to another node"}</span>
+      <span class="sub">${dead.join(", ") || `${nodes.length} nodes running`}</span></span>
+    <button class="danger" id="kill" disabled=${!here} aria-disabled=${last} onClick=${press}>${last ? "Last node" : "Kill this node"}</button>
   </section>`;
 }

@@ -2,7 +2,10 @@
 import { onMap } from "./canvaslayer.js";
 import { nearestCopy } from "./geo.js";
 import { Glide } from "./glide.js";
-import { areaRadius, circle, dot as dotRadius, halo, label, labelHigh, labelWide, person, pin as pinRadius, pixelMetres, towards } from "./marks.js";
+import { cell, circle, dot as dotRadius, halo, label, labelHigh, labelWide, leader, person, pin as pinRadius, pixelMetres, towards } from "./marks.js";
+import { isOffline } from "./places.js";
+import { cellOf, isArea } from "./precision.js";
+import { spread } from "./spread.js";
 import { worldAt } from "./streets.js";
 import { reducedMotion, theme } from "./theme.js";
 
@@ -13,12 +16,19 @@ const mostNames = 40;
 const fewNames = 16; // in a crowd
 /** Who is slower than this does not go anywhere, m/s. */
 const moves = 0.5;
+/** The dots of a crowd are moved apart from this zoom on, and only up to this many: the cost is cubic at worst. */
+const streetZoom = 16;
+const mostSpread = 150;
 
 export class People {
-  constructor(live, redraw) {
+  /** onArea(item): an area replaces an exact position, or is the first position of the selected person. */
+  constructor(live, redraw, onArea) {
     this.live = live;
+    this.onArea = onArea;
     this.glide = new Glide();
     this.selected = "";
+    this.peers = new Map(); // user → position, of the room that is shown
+    this.drawn = []; // the pins of the last paint
     this.redraw = redraw;
     this.frame = 0;
     this.widths = new Map();
@@ -27,17 +37,33 @@ export class People {
   }
 
   onView({ full, entered, updated, gone }) {
-    const now = performance.now();
-    const still = reducedMotion();
-    // A friend who crosses the radius leaves one list and enters the other.
-    const show = (user, options) => {
-      const item = this.live.locate(user);
-      if (item) this.glide.put(item, now, options);
-      else this.glide.remove(user, now, still);
-    };
-    for (const item of entered) show(item.user, { still, entered: !full || item.entered === true });
-    for (const { user } of [...updated, ...gone]) show(user, { still });
+    for (const item of entered) this.show(item.user, !full || item.entered === true);
+    for (const { user } of [...updated, ...gone]) this.show(user);
     this.wake();
+  }
+
+  /** Replaces the people and pins of the room that is shown. */
+  setPeers(peers) {
+    const before = this.peers;
+    this.peers = peers;
+    const changed = [...new Set([...before.keys(), ...peers.keys()])].filter((user) => before.get(user) !== peers.get(user));
+    for (const user of changed) this.show(user);
+    if (changed.length > 0) this.wake();
+  }
+
+  /** The position of a friend or of somebody in the room. */
+  locate(user) {
+    const place = this.live.locate(user);
+    return place && !isOffline(place) ? place : this.peers.get(user) ?? place;
+  }
+
+  // A friend who crosses the radius leaves one list and enters the other.
+  show(user, entered = false) {
+    const [item, before, now, still] = [this.locate(user), this.glide.dots.get(user)?.item, performance.now(), reducedMotion()];
+    if (!item) return this.glide.remove(user, now, still || (before && isArea(before)));
+    if (item === before) return;
+    this.glide.put(item, now, { still, entered: entered && !isOffline(item) });
+    if (isArea(item) && (before ? !isArea(before) : user === this.selected)) this.onArea(item);
   }
 
   /** Paints until nothing moves any more. */
@@ -57,45 +83,71 @@ export class People {
   }
 
   /** The friend whose pin is at a point of the map, or "". */
-  hit(map, point) {
-    const now = performance.now();
-    let best = pinRadius * theme().unit;
+  hit(point) {
+    let best = (pinRadius + 2) * theme().unit;
     let user = "";
-    for (const dot of this.glide.dots.values()) {
-      const d = point.distanceTo(this.project(map, this.glide.at(dot, now)));
+    for (const { dot, at } of this.drawn) {
+      const d = Math.hypot(at.x - point.x, at.y - point.y);
       if (d < best) [best, user] = [d, dot.user];
     }
     return user;
+  }
+
+  /** The box of an area's cell. */
+  cellBox(map, item) {
+    const lng = nearestCopy(item.lng, map.getCenter().lng);
+    const [a, b] = cellOf({ lat: item.lat, lng }).map((corner) => onMap(map, corner.lat, corner.lng));
+    return [a.x, b.y, b.x, a.y];
+  }
+
+  /** Whether a position is an area that reaches into a part of the map. */
+  fills(map, item, { min, max }) {
+    return isArea(item) && overlap(this.cellBox(map, item), [min.x, min.y, max.x, max.y]);
   }
 
   project(map, at) {
     return onMap(map, at.lat, nearestCopy(at.lng, map.getCenter().lng));
   }
 
-  paint(ctx, map, size, pin) {
+  /** free is the part of the map that the panel does not cover. */
+  paint(ctx, map, size, pin, free) {
     const c = theme();
     const now = performance.now();
     const mpp = pixelMetres(map);
-    const inSight = this.inSight(map, size, now);
-    const small = inSight.length > crowd;
+    const me = pin.at && this.project(map, pin.at);
+    const inSight = (this.drawn = this.inSight(map, size, now, (box) => tagOf(box, free, me, c), c));
+    const small = (this.crowded = inSight.length > crowd);
+    const r = (small ? dotRadius : pinRadius) * c.unit;
     for (const s of inSight) {
-      if (small && s.dot.user !== this.selected) continue;
+      const detailed = !small || s.dot.user === this.selected;
+      if (s.box) cell(ctx, s.box, s.look.color, detailed);
+      if (!detailed) continue;
       accuracy(ctx, s, mpp, c);
       trail(ctx, map, this, s, c);
     }
     for (const dot of this.glide.leaving.values()) this.ghost(ctx, map, dot, now, c);
-    const r = (small ? dotRadius : pinRadius) * c.unit;
+    if (!small || (map.getZoom() >= streetZoom && inSight.length <= mostSpread)) separate(ctx, inSight, r, me, c);
     for (const s of inSight) {
+      const offline = isOffline(s.item);
       if (s.entering < 1) halo(ctx, s.at, r + 30 * s.entering, s.look.color, 4, (1 - s.entering) * 0.8);
-      if (s.dot.user === this.selected) halo(ctx, s.at, r + 4, c.ink, 2.5, 1);
-      if (!small && s.item.speed > moves && Number.isFinite(s.item.heading)) towards(ctx, s.at, s.item.heading, s.look.color, c);
+      if (s.dot.user === this.selected) halo(ctx, s.at, r + (s.box ? 7 : 4), c.ink, 2.5, 1);
+      if (!small && !offline && s.item.speed > moves && Number.isFinite(s.item.heading)) towards(ctx, s.at, s.item.heading, s.look.color, c);
+      ctx.globalAlpha = offline ? 0.75 : 1;
       person(ctx, s.look, s.at, small, c);
+      ctx.globalAlpha = 1;
     }
     this.names(ctx, map, size, inSight, r, pin, c);
   }
 
+  /** How a pin looks. Its name says if it is not an exact, current position. */
+  lookOf(item, c) {
+    const look = item.look ?? this.live.peerLook(item);
+    if (isOffline(item)) return { ...look, color: c.away, ink: "#ffffff", square: isArea(item), name: `${look.name} (offline)` };
+    return isArea(item) ? { ...look, square: true, name: `${look.name} (area)` } : look;
+  }
+
   /** Whom one sees, the nearest last: they are drawn on top. */
-  inSight(map, size, now) {
+  inSight(map, size, now, tagFor, c) {
     const list = [];
     const { lng: middle } = map.getCenter();
     const [left, top] = worldAt(0, 0);
@@ -104,11 +156,14 @@ export class People {
     for (const dot of this.glide.dots.values()) {
       const { lat, lng } = this.glide.at(dot, now);
       const [x, y] = worldAt(lat, nearestCopy(lng, middle)); // a thousand times a frame: Leaflet takes longer
-      const at = { x: (x - left) * scale + corner.x, y: (y - top) * scale + corner.y };
+      let at = { x: (x - left) * scale + corner.x, y: (y - top) * scale + corner.y };
+      const box = isArea(dot.item) && this.cellBox(map, dot.item);
+      const tag = box && tagFor(box);
+      if (tag) at = tag;
       if (at.x < -60 || at.y < -60 || at.x > size.x + 60 || at.y > size.y + 60) continue;
-      list.push({ dot, at, item: dot.item, look: this.live.look(dot.user), entering: this.glide.entering(dot, now) });
+      list.push({ dot, at, box, tag, item: dot.item, look: this.lookOf(dot.item, c), entering: this.glide.entering(dot, now) });
     }
-    const rank = (s) => (s.dot.user === this.selected ? -1 : s.item.distance_m);
+    const rank = (s) => (s.dot.user === this.selected ? -1 : s.item.distance_m ?? Number.MAX_SAFE_INTEGER);
     return list.length > crowd ? nearestLast(list, rank) : list.sort((a, b) => rank(b) - rank(a));
   }
 
@@ -150,6 +205,38 @@ export class People {
   }
 }
 
+/**
+ * Where a large cell has its owner's tag. Nobody need be at its centre, so the tag is at the upper
+ * or lower edge of its visible part, away from my pin. null = the cell is small, or not visible.
+ */
+function tagOf(box, { min, max }, me, { unit }) {
+  const inset = (pinRadius + 4) * unit;
+  if (box[3] - box[1] < 3 * inset || !overlap(box, [min.x, min.y, max.x, max.y])) return null;
+  const [left, top, right, bottom] = [Math.max(box[0], min.x), Math.max(box[1], min.y), Math.min(box[2], max.x), Math.min(box[3], max.y - inset)];
+  return { x: (left + right) / 2, y: me && me.y < (top + bottom) / 2 ? Math.max(bottom, box[1] + 2 * inset) - inset : Math.min(top + inset, box[3] - inset) };
+}
+
+/** Moves pins off each other and off my own, in an order that does not change as people move. */
+function separate(ctx, pins, r, me, c) {
+  const yields = ({ item, box }) => (item.look ? 0 : box ? 3 : isOffline(item) ? 2 : 1);
+  const ordered = [...pins].sort((a, b) => yields(a) - yields(b) || (a.dot.user < b.dot.user ? -1 : 1));
+  const gap = 2 * r + 4 * c.unit;
+  const places = spread(ordered.map(({ at }) => at), gap, me ? footprint(me, pinRadius * c.unit - r, gap) : []);
+  for (const [i, s] of ordered.entries()) {
+    if (places[i] !== s.at && !s.tag) leader(ctx, s.at, places[i], c);
+    s.at = places[i];
+  }
+}
+
+/** Points that cover my pin, which is larger than a dot by margin. */
+function footprint(centre, margin, gap) {
+  const points = [centre];
+  for (let radius = margin; radius > 0; radius -= gap) {
+    for (let i = 0; i < 12; i++) points.push({ x: centre.x + radius * Math.cos((i * Math.PI) / 6), y: centre.y + radius * Math.sin((i * Math.PI) / 6) });
+  }
+  return points;
+}
+
 /** Of a crowd only those are put in order who get names. */
 function nearestLast(list, rank) {
   const named = new Set();
@@ -181,7 +268,7 @@ function labelBoxes(at, r, w, h, size) {
 }
 
 function accuracy(ctx, { at, item, look }, mpp, c) {
-  const r = (item.precision === "area" ? areaRadius : (item.acc ?? 0)) / mpp;
+  const r = isArea(item) ? 0 : (item.acc ?? 0) / mpp;
   if (r > (pinRadius + 4) * c.unit) circle(ctx, at, r, look.color);
 }
 

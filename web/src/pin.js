@@ -142,8 +142,8 @@ export class Pin {
 
   /** Follows the browser's geolocation, also after a reload. Resolves to "" or to what is in the way. */
   follow() {
-    if (!isSecureContext) return Promise.resolve("Browsers tell a page where you are only if its address begins with https.");
-    if (!("geolocation" in navigator)) return Promise.resolve("This browser does not know where it is.");
+    if (!isSecureContext) return Promise.resolve("Location access requires an HTTPS connection.");
+    if (!("geolocation" in navigator)) return Promise.resolve("This browser does not support location access.");
     this.stop();
     this.following = true;
     keepFollowing(this.live.me.user, true, this.live.me.kept);
@@ -161,7 +161,7 @@ export class Pin {
           if (e.code === e.PERMISSION_DENIED) this.stop();
           // Not on a timeout, which some browsers report for a device at rest.
           if (e.code === e.POSITION_UNAVAILABLE) this.live.client.pauseStills();
-          resolve(e.code === e.PERMISSION_DENIED ? "This browser does not let the page know where you are. Allow it beside the address." : "Your place could not be found just now.");
+          resolve(e.code === e.PERMISSION_DENIED ? "Location access is blocked. Allow it in your browser’s site settings." : "Your location is currently unavailable.");
         },
         { enableHighAccuracy: true, maximumAge: 0, timeout: 20_000 },
       );

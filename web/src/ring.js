@@ -31,5 +31,5 @@ export function paintRing(ctx, map, pin, radius) {
     text(ctx, metres(radius), top.x, top.y - 7, `600 ${13 * c.unit}px ${c.font}`, c.ring, c.halo, "center");
   }
   const known = pin.accuracy / pixelMetres(map);
-  if (known > pinRadius * c.unit) circle(ctx, xy(pin.at), known, c.me);
+  circle(ctx, xy(pin.at), Math.max(known, 1.7 * pinRadius * c.unit), c.me);
 }

@@ -1,6 +1,6 @@
 // What the page says: cards to those who see, the same sentences to screen
 // readers, each once and many as one.
-import { metres, wind } from "./geo.js";
+import { directionText, distanceText, isVague } from "./precision.js";
 
 const toastMs = 7000;
 const mostToasts = 2;
@@ -18,15 +18,14 @@ const notClose = 260;
 const firstMs = 4000;
 
 export const reasons = {
-  away: "moved out of range",
-  stale: "has sent nothing for a while",
+  away: "is no longer nearby",
+  stale: "has stopped sending location updates",
   offline: "went offline",
-  unfriended: "is no longer a friend",
-  replaced: "not seen since the connection came back",
+  unfriended: "is no longer your friend",
 };
 
 /** Why a friend is gone, in words. */
-export const reasonOf = (reason) => reasons[reason] ?? reason;
+export const reasonOf = (reason) => reasons[reason] ?? "is no longer visible";
 
 export class Said {
   constructor(live, changed) {
@@ -55,17 +54,17 @@ export class Said {
       this.filled = true; // the first view is told as a whole
       this.filledAt = performance.now();
       const n = live.near.size;
-      this.say(n === 1 ? "One friend is near." : n ? `${n} friends are near.` : "No friends are near.", { quiet: true });
+      this.say(n === 1 ? "1 friend is nearby." : n ? `${n} friends are nearby.` : "No friends are nearby.", { quiet: true });
       return;
     }
     const quiet = performance.now() - this.filledAt < firstMs;
-    if (entered.length > mostNamed) this.say(`${entered.length} friends ${quiet ? "are" : "came"} near.`, { quiet });
+    if (entered.length > mostNamed) this.say(`${entered.length} friends ${quiet ? "are" : "are now"} nearby.`, { quiet });
     else for (const f of entered) this.near(f);
     if (arrived.length <= mostNamed) for (const f of arrived) this.near(f);
     // The list shows who did not come back; whom I hide from did not go.
     const left = gone.filter((g) => g.reason !== "replaced" && g.reason !== "hidden");
-    if (left.length > mostNamed) this.say(`${left.length} friends are gone.`);
-    else for (const g of left) this.say(`${live.nameOf(g.user)} is ${g.reason === "away" && live.settings?.far ? "no longer near" : "gone"}`, { more: reasonOf(g.reason), user: g.user, kind: "out" });
+    if (left.length > mostNamed) this.say(`${left.length} friends are no longer nearby.`);
+    else for (const g of left) this.say(`${live.nameOf(g.user)} ${reasonOf(g.reason)}.`, { user: g.user, kind: "out" });
   }
 
   /** Whether a friend has just come close. Somebody who may be anywhere in a circle has not. */
@@ -76,14 +75,14 @@ export class Said {
   }
 
   near(f) {
-    const street = this.streetOf(f);
-    const where = street ? `on ${street}` : wind(f.bearing_deg);
-    this.say(`${this.live.nameOf(f.user)} is near`, { more: `${metres(f.distance_m)}, ${where}`, user: f.user, kind: "in" });
+    const street = !isVague(f) && this.streetOf(f);
+    const more = [distanceText(f), street ? `on ${street}` : directionText(f)].filter(Boolean).join(", ");
+    this.say(`${this.live.nameOf(f.user)} is nearby`, { more, user: f.user, kind: "in" });
   }
 
   // The friends leave the view a moment after the server has said that I hide.
   onGhost({ ghost, near }) {
-    const text = ghost ? `You are a ghost: nobody sees you${near.size ? "" : " and you see nobody"}.` : this.ghost && "You are no ghost any more.";
+    const text = ghost ? `Ghost mode is on. Your location is hidden${near.size ? "" : ", and you cannot see your friends"}.` : this.ghost && "Ghost mode is off.";
     if (text !== this.ghost) this.say(text, { about: "ghost" });
     this.ghost = text;
   }

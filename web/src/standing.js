@@ -1,5 +1,6 @@
 // How my friends and I stand to each other, and in words when they were last seen.
 import { ago } from "./geo.js";
+import { isOffline } from "./places.js";
 
 const dayMs = 86_400_000;
 const clock = (at) => at.toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
@@ -15,6 +16,12 @@ export function seen(at, now) {
   return day.toLocaleDateString([], { day: "numeric", month: "long" });
 }
 
+/** The age of a last known position. */
+function lastSeen(ms) {
+  const days = Math.floor(ms / dayMs);
+  return `last seen ${days === 0 ? ago(ms) : days === 1 ? "1 day ago" : `${days} days ago`}`;
+}
+
 /** Why friends who left my view may be where they are; the list of people says it later. */
 const left = { away: "elsewhere", stale: "offline", offline: "offline" };
 
@@ -24,30 +31,33 @@ const left = { away: "elsewhere", stale: "offline", offline: "offline" };
  */
 export function standing(live, { user, share, state, last_seen: last }) {
   if (live.near.has(user)) return { is: "near", words: "" };
-  if (live.far?.has(user)) return { is: "far", words: "" };
-  if (share?.mode === "none") return { is: "hidden", words: "cannot see you" };
-  if (live.ghost) return { is: "ghost", words: "not seen while you are a ghost" };
+  const place = live.locate(user);
+  if (isOffline(place)) return { is: "offline", words: lastSeen(live.now() - place.ts) };
+  if (place) return { is: "far", words: "" };
+  if (share?.mode === "none") return { is: "hidden", words: "cannot see your location" };
+  if (live.ghost) return { is: "ghost", words: "hidden while ghost mode is on" };
   const gone = live.gone.get(user);
   const newer = gone && gone.at > live.readAt && left[gone.reason];
   const is = newer || (state === "live" || state === "idle" ? "elsewhere" : "offline");
-  const area = share?.mode === "area" ? " · sees your area" : "";
-  if (is === "elsewhere") return { is, words: `online, not near you${area}` };
-  if (gone?.reason === "stale" && newer) return { is, words: `no word for a while${area}` };
+  const area = share?.mode === "area" ? " · sees only your area" : "";
+  if (is === "elsewhere") return { is, words: `online, not nearby${area}` };
+  if (gone?.reason === "stale" && newer) return { is, words: `no recent location${area}` };
   const at = newer ? gone.at + live.clockAhead : last;
-  return { is, words: (at ? seen(at, live.now()) : "not seen lately") + area };
+  return { is, words: (at ? `last seen ${seen(at, live.now())}` : "not seen recently") + area };
 }
 
 /** My friends by how they stand to me, each group in the order in which one looks for them. */
 export function groups(live) {
-  const of = { near: [], elsewhere: [], offline: [], hidden: [], ghost: [] };
-  for (const f of live.mine.friends?.values() ?? []) {
+  const of = { near: [], far: [], elsewhere: [], offline: [], hidden: [], ghost: [] };
+  const add = (f) => {
     const { is, words } = standing(live, f);
-    if (is !== "near" && is !== "far") of[is].push({ ...f, is, words });
-  }
-  for (const [, item] of live.near) of.near.push(item);
+    of[is].push({ ...f, is, words });
+  };
+  for (const f of live.mine.friends?.values() ?? []) if (!live.locate(f.user)) add(f);
+  live.located.forEach(add);
   const byName = (a, b) => live.nameOf(a.user).localeCompare(live.nameOf(b.user));
-  of.near.sort((a, b) => a.distance_m - b.distance_m || (a.user < b.user ? -1 : 1));
-  of.offline.sort((a, b) => (b.last_seen ?? 0) - (a.last_seen ?? 0) || byName(a, b));
+  for (const group of [of.near, of.far]) group.sort((a, b) => a.distance_m - b.distance_m || (a.user < b.user ? -1 : 1));
+  of.offline.sort((a, b) => (b.ts ?? 0) - (a.ts ?? 0) || (b.last_seen ?? 0) - (a.last_seen ?? 0) || byName(a, b));
   for (const group of [of.elsewhere, of.hidden, of.ghost]) group.sort(byName);
   return of;
 }
@@ -57,14 +67,14 @@ export function seenBy(live, pin) {
   const { share } = live.mine;
   if (live.me.guest) return "In a room as a guest";
   if (live.link.state !== "open" || live.cutOff || !share) return live.pending > 0 ? waiting(live.pending) : "Not connected";
-  if (share.mode === "none") return "Nobody sees you";
-  if (!pin.at) return pin.server === undefined ? "Connected" : "You have not said where you are";
-  if (pin.stale) return "Your last position is too old to share";
+  if (share.mode === "none") return "Your location is hidden";
+  if (!pin.at) return pin.server === undefined ? "Connected" : "You are not sharing a location";
+  if (pin.stale) return "Your last location is too old to share";
   const { rooms, user } = live.client;
   const shown = [...rooms.values()].filter((room) => Number.isFinite(room.peers.get(user)?.lat)).length;
   const who = ["Friends", "Friends and your room"][shown] ?? `Friends and ${shown} rooms`;
-  const strangers = live.client.strangers?.on ? "; strangers see that you are nearby" : "";
-  return `${who} see ${share.mode === "area" ? "only your area" : "where you are"}${strangers}`;
+  const strangers = live.client.strangers?.on ? "; strangers can see that you are nearby" : "";
+  return `${who} can see ${share.mode === "area" ? "only your area" : "your location"}${strangers}`;
 }
 
-const waiting = (n) => (n === 1 ? "1 place waits to be sent" : `${n} places wait to be sent`);
+const waiting = (n) => (n === 1 ? "1 update waiting to be sent" : `${n} updates waiting to be sent`);

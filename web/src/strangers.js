@@ -5,7 +5,7 @@ import { Avatar } from "./friends.js";
 import { html } from "./html.js";
 
 const far = { "<1": "less than 1 km away", "1-2": "1 to 2 km away", "2-5": "2 to 5 km away", "5-8": "5 to 8 km away" };
-const seen = { "10m": "", "1h": ", not seen for 10 minutes", today: ", not seen for an hour" };
+const seen = { "10m": "", "1h": ", last seen over 10 minutes ago", today: ", last seen over an hour ago" };
 
 const clock = (ms) => new Date(ms).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
 
@@ -17,17 +17,17 @@ export function Strangers({ live }) {
   const say = (what) => what.catch((e) => live.emit("say", e.message));
   const greet = (id) => say(live.client.stranger("request", id).then(() => setAsked(new Set([...asked, id]))));
   return html`<section id="strangers" aria-labelledby="strangers-title">
-    <h2 class="section" id="strangers-title">People you do not know${near.length > 0 && html` <span class="count">${near.length}</span>`}</h2>
+    <h2 class="section" id="strangers-title">Strangers nearby${near.length > 0 && html` <span class="count">${near.length}</span>`}</h2>
     ${!on && html`<${Join} onJoin=${(name) => say(live.client.meetStrangers({ name }))} />`}
     ${on && html`
-      <ul class="rows" aria-label="People you do not know">
+      <ul class="rows" aria-label="Strangers nearby">
         ${near.map(({ id, name, bucket, seen: when }) => html`<li class="row asked" key=${id}>
           <${Avatar} user=${id} card=${{ name: name || "?" }} />
-          <span class="who"><span class="name">${name || "Somebody"}</span><span class="sub">${far[bucket]}${seen[when]}</span></span>
-          <button class="plain" disabled=${asked.has(id)} onClick=${() => greet(id)}>${asked.has(id) ? "Asked" : "Say hello"}<span class="hidden"> ${name}</span></button>
+          <span class="who"><span class="name">${name || "Anonymous"}</span><span class="sub">${far[bucket]}${seen[when]}</span></span>
+          <button class="plain" disabled=${asked.has(id)} onClick=${() => greet(id)}>${asked.has(id) ? "Request sent" : "Add friend"}<span class="hidden"> ${name}</span></button>
           <button class="plain" onClick=${() => say(live.client.stranger("block", id))}>Block<span class="hidden"> ${name}</span></button></li>`)}
       </ul>
-      <p class="hint">${near.length === 0 && `Nobody to show. People are shown from ${min_people} in a square kilometre on. `}The next look is at ${clock(next - live.clockAhead)}.</p>`}
+      <p class="hint">${near.length === 0 && `No one to show yet. People appear when at least ${min_people} are in an area. `}Next update at ${clock(next - live.clockAhead)}.</p>`}
   </section>`;
 }
 
@@ -47,8 +47,8 @@ function Join({ onJoin }) {
     onJoin(name.trim());
   };
   return html`<form class="field" onSubmit=${submit}>
-    <label for="strangers-name">For an hour, people nearby see that you are within a kilometre or two, and you see them. What may they call you?</label>
+    <label for="strangers-name">For one hour, you and other people nearby who opt in can see each other’s approximate distance. Choose a name to show them.</label>
     <div class="inline"><input id="strangers-name" maxlength="64" autocomplete="off" value=${name} onInput=${(e) => setName(e.currentTarget.value)} />
-    <button class="primary">Meet</button></div>
+    <button class="primary">Start</button></div>
   </form>`;
 }

@@ -18,7 +18,7 @@ export function Tabs({ tabs, tab, onTab }) {
     onTab(next);
     document.getElementById(`tab-${next}`).focus();
   };
-  return html`<div class="tabs" role="tablist" aria-label="What is shown" onKeyDown=${onKey}>
+  return html`<div class="tabs" role="tablist" aria-label="Sections" onKeyDown=${onKey}>
     ${tabs.map(([id, label, waiting]) => html`<button key=${id} id=${`tab-${id}`} role="tab" aria-selected=${tab === id} aria-controls="tab-panel" tabindex=${tab === id ? 0 : -1} onClick=${() => onTab(id)}>
       <svg viewBox="0 0 24 24" aria-hidden="true">${icons[id]}</svg>${label}${waiting > 0 && html` <span class="waiting">${waiting}</span>`}</button>`)}
   </div>`;

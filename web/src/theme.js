@@ -1,7 +1,7 @@
 // The colours and sizes of the canvases: those of the style sheet, also when the
 // reader's scheme or window changes.
 const names = [
-  "sea", "land", "coast", "grid", "grid-major", "grid-text", "ring", "ring-fill", "me", "ink", "halo", "pin-edge",
+  "sea", "land", "coast", "grid", "grid-major", "grid-text", "ring", "ring-fill", "me", "ink", "halo", "pin-edge", "away",
   "green", "wood", "water", "town", "house", "border", "rail", "road-edge", "street",
 ];
 const roads = 7;

@@ -69,7 +69,7 @@ function Day({ live, map, day }) {
   const [chosen, choose] = useState(0);
   const saving = useRequest();
   if (error) return html`<p class="wrong" role="alert">${error}</p><button class="plain" onClick=${retry}>Try again</button>`;
-  if (!done) return html`<p role="status">Loading … ${fixes.length > 0 && positions(fixes.length)}</p>`;
+  if (!done) return html`<p role="status">Loading… ${fixes.length > 0 && positions(fixes.length)}</p>`;
   if (fixes.length === 0) return html`<p role="status">No positions are stored for this day.</p>`;
   const skipped = routes.reduce((n, route) => n - route.fixes.length, fixes.length);
   return html`
@@ -79,8 +79,8 @@ function Day({ live, map, day }) {
     <div class="buttons" role="group" aria-label="Download this day"><span class="sub">Download</span>
       ${Object.entries(formats).map(([format, label]) => html`<button disabled=${saving.busy} onClick=${() => saving.run(() => download(live, day, format))}>${label}</button>`)}</div>
     ${saving.error && html`<p class="wrong" role="alert">${saving.error}</p>`}
-    ${skipped > 0 && html`<p class="sub">The map omits ${positions(skipped)} less accurate than ${worstAccuracy} m. Downloads are complete.</p>`}
-    ${truncated && html`<p class="sub">The map shows the first ${positions(fixes.length)}. Downloads are complete.</p>`}`;
+    ${skipped > 0 && html`<p class="sub">The map omits ${positions(skipped)} less accurate than ${worstAccuracy} m. Downloads include all positions.</p>`}
+    ${truncated && html`<p class="sub">The map shows the first ${positions(fixes.length)}. Downloads include all positions.</p>`}`;
 }
 
 /** Draws a route on the map, with a slider that moves along it. @param {{map: KithMap, route: Route}} props */
@@ -105,7 +105,7 @@ function Line({ map, route }) {
     cursor.setLatLng(place(fixes[index]));
     map.show(fixes[index]);
   }, [index]);
-  const at = timeText(fixes[index].ts) + (fixes[index].mock ? " (set by hand)" : "");
+  const at = timeText(fixes[index].ts) + (fixes[index].mock ? " (set manually)" : "");
   return html`<p role="status"><b>${metres(route.metres)}</b> · ${timeText(fixes[0].ts)} to ${timeText(fixes[fixes.length - 1].ts)} · ${positions(fixes.length)}</p>
     ${fixes.length > 1 && html`<label class="sub">Position at <b>${at}</b>
       <input type="range" min="0" max=${fixes.length - 1} value=${index} aria-valuetext=${at} onInput=${(/** @type {FieldEvent} */ e) => setIndex(Number(e.currentTarget.value))} /></label>`}`;

@@ -12,15 +12,15 @@ export function WhereAmI({ pin, live, onClose, onApp }) {
     setAsking(false);
   };
   const { guest } = live.me;
-  const who = guest ? "Everyone in this room will see it." : live.ghost ? "You are a ghost, so nobody will see it." : `Share your location to see your friends. ${rule(live)}`;
+  const who = guest ? "Everyone in this room will see your location." : live.ghost ? "Ghost mode is on, so your location will stay hidden." : `Share your location to see your friends. ${rule(live)}`;
   return html`<div class="float where" id="where">
     <h2>Where are you?</h2>
     <button class="close" aria-label="Not now" onClick=${onClose}>×</button>
     <p class="sub">${who}</p>
     <div class="buttons">
-      <button class="primary" disabled=${asking} onClick=${use}>${asking ? "Looking for you …" : "Use my location"}</button>
+      <button class="primary" disabled=${asking} onClick=${use}>${asking ? "Locating…" : "Use my location"}</button>
       ${!guest && html`<button class="plain" onClick=${onApp}>Use an app</button>`}
-      <button class="plain" onClick=${() => pin.takeInHand()}>Set by hand</button>
+      <button class="plain" onClick=${() => pin.takeInHand()}>Set manually</button>
     </div>
     <p class="wrong" role="alert">${wrong}</p>
   </div>`;
@@ -30,7 +30,7 @@ export function ByHand({ pin, map }) {
   const first = useRef(null);
   useEffect(() => first.current.focus(), []); // the button that led here is gone
   return html`<div class="banner" id="by-hand">
-    <p>Tap the map to set your position. Others will see you there.</p>
+    <p>Tap the map to set your location. Others will see you there.</p>
     <div class="buttons"><button ref=${first} onClick=${() => map.bringPin()}>Use the map centre</button><button onClick=${() => pin.stop()}>Cancel</button></div>
   </div>`;
 }

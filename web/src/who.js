@@ -11,14 +11,14 @@ export const Card = ({ children }) => html`<main class="who-page"><div class="wh
 
 export function Who({ offered, broken, notice, onBecome }) {
   const form = html`
-    <p class="hint">Open your invite link, or paste it here. Whoever runs this server creates one with <code>kith invite</code>.</p>
+    <p class="hint">Open your invite link, or paste it here. The server’s administrator can create one with <code>kith invite</code>.</p>
     <${TokenForm} user="" onToken=${(token, stay) => onBecome(stay ? keep(userOf(token), token) : person(token, offered))} />`;
   return html`<${Card}>
-    <h1>Who are you?</h1>
+    <h1>Sign in</h1>
     ${notice && html`<p class="wrong" role="alert">${notice}</p>`}
-    ${broken && html`<p class="wrong" role="alert">The link is not whole: its token cannot be read. Copy all of it and open it again.</p>`}
+    ${broken && html`<p class="wrong" role="alert">This link is incomplete. Copy the whole link and open it again.</p>`}
     ${offered.length > 0 && html`
-      <p>This node is for trying. Be one of these people; open another in a second tab and watch the two meet.</p>
+      <p>This is a demo server. Choose a user, then open another in a second tab to see both sides.</p>
       <ul class="personas">${offered.map((p) => html`<li key=${p.user}><button onClick=${() => onBecome(person(p.token, offered))}><${Avatar} user=${p.user} card=${p} /><span>${p.name || p.user}</span></button></li>`)}</ul>`}
     ${offered.length ? html`<details><summary>Use a token</summary>${form}</details>` : form}
   <//>`;
@@ -31,10 +31,10 @@ export const NoRoom = ({ reason }) => html`<${Card}><h1>${reason}</h1><p>Your lo
 export function IsThisYou({ user, before, onYes, onNo }) {
   return html`<${Card}>
     <h1>Are you ${user}?</h1>
-    <p>A link wants to open the map as <b class="id">${user}</b>. From then on your place goes to that account and to its friends.</p>
-    <p class="hint">Go on only if this is you. ${before ? `Now you are ${before.user} here.` : "Nothing has been sent yet."}</p>
+    <p>This link signs you in as <b class="id">${user}</b>. The location that you share will be visible to that account and its friends.</p>
+    <p class="hint">Continue only if this is you. ${before ? `You are currently signed in as ${before.user}.` : "Nothing has been sent yet."}</p>
     <div class="buttons" id="is-this-you">
-      <button class=${before ? "primary" : "plain"} onClick=${onNo}>${before ? `No, stay ${before.user}` : "No"}</button>
+      <button class=${before ? "primary" : "plain"} onClick=${onNo}>${before ? `No, continue as ${before.user}` : "No"}</button>
       <button class=${before ? "plain" : "primary"} onClick=${onYes}>Yes, I am ${user}</button>
     </div>
   <//>`;

@@ -77,3 +77,14 @@ test("trails and their memory are short", () => {
   for (let i = 0; i < 50; i++) g.put(at("bob", 52 + i / 1000), i * 1000);
   assert.equal(g.dots.get("bob").trail.length, 8);
 });
+
+test("T2: no trail or glide leads to, between or from positions that are not exact and current", () => {
+  for (const other of [{ precision: "area" }, { acc: 2000 }, { state: "offline" }]) {
+    const g = new Glide();
+    const steps = [{}, {}, other, other, {}, {}].map((more, i) => {
+      g.put({ ...at("bob", 52 + i / 100), ...more }, i * 10_000);
+      return [g.dots.get("bob").trail.length, g.moving(i * 10_000)];
+    });
+    assert.deepEqual(steps, [[0, false], [1, true], [0, false], [0, false], [0, false], [1, true]], JSON.stringify(other));
+  }
+});

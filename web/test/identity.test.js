@@ -58,3 +58,11 @@ test("S1: without a token that can be read a link changes nobody", () => {
   assert.deepEqual([undefined, 7, "", "a".repeat(129)].map((sub) => userOf(jwt(sub))), ["", "", "", ""]);
   assert.equal(userOf(jwt("auth0|a+b:c='d-e")), "auth0|a+b:c='d-e");
 });
+
+test("T5: a room invite carries the room's name", async () => {
+  const { takeInvite } = await import("../src/guest.js");
+  location.hash = "#room=r1&name=Zo%C3%AB+%26+co&invite=SECRET";
+  assert.deepEqual(takeInvite(), { room: "r1", name: "Zoë & co", invite: "SECRET" });
+  location.hash = "#room=r1&invite=SECRET";
+  assert.equal(takeInvite().name, "");
+});

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 globalThis.document = { querySelector: () => null };
-globalThis.matchMedia = () => ({ matches: true });
+globalThis.matchMedia = () => ({ matches: true, addEventListener() {} });
 const { leaves } = await import("../src/geo.js");
 const { next, rest } = await import("../src/sheet.js");
 const { Streets } = await import("../src/streets.js");
@@ -43,4 +43,30 @@ test("names stand along their streets, none over another, none upside down", () 
   const moved = streetNames(streets.road.flat().filter((r) => r.name), { ...view, left: view.left + 60, taken: [] });
   const both = names.filter((a) => moved.some((b) => b.name === a.name && Math.abs(a.x - b.x - 60) < 1e-6));
   assert.ok(both.length >= names.length * 0.7, "most stay where they are when the map moves");
+});
+
+test("T4: grid labels are distinct at every zoom, also far from the origin", async () => {
+  globalThis.addEventListener = () => {};
+  const { Grid } = await import("../src/grid.js");
+  const size = { x: 1280, y: 800 };
+  for (const [lat, lng] of [[0, 0], [52.5, 13.4], [-78, 166]]) {
+    for (const away of [0, 0.02, 0.9]) {
+      for (let zoom = 3; zoom <= 19; zoom += 0.25) {
+        const centre = { lat: lat - away, lng: lng + away };
+        const perLng = (256 * 2 ** zoom) / 360;
+        const perLat = perLng / Math.cos((lat * Math.PI) / 180);
+        const [w, h] = [size.x / 2 / perLng, size.y / 2 / perLat];
+        const map = {
+          getCenter: () => centre,
+          getBounds: () => ({ getWest: () => centre.lng - w, getEast: () => centre.lng + w, getSouth: () => centre.lat - h, getNorth: () => centre.lat + h }),
+          latLngToContainerPoint: ([a, b]) => ({ x: size.x / 2 + (b - centre.lng) * perLng, y: size.y / 2 - (a - centre.lat) * perLat }),
+        };
+        const labels = [];
+        const ctx = { beginPath() {}, moveTo() {}, lineTo() {}, stroke() {}, fillText: (label) => labels.push(label) };
+        new Grid()[zoom < 8 ? "degrees" : "metric"](ctx, map, size, { unit: 1, gridText: "grey" }, { lat, lng });
+        assert.ok(labels.length > 2);
+        assert.deepEqual(labels, [...new Set(labels)], `zoom ${zoom}`);
+      }
+    }
+  }
 });

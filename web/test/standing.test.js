@@ -7,20 +7,28 @@ const none = { mode: "none" };
 const friend = (user, more = {}) => ({ user, state: "offline", share: exact, ...more });
 const now = new Date(2026, 4, 20, 12).getTime();
 
-const fake = () => ({ near: new Map(), gone: new Map(), ghost: false, readAt: 0, clockAhead: 0, now: () => now, nameOf: (user) => user, mine: {} });
+const fake = () => ({
+  near: new Map(), far: new Map(), gone: new Map(), ghost: false, readAt: 0, clockAhead: 0, now: () => now, nameOf: (user) => user, mine: {},
+  locate(user) {
+    return this.near.get(user) ?? this.far.get(user);
+  },
+  get located() {
+    return [...new Map([...this.far, ...this.near]).values()];
+  },
+});
 
 test("P2: each friend is there, with how they stand to me", () => {
   const live = fake();
   live.near.set("n", { user: "n", distance_m: 540 }).set("m", { user: "m", distance_m: 20 });
   const is = (f) => Object.values(standing(live, f)).join(": ");
   assert.equal(is(friend("n")), "near: ");
-  assert.equal(is(friend("h", { share: none, state: "live" })), "hidden: cannot see you");
-  assert.equal(is(friend("a", { state: "live" })), "elsewhere: online, not near you");
-  assert.equal(is(friend("o", { last_seen: now - 1_500_000, share: { mode: "area" } })), "offline: 25 min ago · sees your area");
-  assert.equal(is({ user: "just accepted", share: exact }), "offline: not seen lately");
+  assert.equal(is(friend("h", { share: none, state: "live" })), "hidden: cannot see your location");
+  assert.equal(is(friend("a", { state: "live" })), "elsewhere: online, not nearby");
+  assert.equal(is(friend("o", { last_seen: now - 1_500_000, share: { mode: "area" } })), "offline: last seen 25 min ago · sees only your area");
+  assert.equal(is({ user: "just accepted", share: exact }), "offline: not seen recently");
   live.mine.friends = new Map([friend("h", { share: none }), friend("old", { last_seen: 1 }), friend("o", { last_seen: now }), friend("b", { state: "idle" }), friend("a", { state: "live" }), friend("n"), friend("m")].map((f) => [f.user, f]));
   const users = Object.fromEntries(Object.entries(groups(live)).map(([name, all]) => [name, all.map((f) => f.user)]));
-  assert.deepEqual(users, { near: ["m", "n"], elsewhere: ["a", "b"], offline: ["o", "old"], hidden: ["h"], ghost: [] });
+  assert.deepEqual(users, { near: ["m", "n"], far: [], elsewhere: ["a", "b"], offline: ["o", "old"], hidden: ["h"], ghost: [] });
   live.ghost = true;
   live.near.clear();
   assert.deepEqual(groups(live).ghost.map((f) => f.user), ["a", "b", "m", "n", "o", "old"]);
@@ -28,7 +36,7 @@ test("P2: each friend is there, with how they stand to me", () => {
 
 test("who has just left is where the view says, until the people are read anew", () => {
   const live = fake();
-  for (const [reason, is] of [["away", "elsewhere: online, not near you"], ["offline", "offline: just now"], ["stale", "offline: no word for a while"]]) {
+  for (const [reason, is] of [["away", "elsewhere: online, not nearby"], ["offline", "offline: last seen just now"], ["stale", "offline: no recent location"]]) {
     live.gone.set("f", { user: "f", reason, at: now });
     assert.equal(Object.values(standing(live, friend("f", { state: reason === "away" ? "offline" : "live" }))).join(": "), is);
   }
@@ -47,17 +55,27 @@ test("I read who sees me, also who is no friend", () => {
   const live = { me: {}, mine: { share: exact }, link: { state: "open" }, client: { user: "me", rooms: new Map() } };
   const pin = { at: { lat: 1, lng: 2 } };
   const room = (me) => ({ peers: new Map([["me", me], ["other", { lat: 1 }]]) });
-  assert.equal(seenBy(live, pin), "Friends see where you are");
-  assert.equal(seenBy(live, { ...pin, stale: true }), "Your last position is too old to share");
+  assert.equal(seenBy(live, pin), "Friends can see your location");
+  assert.equal(seenBy(live, { ...pin, stale: true }), "Your last location is too old to share");
   live.client.rooms.set("hidden", room({}));
-  assert.equal(seenBy(live, pin), "Friends see where you are");
+  assert.equal(seenBy(live, pin), "Friends can see your location");
   live.client.rooms.set("ride", room({ lat: 1 }));
-  assert.equal(seenBy(live, pin), "Friends and your room see where you are");
+  assert.equal(seenBy(live, pin), "Friends and your room can see your location");
   live.client.rooms.set("search", room({ lat: 1 }));
   live.mine.share = { mode: "area" };
-  assert.equal(seenBy(live, pin), "Friends and 2 rooms see only your area");
+  assert.equal(seenBy(live, pin), "Friends and 2 rooms can see only your area");
   live.client.strangers = { on: true };
-  assert.match(seenBy(live, pin), /strangers see that you are nearby/);
+  assert.match(seenBy(live, pin), /strangers can see that you are nearby/);
   live.mine.share = none;
-  assert.equal(seenBy(live, pin), "Nobody sees you");
+  assert.equal(seenBy(live, pin), "Your location is hidden");
+});
+
+test("a friend with a last known position is offline, and listed once", () => {
+  const live = fake();
+  const place = { user: "gran", state: "offline", ts: now - 3 * 86_400_000, distance_m: 40 };
+  live.far.set("gran", place).set("ben", { user: "ben", state: "live", distance_m: 90_000 });
+  live.mine.friends = new Map([friend("gran", { state: "live" }), friend("ben"), friend("o", { last_seen: now })].map((f) => [f.user, f]));
+  assert.deepEqual(standing(live, friend("gran")), { is: "offline", words: "last seen 3 days ago" });
+  const { near, far, elsewhere, offline } = groups(live);
+  assert.deepEqual([near, far, elsewhere, offline].map((all) => all.map((f) => f.user)), [[], ["ben"], [], ["gran", "o"]]);
 });
