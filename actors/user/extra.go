@@ -17,10 +17,13 @@ type extra struct {
 	failures uint8 // of the store, in a row
 	partials uint8 // of readings of the location cache, in a row
 	unread   bool  // all friendships must be read at retryAt
+	unfound  bool  // the last lookup may have missed friends who are online
 	// rows are the friendships for which the location cache gave a partial answer. They
 	// spare the read at retryAt; nil = they have changed.
 	rows *actors.FriendsLoaded
 	held *held
+	// stale are the friends who were stored as near, but not in the view, at the last review.
+	stale []presence.UserID
 
 	unanswered []greeting      // in order of id
 	greetAt    presence.Millis // when to greet them again; 0 = never
@@ -110,7 +113,7 @@ func (s *State) public() presence.PublicID {
 // slim gives the memory of extra back when nothing is in it.
 func (s *State) slim() {
 	x := s.extra
-	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && len(x.unanswered) == 0 && !x.expected && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil && x.far == nil && x.subscribers == nil {
+	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && len(x.unanswered) == 0 && len(x.stale) == 0 && !x.expected && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil && x.far == nil && x.subscribers == nil {
 		s.extra = nil
 	}
 }

@@ -163,3 +163,53 @@ func TestResume_ASlowReadCausesNoIncompleteView(t *testing.T) {
 		})
 	}
 }
+
+// resumedAlice returns a session that continues after a crash and has read its one friendship.
+// step advances the time, and returns the effects of a message.
+func resumedAlice() (s *State, step func(time.Duration, actors.Message) []actors.Effect) {
+	cfg := Default()
+	cfg.Cached, cfg.Routed, cfg.Published = true, true, true
+	now := time.UnixMilli(1_800_000_000_000)
+	s = New(&cfg, 1, 1)
+	step = func(after time.Duration, m actors.Message) []actors.Effect {
+		var out actors.Outbox
+		now = now.Add(after)
+		s.Step(now, m, &out)
+		return out.Effects
+	}
+	heard := presence.Millis(now.UnixMilli())
+	step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: heard}}, Heard: heard, Until: heard + 20_000}})
+	step(0, &actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob"}}})
+	return s, step
+}
+
+func TestResume_TheFirstViewWaitsForACompleteLookup(t *testing.T) {
+	s, step := resumedAlice()
+	step(0, &actors.Attach{Conn: 1, Device: "phone"})
+	step(time.Second, &actors.Located{Partial: true})
+	require.True(t, s.resuming(), "bob may be online")
+	step(time.Second, &actors.Tick{})
+	require.True(t, s.resuming(), "the second lookup is in progress")
+	step(0, &actors.Located{})
+	require.False(t, s.resuming())
+}
+
+func TestU16_TheEndOfAResumedSessionEndsTheStoredView(t *testing.T) {
+	for name, located := range map[string]*actors.Located{"bob has not answered": {Online: []presence.UserID{2}}, "bob is offline": {}} {
+		t.Run(name, func(t *testing.T) {
+			_, step := resumedAlice()
+			step(0, located)
+			gone := func(effects []actors.Effect) (friends []presence.UserID) {
+				for _, e := range effects {
+					if change, ok := e.Value.(*presence.Transition); ok && !change.Near {
+						friends = append(friends, change.Friend)
+					}
+				}
+				return friends
+			}
+			stored := []presence.UserID{2}
+			require.Empty(t, gone(step(0, &actors.Review{Near: stored, Spare: stored, ListMissing: true})))
+			require.Equal(t, stored, gone(step(20*time.Second, &actors.Tick{})))
+		})
+	}
+}

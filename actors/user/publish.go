@@ -23,7 +23,8 @@ func (t *turn) publish(f *friend, reason presence.Reason) {
 
 func (s *State) withholds(f *friend) bool { return f.has(jumped) || s.unconfirmed() }
 
-// publishEnd tells other services that nobody is in the view any more.
+// publishEnd tells other services that nobody is in the view any more. That includes what a
+// crashed session left stored: the audit would take the longer time for a view that it has taken over.
 func (t *turn) publishEnd() {
 	if !t.cfg.Published {
 		return
@@ -31,6 +32,14 @@ func (t *turn) publishEnd() {
 	for i := range t.active {
 		if f := &t.active[i]; f.has(published) {
 			t.out.Publish(&presence.Transition{User: t.id, Friend: f.id(), At: t.now, Session: t.session})
+		}
+	}
+	if t.extra == nil {
+		return
+	}
+	for _, id := range t.extra.stale {
+		if f := t.find(id); f == nil || !f.has(published) {
+			t.out.Publish(&presence.Transition{User: t.id, Friend: id, At: t.now, Session: t.session})
 		}
 	}
 }
@@ -65,6 +74,10 @@ func (t *turn) onReview(m *actors.Review) {
 
 func (t *turn) answerReview(m *actors.Review, missing []presence.UserID) {
 	if m.ListMissing {
+		if len(missing) > 0 || t.extra != nil {
+			t.more().stale = slices.Clone(missing)
+			t.slim()
+		}
 		t.out.Reply(m.Ask, missing)
 	} else {
 		t.out.Reply(m.Ask, true)

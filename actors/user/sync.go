@@ -99,6 +99,7 @@ func (t *turn) meetFriends(sync *syncing, m *actors.Located) {
 	partial := m.Partial || sync.doubted && !m.Searched
 	t.dismiss(sync, online, partial)
 	t.lookFurther(sync, partial)
+	t.extra.unfound = partial && !m.Searched
 	if t.looked = t.second(); m.Searched {
 		t.looked = 0
 	}

@@ -181,10 +181,17 @@ func (s *State) inRange() (n int) {
 // settling reports whether the first view waits for friends to answer.
 func (s *State) settling() bool { return s.extra != nil && s.extra.settleBy != 0 }
 
+// allAnswered reports whether the first view has nothing left to wait for. A resumed view also
+// waits for a complete lookup, since it replaces one that clients still show.
+func (t *turn) allAnswered() bool {
+	x := t.extra
+	return t.ready && x.syncing == nil && len(x.unanswered) == 0 && !(x.unfound && t.resuming()) && !t.greetingsCrossed()
+}
+
 // settle ends the wait of the first view, if all have answered or time is up.
 func (t *turn) settle() {
 	x := t.extra
-	if !t.settling() || (t.now < x.settleBy && !(t.ready && x.syncing == nil && len(x.unanswered) == 0 && !t.greetingsCrossed())) {
+	if !t.settling() || t.now < x.settleBy && !t.allAnswered() {
 		return
 	}
 	if t.resuming() {
