@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/routing"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -42,6 +43,7 @@ func routedPair(t *testing.T, skew time.Duration) (older, fresh *roomNode) {
 			return len(replies) == 1
 		}, roomPatience, 20*time.Millisecond)
 	}
+	require.NoError(t, fresh.common.changes.Sync(t.Context())) // or the import reaches its users later
 	return older, fresh
 }
 
@@ -157,6 +159,7 @@ func TestRouter_ASupersededSessionLeavesItsCheckpoint(t *testing.T) {
 	older, fresh := routedPair(t, 0)
 	bob, alice := older.user("bob"), older.user("alice")
 	bob.at(1, 1, 1)
+	bob.await("friends", nil) // if both arrive at once, alice may still be reading a friendship when she moves
 	alice.at(1, 1, 1)
 	alice.await("friends", func(m msg) bool { return len(m["near"].([]any)) > 0 })
 	ids, err := older.common.names.Resolve(t.Context(), []presence.PublicID{"alice"})
@@ -171,4 +174,26 @@ func TestRouter_ASupersededSessionLeavesItsCheckpoint(t *testing.T) {
 	require.NoError(t, err)
 	reads := families[slices.IndexFunc(families, func(f *dto.MetricFamily) bool { return f.GetName() == "kith_friend_reads_total" })]
 	require.Zero(t, reads.GetMetric()[0].GetCounter().GetValue(), "lists read")
+}
+
+// slowSessions calls meanwhile, and answers just when its time is up.
+type slowSessions struct {
+	routing.Store
+	meanwhile func()
+}
+
+func (s slowSessions) NextSession(ctx context.Context, user presence.UserID, least presence.Session) (presence.Session, error) {
+	s.meanwhile()
+	<-ctx.Done()
+	return s.Store.NextSession(context.WithoutCancel(ctx), user, least)
+}
+
+func TestRouter_ASlowDatabaseCausesNoSecondHome(t *testing.T) {
+	t.Parallel()
+	slow, other := routedPair(t, 0)
+	slow.router.Store = slowSessions{slow.router.Store, func() { other.user("alice") }}
+	alice, err := slow.store.User(t.Context(), "alice")
+	require.NoError(t, err)
+	ours, _ := slow.router.Claim(t.Context(), alice.ID, "alice")
+	require.False(t, ours)
 }
