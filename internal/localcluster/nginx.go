@@ -45,7 +45,11 @@ func (c *Cluster) writeNginxConfig() error {
 	for _, module := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		section += fmt.Sprintf("  %s_temp_path %[1]s;\n", module)
 	}
-	changes := []string{"http {\n", section, "listen 80;", "listen " + c.opt.Listen + ";"}
+	listen, events := "listen "+c.opt.Listen, "events {"
+	if c.opt.RoundRobin { // for large crowds: a client takes two of a worker's files
+		listen, events = listen+" reuseport", "worker_processes 2;\n"+events
+	}
+	changes := []string{"http {\n", section, "listen 80;", listen + ";", "events {", events}
 	if c.opt.RoundRobin {
 		changes = append(changes, "hash $request_id;", "", "auth_request /.ready;", "",
 			"fail_timeout=5s", "max_fails=0", "error timeout;", "error timeout http_503;")
