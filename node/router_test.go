@@ -197,3 +197,33 @@ func TestRouter_ASlowDatabaseCausesNoSecondHome(t *testing.T) {
 	ours, _ := slow.router.Claim(t.Context(), alice.ID, "alice")
 	require.False(t, ours)
 }
+
+// After a crash all users of the node return at once, and some lookups of their entries time out.
+func TestRouter_AFailedLookupLosesNoPosition(t *testing.T) {
+	t.Parallel()
+	older, fresh := routedPair(t, 0)
+	bob, alice := fresh.user("bob"), older.user("alice")
+	bob.at(1, 1, 1)
+	alice.at(1, 1, 1)
+	alice.await("friends", func(m msg) bool { return len(m["near"].([]any)) > 0 })
+	stored, err := fresh.store.User(t.Context(), "alice")
+	require.NoError(t, err)
+	dead := older.Instance()
+	older.Kill()
+	require.Eventually(t, func() bool {
+		m, known := fresh.router.Member(dead)
+		return known && m == nil
+	}, time.Minute, 20*time.Millisecond)
+
+	ctx, expire := context.WithCancel(t.Context())
+	defer expire()
+	here := fresh.router.Here
+	fresh.router.Here = func(ctx context.Context, user presence.UserID) (presence.Session, error) {
+		defer expire() // the lookup comes next
+		return here(ctx, user)
+	}
+	ours, err := fresh.router.Claim(ctx, stored.ID, "alice")
+	require.NoError(t, err)
+	require.True(t, ours)
+	require.Len(t, fresh.user("alice").await("friends", nil)["near"], 1)
+}

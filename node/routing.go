@@ -73,7 +73,9 @@ func (m membership) DiedAt(i presence.Instance) (at time.Time, ok bool) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	at, ok = o.died[member.Node]
+	if at, ok = o.died[member.Node]; !ok && !member.Here() { // others.changed has yet to see this view
+		return time.Now(), true
+	}
 	return at, ok
 }
 

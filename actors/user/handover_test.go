@@ -184,14 +184,16 @@ func resumedAlice() (s *State, step func(time.Duration, actors.Message) []actors
 }
 
 func TestResume_TheFirstViewWaitsForACompleteLookup(t *testing.T) {
-	s, step := resumedAlice()
-	step(0, &actors.Attach{Conn: 1, Device: "phone"})
-	step(time.Second, &actors.Located{Partial: true})
-	require.True(t, s.resuming(), "bob may be online")
-	step(time.Second, &actors.Tick{})
-	require.True(t, s.resuming(), "the second lookup is in progress")
-	step(0, &actors.Located{})
-	require.False(t, s.resuming())
+	for _, searched := range []bool{false, true} { // no node has the users of a dead one
+		s, step := resumedAlice()
+		step(0, &actors.Attach{Conn: 1, Device: "phone"})
+		step(time.Second, &actors.Located{Partial: true, Searched: searched})
+		require.True(t, s.resuming(), "bob may be online")
+		step(time.Second, &actors.Tick{})
+		require.True(t, s.resuming(), "the second lookup is in progress")
+		step(0, &actors.Located{})
+		require.False(t, s.resuming())
+	}
 }
 
 func TestU16_TheEndOfAResumedSessionEndsTheStoredView(t *testing.T) {

@@ -99,7 +99,8 @@ func (t *turn) meetFriends(sync *syncing, m *actors.Located) {
 	partial := m.Partial || sync.doubted && !m.Searched
 	t.dismiss(sync, online, partial)
 	t.lookFurther(sync, partial)
-	t.extra.unfound = partial && !m.Searched
+	// Asking all nodes suffices after a handover. After a crash, friends may be between homes.
+	t.extra.unfound = partial && !(m.Searched && t.resuming() && len(t.extra.resumed.Near) > 0)
 	if t.looked = t.second(); m.Searched {
 		t.looked = 0
 	}

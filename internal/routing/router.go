@@ -201,11 +201,12 @@ func (r *Router) resolve(ctx context.Context, q ports.RouteQuery, leaving presen
 	if !q.Claim {
 		return 0, nil
 	}
-	return r.take(ctx, q, held, leaving)
+	return r.take(ctx, q, held, cacheErr == nil, leaving)
 }
 
-// take claims a user whose entry, held, names no home that still serves.
-func (r *Router) take(ctx context.Context, q ports.RouteQuery, held presence.Entry, leaving presence.Instance) (presence.Node, error) {
+// take claims a user whose entry, held, names no home that still serves. read is false if the
+// lookup failed: an entry that turns up then must not be replaced unseen, as it has the position.
+func (r *Router) take(ctx context.Context, q ports.RouteQuery, held presence.Entry, read bool, leaving presence.Instance) (presence.Node, error) {
 	ctx = context.WithoutCancel(ctx) // half a handover would lose the session
 	numbering, stop := context.WithTimeout(ctx, takeTimeout)
 	defer stop()
@@ -223,7 +224,7 @@ func (r *Router) take(ctx context.Context, q ports.RouteQuery, held presence.Ent
 	want.Session = session
 	won, ours, err := r.Cache.Claim(ctx, want, func(i presence.Instance) bool {
 		m, known := r.Member(i)
-		return known && (m == nil || r.yields(m, leaving))
+		return read && known && (m == nil || r.yields(m, leaving))
 	})
 	switch {
 	case errors.Is(err, redisbridge.ErrContended):
@@ -231,6 +232,8 @@ func (r *Router) take(ctx context.Context, q ports.RouteQuery, held presence.Ent
 	case err != nil: // serve without Redis; if there is a second home, the higher session wins later
 	case ours:
 		session = won.Session
+	case !read:
+		return r.take(ctx, q, won, true, leaving)
 	default:
 		if m, _ := r.Member(won.Node); m != nil {
 			return m.Node, nil
