@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -273,14 +274,14 @@ func (tw *town) still(all ...*person) {
 	}
 }
 
-// away waits until the node knows that nobody is connected as these.
+// away waits until the actors of these people know that they are not connected.
 func (tw *town) away(all ...*person) {
 	tw.t.Helper()
 	for _, p := range all {
 		require.Eventually(tw.t, func() bool {
 			var b socket.TraceBody
 			status, _ := tw.adminGet("/v1/users/"+string(p.user)+"/trace", &b)
-			return status == http.StatusOK && len(b.Connections) == 0
+			return status == http.StatusOK && !slices.ContainsFunc(b.Devices, func(d socket.DeviceBody) bool { return d.Conn != 0 })
 		}, patience, poll)
 	}
 }
