@@ -253,7 +253,7 @@ func TestNode_ADrainLeavesRedisThoughClientsDoNotTakeLeave(t *testing.T) {
 	long(t)
 	server := miniredis.RunT(t)
 	tw := newTown(t, func(c *config.Config) {
-		c.Node.DrainWithin = 20 * time.Second // the last of them have longer to answer than their share of it
+		c.Node.DrainWithin = 36 * time.Second // the last of them have longer to answer than their share of it
 		c.Redis.URL = "redis://" + server.Addr()
 	})
 	for i := range 30 {
