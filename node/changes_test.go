@@ -81,9 +81,13 @@ func changesRing(t *testing.T) *jobsRing {
 	return r
 }
 
+// metric returns a value to poll for, or "" if the scrape has timed out.
 func (r *jobsRing) metric(i int, series string) string {
-	page := adminPage(r.t, r.nodes[i], "/metrics")
-	return regexp.MustCompile(`\n` + regexp.QuoteMeta(series) + ` (.*)`).FindStringSubmatch(page)[1]
+	_, page := (&guest{url: r.nodes[i].AdminURL(), http: r.client}).raw(r.t, http.MethodGet, "/metrics", "")
+	if match := regexp.MustCompile(`\n` + regexp.QuoteMeta(series) + ` (.*)`).FindStringSubmatch(page); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 // silent returns accounts that write to the database and tell nobody, like a node that has
