@@ -3,6 +3,7 @@
 package localcluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -147,7 +148,7 @@ func (w *withdrawal) begin(t *testing.T, home, entry *Node) {
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	connect := func(n *Node, token string, o kith.Options) *kith.Client {
-		o.URL, o.Device, o.Token = "ws://"+n.Public+"/v1/ws", "phone", func(context.Context) (string, error) { return token, nil }
+		o.URL, o.Device, o.Token = "ws://"+n.Public+"/v1/ws", cmp.Or(o.Device, "phone"), func(context.Context) (string, error) { return token, nil }
 		client := kith.New(o)
 		running.Go(func() { _ = client.Run(t.Context()) })
 		eventually(t, patience, func() error { return client.SetRadius(t.Context(), 5000) })
@@ -155,7 +156,7 @@ func (w *withdrawal) begin(t *testing.T, home, entry *Node) {
 	}
 	token, err := w.Token(w.subjectName)
 	require.NoError(t, err)
-	connect(home, token, kith.Options{}) // claims the user, and is replaced
+	connect(home, token, kith.Options{Device: "tablet"}) // or the home would follow the phone
 	w.subject = connect(entry, token, kith.Options{OnAck: func(kith.Ack) { w.acks.Add(1) }})
 	viewer := connect(w.Nodes[1], w.browser.Key, kith.Options{OnFriends: func(m kith.Friends) {
 		for _, f := range m.Near {
