@@ -319,7 +319,7 @@ type Superseded struct {
 }
 
 // Fenced tells a user's actor that its instance was declared dead, or that the store has
-// lost commits: whatever its session is, it ends as if superseded.
+// lost commits. The actor ends as if superseded, regardless of its session number.
 type Fenced struct{ silent }
 
 // Begin starts the actors that a node has one of, and is by default the first message

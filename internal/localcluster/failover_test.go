@@ -102,7 +102,7 @@ func failover(t *testing.T, afterOutage func(c *crowd, couples []*couple, confir
 	}
 }
 
-// checkStored checks that the database has the change, whatever the live views show.
+// checkStored checks that the database has the change. It ignores the live views.
 func (p *couple) checkStored(ctx context.Context) error {
 	var stored struct {
 		Share            struct{ Mode string }

@@ -22,7 +22,7 @@ import (
 // privacyChanges are the changes after which a viewer must receive no more positions.
 var privacyChanges = []string{"block", "hide", "unfriend", "revoke"}
 
-// couple is two friends in range, of whom the subject is about to withdraw from the viewer.
+// couple is two friends in range. The subject is about to stop sharing with the viewer.
 type couple struct {
 	*Cluster
 	change          string // one of privacyChanges

@@ -55,7 +55,7 @@ func TestFault_RollingUpgrade(t *testing.T) {
 	assert.NoError(t, c.takeFalseEvents())
 }
 
-// friendsAcross counts the pairs of friends in range of whom exactly one lives on these nodes.
+// friendsAcross counts the pairs of friends in range that have exactly one member on these nodes.
 func (c *crowd) friendsAcross(nodes []*Node) (pairs int) {
 	inside := map[string]bool{}
 	for user, home := range c.allHomes() {

@@ -52,7 +52,7 @@ func Restore(ctx context.Context, backup, database, aside string) error {
 }
 
 // RestoreWith replaces a database, which must not be in use, with a copy of a backup. It first
-// applies to the copy whatever the database has revoked, blocked, reduced or erased since the
+// applies to the copy the revocations, blocks, reduced shares and erasures made since the
 // backup. The database stays in place until the copy is complete.
 func RestoreWith(ctx context.Context, backup, database string, o RestoreOptions) (report RestoreReport, err error) {
 	if _, err := os.Lstat(o.Aside); err == nil {

@@ -257,7 +257,7 @@ func (r *reapplier) other(name any) (id presence.UserID, hash []byte, err error)
 	return r.byHash[string(hash)], hash, err
 }
 
-// block applies (user, other, stranger). A block of a user whom the copy lacks takes effect
+// block applies (user, other, stranger). If the copy lacks the other user, the block takes effect
 // when that user is created.
 func (r *reapplier) block(d difference) error {
 	other, hash, err := r.other(d[1])

@@ -59,7 +59,7 @@ func checkTables(ctx context.Context, conn *sql.Conn) error {
 	return nil
 }
 
-// createViews presents each compared table of old as old_TABLE, whatever its schema version:
+// createViews presents each compared table of old as old_TABLE, for any schema version:
 // a missing table is empty, and a missing column is NULL.
 func createViews(ctx context.Context, conn *sql.Conn) error {
 	for table, list := range comparedColumns {

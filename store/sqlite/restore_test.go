@@ -47,7 +47,7 @@ func (s *site) ok(results ...any) {
 	require.Nil(s.t, results[len(results)-1])
 }
 
-// id returns a user, whom it creates if necessary.
+// id returns a user's id. It creates the user if necessary.
 func (s *site) id(user presence.PublicID) presence.UserID {
 	s.clock++
 	u, _, err := s.Ensure(s.ctx, user, s.clock)
@@ -97,7 +97,7 @@ func (s *site) list(query string) (text string) {
 	return text
 }
 
-// access describes everything that decides who sees whom, without row ids.
+// access describes all stored access rights, without row ids.
 func (s *site) access() map[string]string {
 	const pair = " t JOIN user a ON a.id = t.user JOIN user b ON b.id = "
 	all := map[string]string{}

@@ -88,7 +88,7 @@ func (l *loggedTx) keep(user, friend presence.UserID, s presence.Share) {
 }
 
 // queueRows writes the rows of a wave. PostgreSQL prepares the tables' constraints anew for each
-// statement, which costs more than a row. An upsert uses the index whatever the statistics say,
+// statement, which costs more than a row. An upsert uses the index regardless of statistics,
 // and SQLite needs WHERE to parse it.
 func (l *loggedTx) queueRows() {
 	const shares = "mode = excluded.mode, until = excluded.until, then_mode = excluded.then_mode"
