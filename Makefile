@@ -36,7 +36,7 @@ run: build ## build and start Kith for trying out: one process, simulated people
 	$(OUT)/kith dev
 
 cluster: build ## start a local cluster: Redis, PostgreSQL with a standby, three nodes, nginx and simulated people
-	@$(GO) build -o $(OUT)/cluster ./internal/localcluster/run
+	@$(GO) build -o $(OUT)/cluster ./internal/testkit/localcluster/run
 	@exec $(OUT)/cluster -kith $(OUT)/kith
 
 build: ## build bin/kith
@@ -49,10 +49,10 @@ dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 # Random cases are the same each time here, and new ones in make soak and make fuzz.
 test: export RAPID_SEED ?= 1
 test: ## run all tests with the race detector and the services that they ask for (what CI runs)
-	$(GO) run ./internal/testrun -race -all -- -timeout 40m -vet=off -p 3 -parallel 4
+	$(GO) run ./internal/testkit/testrun -race -all -- -timeout 40m -vet=off -p 3 -parallel 4
 
 race: ## run the short tests with the race detector, twice, in shuffled order
-	$(GO) run ./internal/testrun -race -ci=false -- -short -shuffle on -count 2 -timeout 15m ./...
+	$(GO) run ./internal/testkit/testrun -race -ci=false -- -short -shuffle on -count 2 -timeout 15m ./...
 
 check: ## before each commit: format, vet, staticcheck, architecture, short tests
 	@$(MAKE) --no-print-directory lint
@@ -60,11 +60,11 @@ check: ## before each commit: format, vet, staticcheck, architecture, short test
 
 compat: ## check the exported Go API and stored data against past releases
 	@GO='$(GO)' sh scripts/apidiff.sh
-	$(GO) test -vet=off ./internal/compat -install
+	$(GO) test -vet=off ./internal/testkit/compat -install
 
 faults: build ## inject faults into clusters of real processes (Linux, root); FAULTS=regexp SCENARIOS=regexp RUNS=1 USERS=4000
 	KITH_TEST_USERS='$(USERS)' KITH_TEST_RUNS='$(RUNS)' KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(GO) test -tags faults -count 1 -v -timeout 3h -parallel 2 \
-		-run '^TestFault_($(FAULTS))/($(SCENARIOS))' ./internal/localcluster
+		-run '^TestFault_($(FAULTS))/($(SCENARIOS))' ./internal/testkit/localcluster
 
 lint: ## check format, and run vet and staticcheck
 	@bad=$$($(GO) tool gofumpt -l .) || exit 1; \
@@ -84,7 +84,7 @@ fuzz: ## run every fuzz target for FUZZTIME (60s)
 bench: ## run the benchmarks (15 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='geo wire'
 	@mkdir -p $(OUT)
 	@sh scripts/machine.sh
-	$(GO) run ./internal/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \
+	$(GO) run ./internal/testkit/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \
 		$(foreach d,$(BENCHDIRS),./$(d)/...) | tee $(OUT)/bench.txt
 
 bench-textbook: export GOMEMLIMIT ?= 19GiB

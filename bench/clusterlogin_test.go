@@ -16,8 +16,8 @@ import (
 
 	"github.com/kith-nearby/kith/gateway"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/pgtest"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/binary"
+	"github.com/kith-nearby/kith/internal/testkit/binary"
 	"github.com/kith-nearby/kith/presence"
 )
 

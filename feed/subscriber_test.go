@@ -18,8 +18,8 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/internal/leak"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/leak"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )

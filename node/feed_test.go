@@ -14,7 +14,7 @@ import (
 	"github.com/kith-nearby/kith/feed"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/feed/feedtest"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )

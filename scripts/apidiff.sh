@@ -6,7 +6,7 @@ set -eu
 cd "$(dirname "$0")/.."
 go=${GO:-go}
 module=$("$go" list -m)
-snapshots=internal/compat/testdata/api
+snapshots=internal/testkit/compat/testdata/api
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 
@@ -26,7 +26,7 @@ grep -vE '^- (package )?[^ :]*/internal[/:]' "$tmp/all" >"$tmp/changes" || true
 # apidiff does not follow an alias into another package. The types behind gateway's aliases
 # are compared with the snapshots of their internal packages, and with the last release in
 # which gateway declared them. A change of nothing but their package is ignored.
-gzip -dc internal/compat/testdata/gateway.gz >"$tmp/gateway"
+gzip -dc internal/testkit/compat/testdata/gateway.gz >"$tmp/gateway"
 for package in admin edge httpapi ports socket; do
 	names=$(sed -n "s/.* = $package\.//p" gateway/doc.go | paste -sd '|' -)
 	"$go" tool apidiff -allow-internal -incompatible "$tmp/gateway" "./internal/gateway/$package" >"$tmp/moved"

@@ -14,7 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/port"
+	"github.com/kith-nearby/kith/internal/testkit/port"
 )
 
 // serveAsDocumented runs the commands of the self-hosting guide, with ports and tiles

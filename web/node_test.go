@@ -24,9 +24,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/binary"
-	"github.com/kith-nearby/kith/internal/leak"
-	"github.com/kith-nearby/kith/internal/port"
+	"github.com/kith-nearby/kith/internal/testkit/binary"
+	"github.com/kith-nearby/kith/internal/testkit/leak"
+	"github.com/kith-nearby/kith/internal/testkit/port"
 )
 
 const (

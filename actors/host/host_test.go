@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/leak"
+	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/kith-nearby/kith/bench/internal/actorbench"
 	"github.com/kith-nearby/kith/bench/internal/population"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // pubsub is a Redis channel per user. The users are divided among subscribers. Each

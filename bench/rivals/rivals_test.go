@@ -8,7 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/bench/internal/actorbench"
 	"github.com/kith-nearby/kith/bench/internal/population"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 func TestRivalsEqualBruteForce(t *testing.T) {

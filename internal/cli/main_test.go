@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kith-nearby/kith/internal/binary"
-	"github.com/kith-nearby/kith/internal/leak"
+	"github.com/kith-nearby/kith/internal/testkit/binary"
+	"github.com/kith-nearby/kith/internal/testkit/leak"
 )
 
 // redisVariable says that tests may run redis-server.

@@ -27,7 +27,7 @@ func TestMoveOfReleasedDatabases(t *testing.T) {
 		}
 		kith(exitFailed, "no database to move", "move", "--to", target)
 
-		packed, err := os.ReadFile("../../internal/compat/testdata/" + format + ".db.gz")
+		packed, err := os.ReadFile("../../internal/testkit/compat/testdata/" + format + ".db.gz")
 		require.NoError(t, err)
 		r, err := gzip.NewReader(bytes.NewReader(packed))
 		require.NoError(t, err)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/port"
+	"github.com/kith-nearby/kith/internal/testkit/port"
 	"github.com/kith-nearby/kith/node/config"
 )
 

@@ -3,7 +3,7 @@ package nodetest
 import (
 	"testing"
 
-	"github.com/kith-nearby/kith/internal/pgtest"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 )
 
 // Postgres returns a store.url for an empty PostgreSQL store that lasts as long as the

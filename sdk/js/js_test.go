@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/binary"
+	"github.com/kith-nearby/kith/internal/testkit/binary"
 )
 
 // needNode skips where there is no Node.js; CI must have it.

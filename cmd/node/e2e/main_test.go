@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/binary"
-	"github.com/kith-nearby/kith/internal/leak"
+	"github.com/kith-nearby/kith/internal/testkit/binary"
+	"github.com/kith-nearby/kith/internal/testkit/leak"
 )
 
 // patience is how long anything may take that must happen; a loaded machine may

@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/port"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/port"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // redisServer is a redis-server of one test.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/port"
+	"github.com/kith-nearby/kith/internal/testkit/port"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 func TestRingInEtcd(t *testing.T) {

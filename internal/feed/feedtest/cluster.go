@@ -18,8 +18,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/port"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/port"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // Member is a member of an etcd cluster. Its peers reach it through a proxy.

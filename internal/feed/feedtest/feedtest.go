@@ -14,7 +14,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // Stage is the stage of a Ring, and the default of nodes and subscribers.

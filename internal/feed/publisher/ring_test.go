@@ -15,7 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/feedtest"
 	"github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/internal/servers"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // fleet is three publishers on a ring in etcd, and a subscriber to all their users.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/kith-nearby/kith/internal/leak"
+	"github.com/kith-nearby/kith/internal/testkit/leak"
 )
 
 // No test leaves a goroutine behind.

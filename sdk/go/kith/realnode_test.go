@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/binary"
-	"github.com/kith-nearby/kith/internal/leak"
+	"github.com/kith-nearby/kith/internal/testkit/binary"
+	"github.com/kith-nearby/kith/internal/testkit/leak"
 )
 
 // TestMain ends the node that examples have used, and looks for goroutines that

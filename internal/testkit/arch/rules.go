@@ -1,0 +1,396 @@
+package arch
+
+// Folder is one row of the table of folders.
+type Folder struct {
+	Path string   // from the root; "a/..." also stands for everything below a
+	Job  string   // its one job
+	May  []string // what of the project it may import
+	// Test is what its tests may import besides: always the kits that run a
+	// contract on it, never more of the product.
+	Test []string
+}
+
+// parts is what a node is made of.
+var parts = []string{
+	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
+	"node/config", "internal/changelog", "internal/peer", "internal/routing", "internal/spread", "feed", "internal/feed/...",
+}
+
+// betweenNodes is what the tests of actors/user may import whatever Arrows says: their
+// worlds have several nodes, which talk as real ones do.
+var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
+
+// everything is all of the project but the command, which R2 forbids.
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/table", "internal/timetext"}, parts...)
+
+// Folders is DESIGN section 3: who may import whom. The most exact path counts.
+var Folders = []Folder{
+	{Path: "geo", Job: "points, distance, cells, the metre grid; pure"},
+	{Path: "presence", Job: "the vocabulary: ids, fixes, states, reasons", May: []string{"geo"}},
+
+	{Path: "registry", Job: "the commands to Redis, gossip and peers, as data", May: []string{"presence"}},
+	{
+		Path: "registry/registrytest", Job: "a Redis in maps that carries out these commands; for tests",
+		May: []string{"presence", "registry"},
+	},
+
+	{
+		Path: "actors", Job: "the actor contract and all that crosses actors",
+		May: []string{"presence", "registry", "geo"},
+	},
+	{
+		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
+		May: []string{"actors", "presence", "geo", "internal/prefetch"}, Test: append([]string{"actors/actorstest"}, betweenNodes...),
+	},
+	{
+		Path: "actors/room", Job: "one room: peers, last positions, messages",
+		May: []string{"actors", "presence", "geo", "registry"}, Test: []string{"actors/actorstest"},
+	},
+	{
+		Path: "actors/cell", Job: "one geohash cell: occupants, subscribers, deltas",
+		May: []string{"actors", "presence", "geo"}, Test: []string{"actors/actorstest"},
+	},
+	{
+		Path: "actors/instance", Job: "this process in the registry: register, beat, pause, re-assert, leave",
+		May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"},
+	},
+	{
+		Path: "actors/reaper", Job: "lease, verdicts, two-phase purge",
+		May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest", "geo"},
+	},
+	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"}},
+	{
+		Path: "actors/host", Job: "runs Cores on protoactor",
+		May: []string{"actors", "presence", "registry", "internal/stack", "internal/prefetch"}, Test: []string{"actors/actorstest", "geo"},
+	},
+	{
+		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
+		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "presence", "registry", "geo"},
+	},
+	{
+		Path: "actors/actorstest/stage", Job: "a cluster of instances and reapers with a model Redis and model gossip, and its faults; for tests",
+		May: []string{"actors", "actors/actorstest", "actors/instance", "actors/ledger", "actors/reaper", "presence", "registry", "registry/registrytest"},
+	},
+
+	{
+		Path: "cluster", Job: "members, ring, links that carry bytes",
+		May: []string{"presence", "registry"}, Test: []string{"cluster/clustertest"},
+	},
+	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
+	{
+		Path: "redisbridge", Job: "all that is kept in Redis",
+		May: []string{"presence", "registry", "geo", "internal/rendezvous"}, Test: []string{"registry/registrytest"},
+	},
+
+	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
+	{Path: "store/internal/sqlstore", Job: "the SQL that both databases share", May: []string{"store", "presence", "geo"}},
+	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store"}, Test: []string{"store/sqlite", "presence"}},
+	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
+	{
+		Path: "store/sqlite", Job: "the store in one file",
+		May: []string{"store", "store/internal/sqlstore", "presence", "geo"}, Test: []string{"store/storetest"},
+	},
+	{
+		Path: "store/postgres", Job: "the store in PostgreSQL",
+		May: []string{"store", "store/internal/sqlstore", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
+	},
+	{
+		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
+		May: []string{"store", "presence", "geo"},
+	},
+
+	{
+		Path: "wire", Job: "client frames",
+		May: []string{"presence", "geo"},
+	},
+	{
+		Path: "wire/courier", Job: "actors' messages between nodes: packing, batching, thinning out",
+		May: []string{"actors", "presence", "geo"}, Test: []string{"cluster/clustertest"},
+	},
+	{
+		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/stack", "internal/timetext", "docs"},
+	},
+	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
+	{
+		Path: "webhook", Job: "tells other services who comes near whom",
+		May: []string{"store", "presence", "wire"}, Test: []string{"store/sqlite"},
+	},
+	{
+		Path: "feed", Job: "the public subscriber of the location feed",
+		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "redisbridge", "presence", "geo"},
+	},
+	{Path: "internal/feed/ring", Job: "the feed's slots, servers and standbys", May: []string{"internal/rendezvous", "redisbridge"}},
+	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring"}},
+	{
+		Path: "internal/feed/publisher", Job: "a node's end of the feed",
+		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "redisbridge", "presence", "wire"},
+		Test: []string{"feed"},
+	},
+	{Path: "internal/feed/latest", Job: "a bounded queue that keeps the newest value of each key"},
+	{Path: "internal/feed/feedtest", Job: "a ring of real servers; for tests", May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/testkit/port", "internal/testkit/servers"}},
+	{Path: "internal/rendezvous", Job: "the hash that assigns keys to cache and feed servers"},
+	{Path: "web", Job: "the map page and the operator's page, embedded"},
+	{Path: "sdk/js", Job: "the JavaScript client; its tests run from Go"},
+	{Path: "docs", Job: "the manual; embeds the protocol document that a node serves"},
+	{Path: "configs", Job: "example configuration, dashboard, unit file"},
+	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server"},
+	{
+		Path: "node/config", Job: "the configuration: keys, defaults, checks",
+		May: []string{"registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/timetext", "internal/feed/ring", "internal/feed/discovery"},
+	},
+	{
+		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/spread"}, Test: []string{"store/sqlite"},
+	},
+	{Path: "internal/peer", Job: "calls between the nodes of a cluster", May: []string{"cluster", "presence"}},
+	{
+		Path: "internal/routing", Job: "finds users' homes, and moves users between nodes",
+		May:  []string{"account", "actors", "actors/host", "cluster", "internal/gateway/ports", "internal/peer", "internal/spread", "presence", "redisbridge", "store"},
+		Test: []string{"geo"},
+	},
+	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: parts, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
+	{
+		Path: "node/nodetest", Job: "a configuration and clients for tests of nodes",
+		May: []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port"},
+	},
+	{
+		Path: "sim", Job: "a simulated population, and an oracle that checks what it is shown",
+		May: []string{"sdk/go/kith", "presence", "geo"},
+	},
+	{Path: "cmd/kith", Job: "the main function", May: []string{"internal/cli"}},
+	{Path: "cmd/node/...", Job: "the former path of cmd/kith, and end-to-end tests", May: append([]string{"internal/cli"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "internal/testkit/servers"}, everything...)},
+	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "internal/demo", Job: "the simulated town and in-process nodes of kith dev", May: everything},
+	{Path: "internal/testkit/arch", Job: "this"},
+	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
+	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
+	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
+	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
+	{Path: "internal/prefetch", Job: "loads memory into the processor's caches ahead of its use"},
+	{Path: "internal/spread", Job: "does many like things a few at a time"},
+	{Path: "internal/stack", Job: "says where a panic happened, without what was passed"},
+	{Path: "internal/table", Job: "reads CSV files as spreadsheets save them"},
+	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
+	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
+	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
+	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "node/config", "presence", "store/postgres"}},
+	{
+		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
+		May: []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/testkit/port", "internal/testkit/servers"},
+	},
+}
+
+// Arrow is an import that must not exist.
+type Arrow struct {
+	From, To []string
+	Why      string
+}
+
+var cores = []string{"actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger"}
+
+// Arrows must not exist, whatever Folders comes to say, also not in tests.
+var Arrows = []Arrow{
+	{
+		cores, cores,
+		"actors know each other by message only; one that imports another could peek into its state, and they could no longer be moved apart",
+	},
+	{
+		[]string{"cluster"},
+		[]string{"actors/...", "store/...", "internal/gateway/...", "redisbridge"},
+		"links carry bytes and the ring places names; a cluster that knows actors would start to decide for them",
+	},
+	{
+		[]string{"redisbridge"},
+		[]string{"actors/...", "store/...", "internal/gateway/...", "cluster"},
+		"Redis is a tool of whoever is wired to it; with the actors in sight, rules would end up in scripts",
+	},
+	{
+		[]string{"internal/gateway/..."},
+		[]string{"actors/...", "store/...", "redisbridge", "cluster"},
+		"the edge says in ports.go what it needs, so that it can be tested without a node behind it",
+	},
+	{
+		[]string{"actors/...", "presence", "registry", "geo"},
+		[]string{"store/...", "internal/gateway/...", "redisbridge", "cluster", "wire/...", "cmd/...", "internal/cli", "bench/..."},
+		"a Core has no I/O: what it wants done it appends to its Outbox",
+	},
+	{
+		[]string{"store/..."},
+		[]string{"actors/...", "internal/gateway/...", "wire/...", "redisbridge", "cluster"},
+		"a database keeps what it is given; who is live is decided elsewhere",
+	},
+	{
+		[]string{
+			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
+			"configs", "sdk/go/kith", "internal/spread", "internal/stack", "sim",
+		},
+		[]string{"node/...", "cmd/...", "internal/cli", "bench/..."},
+		"wiring is the top; what it needs, it passes down",
+	},
+	{
+		[]string{"node/..."},
+		[]string{"cmd/...", "internal/cli", "bench/..."},
+		"tests, benchmarks and other programs open nodes too; a command can be imported by none of them",
+	},
+}
+
+// ModuleRule says where a module outside the project may be imported.
+type ModuleRule struct {
+	Module string   // the import path or a prefix of it
+	Only   []string // folders
+	Tests  bool     // any test file too
+	Why    string
+}
+
+// forTests may be imported by all tests.
+var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/leak", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/servers"}
+
+// kits are packages that exist for tests.
+var kits = append([]string{"actors/actorstest", "actors/actorstest/stage", "cluster/clustertest", "registry/registrytest", "store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
+
+// measuring may import any module, since it measures them by themselves, beside
+// Kith.
+const measuring = "bench/..."
+
+// Modules keeps each large dependency in one place, so that it can be replaced
+// there.
+var Modules = []ModuleRule{
+	{"github.com/asynkron/protoactor-go", []string{"actors/host"}, false, "Cores do not know what runs them"},
+	{"github.com/redis/go-redis", []string{"redisbridge"}, false, "keys, scripts and error rules for Redis stand in one place"},
+	{"github.com/alicebob/miniredis", []string{"internal/demo"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
+	{"github.com/hashicorp/memberlist", []string{"cluster"}, false, "gossip has traps that one package knows"},
+	{"google.golang.org/grpc", []string{"cluster", "internal/feed/discovery"}, false, "the link is an interface; what carries it may change (the etcd client takes gRPC options)"},
+	{"go.etcd.io/etcd", []string{"internal/feed/discovery"}, true, "keys, timeouts and retries for etcd are in one place"},
+	{"github.com/mmcloughlin/geohash", []string{"geo"}, false, "it is wrong at the poles and at ±180°; geo clamps and validates first"},
+	{"github.com/gobwas", []string{"internal/gateway/socket"}, false, "the server's WebSocket has one home"},
+	{
+		"github.com/coder/websocket",
+		[]string{"sdk/go/kith", "sim", "cmd/...", "internal/cli", "bench/..."},
+		true,
+		"clients use another WebSocket than the server, so that the two check each other",
+	},
+	{"modernc.org/sqlite", []string{"store/sqlite"}, false, "SQL of one dialect in one place"},
+	{"github.com/jackc/pgx", []string{"store/postgres", "internal/testkit/pgtest"}, false, "SQL of one dialect in one place"},
+	{"github.com/pressly/goose", []string{"store/sqlite", "store/postgres"}, false, "migrations belong to their database"},
+	{"github.com/danielgtaylor/huma", []string{"internal/gateway/httpapi"}, false, "the HTTP API has one home"},
+	{"github.com/golang-jwt", []string{"internal/gateway/...", "cmd/node/e2e"}, false, "tokens are made and checked at the edge"},
+	{"github.com/knadh/koanf", []string{"node/config"}, false, "packages get their settings as values"},
+	{"github.com/alecthomas/kong", []string{"internal/cli"}, false, "the command line is the top's"},
+	{"github.com/stretchr/testify", kits, true, "it is for tests"},
+	{"pgregory.net/rapid", kits, true, "it is for tests"},
+	{"go.uber.org/goleak", kits, true, "it is for tests"},
+	{"testing", kits, true, "it is for tests"},
+}
+
+// pure are the packages whose code decides and does nothing else.
+var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger"}
+
+// coreImports are packages that no Core imports.
+var coreImports = map[string]string{
+	"context":          "nothing in a Core waits, so nothing is cancelled",
+	"database/sql/...": "a Core has no I/O: append an effect",
+	"io/...":           "a Core has no I/O: append an effect",
+	"bufio":            "a Core has no I/O: append an effect",
+	"net/...":          "a Core has no I/O: append an effect",
+	"os/...":           "a Core has no I/O: append an effect",
+	"syscall":          "a Core has no I/O: append an effect",
+	"log/...":          "a Core does not log: count, and let the host say it",
+	"expvar":           "a Core has no globals: count in the Outbox",
+	"sync":             "a Core has one owner: there is nothing to lock (sync/atomic is free)",
+	"runtime/...":      "a Core does not know what runs it",
+	"crypto/rand":      "randomness is a field, so that a run can be repeated from its seed",
+	"testing":          "this is not a test",
+}
+
+// coreCalls are functions that no Core calls, by package.
+var coreCalls = map[string]struct {
+	names []string // nil = all but those of allowed
+	allow []string
+	why   string
+}{
+	"time": {
+		names: []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick"},
+		why:   "time is an argument of Step; to be woken, append a Timer",
+	},
+	"math/rand":    {allow: randAllowed, why: "randomness is a field, so that a run can be repeated from its seed"},
+	"math/rand/v2": {allow: randAllowed, why: "randomness is a field, so that a run can be repeated from its seed"},
+	"fmt":          {names: []string{"Print", "Printf", "Println", "Scan", "Scanf", "Scanln"}, why: "a Core has no I/O"},
+}
+
+var randAllowed = []string{"New", "NewSource", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "Source", "Source64", "PCG", "ChaCha8", "Zipf"}
+
+// globalCalls are names that stand for hidden global state, by package.
+var globalCalls = []struct {
+	pkg    string
+	names  []string
+	except []string // folders that may
+	why    string
+}{
+	{
+		"log/slog",
+		[]string{"SetDefault", "SetLogLoggerLevel"},
+		[]string{"internal/cli"},
+		"main alone sets the process's logger; pass a *slog.Logger",
+	},
+	{
+		"log/slog",
+		[]string{"Default", "Debug", "Info", "Warn", "Error", "Log", "LogAttrs", "DebugContext", "InfoContext", "WarnContext", "ErrorContext"},
+		[]string{"internal/cli"},
+		"log to the *slog.Logger that was passed",
+	},
+	{
+		"log",
+		[]string{"Print", "Printf", "Println", "Fatal", "Fatalf", "Fatalln", "Panic", "Panicf", "Panicln", "SetOutput", "SetFlags", "SetPrefix", "Default"},
+		nil, "log to the *slog.Logger that was passed",
+	},
+	{
+		"runtime/debug",
+		[]string{"Stack", "PrintStack"},
+		nil, "it prints the words of arguments, which may be positions; internal/stack does not",
+	},
+	{"net/http", []string{"DefaultServeMux", "Handle", "HandleFunc"}, nil, "make a ServeMux; the default one is open to every import"},
+	{"net/http", []string{"Get", "Post", "PostForm", "Head"}, nil, "make a request with a context; these wait for ever"},
+	{
+		"github.com/prometheus/client_golang/prometheus",
+		[]string{"DefaultRegisterer", "DefaultGatherer", "MustRegister", "Register", "Unregister"},
+		nil, "register with the registry that was passed; two nodes in one test share the default one",
+	},
+	{
+		"github.com/prometheus/client_golang/prometheus/promauto",
+		[]string{"NewCounter", "NewCounterVec", "NewCounterFunc", "NewGauge", "NewGaugeVec", "NewGaugeFunc", "NewHistogram", "NewHistogramVec", "NewSummary", "NewSummaryVec"},
+		nil, "use promauto.With(registry)",
+	},
+	{"github.com/prometheus/client_golang/prometheus/promhttp", []string{"Handler"}, nil, "use HandlerFor(registry)"},
+}
+
+// changedVars are package variables that functions may change, with the reason.
+var changedVars = map[string]string{}
+
+// inits are files that may have an init function, with the reason.
+var inits = map[string]string{
+	"internal/gateway/httpapi/problem.go": "huma takes the constructor of its errors from a package variable only, and two servers in one test would race to set it",
+}
+
+// Sizes, in lines.
+const (
+	maxFile         = 600
+	maxCoreFunction = 60
+	maxFunction     = 100
+)
+
+// longFunctions may be longer, with the reason: "path:name".
+var longFunctions = map[string]string{}
+
+// sleepers are test files that may sleep in real time, with the reason, as
+// patterns of path.Match.
+var sleepers = map[string]string{
+	"bench/*_test.go":                         "benchmarks run on real threads and real clocks",
+	"*/*/*bench_test.go":                      "benchmarks run on real threads and real clocks",
+	"internal/gateway/socket/socket_*test.go": "real sockets: the kernel's buffers and deadlines are in no bubble",
+	"internal/gateway/httpapi/*test.go":       "real sockets: the kernel's buffers and deadlines are in no bubble",
+	"internal/testkit/localcluster/*_test.go": "real processes, and faults that last a given time",
+	"web/node_test.go":                        "a real node says how long to wait",
+	"node/*e2e_test.go":                       "whole nodes over real sockets, where for a while nothing must happen",
+}

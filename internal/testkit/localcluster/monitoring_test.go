@@ -1,0 +1,78 @@
+package localcluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/port"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
+)
+
+func readConfig(t *testing.T, name string) string {
+	text, err := os.ReadFile(filepath.Join("../../../configs", name))
+	require.NoError(t, err)
+	return string(text)
+}
+
+func TestEveryAlertFires(t *testing.T) {
+	if servers.Find("promtool") == "" {
+		t.Skip("promtool is not installed")
+	}
+	out, err := exec.Command("promtool", "test", "rules", "../../../configs/alerts_test.yaml").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(readConfig(t, "alerts.yaml"), -1) {
+		require.Contains(t, readConfig(t, "alerts_test.yaml"), `"`+alert[1]+`"`)
+	}
+}
+
+// TestDashboardHasData also checks that the metrics in the alert rules exist.
+func TestDashboardHasData(t *testing.T) {
+	t.Parallel()
+	if servers.Find("prometheus") == "" {
+		t.Skip("prometheus is not installed")
+	}
+	feed := fmt.Sprintf("feed: {ring: [%q]}\n", "redis://"+servers.StartRedis(t).Addr)
+	c, dir := newCrowd(t, Options{Settings: feed}, 20, time.Second), t.TempDir()
+	config := fmt.Sprintf("scrape_configs: [{job_name: kith, scrape_interval: 2s, static_configs: [{targets: [%q, %q, %q]}]}]",
+		c.Nodes[0].Admin, c.Nodes[1].Admin, c.Nodes[2].Admin)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "config.yaml"), []byte(config), 0o600))
+	address, err := port.Spare()
+	require.NoError(t, err)
+	prometheus, err := servers.Launch(exec.Command("prometheus", "--config.file=config.yaml", "--storage.tsdb.path=data", "--web.listen-address="+address), dir)
+	require.NoError(t, err)
+	defer prometheus.Stop()
+
+	var dashboard struct {
+		Panels []struct{ Targets []struct{ Expr string } }
+	}
+	require.NoError(t, json.Unmarshal([]byte(readConfig(t, "grafana.json")), &dashboard))
+	require.NotEmpty(t, dashboard.Panels)
+	queries := regexp.MustCompile(`\b(kith|process)_\w+`).FindAllString(readConfig(t, "alerts.yaml"), -1)
+	for _, panel := range dashboard.Panels {
+		for _, target := range panel.Targets {
+			queries = append(queries, strings.NewReplacer("$instance", ".+", "$__rate_interval", "1m").Replace(target.Expr))
+		}
+	}
+	for _, query := range queries {
+		eventually(t, patience, func() error {
+			var response struct{ Data struct{ Result []any } }
+			notNaN := url.QueryEscape(query + " >= 0")
+			err := call(t.Context(), http.MethodGet, "http://"+address+"/api/v1/query?query="+notNaN, "", nil, &response)
+			if err == nil && len(response.Data.Result) == 0 {
+				return fmt.Errorf("no data for %s", query)
+			}
+			return err
+		})
+	}
+}

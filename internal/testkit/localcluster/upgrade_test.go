@@ -1,0 +1,98 @@
+//go:build faults
+
+package localcluster
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// lastRelease is the commit from which a cluster must upgrade one node at a time.
+const lastRelease = "bac7e9d"
+
+// TestFault_RollingUpgrade replaces the nodes of the last release one at a time, under load.
+// The first new node migrates the schema. Old nodes must keep working after that, but none
+// is restarted: a binary refuses a schema that is newer than its own.
+func TestFault_RollingUpgrade(t *testing.T) {
+	t.Parallel()
+	current := currentBinary(t)
+	c := busyCrowd(t, Options{Binary: releaseBinary(t)})
+	c.opt.Binary = current
+	first, last := c.Nodes[0], c.Nodes[len(c.Nodes)-1]
+	for i, n := range c.Nodes {
+		restart(t, n)
+		if n == last {
+			break
+		}
+		time.Sleep(2 * c.interval)
+		mixed := c.friendsAcross(c.Nodes[:i+1])
+		t.Logf("%s upgraded: %d pairs in range span both versions; views correct after %v at rest", n.Name, mixed, c.rest())
+		if n != first { // the first node gets users only when the second one drains
+			require.Positive(t, mixed)
+		}
+		t.Run("ChangesAfter_"+n.Name, func(t *testing.T) {
+			var couples []*couple
+			for _, change := range privacyChanges {
+				couples = append(couples,
+					newCouple(t, c.Cluster, "old-"+n.Name, change, last, n),
+					newCouple(t, c.Cluster, "new-"+n.Name, change, n, last))
+			}
+			for _, p := range couples {
+				require.NoError(t, p.withdraw(t.Context()), p.change)
+			}
+			assert.NoError(t, checkWithdrawn(t.Context(), couples))
+		})
+	}
+	c.verify()
+	assert.NoError(t, c.takeFalseEvents())
+}
+
+// friendsAcross counts the pairs of friends in range that have exactly one member on these nodes.
+func (c *crowd) friendsAcross(nodes []*Node) (pairs int) {
+	inside := map[string]bool{}
+	for user, home := range c.allHomes() {
+		inside[user] = slices.ContainsFunc(nodes, func(n *Node) bool { return n.Name == home })
+	}
+	for _, p := range c.people {
+		for _, f := range p.friends {
+			if inside[p.Name] && !inside[f.Name] && alwaysNear(p, f) {
+				pairs++
+			}
+		}
+	}
+	return pairs
+}
+
+// releaseBinary builds the last release from git history, unless it is in bin/ already.
+func releaseBinary(t *testing.T) string {
+	root, err := filepath.Abs("../../..")
+	require.NoError(t, err)
+	path := filepath.Join(root, "bin", "kith-"+lastRelease)
+	if _, err := os.Stat(path); err == nil {
+		return path
+	}
+	source := t.TempDir()
+	run := func(dir string, args ...string) error {
+		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w\n%s", args[0], err, out)
+		}
+		return nil
+	}
+	if err := run(root, "git", "archive", "-o", filepath.Join(source, "source.tar"), lastRelease); err != nil {
+		t.Fatalf("cannot read commit %s. Run `git fetch --unshallow`, or copy that release's binary to %s.\n%v", lastRelease, path, err)
+	}
+	require.NoError(t, run(source, "tar", "-xf", "source.tar"))
+	require.NoError(t, run(source, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w -X main.version="+lastRelease, "-o", path+".tmp", "./cmd/kith"))
+	require.NoError(t, os.Rename(path+".tmp", path))
+	return path
+}

@@ -1,0 +1,77 @@
+// Package pgtest gives each test an empty PostgreSQL store.
+package pgtest
+
+import (
+	"context"
+	"crypto/rand"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
+)
+
+// URL creates a schema on the server that KITH_TEST_POSTGRES names and returns a URL that
+// selects it. A schema is much cheaper than a database. It is dropped when the test ends.
+// Without a server the test is skipped.
+func URL(t testing.TB) string {
+	t.Helper()
+	server := servers.Shared(t, servers.PostgresVariable)
+	u, err := url.Parse(server)
+	require.NoError(t, err)
+	schema := "test_" + strings.ToLower(rand.Text())
+	Exec(t, server, "CREATE SCHEMA "+schema)
+	t.Cleanup(func() { Exec(t, server, "DROP SCHEMA "+schema+" CASCADE") })
+	query := u.Query()
+	query.Set("search_path", schema)
+	u.RawQuery = query.Encode()
+	return u.String()
+}
+
+// Role is like URL, but creates an ordinary role that owns the schema, and returns a URL
+// without search_path. Each of alter completes the statement ALTER ROLE name.
+func Role(t testing.TB, alter ...string) string {
+	t.Helper()
+	server := servers.Shared(t, servers.PostgresVariable)
+	u, err := url.Parse(server)
+	require.NoError(t, err)
+	role, password := "test_"+strings.ToLower(rand.Text()), rand.Text()
+	statements := "CREATE ROLE " + role + " LOGIN PASSWORD '" + password + "'; CREATE SCHEMA AUTHORIZATION " + role
+	for _, clause := range alter {
+		statements += "; ALTER ROLE " + role + " " + clause
+	}
+	Exec(t, server, statements)
+	t.Cleanup(func() { Exec(t, server, "DROP SCHEMA "+role+" CASCADE; DROP ROLE "+role) })
+	u.User = url.UserPassword(role, password)
+	return u.String()
+}
+
+// Pooled starts PgBouncer in transaction mode in front of address and returns its URL.
+// Without PgBouncer the test is skipped.
+func Pooled(t testing.TB, address string) string {
+	t.Helper()
+	if servers.Find("pgbouncer") == "" {
+		t.Skip("pgbouncer is not installed; make test installs it")
+	}
+	p, pooled, err := servers.PgBouncer(t.Context(), filepath.Join(servers.Dir(t), "pgbouncer"), address, servers.Options{})
+	require.NoError(t, err)
+	t.Cleanup(p.Kill)
+	return pooled
+}
+
+// Exec runs statements on a connection of their own.
+func Exec(t testing.TB, address, statements string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	conn, err := pgx.Connect(ctx, address)
+	require.NoError(t, err)
+	defer func() { _ = conn.Close(ctx) }()
+	_, err = conn.Exec(ctx, statements)
+	require.NoError(t, err)
+}

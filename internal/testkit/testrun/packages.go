@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+const module = "github.com/kith-nearby/kith/"
+
+// longest are the packages whose tests start first, so that none is left to run alone.
+var longest = []string{
+	"sdk/js", "node", "cmd/node/e2e", "internal/testkit/localcluster", "web", "redisbridge", "internal/cli", "store/sqlite", "actors/host",
+}
+
+// sequential are the packages whose tests start no goroutines. They run without the race
+// detector, which would find nothing and take five times as long.
+var sequential = []string{
+	"actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper",
+	"geo", "internal/testkit/arch", "node/config", "registry",
+}
+
+// raceFlags leave two things without race detection: SQLite itself, which is C code
+// turned into Go, and the Lua of the Redis in Go. Neither has goroutines, and with it
+// their tests take twice as long. What calls them is watched.
+var raceFlags = []string{
+	"-race", "-gcflags=modernc.org/sqlite/lib=-race=false", "-gcflags=modernc.org/libc=-race=false",
+	"-gcflags=github.com/yuin/gopher-lua/...=-race=false",
+}
+
+// runs returns the arguments of each go test that is to run, one after the other.
+func (o options) runs(ctx context.Context) ([][]string, error) {
+	plain, raced := slices.Clone(o.args), slices.Clone(o.args)
+	if o.race {
+		raced = slices.Concat(raceFlags, o.args)
+	}
+	if !o.all {
+		return [][]string{raced}, nil
+	}
+	list, err := exec.CommandContext(ctx, "go", "list", "./...").Output()
+	if err != nil {
+		return nil, fmt.Errorf("go list ./...: %w", err)
+	}
+	for _, dir := range sequential {
+		plain = append(plain, module+dir)
+	}
+	for _, dir := range longest {
+		raced = append(raced, module+dir)
+	}
+	for path := range strings.FieldsSeq(string(list)) {
+		if !slices.Contains(plain, path) && !slices.Contains(raced, path) {
+			raced = append(raced, path)
+		}
+	}
+	return [][]string{plain, raced}, nil
+}
