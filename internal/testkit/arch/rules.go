@@ -84,15 +84,16 @@ var Folders = []Folder{
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
 	{Path: "store/internal/sqlstore", Job: "the SQL that both databases share", May: []string{"store", "presence", "geo"}},
+	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
 	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"store", "store/internal/sqlstore", "presence", "geo"}, Test: []string{"store/storetest"},
+		May: []string{"store", "store/internal/...", "presence", "geo"}, Test: []string{"store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"store", "store/internal/sqlstore", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
+		May: []string{"store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
