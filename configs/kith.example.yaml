@@ -63,6 +63,12 @@ store:
   url: "sqlite:kith.db"       # a relative file is inside node.data; or postgres://USER:PASSWORD@HOST/DATABASE
   retention: 0                # how long fixes are kept; 0 = forever
 
+history:
+  enabled: true               # false = no fix is stored
+  url: ""                     # a PostgreSQL database for history alone; "" = store.url
+  archive_url: ""             # s3://BUCKET/PREFIX, with PostgreSQL; "" = no archive
+  archive_after: 48h          # time from the end of a day (UTC) until it is archived
+
 ui:
   enabled: true               # the map page at / of the public port
   tiles_url: ""               # map tiles, https://HOST/{z}/{x}/{y}.png; "" = outlines and a grid, no external requests

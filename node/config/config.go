@@ -18,6 +18,7 @@ type Config struct {
 	Webhooks []Webhook `koanf:"webhooks"`
 	Feed     Feed      `koanf:"feed"`
 	Store    Store     `koanf:"store"`
+	History  History   `koanf:"history"`
 	UI       UI        `koanf:"ui"`
 	Log      Log       `koanf:"log"`
 	Redis    Redis     `koanf:"redis"`
@@ -245,6 +246,7 @@ func Default() Config {
 		Webhooks: []Webhook{},
 		Feed:     Feed{Ring: []string{}, Etcd: []string{}},
 		Store:    Store{URL: "sqlite:kith.db"},
+		History:  History{Enabled: new(true), ArchiveAfter: 48 * time.Hour},
 		UI:       UI{Enabled: true},
 		Log:      Log{Level: "info", Format: "auto"},
 		Redis:    Redis{CacheURLs: []string{}, Stage: "dev"},

@@ -118,6 +118,11 @@ func convert(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 			return v, "is a list, not text", "write one value"
 		}
 		return v, "is " + describe(raw) + ", not text", "put it in quotes"
+	case t == reflect.TypeFor[*bool]():
+		if v, wrong, do = toBool(raw); wrong == "" {
+			v = reflect.ValueOf(new(v.Bool()))
+		}
+		return v, wrong, do
 	case t.Kind() == reflect.Bool:
 		return toBool(raw)
 	}

@@ -26,6 +26,7 @@ func (c *Config) Validate() error {
 	c.Strangers.validate(&fs)
 	c.Feed.validate(&fs)
 	c.Store.validate(&fs)
+	c.validateHistory(&fs)
 	c.UI.validate(&fs)
 	c.Log.validate(&fs)
 	c.Redis.validate(&fs)
