@@ -5,6 +5,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/kith-nearby/kith/internal/archive"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -12,22 +13,7 @@ import (
 // parquetGroupRows bounds memory: the writer holds one compressed row group.
 const parquetGroupRows = 50_000
 
-// parquetRow is the schema of an export. The columns are named as in the HTTP API.
-type parquetRow struct {
-	User     string   `parquet:"user,dict"`
-	Device   string   `parquet:"device,dict"`
-	Seq      uint64   `parquet:"seq"`
-	TS       int64    `parquet:"ts,timestamp(millisecond)"`
-	Sent     int64    `parquet:"sent,optional,timestamp(millisecond)"` // 0 is written as null
-	Lat      float64  `parquet:"lat"`
-	Lng      float64  `parquet:"lng"`
-	Accuracy *float32 `parquet:"acc"`
-	Altitude *float32 `parquet:"alt"`
-	Speed    *float32 `parquet:"speed"`
-	Heading  *float32 `parquet:"heading"`
-	Battery  *float32 `parquet:"battery"`
-	Mock     bool     `parquet:"mock"`
-}
+type parquetRow = archive.Columns
 
 // parquetWriter writes fixes as Parquet. The file is valid only after Close.
 type parquetWriter struct {

@@ -21,7 +21,7 @@ var parts = []string{
 var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 
 // everything is all of the project but the command, which R2 forbids.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/table", "internal/timetext"}, parts...)
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/archive", "internal/hugepage", "internal/table", "internal/timetext"}, parts...)
 
 // Folders is DESIGN section 3: who may import whom. The most exact path counts.
 var Folders = []Folder{
@@ -84,6 +84,8 @@ var Folders = []Folder{
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
 	{Path: "store/internal/sqlstore", Job: "the SQL that both databases share", May: []string{"store", "presence", "geo"}},
+	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
+	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
 	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
@@ -93,7 +95,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
@@ -246,7 +248,7 @@ type ModuleRule struct {
 }
 
 // forTests may be imported by all tests.
-var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/leak", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/servers"}
+var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/leak", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/s3test", "internal/testkit/servers"}
 
 // kits are packages that exist for tests.
 var kits = append([]string{"actors/actorstest", "actors/actorstest/stage", "cluster/clustertest", "registry/registrytest", "store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
@@ -274,6 +276,7 @@ var Modules = []ModuleRule{
 	},
 	{"modernc.org/sqlite", []string{"store/sqlite"}, false, "SQL of one dialect in one place"},
 	{"github.com/jackc/pgx", []string{"store/postgres", "internal/testkit/pgtest"}, false, "SQL of one dialect in one place"},
+	{"github.com/minio/minio-go", []string{"internal/archive", "internal/testkit/s3test", "internal/testkit/servers"}, false, "timeouts and error rules for the object store are in one place"},
 	{"github.com/pressly/goose", []string{"store/sqlite", "store/postgres"}, false, "migrations belong to their database"},
 	{"github.com/danielgtaylor/huma", []string{"internal/gateway/httpapi"}, false, "the HTTP API has one home"},
 	{"github.com/golang-jwt", []string{"internal/gateway/...", "cmd/node/e2e"}, false, "tokens are made and checked at the edge"},

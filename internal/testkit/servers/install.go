@@ -23,6 +23,9 @@ func Find(program string) string {
 	if path, err := exec.LookPath("/usr/sbin/" + program); err == nil {
 		return path
 	}
+	if path, err := exec.LookPath(filepath.Join(condaPrefix(program), "bin", program)); err == nil {
+		return path
+	}
 	paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + program)
 	if len(paths) == 0 {
 		return ""

@@ -23,6 +23,7 @@ type Process struct {
 	// patience is how long it may take to stop before it is killed.
 	patience time.Duration
 	answers  func() bool // the check given to Ready
+	litter   []string    // files that it leaves outside its directory
 }
 
 // Launch starts cmd in a session of its own, so that an interrupt from the
@@ -85,6 +86,9 @@ func (p *Process) Stop() {
 	case <-p.done:
 	case <-time.After(p.patience):
 		p.Kill()
+	}
+	for _, path := range p.litter {
+		_ = os.Remove(path)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 const (
 	RedisVariable    = "KITH_TEST_REDIS"
 	PostgresVariable = "KITH_TEST_POSTGRES"
+	S3Variable       = "KITH_TEST_S3"
 )
 
 // Shared returns the URL in one of these variables, or skips the test if there is none.

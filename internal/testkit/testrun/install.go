@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -26,6 +27,12 @@ var programs = map[string]string{
 	"redis-server": "redis-server",
 }
 
+// condaPrograms maps the programs that Debian lacks to their conda-forge packages.
+var condaPrograms = map[string][]string{
+	"duckdb": {"duckdb-cli", "duckdb-extension-httpfs"},
+	"weed":   {"seaweedfs"},
+}
+
 // prepare announces and installs what is missing, where it has permission.
 func prepare(ctx context.Context, out io.Writer, o options) error {
 	folders, err := npmFolders(os.DirFS("."))
@@ -38,7 +45,7 @@ func prepare(ctx context.Context, out io.Writer, o options) error {
 	if o.race && !haveCompiler(ctx) {
 		servers.Install(ctx, out, []string{"gcc", "libc6-dev"})
 	}
-	if err := servers.Require(ctx, out, programs); err != nil {
+	if err := errors.Join(servers.Require(ctx, out, programs), servers.RequireConda(ctx, out, condaPrograms)); err != nil {
 		if o.ci {
 			return err
 		}

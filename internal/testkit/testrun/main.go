@@ -2,9 +2,9 @@
 //
 //	go run ./internal/testkit/testrun [-ci] [-race] [-all] [-bench] [-- go test arguments]
 //
-// It installs missing programs (install.go), starts Redis and PostgreSQL on spare loopback
-// ports unless KITH_TEST_REDIS and KITH_TEST_POSTGRES are set, runs the tests under
-// gotestsum, and stops the servers. With -ci, a missing program or an unexpectedly skipped
+// It installs missing programs (install.go), starts Redis, PostgreSQL and SeaweedFS on spare
+// loopback ports unless KITH_TEST_REDIS, KITH_TEST_POSTGRES and KITH_TEST_S3 are set, runs the tests
+// under gotestsum, and stops the servers. With -ci, a missing program or an unexpectedly skipped
 // test is a failure.
 package main
 
@@ -107,6 +107,7 @@ func startAll(ctx context.Context, out io.Writer, dir string, o options) (env []
 	}{
 		{servers.RedisVariable, "redis-server", servers.Redis},
 		{servers.PostgresVariable, "postgres", servers.Postgres},
+		{servers.S3Variable, "weed", servers.SeaweedFS},
 	} {
 		if os.Getenv(s.variable) != "" || servers.Find(s.program) == "" {
 			continue

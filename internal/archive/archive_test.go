@@ -1,0 +1,152 @@
+package archive
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/testkit/s3test"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+func open(t *testing.T) (*Store, *s3test.Prefix) {
+	bucket := s3test.New(t)
+	s, err := Open(bucket.URL, bucket.Getenv, time.Minute)
+	require.NoError(t, err)
+	t.Cleanup(s.Close)
+	return s, bucket
+}
+
+const perUser = 3000
+
+// manyRows fills three row groups and two parts. Users have odd ids.
+func manyRows() []Row {
+	r := rand.New(rand.NewPCG(1, 2))
+	rows := make([]Row, 2*groupRows+perUser)
+	for i := range rows {
+		device := presence.DeviceID(fmt.Sprintf("%x", []uint64{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()}))
+		rows[i] = Row{User: presence.UserID(1 + i/perUser*2), Device: device, Fix: presence.Fix{
+			At:  geo.Point{Lat: r.Int32N(900_000_000), Lng: -r.Int32N(1_800_000_000)},
+			Seq: uint64(i), TS: presence.Millis(i % perUser), Speed: r.Float32(),
+		}}
+	}
+	return rows
+}
+
+func write(t *testing.T, s *Store, rows []Row) (int64, error) {
+	w := s.Create(t.Context(), "a.parquet")
+	for _, r := range rows {
+		if err := w.Add("ann", r); err != nil {
+			return 0, err
+		}
+	}
+	return w.Finish()
+}
+
+func TestLargeObject(t *testing.T) {
+	t.Parallel()
+	s, bucket := open(t)
+	s.partSize = 5 << 20 // the least that S3 accepts
+	rows := manyRows()
+	size, err := write(t, s, rows)
+	require.NoError(t, err)
+	require.Greater(t, size, int64(s.partSize))
+	scan := func(f Filter) (found []Row, err error) {
+		for r, err := range s.Scan(t.Context(), "a.parquet", size, f) {
+			if err != nil {
+				return found, err
+			}
+			found = append(found, r)
+		}
+		return found, nil
+	}
+	var requests atomic.Int32
+	bucket.Inject(func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		if r.Header.Get("Range") != "" {
+			requests.Add(1)
+		}
+		store.ServeHTTP(w, r)
+	})
+	for _, c := range []struct {
+		filter   Filter
+		want     []Row
+		requests int32
+	}{
+		{Filter{}, rows, 4},
+		{Filter{User: 7, First: 10, Last: 2000}, rows[3*perUser+10 : 3*perUser+2001], 2},
+		{Filter{User: 21, First: math.MinInt64, Last: math.MaxInt64}, rows[10*perUser : 11*perUser], 3}, // in two row groups
+		{Filter{User: 8, Last: math.MaxInt64}, nil, 2},
+		{Filter{User: 1000, Last: math.MaxInt64}, nil, 1},
+	} {
+		requests.Store(0)
+		found, err := scan(c.filter)
+		require.NoError(t, err)
+		require.Len(t, found, len(c.want))
+		for i := range found {
+			if found[i] != c.want[i] {
+				t.Fatalf("%+v: row %d differs", c.filter, i)
+			}
+		}
+		require.Equal(t, c.requests, requests.Load(), "%+v", c.filter)
+	}
+
+	var counted []struct{ Rows, Seqs int }
+	bucket.Query("SELECT count(*) AS rows, count(DISTINCT seq) AS seqs FROM archive", &counted)
+	require.Equal(t, []struct{ Rows, Seqs int }{{len(rows), len(rows)}}, counted)
+
+	requests.Store(0)
+	bucket.Inject(func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		if requests.Add(1) > 2 {
+			s3test.Midway(w, r, store)
+		}
+		store.ServeHTTP(w, r)
+	})
+	_, err = scan(Filter{})
+	require.ErrorIs(t, err, store.ErrUnavailable, "the second row group is cut short")
+}
+
+func TestRemoveDeletesAnUnfinishedUpload(t *testing.T) {
+	t.Parallel()
+	s, bucket := open(t)
+	s.partSize = 64 << 10
+	bucket.Inject(func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		if r.URL.Query().Get("partNumber") == "2" {
+			s3test.Down(w, r, store)
+		}
+		store.ServeHTTP(w, r)
+	})
+	_, err := write(t, s, manyRows()[:perUser])
+	require.ErrorIs(t, err, store.ErrUnavailable)
+	require.Len(t, bucket.Keys(), 1)
+	require.NoError(t, s.Remove(t.Context(), "a.parquet"))
+	require.Empty(t, bucket.Keys())
+}
+
+func TestProbe(t *testing.T) {
+	t.Parallel()
+	s, bucket := open(t)
+	versioned, err := s.Probe(t.Context())
+	require.NoError(t, err)
+	require.False(t, versioned)
+	require.Empty(t, bucket.Keys())
+
+	bucket.Variables = append([]string{"AWS_SECRET_ACCESS_KEY=mistaken"}, bucket.Variables...)
+	s, err = Open(bucket.URL, bucket.Getenv, time.Minute)
+	require.NoError(t, err)
+	defer s.Close()
+	_, err = s.Probe(t.Context())
+	require.ErrorContains(t, err, "signature")
+	require.NotContains(t, err.Error(), "mistaken")
+
+	bucket.Variables = []string{"AWS_ENDPOINT_URL=localhost:9000"}
+	_, err = Open(bucket.URL, bucket.Getenv, time.Minute)
+	require.ErrorContains(t, err, "write https://HOST")
+}
