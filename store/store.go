@@ -114,7 +114,7 @@ type Erasures interface {
 	Erase(ctx context.Context, id presence.UserID) (Erased, error)
 	// EraseHistory returns when nothing is left of the history of a user who does
 	// not exist, and at once if there is none. When it gives an error the store
-	// goes on by itself, also after a restart.
+	// goes on by itself, also after a restart. Rows in an archive are removed later.
 	EraseHistory(ctx context.Context, id presence.UserID) error
 	// Erasing returns who was called public and has history left to be removed,
 	// the one erased last, or ErrNotFound.
@@ -206,11 +206,13 @@ type HistoryPage struct {
 // History keeps every fix.
 type History interface {
 	// Append makes all batches durable, in one commit. Rows that are there
-	// already are skipped; rows of users who do not exist (any more) too.
+	// already are skipped; rows of users who do not exist (any more) too. On
+	// PostgreSQL the caller must not pass an id that has not been given out.
 	Append(ctx context.Context, batches []*presence.Batch) error
 	// Query returns a page. ErrCursor if the cursor is not one of its own.
 	Query(ctx context.Context, q HistoryQuery) (HistoryPage, error)
 	// Prune removes up to limit rows older than before; how many it removed.
+	// PostgreSQL instead hides all older rows at once, removes whole days, and does not count.
 	Prune(ctx context.Context, before presence.Millis, limit int) (int, error)
 }
 

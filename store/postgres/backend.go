@@ -18,6 +18,12 @@ const (
 	firstUserKey // never taken together with the three before
 )
 
+// Second keys of the locks on history, each taken alone.
+const (
+	moveKey   = -1 // held while rows move between tiers or are deleted
+	appendKey = -2 // only ever shared: it marks a running append
+)
+
 const (
 	exclusive = "pg_advisory_xact_lock"
 	shared    = "pg_advisory_xact_lock_shared"
@@ -142,7 +148,7 @@ func (db *DB) read(ctx context.Context, p *pool, do func(context.Context, sqlsto
 	})
 }
 
-// UserCreated has nothing to do: Append looks users up in their table.
+// UserCreated has nothing to do: Append skips only erased users.
 func (backend) UserCreated(presence.UserID) {}
 
 func (b backend) UserErased(presence.UserID) {

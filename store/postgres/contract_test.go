@@ -15,6 +15,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if address := os.Getenv(compactVariable); address != "" {
+		compactForever(address)
+	}
 	if err := flag.Set("rapid.checks", "10"); err != nil {
 		panic(err)
 	}
@@ -30,7 +33,7 @@ func open(t *testing.T, address string, o Options) *DB {
 }
 
 func TestContract(t *testing.T) {
-	storetest.Run(t, func(t *testing.T) store.Store { return open(t, pgtest.URL(t), Options{}) })
+	storetest.Run(t, func(t *testing.T) store.Store { return &tiered{DB: open(t, pgtest.URL(t), Options{}), t: t} })
 }
 
 func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, open(t, pgtest.URL(t), Options{})) }

@@ -45,9 +45,12 @@ func (db *DB) evictLoop() {
 		case <-db.life.Done():
 			return
 		}
-		db.pool.regrow()
-		db.control.regrow()
-		if len(db.pool.writers)+len(db.control.writers) == 0 {
+		writers := 0
+		for _, p := range db.pools() {
+			p.regrow()
+			writers += len(p.writers)
+		}
+		if writers == 0 {
 			continue
 		}
 		var evicted int

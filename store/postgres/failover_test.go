@@ -93,7 +93,7 @@ func TestG5_NoSuccessWithoutTheStandby(t *testing.T) {
 	}
 	r.primary.KillAll()
 	require.NoError(t, servers.Promote(ctx, r.standbyURL))
-	require.Equal(t, 2, number(t, r.standbyURL, "SELECT (SELECT count(*) FROM history) + (SELECT count(*) FROM blocked)"))
+	require.Equal(t, 2, number(t, r.standbyURL, "SELECT (SELECT count(*) FROM (SELECT DISTINCT body FROM history_fresh) copies) + (SELECT count(*) FROM blocked)"))
 }
 
 func TestG6_WritersThatAwaitTheStandbyLeaveConnectionsForReads(t *testing.T) {
@@ -102,17 +102,19 @@ func TestG6_WritersThatAwaitTheStandbyLeaveConnectionsForReads(t *testing.T) {
 	db := open(t, r.primaryURL+"&pool_max_conns=4", patient)
 	ann := newUser(t, db, "ann")
 	r.standby.Stop()
-	const writers = 3 + 1 // and one lease
+	const writers = 3 + appendConnections + 1 // and one lease
 	for round := range 3 {
 		abandoned, abandon := context.WithCancel(ctx)
 		var calls sync.WaitGroup
 		for i := range 10 {
 			calls.Go(func() { assert.Error(t, db.Append(abandoned, fixes(ann, round*10+i, 1))) })
+			calls.Go(func() { assert.Error(t, errOf(db.Secret(abandoned, string(rune('a'+i)), []byte{1}))) })
 			calls.Go(func() { assert.Error(t, errOf(db.Lease(abandoned, string(rune('a'+i)), "me", time.Minute))) })
 		}
 		eventually(t, func() bool { return number(t, r.primaryURL, "SELECT count(*)"+awaitingStandby) >= writers })
 		reading, cancel := context.WithTimeout(ctx, 20*time.Second)
 		assert.NoError(t, errOf(db.Friends(reading, ann)))
+		assert.NoError(t, errOf(db.Query(reading, store.HistoryQuery{User: ann})))
 		assert.NoError(t, db.Ping(reading))
 		assert.NoError(t, backend{db}.Poll(reading, func(ctx context.Context, tx sqlstore.Tx) error {
 			return tx.QueryRowContext(ctx, "SELECT count(*) FROM user").Scan(new(int))

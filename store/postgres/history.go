@@ -1,134 +1,162 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"math"
-	"slices"
+	"os"
+	"sync/atomic"
+	"time"
 
-	"github.com/jackc/pgx/v5"
-
+	"github.com/kith-nearby/kith/internal/archive"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
-	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
-// insertHistory takes one array per column. The scalar subquery is always an index lookup.
-const insertHistory = `INSERT INTO history ("user", ts, seq, stamp, lat, lng, accuracy, altitude, speed, heading, battery, sent, mock, device)
-	SELECT * FROM (SELECT unnest($1::bigint[]) AS id, unnest($2::bigint[]), unnest($3::bigint[]), unnest($4::bigint[]),
-		unnest($5::integer[]), unnest($6::integer[]),
-		nullif(unnest($7::real[]), 'NaN'), nullif(unnest($8::real[]), 'NaN'), nullif(unnest($9::real[]), 'NaN'),
-		nullif(unnest($10::real[]), 'NaN'), nullif(unnest($11::real[]), 'NaN'),
-		unnest($12::boolean[]), unnest($13::boolean[]), unnest($14::text[])) fix
-	WHERE (SELECT true FROM "user" WHERE id = fix.id)
-	ON CONFLICT DO NOTHING`
-
-// historyColumns holds the arguments of insertHistory.
-type historyColumns struct {
-	user, ts, seq, stamp []int64
-	lat, lng             []int32
-	optional             [5][]float32
-	sent, mock           []bool
-	device               []string
+// HistoryOptions says where history is stored. The zero value keeps it beside the other tables.
+type HistoryOptions struct {
+	// URL names a database for history alone.
+	URL string
+	// ArchiveURL is s3://BUCKET/PREFIX. The endpoint and credentials come from the AWS variables.
+	ArchiveURL string
+	// ArchiveAfter is the time from the end of a day, in UTC, until it is archived.
+	ArchiveAfter time.Duration
 }
 
-func (c *historyColumns) add(user presence.UserID, device presence.DeviceID, f *presence.Fix) {
-	c.user, c.device = append(c.user, int64(user)), append(c.device, sqlstore.CleanText(string(device)))
-	c.ts, c.seq, c.stamp = append(c.ts, int64(f.TS)), append(c.seq, int64(f.Seq)), append(c.stamp, int64(f.Stamp()))
-	c.lat, c.lng = append(c.lat, f.At.Lat), append(c.lng, f.At.Lng)
-	for i, v := range [...]float32{f.Accuracy, f.Altitude, f.Speed, f.Heading, f.Battery} {
-		c.optional[i] = append(c.optional[i], v)
+// history keeps fixes in tiers: old_history, history_fresh, history_pack and the archive.
+// Rows only move towards the archive, and enter a tier before they leave the previous one.
+// Reading or deleting in that order therefore misses nothing.
+type history struct {
+	main    *DB // has the users and old_history
+	server  *DB // has the other tables; main unless HistoryOptions.URL is set
+	pool    *pool
+	archive *archive.Store // nil = none is configured
+
+	archiveAfter time.Duration
+	phase        atomic.Int32 // as last read
+	now          func() time.Time
+	step         int           // fixes packed or converted in one transaction
+	quiet        time.Duration // how long no old node must be connected before the switch
+	stalled      time.Duration // how long an append may wait for its client before awaitAppends ends it
+}
+
+func newHistory(db *DB) (h *history, err error) {
+	o := db.o.History
+	h = &history{
+		main: db, server: db, pool: db.historyPool, archiveAfter: o.ArchiveAfter,
+		now: time.Now, step: 32_768, quiet: 10 * time.Second, stalled: db.o.Timeout,
 	}
-	c.sent, c.mock = append(c.sent, f.Sent != 0), append(c.mock, f.Mock)
-}
-
-func (c *historyColumns) args() []any {
-	o := &c.optional
-	return []any{c.user, c.ts, c.seq, c.stamp, c.lat, c.lng, o[0], o[1], o[2], o[3], o[4], c.sent, c.mock, c.device}
-}
-
-// Append implements store.History.
-func (db *DB) Append(ctx context.Context, batches []*presence.Batch) error {
-	// Two nodes may insert the same resent fixes. A common order avoids deadlocks.
-	batches = slices.SortedStableFunc(slices.Values(batches), func(a, b *presence.Batch) int {
-		return cmp.Or(cmp.Compare(a.User, b.User), cmp.Compare(a.Device, b.Device))
-	})
-	var rows historyColumns
-	for _, b := range batches {
-		for i := range b.Fixes {
-			if f := &b.Fixes[i]; f.At.Valid() {
-				rows.add(b.User, b.Device, f)
-			}
+	if o.ArchiveURL != "" {
+		if h.archive, err = archive.Open(o.ArchiveURL, os.Getenv, db.o.Timeout); err != nil {
+			return nil, fmt.Errorf("history.archive_url: %w", err)
 		}
 	}
-	return db.write(ctx, db.pool, func(ctx context.Context, s *session) error {
-		var pipeline pgx.Batch // one round trip
-		for _, statement := range append(s.begin(readWrite), db.lockSQL(shared, eraseKey)) {
-			pipeline.Queue(statement)
+	if o.URL != "" {
+		if h.server, err = newDB(o.URL, db.o); err != nil {
+			return nil, fmt.Errorf("history.url: %w", err)
 		}
-		pipeline.Queue(insertHistory, rows.args()...)
-		for _, statement := range durableCommit {
-			pipeline.Queue(statement)
-		}
-		return s.native(func(c *pgx.Conn) error { return c.SendBatch(ctx, &pipeline).Close() })
-	})
+		h.pool = h.server.pool
+		h.server.workers.Go(h.server.evictLoop)
+	}
+	return h, nil
 }
 
-// selectPage sorts by "seq < 0" because seq is unsigned.
-const selectPage = `SELECT device, ts, seq, CASE WHEN sent THEN stamp ELSE 0 END, lat, lng, coalesce(accuracy, 'NaN'),
-	coalesce(altitude, 'NaN'), coalesce(speed, 'NaN'), coalesce(heading, 'NaN'), coalesce(battery, 'NaN'), mock
-	FROM history WHERE "user" = $1 AND ts >= $2 AND ts < $3 AND EXISTS (SELECT FROM "user" WHERE id = $1)
-		AND ($4 OR (ts, device, seq < 0, seq, stamp) > ($5, $6, $7::bigint < 0, $7, $8))
-	ORDER BY ts, device, seq < 0, seq, stamp LIMIT $9`
+func (h *history) close() {
+	if h.archive != nil {
+		h.archive.Close()
+	}
+	if h.server != h.main {
+		_ = h.server.Close() // cannot fail
+	}
+}
 
-func readPage(ctx context.Context, c *pgx.Conn, page *store.HistoryPage, args ...any) error {
-	rows, err := c.Query(ctx, selectPage, args...)
+var errNoArchive = errors.New("part of history is in an archive, but history.archive_url is not set")
+
+const (
+	dayMillis  = 24 * 60 * 60 * 1000
+	bucketSize = 4096 // user ids; the SQL below has it as a literal
+)
+
+func dayOf(ts presence.Millis) int64 {
+	day := int64(ts) / dayMillis
+	if ts%dayMillis < 0 {
+		day--
+	}
+	return day
+}
+
+func dayStart(day int64) presence.Millis {
+	if day < math.MinInt64/dayMillis {
+		return math.MinInt64
+	}
+	return presence.Millis(day * dayMillis)
+}
+
+// span is a user's history from first to last, both included.
+type span struct {
+	user        presence.UserID
+	first, last presence.Millis
+}
+
+func (s span) holds(r *row) bool {
+	return r.User == s.user && s.first <= r.Fix.TS && r.Fix.TS <= s.last
+}
+
+// wholeDay returns the span of a day, for no user.
+func wholeDay(day int64) span {
+	s := span{first: dayStart(day), last: math.MaxInt64}
+	if day < dayOf(math.MaxInt64) {
+		s.last = dayStart(day+1) - 1
+	}
+	return s
+}
+
+// expiry hides what retention has not removed yet.
+type expiry struct {
+	before   presence.Millis
+	revision int64
+}
+
+// hides reports whether a row that was stored at revision has expired.
+func (e expiry) hides(r *row, revision int64) bool {
+	return r.Fix.TS < e.before && revision < e.revision
+}
+
+// HistoryStatus says how far the background work on history is behind.
+type HistoryStatus struct {
+	Converting bool          // the table of an earlier release is in use or being converted
+	Unpacked   time.Duration // since the oldest partition of fresh fixes was opened
+	Unarchived int           // objects that are due to be written
+	Deleting   time.Duration // the age of the oldest deletion that the archive does not reflect
+}
+
+// HistoryStatus reads the state of the background work.
+func (db *DB) HistoryStatus(ctx context.Context) (s HistoryStatus, err error) {
+	h := db.history
+	p, _, err := h.readPhase(ctx, 0)
 	if err != nil {
-		return err
+		return s, err
 	}
-	var r store.HistoryRow
-	var seq int64
-	f := &r.Fix
-	_, err = pgx.ForEachRow(rows, []any{
-		(*string)(&r.Device), (*int64)(&f.TS), &seq, (*int64)(&f.Sent), &f.At.Lat, &f.At.Lng,
-		&f.Accuracy, &f.Altitude, &f.Speed, &f.Heading, &f.Battery, &f.Mock,
-	}, func() error {
-		f.Seq = uint64(seq)
-		page.Rows = append(page.Rows, r)
+	var unpacked, deleting float64
+	err = h.read(ctx, func(t *tx) error {
+		t.scan(`SELECT extract(epoch FROM now() - coalesce(closed_opened, opened))::float8,
+			coalesce(extract(epoch FROM now() - least((SELECT min(since) FROM history_deletion),
+				(SELECT min(due) FROM history_garbage WHERE due <= now())))::float8, 0) FROM history_state`, nil, &unpacked, &deleting)
+		if h.archive != nil {
+			t.scan("SELECT count(*) FROM history_bucket WHERE packed > archived AND day < $1", args{h.firstOpenDay()}, &s.Unarchived)
+		}
 		return nil
 	})
-	return err
+	s.Converting, s.Unpacked, s.Deleting = p != converted, time.Duration(unpacked*1e9), time.Duration(deleting*1e9)
+	return s, err
 }
 
-// Query implements store.History.
-func (db *DB) Query(ctx context.Context, q store.HistoryQuery) (page store.HistoryPage, err error) {
-	from, limit := cmp.Or(q.From, math.MinInt64), q.PageLimit()
-	var after store.Cursor
-	if q.Cursor != "" {
-		if after, err = store.ParseCursor(q.Cursor, &q); err != nil {
-			return page, err
-		}
-		from = max(from, after.TS)
+// pause waits for d, unless ctx ends first.
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
-	err = db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
-		// Without statistics on this user the planner would sort their whole history for each page.
-		if err := s.script(ctx, append(s.begin(snapshot), "SET LOCAL enable_sort = off")...); err != nil {
-			return err
-		}
-		if err := s.native(func(c *pgx.Conn) error {
-			return readPage(ctx, c, &page, int64(q.User), int64(from), int64(q.Until()), q.Cursor == "",
-				int64(after.TS), sqlstore.CleanText(string(after.Device)), int64(after.Seq), int64(after.Stamp), limit+1)
-		}); err != nil {
-			return err
-		}
-		return s.script(ctx, "COMMIT")
-	})
-	if err != nil {
-		return store.HistoryPage{}, err
-	}
-	if len(page.Rows) > limit {
-		page.Rows = page.Rows[:limit]
-		page.Next = store.CursorAt(&page.Rows[limit-1]).Encode(&q)
-	}
-	return page, nil
 }

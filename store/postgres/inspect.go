@@ -45,7 +45,7 @@ func Inspect(ctx context.Context, address string) (Facts, error) {
 }
 
 func inspect(ctx context.Context, address string, acceptReadOnly bool) (Facts, error) {
-	files, err := fs.ReadDir(migrations, "migrations")
+	files, err := fs.Glob(migrations, storeSchema.files)
 	if err != nil {
 		return Facts{}, err
 	}
@@ -55,7 +55,7 @@ func inspect(ctx context.Context, address string, acceptReadOnly bool) (Facts, e
 	}
 	defer func() { _ = db.Close() }()
 	db.acceptReadOnly = acceptReadOnly
-	f := Facts{Connections: db.pool.size + db.control.size, NewestSchema: len(files), Leases: map[string]string{}}
+	f := Facts{Connections: db.pool.size + db.control.size + db.historyPool.size + db.appendPool.size, NewestSchema: len(files), Leases: map[string]string{}}
 	if err = db.findSchema(ctx); err == nil {
 		err = db.use(ctx, db.control, func(ctx context.Context, s *session) error {
 			f.Name, f.Pooled = db.Name(), s.pooled
@@ -70,7 +70,7 @@ func inspect(ctx context.Context, address string, acceptReadOnly bool) (Facts, e
 
 // checkVacant returns the error with which the first migration would fail on another application's table.
 func checkVacant(ctx context.Context, conn *sql.Conn) error {
-	for _, table := range loadedTables {
+	for _, table := range append([]string{"history"}, loadedTables...) {
 		var exists bool
 		if err := conn.QueryRowContext(ctx, "SELECT "+hasTable, table).Scan(&exists); err != nil {
 			return err
@@ -87,13 +87,13 @@ func (f *Facts) read(ctx context.Context, conn *sql.Conn) error {
 	if err != nil {
 		return err
 	}
-	version, err := schemaVersion(ctx, conn)
+	version, err := storeSchema.version(ctx, conn)
 	if f.Schema = max(version, 0); err != nil || f.Schema > f.NewestSchema {
 		return err
 	}
 	if f.Schema == 0 {
 		if err := checkVacant(ctx, conn); err != nil {
-			if version, _ = schemaVersion(ctx, conn); version <= 0 { // else a node has just migrated
+			if version, _ = storeSchema.version(ctx, conn); version <= 0 { // else a node has just migrated
 				return err
 			}
 		}

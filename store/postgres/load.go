@@ -40,7 +40,7 @@ var (
 var loadedTables = []string{
 	"user", "counter", "secret", "friendship", "request", "blocked", "kept", "barred", "place", "lookout", "meeting",
 	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device",
-	"device_key", "sign_in", "last_known", "dropped", "history",
+	"device_key", "sign_in", "last_known", "dropped", "old_history",
 }
 
 // loadChunk is the number of rows per COPY and per call of progress.
@@ -49,8 +49,15 @@ const loadChunk = 10_000
 // Load copies all of a source into a database without users, reads it back and compares
 // checksums. It uses one transaction, so it can be repeated after any failure. progress
 // is called with the step, such as "copying history", and the rows done in it.
+// History is loaded into old_history, from which PackHistory converts it.
 func (db *DB) Load(ctx context.Context, from Source, progress func(step string, rows int)) (Loaded, error) {
 	l := loader{from: from, progress: progress}
+	if err := db.history.read(ctx, func(t *tx) error {
+		t.scan("SELECT EXISTS (SELECT FROM history_erased)", nil, &l.erased)
+		return nil
+	}); err != nil {
+		return l.result, err
+	}
 	err := db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
 		if err := awaitSoleUse(ctx, s); err != nil {
 			return err
@@ -66,6 +73,9 @@ func (db *DB) Load(ctx context.Context, from Source, progress func(step string, 
 			return l.run(ctx)
 		})
 	})
+	if err == nil {
+		_, _, err = db.history.readPhase(ctx, 0)
+	}
 	return l.result, err
 }
 
@@ -93,16 +103,24 @@ type loader struct {
 	from     Source
 	progress func(step string, rows int)
 	result   Loaded
+	erased   bool // the target ignores the fixes of some ids
 }
 
 func (l *loader) run(ctx context.Context) error {
 	r := &l.result
 	// A database that has data is only compared.
-	if err := l.conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM "user") OR EXISTS (SELECT FROM event) OR EXISTS (SELECT FROM erasing)`).Scan(&r.Already); err != nil {
+	var p phase
+	if err := l.conn.QueryRow(ctx, `SELECT phase, $1 OR EXISTS (SELECT FROM "user") OR EXISTS (SELECT FROM event) OR EXISTS (SELECT FROM erasing)
+		FROM store_history`, l.erased).Scan(&p, &r.Already); err != nil {
 		return err
 	}
+	if p == unswitched {
+		if _, err := l.conn.Exec(ctx, switchTables); err != nil {
+			return err
+		}
+	}
 	if !r.Already { // a node that has only started leaves counters, secrets and webhooks
-		if _, err := l.conn.Exec(ctx, "DELETE FROM counter; DELETE FROM secret; DELETE FROM webhook; DELETE FROM lease"); err != nil {
+		if _, err := l.conn.Exec(ctx, "DELETE FROM counter; DELETE FROM secret; DELETE FROM webhook; DELETE FROM lease; UPDATE store_history SET phase = 1, next_user = 0"); err != nil {
 			return err
 		}
 	}
@@ -123,7 +141,7 @@ func (l *loader) run(ctx context.Context) error {
 		}
 		rows[table] = got.rows
 	}
-	r.Users, r.Friendships, r.Rooms, r.Fixes = rows["user"], rows["friendship"]/2, rows["room"], rows["history"]
+	r.Users, r.Friendships, r.Rooms, r.Fixes = rows["user"], rows["friendship"]/2, rows["room"], rows["old_history"]
 	_, err := l.conn.Exec(ctx, strings.Join(durableCommit, ";"))
 	return err
 }
@@ -144,7 +162,7 @@ func (l *loader) copyTable(ctx context.Context, table string) (sum checksum, err
 			_, err = l.conn.CopyFrom(ctx, name, columns, pgx.CopyFromRows(chunk))
 		}
 		chunk = chunk[:0]
-		l.progress(step+table, sum.rows)
+		l.progress(step+strings.TrimPrefix(table, "old_"), sum.rows)
 		return err
 	}
 	if err := l.dump(ctx, table, columns, func(row []any) error {
@@ -172,7 +190,7 @@ func (l *loader) copyTable(ctx context.Context, table string) (sum checksum, err
 }
 
 func (l *loader) dump(ctx context.Context, table string, columns []string, each func([]any) error) (err error) {
-	if table != "history" {
+	if table != "old_history" {
 		return l.from.DumpTable(ctx, table, columns, each)
 	}
 	orNull := func(v float32) any {
@@ -203,7 +221,7 @@ func (l *loader) readBack(ctx context.Context, table string) (sum checksum, err 
 			return sum, err
 		}
 		if sum.add(row); sum.rows%loadChunk == 0 {
-			l.progress("verifying "+table, sum.rows)
+			l.progress("verifying "+strings.TrimPrefix(table, "old_"), sum.rows)
 		}
 	}
 	return sum, rows.Err()

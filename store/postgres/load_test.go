@@ -122,10 +122,10 @@ func TestFailedLoadCanBeRepeated(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 
 	pgtest.Exec(t, address, `CREATE FUNCTION shift() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.lat = NEW.lat + 1; RETURN NEW; END';
-		CREATE TRIGGER shift BEFORE INSERT ON history FOR EACH ROW WHEN (NEW.seq = 7) EXECUTE FUNCTION shift()`)
+		CREATE TRIGGER shift BEFORE INSERT ON old_history FOR EACH ROW WHEN (NEW.seq = 7) EXECUTE FUNCTION shift()`)
 	_, err = db.Load(t.Context(), from, noProgress)
-	require.ErrorContains(t, err, "table history differs")
-	pgtest.Exec(t, address, "DROP TRIGGER shift ON history")
+	require.ErrorContains(t, err, "table old_history differs")
+	pgtest.Exec(t, address, "DROP TRIGGER shift ON old_history")
 
 	require.Equal(t, Loaded{Users: 2, Friendships: 1, Fixes: 140}, must(db.Load(t.Context(), from, noProgress)))
 }
@@ -138,6 +138,6 @@ func TestLoadCoversEveryColumn(t *testing.T) {
 	require.NoError(t, raw.QueryRow(`SELECT group_concat(t.name || '.' || c.name, ' ') FROM sqlite_schema t, pragma_table_info(t.name) c
 		WHERE t.type = 'table' AND t.name NOT IN ('log', 'run', 'pack', 'mark', 'displaced', 'lease', 'erasing', 'change_log', 'sqlite_sequence', 'goose_db_version')`).Scan(&from))
 	require.NoError(t, db.pool.QueryRow(`SELECT string_agg(table_name || '.' || column_name, ' ') FROM information_schema.columns
-		WHERE table_schema = current_schema() AND table_name = ANY ($1) AND table_name <> 'history'`, loadedTables).Scan(&to))
+		WHERE table_schema = current_schema() AND table_name = ANY ($1) AND table_name <> 'old_history'`, loadedTables).Scan(&to))
 	require.ElementsMatch(t, strings.Fields(from), strings.Fields(to))
 }

@@ -2,25 +2,35 @@ package postgres
 
 import (
 	"context"
+	"database/sql"
 	"embed"
 	"fmt"
 	"io/fs"
+	"log/slog"
 
 	"github.com/pressly/goose/v3/database"
 )
 
 // migrations are numbered from 1 without gaps. Each file runs whole, so it has no Down section.
 //
-//go:embed migrations/*.sql
+//go:embed migrations
 var migrations embed.FS
+
+// schema is a series of migrations.
+type schema struct{ files, versionTable string }
+
+var (
+	storeSchema   = schema{"migrations/*.sql", "kith_version"}
+	historySchema = schema{"migrations/history/*.sql", "history_version"}
+)
 
 // hasTable is true if the store's own schema has the table or index $1. to_regclass alone
 // would also find one in a later schema of search_path.
 const hasTable = "to_regclass(format('%I.%I', current_schema(), $1::text)) IS NOT NULL"
 
-// migrate brings the schema to the newest version. goose only keeps the version table: its
+// migrate runs do under the migration lock. goose only keeps the version tables: its
 // runner needs a session, and behind a pooler the lock and settings last one transaction.
-func (db *DB) migrate(ctx context.Context) error {
+func (db *DB) migrate(ctx context.Context, do func(context.Context, *sql.Conn) error) error {
 	return db.write(ctx, db.pool, func(ctx context.Context, s *session) error {
 		if err := s.script(ctx, append(s.begin(readWrite), noTimeouts)...); err != nil {
 			return err
@@ -36,7 +46,7 @@ func (db *DB) migrate(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := db.applyMigrations(ctx, s.conn); err != nil {
+		if err := do(ctx, s.conn); err != nil {
 			return err
 		}
 		_, err := s.conn.ExecContext(ctx, "COMMIT")
@@ -44,33 +54,43 @@ func (db *DB) migrate(ctx context.Context) error {
 	})
 }
 
-// schemaVersion returns the number of the last migration, or -1 without a version table.
-func schemaVersion(ctx context.Context, conn database.DBTxConn) (version int, err error) {
+// migrateStore brings all but history to the newest version. No old node uses a new store.
+func (db *DB) migrateStore(ctx context.Context, conn *sql.Conn) error {
+	had, err := storeSchema.apply(ctx, conn, db.o.Logger)
+	if err == nil && had <= 0 {
+		_, err = conn.ExecContext(ctx, switchTables+";"+endConversion)
+	}
+	return err
+}
+
+// version returns the number of the last migration, or -1 without a version table.
+func (s schema) version(ctx context.Context, conn database.DBTxConn) (version int, err error) {
 	var exists bool
-	if err := conn.QueryRowContext(ctx, "SELECT "+hasTable, "kith_version").Scan(&exists); err != nil || !exists {
+	if err := conn.QueryRowContext(ctx, "SELECT "+hasTable, s.versionTable).Scan(&exists); err != nil || !exists {
 		return -1, err
 	}
-	err = conn.QueryRowContext(ctx, "SELECT coalesce(max(version_id), 0) FROM kith_version").Scan(&version)
+	err = conn.QueryRowContext(ctx, "SELECT coalesce(max(version_id), 0) FROM "+s.versionTable).Scan(&version)
 	return version, err
 }
 
-func (db *DB) applyMigrations(ctx context.Context, conn database.DBTxConn) error {
-	files, err := fs.Glob(migrations, "migrations/*.sql")
+// apply runs the missing migrations, and returns the version that it found.
+func (s schema) apply(ctx context.Context, conn database.DBTxConn, log *slog.Logger) (have int, err error) {
+	files, err := fs.Glob(migrations, s.files)
 	if err != nil {
-		return err
+		return have, err
 	}
-	versions, err := database.NewStore(database.DialectPostgres, "kith_version")
+	versions, err := database.NewStore(database.DialectPostgres, s.versionTable)
 	if err != nil {
-		return err
+		return have, err
 	}
-	have, err := schemaVersion(ctx, conn)
+	have, err = s.version(ctx, conn)
 	switch {
 	case err != nil:
-		return err
+		return have, err
 	case have > len(files):
-		return fmt.Errorf("it was written by a newer version of Kith (schema %d, this program knows %d): use that version", have, len(files))
+		return have, fmt.Errorf("it was written by a newer version of Kith (schema %d, this program knows %d): use that version", have, len(files))
 	case have < len(files):
-		db.o.Logger.Info("upgrading the database", "from_schema", max(have, 0), "to_schema", len(files))
+		log.Info("upgrading the database", "versions", s.versionTable, "from_schema", max(have, 0), "to_schema", len(files))
 	}
 	for version := have + 1; version <= len(files); version++ {
 		if version == 0 {
@@ -80,11 +100,11 @@ func (db *DB) applyMigrations(ctx context.Context, conn database.DBTxConn) error
 			_, err = conn.ExecContext(ctx, string(script))
 		}
 		if err != nil {
-			return err
+			return have, err
 		}
 		if err := versions.Insert(ctx, conn, database.InsertRequest{Version: int64(version)}); err != nil {
-			return err
+			return have, err
 		}
 	}
-	return nil
+	return have, nil
 }

@@ -25,6 +25,8 @@ type Options struct {
 	Logger *slog.Logger
 	// Wait makes Open retry until the server accepts writes, ctx ends or an error is permanent.
 	Wait bool
+	// History says where history is stored.
+	History HistoryOptions
 }
 
 // relational lets DB embed the shared store without exporting a field.
@@ -40,6 +42,10 @@ type DB struct {
 	schema  int32  // its OID, the first key of all advisory locks
 	pool    *pool
 	control *pool // for pings, polls, leases and evictions, which must work while pool is exhausted
+
+	history     *history // nil on the handle of a server that has only history
+	historyPool *pool    // for queries and background work, if the server has the other tables too
+	appendPool  *pool
 
 	hosts          []*host
 	current        atomic.Pointer[host] // the last that was found writable
@@ -65,9 +71,15 @@ func Open(ctx context.Context, address string, o Options) (*DB, error) {
 		return nil, err
 	}
 	db.workers.Go(db.evictLoop)
-	if err := db.await(ctx); err != nil {
+	if db.history, err = newHistory(db); err == nil {
+		err = db.await(ctx, db.prepare)
+	}
+	if err == nil {
+		err = db.history.server.await(ctx, db.history.prepare)
+	}
+	if err != nil {
 		_ = db.Close()
-		return nil, fmt.Errorf("open PostgreSQL database %s: %w%s", db.config.Database, err, advice(err))
+		return nil, err
 	}
 	db.workers.Go(db.eraseLoop)
 	return db, nil
@@ -81,31 +93,33 @@ func newDB(address string, o Options) (*DB, error) {
 	}
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], gates: newGates(), erased: make(chan struct{}, 1)}
+	db := &DB{o: o, config: config, hosts: splitHosts(config), id: packsMark + rand.Text()[:10], gates: newGates(), erased: make(chan struct{}, 1)}
 	db.current.Store(db.hosts[0])
 	db.relational = sqlstore.New(backend{db}, dialect)
 	forReads := (connections + 4) / 8
 	db.pool, db.control = db.newPool(connections, connections-forReads), db.newPool(controlConnections, 1)
+	db.historyPool, db.appendPool = db.newPool(max(2, connections/4), max(1, connections/8)), db.newPool(appendConnections, appendConnections)
 	db.life, db.cancel = context.WithCancel(context.Background())
 	return db, nil
 }
 
-// await prepares the store, and retries as Options.Wait says.
-func (db *DB) await(ctx context.Context) error {
+// await calls prepare, and retries as Options.Wait says.
+func (db *DB) await(ctx context.Context, prepare func(context.Context) error) error {
 	var logged time.Time
 	for {
-		err := db.prepare(ctx)
-		if err == nil || !db.o.Wait || ctx.Err() != nil || db.permanent(err) {
-			return err
+		err := prepare(ctx)
+		if err == nil {
+			return nil
+		}
+		if !db.o.Wait || ctx.Err() != nil || db.permanent(err) {
+			return fmt.Errorf("open PostgreSQL database %s: %w%s", db.config.Database, err, advice(err))
 		}
 		if time.Since(logged) > 10*time.Second {
 			logged = time.Now()
 			db.o.Logger.Warn("waiting for PostgreSQL", "err", err.Error()+advice(err))
 		}
-		select {
-		case <-time.After(500 * time.Millisecond):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := pause(ctx, 500*time.Millisecond); err != nil {
+			return fmt.Errorf("open PostgreSQL database %s: %w", db.config.Database, err)
 		}
 	}
 }
@@ -116,7 +130,7 @@ func (db *DB) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := db.migrate(ctx); err != nil || !db.o.Wait {
+	if err := db.migrate(ctx, db.migrateStore); err != nil || !db.o.Wait {
 		return err
 	}
 	if err := db.Sync(ctx); err != nil {
@@ -159,8 +173,12 @@ func (db *DB) Ping(ctx context.Context) error {
 // Close stops background work and closes all connections.
 func (db *DB) Close() error {
 	db.cancel()
+	if db.history != nil {
+		db.history.close()
+	}
 	db.workers.Wait()
-	// Closing a broken connection can fail, and loses nothing.
-	_, _ = db.pool.Close(), db.control.Close()
+	for _, p := range db.pools() {
+		_ = p.Close() // closing a broken connection can fail, and loses nothing
+	}
 	return nil
 }

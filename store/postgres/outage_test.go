@@ -227,7 +227,7 @@ func TestBlackHoleIsUnavailableAndHeals(t *testing.T) {
 
 func TestG4_ErrorsHideValues(t *testing.T) {
 	address := pgtest.URL(t)
-	db := open(t, address, Options{})
+	db := unswitch(t, address) // that table has readable positions
 	ann := newUser(t, db, "ann")
 	for _, check := range []string{"lat = 0", "lat::text::boolean"} {
 		pgtest.Exec(t, address, "ALTER TABLE history DROP CONSTRAINT IF EXISTS fault, ADD CONSTRAINT fault CHECK ("+check+")")

@@ -10,6 +10,7 @@ import (
 const (
 	defaultConnections = 16
 	controlConnections = 2
+	appendConnections  = 2
 	// idleFor is short so that a node soon returns connections that another may be waiting for.
 	idleFor = 30 * time.Second
 	// shrunkFor is how long a pool stays small after the server has refused a connection.
@@ -33,6 +34,8 @@ func (db *DB) newPool(size, writers int) *pool {
 	p.SetConnMaxIdleTime(idleFor)
 	return p
 }
+
+func (db *DB) pools() [4]*pool { return [...]*pool{db.pool, db.control, db.historyPool, db.appendPool} }
 
 // shrink limits the pool to the connections that it has, less release, so that calls queue
 // for those. It reports whether the pool had its full size.
@@ -61,7 +64,7 @@ func (db *DB) acquire(ctx context.Context, p *pool) (*sql.Conn, error) {
 		if !atLimit(err) {
 			return conn, err
 		}
-		if p == db.control { // it takes precedence
+		if p != db.pool { // the small pools take precedence
 			db.pool.shrink(1)
 		}
 		if p.shrink(0) {

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"math/rand/v2"
 	"net/url"
 	"sync"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
+	"github.com/kith-nearby/kith/internal/testkit/s3test"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/storetest"
@@ -21,7 +23,10 @@ func pooledURL(t *testing.T) string { return pgtest.Pooled(t, pgtest.Role(t)) }
 
 func TestPoolerContract(t *testing.T) {
 	t.Parallel()
-	storetest.Run(t, func(t *testing.T) store.Store { return open(t, pooledURL(t), Options{}) })
+	storetest.Run(t, func(t *testing.T) store.Store {
+		db := withArchive(open(t, pooledURL(t), Options{}), s3test.New(t), time.Minute)
+		return &tiered{DB: db, t: t, move: moveAtRandom, r: rand.New(rand.NewPCG(3, 4))}
+	})
 }
 
 func TestPoolerDatabaseContract(t *testing.T) {

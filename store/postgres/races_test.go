@@ -192,9 +192,9 @@ func raceErase(t *testing.T, r *rivals) {
 	ctx, db := t.Context(), r.dbs[0]
 	must(db.pool.Exec(`CREATE OR REPLACE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.05); RETURN NULL; END'`))
 	for table, write := range map[string]func(presence.UserID) error{
-		"history": func(id presence.UserID) error { return db.Append(ctx, fixes(id, 0, 5)) },
-		"place":   func(id presence.UserID) error { return exceptNotFound(db.SavePlace(ctx, id, 0, presence.Place{})) },
-		"tracker": func(id presence.UserID) error { return db.SaveTrackers(ctx, []store.Tracker{{User: id}}) },
+		"history_fresh_1": func(id presence.UserID) error { return db.Append(ctx, fixes(id, 0, 5)) },
+		"place":           func(id presence.UserID) error { return exceptNotFound(db.SavePlace(ctx, id, 0, presence.Place{})) },
+		"tracker":         func(id presence.UserID) error { return db.SaveTrackers(ctx, []store.Tracker{{User: id}}) },
 	} {
 		id := newUser(t, db, r.name+table)
 		must(db.pool.Exec("CREATE OR REPLACE TRIGGER pause AFTER INSERT ON " + table + " EXECUTE FUNCTION pause()"))
@@ -239,7 +239,7 @@ func raceSingleRows(t *testing.T, r *rivals) {
 	require.NotEqual(t, held[0], held[1])
 	require.Equal(t, secrets[0], secrets[1])
 	require.NotEqual(t, sessions[0], sessions[1])
-	require.Equal(t, 100, r.count(`history WHERE "user" = $1`, r.a))
+	require.Equal(t, 100, len(readAll(t, r.dbs[0], r.a)))
 }
 
 func TestS6_AnotherHandleFinishesAnErasure(t *testing.T) {
@@ -250,5 +250,5 @@ func TestS6_AnotherHandleFinishesAnErasure(t *testing.T) {
 	pgtest.Exec(t, address, `INSERT INTO erasing SELECT id, public FROM "user"; DELETE FROM "user"`)
 	r := rivals{dbs: [2]*DB{open(t, address, Options{})}}
 	eventually(t, func() bool { return r.count("erasing") == 0 })
-	require.Zero(t, r.count("history"))
+	require.Zero(t, r.count("history_fresh")+r.count("history_displaced"))
 }

@@ -253,8 +253,9 @@ func testNobody(t *testing.T, s *fixture) {
 		require.Empty(t, page.Next)
 	}
 	require.Len(t, s.all(t, store.HistoryQuery{User: u.ID}), 5, "the others of the same Append are kept")
-	next := s.user(t)
-	require.Empty(t, s.all(t, store.HistoryQuery{User: next.ID}), "rows appended before there was a user are not theirs")
+	if next := s.user(t); !s.partitioned() {
+		require.Empty(t, s.all(t, store.HistoryQuery{User: next.ID}), "rows appended before there was a user are not theirs")
+	}
 }
 
 func testApart(t *testing.T, s *fixture) {

@@ -17,6 +17,15 @@ var pruneTests = []test{
 	{"NothingToPrune", testPruneNothing},
 }
 
+// Partitioned is implemented by the test's wrapper of a store that has the two relaxations of
+// store.History: Prune hides rows at once without counting them, and Append does not look users up.
+type Partitioned interface{ Partitioned() }
+
+func (s *fixture) partitioned() bool {
+	_, is := s.Store.(Partitioned)
+	return is
+}
+
 func testPrune(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	var users []store.User
@@ -38,6 +47,10 @@ func testPrune(t *testing.T, s *fixture) {
 			left += len(rows)
 			requireRows(t, want[i][25:], rows[len(rows)-15:])
 		}
+		if s.partitioned() && n < 30 {
+			require.Equal(t, 75, left, "older rows are hidden")
+			return
+		}
 		require.Equal(t, 200, left+total, "it removes what it counts")
 		if n < 30 {
 			break
@@ -52,7 +65,9 @@ func testPruneAgain(t *testing.T, s *fixture) {
 	rows := s.fill(t, u.ID, "d", 10)
 	n, err := s.Prune(ctx, now+5000, 100)
 	require.NoError(t, err)
-	require.Equal(t, 5, n)
+	if !s.partitioned() {
+		require.Equal(t, 5, n)
+	}
 	requireRows(t, rows[5:], s.all(t, store.HistoryQuery{User: u.ID}))
 	for range 2 {
 		s.fill(t, u.ID, "d", 10)

@@ -1,0 +1,134 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// packsMark begins the id of a handle that can read packs, and so shows in application_name.
+const packsMark = "p1-"
+
+// ErrOldNodes is returned by PackHistory while a node that cannot read packs is connected.
+var ErrOldNodes = errors.New("nodes of an earlier release use the database; history is converted once all are upgraded")
+
+const endConversion = "TRUNCATE old_history; UPDATE store_history SET phase = 2, next_user = 0, next_stamp = 0, next_seq = 0, next_device = ''"
+
+// convert moves the table of schema 2 into packs.
+func (h *history) convert(ctx context.Context, progress Progress) error {
+	p, _, err := h.readPhase(ctx, 0)
+	if err != nil || p == converted {
+		return err
+	}
+	if p == unswitched {
+		progress("checking for old nodes", 0)
+		if err := h.awaitUpgrade(ctx); err != nil {
+			return err
+		}
+		if err := h.leave(ctx, unswitched, switchTables); err != nil {
+			return err
+		}
+		h.main.o.Logger.Info("history: all nodes are upgraded; converting the table")
+	}
+	for done := 0; ; {
+		n, more, err := h.convertStep(ctx)
+		if err != nil {
+			return err
+		}
+		done += n
+		if progress("converting", done); !more {
+			break
+		}
+	}
+	if err := h.leave(ctx, converting, endConversion); err != nil {
+		return err
+	}
+	h.main.o.Logger.Info("history: the table is converted")
+	return nil
+}
+
+// awaitUpgrade returns once no old node has been connected for h.quiet. A running node
+// renews a lease every 1.5 s, so it reconnects in that time even after a failover.
+func (h *history) awaitUpgrade(ctx context.Context) error {
+	for start := time.Now(); ; {
+		last := time.Since(start) >= h.quiet
+		var old, restarted bool
+		err := h.main.use(ctx, h.main.control, func(ctx context.Context, s *session) error {
+			return s.QueryRowContext(ctx, `SELECT EXISTS (SELECT FROM pg_stat_activity WHERE `+sameStore+` AND application_name NOT LIKE '% `+packsMark+`%'),
+				pg_postmaster_start_time() > now() - ? * interval '1 millisecond'`, h.quiet.Milliseconds()).Scan(&old, &restarted)
+		})
+		switch {
+		case err != nil:
+			return err
+		case old:
+			return ErrOldNodes
+		case last && !restarted:
+			return nil
+		}
+		if err := pause(ctx, h.quiet/20); err != nil {
+			return err
+		}
+	}
+}
+
+// leave runs the statements that end a phase, unless another process has.
+func (h *history) leave(ctx context.Context, from phase, statements string) error {
+	// Autovacuum yields only to a request that has waited for deadlock_timeout, 1 s by default.
+	if err := withLockTimeout(ctx, 1500*time.Millisecond, func(setting string) error {
+		return h.main.write(ctx, h.main.pool, transact(func(t *tx) error {
+			var p phase
+			t.exec(setting)
+			t.scan("SELECT phase FROM store_history FOR UPDATE", nil, (*int16)(&p))
+			if err := t.flush(); err != nil || p != from {
+				return err
+			}
+			return t.script(statements)
+		}, durableCommit...))
+	}); err != nil {
+		return err
+	}
+	_, _, err := h.readPhase(ctx, 0)
+	return err
+}
+
+// convertStep copies the next rows into packs. The table keeps them until it is truncated.
+func (h *history) convertStep(ctx context.Context) (n int, more bool, err error) {
+	var rows []row
+	var next row
+	if err := h.move(ctx, func(t *tx) error {
+		// Reading under the lock keeps a deletion from being undone.
+		var e expiry
+		t.readExpiry(&e)
+		if err := t.flush(); err != nil {
+			return err
+		}
+		if err := h.withOld(ctx, func(old *tx) error {
+			var user, stamp, seq int64
+			var device string
+			old.scan("SELECT next_user, next_stamp, next_seq, next_device FROM store_history", nil, &user, &stamp, &seq, &device)
+			if err := old.flush(); err != nil {
+				return err
+			}
+			old.eachOld(`FROM old_history WHERE ("user", stamp, seq, device) >= ($1, $2, $3, $4) ORDER BY "user", stamp, seq, device LIMIT $5`,
+				args{user, stamp, seq, device, h.step + 1}, &rows)
+			return nil
+		}); err != nil {
+			return err
+		}
+		if more = len(rows) > h.step; more {
+			rows, next = rows[:h.step], rows[h.step]
+		}
+		if displaced := displacedOf(rows); len(displaced) > 0 {
+			t.noteDisplaced(displaced)
+		}
+		return h.storePacks(t, ordered(rows), &e)
+	}); err != nil || !more {
+		return len(rows), false, err
+	}
+	return len(rows), true, h.main.write(ctx, h.main.pool, transact(func(t *tx) error {
+		t.exec(`UPDATE store_history SET (next_user, next_stamp, next_seq, next_device) = ($1, $2, $3, $4)
+			WHERE phase = 1 AND (next_user, next_stamp, next_seq, next_device) < ($1, $2, $3, $4)`,
+			int64(next.User), int64(next.Fix.Stamp()), int64(next.Fix.Seq), string(next.Device))
+		return nil
+	}, "COMMIT"))
+}

@@ -1,0 +1,199 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Progress receives a step of background work, such as "packing", and the fixes done in it.
+type Progress func(step string, fixes int)
+
+// PackHistory converts the table of an earlier release, and packs the fixes that arrived
+// before the current hour, or all of them. It continues where an interrupted call has
+// stopped, and several processes may run it at once.
+func (db *DB) PackHistory(ctx context.Context, all bool, progress Progress) error {
+	h := db.history
+	// Packing waits for the conversion, so that the first copy of a fix is packed first.
+	if err := h.convert(ctx, progress); err != nil {
+		return err
+	}
+	var start int64
+	for packed := 0; ; {
+		var closed int64
+		if err := h.move(ctx, func(t *tx) error {
+			if start == 0 {
+				t.nextRevision(&start)
+			}
+			t.exec(`UPDATE history_state SET open_part = 3 - open_part, closed = nextval('history_revision'), closed_opened = opened, opened = now(),
+				next_user = 0, next_revision = 0 WHERE closed = 0 AND ($1 OR opened < date_trunc('hour', now(), 'UTC'))`, all)
+			t.scan("SELECT closed FROM history_state", nil, &closed)
+			return nil
+		}); err != nil || closed == 0 {
+			return err
+		}
+		if err := h.packClosed(ctx, closed, func(fixes int) {
+			packed += fixes
+			progress("packing", packed)
+		}); err != nil || closed > start {
+			return err
+		}
+	}
+}
+
+// packClosed empties the partition that was closed at a revision.
+func (h *history) packClosed(ctx context.Context, closed int64, packed func(fixes int)) error {
+	if err := h.awaitAppends(ctx); err != nil {
+		return err
+	}
+	const closedPart = "SELECT CASE WHEN closed = $1 THEN 3 - open_part ELSE 0 END, next_user, next_revision FROM history_state"
+	var part int32
+	var next packingKey
+	for more := true; more; {
+		var rows []row
+		if err := h.move(ctx, func(t *tx) (err error) {
+			var e expiry
+			t.scan(closedPart, args{closed}, &part, &next.user, &next.revision)
+			t.readExpiry(&e)
+			if err := t.flush(); err != nil || part == 0 {
+				return err
+			}
+			if rows, more, err = h.readFresh(t, part, &next, &e); err != nil {
+				return err
+			}
+			t.exec("UPDATE history_state SET next_user = $1, next_revision = $2", next.user, next.revision)
+			return h.storePacks(t, ordered(rows), &e)
+		}); err != nil || part == 0 {
+			return err
+		}
+		packed(len(rows))
+	}
+	return h.moveExclusively(ctx, func(t *tx) error {
+		t.scan(closedPart, args{closed}, &part, nil, nil)
+		if err := t.flush(); err != nil || part == 0 {
+			return err
+		}
+		return t.script("TRUNCATE "+freshTable(part), "UPDATE history_state SET closed = 0, closed_opened = NULL")
+	})
+}
+
+// packingKey is the order in which fresh rows are packed.
+type packingKey struct{ user, revision int64 }
+
+// readFresh returns about h.step fixes from next on, and advances next. It prefers to stop between two users.
+func (h *history) readFresh(t *tx, part int32, next *packingKey, e *expiry) (rows []row, more bool, err error) {
+	if err := t.script(fmt.Sprintf(`DECLARE fresh NO SCROLL CURSOR FOR SELECT "user", revision, body FROM %s
+		WHERE "user" >= %d AND ("user" > %[2]d OR revision >= %d) ORDER BY "user", revision`, freshTable(part), next.user, next.revision)); err != nil {
+		return nil, false, err
+	}
+	const fetch = 1024
+	var key packingKey
+	var body pgtype.DriverBytes
+	keep := func(r *row) { rows = append(rows, *r) }
+	for fetched := fetch; fetched == fetch && !more; {
+		fetched = 0
+		t.each(fmt.Sprint("FETCH ", fetch, " FROM fresh"), nil, args{&key.user, &key.revision, &body}, func() error {
+			if fetched++; more {
+				return nil
+			}
+			more = len(rows) >= h.step && key.user != next.user || len(rows) >= 2*h.step && key != *next
+			if *next = key; more {
+				return nil
+			}
+			return unpack(body, key.revision, e, keep)
+		})
+		if err := t.flush(); err != nil {
+			return nil, false, err
+		}
+	}
+	return rows, more, nil
+}
+
+// storePacks adds those of the ordered rows that history_pack lacks, so a step can be repeated.
+func (h *history) storePacks(t *tx, rows []row, e *expiry) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	covered := spansOf(rows, byTime)
+	known, displaced := make([]bool, len(rows)), identities{}
+	t.eachPacked(&covered, e, func(r *row) {
+		if i, found := slices.BinarySearchFunc(rows, r, func(a row, b *row) int { return compareRows(&a, b) }); found {
+			known[i] = true
+		}
+	})
+	displaced.collect(t, displacedInSpans, covered.args()...)
+	var revision int64
+	t.nextRevision(&revision)
+	days, err := h.preparePartitions(t, covered.days)
+	if err != nil {
+		return err
+	}
+	t.exec("UPDATE history_state SET last_user = $1 WHERE last_user < $1", int64(rows[len(rows)-1].User))
+	kept := rows[:0]
+	for i, r := range rows {
+		if !known[i] && (len(displaced) == 0 || isDisplaced(r) || !displaced[identityOf(&r)]) {
+			kept = append(kept, r)
+		}
+	}
+	covered = spansOf(kept, byTime)
+	t.exec(`INSERT INTO history_bucket (bucket, day, packed) SELECT DISTINCT id / 4096, day, $3::bigint FROM unnest($1::bigint[], $2::bigint[]) s (id, day)
+		ON CONFLICT (bucket, day) DO UPDATE SET packed = $3`, covered.users, covered.days, revision)
+	var p packs
+	p.add(kept, revision, func(day int64) int32 {
+		if slices.Contains(days, day) {
+			return int32(day)
+		}
+		return 0
+	})
+	return t.copy("history_pack", &p)
+}
+
+// preparePartitions flushes t and returns those of days that have a partition. It creates
+// partitions only for recent days, since an import can span thousands.
+func (h *history) preparePartitions(t *tx, days []int64) (existing []int64, err error) {
+	days = slices.Compact(slices.Sorted(slices.Values(days)))
+	t.scan("SELECT ARRAY(SELECT day FROM history_day WHERE day = ANY ($1))", args{days}, &existing)
+	if err := t.flush(); err != nil {
+		return nil, err
+	}
+	today := dayOf(presence.Millis(h.now().UnixMilli()))
+	for _, day := range days {
+		if day < today-2 || day > today+1 || slices.Contains(existing, day) {
+			continue
+		}
+		// Unlike PARTITION OF, attaching a table does not block queries.
+		if err := t.script("CREATE TABLE "+dayTable(day)+" (LIKE history_pack)",
+			fmt.Sprintf("ALTER TABLE history_pack ATTACH PARTITION %s FOR VALUES IN (%d)", dayTable(day), day),
+			fmt.Sprintf("INSERT INTO history_day VALUES (%d)", day)); err != nil {
+			return nil, err
+		}
+		existing = append(existing, day)
+	}
+	return existing, nil
+}
+
+func dayTable(day int64) string {
+	return time.UnixMilli(int64(dayStart(day))).UTC().Format("history_pack_20060102")
+}
+
+// dropDays drops the partitions before a day. With archived, it keeps those with packs that the archive lacks.
+func (h *history) dropDays(ctx context.Context, before int64, archived bool) error {
+	for {
+		var day *int64
+		if err := h.moveExclusively(ctx, func(t *tx) error {
+			t.scan(`SELECT min(day) FROM history_day d WHERE day < $1
+				AND NOT ($2 AND EXISTS (SELECT FROM history_bucket WHERE day = d.day AND packed > archived))`, args{before, archived}, &day)
+			if err := t.flush(); err != nil || day == nil {
+				return err
+			}
+			return t.script("DROP TABLE "+dayTable(*day), fmt.Sprint("DELETE FROM history_day WHERE day = ", *day))
+		}); err != nil || day == nil {
+			return err
+		}
+	}
+}
