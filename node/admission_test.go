@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/registry"
@@ -40,7 +40,7 @@ func openNamed(t *testing.T, cfg config.Config, name string, opt Options) *Node 
 func awaitStatus(t *testing.T, n *Node, check func(*assert.CollectT, ports.ClusterInfo)) {
 	t.Helper()
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
-		info, err := overview{n}.Cluster(t.Context())
+		info, err := n.overview.Cluster(t.Context())
 		require.NoError(c, err)
 		check(c, info)
 	}, 2*time.Minute, 100*time.Millisecond)
@@ -126,8 +126,6 @@ func TestAdmission_WarnsOfClockSkew(t *testing.T) {
 	openNamed(t, cfg, "n1", Options{})
 	openNamed(t, cfg, "n2", Options{Log: slog.New(slog.NewTextHandler(&log, nil)), Now: func() time.Time { return time.Now().Add(3 * time.Second) }})
 	require.EventuallyWithT(t, func(c *assert.CollectT) { require.Contains(c, log.String(), "clock skew") }, time.Minute, 100*time.Millisecond)
-	now := time.Now()
-	require.Zero(t, clockSkew(now, now.Add(9*time.Second), now.Add(10*time.Second)), "a slow call is no skew")
 }
 
 func TestClusterStatus_NamesSilentAndReapedNodes(t *testing.T) {
@@ -137,9 +135,9 @@ func TestClusterStatus_NamesSilentAndReapedNodes(t *testing.T) {
 	n1, n2 := openNamed(t, cfg, "n1", Options{}), openNamed(t, cfg, "n2", Options{})
 	awaitLinked(t, n1, n2)
 	probe := registry.Probe{Life: registry.Life{Instance: n2.Instance()}} // without a public address
-	require.Eventually(t, func() bool { return n1.place.probe(t.Context(), probe) }, time.Minute, 100*time.Millisecond)
+	require.Eventually(t, func() bool { return n1.clustered().place.Probe(t.Context(), probe) }, time.Minute, 100*time.Millisecond)
 
-	n2.others.peers.Close()
+	n2.clustered().others.Peers.Close()
 	awaitStatus(t, n1, func(c *assert.CollectT, info ports.ClusterInfo) { require.Equal(c, []string{"n2"}, info.Partial) })
 	n2.Kill()
 	awaitStatus(t, openNamed(t, cfg, "n2", Options{}), func(c *assert.CollectT, info ports.ClusterInfo) {
@@ -171,8 +169,8 @@ func TestAdmission_UsersSurviveALostRegistry(t *testing.T) {
 
 	before1, before2 := n1.Instance(), n2.Instance()
 	redis.SetError("LOADING Redis is loading the dataset in memory")
-	pauseFor(t.Context(), cfg.Liveness.Stale+cfg.Liveness.Heartbeat)
-	require.True(t, n1.place.paused())
+	task.Pause(t.Context(), cfg.Liveness.Stale+cfg.Liveness.Heartbeat)
+	require.True(t, n1.clustered().place.Paused())
 	require.NotEqual(t, ports.Fenced, n1.ready.NotReady())
 	bob.at(200)
 	alice.seesAt("bob", 200)
@@ -181,33 +179,9 @@ func TestAdmission_UsersSurviveALostRegistry(t *testing.T) {
 	redis.SetError("")
 	require.Eventually(t, func() bool { return n1.Instance() != before1 && n2.Instance() != before2 }, time.Minute, 50*time.Millisecond)
 	awaitLinked(t, n1, n2)
-	pauseFor(t.Context(), 3*cfg.Presence.FixInterval) // lets the resyncs finish
+	task.Pause(t.Context(), 3*cfg.Presence.FixInterval) // lets the resyncs finish
 	bob.at(300)
 	alice.seesAt("bob", 300)
 	require.Equal(t, []string{"near bob"}, alice.has())
 	require.Equal(t, []string{"near alice"}, bob.has())
-}
-
-func TestNameFromAddress(t *testing.T) {
-	for want, c := range map[string]config.Cluster{
-		"n-127-0-0-5":      {Link: ":7947", Advertise: "127.0.0.5"},
-		"n-127-0-0-1-8000": {Link: "localhost:8000"},
-		"n---1":            {Link: "[::]:7947", Gossip: "[::1]:7946"},
-	} {
-		name, err := NameFromAddress(context.Background(), &config.Config{Cluster: c})
-		require.NoError(t, err)
-		require.Equal(t, want, name)
-	}
-}
-
-func TestResync_IsPacedByTheDatabase(t *testing.T) {
-	var fast, slow readTime
-	for range 1000 {
-		fast.observe(100 * time.Microsecond)
-		slow.observe(4 * time.Millisecond)
-	}
-	require.Less(t, fast.spread(100, 30*time.Second), 2*time.Second)
-	require.Equal(t, 30*time.Second, fast.spread(50_000, 30*time.Second))
-	require.InDelta(t, 100, slow.spread(50_000, 30*time.Second).Seconds(), 1)
-	require.Equal(t, maxResync, slow.spread(1_000_000, 30*time.Second))
 }

@@ -9,6 +9,10 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/changelog"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/node/audit"
+	"github.com/kith-nearby/kith/internal/node/jobs"
+	"github.com/kith-nearby/kith/internal/node/status"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -19,13 +23,13 @@ import (
 // its change log, the names in it, the numbers of sessions, and webhooks. It is open before them and after them.
 type Common struct {
 	store         database
-	election      *election // nil = no other process shares the store
+	election      *jobs.Election // nil = no other process shares the store
 	stopRetention func()
 	sessions      *account.Sessions
 	names         *account.Names
 	changes       *changelog.Follower
 	webhooks      *webhook.Webhooks
-	residents     *residents
+	residents     *audit.Residents
 	now           func() time.Time
 }
 
@@ -43,7 +47,7 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 		return nil, errors.Join(err, db.Close())
 	}
 	if cfg.Store.Postgres() {
-		c.election = newElection(db, cfg, log)
+		c.election = jobs.NewElection(db, cfg, log)
 	}
 	if err = c.startRetention(cfg, log); err != nil {
 		c.sessions.Close()
@@ -68,7 +72,7 @@ func (c *Common) startRetention(cfg *config.Config, log *slog.Logger) error {
 	if err := keep.Validate(); err != nil || keep.Age == 0 {
 		return err
 	}
-	c.stopRetention = c.lead("retention", func(ctx context.Context) {
+	c.stopRetention = c.election.Lead("retention", func(ctx context.Context) {
 		r, _ := store.StartRetention(c.store, keep) // validated above
 		<-ctx.Done()
 		r.Close()
@@ -114,26 +118,47 @@ func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 }
 
 // openCommon takes what the nodes have in common, or opens it for this node alone.
-func (n *Node) openCommon(ctx context.Context, opt Options) (func(context.Context) error, error) {
+func (n *Node) openCommon(ctx context.Context) (closer, error) {
 	var err error
-	n.common = opt.Common
+	n.common = n.opt.Common
 	if n.common == nil {
 		if n.common, err = OpenCommon(ctx, &n.cfg, n.log, n.now); err != nil {
 			return nil, err
 		}
 	}
 	n.store = n.common.store
-	n.ready = &readiness{ping: n.store.Ping}
-	n.metrics.MustRegister(n.ready.gauge())
+	n.ready = &status.Readiness{Ping: n.store.Ping}
+	n.metrics.MustRegister(n.ready.Gauge())
 	return func(context.Context) error {
-		n.ready.set(draining)
-		n.ready.wait()
-		if opt.Common != nil {
+		n.ready.Set(status.Draining)
+		n.ready.Wait()
+		if n.opt.Common != nil {
 			return nil
 		}
 		if e := n.common.election; e != nil {
-			e.killed.Store(n.killed.Load())
+			e.Killed.Store(n.killed.Load())
 		}
 		return n.common.Close()
 	}, nil
+}
+
+// openWebhooks starts sending events for all nodes that share the store.
+func (c *Common) openWebhooks(ctx context.Context, cfg *config.Config, log *slog.Logger) (err error) {
+	c.residents = audit.NewResidents(cfg.Presence.FixInterval)
+	var shared *webhook.Cluster
+	if c.election != nil {
+		shared = &webhook.Cluster{Subscriptions: c.store, Lead: c.election.Lead, Audit: c.residents.AuditCluster, Homes: c.residents, Grace: cfg.Presence.OfflineGrace}
+	}
+	c.webhooks, err = webhook.Open(ctx, webhook.Config{
+		Endpoints: cfg.Endpoints(), Return: cfg.Presence.OfflineGrace + cfg.Presence.FixInterval, Now: c.now, Log: log, Cluster: shared,
+	}, c.store, c.residents)
+	return err
+}
+
+// Resync implements ports.Webhooks.
+func (c *Common) Resync(ctx context.Context) error {
+	if !c.webhooks.Any() {
+		return ports.ErrNotFound
+	}
+	return account.GatewayError(c.webhooks.Resync(ctx))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -23,7 +24,7 @@ import (
 )
 
 // hangs is a part whose end waits as long as it may.
-func hangs(context.Context) (func(context.Context) error, error) {
+func hangs(context.Context) (closer, error) {
 	return func(ctx context.Context) error {
 		<-ctx.Done()
 		return ctx.Err()
@@ -37,7 +38,7 @@ func TestNode_HistoryHasHalfOfTheDrain(t *testing.T) {
 		const drain = 8 * time.Second
 		n := &Node{log: slog.New(slog.DiscardHandler)}
 		var left time.Duration
-		writer := func(context.Context) (func(context.Context) error, error) {
+		writer := func(context.Context) (closer, error) {
 			n.history = len(n.ends)
 			return func(ctx context.Context) error {
 				end, _ := ctx.Deadline()
@@ -49,7 +50,7 @@ func TestNode_HistoryHasHalfOfTheDrain(t *testing.T) {
 		require.NoError(t, n.open(t.Context(), []part{h, h, writer, h, hangs, h}))
 		ctx, cancel := context.WithTimeout(t.Context(), drain)
 		defer cancel()
-		before, cancel := share(ctx, 2)
+		before, cancel := task.Share(ctx, 2)
 		defer cancel()
 		began := time.Now()
 		require.ErrorIs(t, n.end(before, ctx), context.DeadlineExceeded, "of the one that has no bound of its own")
@@ -77,13 +78,13 @@ func TestNode_AHangingEndCostsAQuarter(t *testing.T) {
 		require.ErrorIs(t, end(ctx), context.Canceled)
 
 		broken := errors.New("broken")
-		fails := func(context.Context) (func(context.Context) error, error) {
+		fails := func(context.Context) (closer, error) {
 			return func(context.Context) error { return broken }, nil
 		}
 		end, err = n.bounded("it", fails)(t.Context())
 		require.NoError(t, err)
 		require.ErrorIs(t, end(t.Context()), broken)
-		_, err = n.bounded("it", func(context.Context) (func(context.Context) error, error) { return nil, broken })(t.Context())
+		_, err = n.bounded("it", func(context.Context) (closer, error) { return nil, broken })(t.Context())
 		require.ErrorIs(t, err, broken)
 	})
 }
@@ -93,7 +94,7 @@ func TestNode_AFailedStartEndsInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &Node{log: slog.New(slog.DiscardHandler)}
 		broken := errors.New("broken")
-		fails := func(context.Context) (func(context.Context) error, error) { return nil, broken }
+		fails := func(context.Context) (closer, error) { return nil, broken }
 		began := time.Now()
 		err := n.open(t.Context(), []part{hangs, n.bounded("it", hangs), fails})
 		require.ErrorIs(t, err, broken)

@@ -11,7 +11,7 @@ import (
 
 // openFeed starts the location feed, if it is configured. Outages of its servers and of
 // etcd affect neither startup nor readiness.
-func (n *Node) openFeed(context.Context) (_ func(context.Context) error, err error) {
+func (n *Node) openFeed(context.Context) (_ closer, err error) {
 	if !n.cfg.Feed.Enabled() {
 		return nothing, nil
 	}

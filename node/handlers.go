@@ -10,30 +10,30 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/live"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/web"
 )
 
 // openHandlers makes the HTTP handlers of both ports.
-func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
-	actorsOf := live{n.host, n.record, n.leave, n.trackers.note}
-	needs := socket.SocketPorts{Keys: n.keys, Far: n.farPort(), Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.routerPort()}
-	if n.rooms != nil {
-		needs.Rooms = n.rooms
+func (n *Node) openHandlers(context.Context) (closer, error) {
+	actorsOf := live.Users{Host: n.host, Record: n.record, Leave: n.leave, Track: n.trackers.Note}
+	var far ports.Far
+	if n.cfg.Presence.Far {
+		far = live.Far{Host: n.host}
 	}
+	needs := socket.SocketPorts{Keys: n.keys, Far: far, Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.router, Rooms: n.rooms}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
 	c := httpapi.DefaultHTTPConfig()
-	c.Origins, c.Now, c.Pages = n.origins(opt), n.now, n.pages(opt)
+	c.Origins, c.Now, c.Pages = n.origins(), n.now, n.pages()
 	c.Instance = func() string { return n.Instance().String() }
 	c.BaseURL, c.BaseURLGuessed = n.PublicURL(), n.cfg.Node.PublicURL == ""
-	var rooms ports.RoomKeeper
-	if n.rooms != nil {
-		rooms = n.rooms
-	}
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
-		Rooms: rooms, Router: n.routerPort(), Far: n.farPort(),
-		Live: actorsOf, Views: n.views(), Accounts: n.accounts, Operator: n.accounts,
-		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, Phones: n.phones(),
+		Rooms: n.rooms, Router: n.router, Far: far,
+		Live: actorsOf, Views: n.views, Accounts: n.accounts, Operator: n.accounts,
+		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, Phones: n.trackers,
 		Administration: account.Administration{Accounts: n.accounts, Store: n.store.(store.Administration)},
 		Histories:      histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
 	}, n.auth, sockets, n.log, n.metrics)
@@ -41,13 +41,33 @@ func (n *Node) openHandlers(opt Options) (func(context.Context) error, error) {
 	n.hub.LimitConnections(n.public.server)
 	admin := admin.NewAdminHandler(admin.AdminConfig{
 		Hosts: n.cfg.Node.AdminHosts, Page: web.Operator(), Stats: n.stats, Users: n.inspector(), Hub: n.hub,
-	}, overview{n}, n.metrics, n.log, n.metrics)
+	}, n.overview, n.metrics, n.log, n.metrics)
 	n.admin.server = edge.NewServer(admin, n.log)
-	if n.others != nil {
-		n.others.peers.Mux.Handle("/", edge.Forwarded(public))
-		n.others.peers.Mux.Handle(socket.TraceRoute, edge.Forwarded(admin))
-	}
+	n.mode.forward(public, admin)
 	return nothing, nil
+}
+
+// record puts a batch into history, but that of a guest: it is acknowledged, and nothing
+// of it is kept.
+func (n *Node) record(b *presence.Batch) {
+	if b.User.Guest() {
+		n.hub.Durable(b)
+		return
+	}
+	n.writer.Record(b)
+}
+
+// leave has the user's last report written while the actor still knows it: within the
+// grace that follows a connection, or before who reports over HTTP is offline.
+func (n *Node) leave(user presence.UserID, http bool) {
+	if user.Guest() {
+		return // nobody asks when
+	}
+	wait := n.cfg.Presence.OfflineGrace / 4
+	if http {
+		wait = n.cfg.Presence.StaleAfter
+	}
+	n.accounts.Leaves(user, wait)
 }
 
 // mostDrain is the longest time over which the node spreads the closing of its clients.
@@ -59,26 +79,10 @@ const mostDrain = 20 * time.Second
 func (n *Node) drainClients(ctx context.Context) {
 	if end, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Until(end)/endShare))
+		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Until(end)/task.EndShare))
 		defer cancel()
 	}
 	n.hub.Drain(ctx, min(n.cfg.Node.DrainWithin/3, mostDrain), drainReason)
 }
 
 const drainReason = "The server is restarting."
-
-// moveUsers sends all clients and users to other nodes, and reports whether there are any.
-// It leaves a third of the time of ctx for deregistering and for history.
-func (n *Node) moveUsers(ctx context.Context) bool {
-	if n.router == nil || !n.router.BeginDrain() {
-		return false
-	}
-	within := n.cfg.Node.DrainWithin
-	if end, ok := ctx.Deadline(); ok {
-		within = time.Until(end)
-	}
-	ctx, cancel := context.WithTimeout(ctx, within*2/3)
-	defer cancel()
-	n.router.Drain(ctx, drainReason)
-	return true
-}

@@ -12,8 +12,10 @@ import (
 
 func (n *Node) Accounts() *account.Accounts { return n.accounts }
 
-func (n *Node) CutLinks() { n.others.links.Kill() }
+func (n *Node) CutLinks() { n.clustered().others.Links.Kill() }
 
 func (n *Node) SyncChanges(t *testing.T) { require.NoError(t, n.common.changes.Sync(t.Context())) }
 
 func (n *Node) StopChanges() { n.common.changes.Close() }
+
+func (n *Node) clustered() *clusterMode { return n.mode.(*clusterMode) }

@@ -6,16 +6,14 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -121,7 +119,7 @@ func TestQueuesAreThere(t *testing.T) {
 	for _, f := range families {
 		there[f.GetName()] = true
 	}
-	for _, q := range queues() {
+	for _, q := range views.Queues() {
 		require.True(t, there[q.Depth[0]], q.Depth[0])
 		require.True(t, q.Drops == nil || there[q.Drops[0]], q.Drops)
 		require.NotEmpty(t, q.Full)
@@ -154,28 +152,4 @@ func TestE2E_ATraceEndsWithTheNode(t *testing.T) {
 	rest, err := io.ReadAll(in)
 	require.NoError(t, err)
 	require.Contains(t, string(rest), "event: end")
-}
-
-func TestFriendLooksAreSortedNamedAndFew(t *testing.T) {
-	var online []user.FriendState
-	var rows []presence.Friendship
-	for id := presence.UserID(1); id <= 300; id++ {
-		standing := user.StandsFar
-		if id%10 == 0 {
-			standing = user.StandsNear
-		}
-		online = append(online, user.FriendState{User: id, Standing: standing})
-		rows = append(rows, presence.Friendship{Friend: id, Public: presence.PublicID(strings.Repeat("z", int(id%7)) + "u")})
-	}
-	online = append(online, user.FriendState{User: 999, Standing: user.StandsNear}) // no friend any more
-	looks := friendLooks(online, rows)
-	require.Len(t, looks, ports.MostFriendLooks)
-	for i, l := range looks {
-		require.NotEmpty(t, l.User)
-		require.Equal(t, i < 30, l.Standing == "near")
-		if i > 0 && looks[i-1].Standing == l.Standing {
-			require.LessOrEqual(t, looks[i-1].User, l.User)
-		}
-	}
-	require.Equal(t, user.StandsFar, online[0].Standing, "what was given is as it was")
 }

@@ -9,8 +9,9 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
 
+	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -22,7 +23,7 @@ const keepers = 4
 // so to Redis again if that may have lost it, and lets go of everything when its
 // life is over.
 type keeper struct {
-	redis redisDoer
+	redis liveness.Redis
 	cfg   registry.Config
 	wake  chan struct{}
 
@@ -34,7 +35,7 @@ type keeper struct {
 	story    []string
 }
 
-func newKeeper(redis redisDoer, c registry.Config) *keeper {
+func newKeeper(redis liveness.Redis, c registry.Config) *keeper {
 	return &keeper{redis: redis, cfg: c, wake: make(chan struct{}, 1)}
 }
 
@@ -119,9 +120,7 @@ func (k *keeper) insist(ctx context.Context, life registry.Life, o *order) (code
 		if code, err = k.do(ctx, life, o); !errors.Is(err, registry.ErrUnreachable) {
 			return code, err
 		}
-		select {
-		case <-time.After(poll):
-		case <-ctx.Done():
+		if !task.Pause(ctx, poll) {
 			return code, err
 		}
 	}
@@ -206,10 +205,7 @@ func (k *keeper) run(ctx context.Context) {
 			return
 		}
 		for k.again(ctx) != nil && ctx.Err() == nil {
-			select {
-			case <-time.After(k.cfg.Heartbeat / 5):
-			case <-ctx.Done():
-			}
+			task.Pause(ctx, k.cfg.Heartbeat/5)
 		}
 	}
 }

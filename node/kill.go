@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/node/status"
 )
 
 // farewell is how long clients may take to go from a node that quits.
@@ -24,7 +26,7 @@ func (n *Node) Quit() {
 func (n *Node) Kill() {
 	n.closeOnce.Do(func() {
 		n.killed.Store(true)
-		n.ready.set(draining)
+		n.ready.Set(status.Draining)
 		over, cancel := context.WithCancel(context.Background())
 		cancel()
 		var cuts sync.WaitGroup
@@ -32,13 +34,7 @@ func (n *Node) Kill() {
 			cuts.Go(func() { _ = l.server.Close() })
 		}
 		cuts.Go(n.hub.Stop)
-		if n.others != nil {
-			cuts.Go(n.others.kill)
-		}
-		if n.clustered() {
-			cuts.Go(func() { _ = n.bridge.Close() })
-			cuts.Go(func() { _ = n.cache.Close(over) })
-		}
+		n.mode.cut(over, &cuts)
 		cuts.Wait()
 		before, cancel := context.WithTimeout(context.Background(), ForcedExit)
 		defer cancel()

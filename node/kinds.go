@@ -1,15 +1,22 @@
 package node
 
 import (
+	crand "crypto/rand"
+	"math/rand/v2"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/instance"
+	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/registry"
 )
 
 const maxRestarts = 5
@@ -28,29 +35,23 @@ func essential(escalate func(error)) host.Policy {
 }
 
 // kinds lists the kinds of actor that this node runs.
-func (n *Node) kinds(newUser host.Factory) []host.Spec {
+func (n *Node) kinds(s *hostSetup, newUser host.Factory) []host.Spec {
 	// Clients normally restart a crashed user. If none has after the grace period, the
 	// supervisor does, to sign the user off.
 	users := onDemand
 	users.Restart, users.Backoff, users.Init = host.Transient, n.cfg.Presence.OfflineGrace, user.AfterCrash
+	newRoom := func(id uint64, _ time.Time) actors.Core { return room.New(&s.rooms, presence.RoomKey(id)) }
 	specs := []host.Spec{
 		{Kind: actors.UserKind, New: newUser, Placement: host.Sharded, Policy: users},
-		{Kind: actors.RoomKind, New: n.roomFactory(), Policy: onDemand, Broadcast: true},
+		{Kind: actors.RoomKind, New: newRoom, Policy: onDemand, Broadcast: true},
 	}
 	if n.strangers != nil {
-		specs = append(specs, n.strangerKinds()...)
+		specs = append(specs, n.strangerKinds(s.cells)...)
 	}
-	if n.clustered() {
-		specs = append(specs, n.registryKinds()...)
-	}
-	return specs
+	return append(specs, s.kinds...)
 }
 
-func (n *Node) strangerKinds() []host.Spec {
-	var placer host.Placer
-	if n.others != nil {
-		placer = &n.others.cells
-	}
+func (n *Node) strangerKinds(placer host.Placer) []host.Spec {
 	return []host.Spec{{
 		Kind: actors.CellKind, Policy: onDemand, Placer: placer,
 		New: func(id uint64, now time.Time) actors.Core { return cell.New(n.strangers, geo.Cell(id), now) },
@@ -60,13 +61,13 @@ func (n *Node) strangerKinds() []host.Spec {
 	}}
 }
 
-func (n *Node) registryKinds() []host.Spec {
+func (n *Node) registryKinds(place *liveness.Place, newLedger func(*registry.Config) *ledger.State) []host.Spec {
 	c := reaper.Default()
 	c.Config = n.cfg.Liveness.Durations()
-	self := instance.Default() // place.addressed adds its addresses
+	self := instance.Default() // liveness.Place adds its addresses
 	self.Config, self.Name = c.Config, n.cfg.Node.Name
 	ledger := essential(n.fail)
-	ledger.Init = func(actors.Core) actors.Message { return &actors.Stood{Standing: *n.place.standing.Load()} }
+	ledger.Init = func(actors.Core) actors.Message { return &actors.Stood{Standing: *place.Standing.Load()} }
 	return []host.Spec{{
 		Kind: actors.InstanceKind, Policy: essential(n.fail),
 		New: func(uint64, time.Time) actors.Core { return instance.New(&self, chance()) },
@@ -75,6 +76,13 @@ func (n *Node) registryKinds() []host.Spec {
 		New: func(uint64, time.Time) actors.Core { return reaper.New(&c, chance()) },
 	}, {
 		Kind: actors.LedgerKind, Policy: ledger,
-		New: func(uint64, time.Time) actors.Core { return n.newLedger(&c.Config) },
+		New: func(uint64, time.Time) actors.Core { return newLedger(&c.Config) },
 	}}
+}
+
+// chance returns an unpredictable random source, for boot ids and tokens.
+func chance() *rand.Rand {
+	var seed [32]byte
+	_, _ = crand.Read(seed[:]) // never fails
+	return rand.New(rand.NewChaCha8(seed))
 }

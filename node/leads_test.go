@@ -124,5 +124,5 @@ func TestOwnTracks_FriendsKeepTheirTIDs(t *testing.T) {
 
 // FlushLeads waits until the leading devices are stored.
 func (n *Node) FlushLeads(ctx context.Context) error {
-	return errors.Join(n.host.Quiesce(ctx), n.leads.flush(ctx))
+	return errors.Join(n.host.Quiesce(ctx), n.leads.Flush(ctx))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -37,7 +38,7 @@ func TestLive_HistoryGetsABacklogWholeAfterTheActor(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, b.Fixes[999].TS, got.(user.Snapshot).Devices[0].Last)
 	}
-	live{node.host, record, node.leave, node.trackers.note}.Report(b)
+	live.Users{Host: node.host, Record: record, Leave: node.leave, Track: node.trackers.Note}.Report(b)
 	require.Len(t, recorded, 1)
 	require.Same(t, b, recorded[0])
 	require.Len(t, b.Fixes, 1000)

@@ -19,6 +19,9 @@ import (
 	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"
@@ -103,11 +106,11 @@ type order struct {
 
 // memberProcess is the running member.
 type memberProcess struct {
-	place  *place
+	place  *liveness.Place
 	gossip *script
 	keeper *keeper
 	host   *host.Host
-	ready  *readiness
+	ready  *status.Readiness
 	failed chan error
 }
 
@@ -142,11 +145,11 @@ func runMember(c *memberConfig) error {
 		return err
 	}
 	p := &memberProcess{gossip: &script{}, failed: make(chan error, 1)}
-	p.place = newPlace(bridge, p.gossip, c.Liveness, time.Now, log)
-	p.ready = &readiness{ping: nothing, fenced: p.place.paused}
-	p.ready.set(serving)
+	p.place = liveness.NewPlace(bridge, p.gossip, c.Liveness, time.Now, log)
+	p.ready = &status.Readiness{Ping: nothing, Fenced: p.place.Paused}
+	p.ready.Set(status.Serving)
 	p.keeper = newKeeper(bridge, c.Liveness)
-	p.place.changed = func(before, now *registry.Standing) {
+	p.place.Changed = func(before, now *registry.Standing) {
 		if now.Exit && !before.Exit {
 			p.failed <- exitReason(now)
 		}
@@ -158,7 +161,7 @@ func runMember(c *memberConfig) error {
 	server := &http.Server{Handler: p.routes()}
 	go func() { _ = server.Serve(l) }()
 	go p.keeper.run(ctx)
-	p.place.begin(ctx, p.host)
+	p.place.Begin(ctx, p.host)
 	fmt.Println("http://" + l.Addr().String())
 	select {
 	case err := <-p.failed:
@@ -169,9 +172,9 @@ func runMember(c *memberConfig) error {
 	defer over()
 	p.host.Send(actors.Self, &actors.Drain{})
 	left := p.keeper.leave(leave)
-	retire, retired := share(leave, endShare)
+	retire, retired := task.Share(leave, task.EndShare)
 	defer retired()
-	return errors.Join(left, p.place.retire(retire, p.host), p.host.Close(leave), server.Close())
+	return errors.Join(left, p.place.Retire(retire, p.host), p.host.Close(leave), server.Close())
 }
 
 // open starts the two actors' host, as Node.openHost does.
@@ -216,7 +219,7 @@ func (nobody) Remember(context.Context, presence.UserID, *actors.Remembering) *a
 func (p *memberProcess) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set(httpapi.InstanceHeader, p.place.standing.Load().Instance.String())
+		w.Header().Set(httpapi.InstanceHeader, p.place.Standing.Load().Instance.String())
 	})
 	mux.HandleFunc("GET /state", func(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(p.state(r.Context()))
@@ -241,7 +244,7 @@ func (p *memberProcess) routes() http.Handler {
 }
 
 func (p *memberProcess) state(ctx context.Context) *memberState {
-	s := &memberState{Serves: !p.place.paused(), NotReady: p.ready.NotReady()}
+	s := &memberState{Serves: !p.place.Paused(), NotReady: p.ready.NotReady()}
 	s.Story, s.Rooms, s.Peers = p.keeper.look()
 	inspect := func(ask actors.Ask) actors.Message { return &actors.Inspect{Ask: ask} }
 	self, _ := p.host.Ask(ctx, actors.Self, inspect)

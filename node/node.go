@@ -21,11 +21,18 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/publisher"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
-	"github.com/kith-nearby/kith/internal/routing"
+	"github.com/kith-nearby/kith/internal/node/audit"
+	"github.com/kith-nearby/kith/internal/node/changes"
+	"github.com/kith-nearby/kith/internal/node/lastknown"
+	"github.com/kith-nearby/kith/internal/node/leads"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/node/trackers"
+	"github.com/kith-nearby/kith/internal/node/views"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -42,6 +49,16 @@ type Options struct {
 	Cluster  *Cluster                                // how it meets others; nil = it is alone, and refuses to start beside another
 }
 
+// Cluster has a node meet the others of its redis.stage: who is there it knows by
+// gossip, and what users of two nodes tell each other crosses a link. The nodes must
+// share the store too, since it gives users their ids. It overrides the cluster.* keys,
+// and also allows nodes of one process to share SQLite through Common.
+type Cluster struct {
+	Secret       []byte        // the same at all nodes, at least cluster.MinSecret bytes
+	Gossip, Link string        // IP:PORT to listen at; "" = a free port of loopback
+	Probe        time.Duration // how often gossip looks after another node, see cluster.Config; 0 = 1s
+}
+
 // Node is a running node. Open starts its parts in the order in which they need
 // each other: store, location cache, history writer, actors, listeners. Close drains
 // it and ends them in the opposite order.
@@ -49,38 +66,33 @@ type Node struct {
 	cfg     config.Config
 	log     *slog.Logger
 	now     func() time.Time
-	version string
+	opt     Options
+	mode    mode
 	self    atomic.Pointer[presence.Instance]
 	metrics *prometheus.Registry
 
 	store     database
 	hub       *socket.Hub
 	writer    *store.Writer
-	leads     *leadWriter
-	lastKnown *lastKnown
+	leads     *leads.Writer
+	lastKnown *lastknown.Positions
 	host      *host.Host
 	users     atomic.Pointer[host.Host] // the same host; nil until it runs, since the cache may call earlier
 	accounts  *account.Accounts
 	keys      *account.Keys
-	trackers  *trackers
-	rooms     *account.Rooms       // nil = there are none
+	trackers  *trackers.Trackers
+	views     *views.Views
+	changes   *changes.Applier
+	auditor   audit.Auditor
+	overview  ports.Cluster
+	router    ports.Router // nil = there are no other nodes
+	rooms     *account.Rooms
 	strangers *presence.Strangers  // nil = this node does not serve them
 	feed      *publisher.Publisher // nil = the feed is off
 	stats     *admin.Stats
 	auth      *edge.Auth
-	ready     *readiness
+	ready     *status.Readiness
 	common    *Common
-
-	// All of these are nil in memory-only mode.
-	bridge   *redisbridge.Bridge
-	place    *place
-	homes    *routing.Directory
-	cache    *redisbridge.Cache
-	batches  cacheSeconds
-	liveness *livenessMetrics
-
-	others *others         // nil = there are none
-	router *routing.Router // nil = there are no others
 
 	public, admin listener
 	failed        chan error // what ends the node: a listener broke, or another has its name
@@ -109,12 +121,12 @@ func Open(ctx context.Context, cfg config.Config, opt Options) (*Node, error) {
 		return nil, err
 	}
 	n := newNode(cfg, opt)
-	if err := n.open(ctx, n.parts(opt)); err != nil {
+	if err := n.open(ctx, n.parts()); err != nil {
 		return nil, err
 	}
 	n.serve(&n.admin)
 	n.serve(&n.public)
-	n.ready.set(serving)
+	n.ready.Set(status.Serving)
 	return n, nil
 }
 
@@ -134,7 +146,7 @@ func (n *Node) open(ctx context.Context, parts []part) error {
 }
 
 // ForcedExit is how long a node may take to close its files when it must end at once.
-const ForcedExit = 2 * time.Second
+const ForcedExit = task.ForcedExit
 
 // Close ends the node. The node refuses new clients, tells its clients when to
 // connect again, writes the queued history, and ends all parts. Once ctx is over,
@@ -145,10 +157,10 @@ const ForcedExit = 2 * time.Second
 // other nodes takes up to two thirds of the time first.
 func (n *Node) Close(ctx context.Context) error {
 	n.closeOnce.Do(func() {
-		n.ready.set(draining)
+		n.ready.Set(status.Draining)
 		n.host.Send(actors.Self, &actors.Drain{})
-		moved := n.moveUsers(ctx)
-		before, cancel := share(ctx, 2)
+		moved := n.mode.moveUsers(ctx)
+		before, cancel := task.Share(ctx, 2)
 		defer cancel()
 		if !moved {
 			n.drainClients(before)
@@ -173,28 +185,19 @@ func (n *Node) end(before, ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// share returns a context that has 1/of of the time that ctx has left. If ctx has no
-// deadline, neither has the result.
-func share(ctx context.Context, of int) (context.Context, context.CancelFunc) {
-	end, ok := ctx.Deadline()
-	if !ok {
-		return context.WithCancel(ctx)
-	}
-	return context.WithTimeout(ctx, time.Until(end)/time.Duration(of))
-}
-
 func newNode(cfg config.Config, opt Options) *Node {
 	if opt.Now == nil {
 		opt.Now = time.Now
 	}
 	n := &Node{
-		cfg: cfg, log: opt.Log, now: opt.Now, version: opt.Version,
+		cfg: cfg, log: opt.Log, now: opt.Now, opt: opt,
 		metrics:    prometheus.NewRegistry(),
 		failed:     make(chan error, 3),
 		drainAsked: make(chan struct{}), forceAsked: make(chan struct{}),
 	}
+	n.mode = newMode(n)
 	// A restart is a new instance with a later epoch. Redis gives the epoch when the
-	// node registers (place.go). Until then, and without Redis, the clock gives it.
+	// node registers (mode_redis.go). Until then, and without Redis, the clock gives it.
 	n.self.Store(&presence.Instance{Name: cfg.Node.Name, Epoch: uint64(opt.Now().UnixMilli())})
 	return n
 }
@@ -239,6 +242,19 @@ func (n *Node) SetCards(ctx context.Context, people []presence.Person) error {
 	return n.common.SetCards(ctx, people)
 }
 
-func (n *Node) askDrain() { n.drainOnce.Do(func() { close(n.drainAsked) }) }
+// askStop closes DrainAsked or ForceAsked.
+func (n *Node) askStop(force bool) {
+	if force {
+		n.forceOnce.Do(func() { close(n.forceAsked) })
+		return
+	}
+	n.drainOnce.Do(func() { close(n.drainAsked) })
+}
 
-func (n *Node) askForce() { n.forceOnce.Do(func() { close(n.forceAsked) }) }
+// fail ends the node, as a drain does. Only the first reason counts.
+func (n *Node) fail(why error) {
+	select {
+	case n.failed <- why:
+	default:
+	}
+}

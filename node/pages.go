@@ -10,20 +10,20 @@ import (
 const PersonasPath = "/dev/personas.json"
 
 // pages serves the map page, if ui.enabled, and the personas of kith dev.
-func (n *Node) pages(opt Options) http.Handler {
+func (n *Node) pages() http.Handler {
 	var page http.Handler
 	if ui := n.cfg.UI; ui.Enabled {
 		page = web.Pages(web.Options{
 			PublicURL: n.cfg.Node.PublicURL != "", TilesURL: ui.TilesURL, TilesAttribution: ui.TilesAttribution,
-			Dev: opt.Personas != nil, Nodes: opt.Personas != nil && opt.Cluster != nil,
+			Dev: n.opt.Personas != nil, Nodes: n.opt.Personas != nil && n.opt.Cluster != nil,
 			RadiusM: n.cfg.Presence.RadiusM, MaxRadiusM: n.cfg.Presence.MaxRadiusM,
 		})
 	}
-	if opt.Personas == nil {
+	if n.opt.Personas == nil {
 		return page
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET "+PersonasPath, opt.Personas)
+	mux.Handle("GET "+PersonasPath, n.opt.Personas)
 	if page != nil {
 		mux.Handle("/", page)
 	}

@@ -15,6 +15,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/node/jobs"
+	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -145,7 +147,7 @@ func TestRoomStopsWithoutHeartbeats(t *testing.T) {
 	bob.look("r")
 	redis.Signal(syscall.SIGSTOP)
 	require.Eventually(t, func() bool {
-		return !slices.ContainsFunc(n.nodes(), func(n *Node) bool { return !n.place.paused() })
+		return !slices.ContainsFunc(n.nodes(), func(n *Node) bool { return !n.clustered().place.Paused() })
 	}, roomPatience, poll)
 	for _, p := range []*roomPeer{alice, bob} {
 		p.refused("unavailable", "send", msg{"room": "r", "text": "refused"})
@@ -211,9 +213,9 @@ func TestRoomSweepFreesAbandonedSeats(t *testing.T) {
 	require.NoError(t, err)
 	_, _, err = n.store.CreateRoom(t.Context(), store.NewRoom{ID: "abandoned", Owner: bob.ID, Capacity: 2, Until: now + presence.RoomLasts, Here: true}, now)
 	require.NoError(t, err)
-	sweep := roomSweep{node: n.Node}
+	sweep := jobs.RoomSweep{Store: n.store, Place: n.clustered().place, Now: n.now}
 	for _, want := range [][]presence.RoomID{{"abandoned", "served"}, {"served"}} {
-		require.NoError(t, sweep.pass(t.Context()))
+		require.NoError(t, sweep.Pass(t.Context()))
 		occupied, err := n.store.OccupiedRooms(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, want, slices.Sorted(maps.Values(occupied)))
@@ -221,7 +223,7 @@ func TestRoomSweepFreesAbandonedSeats(t *testing.T) {
 }
 
 // findOwner runs a ledger against Redis until it has answered a FindRoom.
-func findOwner(t *testing.T, l *ledger.State, redis redisDoer, now time.Time, room presence.RoomID) (found *actors.RoomFound) {
+func findOwner(t *testing.T, l *ledger.State, redis liveness.Redis, now time.Time, room presence.RoomID) (found *actors.RoomFound) {
 	for m := actors.Message(&actors.FindRoom{User: 1, Room: room, Key: 1}); m != nil; {
 		var out actors.Outbox
 		l.Step(now, m, &out)

@@ -25,6 +25,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/node/loader"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 	"github.com/kith-nearby/kith/registry/registrytest"
@@ -117,7 +118,7 @@ func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 			return h.Ask(to, question), nil
 		},
 	}
-	wishes := counsel{&Node{store: db, now: now}}
+	wishes := loader.Counsel{Store: db, Now: now}
 	h.Consult = func(key presence.RoomKey, w *actors.RoomWish) *actors.Consulted {
 		if h.Rand.IntN(40) == 0 {
 			return &actors.Consulted{Wish: w, Err: store.ErrUnavailable}

@@ -15,6 +15,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/node/views"
+	"github.com/kith-nearby/kith/internal/peer"
 	"github.com/kith-nearby/kith/internal/routing"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -39,7 +41,7 @@ func routedPair(t *testing.T, skew time.Duration) (older, fresh *roomNode) {
 	require.NoError(t, older.ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) { yield(store.Pair{A: "alice", B: "bob"}, nil) }))
 	for _, n := range []*roomNode{older, fresh} {
 		require.Eventually(t, func() bool {
-			replies, _ := inspectCall.AskAll(t.Context(), n.others.peers, inspectRequest{})
+			replies, _ := peer.Call[struct{}, map[presence.UserID]struct{}]("inspect").AskAll(t.Context(), n.clustered().others.Peers, struct{}{})
 			return len(replies) == 1
 		}, roomPatience, 20*time.Millisecond)
 	}
@@ -60,7 +62,7 @@ func TestRouter_SessionsRiseFromAFreshNodeToAnOlderOne(t *testing.T) {
 	first.hangUp()
 	bob.await("friends", some("gone"))
 	require.Eventually(t, func() bool {
-		e, err := older.cache.Lookup(t.Context(), "alice")
+		e, err := older.clustered().cache.Lookup(t.Context(), "alice")
 		return err == nil && e.Session == 0
 	}, roomPatience, 20*time.Millisecond)
 	bob.seen = nil
@@ -76,7 +78,7 @@ func TestRouter_AnUnreachableHomeIsNamedAndKeepsItsUsers(t *testing.T) {
 	entry, home := routedPair(t, 0)
 	entry.user("alice")
 	home.user("bob")
-	home.others.peers.Close() // gossip goes on
+	home.clustered().others.Peers.Close() // gossip goes on
 
 	status, _ := entry.http("bob", http.MethodPost, "/v1/fixes", msg{"fixes": []msg{{"seq": 1, "lat": 1, "lng": 1}}})
 	require.Equal(t, http.StatusServiceUnavailable, status)
@@ -149,7 +151,7 @@ func TestRouter_AReportFollowsAUserWhoHasJustMoved(t *testing.T) {
 		near := m["near"].([]any)
 		return len(near) > 0 && near[0].(map[string]any)["lat"] == 1.0001
 	})
-	_, here, err := older.views().local(t.Context(), ids[0], actors.Inspect{})
+	_, here, err := views.New(older.host, nil, nil).Inspect(t.Context(), ids[0], false) // asks no other node
 	require.NoError(t, err)
 	require.False(t, here, "the report has started no second session")
 }
@@ -166,7 +168,7 @@ func TestRouter_ASupersededSessionLeavesItsCheckpoint(t *testing.T) {
 	require.NoError(t, err)
 	last, err := older.store.NextSession(t.Context(), ids[0], presence.Session(time.Now().Add(time.Minute).UnixMicro()))
 	require.NoError(t, err)
-	older.homes.Superseded(ids[0], fresh.Instance(), last+store.SessionStep) // the number of the next claim
+	older.clustered().homes.Superseded(ids[0], fresh.Instance(), last+store.SessionStep) // the number of the next claim
 	require.EqualValues(t, presence.Moved, alice.closed())
 
 	require.Len(t, fresh.user("alice").await("friends", nil)["near"], 1)
@@ -191,10 +193,10 @@ func (s slowSessions) NextSession(ctx context.Context, user presence.UserID, lea
 func TestRouter_ASlowDatabaseCausesNoSecondHome(t *testing.T) {
 	t.Parallel()
 	slow, other := routedPair(t, 0)
-	slow.router.Store = slowSessions{slow.router.Store, func() { other.user("alice") }}
+	slow.clustered().router.Store = slowSessions{slow.clustered().router.Store, func() { other.user("alice") }}
 	alice, err := slow.store.User(t.Context(), "alice")
 	require.NoError(t, err)
-	ours, _ := slow.router.Claim(t.Context(), alice.ID, "alice")
+	ours, _ := slow.clustered().router.Claim(t.Context(), alice.ID, "alice")
 	require.False(t, ours)
 }
 
@@ -211,18 +213,18 @@ func TestRouter_AFailedLookupLosesNoPosition(t *testing.T) {
 	dead := older.Instance()
 	older.Kill()
 	require.Eventually(t, func() bool {
-		m, known := fresh.router.Member(dead)
+		m, known := fresh.clustered().router.Member(dead)
 		return known && m == nil
 	}, time.Minute, 20*time.Millisecond)
 
 	ctx, expire := context.WithCancel(t.Context())
 	defer expire()
-	here := fresh.router.Here
-	fresh.router.Here = func(ctx context.Context, user presence.UserID) (presence.Session, error) {
+	here := fresh.clustered().router.Here
+	fresh.clustered().router.Here = func(ctx context.Context, user presence.UserID) (presence.Session, error) {
 		defer expire() // the lookup comes next
 		return here(ctx, user)
 	}
-	ours, err := fresh.router.Claim(ctx, stored.ID, "alice")
+	ours, err := fresh.clustered().router.Claim(ctx, stored.ID, "alice")
 	require.NoError(t, err)
 	require.True(t, ours)
 	require.Len(t, fresh.user("alice").await("friends", nil)["near"], 1)

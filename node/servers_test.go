@@ -13,6 +13,9 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/node/doctor"
+	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
@@ -39,9 +42,7 @@ func slowly(t *testing.T, to string, wait time.Duration) string {
 			if err != nil {
 				return
 			}
-			select {
-			case <-time.After(wait):
-			case <-t.Context().Done():
+			if !task.Pause(t.Context(), wait) {
 				return
 			}
 			if _, err := c.Write(part[:n]); err != nil {
@@ -100,7 +101,7 @@ func listenTo(t *testing.T, f func(net.Conn)) string {
 // opensWithin is how long a node may take to start, whatever its servers do, and
 // however many they are: to look at them, to connect to the caches, and to register,
 // twice over. One after the other, 24 that do not answer take 48 s and more.
-const opensWithin = 2 * (startLooks + 2*time.Second + registerWithin + time.Second)
+const opensWithin = 2 * (startLooks + 2*time.Second + liveness.RegisterWithin + time.Second)
 
 // TestNode_OpensWhateverItsServersDo has servers that take connections and never
 // answer, and servers that answer, and take their time.
@@ -157,14 +158,14 @@ func TestNode_OpensWhateverItsServersDo(t *testing.T) {
 				require.Equal(t, http.StatusOK, resp.StatusCode)
 				for i := range number {
 					for _, which := range []string{"", ", standby"} {
-						said := fmt.Sprintf("redis.cache_urls, entry %d%s: %s", i+1, which, silentRedis)
+						said := fmt.Sprintf("redis.cache_urls, entry %d%s: %s", i+1, which, doctor.SilentRedis)
 						if tc.silent || late() < startLooks/6 { // else slow servers may be silent
 							require.Equal(t, tc.silent, strings.Contains(log.String(), said), said)
 						}
 					}
 				}
 				if tc.away || late() < startLooks/6 {
-					require.Equal(t, tc.away, strings.Contains(log.String(), "redis.url: "+silentRedis))
+					require.Equal(t, tc.away, strings.Contains(log.String(), "redis.url: "+doctor.SilentRedis))
 				}
 				require.NoError(t, n.Close(t.Context()))
 			})
@@ -192,7 +193,7 @@ func TestNode_StartsBesideBlackHoles(t *testing.T) {
 	t.Logf("/healthz after %v", took.Round(time.Millisecond))
 	require.Less(t, took, opensWithin)
 	for _, who := range []string{"redis.url", "redis.cache_urls, entry 1", "redis.cache_urls, entry 1, standby", "redis.cache_urls, entry 2", "redis.cache_urls, entry 3"} {
-		require.Contains(t, log.String(), who+": "+silentRedis)
+		require.Contains(t, log.String(), who+": "+doctor.SilentRedis)
 	}
 }
 
@@ -231,7 +232,7 @@ func TestNode_StartsWithWhatMayMend(t *testing.T) {
 		"replica":            {redis: replica, cache: good, standby: good, warns: "redis.url: it is a read-only replica"},
 		"cache is a replica": {redis: good, cache: replica, standby: good, warns: "redis.cache_urls, entry 1: it is a read-only replica"},
 		"standby is one":     {redis: good, cache: good, standby: replica, warns: "redis.cache_urls, entry 1, standby: it is a read-only replica (slave), so it cannot take over"},
-		"loads":              {redis: loading, cache: loading, standby: loading, warns: "redis.url: " + silentRedis},
+		"loads":              {redis: loading, cache: loading, standby: loading, warns: "redis.url: " + doctor.SilentRedis},
 		"evicts":             {redis: evicts, cache: good, standby: good, refuses: "redis.url: with policy allkeys-lru"},
 		"cache evicts":       {redis: good, cache: evicts, standby: evicts},
 		"locked":             {redis: locked, cache: good, standby: good, refuses: "redis.url: redis rejected the user name or password"},
@@ -249,7 +250,7 @@ func TestNode_StartsWithWhatMayMend(t *testing.T) {
 			for range 10 { // on a busy machine any server may be silent
 				log = &nodetest.Buffer{}
 				n, err = Open(t.Context(), cfg, Options{Log: slog.New(slog.NewJSONHandler(log, nil))})
-				if err != nil || strings.Contains(tc.warns, silentRedis) || !strings.Contains(log.String(), silentRedis) {
+				if err != nil || strings.Contains(tc.warns, doctor.SilentRedis) || !strings.Contains(log.String(), doctor.SilentRedis) {
 					break
 				}
 				require.NoError(t, n.Close(t.Context()))

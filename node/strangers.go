@@ -35,7 +35,7 @@ func (n *Node) strangersPort() ports.Strangers {
 
 func (n *Node) loader() Loader {
 	l := Loader{Store: n.store, Now: n.now}
-	if n.strangers != nil {
+	if n.cfg.Strangers.Enabled {
 		l.CellsPerDay = n.cfg.Strangers.CellsPerDay
 	}
 	return l

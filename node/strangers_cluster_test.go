@@ -48,7 +48,7 @@ func newVillages(t *testing.T) *villages {
 	v := &villages{ground: newGround(t, nil), where: map[string]geo.Point{}}
 	at := point(t, 37.5, 127)
 	for i, n := range v.nodes() {
-		for n.others.cells.Owner(uint64(n.strangers.Cells.At(presence.AreaGrid.Snap(at)))) != 0 {
+		for n.clustered().others.Cells.Owner(uint64(n.strangers.Cells.At(presence.AreaGrid.Snap(at)))) != 0 {
 			at = geo.Offset(at, 20_000, 90)
 		}
 		for _, name := range []string{"a", "b", "c", "d"} {

@@ -17,6 +17,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
@@ -138,13 +139,13 @@ func TestPanicInEachKind_InClusteredTown(t *testing.T) {
 
 	for _, victim := range []actors.Address{tw.actorOf(hit.people[0]), hit.actor, cell, actors.Mirror, actors.Reaper, actors.Ledger, actors.Self} {
 		t.Log(victim)
-		stop := startJob(t.Context(), func(ctx context.Context) {
-			for pauseFor(ctx, 25*time.Millisecond) {
+		stop := task.Start(t.Context(), func(ctx context.Context) {
+			for task.Pause(ctx, 25*time.Millisecond) {
 				hit.move(t)
 				others.move(t)
 			}
 		})
-		pauseFor(t.Context(), 100*time.Millisecond)
+		task.Pause(t.Context(), 100*time.Millisecond)
 		require.Eventually(t, func() bool {
 			panics := tw.byKind("kith_actor_panics_total", victim.Kind)
 			if panics == 0 {

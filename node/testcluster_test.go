@@ -87,20 +87,20 @@ func (c *testCluster) converge() {
 	for _, n := range nodes {
 		require.Eventually(c.t, func() bool {
 			members := 1
-			for _, m := range n.others.members.View().Others {
+			for _, m := range n.clustered().others.Members.View().Others {
 				if m.Here() {
 					members++
 				}
 			}
-			return members == len(nodes) && linksOf(n) == len(nodes)-1
+			return members == len(nodes) && gaugeOf(n, "kith_links") == len(nodes)-1
 		}, patience, 20*time.Millisecond)
 	}
 }
 
-func linksOf(n *Node) int {
+func gaugeOf(n *Node, name string) int {
 	families, _ := n.metrics.Gather()
 	for _, f := range families {
-		if f.GetName() == "kith_links" {
+		if f.GetName() == name {
 			return int(f.GetMetric()[0].GetGauge().GetValue())
 		}
 	}
@@ -160,11 +160,11 @@ func traffic(nodes []*Node) (received int64, pending bool) {
 			if other == n {
 				continue
 			}
-			m := n.others.members.View().Of(other.Instance())
+			m := n.clustered().others.Members.View().Of(other.Instance())
 			if m == nil {
 				return 0, true
 			}
-			counts := n.others.courier.Traffic(m.Node)
+			counts := n.clustered().others.Courier.Traffic(m.Node)
 			sent, received, pending = sent+counts.Sent, received+counts.Received, pending || counts.Queued > 0
 		}
 	}

@@ -16,7 +16,7 @@ func TestViews_OnlyHomesAreAsked(t *testing.T) {
 	require.NoError(t, entry.ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) { yield(store.Pair{A: "bob", B: "carol"}, nil) }))
 	other.user("alice")
 	ask := func(user presence.PublicID) (ports.Status, error) {
-		all, err := entry.views().Presence(t.Context(), []presence.PublicID{user, "nobody"})
+		all, err := entry.views.Presence(t.Context(), []presence.PublicID{user, "nobody"})
 		require.Len(t, all, 2)
 		return all[0], err
 	}
@@ -24,7 +24,7 @@ func TestViews_OnlyHomesAreAsked(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, other.Instance().String(), alice.Node)
 
-	other.others.peers.Close()
+	other.clustered().others.Peers.Close()
 	partial := &ports.PartialError{Nodes: []string{"fresh"}}
 	_, err = ask("alice")
 	require.Equal(t, partial, err)
@@ -39,7 +39,7 @@ func TestViews_OnlyHomesAreAsked(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, me.Friends, 1)
 	require.Empty(t, me.Partial)
-	entry.homes.Doubt()
+	entry.clustered().homes.Doubt()
 	_, err = ask("bob")
 	require.Equal(t, partial, err, "his entry may have been lost")
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/node/live"
+	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -55,7 +57,7 @@ func TestViews_AThousandUsers(t *testing.T) {
 		require.NoError(t, err)
 		now := time.Now()
 		fix := presence.Fix{At: at, Seq: 1, TS: presence.Millis(now.UnixMilli())}
-		live{node.host, node.writer.Record, node.leave, node.trackers.note}.Report(&presence.Batch{User: u.ID, Device: "d", Fixes: []presence.Fix{fix}, Received: presence.Micros(now.UnixMicro())})
+		live.Users{Host: node.host, Record: node.writer.Record, Leave: node.leave, Track: node.trackers.Note}.Report(&presence.Batch{User: u.ID, Device: "d", Fixes: []presence.Fix{fix}, Received: presence.Micros(now.UnixMicro())})
 	}
 	require.NoError(t, node.host.Quiesce(t.Context()))
 
@@ -64,7 +66,7 @@ func TestViews_AThousandUsers(t *testing.T) {
 		all[i] = name(i)
 	}
 	users := &counted{Database: node.store}
-	v := views{host: node.host, names: account.NewNames(users), node: node.Instance}
+	v := views.New(node.host, account.NewNames(users), node.Instance)
 	got, err := v.Presence(t.Context(), all)
 	require.NoError(t, err)
 	require.Zero(t, users.n.Load(), "the names are read in one query")

@@ -13,8 +13,11 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/changelog", "internal/peer", "internal/routing", "internal/spread", "feed", "internal/feed/...",
+	"node/config", "internal/changelog", "internal/peer", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
+
+// services is parts and the packages that only a node uses. It excludes node itself.
+var services = append([]string{"internal/node/..."}, parts...)
 
 // betweenNodes is what the tests of actors/user may import whatever Arrows says: their
 // worlds have several nodes, which talk as real ones do.
@@ -117,17 +120,17 @@ var Folders = []Folder{
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
-		May: []string{"store", "presence", "wire"}, Test: []string{"store/sqlite"},
+		May: []string{"store", "presence", "wire", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{
 		Path: "feed", Job: "the public subscriber of the location feed",
-		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "redisbridge", "presence", "geo"},
+		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/task", "redisbridge", "presence", "geo"},
 	},
 	{Path: "internal/feed/ring", Job: "the feed's slots, servers and standbys", May: []string{"internal/rendezvous", "redisbridge"}},
-	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring"}},
+	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring", "internal/task"}},
 	{
 		Path: "internal/feed/publisher", Job: "a node's end of the feed",
-		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "redisbridge", "presence", "wire"},
+		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "internal/task", "redisbridge", "presence", "wire"},
 		Test: []string{"feed"},
 	},
 	{Path: "internal/feed/latest", Job: "a bounded queue that keeps the newest value of each key"},
@@ -144,15 +147,16 @@ var Folders = []Folder{
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/spread"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "internal/peer", Job: "calls between the nodes of a cluster", May: []string{"cluster", "presence"}},
 	{
 		Path: "internal/routing", Job: "finds users' homes, and moves users between nodes",
-		May:  []string{"account", "actors", "actors/host", "cluster", "internal/gateway/ports", "internal/peer", "internal/spread", "presence", "redisbridge", "store"},
+		May:  []string{"account", "actors", "actors/host", "cluster", "internal/gateway/ports", "internal/peer", "internal/spread", "internal/task", "presence", "redisbridge", "store"},
 		Test: []string{"geo"},
 	},
-	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: parts, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
+	{Path: "internal/node/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
+	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
 	{
 		Path: "node/nodetest", Job: "a configuration and clients for tests of nodes",
 		May: []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port"},
@@ -175,13 +179,14 @@ var Folders = []Folder{
 	{Path: "internal/spread", Job: "does many like things a few at a time"},
 	{Path: "internal/stack", Job: "says where a panic happened, without what was passed"},
 	{Path: "internal/table", Job: "reads CSV files as spreadsheets save them"},
+	{Path: "internal/task", Job: "starts, paces and stops background goroutines"},
 	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "node/config", "presence", "store/postgres"}},
 	{
 		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
-		May: []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/testkit/port", "internal/testkit/servers"},
+		May: []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/task", "internal/testkit/port", "internal/testkit/servers"},
 	},
 }
 
@@ -227,9 +232,9 @@ var Arrows = []Arrow{
 	{
 		[]string{
 			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
-			"configs", "sdk/go/kith", "internal/spread", "internal/stack", "sim",
+			"configs", "sdk/go/kith", "internal/spread", "internal/stack", "internal/task", "sim",
 		},
-		[]string{"node/...", "cmd/...", "internal/cli", "bench/..."},
+		[]string{"node/...", "internal/node/...", "cmd/...", "internal/cli", "bench/..."},
 		"wiring is the top; what it needs, it passes down",
 	},
 	{
@@ -382,6 +387,7 @@ const (
 	maxFile         = 600
 	maxCoreFunction = 60
 	maxFunction     = 100
+	maxNode         = 2000 // package node, without its tests
 )
 
 // longFunctions may be longer, with the reason: "path:name".

@@ -29,8 +29,11 @@ func CheckSizes(t *Tree) []Breach {
 			breaches = append(breaches, Breach{name, fmt.Sprintf("%d lines, and %d is the most: it does more than one thing; part it", n, maxFile)})
 		}
 	}
-	excused := map[string]bool{}
+	excused, wiring := map[string]bool{}, 0
 	for _, f := range t.Go {
+		if f.Dir == "node" && !f.Test {
+			wiring += bytes.Count(t.Text[f.Path], []byte("\n"))
+		}
 		if generated.Match(t.Text[f.Path]) {
 			continue
 		}
@@ -54,6 +57,9 @@ func CheckSizes(t *Tree) []Breach {
 			}
 			breaches = append(breaches, Breach{t.at(fn.Pos()), fmt.Sprintf("%s has %d lines, and %d is the most: part it, or make its cases data", fn.Name.Name, n, limit)})
 		}
+	}
+	if wiring > maxNode {
+		breaches = append(breaches, Breach{"node", fmt.Sprintf("%d lines, and %d is the most: move what is not wiring to internal/node", wiring, maxNode)})
 	}
 	return slices.Concat(breaches, stale("longFunctions", longFunctions, excused))
 }

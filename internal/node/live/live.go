@@ -1,0 +1,102 @@
+// Package live passes the requests of clients to their users' actors.
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Users implements gateway.Live over the host. A call that brings work first waits while
+// the user's shard is overloaded. The host limits that wait; then the call goes on, so
+// that nothing is lost.
+type Users struct {
+	Host   *host.Host
+	Record func(b *presence.Batch)               // puts b into history, and never waits
+	Leave  func(user presence.UserID, http bool) // the user has hung up, or reported over HTTP
+	Track  func(b *presence.Batch)               // b came over HTTP
+}
+
+func (l Users) admit(to actors.Address) { _ = l.Host.Admit(context.Background(), to) }
+
+// Attach adds a connection, and starts the user's actor if there is none.
+func (l Users) Attach(user presence.UserID, conn presence.ConnID, device presence.DeviceID, radius float32) {
+	to := actors.User(user)
+	l.admit(to)
+	l.Host.Start(to, &actors.Attach{Conn: conn, Device: device, Radius: radius})
+}
+
+// Detach removes a connection. It never waits, since it lowers the load.
+func (l Users) Detach(user presence.UserID, conn presence.ConnID) {
+	l.Host.Send(actors.User(user), &actors.Detach{Conn: conn})
+	l.Leave(user, false)
+}
+
+// Report tells the user's actor, which it starts if there is none, and then history,
+// which acknowledges the fixes. In this order a client that has the acknowledgement and
+// asks for its view gets one from an actor that knows of the fixes.
+func (l Users) Report(b *presence.Batch) {
+	to := actors.User(b.User)
+	l.admit(to)
+	l.Host.Start(to, user.NewReport(b))
+	l.Record(b)
+	if b.Conn >= presence.FirstWaiter {
+		l.Leave(b.User, true)
+		l.Track(b)
+	}
+}
+
+// Rest says that the user has not moved.
+func (l Users) Rest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) {
+	to := actors.User(user)
+	l.admit(to)
+	l.Host.Send(to, &actors.Rest{Device: device, Conn: conn})
+}
+
+// SetRadius changes how far the user sees, in metres.
+func (l Users) SetRadius(user presence.UserID, radius float32) {
+	to := actors.User(user)
+	l.admit(to)
+	l.Host.Send(to, &actors.SetRadius{Radius: radius})
+}
+
+var _ socket.LiveConns = Users{}
+
+// SetConnRadius implements socket.LiveConns.
+func (l Users) SetConnRadius(user presence.UserID, conn presence.ConnID, radius float32) {
+	to := actors.User(user)
+	l.admit(to)
+	l.Host.Send(to, &actors.SetRadius{Radius: radius, Conn: conn})
+}
+
+// WatchSelf implements socket.LiveConns.
+func (l Users) WatchSelf(user presence.UserID, conn presence.ConnID) {
+	l.Host.Send(actors.User(user), &actors.WatchSelf{Conn: conn})
+}
+
+// Far implements ports.Far over the users' actors.
+type Far struct{ Host *host.Host }
+
+// Watch implements ports.Far. Like the calls of Users, it waits while the shard is overloaded.
+func (f Far) Watch(user presence.UserID, conn presence.ConnID, on bool) {
+	to := actors.User(user)
+	_ = f.Host.Admit(context.Background(), to)
+	f.Host.Send(to, &actors.WatchFar{Conn: conn, On: on})
+}
+
+// Friends implements ports.Far. A user who is offline sees nobody.
+func (f Far) Friends(ctx context.Context, user presence.UserID) ([]presence.Near, error) {
+	answer, err := f.Host.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.ListFriends{Ask: ask} })
+	if err != nil && !errors.Is(err, host.ErrNoActor) && !errors.Is(err, host.ErrStopped) {
+		return nil, fmt.Errorf("%w: %w", ports.ErrUnavailable, err)
+	}
+	friends, _ := answer.([]presence.Near)
+	return friends, nil
+}

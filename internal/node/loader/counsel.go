@@ -1,0 +1,66 @@
+package loader
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// Counsel implements host.Counsel over the store.
+type Counsel struct {
+	Store store.Database
+	Now   func() time.Time
+}
+
+// Consult does what a room wishes.
+func (c Counsel) Consult(ctx context.Context, key presence.RoomKey, w *actors.RoomWish) *actors.Consulted {
+	answer, now := &actors.Consulted{Wish: w}, presence.Millis(c.Now().UnixMilli())
+	switch w.What {
+	case actors.ServeRoom:
+		var room presence.Room
+		room, answer.Tenure, answer.Err = c.Store.ServeRoom(ctx, key, now)
+		answer.Room = &room
+	case actors.ReadCurbs:
+		c.admit(ctx, key, now, answer)
+	case actors.ReadRoster:
+		var r store.Roster
+		r, answer.Err = c.Store.Roster(ctx, key, now)
+		answer.Room, answer.Tenure, answer.Present = &r.Room, r.Tenure, r.Present
+	case actors.NoteAbsent:
+		answer.Err = c.Store.Absent(ctx, key, w.Visits)
+	}
+	if errors.Is(answer.Err, store.ErrNotFound) {
+		return &actors.Consulted{Wish: w, Gone: true}
+	}
+	return answer
+}
+
+// admit checks a peer against the store, since a kick can overtake a Join, and reads the
+// peer's curbs.
+func (c Counsel) admit(ctx context.Context, key presence.RoomKey, now presence.Millis, a *actors.Consulted) {
+	// Curbs omit people who have left. The roster is read later, so it omits them too.
+	if a.Curbs, a.Err = c.Store.Curbs(ctx, key, a.Wish.User); a.Err != nil {
+		return
+	}
+	roster, err := c.Store.Roster(ctx, key, now)
+	if a.Present, a.Err = roster.Present, err; err != nil || roster.Present[a.Wish.User] == a.Wish.Visit {
+		return
+	}
+	a.Stay, a.Err = c.Store.Admit(ctx, key, a.Wish.User, now)
+	if a.Outsider, a.Full = errors.Is(a.Err, store.ErrForbidden), errors.Is(a.Err, store.ErrNoSeat); a.Outsider || a.Full {
+		a.Err = nil
+	}
+}
+
+// ResumeStays returns the rooms that a user is still in.
+func (c Counsel) ResumeStays(ctx context.Context, r actors.ResumeStays) ([]presence.Stay, error) {
+	stays, err := c.Store.Resume(ctx, r.User, presence.Millis(c.Now().UnixMilli()))
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil
+	}
+	return stays, err
+}

@@ -1,0 +1,168 @@
+// Package status reports a node's readiness and describes its cluster to the operator.
+package status
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/store/sqlite"
+)
+
+const (
+	pingEvery   = time.Second
+	pingTimeout = 2 * time.Second
+	// While the database is down, callers get pings sooner, but at least pingGap apart. A
+	// caller waits at most recheckTimeout for one.
+	pingGap        = 50 * time.Millisecond
+	recheckTimeout = 500 * time.Millisecond
+)
+
+const storeDown = "store_down"
+
+// phase is where a node stands in its life.
+type phase int32
+
+const (
+	starting phase = iota
+	Serving
+	Draining
+)
+
+// Readiness implements ports.Readiness. While the node serves, one goroutine pings the
+// database, so the answer does not depend on how often anyone asks.
+type Readiness struct {
+	phase atomic.Int32
+	Ping  func(context.Context) error
+	// Fenced reports that Redis has not heard this node for too long; nil = there is
+	// no Redis, or the node is in a cluster, where a Redis outage must not remove every
+	// node from the load balancer.
+	Fenced func() bool
+	// Joining reports that a cluster node has not registered yet, so that other nodes
+	// cannot see its users; nil = a single node.
+	Joining func() bool
+
+	stop    context.CancelFunc // ends the pings; nil before the node serves
+	recheck chan struct{}      // asks for an early ping
+	wg      sync.WaitGroup
+
+	mu       sync.Mutex
+	down     string        // why the store cannot be used, or ""
+	nextPing chan struct{} // closed when a ping that has not begun yet has ended
+}
+
+// Set enters a phase. A node enters serving once.
+func (r *Readiness) Set(p phase) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if p == Serving {
+		var ctx context.Context
+		ctx, r.stop = context.WithCancel(context.Background())
+		r.recheck, r.nextPing = make(chan struct{}, 1), make(chan struct{})
+		r.wg.Go(func() { r.watch(ctx) })
+	} else if r.stop != nil {
+		r.stop()
+	}
+	r.phase.Store(int32(p))
+}
+
+// NotReady says why the node should get no new clients, or "".
+func (r *Readiness) NotReady() string {
+	switch phase(r.phase.Load()) {
+	case starting:
+		return "starting"
+	case Draining:
+		return "draining"
+	}
+	if r.Joining != nil && r.Joining() {
+		return "starting"
+	}
+	if why := r.currentStoreState(); why != "" { // first: a fenced node still takes users
+		return why
+	}
+	if r.Fenced != nil && r.Fenced() {
+		return ports.Fenced
+	}
+	return ""
+}
+
+// currentStoreState confirms an outage with a new ping, so that no client is refused by a
+// database that has just returned.
+func (r *Readiness) currentStoreState() string {
+	down, pinged := r.storeState()
+	if down != storeDown {
+		return down
+	}
+	select {
+	case r.recheck <- struct{}{}:
+	default:
+	}
+	select {
+	case <-pinged:
+	case <-time.After(recheckTimeout):
+	}
+	down, _ = r.storeState()
+	return down
+}
+
+func (r *Readiness) storeState() (down string, nextPing <-chan struct{}) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.down, r.nextPing
+}
+
+func (r *Readiness) watch(ctx context.Context) {
+	for ctx.Err() == nil {
+		r.check(ctx)
+		task.Pause(ctx, pingGap)
+		select {
+		case <-time.After(pingEvery - pingGap):
+		case <-r.recheck:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (r *Readiness) check(ctx context.Context) {
+	r.mu.Lock()
+	done := r.nextPing
+	r.nextPing = make(chan struct{})
+	r.mu.Unlock()
+	defer close(done)
+
+	within, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	err := r.Ping(within)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case ctx.Err() != nil: // the node is stopping
+	case err == nil:
+		r.down = ""
+	case errors.Is(err, sqlite.ErrNoWrites):
+		r.down = ports.StoreFull
+	default:
+		r.down = storeDown
+	}
+}
+
+// Gauge exports the result of the last ping.
+func (r *Readiness) Gauge() prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "kith_store_up", Help: "1 if the database answered the last ping and accepts writes.",
+	}, func() float64 {
+		if down, _ := r.storeState(); down != "" {
+			return 0
+		}
+		return 1
+	})
+}
+
+// Wait waits for the pings to end. Set another phase than serving first.
+func (r *Readiness) Wait() { r.wg.Wait() }

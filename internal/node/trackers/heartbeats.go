@@ -1,0 +1,89 @@
+package trackers
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+const (
+	// heartbeatGap separates heartbeats from immediate retries and from the rows of a backlog.
+	heartbeatGap = 5 * time.Second
+	// History can only be read forwards, so a device's last fix is searched in windows that go
+	// back in time. Each is four times as long as the one before.
+	firstWindow    = presence.Millis(5 * 60_000)
+	lastFixQueries = 16
+)
+
+func unavailableIf(err error) error {
+	if err != nil {
+		return errors.Join(ports.ErrUnavailable, err)
+	}
+	return nil
+}
+
+// LastFix implements ports.Phones. It usually needs one query of history.
+func (t *Trackers) LastFix(ctx context.Context, user presence.UserID, device presence.DeviceID) (presence.Fix, error) {
+	previous, err := t.previous(ctx, user)
+	if err != nil {
+		return presence.Fix{}, unavailableIf(err)
+	}
+	q := store.HistoryQuery{User: user, From: presence.Millis(t.now().UnixMilli()) - firstWindow, Limit: trackedBatch}
+	if previous.Device == device {
+		q.From = previous.TS
+	}
+	var last *presence.Fix
+	for window, i := firstWindow, 0; i < lastFixQueries && q.From > 0; i++ {
+		page, err := t.store.Query(ctx, q)
+		if err != nil {
+			return presence.Fix{}, unavailableIf(err)
+		}
+		if fix := lastOf(page.Rows, device); fix != nil {
+			last = fix
+		}
+		if q.Cursor = page.Next; q.Cursor != "" {
+			continue
+		}
+		if last != nil {
+			return *last, nil
+		}
+		window *= 4
+		q.From, q.To = q.From-window, q.From
+	}
+	return presence.Fix{}, ports.ErrNotFound
+}
+
+// lastOf returns the last fix in rows that says where device is, or nil.
+func lastOf(rows []store.HistoryRow, device presence.DeviceID) *presence.Fix {
+	for i := len(rows) - 1; i >= 0; i-- {
+		if rows[i].Device == device && !rows[i].Fix.Nowhere() {
+			return &rows[i].Fix
+		}
+	}
+	return nil
+}
+
+// Repeats implements ports.Phones. A fresh fix costs no query.
+func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device presence.DeviceID, fix *presence.Fix) (bool, error) {
+	now, stale := presence.Millis(t.now().UnixMilli()), presence.Millis(t.stale.Milliseconds())
+	gap := min(presence.Millis(heartbeatGap.Milliseconds()), stale/4)
+	if now-fix.TS < gap {
+		return false, nil
+	}
+	previous, err := t.previous(ctx, user)
+	if err != nil {
+		return false, unavailableIf(err)
+	}
+	wasCurrent := previous.Heard-max(previous.TS, previous.Rests) < stale
+	inBacklog := !wasCurrent && now-previous.Heard < gap
+	if inBacklog || previous.Device == device && previous.TS != fix.TS {
+		return false, nil
+	}
+	page, err := t.store.Query(ctx, store.HistoryQuery{User: user, From: fix.TS, Limit: trackedBatch})
+	last := lastOf(page.Rows, device)
+	return last != nil && last.TS == fix.TS, unavailableIf(err)
+}

@@ -1,0 +1,57 @@
+// Package task starts, paces and stops background goroutines.
+package task
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// ForcedExit is how long a node may take to close its files when it must end at once.
+const ForcedExit = 2 * time.Second
+
+// EndShare: a part that waits for Redis or for clients may use 1/EndShare of the time
+// that is left. If one of them hangs, the other parts still have time to end.
+const EndShare = 4
+
+// Start runs each job in a goroutine. stop cancels them and waits.
+func Start(ctx context.Context, jobs ...func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	for _, job := range jobs {
+		running.Go(func() { job(ctx) })
+	}
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// Every returns a job that calls do after each interval.
+func Every(interval time.Duration, do func(context.Context)) func(context.Context) {
+	return func(ctx context.Context) {
+		for Pause(ctx, interval) {
+			do(ctx)
+		}
+	}
+}
+
+// Pause waits for d. It returns false if ctx ends first.
+func Pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Share returns a context that has 1/of of the time that ctx has left. If ctx has no
+// deadline, neither has the result.
+func Share(ctx context.Context, of int) (context.Context, context.CancelFunc) {
+	end, ok := ctx.Deadline()
+	if !ok {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, time.Until(end)/time.Duration(of))
+}

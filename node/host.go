@@ -1,0 +1,85 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/room"
+	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/node/loader"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// hostSetup is what the host of the actors is opened with. It starts as that of a node
+// without Redis, and mode.wireHost extends it.
+type hostSetup struct {
+	users user.Config
+	rooms room.Config
+	ports host.Ports
+	// newUser returns the Core of a user or guest whose actor starts now.
+	newUser func(c *user.Config, id presence.UserID, now time.Time) actors.Core
+	cells   host.Placer // nil = all cells run on this node
+	kinds   []host.Spec // besides those of users, rooms and strangers
+}
+
+func (n *Node) newHostSetup() *hostSetup {
+	users := user.Default()
+	users.Radius, users.MaxRadius = float32(n.cfg.Presence.RadiusM), float32(n.cfg.Presence.MaxRadiusM)
+	users.StaleAfter, users.Grace = n.cfg.Presence.StaleAfter, n.cfg.Presence.OfflineGrace
+	users.Mutual, users.MaxSpeed = n.cfg.Presence.Mutual, n.cfg.Presence.MaxSpeedMPS
+	users.Far, users.JumpHold, users.RoomCheck = n.cfg.Presence.Far, n.cfg.Presence.JumpHold, actors.RoomCheck
+	rooms := room.Default()
+	rooms.Silence = n.roomSilence()
+	rooms.Absence = 2 * n.cfg.Presence.OfflineGrace // all clients of a dead node reconnect at once
+	services, counsel := new(host.Services), loader.Counsel{Store: n.store, Now: n.now}
+	host.HandleCast(services, n.leads.Save)
+	host.HandleCall(services, counsel.ResumeStays)
+	return &hostSetup{
+		users: users, rooms: rooms,
+		ports: host.Ports{Clients: n.hub, Services: services, Loader: n.loader(), Publisher: n.common.webhooks, Teller: n.hub, Counsel: counsel},
+		newUser: func(c *user.Config, id presence.UserID, now time.Time) actors.Core {
+			return user.New(c, id, n.common.sessions.Next(now))
+		},
+	}
+}
+
+func (n *Node) openHost(ctx context.Context) (_ closer, err error) {
+	s := n.newHostSetup()
+	n.mode.wireHost(s)
+	if err := s.users.Validate(); err != nil {
+		return nil, fmt.Errorf("presence: %w", err)
+	}
+	guests := s.users
+	guests.Cached = s.users.Routed // no friend looks for them, but their sockets need a home
+	newUser := func(id uint64, now time.Time) actors.Core {
+		if presence.UserID(id).Guest() {
+			return s.newUser(&guests, presence.UserID(id), now)
+		}
+		return s.newUser(&s.users, presence.UserID(id), now)
+	}
+	if err := n.openStrangers(ctx); err != nil {
+		return nil, err
+	}
+	s.users.Strangers, s.users.Published = n.strangers, n.common.webhooks.Any()
+	n.connectFeed(s.ports.Services, &s.users)
+	n.lastKnown.Connect(s.ports.Services, &s.users)
+	c := host.Default()
+	c.Now = n.now
+	if n.host, err = host.Open(c, s.ports, n.kinds(s, newUser), n.metrics, n.log); err != nil {
+		return nil, err
+	}
+	n.users.Store(n.host)
+	n.metrics.MustRegister(n.common.webhooks.Metrics())
+	n.common.residents.Come(n.host)
+	return func(ctx context.Context) error {
+		n.common.residents.Leave(n.host)
+		n.common.webhooks.Shaken() // users who were here may come back at another node
+		if !n.killed.Load() {
+			n.lastKnown.Collect(ctx, n.host)
+		}
+		return n.host.Close(ctx)
+	}, nil
+}

@@ -1,0 +1,180 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/audit"
+	"github.com/kith-nearby/kith/internal/node/changes"
+	"github.com/kith-nearby/kith/internal/node/jobs"
+	"github.com/kith-nearby/kith/internal/node/membership"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/node/trackers"
+	"github.com/kith-nearby/kith/internal/routing"
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/wire/courier"
+)
+
+// clusterMode is a node of a cluster.
+type clusterMode struct {
+	redisMode
+	others   *membership.Others
+	router   *routing.Router
+	overview status.ClusterOverview
+}
+
+func (m *clusterMode) connect() []part {
+	return []part{
+		func(ctx context.Context) (closer, error) {
+			return m.n.reserve(ctx, membership.ClusterReservation(m.n.store, m.n.cfg.Redis.Stage, m.n.log), nothing)
+		},
+		m.openOthers,
+		func(ctx context.Context) (closer, error) { return m.openRedis(m.others.Members, m.join)(ctx) },
+		func(ctx context.Context) (closer, error) {
+			stop, err := m.others.Admit(ctx, m.n.fail)
+			return stopping(stop), err
+		},
+		m.n.bounded("the location cache", m.openCache),
+	}
+}
+
+// openOthers starts gossip, links and the courier of actors' messages.
+func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
+	n, way := m.n, courier.Default()
+	way.Now = n.now
+	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
+		Store: n.store, Users: n.users.Load, Ready: m.ready, Now: n.now, Log: n.log, Metrics: n.metrics,
+	})
+	return func(ctx context.Context) error {
+		if !n.killed.Load() {
+			m.others.Leave(ctx)
+		}
+		return nil
+	}, err
+}
+
+func (m *clusterMode) ready() bool { return m.n.ready.NotReady() == "" }
+
+// join prepares the node's place in the registry.
+func (m *clusterMode) join(context.Context) error {
+	m.others.Use(m.place, func() net.Addr { return m.n.public.Addr() })
+	m.place.Changed = m.stands
+	m.n.ready.Joining = func() bool { return m.place.Standing.Load().Epoch == 0 }
+	return nil
+}
+
+func (m *clusterMode) wireHost(s *hostSetup) {
+	m.wireRegistry(s, func(c *registry.Config) *ledger.State { return ledger.NewShared(c, m.others.NodeOf) })
+	s.users.RoomsShared, s.users.Routed, s.rooms.Shared = true, true, true
+	s.cells, s.ports.Loader, s.ports.Remote = &m.others.Cells, m.others.Timed(s.ports.Loader), m.others.Courier
+	host.HandleCall(s.ports.Services, m.homes.Forward)
+	host.HandleCast(s.ports.Services, m.homes.Park)
+	host.HandleCast(s.ports.Services, m.homes.CountGreetings)
+	s.newUser = func(c *user.Config, id presence.UserID, now time.Time) actors.Core {
+		if m.homes.Departed(id) {
+			return user.Departed{User: id}
+		}
+		return user.New(c, id, presence.Session(now.UnixMicro())) // actors.Claimed replaces its session number
+	}
+}
+
+func (m *clusterMode) wireServices(o status.Overview) ports.Cluster {
+	n, router := m.n, func() *routing.Router { return m.router }
+	n.views.Join(m.others.Peers, router)
+	n.trackers.Join(trackers.Cluster{Others: m.others, Views: n.views, Router: router})
+	n.changes.Others = changes.Cluster{Others: m.others, Cache: m.cache, Router: router}
+	n.auditor = &audit.Member{Host: n.host, Others: m.others, Webhooks: n.common.webhooks, Residents: n.common.residents, Grace: n.cfg.Presence.OfflineGrace}
+	m.overview = status.ClusterOverview{RedisOverview: m.observe(o), Others: m.others}
+	return m.overview
+}
+
+// openRouter makes the node of a cluster find and move users' homes.
+func (m *clusterMode) openRouter(context.Context) (closer, error) {
+	n := m.n
+	m.others.Changes.Store(routing.NewChanges(n.common.changes.Applied))
+	n.changes.Serve(m.others.Peers)
+	n.views.Serve(m.others.Peers)
+	m.router = routing.Open(routing.Config{
+		Name: n.cfg.Node.Name, Grace: n.cfg.Presence.OfflineGrace, Rebalance: n.cfg.Cluster.Rebalance,
+		MovesPerS: cmp.Or(n.cfg.Cluster.MovesPerS, config.Default().Cluster.MovesPerS), Now: n.now, Log: n.log,
+	}, routing.Ports{
+		Host: n.host, Store: n.store, Cache: m.cache, Directory: m.homes, Changes: m.others.Changes.Load(), Peers: m.others.Peers,
+		Members: m.others, Sockets: n.hub, Ready: m.ready, Here: n.views.Here, Elsewhere: n.views.Elsewhere,
+	}, n.metrics)
+	n.router = m.router
+	return stopping(m.router.Close), nil
+}
+
+func (m *clusterMode) roomJob(context.Context) (func(context.Context), error) {
+	return func(ctx context.Context) {
+		n := m.n
+		sweep := &jobs.RoomSweep{Store: n.store, Place: m.place, Now: n.now, Log: n.log}
+		var sweeping sync.WaitGroup
+		sweeping.Go(func() { sweep.Run(ctx, 2*n.roomSilence()) })
+		n.rooms.Keep(ctx, 0, n.log)
+		sweeping.Wait()
+	}, nil
+}
+
+func (m *clusterMode) openInstance(ctx context.Context) (closer, error) {
+	m.overview.Serve()
+	end, err := m.redisMode.openInstance(ctx)
+	if !m.place.Paused() {
+		m.others.Meet(ctx)
+	}
+	return end, err
+}
+
+func (m *clusterMode) stands(before, now *registry.Standing) {
+	m.tellActors(before, now)
+	if exits := now.Exit && !before.Exit; !exits && now.Phase == registry.Fenced && m.others.Isolated() {
+		// The others took this instance for dead, and its rooms belong to other nodes.
+		// The users have to connect again, to any node. If gossip still shows other
+		// nodes, or never did, Redis has only lost the registration. Then the users stay, and their
+		// cache entries are written again.
+		m.n.host.Everyone(0, &actors.Fenced{})
+	}
+	if now.Lost || now.Phase == registry.Fenced { // the cache may notice the loss only later
+		m.homes.Doubt()
+	}
+	m.others.Stands(now, m.n.PublicURL())
+	m.tellCache(before, now)
+}
+
+func (m *clusterMode) forward(public, admin http.Handler) {
+	m.others.Peers.Mux.Handle("/", edge.Forwarded(public))
+	m.others.Peers.Mux.Handle(socket.TraceRoute, edge.Forwarded(admin))
+}
+
+// moveUsers leaves a third of the time of ctx for deregistering and for history.
+func (m *clusterMode) moveUsers(ctx context.Context) bool {
+	if !m.router.BeginDrain() {
+		return false
+	}
+	within := m.n.cfg.Node.DrainWithin
+	if end, ok := ctx.Deadline(); ok {
+		within = time.Until(end)
+	}
+	ctx, cancel := context.WithTimeout(ctx, within*2/3)
+	defer cancel()
+	m.router.Drain(ctx, drainReason)
+	return true
+}
+
+func (m *clusterMode) cut(over context.Context, cuts *sync.WaitGroup) {
+	cuts.Go(m.others.Kill)
+	m.redisMode.cut(over, cuts)
+}

@@ -1,0 +1,167 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/ledger"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/node/doctor"
+	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/internal/node/membership"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/routing"
+	"github.com/kith-nearby/kith/redisbridge"
+	"github.com/kith-nearby/kith/registry"
+)
+
+// redisMode is a single node that uses Redis, for the registry and the location cache.
+type redisMode struct {
+	singleMode
+	bridge  *redisbridge.Bridge
+	place   *liveness.Place
+	homes   *routing.Directory
+	cache   *redisbridge.Cache
+	batches liveness.CacheSeconds
+}
+
+func (m *redisMode) connect() []part {
+	return []part{m.reserveDatabase, m.openRedis(liveness.NoGossip{}, m.standAlone), m.n.bounded("the location cache", m.openCache)}
+}
+
+// startLooks is how long a starting node looks at its Redis servers and at other
+// nodes, in all. After that it starts with what it knows.
+const startLooks = 3 * time.Second
+
+// openRedis connects to Redis, and calls enter with the new place. The node starts although
+// Redis does not answer. It does not start on a Redis that may throw data away.
+func (m *redisMode) openRedis(gossip liveness.Observations, enter func(context.Context) error) part {
+	return func(ctx context.Context) (_ closer, err error) {
+		n := m.n
+		within, cancel := context.WithTimeout(ctx, startLooks)
+		defer cancel()
+		fit := make(chan error, 1)
+		go func() { fit <- doctor.Fit(within, &n.cfg, n.log) }()
+		m.bridge, err = redisbridge.Open(within, redisbridge.Options{
+			URL: n.cfg.Redis.URL, Stage: n.cfg.Redis.Stage, Liveness: n.cfg.Liveness.Durations(), Logger: n.log,
+		})
+		if err != nil {
+			return nil, cmp.Or(<-fit, fmt.Errorf("redis.url: %w", err)) // it found the same
+		}
+		m.place = liveness.NewPlace(m.bridge, gossip, n.cfg.Liveness.Durations(), n.now, n.log)
+		err = enter(within)
+		if err := errors.Join(<-fit, err); err != nil {
+			return nil, errors.Join(err, m.bridge.Close())
+		}
+		return func(context.Context) error { return m.bridge.Close() }, nil
+	}
+}
+
+// standAlone prepares the node's place in the registry. Without gossip, nodes cannot
+// see each other, so the node refuses to start beside another.
+func (m *redisMode) standAlone(ctx context.Context) error {
+	n := m.n
+	m.place.Address = func(ctx context.Context) string { return membership.DirectURL(ctx, &n.cfg, n.public.Addr()) }
+	m.place.Changed, n.ready.Fenced = m.stands, m.place.Paused
+	return m.place.Exclusive(ctx, n.cfg.Node.Name, n.cfg.Redis.Stage, n.fail, n.metrics)
+}
+
+// openCache opens the location cache.
+func (m *redisMode) openCache(context.Context) (closer, error) {
+	n, o := m.n, redisbridge.DefaultCacheOptions()
+	o.Shards, o.Stage, o.Node, o.Logger = n.cfg.Redis.CacheURLs, n.cfg.Redis.Stage, n.Instance(), n.log
+	if len(o.Shards) == 0 {
+		o.Shards = []string{n.cfg.Redis.URL}
+	}
+	o.TTL = max(n.cfg.Presence.StaleAfter, time.Second)
+	m.batches = liveness.NewCacheSeconds()
+	o.RoundTrip, o.Now = m.batches.Observe, n.now
+	m.homes = &routing.Directory{
+		Alive: m.place.Alive, Raise: n.common.sessions.Raise, Now: n.now, Log: n.log,
+		RenewEvery: max(min(n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter/4), 100*time.Millisecond),
+		Users: func() routing.Users {
+			if h := n.users.Load(); h != nil {
+				return h
+			}
+			return nil
+		},
+	}
+	cache, err := redisbridge.OpenCache(o, m.homes)
+	if err != nil {
+		return nil, fmt.Errorf("redis.cache_urls: %w", err)
+	}
+	m.homes.Entries, m.cache = cache, cache
+	return func(ctx context.Context) error {
+		defer m.homes.Close()
+		return cache.Close(ctx)
+	}, nil
+}
+
+func (m *redisMode) wireHost(s *hostSetup) { m.wireRegistry(s, ledger.New) }
+
+func (m *redisMode) wireRegistry(s *hostSetup, newLedger func(*registry.Config) *ledger.State) {
+	s.users.Cached, s.rooms.Listed = true, true
+	s.ports.Locator, s.ports.Cacher, s.ports.Commander, s.ports.Stander = m.homes, m.homes, m.place, m.place
+	s.kinds = append(s.kinds, m.n.registryKinds(m.place, newLedger)...)
+}
+
+func (m *redisMode) wireServices(o status.Overview) ports.Cluster { return m.observe(o) }
+
+// observe registers the metrics of liveness, and adds them to the overview.
+func (m *redisMode) observe(o status.Overview) status.RedisOverview {
+	metrics := &liveness.Metrics{Host: m.n.host, Cache: m.cache, Now: m.n.now}
+	m.n.metrics.MustRegister(metrics, m.batches)
+	return status.RedisOverview{Overview: o, Liveness: metrics}
+}
+
+// openInstance registers the node and starts its reaper.
+func (m *redisMode) openInstance(ctx context.Context) (closer, error) {
+	m.place.Begin(ctx, m.n.host)
+	return m.n.flushing(func() {}, func(ctx context.Context) error { return m.place.Retire(ctx, m.n.host) }), nil
+}
+
+func (m *redisMode) cut(over context.Context, cuts *sync.WaitGroup) {
+	cuts.Go(func() { _ = m.bridge.Close() })
+	cuts.Go(func() { _ = m.cache.Close(over) })
+}
+
+// stands handles each change of the instance's standing.
+func (m *redisMode) stands(before, now *registry.Standing) {
+	m.tellActors(before, now)
+	m.tellCache(before, now)
+}
+
+func (m *redisMode) tellActors(before, now *registry.Standing) {
+	m.n.host.Send(actors.Ledger, &actors.Stood{Standing: *now})
+	if before.Draining && !now.Draining { // the instance's actor has restarted
+		m.n.host.Send(actors.Self, &actors.Drain{})
+	}
+	if now.Exit && !before.Exit {
+		m.n.fail(exitReason(now))
+	}
+}
+
+func (m *redisMode) tellCache(before, now *registry.Standing) {
+	if now.Phase != registry.Serving {
+		return
+	}
+	if now.Life != before.Life {
+		m.n.self.Store(&now.Instance)
+		m.cache.SetNode(now.Instance)
+	}
+	if (now.Lost || now.Life != before.Life) && m.n.host.Users() > 0 {
+		m.homes.Rewrite()
+	}
+}
+
+func exitReason(s *registry.Standing) error {
+	if s.Phase == registry.Fenced {
+		return errors.New("another process has registered under node.name; give each node a unique name")
+	}
+	return errors.New("this node has been unable to reach redis for minutes while other nodes can; exiting so that users reconnect elsewhere")
+}

@@ -1,0 +1,152 @@
+package node
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/nodetest"
+)
+
+func TestNode_WithRedis(t *testing.T) {
+	server := miniredis.RunT(t)
+	cfg := nodetest.Config(t)
+	cfg.Redis.URL = "redis://" + server.Addr()
+	n, err := Open(t.Context(), cfg, quiet())
+	require.NoError(t, err)
+	require.Eventually(t, func() bool { return n.ready.NotReady() == "" }, patience, poll)
+	first := n.Instance()
+	require.True(t, server.Exists("kith:dev:{live}:instance:n1"))
+
+	other := cfg
+	other.Node.Name, other.Node.Data = "n2", t.TempDir()
+	_, err = Open(t.Context(), other, quiet())
+	require.ErrorContains(t, err, "instance "+first.String()+` is live in stage "dev"`)
+
+	require.NoError(t, n.Close(t.Context()))
+	for _, key := range server.Keys() {
+		require.NotContains(t, key, "n1", "what is left after a goodbye")
+		require.NotContains(t, key, "leader")
+	}
+	n, err = Open(t.Context(), cfg, quiet())
+	require.NoError(t, err)
+	require.Greater(t, n.Instance().Epoch, first.Epoch)
+	require.NoError(t, n.Close(t.Context()))
+}
+
+// Invariant 24 of liveness: in memory-only mode nothing is there that could call a
+// Redis, or reap.
+func TestNode_MemoryOnlyHasNothingOfRedis(t *testing.T) {
+	n, err := Open(t.Context(), nodetest.Config(t), quiet())
+	require.NoError(t, err)
+	require.IsType(t, singleMode{}, n.mode, "which has no place, cache or homes")
+	require.Empty(t, n.ready.NotReady())
+	families, err := n.metrics.Gather()
+	require.NoError(t, err)
+	require.NotEmpty(t, families)
+	for _, f := range families {
+		require.NotRegexp(t, "^kith_(reaper|instance|cache|beat)", f.GetName())
+	}
+	require.NoError(t, n.Close(t.Context()))
+}
+
+func TestNode_StartsWithoutItsRedis(t *testing.T) {
+	server := miniredis.RunT(t)
+	cfg := nodetest.Config(t)
+	cfg.Redis.URL = "redis://" + server.Addr()
+	server.SetError("LOADING Redis is loading the dataset in memory")
+	n, err := Open(t.Context(), cfg, quiet())
+	require.NoError(t, err)
+	require.Equal(t, "fenced", n.ready.NotReady())
+	server.SetError("")
+	require.Eventually(t, func() bool { return n.ready.NotReady() == "" }, patience, poll)
+	require.NoError(t, n.Close(t.Context()))
+}
+
+// TestNode_TwoThatStartWhileRedisIsAway opens two nodes on one stage. Once Redis is
+// back, one of them ends, and the other says why.
+func TestNode_TwoThatStartWhileRedisIsAway(t *testing.T) {
+	server := miniredis.RunT(t)
+	server.SetError("LOADING Redis is loading the dataset in memory")
+	var nodes []*Node
+	var logs []*nodetest.Buffer
+	for _, name := range []string{"a", "b"} {
+		cfg := nodetest.Config(t)
+		cfg.Node.Name, cfg.Redis.URL, cfg.Liveness = name, "redis://"+server.Addr(), quickly()
+		logs = append(logs, &nodetest.Buffer{})
+		n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.NewTextHandler(logs[len(logs)-1], nil))})
+		require.NoError(t, err)
+		nodes = append(nodes, n)
+	}
+	server.SetError("")
+	var why error
+	ended := 0
+	select {
+	case why = <-nodes[0].failed:
+	case why = <-nodes[1].failed:
+		ended = 1
+	case <-time.After(patience):
+		t.Fatal("both go on")
+	}
+	left := 1 - ended
+	require.ErrorContains(t, why, "instance "+nodes[left].Instance().String()+` is live in stage "dev" of this redis`)
+	require.Eventually(t, func() bool {
+		return strings.Contains(logs[left].String(), "level=ERROR") && strings.Contains(logs[left].String(), "instance="+nodes[ended].Instance().String())
+	}, patience, poll)
+	require.NoError(t, nodes[ended].Close(t.Context()))
+	select {
+	case why = <-nodes[left].failed:
+		t.Fatal("both end: ", why)
+	default:
+	}
+	require.NoError(t, nodes[left].Close(t.Context()))
+}
+
+// TestNode_RenamedAfterAKill starts beside the fresh row of a node that was killed
+// a moment ago, and stays.
+func TestNode_RenamedAfterAKill(t *testing.T) {
+	t.Parallel()
+	long(t)
+	server := miniredis.RunT(t)
+	now := time.Now().UnixMilli()
+	const dead = "old#1"
+	for k, v := range map[string]string{"epoch": "1", "boot": "0123456789abcdef", "state": "live", "seq": "9", "public": "http://" + nodetest.FreePort(t)} {
+		server.HSet("kith:dev:{live}:instance:old", k, v)
+	}
+	_, err := server.ZAdd("kith:dev:{live}:instances", float64(now), dead)
+	require.NoError(t, err)
+	cfg := nodetest.Config(t)
+	cfg.Redis.URL = "redis://" + server.Addr()
+	cfg.Liveness.Heartbeat, cfg.Liveness.Stale = time.Second, patience // and a deadline that a busy machine keeps
+	log := &nodetest.Buffer{}
+	n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.NewTextHandler(log, nil))})
+	require.NoError(t, err)
+	require.Contains(t, log.String(), "is not responding; if it is still running, the newer of the two will exit")
+	place := n.mode.(*redisMode).place
+	for range 5 { // looks of the reaper
+		require.Zero(t, gaugeOf(n, "kith_instances_apart"))
+		list := place.LastListing.Load()
+		require.Eventually(t, func() bool { return place.LastListing.Load() != list }, patience, poll)
+	}
+	select {
+	case why := <-n.failed:
+		t.Fatal(why)
+	default:
+	}
+	require.NotContains(t, log.String(), "ERROR")
+	require.NoError(t, n.Close(t.Context()))
+}
+
+// quickly is tenth as a node is told.
+func quickly() config.Liveness {
+	d := tenth()
+	return config.Liveness{
+		Heartbeat: d.Heartbeat, TTL: d.TTL, Stale: d.Stale, Confirm: d.Confirm,
+		Lease: d.Lease, Renew: d.Renew, Unknown: d.Unknown, Grace: d.Grace,
+	}
+}

@@ -1,0 +1,115 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/node/audit"
+	"github.com/kith-nearby/kith/internal/node/changes"
+	"github.com/kith-nearby/kith/internal/node/lastknown"
+	"github.com/kith-nearby/kith/internal/node/leads"
+	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/node/trackers"
+	"github.com/kith-nearby/kith/internal/node/views"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/store"
+)
+
+func (n *Node) openLeads(context.Context) (closer, error) {
+	n.leads = leads.NewWriter(n.store)
+	stop := task.Start(context.Background(), n.leads.Run)
+	return n.flushing(stop, n.warning("some changes of the leading device were not stored", n.leads.Flush)), nil
+}
+
+func (n *Node) openLastKnown(context.Context) (closer, error) {
+	var keep time.Duration
+	if n.cfg.Presence.Far {
+		keep = n.cfg.Presence.LastKnown
+	}
+	db, _ := n.store.(store.LastKnown)
+	if n.lastKnown = lastknown.New(db, keep, n.now, n.log); db == nil {
+		if keep > 0 {
+			return nil, errors.New("presence.last_known: the store cannot keep last known positions")
+		}
+		return nothing, nil
+	}
+	return n.flushing(n.lastKnown.Start(), n.warning("some last known positions were not stored", n.lastKnown.Flush)), nil
+}
+
+// openAccounts builds the services around the actors as a single node needs them, lets the mode
+// extend them, and starts the first.
+func (n *Node) openAccounts(context.Context) (_ closer, err error) {
+	n.views = views.New(n.host, n.common.names, n.Instance)
+	n.keys = account.NewKeys(n.store, n.now)
+	n.trackers = trackers.New(n.store, n.host, n.cfg.Presence.StaleAfter, n.now, n.log)
+	n.accounts = &account.Accounts{
+		Store: n.store, Names: n.common.names, AutoCreate: n.cfg.Auth.AutoCreate, Mutual: n.cfg.Presence.Mutual, Grace: n.cfg.Presence.OfflineGrace,
+		Tell: n.host.Send, TellRooms: func(m actors.Message) { n.host.Send(actors.AllRooms, m) }, Now: n.now,
+		InspectAll: n.views.InspectAll, InspectUsers: n.views.InspectUsers, Inspect: n.views.Inspect,
+	}
+	n.changes = &changes.Applier{
+		Log: n.common.changes, Store: n.store.(store.Administration), Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys,
+		Stopped: n.trackers.Stopped, Now: n.now, Others: changes.Alone{Pace: n.cfg.Presence.FixInterval},
+	}
+	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}
+	n.overview = n.mode.wireServices(status.Overview{
+		Host: n.host, Ready: n.ready, Version: n.opt.Version, Instance: n.Instance, URL: n.PublicURL, Stop: n.askStop,
+	})
+	if n.auth, err = newAuth(&n.cfg, n.log); err != nil {
+		return nil, err
+	}
+	n.auth = n.auth.WithStoredUsers(n.userStored)
+	stop := task.Start(context.Background(), func(ctx context.Context) { n.accounts.Keep(ctx, n.log) })
+	return n.flushing(stop, n.accounts.Flush), nil
+}
+
+// openChanges applies the change log to this node's actors and sockets. It precedes the parts
+// that start actors: an actor then either reads a change from the store, or is told of it.
+func (n *Node) openChanges(context.Context) (closer, error) {
+	n.metrics.MustRegister(n.common.changes.Metrics()...)
+	stopRestoring := task.Start(context.Background(), n.trackers.RestoreStopped)
+	cancel := n.changes.Follow()
+	return stopping(func() {
+		cancel()
+		stopRestoring()
+	}), nil
+}
+
+func (n *Node) openTrackers(context.Context) (closer, error) {
+	return n.flushing(n.trackers.Start(), n.trackers.Flush), nil
+}
+
+func (n *Node) openAudit(context.Context) (closer, error) {
+	if n.common.election == nil {
+		return nothing, nil
+	}
+	return stopping(n.common.residents.Offer(n.auditor)), nil
+}
+
+func (n *Node) inspector() views.Inspector { return views.Inspector{Views: n.views, Store: n.store} }
+
+func (n *Node) openStats(context.Context) (closer, error) {
+	n.stats = admin.StartStats(admin.StatsConfig{
+		Instance: func() string { return n.Instance().String() }, Version: n.opt.Version, Ready: n.ready, Users: n.inspector(), Queues: views.Queues(), Now: n.now,
+	}, n.metrics, n.log)
+	return stopping(n.stats.Close), nil
+}
+
+// roomSilence is how long a room keeps a peer whose actor has stopped reporting.
+func (n *Node) roomSilence() time.Duration {
+	return actors.RoomCheck + actors.RoomPatience + n.cfg.Presence.OfflineGrace
+}
+
+// openRooms starts the room service and its background jobs.
+func (n *Node) openRooms(ctx context.Context) (closer, error) {
+	n.rooms = &account.Rooms{Accounts: n.accounts, Ask: n.host.Ask, Page: n.PublicURL}
+	job, err := n.mode.roomJob(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return stopping(n.common.election.Lead("rooms", job)), nil
+}
