@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -22,11 +22,10 @@ type Sessions struct {
 	now   func() time.Time
 	log   *slog.Logger
 
-	last    atomic.Uint64
-	bound   atomic.Uint64 // the stored bound; numbers exceed it only while the store is down
-	short   chan struct{} // signals a number above the bound, as after a leap of the clock
-	cancel  context.CancelFunc
-	keeping sync.WaitGroup
+	last  atomic.Uint64
+	bound atomic.Uint64 // the stored bound; numbers exceed it only while the store is down
+	short chan struct{} // signals a number above the bound, as after a leap of the clock
+	stop  func()
 }
 
 const (
@@ -46,15 +45,11 @@ func OpenSessions(ctx context.Context, counters store.Counters, now func() time.
 	if err := s.reserve(ctx); err != nil {
 		return nil, err
 	}
-	ctx, s.cancel = context.WithCancel(context.Background())
-	s.keeping.Go(func() { s.keep(ctx) })
+	s.stop = task.Start(context.Background(), s.keep)
 	return s, nil
 }
 
-func (s *Sessions) Close() {
-	s.cancel()
-	s.keeping.Wait()
-}
+func (s *Sessions) Close() { s.stop() }
 
 // Next returns the number of a session that begins now. It never waits for the store: if
 // the number is above the bound, the bound is raised right after.

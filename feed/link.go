@@ -10,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/redisbridge"
 )
 
@@ -88,10 +89,7 @@ func (l *link) run() {
 				return
 			}
 			warn.Do(func() { l.s.log.Warn("cannot subscribe on a feed server; retrying", "server", l.address, "err", err) })
-			select {
-			case <-time.After(retryInterval/2 + rand.N(retryInterval)):
-			case <-l.s.ctx.Done():
-			}
+			task.Pause(l.s.ctx, retryInterval/2+rand.N(retryInterval))
 		}
 	}
 }
@@ -153,9 +151,7 @@ func (l *link) serve(ctx context.Context, url ring.Server) error {
 		if err != nil {
 			return cmp.Or(context.Cause(ctx), err)
 		}
-		select {
-		case <-time.After(paceInterval):
-		case <-ctx.Done():
+		if !task.Pause(ctx, paceInterval) {
 			return context.Cause(ctx)
 		}
 	}

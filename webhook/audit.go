@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -57,7 +58,7 @@ func (w *Webhooks) audit(ctx context.Context) {
 		agenda: map[presence.UserID]time.Time{}, suspects: map[presence.UserID]suspect{}, vacancies: map[store.Home]*vacancy{},
 	}
 	var nextRoutine time.Time
-	for ticks := 0; pause(ctx, a.tick); ticks++ {
+	for ticks := 0; task.Pause(ctx, a.tick); ticks++ {
 		if self := w.homes.Self(); self != a.self || len(w.shaken) > 0 {
 			a.self, nextRoutine = self, time.Time{}
 		}
@@ -200,7 +201,7 @@ func (a *auditor) sweep(ctx context.Context) {
 func (w *Webhooks) leadSweep(ctx context.Context) {
 	w.sweeping.Store(true)
 	defer w.sweeping.Store(false)
-	for pause(ctx, w.auditTick()) {
+	for task.Pause(ctx, w.auditTick()) {
 		w.repeat(ctx)
 	}
 }

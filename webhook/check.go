@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -66,7 +67,7 @@ func (a *auditor) suspectOf(v *store.View) *suspect {
 func (a *auditor) checkAll(ctx context.Context, users []presence.UserID, all bool) error {
 	for page := range slices.Chunk(users, auditPage) {
 		for a.congested() {
-			if !pause(ctx, groupWait) {
+			if !task.Pause(ctx, groupWait) {
 				return ctx.Err()
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -104,7 +105,7 @@ func (w *Webhooks) subscribe(ctx context.Context, rows []store.Webhook) error {
 // renew keeps this node's endpoints registered, and drops those that no node lists. After
 // startup or a database outage, the other nodes first get time to list theirs.
 func (w *Webhooks) renew(ctx context.Context, rows []store.Webhook) {
-	for healthy := time.Now(); pause(ctx, renewEvery); {
+	for healthy := time.Now(); task.Pause(ctx, renewEvery); {
 		if w.subscribe(ctx, rows) != nil {
 			healthy = time.Now()
 		} else if time.Since(healthy) >= unlistedFor {

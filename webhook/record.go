@@ -3,6 +3,7 @@ package webhook
 import (
 	"context"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -42,7 +43,7 @@ func (w *Webhooks) record(ctx context.Context) {
 				}
 				break
 			}
-			if !closed && len(all) < w.group && !pause(ctx, groupWait) {
+			if !closed && len(all) < w.group && !task.Pause(ctx, groupWait) {
 				return
 			}
 			if all, _ = w.next(); !w.write(ctx, all) {
@@ -80,7 +81,7 @@ func (w *Webhooks) write(ctx context.Context, all []*presence.Transition) bool {
 		if tries == 0 {
 			w.c.Log.Warn("webhooks: cannot store events; retrying", "err", err)
 		}
-		if !pause(ctx, storePause) {
+		if !task.Pause(ctx, storePause) {
 			return false
 		}
 		events, err = w.storeGroup(ctx, all)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -114,9 +115,9 @@ func (s *sender) run(ctx context.Context) {
 		}
 		timer.Stop()
 		if s.away() {
-			pause(ctx, awayPause)
+			task.Pause(ctx, awayPause)
 		} else {
-			pause(ctx, gather-time.Since(began))
+			task.Pause(ctx, gather-time.Since(began))
 		}
 		s.collect()
 	}
@@ -202,7 +203,7 @@ func (s *sender) dispatch(ctx context.Context, events []store.Event) time.Durati
 		s.running++
 		s.start(ctx, e)
 		if s.started++; s.started%atOnce == 0 && s.started < Slots {
-			pause(ctx, time.Millisecond)
+			task.Pause(ctx, time.Millisecond)
 		}
 	}
 	if len(s.over)+len(s.refused) > 0 {

@@ -204,15 +204,3 @@ func wake(c chan struct{}) {
 	default:
 	}
 }
-
-// pause waits for d, and says whether ctx still goes on.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

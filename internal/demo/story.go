@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 	"github.com/kith-nearby/kith/sim"
@@ -111,10 +112,7 @@ func (t *Town) visit(ctx context.Context, n Server, visits chan<- string) {
 		if !t.elsewhere(ctx, n, &t.personas[bob]) {
 			t.walk(ctx, n, &t.personas[bob], start, visits)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(5 * time.Second):
-		}
+		task.Pause(ctx, 5*time.Second)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/peer"
 	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -71,7 +72,7 @@ func (r *Router) Drain(ctx context.Context, reason string) {
 		return p.wait(closing, socketsEnd, left, backlogged)
 	}, reason)
 	for until := time.Now().Add(min(reconnectTime, time.Until(end)/8)); underWay() > 0 && r.Host.Users() > 0 && time.Now().Before(until); {
-		pause(ctx, drainPoll)
+		task.Pause(ctx, drainPoll)
 	}
 	if err := r.evacuate(ctx, p, pacedEnd); err != nil {
 		r.cfg.Log.Warn("some users were not handed over; other nodes resume them from the location cache", "users", r.Host.Users(), "err", err)
@@ -79,7 +80,7 @@ func (r *Router) Drain(ctx context.Context, reason string) {
 }
 
 func (r *Router) reportDrain(ctx context.Context) {
-	for pause(ctx, progressEvery) {
+	for task.Pause(ctx, progressEvery) {
 		r.cfg.Log.Info("moving users to other nodes", "clients_left", r.Sockets.Clients(), "users_left", r.Host.Users())
 	}
 }
@@ -104,7 +105,7 @@ func (r *Router) evacuate(ctx context.Context, p *pacer, deadline time.Time) (er
 		}
 		if r.released.Load() == before {
 			futile++
-			pause(ctx, drainPoll)
+			task.Pause(ctx, drainPoll)
 		}
 	}
 	return err

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/peer"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -59,7 +60,7 @@ func (r *Router) follows(ctx context.Context, q ports.RouteQuery, home *cluster.
 		if err != nil || answer != actors.MoveLater {
 			return err == nil && answer == actors.MoveNow
 		}
-		if !pause(ctx, offerPause) {
+		if !task.Pause(ctx, offerPause) {
 			break
 		}
 	}

@@ -3,6 +3,8 @@ package routing
 import (
 	"context"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // maxCatchUp is how far a pacer makes up for lost time.
@@ -27,9 +29,9 @@ func (p *pacer) wait(ctx context.Context, deadline time.Time, left int, blocked 
 	latest := now.Add(deadline.Sub(now) / time.Duration(left))
 	for ; now.Before(latest) && ctx.Err() == nil; now = time.Now() {
 		if now.Before(p.next) {
-			pause(ctx, min(p.next.Sub(now), latest.Sub(now)))
+			task.Pause(ctx, min(p.next.Sub(now), latest.Sub(now)))
 		} else if blocked != nil && blocked() {
-			pause(ctx, min(drainPoll, latest.Sub(now)))
+			task.Pause(ctx, min(drainPoll, latest.Sub(now)))
 		} else {
 			break
 		}

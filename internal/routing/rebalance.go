@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/peer"
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // loadCall asks a node how many clients it has.
@@ -39,7 +40,7 @@ func (r *Router) load(context.Context, struct{}) (load, error) {
 // The load balancer decides where they go.
 func (r *Router) rebalance(ctx context.Context) {
 	var b balancer
-	for wait, view := idleRound, r.Members.View(); pause(ctx, wait); {
+	for wait, view := idleRound, r.Members.View(); task.Pause(ctx, wait); {
 		if now := r.Members.View(); now != view {
 			b, view, wait = balancer{}, now, stableFor
 			continue
@@ -52,7 +53,7 @@ func (r *Router) rebalance(ctx context.Context) {
 		n, rest := b.plan(loads, int(shedRound.Seconds())*r.cfg.MovesPerS)
 		if rest > 0 {
 			r.cfg.Log.Warn("reconnecting clients does not balance the nodes; check the load balancer, or set cluster.rebalance to false", "pause", rest)
-			for until := time.Now().Add(rest); time.Now().Before(until) && r.Members.View() == view && pause(ctx, idleRound); {
+			for until := time.Now().Add(rest); time.Now().Before(until) && r.Members.View() == view && task.Pause(ctx, idleRound); {
 			}
 			wait = 0
 		}

@@ -345,13 +345,3 @@ func (r *Router) renew(ctx context.Context) {
 		}
 	}
 }
-
-// pause waits for d. It returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

@@ -19,6 +19,8 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 const (
@@ -164,7 +166,7 @@ func (e *Etcd) do(ctx context.Context, requests func(context.Context, *clientv3.
 			break
 		}
 		if (attempt+1)%members == 0 {
-			pause(ctx)
+			task.Pause(ctx, retryInterval)
 		}
 		if ctx.Err() != nil {
 			break
@@ -177,13 +179,5 @@ func (e *Etcd) do(ctx context.Context, requests func(context.Context, *clientv3.
 		return fmt.Errorf("etcd at %s does not respond; check its address, certificate and quorum", endpoints)
 	default:
 		return fmt.Errorf("etcd at %s: %w", endpoints, err)
-	}
-}
-
-// pause waits for retryInterval, or until ctx ends.
-func pause(ctx context.Context) {
-	select {
-	case <-time.After(retryInterval):
-	case <-ctx.Done():
 	}
 }

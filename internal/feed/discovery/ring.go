@@ -10,6 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 const (
@@ -137,7 +138,7 @@ func (e *Etcd) Watch(ctx context.Context, update func(Stored)) {
 		if err := e.watchUntilBroken(ctx, update); err != nil && ctx.Err() == nil {
 			update(Stored{Problem: err})
 		}
-		pause(ctx)
+		task.Pause(ctx, retryInterval)
 	}
 }
 

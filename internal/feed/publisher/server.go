@@ -11,6 +11,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/feed/latest"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/wire"
@@ -112,7 +113,7 @@ func (s *server) send(ctx context.Context, retired <-chan struct{}) {
 			healthy = s.publish(ctx, s.queue.Take(buffer))
 		}
 		if !healthy {
-			sleep(ctx, probeInterval)
+			task.Pause(ctx, probeInterval)
 		}
 	}
 }
@@ -162,13 +163,6 @@ func (s *server) probe(ctx context.Context) {
 			s.subscribed.Store(0)
 			s.p.opt.Log.Warn("a feed server is unreachable", "server", s.address, "err", err)
 		}
-		sleep(ctx, probeInterval)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
+		task.Pause(ctx, probeInterval)
 	}
 }

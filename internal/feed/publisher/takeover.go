@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // vote reports which servers this node reaches, and carries out the takeovers on which most
@@ -16,7 +17,7 @@ import (
 func (p *Publisher) vote() {
 	reporter := discovery.Reporter{Etcd: p.etcd}
 	warn := rate.Sometimes{Interval: time.Minute}
-	for since := time.Now(); p.ctx.Err() == nil; sleep(p.ctx, probeInterval) {
+	for since := time.Now(); p.ctx.Err() == nil; task.Pause(p.ctx, probeInterval) {
 		now := p.routing()
 		own := now.report(p.opt.Node)
 		stable, err := reporter.Write(p.ctx, own)

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 	"github.com/kith-nearby/kith/sim"
 )
@@ -184,14 +185,7 @@ func (c *crowd) connect(ctx context.Context, p *person, device int) {
 		if !assert.NoError(c.owner, p.devices[device].Run(once), p.Name) {
 			return
 		}
-		sleep(ctx, retryPause())
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
+		task.Pause(ctx, retryPause())
 	}
 }
 
@@ -209,7 +203,7 @@ func (c *crowd) move(ctx context.Context, p *person) {
 			retry := retryPause()
 			pause, due = min(pause, retry), pause < retry
 		}
-		sleep(ctx, pause)
+		task.Pause(ctx, pause)
 	}
 }
 
