@@ -30,6 +30,9 @@ const (
 	LedgerKind
 )
 
+// FirstAppKind is the lowest number that no release will give to a built-in kind.
+const FirstAppKind Kind = 32
+
 var kindNames = [...]string{
 	NoKind: "none", UserKind: "user", InstanceKind: "instance", ReaperKind: "reaper",
 	RoomKind: "room", CellKind: "cell", MirrorKind: "mirror", LedgerKind: "ledger",
@@ -178,7 +181,13 @@ type Effect struct {
 type Outbox struct {
 	Effects []Effect
 	Counts  [Counters]uint64 // what happened, for metrics
-	change  presence.Change
+
+	// The host sets these before each Step. A test that calls Step sets those that its Core uses.
+	Self   Address // of this actor
+	Asker  Ask     // for Reply, if the message came from Host.Ask; otherwise 0
+	LastID uint64  // Spawn uses the next one
+
+	change presence.Change
 }
 
 // Reset empties the outbox and lets go of what it pointed to. Counts go on.
@@ -232,6 +241,15 @@ func (o *Outbox) Send(to Address, m Message) {
 // Start appends a message to an actor, which is started if there is none.
 func (o *Outbox) Start(to Address, m Message) {
 	o.Effects = append(o.Effects, Effect{Kind: Start, To: to, Message: m})
+}
+
+// Spawn starts an actor with a fresh id, and returns its address. A host draws these ids
+// from random ranges above 1<<63, so they differ across nodes and restarts too.
+func (o *Outbox) Spawn(kind Kind, first Message) Address {
+	o.LastID++
+	child := Address{Kind: kind, ID: o.LastID}
+	o.Start(child, first)
+	return child
 }
 
 // Tell appends news of a room for one connection.

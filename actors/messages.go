@@ -53,6 +53,8 @@ import (
 //	CrowdShown     cell                      mirror  answer to ShowCrowd; the host's if there is no such cell
 //	Down           host                      any   once per Monitor
 //	Watch          host                      host  in order; a loss ends the monitor
+//	Question       host                      host  in order; a loss fails the Ask
+//	Response       host                      host  answer to Question
 //	Result         a service                 any   answer to Call
 //	Tick           the host's wheel          any   once per Timer
 //	Resync         cache, change log, node   user  idempotent
@@ -97,6 +99,9 @@ type Message interface {
 type silent struct{}
 
 func (silent) IgnoreDeadLetterLogging() {}
+
+// Msg makes a struct that embeds it a Message. It takes no space.
+type Msg = silent
 
 // Ask names a question from outside, for the answer to find its way. 0 = none.
 type Ask uint64

@@ -1,6 +1,10 @@
 package actors
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
 
 // ExitReason says why a monitored actor is down.
 type ExitReason uint8
@@ -24,9 +28,14 @@ type Down struct {
 	Actor  Address
 	Reason ExitReason
 	Ref    uint64 // of the Watch; only the host uses it
+	// KindName is the name under which the watcher's host knows Actor.Kind, or "".
+	KindName string `cbor:"-"`
 }
 
-func (m *Down) String() string { return fmt.Sprintf("down %v %v", m.Actor, m.Reason) }
+func (m *Down) String() string {
+	kind, rest, _ := strings.Cut(m.Actor.String(), ":")
+	return fmt.Sprintf("down %s:%s %v", cmp.Or(m.KindName, kind), rest, m.Reason)
+}
 
 // Watch carries a Monitor or a Demonitor to the target's host. No Core receives it.
 type Watch struct {

@@ -80,6 +80,8 @@ type World struct {
 	last    map[[2]actors.Address]time.Time // latest arrival per pair, for order
 	sent    uint64
 	out     actors.Outbox
+	asking  actors.Ask // of the next Step
+	lastID  uint64     // given by Spawn
 	replies map[actors.Ask]any
 	resyncs map[actors.Address]bool // on their way
 
@@ -89,7 +91,7 @@ type World struct {
 // NewWorld returns an empty World that starts at now.
 func NewWorld(seed uint64, now time.Time) *World {
 	return &World{
-		Rand: rand.New(rand.NewPCG(seed, 0x6b697468)), Now: now,
+		Rand: rand.New(rand.NewPCG(seed, 0x6b697468)), Now: now, lastID: 1 << 63,
 		cores: map[actors.Address]actors.Core{}, life: map[actors.Address]int{},
 		clocks: map[actors.Address]*Clock{}, frozen: map[actors.Address]*held{},
 		last:    map[[2]actors.Address]time.Time{},
@@ -214,7 +216,9 @@ func (w *World) Running(to actors.Address) bool { return w.cores[to] != nil }
 func (w *World) Ask(to actors.Address, question func(actors.Ask) actors.Message) any {
 	w.sent++
 	ask := actors.Ask(w.sent)
+	w.asking = ask
 	w.Send(to, question(ask))
+	w.asking = 0
 	answer := w.replies[ask]
 	delete(w.replies, ask)
 	return answer
@@ -345,7 +349,10 @@ func (w *World) step(to actors.Address, m actors.Message) {
 	out := w.out // a Core may be stepped from Watch
 	w.out = actors.Outbox{}
 	out.Reset()
+	out.Self, out.Asker, out.LastID = to, w.asking, w.lastID
+	w.asking = 0
 	w.cores[to].Step(w.local(to), m, &out)
+	w.lastID = out.LastID
 	for i := range out.Counts {
 		w.Counts[i] += out.Counts[i]
 		out.Counts[i] = 0

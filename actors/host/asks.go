@@ -2,9 +2,12 @@ package host
 
 import (
 	"errors"
+	"math/rand/v2"
+	"slices"
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
 )
 
 // Errors of Ask and Admit.
@@ -13,21 +16,28 @@ var (
 	ErrStopped = errors.New("the actor stopped before it answered")
 	ErrBusy    = errors.New("the node is overloaded")
 	ErrClosed  = errors.New("the host is closed")
+	// ErrNoConnection means that the actor's node died, or that the link lost messages. The
+	// actor may have received the question.
+	ErrNoConnection = errors.New("no connection to the actor's node")
 )
 
-// asks holds the questions that wait for an answer.
+// asks holds the questions that wait for an answer: this node's, and those that other nodes
+// have put to its actors.
 type asks struct {
-	limit int
+	limit   int
+	respond func(*question, reply) // called without the lock
 
 	mu     sync.Mutex
 	closed bool
-	last   actors.Ask
+	last   actors.Ask // starts at random, so that the numbers of different nodes do not meet
 	open   map[actors.Ask]*question
 	at     map[actors.Address][]actors.Ask // those that their actor has in hand
 }
 
 type question struct {
-	reply chan reply // room for one
+	ask   actors.Ask
+	reply chan reply    // room for one; nil if another node asks
+	asker presence.Node // that node
 	at    actors.Address
 	taken bool // at knows of it
 }
@@ -37,9 +47,14 @@ type reply struct {
 	err    error
 }
 
-func newAsks(limit int) *asks {
-	return &asks{limit: limit, open: map[actors.Ask]*question{}, at: map[actors.Address][]actors.Ask{}}
+func newAsks(limit int, respond func(*question, reply)) *asks {
+	return &asks{
+		limit: limit, respond: respond, last: actors.Ask(rand.Uint64() >> 1),
+		open: map[actors.Ask]*question{}, at: map[actors.Address][]actors.Ask{},
+	}
 }
+
+func newQuestion(to actors.Address) *question { return &question{reply: make(chan reply, 1), at: to} }
 
 func (a *asks) pending() int {
 	a.mu.Lock()
@@ -47,19 +62,23 @@ func (a *asks) pending() int {
 	return len(a.open)
 }
 
-func (a *asks) ask(to actors.Address) (actors.Ask, <-chan reply, error) {
+// add opens q, and numbers it unless another node has.
+func (a *asks) add(q *question) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {
 	case a.closed:
-		return 0, nil, ErrClosed
+		return ErrClosed
 	case len(a.open) >= a.limit:
-		return 0, nil, ErrBusy
+		return ErrBusy
+	case q.reply != nil:
+		a.last++
+		q.ask = a.last
+	case a.open[q.ask] != nil:
+		return ErrBusy
 	}
-	a.last++
-	q := &question{reply: make(chan reply, 1), at: to}
-	a.open[a.last] = q
-	return a.last, q.reply, nil
+	a.open[q.ask] = q
+	return nil
 }
 
 // handed notes that the actor has the question: if it stops, nobody answers.
@@ -72,22 +91,21 @@ func (a *asks) handed(ask actors.Ask) {
 	}
 }
 
-// settle answers a question, or forgets it if nobody waits any more.
+// settle answers a question, unless nobody waits any more.
 func (a *asks) settle(ask actors.Ask, r reply) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.settleLocked(ask, r)
+	if q := a.withdraw(ask); q != nil {
+		a.respond(q, r)
+	}
 }
 
-func (a *asks) settleLocked(ask actors.Ask, r reply) {
+// withdraw removes a question and returns it, or nil if it is not open.
+func (a *asks) withdraw(ask actors.Ask) *question {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	q := a.open[ask]
-	if q == nil {
-		return
-	}
 	delete(a.open, ask)
-	q.reply <- r
-	if !q.taken {
-		return
+	if q == nil || !q.taken {
+		return q
 	}
 	rest := a.at[q.at]
 	for i, other := range rest {
@@ -102,23 +120,38 @@ func (a *asks) settleLocked(ask actors.Ask, r reply) {
 	} else {
 		a.at[q.at] = rest
 	}
+	return q
 }
 
 // stopped fails what the actor had in hand.
 func (a *asks) stopped(who actors.Address) {
 	a.mu.Lock()
-	defer a.mu.Unlock()
-	for len(a.at[who]) > 0 {
-		a.settleLocked(a.at[who][0], reply{err: ErrStopped})
+	held := slices.Clone(a.at[who])
+	a.mu.Unlock()
+	for _, ask := range held {
+		a.settle(ask, reply{err: ErrStopped})
+	}
+}
+
+// fail ends the selected questions with err.
+func (a *asks) fail(err error, selected func(*question) bool) {
+	a.mu.Lock()
+	var failed []actors.Ask
+	for ask, q := range a.open {
+		if selected(q) {
+			failed = append(failed, ask)
+		}
+	}
+	a.mu.Unlock()
+	for _, ask := range failed {
+		a.settle(ask, reply{err: err})
 	}
 }
 
 // close fails all.
 func (a *asks) close() {
 	a.mu.Lock()
-	defer a.mu.Unlock()
 	a.closed = true
-	for ask := range a.open {
-		a.settleLocked(ask, reply{err: ErrClosed})
-	}
+	a.mu.Unlock()
+	a.fail(ErrClosed, func(*question) bool { return true })
 }

@@ -4,6 +4,9 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
 )
 
 // Close takes no more from outside, cancels what is asked of others (commands, the
@@ -29,6 +32,9 @@ func (h *Host) shutDown(ctx context.Context) error {
 	h.commands.stop()
 	h.loads.stop()
 	h.locates.stop()
+	if h.cfg.CloseWait > 0 {
+		defer time.AfterFunc(h.cfg.CloseWait, func() { h.muted.Store(true) }).Stop()
+	}
 	err := h.Quiesce(ctx)
 	h.pulse.close()
 	h.hurry.Store(err != nil)
@@ -50,6 +56,18 @@ func (h *Host) shutDown(ctx context.Context) error {
 	}
 	h.system.Shutdown()
 	return err
+}
+
+// mutes drops the message of a Send or a Start if Config.CloseWait has passed.
+func (h *Host) mutes(sender actors.Kind, e *actors.Effect) bool {
+	return h.muted.Load() && h.mute(sender, e)
+}
+
+func (h *Host) mute(sender actors.Kind, e *actors.Effect) bool {
+	if !h.builtin[sender] {
+		h.lose(e.To.Kind, e.Message, afterStop)
+	}
+	return !h.builtin[sender]
 }
 
 func first(err *error, next error) {

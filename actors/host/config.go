@@ -43,6 +43,9 @@ type Config struct {
 	CommandTimeout time.Duration
 	// Asks is how many questions may wait for an answer.
 	Asks int
+	// CloseWait is how long after Close an application's actors may still send. Later messages
+	// are dropped, so that actors in an endless exchange come to rest. 0 = no limit.
+	CloseWait time.Duration
 	// Tick is the grain of timers: a timer fires up to one Tick late, never early.
 	Tick time.Duration
 	// Now is the server's clock. Where it does not follow real time (in tests),
@@ -64,6 +67,7 @@ func Default() Config {
 		CommandQueue:   4_096,
 		CommandTimeout: 10 * time.Second,
 		Asks:           4_096,
+		CloseWait:      2 * time.Second,
 		Tick:           10 * time.Millisecond,
 	}
 }
@@ -97,6 +101,7 @@ func (c *Config) Validate() error {
 	check(c.LoadTimeout > 0, "load_timeout is positive, not %v", c.LoadTimeout)
 	check(c.LocateTimeout > 0, "locate_timeout is positive, not %v", c.LocateTimeout)
 	check(c.CommandTimeout > 0, "command_timeout is positive, not %v", c.CommandTimeout)
+	check(c.CloseWait >= 0, "close_wait is 0 or more, not %v", c.CloseWait)
 	check(c.Tick >= time.Millisecond, "tick is at least 1ms, not %v", c.Tick)
 	return errors.Join(faults...)
 }

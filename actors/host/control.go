@@ -20,6 +20,14 @@ func (d delivery) system() bool {
 	return ok && c.system
 }
 
+// message returns what d brings to the Core.
+func (d delivery) message() actors.Message {
+	if c, ok := d.msg.(*control); ok {
+		return c.Message
+	}
+	return d.msg
+}
+
 // starting wraps m so that it starts its actor, if start is set.
 func starting(m actors.Message, start bool) actors.Message {
 	if start {

@@ -26,7 +26,8 @@
 //
 //	H1  Only a starting message or its supervisor starts an actor. What reaches no actor is
 //	    dropped and counted. Messages between actors of a node are dropped for
-//	    no other reason, except at a lone actor's full mailbox, counted too.
+//	    no other reason, except at a lone actor's full mailbox, counted too. A
+//	    loss is logged with the message's type and the reason, at most once a second.
 //	H2  The effects of a Step are applied in order; those of a Step that
 //	    panicked are discarded.
 //	H3  No two Steps of a Core run at once, and none after its Stop or panic.
@@ -41,7 +42,7 @@
 //	    presence.Internal. What is logged names functions, never contents.
 //	H8  Every Ask ends: by the reply, or with an error at once if there is no
 //	    actor, when the actor ends, when the caller's context does, or at Close.
-//	    Nothing is kept of it.
+//	    Nothing is kept of it, on either node. A lost link ends it with ErrNoConnection.
 //	H9  The answer to LoadFriends, LoadFriend, Locate, Do and Call reaches only the life
 //	    of the actor that asked. A full queue is answered with an error. A host that
 //	    closes gives none.
@@ -65,8 +66,8 @@
 //	    of actor at most Config.Commands are under way, and they begin in order.
 //	H18 What Cores send to actors at other nodes leaves in order, starting
 //	    messages included: once a turn from a shard, once a Step from a lone actor.
-//	H19 What a Core sends to a kind with a Placer goes to the node that it names. What
-//	    comes from another node is never forwarded.
+//	H19 What is sent to a kind with a Placer goes to the node that it names, except as
+//	    Host.Send says. What comes from another node is never forwarded.
 //	H20 An actor is restarted as its Policy says. Past the restart limit it is stopped
 //	    and the failure is escalated once; other actors are unaffected.
 //	H21 A Monitor is answered by exactly one Down when its target ends, unless it was

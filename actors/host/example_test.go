@@ -13,9 +13,10 @@ import (
 const workerKind actors.Kind = 100
 
 // crash tells a worker to monitor the victim and pass the message on. The victim panics.
-type crash struct{ victim uint64 }
-
-func (crash) IgnoreDeadLetterLogging() {}
+type crash struct {
+	actors.Msg
+	victim uint64
+}
 
 type worker struct{ id uint64 }
 

@@ -5,11 +5,11 @@ import (
 	"log/slog"
 	"path"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/stack"
+	"github.com/kith-nearby/kith/internal/throttle"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,42 +21,17 @@ type faults struct {
 	now  func() time.Time
 	name func(actors.Address) string
 
-	mu   sync.Mutex
-	seen map[string]*faultLine
+	lines throttle.Lines[string]
 }
-
-type faultLine struct {
-	last    time.Time
-	skipped int
-}
-
-const faultEvery = time.Second
 
 // report must be called while the panic is being recovered.
 func (f *faults) report(value any, during string, who actors.Address) {
-	skipped, speak := f.speak(during + who.Kind.String())
+	skipped, speak := f.lines.Allow(during+who.Kind.String(), f.now())
 	if !speak {
 		return
 	}
 	f.log.Error("panic", "during", during, "actor", f.name(who), "type", fmt.Sprintf("%T", value),
 		"stack", stack.OfPanic(), "more", skipped)
-}
-
-func (f *faults) speak(key string) (skipped int, speak bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	now := f.now()
-	line := f.seen[key]
-	if line == nil {
-		line = &faultLine{}
-		f.seen[key] = line
-	} else if now.Sub(line.last) < faultEvery {
-		line.skipped++
-		return 0, false
-	}
-	skipped = line.skipped
-	line.last, line.skipped = now, 0
-	return skipped, true
 }
 
 // panicked is what becomes of a Core that panicked: counted, reported, and its
@@ -80,7 +55,14 @@ func (h *Host) refuseAttach(who actors.Address, m actors.Message) {
 
 // name identifies a local actor in logs.
 func (h *Host) name(who actors.Address) string {
-	return fmt.Sprintf("%s:%d", h.kinds[who.Kind].Name, who.ID)
+	return fmt.Sprintf("%s:%d", h.kindName(who.Kind), who.ID)
+}
+
+func (h *Host) kindName(kind actors.Kind) string {
+	if k := h.kinds[kind]; k != nil && k.Name != "" {
+		return k.Name
+	}
+	return kind.String()
 }
 
 // closeConnections ends client connections; what a broken Core or a port does

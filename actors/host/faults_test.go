@@ -95,7 +95,7 @@ func TestH7_LogIsBounded(t *testing.T) {
 			h.Start(user(id), &numbered{})
 		}
 		require.Equal(t, 1, strings.Count(text(), "panic"))
-		time.Sleep(2 * faultEvery)
+		time.Sleep(2 * time.Second)
 		h.Start(user(1), &numbered{})
 		require.Contains(t, text(), "more=999")
 		require.InDelta(t, 1001, testutil.ToFloat64(h.metrics.panics.WithLabelValues("user")), 0)

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/throttle"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -34,6 +35,7 @@ type Host struct {
 	registered []*kind
 	kinds      [256]*kind  // by number; nil = not registered
 	placers    [256]Placer // Spec.Placer by number: one load per message instead of two
+	builtin    [256]bool   // by number: the kind is one of Kith's own, registered or not
 	users      *kind
 	monitors   monitors
 
@@ -47,9 +49,11 @@ type Host struct {
 	pulse     *pulse
 	alarms    alarms
 	faults    faults
+	losses    throttle.Lines[loss]
 	idle      idle
 
 	closing   atomic.Bool   // nothing more from outside
+	muted     atomic.Bool   // Config.CloseWait has passed
 	hurry     atomic.Bool   // what is queued is dropped
 	down      chan struct{} // closed: nobody waits any more
 	closeOnce sync.Once
@@ -85,12 +89,12 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 		cfg: cfg, ports: ports, log: log, registry: reg,
 		clock:   clock{now: cfg.Now, start: cfg.Now(), grain: cfg.Tick},
 		metrics: newMetrics(),
-		asks:    newAsks(cfg.Asks),
-		faults:  faults{log: log, now: cfg.Now, seen: map[string]*faultLine{}},
+		faults:  faults{log: log, now: cfg.Now},
 		down:    make(chan struct{}),
 		closed:  make(chan struct{}),
 	}
 	h.faults.name = h.name
+	h.asks = newAsks(cfg.Asks, h.respond)
 	// Refs start at random, so that a Down for an earlier process matches no monitor.
 	h.monitors = monitors{lastRef: rand.Uint64(), targets: edges{}, watchers: edges{}}
 	h.lones = &lones{h: h}
@@ -125,37 +129,40 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 
 // Send delivers m to an actor. If there is none, m is dropped and counted. It
 // never blocks, and may be called from anywhere at any time.
-func (h *Host) Send(to actors.Address, m actors.Message) {
-	if h.closing.Load() {
-		h.drop(afterStop, 1)
-		return
-	}
-	h.send(to, delivery{to.ID, m}, false)
-}
+//
+// An address without a node goes where Spec.Placer says, unless a Dedicated actor with that
+// address runs here: the results of Addresses stay reachable after their owner changes.
+func (h *Host) Send(to actors.Address, m actors.Message) { h.accept(h.find(to), m, false) }
 
-// Start delivers m to an actor, which is started if there is none. Otherwise it
-// is as Send.
-func (h *Host) Start(to actors.Address, m actors.Message) {
+// Start delivers m to an actor, which is started if there is none, on the node that
+// Spec.Placer names. Otherwise it is as Send.
+func (h *Host) Start(to actors.Address, m actors.Message) { h.accept(h.place(to), m, true) }
+
+// accept takes a message from outside the host.
+func (h *Host) accept(to actors.Address, m actors.Message, start bool) {
+	d := delivery{to.ID, starting(m, start)}
 	if h.closing.Load() {
-		h.drop(afterStop, 1)
+		h.lose(to.Kind, d.message(), afterStop)
 		return
 	}
-	h.send(to, delivery{to.ID, &control{Message: m, start: true}}, true)
+	h.send(to, d, start)
 }
 
 // Deliver takes a message from another node. It waits as Admit does, and then delivers
 // the message in any case.
 func (h *Host) Deliver(d actors.Delivery) {
 	_ = h.Admit(context.Background(), d.To)
-	switch d.Message.(type) {
+	switch m := d.Message.(type) {
+	case *actors.Question:
+		h.onQuestion(d.To, m)
+		return
+	case *actors.Response:
+		h.onResponse(m)
+		return
 	case *actors.Watch, *actors.Down:
 		d = signal(d.To, d.Message)
 	}
-	if d.Start {
-		h.Start(d.To, d.Message)
-	} else {
-		h.Send(d.To, d.Message)
-	}
+	h.accept(d.To, d.Message, d.Start)
 }
 
 // Admit returns at once unless too much waits at the actor's mailbox; then it
@@ -197,26 +204,35 @@ func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 	return nil, 0
 }
 
-// Ask sends the message that question makes, and returns what the actor replies.
+// Ask sends the message that question makes, as Send does, and returns what the actor replies.
 // ErrNoActor if there is none, ErrStopped if it ends without having answered,
-// ErrBusy if too many questions are open, ErrClosed, or the error of ctx.
+// ErrBusy if too many questions are open, ErrNoConnection, ErrClosed, or the error of ctx.
 func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.Ask) actors.Message) (any, error) {
 	if h.closing.Load() {
 		return nil, ErrClosed
 	}
-	if to.Node != 0 || h.kinds[to.Kind].broadcasts(to.ID) {
+	if to = h.find(to); to.Node != 0 && h.ports.Remote == nil || h.kinds[to.Kind].broadcasts(to.ID) {
 		return nil, ErrNoActor
 	}
-	ask, answer, err := h.asks.ask(to)
-	if err != nil {
+	q := newQuestion(to)
+	if err := h.asks.add(q); err != nil {
 		return nil, err
 	}
-	h.send(to, delivery{to.ID, &control{Message: question(ask), ask: ask}}, false)
+	if to.Node != 0 {
+		h.askAway(to, q.ask, question(q.ask))
+	} else {
+		h.send(to, delivery{to.ID, &control{Message: question(q.ask), ask: q.ask}}, false)
+	}
 	select {
-	case r := <-answer:
+	case r := <-q.reply:
+		if errors.Is(r.err, ErrNoConnection) { // the other node may have noticed the loss before the question
+			h.askAway(to, q.ask, nil)
+		}
 		return r.answer, r.err
 	case <-ctx.Done():
-		h.asks.settle(ask, reply{})
+		if h.asks.withdraw(q.ask) != nil && to.Node != 0 {
+			h.askAway(to, q.ask, nil)
+		}
 		return nil, ctx.Err()
 	}
 }
@@ -233,25 +249,8 @@ func (h *Host) Resync(pace time.Duration) {
 func (h *Host) Everyone(pace time.Duration, m actors.Message) {
 	ticks := uint64(max(0, pace) / h.cfg.Tick)
 	for _, s := range h.users.shards {
-		s.box.post(delivery{msg: &control{do: func() { s.sweepWith(m, ticks) }}}, true)
+		s.do(func() { s.sweepWith(m, ticks) })
 	}
-}
-
-// SendAll sends m to all actors of a Dedicated kind. For users, see Everyone.
-func (h *Host) SendAll(kind actors.Kind, m actors.Message) {
-	for _, to := range h.Addresses(kind) {
-		h.Send(to, m)
-	}
-}
-
-// Addresses lists the actors of a Dedicated kind.
-func (h *Host) Addresses(kind actors.Kind) (all []actors.Address) {
-	for _, o := range h.lones.list() {
-		if o.Kind == kind {
-			all = append(all, o.Address)
-		}
-	}
-	return all
 }
 
 // Users is the number of users who have an actor here.
@@ -307,20 +306,25 @@ func mix(x uint64) uint64 {
 // send posts d to the actor's mailbox. start: make the actor if there is none.
 func (h *Host) send(to actors.Address, d delivery, start bool) {
 	if to.Node != 0 {
-		if c, ok := d.msg.(*control); ok {
-			d.msg = c.Message
-		}
-		h.sendAway([]actors.Delivery{{To: to, Message: d.msg, Start: start}})
+		h.sendAway([]actors.Delivery{{To: to, Message: d.message(), Start: start}})
 		return
 	}
 	if s := h.shardFor(to); s == nil {
 		h.sendLone(to, d, start)
 	} else if s.box.post(d, true) == closed {
-		h.dropDelivery(d, afterStop)
+		h.dropDelivery(to.Kind, d, afterStop)
 	}
 }
 
-// place returns the address to which a Core's message goes. Messages from outside are not
+// find is place for Send and Ask. The node addresses its own cells, which may end at any moment.
+func (h *Host) find(to actors.Address) actors.Address {
+	if h.placers[to.Kind] == nil || to.Kind == actors.CellKind && h.builtin[to.Kind] || h.lones.find(to) != nil {
+		return to
+	}
+	return h.place(to)
+}
+
+// place returns the address to which a message goes. Messages from other nodes are not
 // placed, so nodes that disagree on an owner never pass a message back and forth.
 func (h *Host) place(to actors.Address) actors.Address {
 	if p := h.placers[to.Kind]; p != nil && to.Node == 0 {
@@ -332,7 +336,9 @@ func (h *Host) place(to actors.Address) actors.Address {
 // sendAway hands over what is for other nodes.
 func (h *Host) sendAway(all []actors.Delivery) {
 	if h.ports.Remote == nil {
-		h.drop(noPort, len(all))
+		for _, d := range all {
+			h.lose(d.To.Kind, d.Message, noPort)
+		}
 		return
 	}
 	h.ports.Remote.Send(all)
@@ -345,19 +351,19 @@ func (h *Host) sendLone(to actors.Address, d delivery, start bool) {
 		return
 	}
 	if k == nil {
-		h.dropDelivery(d, noActor)
+		h.dropDelivery(to.Kind, d, noActor)
 		return
 	}
 	for {
 		o, added := h.lones.find(to), false
 		if o == nil && start {
 			if o, added = h.lones.findOrAdd(to); o == nil {
-				h.dropDelivery(d, afterStop)
+				h.dropDelivery(to.Kind, d, afterStop)
 				return
 			}
 		}
 		if o == nil {
-			h.dropDelivery(d, noActor)
+			h.dropDelivery(to.Kind, d, noActor)
 			return
 		}
 		got := o.box.post(d, false)
@@ -371,7 +377,7 @@ func (h *Host) sendLone(to actors.Address, d delivery, start bool) {
 		case accepted:
 			return
 		case refused:
-			h.dropDelivery(d, boxFull)
+			h.dropDelivery(to.Kind, d, boxFull)
 			return
 		case closed: // it has just gone; its place is free, or taken by the next
 		}
@@ -437,62 +443,6 @@ func (h *Host) applyOptional(from origin, e *actors.Effect) {
 	case e.Kind == actors.Stand && h.ports.Stander != nil:
 		h.ports.Stander.Stand(e.Value.(*registry.Standing))
 	default:
-		h.drop(noPort, 1)
-	}
-}
-
-func (h *Host) drop(why dropReason, n int) {
-	if n > 0 {
-		h.metrics.dropped[why].Add(float64(n))
-	}
-}
-
-// dropControl counts a message that reached nobody, and tells whoever asked it.
-// A Tick of an actor that has ended is no loss.
-func (h *Host) dropControl(c *control, why dropReason) {
-	if w, ok := c.Message.(*watch); ok && !w.Cancel {
-		h.sendSignals(down(w.Watcher, w.target, w.Ref, actors.NoActor))
-	}
-	if c.Message == nil || c.alarm != 0 || c.system {
-		return
-	}
-	if c.incarnation != 0 && why == noActor {
-		why = staleFor
-	}
-	h.drop(why, 1)
-	if c.ask == 0 {
-		return
-	}
-	err := ErrNoActor
-	switch why {
-	case boxFull:
-		err = ErrBusy
-	case afterStop:
-		err = ErrClosed
-	}
-	h.asks.settle(c.ask, reply{err: err})
-}
-
-// unheard is a message that is answered also where the actor is not there.
-type unheard interface {
-	Nobody() (actors.Address, actors.Message)
-}
-
-func (h *Host) dropDelivery(d delivery, why dropReason) {
-	if m, ok := d.msg.(unheard); ok && why == noActor {
-		to, answer := m.Nobody()
-		h.send(to, delivery{to.ID, answer}, false)
-		return
-	}
-	if c, ok := d.msg.(*control); ok {
-		h.dropControl(c, why)
-	} else if d.msg != nil {
-		h.drop(why, 1)
-	}
-}
-
-func (h *Host) dropAll(all []delivery, why dropReason) {
-	for _, d := range all {
-		h.dropDelivery(d, why)
+		h.lose(from.Kind, e.Value, noPort)
 	}
 }

@@ -24,7 +24,7 @@ const (
 
 // Spec registers a kind of actor.
 type Spec struct {
-	Kind      actors.Kind // the same number on every node
+	Kind      actors.Kind // the same number on every node, from actors.FirstAppKind
 	Name      string      // in metrics and logs; "" = Kind.String()
 	New       Factory
 	Placement Placement
@@ -78,8 +78,12 @@ type kind struct {
 
 // register adds the kinds to a host that has not started yet.
 func (h *Host) register(specs []Spec) error {
+	for number := actors.UserKind; number <= actors.LedgerKind; number++ {
+		h.builtin[number] = true
+	}
 	for _, spec := range specs {
 		spec.Name = cmp.Or(spec.Name, spec.Kind.String())
+		h.builtin[spec.Kind] = h.builtin[spec.Kind] && spec.Name == spec.Kind.String()
 		if err := spec.validate(); err != nil {
 			return fmt.Errorf("kind %s: %w", spec.Name, err)
 		}
@@ -93,7 +97,8 @@ func (h *Host) register(specs []Spec) error {
 	case h.users == nil:
 		h.users = h.addKind(Spec{Kind: actors.UserKind, Placement: Sharded})
 	case h.users.Placement != Sharded || h.ports.Clients == nil || h.ports.Loader == nil:
-		return errors.New("kind user: it must be Sharded, and needs the ports Clients and Loader")
+		return fmt.Errorf("kind %s: number 1 is reserved for users, which are Sharded and need the ports Clients and Loader; "+
+			"number other kinds from actors.FirstAppKind (%d)", h.users.Name, actors.FirstAppKind)
 	}
 	return nil
 }

@@ -1,10 +1,14 @@
 package host
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
 )
+
+// firstID begins a range of ids for Outbox.Spawn.
+func firstID() uint64 { return 1<<63 | rand.Uint64()>>2 }
 
 // spawn makes the Core for the starting message c, and returns it with its first message.
 // If it returns no Core, it has disposed of c.
@@ -13,7 +17,7 @@ func (h *Host) spawn(k *kind, id uint64, now time.Time, c *control) (core actors
 	previous, ok := k.supervisor.admit(id, scheduled)
 	if !ok {
 		h.refuseAttach(k.address(id), c.Message)
-		h.dropControl(c, crashLoop)
+		h.dropControl(k.Kind, c, crashLoop)
 		return nil, nil
 	}
 	defer func() {
@@ -22,7 +26,7 @@ func (h *Host) spawn(k *kind, id uint64, now time.Time, c *control) (core actors
 			k.supervisor.exited(id, nil, actors.Panicked)
 		}
 		if core == nil {
-			h.dropControl(c, noFactory)
+			h.dropControl(k.Kind, c, noFactory)
 		}
 	}()
 	switch {
@@ -54,6 +58,7 @@ func (h *Host) exited(k *kind, id uint64, core actors.Core, why actors.ExitReaso
 func (h *Host) intercept(who actors.Address, m actors.Message) bool {
 	switch m := m.(type) {
 	case *actors.Down:
+		m.KindName = h.kindName(m.Actor.Kind)
 		return !h.monitors.consume(who, m)
 	case *watch:
 		h.monitors.attach(m)

@@ -24,7 +24,7 @@ type lone struct {
 }
 
 // outboxes are lent for a turn, so that an idle actor holds none.
-var outboxes = sync.Pool{New: func() any { return new(actors.Outbox) }}
+var outboxes = sync.Pool{New: func() any { return &actors.Outbox{LastID: firstID()} }}
 
 // Receive is protoactor's way in.
 func (o *lone) Receive(c actor.Context) {
@@ -39,12 +39,14 @@ func (o *lone) Receive(c actor.Context) {
 }
 
 func (o *lone) turn(c actor.Context, work *chunk) {
-	now := o.h.clock.now()
+	var now stepClock
+	now.reset(&o.h.clock)
 	out := outboxes.Get().(*actors.Outbox)
+	out.Self = o.Address
 	handled := 0
 	o.done = o.done || o.h.hurry.Load()
 	for handled < work.n && !o.done {
-		o.deliver(now, work.items[handled], out)
+		o.deliver(now.next(), work.items[handled], out)
 		handled++
 	}
 	if o.done {
@@ -68,7 +70,7 @@ func (o *lone) deliver(now time.Time, d delivery, out *actors.Outbox) {
 		c.do()
 		return
 	case o.core == nil && (c == nil || !c.start): // it has overtaken the starting message
-		o.h.dropDelivery(d, noActor)
+		o.h.dropDelivery(o.Kind, d, noActor)
 		return
 	case c == nil:
 	case o.core == nil:
@@ -79,17 +81,19 @@ func (o *lone) deliver(now time.Time, d delivery, out *actors.Outbox) {
 	case c.alarm != 0 && c.alarm != o.set: // replaced while its Tick was on its way
 		return
 	case c.incarnation != 0 && c.incarnation != o.incarnation:
-		o.h.dropControl(c, staleFor)
+		o.h.dropControl(o.Kind, c, staleFor)
 		return
 	case c.system && o.h.intercept(o.Address, c.Message):
 		return
 	default:
 		if m = c.Message; c.ask != 0 {
 			o.h.asks.handed(c.ask)
+			out.Asker = c.ask
 		}
 	}
 	o.run(now, m, out)
 	out.Reset()
+	out.Asker = 0
 }
 
 // run is one Step and its effects.
@@ -115,6 +119,9 @@ func (o *lone) apply(out *actors.Outbox) (stop bool) {
 	for k := range out.Effects {
 		switch e := &out.Effects[k]; e.Kind {
 		case actors.Send, actors.Start:
+			if o.h.mutes(o.Kind, e) {
+				continue
+			}
 			to, start := o.h.place(e.To), e.Kind == actors.Start
 			if to.Node == 0 {
 				o.h.send(to, delivery{to.ID, starting(e.Message, start)}, start)
@@ -169,7 +176,7 @@ func (o *lone) gone(revive bool) {
 	if o.h.closing.Load() {
 		why = afterStop
 	}
-	o.h.dropAll(dropped, why)
+	o.h.dropAll(o.Kind, dropped, why)
 	o.box.settle(left, 0)
 	if next != nil {
 		o.h.spawnLone(next)

@@ -99,6 +99,12 @@ func (m *monitors) dead(node presence.Node) bool {
 	return node != 0 && m.live != nil && !m.live.Has(node)
 }
 
+func (m *monitors) unreachable(node presence.Node) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.dead(node)
+}
+
 func (m *monitors) attach(w *watch) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -132,17 +138,21 @@ func (m *monitors) exited(who actors.Address, why actors.ExitReason) (signals []
 }
 
 // SetLiveNodes names the other nodes that are alive. Present and future monitors of actors
-// on any other node end with actors.NoConnection.
+// on any other node end with actors.NoConnection, and questions with ErrNoConnection.
 func (h *Host) SetLiveNodes(live presence.Nodes) {
 	h.monitors.mu.Lock()
 	h.monitors.live = &live
 	h.monitors.mu.Unlock()
 	h.sendSignals(h.monitors.sever(0)...)
+	h.severAsks(func(node presence.Node) bool { return !live.Has(node) })
 }
 
 // LinkLost reports that messages to or from a node may have been lost. All monitors
-// between the two nodes end with actors.NoConnection.
-func (h *Host) LinkLost(node presence.Node) { h.sendSignals(h.monitors.sever(node)...) }
+// between the two nodes end with actors.NoConnection, and all questions with ErrNoConnection.
+func (h *Host) LinkLost(node presence.Node) {
+	h.sendSignals(h.monitors.sever(node)...)
+	h.severAsks(func(other presence.Node) bool { return other == node })
+}
 
 // sever ends the monitors that involve a dead node, or the node lost unless that is 0.
 func (m *monitors) sever(lost presence.Node) (signals []actors.Delivery) {

@@ -22,6 +22,8 @@ func (w *wire) Send(all []actors.Delivery) {
 			m.Watcher.Node = 1
 		case *actors.Down:
 			m.Actor.Node = 1
+		case *actors.Question:
+			m.Node = 1
 		}
 		d.To.Node = 0
 		w.to.Deliver(d)
@@ -36,7 +38,7 @@ func twoHosts(t *testing.T, spec Spec) (a, b *toys) {
 
 func (h *toys) hearsDown(t *testing.T, target actors.Address, why actors.ExitReason) {
 	t.Helper()
-	require.Equal(t, fmt.Sprintf("[down %v %v]", target, why), fmt.Sprint(h.after(0)))
+	require.Equal(t, fmt.Sprintf("[%v]", &actors.Down{Actor: target, Reason: why, KindName: h.kindName(target.Kind)}), fmt.Sprint(h.after(0)))
 }
 
 func requireNoMonitors(t *testing.T, hosts ...*toys) {
@@ -75,7 +77,7 @@ func TestH21_OneDownWithTheReason(t *testing.T) {
 					out.Stop()
 				}))
 			})
-			require.Equal(t, fmt.Sprintf("[greet 0 down %v stopped]", target), fmt.Sprint(a.after(0)))
+			require.Equal(t, fmt.Sprintf("[greet 0 %v]", &actors.Down{Actor: target, KindName: "toy"}), fmt.Sprint(a.after(0)))
 
 			for _, absent := range []actors.Address{target, {Kind: toyKind + 1, Node: target.Node}} {
 				a.Send(watcher, effects(func(out *actors.Outbox) { out.Monitor(absent) }))

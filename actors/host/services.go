@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/kith-nearby/kith/actors"
 )
@@ -12,10 +13,12 @@ import (
 // ErrNoService is the Result of a request whose type has no handler.
 var ErrNoService = errors.New("no service handles this request")
 
-// Services routes the requests of actors.Call by their concrete type. The zero value is
-// empty. It must not be changed once a host uses it.
+// Services routes the requests of actors.Call by their concrete type, or else to the first
+// registered interface that they implement. The zero value is empty.
+// It must not be changed once a host uses it.
 type Services struct {
-	byType map[reflect.Type]service
+	byType     map[reflect.Type]service
+	interfaces []reflect.Type // those among the keys of byType, in order
 }
 
 // service has one of its fields set.
@@ -46,13 +49,23 @@ func (s *Services) add(request reflect.Type, handler service) {
 		s.byType = map[reflect.Type]service{}
 	}
 	s.byType[request] = handler
+	if request.Kind() == reflect.Interface {
+		s.interfaces = append(s.interfaces, request)
+	}
 }
 
 func (s *Services) find(request any) service {
-	if s == nil {
+	if s == nil || request == nil {
 		return service{}
 	}
-	return s.byType[reflect.TypeOf(request)]
+	t := reflect.TypeOf(request)
+	if exact, ok := s.byType[t]; ok {
+		return exact
+	}
+	if i := slices.IndexFunc(s.interfaces, t.Implements); i >= 0 {
+		return s.byType[s.interfaces[i]]
+	}
+	return service{}
 }
 
 func (h *Host) call(from origin, request any) {
@@ -62,7 +75,7 @@ func (h *Host) call(from origin, request any) {
 	case s.call != nil:
 		h.loads.submit(job{from: from, kind: actors.Call, value: request})
 	default:
-		h.drop(noPort, 1)
+		h.lose(from.Kind, request, noPort)
 		h.answer(from, &actors.Result{Request: request, Err: ErrNoService})
 	}
 }

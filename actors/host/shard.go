@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -26,7 +25,7 @@ type shard struct {
 	away      []*chunk          // what they send to others, by shard; nil = nothing
 	beyond    []actors.Delivery // what they send to other nodes
 	out       actors.Outbox
-	now       time.Time
+	clock     stepClock
 	tick      uint64
 	batch     [deliveryRun]delivery // taken from local
 	ahead     [8]*record            // of the next deliveries, see warm
@@ -55,6 +54,7 @@ const (
 
 func newShard(h *Host, k *kind, number int) *shard {
 	s := &shard{h: h, kind: k, number: number, away: make([]*chunk, h.cfg.Shards), ended: make(chan struct{})}
+	s.out.Self.Kind, s.out.LastID = k.Kind, firstID()
 	s.box.tally = new(tally)
 	s.box.low = k.Mailbox / 2
 	s.due.Store(never)
@@ -73,8 +73,8 @@ func (s *shard) Receive(c actor.Context) {
 
 // turn works through c, and through what its Cores send each other meanwhile.
 func (s *shard) turn(c *chunk) {
-	s.now = s.h.clock.now()
-	s.tick = s.h.clock.passed(s.now)
+	s.clock.reset(&s.h.clock)
+	s.tick = s.h.clock.passed(s.clock.now)
 	handled := s.wakeDue()
 	for some := range slices.Chunk(c.items[:c.n], deliveryRun) {
 		s.deliverAll(some)
@@ -181,7 +181,7 @@ func (s *shard) deliver(d delivery) {
 	}
 	i, r := s.directory.find(d.id)
 	if r == nil {
-		s.h.drop(noActor, 1)
+		s.h.lose(s.kind.Kind, d.msg, noActor)
 		return
 	}
 	s.step(i, r, d.msg)
@@ -199,10 +199,10 @@ func (s *shard) control(id uint64, c *control) {
 	}
 	switch {
 	case r == nil:
-		s.h.dropControl(c, noActor)
+		s.h.dropControl(s.kind.Kind, c, noActor)
 		return
 	case c.incarnation != 0 && c.incarnation != r.incarnation:
-		s.h.dropControl(c, staleFor)
+		s.h.dropControl(s.kind.Kind, c, staleFor)
 		return
 	case c.system && s.h.intercept(s.kind.address(id), c.Message):
 		return
@@ -210,15 +210,17 @@ func (s *shard) control(id uint64, c *control) {
 	if c.ask != 0 {
 		s.h.asks.handed(c.ask)
 	}
+	s.out.Asker = c.ask
 	s.step(i, r, c.Message)
+	s.out.Asker = 0
 }
 
 func (s *shard) start(id uint64, c *control) {
 	if s.directory.full() {
-		s.h.dropControl(c, noFactory)
+		s.h.dropControl(s.kind.Kind, c, noFactory)
 		return
 	}
-	if core, first := s.h.spawn(s.kind, id, s.now, c); core != nil {
+	if core, first := s.h.spawn(s.kind, id, s.clock.now, c); core != nil {
 		s.running.Add(1)
 		i, r := s.directory.add(id, core)
 		s.step(i, r, first)
@@ -243,7 +245,8 @@ func (s *shard) run(i uint32, r *record, m actors.Message) (ends bool, why actor
 			s.h.panicked(v, r.core, s.kind.address(r.id), m)
 		}
 	}()
-	r.core.Step(s.now, m, &s.out)
+	s.out.Self.ID = r.id
+	r.core.Step(s.clock.next(), m, &s.out)
 	return s.apply(i, r), actors.Stopped
 }
 
@@ -251,13 +254,15 @@ func (s *shard) apply(i uint32, r *record) (stop bool) {
 	for k := range s.out.Effects {
 		switch e := &s.out.Effects[k]; e.Kind {
 		case actors.Send, actors.Start:
-			s.send(s.h.place(e.To), e.Message, e.Kind == actors.Start)
+			if !s.h.mutes(s.kind.Kind, e) {
+				s.send(s.h.place(e.To), e.Message, e.Kind == actors.Start)
+			}
 		case actors.Monitor, actors.Demonitor:
 			if d, ok := s.h.monitor(s.kind.address(r.id), e); ok {
 				s.send(d.To, d.Message, false)
 			}
 		case actors.Timer:
-			s.wheel.Arm(i, s.h.clock.due(e.At, s.now))
+			s.wheel.Arm(i, s.h.clock.due(e.At, s.clock.now))
 		case actors.Stop:
 			return true
 		default:
@@ -338,7 +343,7 @@ func (s *shard) remove(i uint32, why actors.ExitReason) {
 // end is the last thing that a shard does: all its actors are gone.
 func (s *shard) end() {
 	left := s.box.finish()
-	s.h.dropAll(left, afterStop)
+	s.h.dropAll(s.kind.Kind, left, afterStop)
 	s.h.drop(afterStop, s.local.len())
 	s.box.settle(len(left), -s.reported)
 	s.directory, s.wheel, s.local, s.rounds = directory{}, Wheel{}, backlog{}, nil

@@ -54,6 +54,8 @@ func (p *Policy) validate() error {
 		return errors.New("the policy has a negative value")
 	case p.Window == 0 && (p.Restart != Temporary || p.MaxRestarts > 0 || p.Escalate != nil):
 		return errors.New("the policy needs a Window in which to count failures")
+	case p.Restart != Temporary && p.MaxRestarts == 0 && p.Cooldown == 0 && p.Escalate == nil:
+		return errors.New("the policy would never restart an actor: set MaxRestarts")
 	}
 	return nil
 }
@@ -114,7 +116,7 @@ func (s *supervisor) exited(id uint64, core actors.Core, why actors.ExitReason) 
 	}
 	name := s.h.name(s.kind.address(id))
 	s.h.metrics.crashLoops.WithLabelValues(s.kind.Name).Inc()
-	if skipped, speak := s.h.faults.speak("loop" + s.kind.Name); speak {
+	if skipped, speak := s.h.faults.lines.Allow("loop"+s.kind.Name, s.h.clock.now()); speak {
 		s.h.log.Error("actor stopped after repeated crashes", "actor", name, "cooldown", p.Cooldown, "more", skipped)
 	}
 	if p.Escalate != nil {

@@ -64,7 +64,7 @@ var Folders = []Folder{
 	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"}},
 	{
 		Path: "actors/host", Job: "runs Cores on protoactor",
-		May: []string{"actors", "presence", "registry", "internal/stack", "internal/prefetch"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "registry", "internal/stack", "internal/prefetch", "internal/throttle"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
@@ -111,7 +111,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "wire/courier", Job: "actors' messages between nodes: packing, batching, thinning out",
-		May: []string{"actors", "presence", "geo"}, Test: []string{"cluster/clustertest"},
+		May: []string{"actors", "presence", "geo", "internal/throttle"}, Test: []string{"cluster/clustertest"},
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
@@ -180,6 +180,7 @@ var Folders = []Folder{
 	{Path: "internal/stack", Job: "says where a panic happened, without what was passed"},
 	{Path: "internal/table", Job: "reads CSV files as spreadsheets save them"},
 	{Path: "internal/task", Job: "starts, paces and stops background goroutines"},
+	{Path: "internal/throttle", Job: "limits repeated log lines"},
 	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},

@@ -1,0 +1,19 @@
+package actors
+
+import "github.com/kith-nearby/kith/presence"
+
+// Question carries an Ask to the host of an actor on another node. No Core receives it.
+type Question struct {
+	silent
+	Node    presence.Node // the asker's; the link fills it in
+	Ask     Ask
+	Message Message // nil = the asker no longer waits
+}
+
+// Response answers a Question. No Core receives it.
+type Response struct {
+	silent
+	Ask     Ask
+	Value   any
+	Failure uint8 // the host's number for an error; 0 = none
+}

@@ -1,0 +1,64 @@
+package host
+
+import (
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// failures numbers the errors of a Response. Nodes of different versions use it, so it only grows.
+var failures = []error{nil, ErrNoActor, ErrStopped, ErrBusy, ErrClosed, ErrNoConnection}
+
+// askAway sends a question to an actor on another node, or with a nil m withdraws it.
+func (h *Host) askAway(to actors.Address, ask actors.Ask, m actors.Message) {
+	if h.monitors.unreachable(to.Node) {
+		h.asks.settle(ask, reply{err: ErrNoConnection})
+		return
+	}
+	h.sendAway([]actors.Delivery{{To: to, Message: &actors.Question{Ask: ask, Message: m}}})
+}
+
+// onQuestion handles a question from another node. It keeps the asker's number, which the
+// message may contain.
+func (h *Host) onQuestion(to actors.Address, q *actors.Question) {
+	if q.Message == nil {
+		h.asks.withdraw(q.Ask)
+		return
+	}
+	asked := &question{ask: q.Ask, at: to, asker: q.Node}
+	switch err := h.asks.add(asked); {
+	case err != nil:
+		h.respond(asked, reply{err: err})
+	case h.kinds[to.Kind].broadcasts(to.ID):
+		h.asks.settle(q.Ask, reply{err: ErrNoActor})
+	default:
+		h.send(to, delivery{to.ID, &control{Message: q.Message, ask: q.Ask}}, false)
+	}
+}
+
+func (h *Host) onResponse(r *actors.Response) {
+	err := ErrStopped // for a failure that this version does not know
+	if int(r.Failure) < len(failures) {
+		err = failures[r.Failure]
+	}
+	h.asks.settle(r.Ask, reply{r.Value, err})
+}
+
+// respond passes the outcome of a question to its asker, here or on another node.
+func (h *Host) respond(q *question, r reply) {
+	if q.reply != nil {
+		q.reply <- r
+		return
+	}
+	response := &actors.Response{Ask: q.ask, Value: r.answer, Failure: uint8(slices.Index(failures, r.err))}
+	h.sendAway([]actors.Delivery{{To: actors.Address{Node: q.asker}, Message: response}})
+}
+
+// severAsks fails the questions to and from the nodes that cut selects.
+func (h *Host) severAsks(cut func(presence.Node) bool) {
+	h.asks.fail(ErrNoConnection, func(q *question) bool {
+		other := max(q.at.Node, q.asker)
+		return other != 0 && cut(other)
+	})
+}

@@ -1,0 +1,89 @@
+package host
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// loss is the subject of a log line. The program's types and kinds bound their number.
+type loss struct {
+	what reflect.Type
+	kind actors.Kind
+	why  dropReason
+}
+
+func (h *Host) drop(why dropReason, n int) {
+	if n > 0 {
+		h.metrics.dropped[why].Add(float64(n))
+	}
+}
+
+// lose counts a message for an actor of that kind, or a request from one, and logs its type.
+// The built-in kinds routinely write to actors that have ended, so that is only counted.
+func (h *Host) lose(kind actors.Kind, what any, why dropReason) {
+	h.drop(why, 1)
+	if why == staleFor || (why == noActor || why == afterStop) && h.builtin[kind] {
+		return
+	}
+	skipped, ok := h.losses.Allow(loss{reflect.TypeOf(what), kind, why}, h.clock.now())
+	if !ok {
+		return
+	}
+	reason := dropNames[why]
+	if why == noActor && h.kinds[kind] == nil {
+		reason = "no_kind"
+	}
+	h.log.Warn("message dropped", "type", fmt.Sprintf("%T", what), "kind", h.kindName(kind), "reason", reason, "more", skipped)
+}
+
+// dropControl counts a message that reached nobody, and tells whoever asked it.
+// A Tick of an actor that has ended is no loss.
+func (h *Host) dropControl(kind actors.Kind, c *control, why dropReason) {
+	if w, ok := c.Message.(*watch); ok && !w.Cancel {
+		h.sendSignals(down(w.Watcher, w.target, w.Ref, actors.NoActor))
+	}
+	if c.Message == nil || c.alarm != 0 || c.system {
+		return
+	}
+	if c.incarnation != 0 && why == noActor {
+		why = staleFor
+	}
+	h.lose(kind, c.Message, why)
+	if c.ask == 0 {
+		return
+	}
+	err := ErrNoActor
+	switch why {
+	case boxFull:
+		err = ErrBusy
+	case afterStop:
+		err = ErrClosed
+	}
+	h.asks.settle(c.ask, reply{err: err})
+}
+
+// unheard is a message that is answered also where the actor is not there.
+type unheard interface {
+	Nobody() (actors.Address, actors.Message)
+}
+
+func (h *Host) dropDelivery(kind actors.Kind, d delivery, why dropReason) {
+	if m, ok := d.msg.(unheard); ok && why == noActor {
+		to, answer := m.Nobody()
+		h.send(to, delivery{to.ID, answer}, false)
+		return
+	}
+	if c, ok := d.msg.(*control); ok {
+		h.dropControl(kind, c, why)
+	} else if d.msg != nil {
+		h.lose(kind, d.msg, why)
+	}
+}
+
+func (h *Host) dropAll(kind actors.Kind, all []delivery, why dropReason) {
+	for _, d := range all {
+		h.dropDelivery(kind, d, why)
+	}
+}

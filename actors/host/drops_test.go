@@ -1,0 +1,84 @@
+package host
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// openLogged returns a host and a function that takes its new log lines.
+func openLogged(t *testing.T, specs ...Spec) (*Host, func() []string) {
+	var text bytes.Buffer
+	ports := &fakePorts{}
+	h, err := Open(testConfig(), Ports{Clients: ports, Loader: ports}, specs, nil, slog.New(slog.NewTextHandler(&text, nil)))
+	require.NoError(t, err)
+	t.Cleanup(func() { closeHost(t, h) })
+	return h, func() (lines []string) {
+		synctest.Wait()
+		for line := range strings.Lines(text.String()) {
+			_, line, _ = strings.Cut(line, `msg="message dropped" `)
+			lines = append(lines, strings.TrimSpace(line))
+		}
+		text.Reset()
+		return lines
+	}
+}
+
+func TestH1_LossesAreLogged(t *testing.T) {
+	inBothPlacements(t, func(t *testing.T, spec Spec) {
+		spec.New = scripted(nil)
+		h, logged := openLogged(t, spec, Spec{Kind: actors.UserKind, Placement: Sharded, New: spec.New})
+		secret := &actors.Result{Value: "secret"}
+		for range 3 {
+			h.Send(toyAddress(1), secret)
+			h.Send(user(1), secret) // an offline user is not a loss
+		}
+		require.Equal(t, []string{"type=*actors.Result kind=toy reason=no_actor more=0"}, logged())
+		time.Sleep(time.Second)
+		h.Send(toyAddress(2), secret)
+		require.Equal(t, []string{"type=*actors.Result kind=toy reason=no_actor more=2"}, logged())
+
+		h.Start(actors.Address{Kind: 99}, secret)
+		h.Start(toyAddress(1), effects(func(out *actors.Outbox) {
+			out.Call("secret")
+			out.Send(actors.Address{Kind: toyKind, Node: 2}, secret)
+		}))
+		require.Equal(t, []string{
+			"type=*actors.Result kind=kind99 reason=no_kind more=0",
+			"type=string kind=toy reason=no_port more=0",
+			"type=*actors.Result kind=toy reason=no_port more=0",
+		}, logged())
+	})
+}
+
+func TestH1_FullMailboxIsLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, logged := openLogged(t, Spec{Kind: toyKind, Name: "toy", Mailbox: 1, New: scripted(nil)})
+		h.Start(toyAddress(1), effects(func(*actors.Outbox) { <-t.Context().Done() }))
+		h.Send(toyAddress(1), resync)
+		require.Equal(t, []string{"type=*actors.Resync kind=toy reason=mailbox_full more=0"}, logged())
+	})
+}
+
+func TestH13_CloseEndsASelfSendingActor(t *testing.T) {
+	inBothPlacements(t, func(t *testing.T, spec Spec) {
+		spec.New = scripted(func(_ *toyCore, _ time.Time, m actors.Message, out *actors.Outbox) {
+			time.Sleep(time.Millisecond)
+			out.Send(toyAddress(1), m)
+		})
+		h, logged := openLogged(t, spec)
+		h.Start(toyAddress(1), resync)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		require.NoError(t, h.Close(ctx))
+		require.Equal(t, []string{"type=*actors.Resync kind=toy reason=closed more=0"}, logged())
+	})
+}

@@ -1,0 +1,2 @@
+// Package throttle limits repeated log lines to one per second for each subject.
+package throttle
