@@ -2,6 +2,8 @@ package courier
 
 import (
 	"context"
+	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/throttle"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -33,6 +36,16 @@ type Config struct {
 	Wait time.Duration // for others to go along
 	Most int           // deliveries that wait for one node at most; if thinning them out does not halve them, all are dropped
 	Now  func() time.Time
+	Log  *slog.Logger // for dropped messages; nil = none
+
+	// Types lists an application's messages, and its answers to Host.Ask, each by a name and
+	// a zero value of exactly the type that is sent. The name identifies the type between
+	// nodes. Exported fields cross as CBOR, so fields can be added and removed. Booleans,
+	// strings, []byte, int, int64, uint64, float64 and actors.Address need no entry.
+	Types map[string]any
+	// Placed lists the kinds that have a Placer. In a value of Types, an actors.Address of such
+	// a kind arrives without a node. Any other must be of the sending or the receiving node.
+	Placed []actors.Kind
 }
 
 // Default is 2 ms, and 50 to 100 MB for a node that takes nothing.
@@ -44,7 +57,9 @@ type Courier struct {
 	handler func() handler // makes the handler for one other node
 	listing bool           // whether lists of recipients are remembered
 	link    Link
+	types   *appTypes
 	metrics *metrics
+	drops   throttle.Lines[dropped]
 	pumps   sync.WaitGroup
 
 	mu     sync.Mutex
@@ -59,6 +74,9 @@ type node struct {
 	lost    bool          // something was dropped, and the link does not know
 	pumping bool          // somebody is at it
 	full    chan struct{} // there is no need to wait for more
+
+	pause    *time.Timer // runs after a report of a rejected message
+	rejected bool        // another was rejected during the pause
 
 	lists      sentLists   // belongs to the pump
 	staleLists atomic.Bool // the other node may have missed one of them
@@ -78,13 +96,20 @@ func Open(cfg Config, deliver func(actors.Delivery), reg prometheus.Registerer) 
 			deliver(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
 		}
 	}
-	return withMetrics(&Courier{cfg: cfg, handler: func() handler { return each }, listing: true}, reg)
+	return open(&Courier{cfg: cfg, handler: func() handler { return each }, listing: true}, reg)
 }
 
 // New is like Open for a courier that receives only messages to users, and needs no
 // Resync. users is valid until deliver returns, m for good.
 func New(cfg Config, deliver func(users []presence.UserID, m actors.Message), reg prometheus.Registerer) (*Courier, error) {
-	return withMetrics(&Courier{cfg: cfg, handler: func() handler { return forUsers(deliver) }}, reg)
+	return open(&Courier{cfg: cfg, handler: func() handler { return forUsers(deliver) }}, reg)
+}
+
+func open(c *Courier, reg prometheus.Registerer) (_ *Courier, err error) {
+	if c.types, err = newAppTypes(c.cfg.Types, c.cfg.Placed); err != nil {
+		return nil, err
+	}
+	return withMetrics(c, reg)
 }
 
 // Use gives the courier its link, before the first Send.
@@ -98,14 +123,14 @@ func (c *Courier) Send(all []actors.Delivery) {
 	defer c.mu.Unlock()
 	for i := range all {
 		d := &all[i]
-		if c.closed || typeOf(d.Message) == 0 {
+		if c.closed {
 			c.metrics.drop(homely, 1)
 			continue
 		}
 		n := c.nodeLocked(d.To.Node)
 		n.waiting.add(d.To.ID, envelope{message: d.Message, kind: d.To.Kind, start: d.Start})
 		if n.waiting.crowded(c.cfg.Most) {
-			c.relieve(n)
+			c.relieve(d.To.Node, n)
 		}
 		c.pumpLocked(d.To.Node, n)
 		if len(n.waiting.parcels) == fullAt {
@@ -122,7 +147,13 @@ func (c *Courier) node(number presence.Node) *node {
 
 func (c *Courier) nodeLocked(number presence.Node) *node {
 	if c.nodes[number] == nil {
-		c.nodes[number] = &node{full: make(chan struct{}, 1), reader: reader{from: number, take: c.handler()}}
+		n := &node{full: make(chan struct{}, 1), reader: reader{from: number, take: c.handler(), types: c.types}}
+		n.reader.reject = func(why dropReason, name string, loss bool) {
+			if c.logDrop(number, why, name); loss {
+				c.reportRejection(number, n)
+			}
+		}
+		c.nodes[number] = n
 	}
 	return c.nodes[number]
 }
@@ -151,10 +182,11 @@ func (n *node) hurry() {
 }
 
 // relieve makes room for a node that is slow.
-func (c *Courier) relieve(n *node) {
+func (c *Courier) relieve(to presence.Node, n *node) {
 	c.metrics.drop(outdated, n.waiting.thin())
 	if waits := len(n.waiting.ids); waits > c.cfg.Most/2 {
 		c.metrics.drop(tooMany, waits)
+		c.logDrop(to, tooMany, severalTypes)
 		n.waiting, n.lost = outbox{}, true
 	}
 }
@@ -208,11 +240,17 @@ func (c *Courier) carry(to presence.Node, n *node, load *outbox, b []byte) []byt
 	b = b[:0]
 	ids, items, now := load.ids, 0, c.now()
 	for _, p := range load.parcels {
-		before := len(b)
-		b = appendItem(b, now, p.envelope, ids[:p.n], c.listsOf(n))
+		recipients := ids[:p.n]
 		ids = ids[p.n:]
+		e, ok := c.pack(to, n, p, now)
+		if !ok {
+			continue
+		}
+		before := len(b)
+		b = appendItem(b, now, e, recipients, c.listsOf(n))
 		if len(b) == before {
 			c.metrics.drop(tooLarge, 1)
+			c.logDrop(to, tooLarge, fmt.Sprintf("%T", content(p.message)))
 			n.staleLists.Store(true)
 			c.reportLoss(to, n)
 			continue
@@ -230,6 +268,20 @@ func (c *Courier) carry(to presence.Node, n *node, load *outbox, b []byte) []byt
 		return nil
 	}
 	return b
+}
+
+// pack encodes a message that is not in the table, or reports that it cannot cross.
+func (c *Courier) pack(to presence.Node, n *node, p parcel, now presence.Micros) (_ envelope, ok bool) {
+	if typeOf(p.message) != 0 {
+		return p.envelope, true
+	}
+	m := c.types.pack(p.message, to, now)
+	if m == nil {
+		c.metrics.drop(homely, p.n)
+		c.logDrop(to, homely, fmt.Sprintf("%T", content(p.message)))
+		c.reportRejection(to, n)
+	}
+	return envelope{m, p.kind, p.start}, m != nil
 }
 
 func (c *Courier) now() presence.Micros { return presence.Micros(c.cfg.Now().UnixMicro()) }
@@ -261,6 +313,7 @@ func (c *Courier) transmit(to presence.Node, n *node, b []byte, items int) {
 	}
 	if err != nil {
 		c.metrics.drop(broken, items)
+		c.logDrop(to, broken, severalTypes)
 		return
 	}
 	n.sent.Add(int64(items))
@@ -277,6 +330,7 @@ func (c *Courier) Receive(from presence.Node, batch []byte) {
 	c.metrics.drop(bad, found.Bad)
 	if orphans > 0 {
 		c.metrics.drop(broken, orphans)
+		c.logDrop(from, broken, severalTypes)
 		c.reportLoss(from, n)
 	}
 }
@@ -292,6 +346,9 @@ func (c *Courier) Close(ctx context.Context) {
 	for _, n := range c.nodes {
 		if n != nil {
 			n.hurry()
+			if n.pause != nil {
+				n.pause.Stop()
+			}
 		}
 	}
 	c.mu.Unlock()

@@ -127,7 +127,6 @@ func TestC5_what_several_friends_are_told_crosses_once(t *testing.T) {
 		for id := range presence.UserID(10) {
 			c.Send(deliveries(presence.Node(1+id%2), m, id+1))
 		}
-		c.Send(deliveries(1, &actors.Attach{}, 1))
 		first, second := <-link.batches, <-link.batches
 		require.Equal(t, 2*time.Millisecond, time.Since(began))
 		require.Equal(t, len(first), len(second))

@@ -18,5 +18,7 @@
 //	    resync.
 //	C7  A batch has at most 256 KiB, and what is sent waits 2 ms for others to go along.
 //	C8  A message of up to 16 MiB arrives whole or not at all. If not, both nodes resync.
-//	C9  Every presence.Node in a received message is the sender's node.
+//	C9  Every presence.Node in a received message of the table is the sender's node.
+//	C10 An application's message crosses if both nodes list its type in Config.Types. If not,
+//	    it is logged without its contents, and both nodes resync, at most once a second.
 package courier

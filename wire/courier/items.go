@@ -2,6 +2,7 @@ package courier
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
@@ -123,6 +124,8 @@ func forUsers(take func([]presence.UserID, actors.Message)) handler {
 type reader struct {
 	from    presence.Node
 	take    handler
+	types   *appTypes                                    // nil = only the types of the table are known
+	reject  func(why dropReason, name string, loss bool) // told of each item that is left out; may be nil
 	lists   receivedLists
 	partial assembly
 	ids     []uint64 // reused for each item
@@ -182,13 +185,36 @@ func (r *reader) item(b []byte, now presence.Micros) (result outcome) {
 	if result != delivered {
 		return result
 	}
-	if messageTypes[number] == nil {
-		return unknownItem
-	}
-	m, ok := readMessage(b, number, r.from, now)
-	if !ok {
-		return badItem
+	m, result := r.message(b, number, now)
+	if result != delivered {
+		return result
 	}
 	r.take(envelope{message: m, kind: kind, start: flags&startFlag != 0}, ids)
 	return delivered
+}
+
+// message decodes the message of an item.
+//
+// Only an application's message counts as a loss. The built-in actors answer a loss by sending
+// their state again, which would repeat an item that this version cannot read.
+func (r *reader) message(b []byte, number byte, now presence.Micros) (m actors.Message, result outcome) {
+	var name string
+	app := r.types != nil && number >= namedType && number <= responseType
+	switch {
+	case app:
+		m, name, result = r.types.unpack(b, number, r.from, now)
+	case messageTypes[number] == nil:
+		name, result = fmt.Sprint("number ", number), unknownItem
+	default:
+		var ok bool
+		if m, ok = readMessage(b, number, r.from, now); !ok {
+			name, result = fmt.Sprintf("%T", m), badItem
+		}
+	}
+	if result == unknownItem && r.reject != nil {
+		r.reject(unknown, name, app)
+	} else if result == badItem && r.reject != nil {
+		r.reject(bad, name, app)
+	}
+	return m, result
 }

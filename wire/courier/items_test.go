@@ -31,6 +31,7 @@ var stays = map[string]string{
 	"Position.Encoded":    "the receiver encodes for itself",
 	"Position.FewViewers": "the receiver encodes for itself",
 	"RoomNews.Encoded":    "the receiver encodes for itself",
+	"Down.KindName":       "the watcher's host fills it in",
 	"Erased.Ask":          "a question finds its answer only on the node where it was asked",
 	"Quit.Ask":            "a question finds its answer only on the node where it was asked",
 }

@@ -25,15 +25,17 @@ type loop struct {
 }
 
 func withLoop(t *testing.T, test func(t *testing.T, l *loop)) {
-	synctest.Test(t, func(t *testing.T) {
-		l := &loop{}
-		var err error
-		l.courier, err = Open(Default(), func(d actors.Delivery) { l.got = append(l.got, d) }, nil)
-		require.NoError(t, err)
-		l.courier.Use(l)
-		defer l.courier.Close(context.Background())
-		test(t, l)
-	})
+	synctest.Test(t, func(t *testing.T) { test(t, newLoop(t, Default())) })
+}
+
+func newLoop(t *testing.T, cfg Config) *loop {
+	l := &loop{}
+	var err error
+	l.courier, err = Open(cfg, func(d actors.Delivery) { l.got = append(l.got, d) }, nil)
+	require.NoError(t, err)
+	l.courier.Use(l)
+	t.Cleanup(func() { l.courier.Close(context.Background()) })
+	return l
 }
 
 func (l *loop) Send(_ presence.Node, b []byte) error {

@@ -14,6 +14,8 @@ func appendMessage(b []byte, now presence.Micros, m actors.Message) (_ []byte, o
 		told(&f, m)
 	case *actors.Hello:
 		hello(&f, m)
+	case *packed:
+		return append(b, m.body...), true
 	default:
 		return appendCBOR(b, now, m)
 	}

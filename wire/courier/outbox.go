@@ -1,6 +1,8 @@
 package courier
 
 import (
+	"reflect"
+
 	"github.com/kith-nearby/kith/actors"
 )
 
@@ -8,6 +10,12 @@ import (
 type parcel struct {
 	envelope
 	n int
+}
+
+// same compares messages by identity. An application's message may be a value that == cannot compare.
+func (p *parcel) same(e envelope) bool {
+	t := reflect.TypeOf(e.message)
+	return t != nil && t.Kind() == reflect.Pointer && p.envelope == e
 }
 
 // outbox is what waits for one node. It has no lock.
@@ -21,7 +29,7 @@ type outbox struct {
 // other, is one parcel.
 func (o *outbox) add(id uint64, e envelope) {
 	o.ids = append(o.ids, id)
-	if last := len(o.parcels) - 1; last >= 0 && o.parcels[last].envelope == e && o.parcels[last].n < MaxUsers {
+	if last := len(o.parcels) - 1; last >= 0 && o.parcels[last].same(e) && o.parcels[last].n < MaxUsers {
 		o.parcels[last].n++
 		return
 	}

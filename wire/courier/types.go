@@ -54,6 +54,8 @@ var messageTypes = [256]actors.Message{
 	// Monitors.
 	60: (*actors.Watch)(nil),
 	61: (*actors.Down)(nil),
+
+	// 62 to 64 are in apptypes.go.
 }
 
 // The item types that are not encoded as CBOR.
@@ -98,10 +100,13 @@ var typeNumbers = func() map[reflect.Type]byte {
 	return numbers
 }()
 
-// typeOf returns the number of m's type, or 0 if m cannot leave its node.
+// typeOf returns the number of m's type, or 0 if it is not in the table.
 func typeOf(m actors.Message) byte {
-	if _, ok := m.(*actors.Told); ok { // most of the traffic skips the map
+	switch m := m.(type) {
+	case *actors.Told: // most of the traffic skips the map
 		return toldType
+	case *packed:
+		return m.number
 	}
 	return typeNumbers[reflect.TypeOf(m)]
 }

@@ -1,0 +1,191 @@
+package courier
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"math"
+	"reflect"
+	"slices"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// The item types for an application's values. A version without them skips such items.
+//
+//	namedType     1 byte: the sender's number for the receiving node; 1: length of the name;
+//	              the name; the value as CBOR
+//	questionType  8 bytes: the Ask; 1: zero; 1: item type of the message, 0 for none; the message
+//	responseType  8 bytes: the Ask; 1: the failure; 1: item type of the value, 0 for none; the value
+const (
+	namedType = 62 + iota
+	questionType
+	responseType
+
+	askHeader = 10
+)
+
+// packed is a message that has been encoded already.
+type packed struct {
+	actors.Msg
+	number byte
+	body   []byte
+}
+
+// appTypes is Config.Types, checked.
+type appTypes struct {
+	byName map[string]*appType
+	byType map[reflect.Type]*appType
+	placed []actors.Kind
+}
+
+type appType struct {
+	reflect.Type
+	name      string
+	addresses bool // it may contain an actors.Address
+}
+
+var appEncoder = func() cbor.EncMode {
+	mode, err := cbor.EncOptions{Time: cbor.TimeRFC3339Nano}.EncMode() // the default drops fractions of a second
+	if err != nil {
+		panic(err) // the options are constant
+	}
+	return mode
+}()
+
+func newAppTypes(listed map[string]any, placed []actors.Kind) (*appTypes, error) {
+	all := map[string]any{}
+	for _, v := range []any{false, "", []byte{}, 0, int64(0), uint64(0), 0.0, actors.Address{}} {
+		all[fmt.Sprintf("go:%T", v)] = v
+	}
+	maps.Copy(all, listed)
+	a := &appTypes{byName: map[string]*appType{}, byType: map[reflect.Type]*appType{}, placed: slices.Clone(placed)}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		t := &appType{Type: reflect.TypeOf(all[name]), name: name}
+		switch {
+		case name == "" || len(name) > math.MaxUint8 || t.Type == nil:
+			return nil, fmt.Errorf("message type %q: it needs a name of 1 to 255 bytes, and a value other than nil", name)
+		case a.byType[t.Type] != nil:
+			return nil, fmt.Errorf("message type %q: %v is already registered as %q", name, t.Type, a.byType[t.Type].name)
+		}
+		var err error
+		if t.addresses, err = inspectType(t.Type, map[reflect.Type]bool{}); err != nil {
+			return nil, fmt.Errorf("message type %q: %w", name, err)
+		}
+		a.byName[name], a.byType[t.Type] = t, t
+	}
+	return a, nil
+}
+
+// content returns what a Question or a Response carries, and any other message itself.
+func content(m actors.Message) any {
+	switch m := m.(type) {
+	case *actors.Question:
+		return m.Message
+	case *actors.Response:
+		return m.Value
+	}
+	return m
+}
+
+// pack encodes m for a node, or returns nil if m cannot cross.
+func (a *appTypes) pack(m actors.Message, to presence.Node, now presence.Micros) *packed {
+	p, ok := &packed{body: make([]byte, 0, 64)}, false
+	switch m := m.(type) {
+	case *actors.Question:
+		p.number, p.body = questionType, append(binary.LittleEndian.AppendUint64(p.body, uint64(m.Ask)), 0)
+		p.body, ok = a.appendContent(p.body, m.Message, to, now)
+	case *actors.Response:
+		p.number, p.body = responseType, append(binary.LittleEndian.AppendUint64(p.body, uint64(m.Ask)), m.Failure)
+		p.body, ok = a.appendContent(p.body, m.Value, to, now)
+	default:
+		p.number = namedType
+		p.body, ok = a.appendNamed(p.body, m, to)
+	}
+	if !ok {
+		return nil
+	}
+	return p
+}
+
+func (a *appTypes) appendContent(b []byte, v any, to presence.Node, now presence.Micros) (_ []byte, ok bool) {
+	if v == nil {
+		return append(b, 0), true
+	}
+	if m, ok := v.(actors.Message); ok && typeOf(m) != 0 {
+		return appendMessage(append(b, typeOf(m)), now, m)
+	}
+	return a.appendNamed(append(b, namedType), v, to)
+}
+
+func (a *appTypes) appendNamed(b []byte, v any, to presence.Node) (_ []byte, ok bool) {
+	t := a.byType[reflect.TypeOf(v)]
+	if t == nil {
+		return b, false
+	}
+	defer func() { _ = recover() }() // in the application's marshaler; ok stays false
+	body, err := appEncoder.Marshal(v)
+	return append(append(append(b, byte(to), byte(len(t.name))), t.name...), body...), err == nil
+}
+
+// unpack decodes what pack made. The name is for the log.
+func (a *appTypes) unpack(b []byte, number byte, from presence.Node, now presence.Micros) (_ actors.Message, name string, _ outcome) {
+	item, header := number, b
+	if item != namedType {
+		if len(b) < askHeader {
+			return nil, "", badItem
+		}
+		number, b = b[askHeader-1], b[askHeader:]
+	}
+	v, name, result := a.readContent(b, number, from, now)
+	m, isMessage := v.(actors.Message)
+	switch {
+	case result != delivered:
+		return nil, name, result
+	case item == responseType:
+		return &actors.Response{Ask: actors.Ask(binary.LittleEndian.Uint64(header)), Failure: header[8], Value: v}, name, delivered
+	case item == questionType && (isMessage || v == nil):
+		return &actors.Question{Ask: actors.Ask(binary.LittleEndian.Uint64(header)), Node: from, Message: m}, name, delivered
+	case !isMessage:
+		return nil, name, badItem
+	}
+	return m, name, delivered
+}
+
+func (a *appTypes) readContent(b []byte, number byte, from presence.Node, now presence.Micros) (_ any, name string, _ outcome) {
+	switch {
+	case number == 0:
+		return nil, "", delivered
+	case number == namedType:
+		return a.readNamed(b, from)
+	case messageTypes[number] == nil:
+		return nil, fmt.Sprint("number ", number), unknownItem
+	}
+	m, ok := readMessage(b, number, from, now)
+	if !ok {
+		return nil, fmt.Sprintf("%T", m), badItem
+	}
+	return m, "", delivered
+}
+
+func (a *appTypes) readNamed(b []byte, from presence.Node) (_ any, name string, result outcome) {
+	if len(b) < 2 || len(b) < 2+int(b[1]) {
+		return nil, "", badItem
+	}
+	here, end := presence.Node(b[0]), 2+int(b[1])
+	t := a.byName[string(b[2:end])]
+	if t == nil {
+		return nil, string(b[2:end]), unknownItem
+	}
+	name, result = t.name, badItem
+	defer func() { _ = recover() }() // in the application's unmarshaler; the result stays badItem
+	v := reflect.New(t.Type)
+	if cborDecoder.Unmarshal(b[end:], v.Interface()) != nil || t.Kind() == reflect.Pointer && v.Elem().IsNil() ||
+		t.addresses && !(renumbering{from, here, a.placed}).apply(v.Elem()) {
+		return nil, name, badItem
+	}
+	return v.Elem().Interface(), name, delivered
+}

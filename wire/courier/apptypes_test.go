@@ -1,0 +1,168 @@
+package courier
+
+import (
+	"bytes"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// note is sent by value, and == cannot compare it.
+type note struct {
+	actors.Msg
+	Words []string
+	At    time.Time
+}
+
+type referral struct {
+	actors.Msg
+	To     actors.Address
+	Others map[string][]actors.Address
+}
+
+type brittle struct{ actors.Msg }
+
+func (*brittle) UnmarshalBinary([]byte) error   { panic("secret") }
+func (*brittle) MarshalBinary() ([]byte, error) { return []byte{1}, nil }
+
+var testTypes = map[string]any{"note": note{}, "referral": &referral{}, "brittle": &brittle{}}
+
+const placedKind = 101
+
+func appLoop(t *testing.T, types map[string]any) (*loop, *bytes.Buffer) {
+	cfg, log := Default(), new(bytes.Buffer)
+	cfg.Types, cfg.Placed, cfg.Log = types, []actors.Kind{placedKind}, slog.New(slog.NewTextHandler(log, nil))
+	return newLoop(t, cfg), log
+}
+
+func toApp(messages ...actors.Message) (all []actors.Delivery) {
+	for _, m := range messages {
+		all = append(all, actors.Delivery{To: actors.Address{Kind: 100, ID: 7}, Message: m})
+	}
+	return all
+}
+
+func appSamples() []actors.Message {
+	secret := note{Words: []string{"secret"}, At: time.Unix(5, 6).UTC()}
+	return []actors.Message{
+		secret, secret, &referral{},
+		&actors.Question{Node: 1, Ask: 3, Message: secret},
+		&actors.Question{Node: 1, Ask: 3, Message: &actors.Resync{}},
+		&actors.Question{Node: 1, Ask: 3},
+		&actors.Response{Ask: 3, Value: 42},
+		&actors.Response{Ask: 3, Failure: 2},
+	}
+}
+
+func TestC10_registered_types_cross(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, log := appLoop(t, testTypes)
+		all := toApp(appSamples()...)
+		batches := l.pack(all...)
+		require.Equal(t, all, l.unpack(batches))
+		require.Empty(t, log.String())
+
+		// Read has no application types, like a node of the last release.
+		batch := Append(slices.Concat(batches...), now, []presence.UserID{1}, &actors.Resync{})
+		require.Equal(t, Found{Items: 1, Unknown: len(all)}, Read(batch, now, func([]presence.UserID, actors.Message) {}))
+	})
+}
+
+func TestC10_addresses_are_renumbered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, log := appLoop(t, testTypes)
+		at := func(kind actors.Kind, node presence.Node) actors.Address {
+			return actors.Address{Kind: kind, Node: node, ID: 9}
+		}
+		sent := &referral{To: at(100, 0), Others: map[string][]actors.Address{"a": {at(100, 1), at(placedKind, 0), at(placedKind, 5), {}}}}
+		want := &referral{To: at(100, 1), Others: map[string][]actors.Address{"a": {at(100, 0), at(placedKind, 0), at(placedKind, 0), {}}}}
+		require.Equal(t, toApp(want), l.unpack(l.pack(toApp(sent)...)))
+		require.Empty(t, l.unpack(l.pack(toApp(&referral{To: at(100, 5)})...)))
+		require.Contains(t, log.String(), "third node")
+	})
+}
+
+func TestC10_a_rejected_message_is_a_logged_loss(t *testing.T) {
+	type changedNote struct {
+		actors.Msg
+		Words int
+	}
+	for want, c := range map[string]struct {
+		m        actors.Message
+		receiver map[string]any
+	}{
+		"type=*actors.Attach peer=1 reason=not_sent": {&actors.Attach{Device: "secret"}, testTypes},
+		"type=[]string peer=1 reason=not_sent":       {&actors.Response{Value: []string{"secret"}}, testTypes},
+		"type=note peer=1 reason=unknown":            {appSamples()[0], nil},
+		"type=note peer=1 reason=bad":                {appSamples()[0], map[string]any{"note": changedNote{}}},
+		"type=brittle peer=1 reason=bad":             {&brittle{}, testTypes},
+		"type=referral peer=1 reason=bad":            {(*referral)(nil), testTypes},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			sender, sendersLog := appLoop(t, testTypes)
+			receiver, receiversLog := appLoop(t, c.receiver)
+			got := receiver.unpack(sender.pack(toApp(c.m, c.m, c.m, &actors.Resync{})...))
+			require.Equal(t, toApp(&actors.Resync{}), got, want)
+			require.Positive(t, sender.losses+receiver.losses, want)
+			log := sendersLog.String() + receiversLog.String()
+			require.Equal(t, 1, strings.Count(log, want), log)
+			require.NotContains(t, log, "secret")
+		})
+	}
+}
+
+func TestC10_rejections_resync_once_a_second(t *testing.T) {
+	withLoop(t, func(t *testing.T, l *loop) {
+		for range 250 {
+			l.courier.Send(deliveries(1, &actors.Attach{}, 1))
+			time.Sleep(10 * time.Millisecond)
+		}
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		require.Equal(t, 4, l.losses, "the last report follows the last rejection")
+	})
+}
+
+func TestOpen_rejects_types_that_cannot_cross(t *testing.T) {
+	type tree struct {
+		Children []*tree
+		Skipped  func() `cbor:"-"`
+	}
+	for want, types := range map[string]map[string]any{
+		"needs a name":           {"": note{}},
+		"other than nil":         {"a": nil},
+		"already registered":     {"a": note{}, "b": note{}},
+		"field hidden":           {"a": struct{ hidden int }{1}},
+		"Err: type error cannot": {"a": struct{ Err error }{}},
+		"keys of map[actors.Add": {"a": map[actors.Address]int{}},
+	} {
+		_, err := Open(Config{Types: types}, nil, nil)
+		require.ErrorContains(t, err, want)
+	}
+	_, err := Open(Config{Types: map[string]any{"tree": tree{}, "position": &presence.Position{}}}, nil, nil)
+	require.NoError(t, err)
+}
+
+func FuzzAppTypes(f *testing.F) {
+	types, err := newAppTypes(testTypes, nil)
+	require.NoError(f, err)
+	for _, m := range appSamples() {
+		p := types.pack(m, 1, now)
+		f.Add(p.number-namedType, p.body)
+	}
+	f.Fuzz(func(t *testing.T, number byte, b []byte) {
+		m, _, result := types.unpack(b, namedType+number%3, 1, now)
+		require.Equal(t, result == delivered, m != nil)
+		if m != nil {
+			require.NotNil(t, types.pack(m, 1, now), "an accepted message can be sent on")
+		}
+	})
+}

@@ -1,0 +1,68 @@
+package courier
+
+import (
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// dropped is the subject of a log line.
+type dropped struct {
+	why  dropReason
+	name string
+}
+
+// severalTypes is logged as the type when a whole batch or queue is dropped.
+const severalTypes = "(several)"
+
+var dropAdvice = [dropReasons]string{
+	homely:  "the type is not registered, or the value cannot be encoded",
+	unknown: "this node has not registered the type",
+	bad:     "the value cannot be decoded, or has the address of an actor on a third node",
+}
+
+func (c *Courier) logDrop(with presence.Node, why dropReason, name string) {
+	if c.cfg.Log == nil {
+		return
+	}
+	subject := dropped{why, name}
+	if why == unknown { // other nodes choose these names, so their number has no bound
+		subject.name = ""
+	}
+	skipped, ok := c.drops.Allow(subject, c.cfg.Now())
+	if !ok {
+		return
+	}
+	attrs := []any{"type", name, "peer", with, "reason", dropNames[why], "more", skipped}
+	if dropAdvice[why] != "" {
+		attrs = append(attrs, "detail", dropAdvice[why])
+	}
+	c.cfg.Log.Warn("message between nodes dropped", attrs...)
+}
+
+// rejectionPause separates the reports of rejected messages. Each report makes both nodes
+// resync, and during a deploy every message of a new type is rejected.
+const rejectionPause = time.Second
+
+// reportRejection is reportLoss, now or at the end of the pause.
+func (c *Courier) reportRejection(with presence.Node, n *node) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if n.rejected = true; n.pause == nil {
+		c.flushRejections(with, n)
+	}
+}
+
+// flushRejections needs c.mu.
+func (c *Courier) flushRejections(with presence.Node, n *node) {
+	if n.pause = nil; !n.rejected || c.closed {
+		return
+	}
+	n.rejected, n.lost = false, true
+	c.pumpLocked(with, n)
+	n.pause = time.AfterFunc(rejectionPause, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.flushRejections(with, n)
+	})
+}
