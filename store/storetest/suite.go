@@ -19,7 +19,7 @@ type group struct {
 
 var (
 	peopleGroups  = []group{{"users", userTests}, {"friendships", friendshipTests}, {"counters", counterTests}, {"places", placeTests}, {"events", eventTests}, {"strangers", strangerTests}, {"rooms", roomTests}}
-	historyGroups = []group{{"erase", eraseTests}, {"history", historyTests}, {"pages", pageTests}, {"prune", pruneTests}, {"ends", endTests}}
+	historyGroups = []group{{"erase", eraseTests}, {"history", historyTests}, {"pages", pageTests}, {"prune", pruneTests}, {"delete", deleteTests}, {"ends", endTests}}
 )
 
 // Run tests the stores that open gives: each call a new, empty one, which open
