@@ -28,3 +28,16 @@ func (h histories) History(ctx context.Context, user presence.PublicID, q ports.
 	}
 	return rows, page.Next, nil
 }
+
+// DeleteHistory implements ports.HistoryDeleter.
+func (h histories) DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error {
+	deleter, ok := h.store.(store.HistoryDeleter)
+	if !ok {
+		return ports.ErrUnavailable
+	}
+	u, err := h.store.User(ctx, user)
+	if err == nil {
+		err = deleter.DeleteHistory(ctx, u.ID, from, to)
+	}
+	return account.GatewayError(err)
+}

@@ -95,7 +95,7 @@ func (h hookedHistory) History(ctx context.Context, user presence.PublicID, q po
 }
 
 // exportOverTCP downloads 1500 fixes from a server whose deadlines are all one second.
-func exportOverTCP(t *testing.T, protocol string, before func(context.Context, ports.HistoryQuery) error) ([]byte, error) {
+func exportOverTCP(t *testing.T, protocol, format string, before func(context.Context, ports.HistoryQuery) error) ([]byte, error) {
 	b := newBench(t, nil)
 	b.history[b.id("ann")] = manyRows(1500)
 	ports := HTTPPorts{Accounts: b, Histories: hookedHistory{b, before}, Hub: b.hub}
@@ -109,7 +109,7 @@ func exportOverTCP(t *testing.T, protocol string, before func(context.Context, p
 	conn, err := net.Dial("tcp", server.Listener.Addr().String())
 	require.NoError(t, err)
 	defer conn.Close()
-	fmt.Fprintf(conn, "GET /v1/history?format=csv %s\r\nHost: kith\r\nAuthorization: Bearer %s\r\n\r\n", protocol, token)
+	fmt.Fprintf(conn, "GET /v1/history?format=%s %s\r\nHost: kith\r\nAuthorization: Bearer %s\r\n\r\n", format, protocol, token)
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func exportOverTCP(t *testing.T, protocol string, before func(context.Context, p
 }
 
 func TestExportOutlastsRequestDeadlines(t *testing.T) {
-	file, err := exportOverTCP(t, "HTTP/1.1", func(ctx context.Context, q ports.HistoryQuery) error {
+	file, err := exportOverTCP(t, "HTTP/1.1", "csv", func(ctx context.Context, q ports.HistoryQuery) error {
 		if q.Cursor == "" {
 			<-ctx.Done()
 			return nil
@@ -132,13 +132,15 @@ func TestExportOutlastsRequestDeadlines(t *testing.T) {
 
 func TestExportFailureAbortsTheResponse(t *testing.T) {
 	for _, protocol := range []string{"HTTP/1.1", "HTTP/1.0"} {
-		_, err := exportOverTCP(t, protocol, func(_ context.Context, q ports.HistoryQuery) error {
-			if q.Cursor != "" {
-				return ports.ErrUnavailable
-			}
-			return nil
-		})
-		require.Error(t, err, protocol)
+		for _, format := range []string{"csv", "gpx", "geojson"} {
+			_, err := exportOverTCP(t, protocol, format, func(_ context.Context, q ports.HistoryQuery) error {
+				if q.Cursor != "" {
+					return ports.ErrUnavailable
+				}
+				return nil
+			})
+			require.Error(t, err, "%s, %s", protocol, format)
+		}
 	}
 }
 

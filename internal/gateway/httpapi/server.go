@@ -189,6 +189,7 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerRooms()
 	p.registerHistory()
 	p.registerHistories()
+	p.registerHistoryDeletion()
 	p.registerUsers()
 	p.registerAdministration()
 	p.registerFriends()

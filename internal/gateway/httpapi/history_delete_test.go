@@ -1,0 +1,80 @@
+package httpapi
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+func (n *fakeNode) DeleteHistory(_ context.Context, user presence.PublicID, from, to presence.Millis) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	id := n.ids[user]
+	if id == 0 {
+		return ports.ErrNotFound
+	}
+	n.history[id] = slices.DeleteFunc(n.history[id], func(r ports.HistoryRow) bool { return from <= r.Fix.TS && r.Fix.TS < to })
+	return n.failure
+}
+
+func TestDeleteHistory(t *testing.T) {
+	const own, theirs = "/v1/history", "/v1/users/ann/history"
+	for _, c := range []struct {
+		who, target  string
+		status, left int
+	}{
+		{"ann", own + "?from=1799999990123&to=1799999991000", 204, 1},
+		{"ann", own + "?from=2027-01-15T08:59:51&to=2027-01-16&tz=Europe/Berlin", 204, 1},
+		{"ann", own + "?from=0&to=2100-01-01", 204, 0},
+		{"ann", own + "?from=0&to=0", 204, 2},
+		{"bob", own + "?from=0&to=2100-01-01", 204, 2},
+		{"ann", own, 400, 2},
+		{"ann", own + "?from=0", 400, 2},
+		{"ann", own + "?from=&to=2100-01-01", 400, 2},
+		{"ann", own + "?from=2100-01-01&to=2000-01-01", 400, 2},
+		{"ann", own + "?from=0&to=1899999991", 400, 2},
+		{"ann", theirs, 401, 2},
+		{"operator", theirs, 204, 0},
+		{"operator", theirs + "?from=1799999991000&to=2100-01-01", 204, 1},
+		{"operator", theirs + "?from=&to=", 400, 2},
+		{"operator", theirs + "?from=0", 400, 2},
+		{"operator", theirs + "?before=2020-01-01", 400, 2},
+		{"operator", "/v1/users/carl/history", 404, 2},
+	} {
+		b := historyBench(t)
+		require.Equal(t, c.status, b.call(c.who, "DELETE", c.target, "").Code, c.target)
+		require.Len(t, b.history[b.id("ann")], c.left, c.target)
+	}
+}
+
+// annsKeys accepts every key as one of ann's.
+type annsKeys struct {
+	ports.Keys
+	id presence.UserID
+}
+
+func (k annsKeys) Check(_ context.Context, key string) (presence.DeviceKey, error) {
+	return presence.DeviceKey{User: k.id, Public: "ann", Browser: key == presence.BrowserKeyPrefix}, nil
+}
+
+func (annsKeys) Watch(string, func()) func() { return func() {} }
+
+func TestDeleteHistoryRefusesDeviceKeys(t *testing.T) {
+	b := historyBench(t)
+	b.handler = NewPublicHandler(HTTPConfig{Now: func() time.Time { return b.now }}, HTTPPorts{Accounts: b, Histories: b, Hub: b.hub, Keys: annsKeys{id: b.id("ann")}},
+		b.auth, http.NotFoundHandler(), slog.New(slog.DiscardHandler), prometheus.NewRegistry())
+	for _, key := range []string{presence.AppKeyPrefix, presence.BrowserKeyPrefix} {
+		edgetest.Problem(t, b.call("", "DELETE", "/v1/history?from=0&to=2100-01-01", "", "Authorization", "Bearer "+key), 403, "forbidden")
+	}
+	require.Len(t, b.history[b.id("ann")], 2)
+}
