@@ -25,7 +25,7 @@ var otherFormats = []struct{ prefix, advice string }{
 	{"[\n", "JSON; convert it to CSV"},
 }
 
-// decode converts UTF-16 and UTF-32 to UTF-8.
+// decode refuses other formats, and converts UTF-16 and UTF-32 to UTF-8.
 func decode(r io.Reader) (io.Reader, error) {
 	in := bufio.NewReaderSize(r, 64<<10)
 	start, err := in.Peek(4)
@@ -38,16 +38,23 @@ func decode(r io.Reader) (io.Reader, error) {
 			return nil, errors.New("the file is " + f.advice)
 		}
 	}
+	return Transcode(in), nil
+}
+
+// Transcode converts UTF-16 and UTF-32 to UTF-8, and leaves other text as it is.
+func Transcode(in *bufio.Reader) io.Reader {
+	start, _ := in.Peek(4) // a failure recurs when the text is read
+	begins := func(prefix string) bool { return bytes.HasPrefix(start, []byte(prefix)) }
 	switch {
 	case len(start) < 2:
 	case begins("\xff\xfe\x00\x00"), begins("\x00\x00\xfe\xff"):
-		return utf32.UTF32(utf32.BigEndian, utf32.UseBOM).NewDecoder().Reader(in), nil
+		return utf32.UTF32(utf32.BigEndian, utf32.UseBOM).NewDecoder().Reader(in)
 	case begins("\xff\xfe"), start[1] == 0:
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(in), nil
+		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(in)
 	case begins("\xfe\xff"), start[0] == 0:
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(in), nil
+		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(in)
 	}
-	return in, nil
+	return in
 }
 
 // lines reads lines of at most MaxRow bytes that end in LF, CRLF or CR.

@@ -24,7 +24,7 @@ var services = append([]string{"internal/node/..."}, parts...)
 var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 
 // everything is all of the project but the command, which R2 forbids.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/archive", "internal/hugepage", "internal/table", "internal/timetext"}, parts...)
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/archive", "internal/hugepage", "internal/table", "internal/timetext", "internal/trackfile"}, parts...)
 
 // Folders is DESIGN section 3: who may import whom. The most exact path counts.
 var Folders = []Folder{
@@ -182,6 +182,7 @@ var Folders = []Folder{
 	{Path: "internal/task", Job: "starts, paces and stops background goroutines"},
 	{Path: "internal/throttle", Job: "limits repeated log lines"},
 	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
+	{Path: "internal/trackfile", Job: "reads recorded positions from files", May: []string{"geo", "presence", "wire", "internal/table", "internal/timetext"}},
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "node/config", "presence", "store/postgres"}},

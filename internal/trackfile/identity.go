@@ -1,0 +1,55 @@
+package trackfile
+
+import (
+	"encoding/binary"
+	"fmt"
+	"strings"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Device is the device of points that have no device and seq of their own.
+const Device presence.DeviceID = "import"
+
+// The results of deviceFor and seqFor are stored. If they changed, repeating an import would
+// add its rows again.
+
+// deviceFor returns the name under which fixes of a device are imported.
+func deviceFor(name presence.DeviceID) presence.DeviceID {
+	if name != Device && !strings.HasPrefix(string(name), string(Device)+":") {
+		name = Device + ":" + name
+	}
+	if presence.DeviceCalled(string(name)) != name {
+		return presence.DeviceID(fmt.Sprintf("%s:%016x", Device, xxhash.Sum64String(string(name))))
+	}
+	return name
+}
+
+// seqFor tells apart points of the same time, which Google's files have because they round
+// times to minutes. It has only 16 bits, because a seq appears in cursors and must not
+// reveal a position.
+func seqFor(at geo.Point) uint64 {
+	var b [8]byte
+	binary.BigEndian.PutUint32(b[:], uint32(at.Lat))
+	binary.BigEndian.PutUint32(b[4:], uint32(at.Lng))
+	return xxhash.Sum64(b[:]) & 0xffff
+}
+
+// Repeats reports whether r is a copy of a stored fix: it was imported before, or the file is
+// an export of that fix. GPX exports have no seq, and spreadsheets alter device names.
+func (r *Row) Repeats(device presence.DeviceID, stored *presence.Fix) bool {
+	sameSeq, samePlace := r.Fix.Seq == stored.Seq, r.Fix.At == stored.At
+	switch {
+	case r.Fix.TS != stored.TS:
+		return false
+	case r.Device == Device && samePlace:
+		return true
+	case !sameSeq:
+		return false
+	}
+	imported := deviceFor(device)
+	return r.Device == imported || samePlace && device != imported
+}

@@ -1,0 +1,72 @@
+package trackfile
+
+import (
+	"errors"
+	"io"
+)
+
+// Limits of a file. A row of CSV is limited by table.MaxRow.
+const (
+	maxToken  = 1 << 20  // bytes of an XML tag, text or comment
+	maxRecord = 16 << 20 // bytes of a JSON feature, location or segment
+	maxDepth  = 100      // nested XML elements, or JSON objects and arrays
+	maxValue  = 256      // bytes of a number or time in XML
+
+	bufferSize = 64 << 10
+)
+
+var (
+	errToken  = errors.New("a tag or text is longer than the limit of 1 MiB; check that the file is GPX")
+	errRecord = errors.New("a JSON value is larger than the limit of 16 MiB; split long lines into several features, or convert the file to GPX")
+	errDepth  = errors.New("the file is nested deeper than the limit of 100 levels; check that it is a recording of positions")
+)
+
+// budget fails when a decoder, which buffers a whole token, reads too much since renew.
+type budget struct {
+	in       io.Reader
+	limit    int
+	exceeded error
+	used     int
+}
+
+func (b *budget) renew() { b.used = 0 }
+
+func (b *budget) Read(p []byte) (int, error) {
+	if b.used > b.limit {
+		return 0, b.exceeded
+	}
+	n, err := b.in.Read(p[:min(len(p), bufferSize)])
+	b.used += n
+	return n, err
+}
+
+// shallowJSON fails when the JSON that passes through it is nested deeper than maxDepth.
+type shallowJSON struct {
+	in              io.Reader
+	depth           int
+	quoted, escaped bool
+}
+
+func (s *shallowJSON) Read(p []byte) (int, error) {
+	if s.depth > maxDepth {
+		return 0, errDepth
+	}
+	n, err := s.in.Read(p)
+	for _, c := range p[:n] {
+		switch {
+		case s.escaped:
+			s.escaped = false
+		case c == '"':
+			s.quoted = !s.quoted
+		case s.quoted:
+			s.escaped = c == '\\'
+		case c == '}' || c == ']':
+			s.depth--
+		case c == '{' || c == '[':
+			if s.depth++; s.depth > maxDepth {
+				return 0, errDepth
+			}
+		}
+	}
+	return n, err
+}
