@@ -19,6 +19,7 @@ import (
 
 type importCommand struct {
 	Friends importFriendsCommand `cmd:"" help:"Import friendships from a CSV file, creating missing users."`
+	History importHistoryCommand `cmd:"" help:"Import a user's history from a GPX, GeoJSON, CSV or Google Timeline file."`
 }
 
 type importFriendsCommand struct {
