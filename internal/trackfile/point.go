@@ -95,8 +95,12 @@ func (r *reader) add(p point) error {
 	case ts < wire.MinTime || ts > r.Now+presence.Ahead:
 		r.BadTime++
 	default:
+		row := r.row(&p, at, ts)
+		if err := r.measure(&p, &row.Fix); err != nil {
+			return err
+		}
 		r.Fixes++
-		r.stopped = r.each(r.row(&p, at, ts))
+		r.stopped = r.each(row)
 	}
 	return r.stopped
 }
@@ -167,18 +171,6 @@ func (r *reader) row(p *point, at geo.Point, ts presence.Millis) Row {
 			f.Sent = sent
 		}
 	}
-	comma := strings.Contains(p[fLat], ",") || strings.Contains(p[fLng], ",")
-	f.Accuracy = r.measure(p[fAccuracy], comma, 0, presence.MaxAccuracy)
-	f.Altitude = r.measure(p[fAltitude], comma, -wire.MaxAltitude, wire.MaxAltitude)
-	f.Speed = r.measure(p[fSpeed], comma, 0, wire.MaxSpeed)
-	f.Battery = r.measure(p[fBattery], comma, 0, 1)
-	if f.Heading = r.measure(p[fHeading], comma, 0, 360); f.Heading == 360 {
-		f.Heading = 0
-	}
-	var err error
-	if f.Mock, err = table.Bool(p[fMock]); err != nil {
-		r.Measurement++
-	}
 	return row
 }
 
@@ -191,19 +183,44 @@ func whole(s string) (uint64, bool) {
 	return uint64(v), err == nil && !table.Rounded(s) && v >= 0 && v <= wire.MaxSeq && v == math.Trunc(v)
 }
 
-// measure reads an optional value. An invalid one does not cost the position.
-func (r *reader) measure(s string, decimalComma bool, least, most float64) float32 {
-	if table.Missing(s) {
-		return presence.Unset()
+// measure reads the optional values. An invalid one is left out, but an ambiguous one is an
+// error, because the user can correct it.
+func (r *reader) measure(p *point, f *presence.Fix) error {
+	decimalComma := strings.Contains(p[fLat], ",") || strings.Contains(p[fLng], ",")
+	for _, m := range [...]struct {
+		name, text  string
+		value       *float32
+		least, most float64
+	}{
+		{"accuracy", p[fAccuracy], &f.Accuracy, 0, presence.MaxAccuracy},
+		{"altitude", p[fAltitude], &f.Altitude, -wire.MaxAltitude, wire.MaxAltitude},
+		{"speed", p[fSpeed], &f.Speed, 0, wire.MaxSpeed},
+		{"heading", p[fHeading], &f.Heading, 0, 360},
+		{"battery", p[fBattery], &f.Battery, 0, 1},
+	} {
+		if *m.value = presence.Unset(); table.Missing(m.text) {
+			continue
+		}
+		text, percent := strings.CutSuffix(m.text, "%")
+		v, err := table.Number(strings.TrimSpace(text), decimalComma)
+		if percent {
+			v /= 100
+		}
+		switch {
+		case errors.Is(err, table.ErrThousands):
+			return fmt.Errorf("the %s %w", m.name, err)
+		case err != nil || v < m.least || v > m.most:
+			r.Measurement++
+		default:
+			*m.value = float32(v)
+		}
 	}
-	s, percent := strings.CutSuffix(s, "%")
-	v, err := table.Number(strings.TrimSpace(s), decimalComma)
-	if percent {
-		v /= 100
+	if f.Heading == 360 {
+		f.Heading = 0
 	}
-	if err != nil || v < least || v > most {
+	var err error
+	if f.Mock, err = table.Bool(p[fMock]); err != nil {
 		r.Measurement++
-		return presence.Unset()
 	}
-	return float32(v)
+	return nil
 }

@@ -147,6 +147,7 @@ var faults = map[string]string{
 	"time,lat,lng\n46053.5,47.1414,9":                       "is not in Unix seconds",
 	"ts,lat,lng\n1.77E+12,47.1414,9":                        "rounded by a spreadsheet",
 	"user,time,lat,lng\na,2026-01-31,1,2\nb,2026-01-31,1,2": "line 3 belongs to another user",
+	"time,lat,lng,acc\n2026-01-31,47.1414,9,\"1,200\"":      "line 2: the accuracy has a mark",
 	"<kml>47.1414</kml>":                                    "not GPX",
 	"<gpx>\n<trkpt lat=\"47.1414\" lon=\"9\">":              "line 2: the XML is malformed or cut off",
 	"<gpx>&47.1414;</gpx>":                                  "the XML is malformed",
@@ -210,6 +211,17 @@ func TestTF1_RowsArriveBeforeTheFileEnds(t *testing.T) {
 	} {
 		_, err := Read(io.MultiReader(strings.NewReader(start), &endless{text: repeated}), Options{Zone: time.UTC, Now: now}, func(Row) error { return enough })
 		require.Equal(t, enough, err, start)
+	}
+}
+
+func TestLimitsApplyToEachRecord(t *testing.T) {
+	padding := strings.Repeat("x", maxToken/2)
+	for _, text := range []string{
+		"<gpx>" + strings.Repeat("<name>"+padding+"</name>", 3) + "</gpx>",
+		"[" + strings.Repeat(`{"name":"`+padding+`"},`, 2+maxRecord/len(padding)) + "{}]",
+	} {
+		_, _, err := readAll(strings.NewReader(text))
+		require.NoError(t, err)
 	}
 }
 

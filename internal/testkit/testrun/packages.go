@@ -19,7 +19,7 @@ var longest = []string{
 // detector, which would find nothing and take five times as long.
 var sequential = []string{
 	"actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper",
-	"geo", "internal/testkit/arch", "node/config", "registry",
+	"geo", "internal/testkit/arch", "internal/trackfile", "node/config", "registry",
 }
 
 // raceFlags leave two things without race detection: SQLite itself, which is C code
