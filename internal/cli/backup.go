@@ -49,7 +49,8 @@ type restoreCommand struct {
 func (restoreCommand) Help() string {
 	return `Stop the node first. The backup is verified before anything changes, and the current
 database is renamed, not deleted. Erasures, revocations, blocks and other restrictions that
-the current database has and the backup lacks are reapplied.
+the current database has and the backup lacks are reapplied. Deletions of history ranges
+are not: repeat them.
 
 Examples:
 
