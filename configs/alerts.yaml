@@ -27,6 +27,21 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Fixes are not being acknowledged. Check the database and its disk."}
+      - alert: KithHistoryUnpacked
+        expr: kith_history_unpacked_seconds > 3 * 3600 and kith_history_converting == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Packing is behind, so the history disk fills faster. Run kith history compact to see why."}
+      - alert: KithArchiveBehind
+        expr: kith_history_unarchived_objects > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations: {summary: "Closed days are not reaching the archive. Run kith doctor."}
+      - alert: KithDeletionOverdue
+        expr: kith_history_deletion_seconds > 6 * 3600
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Deleted history is still in the archive. Run kith doctor."}
       - alert: KithRedisUnreachable
         expr: kith_instance_serving == 0
         for: 1m

@@ -148,3 +148,31 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 25m
         exp_samples: [{labels: '{alertname="KithFileLimit"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - *up
+      - {series: 'kith_history_unpacked_seconds', values: 3000+0x10 20000+0x20}
+      - {series: 'kith_history_converting', values: 0+0x31}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithHistoryUnpacked"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - *up
+      - {series: 'kith_history_deletion_seconds', values: 60+0x10 30000+0x20}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithDeletionOverdue"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="kith"}', values: 1+0x1511}
+      - {series: 'kith_history_unarchived_objects', values: 0+0x10 5+0x1500}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples: [{labels: '{alertname="KithArchiveBehind"}', value: 1}]

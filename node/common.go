@@ -22,15 +22,15 @@ import (
 // Common is what several nodes of one process have in common: the store, its retention,
 // its change log, the names in it, the numbers of sessions, and webhooks. It is open before them and after them.
 type Common struct {
-	store         database
-	election      *jobs.Election // nil = no other process shares the store
-	stopRetention func()
-	sessions      *account.Sessions
-	names         *account.Names
-	changes       *changelog.Follower
-	webhooks      *webhook.Webhooks
-	residents     *audit.Residents
-	now           func() time.Time
+	store     database
+	election  *jobs.Election // nil = no other process shares the store
+	history   *jobs.History
+	sessions  *account.Sessions
+	names     *account.Names
+	changes   *changelog.Follower
+	webhooks  *webhook.Webhooks
+	residents *audit.Residents
+	now       func() time.Time
 }
 
 // OpenCommon opens the store of a configuration. now may be nil.
@@ -49,12 +49,12 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 	if cfg.Store.Postgres() {
 		c.election = jobs.NewElection(db, cfg, log)
 	}
-	if err = c.startRetention(cfg, log); err != nil {
+	if c.history, err = jobs.StartHistory(c.election, db, cfg, log); err != nil {
 		c.sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
 	if err = c.openWebhooks(ctx, cfg, log); err != nil {
-		c.stopRetention()
+		c.history.Stop()
 		c.sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
@@ -62,22 +62,6 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
-}
-
-// startRetention prunes old history on the leader.
-func (c *Common) startRetention(cfg *config.Config, log *slog.Logger) error {
-	keep := store.DefaultRetentionConfig()
-	keep.Age, keep.Logger = cfg.Store.Retention, log
-	c.stopRetention = func() {}
-	if err := keep.Validate(); err != nil || keep.Age == 0 {
-		return err
-	}
-	c.stopRetention = c.election.Lead("retention", func(ctx context.Context) {
-		r, _ := store.StartRetention(c.store, keep) // validated above
-		<-ctx.Done()
-		r.Close()
-	})
-	return nil
 }
 
 // Close closes the store, once all nodes have ended.
@@ -88,7 +72,7 @@ func (c *Common) Close() error {
 		c.changes.Close()
 	}
 	c.webhooks.Close(within)
-	c.stopRetention()
+	c.history.Stop()
 	c.sessions.Close()
 	return c.store.Close()
 }
@@ -129,6 +113,7 @@ func (n *Node) openCommon(ctx context.Context) (closer, error) {
 	n.store = n.common.store
 	n.ready = &status.Readiness{Ping: n.store.Ping}
 	n.metrics.MustRegister(n.ready.Gauge())
+	n.metrics.MustRegister(n.common.history.Metrics...)
 	return func(context.Context) error {
 		n.ready.Set(status.Draining)
 		n.ready.Wait()

@@ -41,3 +41,15 @@ func (h histories) DeleteHistory(ctx context.Context, user presence.PublicID, fr
 	}
 	return account.GatewayError(err)
 }
+
+// appender returns the destination of fixes.
+func (n *Node) appender() store.Appender {
+	if n.cfg.History.Stored() {
+		return n.store
+	}
+	return discard{}
+}
+
+type discard struct{}
+
+func (discard) Append(context.Context, []*presence.Batch) error { return nil }

@@ -31,6 +31,7 @@ func awaitStore(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 func openDatabase(ctx context.Context, cfg *config.Config, o postgres.Options) (store.Database, error) {
 	log := o.Logger
 	if cfg.Store.Postgres() {
+		o.History = postgres.HistoryOptions{URL: cfg.History.URL, ArchiveURL: cfg.History.ArchiveURL, ArchiveAfter: cfg.History.ArchiveAfter}
 		db, err := postgres.Open(ctx, cfg.Store.URL, o)
 		if err != nil {
 			return nil, err

@@ -46,6 +46,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 	n.views = views.New(n.host, n.common.names, n.Instance)
 	n.keys = account.NewKeys(n.store, n.now)
 	n.trackers = trackers.New(n.store, n.host, n.cfg.Presence.StaleAfter, n.now, n.log)
+	n.trackers.NoHistory = !n.cfg.History.Stored()
 	n.accounts = &account.Accounts{
 		Store: n.store, Names: n.common.names, AutoCreate: n.cfg.Auth.AutoCreate, Mutual: n.cfg.Presence.Mutual, Grace: n.cfg.Presence.OfflineGrace,
 		Tell: n.host.Send, TellRooms: func(m actors.Message) { n.host.Send(actors.AllRooms, m) }, Now: n.now,

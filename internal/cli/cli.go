@@ -47,6 +47,7 @@ type commands struct {
 	Token   tokenCommand   `cmd:"" help:"Print a user token."`
 	Import  importCommand  `cmd:"" help:"Import data into the database."`
 	Export  exportCommand  `cmd:"" help:"Export data from a running node."`
+	History historyCommand `cmd:"" help:"Maintain stored history."`
 	Replay  replayCommand  `cmd:"" help:"Replay recorded positions over WebSockets."`
 	Sim     simCommand     `cmd:"" help:"Simulate users and verify what they see."`
 	Config  configCommand  `cmd:"" help:"Check or print the configuration."`

@@ -24,16 +24,8 @@ var deleteTests = []test{
 	{"S4_EqualsTheTwin", testDeleteTwin},
 }
 
-func (s *fixture) deleter(t *testing.T) store.HistoryDeleter {
-	d, ok := s.Store.(store.HistoryDeleter)
-	if !ok {
-		t.Skip("the store cannot delete ranges")
-	}
-	return d
-}
-
 func testDeleteRange(t *testing.T, s *fixture) {
-	d := s.deleter(t)
+	d := s.Store.(store.HistoryDeleter)
 	before, u, after := s.user(t).ID, s.user(t).ID, s.user(t).ID
 	want := map[presence.UserID][]store.HistoryRow{}
 	for _, id := range []presence.UserID{before, u, after} {
@@ -50,7 +42,7 @@ func testDeleteRange(t *testing.T, s *fixture) {
 }
 
 func testDeleteNothing(t *testing.T, s *fixture) {
-	d, u := s.deleter(t), s.user(t).ID
+	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
 	rows := s.fill(t, u, "d", 10)
 	for _, r := range [][2]presence.Millis{{0, 0}, {now, 0}, {now, now}, {now + 5000, now}, {0, now}, {math.MinInt64, math.MinInt64}} {
 		require.NoError(t, d.DeleteHistory(t.Context(), u, r[0], r[1]))
@@ -62,7 +54,7 @@ func testDeleteNothing(t *testing.T, s *fixture) {
 }
 
 func testDeleteAll(t *testing.T, s *fixture) {
-	d, u := s.deleter(t), s.user(t).ID
+	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
 	s.fill(t, u, "d", 300)
 	s.append(t, batch(u, "old", plain(1, now-4000*86_400_000)))
 	require.NoError(t, d.DeleteHistory(t.Context(), u, math.MinInt64, math.MaxInt64))
@@ -70,7 +62,7 @@ func testDeleteAll(t *testing.T, s *fixture) {
 }
 
 func testDeleteClockAhead(t *testing.T, s *fixture) {
-	d, u := s.deleter(t), s.user(t).ID
+	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
 	first, resent := plain(1, now), plain(1, now+500)
 	first.Sent, resent.Sent = now+3_600_000, now+3_600_000
 	s.append(t, batch(u, "d", first))
@@ -86,7 +78,7 @@ func testDeleteClockAhead(t *testing.T, s *fixture) {
 }
 
 func testDeleteWhileAppending(t *testing.T, s *fixture) {
-	d, u := s.deleter(t), s.user(t).ID
+	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
 	old := s.fill(t, u, "d", 200)
 	var later []store.HistoryRow
 	for i := range 100 {
@@ -110,7 +102,7 @@ func testDeleteWhileAppending(t *testing.T, s *fixture) {
 }
 
 func testDeleteCancelled(t *testing.T, s *fixture) {
-	d, u := s.deleter(t), s.user(t).ID
+	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
 	s.fill(t, u, "d", 10)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -118,7 +110,7 @@ func testDeleteCancelled(t *testing.T, s *fixture) {
 }
 
 func testDeleteTwin(t *testing.T, s *fixture) {
-	d := s.deleter(t)
+	d := s.Store.(store.HistoryDeleter)
 	rapid.Check(t, func(t *rapid.T) {
 		users := []presence.UserID{s.user(t).ID, s.user(t).ID}
 		w := twin{rows: map[identity]presence.Fix{}}

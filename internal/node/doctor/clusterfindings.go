@@ -20,7 +20,7 @@ import (
 )
 
 // LookAtPostgres checks the PostgreSQL of store.url and, if cluster.secret is set, whether
-// the running nodes would admit a node with this configuration. It changes nothing.
+// the running nodes would admit a node with this configuration. It leaves no change.
 func LookAtPostgres(ctx context.Context, cfg *config.Config) (ofDatabase, ofCluster []Finding) {
 	facts, err := postgres.Inspect(ctx, cfg.Store.URL)
 	if err != nil {
@@ -29,7 +29,7 @@ func LookAtPostgres(ctx context.Context, cfg *config.Config) (ofDatabase, ofClus
 	if cfg.Cluster.Enabled() {
 		ofCluster = clusterFindings(ctx, cfg, &facts)
 	}
-	return postgresFindings(cfg, &facts), ofCluster
+	return append(postgresFindings(cfg, &facts), historyFindings(ctx, &cfg.History)...), ofCluster
 }
 
 // fatal is the finding for an error that already says what to do, on one line.

@@ -3,6 +3,7 @@ package trackers
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -28,6 +29,9 @@ func unavailableIf(err error) error {
 
 // LastFix implements ports.Phones. It usually needs one query of history.
 func (t *Trackers) LastFix(ctx context.Context, user presence.UserID, device presence.DeviceID) (presence.Fix, error) {
+	if t.NoHistory {
+		return presence.Fix{}, ports.ErrNotFound
+	}
 	previous, err := t.previous(ctx, user)
 	if err != nil {
 		return presence.Fix{}, unavailableIf(err)
@@ -41,6 +45,9 @@ func (t *Trackers) LastFix(ctx context.Context, user presence.UserID, device pre
 		page, err := t.store.Query(ctx, q)
 		if err != nil {
 			return presence.Fix{}, unavailableIf(err)
+		}
+		if i == 0 && previous.Device == device && page.Next == "" && !slices.ContainsFunc(page.Rows, func(r store.HistoryRow) bool { return r.Device == device }) {
+			break // its last fix has been deleted, and an older one would move the user
 		}
 		if fix := lastOf(page.Rows, device); fix != nil {
 			last = fix
@@ -82,6 +89,9 @@ func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device pre
 	inBacklog := !wasCurrent && now-previous.Heard < gap
 	if inBacklog || previous.Device == device && previous.TS != fix.TS {
 		return false, nil
+	}
+	if t.NoHistory {
+		return previous.Device == device, nil
 	}
 	page, err := t.store.Query(ctx, store.HistoryQuery{User: user, From: fix.TS, Limit: trackedBatch})
 	last := lastOf(page.Rows, device)

@@ -31,6 +31,8 @@ const (
 // It implements ports.Phones. It reads the store, so it is right after a restart and on
 // any node that becomes the user's home.
 type Trackers struct {
+	NoHistory bool // fixes are not stored, so the newest in history is not the device's last
+
 	store store.Store
 	*dropLog
 	host    *host.Host

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,8 +60,9 @@ func TestMigrationKeepsEveryRow(t *testing.T) {
 }
 
 func TestResponsesMatchTheRelease(t *testing.T) {
-	for _, format := range formats {
-		t.Run(format, func(t *testing.T) {
+	for _, name := range append(formats, "postgres-2 converted") {
+		format, convert := strings.CutSuffix(name, " converted")
+		t.Run(name, func(t *testing.T) {
 			var recorded struct {
 				Now   int64
 				Calls []struct {
@@ -78,6 +80,14 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 
 			cfg, age := nodetest.Config(t), time.Since(time.UnixMilli(recorded.Now))
 			restore(t, format, &cfg)
+			if convert {
+				db, err := postgres.Open(t.Context(), cfg.Store.URL, postgres.Options{})
+				require.NoError(t, err)
+				var converted int
+				require.NoError(t, db.PackHistory(t.Context(), false, func(_ string, fixes int) { converted = fixes }))
+				require.Positive(t, converted)
+				require.NoError(t, db.Close())
+			}
 			now := func() time.Time { return time.Now().Add(-age) } // rooms expire
 			n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler), Now: now})
 			require.NoError(t, err)

@@ -34,6 +34,7 @@ type Options struct {
 	Single   bool   // one node on SQLite without Redis, for comparison
 	Standby  bool   // PostgreSQL has a synchronous standby, and store.url lists both
 	Sentinel bool   // a sentinel monitors Redis, and redis.url names the sentinel
+	Archive  bool   // SeaweedFS holds the archive of history
 	Nodes    int    // at the start; 0 = 3
 	// RoundRobin makes nginx take the nodes in turn. It then has no readiness check, which
 	// would take a turn too, and so does not avoid a frozen node.
@@ -54,7 +55,8 @@ type Cluster struct {
 	APIKey   string
 	Nodes    []*Node
 
-	Redis, Postgres, Standby *servers.Process
+	Redis, Postgres, Standby, SeaweedFS *servers.Process
+	S3URL                               string // the endpoint of SeaweedFS
 
 	opt             Options
 	auth            *edge.Auth
@@ -90,6 +92,12 @@ func Start(ctx context.Context, opt Options) (_ *Cluster, err error) {
 		}
 		settings += fmt.Sprintf("store: {url: %q}\nredis: {url: %q}\ncluster: {secret: %q%s}\n", storeURL, redisURL, rand.Text()+rand.Text(), opt.Cluster)
 		nodes = cmp.Or(opt.Nodes, 3)
+	}
+	if opt.Archive {
+		if c.SeaweedFS, c.S3URL, err = servers.SeaweedFS(ctx, filepath.Join(c.Dir, "seaweedfs"), servers.Options{}); err != nil {
+			return nil, fmt.Errorf("start SeaweedFS: %w", err)
+		}
+		settings += "history: {archive_url: s3://" + servers.Bucket + "/kith}\n"
 	}
 	if err := os.WriteFile(c.Config(), []byte(settings+opt.Settings), 0o600); err != nil {
 		return nil, err
@@ -128,7 +136,7 @@ func (c *Cluster) Close() {
 		}
 	}
 	var stopping sync.WaitGroup
-	for _, p := range []*servers.Process{c.nginx, c.sentinel, c.Redis, c.Postgres, c.Standby} {
+	for _, p := range []*servers.Process{c.nginx, c.sentinel, c.Redis, c.Postgres, c.Standby, c.SeaweedFS} {
 		if p != nil {
 			stopping.Go(p.Stop)
 		}
@@ -154,6 +162,9 @@ func (c *Cluster) Command(args ...string) *exec.Cmd {
 	cmd := exec.Command(c.opt.Binary, append(args, "--config", c.Config())...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "KITH_") })
 	cmd.Env = append(cmd.Env, "KITH_NODE_DATA="+filepath.Join(c.Dir, "data"))
+	if c.S3URL != "" {
+		cmd.Env = append(cmd.Env, servers.S3Variables(c.S3URL)...)
+	}
 	return cmd
 }
 

@@ -3,6 +3,7 @@
 package localcluster
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -38,6 +39,9 @@ func TestFault_RollingUpgrade(t *testing.T) {
 		if n != first { // the first node gets users only when the second one drains
 			require.Positive(t, mixed)
 		}
+		out, err := c.Command("history", "compact").CombinedOutput()
+		require.Error(t, err)
+		require.Contains(t, string(out), "nodes of an earlier release use the database")
 		t.Run("ChangesAfter_"+n.Name, func(t *testing.T) {
 			var couples []*couple
 			for _, change := range privacyChanges {
@@ -51,6 +55,15 @@ func TestFault_RollingUpgrade(t *testing.T) {
 			assert.NoError(t, checkWithdrawn(t.Context(), couples))
 		})
 	}
+	c.verify()
+	eventually(t, 3*time.Minute, func() error { // the nodes convert history by themselves
+		if scrape(last).get(t, "kith_history_converting") != 0 {
+			return errors.New("history is not converted")
+		}
+		return nil
+	})
+	out, err := c.Command("history", "compact").CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	c.verify()
 	assert.NoError(t, c.takeFalseEvents())
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -40,7 +41,7 @@ func run(ctx context.Context, binary string) error {
 	if err != nil {
 		return err
 	}
-	opt := localcluster.Options{Binary: path, Standby: true, Settings: "strangers: {tick: 15s}\n"}
+	opt := localcluster.Options{Binary: path, Standby: true, Archive: servers.Find("weed") != "", Settings: "strangers: {tick: 15s}\n"}
 	if l, err := net.Listen("tcp", "127.0.0.1:8080"); err == nil {
 		opt.Listen = l.Addr().String()
 		_ = l.Close()
@@ -66,6 +67,11 @@ func run(ctx context.Context, binary string) error {
 	fmt.Printf("  %-8s fail over to the standby: kill -9 %d\n", "postgres", c.Postgres.PID())
 	fmt.Printf("\n  status   %s status --set node.admin=%s\n  API key  %s\n  config   %s\n  logs     %s/*/log\n",
 		binary, c.Nodes[0].Admin, c.APIKey, c.Config(), c.Dir)
+	if opt.Archive {
+		fmt.Printf("  archive  SeaweedFS; for kith history compact: export %s\n", strings.Join(servers.S3Variables(c.S3URL), " "))
+	} else {
+		fmt.Println("  archive  none, because SeaweedFS is not installed; make test installs it")
+	}
 	fmt.Printf("\nA node restarts %v after it exits. Ctrl-C stops everything and deletes the data.\n", restartAfter)
 	return supervise(ctx, c)
 }

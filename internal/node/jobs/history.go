@@ -1,0 +1,114 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/store/postgres"
+)
+
+const (
+	historyEvery  = 30 * time.Second
+	progressEvery = time.Minute
+)
+
+// History runs the jobs that remove, pack and archive history.
+type History struct {
+	Metrics []prometheus.Collector
+	stops   []func()
+}
+
+// StartHistory starts the jobs that the store and the configuration need.
+func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.Logger) (*History, error) {
+	h, keep := &History{}, store.DefaultRetentionConfig()
+	keep.Age, keep.Logger = cfg.Store.Retention, log
+	if err := keep.Validate(); err != nil {
+		return nil, err
+	}
+	if keep.Age > 0 {
+		h.stops = append(h.stops, e.Lead("retention", func(ctx context.Context) {
+			r, _ := store.StartRetention(db, keep) // validated above
+			<-ctx.Done()
+			r.Close()
+		}))
+	}
+	tiers, ok := db.(*postgres.DB)
+	if !ok {
+		return h, nil
+	}
+	// The jobs have separate leases, so that an unreachable archive does not delay packing.
+	h.stops = append(h.stops, h.observe(tiers), e.Lead("history-pack", repeat(log, "packing", func(ctx context.Context, p postgres.Progress) error {
+		return tiers.PackHistory(ctx, false, p)
+	})))
+	if cfg.History.ArchiveURL != "" {
+		h.stops = append(h.stops, e.Lead("history-archive", repeat(log, "archiving", tiers.ArchiveHistory)))
+	}
+	return h, nil
+}
+
+// Stop stops the jobs and releases their leases.
+func (h *History) Stop() {
+	var stops []func(context.Context)
+	for _, stop := range h.stops {
+		stops = append(stops, func(context.Context) { stop() })
+	}
+	task.Start(context.Background(), stops...)() // at once, since each may wait for the database
+}
+
+// repeat returns a job that runs pass again and again, and logs its failures and its progress.
+func repeat(log *slog.Logger, name string, pass func(context.Context, postgres.Progress) error) func(context.Context) {
+	return func(ctx context.Context) {
+		for waiting, more := false, true; more; more = task.Pause(ctx, historyEvery) {
+			logged := time.Now()
+			err := pass(ctx, func(step string, fixes int) {
+				if time.Since(logged) >= progressEvery {
+					logged = time.Now()
+					log.Info("history: "+step, "fixes", fixes)
+				}
+			})
+			switch old := errors.Is(err, postgres.ErrOldNodes); {
+			case old && !waiting:
+				waiting = true
+				log.Info("history: " + err.Error())
+			case err != nil && !old && ctx.Err() == nil:
+				log.Warn("history: "+name+" failed; will retry", "err", err)
+			}
+		}
+	}
+}
+
+// observe keeps the metrics current. Every node does, so they also show a job that nobody runs.
+func (h *History) observe(db *postgres.DB) (stop func()) {
+	var status atomic.Pointer[postgres.HistoryStatus]
+	status.Store(&postgres.HistoryStatus{})
+	gauge := func(name, help string, value func(*postgres.HistoryStatus) float64) {
+		h.Metrics = append(h.Metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(status.Load()) }))
+	}
+	gauge("kith_history_converting", "1 until the history table of an earlier release has been converted.", func(s *postgres.HistoryStatus) float64 {
+		if s.Converting {
+			return 1
+		}
+		return 0
+	})
+	gauge("kith_history_unpacked_seconds", "Time since the oldest unpacked partition of history was opened.",
+		func(s *postgres.HistoryStatus) float64 { return s.Unpacked.Seconds() })
+	gauge("kith_history_unarchived_objects", "Archive objects that are due to be written.",
+		func(s *postgres.HistoryStatus) float64 { return float64(s.Unarchived) })
+	gauge("kith_history_deletion_seconds", "Age of the oldest deletion that has not reached the archive.",
+		func(s *postgres.HistoryStatus) float64 { return s.Deleting.Seconds() })
+	return task.Start(context.Background(), func(ctx context.Context) {
+		for more := true; more; more = task.Pause(ctx, historyEvery) {
+			if s, err := db.HistoryStatus(ctx); err == nil { // the jobs log an outage
+				status.Store(&s)
+			}
+		}
+	})
+}
