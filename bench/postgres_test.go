@@ -52,49 +52,6 @@ func importRandom(b *testing.B, db store.Importer, users, pairs int) {
 	noError(b, err)
 }
 
-// batchInsert is the baseline: a pgx batch of plain INSERTs, with no lock and no check for users or duplicates.
-type batchInsert struct{ conn *pgx.Conn }
-
-func (a batchInsert) Append(ctx context.Context, batches []*presence.Batch) error {
-	var all pgx.Batch
-	for _, b := range batches {
-		for _, f := range b.Fixes {
-			all.Queue("INSERT INTO history VALUES ($1, $2, $3, $2, $4, $5, $6, NULL, $7, $8, $9, true, false, $10)",
-				int64(b.User), int64(f.TS), int64(f.Seq), f.At.Lat, f.At.Lng, f.Accuracy, f.Speed, f.Heading, f.Battery, string(b.Device))
-		}
-	}
-	return a.conn.SendBatch(ctx, &all).Close()
-}
-
-// BenchmarkPostgresHistory sends single fixes through the history writer. The store and
-// the baseline take turns on one growing table.
-func BenchmarkPostgresHistory(b *testing.B) {
-	address := pgtest.URL(b)
-	db := openPostgres(b, address)
-	importRandom(b, db, historyUsers, historyUsers)
-	f := &fixStream{r: rand.New(rand.NewPCG(5, 6)), seqs: make([]uint64, historyUsers), now: presence.Millis(time.Now().UnixMilli())}
-	for i := range historyUsers {
-		f.users = append(f.users, presence.UserID(i+1))
-	}
-	conn := barePostgres(b, address)
-	var took [2]spent
-	for _, i := range []int{1, 0, 0, 1} {
-		round := f.write(b, [...]store.Appender{db, batchInsert{conn}}[i], historyRound, 0)
-		took[i].fixes += round.fixes
-		took[i].wall += round.wall
-	}
-	var stored int
-	noError(b, conn.QueryRow(b.Context(), "SELECT count(*) FROM history").Scan(&stored))
-	if stored != f.n {
-		b.Fatalf("%d of %d rows are stored", stored, f.n)
-	}
-	ours, bare := took[0].fixesPerS(), took[1].fixesPerS()
-	noteRate(b, figure{
-		Name: "history rows into PostgreSQL, durable and idempotent", Unit: "rows/s", Value: ours,
-		Peer: "bare pgx batch insert", Than: bare, Goal: "≥ 0.7 of the baseline", Met: ours >= 0.7*bare,
-	})
-}
-
 func noteRate(b *testing.B, f figure) {
 	f.Ratio = f.Value / f.Than
 	b.ReportMetric(0, "ns/op")

@@ -36,7 +36,8 @@ type Columns struct {
 // pass to a new user before the rows of an erased one are removed.
 type record struct {
 	Columns
-	UserID int64 `parquet:"user_id"`
+	UserID     int64 `parquet:"user_id"`
+	DeviceTime bool  `parquet:"device_time"` // TS is the device's own time, so Sent is null
 }
 
 // Row is one fix with its owner.
@@ -52,6 +53,9 @@ func (r *record) row() Row {
 			return presence.Unset()
 		}
 		return *v
+	}
+	if r.DeviceTime {
+		r.Sent = r.TS
 	}
 	return Row{User: presence.UserID(r.UserID), Device: presence.DeviceID(r.Device), Fix: presence.Fix{
 		At:  geo.Point{Lat: int32(math.Round(r.Lat * 1e7)), Lng: int32(math.Round(r.Lng * 1e7))},
@@ -87,8 +91,12 @@ func (w *Writer) Add(public presence.PublicID, r Row) error {
 		return &floats[i]
 	}
 	lat, lng := f.At.Degrees()
-	w.records = append(w.records, record{UserID: int64(r.User), Columns: Columns{
-		User: string(public), Device: string(r.Device), Seq: f.Seq, TS: int64(f.TS), Sent: int64(f.Sent),
+	sent, deviceTime := f.Sent, f.Sent != 0 && f.Sent == f.TS
+	if deviceTime {
+		sent = 0
+	}
+	w.records = append(w.records, record{UserID: int64(r.User), DeviceTime: deviceTime, Columns: Columns{
+		User: string(public), Device: string(r.Device), Seq: f.Seq, TS: int64(f.TS), Sent: int64(sent),
 		Lat: lat, Lng: lng, Mock: f.Mock,
 		Accuracy: orNull(0), Altitude: orNull(1), Speed: orNull(2), Heading: orNull(3), Battery: orNull(4),
 	}})

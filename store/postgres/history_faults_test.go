@@ -128,7 +128,7 @@ func (w *walkers) requireArchived(bucket *s3test.Prefix) {
 			want = append(want, fix{public, string(r.Device), int64(r.Fix.Seq), int64(r.Fix.TS), int64(r.Fix.Sent), lat, lng, r.Fix.Accuracy, r.Fix.Speed})
 		}
 	}
-	bucket.Query(`SELECT "user", device, seq::bigint AS seq, epoch_ms(ts) AS ts, epoch_ms(sent) AS sent, lat, lng, acc, speed
+	bucket.Query(`SELECT "user", device, seq::bigint AS seq, epoch_ms(ts) AS ts, epoch_ms(coalesce(sent, ts)) AS sent, lat, lng, acc, speed
 		FROM archive WHERE day = make_timestamp_ms(epoch_ms(ts))::date AND bucket = user_id // 4096 ORDER BY user_id, ts`, &got)
 	require.Equal(w.t, want, got)
 }
