@@ -104,7 +104,7 @@ func TestDeleteHistory_NothingIsLeftInTheFiles(t *testing.T) {
 	}
 	found := func() bool {
 		var text []byte
-		for _, file := range []string{path, path + "-wal"} {
+		for _, file := range []string{path + "-wal", path} { // in the direction of a checkpoint
 			part, err := os.ReadFile(file)
 			require.NoError(t, err)
 			text = append(text, part...)
