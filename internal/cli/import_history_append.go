@@ -10,8 +10,12 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// importCommit is the number of rows per commit, and per query of stored rows.
-const importCommit = 4000
+const (
+	importCommit = 4000 // rows per commit, and per query of stored rows
+	// importWindow rows are sorted together, in about 20 MB. A file in random order costs one
+	// scan of the user's history per window.
+	importWindow = 64 * importCommit
+)
 
 // historyAppender adds the rows that a user's history lacks. Append alone would store an
 // export of that history a second time, because imported rows have a device of their own.
@@ -23,8 +27,8 @@ type historyAppender struct {
 }
 
 func (a *historyAppender) add(ctx context.Context, row trackfile.Row) error {
-	if a.pending = append(a.pending, row); len(a.pending) < importCommit {
-		return nil
+	if a.pending = append(a.pending, row); len(a.pending) < importWindow {
+		return ctx.Err()
 	}
 	return a.flush(ctx)
 }
@@ -35,9 +39,21 @@ func byIdentity(a, b trackfile.Row) int {
 
 // flush commits the pending rows.
 func (a *historyAppender) flush(ctx context.Context) error {
-	slices.SortStableFunc(a.pending, byIdentity)
+	slices.SortFunc(a.pending, func(a, b trackfile.Row) int {
+		// Of two copies of a point, the one with an accuracy is kept: NaN compares lowest.
+		return cmp.Or(byIdentity(a, b), cmp.Compare(b.Fix.Accuracy, a.Fix.Accuracy))
+	})
 	rows := slices.CompactFunc(a.pending, func(a, b trackfile.Row) bool { return byIdentity(a, b) == 0 })
 	a.pending = a.pending[:0]
+	for some := range slices.Chunk(rows, importCommit) {
+		if err := a.commit(ctx, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *historyAppender) commit(ctx context.Context, rows []trackfile.Row) error {
 	stored, err := a.findStored(ctx, rows)
 	if err != nil {
 		return err

@@ -105,6 +105,15 @@ func TestDeletedHistoryCanBeImportedAgain(t *testing.T) {
 	require.Contains(t, importHistory(&cfg, "ann", "-", text), "1 new, 2 already stored")
 }
 
+func TestImportHistoryInSeveralCommits(t *testing.T) {
+	cfg, text := nodetest.Config(t), []byte("ts,lat,lng\n")
+	for i := range importCommit + 1 {
+		text = fmt.Appendf(text, "%d,1,2\n", 1_700_000_000-i)
+	}
+	require.Contains(t, importHistory(&cfg, "ann", "-", text), "4001 new, 0 already stored")
+	require.Contains(t, importHistory(&cfg, "ann", "-", text), "0 new, 4001 already stored")
+}
+
 func TestImportHistoryRefusesAnOversizedFile(t *testing.T) {
 	cfg, file := nodetest.Config(t), filepath.Join(t.TempDir(), "Records.json")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
