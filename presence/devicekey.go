@@ -8,7 +8,7 @@ import (
 // Prefixes of the secrets that a node issues and stores hashed.
 const (
 	AppKeyPrefix     = "kd_" // may report fixes and read the user's view
-	BrowserKeyPrefix = "kb_" // may do everything that a user token may, except delete history
+	BrowserKeyPrefix = "kb_" // may do everything that a user token may
 	SignInPrefix     = "ki_" // an invite, exchanged once for a browser key
 )
 

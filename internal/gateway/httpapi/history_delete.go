@@ -10,7 +10,6 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/wire"
 )
 
 type deleteOwnHistoryInput struct {
@@ -40,14 +39,10 @@ func (p *publicAPI) registerHistoryDeletion() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "delete-own-history", Method: http.MethodDelete, Path: "/v1/history", Tags: []string{"user"},
 		Summary:     "Delete my fixes in a time range",
-		Description: "Requires a user token; device keys are refused. " + repeatable,
+		Description: "Requires a user token or a browser key. " + repeatable,
 		Security:    needsUser, Middlewares: huma.Middlewares{p.asReader},
 	}, func(ctx context.Context, in *deleteOwnHistoryInput) (*struct{}, error) {
-		c := callerOf(ctx)
-		if c.key != nil {
-			return nil, edge.NewProblem(http.StatusForbidden, wire.Forbidden, "a device key cannot delete history; use a user token")
-		}
-		return nil, p.deleteRange(ctx, c.public, &HistoryParams{From: in.From, To: in.To, TZ: in.TZ})
+		return nil, p.deleteRange(ctx, callerOf(ctx).public, &HistoryParams{From: in.From, To: in.To, TZ: in.TZ})
 	})
 	theirs := p.operatorCall("delete-user-history", http.MethodDelete, "/v1/users/{user}/history", "Delete a user's fixes")
 	theirs.Description = "Without a query, deletes the whole history. Otherwise from and to are both required. " + repeatable

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"testing"
 	"time"
@@ -69,12 +70,15 @@ func (k annsKeys) Check(_ context.Context, key string) (presence.DeviceKey, erro
 
 func (annsKeys) Watch(string, func()) func() { return func() {} }
 
-func TestDeleteHistoryRefusesDeviceKeys(t *testing.T) {
+func TestDeleteHistoryRefusesAppKeys(t *testing.T) {
 	b := historyBench(t)
 	b.handler = NewPublicHandler(HTTPConfig{Now: func() time.Time { return b.now }}, HTTPPorts{Accounts: b, Histories: b, Hub: b.hub, Keys: annsKeys{id: b.id("ann")}},
 		b.auth, http.NotFoundHandler(), slog.New(slog.DiscardHandler), prometheus.NewRegistry())
-	for _, key := range []string{presence.AppKeyPrefix, presence.BrowserKeyPrefix} {
-		edgetest.Problem(t, b.call("", "DELETE", "/v1/history?from=0&to=2100-01-01", "", "Authorization", "Bearer "+key), 403, "forbidden")
+	withKey := func(key string) *httptest.ResponseRecorder {
+		return b.call("", "DELETE", "/v1/history?from=0&to=2100-01-01", "", "Authorization", "Bearer "+key)
 	}
+	edgetest.Problem(t, withKey(presence.AppKeyPrefix), 403, "forbidden")
 	require.Len(t, b.history[b.id("ann")], 2)
+	require.Equal(t, 204, withKey(presence.BrowserKeyPrefix).Code)
+	require.Empty(t, b.history[b.id("ann")])
 }
