@@ -31,13 +31,9 @@ func (h histories) History(ctx context.Context, user presence.PublicID, q ports.
 
 // DeleteHistory implements ports.HistoryDeleter.
 func (h histories) DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error {
-	deleter, ok := h.store.(store.HistoryDeleter)
-	if !ok {
-		return ports.ErrUnavailable
-	}
 	u, err := h.store.User(ctx, user)
 	if err == nil {
-		err = deleter.DeleteHistory(ctx, u.ID, from, to)
+		err = h.store.(store.HistoryDeleter).DeleteHistory(ctx, u.ID, from, to)
 	}
 	return account.GatewayError(err)
 }

@@ -13,4 +13,5 @@
 //	    everything that it wrote or read, even if it changed nothing.
 //	G6  Writers that wait, for a lock or the standby, cannot take all connections of a pool.
 //	G7  Behind a pooler, no setting, lock or prepared statement outlives its transaction.
+//	G8  Appends to history take no lock that packing, archiving or an erasure holds.
 package postgres

@@ -62,7 +62,9 @@ func (h *history) appendFresh(t *tx, rows []row) error {
 	var revision int64
 	var erased []int64
 	t.exec(h.server.lockSQL(shared, appendKey))
-	t.scan(`SELECT open_part, nextval('history_revision'), ARRAY(SELECT "user" FROM history_erased WHERE "user" = ANY ($1)) FROM history_state`,
+	// The subquery hides the array from the planner, which would otherwise plan each call.
+	t.scan(`SELECT open_part, nextval('history_revision'),
+		ARRAY(SELECT "user" FROM history_erased WHERE "user" = ANY ((SELECT $1::bigint[])::bigint[])) FROM history_state`,
 		args{slices.Compact(users)}, &part, &revision, &erased)
 	if err := t.flush(); err != nil {
 		return err

@@ -293,7 +293,7 @@ func (p *packReader) read(ctx context.Context) error {
 			args{r.day, int64(day.first), int64(day.last), r.revision, r.lastUser(), int64(p.after.user), int64(p.after.first), p.begun, max(1, r.h.step/128)},
 			args{(*uint64)(&next.user), (*int64)(&next.first), &revision, &body}, func() error {
 				p.ended = false
-				return unpack(body, revision, &r.expiry, func(found *row) { rows = append(rows, *found) })
+				return t.unpack(body, revision, &r.expiry, func(found *row) { rows = append(rows, *found) })
 			})
 		return nil
 	})

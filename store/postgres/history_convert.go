@@ -118,14 +118,15 @@ func (h *history) convertStep(ctx context.Context) (n int, more bool, err error)
 		if more = len(rows) > h.step; more {
 			rows, next = rows[:h.step], rows[h.step]
 		}
+		n = len(rows)
 		if displaced := displacedOf(rows); len(displaced) > 0 {
 			t.noteDisplaced(displaced)
 		}
 		return h.storePacks(t, ordered(rows), &e)
 	}); err != nil || !more {
-		return len(rows), false, err
+		return n, false, err
 	}
-	return len(rows), true, h.main.write(ctx, h.main.pool, transact(func(t *tx) error {
+	return n, true, h.main.write(ctx, h.main.pool, transact(func(t *tx) error {
 		t.exec(`UPDATE store_history SET (next_user, next_stamp, next_seq, next_device) = ($1, $2, $3, $4)
 			WHERE phase = 1 AND (next_user, next_stamp, next_seq, next_device) < ($1, $2, $3, $4)`,
 			int64(next.User), int64(next.Fix.Stamp()), int64(next.Fix.Seq), string(next.Device))

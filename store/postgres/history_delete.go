@@ -87,7 +87,7 @@ func (t *tx) strip(table string, search span, condition string, covered span, dr
 		RETURNING part, revision, CASE WHEN first_ts < $7 OR last_ts > $8 THEN body END AS body)
 		SELECT * FROM deleted WHERE body IS NOT NULL`, search.args(int64(covered.first), int64(covered.last)), args{&part, &revision, &body}, func() error {
 		var kept []row
-		err := unpack(body, revision, &expiry{}, func(r *row) {
+		err := t.unpack(body, revision, &expiry{}, func(r *row) {
 			if !drop(r) {
 				kept = append(kept, *r)
 			}

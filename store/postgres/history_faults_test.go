@@ -249,7 +249,7 @@ func TestMissingObjectFailsOnlyItsQueries(t *testing.T) {
 	require.Equal(t, 1, must(w.db.HistoryStatus(ctx)).Unarchived)
 }
 
-func TestS6_ErasureReachesEveryTierAndDelaysNoAppend(t *testing.T) {
+func TestG8_ErasureReachesEveryTierAndDelaysNoAppend(t *testing.T) {
 	t.Parallel()
 	ctx, address, bucket := t.Context(), pgtest.URL(t), s3test.New(t)
 	w := newWalkers(t, withArchive(open(t, address, patient), bucket, time.Minute), 4)

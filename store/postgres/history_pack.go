@@ -92,6 +92,7 @@ func (h *history) readFresh(t *tx, part int32, next *packingKey, e *expiry) (row
 		return nil, false, err
 	}
 	const fetch = 1024
+	rows = make([]row, 0, h.step+fetch)
 	var key packingKey
 	var body pgtype.DriverBytes
 	keep := func(r *row) { rows = append(rows, *r) }
@@ -105,7 +106,7 @@ func (h *history) readFresh(t *tx, part int32, next *packingKey, e *expiry) (row
 			if *next = key; more {
 				return nil
 			}
-			return unpack(body, key.revision, e, keep)
+			return t.unpack(body, key.revision, e, keep)
 		})
 		if err := t.flush(); err != nil {
 			return nil, false, err

@@ -86,27 +86,44 @@ func compareRows(a, b *row) int {
 	return cmp.Or(strings.Compare(string(a.Device), string(b.Device)), cmp.Compare(a.Fix.Seq, b.Fix.Seq), cmp.Compare(a.Fix.Stamp(), b.Fix.Stamp()))
 }
 
-// ordered sorts rows, and keeps the first of those that have the same position.
+// ordered sorts rows in place, and keeps the first of those that have the same position.
 func ordered(rows []row) []row {
-	// Sorting indexes moves less memory than a stable sort of the rows.
-	order := make([]int32, len(rows))
-	for i := range order {
-		order[i] = int32(i)
+	// Sorting small keys moves less memory than a stable sort of the rows.
+	type key struct {
+		user presence.UserID
+		ts   presence.Millis
+		from int
 	}
-	slices.SortFunc(order, func(a, b int32) int { return cmp.Or(compareRows(&rows[a], &rows[b]), int(a-b)) })
-	result := make([]row, 0, len(rows))
-	for n, i := range order {
-		if n == 0 || compareRows(&rows[order[n-1]], &rows[i]) != 0 {
-			result = append(result, rows[i])
+	keys := make([]key, len(rows))
+	for i := range rows {
+		keys[i] = key{rows[i].User, rows[i].Fix.TS, i}
+	}
+	slices.SortFunc(keys, func(a, b key) int {
+		switch {
+		case a.user != b.user:
+			return cmp.Compare(a.user, b.user)
+		case a.ts != b.ts:
+			return cmp.Compare(a.ts, b.ts)
+		}
+		return cmp.Or(compareRows(&rows[a.from], &rows[b.from]), a.from-b.from)
+	})
+	for start := range keys { // follow each cycle of the permutation
+		i, first := start, rows[start]
+		for keys[i].from != start && keys[i].from != i {
+			from := keys[i].from
+			rows[i], keys[i].from, i = rows[from], i, from
+		}
+		if i != start {
+			rows[i], keys[i].from = first, i
 		}
 	}
-	return result
+	return slices.CompactFunc(rows, func(a, b row) bool { return compareRows(&a, &b) == 0 })
 }
 
 // unpack calls each with the rows of a pack that have not expired. A row is valid during the call.
-func unpack(body []byte, revision int64, e *expiry, each func(*row)) error {
-	r := pack.Read(body)
-	for r.Next() {
+func (t *tx) unpack(body []byte, revision int64, e *expiry, each func(*row)) error {
+	r := &t.reader
+	for r.Reset(body); r.Next(); {
 		if !e.hides(&r.Row, revision) {
 			each(&r.Row)
 		}
@@ -118,7 +135,7 @@ func unpack(body []byte, revision int64, e *expiry, each func(*row)) error {
 func (t *tx) eachRow(sql string, a args, e *expiry, each func(*row)) {
 	var revision int64
 	var body pgtype.DriverBytes
-	t.each(sql, a, args{&revision, &body}, func() error { return unpack(body, revision, e, each) })
+	t.each(sql, a, args{&revision, &body}, func() error { return t.unpack(body, revision, e, each) })
 }
 
 // fullPack is the size at which a pack ends. Four such rows fill a page, and none is toasted.

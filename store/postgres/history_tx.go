@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/kith-nearby/kith/store/internal/pack"
 )
 
 type args = []any
@@ -15,10 +17,11 @@ type args = []any
 // tx is a transaction that queues its statements, so that many share a round trip.
 // Destinations are set, and errors returned, by the next flush.
 type tx struct {
-	ctx   context.Context
-	s     *session
-	conn  *pgx.Conn
-	batch *pgx.Batch
+	ctx    context.Context
+	s      *session
+	conn   *pgx.Conn
+	batch  *pgx.Batch
+	reader pack.Reader
 }
 
 func (t *tx) exec(sql string, a ...any) { t.batch.Queue(sql, a...) }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"math"
+	"slices"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -160,6 +161,13 @@ func Read(body []byte) Reader {
 	return Reader{rest: body[1:end]}
 }
 
+// Reset is Read for a series of small packs: it reuses the memory of device names.
+func (u *Reader) Reset(body []byte) {
+	devices := u.devices[:0]
+	*u = Read(body)
+	u.devices = devices
+}
+
 // Next reads a row, and says whether there was one. At the end Err is nil.
 func (u *Reader) Next() bool {
 	if u.Err != nil || len(u.rest) == 0 {
@@ -238,8 +246,10 @@ func (u *Reader) readDevice() presence.DeviceID {
 		u.Err, u.rest = ErrDamaged, nil
 		return ""
 	}
-	d := presence.DeviceID(u.rest[:length])
+	u.devices = slices.Grow(u.devices, 1)[:n+1]
+	if name := u.rest[:length]; string(u.devices[n]) != string(name) {
+		u.devices[n] = presence.DeviceID(name)
+	}
 	u.rest = u.rest[length:]
-	u.devices = append(u.devices, d)
-	return d
+	return u.devices[n]
 }
