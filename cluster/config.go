@@ -34,6 +34,8 @@ type Config struct {
 	Seeds []string
 	// Settings describes what all nodes must agree on. Gossip ignores nodes with another value.
 	Settings string
+	// Kinds are the numbers of the kinds of actor that other nodes may place here; see NewKindRing.
+	Kinds []uint8
 
 	// Probe is how often a node looks whether another one answers. All times of gossip
 	// are multiples of it: after a crash a node is dead 6 to 7 of them later.

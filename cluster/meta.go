@@ -20,6 +20,7 @@ type meta struct {
 	Public   string        `json:"p,omitempty"`
 	Draining bool          `json:"d,omitempty"`
 	Log      bool          `json:"c,omitempty"` // it follows the change log
+	Kinds    kindSet       `json:"a,omitzero"`
 	// Leaving comes before a goodbye: memberlist does not say whether a node that has
 	// gone said goodbye or died.
 	Leaving bool `json:"x,omitempty"`
@@ -63,5 +64,5 @@ func decodeMeta(b []byte) (Member, bool, error) {
 	if err != nil {
 		return Member{}, false, err
 	}
-	return Member{Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Link: m.Link, Public: m.Public, Legacy: !m.Log}, m.Leaving, nil
+	return Member{Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Link: m.Link, Public: m.Public, Legacy: !m.Log, kinds: m.Kinds}, m.Leaving, nil
 }

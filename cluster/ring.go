@@ -23,7 +23,9 @@ type ringNode struct {
 
 // NewRing returns the ring of the living members of v. Draining members own nothing,
 // unless all are draining.
-func NewRing(v *View) *Ring {
+func NewRing(v *View) *Ring { return newRing(v, func(*Member) bool { return true }) }
+
+func newRing(v *View, eligible func(*Member) bool) *Ring {
 	members := []*Member{&v.Self}
 	for i := range v.Others {
 		m := &v.Others[i]
@@ -35,6 +37,7 @@ func NewRing(v *View) *Ring {
 			members[same] = m
 		}
 	}
+	members = slices.DeleteFunc(members, func(m *Member) bool { return !eligible(m) })
 	if slices.ContainsFunc(members, func(m *Member) bool { return !m.Draining }) {
 		members = slices.DeleteFunc(members, func(m *Member) bool { return m.Draining })
 	}

@@ -19,6 +19,8 @@ type Member struct {
 	Link     string // HOST:PORT of its link; "" = none
 	Public   string // http(s)://…, where clients reach it
 	Legacy   bool   // its release predates the change log
+
+	kinds kindSet // of another node
 }
 
 // Here reports whether m is a member now.
