@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"regexp"
@@ -62,7 +63,7 @@ func TestOperations_HasEveryMetric(t *testing.T) {
 		cfg.Redis.URL = "redis://" + miniredis.RunT(t).Addr()
 		cfg.Feed.Ring = []string{cfg.Redis.URL}
 		opt := quiet()
-		opt.Cluster = with
+		opt.Cluster, opt.OnPosition = with, func(context.Context, *Node, Position) {}
 		n, err := Open(t.Context(), cfg, opt)
 		require.NoError(t, err)
 		descs := make(chan *prometheus.Desc)

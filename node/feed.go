@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
+	"github.com/kith-nearby/kith/presence"
 )
 
 // openFeed starts the location feed, if it is configured. Outages of its servers and of
@@ -30,14 +31,32 @@ func (n *Node) openFeed(context.Context) (_ closer, err error) {
 	}, nil
 }
 
-// connectFeed makes users and cells publish to the feed, if it is on.
+// feedReceiver is the location feed or the position hook.
+type feedReceiver interface {
+	Publish(*presence.FeedPosition)
+	Withdraw(*presence.FeedWithdrawal)
+}
+
+// connectFeed makes users and cells publish to the feed, if it is on, and users to the hook.
 func (n *Node) connectFeed(services *host.Services, users *user.Config) {
-	if n.feed == nil {
-		return
+	var receivers []feedReceiver
+	if n.feed != nil {
+		if receivers = append(receivers, n.feed); n.strangers != nil {
+			n.strangers.Feed = true
+		}
 	}
-	if users.Feed = true; n.strangers != nil {
-		n.strangers.Feed = true
+	if n.hook != nil {
+		receivers = append(receivers, n.hook)
 	}
-	host.HandleCast(services, n.feed.Publish)
-	host.HandleCast(services, n.feed.Withdraw)
+	users.Feed = len(receivers) > 0
+	host.HandleCast(services, func(p *presence.FeedPosition) {
+		for _, r := range receivers {
+			r.Publish(p)
+		}
+	})
+	host.HandleCast(services, func(w *presence.FeedWithdrawal) {
+		for _, r := range receivers {
+			r.Withdraw(w)
+		}
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/loader"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -66,6 +67,9 @@ func (n *Node) openHost(ctx context.Context) (_ closer, err error) {
 	s.users.Strangers, s.users.Published = n.strangers, n.common.webhooks.Any()
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)
+	if err := app.AddServices(s.ports.Services, n.opt.Services); err != nil {
+		return nil, err
+	}
 	c := host.Default()
 	c.Now = n.now
 	if n.host, err = host.Open(c, s.ports, n.kinds(s, newUser), n.metrics, n.log); err != nil {

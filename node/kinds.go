@@ -3,6 +3,7 @@ package node
 import (
 	crand "crypto/rand"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -48,7 +49,7 @@ func (n *Node) kinds(s *hostSetup, newUser host.Factory) []host.Spec {
 	if n.strangers != nil {
 		specs = append(specs, n.strangerKinds(s.cells)...)
 	}
-	return append(specs, s.kinds...)
+	return slices.Concat(specs, s.kinds, n.app.Specs())
 }
 
 func (n *Node) strangerKinds(placer host.Placer) []host.Spec {

@@ -25,7 +25,6 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
-	"github.com/kith-nearby/kith/wire/courier"
 )
 
 // clusterMode is a node of a cluster.
@@ -53,10 +52,10 @@ func (m *clusterMode) connect() []part {
 
 // openOthers starts gossip, links and the courier of actors' messages.
 func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
-	n, way := m.n, courier.Default()
-	way.Now = n.now
+	n, way := m.n, m.n.app.Courier()
+	way.Now, way.Log = n.now, n.log
 	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
-		Store: n.store, Users: n.users.Load, Ready: m.ready, Now: n.now, Log: n.log, Metrics: n.metrics,
+		Store: n.store, Users: n.users.Load, Ready: m.ready, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
 	})
 	return func(ctx context.Context) error {
 		if !n.killed.Load() {

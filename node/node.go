@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/changes"
 	"github.com/kith-nearby/kith/internal/node/lastknown"
@@ -47,6 +48,19 @@ type Options struct {
 	Now      func() time.Time                        // nil = time.Now
 	Common   *Common                                 // of several nodes; nil = this one opens its own, and closes it
 	Cluster  *Cluster                                // how it meets others; nil = it is alone, and refuses to start beside another
+
+	// The rest adds actors of the program's own; see docs/actors.md.
+
+	Kinds []Kind
+	// Services registers the handlers of the requests that those actors pass to Outbox.Call.
+	Services func(*host.Services)
+	// Messages lists the messages and answers that may cross nodes: a name that is the same on
+	// all nodes, and a zero value of exactly the type that is sent.
+	Messages map[string]any
+	// OnPosition receives the positions of this node's users, as far as each shares them with
+	// everyone. It is not told that a user hides or goes offline. Calls are made one at a time,
+	// and may begin before Open returns; a slow hook misses positions. ctx ends when the node closes.
+	OnPosition func(ctx context.Context, n *Node, p Position)
 }
 
 // Cluster has a node meet the others of its redis.stage: who is there it knows by
@@ -89,6 +103,8 @@ type Node struct {
 	rooms     *account.Rooms
 	strangers *presence.Strangers  // nil = this node does not serve them
 	feed      *publisher.Publisher // nil = the feed is off
+	app       *app.App
+	hook      *app.Hook // nil = no Options.OnPosition
 	stats     *admin.Stats
 	auth      *edge.Auth
 	ready     *status.Readiness

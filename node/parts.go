@@ -27,7 +27,7 @@ type closer = func(context.Context) error
 // ended. The history writer comes after the parts that it does not need, so that it
 // ends before them.
 func (n *Node) parts() []part {
-	return slices.Concat([]part{n.bind(&n.admin, n.cfg.Node.Admin), n.openCommon, n.openHub}, n.mode.connect(), []part{
+	return slices.Concat([]part{n.checkApp, n.bind(&n.admin, n.cfg.Node.Admin), n.openCommon, n.openHub}, n.mode.connect(), []part{
 		n.bounded("the location feed", n.openFeed),
 		n.openWriter,
 		n.bounded("the leading devices", n.openLeads),
@@ -43,6 +43,8 @@ func (n *Node) parts() []part {
 		n.bounded("the public port", n.bind(&n.public, n.cfg.Node.Listen)),
 		n.bounded("the registry entry", n.mode.openInstance),
 		n.openHandlers,
+		n.openApp,
+		n.bounded("the position hook", n.openHook),
 	})
 }
 

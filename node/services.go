@@ -58,7 +58,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 	}
 	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}
 	n.overview = n.mode.wireServices(status.Overview{
-		Host: n.host, Ready: n.ready, Version: n.opt.Version, Instance: n.Instance, URL: n.PublicURL, Stop: n.askStop,
+		Host: n.host, Ready: n.ready, Version: n.opt.Version, Instance: n.Instance, URL: n.PublicURL, Stop: n.askStop, Actors: n.app.Counts,
 	})
 	if n.auth, err = newAuth(&n.cfg, n.log); err != nil {
 		return nil, err

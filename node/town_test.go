@@ -42,6 +42,8 @@ type town struct {
 	url  string
 
 	cluster *testCluster // nil = node is the only one
+
+	onPosition func(context.Context, *Node, Position)
 }
 
 // shifted is a clock that can be set forward.
@@ -109,11 +111,11 @@ func (tw *town) open() {
 	}
 	log := slog.New(slog.NewJSONHandler(tw.log, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: timeless}))
 	if onThreeNodes(tw.t) {
-		tw.cluster = openTestCluster(tw.t, tw.cfg, Options{Log: log, Now: tw.now.now})
+		tw.cluster = openTestCluster(tw.t, tw.cfg, Options{Log: log, Now: tw.now.now, OnPosition: tw.onPosition})
 		tw.node, tw.url = tw.cluster.nodes()[0], tw.cluster.url
 		return
 	}
-	n, err := Open(tw.t.Context(), tw.cfg, Options{Log: log, Now: tw.now.now})
+	n, err := Open(tw.t.Context(), tw.cfg, Options{Log: log, Now: tw.now.now, OnPosition: tw.onPosition})
 	require.NoError(tw.t, err)
 	tw.node, tw.url = n, n.PublicURL()
 }

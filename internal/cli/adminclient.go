@@ -94,6 +94,8 @@ type clusterView struct {
 		Cells    int    `json:"cells"`
 		Links    int    `json:"links"`
 		Link     string `json:"link"`
+
+		Actors map[string]int `json:"actors"`
 	} `json:"members"`
 	Instances []struct {
 		Instance string `json:"instance"`

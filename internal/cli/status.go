@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -105,7 +107,19 @@ func (v *clusterView) printMembers(out io.Writer) error {
 	if len(v.Partial) > 0 {
 		fmt.Fprintf(w, "partial: no answer from %s\n", strings.Join(v.Partial, ", "))
 	}
+	v.printActors(w)
 	return w.Flush()
+}
+
+// printActors shows the kinds that an embedding program has added, if any.
+func (v *clusterView) printActors(w io.Writer) {
+	header := "\nINSTANCE\tKIND\tACTORS\n"
+	for _, m := range v.Members {
+		for _, kind := range slices.Sorted(maps.Keys(m.Actors)) {
+			fmt.Fprintf(w, "%s%s\t%s\t%d\n", header, m.Instance, kind, m.Actors[kind])
+			header = ""
+		}
+	}
 }
 
 // printRegistry shows what stands in Redis, as the reaper of the node that was

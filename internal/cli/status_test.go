@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -56,4 +57,12 @@ func TestCommands_CallTheConfiguredAdminPortAsLocalhost(t *testing.T) {
 	var out strings.Builder
 	run([]string{"top", "--json", "--set", "node.admin=" + port.Listener.Addr().String()}, &console{out: &out, err: &out, now: time.Now})
 	require.Equal(t, "\"localhost\"\n", out.String())
+}
+
+func TestStatus_ShowsAddedKinds(t *testing.T) {
+	var v clusterView
+	require.NoError(t, json.Unmarshal([]byte(`{"members":[{"instance":"n1#1","actors":{"convoy":2}},{"instance":"n2#1"}]}`), &v))
+	var out strings.Builder
+	require.NoError(t, v.printMembers(&out))
+	require.Regexp(t, `\n\nINSTANCE +KIND +ACTORS\nn1#1 +convoy +2\n$`, out.String())
 }

@@ -136,6 +136,8 @@ export function showCluster(c) {
   };
   $("cluster").hidden = !c.reaper;
   table($("members").tBodies[0], c.members, (m) => m.instance, cells, "");
+  const added = c.members.flatMap((m) => Object.entries(m.actors ?? {}).map(([kind, n]) => `${kind} on ${m.node}: ${count(n)}`));
+  say($("cluster-actors"), added.length ? `Application actors: ${added.join("; ")}.` : "");
   say($("cluster-partial"), c.partial ? `No response from ${c.partial.join(", ")}.` : "");
   const r = c.last_reap;
   const reaped = r

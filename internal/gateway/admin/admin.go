@@ -128,6 +128,8 @@ type memberBody struct {
 	Links    int    `json:"links"`
 	Link     string `json:"link,omitempty"`
 	Version  string `json:"version,omitempty"`
+
+	Actors map[string]int `json:"actors,omitempty"`
 }
 
 type instanceBody struct {
@@ -201,7 +203,7 @@ func (a *admin) showCluster(w http.ResponseWriter, r *http.Request) {
 	}
 	body := clusterBody{Members: []memberBody{}, Instances: []instanceBody{}, Rooms: info.Rooms, Links: []linkBody{}}
 	for _, m := range info.Members {
-		body.Members = append(body.Members, memberBody{m.Instance.Name, m.Instance.String(), m.Address, m.State, m.Self, m.Users, m.Rooms, m.Cells, m.Links, m.Link, m.Version})
+		body.Members = append(body.Members, memberBody{m.Instance.Name, m.Instance.String(), m.Address, m.State, m.Self, m.Users, m.Rooms, m.Cells, m.Links, m.Link, m.Version, info.Actors[m.Instance]})
 	}
 	body.Partial = info.Partial
 	if p := info.LastReap; p != nil {

@@ -199,6 +199,8 @@ type ClusterInfo struct {
 	Links     []LinkInfo
 	LastReap  *ReapInfo // nil: no running node has reaped an instance
 	Partial   []string  // names of the nodes that did not answer
+	// Actors counts the actors of the kinds that an embedding program has added, by member and kind.
+	Actors map[presence.Instance]map[string]int
 }
 
 // Member is a node that gossip knows.

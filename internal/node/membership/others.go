@@ -40,8 +40,9 @@ type Override struct {
 // Ports is what the membership needs from the rest of the node.
 type Ports struct {
 	Store   store.Database
-	Users   func() *host.Host // nil until there is one
-	Ready   func() bool       // the node takes new clients
+	Users   func() *host.Host   // nil until there is one
+	Ready   func() bool         // the node takes new clients
+	Changed func(*cluster.View) // gets each new view; must not block
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
@@ -94,6 +95,9 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 		return nil, err
 	}
 	c.Log, c.Metrics, c.Settings = p.Log, p.Metrics, fmt.Sprint(o.self.Database, o.self.Settings)
+	for _, kind := range way.Placed {
+		c.Kinds = append(c.Kinds, uint8(kind))
+	}
 	o.cfg = c
 	if o.Courier, err = courier.Open(way, o.deliver, p.Metrics); err != nil {
 		return nil, fmt.Errorf("messages to other nodes: %w", err)
@@ -266,6 +270,7 @@ func (o *Others) changed(v *cluster.View) {
 		h.SetLiveNodes(live)
 	}
 	o.Cells.follow(v, o.ports.Users())
+	o.ports.Changed(v)
 	o.buryLocked()
 	if h := o.ports.Users(); resync && h != nil {
 		o.ResyncUsers(h)

@@ -19,6 +19,7 @@ type nodeStatus struct {
 	Member   ports.Member
 	Leading  bool // it holds the reaper's lease
 	LastReap *ports.ReapInfo
+	Actors   map[string]int
 }
 
 const statusCall peer.Call[struct{}, nodeStatus] = "status"
@@ -76,6 +77,7 @@ func addStatus(ctx context.Context, o *membership.Others, info *ports.ClusterInf
 			info.Partial = append(info.Partial, m.Name)
 		}
 		info.Members = append(info.Members, s.Member)
+		info.Actors[s.Member.Instance] = s.Actors
 		if s.Leading && (info.Lease == nil || info.Lease.Until == 0) {
 			info.Lease = &ports.LeaseInfo{Holder: m.Instance}
 		}

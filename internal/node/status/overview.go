@@ -19,6 +19,7 @@ type Overview struct {
 	Instance func() presence.Instance
 	URL      func() string
 	Stop     func(force bool)
+	Actors   func(*host.Host) map[string]int // of an embedding program, by kind
 }
 
 // RedisOverview implements ports.Cluster by asking the instance and the reaper of this node.
@@ -44,7 +45,10 @@ func (c RedisOverview) Cluster(context.Context) (ports.ClusterInfo, error) {
 func (c Overview) describe(looks *reaper.Snapshot) ports.ClusterInfo {
 	own := c.status(looks)
 	own.Member.Self = true
-	return ports.ClusterInfo{Members: []ports.Member{own.Member}, Rooms: own.Member.Rooms, LastReap: own.LastReap}
+	return ports.ClusterInfo{
+		Members: []ports.Member{own.Member}, Rooms: own.Member.Rooms, LastReap: own.LastReap,
+		Actors: map[presence.Instance]map[string]int{own.Member.Instance: own.Actors},
+	}
 }
 
 // status describes this node. looks is nil without a reaper.
@@ -52,7 +56,7 @@ func (c Overview) status(looks *reaper.Snapshot) nodeStatus {
 	s := nodeStatus{Member: ports.Member{
 		Instance: c.Instance(), Address: c.URL(), State: "live", Version: c.Version,
 		Users: c.Host.Users(), Rooms: c.Host.Count(actors.RoomKind), Cells: c.Host.Count(actors.CellKind),
-	}}
+	}, Actors: c.Actors(c.Host)}
 	if phase(c.Ready.phase.Load()) == Draining {
 		s.Member.State = "draining"
 	}

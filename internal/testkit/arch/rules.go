@@ -155,6 +155,8 @@ var Folders = []Folder{
 		May:  []string{"account", "actors", "actors/host", "cluster", "internal/gateway/ports", "internal/peer", "internal/spread", "internal/task", "presence", "redisbridge", "store"},
 		Test: []string{"geo"},
 	},
+	{Path: "internal/node/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
+	{Path: "examples/convoy", Job: "an example of a program that adds actors; a module of its own", May: []string{"actors", "actors/host", "geo", "node", "node/config"}},
 	{Path: "internal/node/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
 	{

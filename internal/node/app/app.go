@@ -1,0 +1,138 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/wire/courier"
+)
+
+// App holds the kinds and message types of the program.
+type App struct {
+	specs  []host.Spec
+	placed []*placement
+	types  map[string]any
+	listed map[reflect.Type]bool
+	moved  chan struct{} // the view has changed; room for one
+}
+
+// New checks the kinds and the message types, and reports all faults. A single node checks the
+// types too, so that a program does not begin to fail when it joins a cluster.
+func New(kinds []Kind, types map[string]any) (*App, error) {
+	a := &App{types: maps.Clone(types), listed: map[reflect.Type]bool{}, moved: make(chan struct{}, 1)}
+	var faults []error
+	for i, k := range kinds {
+		k.setDefaults()
+		err := k.validate()
+		if slices.ContainsFunc(kinds[:i], func(o Kind) bool { return o.Kind == k.Kind || o.Name == k.Name }) {
+			err = errors.New("an earlier kind has the same name or number; make both unique")
+		}
+		if err != nil {
+			faults = append(faults, fmt.Errorf("node.Options.Kinds[%d] %q: %w", i, k.Name, err))
+			continue
+		}
+		if k.Scope != Local {
+			p := &placement{kind: k.Kind, singleton: k.Scope == Singleton}
+			a.placed, k.Spec = append(a.placed, p), p.apply(k.Spec)
+		}
+		a.specs = append(a.specs, k.Spec)
+	}
+	for _, zero := range types {
+		a.listed[reflect.TypeOf(zero)] = true
+	}
+	if _, err := courier.Open(a.Courier(), nil, nil); err != nil {
+		faults = append(faults, fmt.Errorf("node.Options.Messages: %w", err))
+	}
+	return a, errors.Join(faults...)
+}
+
+// Specs returns the kinds for host.Open.
+func (a *App) Specs() []host.Spec { return a.specs }
+
+// Courier returns the settings of a courier that carries the program's messages.
+func (a *App) Courier() courier.Config {
+	c := courier.Default()
+	c.Types = a.types
+	for _, p := range a.placed {
+		c.Placed = append(c.Placed, p.kind)
+	}
+	return c
+}
+
+// Check returns why the program must not send m to an address, or nil. The built-in actors are
+// refused: their answers contain positions to which no share has been applied.
+func (a *App) Check(to actors.Address, m actors.Message) error {
+	i := slices.IndexFunc(a.specs, func(s host.Spec) bool { return s.Kind == to.Kind })
+	if i < 0 {
+		return fmt.Errorf("kind %d is not in node.Options.Kinds", to.Kind)
+	}
+	name := a.specs[i].Name
+	p, _ := a.specs[i].Placer.(*placement)
+	switch {
+	case m == nil:
+		return fmt.Errorf("the message to kind %s is nil", name)
+	case p != nil && p.singleton && to.ID != 0:
+		return fmt.Errorf("kind %s is a singleton; address it with ID 0", name)
+	case (p != nil || to.Node != 0) && !a.listed[reflect.TypeOf(m)]:
+		return fmt.Errorf("messages to kind %s may cross nodes; add %T to node.Options.Messages", name, m)
+	}
+	return nil
+}
+
+// Counts returns the number of running actors of each of the program's kinds, by name.
+func (a *App) Counts(h *host.Host) map[string]int {
+	counts := map[string]int{}
+	for i := range a.specs {
+		counts[a.specs[i].Name] = h.Count(a.specs[i].Kind)
+	}
+	return counts
+}
+
+// Follow places the actors by a new view (A2). It does not block.
+func (a *App) Follow(v *cluster.View) {
+	for _, p := range a.placed {
+		p.ring.Store(cluster.NewKindRing(v, uint8(p.kind)))
+	}
+	select {
+	case a.moved <- struct{}{}:
+	default:
+	}
+}
+
+// reviveEvery is how often stopped singletons are started again. It also paces one that stops at once.
+const reviveEvery = time.Second
+
+// Run stops the actors that have moved away and starts this node's singletons, until ctx ends
+// (A1, A3). Call it once the other nodes are known, or each new node would start all singletons.
+func (a *App) Run(ctx context.Context, h *host.Host) {
+	if len(a.placed) == 0 {
+		return
+	}
+	tick := time.NewTicker(reviveEvery)
+	defer tick.Stop()
+	for {
+		for _, p := range a.placed {
+			if p.singleton && !p.supervised.Load() && p.Owner(0) == 0 {
+				// Unlike Start, Deliver stays on this node if the owner changes meanwhile.
+				h.Deliver(actors.Delivery{To: actors.Address{Kind: p.kind}, Message: checkOwner{}, Start: true})
+			}
+		}
+		select {
+		case <-a.moved:
+			for _, p := range a.placed {
+				h.SendAll(p.kind, checkOwner{})
+			}
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}

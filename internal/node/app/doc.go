@@ -1,0 +1,10 @@
+// Package app runs what an embedding program adds to a node: kinds of actor, services, message
+// types and a hook for positions. See docs/actors.md.
+//
+//	A1 A hashed actor or a singleton starts only on the node that this node's view names as its
+//	   owner, and stops when the view names another. Its state is not carried over.
+//	A2 Only a node that has registered a kind as hashed or singleton can own its actors.
+//	A3 The owner of a singleton starts it without a message, and again after it stops.
+//	A4 The hook gets what the location feed publishes on users' channels, and nothing else.
+//	A5 The hook cannot delay or crash a user's actor.
+package app

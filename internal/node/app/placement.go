@@ -1,0 +1,108 @@
+package app
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// placement assigns the actors of a hashed or singleton kind to nodes.
+type placement struct {
+	kind      actors.Kind
+	singleton bool
+	ring      atomic.Pointer[cluster.Ring] // nil = this node owns all
+	// supervised is set while the singleton runs here, or has crashed and awaits the supervisor.
+	supervised atomic.Bool
+}
+
+// Owner implements host.Placer.
+func (p *placement) Owner(id uint64) presence.Node {
+	ring := p.ring.Load()
+	if ring == nil {
+		return 0
+	}
+	if p.singleton {
+		id = uint64(p.kind) // spreads the singletons over the nodes
+	}
+	return ring.Owner(id)
+}
+
+// apply returns a Spec whose actors run only where p places them (A1).
+func (p *placement) apply(spec host.Spec) host.Spec {
+	newCore, restart := spec.New, spec.Policy.Init
+	spec.Placer = p
+	spec.New = func(id uint64, now time.Time) actors.Core {
+		if p.singleton && id != 0 {
+			return nil
+		}
+		ring := p.ring.Load() // before Owner, so that a change in between is noticed
+		owned := p.Owner(id) == 0
+		if p.supervised.Store(owned); !owned {
+			return nil // the host drops the message and logs it
+		}
+		core := newCore(id, now)
+		if core == nil {
+			p.supervised.Store(false)
+			return nil
+		}
+		return &placed{core: core, placement: p, ring: ring}
+	}
+	if p.singleton {
+		// The supervisor would count each move of a Permanent actor as a failure, and restart
+		// it on the old node. App.Run restarts a singleton that has stopped.
+		spec.Policy.Restart = host.Transient
+	}
+	if restart != nil {
+		spec.Policy.Init = func(previous actors.Core) actors.Message {
+			if c, ok := previous.(*placed); ok {
+				previous = c.core
+			}
+			return restart(previous)
+		}
+	}
+	return spec
+}
+
+// checkOwner makes an idle actor check its owner, and starts a singleton. No application sees it.
+type checkOwner struct{ actors.Msg }
+
+// placed wraps the Core of a hashed actor or a singleton.
+type placed struct {
+	core      actors.Core
+	placement *placement
+	ring      *cluster.Ring // by which this node was last found to be the owner
+	begun     bool
+}
+
+// Step checks the owner after every message, because a full mailbox drops checkOwner.
+func (c *placed) Step(now time.Time, m actors.Message, out *actors.Outbox) {
+	p := c.placement
+	if _, begins := m.(*actors.Begin); p.singleton && !c.begun && !begins {
+		c.core.Step(now, &actors.Begin{}, out)
+	}
+	c.begun = true
+	if _, private := m.(checkOwner); !private && !stops(out) {
+		c.core.Step(now, m, out)
+	}
+	if ring := p.ring.Load(); ring != c.ring {
+		if c.ring = ring; p.Owner(out.Self.ID) != 0 && !stops(out) {
+			out.Stop()
+		}
+	}
+	if p.singleton && stops(out) {
+		p.supervised.Store(false)
+	}
+}
+
+func stops(out *actors.Outbox) bool {
+	for i := range out.Effects {
+		if out.Effects[i].Kind == actors.Stop {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/node/app"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Scope says which node of a cluster runs an actor. A single node runs all of them.
+//
+// When membership changes, a hashed actor or a singleton may get another owner. The old copy
+// stops and its state is lost. While nodes disagree on membership, as in a partition, there may
+// be two copies or none.
+type Scope uint8
+
+// The scopes.
+const (
+	// Local actors run on the node that starts them.
+	Local = Scope(app.Local)
+	// Hashed actors run on the node that their id hashes to, among the nodes that have the kind.
+	Hashed = Scope(app.Hashed)
+	// A Singleton has ID 0 and runs on one of the nodes that have the kind. That node starts it
+	// with *actors.Begin, and again after it stops.
+	Singleton = Scope(app.Singleton)
+)
+
+// Kind is a kind of actor that a program adds to its node. Spec needs Kind, Name and New, and
+// must have no Placer. A zero Policy restarts an actor after a panic, up to 5 times per minute.
+type Kind struct {
+	Spec  host.Spec
+	Scope Scope
+}
+
+// Position is a user's position, as precise as the user shares it with everyone.
+type Position struct {
+	User      presence.PublicID
+	At        geo.Point       // for presence.Area, the centre of a 1 km cell
+	TS        presence.Millis // of the fix; for presence.Area, rounded down to five minutes
+	Precision presence.Mode   // presence.Exact or presence.Area
+}
+
+// Start sends m to an actor of Options.Kinds, and starts the actor if necessary. It does not
+// block, and delivery is at most once. An error means that the address or the type of m is wrong.
+func (n *Node) Start(to actors.Address, m actors.Message) error { return n.post(n.host.Start, to, m) }
+
+// Send is like Start, but m is dropped and logged if the actor is not running.
+func (n *Node) Send(to actors.Address, m actors.Message) error { return n.post(n.host.Send, to, m) }
+
+// Ask is like Send, and waits for the actor to call out.Reply(out.Asker, answer). It can also
+// fail with the errors of host.Host.Ask, such as host.ErrNoActor.
+func (n *Node) Ask(ctx context.Context, to actors.Address, m actors.Message) (answer any, err error) {
+	if err := n.app.Check(to, m); err != nil {
+		return nil, err
+	}
+	return n.host.Ask(ctx, to, func(actors.Ask) actors.Message { return m })
+}
+
+func (n *Node) post(send func(actors.Address, actors.Message), to actors.Address, m actors.Message) error {
+	err := n.app.Check(to, m)
+	if err == nil {
+		send(to, m)
+	}
+	return err
+}
+
+// checkApp is the first part, so that wrong options fail before anything else opens.
+func (n *Node) checkApp(context.Context) (_ closer, err error) {
+	var kinds []app.Kind
+	for _, k := range n.opt.Kinds {
+		kinds = append(kinds, app.Kind{Spec: k.Spec, Scope: app.Scope(k.Scope)})
+	}
+	if n.opt.OnPosition != nil {
+		n.hook = app.NewHook(func(ctx context.Context, p *presence.FeedPosition) {
+			n.opt.OnPosition(ctx, n, Position{User: presence.PublicID(p.Name), At: p.At, TS: p.TS, Precision: p.Precision})
+		}, n.metrics, n.log)
+	}
+	n.app, err = app.New(kinds, n.opt.Messages)
+	return nothing, err
+}
+
+func (n *Node) openApp(context.Context) (closer, error) {
+	return stopping(task.Start(context.Background(), func(ctx context.Context) { n.app.Run(ctx, n.host) })), nil
+}
+
+func (n *Node) openHook(context.Context) (closer, error) {
+	if n.hook == nil {
+		return nothing, nil
+	}
+	return n.hook.Start(), nil
+}

@@ -1,0 +1,272 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/presence"
+)
+
+const (
+	localKind = actors.FirstAppKind + iota
+	hashedKind
+	shardedKind
+	singletonKind
+)
+
+// errand is the only message of a probe.
+type errand struct {
+	actors.Msg
+	Do     string
+	Target actors.Address
+}
+
+// probe answers "read" with a word for each other thing that has happened to it.
+type probe struct{ seen string }
+
+type double int
+
+func (p *probe) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
+	switch m := m.(type) {
+	case *actors.Begin:
+		p.seen += "begin "
+	case *actors.Down:
+		p.seen += m.KindName + ":" + m.Reason.String() + " "
+	case *actors.Result:
+		if m.Value == 42 {
+			p.seen += "result "
+		}
+	case errand:
+		switch m.Do {
+		case "read":
+			out.Reply(out.Asker, p.seen)
+		case "crash":
+			panic("a bug")
+		case "stop":
+			out.Stop()
+		case "call":
+			out.Call(double(21))
+		case "sabotage":
+			out.Monitor(m.Target)
+			out.Send(m.Target, errand{Do: "crash"})
+		default:
+			p.seen += m.Do + " "
+		}
+	default:
+		p.seen += "unexpected "
+	}
+}
+
+func probeOptions() Options {
+	kind := func(number actors.Kind, name string, scope Scope, placement host.Placement) Kind {
+		newProbe := func(uint64, time.Time) actors.Core { return &probe{} }
+		return Kind{Spec: host.Spec{Kind: number, Name: name, New: newProbe, Placement: placement}, Scope: scope}
+	}
+	opt := quiet()
+	opt.Kinds = []Kind{
+		kind(localKind, "local", Local, host.Dedicated), kind(hashedKind, "hashed", Hashed, host.Dedicated),
+		kind(shardedKind, "sharded", Hashed, host.Sharded), kind(singletonKind, "singleton", Singleton, host.Dedicated),
+	}
+	opt.Messages = map[string]any{"errand": errand{}}
+	opt.Services = func(s *host.Services) {
+		host.HandleCall(s, func(_ context.Context, d double) (int, error) { return 2 * int(d), nil })
+	}
+	return opt
+}
+
+// awaitSeen waits until a probe answers with want.
+func awaitSeen(t *testing.T, n *Node, to actors.Address, want string) {
+	t.Helper()
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		seen, err := n.Ask(ctx, to, errand{Do: "read"})
+		require.NoError(c, err)
+		require.Equal(c, want, seen)
+	}, patience, poll)
+}
+
+func adminPage(t require.TestingT, ctx context.Context, url string) []byte {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	require.NoError(t, err)
+	req.Close = true
+	resp, err := http.DefaultClient.Do(req)
+	require.NoError(t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	require.NoError(t, err)
+	return body
+}
+
+// actorsByNode returns what GET /v1/cluster reports for one kind.
+func actorsByNode(t require.TestingT, ctx context.Context, adminURL, kind string) map[string]int {
+	var view struct {
+		Members []struct {
+			Node   string
+			Actors map[string]int
+		}
+	}
+	require.NoError(t, json.Unmarshal(adminPage(t, ctx, adminURL+"/v1/cluster"), &view))
+	counts := map[string]int{}
+	for _, m := range view.Members {
+		if n := m.Actors[kind]; n > 0 {
+			counts[m.Node] = n
+		}
+	}
+	return counts
+}
+
+func TestApp_InEveryMode(t *testing.T) {
+	t.Parallel()
+	for _, mode := range []string{"MemoryOnly", "WithRedis", "Cluster"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			cfg, opt := nodetest.Config(t), probeOptions()
+			if mode != "MemoryOnly" {
+				cfg.Redis.URL = "redis://" + miniredis.RunT(t).Addr()
+			}
+			if mode == "Cluster" {
+				opt.Cluster = &Cluster{Secret: []byte(nodetest.Secret)}
+			}
+			n, err := Open(t.Context(), cfg, opt)
+			require.NoError(t, err)
+			defer n.Kill()
+			local, hashed, singleton := actors.Address{Kind: localKind, ID: 1}, actors.Address{Kind: hashedKind, ID: 1}, actors.Address{Kind: singletonKind}
+
+			_, err = n.Ask(t.Context(), hashed, errand{Do: "read"})
+			require.ErrorIs(t, err, host.ErrNoActor)
+			require.NoError(t, n.Start(hashed, errand{Do: "call"}))
+			awaitSeen(t, n, hashed, "result ")
+			require.NoError(t, n.Start(local, errand{Do: "sabotage", Target: hashed}))
+			awaitSeen(t, n, local, "hashed:panicked ")
+			awaitSeen(t, n, hashed, "begin ")
+			require.Contains(t, string(adminPage(t, t.Context(), n.AdminURL()+"/metrics")), `kith_actor_panics_total{kind="hashed"} 1`)
+			require.Equal(t, map[string]int{cfg.Node.Name: 1}, actorsByNode(t, t.Context(), n.AdminURL(), "hashed"))
+
+			for _, end := range []string{"crash", "stop"} { // A3
+				awaitSeen(t, n, singleton, "begin ")
+				require.NoError(t, n.Send(singleton, errand{Do: "mark"}))
+				awaitSeen(t, n, singleton, "begin mark ")
+				require.NoError(t, n.Send(singleton, errand{Do: end}))
+			}
+			awaitSeen(t, n, singleton, "begin ")
+
+			require.ErrorContains(t, n.Send(actors.User(1), &actors.Inspect{}), "not in node.Options.Kinds")
+			require.ErrorContains(t, n.Start(hashed, &errand{}), "add *node.errand to node.Options.Messages")
+			require.ErrorContains(t, n.Start(actors.Address{Kind: singletonKind, ID: 1}, errand{}), "ID 0")
+			require.ErrorContains(t, n.Start(local, nil), "is nil")
+		})
+	}
+}
+
+func TestA1_A2_ActorsFollowMembership(t *testing.T) {
+	t.Parallel()
+	const ids = 60
+	c := openTestCluster(t, nodetest.Config(t), probeOptions())
+	// settle starts all actors through every node that has the kinds, until each of those nodes
+	// runs some, no other does, and no actor runs twice.
+	settle := func(owners ...*Node) {
+		t.Helper()
+		require.EventuallyWithT(t, func(ct *assert.CollectT) {
+			for name, kind := range map[string]actors.Kind{"hashed": hashedKind, "sharded": shardedKind} {
+				for id := range uint64(ids) {
+					for _, n := range owners {
+						require.NoError(ct, n.Start(actors.Address{Kind: kind, ID: id}, errand{Do: "mark"}))
+					}
+				}
+				counts, sum := actorsByNode(ct, t.Context(), owners[0].AdminURL(), name), 0
+				for _, n := range owners {
+					sum += counts[n.cfg.Node.Name]
+				}
+				require.Len(ct, counts, len(owners))
+				require.Equal(ct, ids, sum)
+			}
+			require.Len(ct, actorsByNode(ct, t.Context(), owners[0].AdminURL(), "singleton"), 1)
+		}, patience, 20*time.Millisecond)
+		for _, n := range owners {
+			awaitSeen(t, n, actors.Address{Kind: singletonKind}, "begin ")
+		}
+	}
+	settle(c.nodes()...)
+
+	// The singleton's node is replaced by one without the kinds, and then by one with them.
+	first := -1
+	require.Eventually(t, func() bool {
+		for i, n := range c.nodes() {
+			if n.host.Count(singletonKind) == 1 {
+				first = i
+			}
+		}
+		return first >= 0
+	}, patience, poll)
+	c.drain(first)
+	others, kinds := c.nodes(), c.opt.Kinds
+	c.opt.Kinds = nil
+	c.open(first)
+	settle(others...)
+
+	c.drain(first)
+	c.opt.Kinds = kinds
+	c.open(first)
+	require.Eventually(t, func() bool { // without a message to any of them
+		return others[0].host.Count(singletonKind)+others[1].host.Count(singletonKind) == 0 &&
+			others[0].host.Count(hashedKind)+others[1].host.Count(hashedKind) < ids &&
+			others[0].host.Count(shardedKind)+others[1].host.Count(shardedKind) < ids &&
+			c.nodes()[first].host.Count(singletonKind) == 1
+	}, patience, poll)
+	settle(c.nodes()...)
+}
+
+type nowhere struct{}
+
+func (nowhere) Owner(uint64) presence.Node { return 0 }
+
+func TestOpen_RefusesWrongOptions(t *testing.T) {
+	t.Parallel()
+	limited := func(r host.Restart) host.Policy { return host.Policy{Restart: r, MaxRestarts: 1, Window: time.Minute} }
+	for want, change := range map[string]func(*Options){
+		"number kinds from actors.FirstAppKind": func(o *Options) { o.Kinds[0].Spec.Kind = 9 },
+		"set Name":                              func(o *Options) { o.Kinds[0].Spec.Name = "" },
+		"a built-in kind has this name":         func(o *Options) { o.Kinds[0].Spec.Name = "ledger" },
+		"make both unique":                      func(o *Options) { o.Kinds[1].Spec.Kind = localKind },
+		"set New":                               func(o *Options) { o.Kinds[1].Spec.New = nil },
+		"set Scope to Local, Hashed":            func(o *Options) { o.Kinds[0].Scope = 9 },
+		"set Scope instead of Placer":           func(o *Options) { o.Kinds[0].Spec.Placer = nowhere{} },
+		"clear Broadcast":                       func(o *Options) { o.Kinds[1].Spec.Broadcast = true },
+		"use Transient":                         func(o *Options) { o.Kinds[1].Spec.Policy = limited(host.Permanent) },
+		"set Policy.Restart to Permanent":       func(o *Options) { o.Kinds[3].Spec.Policy = limited(host.Temporary) },
+		"needs a Window":                        func(o *Options) { o.Kinds[0].Spec.Policy.Restart = host.Permanent },
+		"node.Options.Messages":                 func(o *Options) { o.Messages["probe"] = probe{} },
+		"register each request type once": func(o *Options) {
+			o.Services = func(s *host.Services) { host.HandleCast(s, func(*presence.FeedPosition) {}) }
+		},
+	} {
+		opt := probeOptions()
+		change(&opt)
+		_, err := Open(t.Context(), nodetest.Config(t), opt)
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestActorGuide_CodeIsFromTheExamples(t *testing.T) {
+	examples, err := os.ReadFile("example_test.go")
+	require.NoError(t, err)
+	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(manual(t, "actors.md"), -1)
+	require.NotEmpty(t, blocks)
+	for _, block := range blocks {
+		require.Contains(t, string(examples), block[1])
+	}
+}
