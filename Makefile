@@ -71,6 +71,8 @@ lint: ## check format, and run vet and staticcheck
 	if [ -n "$$bad" ]; then printf 'make format would change:\n%s\n' "$$bad"; exit 1; fi
 	$(GO) vet -tags faults ./...
 	$(GO) tool staticcheck -tags faults ./...
+	sh scripts/convoy.sh $(GO) vet .
+	sh scripts/convoy.sh $(GO) tool staticcheck .
 
 web: ## build the pages from web/src into web/dist, which is committed
 	cd web && npm ci --no-progress && npm run build
