@@ -72,7 +72,7 @@ lint: ## check format, and run vet and staticcheck
 	$(GO) vet -tags faults ./...
 	$(GO) tool staticcheck -tags faults ./...
 	sh scripts/convoy.sh $(GO) vet .
-	sh scripts/convoy.sh $(GO) tool staticcheck .
+	$(GO) tool staticcheck examples/convoy/*.go
 
 web: ## build the pages from web/src into web/dist, which is committed
 	cd web && npm ci --no-progress && npm run build
