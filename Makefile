@@ -71,7 +71,7 @@ lint: ## check format, and run vet and staticcheck
 	if [ -n "$$bad" ]; then printf 'make format would change:\n%s\n' "$$bad"; exit 1; fi
 	$(GO) vet -tags faults ./...
 	$(GO) tool staticcheck -tags faults ./...
-	sh scripts/convoy.sh $(GO) vet .
+	$(GO) -C examples/convoy vet .
 	$(GO) tool staticcheck examples/convoy/*.go
 
 web: ## build the pages from web/src into web/dist, which is committed

@@ -66,7 +66,7 @@ func TestConvoyExample_RecoversFromACrashAndAKill(t *testing.T) {
 	require.NoError(t, err)
 	require.Less(t, strings.Count(string(source), "\n"), 100)
 	program := filepath.Join(t.TempDir(), "convoy")
-	out, err := exec.CommandContext(t.Context(), "sh", "../scripts/convoy.sh", "go", "build", "-ldflags=-s -w", "-o", program, ".").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "go", "-C", "../examples/convoy", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, ".").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	a, b := startConvoy(t, program, "a", env...), startConvoy(t, program, "b", env...)
 	auth, err := edge.NewAuth(edge.AuthConfig{HS256Secret: nodetest.Secret})
