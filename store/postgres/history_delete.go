@@ -21,7 +21,7 @@ var _ store.HistoryDeleter = (*DB)(nil)
 
 // DeleteHistory implements store.HistoryDeleter. Archived rows are hidden, and removed by ArchiveHistory.
 func (db *DB) DeleteHistory(ctx context.Context, user presence.UserID, from, to presence.Millis) error {
-	if to <= from {
+	if to <= from || user > presence.MaxUserID {
 		return ctx.Err()
 	}
 	return db.history.delete(ctx, span{user, from, to - 1})
