@@ -45,6 +45,12 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind%d", uint8(k))
 }
 
+// Node and Nodes let code that knows nothing of users name the nodes of a cluster.
+type (
+	Node  = presence.Node
+	Nodes = presence.Nodes
+)
+
 // Address names an actor.
 type Address struct {
 	Kind Kind

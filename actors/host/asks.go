@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // Errors of Ask and Admit.
@@ -36,8 +35,8 @@ type asks struct {
 
 type question struct {
 	ask   actors.Ask
-	reply chan reply    // room for one; nil if another node asks
-	asker presence.Node // that node
+	reply chan reply  // room for one; nil if another node asks
+	asker actors.Node // that node
 	at    actors.Address
 	taken bool // at knows of it
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // failures numbers the errors of a Response. Nodes of different versions use it, so it only grows.
@@ -56,7 +55,7 @@ func (h *Host) respond(q *question, r reply) {
 }
 
 // severAsks fails the questions to and from the nodes that cut selects.
-func (h *Host) severAsks(cut func(presence.Node) bool) {
+func (h *Host) severAsks(cut func(actors.Node) bool) {
 	h.asks.fail(ErrNoConnection, func(q *question) bool {
 		other := max(q.at.Node, q.asker)
 		return other != 0 && cut(other)

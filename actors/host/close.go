@@ -29,9 +29,7 @@ func (h *Host) shutDown(ctx context.Context) error {
 	for _, k := range h.registered {
 		h.Unsupervise(k.Kind)
 	}
-	h.commands.stop()
-	h.loads.stop()
-	h.locates.stop()
+	h.pool.stop()
 	if h.cfg.CloseWait > 0 {
 		defer time.AfterFunc(h.cfg.CloseWait, func() { h.muted.Store(true) }).Stop()
 	}
@@ -46,9 +44,7 @@ func (h *Host) shutDown(ctx context.Context) error {
 	for _, s := range h.shards {
 		first(&err, waitClosed(ctx, s.ended))
 	}
-	first(&err, h.loads.close(ctx))
-	first(&err, h.locates.close(ctx))
-	first(&err, h.commands.close(ctx))
+	first(&err, waitFor(ctx, &h.pool.workers))
 	h.asks.close()
 	close(h.down)
 	if h.registry != nil {
@@ -99,7 +95,7 @@ func (h *Host) Quiesce(ctx context.Context) error {
 // quiet reads all that is done before all that is posted, see tally.
 func (h *Host) quiet() bool {
 	var done, posted int64
-	tallies := []*tally{&h.loads.tally, &h.locates.tally, &h.commands.tally}
+	tallies := []*tally{&h.pool.tally}
 	for _, k := range h.registered {
 		tallies = append(tallies, &k.tally)
 	}
@@ -140,5 +136,24 @@ func (i *idle) signal() {
 	if i.changed != nil {
 		close(i.changed)
 		i.changed = nil
+	}
+}
+
+// waitFor waits for wg, but no longer than ctx.
+func waitFor(ctx context.Context, wg *sync.WaitGroup) error {
+	done := make(chan struct{})
+	go func() {
+		wg.Wait()
+		close(done)
+	}()
+	return waitClosed(ctx, done)
+}
+
+func waitClosed(ctx context.Context, done <-chan struct{}) error {
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }

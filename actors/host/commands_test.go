@@ -140,7 +140,7 @@ func TestH17_BoundedAndInOrder(t *testing.T) {
 		h.Start(toyAddress(1), asksFor("a", "b", "c", "d", "e", "f"))
 		synctest.Wait()
 		require.ElementsMatch(t, []string{"a", "b"}, began)
-		busy, waiting := h.commands.count()
+		busy, waiting := h.pool.count(&h.commands)
 		require.Equal(t, [2]int{2, 3}, [2]int{busy, waiting})
 		refused := l.heard(toyKind)
 		require.Len(t, refused, 1)
@@ -156,7 +156,7 @@ func TestH17_BoundedAndInOrder(t *testing.T) {
 		require.ElementsMatch(t, []string{"c", "d"}, began[3:5])
 		require.Equal(t, "e", began[5])
 		require.Len(t, l.heard(toyKind), 6)
-		busy, waiting = h.commands.count()
+		busy, waiting = h.pool.count(&h.commands)
 		require.Zero(t, busy+waiting)
 	})
 }
@@ -205,7 +205,7 @@ func TestH13_CloseCancelsCommands(t *testing.T) {
 		require.Equal(t, time.Second, time.Since(start))
 		require.EqualValues(t, 2, ended.Load())
 		require.Equal(t, 4, h.droppedFor(afterStop), "two that waited, two that came again")
-		busy, waiting := h.commands.count()
+		busy, waiting := h.pool.count(&h.commands)
 		require.Zero(t, busy+waiting)
 	})
 }
@@ -228,7 +228,7 @@ func TestH13_CloseDoesNotWaitForAStuckCommander(t *testing.T) {
 		require.ErrorIs(t, h.Close(ctx), context.DeadlineExceeded)
 		release()
 		synctest.Wait()
-		h.commands.running.Wait()
+		h.pool.workers.Wait()
 	})
 }
 

@@ -20,12 +20,11 @@ type Config struct {
 	// (a room, a cell). More are refused and counted. Admit makes the edges wait
 	// from half of it.
 	Mailbox int
-	// LoadWorkers is how many reads of friendships go on at a time, and as many
-	// questions to the Locator.
+	// LoadWorkers is how many requests each service handles at a time: the store (Loader
+	// and Counsel), the Locator, and each handler of HandleCall.
 	LoadWorkers int
-	// LoadQueue is how many reads may wait for a worker. More are answered at
-	// once with an error, which a Core tries again after a while. Each place
-	// costs 48 bytes.
+	// LoadQueue is how many requests may wait for each of those services. More are answered
+	// at once with an error, which a Core tries again after a while.
 	LoadQueue int
 	// LoadTimeout ends one read.
 	LoadTimeout time.Duration

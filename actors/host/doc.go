@@ -14,8 +14,10 @@
 //	Send, Start, Ask ──► mailbox ──► shard.turn ──► Core.Step ──► effects
 //	   (any goroutine)      ▲             │ ▲                      │
 //	                        │             └─┘ local backlog        ├─► Clients
-//	   pulse (timers) ──────┤                                      ├─► loads ──► Loader, Locator
-//	   loads, commands ─────┘◄──────────────── (answers) ──────────┴─► commands ──► Commander
+//	   pulse (timers) ──────┤                                      │
+//	   pool ────────────────┘◄──────────────── (answers) ──────────┴─► pool ──► services
+//
+// Only the files ports*.go know of users: they register the Ports as services.
 //
 // Timers stand in hierarchical timing wheels: each shard has one of its own,
 // since a timer is set with nearly every message and this way needs no lock; the

@@ -293,7 +293,7 @@ func TestH13_CloseInTheMiddle(t *testing.T) {
 		<-s.ended
 	}
 	h.lones.running.Wait()
-	h.loads.workers.Wait()
+	h.pool.workers.Wait()
 	after := handled.Load()
 	require.Zero(t, h.Users()+h.Count(toyKind)+h.timers())
 	require.Zero(t, h.asks.pending())

@@ -10,7 +10,6 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/stack"
 	"github.com/kith-nearby/kith/internal/throttle"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // faults reports panics: where, and of what type, never what was said, since a
@@ -46,13 +45,6 @@ func (h *Host) panicked(value any, core actors.Core, who actors.Address, m actor
 	}
 }
 
-// refuseAttach closes the connection of an Attach that no Core has recorded.
-func (h *Host) refuseAttach(who actors.Address, m actors.Message) {
-	if a, ok := m.(*actors.Attach); ok {
-		h.closeConnections(who, func() []presence.ConnID { return []presence.ConnID{a.Conn} })
-	}
-}
-
 // name identifies a local actor in logs.
 func (h *Host) name(who actors.Address) string {
 	return fmt.Sprintf("%s:%d", h.kindName(who.Kind), who.ID)
@@ -63,17 +55,4 @@ func (h *Host) kindName(kind actors.Kind) string {
 		return k.Name
 	}
 	return kind.String()
-}
-
-// closeConnections ends client connections; what a broken Core or a port does
-// meanwhile must not spread.
-func (h *Host) closeConnections(who actors.Address, of func() []presence.ConnID) {
-	defer func() {
-		if v := recover(); v != nil {
-			h.faults.report(v, "close", who)
-		}
-	}()
-	for _, conn := range of() {
-		h.ports.Clients.Close(conn, presence.Internal)
-	}
 }

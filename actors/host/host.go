@@ -17,8 +17,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/throttle"
-	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // Host runs the actors of one node.
@@ -39,12 +37,13 @@ type Host struct {
 	users      *kind
 	monitors   monitors
 
+	effects                  [256]func(origin, *actors.Effect) // by kind, see connectPorts
+	loads, locates, commands limits
+
 	shards    []*shard // of all kinds
 	shardPIDs []*actor.PID
 	lones     *lones
-	loads     *loads
-	locates   *loads // workers of their own: a Locator that hangs keeps nobody from the store
-	commands  *commands
+	pool      *pool
 	asks      *asks
 	pulse     *pulse
 	alarms    alarms
@@ -98,8 +97,11 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 	// Refs start at random, so that a Down for an earlier process matches no monitor.
 	h.monitors = monitors{lastRef: rand.Uint64(), targets: edges{}, watchers: edges{}}
 	h.lones = &lones{h: h}
-	h.loads, h.locates = newLoads(h, cfg.LoadQueue), newLoads(h, cfg.LoadQueue)
-	h.commands = newCommands(h)
+	h.pool = newPool(h)
+	h.loads = limits{"load", cfg.LoadWorkers, cfg.LoadQueue, cfg.LoadTimeout}
+	h.locates = limits{"locate", cfg.LoadWorkers, cfg.LoadQueue, cfg.LocateTimeout}
+	h.commands = limits{"command", cfg.Commands, cfg.CommandQueue, cfg.CommandTimeout}
+	h.connectPorts()
 	h.pulse = newPulse(h)
 	if err := h.register(specs); err != nil {
 		return nil, fmt.Errorf("host: %w", err)
@@ -118,10 +120,6 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 			return nil, fmt.Errorf("host: shard %d: %w", n, err)
 		}
 		h.shardPIDs = append(h.shardPIDs, pid)
-	}
-	h.loads.start(cfg.LoadWorkers)
-	if ports.Locator != nil {
-		h.locates.start(cfg.LoadWorkers)
 	}
 	go h.pulse.run()
 	return h, nil
@@ -236,25 +234,6 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 		return nil, ctx.Err()
 	}
 }
-
-// Resync sends every user a Resync, as Everyone does.
-func (h *Host) Resync(pace time.Duration) {
-	h.metrics.resyncs.Inc()
-	h.Everyone(pace, resync)
-}
-
-// Everyone sends m to every user who has an actor here, spread evenly over pace,
-// and to none who comes later. A second one with a message of the same type before
-// the end of the first takes its place and begins anew; others go on beside it.
-func (h *Host) Everyone(pace time.Duration, m actors.Message) {
-	ticks := uint64(max(0, pace) / h.cfg.Tick)
-	for _, s := range h.users.shards {
-		s.do(func() { s.sweepWith(m, ticks) })
-	}
-}
-
-// Users is the number of users who have an actor here.
-func (h *Host) Users() int { return h.users.count() }
 
 // Count is the number of actors of a kind.
 func (h *Host) Count(kind actors.Kind) int {
@@ -400,48 +379,15 @@ func (h *Host) answer(to origin, m actors.Message) {
 // apply does what a Core wants done, but for what its owner does itself: Send,
 // Start, Monitor, Demonitor, Timer, Stop.
 func (h *Host) apply(from origin, e *actors.Effect) {
-	switch e.Kind {
-	case actors.Welcome:
-		h.ports.Clients.Welcome(e.Conn, e.Welcome)
-	case actors.Push:
-		h.ports.Clients.Push(e.Conn, e.Change)
-	case actors.Notify:
-		h.ports.Clients.Notify(e.Conn, e.Notice)
-	case actors.Close:
-		h.ports.Clients.Close(e.Conn, e.Code)
-	case actors.LoadFriends, actors.LoadFriend:
-		h.loads.submit(job{from: from, kind: e.Kind, friend: e.User})
-	case actors.Remember, actors.Permit, actors.Consult:
-		h.loads.submit(job{from: from, kind: e.Kind, value: e.Value})
-	case actors.Locate:
-		names, _ := e.Value.([]presence.PublicID)
-		h.locate(from, e.Users, names)
-	case actors.Call:
-		h.call(from, e.Value)
-	case actors.Reply:
-		h.asks.settle(e.Ask, reply{answer: e.Value})
-	case actors.Publish:
-		if h.ports.Publisher != nil {
-			h.ports.Publisher.Publish(e.Value.(*presence.Transition))
-		}
-	default:
-		h.applyOptional(from, e)
-	}
-}
-
-// applyOptional does what a node may have no port for.
-func (h *Host) applyOptional(from origin, e *actors.Effect) {
 	switch {
-	case e.Kind == actors.Do:
-		h.commands.submit(from, e.Value.(registry.Command))
-	case e.Kind == actors.Cache && h.ports.Cacher != nil:
-		h.ports.Cacher.Cache(presence.UserID(from.ID), e.Value.(*presence.Entry))
-	case e.Kind == actors.Uncache && h.ports.Cacher != nil:
-		h.ports.Cacher.Uncache(presence.UserID(from.ID), e.Value.(*presence.Entry))
-	case e.Kind == actors.Tell && h.ports.Teller != nil:
-		h.ports.Teller.Tell(e.Conn, e.Value.(*presence.RoomNews))
-	case e.Kind == actors.Stand && h.ports.Stander != nil:
-		h.ports.Stander.Stand(e.Value.(*registry.Standing))
+	case e.Kind == actors.Push:
+		h.ports.Clients.Push(e.Conn, e.Change)
+	case e.Kind == actors.Reply:
+		h.asks.settle(e.Ask, reply{answer: e.Value})
+	case e.Kind == actors.Call:
+		h.call(from, e.Value)
+	case h.effects[e.Kind] != nil:
+		h.effects[e.Kind](from, e)
 	default:
 		h.lose(from.Kind, e.Value, noPort)
 	}

@@ -192,3 +192,18 @@ func TestH10_OneFindsTheOther(t *testing.T) {
 		h.Send(user(b), stop())
 	}
 }
+
+func TestH9_SlowServiceDelaysNoOther(t *testing.T) {
+	inBothPlacements(t, func(t *testing.T, spec Spec) {
+		services := new(Services)
+		HandleCall(services, func(ctx context.Context, _ bool) (any, error) { return <-ctx.Done(), nil })
+		HandleCall(services, func(_ context.Context, n int) (int, error) { return n, nil })
+		h := openToys(t, spec, Ports{Services: services, Loader: &fakePorts{}})
+		for range h.cfg.LoadWorkers + 1 {
+			h.Start(toyAddress(1), effects(func(out *actors.Outbox) { out.Call(true) }))
+		}
+		h.Send(toyAddress(1), effects(func(out *actors.Outbox) { out.Call(1) }))
+		h.Send(toyAddress(1), loadFriends())
+		require.Len(t, h.after(0), 2)
+	})
+}

@@ -8,8 +8,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 // dropReason says why a message reached nobody.
@@ -27,39 +25,6 @@ const (
 )
 
 var dropNames = [...]string{noActor: "no_actor", staleFor: "stale_answer", boxFull: "mailbox_full", afterStop: "closed", noFactory: "not_started", noPort: "no_port", crashLoop: "crash_loop"}
-
-// counted says as which metric a counter of Cores appears.
-type counted struct {
-	name, help, label, value string
-}
-
-func countedMetrics() map[actors.Counter]counted {
-	const (
-		fixes      = "Fixes on the live path, by outcome."
-		deliveries = "Updates for friends: sent, or avoided by a quiet zone."
-		told       = "Updates between users that were ignored, by reason."
-	)
-	all := map[actors.Counter]counted{
-		actors.Entered:         {name: "near_total", help: "Friends who entered a view."},
-		actors.Owed:            {"deliveries_total", deliveries, "kind", "owed"},
-		actors.Avoided:         {"deliveries_total", deliveries, "kind", "avoided"},
-		actors.FixLive:         {"fixes_total", fixes, "outcome", "live"},
-		actors.FixLate:         {"fixes_total", fixes, "outcome", "late"},
-		actors.FixDuplicate:    {"fixes_total", fixes, "outcome", "duplicate"},
-		actors.FixHeld:         {"fixes_total", fixes, "outcome", "held"},
-		actors.FixCoarse:       {"fixes_total", fixes, "outcome", "coarse"},
-		actors.FixFuture:       {"fixes_total", fixes, "outcome", "future"},
-		actors.ToldLate:        {"told_ignored_total", told, "reason", "late"},
-		actors.ToldUnknown:     {"told_ignored_total", told, "reason", "unknown"},
-		actors.PendingFull:     {"told_ignored_total", told, "reason", "pending_full"},
-		actors.RoomWaitingFull: {name: "room_waiting_full_total", help: "Messages to rooms refused because too many were waiting for the store."},
-		actors.Unhandled:       {name: "messages_unhandled_total", help: "Messages of a type that the receiving Core does not handle."},
-	}
-	for _, r := range presence.Reasons() {
-		all[actors.GoneFor(r)] = counted{"gone_total", "Friends who left a view, by reason.", "reason", r.String()}
-	}
-	return all
-}
 
 const namespace = "kith"
 
@@ -118,9 +83,6 @@ func newMetrics() *metrics {
 		Buckets: []float64{0.001, 0.005, 0.02, 0.1, 0.5, 2, 10},
 	}, []string{"command"})
 	m.collectors = append(m.collectors, m.lastCrash, m.turns, m.commandFailures, m.commandSeconds)
-	for _, c := range registry.Commands() {
-		m.commandFailures.WithLabelValues(commandName(c))
-	}
 	return m
 }
 
@@ -170,13 +132,16 @@ func (m *metrics) watch(h *Host) {
 	for i, s := range h.users.shards {
 		m.gauge("shard_queue", "Messages queued at a shard.", "shard", strconv.Itoa(i), func() float64 { return float64(s.box.depth.Load()) })
 	}
-	m.gauge("loads_queued", "Friendship reads waiting for a worker.", "", "", func() float64 { return float64(len(h.loads.jobs)) })
+	m.gauge("loads_queued", "Friendship reads waiting for a worker.", "", "", func() float64 {
+		_, waiting := h.pool.count(&h.loads)
+		return float64(waiting)
+	})
 	m.gauge("commands_running", "Commands in progress.", "", "", func() float64 {
-		busy, _ := h.commands.count()
+		busy, _ := h.pool.count(&h.commands)
 		return float64(busy)
 	})
 	m.gauge("commands_waiting", "Commands queued behind others from the same kind of actor.", "", "", func() float64 {
-		_, waiting := h.commands.count()
+		_, waiting := h.pool.count(&h.commands)
 		return float64(waiting)
 	})
 	m.gauge("asks_pending", "Requests to actors that are waiting for a response.", "", "", func() float64 { return float64(h.asks.pending()) })

@@ -4,7 +4,6 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // monitors holds both ends of the monitors that involve this node. Each end is changed in
@@ -13,9 +12,9 @@ import (
 type monitors struct {
 	mu       sync.Mutex
 	lastRef  uint64
-	targets  edges           // by local watcher
-	watchers edges           // by local target
-	live     *presence.Nodes // nil = not known, so every node counts as live
+	targets  edges         // by local watcher
+	watchers edges         // by local target
+	live     *actors.Nodes // nil = not known, so every node counts as live
 }
 
 // edges maps a local actor to its counterparts, each with the monitor's Ref.
@@ -95,11 +94,11 @@ func (h *Host) monitor(watcher actors.Address, e *actors.Effect) (d actors.Deliv
 	return signal(target, &actors.Watch{Watcher: watcher, Ref: m.lastRef}), true
 }
 
-func (m *monitors) dead(node presence.Node) bool {
+func (m *monitors) dead(node actors.Node) bool {
 	return node != 0 && m.live != nil && !m.live.Has(node)
 }
 
-func (m *monitors) unreachable(node presence.Node) bool {
+func (m *monitors) unreachable(node actors.Node) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.dead(node)
@@ -139,23 +138,23 @@ func (m *monitors) exited(who actors.Address, why actors.ExitReason) (signals []
 
 // SetLiveNodes names the other nodes that are alive. Present and future monitors of actors
 // on any other node end with actors.NoConnection, and questions with ErrNoConnection.
-func (h *Host) SetLiveNodes(live presence.Nodes) {
+func (h *Host) SetLiveNodes(live actors.Nodes) {
 	h.monitors.mu.Lock()
 	h.monitors.live = &live
 	h.monitors.mu.Unlock()
 	h.sendSignals(h.monitors.sever(0)...)
-	h.severAsks(func(node presence.Node) bool { return !live.Has(node) })
+	h.severAsks(func(node actors.Node) bool { return !live.Has(node) })
 }
 
 // LinkLost reports that messages to or from a node may have been lost. All monitors
 // between the two nodes end with actors.NoConnection, and all questions with ErrNoConnection.
-func (h *Host) LinkLost(node presence.Node) {
+func (h *Host) LinkLost(node actors.Node) {
 	h.sendSignals(h.monitors.sever(node)...)
-	h.severAsks(func(other presence.Node) bool { return other == node })
+	h.severAsks(func(other actors.Node) bool { return other == node })
 }
 
 // sever ends the monitors that involve a dead node, or the node lost unless that is 0.
-func (m *monitors) sever(lost presence.Node) (signals []actors.Delivery) {
+func (m *monitors) sever(lost actors.Node) (signals []actors.Delivery) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	cut := func(a actors.Address) bool { return a.Node != 0 && a.Node == lost || m.dead(a.Node) }

@@ -84,3 +84,43 @@ type Connected interface {
 
 // Factory makes the Core of an actor that starts now.
 type Factory func(id uint64, now time.Time) actors.Core
+
+// connectPorts registers a service for each released effect but Push. An effect without one is
+// dropped. New features use Call instead.
+func (h *Host) connectPorts() {
+	p := &h.ports
+	h.effects[actors.Welcome] = func(_ origin, e *actors.Effect) { p.Clients.Welcome(e.Conn, e.Welcome) }
+	h.effects[actors.Notify] = func(_ origin, e *actors.Effect) { p.Clients.Notify(e.Conn, e.Notice) }
+	h.effects[actors.Close] = func(_ origin, e *actors.Effect) { p.Clients.Close(e.Conn, e.Code) }
+	h.effects[actors.Publish] = func(_ origin, e *actors.Effect) {
+		if p.Publisher != nil {
+			p.Publisher.Publish(e.Value.(*presence.Transition))
+		}
+	}
+	if p.Teller != nil {
+		h.effects[actors.Tell] = func(_ origin, e *actors.Effect) { p.Teller.Tell(e.Conn, e.Value.(*presence.RoomNews)) }
+	}
+	h.effects[actors.Locate] = h.locate
+	h.connectStore()
+	h.connectLiveness()
+}
+
+// refuseAttach closes the connection of an Attach that no Core has recorded.
+func (h *Host) refuseAttach(who actors.Address, m actors.Message) {
+	if a, ok := m.(*actors.Attach); ok {
+		h.closeConnections(who, func() []presence.ConnID { return []presence.ConnID{a.Conn} })
+	}
+}
+
+// closeConnections ends client connections; what a broken Core or a port does
+// meanwhile must not spread.
+func (h *Host) closeConnections(who actors.Address, of func() []presence.ConnID) {
+	defer func() {
+		if v := recover(); v != nil {
+			h.faults.report(v, "close", who)
+		}
+	}()
+	for _, conn := range of() {
+		h.ports.Clients.Close(conn, presence.Internal)
+	}
+}

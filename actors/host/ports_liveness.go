@@ -2,7 +2,13 @@ package host
 
 import (
 	"context"
+	"errors"
+	"reflect"
+	"strings"
+	"time"
+	"unicode"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -26,4 +32,64 @@ type Cacher interface {
 // Stander is told how the instance stands. It never blocks.
 type Stander interface {
 	Stand(s *registry.Standing)
+}
+
+var errNoCommander = errors.New("no command handler is configured")
+
+// connectLiveness registers Commander, Cacher and Stander.
+func (h *Host) connectLiveness() {
+	h.effects[actors.Do] = func(from origin, e *actors.Effect) { h.command(from, e.Value.(registry.Command)) }
+	for _, c := range registry.Commands() {
+		h.metrics.commandFailures.WithLabelValues(commandName(c))
+	}
+	if cacher := h.ports.Cacher; cacher != nil {
+		h.effects[actors.Cache] = func(from origin, e *actors.Effect) { cacher.Cache(presence.UserID(from.ID), e.Value.(*presence.Entry)) }
+		h.effects[actors.Uncache] = func(from origin, e *actors.Effect) {
+			cacher.Uncache(presence.UserID(from.ID), e.Value.(*presence.Entry))
+		}
+	}
+	if stander := h.ports.Stander; stander != nil {
+		h.effects[actors.Stand] = func(_ origin, e *actors.Effect) { stander.Stand(e.Value.(*registry.Standing)) }
+	}
+}
+
+// command gives each kind of actor its own lane, so that a heartbeat never waits for rooms.
+func (h *Host) command(from origin, c registry.Command) {
+	fail := func(err error) actors.Message {
+		h.metrics.commandFailures.WithLabelValues(commandName(c)).Inc()
+		return &actors.Done{Command: c, Err: err}
+	}
+	if h.ports.Commander == nil {
+		h.answer(from, fail(errNoCommander))
+		return
+	}
+	h.pool.submit(laneKey{&h.commands, from.Kind}, job{from, func(ctx context.Context) actors.Message {
+		defer func(start time.Time) {
+			h.metrics.commandSeconds.WithLabelValues(commandName(c)).Observe(time.Since(start).Seconds())
+		}(time.Now())
+		switch reply, err := h.ports.Commander.Do(ctx, c); {
+		case err != nil:
+			return fail(err)
+		case reply != nil:
+			return &actors.Done{Command: c, Reply: reply}
+		}
+		return nil
+	}, fail})
+}
+
+// commandName is the type of a command as a metric has it: "read_room". There are
+// as many as liveness has commands, since nobody else can make one.
+func commandName(c registry.Command) string {
+	t := reflect.TypeOf(c)
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	var name strings.Builder
+	for i, r := range t.Name() {
+		if i > 0 && unicode.IsUpper(r) {
+			name.WriteByte('_')
+		}
+		name.WriteRune(unicode.ToLower(r))
+	}
+	return name.String()
 }

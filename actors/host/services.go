@@ -21,14 +21,15 @@ type Services struct {
 	interfaces []reflect.Type // those among the keys of byType, in order
 }
 
-// service has one of its fields set.
+// service has either cast or call.
 type service struct {
-	cast func(request any)
-	call func(ctx context.Context, request any) (any, error)
+	request reflect.Type
+	cast    func(request any)
+	call    func(ctx context.Context, request any) (any, error)
 }
 
-// HandleCall registers a handler that may block until ctx ends. It runs on the workers of
-// Config.LoadWorkers, in no particular order. The caller receives one *actors.Result, also
+// HandleCall registers a handler that may block until ctx ends. It runs on up to Config.LoadWorkers
+// workers of its own, in no particular order. The caller receives one *actors.Result, also
 // if the handler panics or the queue is full. It panics if R already has a handler.
 func HandleCall[R, V any](s *Services, handle func(ctx context.Context, request R) (V, error)) {
 	s.add(reflect.TypeFor[R](), service{call: func(ctx context.Context, r any) (any, error) { return handle(ctx, r.(R)) }})
@@ -48,6 +49,7 @@ func (s *Services) add(request reflect.Type, handler service) {
 	if s.byType == nil {
 		s.byType = map[reflect.Type]service{}
 	}
+	handler.request = request
 	s.byType[request] = handler
 	if request.Kind() == reflect.Interface {
 		s.interfaces = append(s.interfaces, request)
@@ -73,9 +75,19 @@ func (h *Host) call(from origin, request any) {
 	case s.cast != nil:
 		s.cast(request)
 	case s.call != nil:
-		h.loads.submit(job{from: from, kind: actors.Call, value: request})
+		h.submit(laneKey{&h.loads, s.request}, job{from, func(ctx context.Context) actors.Message {
+			value, err := s.call(ctx, request)
+			return &actors.Result{Request: request, Value: value, Err: err}
+		}, func(err error) actors.Message { return &actors.Result{Request: request, Err: err} }})
 	default:
 		h.lose(from.Kind, request, noPort)
 		h.answer(from, &actors.Result{Request: request, Err: ErrNoService})
+	}
+}
+
+// submit passes a job to the pool, and counts it if its lane is full.
+func (h *Host) submit(key laneKey, j job) {
+	if !h.pool.submit(key, j) {
+		h.metrics.refused.Inc()
 	}
 }

@@ -25,6 +25,7 @@ var rules = []struct {
 	{"R8 sleep", CheckSleep},
 	{"R9 text", CheckText},
 	{"R10 messages", CheckMessages},
+	{"R11 runtime", CheckRuntime},
 }
 
 // TestProject holds the project to all rules.
@@ -51,7 +52,7 @@ func TestProject_rules_match_doc(t *testing.T) {
 		number, _, _ := strings.Cut(rule.name, " ")
 		require.Contains(t, string(doc), "//\t"+number+" ", "doc.go does not say %s", number)
 	}
-	require.NotContains(t, string(doc), "//\tR11 ")
+	require.NotContains(t, string(doc), "//\tR12 ")
 }
 
 // tree loads a made-up project.

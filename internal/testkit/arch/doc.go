@@ -21,6 +21,8 @@
 //	R9   No committed file names a path of somebody's machine or the host of a
 //	     package registry, or puts work off in a comment.
 //	R10  The table in actors/messages.go lists every message and nothing else.
+//	R11  In actors/host only ports*.go import presence or registry, and actors
+//	     gains no effects.
 //
 // When a rule is in the way, either the code is in the wrong place or the rule
 // is wrong. Then change its table here, in the same commit, with the reason.

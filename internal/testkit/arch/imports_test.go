@@ -2,6 +2,7 @@ package arch
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -105,5 +106,13 @@ func TestR3_modules_in_their_one_place(t *testing.T) {
 		{"testify in the product", "wire/x.go", importing("github.com/stretchr/testify/require"), []string{"and tests] may"}},
 		{"miniredis in the product", "redisbridge/x.go", importing("github.com/alicebob/miniredis/v2"), []string{"[internal/demo and tests] may"}},
 		{"geohash outside of geo", "actors/cell/x.go", importing("github.com/mmcloughlin/geohash"), []string{"geo clamps"}},
+	})
+}
+
+func TestR11_the_runtime_knows_no_users(t *testing.T) {
+	runCases(t, CheckRuntime, []breachCase{
+		{"a port", "actors/host/ports_x.go", importing("kith/presence"), nil},
+		{"the engine", "actors/host/x.go", importing("kith/registry"), []string{"only ports*.go may import registry"}},
+		{"an effect", "actors/x.go", "package actors\nconst (\nA EffectKind = iota" + strings.Repeat("\n_", effectKinds) + "\n)", []string{"a new effect"}},
 	})
 }

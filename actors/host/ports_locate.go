@@ -30,12 +30,13 @@ type lookup struct {
 	until  time.Time // when it is answered at the latest
 }
 
-func (h *Host) locate(from origin, users []presence.UserID, names []presence.PublicID) {
-	l := &lookup{h: h, from: from, asked: users, names: names, online: make([]bool, len(users))}
+func (h *Host) locate(from origin, e *actors.Effect) {
+	l := &lookup{h: h, from: from, asked: e.Users, online: make([]bool, len(e.Users))}
+	l.names, _ = e.Value.([]presence.PublicID)
 	l.until = time.Now().Add(h.cfg.LocateTimeout)
 	l.left.Store(int32(len(h.users.shards)))
 	for _, s := range h.users.shards {
-		s.box.post(delivery{msg: &control{do: func() { l.look(s) }}}, true)
+		s.do(func() { l.look(s) })
 	}
 }
 
@@ -50,7 +51,7 @@ func (l *lookup) look(s *shard) {
 		return
 	}
 	if l.h.ports.Locator != nil && slices.Contains(l.online, false) {
-		l.h.locates.submit(job{from: l.from, kind: actors.Locate, lookup: l})
+		l.h.submit(laneKey{limits: &l.h.locates}, job{l.from, l.elsewhere, func(error) actors.Message { return l.join(nil) }})
 		return
 	}
 	l.h.answer(l.from, l.found())
@@ -72,22 +73,14 @@ func (l *lookup) found() *actors.Located {
 
 // elsewhere asks the Locator for those who are not here, and returns the answer
 // of both. If it fails or there is no time, that is who is here.
-func (l *lookup) elsewhere(ctx context.Context) (answer *actors.Located) {
+func (l *lookup) elsewhere(ctx context.Context) actors.Message {
 	ctx, cancel := context.WithDeadline(ctx, l.until)
 	defer cancel()
 	if ctx.Err() != nil {
 		return l.join(nil)
 	}
-	var beyond *actors.Located
-	defer func() {
-		if v := recover(); v != nil {
-			l.h.faults.report(v, "locate", l.from.Address)
-		}
-		answer = l.join(beyond)
-	}()
 	ids, names := l.others()
-	beyond = l.h.ports.Locator.Locate(ctx, presence.UserID(l.from.ID), ids, names)
-	return nil
+	return l.join(l.h.ports.Locator.Locate(ctx, presence.UserID(l.from.ID), ids, names))
 }
 
 // others are those who are not here.

@@ -3,9 +3,30 @@ package host
 import (
 	"context"
 	"math/rand/v2"
+	"time"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/presence"
 )
+
+// Resync sends every user a Resync, as Everyone does.
+func (h *Host) Resync(pace time.Duration) {
+	h.metrics.resyncs.Inc()
+	h.Everyone(pace, resync)
+}
+
+// Everyone sends m to every user who has an actor here, spread evenly over pace,
+// and to none who comes later. A second one with a message of the same type before
+// the end of the first takes its place and begins anew; others go on beside it.
+func (h *Host) Everyone(pace time.Duration, m actors.Message) {
+	ticks := uint64(max(0, pace) / h.cfg.Tick)
+	for _, s := range h.users.shards {
+		s.do(func() { s.sweepWith(m, ticks) })
+	}
+}
+
+// Users is the number of users who have an actor here.
+func (h *Host) Users() int { return h.users.count() }
 
 // Sample returns about n users who have an actor here: all of them if there are
 // no more than n, else some from every shard at random. Each shard looks at no
@@ -20,7 +41,7 @@ func (h *Host) Sample(ctx context.Context, n int) ([]presence.UserID, error) {
 	}
 	parts := make(chan []presence.UserID, len(h.users.shards))
 	for _, s := range h.users.shards {
-		s.box.post(delivery{msg: &control{do: func() { parts <- s.directory.sample(each, int(s.running.Load())) }}}, true)
+		s.do(func() { parts <- s.directory.sample(each, int(s.running.Load())) })
 	}
 	var all []presence.UserID
 	for range h.users.shards {

@@ -1,0 +1,169 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// pool runs all I/O that may block. Each service has a lane of its own, so a slow one delays
+// no other. A worker is started for a job, and ends when its lane is empty.
+type pool struct {
+	h       *Host
+	tally   tally
+	context context.Context
+	cancel  context.CancelFunc
+	workers sync.WaitGroup
+
+	mu     sync.Mutex
+	closed bool
+	lanes  map[laneKey]*lane // at most one per service and kind
+}
+
+// limits are those of each lane of a class of services.
+type limits struct {
+	name           string // in logs
+	workers, queue int
+	timeout        time.Duration // of a job, from its start
+}
+
+type laneKey struct {
+	*limits
+	service any
+}
+
+type lane struct {
+	busy    int
+	waiting []job // in order
+}
+
+// job is one request. Its answer goes to the incarnation that made it.
+type job struct {
+	from origin
+	run  func(context.Context) actors.Message // nil, or a panic, fails with errNoAnswer
+	fail func(error) actors.Message
+}
+
+var (
+	errQueueFull = fmt.Errorf("I/O queue: %w", ErrBusy)
+	errNoAnswer  = errors.New("the I/O handler failed")
+)
+
+func newPool(h *Host) *pool {
+	p := &pool{h: h, lanes: map[laneKey]*lane{}}
+	p.context, p.cancel = context.WithCancel(context.Background())
+	return p
+}
+
+// submit runs j now or in its turn, or answers at once that the lane is full and returns
+// false. Once the host closes, j gets no answer.
+func (p *pool) submit(key laneKey, j job) bool {
+	p.tally.posted.Add(1)
+	err := p.enter(key, j)
+	if errors.Is(err, ErrClosed) {
+		p.forget(1)
+	} else if err != nil {
+		p.finish(j, j.fail(err))
+		return false
+	}
+	return true
+}
+
+func (p *pool) enter(key laneKey, j job) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.lanes[key]
+	if l == nil {
+		l = &lane{}
+		p.lanes[key] = l
+	}
+	switch {
+	case p.closed:
+		return ErrClosed
+	case l.busy < key.workers:
+		l.busy++
+		p.workers.Go(func() {
+			for ok := true; ok; j, ok = p.next(l) {
+				p.finish(j, p.run(key.limits, j))
+			}
+		})
+	case len(l.waiting) < key.queue:
+		l.waiting = append(l.waiting, j)
+	default:
+		return errQueueFull
+	}
+	return nil
+}
+
+// next returns the oldest waiting job, or releases the worker's place.
+func (p *pool) next(l *lane) (j job, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(l.waiting) == 0 {
+		l.busy--
+		l.waiting = nil
+		return job{}, false
+	}
+	j, l.waiting[0] = l.waiting[0], job{}
+	l.waiting = l.waiting[1:]
+	return j, true
+}
+
+func (p *pool) run(of *limits, j job) (answer actors.Message) {
+	defer func() {
+		if v := recover(); v != nil {
+			p.h.faults.report(v, of.name, j.from.Address)
+		}
+		if answer == nil {
+			answer = j.fail(errNoAnswer)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(p.context, of.timeout)
+	defer cancel()
+	return j.run(ctx)
+}
+
+// finish posts the answer before the job counts as done, see tally.
+func (p *pool) finish(j job, answer actors.Message) {
+	p.h.answer(j.from, answer)
+	p.tally.done.Add(1)
+	p.h.idle.signal()
+}
+
+// forget counts jobs that will not run.
+func (p *pool) forget(n int) {
+	p.h.drop(afterStop, n)
+	p.tally.done.Add(int64(n))
+	p.h.idle.signal()
+}
+
+// stop cancels the running jobs, drops the waiting ones, and accepts no more.
+func (p *pool) stop() {
+	p.mu.Lock()
+	p.closed = true
+	dropped := 0
+	for _, l := range p.lanes {
+		dropped += len(l.waiting)
+		l.waiting = nil
+	}
+	p.mu.Unlock()
+	p.forget(dropped)
+	p.cancel()
+}
+
+// count returns the running and the waiting jobs of a class of services.
+func (p *pool) count(of *limits) (busy, waiting int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for key, l := range p.lanes {
+		if key.limits == of {
+			busy += l.busy
+			waiting += len(l.waiting)
+		}
+	}
+	return busy, waiting
+}
