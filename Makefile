@@ -27,7 +27,7 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-rivals bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-actors bench-rivals bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -93,6 +93,10 @@ bench-textbook: export GOMEMLIMIT ?= 19GiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
+
+bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Linux, 2 minutes); ROUNDS=5 ONLY=regexp
+	@sh scripts/machine.sh
+	@$(GO) run ./bench/actors $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(ONLY),-only '$(ONLY)')
 
 KITH_BENCH_CENTRIFUGO ?= $(abspath $(OUT))/centrifugo
 $(abspath $(OUT))/centrifugo:

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"io"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
+)
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == childArgument {
+		main()
+		return
+	}
+	os.Exit(m.Run())
+}
+
+func TestEveryContenderGetsTheSumsRight(t *testing.T) {
+	if testing.Short() || runtime.GOOS != "linux" || servers.Find("erlc") == "" {
+		t.Skip("runs erl, on Linux")
+	}
+	// Not between processes: another test could take a port before the child does.
+	small := slices.DeleteFunc(slices.Clone(workloads), func(w workload) bool { return w.name == "remote" })
+	for i := range small {
+		small[i].n = 1000
+	}
+	var table strings.Builder
+	require.NoError(t, compare(t.Context(), small, 1, &table, io.Discard))
+	require.Equal(t, 2+len(small), strings.Count(table.String(), "\n"))
+
+	small[0].sum = func(n int) int { return triangle(n) + 1 }
+	require.ErrorContains(t, compare(t.Context(), small, 1, io.Discard, io.Discard), "the sum is 500500 instead of 500501")
+}
