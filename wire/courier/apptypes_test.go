@@ -166,3 +166,14 @@ func FuzzAppTypes(f *testing.F) {
 		}
 	})
 }
+
+func TestC7_application_messages_do_not_wait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := appLoop(t, testTypes)
+		for sent, m := range appSamples() {
+			l.courier.Send(deliveries(1, m, 1))
+			synctest.Wait()
+			require.Len(t, l.batches, sent+1)
+		}
+	})
+}

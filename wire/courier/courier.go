@@ -133,7 +133,8 @@ func (c *Courier) Send(all []actors.Delivery) {
 			c.relieve(d.To.Node, n)
 		}
 		c.pumpLocked(d.To.Node, n)
-		if len(n.waiting.parcels) == fullAt {
+		// Waiting gathers positions, but would add to every step of an application's exchange.
+		if len(n.waiting.parcels) == fullAt || typeOf(d.Message) == 0 {
 			n.hurry()
 		}
 	}
