@@ -203,6 +203,8 @@ func (o *Outbox) Reset() {
 		switch e := &o.Effects[i]; e.Kind {
 		case Send:
 			e.To, e.Message = Address{}, nil
+		case Reply:
+			e.Kind, e.Ask, e.Value = 0, 0, nil
 		case Push:
 			e.Kind, e.Conn, e.Change = 0, 0, nil
 		default:
@@ -328,7 +330,8 @@ func (o *Outbox) LocateNamed(ids []presence.UserID, names []presence.PublicID) {
 
 // Reply answers a question from outside.
 func (o *Outbox) Reply(ask Ask, answer any) {
-	o.Effects = append(o.Effects, Effect{Kind: Reply, Ask: ask, Value: answer})
+	e := o.next()
+	e.Kind, e.Ask, e.Value = Reply, ask, answer
 }
 
 // Cache appends a write to the location cache.

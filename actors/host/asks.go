@@ -25,6 +25,7 @@ var (
 type asks struct {
 	limit   int
 	respond func(*question, reply) // called without the lock
+	spare   sync.Pool              // questions whose reply was received
 
 	mu     sync.Mutex
 	closed bool
@@ -53,7 +54,14 @@ func newAsks(limit int, respond func(*question, reply)) *asks {
 	}
 }
 
-func newQuestion(to actors.Address) *question { return &question{reply: make(chan reply, 1), at: to} }
+func (a *asks) newQuestion(to actors.Address) *question {
+	q, ok := a.spare.Get().(*question)
+	if !ok {
+		q = &question{reply: make(chan reply, 1)}
+	}
+	q.at, q.taken = to, false
+	return q
+}
 
 func (a *asks) pending() int {
 	a.mu.Lock()

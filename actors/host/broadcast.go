@@ -4,10 +4,8 @@ import "github.com/kith-nearby/kith/actors"
 
 // SendAll sends m to all actors of a kind on this node. For users, Everyone spreads the work.
 func (h *Host) SendAll(kind actors.Kind, m actors.Message) {
-	for _, o := range h.lones.list() {
-		if o.Kind == kind {
-			h.accept(o.Address, m, false)
-		}
+	for _, o := range h.kinds[kind].lones() {
+		h.accept(o.Address, m, false)
 	}
 	for _, s := range h.shardsOf(kind) {
 		if h.closing.Load() {
@@ -21,10 +19,8 @@ func (h *Host) SendAll(kind actors.Kind, m actors.Message) {
 // Addresses lists the actors of a kind on this node. For a Sharded kind it waits for a turn
 // of each shard, so a HandleCast handler must not call it.
 func (h *Host) Addresses(kind actors.Kind) (all []actors.Address) {
-	for _, o := range h.lones.list() {
-		if o.Kind == kind {
-			all = append(all, o.Address)
-		}
+	for _, o := range h.kinds[kind].lones() {
+		all = append(all, o.Address)
 	}
 	for _, s := range h.shardsOf(kind) {
 		listed := make(chan []actors.Address, 1)

@@ -9,16 +9,18 @@ func newDispatcher(parked int, done <-chan struct{}) dispatcher {
 	d := make(dispatcher)
 	for range parked {
 		go func() {
-			for {
-				select {
-				case run := <-d:
-					run()
-				case <-done:
-					return
-				}
+			// A plain receive costs much less than a select that includes done.
+			for run := <-d; run != nil; run = <-d {
+				run()
 			}
 		}()
 	}
+	go func() {
+		<-done
+		for range parked {
+			d <- nil
+		}
+	}()
 	return d
 }
 

@@ -106,6 +106,9 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 	if err := h.register(specs); err != nil {
 		return nil, fmt.Errorf("host: %w", err)
 	}
+	for _, s := range h.shards {
+		s.away = make([]*chunk, len(h.shards))
+	}
 	h.metrics.watch(h)
 	if reg != nil {
 		if err := h.metrics.register(reg); err != nil {
@@ -205,6 +208,9 @@ func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 // Ask sends the message that question makes, as Send does, and returns what the actor replies.
 // ErrNoActor if there is none, ErrStopped if it ends without having answered,
 // ErrBusy if too many questions are open, ErrNoConnection, ErrClosed, or the error of ctx.
+//
+// If ctx cannot end and the mailbox of an application's actor is idle, the caller's goroutine
+// runs its turn.
 func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.Ask) actors.Message) (any, error) {
 	if h.closing.Load() {
 		return nil, ErrClosed
@@ -212,27 +218,43 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 	if to = h.find(to); to.Node != 0 && h.ports.Remote == nil || h.kinds[to.Kind].broadcasts(to.ID) {
 		return nil, ErrNoActor
 	}
-	q := newQuestion(to)
+	q := h.asks.newQuestion(to)
 	if err := h.asks.add(q); err != nil {
 		return nil, err
 	}
-	if to.Node != 0 {
-		h.askAway(to, q.ask, question(q.ask))
+	switch m := question(q.ask); {
+	case to.Node != 0:
+		h.askAway(to, q.ask, m)
+	case ctx.Done() != nil || h.builtin[to.Kind]:
+		h.send(to, delivery{to.ID, &control{Message: m, ask: q.ask}}, false)
+	default:
+		var b baton
+		if h.sendWith(&b, to, delivery{to.ID, &control{Message: m, ask: q.ask}}, false); b.next != nil {
+			b.next.runOnce()
+		}
+	}
+	return h.await(ctx, q)
+}
+
+func (h *Host) await(ctx context.Context, q *question) (any, error) {
+	var r reply
+	if done := ctx.Done(); done == nil {
+		r = <-q.reply
 	} else {
-		h.send(to, delivery{to.ID, &control{Message: question(q.ask), ask: q.ask}}, false)
-	}
-	select {
-	case r := <-q.reply:
-		if errors.Is(r.err, ErrNoConnection) { // the other node may have noticed the loss before the question
-			h.askAway(to, q.ask, nil)
+		select {
+		case r = <-q.reply:
+		case <-done:
+			if h.asks.withdraw(q.ask) != nil && q.at.Node != 0 {
+				h.askAway(q.at, q.ask, nil)
+			}
+			return nil, ctx.Err()
 		}
-		return r.answer, r.err
-	case <-ctx.Done():
-		if h.asks.withdraw(q.ask) != nil && to.Node != 0 {
-			h.askAway(to, q.ask, nil)
-		}
-		return nil, ctx.Err()
 	}
+	if r.err != nil && errors.Is(r.err, ErrNoConnection) { // the other node may have noticed the loss before the question
+		h.askAway(q.at, q.ask, nil)
+	}
+	h.asks.spare.Put(q)
+	return r.answer, r.err
 }
 
 // Count is the number of actors of a kind.
@@ -283,14 +305,17 @@ func mix(x uint64) uint64 {
 }
 
 // send posts d to the actor's mailbox. start: make the actor if there is none.
-func (h *Host) send(to actors.Address, d delivery, start bool) {
+func (h *Host) send(to actors.Address, d delivery, start bool) { h.sendWith(nil, to, d, start) }
+
+// sendWith is send with a baton, which may be nil.
+func (h *Host) sendWith(b *baton, to actors.Address, d delivery, start bool) {
 	if to.Node != 0 {
 		h.sendAway([]actors.Delivery{{To: to, Message: d.message(), Start: start}})
 		return
 	}
 	if s := h.shardFor(to); s == nil {
-		h.sendLone(to, d, start)
-	} else if s.box.post(d, true) == closed {
+		h.sendLone(b, to, d, start)
+	} else if s.box.postWith(b, d, true) == closed {
 		h.dropDelivery(to.Kind, d, afterStop)
 	}
 }
@@ -323,7 +348,7 @@ func (h *Host) sendAway(all []actors.Delivery) {
 	h.ports.Remote.Send(all)
 }
 
-func (h *Host) sendLone(to actors.Address, d delivery, start bool) {
+func (h *Host) sendLone(b *baton, to actors.Address, d delivery, start bool) {
 	k := h.kinds[to.Kind]
 	if k.broadcasts(to.ID) {
 		h.SendAll(to.Kind, d.msg)
@@ -345,7 +370,7 @@ func (h *Host) sendLone(to actors.Address, d delivery, start bool) {
 			h.dropDelivery(to.Kind, d, noActor)
 			return
 		}
-		got := o.box.post(d, false)
+		got := o.box.postWith(b, d, false)
 		if got == refused && d.system() {
 			got = o.box.post(d, true)
 		}
@@ -378,11 +403,14 @@ func (h *Host) answer(to origin, m actors.Message) {
 
 // apply does what a Core wants done, but for what its owner does itself: Send,
 // Start, Monitor, Demonitor, Timer, Stop.
-func (h *Host) apply(from origin, e *actors.Effect) {
+func (h *Host) apply(from origin, out *actors.Outbox, e *actors.Effect) {
 	switch {
 	case e.Kind == actors.Push:
 		h.ports.Clients.Push(e.Conn, e.Change)
 	case e.Kind == actors.Reply:
+		if e.Ask == out.Asker {
+			out.Asker = 0 // answered within its Step, so asks.handed need not record it
+		}
 		h.asks.settle(e.Ask, reply{answer: e.Value})
 	case e.Kind == actors.Call:
 		h.call(from, e.Value)

@@ -70,9 +70,10 @@ func specsOf(factories map[actors.Kind]Factory, cells Placer) (specs []Spec) {
 // kind is a registered Spec and its running actors.
 type kind struct {
 	Spec
-	shards     []*shard     // nil unless Sharded
-	running    atomic.Int64 // dedicated actors
-	tally      tally        // of dedicated mailboxes
+	shards     []*shard                 // nil unless Sharded
+	stripes    [lonesStripes]loneStripe // dedicated actors, by id
+	running    atomic.Int64             // dedicated actors
+	tally      tally                    // of dedicated mailboxes
 	supervisor supervisor
 }
 

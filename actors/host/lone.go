@@ -17,6 +17,7 @@ type lone struct {
 	core  actors.Core // nil until the first message
 	alarm uint32      // its place among the alarms, plus one; 0 = none yet
 	set   uint32      // number of the timer it set last
+	last  bool        // the turn ends with this Step
 	done  bool
 	why   actors.ExitReason // once done
 
@@ -46,6 +47,7 @@ func (o *lone) turn(c actor.Context, work *chunk) {
 	handled := 0
 	o.done = o.done || o.h.hurry.Load()
 	for handled < work.n && !o.done {
+		o.last = handled == work.n-1
 		o.deliver(now.next(), work.items[handled], out)
 		handled++
 	}
@@ -55,6 +57,7 @@ func (o *lone) turn(c actor.Context, work *chunk) {
 		c.Stop(c.Self())
 	}
 	work.free()
+	o.box.baton.effort = int32(handled)
 	o.h.metrics.take(&out.Counts)
 	if cap(out.Effects) <= keepEffects {
 		outboxes.Put(out)
@@ -86,14 +89,14 @@ func (o *lone) deliver(now time.Time, d delivery, out *actors.Outbox) {
 	case c.system && o.h.intercept(o.Address, c.Message):
 		return
 	default:
-		if m = c.Message; c.ask != 0 {
-			o.h.asks.handed(c.ask)
-			out.Asker = c.ask
-		}
+		m, out.Asker = c.Message, c.ask
 	}
 	o.run(now, m, out)
 	out.Reset()
-	out.Asker = 0
+	if out.Asker != 0 {
+		o.h.asks.handed(out.Asker)
+		out.Asker = 0
+	}
 }
 
 // run is one Step and its effects.
@@ -124,7 +127,11 @@ func (o *lone) apply(out *actors.Outbox) (stop bool) {
 			}
 			to, start := o.h.place(e.To), e.Kind == actors.Start
 			if to.Node == 0 {
-				o.h.send(to, delivery{to.ID, starting(e.Message, start)}, start)
+				var b *baton
+				if o.last && k == len(out.Effects)-1 {
+					b = &o.box.baton
+				}
+				o.h.sendWith(b, to, delivery{to.ID, starting(e.Message, start)}, start)
 				continue
 			}
 			if remote == nil {
@@ -142,7 +149,7 @@ func (o *lone) apply(out *actors.Outbox) (stop bool) {
 		case actors.Stop:
 			return true
 		default:
-			o.h.apply(o.origin, e)
+			o.h.apply(o.origin, out, e)
 		}
 	}
 	return false
@@ -188,7 +195,6 @@ func (o *lone) gone(revive bool) {
 // lones are the actors outside the shards, by address.
 type lones struct {
 	h       *Host
-	stripes [lonesStripes]loneStripe
 	running sync.WaitGroup
 }
 
@@ -196,19 +202,23 @@ const lonesStripes = 16
 
 type loneStripe struct {
 	mu   sync.RWMutex
-	all  map[actors.Address]*lone
+	all  map[uint64]*lone
 	last uint32 // incarnation
 }
 
 func (l *lones) stripe(a actors.Address) *loneStripe {
-	return &l.stripes[mix(a.ID^uint64(a.Kind)<<56)%lonesStripes]
+	return &l.h.kinds[a.Kind].stripes[mix(a.ID)%lonesStripes]
 }
 
 func (l *lones) find(a actors.Address) *lone {
+	if a.Node != 0 || l.h.kinds[a.Kind] == nil {
+		return nil
+	}
 	s := l.stripe(a)
 	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.all[a]
+	o := s.all[a.ID]
+	s.mu.RUnlock()
+	return o
 }
 
 // findOrAdd returns the actor, made if there is none; nil once the host closes.
@@ -217,7 +227,7 @@ func (l *lones) findOrAdd(a actors.Address) (o *lone, added bool) {
 	s := l.stripe(a)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if o := s.all[a]; o != nil {
+	if o := s.all[a.ID]; o != nil {
 		return o, false
 	}
 	o = l.addLocked(s, a)
@@ -236,9 +246,9 @@ func (l *lones) addLocked(s *loneStripe, a actors.Address) *lone {
 	o.box.tally, o.box.lean = &k.tally, true
 	o.box.limit, o.box.low = k.Mailbox, k.Mailbox/4
 	if s.all == nil {
-		s.all = map[actors.Address]*lone{}
+		s.all = map[uint64]*lone{}
 	}
-	s.all[a] = o
+	s.all[a.ID] = o
 	l.running.Add(1)
 	k.running.Add(1)
 	return o
@@ -250,7 +260,7 @@ func (l *lones) replace(o *lone, revive bool) (next *lone, dropped []delivery, l
 	s := l.stripe(o.Address)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.all, o.Address)
+	delete(s.all, o.ID)
 	k := l.h.kinds[o.Kind]
 	k.running.Add(-1)
 	all := o.box.finish()
@@ -270,9 +280,10 @@ func (l *lones) replace(o *lone, revive bool) (next *lone, dropped []delivery, l
 	return nil, all, len(all)
 }
 
-func (l *lones) list() (all []*lone) {
-	for i := range l.stripes {
-		s := &l.stripes[i]
+// lones lists the dedicated actors of the kind, which may be nil.
+func (k *kind) lones() (all []*lone) {
+	for i := 0; k != nil && i < len(k.stripes); i++ {
+		s := &k.stripes[i]
 		s.mu.RLock()
 		for _, o := range s.all {
 			all = append(all, o)
@@ -284,7 +295,9 @@ func (l *lones) list() (all []*lone) {
 
 // quit asks all to end when they have done what is queued.
 func (l *lones) quit() {
-	for _, o := range l.list() {
-		o.box.post(delivery{msg: &control{do: func() { o.done = true }}}, true)
+	for _, k := range l.h.registered {
+		for _, o := range k.lones() {
+			o.box.post(delivery{msg: &control{do: func() { o.done = true }}}, true)
+		}
 	}
 }

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -108,6 +107,8 @@ type mailbox struct {
 	low   int  // the gate opens when depth falls to it
 	lean  bool // begin with small chunks
 	depth atomic.Int64
+	gated atomic.Bool // gate may be set
+	baton baton       // belongs to the turn
 
 	mu         sync.Mutex
 	head, tail *chunk
@@ -124,7 +125,10 @@ type mailbox struct {
 
 // post appends one delivery. force ignores the limit: for what is bounded
 // elsewhere, and must arrive.
-func (m *mailbox) post(d delivery, force bool) outcome {
+func (m *mailbox) post(d delivery, force bool) outcome { return m.postWith(nil, d, force) }
+
+// postWith is post by a goroutine that is about to be idle, see baton. b may be nil.
+func (m *mailbox) postWith(b *baton, d delivery, force bool) outcome {
 	m.mu.Lock()
 	if m.closed {
 		m.mu.Unlock()
@@ -139,13 +143,13 @@ func (m *mailbox) post(d delivery, force bool) outcome {
 	}
 	m.tail.add(d)
 	m.posted(1)
-	m.unlockAndWake()
+	m.unlockAndPass(b)
 	return accepted
 }
 
 // postChunk appends all deliveries of c and returns an empty chunk to fill next,
 // or nil for none. Of a closed mailbox it returns c as it is, and false.
-func (m *mailbox) postChunk(c *chunk) (*chunk, bool) {
+func (m *mailbox) postChunk(b *baton, c *chunk) (*chunk, bool) {
 	m.mu.Lock()
 	if m.closed {
 		m.mu.Unlock()
@@ -154,13 +158,13 @@ func (m *mailbox) postChunk(c *chunk) (*chunk, bool) {
 	m.posted(c.n)
 	if m.tail != nil && m.tail.n+c.n <= len(m.tail.items) {
 		m.tail.n += copy(m.tail.items[m.tail.n:], c.items[:c.n])
-		m.unlockAndWake()
+		m.unlockAndPass(b)
 		clear(c.items[:c.n])
 		c.n = 0
 		return c, true
 	}
 	m.link(c)
-	m.unlockAndWake()
+	m.unlockAndPass(b)
 	return nil, true
 }
 
@@ -188,14 +192,16 @@ func (m *mailbox) posted(n int) {
 	m.depth.Add(int64(n))
 }
 
-func (m *mailbox) unlockAndWake() {
+func (m *mailbox) unlockAndWake() { m.unlockAndPass(nil) }
+
+func (m *mailbox) unlockAndPass(b *baton) {
 	wake := m.dispatcher != nil && !m.running && m.runnable()
 	if wake {
 		m.running = true
 	}
 	m.mu.Unlock()
-	if wake {
-		m.dispatcher.Schedule(m.run)
+	if wake && !b.take(m) {
+		m.schedule()
 	}
 }
 
@@ -207,7 +213,7 @@ func (m *mailbox) runnable() bool {
 // backlog has grown by more.
 func (m *mailbox) settle(n, more int) {
 	m.tally.done.Add(int64(n))
-	if m.depth.Add(int64(more-n)) > int64(m.low) {
+	if m.depth.Add(int64(more-n)) > int64(m.low) || !m.gated.Load() {
 		return
 	}
 	m.mu.Lock()
@@ -220,6 +226,7 @@ func (m *mailbox) openGate() {
 		close(m.gate)
 		m.gate = nil
 	}
+	m.gated.Store(false)
 }
 
 // wait returns a channel that is closed once depth is low, or nil if it is not
@@ -227,6 +234,7 @@ func (m *mailbox) openGate() {
 func (m *mailbox) wait(high int) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.gated.Store(true) // before reading depth, which settle changes before it reads this
 	if m.closed || m.depth.Load() <= int64(high) {
 		return nil
 	}
@@ -268,34 +276,6 @@ func (m *mailbox) finish() []delivery {
 	}
 	m.head, m.tail = nil, nil
 	return left
-}
-
-// run is one spell of the actor: until nothing is left to do.
-func (m *mailbox) run() {
-	defer func() {
-		// Cores are recovered further in; this is for a fault of the host itself.
-		if r := recover(); r != nil {
-			m.invoker.EscalateFailure(r, nil)
-			m.mu.Lock()
-			m.running = false
-			m.unlockAndWake()
-		}
-	}()
-	for turns := 0; ; turns++ {
-		if turns >= m.dispatcher.Throughput() {
-			turns = 0
-			runtime.Gosched()
-		}
-		system, work := m.take()
-		switch {
-		case system != nil:
-			m.handleSystem(system)
-		case work != nil:
-			m.invoker.InvokeUserMessage(work)
-		default:
-			return
-		}
-	}
 }
 
 // take returns what comes next, system messages first. With nothing to do it

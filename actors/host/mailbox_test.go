@@ -66,7 +66,7 @@ func TestH4_MailboxKeepsOrder(t *testing.T) {
 					sent++
 					c.add(delivery{id: sent})
 				}
-				back, taken := m.postChunk(c)
+				back, taken := m.postChunk(nil, c)
 				require.True(t, taken)
 				if back != nil {
 					require.Zero(t, back.n)

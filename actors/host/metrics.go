@@ -168,6 +168,9 @@ func (m *metrics) unregister(reg prometheus.Registerer) {
 
 // take adds what Cores counted in a turn and sets it back.
 func (m *metrics) take(counts *[actors.Counters]uint64) {
+	if *counts == [actors.Counters]uint64{} {
+		return
+	}
 	for c, n := range counts {
 		if n != 0 {
 			m.counts[c].Add(float64(n))

@@ -2,6 +2,7 @@ package host
 
 import (
 	"reflect"
+	"runtime"
 	"slices"
 	"sync/atomic"
 
@@ -16,20 +17,24 @@ import (
 type shard struct {
 	h         *Host
 	kind      *kind
-	number    int
+	number    int // among the shards of its kind
+	place     int // among all shards
 	directory directory
 	wheel     Wheel
 	rounds    []*round
 	local     backlog           // what its Cores send to each other
 	reported  int               // length of local that box knows
-	away      []*chunk          // what they send to others, by shard; nil = nothing
+	away      []*chunk          // what they send to others, by place; nil = nothing
+	touched   []int             // places that have a chunk in away
 	beyond    []actors.Delivery // what they send to other nodes
 	out       actors.Outbox
 	clock     stepClock
+	senders   stepClock // of the shard that holds the baton for this one
 	tick      uint64
 	batch     [deliveryRun]delivery // taken from local
 	ahead     [8]*record            // of the next deliveries, see warm
 	warmed    uint64                // see Warmer
+	warmers   bool                  // a Core here has been a Warmer
 	cold      bool                  // no reading ahead any more
 
 	box     mailbox       // any goroutine
@@ -48,12 +53,13 @@ const (
 	// deliveryRun is how many deliveries of one queue are made in a row, for reading ahead.
 	deliveryRun   = 64
 	timersPerTurn = 1024
+	yieldDepth    = 4 * chunkSize
 	// keepEffects is how long an Outbox may stay between Steps: 0.7 MB.
 	keepEffects = 4096
 )
 
 func newShard(h *Host, k *kind, number int) *shard {
-	s := &shard{h: h, kind: k, number: number, away: make([]*chunk, h.cfg.Shards), ended: make(chan struct{})}
+	s := &shard{h: h, kind: k, number: number, place: len(h.shards) + number, ended: make(chan struct{})}
 	s.out.Self.Kind, s.out.LastID = k.Kind, firstID()
 	s.box.tally = new(tally)
 	s.box.low = k.Mailbox / 2
@@ -73,7 +79,13 @@ func (s *shard) Receive(c actor.Context) {
 
 // turn works through c, and through what its Cores send each other meanwhile.
 func (s *shard) turn(c *chunk) {
-	s.clock.reset(&s.h.clock)
+	// A single message that came with the baton continues its sender's turn, and shares its clock.
+	if s.box.baton.passed && c.n == 1 && s.senders.clock != nil && !s.senders.now.Before(s.clock.now) {
+		s.clock = s.senders
+	} else {
+		s.clock.reset(&s.h.clock)
+	}
+	s.senders.clock = nil
 	s.tick = s.h.clock.passed(s.clock.now)
 	handled := s.wakeDue()
 	for some := range slices.Chunk(c.items[:c.n], deliveryRun) {
@@ -84,6 +96,7 @@ func (s *shard) turn(c *chunk) {
 	done := c.n
 	c.free()
 	s.flushAll()
+	s.box.baton.effort = int32(handled)
 	s.h.metrics.take(&s.out.Counts)
 	s.h.metrics.turns.Observe(float64(handled))
 	s.publish()
@@ -97,17 +110,24 @@ func (s *shard) turn(c *chunk) {
 // there is more to do now.
 func (s *shard) publish() {
 	due := uint64(never)
-	if tick, ok := s.wheel.Next(); ok {
-		due = tick
+	if s.wheel.Len() > 0 {
+		due, _ = s.wheel.Next()
 	}
 	for _, r := range s.rounds {
 		if tick, ok := r.next(); ok {
 			due = min(due, tick)
 		}
 	}
-	s.timers.Store(int64(s.wheel.Len()))
-	s.due.Store(due)
-	s.kicked.Store(false)
+	// An atomic store costs far more than a load, and most turns change none of these.
+	if n := int64(s.wheel.Len()); s.timers.Load() != n {
+		s.timers.Store(n)
+	}
+	if s.due.Load() != due {
+		s.due.Store(due)
+	}
+	if s.kicked.Load() {
+		s.kicked.Store(false)
+	}
 	if s.local.len() > 0 || due <= s.tick {
 		s.kick()
 	} else {
@@ -207,12 +227,8 @@ func (s *shard) control(id uint64, c *control) {
 	case c.system && s.h.intercept(s.kind.address(id), c.Message):
 		return
 	}
-	if c.ask != 0 {
-		s.h.asks.handed(c.ask)
-	}
 	s.out.Asker = c.ask
 	s.step(i, r, c.Message)
-	s.out.Asker = 0
 }
 
 func (s *shard) start(id uint64, c *control) {
@@ -222,13 +238,21 @@ func (s *shard) start(id uint64, c *control) {
 	}
 	if core, first := s.h.spawn(s.kind, id, s.clock.now, c); core != nil {
 		s.running.Add(1)
+		if !s.warmers {
+			_, s.warmers = core.(Warmer)
+		}
 		i, r := s.directory.add(id, core)
 		s.step(i, r, first)
 	}
 }
 
 func (s *shard) step(i uint32, r *record, m actors.Message) {
-	if ends, why := s.run(i, r, m); ends {
+	ends, why := s.run(i, r, m)
+	if s.out.Asker != 0 {
+		s.h.asks.handed(s.out.Asker)
+		s.out.Asker = 0
+	}
+	if ends {
 		s.remove(i, why)
 	}
 	s.out.Reset()
@@ -266,7 +290,7 @@ func (s *shard) apply(i uint32, r *record) (stop bool) {
 		case actors.Stop:
 			return true
 		default:
-			s.h.apply(origin{s.kind.address(r.id), r.incarnation}, e)
+			s.h.apply(origin{s.kind.address(r.id), r.incarnation}, &s.out, e)
 		}
 	}
 	return false
@@ -278,38 +302,47 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 		return
 	}
 	m = starting(m, start)
-	if to.Kind != s.kind.Kind {
-		s.h.send(to, delivery{to.ID, m}, start)
+	other := s.h.shardFor(to)
+	switch other {
+	case nil:
+		s.h.sendLone(nil, to, delivery{to.ID, m}, start)
 		return
-	}
-	n := s.h.shardOf(to.ID)
-	if n == s.number {
+	case s:
 		s.local.push(delivery{to.ID, m})
 		return
 	}
-	c := s.away[n]
+	c := s.away[other.place]
 	if c == nil {
 		c = newChunk(largest)
-		s.away[n] = c
+		s.away[other.place], s.touched = c, append(s.touched, other.place)
 	}
 	if c.add(delivery{to.ID, m}); c.full() {
-		s.flush(n)
+		if s.flush(nil, other.place); s.away[other.place] == nil {
+			s.away[other.place] = newChunk(largest)
+		}
+		// The shards of one kind can occupy all processors, while another kind's queue only grows.
+		if other.kind != s.kind && other.box.depth.Load() > yieldDepth {
+			runtime.Gosched()
+		}
 	}
 }
 
-// flush hands what is meant for shard n over to it.
-func (s *shard) flush(n int) {
-	c := s.away[n]
-	if c == nil || c.n == 0 {
+// flush hands what is meant for another shard over to it. b may be nil.
+func (s *shard) flush(b *baton, place int) {
+	c, other := s.away[place], s.h.shards[place]
+	if c.n == 0 {
 		return
 	}
-	c, taken := s.kind.shards[n].box.postChunk(c)
+	c, taken := other.box.postChunk(b, c)
+	if b != nil && b.next == &other.box {
+		other.senders = s.clock
+	}
 	if !taken {
-		s.h.drop(afterStop, c.n)
+		s.h.dropAll(other.kind.Kind, c.items[:c.n], afterStop)
 		c.free()
 		c = nil
 	}
-	s.away[n] = c
+	s.away[place] = c
 }
 
 // flushAll ends the turn for the others, and keeps no chunk.
@@ -321,13 +354,14 @@ func (s *shard) flushAll() {
 			s.beyond = nil
 		}
 	}
-	for n := range s.away {
-		s.flush(n)
+	for _, n := range s.touched {
+		s.flush(&s.box.baton, n)
 		if c := s.away[n]; c != nil {
 			c.free()
 			s.away[n] = nil
 		}
 	}
+	s.touched = s.touched[:0]
 }
 
 func (s *shard) remove(i uint32, why actors.ExitReason) {

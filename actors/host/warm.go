@@ -25,13 +25,17 @@ const (
 	// warmDepth is how many deliveries ahead the first read is made. Two more stages find the
 	// Core in the directory.
 	warmDepth = warmStages + 2
+	// fewActors is how many records stay in the cache without reading ahead: 128 KiB.
+	fewActors = 4096
 )
 
 // deliverAll delivers ds in order. Before each, the following ones advance by one stage,
 // so that memory is fetched while Cores compute.
 func (s *shard) deliverAll(ds []delivery) {
-	if len(ds) == 1 {
-		s.deliver(ds[0])
+	if len(ds) == 1 || !s.warmers && s.directory.used <= fewActors {
+		for _, d := range ds {
+			s.deliver(d)
+		}
 		return
 	}
 	for i := -warmDepth; i < len(ds); i++ {

@@ -67,11 +67,10 @@ func (w *Wheel) Cancel(i uint32) {
 // that there is none left. now never goes back: an earlier one counts as the
 // latest that was given. Arm and Cancel may be called between two calls.
 func (w *Wheel) Expire(now uint64) (i uint32, ok bool) {
-	for {
+	for w.armed > 0 {
 		level, slot, start, any := w.first()
 		if !any || start > now {
-			w.now = max(w.now, now)
-			return 0, false
+			break
 		}
 		if level == 0 {
 			w.now = max(w.now, start)
@@ -82,6 +81,8 @@ func (w *Wheel) Expire(now uint64) (i uint32, ok bool) {
 		}
 		w.moveDown(level, slot, start)
 	}
+	w.now = max(w.now, now)
+	return 0, false
 }
 
 // moveDown spreads the timers of a slot whose first tick has come over the

@@ -1,0 +1,82 @@
+package host
+
+import "runtime"
+
+// baton lets a goroutine that is about to be idle run the mailbox that it has just woken.
+// Waking another goroutine for it would cost several times as much as a message.
+type baton struct {
+	next   *mailbox // marked as running; the holder must run it or schedule it
+	effort int32    // deliveries of the last turn
+	passed bool     // this turn directly follows the one that woke the mailbox
+}
+
+// take reports whether b takes charge of m. A nil baton never does.
+func (b *baton) take(m *mailbox) bool {
+	if b == nil || b.next != nil {
+		return false
+	}
+	b.next = m
+	return true
+}
+
+// fullTurn is the number of deliveries from which a turn counts as a whole chunk of
+// the dispatcher's Throughput.
+const fullTurn = 64
+
+// schedule passes a mailbox that is marked as running to another goroutine. m may be nil.
+func (m *mailbox) schedule() {
+	if m != nil {
+		m.dispatcher.Schedule(m.run)
+	}
+}
+
+// run is one spell of the actor: until nothing is left to do. It then continues with the
+// mailbox that its last turn woke.
+func (m *mailbox) run() {
+	var next *mailbox
+	for effort := 0; m != nil; {
+		system, work := m.take()
+		if system == nil && work == nil {
+			if m, next = next, nil; m != nil {
+				m.baton.passed = true
+			}
+			continue
+		}
+		next.schedule()
+		if effort >= m.dispatcher.Throughput()*fullTurn {
+			effort, m.baton.passed = 0, false
+			runtime.Gosched()
+		}
+		b := m.invoke(system, work)
+		next, effort = b.next, effort+min(1+int(b.effort), fullTurn)
+	}
+}
+
+// runOnce is run for a caller that has work of its own: other goroutines do all but the first turn.
+func (m *mailbox) runOnce() {
+	system, work := m.take()
+	if system == nil && work == nil {
+		return
+	}
+	m.invoke(system, work).next.schedule()
+	m.mu.Lock()
+	m.running = false
+	m.unlockAndWake()
+}
+
+// invoke runs one turn, and returns its baton.
+func (m *mailbox) invoke(system any, work *chunk) (b baton) {
+	defer func() {
+		// Cores are recovered further in; this is for a fault of the host itself.
+		if r := recover(); r != nil {
+			m.invoker.EscalateFailure(r, nil)
+		}
+		b, m.baton = m.baton, baton{}
+	}()
+	if system != nil {
+		m.handleSystem(system)
+	} else {
+		m.invoker.InvokeUserMessage(work)
+	}
+	return b
+}
