@@ -35,7 +35,7 @@ func triangle(n int) int { return n * (n + 1) / 2 }
 
 var workloads = []workload{
 	{"request", "Request and reply, per request", 300_000, triangle},
-	{"deadline", "The same with a deadline", 300_000, triangle},
+	{"deadline", "Request and reply with a deadline", 300_000, triangle},
 	{"pingpong-within", "Ping-pong within a shard, per message", 1_000_000, triangle},
 	{"pingpong-across", "Ping-pong across shards, per message", 1_000_000, triangle},
 	{"ring", "Ring of 1,000, per hop", 1_000_000, triangle},
