@@ -1,6 +1,7 @@
 package host
 
 import (
+	"math"
 	"reflect"
 	"runtime"
 	"slices"
@@ -86,6 +87,9 @@ func (s *shard) turn(c *chunk) {
 		s.clock.reset(&s.h.clock)
 	}
 	s.senders.clock = nil
+	if s.h.builtin[s.kind.Kind] { // users' Steps are short, and a reading stalls their overlapping cache misses
+		s.clock.left = math.MaxInt
+	}
 	s.tick = s.h.clock.passed(s.clock.now)
 	handled := s.wakeDue()
 	for some := range slices.Chunk(c.items[:c.n], deliveryRun) {
@@ -334,7 +338,7 @@ func (s *shard) flush(b *baton, place int) {
 		return
 	}
 	c, taken := other.box.postChunk(b, c)
-	if b != nil && b.next == &other.box {
+	if b != nil && b.next == &other.box && !s.h.builtin[s.kind.Kind] {
 		other.senders = s.clock
 	}
 	if !taken {
