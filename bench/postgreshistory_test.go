@@ -70,8 +70,11 @@ func (w *walkers) commit() (batches []*presence.Batch) {
 	return batches
 }
 
-// bareCopy is the floor: COPY into a table with the columns of a fix, without an index.
-type bareCopy struct{ conn *pgx.Conn }
+// bareCopy is the floor: COPY into a table with the columns of a fix.
+type bareCopy struct {
+	conn  *pgx.Conn
+	table string
+}
 
 func (c bareCopy) Append(ctx context.Context, batches []*presence.Batch) error {
 	var rows [][]any
@@ -80,78 +83,90 @@ func (c bareCopy) Append(ctx context.Context, batches []*presence.Batch) error {
 			rows = append(rows, []any{int64(b.User), int64(f.TS), int64(f.Seq), int64(f.Sent), f.At.Lat, f.At.Lng, f.Accuracy, true, false, string(b.Device)})
 		}
 	}
-	_, err := c.conn.CopyFrom(ctx, pgx.Identifier{"bare"}, strings.Fields("user ts seq stamp lat lng accuracy sent mock device"), pgx.CopyFromRows(rows))
+	_, err := c.conn.CopyFrom(ctx, pgx.Identifier{c.table}, strings.Fields("user ts seq stamp lat lng accuracy sent mock device"), pgx.CopyFromRows(rows))
 	return err
 }
 
-// historyBench has its own server, so that all of that server's CPU time is the benchmark's.
-type historyBench struct {
+// historyServer is a store with its users on a server of its own, so that all of that
+// server's CPU time, including checkpoints and vacuum, belongs to one contender.
+type historyServer struct {
 	*testing.B
-	server *servers.Process
-	url    string
+	db   *postgres.DB
+	conn *pgx.Conn
+	pid  int
 }
 
-// open creates a schema with a store and its users.
-func (b *historyBench) open(schema string, o postgres.HistoryOptions, setup string) (*postgres.DB, *pgx.Conn) {
-	address := b.url + "&search_path=" + schema
-	pgtest.Exec(b, address, "CREATE SCHEMA "+schema)
-	noError(b.B, openPostgres(b.B, address).Close())
+func startHistoryServer(b *testing.B, o postgres.HistoryOptions, setup string) *historyServer {
+	server, address, err := servers.Postgres(b.Context(), filepath.Join(servers.Dir(b), "postgres"), servers.Options{Durable: true})
+	noError(b, err)
+	b.Cleanup(server.Stop)
+	noError(b, openPostgres(b, address).Close())
 	pgtest.Exec(b, address, fmt.Sprintf(`INSERT INTO "user" (public, created) SELECT 'user-' || n, 1 FROM generate_series(1, %d) n;%s`, hourUsers+dayUsers, setup))
 	db, err := postgres.Open(b.Context(), address, postgres.Options{History: o})
-	noError(b.B, err)
+	noError(b, err)
 	b.Cleanup(func() { _ = db.Close() })
-	return db, barePostgres(b.B, address)
+	return &historyServer{b, db, barePostgres(b, address), server.PID()}
 }
 
-// measure adds the time of do, and the CPU of this process and the server, to total.
-func (b *historyBench) measure(total *spent, fixes int, do func() error) {
-	cpu, start := cpuTime()+familyCPU(b.B, b.server.PID()), time.Now()
-	noError(b.B, do())
-	total.fixes, total.wall = total.fixes+fixes, total.wall+time.Since(start)
-	total.cpu += cpuTime() + familyCPU(b.B, b.server.PID()) - cpu
+// measure adds the time of do, and the CPU of this process, to total.
+func (s *historyServer) measure(total *spent, fixes int, do func() error) {
+	cpu, start := cpuTime(), time.Now()
+	noError(s.B, do())
+	total.fixes, total.wall, total.cpu = total.fixes+fixes, total.wall+time.Since(start), total.cpu+cpuTime()-cpu
+}
+
+func (s *historyServer) exec(statement string) {
+	_, err := s.conn.Exec(s.Context(), statement)
+	noError(s.B, err)
+}
+
+// serverCPU returns the server's CPU time once it has written all pages.
+func (s *historyServer) serverCPU() time.Duration {
+	s.exec("CHECKPOINT")
+	return familyCPU(s.B, s.pid)
 }
 
 // append makes commits one after another, as a node does.
-func (b *historyBench) append(total *spent, to store.Appender, w *walkers, commits int) {
+func (s *historyServer) append(total *spent, to store.Appender, w *walkers, commits int) {
 	var all [][]*presence.Batch
 	for range commits {
 		all = append(all, w.commit())
 	}
-	b.measure(total, commits*commitFixes, func() (err error) {
+	s.measure(total, commits*commitFixes, func() (err error) {
 		for i := 0; i < commits && err == nil; i++ {
-			err = to.Append(b.Context(), all[i])
+			err = to.Append(s.Context(), all[i])
 		}
 		return err
 	})
 }
 
-func (b *historyBench) pack(db *postgres.DB, fixes int) (total spent) {
-	b.measure(&total, fixes, func() error { return db.PackHistory(b.Context(), true, func(string, int) {}) })
+func (s *historyServer) pack(fixes int) (total spent) {
+	s.measure(&total, fixes, func() error { return s.db.PackHistory(s.Context(), true, func(string, int) {}) })
 	return total
 }
 
 // readDay returns the median time, in milliseconds, to read one day of a user.
-func (b *historyBench) readDay(db *postgres.DB) float64 {
+func (s *historyServer) readDay() float64 {
 	var times []float64
 	for i := range 5 * dayUsers {
 		start := time.Now()
-		page, err := db.Query(b.Context(), store.HistoryQuery{User: presence.UserID(hourUsers + 1 + i%dayUsers), Limit: store.MaxPage})
+		page, err := s.db.Query(s.Context(), store.HistoryQuery{User: presence.UserID(hourUsers + 1 + i%dayUsers), Limit: store.MaxPage})
 		times = append(times, time.Since(start).Seconds()*1000)
-		if noError(b.B, err); len(page.Rows) < 2880 || len(page.Rows) > 2890 {
-			b.Fatalf("a day has %d fixes", len(page.Rows))
+		if noError(s.B, err); len(page.Rows) < 2880 || len(page.Rows) > 2890 {
+			s.Fatalf("a day has %d fixes", len(page.Rows))
 		}
 	}
 	return median(times)
 }
 
-func (b *historyBench) number(conn *pgx.Conn, query string) (n float64) {
-	noError(b.B, conn.QueryRow(b.Context(), "SELECT ("+query+")::float8").Scan(&n))
+func (s *historyServer) number(query string) (n float64) {
+	noError(s.B, s.conn.QueryRow(s.Context(), "SELECT ("+query+")::float8").Scan(&n))
 	return n
 }
 
 const packedBytes = "SELECT sum(pg_total_relation_size(relid)) FROM pg_partition_tree('history_pack')"
 
-func (b *historyBench) note(f figure, lowerIsBetter bool) {
+func noteAgainst(f figure, lowerIsBetter bool) {
 	if f.Ratio = f.Value / f.Than; lowerIsBetter {
 		f.Ratio = f.Than / f.Value
 	}
@@ -160,74 +175,80 @@ func (b *historyBench) note(f figure, lowerIsBetter bool) {
 
 // BenchmarkPostgresHistory stores, packs and archives hours of 2 million fixes. In the first
 // and the last hour it takes turns with a bare COPY, and in the first with the table of schema 2.
-func BenchmarkPostgresHistory(parent *testing.B) {
-	b, bucket := &historyBench{B: parent}, s3test.New(parent)
+func BenchmarkPostgresHistory(b *testing.B) {
+	bucket := s3test.New(b)
 	for _, variable := range bucket.Variables {
 		name, value, _ := strings.Cut(variable, "=")
 		b.Setenv(name, value)
 	}
-	var err error
-	b.server, b.url, err = servers.Postgres(b.Context(), filepath.Join(servers.Dir(b), "postgres"), servers.Options{Durable: true})
-	noError(b.B, err)
-	b.Cleanup(b.server.Stop)
-	db, conn := b.open("packed", postgres.HistoryOptions{ArchiveURL: bucket.URL}, "CREATE TABLE bare (LIKE old_history)")
-	old, oldConn := b.open("old", postgres.HistoryOptions{}, "DROP VIEW history; ALTER TABLE old_history RENAME TO history; UPDATE store_history SET phase = 0")
+	ours := startHistoryServer(b, postgres.HistoryOptions{ArchiveURL: bucket.URL}, "")
+	old := startHistoryServer(b, postgres.HistoryOptions{}, "DROP VIEW history; ALTER TABLE old_history RENAME TO history; UPDATE store_history SET phase = 0")
+	other := startHistoryServer(b, postgres.HistoryOptions{}, `CREATE TABLE heap (LIKE old_history); CREATE TABLE bare (LIKE old_history); CREATE INDEX ON bare ("user")`)
 
 	yesterday := time.Now().Truncate(24 * time.Hour).Add(-24 * time.Hour)
-	b.append(&spent{}, db, newWalkers(hourUsers+1, dayUsers, yesterday.Add(-time.Hour)), dayUsers*2880/commitFixes+1)
-	ours, bares, olds := newWalkers(1, hourUsers, yesterday), newWalkers(1, hourUsers, yesterday), newWalkers(1, hourUsers, yesterday)
+	earlier := newWalkers(hourUsers+1, dayUsers, yesterday.Add(-time.Hour))
+	ours.append(&spent{}, ours.db, earlier, dayUsers*2880/commitFixes+1)
+	ours.pack(earlier.n)
+	crowd := func() *walkers { return newWalkers(1, hourUsers, yesterday) }
+	people, bares, heaps, olds := crowd(), crowd(), crowd(), crowd()
 	var appended, packed, bare [2]spent
-	var oldTable spent
+	var oldTable, heap spent
 	var day [2]float64
+	ourServer, oldServer := ours.serverCPU(), old.serverCPU()
 	for hour := range storedHours {
-		const turns = 12
-		i, measured := min(hour, 1), hour == 0 || hour == storedHours-1
+		const turns, commits = 12, hourCommits / 12
+		i := min(hour, 1)
 		appended[i] = spent{}
 		for range turns {
-			if b.append(&appended[i], db, ours, hourCommits/turns); measured {
-				b.append(&bare[i], bareCopy{conn}, bares, hourCommits/turns)
+			if ours.append(&appended[i], ours.db, people, commits); hour == 0 || hour == storedHours-1 {
+				other.append(&bare[i], bareCopy{other.conn, "bare"}, bares, commits)
 			}
 			if hour == 0 {
-				b.append(&oldTable, old, olds, hourCommits/turns)
+				old.append(&oldTable, old.db, olds, commits)
+				other.append(&heap, bareCopy{other.conn, "heap"}, heaps, commits)
 			}
 		}
-		packed[i], day[i] = b.pack(db, appended[i].fixes), b.readDay(db)
-		fmt.Printf("hour %d of %d: %.0f fixes/s at %.1f µs, packed at %.0f fixes/s and %.1f µs\n", hour+1, storedHours,
-			appended[i].fixesPerS(), appended[i].cpuPerFix()/1000, packed[i].fixesPerS(), packed[i].cpuPerFix()/1000)
+		other.exec("TRUNCATE bare, heap") // like the fresh partition, they hold one hour
+		if packed[i] = ours.pack(appended[i].fixes); hour == 0 {
+			ourServer, oldServer = ours.serverCPU()-ourServer, old.serverCPU()-oldServer
+		}
+		day[i] = ours.readDay()
+		fmt.Printf("hour %d of %d: stored %.0f fixes/s, packed %.0f fixes/s\n", hour+1, storedHours, appended[i].fixesPerS(), packed[i].fixesPerS())
 	}
-	stored := b.number(conn, "SELECT sum(fixes) FROM history_pack")
-	if want := ours.n + (dayUsers*2880/commitFixes+1)*commitFixes; int(stored) != want {
-		b.Fatalf("%.0f fixes are packed, not %d", stored, want)
+	stored := ours.number("SELECT sum(fixes) FROM history_pack")
+	if int(stored) != people.n+earlier.n {
+		b.Fatalf("%.0f fixes are packed, not %d", stored, people.n+earlier.n)
 	}
-	bytes, oldBytes := b.number(conn, packedBytes)/stored, b.number(oldConn, "pg_total_relation_size('history')")/float64(olds.n)
+	bytes, oldBytes := ours.number(packedBytes)/stored, old.number("pg_total_relation_size('history')")/float64(olds.n)
 	var archived spent
-	b.measure(&archived, int(stored), func() error { return db.ArchiveHistory(b.Context(), func(string, int) {}) })
+	ours.measure(&archived, int(stored), func() error { return ours.db.ArchiveHistory(b.Context(), func(string, int) {}) })
 
-	detailed, detailedConn := b.open("detailed", postgres.HistoryOptions{}, "")
-	w := newWalkers(1, hourUsers/10, yesterday)
-	w.detail = true
-	b.append(&spent{}, detailed, w, hourCommits/10)
-	freshBytes := b.number(detailedConn, strings.Replace(packedBytes, "pack", "fresh", 1)) / float64(w.n)
-	b.pack(detailed, w.n)
+	detailed := newWalkers(1, hourUsers/10, yesterday)
+	detailed.detail = true
+	other.append(&spent{}, other.db, detailed, hourCommits/10)
+	freshBytes := other.number(strings.Replace(packedBytes, "pack", "fresh", 1)) / float64(detailed.n)
+	other.pack(detailed.n)
 
 	const oldName = "one row per fix"
-	cpu, oldCPU := (appended[0].cpuPerFix()+packed[0].cpuPerFix())/1000, oldTable.cpuPerFix()/1000
-	b.note(figure{Name: "PostgreSQL history: CPU per fix, with packing", Unit: "µs", Value: cpu, Peer: oldName, Than: oldCPU, Goal: "≤ 40 %", Met: cpu <= 0.4*oldCPU}, true)
-	b.note(figure{Name: "PostgreSQL history: packed size of a fix with accuracy", Unit: "B", Value: bytes, Peer: oldName, Than: oldBytes, Goal: "≤ 25 B", Met: bytes <= 25}, true)
-	b.note(figure{Name: "PostgreSQL history: packed size of a fix with all fields", Unit: "B", Value: b.number(detailedConn, packedBytes) / float64(w.n), Peer: "fresh", Than: freshBytes}, true)
+	perFix := func(d time.Duration) float64 { return float64(d.Microseconds()) / float64(olds.n) }
+	cpu, oldCPU := perFix(appended[0].cpu+packed[0].cpu+ourServer), perFix(oldTable.cpu+oldServer)
+	noteAgainst(figure{Name: "PostgreSQL history: CPU per fix, with packing", Unit: "µs", Value: cpu, Peer: oldName, Than: oldCPU, Goal: "≤ 40 %", Met: cpu <= 0.4*oldCPU}, true)
+	noteAgainst(figure{Name: "PostgreSQL history: packed size of a fix with accuracy", Unit: "B", Value: bytes, Peer: oldName, Than: oldBytes, Goal: "≤ 25 B", Met: bytes <= 25}, true)
+	noteAgainst(figure{Name: "PostgreSQL history: packed size of a fix with all fields", Unit: "B", Value: other.number(packedBytes) / float64(detailed.n), Peer: "fresh", Than: freshBytes}, true)
 	for i, hours := range [...]int{1, storedHours} {
 		rate, floor := appended[i].fixesPerS(), bare[i].fixesPerS()
-		b.note(figure{
+		noteAgainst(figure{
 			Name: fmt.Sprintf("PostgreSQL history: one node's commits, up to %d million stored", 2*hours), Unit: "fixes/s", Value: rate,
-			Peer: "bare COPY", Than: floor, Goal: "≥ 0.7 of the floor", Met: rate >= 0.7*floor,
+			Peer: "bare COPY with the same index", Than: floor, Goal: "≥ 0.7 of the floor", Met: rate >= 0.7*floor,
 		}, false)
 	}
+	noteAgainst(figure{Name: "PostgreSQL history: one node's commits", Unit: "fixes/s", Value: appended[0].fixesPerS(), Peer: "bare COPY without an index", Than: heap.fixesPerS()}, false)
 	at := fmt.Sprintf(" with %d million stored", 2*storedHours)
-	b.note(figure{Name: "PostgreSQL history: packing" + at, Unit: "fixes/s", Value: packed[1].fixesPerS(), Peer: "2 million", Than: packed[0].fixesPerS()}, false)
-	b.note(figure{Name: "PostgreSQL history: one user's day" + at, Unit: "ms", Value: day[1], Peer: "2 million", Than: day[0], Goal: "level", Met: day[1] <= 1.3*day[0]}, true)
-	b.note(figure{Name: "archive: fixes written", Unit: "fixes/s", Value: archived.fixesPerS(), Peer: "packing", Than: packed[1].fixesPerS()}, false)
-	b.note(figure{Name: "archive: size of a fix with accuracy", Unit: "B", Value: b.number(conn, "SELECT sum(size) FROM history_bucket") / stored, Peer: "packed", Than: bytes}, true)
-	b.note(figure{Name: "archive: one user's day, in two objects", Unit: "ms", Value: b.readDay(db), Peer: "packed", Than: day[1]}, true)
+	noteAgainst(figure{Name: "PostgreSQL history: packing" + at, Unit: "fixes/s", Value: packed[1].fixesPerS(), Peer: "2 million", Than: packed[0].fixesPerS()}, false)
+	noteAgainst(figure{Name: "PostgreSQL history: one user's day" + at, Unit: "ms", Value: day[1], Peer: "2 million", Than: day[0], Goal: "level", Met: day[1] <= 1.3*day[0]}, true)
+	noteAgainst(figure{Name: "archive: fixes written", Unit: "fixes/s", Value: archived.fixesPerS(), Peer: "packing", Than: packed[1].fixesPerS()}, false)
+	noteAgainst(figure{Name: "archive: size of a fix with accuracy", Unit: "B", Value: ours.number("SELECT sum(size) FROM history_bucket") / stored, Peer: "packed", Than: bytes}, true)
+	noteAgainst(figure{Name: "archive: one user's day, in two objects", Unit: "ms", Value: ours.readDay(), Peer: "packed", Than: day[1]}, true)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(appended[1].fixesPerS(), "fixes/s")
 	b.ReportMetric(cpu, "cpu-us/fix")

@@ -18,9 +18,10 @@ const (
 	firstUserKey // never taken together with the three before
 )
 
-// Second keys of the locks on history, each taken alone.
+// Second keys of the locks on history, which are never taken together with those above.
 const (
-	moveKey   = -1 // held while rows move between tiers or are deleted
+	moveKey   = -1 // held while rows move between tiers or are deleted; packers share it
+	dayKey    = -3 // taken after moveKey to create a partition
 	appendKey = -2 // only ever shared: it marks a running append
 )
 

@@ -82,7 +82,7 @@ func (h *history) appendFresh(t *tx, rows []row) error {
 	if len(rows) == 0 {
 		return nil
 	}
-	p := packs{data: make([]byte, 0, 128*len(rows))}
+	p := packs{data: make([]byte, 0, 112*len(rows))}
 	p.add(rows, revision, inPart(part))
 	return t.copy(freshTable(part), &p, "COMMIT") // a commit that has written waits for the standby
 }

@@ -122,6 +122,9 @@ func (h *history) convertStep(ctx context.Context) (n int, more bool, err error)
 		if displaced := displacedOf(rows); len(displaced) > 0 {
 			t.noteDisplaced(displaced)
 		}
+		if n > 0 {
+			t.exec("UPDATE history_state SET last_user = $1 WHERE last_user < $1", int64(rows[n-1].User))
+		}
 		return h.storePacks(t, ordered(rows), &e)
 	}); err != nil || !more {
 		return n, false, err

@@ -15,7 +15,7 @@ var (
 		"unset it, or copy the tables and drop the originals as docs/history.md describes")
 )
 
-const dropHistory = `DROP TABLE history_state, history_fresh, history_pack, history_day, history_displaced, history_erased,
+const dropHistory = `DROP TABLE history_state, history_fresh, history_packing, history_pack, history_day, history_displaced, history_erased,
 	history_bucket, history_deletion, history_upload, history_garbage, history_version`
 
 // prepare creates or upgrades the history tables, and links them to the store.

@@ -1,9 +1,11 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -31,7 +33,7 @@ func (db *DB) PackHistory(ctx context.Context, all bool, progress Progress) erro
 				t.nextRevision(&start)
 			}
 			t.exec(`UPDATE history_state SET open_part = 3 - open_part, closed = nextval('history_revision'), closed_opened = opened, opened = now(),
-				next_user = 0, next_revision = 0 WHERE closed = 0 AND ($1 OR opened < date_trunc('hour', now(), 'UTC'))`, all)
+				queued = false WHERE closed = 0 AND ($1 OR opened < date_trunc('hour', now(), 'UTC'))`, all)
 			t.scan("SELECT closed FROM history_state", nil, &closed)
 			return nil
 		}); err != nil || closed == 0 {
@@ -46,49 +48,105 @@ func (db *DB) PackHistory(ctx context.Context, all bool, progress Progress) erro
 	}
 }
 
+// maxPackers is the number of connections that pack at a time, if the pool allows.
+const maxPackers = 4
+
+// closedPart selects the partition that was closed at revision $1, or 0 once it is empty.
+const closedPart = "SELECT CASE WHEN closed = $1 THEN 3 - open_part ELSE 0 END, queued FROM history_state"
+
+// queueBuckets finds the buckets of partition $1 with one index probe each.
+const queueBuckets = `WITH RECURSIVE first (id) AS (SELECT min("user") FROM history_fresh WHERE part = $1
+		UNION ALL SELECT (SELECT min("user") FROM history_fresh WHERE part = $1 AND "user" > id | 4095) FROM first WHERE id IS NOT NULL)
+	INSERT INTO history_packing SELECT id / 4096, id FROM first WHERE id IS NOT NULL`
+
 // packClosed empties the partition that was closed at a revision.
 func (h *history) packClosed(ctx context.Context, closed int64, packed func(fixes int)) error {
 	if err := h.awaitAppends(ctx); err != nil {
 		return err
 	}
-	const closedPart = "SELECT CASE WHEN closed = $1 THEN 3 - open_part ELSE 0 END, next_user, next_revision FROM history_state"
+	for {
+		var left int
+		if err := h.moveExclusively(ctx, func(t *tx) error { return t.planPacking(closed, &left) }); err != nil || left == 0 {
+			return err
+		}
+		var packers sync.WaitGroup
+		var progress sync.Mutex
+		errs := make([]error, min(left, maxPackers, cap(h.pool.writers)))
+		for i := range errs {
+			packers.Go(func() {
+				for found := true; found && errs[i] == nil; {
+					var fixes int
+					if errs[i] = h.locked(ctx, shared, func(t *tx) (err error) {
+						fixes, found, err = h.packStep(t, closed)
+						return err
+					}); errs[i] == nil && fixes > 0 {
+						progress.Lock()
+						packed(fixes)
+						progress.Unlock()
+					}
+				}
+			})
+		}
+		if packers.Wait(); cmp.Or(errs...) != nil {
+			return cmp.Or(errs...)
+		}
+	}
+}
+
+// planPacking counts the buckets that are left of a closed partition, and truncates it if there are none.
+func (t *tx) planPacking(closed int64, left *int) error {
+	var part int32
+	var queued bool
+	t.scan(closedPart, args{closed}, &part, &queued)
+	if err := t.flush(); err != nil || part == 0 {
+		return err
+	}
+	if !queued {
+		t.exec(queueBuckets, part)
+		t.exec(`UPDATE history_state SET queued = true, last_user = greatest(last_user, (SELECT max("user") FROM history_fresh WHERE part = $1))`, part)
+	}
+	t.scan("SELECT count(*) FROM history_packing", nil, left)
+	if err := t.flush(); err != nil || *left > 0 {
+		return err
+	}
+	return t.script("TRUNCATE "+freshTable(part), "UPDATE history_state SET closed = 0, closed_opened = NULL")
+}
+
+// packStep packs the next fixes of a bucket that no other transaction is packing, if it finds one.
+func (h *history) packStep(t *tx, closed int64) (fixes int, found bool, err error) {
 	var part int32
 	var next packingKey
-	for more := true; more; {
-		var rows []row
-		if err := h.move(ctx, func(t *tx) (err error) {
-			var e expiry
-			t.scan(closedPart, args{closed}, &part, &next.user, &next.revision)
-			t.readExpiry(&e)
-			if err := t.flush(); err != nil || part == 0 {
-				return err
-			}
-			if rows, more, err = h.readFresh(t, part, &next, &e); err != nil {
-				return err
-			}
-			t.exec("UPDATE history_state SET next_user = $1, next_revision = $2", next.user, next.revision)
-			return h.storePacks(t, ordered(rows), &e)
-		}); err != nil || part == 0 {
-			return err
-		}
-		packed(len(rows))
+	var e expiry
+	t.scan(closedPart, args{closed}, &part, nil)
+	t.readExpiry(&e)
+	t.each("SELECT next_user, next_revision FROM history_packing ORDER BY bucket LIMIT 1 FOR UPDATE SKIP LOCKED", nil,
+		args{&next.user, &next.revision}, func() error {
+			found = true
+			return nil
+		})
+	if err := t.flush(); err != nil || part == 0 || !found {
+		return 0, false, err
 	}
-	return h.moveExclusively(ctx, func(t *tx) error {
-		t.scan(closedPart, args{closed}, &part, nil, nil)
-		if err := t.flush(); err != nil || part == 0 {
-			return err
-		}
-		return t.script("TRUNCATE "+freshTable(part), "UPDATE history_state SET closed = 0, closed_opened = NULL")
-	})
+	rows, more, err := h.readFresh(t, part, &next, &e)
+	if err != nil {
+		return 0, false, err
+	}
+	if more {
+		t.exec("UPDATE history_packing SET next_user = $1, next_revision = $2 WHERE bucket = $1::bigint / 4096", next.user, next.revision)
+	} else {
+		t.exec("DELETE FROM history_packing WHERE bucket = $1", next.user/bucketSize)
+	}
+	fixes = len(rows)
+	return fixes, true, h.storePacks(t, ordered(rows), &e)
 }
 
 // packingKey is the order in which fresh rows are packed.
 type packingKey struct{ user, revision int64 }
 
-// readFresh returns about h.step fixes from next on, and advances next. It prefers to stop between two users.
+// readFresh returns about h.step fixes of one bucket from next on, and advances next. It prefers to stop between two users.
 func (h *history) readFresh(t *tx, part int32, next *packingKey, e *expiry) (rows []row, more bool, err error) {
 	if err := t.script(fmt.Sprintf(`DECLARE fresh NO SCROLL CURSOR FOR SELECT "user", revision, body FROM %s
-		WHERE "user" >= %d AND ("user" > %[2]d OR revision >= %d) ORDER BY "user", revision`, freshTable(part), next.user, next.revision)); err != nil {
+		WHERE "user" BETWEEN %d AND %[2]d | 4095 AND ("user" > %[2]d OR revision >= %d) ORDER BY "user", revision`, freshTable(part), next.user, next.revision)); err != nil {
 		return nil, false, err
 	}
 	const fetch = 1024
@@ -134,7 +192,6 @@ func (h *history) storePacks(t *tx, rows []row, e *expiry) error {
 	if err != nil {
 		return err
 	}
-	t.exec("UPDATE history_state SET last_user = $1 WHERE last_user < $1", int64(rows[len(rows)-1].User))
 	kept := rows[:0]
 	for i, r := range rows {
 		if !known[i] && (len(displaced) == 0 || isDisplaced(r) || !displaced[identityOf(&r)]) {
@@ -158,13 +215,20 @@ func (h *history) storePacks(t *tx, rows []row, e *expiry) error {
 // partitions only for recent days, since an import can span thousands.
 func (h *history) preparePartitions(t *tx, days []int64) (existing []int64, err error) {
 	days = slices.Compact(slices.Sorted(slices.Values(days)))
-	t.scan("SELECT ARRAY(SELECT day FROM history_day WHERE day = ANY ($1))", args{days}, &existing)
-	if err := t.flush(); err != nil {
-		return nil, err
-	}
 	today := dayOf(presence.Millis(h.now().UnixMilli()))
+	needed := func(day int64) bool { return day >= today-2 && day <= today+1 && !slices.Contains(existing, day) }
+	for locked := false; ; locked = true {
+		t.scan("SELECT ARRAY(SELECT day FROM history_day WHERE day = ANY ($1))", args{days}, &existing)
+		if err := t.flush(); err != nil || !slices.ContainsFunc(days, needed) {
+			return existing, err
+		}
+		if locked {
+			break
+		}
+		t.exec(h.server.lockSQL(exclusive, dayKey))
+	}
 	for _, day := range days {
-		if day < today-2 || day > today+1 || slices.Contains(existing, day) {
+		if !needed(day) {
 			continue
 		}
 		// Unlike PARTITION OF, attaching a table does not block queries.

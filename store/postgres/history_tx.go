@@ -105,8 +105,12 @@ func (h *history) read(ctx context.Context, do func(*tx) error) error {
 
 // move runs do under the lock that orders packing, archiving and deleting. Appends do not take it.
 func (h *history) move(ctx context.Context, do func(*tx) error) error {
+	return h.locked(ctx, exclusive, do)
+}
+
+func (h *history) locked(ctx context.Context, mode string, do func(*tx) error) error {
 	return h.server.write(ctx, h.pool, transact(planned(func(t *tx) error {
-		t.exec(h.server.lockSQL(exclusive, moveKey))
+		t.exec(h.server.lockSQL(mode, moveKey))
 		return do(t)
 	}), durableCommit...))
 }

@@ -8,9 +8,8 @@ CREATE TABLE history_state (
     opened          timestamptz NOT NULL DEFAULT now(),
     closed          bigint NOT NULL DEFAULT 0,  -- the revision that closed the other one; 0 = it is empty
     closed_opened   timestamptz,                -- when that one was opened
-    next_user       bigint NOT NULL DEFAULT 0,  -- packing continues at this user and revision
-    next_revision   bigint NOT NULL DEFAULT 0,
-    last_user       bigint NOT NULL DEFAULT 0,  -- the highest id that was packed
+    queued          boolean NOT NULL DEFAULT false, -- history_packing lists what is left of it
+    last_user       bigint NOT NULL DEFAULT 0,  -- the highest id that has left history_fresh
     expiry          bigint NOT NULL DEFAULT 0,  -- retention hides fixes before this time
     expiry_revision bigint NOT NULL DEFAULT 0   -- that were stored before this revision
 );
@@ -30,6 +29,13 @@ CREATE TABLE history_fresh (
 CREATE INDEX ON history_fresh ("user");
 CREATE TABLE history_fresh_1 PARTITION OF history_fresh FOR VALUES IN (1) WITH (autovacuum_enabled = false);
 CREATE TABLE history_fresh_2 PARTITION OF history_fresh FOR VALUES IN (2) WITH (autovacuum_enabled = false);
+
+-- The buckets of the closed partition that are not packed yet, and where each continues.
+CREATE TABLE history_packing (
+    bucket        bigint PRIMARY KEY,
+    next_user     bigint NOT NULL,
+    next_revision bigint NOT NULL DEFAULT 0
+);
 
 -- part is the day if history_day lists it, and otherwise 0.
 CREATE TABLE history_pack (LIKE history_fresh) PARTITION BY LIST (part);
