@@ -83,7 +83,7 @@ format: ## format all Go files
 fuzz: ## run every fuzz target for FUZZTIME (60s)
 	@GO='$(GO)' FUZZTIME='$(FUZZTIME)' sh scripts/fuzz.sh
 
-bench: ## run the benchmarks (15 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='geo wire'
+bench: ## run the benchmarks (20 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='geo wire'
 	@mkdir -p $(OUT)
 	@sh scripts/machine.sh
 	$(GO) run ./internal/testkit/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \

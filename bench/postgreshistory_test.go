@@ -174,7 +174,7 @@ func noteAgainst(f figure, lowerIsBetter bool) {
 }
 
 // BenchmarkPostgresHistory stores, packs and archives hours of 2 million fixes. In the first
-// and the last hour it takes turns with a bare COPY, and in the first with the table of schema 2.
+// and the last hour it takes turns with a bare COPY, and in the first two with the table of schema 2.
 func BenchmarkPostgresHistory(b *testing.B) {
 	bucket := s3test.New(b)
 	for _, variable := range bucket.Variables {
@@ -192,25 +192,29 @@ func BenchmarkPostgresHistory(b *testing.B) {
 	crowd := func() *walkers { return newWalkers(1, hourUsers, yesterday) }
 	people, bares, heaps, olds := crowd(), crowd(), crowd(), crowd()
 	var appended, packed, bare [2]spent
-	var oldTable, heap spent
-	var day [2]float64
-	ourServer, oldServer := ours.serverCPU(), old.serverCPU()
+	var heap spent
+	var day, cpu, oldCPU [2]float64
 	for hour := range storedHours {
 		const turns, commits = 12, hourCommits / 12
 		i := min(hour, 1)
 		appended[i] = spent{}
+		var oldTable spent
+		ourServer, oldServer := ours.serverCPU(), old.serverCPU()
 		for range turns {
 			if ours.append(&appended[i], ours.db, people, commits); hour == 0 || hour == storedHours-1 {
 				other.append(&bare[i], bareCopy{other.conn, "bare"}, bares, commits)
 			}
-			if hour == 0 {
+			if hour < 2 {
 				old.append(&oldTable, old.db, olds, commits)
+			}
+			if hour == 0 {
 				other.append(&heap, bareCopy{other.conn, "heap"}, heaps, commits)
 			}
 		}
 		other.exec("TRUNCATE bare, heap") // like the fresh partition, they hold one hour
-		if packed[i] = ours.pack(appended[i].fixes); hour == 0 {
-			ourServer, oldServer = ours.serverCPU()-ourServer, old.serverCPU()-oldServer
+		if packed[i] = ours.pack(appended[i].fixes); hour < 2 {
+			perFix := func(d time.Duration) float64 { return float64(d.Microseconds()) / float64(oldTable.fixes) }
+			cpu[i], oldCPU[i] = perFix(appended[i].cpu+packed[i].cpu+ours.serverCPU()-ourServer), perFix(oldTable.cpu+old.serverCPU()-oldServer)
 		}
 		day[i] = ours.readDay()
 		fmt.Printf("hour %d of %d: stored %.0f fixes/s, packed %.0f fixes/s\n", hour+1, storedHours, appended[i].fixesPerS(), packed[i].fixesPerS())
@@ -230,9 +234,12 @@ func BenchmarkPostgresHistory(b *testing.B) {
 	other.pack(detailed.n)
 
 	const oldName = "one row per fix"
-	perFix := func(d time.Duration) float64 { return float64(d.Microseconds()) / float64(olds.n) }
-	cpu, oldCPU := perFix(appended[0].cpu+packed[0].cpu+ourServer), perFix(oldTable.cpu+oldServer)
-	noteAgainst(figure{Name: "PostgreSQL history: CPU per fix, with packing", Unit: "µs", Value: cpu, Peer: oldName, Than: oldCPU, Goal: "≤ 40 %", Met: cpu <= 0.4*oldCPU}, true)
+	for i, hour := range [...]string{"first", "second"} {
+		noteAgainst(figure{
+			Name: "PostgreSQL history: CPU per fix with packing, " + hour + " hour", Unit: "µs", Value: cpu[i],
+			Peer: oldName, Than: oldCPU[i], Goal: "≤ 40 %", Met: cpu[i] <= 0.4*oldCPU[i],
+		}, true)
+	}
 	noteAgainst(figure{Name: "PostgreSQL history: packed size of a fix with accuracy", Unit: "B", Value: bytes, Peer: oldName, Than: oldBytes, Goal: "≤ 25 B", Met: bytes <= 25}, true)
 	noteAgainst(figure{Name: "PostgreSQL history: packed size of a fix with all fields", Unit: "B", Value: other.number(packedBytes) / float64(detailed.n), Peer: "fresh", Than: freshBytes}, true)
 	for i, hours := range [...]int{1, storedHours} {
@@ -251,5 +258,5 @@ func BenchmarkPostgresHistory(b *testing.B) {
 	noteAgainst(figure{Name: "archive: one user's day, in two objects", Unit: "ms", Value: ours.readDay(), Peer: "packed", Than: day[1]}, true)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(appended[1].fixesPerS(), "fixes/s")
-	b.ReportMetric(cpu, "cpu-us/fix")
+	b.ReportMetric(cpu[1], "cpu-us/fix")
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,7 @@ type history struct {
 	archive *archive.Store // nil = none is configured
 
 	archiveAfter time.Duration
+	buffers      sync.Pool    // of *appendBuffers
 	phase        atomic.Int32 // as last read
 	now          func() time.Time
 	step         int           // fixes packed or converted in one transaction

@@ -11,8 +11,19 @@ import (
 
 // Append implements store.History. It does not look users up, so it keeps the rows of an
 // id that has not been given out yet.
-func (db *DB) Append(ctx context.Context, batches []*presence.Batch) error {
-	h, rows := db.history, rowsOf(batches)
+func (db *DB) Append(ctx context.Context, batches []*presence.Batch) (err error) {
+	h := db.history
+	buffers, ok := h.buffers.Get().(*appendBuffers)
+	if !ok {
+		buffers = &appendBuffers{}
+	}
+	defer func() {
+		if err == nil { // after a failure the driver may still be reading them
+			h.buffers.Put(buffers)
+		}
+	}()
+	rows := rowsOf(batches, buffers.rows[:0])
+	buffers.rows = rows
 	if phase(h.phase.Load()) == unswitched {
 		err := h.appendOld(ctx, rows)
 		if !h.switchedSince(ctx, unswitched, err) {
@@ -26,12 +37,17 @@ func (db *DB) Append(ctx context.Context, batches []*presence.Batch) error {
 		}
 		rows = stored.remove(rows)
 	}
-	return h.server.write(ctx, h.server.appendPool, transact(func(t *tx) error { return h.appendFresh(t, rows) }, durableCommit...))
+	return h.server.write(ctx, h.server.appendPool, transact(func(t *tx) error { return h.appendFresh(t, rows, &buffers.packs) }, durableCommit...))
 }
 
-// rowsOf returns the first copy of each valid fix, in the order of history.
-func rowsOf(batches []*presence.Batch) []row {
-	rows := make([]row, 0, len(batches))
+// appendBuffers is the memory that one Append leaves to the next.
+type appendBuffers struct {
+	rows  []row
+	packs packs
+}
+
+// rowsOf fills rows with the first copy of each valid fix, in the order of history.
+func rowsOf(batches []*presence.Batch, rows []row) []row {
 	for _, b := range batches {
 		device := presence.DeviceID(sqlstore.CleanText(string(b.Device)))
 		for i := range b.Fixes {
@@ -53,7 +69,7 @@ func rowsOf(batches []*presence.Batch) []row {
 }
 
 // appendFresh stores rows without looking for earlier copies. Queries and packing drop those.
-func (h *history) appendFresh(t *tx, rows []row) error {
+func (h *history) appendFresh(t *tx, rows []row, p *packs) error {
 	users := make([]int64, len(rows))
 	for i := range rows {
 		users[i] = int64(rows[i].User)
@@ -82,9 +98,9 @@ func (h *history) appendFresh(t *tx, rows []row) error {
 	if len(rows) == 0 {
 		return nil
 	}
-	p := packs{data: make([]byte, 0, 112*len(rows))}
+	p.data = p.data[:0]
 	p.add(rows, revision, inPart(part))
-	return t.copy(freshTable(part), &p, "COMMIT") // a commit that has written waits for the standby
+	return t.copy(freshTable(part), p, "COMMIT") // a commit that has written waits for the standby
 }
 
 func freshTable(part int32) string { return fmt.Sprint("history_fresh_", part) }
