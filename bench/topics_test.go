@@ -19,7 +19,7 @@ var topics = []struct {
 	{"Memory per user", regexp.MustCompile(`^(process memory|heap of a user)`)},
 	{"Connecting", regexp.MustCompile(`login|full view`)},
 	{"Clusters", regexp.MustCompile(`nodes|node to node|proxied`)},
-	{"History, import and export", regexp.MustCompile(`history|export|imported`)},
+	{"History, import and export", regexp.MustCompile(`history|archive|export|imported`)},
 	{"Location cache and feed", regexp.MustCompile(`location cache|feed`)},
 	{"Rooms and strangers", regexp.MustCompile(`room|strangers`)},
 	{"Actors and encoding", regexp.MustCompile(`^(deliveries|fix through|frame:)`)},
