@@ -152,13 +152,3 @@ func (db *DB) HistoryStatus(ctx context.Context) (s HistoryStatus, err error) {
 	s.Converting, s.Unpacked, s.Deleting = p != converted, time.Duration(unpacked*1e9), time.Duration(deleting*1e9)
 	return s, err
 }
-
-// pause waits for d, unless ctx ends first.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

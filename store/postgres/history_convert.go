@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // packsMark begins the id of a handle that can read packs, and so shows in application_name.
@@ -65,8 +67,8 @@ func (h *history) awaitUpgrade(ctx context.Context) error {
 		case last && !restarted:
 			return nil
 		}
-		if err := pause(ctx, h.quiet/20); err != nil {
-			return err
+		if !task.Pause(ctx, h.quiet/20) {
+			return ctx.Err()
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
@@ -175,8 +176,8 @@ func (h *history) deleteOldRows(ctx context.Context, where string, a args, limit
 				return err
 			}
 			if deleted += n; more && n == 0 {
-				if err := pause(ctx, 20*time.Millisecond); err != nil {
-					return err
+				if !task.Pause(ctx, 20*time.Millisecond) {
+					return ctx.Err()
 				}
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store/internal/pack"
 )
 
@@ -126,8 +127,8 @@ func withLockTimeout(ctx context.Context, timeout time.Duration, attempt func(se
 		if wait > 10*time.Second {
 			return fmt.Errorf("a history table is in use, perhaps by a backup: %w", err)
 		}
-		if err := pause(ctx, wait); err != nil {
-			return err
+		if !task.Pause(ctx, wait) {
+			return ctx.Err()
 		}
 	}
 }
@@ -167,8 +168,8 @@ func (h *history) awaitAppends(ctx context.Context) error {
 		}, "COMMIT")); err != nil || len(left) == 0 {
 			return err
 		}
-		if err := pause(ctx, wait); err != nil {
-			return err
+		if !task.Pause(ctx, wait) {
+			return ctx.Err()
 		}
 		waiting = left
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -118,8 +119,8 @@ func (db *DB) await(ctx context.Context, prepare func(context.Context) error) er
 			logged = time.Now()
 			db.o.Logger.Warn("waiting for PostgreSQL", "err", err.Error()+advice(err))
 		}
-		if err := pause(ctx, 500*time.Millisecond); err != nil {
-			return fmt.Errorf("open PostgreSQL database %s: %w", db.config.Database, err)
+		if !task.Pause(ctx, 500*time.Millisecond) {
+			return fmt.Errorf("open PostgreSQL database %s: %w", db.config.Database, ctx.Err())
 		}
 	}
 }

@@ -98,7 +98,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/task", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
