@@ -3,6 +3,7 @@ package compat
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/node"
@@ -100,14 +102,22 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 					bearer, err = auth.Issue(call.User, time.Hour, now())
 					require.NoError(t, err)
 				}
-				requireIncludes(t, call.Body, request(t, n.PublicURL()+call.Path, bearer, call.Post), fmt.Sprint(call.User, call.Path))
+				check := func(c require.TestingT) {
+					requireIncludes(c, call.Body, request(t.Context(), c, n.PublicURL()+call.Path, bearer, call.Post), fmt.Sprint(call.User, call.Path))
+				}
+				if call.Path != "/v1/me" {
+					check(t)
+					continue
+				}
+				// It lists the devices that the user's actor knows, and actors are restored after Open.
+				require.EventuallyWithT(t, func(c *assert.CollectT) { check(c) }, time.Minute, 100*time.Millisecond)
 			}
 		})
 	}
 }
 
-func request(t *testing.T, url, bearer string, post []byte) (body any) {
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, bytes.NewReader(post))
+func request(ctx context.Context, t require.TestingT, url, bearer string, post []byte) (body any) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, bytes.NewReader(post))
 	require.NoError(t, err)
 	if post != nil {
 		req.Method = http.MethodPost
@@ -123,7 +133,7 @@ func request(t *testing.T, url, bearer string, post []byte) (body any) {
 }
 
 // requireIncludes compares JSON values. Objects may have gained fields.
-func requireIncludes(t *testing.T, want, got any, path string) {
+func requireIncludes(t require.TestingT, want, got any, path string) {
 	require.IsType(t, want, got, path)
 	switch want := want.(type) {
 	case map[string]any:
