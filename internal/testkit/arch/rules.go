@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/changelog", "internal/peer", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/changelog", "internal/peer", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -24,7 +24,7 @@ var services = append([]string{"internal/node/..."}, parts...)
 var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 
 // everything is all of the project but the command, which R2 forbids.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/archive", "internal/hugepage", "internal/table", "internal/timetext", "internal/trackfile"}, parts...)
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/table", "internal/timetext", "internal/trackfile"}, parts...)
 
 // Folders is DESIGN section 3: who may import whom. The most exact path counts.
 var Folders = []Folder{

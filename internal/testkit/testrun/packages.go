@@ -12,7 +12,7 @@ const module = "github.com/kith-nearby/kith/"
 
 // longest are the packages whose tests start first, so that none is left to run alone.
 var longest = []string{
-	"sdk/js", "node", "cmd/node/e2e", "internal/testkit/localcluster", "web", "redisbridge", "internal/cli", "store/sqlite", "actors/host",
+	"sdk/js", "node", "cmd/node/e2e", "internal/testkit/localcluster", "web", "redisbridge", "store/postgres", "internal/cli", "store/sqlite", "actors/host",
 }
 
 // sequential are the packages whose tests start no goroutines. They run without the race
