@@ -39,7 +39,7 @@ func putKith(dir string) error {
 		return err
 	}
 	// Some variables are for tests, and no settings of kith.
-	script := fmt.Sprintf("#!/bin/sh\nunset %s %s KITH_TEST_DATA KITH_TEST_POSTGRES\nexec '%s' \"$@\"\n", redisVariable, binary.Variable, path)
+	script := fmt.Sprintf("#!/bin/sh\nunset %s %s KITH_TEST_DATA KITH_TEST_POSTGRES KITH_TEST_S3\nexec '%s' \"$@\"\n", redisVariable, binary.Variable, path)
 	if err := os.WriteFile(filepath.Join(dir, "kith"), []byte(script), 0o700); err != nil {
 		return err
 	}

@@ -23,12 +23,14 @@ const (
 // History runs the jobs that remove, pack and archive history.
 type History struct {
 	Metrics []prometheus.Collector
+	status  atomic.Pointer[postgres.HistoryStatus]
 	stops   []func()
 }
 
 // StartHistory starts the jobs that the store and the configuration need.
 func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.Logger) (*History, error) {
 	h, keep := &History{}, store.DefaultRetentionConfig()
+	h.declareMetrics()
 	keep.Age, keep.Logger = cfg.Store.Retention, log
 	if err := keep.Validate(); err != nil {
 		return nil, err
@@ -85,12 +87,11 @@ func repeat(log *slog.Logger, name string, pass func(context.Context, postgres.P
 	}
 }
 
-// observe keeps the metrics current. Every node does, so they also show a job that nobody runs.
-func (h *History) observe(db *postgres.DB) (stop func()) {
-	var status atomic.Pointer[postgres.HistoryStatus]
-	status.Store(&postgres.HistoryStatus{})
+// declareMetrics creates the metrics, which stay 0 on SQLite.
+func (h *History) declareMetrics() {
+	h.status.Store(&postgres.HistoryStatus{})
 	gauge := func(name, help string, value func(*postgres.HistoryStatus) float64) {
-		h.Metrics = append(h.Metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(status.Load()) }))
+		h.Metrics = append(h.Metrics, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(h.status.Load()) }))
 	}
 	gauge("kith_history_converting", "1 until the history table of an earlier release has been converted.", func(s *postgres.HistoryStatus) float64 {
 		if s.Converting {
@@ -104,10 +105,14 @@ func (h *History) observe(db *postgres.DB) (stop func()) {
 		func(s *postgres.HistoryStatus) float64 { return float64(s.Unarchived) })
 	gauge("kith_history_deletion_seconds", "Age of the oldest deletion that has not reached the archive.",
 		func(s *postgres.HistoryStatus) float64 { return s.Deleting.Seconds() })
+}
+
+// observe keeps the metrics current. Every node does, so they also show a job that nobody runs.
+func (h *History) observe(db *postgres.DB) (stop func()) {
 	return task.Start(context.Background(), func(ctx context.Context) {
 		for more := true; more; more = task.Pause(ctx, historyEvery) {
 			if s, err := db.HistoryStatus(ctx); err == nil { // the jobs log an outage
-				status.Store(&s)
+				h.status.Store(&s)
 			}
 		}
 	})
