@@ -69,9 +69,11 @@ func (tb *tab) showsArea(user string) {
 	tb.has(cardOf(user), "an area of about 1 km²")
 	tb.has(cardOf(user)+" .far", "within 1 km")
 	require.False(tb.t, eval[bool](tb, `Boolean(document.querySelector(".coordinates"))`))
-	tb.until("draws the whole cell", `((c) => c && c.x > 0 && c.y > 0 && c.w > 100 && c.x + c.w < innerWidth && c.y + c.h < document.querySelector(".panel").offsetTop)(window.cell)`)
+	tb.until("draws the whole cell", drawsCell)
 	tb.onScreen(pinOf(user))
 }
+
+const drawsCell = `((c) => c && c.x > 0 && c.y > 0 && c.w > 100 && c.x + c.w < innerWidth && c.y + c.h < document.querySelector(".panel").offsetTop)(window.cell)`
 
 // watchCells keeps the last rectangle that was drawn.
 const watchCells = `(() => {
@@ -109,6 +111,20 @@ func checkHousehold(n *node, alice *tab) {
 	n.connect("erin", map[string]any{"type": "share", "mode": "area"})
 	alice.showsArea("erin")
 	alice.review("area")
+
+	// Leaflet ignores a new view while it animates a zoom, as after a double tap.
+	eval[bool](alice, `new Promise((done) => {
+		const pane = document.querySelector(".leaflet-map-pane");
+		new MutationObserver((_, observer) => {
+			if (!pane.classList.contains("leaflet-zoom-anim")) return;
+			observer.disconnect();
+			queueMicrotask(() => { document.querySelector(`+quote(pinOf("erin"))+`).click(); done(true); });
+		}).observe(pane, { attributes: true });
+		document.querySelector('[aria-label="Zoom in"]').click();
+	})`)
+	alice.until("has finished zooming", `!document.querySelector(".leaflet-zoom-anim")`)
+	eval[bool](alice, `new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done(true))))`)
+	alice.until("draws the whole cell again", drawsCell)
 }
 
 // checkRoomAtOneSpot is the same in a room, for people who are not Alice's friends.

@@ -35,6 +35,13 @@ export class KithMap {
       worldCopyJump: true, zoomAnimation: motion, fadeAnimation: motion, inertia: motion,
     });
     this.map.attributionControl.setPrefix(false).setPosition("bottomleft");
+    // Leaflet ignores a new view while it animates a zoom, so lookAt leaves it for the end.
+    this.map.on("zoomanim", () => (this.afterZoom ??= () => {}));
+    this.map.on("zoomend", () => {
+      const deferred = this.afterZoom;
+      this.afterZoom = undefined;
+      deferred?.();
+    });
     this.addLayers(onSelect);
     this.addPin();
     this.offs = [pin.on(() => this.onPin()), onTheme(() => this.redraw()), live.on("change", () => this.onChange()), live.on("view", (v) => this.onView(v)), live.on("far", () => this.onView())];
@@ -193,6 +200,7 @@ export class KithMap {
 
   /** Puts a place in the middle of what is seen. */
   lookAt(at, zoom = this.map.getZoom(), animate = !reducedMotion()) {
+    if (this.afterZoom) return void (this.afterZoom = () => this.lookAt(at, zoom, animate));
     const to = L.latLng(at.lat, nearestCopy(at.lng, this.map.getCenter().lng));
     const off = this.map.getSize().divideBy(2).subtract(this.free().getCenter());
     this.map.setView(this.map.unproject(this.map.project(to, zoom).add(off), zoom), zoom, { animate });
