@@ -38,7 +38,7 @@ func (h *Host) lose(kind actors.Kind, what any, why dropReason) {
 	h.log.Warn("message dropped", "type", fmt.Sprintf("%T", what), "kind", h.kindName(kind), "reason", reason, "more", skipped)
 }
 
-// dropControl counts a message that reached nobody, and tells whoever asked it.
+// dropControl counts an undelivered message. A pending Ask fails with the reason.
 // A Tick of an actor that has ended is no loss.
 func (h *Host) dropControl(kind actors.Kind, c *control, why dropReason) {
 	if w, ok := c.Message.(*watch); ok && !w.Cancel {

@@ -164,7 +164,7 @@ func (o *Others) Kill() {
 	o.Peers.Close()
 	o.Members.Kill()
 	o.end()
-	o.Courier.Close(context.Background()) // without links, what waits is lost at once
+	o.Courier.Close(context.Background()) // the links are closed, so queued messages are dropped at once
 }
 
 // Receive implements cluster.Receiver.
