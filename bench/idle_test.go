@@ -7,7 +7,7 @@ import (
 
 // idleConns is how many connections are open: two processes of 20,000 files at
 // most have room for them.
-const idleConns = 10_000
+const idleConns = 15_000
 
 // BenchmarkIdleConn is the memory of a server's process for each connection on
 // which nothing happens. With Kith all of its state is included: the connection,
@@ -21,8 +21,8 @@ func BenchmarkIdleConn(b *testing.B) {
 		most             float64
 		order            crowdOrder
 	}{
-		{"connected", "process memory of an idle connection, 10 000 open", "≤ 8 192 B", 8192, crowdOrder{Quiet: true}},
-		{"reported", "process memory of an idle connection with 40 friends online, 4 in range", "", 0, crowdOrder{}},
+		{"connected", "process memory of an idle connection, 15 000 open", "≤ 4 000 B", 4000, crowdOrder{Quiet: true}},
+		{"reported", "process memory of an idle connection with 40 friends online, 4 in range", "≤ 4 000 B", 4000, crowdOrder{}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			kith := idle(b, "edge", c.order)

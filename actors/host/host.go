@@ -195,6 +195,12 @@ func (h *Host) Admit(ctx context.Context, to actors.Address) error {
 	}
 }
 
+// Overloaded reports whether Admit would wait.
+func (h *Host) Overloaded(to actors.Address) bool {
+	box, high := h.box(to)
+	return box != nil && box.depth.Load() > int64(high)
+}
+
 func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 	if s := h.shardFor(to); s != nil {
 		return &s.box, s.kind.Mailbox

@@ -1,11 +1,10 @@
 package socket
 
 import (
-	"net"
+	"errors"
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/gobwas/ws"
@@ -35,13 +34,14 @@ const (
 	dead
 )
 
-// Conn is one client connection. Its reading goroutine owns it from the upgrade
-// to the end; it has a writing goroutine only while something
-// waits to be written. Many of these lie idle at once: keep it small.
+// Conn is one client connection. Its reading goroutine owns it. A polled connection
+// has none while it is idle, and may have a different one afterwards. It has a writing
+// goroutine only while something waits to be written. Many are idle at once: keep it small.
 type Conn struct {
 	sockets *Sockets
-	net     net.Conn
-	raw     syscall.RawConn // nil unless net is plain TCP
+	net     stream
+	raw     controller   // nil unless net is plain TCP
+	polled  polledStream // nil unless a poller watches net
 	id      presence.ConnID
 	spoke   spoke
 	in      reader
@@ -101,28 +101,26 @@ type entrance struct {
 	ready chan struct{}   // closed by the answer, or by the end of the connection
 }
 
-// run reads until the connection ends. It is the connection's goroutine.
+// run reads until the connection ends or is parked. Its caller is the reading goroutine.
 func (c *Conn) run() {
-	defer c.sockets.hub.work.Done()
-	defer c.end()
-	for c.step() {
+	var err error
+	defer func() {
+		if !errors.Is(err, errParked) {
+			c.end(recover())
+		}
+	}()
+	for err = c.awaitInput(); err == nil && c.receive(); {
+		err = c.awaitInput()
 	}
-}
-
-// step keeps the stack of a waiting connection small: what a message needs is
-// gone by the time the next one is waited for.
-func (c *Conn) step() bool {
-	if err := c.awaitInput(); err != nil {
-		return false
-	}
-	return c.receive()
 }
 
 // end takes the connection out of everything. A panic ends only this one.
-func (c *Conn) end() {
+func (c *Conn) end(panicked any) {
 	hub := c.sockets.hub
-	if v := recover(); v != nil {
-		hub.panicked("reading", v)
+	defer hub.work.Done()
+	c.mayBlock()
+	if panicked != nil {
+		hub.panicked("reading", panicked)
 		c.close(presence.Internal, "")
 		c.in.discard(c.net) // until the close frame is written and answered, or its time is over
 	}
@@ -252,6 +250,7 @@ func (c *Conn) release() {
 func (c *Conn) rest(d time.Duration) {
 	const look = 50 * time.Millisecond
 	for ; d > 0 && c.alive(); d -= look {
+		c.mayBlock()
 		time.Sleep(min(d, look))
 	}
 }

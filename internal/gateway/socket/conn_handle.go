@@ -22,6 +22,7 @@ var decoded = sync.Pool{New: func() any { return new(wire.Frame) }}
 // message deals with one message of the client.
 func (c *Conn) message(b []byte) {
 	if up := c.upstream.Load(); up != nil {
+		c.mayBlock()
 		up.send(ws.OpText, b)
 		return
 	}
@@ -29,12 +30,21 @@ func (c *Conn) message(b []byte) {
 	bad := wire.Decode(b, f)
 	c.sockets.hub.metrics.framesIn[f.Type].Inc()
 	c.noteFrame(f, bad)
+	if !staysOnPoller(f.Type) {
+		c.mayBlock()
+	}
 	c.dispatch(f, b, bad)
 	if cap(f.Fixes) > 64 {
 		f.Fixes = nil
 	}
 	*f = wire.Frame{Fixes: f.Fixes[:0]} // no token stays in the pool
 	decoded.Put(f)
+}
+
+// staysOnPoller reports whether the handler of a message type calls mayBlock itself, and
+// only when it has to wait.
+func staysOnPoller(t wire.Type) bool {
+	return t == wire.Fix || t == wire.Fixes || t == wire.Still || t == wire.Pong
 }
 
 func (c *Conn) dispatch(f *wire.Frame, raw []byte, bad *wire.Error) {

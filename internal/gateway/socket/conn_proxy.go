@@ -83,7 +83,7 @@ func dialUpstream(ctx context.Context, home ports.Peer, buffer int) (*upstream, 
 }
 
 // rawConn returns the connection beneath TLS and other wrappers.
-func rawConn(nc net.Conn) net.Conn {
+func rawConn(nc stream) stream {
 	for {
 		wrapper, ok := nc.(interface{ NetConn() net.Conn })
 		if !ok {
@@ -163,7 +163,7 @@ func (c *Conn) relay(up *upstream) {
 			c.close(presence.CloseCode(code), reason)
 			return
 		}
-		c.enqueue(func(p *pending) { p.events = appendFrame(p.events, h, payload) })
+		c.enqueueWaiting(func(p *pending) { p.events = appendFrame(p.events, h, payload) })
 	}
 }
 

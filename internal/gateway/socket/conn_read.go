@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"net"
 	"sync"
 	"unicode/utf8"
 
@@ -35,7 +34,7 @@ type reader struct {
 
 // wait returns when at least one byte is there. While it waits it holds no
 // buffer.
-func (r *reader) wait(nc net.Conn) error {
+func (r *reader) wait(nc io.Reader) error {
 	if r.to > r.from {
 		return nil
 	}
@@ -81,7 +80,7 @@ func (r *reader) free() {
 }
 
 // fill reads until n bytes are there. The buffer doubles as they arrive.
-func (r *reader) fill(nc net.Conn, n int) error {
+func (r *reader) fill(nc io.Reader, n int) error {
 	for r.to-r.from < n {
 		if r.from > 0 && (r.from == r.to || r.from+n > len(r.buf)) {
 			r.to = copy(r.buf, r.buf[r.from:r.to])
@@ -103,7 +102,7 @@ func (r *reader) fill(nc net.Conn, n int) error {
 }
 
 // header reads a frame's header (RFC 6455, 5.2).
-func (r *reader) header(nc net.Conn) (h ws.Header, err error) {
+func (r *reader) header(nc io.Reader) (h ws.Header, err error) {
 	if err := r.fill(nc, 2); err != nil {
 		return h, err
 	}
@@ -150,7 +149,7 @@ func (r *reader) state() ws.State {
 }
 
 // payload reads a frame's payload. It is valid until the next read.
-func (r *reader) payload(nc net.Conn, h ws.Header) ([]byte, error) {
+func (r *reader) payload(nc io.Reader, h ws.Header) ([]byte, error) {
 	n := int(h.Length)
 	if err := r.fill(nc, n); err != nil {
 		return nil, err
@@ -163,7 +162,7 @@ func (r *reader) payload(nc net.Conn, h ws.Header) ([]byte, error) {
 
 // discard reads on until the connection ends, so that a close frame is not
 // overtaken by a reset.
-func (r *reader) discard(nc net.Conn) {
+func (r *reader) discard(nc io.Reader) {
 	r.free()
 	b := readBuffers.Get().(*[readBuffer]byte)
 	defer readBuffers.Put(b)
@@ -218,6 +217,7 @@ func (c *Conn) broken(code presence.CloseCode, reason string) bool {
 
 func (c *Conn) control(op ws.OpCode, p []byte) bool {
 	if up := c.upstream.Load(); up != nil && op != ws.OpClose {
+		c.mayBlock()
 		up.send(op, p)
 		return true
 	}

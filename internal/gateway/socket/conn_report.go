@@ -10,6 +10,13 @@ import (
 	"github.com/kith-nearby/kith/wire"
 )
 
+// PromptLive is an optional extension of Live, which saves starting a goroutine for each report.
+// Its methods never wait: where those of Live would, they do nothing and return false.
+type PromptLive interface {
+	TryReport(b *presence.Batch) bool
+	TryRest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool
+}
+
 func (c *Conn) takeFix(f *wire.Frame) {
 	now := c.now()
 	fix, bad := wire.Checker{Now: edge.Millis(now), SeqRequired: true}.Fix(&f.Fix)
@@ -89,13 +96,18 @@ func (c *Conn) report(now time.Time, fixes []presence.Fix) {
 	if counted {
 		c.sockets.hub.metrics.waitingAcks.Inc()
 	}
-	c.sockets.ports.Live.Report(&presence.Batch{
-		User: c.user, Device: c.device, Fixes: fixes, Conn: c.id, Received: micros(now),
-	})
+	b := &presence.Batch{User: c.user, Device: c.device, Fixes: fixes, Conn: c.id, Received: micros(now)}
+	if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryReport(b) {
+		c.mayBlock()
+		c.sockets.ports.Live.Report(b)
+	}
 }
 
 func (c *Conn) takeStill(f *wire.Frame) {
-	c.sockets.ports.Live.Rest(c.user, c.id, c.device)
+	if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryRest(c.user, c.id, c.device) {
+		c.mayBlock()
+		c.sockets.ports.Live.Rest(c.user, c.id, c.device)
+	}
 	if f.Fix.Has&wire.FixSeq == 0 {
 		return
 	}

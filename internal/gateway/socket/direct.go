@@ -5,12 +5,46 @@ import (
 	"io"
 	"net"
 	"syscall"
+	"time"
 )
+
+// stream is the part of net.Conn that a connection needs.
+type stream interface {
+	io.ReadWriteCloser
+	SetWriteDeadline(t time.Time) error
+}
+
+// controller gives access to a descriptor, as syscall.RawConn does.
+type controller interface {
+	Control(f func(fd uintptr)) error
+}
+
+// polledStream is a stream whose connection needs no goroutine while it is idle. Only the
+// reading goroutine calls these methods.
+type polledStream interface {
+	awaitInput(in *reader) error
+	onPoller() bool
+	mayBlock()
+}
+
+// errParked tells the reading goroutine that a poller now waits for the connection's input.
+var errParked = errors.New("the connection is parked")
+
+// onPoller reports whether the reading goroutine also serves other connections.
+func (c *Conn) onPoller() bool { return c.polled != nil && c.polled.onPoller() }
+
+// mayBlock must be called by the reading goroutine before it waits for anything but a mutex.
+// If it runs a poller, another goroutine takes that over.
+func (c *Conn) mayBlock() {
+	if c.polled != nil {
+		c.polled.mayBlock()
+	}
+}
 
 // useDescriptor lets a plain TCP connection read and write on its descriptor. net.Conn
 // can neither wait for input without a buffer nor try a write without waiting.
 func (c *Conn) useDescriptor() {
-	if tcp, ok := c.net.(*net.TCPConn); ok && directIO {
+	if tcp, ok := c.net.(*net.TCPConn); ok && directIO && !c.sockets.hub.pollers.adopt(c, tcp) {
 		if raw, err := tcp.SyscallConn(); err == nil {
 			c.raw, c.in.onReadable = raw, c.in.readFrom
 		}
@@ -24,7 +58,10 @@ func (c *Conn) awaitInput() error {
 		return r.wait(c.net)
 	}
 	r.putBuf()
-	if err := c.raw.Read(r.onReadable); err != nil || r.to > 0 {
+	if c.polled != nil {
+		return c.polled.awaitInput(r)
+	}
+	if err := c.raw.(syscall.RawConn).Read(r.onReadable); err != nil || r.to > 0 {
 		return err
 	}
 	return io.EOF

@@ -3,7 +3,10 @@
 // Hub is every connection of the node, for those who speak to clients: the
 // actors' host and the history writer. Sockets takes new connections. A Conn is
 // one connection: its reading goroutine (conn.go, conn_read.go, conn_handle.go,
-// conn_report.go) owns it from the upgrade to the end. Writes are made by a
+// conn_report.go) owns it. On Linux a plain TCP connection is parked while it is
+// idle, and a poller becomes its reading goroutine when input arrives
+// (poller_linux.go, descriptor_linux.go). Code on that goroutine must call
+// Conn.mayBlock before it waits. Writes are made by a
 // shared pool (writer_pool.go), by at most one goroutine for each connection; one
 // that has to wait for its client leaves the pool first (writer.go).
 // What waits is kept as state, the newest of
@@ -56,6 +59,8 @@
 //	GW16 Metrics and logs hold no user, no token and no position.
 //	GW17 A panic ends one connection, with 4103. After Stop no goroutine and no
 //	     file descriptor of the hub is left.
+//	GW19 A polled connection has no goroutine while it is idle, and at most one
+//	     reader otherwise. A poller never waits for a client, the store or an actor.
 //
 // Decided here: a binary message closes 4000, since such a client was written
 // for something else. A `fixes` frame counts as one frame for the rate and by

@@ -27,6 +27,7 @@ type Hub struct {
 	conns   registry[*Conn]
 	waiters registry[*Waiter]
 	pulse   *pulse
+	pollers pollers
 	writers writerPool
 	acks    ackPacer
 	traces  traces
@@ -63,6 +64,9 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 		return nil, err
 	}
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
+	if h.pollers, err = startPollers(&h.conns, &h.work); err != nil {
+		return nil, err
+	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.work.Go(func() { h.pulse.run(h.clock, h.ctx.Done()) })
 	h.acks.woken = make(chan struct{}, 1)
@@ -188,6 +192,7 @@ func (h *Hub) Stop() {
 	h.shut.Unlock()
 	h.cancel()
 	h.conns.each((*Conn).kill)
+	h.pollers.stop()
 	h.writers.stop()
 	h.work.Wait()
 }

@@ -40,6 +40,8 @@ type Sockets struct {
 	node  *rate.Limiter
 	byIP  *edge.Allowances
 	up    ws.HTTPUpgrader
+
+	prompt PromptLive // ports.Live, or nil
 }
 
 // NewSockets returns the handler. The hub is made first, since the actors' host
@@ -51,6 +53,7 @@ func NewSockets(hub *Hub, ports SocketPorts, auth *edge.Auth) *Sockets {
 		byIP: edge.NewAllowances(),
 		up:   ws.HTTPUpgrader{Timeout: 5 * time.Second, Protocol: func(p string) bool { return p == Subprotocol }},
 	}
+	s.prompt, _ = ports.Live.(PromptLive)
 	if files := openFiles() - FileReserve; files > 0 && (s.most == 0 || files < s.most) {
 		s.most = files
 	}
@@ -65,7 +68,7 @@ func limiter(perS float64) *rate.Limiter {
 }
 
 // ServeHTTP upgrades the request, or refuses it with a Problem. It returns as
-// soon as the connection has its own goroutine, so that the server's buffers of
+// soon as the hub has the connection, so that the server's buffers of
 // the request are given back.
 func (s *Sockets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if reason, p := s.mayConnect(r); p != nil {

@@ -235,6 +235,7 @@ func TestGW13_AFrameThatDoesNotWaitForTheUpgrade(t *testing.T) {
 	nc, err := net.Dial("tcp", s.address())
 	require.NoError(t, err)
 	defer func() { _ = nc.Close() }()
+	nc = s.secure(nc)
 	connect := masked(finBit|textOp, fmt.Appendf(nil, `{"type":"connect","token":%q}`, s.token("alice", time.Hour)))
 	_, err = fmt.Fprintf(nc, "GET /v1/ws HTTP/1.1\r\nHost: test\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n\r\n%s", connect)
 	require.NoError(t, err)

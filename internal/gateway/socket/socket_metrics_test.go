@@ -126,7 +126,7 @@ func TestGW17_StopEndsEverything(t *testing.T) {
 	require.Nil(t, NewSockets(s.hub, SocketPorts{Readiness: s.ready}, s.auth).adopt(nil, nil, false))
 }
 
-func TestGW17_AConnectionIsOneGoroutineAndOneFile(t *testing.T) {
+func TestGW17_AConnectionIsAtMostOneGoroutineAndOneFile(t *testing.T) {
 	const n = 100
 	s := newStage(t, func(c *SocketConfig) { c.ConnectsPerS = 0 })
 	goroutines, files := runtime.NumGoroutine(), openFDs(t)

@@ -64,7 +64,8 @@ func newStage(t testing.TB, change func(*SocketConfig)) *stage {
 	s.auth, err = edge.NewAuth(edge.AuthConfig{HS256Secret: "a secret of the test that is long enough", Dev: true})
 	require.NoError(t, err)
 	s.live = &stageLive{hub: s.hub}
-	s.server = httptest.NewServer(NewSockets(s.hub, SocketPorts{Live: s.live, Accounts: s.people, Readiness: s.ready}, s.auth))
+	s.server = httptest.NewUnstartedServer(NewSockets(s.hub, SocketPorts{Live: s.live, Accounts: s.people, Readiness: s.ready}, s.auth))
+	s.listen()
 	t.Cleanup(func() {
 		s.hub.Stop()
 		s.server.Close()
@@ -98,7 +99,7 @@ func (s *stage) token(user presence.PublicID, ttl time.Duration) string {
 	return token
 }
 
-func (s *stage) address() string { return strings.TrimPrefix(s.server.URL, "http://") }
+func (s *stage) address() string { return s.server.Listener.Addr().String() }
 
 // client is coder/websocket's side of one connection.
 type client struct {
@@ -106,7 +107,9 @@ type client struct {
 	ws *websocket.Conn
 }
 
-func (s *stage) dial() *client { return s.dialWith(nil) }
+func (s *stage) dial() *client {
+	return s.dialWith(&websocket.DialOptions{HTTPClient: s.server.Client()})
+}
 
 func (s *stage) dialWith(o *websocket.DialOptions) *client {
 	s.t.Helper()
@@ -215,6 +218,7 @@ type stageLive struct {
 	mute     bool          // no Welcome
 	durable  bool          // every batch is durable at once
 	hold     chan struct{} // Report waits for it
+	prompt   atomic.Int64  // calls that a poller made
 }
 
 func (l *stageLive) note(format string, args ...any) {
@@ -267,6 +271,30 @@ func (l *stageLive) Report(b *presence.Batch) {
 	if durable {
 		l.hub.Durable(b)
 	}
+}
+
+func (l *stageLive) overloaded() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.hold != nil
+}
+
+func (l *stageLive) TryReport(b *presence.Batch) bool {
+	if l.overloaded() {
+		return false
+	}
+	l.prompt.Add(1)
+	l.Report(b)
+	return true
+}
+
+func (l *stageLive) TryRest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+	if l.overloaded() {
+		return false
+	}
+	l.prompt.Add(1)
+	l.Rest(user, conn, device)
+	return true
 }
 
 func (l *stageLive) Rest(user presence.UserID, _ presence.ConnID, device presence.DeviceID) {
@@ -414,6 +442,7 @@ func (s *stage) rawDial(tune func(*net.TCPConn)) net.Conn {
 	if tune != nil {
 		tune(nc.(*net.TCPConn))
 	}
+	nc = s.secure(nc)
 	_, err = fmt.Fprintf(nc, "GET /v1/ws HTTP/1.1\r\nHost: test\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n\r\n")
 	require.NoError(s.t, err)
 	require.NoError(s.t, nc.SetReadDeadline(time.Now().Add(edgetest.Patience)))
@@ -459,7 +488,7 @@ func statusOf(t testing.TB, s *stage, header http.Header) *http.Response {
 	for k, v := range header {
 		r.Header[k] = v
 	}
-	resp, err := http.DefaultTransport.RoundTrip(r)
+	resp, err := s.server.Client().Transport.RoundTrip(r)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = resp.Body.Close() })
 	return resp

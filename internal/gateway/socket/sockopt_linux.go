@@ -1,7 +1,6 @@
 package socket
 
 import (
-	"net"
 	"syscall"
 	"time"
 
@@ -10,14 +9,14 @@ import (
 
 // unsent is how many bytes written to nc the other side has not acknowledged;
 // 0 if that cannot be known.
-func unsent(nc net.Conn) (n int) {
+func unsent(nc stream) (n int) {
 	control(nc, func(fd int) { n, _ = unix.IoctlGetInt(fd, unix.SIOCOUTQ) })
 	return n
 }
 
 // giveUpAfter ends nc when what was written is not acknowledged, or waits for
 // room at the other side, for so long.
-func giveUpAfter(nc net.Conn, d time.Duration) {
+func giveUpAfter(nc stream, d time.Duration) {
 	control(nc, func(fd int) {
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(d.Milliseconds()))
 	})

@@ -2,16 +2,13 @@
 
 package socket
 
-import (
-	"net"
-	"time"
-)
+import "time"
 
 // unsent is 0: what the kernel holds cannot be known here.
-func unsent(net.Conn) int { return 0 }
+func unsent(stream) int { return 0 }
 
 // giveUpAfter does nothing here; pings find dead connections.
-func giveUpAfter(net.Conn, time.Duration) {}
+func giveUpAfter(stream, time.Duration) {}
 
 // openFiles is 0: not known.
 func openFiles() int { return 0 }

@@ -117,7 +117,7 @@ func (c *Conn) wake() {
 	}
 	c.flushing = true
 	hub := c.sockets.hub
-	hub.work.Add(1)                           // not 0 before: the reading goroutine is counted too
+	hub.work.Add(1)                           // not 0 before: the connection is counted until it ends
 	if c.raw == nil || hub.cfg.Coalesce > 0 { // the flush would leave the pool at once
 		go c.flush()
 		return
@@ -156,6 +156,14 @@ func (c *Conn) answer(build func([]byte) []byte) {
 // goroutine, which waits while the queue is full: who does not read answers is
 // not read from either.
 func (c *Conn) enqueue(add func(*pending)) {
+	if c.offer(add) != nil {
+		c.mayBlock()
+		c.enqueueWaiting(add)
+	}
+}
+
+// enqueueWaiting is enqueue for a goroutine that serves only this connection.
+func (c *Conn) enqueueWaiting(add func(*pending)) {
 	for room := c.offer(add); room != nil; room = c.offer(add) {
 		<-room
 	}
@@ -475,7 +483,7 @@ func (c *Conn) write(b []byte) bool {
 		look *= forwardedStall
 	}
 	_, again := c.net.(*net.TCPConn) // a TLS connection cannot go on after a timeout
-	if again {
+	if again = again || c.polled != nil; again {
 		look = max(look/4, time.Millisecond)
 	}
 	moved := hub.cfg.Now()

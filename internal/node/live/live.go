@@ -43,9 +43,33 @@ func (l Users) Detach(user presence.UserID, conn presence.ConnID) {
 // which acknowledges the fixes. In this order a client that has the acknowledgement and
 // asks for its view gets one from an actor that knows of the fixes.
 func (l Users) Report(b *presence.Batch) {
-	to := actors.User(b.User)
-	l.admit(to)
-	l.Host.Start(to, user.NewReport(b))
+	l.admit(actors.User(b.User))
+	l.report(b)
+}
+
+var _ socket.PromptLive = Users{}
+
+// TryReport implements socket.PromptLive.
+func (l Users) TryReport(b *presence.Batch) bool {
+	if l.Host.Overloaded(actors.User(b.User)) {
+		return false
+	}
+	l.report(b)
+	return true
+}
+
+// TryRest implements socket.PromptLive.
+func (l Users) TryRest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool {
+	to := actors.User(user)
+	if l.Host.Overloaded(to) {
+		return false
+	}
+	l.Host.Send(to, &actors.Rest{Device: device, Conn: conn})
+	return true
+}
+
+func (l Users) report(b *presence.Batch) {
+	l.Host.Start(actors.User(b.User), user.NewReport(b))
 	l.Record(b)
 	if b.Conn >= presence.FirstWaiter {
 		l.Leave(b.User, true)
