@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
@@ -28,7 +29,7 @@ func BenchmarkCentrifugo(b *testing.B) {
 	if path == "" {
 		b.Skip("set KITH_BENCH_CENTRIFUGO to a Centrifugo binary, or run make bench-rivals")
 	}
-	node, rival := serveTown(b, newTown(e2eUsers, degree, 4, perVillage)), serveCentrifugo(b, path)
+	node, rival := serveTown(b, newTown(e2eUsers, degree, 4, perVillage)), serveCentrifugo(b, path, "")
 	nodeLoad := startLoad(b, node.addr)
 	rivalLoad := startOrder(b, loadOrder{Addrs: []string{rival.addr}, Users: e2eUsers, Centrifugo: true})
 	for _, c := range []struct {
@@ -59,8 +60,9 @@ func BenchmarkCentrifugo(b *testing.B) {
 	}
 }
 
-// serveCentrifugo starts Centrifugo on loopback, with its endpoints at Kith's paths.
-func serveCentrifugo(b *testing.B, path string) *process {
+// serveCentrifugo starts Centrifugo on loopback, with its endpoints at Kith's paths. more is
+// further settings.
+func serveCentrifugo(b *testing.B, path, more string) *process {
 	b.Helper()
 	addr, config := freeAddress(b), filepath.Join(b.TempDir(), "centrifugo.yaml")
 	host, port, _ := net.SplitHostPort(addr)
@@ -73,12 +75,13 @@ websocket: {handler_prefix: /v1/ws}
 client: {token: {hmac_secret_key: %q}}
 channel: {without_namespace: {allow_publish_for_client: true}}
 log: {level: warn}
-`, host, port, benchSecret)
+`, host, port, benchSecret) + more
 	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {
 		b.Fatal(err)
 	}
 	p := &process{Cmd: exec.Command(path, "--config", config), addr: addr}
-	p.Env = []string{} // variables would override the file
+	p.Env = []string{}                                 // variables would override the file
+	p.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as the nodes of a cluster
 	p.start(b)
 	return p
 }

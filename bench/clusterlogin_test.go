@@ -2,13 +2,11 @@ package bench
 
 import (
 	"bytes"
-	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,7 +14,6 @@ import (
 
 	"github.com/kith-nearby/kith/gateway"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,7 +32,8 @@ func BenchmarkClusterLogin(b *testing.B) {
 	if release := os.Getenv("KITH_BENCH_RELEASE"); release != "" {
 		binaries = append(binaries, release)
 	}
-	l := newLoginBench(b, users, binaries[len(binaries)-1])
+	l := &loginBench{users: users, town: arrivalTown(users), redis: servers.Shared(b, servers.RedisVariable)}
+	l.postgres = newTownDatabase(b, binaries[len(binaries)-1], l.town, servers.Options{})
 	var nodes, postgres [2][]float64
 	for range rounds {
 		for i, kith := range binaries {
@@ -86,69 +84,18 @@ func arrivalTown(n int) *town {
 	return t
 }
 
-// loginBench has its own PostgreSQL, so that all of that server's CPU time is the logins'.
 type loginBench struct {
 	users    int
 	town     *town
-	postgres *servers.Process
-	server   string // PostgreSQL's URL
+	postgres *townDatabase
 	redis    string
-	dir      string
-}
-
-// newLoginBench imports the town into a database, of which each round gets a copy.
-func newLoginBench(b *testing.B, users int, kith string) *loginBench {
-	l := &loginBench{users: users, town: arrivalTown(users), redis: servers.Shared(b, servers.RedisVariable), dir: servers.Dir(b)}
-	var err error
-	l.postgres, l.server, err = servers.Postgres(b.Context(), filepath.Join(l.dir, "postgres"), servers.Options{})
-	require.NoError(b, err)
-	b.Cleanup(l.postgres.Stop)
-	pgtest.Exec(b, l.server, "CREATE DATABASE town")
-	load := kithCommand(kith, "import", "friends", "-", "--config", l.configure(b, "town"))
-	load.Stdin = bytes.NewReader(l.town.csv())
-	out, err := load.CombinedOutput()
-	require.NoError(b, err, "%s", out)
-	return l
-}
-
-func (l *loginBench) url(database string) string {
-	return strings.Replace(l.server, "/postgres?", "/"+database+"?", 1)
-}
-
-// configure writes the settings of a new cluster, and returns their path.
-func (l *loginBench) configure(b *testing.B, database string) string {
-	path := filepath.Join(l.dir, "kith.yaml")
-	require.NoError(b, os.WriteFile(path, fmt.Appendf(nil, `
-node: {data: %q}
-store: {url: %q}
-redis: {url: %q, stage: %q}
-auth: {hs256_secret: %q}
-cluster: {secret: %q, gossip: "127.0.0.1:0", link: "127.0.0.1:0"}
-gateway: {connects_per_s: 10000}
-log: {level: warn}
-`, b.TempDir(), l.url(database), l.redis, strings.ToLower(rand.Text()), benchSecret, rand.Text()+rand.Text()), 0o600))
-	return path
 }
 
 // measure returns the CPU of all nodes and of PostgreSQL per login, in µs, less what they
 // use when idle.
 func (l *loginBench) measure(b *testing.B, kith string) (nodes, postgres float64) {
-	const size = 3
-	pgtest.Exec(b, l.server, "CREATE DATABASE round TEMPLATE town")
-	defer pgtest.Exec(b, l.server, "DROP DATABASE round WITH (FORCE)")
-	config, c := l.configure(b, "round"), &benchCluster{}
+	c := l.postgres.startCluster(b, kith, l.redis, 3)
 	defer c.stop()
-	for i := range size {
-		public, admin := freeAddress(b), freeAddress(b)
-		p := &process{addr: public, Cmd: kithCommand(kith, "serve", "--config", config,
-			"--set", fmt.Sprint("node.name=n", i), "--set", "node.listen="+public, "--set", "node.admin="+admin)}
-		p.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as servers.Launch does, and for its reason
-		p.start(b)
-		c.nodes, c.public, c.admin = append(c.nodes, p), append(c.public, public), append(c.admin, admin)
-	}
-	require.Eventually(b, func() bool { return c.metric(b, "kith_links") == size*(size-1) }, time.Minute, 100*time.Millisecond)
-	pgtest.Exec(b, l.url("round"), "VACUUM ANALYZE") // or autovacuum would do it during the logins
-
 	used := func(after time.Duration) (u usage) {
 		time.Sleep(after)
 		for _, p := range c.nodes {
