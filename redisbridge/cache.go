@@ -39,6 +39,9 @@ type CacheOptions struct {
 	Check    time.Duration // between looks at each server, and between trials
 	Queue    int           // most writes that wait for a shard; what comes beyond is dropped
 	Batch    int           // most writes in one round trip
+	// Linger is how long a write may wait for others to share its round trip. A session's
+	// first entry, a Drop, a full batch, Locate and Flush end the wait.
+	Linger time.Duration
 	// Lanes is how many batches of a shard are under way at a time. A user's writes
 	// all go through the same lane, in order.
 	Lanes       int
@@ -59,7 +62,7 @@ type CacheOptions struct {
 func DefaultCacheOptions() CacheOptions {
 	return CacheOptions{
 		TTL: 10 * time.Minute, Deadline: time.Second, Outage: 5 * time.Second, Failover: 5 * time.Second,
-		Check: time.Second, Queue: 65536, Batch: 512, Lanes: 2, Connections: 16,
+		Check: time.Second, Queue: 65536, Batch: 512, Linger: 100 * time.Millisecond, Lanes: 2, Connections: 16,
 	}
 }
 
@@ -81,6 +84,7 @@ func (o *CacheOptions) Validate() error {
 	check(o.Failover >= o.Deadline, "the cache's failover is %v; it must be at least the deadline (%v)", o.Failover, o.Deadline)
 	check(o.Check > 0, "the cache's check is %v; it must be more than 0", o.Check)
 	check(o.Batch > 0, "the cache's batch is %d; it must be at least 1", o.Batch)
+	check(o.Linger >= 0, "the cache's linger is %v; it must not be negative", o.Linger)
 	check(o.Lanes > 0, "the cache's lanes are %d; it must have at least 1", o.Lanes)
 	check(o.Queue >= o.Lanes, "the cache's queue is %d; it must be at least the number of lanes (%d)", o.Queue, o.Lanes)
 	check(o.Connections > 0, "the cache's connections are %d; it must have at least 1", o.Connections)
@@ -200,6 +204,15 @@ func (c *Cache) Put(user presence.UserID, e *presence.Entry) {
 // that was put before. It never waits, as Put.
 func (c *Cache) Drop(user presence.UserID, e *presence.Entry) {
 	c.lane(e.User).add(cacheWrite{user: user, entry: e, drop: true})
+}
+
+// Flush sends the queued writes now. It does not wait for them.
+func (c *Cache) Flush() {
+	for _, s := range c.shards {
+		for _, l := range s.lanes {
+			l.sendNow()
+		}
+	}
 }
 
 // stands is how many seconds e stands.

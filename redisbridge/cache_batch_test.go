@@ -21,7 +21,7 @@ func (c *cacheCase) together(writes ...cacheWrite) {
 	l.pending = append(l.pending, writes...)
 	l.accepted += uint64(len(writes))
 	l.mu.Unlock()
-	l.kick <- struct{}{}
+	l.sendNow()
 	c.settle()
 }
 

@@ -283,7 +283,7 @@ func TestCache_connection_cut_in_a_pipeline(t *testing.T) {
 				l.accepted++
 			}
 			l.mu.Unlock()
-			l.kick <- struct{}{}
+			l.sendNow()
 			var names []presence.PublicID
 			for i := range users {
 				names = append(names, presence.PublicID(fmt.Sprint("u", i)))

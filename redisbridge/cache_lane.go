@@ -3,6 +3,7 @@ package redisbridge
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,11 +22,13 @@ type cacheLane struct {
 	batch *cacheBatch
 	bound int // most writes accepted and not answered
 
-	kick chan struct{} // there is work after there was none
+	kick chan struct{} // pending has become due
+	late *time.Timer   // ends the linger of pending
 
 	mu       sync.Mutex
 	closed   bool
 	pending  []cacheWrite
+	due      bool // pending waits no longer
 	accepted uint64
 	answered uint64
 	waiters  []*cacheWaiter // those who wait for answers, at most one a Locate
@@ -45,6 +48,8 @@ type cacheWaiter struct {
 func newCacheLane(s *cacheShard, bound int) *cacheLane {
 	l := &cacheLane{shard: s, bound: bound, kick: make(chan struct{}, 1)}
 	l.batch = newCacheBatch(s)
+	l.late = time.AfterFunc(time.Hour, l.sendNow)
+	l.late.Stop()
 	return l
 }
 
@@ -63,13 +68,32 @@ func (l *cacheLane) add(w cacheWrite) {
 	}
 	l.pending = append(l.pending, w)
 	l.accepted++
-	first := len(l.pending) == 1
+	switch o := &l.shard.cache.options; {
+	case w.drop, w.entry.First, o.Linger == 0, len(l.pending) >= min(o.Batch, l.bound/2):
+		l.hurry()
+	case len(l.pending) == 1:
+		l.late.Reset(o.Linger)
+	}
 	l.mu.Unlock()
-	if first {
-		select {
-		case l.kick <- struct{}{}:
-		default:
-		}
+}
+
+// sendNow ends the linger of the pending writes.
+func (l *cacheLane) sendNow() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.hurry()
+}
+
+// hurry is sendNow with l.mu held.
+func (l *cacheLane) hurry() {
+	if l.due || len(l.pending) == 0 {
+		return
+	}
+	l.due = true
+	l.late.Stop()
+	select {
+	case l.kick <- struct{}{}:
+	default:
 	}
 }
 
@@ -78,6 +102,7 @@ func (l *cacheLane) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = true
+	l.hurry()
 }
 
 // depth is how many writes are accepted and not answered.
@@ -104,7 +129,10 @@ func (l *cacheLane) take() []cacheWrite {
 		l.mu.Lock()
 		if l.next == len(l.work) {
 			clear(l.work)
-			l.work, l.pending, l.next = l.pending, l.work[:0], 0
+			l.work, l.next = l.work[:0], 0
+			if l.due {
+				l.work, l.pending, l.due = l.pending, l.work, false
+			}
 		}
 		closed := l.closed
 		l.mu.Unlock()
@@ -158,14 +186,15 @@ func (l *cacheLane) answer(n int, ok bool) {
 	l.waiters = rest
 }
 
-// wait returns who is told when all writes accepted so far are answered; nil =
-// they are.
+// wait sends all writes accepted so far, and returns who is told when they are answered;
+// nil = they are.
 func (l *cacheLane) wait() *cacheWaiter {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.answered == l.accepted {
 		return nil
 	}
+	l.hurry()
 	w := &cacheWaiter{target: l.accepted, done: make(chan struct{})}
 	l.waiters = append(l.waiters, w)
 	return w

@@ -49,6 +49,7 @@ func (c *Cache) barrier(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+	c.Flush() // all lanes first, so that their round trips overlap
 	var failed error
 	for _, s := range c.shards {
 		for _, l := range s.lanes {

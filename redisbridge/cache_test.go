@@ -76,6 +76,7 @@ func openCache(tb testing.TB, url string, change ...func(*CacheOptions)) *cacheC
 	o := DefaultCacheOptions()
 	o.Shards, o.Stage, o.Node = []string{url}, newStage(), presence.Instance{Name: "n1", Epoch: 17}
 	o.Deadline, o.Outage, o.Failover, o.Check = 5*time.Second, 10*time.Second, 10*time.Second, 30*time.Millisecond
+	o.Linger = time.Millisecond
 	o.Logger = slog.New(slog.NewTextHandler(c.log, &slog.HandlerOptions{
 		Level: slog.LevelDebug,
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr { // its digits may be those of a position

@@ -93,6 +93,7 @@ func (r *Router) handOver(ctx context.Context, q handOverRequest) ([]byte, error
 	answer, err := r.Host.Ask(ctx, actors.User(q.User), func(ask actors.Ask) actors.Message {
 		return &actors.HandOver{Ask: ask, Session: q.Session, Device: q.Device}
 	})
+	r.Cache.Flush() // a late write of this session could outlive the next one
 	left, _ := r.departure(q.User)
 	c, _ := answer.(*actors.Checkpoint)
 	if errors.Is(err, host.ErrNoActor) || errors.Is(err, host.ErrStopped) {
