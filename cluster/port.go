@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/rawio"
 )
 
 // The link port carries two protocols, which are negotiated in the TLS handshake (ALPN).
@@ -65,7 +67,7 @@ func (p *port) serve() {
 func (p *port) admit(raw net.Conn) {
 	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
 	defer cancel()
-	secure := tls.Server(raw, p.tls)
+	secure := tls.Server(rawio.Wrap(raw), p.tls)
 	if secure.HandshakeContext(ctx) != nil {
 		_ = raw.Close()
 		return
@@ -89,13 +91,17 @@ func dial(ctx context.Context, all []keys, address, protocol string) (*tls.Conn,
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	for _, k := range all {
-		dialer := tls.Dialer{Config: k.link.Clone()}
-		dialer.Config.NextProtos = []string{protocol}
-		conn, err := dialer.DialContext(ctx, "tcp", address)
-		if err == nil {
-			return conn.(*tls.Conn), nil
+		raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if err != nil {
+			return nil, err
 		}
-		if !errors.Is(err, ErrSecret) {
+		config := k.link.Clone()
+		config.NextProtos = []string{protocol}
+		secure := tls.Client(rawio.Wrap(raw), config)
+		if err = secure.HandshakeContext(ctx); err == nil {
+			return secure, nil
+		}
+		if _ = raw.Close(); !errors.Is(err, ErrSecret) {
 			return nil, err
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/kith-nearby/kith/internal/rawio"
 )
 
 // lines are the connections to a server, whether open or being made, so that they
@@ -81,7 +83,7 @@ func (l *lines) keep(conn net.Conn) (net.Conn, error) {
 		_ = conn.Close()
 		return nil, redis.ErrClosed
 	}
-	made := &line{Conn: conn, of: l}
+	made := &line{Conn: rawio.Wrap(conn), of: l}
 	l.open[made] = struct{}{}
 	if raw, ok := conn.(syscall.Conn); ok {
 		return socket{made, raw}, nil

@@ -6,6 +6,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/rawio"
 )
 
 // stream is the part of net.Conn that a connection needs.
@@ -44,7 +46,7 @@ func (c *Conn) mayBlock() {
 // useDescriptor lets a plain TCP connection read and write on its descriptor. net.Conn
 // can neither wait for input without a buffer nor try a write without waiting.
 func (c *Conn) useDescriptor() {
-	if tcp, ok := c.net.(*net.TCPConn); ok && directIO && !c.sockets.hub.pollers.adopt(c, tcp) {
+	if tcp, ok := c.net.(*net.TCPConn); ok && rawio.Supported && !c.sockets.hub.pollers.adopt(c, tcp) {
 		if raw, err := tcp.SyscallConn(); err == nil {
 			c.raw, c.in.onReadable = raw, c.in.readFrom
 		}
@@ -70,10 +72,7 @@ func (c *Conn) awaitInput() error {
 // readFrom keeps a buffer only if there was input. It returns false to wait for some.
 func (r *reader) readFrom(fd uintptr) (done bool) {
 	buf := readBuffers.Get().(*[readBuffer]byte)
-	n, err := tryReceive(fd, buf[:])
-	for errors.Is(err, syscall.EINTR) {
-		n, err = tryReceive(fd, buf[:])
-	}
+	n, err := rawio.Receive(fd, buf[:])
 	if n > 0 {
 		r.buf, r.to = buf[:], n
 		return true
@@ -103,7 +102,7 @@ func (c *Conn) writeBatch(f *batch) bool {
 
 func (f *batch) sendTo(fd uintptr) {
 	for f.sent < len(f.buf) {
-		n := trySend(fd, f.buf[f.sent:min(len(f.buf), f.sent+writeChunk)])
+		n := rawio.Send(fd, f.buf[f.sent:min(len(f.buf), f.sent+writeChunk)])
 		if n <= 0 {
 			return
 		}

@@ -77,12 +77,12 @@ var Folders = []Folder{
 
 	{
 		Path: "cluster", Job: "members, ring, links that carry bytes",
-		May: []string{"presence", "registry"}, Test: []string{"cluster/clustertest"},
+		May: []string{"presence", "registry", "internal/rawio"}, Test: []string{"cluster/clustertest"},
 	},
 	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo", "internal/rendezvous"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "registry", "geo", "internal/rawio", "internal/rendezvous"}, Test: []string{"registry/registrytest"},
 	},
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
@@ -115,7 +115,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/stack", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/rawio", "internal/stack", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
@@ -177,6 +177,7 @@ var Folders = []Folder{
 	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
+	{Path: "internal/rawio", Job: "socket calls that bypass the scheduler"},
 	{Path: "internal/prefetch", Job: "loads memory into the processor's caches ahead of its use"},
 	{Path: "internal/spread", Job: "does many like things a few at a time"},
 	{Path: "internal/stack", Job: "says where a panic happened, without what was passed"},

@@ -1,0 +1,87 @@
+// Package rawio reads and writes nonblocking sockets without the Go scheduler's bookkeeping.
+//
+// An ordinary system call wakes the runtime's monitor thread, which then polls every 20 µs
+// until the process is idle again. On a node that wakes thousands of times a second for
+// little work, that costs more than the calls themselves. These calls never block, so the
+// scheduler need not know of them.
+package rawio
+
+import (
+	"errors"
+	"io"
+	"net"
+	"os"
+	"syscall"
+)
+
+// Wrap returns c with raw reads and writes, or c itself if it is not plain TCP. Like the
+// connection under a tls.Conn, the result may have one reader and one writer at a time.
+func Wrap(c net.Conn) net.Conn {
+	tcp, ok := c.(*net.TCPConn)
+	if !ok || !Supported {
+		return c
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return c
+	}
+	w := &conn{Conn: c, raw: raw}
+	w.in.try, w.out.try = w.in.receive, w.out.send
+	return w
+}
+
+type conn struct {
+	net.Conn
+	raw     syscall.RawConn
+	in, out call
+}
+
+// call holds the arguments and results of try, which is bound once to avoid an allocation per call.
+type call struct {
+	try func(fd uintptr) (done bool)
+	b   []byte
+	n   int
+	err error
+}
+
+func (c *call) receive(fd uintptr) bool {
+	c.n, c.err = Receive(fd, c.b)
+	return !errors.Is(c.err, syscall.EAGAIN)
+}
+
+func (c *call) send(fd uintptr) bool {
+	c.n = Send(fd, c.b)
+	return true
+}
+
+func (c *conn) Read(b []byte) (int, error) {
+	if len(b) == 0 {
+		return 0, nil
+	}
+	c.in.b = b
+	err := c.raw.Read(c.in.try)
+	c.in.b = nil
+	switch {
+	case err != nil:
+		return 0, err
+	case c.in.err != nil:
+		return 0, &net.OpError{Op: "read", Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: os.NewSyscallError("read", c.in.err)}
+	case c.in.n == 0:
+		return 0, io.EOF
+	}
+	return c.in.n, nil
+}
+
+// Write leaves what the kernel does not take at once, and all errors, to the ordinary path.
+func (c *conn) Write(b []byte) (int, error) {
+	c.out.b, c.out.n = b, 0
+	if len(b) > 0 {
+		_ = c.raw.Write(c.out.try)
+	}
+	sent := c.out.n
+	if c.out.b = nil; sent == len(b) {
+		return sent, nil
+	}
+	n, err := c.Conn.Write(b[sent:])
+	return sent + n, err
+}
