@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"sync"
+	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/node/membership"
@@ -15,6 +16,8 @@ import (
 type mode interface {
 	// connect lists the parts that reach the database lease, the other nodes and Redis.
 	connect() []part
+	// readTick is socket.SocketConfig.ReadTick.
+	readTick() time.Duration
 	// wireHost extends the settings, ports, services and kinds of the host.
 	wireHost(*hostSetup)
 	// wireServices extends the services around the actors before they start, and the overview.
@@ -47,6 +50,7 @@ func newMode(n *Node) mode {
 type singleMode struct{ n *Node }
 
 func (m singleMode) connect() []part                            { return []part{m.reserveDatabase} }
+func (singleMode) readTick() time.Duration                      { return 0 }
 func (singleMode) wireHost(*hostSetup)                          {}
 func (singleMode) wireServices(o status.Overview) ports.Cluster { return o }
 func (singleMode) openRouter(context.Context) (closer, error)   { return nothing, nil }

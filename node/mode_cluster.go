@@ -50,6 +50,9 @@ func (m *clusterMode) connect() []part {
 	}
 }
 
+// readTick lets the fixes of one tick share a wake-up, and a batch for each other node.
+func (*clusterMode) readTick() time.Duration { return 4 * time.Millisecond }
+
 // openOthers starts gossip, links and the courier of actors' messages.
 func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	n, way := m.n, m.n.app.Courier()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,7 +34,7 @@ const (
 
 // Config says how long messages wait, and how many.
 type Config struct {
-	Wait time.Duration // for others to go along
+	Wait time.Duration // between two batches for one node; what is sent meanwhile shares the next
 	Most int           // deliveries that wait for one node at most; if thinning them out does not halve them, all are dropped
 	Now  func() time.Time
 	Log  *slog.Logger // for dropped messages; nil = none
@@ -48,8 +49,8 @@ type Config struct {
 	Placed []actors.Kind
 }
 
-// Default is 2 ms, and 50 to 100 MB for a node that takes nothing.
-func Default() Config { return Config{Wait: 2 * time.Millisecond, Most: 1 << 18, Now: time.Now} }
+// Default is 1 ms, and 50 to 100 MB for a node that takes nothing.
+func Default() Config { return Config{Wait: time.Millisecond, Most: 1 << 18, Now: time.Now} }
 
 // Courier carries actors' messages between nodes.
 type Courier struct {
@@ -72,7 +73,8 @@ type node struct {
 	waiting outbox
 	sending int           // deliveries that the pump holds
 	lost    bool          // something was dropped, and the link does not know
-	pumping bool          // somebody is at it
+	pumping bool          // the pump runs, from the first message until Close
+	work    chan struct{} // there is something for the pump
 	full    chan struct{} // there is no need to wait for more
 
 	pause    *time.Timer // runs after a report of a rejected message
@@ -148,7 +150,7 @@ func (c *Courier) node(number presence.Node) *node {
 
 func (c *Courier) nodeLocked(number presence.Node) *node {
 	if c.nodes[number] == nil {
-		n := &node{full: make(chan struct{}, 1), reader: reader{from: number, take: c.handler(), types: c.types}}
+		n := &node{work: make(chan struct{}, 1), full: make(chan struct{}, 1), reader: reader{from: number, take: c.handler(), types: c.types}}
 		n.reader.reject = func(why dropReason, name string, loss bool) {
 			if c.logDrop(number, why, name); loss {
 				c.reportRejection(number, n)
@@ -159,12 +161,13 @@ func (c *Courier) nodeLocked(number presence.Node) *node {
 	return c.nodes[number]
 }
 
-// pumpLocked starts the pump of a node unless it runs.
+// pumpLocked wakes the pump of a node, or starts it.
 func (c *Courier) pumpLocked(to presence.Node, n *node) {
 	if !n.pumping && !c.closed {
 		n.pumping = true
 		c.pumps.Go(func() { c.pump(to, n) })
 	}
+	signal(n.work)
 }
 
 // reportLoss has the pump tell the link that a message to or from a node was dropped.
@@ -175,9 +178,11 @@ func (c *Courier) reportLoss(with presence.Node, n *node) {
 	c.pumpLocked(with, n)
 }
 
-func (n *node) hurry() {
+func (n *node) hurry() { signal(n.full) }
+
+func signal(c chan<- struct{}) {
 	select {
-	case n.full <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -192,48 +197,60 @@ func (c *Courier) relieve(to presence.Node, n *node) {
 	}
 }
 
-// pump hands what waits for a node to the link, until nothing does.
+// pump hands what waits for a node to the link, until the courier is closed.
 func (c *Courier) pump(to presence.Node, n *node) {
 	var (
 		load  outbox
 		batch []byte
+		next  time.Time // the earliest time of the next batch
 		timer = time.NewTimer(c.cfg.Wait)
 	)
 	defer timer.Stop()
-	for {
-		select {
-		case <-timer.C:
-		case <-n.full:
-		}
+	for closed := false; !closed; {
+		<-n.work
+		n.gather(timer, time.Until(next))
 		c.mu.Lock()
 		load, n.waiting = n.waiting, load
 		lost := n.lost
-		n.lost, n.sending = false, len(load.ids)
-		if len(load.parcels) == 0 && !lost {
-			n.waiting, n.pumping = outbox{}, false
-			c.mu.Unlock()
-			return
-		}
+		n.lost, n.sending, closed = false, len(load.ids), c.closed
+		drain(n.work)
+		drain(n.full)
 		c.mu.Unlock()
+		next = time.Now().Add(c.cfg.Wait)
 		if lost {
 			c.link.Lost(to)
 			_ = c.link.Send(to, nil) // so that the other node hears of it
 		}
 		batch = c.carry(to, n, &load, batch)
 		load.reset()
-		timer.Reset(c.carried(n))
+		c.mu.Lock()
+		n.sending = 0
+		c.mu.Unlock()
 	}
 }
 
-// carried notes that the pump has sent its load, and returns how long it waits for the next.
-func (c *Courier) carried(n *node) time.Duration {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	n.sending = 0
-	if c.closed {
-		return 0
+// gather lets more messages join a batch: for the given time, or else until the shards that
+// are ready to run have had their turn.
+func (n *node) gather(timer *time.Timer, wait time.Duration) {
+	switch {
+	case len(n.full) > 0:
+	case wait <= 0:
+		runtime.Gosched()
+	default:
+		timer.Reset(wait)
+		select {
+		case <-timer.C:
+		case <-n.full:
+			timer.Stop()
+		}
 	}
-	return c.cfg.Wait
+}
+
+func drain(c <-chan struct{}) {
+	select {
+	case <-c:
+	default:
+	}
 }
 
 // carry sends a load in batches. b is memory for them, which comes back.
@@ -347,6 +364,7 @@ func (c *Courier) Close(ctx context.Context) {
 	for _, n := range c.nodes {
 		if n != nil {
 			n.hurry()
+			signal(n.work)
 			if n.pause != nil {
 				n.pause.Stop()
 			}

@@ -121,14 +121,13 @@ func deliveries(node presence.Node, m actors.Message, to ...presence.UserID) (al
 func TestC5_what_several_friends_are_told_crosses_once(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, link, got := newCourier(t, 100)
-		began := time.Now()
 		m := says(7, 1)
-		// Friends at two nodes, in turn.
-		for id := range presence.UserID(10) {
-			c.Send(deliveries(presence.Node(1+id%2), m, id+1))
+		var turn []actors.Delivery
+		for id := range presence.UserID(10) { // friends at two nodes, in turn
+			turn = append(turn, deliveries(presence.Node(1+id%2), m, id+1)...)
 		}
+		c.Send(turn)
 		first, second := <-link.batches, <-link.batches
-		require.Equal(t, 2*time.Millisecond, time.Since(began))
 		require.Equal(t, len(first), len(second))
 		c.Receive(3, first)
 		require.Len(t, *got, 5)

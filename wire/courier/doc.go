@@ -16,7 +16,7 @@
 //	    recipients that repeats crosses once too.
 //	C6  What waits for a node has a bound. Beyond it all is dropped, and both nodes
 //	    resync.
-//	C7  A batch has at most 256 KiB, and what is sent waits 2 ms for others to go along,
+//	C7  A batch has at most 256 KiB. A message waits until the last batch is 1 ms old,
 //	    unless it is an application's message or part of an Ask.
 //	C8  A message of up to 16 MiB arrives whole or not at all. If not, both nodes resync.
 //	C9  Every presence.Node in a received message of the table is the sender's node.

@@ -191,3 +191,20 @@ func FuzzLink(f *testing.F) {
 		require.LessOrEqual(t, len(r.partial.bytes), len(first)+len(second))
 	})
 }
+
+func TestC7_only_a_message_after_a_recent_batch_waits(t *testing.T) {
+	withLoop(t, func(t *testing.T, l *loop) {
+		send := func() int {
+			l.courier.Send([]actors.Delivery{{To: actors.Address{Kind: actors.UserKind, Node: 1, ID: 5}, Message: &actors.Estranged{}}})
+			synctest.Wait()
+			return len(l.batches)
+		}
+		require.Equal(t, []int{1, 1, 1}, []int{send(), send(), send()})
+		time.Sleep(Default().Wait)
+		synctest.Wait()
+		require.Len(t, l.batches, 2)
+		time.Sleep(Default().Wait)
+		require.Equal(t, 3, send())
+		require.Len(t, l.unpack(l.batches), 4)
+	})
+}

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// A round of acknowledgements is written in at most ackSteps steps, ackStep apart, of at
-// least ackBurst connections.
+// A round of acknowledgements is spread over at most ackSpread, in steps of at least ackStep,
+// at no less than ackBurst connections per ackStep.
 const (
-	ackStep  = time.Millisecond
-	ackSteps = 25
-	ackBurst = 8
+	ackSpread = 25 * time.Millisecond
+	ackStep   = time.Millisecond
+	ackBurst  = 8
 )
 
 // ackPacer spreads the acknowledgements of a group commit over time. Written at once,
@@ -19,6 +19,7 @@ const (
 // here also leaves with any earlier write to its connection.
 type ackPacer struct {
 	woken chan struct{}
+	step  time.Duration
 
 	mu    sync.Mutex
 	conns []*Conn // each at most once: see Conn.ackPaced
@@ -41,6 +42,7 @@ func (a *ackPacer) add(c *Conn) {
 
 func (a *ackPacer) run(done <-chan struct{}) {
 	var round []*Conn
+	var due time.Time // of the next step
 	for {
 		select {
 		case <-a.woken:
@@ -50,13 +52,16 @@ func (a *ackPacer) run(done <-chan struct{}) {
 		a.mu.Lock()
 		round, a.conns = a.conns, round[:0]
 		a.mu.Unlock()
-		due := time.Now()
-		for step := range slices.Chunk(round, max(ackBurst, len(round)/ackSteps+1)) {
+		if now := time.Now(); due.Before(now) {
+			due = now
+		}
+		size := max(ackBurst*int(a.step/ackStep), len(round)/int(ackSpread/a.step)+1)
+		for step := range slices.Chunk(round, size) {
+			time.Sleep(time.Until(due))
 			for _, c := range step {
 				c.flushAck()
 			}
-			due = due.Add(ackStep)
-			time.Sleep(time.Until(due))
+			due = due.Add(a.step)
 		}
 		clear(round)
 	}

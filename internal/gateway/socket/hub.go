@@ -64,12 +64,12 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 		return nil, err
 	}
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
-	if h.pollers, err = startPollers(&h.conns, &h.work); err != nil {
+	if h.pollers, err = startPollers(&h.conns, &h.work, cfg.ReadTick); err != nil {
 		return nil, err
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.work.Go(func() { h.pulse.run(h.clock, h.ctx.Done()) })
-	h.acks.woken = make(chan struct{}, 1)
+	h.acks.woken, h.acks.step = make(chan struct{}, 1), max(ackStep, cfg.ReadTick)
 	h.work.Go(func() { h.acks.run(h.ctx.Done()) })
 	h.writers.start(&h.work)
 	return h, nil

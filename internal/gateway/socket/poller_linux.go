@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxPollers bounds the pollers of a hub. Each takes a descriptor from FileReserve.
+	// maxPollers bounds the pollers of a hub. Each takes up to three descriptors from FileReserve.
 	maxPollers = 8
 	// pollEvents is how many ready sockets a poller takes from the kernel at once.
 	pollEvents = 128
@@ -37,7 +37,9 @@ type pollers []*poller
 type poller struct {
 	conns *registry[*Conn]
 	work  *sync.WaitGroup
-	file  *os.File // the epoll instance, which the runtime's network poller waits for
+	epoll int        // watches the sockets; valid during the callbacks of raw
+	pacer *readPacer // nil = input is read at once
+	file  *os.File   // epoll or the pacer's gate, which the runtime's network poller waits for
 	raw   syscall.RawConn
 
 	// Owned by the goroutine that runs the poller.
@@ -54,11 +56,11 @@ type shift struct {
 }
 
 // startPollers starts a poller for every two processors.
-func startPollers(conns *registry[*Conn], work *sync.WaitGroup) (pollers, error) {
+func startPollers(conns *registry[*Conn], work *sync.WaitGroup, tick time.Duration) (pollers, error) {
 	all := make(pollers, min((runtime.GOMAXPROCS(0)+1)/2, maxPollers))
 	for i := range all {
 		p := &poller{conns: conns, work: work}
-		if err := p.open(); err != nil {
+		if err := p.open(tick); err != nil {
 			all[:i].stop()
 			return nil, fmt.Errorf("create an epoll instance: %w", err)
 		}
@@ -68,10 +70,15 @@ func startPollers(conns *registry[*Conn], work *sync.WaitGroup) (pollers, error)
 	return all, nil
 }
 
-func (p *poller) open() error {
+func (p *poller) open(tick time.Duration) error {
 	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return err
+	}
+	if p.epoll = fd; tick > 0 {
+		if p.pacer, fd, err = newReadPacer(fd, tick); err != nil {
+			return err
+		}
 	}
 	_ = unix.SetNonblock(fd, true) // makes NewFile register it; checked below
 	p.file, p.collect = os.NewFile(uintptr(fd), "epoll"), p.collectFrom
@@ -79,15 +86,21 @@ func (p *poller) open() error {
 		p.raw, err = p.file.SyscallConn()
 	}
 	if err != nil {
-		_ = p.file.Close()
+		p.close()
 	}
 	return err
+}
+
+func (p *poller) close() {
+	if p.file.Close() == nil && p.pacer != nil { // Close waits for the callbacks of raw
+		p.pacer.close()
+	}
 }
 
 // stop ends the pollers. Their connections must be closed separately.
 func (ps pollers) stop() {
 	for _, p := range ps {
-		_ = p.file.Close()
+		p.close()
 	}
 }
 
@@ -116,7 +129,7 @@ func (ps pollers) adopt(c *Conn, tcp *net.TCPConn) bool {
 // reused, so a late event cannot reach the next owner of the descriptor's number.
 func (p *poller) watch(fd int, id presence.ConnID) (err error) {
 	event := unix.EpollEvent{Events: readEvents | writeEvents | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
-	if closed := p.raw.Control(func(epoll uintptr) { err = unix.EpollCtl(int(epoll), unix.EPOLL_CTL_ADD, fd, &event) }); closed != nil {
+	if closed := p.raw.Control(func(uintptr) { err = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_ADD, fd, &event) }); closed != nil {
 		return closed
 	}
 	return err
@@ -139,10 +152,16 @@ func (p *poller) run() {
 
 // collectFrom takes the pending events, and returns false to wait for some. With a timeout
 // of zero the call neither blocks nor is interrupted.
-func (p *poller) collectFrom(epoll uintptr) bool {
-	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, epoll, uintptr(unsafe.Pointer(&p.events[0])), pollEvents, 0, 0, 0)
-	if errno != 0 {
+func (p *poller) collectFrom(awaited uintptr) bool {
+	if p.pacer != nil && p.pacer.early() {
 		return false
+	}
+	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.epoll), uintptr(unsafe.Pointer(&p.events[0])), pollEvents, 0, 0, 0)
+	if errno != 0 {
+		n = 0
+	}
+	if p.pacer != nil {
+		p.pacer.polled(awaited, int(n))
 	}
 	p.ready = p.events[:n]
 	return n > 0

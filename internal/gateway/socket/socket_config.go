@@ -41,6 +41,7 @@ type SocketConfig struct {
 	FlushBytes int           // written at once, about; 1 024 to 65 536. What waits longer is still replaced by newer
 	SendBuffer int           // bytes of the kernel's send buffer, where nothing is replaced any more; 0 = the kernel's default
 	Coalesce   time.Duration // how long changes of a view are gathered while nothing is written, at most 20 ms; 0 = not at all
+	ReadTick   time.Duration // on Linux, a busy node reads plain TCP connections once per tick, at most 20 ms; 0 = at once
 
 	MaxConns     int     // at once; 0 = as many as there are file descriptors, less FileReserve
 	ConnectsPerS float64 // upgrades a second on this node, twice as many at once; 0 = no limit
@@ -102,6 +103,7 @@ func (c *SocketConfig) Validate() error {
 	check(c.FlushBytes >= 1024 && c.FlushBytes <= 64<<10, "FlushBytes", "from 1024 to 65536")
 	check(c.SendBuffer >= 0, "SendBuffer", "at least 0")
 	check(c.Coalesce >= 0 && c.Coalesce <= 20*time.Millisecond, "Coalesce", "from 0 to 20ms")
+	check(c.ReadTick >= 0 && c.ReadTick <= 20*time.Millisecond, "ReadTick", "from 0 to 20ms")
 	check(c.MaxConns >= 0, "MaxConns", "at least 0")
 	check(c.ConnectsPerS >= 0, "ConnectsPerS", "at least 0")
 	check(c.IPConnects >= 0, "IPConnects", "at least 0")

@@ -55,6 +55,9 @@ func newStage(t testing.TB, change func(*SocketConfig)) *stage {
 	cfg.ConnectWithin, cfg.WelcomeWithin, cfg.PingEvery, cfg.PongWithin, cfg.StallAfter = farAway, farAway, farAway, farAway, farAway
 	cfg.CloseWithin = 500 * time.Millisecond
 	cfg.Now = s.now
+	if strings.Contains(t.Name(), "/"+withReadTick+"/") {
+		cfg.ReadTick = 4 * time.Millisecond
+	}
 	if change != nil {
 		change(&cfg)
 	}

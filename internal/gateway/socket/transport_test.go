@@ -12,12 +12,13 @@ import (
 const (
 	withoutPoller = "unpolled"
 	withTLS       = "tls"
+	withReadTick  = "paced"
 )
 
 // TestTransports repeats the tests that depend on how a socket is read, written and closed,
-// on the connections that keep their goroutine.
+// on the connections that keep their goroutine and on those that are read once per tick.
 func TestTransports(t *testing.T) {
-	for _, transport := range []string{withoutPoller, withTLS} {
+	for _, transport := range []string{withoutPoller, withTLS, withReadTick} {
 		for name, test := range map[string]func(*testing.T){
 			"Fixes":           TestGW4_FixesReachTheActorSortedAndAreAcknowledged,
 			"DeadConnection":  TestGW10_ADeadConnectionEnds,

@@ -1,0 +1,74 @@
+package socket
+
+import (
+	"errors"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// readPacer limits a busy poller to one round of reads per tick. Ticks are multiples of their
+// length on the wall clock, so all pollers of a node, and nodes whose clocks agree, wake together.
+//
+// The poller waits for a second epoll instance, the gate, which holds a timer and the sockets'
+// instance. The latter is muted until the next tick, because each arrival would otherwise wake
+// the process even though no goroutine waits for it. After a tick without input, the poller
+// reads the next input at once.
+type readPacer struct {
+	tick           time.Duration
+	sockets, timer int
+	muted          bool
+	next           time.Time // no reads before it
+}
+
+// newReadPacer takes over sockets, and returns the gate. After an error all are closed.
+func newReadPacer(sockets int, tick time.Duration) (_ *readPacer, gate int, err error) {
+	timer, noTimer := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC)
+	gate, noGate := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	r := &readPacer{tick: tick, sockets: sockets, timer: timer}
+	if err = errors.Join(noTimer, noGate); err == nil {
+		err = errors.Join(
+			unix.EpollCtl(gate, unix.EPOLL_CTL_ADD, timer, &unix.EpollEvent{Events: unix.EPOLLIN}),
+			unix.EpollCtl(gate, unix.EPOLL_CTL_ADD, sockets, &unix.EpollEvent{Events: unix.EPOLLIN}))
+	}
+	if err != nil {
+		r.close()
+		_ = unix.Close(gate)
+		return nil, -1, err
+	}
+	return r, gate, nil
+}
+
+func (r *readPacer) close() {
+	_ = unix.Close(r.sockets)
+	_ = unix.Close(r.timer)
+}
+
+// early reports whether the poller must wait. The gate then becomes ready at the next tick.
+func (r *readPacer) early() bool { return r.muted && time.Now().Before(r.next) }
+
+// polled prepares the wait after a poll that found n events.
+func (r *readPacer) polled(gate uintptr, n int) {
+	if n == pollEvents { // there may be more
+		return
+	}
+	mute := n > 0 && r.setTimer()
+	if mute == r.muted {
+		return
+	}
+	event := unix.EpollEvent{Events: unix.EPOLLIN}
+	if r.muted = mute; mute {
+		event.Events = 0
+	}
+	_ = unix.EpollCtl(int(gate), unix.EPOLL_CTL_MOD, r.sockets, &event) // allocates nothing, so it cannot fail
+}
+
+func (r *readPacer) setTimer() bool {
+	now := time.Now()
+	wait := r.tick - time.Duration(now.UnixNano())%r.tick
+	r.next = now.Add(wait)
+	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(wait))}
+	_, _, errno := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(r.timer), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
+	return errno == 0
+}

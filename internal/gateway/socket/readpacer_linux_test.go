@@ -1,0 +1,42 @@
+package socket
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+)
+
+func TestReadPacer_InputWaitsForTheTickOnlyAfterOtherInput(t *testing.T) {
+	sockets, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	require.NoError(t, err)
+	input, err := unix.Eventfd(1, unix.EFD_CLOEXEC) // always readable
+	require.NoError(t, err)
+	defer unix.Close(input)
+	require.NoError(t, unix.EpollCtl(sockets, unix.EPOLL_CTL_ADD, input, &unix.EpollEvent{Events: unix.EPOLLIN}))
+	r, gate, err := newReadPacer(sockets, time.Since(time.Unix(0, 0))+time.Hour) // the next tick is in an hour
+	require.NoError(t, err)
+	defer unix.Close(gate)
+	defer r.close()
+	wakes := func(within int) bool {
+		n, err := unix.EpollWait(gate, make([]unix.EpollEvent, 2), within)
+		for err == unix.EINTR {
+			n, err = unix.EpollWait(gate, make([]unix.EpollEvent, 2), within)
+		}
+		require.NoError(t, err)
+		return n > 0
+	}
+
+	require.True(t, wakes(0) && !r.early(), "idle")
+	r.polled(uintptr(gate), pollEvents)
+	require.False(t, r.early(), "more events may wait")
+	r.polled(uintptr(gate), 1)
+	require.True(t, !wakes(0) && r.early(), "busy")
+	r.polled(uintptr(gate), 0)
+	require.True(t, wakes(0) && !r.early(), "idle again")
+
+	r.tick = time.Millisecond
+	r.polled(uintptr(gate), 1)
+	require.True(t, wakes(60_000) && !r.early(), "the tick has come")
+}
