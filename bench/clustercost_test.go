@@ -45,6 +45,7 @@ func BenchmarkClusterCost(b *testing.B) {
 // The contenders.
 const (
 	threeNodes  = "three nodes"
+	delayedAcks = "with `ack_delay_ms`"
 	oneNode     = "one node"
 	bareRelay   = "relay, one process"
 	lastRelease = "previous release"
@@ -68,12 +69,14 @@ func reportCosts(b *testing.B, rate float64, costs map[string][]fixCost) {
 		results.add(f)
 	}
 	note("node-us/fix", "CPU of the nodes per fix", "µs", fixCost.ofNodes, bareRelay, "", nil)
+	note("node-us/fix", "CPU of the nodes per fix, with immediate acks", "µs", fixCost.ofNodes, delayedAcks, "", nil)
 	note("redis-us/fix", "CPU of Redis per fix", "µs", fixCost.ofRedis, rivalNodes, "", nil)
 	note("postgres-us/fix", "CPU of PostgreSQL per fix", "µs", fixCost.ofPostgres, lastRelease, "", nil)
 	note("node+redis-us/fix", "CPU of the nodes and Redis per fix", "µs", fixCost.withRedis, rivalNodes,
 		"< peer", func(f figure) bool { return f.Ratio < 1 })
-	note("all-us/fix", "CPU of all servers per fix", "µs", fixCost.ofAll, lastRelease,
-		"≤ 0.6 × peer", func(f figure) bool { return f.Ratio <= 0.6 })
+	cheaper := func(f figure) bool { return f.Ratio <= 0.6 }
+	note("node-us/fix", "CPU of the nodes alone", "µs", fixCost.ofNodes, lastRelease, "≤ 0.6 × peer", cheaper)
+	note("all-us/fix", "CPU of all servers per fix", "µs", fixCost.ofAll, lastRelease, "≤ 0.6 × peer", cheaper)
 	note("push-p50-ms", "fix to push, p50", "ms", fixCost.p50, oneNode, "", nil)
 	note("push-p99-ms", "fix to push, p99", "ms", fixCost.p99, oneNode,
 		"≤ 6 ms more", func(f figure) bool { return f.Value <= f.Than+6 })
@@ -106,17 +109,18 @@ func startContenders(b *testing.B, users int, t *town) (all []contender) {
 		oldest = release
 	}
 	database := newTownDatabase(b, oldest, t, servers.Options{Durable: true})
-	addKith := func(name, binary string, size int) {
+	addKith := func(name, binary string, size, ackDelay int) {
 		redis, url := ownRedis(b)
 		c := database.startCluster(b, binary, url, size)
-		l := startOrder(b, loadOrder{Addrs: c.public, Users: users})
+		l := startOrder(b, loadOrder{Addrs: c.public, Users: users, AckDelay: ackDelay})
 		require.Eventually(b, func() bool { return c.metric(b, "kith_loads_queued") == 0 }, time.Minute, 100*time.Millisecond)
-		all = append(all, contender{name, l, c.pids(), redis, database.PID()})
+		all = append(all, contender{name, l, c.pids(), redis, c.postgres.PID()})
 	}
-	addKith(threeNodes, kith, 3)
-	addKith(oneNode, kith, 1)
+	addKith(threeNodes, kith, 3, 0)
+	addKith(delayedAcks, kith, 3, 1000)
+	addKith(oneNode, kith, 1, 0)
 	if release != "" {
-		addKith(lastRelease, release, 3)
+		addKith(lastRelease, release, 3, 0)
 	}
 	if path := os.Getenv("KITH_BENCH_CENTRIFUGO"); path != "" {
 		redis, url := ownRedis(b)

@@ -101,7 +101,7 @@ func (l *loginBench) measure(b *testing.B, kith string) (nodes, postgres float64
 		for _, p := range c.nodes {
 			u.nodes += cpuOf(b, p.Process.Pid)
 		}
-		u.postgres, u.at = familyCPU(b, l.postgres.PID()), time.Now()
+		u.postgres, u.at = familyCPU(b, c.postgres.PID()), time.Now()
 		return u
 	}
 	const settle = 500 * time.Millisecond // for the work that no client waits for

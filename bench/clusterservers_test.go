@@ -19,44 +19,39 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
-// townDatabase is a PostgreSQL server that a benchmark has to itself, so that all of its CPU
-// time is the benchmark's. Each cluster gets a copy of the same friendships.
-type townDatabase struct {
-	*servers.Process
-	server string // its URL
-}
+// townDatabase is the data directory of a stopped PostgreSQL server with a town's friendships.
+// Each cluster gets a server on a copy, so that all of that server's CPU time is the cluster's.
+type townDatabase struct{ servers.Options }
 
 func newTownDatabase(b *testing.B, kith string, t *town, o servers.Options) *townDatabase {
-	d := &townDatabase{}
-	var err error
-	d.Process, d.server, err = servers.Postgres(b.Context(), filepath.Join(servers.Dir(b), "postgres"), o)
+	dir := filepath.Join(servers.Dir(b), "postgres")
+	server, url, err := servers.Postgres(b.Context(), dir, servers.Options{})
 	require.NoError(b, err)
-	b.Cleanup(d.Stop)
-	pgtest.Exec(b, d.server, "CREATE DATABASE town")
-	load := kithCommand(kith, "import", "friends", "-", "--set", "store.url="+d.url("town"), "--set", "node.data="+b.TempDir())
+	defer server.Stop()
+	load := kithCommand(kith, "import", "friends", "-", "--set", "store.url="+url, "--set", "node.data="+b.TempDir())
 	load.Stdin = bytes.NewReader(t.csv())
 	out, err := load.CombinedOutput()
 	require.NoError(b, err, "%s", out)
-	pgtest.Exec(b, d.url("town"), "VACUUM ANALYZE")
-	return d
+	pgtest.Exec(b, url, "VACUUM ANALYZE")
+	pgtest.Exec(b, url, "CHECKPOINT")
+	o.Template = filepath.Join(dir, "data")
+	return &townDatabase{o}
 }
 
-func (d *townDatabase) url(database string) string {
-	return strings.Replace(d.server, "/postgres?", "/"+database+"?", 1)
-}
-
-// benchCluster is the processes of Kith nodes.
+// benchCluster is the processes of Kith nodes and of their database.
 type benchCluster struct {
 	nodes         []*process
 	public, admin []string
-	drop          func() // removes its database
+	postgres      *servers.Process
 }
 
 // startCluster starts nodes on a new copy of the database and a new stage. A single node has
 // no cluster settings.
 func (d *townDatabase) startCluster(b *testing.B, kith, redis string, size int) *benchCluster {
-	name, dir := "k"+strings.ToLower(rand.Text()), b.TempDir()
-	pgtest.Exec(b, d.server, "CREATE DATABASE "+name+" TEMPLATE town")
+	dir := b.TempDir()
+	postgres, url, err := servers.Postgres(b.Context(), filepath.Join(servers.Dir(b), "postgres"), d.Options)
+	require.NoError(b, err)
+	b.Cleanup(postgres.Stop)
 	config, settings := filepath.Join(dir, "kith.yaml"), fmt.Appendf(nil, `
 node: {data: %q}
 store: {url: %q}
@@ -64,12 +59,12 @@ redis: {url: %q, stage: %q}
 auth: {hs256_secret: %q}
 gateway: {fixes_per_s: 1000, connects_per_s: 10000}
 log: {level: warn}
-`, dir, d.url(name), redis, name, benchSecret)
+`, dir, url, redis, strings.ToLower(rand.Text()), benchSecret)
 	if size > 1 {
 		settings = fmt.Appendf(settings, `cluster: {secret: %q, gossip: "127.0.0.1:0", link: "127.0.0.1:0"}`, rand.Text()+rand.Text())
 	}
 	require.NoError(b, os.WriteFile(config, settings, 0o600))
-	c := &benchCluster{drop: func() { pgtest.Exec(b, d.server, "DROP DATABASE "+name+" WITH (FORCE)") }}
+	c := &benchCluster{postgres: postgres}
 	for i := range size {
 		public, admin := freeAddress(b), freeAddress(b)
 		p := &process{addr: public, Cmd: kithCommand(kith, "serve", "--config", config,
@@ -78,23 +73,18 @@ log: {level: warn}
 		p.start(b)
 		c.nodes, c.public, c.admin = append(c.nodes, p), append(c.public, public), append(c.admin, admin)
 	}
-	b.Cleanup(c.kill)
+	b.Cleanup(c.stop)
 	require.Eventually(b, func() bool { return size == 1 || int(c.metric(b, "kith_links")) == size*(size-1) }, time.Minute, 100*time.Millisecond)
-	pgtest.Exec(b, d.url(name), "VACUUM ANALYZE") // or autovacuum would do it during the measurement
+	pgtest.Exec(b, url, "VACUUM ANALYZE") // or autovacuum would do it during the measurement
 	return c
 }
 
-// kill avoids a drain, which would hand the users from node to node.
-func (c *benchCluster) kill() {
+func (c *benchCluster) stop() {
 	for _, p := range c.nodes {
-		_ = p.Process.Kill()
+		_ = p.Process.Kill() // a drain would hand the users from node to node
 		p.stop()
 	}
-}
-
-func (c *benchCluster) stop() {
-	c.kill()
-	c.drop()
+	c.postgres.Stop()
 }
 
 func (c *benchCluster) pids() (all []int) {

@@ -21,6 +21,7 @@ type loadOrder struct {
 	Users int
 
 	Centrifugo bool // speak its protocol instead of Kith's
+	AckDelay   int  // ack_delay_ms
 }
 
 // loadPhase is one thing to measure: closed loop with so many fixes under way on
@@ -130,6 +131,7 @@ func newLoader(t *town, order loadOrder) (*loader, error) {
 		if order.Centrifugo {
 			return s, enterCentrifugo(s, t, i)
 		}
+		s.ackDelay = order.AckDelay
 		return s, enter(s, auth, presence.UserID(i+1))
 	})
 	if err != nil {

@@ -167,6 +167,7 @@ components:
           device: {type: string, minLength: 1, maxLength: 64, default: default, description: 'No control characters; the same user and device twice closes the older', examples: [phone]}
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
+          ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
     connectGuest:
       name: connect
       summary: I come into a room by an invite, without an account
@@ -185,6 +186,7 @@ components:
           device: {type: string, minLength: 1, maxLength: 64, default: default, examples: [phone]}
           radius_m: {type: number, minimum: 100, examples: [5000]}
           self: {type: boolean, default: false, examples: [true]}
+          ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
     fix:
       summary: Where I am
       description: Answered by `ack` once it is durable, or by an `error` with its seq.
@@ -836,6 +838,15 @@ components:
           event: {const: closed}
           reason: {enum: [closed, ended, kicked]}
   schemas:
+    ackDelay:
+      type: number
+      minimum: 0
+      maximum: 30000
+      default: 0
+      description: |
+        Milliseconds for which the `ack` of a single fix may wait, so that it shares a packet with
+        the next message. The ack of a second fix, or of several, is sent at once.
+      examples: [10000]
     id:
       type: string
       maxLength: 64

@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"math"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -71,6 +72,12 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 		return ok
 	case mSelf:
 		f.Self, ok = s.bool()
+		return ok
+	case mAckDelay:
+		ms, ok := s.float()
+		if ok = ok && ms >= 0 && ms <= float64(maxAckDelay.Milliseconds()); ok {
+			f.AckDelay = time.Duration(ms) * time.Millisecond
+		}
 		return ok
 	case mOn:
 		f.On, ok = s.bool()
@@ -220,7 +227,7 @@ func readItems(s *scanner, items []Item) []Item {
 type need struct{ must, may member }
 
 var needs = [typeCount]need{
-	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf},
+	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mAckDelay},
 	Fixes:     {must: mFixes},
 	Radius:    {must: mRadius},
 	Friend:    {must: mOp, may: mUser | mStranger},
@@ -311,6 +318,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mUntil:    {"until", "must be a time in Unix milliseconds."},
 	mThen:     {"then", "must be exact, area or none."},
 	mSelf:     {"self", "must be true or false."},
+	mAckDelay: {"ack_delay_ms", "must be a number of milliseconds from 0 to 30000."},
 	mOn:       {"on", "must be true or false."},
 	mFor:      {"for_s", "must be a number of seconds above 0."},
 	mRoom:     {"room", "must be the id of a room: " + presence.ErrRoomID.Error() + "."},

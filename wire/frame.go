@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+)
 
 // Type says what a client's frame is.
 type Type uint8
@@ -68,26 +72,30 @@ type Frame struct {
 	Type Type
 	ID   string // to be echoed; "" = none
 
-	Token   string            // connect, token
-	Device  presence.DeviceID // connect
-	RadiusM float64           // connect, radius: metres; NaN = not given (connect only)
-	Self    bool              // connect: send `self` frames
-	Fix     RawFix            // fix; still (Seq only)
-	Fixes   []Item            // fixes
-	Op      string            // friend, room
-	User    presence.PublicID // friend, share ("" = everyone)
-	Mode    presence.Mode     // share
-	Until   presence.Millis   // share; 0 = no end
-	Then    *presence.Mode    // share; nil = as is usual
-	On      bool              // strangers, far
-	ForS    float64           // strangers; NaN = not given
-	Call    RoomCall          // room; of connect Invite and Name
-	Name    *string           // strangers; nil = not given
+	Token    string            // connect, token
+	Device   presence.DeviceID // connect
+	RadiusM  float64           // connect, radius: metres; NaN = not given (connect only)
+	Self     bool              // connect: send `self` frames
+	AckDelay time.Duration     // connect: how long an ack may wait for another frame
+	Fix      RawFix            // fix; still (Seq only)
+	Fixes    []Item            // fixes
+	Op       string            // friend, room
+	User     presence.PublicID // friend, share ("" = everyone)
+	Mode     presence.Mode     // share
+	Until    presence.Millis   // share; 0 = no end
+	Then     *presence.Mode    // share; nil = as is usual
+	On       bool              // strangers, far
+	ForS     float64           // strangers; NaN = not given
+	Call     RoomCall          // room; of connect Invite and Name
+	Name     *string           // strangers; nil = not given
 	// Stranger is whom a friend frame is about that has no User.
 	Stranger presence.StrangerID
 
 	has, bad member
 }
+
+// maxAckDelay bounds how long a client keeps a fix that is durable already.
+const maxAckDelay = 30 * time.Second
 
 // member is a member that a frame may have.
 type member uint32
@@ -119,6 +127,7 @@ const (
 	mKey
 	mStranger
 	mSelf
+	mAckDelay
 )
 
 // memberOf maps names to members; 0 = unknown, or a member of a fix.
@@ -172,6 +181,8 @@ func memberOf(name []byte) member {
 		return mUses
 	case "key":
 		return mKey
+	case "ack_delay_ms":
+		return mAckDelay
 	case "self":
 		return mSelf
 	case "stranger":

@@ -374,6 +374,8 @@ export interface Options {
   people?: boolean;
   /** Whether `self` events are wanted. */
   self?: boolean;
+  /** How long the server may hold an acknowledgement to send it with the next message; 0 to 30 000; absent = 0. */
+  ack_delay_ms?: number;
   /** For `people`; absent = the global one. */
   fetch?: Global<"fetch", (url: any, init: any) => Promise<any>>;
   /** Absent = the global one. Node 20 has none. */

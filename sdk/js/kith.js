@@ -9,7 +9,7 @@ import { FarFriends } from "./far.js";
 import { Me } from "./me.js";
 import { NOT_CONNECTED, Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
-import { Bucket, KithError, Pauses, TIMES, judge } from "./rules.js";
+import { Bucket, KithError, Pauses, TIMES, checkRanges, judge } from "./rules.js";
 import { LOST, Socket } from "./socket.js";
 import { Journal, indexedDBStorage } from "./storage.js";
 import { Stills } from "./stills.js";
@@ -74,15 +74,14 @@ export class KithClient {
   #timers = {}; // retry, flush, repeat: one of each
 
   constructor(options) {
-    const { url, token, radius_m, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
+    const { url, token, radius_m, ack_delay_ms, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
     const { fetch = (...args) => globalThis.fetch(...args) } = options;
     if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
     if (typeof WebSocket !== "function") throw new TypeError("WebSocket is not available; pass an implementation in the WebSocket option");
-    const wrong = ["buffer", "perS"].find((key) => options[key] !== undefined && !(options[key] >= 1));
-    if (wrong !== undefined) throw new RangeError(`${wrong} must be at least 1`);
+    checkRanges(options);
     const { clock = CLOCK, random = Math.random, page = globalThis, buffer = 10_000, perS = 4, stills = true, times } = options;
     const { device, storage } = identify(options, page);
-    this.#opt = { url: socketURL(url), token, device, radius_m, people, self, WebSocket, fetch, page };
+    this.#opt = { url: socketURL(url), token, device, radius_m, ack_delay_ms, people, self, WebSocket, fetch, page };
     this.#clock = clock;
     this.#times = { ...TIMES, ...times };
     this.#pauses = new Pauses(this.#times, random);
@@ -283,11 +282,11 @@ export class KithClient {
   }
 
   #hello() {
-    const { device, radius_m, self } = this.#opt;
+    const { device, radius_m, ack_delay_ms, self } = this.#opt;
     this.#radius = radius_m;
     this.#askedAt = this.#clock.now();
     const who = typeof this.#token === "string" ? { token: this.#token } : this.#token;
-    this.#socket.send({ type: "connect", ...who, device, radius_m, self: self || undefined });
+    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, self: self || undefined });
   }
 
   #isAnother(user) {

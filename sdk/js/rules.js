@@ -14,6 +14,14 @@ export const TIMES = {
   stable: 60_000, // a connection open this long ends a row of failures
 };
 
+/** Throws if a numeric option of the client is out of range. */
+export function checkRanges(options) {
+  const wrong = ["buffer", "perS"].find((key) => options[key] !== undefined && !(options[key] >= 1));
+  if (wrong !== undefined) throw new RangeError(`${wrong} must be at least 1`);
+  const { ack_delay_ms = 0 } = options;
+  if (!Number.isFinite(ack_delay_ms) || ack_delay_ms < 0 || ack_delay_ms > 30_000) throw new RangeError("ack_delay_ms must be from 0 to 30000");
+}
+
 /**
  * What a close code asks of a client: "stop", "token" (stop, unless there is a
  * fresh token), "at once" or "backoff".

@@ -67,6 +67,18 @@ func (a *ackPacer) run(done <-chan struct{}) {
 	}
 }
 
+// acknowledgeSoon is acknowledge, except that the ack may wait for the next write if the client
+// allows it. Only one waits, so a client that sends faster is not slowed down. The caller holds c.mu.
+func (c *Conn) acknowledgeSoon(seq uint64) {
+	if c.ackDelay == 0 || c.ackBy != 0 || c.phase != open {
+		c.acknowledge(seq)
+		return
+	}
+	hub := c.sockets.hub
+	c.ackBy = hub.clock() + c.ackDelay
+	hub.pulse.arm(c, c.next())
+}
+
 func (c *Conn) flushAck() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -85,6 +85,8 @@ type Conn struct {
 	nameless  []unmet            // was shown, without a name as these could not be read
 	lookout   *lookout           // nil = the client was told nothing of strangers
 	acks      acks
+	ackDelay  time.Duration // how long the client lets an ack wait for another frame
+	ackBy     time.Duration // clock: when the ack that waits is due; 0 = none waits
 	pinged    time.Duration // clock of the ping that waits for an answer; 0 = none does
 	taken     int64         // bytes that the client's side had taken then
 	expires   time.Duration // clock of the end of the token; 0 = far away
@@ -322,6 +324,9 @@ func (c *Conn) pulseOpen(now time.Duration) {
 		}
 		c.pinged = now
 	}
+	if c.ackBy != 0 && now >= c.ackBy {
+		c.acknowledge(c.acks.sent)
+	}
 	if c.expires != 0 && !c.warned && now >= c.expires-cfg.ExpiringBefore {
 		c.warned = true
 		c.post(wire.AppendExpiring)
@@ -361,6 +366,9 @@ func (c *Conn) next() time.Duration {
 	next := time.Duration(c.heard.Load()) + cfg.PingEvery
 	if c.pinged != 0 {
 		next = c.pinged + cfg.PongWithin
+	}
+	if c.ackBy != 0 {
+		next = min(next, c.ackBy)
 	}
 	if c.leaveAt != 0 {
 		next = min(next, c.leaveAt)

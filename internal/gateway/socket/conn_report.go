@@ -114,12 +114,12 @@ func (c *Conn) takeStill(f *wire.Frame) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if seq, ok := c.acks.still(f.Fix.Seq); ok {
-		c.acknowledge(seq)
+		c.acknowledgeSoon(seq)
 	}
 }
 
 // durable says that the oldest batch that waits is in history.
-func (c *Conn) durable(last uint64) {
+func (c *Conn) durable(b *presence.Batch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.phase == dead {
@@ -128,7 +128,10 @@ func (c *Conn) durable(last uint64) {
 	if !c.acks.lost {
 		c.sockets.hub.metrics.waitingAcks.Dec()
 	}
-	if seq, ok := c.acks.settle(last); ok {
+	switch seq, ok := c.acks.settle(b.LastSeq()); {
+	case ok && len(b.Fixes) == 1:
+		c.acknowledgeSoon(seq)
+	case ok: // a backlog
 		c.acknowledge(seq)
 	}
 }

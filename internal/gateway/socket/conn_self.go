@@ -15,6 +15,9 @@ type LiveConns interface {
 
 // attachLive adds the connection to its user's actor.
 func (c *Conn) attachLive(connect *wire.Frame, radius float32) {
+	c.mu.Lock()
+	c.ackDelay = connect.AckDelay
+	c.mu.Unlock()
 	c.sockets.ports.Live.Attach(c.user, c.id, c.device, radius)
 	if live, ok := c.sockets.ports.Live.(LiveConns); ok && connect.Self {
 		live.WatchSelf(c.user, c.id)

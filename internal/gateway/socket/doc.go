@@ -61,6 +61,8 @@
 //	     file descriptor of the hub is left.
 //	GW19 A polled connection has no goroutine while it is idle, and at most one
 //	     reader otherwise. A poller never waits for a client, the store or an actor.
+//	GW20 With ack_delay_ms, the ack of a single fix waits for the next frame, for that
+//	     long at most. No other ack is held.
 //
 // Decided here: a binary message closes 4000, since such a client was written
 // for something else. A `fixes` frame counts as one frame for the rate and by

@@ -138,7 +138,7 @@ func (h *Hub) Durable(b *presence.Batch) {
 	if w, ok := h.waiters.get(b.Conn); ok {
 		w.settle(nil)
 	} else if c, ok := h.conns.get(b.Conn); ok {
-		c.durable(b.LastSeq())
+		c.durable(b)
 	}
 }
 

@@ -250,7 +250,7 @@ func (c *Conn) acknowledge(seq uint64) {
 		return
 	}
 	p := c.waiting()
-	p.ack, p.acks = seq, true
+	p.ack, p.acks, c.ackBy = seq, true, 0
 	c.sockets.hub.acks.add(c)
 }
 
@@ -402,6 +402,9 @@ func (c *Conn) takeWaiting(f *batch) (took page) {
 	}
 	c.takeLookout(f, p)
 	c.takeSelf(f, p)
+	if c.ackBy != 0 {
+		p.ack, p.acks, c.ackBy = c.acks.sent, true, 0
+	}
 	if p.acks {
 		seq, next := p.ack, c.sockets.hub.cfg.FixInterval.Seconds()
 		var at int

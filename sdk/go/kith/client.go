@@ -27,6 +27,10 @@ type Options struct {
 	HTTP   *http.Client                              // for the handshake; nil = the default one
 	Now    func() time.Time                          // the device's clock; nil = time.Now
 
+	// AckDelay lets the server hold an acknowledgement for up to this long (at most 30 s), to
+	// send it with the next frame. Flush can take that much longer.
+	AckDelay time.Duration
+
 	// NoStills: the program itself says that the device has not moved. Otherwise, once
 	// there was a Fix, the Client does so as often as the server wants a word, until an
 	// hour after the last Fix or Still of the program.

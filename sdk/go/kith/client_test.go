@@ -333,7 +333,7 @@ func TestPingsTokensAndCommands(t *testing.T) {
 	s := serve(t, func(p *peer) {
 		defer close(over)
 		hello := p.welcome()
-		if hello["device"] != "phone" || hello["radius_m"] != 500.0 {
+		if hello["device"] != "phone" || hello["radius_m"] != 500.0 || hello["ack_delay_ms"] != 30000.0 {
 			t.Errorf("connect says %v", hello)
 		}
 		p.say(`{"type":"ping"}`)
@@ -356,7 +356,7 @@ func TestPingsTokensAndCommands(t *testing.T) {
 		}
 		p.linger()
 	})
-	c := start(t, s, Options{Device: "phone", Radius: 500, OnNotice: func(n Notice) { notices <- n }})
+	c := start(t, s, Options{Device: "phone", Radius: 500, AckDelay: time.Hour, OnNotice: func(n Notice) { notices <- n }})
 	require.Equal(t, Notice{User: "eve", Op: "requested"}, <-notices)
 	require.Equal(t, Notice{User: "eve", Op: "accepted"}, <-notices)
 	require.NoError(t, c.Friend(t.Context(), "accept", "eve"))

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"time"
 )
 
 // Guest comes into a room by an invite, without an account.
@@ -131,6 +132,9 @@ func (c *Client) Rooms() map[string]Room {
 // hello is the connect frame.
 func (c *Client) hello(token string) map[string]any {
 	hello := map[string]any{"type": "connect", "device": c.opt.Device}
+	if c.opt.AckDelay > 0 {
+		hello["ack_delay_ms"] = min(c.opt.AckDelay, 30*time.Second).Milliseconds()
+	}
 	if c.opt.OnSelf != nil {
 		hello["self"] = true
 	}

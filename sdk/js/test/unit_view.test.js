@@ -127,6 +127,13 @@ test("the own position is asked for and passed on", async () => {
   assert.deepEqual(seen, [null, BERLIN]);
 });
 
+test("a delay of acknowledgements is checked and passed on", async () => {
+  const w = fakeClient({ ack_delay_ms: 5000 });
+  await w.open();
+  assert.equal(w.ws.take("connect")[0].ack_delay_ms, 5000);
+  for (const ack_delay_ms of [-1, 30_001, "5", NaN]) assert.throws(() => fakeClient({ ack_delay_ms }), /from 0 to 30000/);
+});
+
 const FAR = { config: { far: true } };
 const farFrame = (full, users, gone = []) => ({ type: "far", full, far: users.map((user) => ({ user, error_m: 500 })), gone });
 
