@@ -138,7 +138,19 @@ func (t *turn) onSeated(m *actors.Seated) {
 		t.enterRoom(in, actors.Enter{Behind: true})
 		return
 	}
-	t.checkRoomAfter(in, t.cfg.RoomCheck)
+	t.checkRoomAfter(in, t.untilRoomCheck(in.stay.Room))
+}
+
+// roomCheckSlots is how many times per RoomCheck the peers of one room repeat Enter.
+const roomCheckSlots = 5
+
+// untilRoomCheck shortens RoomCheck to end at one of the room's slots, so that its peers
+// wake the node together. The slots of different rooms are spread by their keys.
+func (t *turn) untilRoomCheck(room presence.RoomKey) time.Duration {
+	slot := uint64(max(millis(t.cfg.RoomCheck/roomCheckSlots), 1))
+	phase := uint64(room) * 0x9e3779b97f4a7c15 >> 32 // Fibonacci hashing
+	early := (uint64(t.now+millis(t.cfg.RoomCheck)) + phase) % slot
+	return t.cfg.RoomCheck - time.Duration(early)*time.Millisecond
 }
 
 func (t *turn) unavailable(in *inRoom) bool {

@@ -109,8 +109,12 @@ func (c *SocketConfig) Validate() error {
 }
 
 // pulseEvery is how exactly deadlines are kept: to a fiftieth of the shortest
-// ordinary one, but not below 1 ms nor above 100 ms.
+// ordinary one, but not below 1 ms. If none is under two seconds, 100 ms is exact
+// enough: each pulse wakes an idle node.
 func (c *SocketConfig) pulseEvery() time.Duration {
 	shortest := min(c.PingEvery, c.PongWithin, c.ConnectWithin, c.CloseWithin)
-	return min(max(shortest/50, time.Millisecond), 100*time.Millisecond)
+	if shortest >= 2*time.Second {
+		return 100 * time.Millisecond
+	}
+	return max(shortest/50, time.Millisecond)
 }

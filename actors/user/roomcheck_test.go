@@ -1,0 +1,27 @@
+package user
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+func TestPeersOfARoomRepeatEnterTogether(t *testing.T) {
+	cfg := Default()
+	cfg.RoomCheck = actors.RoomCheck
+	slots := map[presence.Millis]bool{}
+	for room := range presence.RoomKey(3) {
+		for now := presence.Millis(1e12); now < 1e12+5000; now += 37 {
+			peer := turn{State: New(&cfg, 1, 1), now: now}
+			wait := peer.untilRoomCheck(room)
+			require.LessOrEqual(t, wait, actors.RoomCheck)
+			require.Greater(t, wait, actors.RoomCheck-time.Second)
+			slots[(now+millis(wait))%1000] = true
+		}
+	}
+	require.Len(t, slots, 3, "each room has its own time within the second")
+}
