@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -29,6 +30,7 @@ func BenchmarkRoomSockets(b *testing.B) {
 	for _, every := range []time.Duration{roomPace, time.Second} {
 		b.Run(fmt.Sprint("every=", every), func(b *testing.B) {
 			measure := func(r *roomClients, pid int) float64 {
+				r.takeLatency()
 				before := cpuOf(b, pid)
 				r.move(b, every, int(length/every))
 				return 1e3 * float64(cpuOf(b, pid)-before) / float64(length)
@@ -37,6 +39,11 @@ func BenchmarkRoomSockets(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(cpu, "cpu-ms/s")
 			b.ReportMetric(hubCPU, "hub-cpu-ms/s")
+			for prefix, r := range map[string]*roomClients{"": ours, "hub-": theirs} {
+				p50, p99 := r.takeLatency()
+				b.ReportMetric(p50, prefix+"p50-ms")
+				b.ReportMetric(p99, prefix+"p99-ms")
+			}
 			results.add(figure{
 				Name: fmt.Sprintf("CPU of a room of 100 on sockets, each moving every %.0f s, durable", every.Seconds()), Unit: "ms/s", Value: cpu,
 				Peer: "mutex hub, no history", Than: hubCPU, Ratio: hubCPU / cpu,
@@ -51,6 +58,31 @@ type roomClients struct {
 	sockets   []*socket
 	rounds    int
 	positions atomic.Int64 // received
+
+	mu      sync.Mutex
+	latency []float64 // from a fix to the peer who joined last, in ms
+}
+
+// noteLatency records the age of each position in a frame.
+func (r *roomClients) noteLatency(frame []byte) {
+	now := time.Now().UnixMilli()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for ts, rest, ok := numberAfter(frame, tsKey); ok; ts, rest, ok = numberAfter(rest, tsKey) {
+		r.latency = append(r.latency, float64(now-ts))
+	}
+}
+
+// takeLatency returns the quantiles since the previous call.
+func (r *roomClients) takeLatency() (p50, p99 float64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := r.latency
+	if r.latency = nil; len(all) == 0 {
+		return 0, 0
+	}
+	slices.Sort(all)
+	return all[len(all)/2], all[len(all)*99/100]
 }
 
 func joinRoom(b *testing.B, t *town, addr string) *roomClients {
@@ -72,6 +104,9 @@ func joinRoom(b *testing.B, t *town, addr string) *roomClients {
 		go func() {
 			for frame, err := s.next(); err == nil; frame, err = s.next() {
 				if bytes.Contains(frame, []byte(`"event":"positions"`)) {
+					if i == len(t.homes)-1 {
+						r.noteLatency(frame)
+					}
 					r.positions.Add(int64(bytes.Count(frame, tsKey)))
 				}
 			}

@@ -9,8 +9,9 @@ import (
 // Config is how rooms behave on this node. It is shared by all of them and never changes
 // while they run.
 type Config struct {
-	// Pace is how long positions are gathered for each peer of a room: a hundred people
-	// are told of movements every 100 × Pace. 0 = each movement is told at once.
+	// Pace is the least time between two updates of positions, per peer of the room. A room
+	// of up to 300 counts as three times its peers, and at most as 300.
+	// 0 = each movement is told at once.
 	Pace time.Duration
 	// Linger is how long a room without peers stays in memory; LingerWritten, one in which
 	// somebody has written, whose last messages would be lost.
@@ -39,6 +40,13 @@ func Default() Config {
 		Pace: 500 * time.Microsecond, Linger: time.Minute, LingerWritten: time.Hour,
 		Retry: time.Second, PerS: 5, Burst: 50,
 	}
+}
+
+// moveInterval is the least time between two updates of positions. An update costs a socket
+// write per peer, so in proportion to its size a small room waits longer than a large one:
+// otherwise its updates would rarely carry more than one position.
+func (c *Config) moveInterval(peers int) time.Duration {
+	return c.Pace * time.Duration(max(peers, min(3*peers, 300)))
 }
 
 // Bounds of what a room keeps in memory.

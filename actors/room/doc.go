@@ -18,7 +18,7 @@
 //	R3  Nobody is shown a position that its owner does not show them: neither before the
 //	    store has said what lies between the two, nor after the owner has changed it.
 //	R4  No V and no N is told twice, also after a restart.
-//	R5  Positions are gathered for Pace × peers, and then the newest of each is told.
+//	R5  Positions are told at most once per interval (Config.Pace), the newest of each.
 //	R6  What comes late of a visit that is over changes nothing of a later one.
 //	R7  Memory: Capacity peers, MaxMessages and MaxBytes of messages, Burst messages of
 //	    each who enters, and maxWaiting messages while the store does not answer. An

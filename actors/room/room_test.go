@@ -65,3 +65,10 @@ func TestForget(t *testing.T) {
 	require.Empty(t, s.messages)
 	require.Zero(t, s.bytes)
 }
+
+func TestR5_MoveInterval(t *testing.T) {
+	cfg := Default()
+	for peers, want := range map[int]time.Duration{2: 3, 10: 15, 100: 150, 300: 150, 1000: 500} {
+		require.Equal(t, want*time.Millisecond, cfg.moveInterval(peers), "%d peers", peers)
+	}
+}

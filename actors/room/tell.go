@@ -3,7 +3,6 @@ package room
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/presence"
@@ -124,7 +123,7 @@ func (t *turn) place(p *peer, s actors.Shown) {
 	if !p.moved() || t.moveAt != 0 {
 		return
 	}
-	t.moveAt = max(t.now, t.movedAt+millis(t.cfg.Pace*time.Duration(len(t.peers))))
+	t.moveAt = max(t.now, t.movedAt+millis(t.cfg.moveInterval(len(t.peers))))
 	t.tellMoves()
 }
 
