@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/store"
 )
 
 // mode is all that differs between a node without Redis, one node with Redis and a node of a
@@ -18,6 +19,8 @@ type mode interface {
 	connect() []part
 	// readTick is socket.SocketConfig.ReadTick.
 	readTick() time.Duration
+	// wireHistory extends the destination of fixes.
+	wireHistory(store.Appender) store.Appender
 	// wireHost extends the settings, ports, services and kinds of the host.
 	wireHost(*hostSetup)
 	// wireServices extends the services around the actors before they start, and the overview.
@@ -51,6 +54,7 @@ type singleMode struct{ n *Node }
 
 func (m singleMode) connect() []part                            { return []part{m.reserveDatabase} }
 func (singleMode) readTick() time.Duration                      { return 0 }
+func (singleMode) wireHistory(to store.Appender) store.Appender { return to }
 func (singleMode) wireHost(*hostSetup)                          {}
 func (singleMode) wireServices(o status.Overview) ports.Cluster { return o }
 func (singleMode) openRouter(context.Context) (closer, error)   { return nothing, nil }

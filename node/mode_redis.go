@@ -16,8 +16,10 @@ import (
 	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/internal/node/status"
 	"github.com/kith-nearby/kith/internal/routing"
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/store"
 )
 
 // redisMode is a single node that uses Redis, for the registry and the location cache.
@@ -100,6 +102,20 @@ func (m *redisMode) openCache(context.Context) (closer, error) {
 		defer m.homes.Close()
 		return cache.Close(ctx)
 	}, nil
+}
+
+func (m *redisMode) wireHistory(to store.Appender) store.Appender { return cacheFirst{m.cache, to} }
+
+// cacheFirst sends the queued cache writes before each commit of history. After a crash a user
+// resumes at the cached position, and the client does not resend a fix that was acknowledged.
+type cacheFirst struct {
+	cache   *redisbridge.Cache
+	history store.Appender
+}
+
+func (c cacheFirst) Append(ctx context.Context, batches []*presence.Batch) error {
+	c.cache.Flush()
+	return c.history.Append(ctx, batches)
 }
 
 func (m *redisMode) wireHost(s *hostSetup) { m.wireRegistry(s, ledger.New) }

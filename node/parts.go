@@ -170,7 +170,7 @@ func (n *Node) openWriter(context.Context) (closer, error) {
 	c.Logger = n.log
 	n.history = len(n.ends)
 	var err error
-	if n.writer, err = store.NewWriter(n.appender(), n.hub, c, n.metrics); err != nil {
+	if n.writer, err = store.NewWriter(n.mode.wireHistory(n.appender()), n.hub, c, n.metrics); err != nil {
 		return nil, err
 	}
 	return n.writer.Close, nil
