@@ -2,7 +2,6 @@ package wire
 
 import (
 	"bytes"
-	"strconv"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -13,11 +12,14 @@ const PageEntries = 100
 // AppendFriends appends one `friends` frame. More than PageEntries entries
 // belong into several: see Pages.
 func AppendFriends(b []byte, v uint64, full bool, near []presence.Near, gone []presence.Gone) []byte {
-	b = append(b, `{"type":"friends","v":`...)
-	b = strconv.AppendUint(b, v, 10)
-	b = append(b, `,"full":`...)
-	b = strconv.AppendBool(b, full)
-	b = append(b, `,"near":[`...)
+	b, s := reserve(b)
+	n := s.count(s.text(s.text(0, `{"type":"friends`), `","v":`), v)
+	if full {
+		n = s.text(n, `,"full":true`)
+	} else {
+		n = s.text(n, `,"full":false`)
+	}
+	b = b[:len(b)+int(s.text(n, `,"near":[`))]
 	for i := range near {
 		if i > 0 {
 			b = append(b, ',')
@@ -53,13 +55,12 @@ func Pages(c *presence.Change, yield func(full bool, near []presence.Near, gone 
 // known is left out.
 func AppendNear(b []byte, n *presence.Near) []byte {
 	b, s := reserve(appendShared(b, n.Position))
-	end := s.tenths(s.text(0, `,"distance_m":`), rounded(float64(n.Distance)*10))
+	end := s.metres(s.text(0, `,"distance_m":`), rounded(float64(n.Distance)*10))
 	end = s.tenths(s.text(end, `,"bearing_deg":`), tenths(n.Bearing))
-	b = b[:len(b)+int(end)]
 	if n.Entered {
-		b = append(b, `,"entered":true`...)
+		end = s.text(end, `,"entered":true`)
 	}
-	return append(b, '}')
+	return b[:len(b)+int(s.text(end, `}`))]
 }
 
 // FirstEncoding reports whether nobody has encoded p so far.
@@ -101,19 +102,30 @@ func keep(encoded []byte) *[]byte {
 var notKept = new([]byte)
 
 func appendPosition(b []byte, p *presence.Position) []byte {
-	b = appendPlain(b, `{"user":"`, string(p.User))
-	b = appendMeasured(append(b, ','), p)
-	return appendPlain(b, `,"precision":"`, p.Precision.String())
+	b, s := reserve(append(append(b, `{"user":"`...), p.User...))
+	n := s.measured(s.text(0, `",`), p)
+	if p.Precision == presence.Exact {
+		return b[:len(b)+int(s.text(s.text(n, `,"precision":"ex`), `act"`))]
+	}
+	return appendPlain(b[:len(b)+int(n)], `,"precision":"`, p.Precision.String())
 }
 
 // appendMeasured appends the members of p that come from its device.
 func appendMeasured(b []byte, p *presence.Position) []byte {
 	b, s := reserve(b)
-	n := s.coordinate(s.text(0, `"lat":`), p.At.Lat)
+	return b[:len(b)+int(s.measured(0, p))]
+}
+
+// measured writes at most 210 bytes.
+func (s *spare) measured(n uint8, p *presence.Position) uint8 {
+	n = s.coordinate(s.text(n, `"lat":`), p.At.Lat)
 	n = s.coordinate(s.text(n, `,"lng":`), p.At.Lng)
 	n = s.millis(s.text(n, `,"ts":`), int64(p.TS))
-	if p.Accuracy > 0 {
-		n = s.tenths(s.text(n, `,"acc":`), rounded(float64(min(p.Accuracy, MaxAccuracy))*10))
+	if accuracy := p.Accuracy; accuracy > 0 {
+		if accuracy > MaxAccuracy {
+			accuracy = MaxAccuracy
+		}
+		n = s.tenths(s.text(n, `,"acc":`), rounded(float64(accuracy)*10))
 	}
 	if presence.IsSet(p.Speed) {
 		n = s.hundredths(s.text(n, `,"speed":`), rounded(float64(p.Speed)*100))
@@ -124,6 +136,8 @@ func appendMeasured(b []byte, p *presence.Position) []byte {
 	if presence.IsSet(p.Battery) {
 		n = s.hundredths(s.text(n, `,"battery":`), rounded(float64(p.Battery)*100))
 	}
-	b = b[:len(b)+int(n)]
-	return appendPlain(b, `,"state":"`, p.State.String())
+	if p.State == presence.Live {
+		return s.text(n, `,"state":"live"`)
+	}
+	return s.text(s.text(s.text(n, `,"state":"`), p.State.String()), `"`)
 }

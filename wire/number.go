@@ -2,8 +2,6 @@ package wire
 
 import (
 	"encoding/binary"
-	"math/bits"
-	"slices"
 	"strconv"
 )
 
@@ -62,7 +60,9 @@ type spare [256 + 16]byte
 
 // reserve returns b with enough capacity, and that capacity.
 func reserve(b []byte) ([]byte, *spare) {
-	b = slices.Grow(b, len(spare{}))
+	if cap(b)-len(b) < len(spare{}) {
+		b = append(b, make([]byte, len(spare{}))...)[:len(b)]
+	}
 	return b, (*spare)(b[len(b):cap(b)])
 }
 
@@ -72,55 +72,91 @@ func (s *spare) text(at uint8, text string) uint8 {
 	return at + uint8(len(text))
 }
 
-// put writes the first n bytes of a word.
-func (s *spare) put(at uint8, word uint64, n uint8) uint8 {
-	binary.LittleEndian.PutUint64(s[at:int(at)+8], word)
-	return at + n
+// A piece is up to three characters, the first in the lowest byte, and their number in the highest.
+type piece uint32
+
+func pieceOf(text string) piece {
+	var b [4]byte
+	b[3] = byte(copy(b[:3], text))
+	return piece(binary.LittleEndian.Uint32(b[:]))
 }
 
-const zeros = 0x3030303030303030 // "00000000"
+// pieceTables holds the numbers below 1,000 with and without leading zeros, and the hundredths
+// below 1 from the point on. The lengths are powers of two, which spares bounds checks.
+type pieceTables struct {
+	padded, whole [1024]piece
+	fraction      [128]piece
+}
 
-// triples holds the three digits of each index, one per byte, the first in the lowest.
-var triples = func() (all [1024]uint32) {
-	for n := range uint32(1000) {
-		all[n] = n/100 | n/10%10<<8 | n%10<<16
+var pieces = func() (all pieceTables) {
+	for n := range 1000 {
+		all.padded[n], all.whole[n] = pieceOf(strconv.Itoa(1000 + n)[1:]), pieceOf(strconv.Itoa(n))
+	}
+	for n := range int64(100) {
+		all.fraction[n] = pieceOf(string(appendScaled(nil, n, 2)[1:]))
 	}
 	return all
 }()
 
-func three(n uint32) uint64 { return uint64(triples[n%1024]) }
-
-func six(n uint32) uint64 { return three(n/1000) | three(n%1000)<<24 }
-
-// whole writes n digits without leading zeros.
-func (s *spare) whole(at uint8, digits uint64, n uint8) uint8 {
-	skip := uint8(bits.TrailingZeros64(digits|1<<(8*n-8))) & 56
-	return s.put(at, (digits|zeros)>>skip, n-skip/8)
+func (s *spare) put(at uint8, p piece) uint8 {
+	binary.LittleEndian.PutUint32(s[at:int(at)+4], uint32(p))
+	return at + uint8(p>>24)
 }
 
-// fraction writes a point and up to seven digits without trailing zeros, or nothing.
-func (s *spare) fraction(at uint8, digits uint64) uint8 {
-	return s.put(at, (digits|zeros)<<8|'.', uint8(bits.Len64(digits<<8)+7)/8)
+// three writes n, which is below 1,000, with leading zeros.
+func (s *spare) three(at uint8, n uint32) uint8 {
+	s.put(at, pieces.padded[n%1024])
+	return at + 3
+}
+
+// whole writes n, which is below a million. Its length is unpredictable, so it selects
+// pieces instead of branching.
+func (s *spare) whole(at uint8, n uint32) uint8 {
+	thousands := n / 1000
+	rest := (n - thousands*1000) % 1024
+	high, low, alone := pieces.whole[thousands%1024], pieces.padded[rest], pieces.whole[rest]
+	if thousands == 0 {
+		high, low = 0, alone
+	}
+	return s.put(s.put(at, high), low)
 }
 
 func (s *spare) scaled(at uint8, n int64, decimals int) uint8 {
 	return uint8(len(appendScaled(s[:at], n, decimals)))
 }
 
+// tenths writes n / 10, and is fastest below 1,000.
 func (s *spare) tenths(at uint8, n int64) uint8 {
-	if uint64(n) >= 1e6 {
+	if uint64(n) >= 1e4 {
+		return s.metres(at, n)
+	}
+	whole := uint32(n) / 10
+	return s.put(s.put(at, pieces.whole[whole%1024]), pieces.fraction[(uint32(n)-whole*10)*10%128])
+}
+
+// metres writes n / 10, and is equally fast for all distances in a view.
+func (s *spare) metres(at uint8, n int64) uint8 {
+	if uint64(n) >= 1e7 {
 		return s.scaled(at, n, 1)
 	}
-	digits := six(uint32(n))
-	return s.fraction(s.whole(at, digits, 5), digits>>40)
+	whole := uint32(n) / 10
+	return s.put(s.whole(at, whole), pieces.fraction[(uint32(n)-whole*10)*10%128])
 }
 
 func (s *spare) hundredths(at uint8, n int64) uint8 {
-	if uint64(n) >= 1e6 {
+	if uint64(n) >= 1e5 {
 		return s.scaled(at, n, 2)
 	}
-	digits := six(uint32(n))
-	return s.fraction(s.whole(at, digits, 4), digits>>32)
+	whole := uint32(n) / 100
+	return s.put(s.put(at, pieces.whole[whole%1024]), pieces.fraction[(uint32(n)-whole*100)%128])
+}
+
+// count writes n.
+func (s *spare) count(at uint8, n uint64) uint8 {
+	if n >= 1e6 {
+		return uint8(len(strconv.AppendUint(s[:at], n, 10)))
+	}
+	return s.whole(at, uint32(n))
 }
 
 // coordinate writes n / 1e7.
@@ -128,8 +164,18 @@ func (s *spare) coordinate(at uint8, n int32) uint8 {
 	s[at] = '-'
 	at += uint8(uint32(n) >> 31)
 	u := uint32(max(n, -n))
-	high := six(u / 1e6)
-	return s.fraction(s.whole(at, high, 5), high>>40|six(u%1e6)<<8)
+	whole, high, low := u/1e7, u/1e4, u/10
+	at = s.put(at, pieces.whole[whole%1024])
+	s[at] = '.'
+	at = s.three(s.three(at+1, high-whole*1000), low-high*1000)
+	s[at] = '0' + byte(u-low*10)
+	for s[at] == '0' {
+		at--
+	}
+	if s[at] == '.' {
+		return at
+	}
+	return at + 1
 }
 
 // millis writes a Unix time in milliseconds.
@@ -139,6 +185,9 @@ func (s *spare) millis(at uint8, n int64) uint8 {
 		return s.scaled(at, n, 0)
 	}
 	high := uint32(u / 1e6)
-	at = s.put(at, uint64(high/1e6)|six(high%1e6)<<8|zeros, 7)
-	return s.put(at, six(uint32(u%1e6))|zeros, 6)
+	low := uint32(u - uint64(high)*1e6)
+	first, second, fourth := high/1e6, high/1000, low/1000
+	s[at] = '0' + byte(first)
+	at = s.three(s.three(at+1, second-first*1000), high-second*1000)
+	return s.three(s.three(at, fourth), low-fourth*1000)
 }

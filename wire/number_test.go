@@ -21,6 +21,8 @@ func TestScaledNumbersEqualExactFormatting(t *testing.T) {
 		}
 		check(s.scaled(3, n, decimals), n, decimals)
 		check(s.tenths(3, n), n, 1)
+		check(s.metres(3, n), n, 1)
+		check(s.count(3, uint64(max(n, 0))), max(n, 0), 0)
 		check(s.hundredths(3, n), n, 2)
 		check(s.coordinate(3, int32(n)), int64(int32(n)), 7)
 		check(s.millis(3, n), n, 0)
