@@ -47,3 +47,10 @@ func BenchmarkSnap(b *testing.B) {
 		i++
 	}
 }
+
+func BenchmarkCourse(b *testing.B) {
+	benchmarkDistance(b, 10_000, func(from, to Point) float64 {
+		metres, degrees := Course(from, to)
+		return metres + degrees
+	})
+}

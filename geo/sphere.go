@@ -34,13 +34,15 @@ func Distance(a, b Point) float64 {
 		dLng += turn
 	}
 	if within(dLat, nearSpan) && within(dLng, nearSpan) && within(sum, 2*nearPolar) {
-		h := nearHaversine(dLat, dLng, sum)
-		return 2 * EarthRadius * math.Sqrt(h) * asinOverRoot(h)
+		return arc(nearHaversine(dLat, dLng, sum))
 	}
 	return farDistance(a, b, dLat, dLng, sum)
 }
 
-func within(x, bound int64) bool { return -bound <= x && x <= bound }
+func within(x, bound int64) bool { return uint64(x+bound) <= uint64(2*bound) }
+
+// arc is the distance in metres for a result of nearHaversine.
+func arc(h float64) float64 { return 2 * EarthRadius * math.Sqrt(h) * asinOverRoot(h) }
 
 // nearHaversine is the haversine of the angle between two points, from the
 // differences of their coordinates and the sum of their latitudes.
@@ -49,22 +51,28 @@ func within(x, bound int64) bool { return -bound <= x && x <= bound }
 // does for both latitudes. The float64 conversions forbid the compiler to fuse
 // a product with a sum: fused, the last bit would depend on the CPU.
 func nearHaversine(dLat, dLng, sum int64) float64 {
-	s, t := sinHalfSquared(dLat), sinHalfSquared(dLng)
-	// cos²(m) = (1 + cos 2m)/2, where 2m is the sum, and cos 2m = sin(π/2 − |2m|).
-	x := math.Pi/2 - float64(math.Abs(float64(sum))*radiansPerUnit)
-	c := 0.5 + float64(0.5*sinWide(x)) - s
-	return s + float64(c*t)
+	north, east := sinHalf(dLat), sinHalf(dLng)
+	s, t := float64(north*north), float64(east*east)
+	cosines := cosSquared(sinWide(colatitude(sum))) - s
+	return s + float64(cosines*t)
 }
 
-// sinHalfSquared is sin²(d/2) for a difference of at most nearSpan units. The
+// colatitude is π/2 − |x| for an angle in units. Its sine is cos x.
+func colatitude(units int64) float64 {
+	return math.Pi/2 - float64(float64(max(units, -units))*radiansPerUnit)
+}
+
+// cosSquared is cos² m, from cos 2m.
+func cosSquared(cosTwice float64) float64 { return 0.5 + float64(0.5*cosTwice) }
+
+// sinHalf is sin(d/2) for a difference of at most nearSpan units. The
 // series ends at x^7: for x ≤ 5° what is left out is below 1e-14 of the value.
-func sinHalfSquared(units int64) float64 {
+func sinHalf(units int64) float64 {
 	x := float64(units) * (radiansPerUnit / 2)
 	z := x * x
 	p := 1.0/120 - float64(z*(1.0/5040))
 	p = 1.0/6 - float64(z*p)
-	x *= 1 - float64(z*p)
-	return float64(x * x)
+	return x * (1 - float64(z*p))
 }
 
 // sinWide is sin x for |x| ≤ π/2. The series ends at x^15: what is left out is

@@ -3,6 +3,7 @@ package geo
 import (
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -213,5 +214,24 @@ func TestOffset_of_what_is_no_number_stays(t *testing.T) {
 	for _, bad := range []float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
 		require.True(t, Offset(p, bad, 0) == p)
 		require.True(t, Offset(p, 1, bad) == p)
+	}
+}
+
+func TestCourseEqualsDistanceAndThePlainBearing(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 9))
+	for range 100_000 {
+		a := Point{Lat: rng.Int32N(2*maxLat) - maxLat, Lng: int32(rng.Int64N(turn) - halfLng)}
+		span := int32(1) << rng.IntN(26)
+		b := Point{Lat: a.Lat + rng.Int32N(2*span) - span, Lng: canonical(int64(a.Lng + rng.Int32N(2*span) - span))}
+		if !b.Valid() {
+			continue
+		}
+		metres, degrees := Course(a, b)
+		require.Equal(t, Distance(a, b), metres)
+		require.Equal(t, Bearing(a, b), degrees)
+		lat1, cos2 := float64(a.Lat)*radiansPerUnit, math.Cos(float64(b.Lat)*radiansPerUnit)
+		east := (float64(b.Lng) - float64(a.Lng)) * radiansPerUnit
+		north := math.Sin(float64(b.Lat-a.Lat)*radiansPerUnit) + math.Sin(lat1)*cos2*2*math.Pow(math.Sin(east/2), 2)
+		require.Less(t, turnBetween(degrees, math.Atan2(math.Sin(east)*cos2, north)*180/math.Pi), 1e-6)
 	}
 }
