@@ -41,8 +41,8 @@ type FriendState struct {
 }
 
 func (t *turn) deviceStates() []DeviceState {
-	all := make([]DeviceState, len(t.devices))
-	for i, d := range t.devices {
+	all := make([]DeviceState, len(t.devices()))
+	for i, d := range t.devices() {
 		all[i] = DeviceState{Device: d.id, Conn: d.conn, Last: d.last}
 	}
 	return all

@@ -23,7 +23,7 @@ func (t *turn) onAbandoned(m *abandoned) {
 		return
 	}
 	crashed := turn{State: m.state, now: t.now, out: t.out}
-	crashed.recalled = false // see saveLead
+	crashed.marks &^= recalled // see saveLead
 	crashed.last = nil
 	crashed.signOff()
 }

@@ -16,8 +16,8 @@ const (
 
 // device is one device of the user, connected or not.
 type device struct {
-	id   presence.DeviceID
 	conn presence.ConnID // 0 = not connected
+	id   presence.DeviceID
 	last presence.Millis // time of its newest fix; 0 = none
 	seq  uint64          // seq of its newest fix
 	sent presence.Millis // its own time of its newest fix; 0 = it said none
@@ -71,13 +71,13 @@ func (d *device) report(now, every presence.Millis, tracker bool) {
 
 // lasts is how long the user's last report holds, see presence.Lasts.
 func (s *State) lasts() presence.Millis {
-	if len(s.devices) == 0 && s.position != nil { // resumed after a crash
+	if len(s.devices()) == 0 && s.position != nil { // resumed after a crash
 		return s.position.Lasts
 	}
 	last := &device{}
-	for i := range s.devices {
-		if s.devices[i].heard >= last.heard {
-			last = &s.devices[i]
+	for i := range s.devices() {
+		if s.devices()[i].heard >= last.heard {
+			last = &s.devices()[i]
 		}
 	}
 	lasts := presence.Lasts(presence.Millis(last.every))
@@ -92,26 +92,40 @@ func (s *State) lasts() presence.Millis {
 
 // device returns the device called id, new if it was not known.
 func (t *turn) device(id presence.DeviceID) *device {
-	for i := range t.devices {
-		if t.devices[i].id == id {
-			return &t.devices[i]
+	for i := range t.devices() {
+		if t.devices()[i].id == id {
+			return &t.devices()[i]
 		}
 	}
-	if len(t.devices) >= MaxDevices {
+	if len(t.devices()) >= MaxDevices {
 		t.forgetDevice()
 	}
-	t.devices = append(grown(t.devices, 1), device{id: id})
-	return &t.devices[len(t.devices)-1]
+	if !t.marked(hasDevice) {
+		t.marks |= hasDevice
+		t.firstDevice[0].id = id
+		return &t.firstDevice[0]
+	}
+	all := append(grown(t.devices(), 1), device{id: id})
+	t.moreDevices = &all
+	return &all[len(all)-1]
+}
+
+// devices lists the user's devices. The list is valid until the next call of device.
+func (s *State) devices() []device {
+	if s.moreDevices != nil {
+		return *s.moreDevices
+	}
+	return s.firstDevice[:s.marks&hasDevice]
 }
 
 func (t *turn) forgetDevice() {
 	oldest := -1
-	for i := range t.devices {
-		if t.devices[i].conn == 0 && !t.devices[i].is(leading) && (oldest < 0 || t.devices[i].last < t.devices[oldest].last) {
+	for i := range t.devices() {
+		if t.devices()[i].conn == 0 && !t.devices()[i].is(leading) && (oldest < 0 || t.devices()[i].last < t.devices()[oldest].last) {
 			oldest = i
 		}
 	}
-	t.devices = slices.Delete(t.devices, oldest, oldest+1) // MaxConns < MaxDevices: there is one
+	*t.moreDevices = slices.Delete(t.devices(), oldest, oldest+1) // MaxConns < MaxDevices: there is one
 }
 
 // note takes in that d has reported over conn, and how often its app does. A report
@@ -194,10 +208,10 @@ func (t *turn) disconnect(conn presence.ConnID) {
 
 // gone takes a connection away from its device, if it has one.
 func (t *turn) gone(conn presence.ConnID) bool {
-	for i := range t.devices {
-		if t.devices[i].conn == conn && conn != 0 {
-			t.devices[i].conn, t.devices[i].radius = 0, 0
-			t.devices[i].mark(watching, false)
+	for i := range t.devices() {
+		if t.devices()[i].conn == conn && conn != 0 {
+			t.devices()[i].conn, t.devices()[i].radius = 0, 0
+			t.devices()[i].mark(watching, false)
 			t.conns--
 			return true
 		}

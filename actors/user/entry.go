@@ -65,7 +65,7 @@ func (t *turn) cache(first bool) {
 		if t.radius != t.cfg.Radius {
 			e.Radius = t.radius
 		}
-		if t.tracked && t.quit > t.now {
+		if t.marked(tracked) && t.quit > t.now {
 			e.Until = t.quit
 		}
 	}

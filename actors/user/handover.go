@@ -76,7 +76,9 @@ func (t *turn) resume(c *actors.Checkpoint) {
 		d.seq, d.last, d.sent, d.heard, d.every = was.Seq, was.Last, was.Sent, was.Heard, was.Every
 		d.resumeMotion(&was.Motion)
 	}
-	t.recalled = c.Recalled
+	if t.marks &^= recalled; c.Recalled {
+		t.marks |= recalled
+	}
 	t.heard, t.still = min(c.Heard, t.now), c.Still
 	carried := c.Carried != nil && len(c.Fixes) > 0 && t.more().syncing == nil
 	if carried {
@@ -109,7 +111,7 @@ func (t *turn) awaitAnswers(carried bool) {
 // mobility says whether the user can follow a new connection of device to another node.
 func (t *turn) mobility(id presence.DeviceID) actors.Mobility {
 	switch {
-	case slices.ContainsFunc(t.devices, func(d device) bool { return d.conn != 0 && d.id != id }):
+	case slices.ContainsFunc(t.devices(), func(d device) bool { return d.conn != 0 && d.id != id }):
 		return actors.Stay
 	case t.extra != nil && t.extra.expected, t.located && !t.ready:
 		return actors.MoveLater
@@ -147,8 +149,8 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 	}
 	t.saveLastKnown()
 	t.out.Reply(m.Ask, t.checkpoint())
-	for i := range t.devices {
-		if d := &t.devices[i]; m.Device != "" && d.id == m.Device && d.conn != 0 {
+	for i := range t.devices() {
+		if d := &t.devices()[i]; m.Device != "" && d.id == m.Device && d.conn != 0 {
 			t.disconnect(d.conn)
 		}
 	}
@@ -156,7 +158,7 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 }
 
 func (t *turn) checkpoint() *actors.Checkpoint {
-	c := &actors.Checkpoint{Heard: t.heard, Still: t.still, Tracked: t.tracked, Lasts: t.lasts(), Until: t.quit, Radius: t.radius, Recalled: t.recalled}
+	c := &actors.Checkpoint{Heard: t.heard, Still: t.still, Tracked: t.marked(tracked), Lasts: t.lasts(), Until: t.quit, Radius: t.radius, Recalled: t.marked(recalled)}
 	if t.conns > 0 {
 		c.Until = max(c.Until, t.now+millis(t.cfg.Grace))
 	}
@@ -167,7 +169,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 		}
 		c.Fixes = append(c.Fixes, fix)
 	}
-	for _, d := range t.devices {
+	for _, d := range t.devices() {
 		c.Devices = append(c.Devices, actors.DeviceCheckpoint{ID: d.id, Seq: d.seq, Last: d.last, Sent: d.sent, Heard: d.heard, Every: d.every, Motion: d.motion()})
 	}
 	if t.resuming() {

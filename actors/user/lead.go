@@ -37,9 +37,9 @@ type evidence struct {
 
 // leader returns the leading device, or nil before the first fix.
 func (s *State) leader() *device {
-	for i := range s.devices {
-		if s.devices[i].is(leading) {
-			return &s.devices[i]
+	for i := range s.devices() {
+		if s.devices()[i].is(leading) {
+			return &s.devices()[i]
 		}
 	}
 	return nil

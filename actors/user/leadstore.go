@@ -25,8 +25,8 @@ func (t *turn) lead() *presence.Lead {
 		return nil
 	}
 	all := []presence.LeadDevice{leader.record()}
-	for i := range t.devices {
-		if d := &t.devices[i]; d != leader && d.anchor.ts != 0 {
+	for i := range t.devices() {
+		if d := &t.devices()[i]; d != leader && d.anchor.ts != 0 {
 			all = append(all, d.record())
 		}
 	}
@@ -42,7 +42,7 @@ func (d *device) record() presence.LeadDevice {
 
 // saveLead stores the record. It does not before the stored one has been merged.
 func (t *turn) saveLead() {
-	if !t.recalled {
+	if !t.marked(recalled) {
 		return
 	}
 	if lead := t.lead(); lead != nil {
@@ -52,7 +52,7 @@ func (t *turn) saveLead() {
 
 // refreshLead has the record saved if a report of d is the leader's first in this period.
 func (t *turn) refreshLead(d *device) {
-	if len(t.devices) == 1 || !d.is(leading) {
+	if len(t.devices()) == 1 || !d.is(leading) {
 		return
 	}
 	period := max(millis(t.cfg.StaleAfter)/savesPerStale, 1)
@@ -64,17 +64,17 @@ func (t *turn) refreshLead(d *device) {
 
 // contested reports whether a device besides the leader has ever sent a precise fix.
 func (s *State) contested() bool {
-	return slices.ContainsFunc(s.devices, func(d device) bool { return !d.is(leading) && d.anchor.ts != 0 })
+	return slices.ContainsFunc(s.devices(), func(d device) bool { return !d.is(leading) && d.anchor.ts != 0 })
 }
 
 // recall merges the stored record into a new session. The device that reported first has
 // led so far, and nobody has been told its position (U3). It keeps the lead only if it
 // would have taken it from the stored leader.
 func (t *turn) recall(stored *presence.Lead) {
-	if stored == nil || t.recalled || !t.precise() {
+	if stored == nil || t.marked(recalled) || !t.precise() {
 		return
 	}
-	t.recalled = true
+	t.marks |= recalled
 	e := evidence{first: true, byHand: t.leader() != nil && t.leader().byHand()}
 	for i := range stored.Devices {
 		was := &stored.Devices[i]

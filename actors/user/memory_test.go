@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/stretchr/testify/require"
 
@@ -53,4 +54,10 @@ func TestU5_PackingNeverWidensAQuietZone(t *testing.T) {
 		require.Equal(t, f.pack(), rough.pack(), "errors do not add up")
 		require.LessOrEqual(t, turn.leeway(&rough, presence.Exact, from, 0), turn.leeway(&f, presence.Exact, from, math.Inf(1)))
 	}
+}
+
+func TestU13_StateFitsItsSizeClass(t *testing.T) {
+	var s State
+	require.LessOrEqual(t, unsafe.Sizeof(s), uintptr(512))
+	require.LessOrEqual(t, unsafe.Offsetof(s.firstDevice)+unsafe.Sizeof(s.firstDevice[0].conn), uintptr(toldBytes))
 }

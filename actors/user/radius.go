@@ -9,8 +9,8 @@ import "github.com/kith-nearby/kith/actors"
 // what they owe.
 func (t *turn) onSetRadius(m *actors.SetRadius) {
 	t.setRadius(m.Radius)
-	for i := range t.devices {
-		if d := &t.devices[i]; d.conn != 0 && (m.Conn == 0 || m.Conn == d.conn) {
+	for i := range t.devices() {
+		if d := &t.devices()[i]; d.conn != 0 && (m.Conn == 0 || m.Conn == d.conn) {
 			d.radius = t.radius
 		}
 	}
@@ -39,8 +39,8 @@ func (t *turn) setRadius(metres float32) {
 // the newest connection that requested one, else the default.
 func (s *State) requestedRadius() float32 {
 	newest := &device{radius: s.cfg.Radius}
-	for i := range s.devices {
-		switch d := &s.devices[i]; {
+	for i := range s.devices() {
+		switch d := &s.devices()[i]; {
 		case d.radius == s.radius:
 			return s.radius
 		case d.radius != 0 && d.conn > newest.conn:

@@ -129,11 +129,11 @@ const fewViewers = 6
 func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	name, first := t.public(), t.position == nil
 	t.selfChanged = true
-	t.position = &presence.Position{
-		User: name, At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed, Heading: fix.Heading,
-		Battery: fix.Battery, State: presence.Live, Precision: presence.Exact, Lasts: t.lasts(), Born: born,
-		FewViewers: t.extra == nil && len(t.active) <= fewViewers,
-	}
+	p := presence.NewPosition(name)
+	p.At, p.TS, p.Accuracy, p.Speed, p.Heading, p.Battery = fix.At, fix.TS, fix.Accuracy, fix.Speed, fix.Heading, fix.Battery
+	p.State, p.Precision, p.Lasts, p.Born = presence.Live, presence.Exact, t.lasts(), born
+	p.FewViewers = t.extra == nil && len(t.active) <= fewViewers
+	t.position = p
 	if t.still {
 		t.position.State = presence.Idle
 	}

@@ -108,20 +108,20 @@ func (s *State) rooms() []inRoom {
 }
 
 func (s *State) closed(conn presence.ConnID) bool {
-	return !slices.ContainsFunc(s.devices, func(d device) bool { return d.conn == conn })
+	return !slices.ContainsFunc(s.devices(), func(d device) bool { return d.conn == conn })
 }
 
 // trackInRooms puts a user into their rooms at the first report over HTTP, since such a
 // device cannot send a join.
 func (t *turn) trackInRooms() {
-	if !t.tracked {
-		t.tracked = true
+	if !t.marked(tracked) {
+		t.marks |= tracked
 		t.resumeRooms()
 	}
 }
 
 func (t *turn) resumeRooms() {
-	if t.tracked && t.cfg.RoomCheck > 0 {
+	if t.marked(tracked) && t.cfg.RoomCheck > 0 {
 		t.out.Call(actors.ResumeStays{User: t.id})
 	}
 }
@@ -214,8 +214,8 @@ func (t *turn) onNews(m *actors.News) {
 		t.onRoomState(in, m)
 	case m.Tenure == in.tenure: // otherwise the state was lost, and onSeated asks for it
 		in.received++
-		for i := range t.devices {
-			if conn := t.devices[i].conn; slices.Contains(in.told, conn) && (m.Conn == 0 || m.Conn == conn) {
+		for i := range t.devices() {
+			if conn := t.devices()[i].conn; slices.Contains(in.told, conn) && (m.Conn == 0 || m.Conn == conn) {
 				t.out.Tell(conn, m.News)
 			}
 		}

@@ -6,8 +6,8 @@ import (
 )
 
 func (t *turn) onWatchSelf(m *actors.WatchSelf) {
-	for i := range t.devices {
-		if d := &t.devices[i]; d.conn == m.Conn {
+	for i := range t.devices() {
+		if d := &t.devices()[i]; d.conn == m.Conn {
 			d.mark(watching, true)
 			t.pushSelf(d)
 		}
@@ -16,8 +16,8 @@ func (t *turn) onWatchSelf(m *actors.WatchSelf) {
 
 // pushSelves pushes the user's own position to the connections that watch it.
 func (t *turn) pushSelves() {
-	for i := range t.devices {
-		if d := &t.devices[i]; d.is(watching) {
+	for i := range t.devices() {
+		if d := &t.devices()[i]; d.is(watching) {
 			t.pushSelf(d)
 		}
 	}

@@ -141,8 +141,8 @@ func (t *turn) onNoticed(m *actors.Noticed) {
 }
 
 func (t *turn) notifyAll(n presence.Notice) {
-	for i := range t.devices {
-		if conn := t.devices[i].conn; conn != 0 {
+	for i := range t.devices() {
+		if conn := t.devices()[i].conn; conn != 0 {
 			t.out.Notify(conn, n)
 		}
 	}

@@ -9,50 +9,61 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// State is the Core of one user.
+// State is the Core of one user. It fills the allocator's size class of 512 bytes, and the
+// fields that a Told needs come first, see toldBytes.
 type State struct {
 	cfg     *Config
+	active  []friend      // see table.go
+	extra   *extra        // what few users need at a time; nil when they do not
+	last    *lastKnown    // nil without Config.LastKnown
+	at      geo.Point     // what decides who is near: the last fix that was not coarse
+	all     presence.Mode // how the user shares with everyone
+	located bool          // at is known
+	vague   bool          // but only from coarse fixes, see coarse.go
+	ready   bool          // the store has said who the friends are
+	still   bool          // the last report was a still
+	conns   uint8         // connected devices
+	listed  bool          // the location cache has an entry of this session
+	marks   marks
+
+	firstFriends [4]friend // the storage of active while they fit
+
+	radius      float32   // metres
+	margin      float32   // how far from the anchor no far friend need be told, metres
+	moreDevices *[]device // all devices once there is a second; see devices
+	firstDevice [1]device
+
 	id      presence.UserID
 	session presence.Session
 	said    uint32 // how often friends were told something: told last was Version session+said
 	asOf    uint32 // the latest Rev known of a friendship of the user, or of all; its low 32 bits, 0 = none
+	looked  uint32 // when friends were last looked up in the location cache, in Unix seconds
 
 	position *presence.Position // what friends with `exact` are shown; nil before the first fix
 	area     *area              // of a user who shares their area, or has done so; else nil
-	at       geo.Point          // what decides who is near: the last fix that was not coarse
-	anchor   geo.Point          // where all far friends were last looked at…
-	margin   float32            // …and how far from there none of them need be told, metres
-	radius   float32            // metres
+	anchor   geo.Point          // where all far friends were last looked at
 	heard    presence.Millis    // when the user last reported; 0 = never
 	wake     presence.Millis    // when the next Tick is due; 0 = none
 	quit     presence.Millis    // when to stop if no connection is there then
 	allRev   uint64
-	all      presence.Mode // how the user shares with everyone
-	located  bool          // at is known
-	vague    bool          // but only from coarse fixes, see coarse.go
-	ready    bool          // the store has said who the friends are
-	still    bool          // the last report was a still
-	conns    uint8         // connected devices
-	tracked  bool          // a device has reported over HTTP
-	listed   bool          // the location cache has an entry of this session
-	recalled bool          // the stored record of the leading device has been merged
-
-	looked uint32 // when friends were last looked up in the location cache, in Unix seconds
-
-	devices []device
-	active  []friend // see table.go
-	dormant []dormant
-	extra   *extra     // what few users need at a time; nil when they do not
-	last    *lastKnown // nil without Config.LastKnown
-
-	firstDevice [1]device // the storage of devices until there is a second
+	dormant  []dormant
 }
+
+type marks uint8
+
+const (
+	hasDevice marks = 1 << iota // firstDevice is in use
+	tracked                     // a device has reported over HTTP
+	recalled                    // the stored record of the leading device has been merged
+)
+
+func (s *State) marked(m marks) bool { return s.marks&m != 0 }
 
 // New returns the Core of a user whose session begins now. Nothing is pushed or
 // told before an Attach or a Report.
 func New(cfg *Config, id presence.UserID, session presence.Session) *State {
 	s := &State{cfg: cfg, id: id, session: session, radius: cfg.Radius}
-	s.devices = s.firstDevice[:0]
+	s.active = s.firstFriends[:0]
 	if cfg.Far && cfg.LastKnown > 0 && !id.Guest() {
 		s.last = &lastKnown{urgent: true}
 	}
@@ -161,14 +172,24 @@ type turn struct {
 
 	from     presence.UserID // whose distance is…
 	distance float64         // …this, in metres; 0 = nobody's
+	bearing  float64         // to the same friend, in degrees; negative = not computed
 }
 
 // to is the distance from the user to f, by what decides.
 func (t *turn) to(f *friend) float64 {
 	if t.from != f.user {
-		t.from, t.distance = f.user, geo.Distance(t.at, f.at)
+		t.measure(f)
 	}
 	return t.distance
+}
+
+// measure includes the bearing of a friend in the view, who is about to be shown as a rule.
+func (t *turn) measure(f *friend) {
+	if t.from = f.user; f.has(near) {
+		t.distance, t.bearing = geo.Course(t.at, f.at)
+	} else {
+		t.distance, t.bearing = geo.Distance(t.at, f.at), -1
+	}
 }
 
 // wakeBy makes sure of a Tick at or before at.
@@ -251,9 +272,9 @@ func (t *turn) rearm() {
 // this Core panics.
 func (s *State) Connections() []presence.ConnID {
 	var conns []presence.ConnID
-	for i := range s.devices {
-		if s.devices[i].conn != 0 {
-			conns = append(conns, s.devices[i].conn)
+	for i := range s.devices() {
+		if s.devices()[i].conn != 0 {
+			conns = append(conns, s.devices()[i].conn)
 		}
 	}
 	return conns

@@ -60,10 +60,11 @@ func (t *turn) activate(i int) *friend {
 	return t.insert(f)
 }
 
-func (s *State) insert(f friend) *friend {
-	i, _ := s.activePlace(f.user)
-	s.active = slices.Insert(grown(s.active, 1), i, f)
-	return &s.active[i]
+func (t *turn) insert(f friend) *friend {
+	i, _ := t.activePlace(f.user)
+	t.repack = t.repack || len(t.active) == len(t.firstFriends)
+	t.active = slices.Insert(grown(t.active, 1), i, f)
+	return &t.active[i]
 }
 
 // everyone makes all friends active, and returns them.
@@ -133,7 +134,14 @@ func (t *turn) pack() {
 		clear(t.active[len(kept):])
 		t.active = kept
 	}
-	t.active, t.dormant = shrunk(t.active), shrunk(t.dormant)
+	t.dormant = shrunk(t.dormant)
+	if len(t.active) > len(t.firstFriends) {
+		t.active, t.firstFriends = shrunk(t.active), [len(t.firstFriends)]friend{}
+		return
+	}
+	n := copy(t.firstFriends[:], t.active)
+	clear(t.firstFriends[n:])
+	t.active = t.firstFriends[:n]
 }
 
 // grown returns s if it has room for one more, else a copy with room for n more. It grows

@@ -93,15 +93,16 @@ func (t *turn) show(f *friend) {
 func (t *turn) item(f *friend) presence.Near {
 	shown := f.slot.shown
 	distance := t.to(f)
-	at := f.at
+	bearing := t.bearing
 	if f.has(blurred) {
-		at = shown.At
-		distance = geo.Distance(t.at, at)
+		distance, bearing = geo.Course(t.at, shown.At)
+	} else if bearing < 0 {
+		bearing = geo.Bearing(t.at, f.at)
 	}
 	return presence.Near{
 		Position: shown,
 		Distance: float32(distance),
-		Bearing:  float32(geo.Bearing(t.at, at)),
+		Bearing:  float32(bearing),
 		Entered:  f.has(unseen),
 	}
 }
@@ -124,8 +125,8 @@ func (t *turn) flush() {
 	if t.change == nil || len(t.change.Near)+len(t.change.Gone) == 0 {
 		return
 	}
-	for i := range t.devices {
-		if conn := t.devices[i].conn; conn != 0 {
+	for i := range t.devices() {
+		if conn := t.devices()[i].conn; conn != 0 {
 			t.out.Push(conn, t.change)
 		}
 	}
@@ -135,8 +136,8 @@ func (t *turn) flush() {
 // pushFull pushes the whole view to conn, or to every connection (0).
 func (t *turn) pushFull(conn presence.ConnID) {
 	full := &presence.Change{Full: true, Near: t.nearby()}
-	for i := range t.devices {
-		if c := t.devices[i].conn; c != 0 && (conn == 0 || c == conn) {
+	for i := range t.devices() {
+		if c := t.devices()[i].conn; c != 0 && (conn == 0 || c == conn) {
 			t.out.Push(c, full)
 		}
 	}

@@ -9,15 +9,16 @@ import (
 // warmFriends bounds how many friends are prefetched for one message.
 const warmFriends = 48
 
+// toldBytes is the part of a State that a Told from a friend in the view reads.
+const toldBytes = 320
+
 // Warm prefetches what a message will need, so that the host can overlap the cache misses
 // of several users. Each stage reads only what an earlier one has prefetched.
 func (s *State) Warm(stage int, m actors.Message) uint64 {
-	if stage == 0 {
-		prefetch.Value(s)
-	}
 	switch m := m.(type) {
 	case *actors.Told:
 		s.warmTold(stage, m)
+		return 0
 	case *actors.Report:
 		s.warmReport(stage, m)
 	case *actors.Hello:
@@ -26,22 +27,28 @@ func (s *State) Warm(stage int, m actors.Message) uint64 {
 			prefetch.Slice(s.dormant[:min(len(s.dormant), warmFriends)])
 		}
 	}
+	if stage == 0 {
+		prefetch.Value(s)
+	}
 	return 0
 }
 
 func (s *State) warmTold(stage int, m *actors.Told) {
 	switch {
 	case stage == 0:
+		prefetch.From(s, toldBytes)
 		prefetch.Value(m)
+		return
 	case stage == 1:
-		prefetch.Value(m.Position)
-		s.warmSearch(m.From, 0)
-	case len(s.active) > 8:
+		prefetch.From(m.Position, positionBytes)
+	}
+	if len(s.active) > 8 || stage == 1 && len(s.active) > len(s.firstFriends) {
 		s.warmSearch(m.From, 2*(stage-1))
-	case stage == 2 && m.Position != nil:
-		prefetch.String(string(m.Position.User))
 	}
 }
+
+// positionBytes is a Position and the short id that follows it.
+const positionBytes = 96
 
 // warmSearch follows the search for id for so many steps, and prefetches for the next two.
 func (s *State) warmSearch(id presence.UserID, steps int) {
@@ -71,21 +78,20 @@ func (s *State) warmReport(stage int, m *actors.Report) {
 	switch stage {
 	case 1:
 		prefetch.Value(m.Batch)
-		prefetch.Value(s.position)
-		prefetch.Slice(friends)
+		prefetch.From(s.position, positionBytes)
 		prefetch.String(string(s.firstDevice[0].id))
+		if len(friends) > len(s.firstFriends) {
+			prefetch.Slice(friends)
+		}
 	case 2:
 		prefetch.Slice(m.Batch.Fixes)
 		for i := range friends {
-			prefetch.Value(friends[i].slot.shown)
+			prefetch.From(friends[i].slot.shown, positionBytes)
 		}
 	case 3:
 		for i := range friends {
-			if p := friends[i].slot.shown; p != nil {
-				prefetch.String(string(p.User))
-				if !p.FewViewers {
-					prefetch.From(p.Encoded.Load(), 192) // the bytes usually follow their header
-				}
+			if p := friends[i].slot.shown; p != nil && !p.FewViewers {
+				prefetch.From(p.Encoded.Load(), 192) // the bytes usually follow their header
 			}
 		}
 	}
