@@ -86,6 +86,7 @@ func (t *turn) takeOver(c *actors.Carried) {
 	for i := range c.Friends {
 		t.takeFriend(&c.Friends[i])
 	}
+	t.read = commonRev(c.Friends)
 	t.enlist()
 	t.awaitAnswers(true)
 	t.ready = true
@@ -102,6 +103,23 @@ func (t *turn) takeOver(c *actors.Carried) {
 	t.repack = true
 	t.rearm()
 	t.settle()
+}
+
+// commonRev returns the Rev that most friends have, if there is one: State.read of the
+// previous home. Any of their Revs is safe in its place. (Boyer and Moore's majority vote.)
+func commonRev(friends []actors.CarriedFriend) (rev uint32) {
+	lead := 0
+	for i := range friends {
+		if lead == 0 {
+			rev = friends[i].Rev
+		}
+		if friends[i].Rev == rev {
+			lead++
+		} else {
+			lead--
+		}
+	}
+	return rev
 }
 
 func (t *turn) takeFriend(c *actors.CarriedFriend) {

@@ -47,7 +47,7 @@
 //	    settings of one friendship in the order of their Rev, however they arrive.
 //	U11 Resync repairs whatever was lost, and changes nothing when nothing was.
 //	U12 A share ends at its end, without anybody sending anything.
-//	U13 Memory: 24 bytes per dormant friend and 56 per other friend online, at most
+//	U13 Memory: 16 bytes per dormant friend and 56 per other friend online, at most
 //	    MaxConns connections, MaxDevices devices and MaxWaiting introductions.
 //	U14 With Cached: every report that moves the user, and every still, writes its
 //	    entry, and friends are looked for only after an entry was written. The

@@ -1,59 +1,66 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/geo"
+	"math"
+
 	"github.com/kith-nearby/kith/presence"
 )
 
-// dormant is a friend in the most common state, in 24 bytes without a pointer: well out of
-// range, sharing exactly in both directions, and with the user's own radius. Its points are
-// rounded, and quiet zones shrink by the possible error, so views stay exact.
+// dormant is a friend in the most common state, in 16 bytes without a pointer: well out of
+// range, sharing exactly in both directions, with the user's own radius, and with a friendship
+// that has not changed since State.read. Its points are rounded, and quiet zones shrink by the
+// possible error, so views stay exact.
 type dormant struct {
-	idLow, rev, versionLow uint32
-	versionHigh            uint16
-	idHigh                 uint8
-	node                   presence.Node
-	at, told               roughPoint
+	user, versionLow uint32
+	versionHigh      uint16
+	node             presence.Node
+	rough            roughness
+	at, told         roughPoint
 }
 
 // dormantBits are the bits of every dormant friend.
 const dormantBits = knows | hasTold | spoke
 
-// roughPoint is a cell of 364 m by at most 729 m.
-type roughPoint struct{ lat, lng int16 }
+func (d *dormant) id() presence.UserID { return presence.UserID(d.user) }
 
-// roughError bounds the distance in metres from a point to the centre of its cell.
-const roughError = 408
-
-// roughness says which points of a friend are still the centres of such cells.
-type roughness uint8
-
-const (
-	roughAt roughness = 1 << iota
-	roughTold
-)
-
-func roughen(p geo.Point) roughPoint { return roughPoint{int16(p.Lat >> 15), int16(p.Lng >> 16)} }
-
-func (p roughPoint) centre() geo.Point {
-	return geo.Point{Lat: int32(p.lat)<<15 + 1<<14, Lng: int32(p.lng)<<16 + 1<<15}
-}
-
-func (d *dormant) id() presence.UserID {
-	return presence.UserID(d.idHigh)<<32 | presence.UserID(d.idLow)
-}
-
-func (f *friend) pack() dormant {
+func (s *State) packed(f *friend) dormant {
+	r := s.roughnessOf(f)
 	return dormant{
-		idLow: uint32(f.user), idHigh: uint8(f.user >> 32), rev: f.rev, versionLow: f.versionLow, versionHigh: f.versionHigh,
-		node: f.node, at: roughen(f.at), told: roughen(f.told),
+		user: uint32(f.user), versionLow: f.versionLow, versionHigh: f.versionHigh, node: f.node,
+		rough: r, at: r.at().round(f.at), told: r.told().round(f.told),
 	}
 }
 
 func (s *State) unpack(d *dormant) friend {
 	return friend{
-		user: d.id(), rev: d.rev, versionLow: d.versionLow, versionHigh: d.versionHigh, node: d.node,
-		at: d.at.centre(), told: d.told.centre(), rough: roughAt | roughTold, bits: dormantBits, exit: s.ownExit(),
+		user: d.id(), rev: s.read, versionLow: d.versionLow, versionHigh: d.versionHigh, node: d.node,
+		at: d.rough.at().centre(d.at, s.anchor), told: d.rough.told().centre(d.told, s.anchor),
+		rough: d.rough, bits: dormantBits, exit: s.ownExit(),
+	}
+}
+
+// roughnessOf returns the finest grids on which the points of f can be packed.
+func (s *State) roughnessOf(f *friend) roughness {
+	return roughness(f.rough.at().reaching(f.at, s.anchor) | f.rough.told().reaching(f.told, s.anchor)<<4)
+}
+
+// dropAnchor moves the anchor to the user. Dormant points that are too far from there get a
+// coarser grid.
+func (s *State) dropAnchor() {
+	for i := range s.dormant {
+		d := &s.dormant[i]
+		at, told := d.rough.at().centre(d.at, s.anchor), d.rough.told().centre(d.told, s.anchor)
+		d.rough = roughness(d.rough.at().reaching(at, s.at) | d.rough.told().reaching(told, s.at)<<4)
+		d.at, d.told = d.rough.at().round(at), d.rough.told().round(told)
+	}
+	s.anchor = s.at
+}
+
+// confirm notes that what f holds of the friendship was still true at State.read. No change
+// up to that Rev can be news, so it stands in for the friendship's own.
+func (s *State) confirm(f *friend) {
+	if s.read != 0 && f.newer(uint64(s.read)) {
+		f.rev = s.read
 	}
 }
 
@@ -68,6 +75,13 @@ func (s *State) packs() bool {
 // mayPack reports whether f can be dormant. Its quiet zone must outlast the rounding, or
 // two friends would keep telling each other the same points.
 func (t *turn) mayPack(f *friend) bool {
-	const least = 5 * roughError
-	return f.bits&^blurred == dormantBits && f.exit == t.ownExit() && t.leeway(f, presence.Exact, t.at, least) >= least
+	if f.bits&^blurred != dormantBits || f.rev != t.read || f.user > math.MaxUint32 || f.exit != t.ownExit() {
+		return false
+	}
+	r := t.roughnessOf(f)
+	least := max(leastLeeway, 5*max(r.at(), r.told()).doubt())
+	return t.leeway(f, presence.Exact, t.at, least) >= least
 }
+
+// leastLeeway, in metres, keeps friends active who would soon be activated again.
+const leastLeeway = 2000

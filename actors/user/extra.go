@@ -68,7 +68,8 @@ type waiting struct {
 	told   *actors.Told // the newest it said; nil = it said nothing, introduce ourselves
 	change *actors.FriendChanged
 	share  *actors.ShareChanged
-	failed bool // the store could not say; asked again at retryAt
+	read   uint32 // State.read when the store was asked
+	failed bool   // the store could not say; asked again at retryAt
 }
 
 // parting is a friend who has signed off: what it said before may still be under

@@ -47,17 +47,27 @@ func TestU5_PackingNeverWidensAQuietZone(t *testing.T) {
 		return geo.Offset(p, rng.Float64()*metres, rng.Float64()*360)
 	}
 	for range 10_000 {
-		f := friend{user: presence.MaxUserID, bits: dormantBits, exit: turn.ownExit(), told: around(geo.Point{}, 2e7)}
-		f.at = around(f.told, 30_000)
-		rough, from := turn.unpack(new(f.pack())), around(f.told, 10_000)
+		f := friend{user: math.MaxUint32, bits: dormantBits, exit: turn.ownExit(), told: around(geo.Point{}, 2e7)}
+		somewhere := func() geo.Point { return around(f.told, math.Pow(10, 2+5.3*rng.Float64())) }
+		f.at, turn.anchor = somewhere(), somewhere()
+		turn.dormant = []dormant{turn.packed(&f)}
+		for range rng.IntN(4) {
+			turn.at = somewhere()
+			turn.dropAnchor()
+		}
+		rough, from := turn.unpack(&turn.dormant[0]), around(f.told, 10_000)
 		require.Equal(t, f.user, rough.user)
-		require.Equal(t, f.pack(), rough.pack(), "errors do not add up")
+		require.True(t, rough.at.Valid() && rough.told.Valid())
+		require.LessOrEqual(t, geo.Distance(f.at, rough.at), rough.rough.at().doubt())
+		require.LessOrEqual(t, geo.Distance(f.told, rough.told), rough.rough.told().doubt())
+		require.Equal(t, turn.dormant[0], turn.packed(&rough), "errors do not add up")
 		require.LessOrEqual(t, turn.leeway(&rough, presence.Exact, from, 0), turn.leeway(&f, presence.Exact, from, math.Inf(1)))
 	}
 }
 
 func TestU13_StateFitsItsSizeClass(t *testing.T) {
 	var s State
+	require.Equal(t, uintptr(16), unsafe.Sizeof(dormant{}))
 	require.LessOrEqual(t, unsafe.Sizeof(s), uintptr(512))
 	require.LessOrEqual(t, unsafe.Offsetof(s.firstDevice)+unsafe.Sizeof(s.firstDevice[0].conn), uintptr(toldBytes))
 }

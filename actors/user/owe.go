@@ -53,6 +53,9 @@ func (t *turn) owe(f *friend, why why) bool {
 	if why&asked == 0 && !t.due(f, at, mode, follow, why) {
 		return false
 	}
+	if why == reported && mode == presence.Exact && t.tooRough(f) {
+		why |= asking
+	}
 	t.sendPosition(f, mode, follow, why)
 	f.told = at
 	f.rough &^= roughTold
@@ -66,6 +69,13 @@ func (t *turn) owe(f *friend, why why) bool {
 		t.narrow(f) // it is far from now on
 	}
 	return true
+}
+
+// tooRough reports whether we have come so close to f that the rounding of its position
+// would use up much of the quiet zone. Only an answer restores the exact one.
+func (t *turn) tooRough(f *friend) bool {
+	g := f.rough.at()
+	return g != 0 && f.has(knows) && geo.Distance(t.at, f.at)-t.reach(f, presence.Exact) < 8*g.doubt()
 }
 
 // oweNothing tells f, once, that we do not share with it.
@@ -101,13 +111,8 @@ func (t *turn) due(f *friend, at geo.Point, mode presence.Mode, follow bool, why
 // leeway is how far from a point we may go before f must be told again; below 0, the point
 // is outside the quiet zone. If cheap bounds show that it is enough, it is a lower bound.
 func (t *turn) leeway(f *friend, mode presence.Mode, from geo.Point, enough float64) float64 {
-	reach, doubt := t.reach(f, mode), 0.0
-	if f.rough != 0 {
-		reach += 2 * roughError
-	}
-	if f.rough&roughTold != 0 {
-		doubt = roughError
-	}
+	doubt := f.rough.told().doubt()
+	reach := t.reach(f, mode) + doubt + f.rough.at().doubt()
 	if bound := (geo.DistanceAtLeast(f.told, f.at)-reach)/2 - geo.DistanceAtMost(from, f.told) - doubt; bound >= enough {
 		return bound
 	}
@@ -249,7 +254,7 @@ func (t *turn) farMatter() bool {
 
 // oweEverybody looks at every friend, and finds the margin anew.
 func (t *turn) oweEverybody() (sent int) {
-	t.anchor = t.at
+	t.dropAnchor()
 	margin := t.activateDue()
 	for i := range t.active {
 		f := &t.active[i]

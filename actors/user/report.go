@@ -170,6 +170,8 @@ func (t *turn) moveTo(at geo.Point) {
 	t.made = [8]*actors.Told{}
 	if !t.located {
 		t.located = true
+		t.dropAnchor()
+		t.lookAtAll()
 		t.trackArea()
 		t.beginView()
 		return

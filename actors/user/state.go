@@ -37,6 +37,7 @@ type State struct {
 	session presence.Session
 	said    uint32 // how often friends were told something: told last was Version session+said
 	asOf    uint32 // the latest Rev known of a friendship of the user, or of all; its low 32 bits, 0 = none
+	read    uint32 // the Rev at which all friendships were last read, likewise; never later than asOf
 	looked  uint32 // when friends were last looked up in the location cache, in Unix seconds
 
 	position *presence.Position // what friends with `exact` are shown; nil before the first fix

@@ -127,6 +127,7 @@ func (t *turn) admit(sync *syncing, online homes) {
 	if len(t.everyone()) == 0 {
 		t.active = make([]friend, 0, min(len(online), len(sync.loaded.Friends)))
 	}
+	t.read = uint32(sync.loaded.AsOf) // nobody is dormant now
 	for i := range sync.loaded.Friends {
 		row := &sync.loaded.Friends[i]
 		home, found := online.of(row.Friend)
@@ -140,6 +141,7 @@ func (t *turn) admit(sync *syncing, online homes) {
 		if added || f.newer(row.Rev) {
 			t.setShare(f, row.Mine, row.Rev)
 		}
+		t.confirm(f)
 	}
 }
 
@@ -280,7 +282,7 @@ func (t *turn) onHello(m *actors.Hello) {
 		t.onTold(m.Told)
 		return
 	}
-	t.welcome(presence.Friendship{Friend: id, Mine: m.Share, Rev: m.Rev}, true, m.Told)
+	t.welcome(presence.Friendship{Friend: id, Mine: m.Share, Rev: m.Rev}, true, m.Told, t.read)
 }
 
 // meet handles somebody who says something and is not in the table: a friend of whom
@@ -317,7 +319,7 @@ func (t *turn) await(id presence.UserID) *waiting {
 		t.out.Count(actors.PendingFull, 1)
 		return nil
 	}
-	x.waiting = append(x.waiting, waiting{id: id})
+	x.waiting = append(x.waiting, waiting{id: id, read: t.read})
 	t.out.LoadFriend(id)
 	return &x.waiting[len(x.waiting)-1]
 }
@@ -357,12 +359,13 @@ func (t *turn) onFriendLoaded(m *actors.FriendLoaded) {
 	if sh := done.share; sh != nil && sh.Rev > row.Rev {
 		row.Mine, row.Rev = sh.Share, sh.Rev
 	}
-	t.welcome(row, friends, done.told)
+	t.welcome(row, friends, done.told, done.read)
 	t.slim()
 }
 
-// welcome adds a friend whose friendship the store has confirmed, to us or to them.
-func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told) {
+// welcome adds a friend whose friendship the store has confirmed, to us or to them. The row
+// was read no earlier than the Rev since.
+func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told, since uint32) {
 	if !friends {
 		t.out.Count(actors.ToldUnknown, 1)
 		return
@@ -379,7 +382,9 @@ func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told)
 	}
 	if told.Kind == actors.AtPosition && t.find(row.Friend) == nil { // most are dormant from the start
 		f := newFriend(row.Friend)
-		t.setShare(&f, row.Mine, row.Rev)
+		if t.setShare(&f, row.Mine, row.Rev); since == t.read {
+			t.confirm(&f)
+		}
 		t.hear(&f, told)
 		t.store(&f)
 		return
@@ -387,6 +392,9 @@ func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told)
 	f, added := t.add(row.Friend)
 	if added || f.newer(row.Rev) {
 		t.setShare(f, row.Mine, row.Rev)
+	}
+	if since == t.read {
+		t.confirm(f)
 	}
 	t.hear(f, told)
 	if added && told.Kind != actors.AtPosition && !told.Answer {

@@ -104,7 +104,7 @@ func (t *turn) store(f *friend) {
 // insertDormant packs f. If the table must grow, it gets room for so many.
 func (s *State) insertDormant(f *friend, room int) {
 	i, _ := s.dormantPlace(f.user)
-	s.dormant = slices.Insert(grown(s.dormant, room), i, f.pack())
+	s.dormant = slices.Insert(grown(s.dormant, room), i, s.packed(f))
 }
 
 // remove drops an active friend.

@@ -29,7 +29,7 @@ func (t *turn) hearDormant(i int, m *actors.Told) {
 	}
 	f := t.unpack(&t.dormant[i])
 	if t.hear(&f, m); t.mayPack(&f) {
-		t.dormant[i] = f.pack()
+		t.dormant[i] = t.packed(&f)
 	} else {
 		*t.activate(i) = f
 	}
