@@ -33,7 +33,7 @@ type shard struct {
 	senders   stepClock // of the shard that holds the baton for this one
 	tick      uint64
 	batch     [deliveryRun]delivery // taken from local
-	ahead     [8]*record            // of the next deliveries, see warm
+	ahead     [64]*record           // of the next deliveries, see warm
 	warmed    uint64                // see Warmer
 	warmers   bool                  // a Core here has been a Warmer
 	cold      bool                  // no reading ahead any more
@@ -52,7 +52,7 @@ const (
 	localPerDelivery = 64
 	localPerTurn     = 4096
 	// deliveryRun is how many deliveries of one queue are made in a row, for reading ahead.
-	deliveryRun   = 64
+	deliveryRun   = 256
 	timersPerTurn = 1024
 	yieldDepth    = 4 * chunkSize
 	// keepEffects is how long an Outbox may stay between Steps: 0.7 MB.

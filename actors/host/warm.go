@@ -22,14 +22,17 @@ type Warmer interface {
 
 const (
 	warmStages = 4
+	// warmGroup is how many deliveries pass a stage together. A prefetch stalls until its
+	// address is translated, and only those that are close together overlap these waits.
+	warmGroup = 8
 	// warmDepth is how many deliveries ahead the first read is made. Two more stages find the
 	// Core in the directory.
-	warmDepth = warmStages + 2
+	warmDepth = (warmStages + 2) * warmGroup
 	// fewActors is how many records stay in the cache without reading ahead: 128 KiB.
 	fewActors = 4096
 )
 
-// deliverAll delivers ds in order. Before each, the following ones advance by one stage,
+// deliverAll delivers ds in order. Before each group, the following ones advance by one stage,
 // so that memory is fetched while Cores compute.
 func (s *shard) deliverAll(ds []delivery) {
 	if len(ds) == 1 || !s.warmers && s.directory.used <= fewActors {
@@ -38,17 +41,17 @@ func (s *shard) deliverAll(ds []delivery) {
 		}
 		return
 	}
-	for i := -warmDepth; i < len(ds); i++ {
+	for i := -warmDepth; i < len(ds); i += warmGroup {
 		if !s.cold {
 			s.warm(ds, i)
 		}
-		if i >= 0 {
-			s.deliver(ds[i])
+		for _, d := range ds[max(i, 0):max(min(i+warmGroup, len(ds)), 0)] {
+			s.deliver(d)
 		}
 	}
 }
 
-// warm reads ahead for the deliveries after number i. A Warm that panics is a fault,
+// warm reads ahead for the deliveries after the group at i. A Warm that panics is a fault,
 // but of nobody who could be stopped for it: the shard reads ahead no more.
 func (s *shard) warm(ds []delivery, i int) {
 	defer func() {
@@ -57,23 +60,26 @@ func (s *shard) warm(ds []delivery, i int) {
 			s.h.log.Error("prefetching panicked and is disabled for this shard", "shard", s.number, "type", fmt.Sprintf("%T", v))
 		}
 	}()
-	n, ring := uint(len(ds)), uint(len(s.ahead))
-	k := uint(i + warmDepth) // wraps around before the first delivery
-	if k < n {
-		prefetch.Value(s.directory.home(ds[k].id))
-	}
-	if k--; k < n {
-		r := s.directory.guess(ds[k].id)
-		prefetch.Value(r)
-		s.ahead[k%ring] = r
-	}
-	for stage := range warmStages {
-		if k--; k >= n || ds[k].msg == nil {
-			continue
+	const ring = len(s.ahead)
+	if i += warmDepth; i < len(ds) {
+		for k := i; k < min(i+warmGroup, len(ds)); k++ {
+			prefetch.Value(s.directory.home(ds[k].id))
 		}
-		if r := s.ahead[k%ring]; r != nil && r.id == ds[k].id {
-			if w, ok := r.core.(Warmer); ok {
-				s.warmed += w.Warm(stage, ds[k].msg)
+	}
+	if i -= warmGroup; i >= 0 {
+		for k := i; k < min(i+warmGroup, len(ds)); k++ {
+			r := s.directory.guess(ds[k].id)
+			prefetch.Value(r)
+			s.ahead[k%ring] = r
+		}
+	}
+	for stage := 0; stage < warmStages && i >= warmGroup; stage++ {
+		i -= warmGroup
+		for k := i; k < min(i+warmGroup, len(ds)); k++ {
+			if r, d := s.ahead[k%ring], &ds[k]; r != nil && r.id == d.id && d.msg != nil {
+				if w, ok := r.core.(Warmer); ok {
+					s.warmed += w.Warm(stage, d.msg)
+				}
 			}
 		}
 	}
