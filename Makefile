@@ -89,7 +89,7 @@ bench: ## run the benchmarks (20 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='
 	$(GO) run ./internal/testkit/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \
 		$(foreach d,$(BENCHDIRS),./$(d)/...) | tee $(OUT)/bench.txt
 
-bench-textbook: export GOMEMLIMIT ?= 19GiB
+bench-textbook: export GOMEMLIMIT ?= 15000MiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
