@@ -22,7 +22,7 @@ import (
 func worlds(t *testing.T) (first, count uint64) {
 	count = 400
 	if testing.Short() {
-		count = 100
+		count = 200
 	}
 	if s := os.Getenv("KITH_WORLDS"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
