@@ -93,17 +93,24 @@ func (d *directory) home(id uint64) *uint32 {
 	return &slots[h.home&uint64(len(slots)-1)]
 }
 
-// guess returns the first record that find would read, or nil, without reading it.
-func (d *directory) guess(id uint64) *record {
+// candidate is a record that may be the one sought, and its number.
+type candidate struct {
+	*record
+	number uint32
+}
+
+// guess returns the first record that find would read, or none, without reading it.
+func (d *directory) guess(id uint64) candidate {
 	h := hash(id)
 	slots := d.tables[h.table].slots
 	mask := uint64(len(slots) - 1)
 	for at := h.home & mask; len(slots) > 0 && slots[at] != 0; at = (at + 1) & mask {
 		if slots[at]&^numberMask == h.mark {
-			return d.at(slots[at]&numberMask - 1)
+			i := slots[at]&numberMask - 1
+			return candidate{d.at(i), i}
 		}
 	}
-	return nil
+	return candidate{}
 }
 
 func (d *directory) at(i uint32) *record { return &d.pages[i>>pageBits][i&(pageSize-1)] }

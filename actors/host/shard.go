@@ -33,7 +33,7 @@ type shard struct {
 	senders   stepClock // of the shard that holds the baton for this one
 	tick      uint64
 	batch     [deliveryRun]delivery // taken from local
-	ahead     [64]*record           // of the next deliveries, see warm
+	ahead     [64]candidate         // of the next deliveries, see warm
 	warmed    uint64                // see Warmer
 	warmers   bool                  // a Core here has been a Warmer
 	cold      bool                  // no reading ahead any more
@@ -52,7 +52,7 @@ const (
 	localPerDelivery = 64
 	localPerTurn     = 4096
 	// deliveryRun is how many deliveries of one queue are made in a row, for reading ahead.
-	deliveryRun   = 256
+	deliveryRun   = 128
 	timersPerTurn = 1024
 	yieldDepth    = 4 * chunkSize
 	// keepEffects is how long an Outbox may stay between Steps: 0.7 MB.
@@ -195,7 +195,8 @@ func (s *shard) drain(most int) (handled int) {
 	return handled
 }
 
-func (s *shard) deliver(d delivery) {
+// deliver spares the search for the actor if guess is its record. Any other guess is ignored.
+func (s *shard) deliver(d delivery, guess candidate) {
 	if c, ok := d.msg.(*control); ok {
 		s.control(d.id, c)
 		return
@@ -203,7 +204,10 @@ func (s *shard) deliver(d delivery) {
 	if d.msg == nil {
 		return
 	}
-	i, r := s.directory.find(d.id)
+	i, r := guess.number, guess.record
+	if r == nil || r.id != d.id || r.core == nil {
+		i, r = s.directory.find(d.id)
+	}
 	if r == nil {
 		s.h.lose(s.kind.Kind, d.msg, noActor)
 		return
@@ -385,6 +389,7 @@ func (s *shard) end() {
 	s.h.drop(afterStop, s.local.len())
 	s.box.settle(len(left), -s.reported)
 	s.directory, s.wheel, s.local, s.rounds = directory{}, Wheel{}, backlog{}, nil
+	clear(s.ahead[:])
 	s.running.Store(0)
 	s.timers.Store(0)
 	close(s.ended)

@@ -37,7 +37,7 @@ const (
 func (s *shard) deliverAll(ds []delivery) {
 	if len(ds) == 1 || !s.warmers && s.directory.used <= fewActors {
 		for _, d := range ds {
-			s.deliver(d)
+			s.deliver(d, candidate{})
 		}
 		return
 	}
@@ -45,8 +45,8 @@ func (s *shard) deliverAll(ds []delivery) {
 		if !s.cold {
 			s.warm(ds, i)
 		}
-		for _, d := range ds[max(i, 0):max(min(i+warmGroup, len(ds)), 0)] {
-			s.deliver(d)
+		for k := max(i, 0); k < min(i+warmGroup, len(ds)); k++ {
+			s.deliver(ds[k], s.ahead[k%len(s.ahead)])
 		}
 	}
 }
@@ -69,14 +69,14 @@ func (s *shard) warm(ds []delivery, i int) {
 	if i -= warmGroup; i >= 0 {
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
 			r := s.directory.guess(ds[k].id)
-			prefetch.Value(r)
+			prefetch.Value(r.record)
 			s.ahead[k%ring] = r
 		}
 	}
 	for stage := 0; stage < warmStages && i >= warmGroup; stage++ {
 		i -= warmGroup
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
-			if r, d := s.ahead[k%ring], &ds[k]; r != nil && r.id == d.id && d.msg != nil {
+			if r, d := s.ahead[k%ring].record, &ds[k]; r != nil && r.id == d.id && d.msg != nil {
 				if w, ok := r.core.(Warmer); ok {
 					s.warmed += w.Warm(stage, d.msg)
 				}

@@ -1,8 +1,10 @@
 package user
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 	"unsafe"
@@ -70,4 +72,49 @@ func TestU13_StateFitsItsSizeClass(t *testing.T) {
 	require.Equal(t, uintptr(16), unsafe.Sizeof(dormant{}))
 	require.LessOrEqual(t, unsafe.Sizeof(s), uintptr(512))
 	require.LessOrEqual(t, unsafe.Offsetof(s.firstDevice)+unsafe.Sizeof(s.firstDevice[0].conn), uintptr(toldBytes))
+}
+
+func TestActivePlaceEqualsBinarySearch(t *testing.T) {
+	var s State
+	for n := range presence.UserID(70) {
+		for id := range 2*n + 2 {
+			want, found := slices.BinarySearchFunc(s.active, id, func(f friend, id presence.UserID) int { return cmp.Compare(f.user, id) })
+			got, ok := s.activePlace(id)
+			require.Equal(t, want, got)
+			require.Equal(t, found, ok)
+			for stage := range 4 {
+				s.Warm(stage, &actors.Told{From: id})
+			}
+		}
+		s.active = append(s.active, newFriend(2*n+1))
+	}
+}
+
+// A dormant friend has the Rev of the last read. Earlier changes are ignored, and later ones apply.
+func TestU10_DormantFriendsKeepTheOrderOfChanges(t *testing.T) {
+	cfg, now := Default(), time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
+	s := New(&cfg, 1, 7)
+	step := func(m actors.Message) { s.Step(now, m, new(actors.Outbox)) }
+	far := func(from presence.UserID) *actors.Told {
+		at := geo.Point{Lat: 5 * geo.Units}
+		return &actors.Told{From: from, Version: 1, At: at, Position: &presence.Position{At: at}, Radius: presence.ExitRadius(cfg.Radius)}
+	}
+	fix := presence.Fix{At: geo.Point{Lat: 1}, Seq: 1, TS: presence.Millis(now.UnixMilli())}
+	step(&actors.Report{Batch: &presence.Batch{User: 1, Fixes: []presence.Fix{fix}}})
+	step(&actors.FriendsLoaded{Self: "ann", AsOf: 10, Friends: []presence.Friendship{{Friend: 2, Rev: 4}}})
+	step(&actors.Located{Online: []presence.UserID{2}})
+	step(far(2))
+	step(&actors.Hello{Told: far(3), Rev: 6, AsOf: 11})
+	step(&actors.Hello{Told: far(4), Rev: 11, AsOf: 11})
+	require.Len(t, s.dormant, 2, "friendship 4 has changed since the read")
+	for _, c := range []struct {
+		friend    presence.UserID
+		old, next uint64
+	}{{2, 3, 12}, {3, 5, 13}, {4, 10, 14}} {
+		find := func() *friend { return (&turn{State: s}).find(c.friend) }
+		step(&actors.ShareChanged{Friend: c.friend, Rev: c.old, Share: presence.Share{Mode: presence.None}})
+		require.Equal(t, presence.Exact, find().mode())
+		step(&actors.ShareChanged{Friend: c.friend, Rev: c.next, Share: presence.Share{Mode: presence.None}})
+		require.Equal(t, presence.None, find().mode())
+	}
 }

@@ -15,19 +15,22 @@ import (
 func (s *State) online() int { return len(s.active) + len(s.dormant) }
 
 func (s *State) activePlace(id presence.UserID) (int, bool) {
-	low, high := 0, len(s.active)
-	for high-low > 8 {
-		if middle := int(uint(low+high) >> 1); s.active[middle].user < id {
-			low = middle + 1
-		} else {
-			high = middle
-		}
+	low, n := 0, len(s.active)
+	for n > 8 {
+		low, n = s.halve(id, low, n)
 	}
-	rest := s.active[low:high]
+	rest := s.active[low : low+n]
 	for i := range rest { // counts the smaller ids without a branch
 		low += int(uint64(rest[i].user-id) >> 63)
 	}
 	return low, low < len(s.active) && s.active[low].user == id
+}
+
+// halve narrows the search for id among n active friends from low on. It has no branch, which
+// a processor could not predict.
+func (s *State) halve(id presence.UserID, low, n int) (int, int) {
+	half := n / 2
+	return low + half&int(int64(s.active[low+half-1].user-id)>>63), n - half
 }
 
 func (s *State) dormantPlace(id presence.UserID) (int, bool) {

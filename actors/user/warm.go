@@ -41,6 +41,8 @@ func (s *State) warmTold(stage int, m *actors.Told) {
 		return
 	case stage == 1:
 		prefetch.From(m.Position, positionBytes)
+	case stage == 3:
+		warmEncoding(m.Position)
 	}
 	if len(s.active) > 8 || stage == 1 && len(s.active) > len(s.firstFriends) {
 		s.warmSearch(m.From, 2*(stage-1))
@@ -52,20 +54,19 @@ const positionBytes = 96
 
 // warmSearch follows the search for id for so many steps, and prefetches for the next two.
 func (s *State) warmSearch(id presence.UserID, steps int) {
-	rest := s.active
-	for ; len(rest) > 8 && steps > 0; steps-- {
-		if middle := len(rest) / 2; rest[middle].user < id {
-			rest = rest[middle+1:]
-		} else {
-			rest = rest[:middle]
-		}
+	low, n := 0, len(s.active)
+	for ; n > 8 && steps > 0; steps-- {
+		low, n = s.halve(id, low, n)
 	}
-	if n := len(rest); n > 8 {
-		prefetch.Value(&rest[n/4])
-		prefetch.Value(&rest[n/2])
-		prefetch.Value(&rest[(n/2+1+n)/2])
-	} else {
-		prefetch.Slice(rest)
+	if n <= 8 {
+		prefetch.Slice(s.active[low : low+n])
+		return
+	}
+	half := n / 2
+	prefetch.Value(&s.active[low+half-1].user)
+	if next := (n - half) / 2; n-half > 8 {
+		prefetch.Value(&s.active[low+next-1].user)
+		prefetch.Value(&s.active[low+half+next-1].user)
 	}
 }
 
@@ -90,9 +91,16 @@ func (s *State) warmReport(stage int, m *actors.Report) {
 		}
 	case 3:
 		for i := range friends {
-			if p := friends[i].slot.shown; p != nil && !p.FewViewers {
-				prefetch.From(p.Encoded.Load(), 192) // the bytes usually follow their header
-			}
+			warmEncoding(friends[i].slot.shown)
 		}
+	}
+}
+
+func warmEncoding(p *presence.Position) {
+	if p == nil || p.FewViewers {
+		return
+	}
+	if encoded := p.Encoded.Load(); encoded != nil {
+		prefetch.From(encoded, 192) // the bytes usually follow their header
 	}
 }
