@@ -15,19 +15,22 @@ import (
 func (s *State) online() int { return len(s.active) + len(s.dormant) }
 
 func (s *State) activePlace(id presence.UserID) (int, bool) {
-	low, high := 0, len(s.active)
-	for high-low > 8 {
-		if middle := int(uint(low+high) >> 1); s.active[middle].user < id {
-			low = middle + 1
-		} else {
-			high = middle
-		}
+	low, n := 0, len(s.active)
+	for n > 8 {
+		low, n = s.halve(id, low, n)
 	}
-	rest := s.active[low:high]
+	rest := s.active[low : low+n]
 	for i := range rest { // counts the smaller ids without a branch
 		low += int(uint64(rest[i].user-id) >> 63)
 	}
 	return low, low < len(s.active) && s.active[low].user == id
+}
+
+// halve narrows the search for id among n active friends from low on. It has no branch, which
+// a processor could not predict.
+func (s *State) halve(id presence.UserID, low, n int) (int, int) {
+	half := n / 2
+	return low + half&int(int64(s.active[low+half-1].user-id)>>63), n - half
 }
 
 func (s *State) dormantPlace(id presence.UserID) (int, bool) {
@@ -60,10 +63,11 @@ func (t *turn) activate(i int) *friend {
 	return t.insert(f)
 }
 
-func (s *State) insert(f friend) *friend {
-	i, _ := s.activePlace(f.user)
-	s.active = slices.Insert(grown(s.active, 1), i, f)
-	return &s.active[i]
+func (t *turn) insert(f friend) *friend {
+	i, _ := t.activePlace(f.user)
+	t.repack = t.repack || len(t.active) == len(t.firstFriends)
+	t.active = slices.Insert(grown(t.active, 1), i, f)
+	return &t.active[i]
 }
 
 // everyone makes all friends active, and returns them.
@@ -103,7 +107,7 @@ func (t *turn) store(f *friend) {
 // insertDormant packs f. If the table must grow, it gets room for so many.
 func (s *State) insertDormant(f *friend, room int) {
 	i, _ := s.dormantPlace(f.user)
-	s.dormant = slices.Insert(grown(s.dormant, room), i, f.pack())
+	s.dormant = slices.Insert(grown(s.dormant, room), i, s.packed(f))
 }
 
 // remove drops an active friend.
@@ -133,7 +137,14 @@ func (t *turn) pack() {
 		clear(t.active[len(kept):])
 		t.active = kept
 	}
-	t.active, t.dormant = shrunk(t.active), shrunk(t.dormant)
+	t.dormant = shrunk(t.dormant)
+	if len(t.active) > len(t.firstFriends) {
+		t.active, t.firstFriends = shrunk(t.active), [len(t.firstFriends)]friend{}
+		return
+	}
+	n := copy(t.firstFriends[:], t.active)
+	clear(t.firstFriends[n:])
+	t.active = t.firstFriends[:n]
 }
 
 // grown returns s if it has room for one more, else a copy with room for n more. It grows

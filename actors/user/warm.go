@@ -9,15 +9,16 @@ import (
 // warmFriends bounds how many friends are prefetched for one message.
 const warmFriends = 48
 
+// toldBytes is the part of a State that a Told from a friend in the view reads.
+const toldBytes = 320
+
 // Warm prefetches what a message will need, so that the host can overlap the cache misses
 // of several users. Each stage reads only what an earlier one has prefetched.
 func (s *State) Warm(stage int, m actors.Message) uint64 {
-	if stage == 0 {
-		prefetch.Value(s)
-	}
 	switch m := m.(type) {
 	case *actors.Told:
 		s.warmTold(stage, m)
+		return 0
 	case *actors.Report:
 		s.warmReport(stage, m)
 	case *actors.Hello:
@@ -26,39 +27,46 @@ func (s *State) Warm(stage int, m actors.Message) uint64 {
 			prefetch.Slice(s.dormant[:min(len(s.dormant), warmFriends)])
 		}
 	}
+	if stage == 0 {
+		prefetch.Value(s)
+	}
 	return 0
 }
 
 func (s *State) warmTold(stage int, m *actors.Told) {
 	switch {
 	case stage == 0:
+		prefetch.From(s, toldBytes)
 		prefetch.Value(m)
+		return
 	case stage == 1:
-		prefetch.Value(m.Position)
-		s.warmSearch(m.From, 0)
-	case len(s.active) > 8:
+		prefetch.From(m.Position, positionBytes)
+	case stage == 3:
+		warmEncoding(m.Position)
+	}
+	if len(s.active) > 8 || stage == 1 && len(s.active) > len(s.firstFriends) {
 		s.warmSearch(m.From, 2*(stage-1))
-	case stage == 2 && m.Position != nil:
-		prefetch.String(string(m.Position.User))
 	}
 }
 
+// positionBytes is a Position and the short id that follows it.
+const positionBytes = 96
+
 // warmSearch follows the search for id for so many steps, and prefetches for the next two.
 func (s *State) warmSearch(id presence.UserID, steps int) {
-	rest := s.active
-	for ; len(rest) > 8 && steps > 0; steps-- {
-		if middle := len(rest) / 2; rest[middle].user < id {
-			rest = rest[middle+1:]
-		} else {
-			rest = rest[:middle]
-		}
+	low, n := 0, len(s.active)
+	for ; n > 8 && steps > 0; steps-- {
+		low, n = s.halve(id, low, n)
 	}
-	if n := len(rest); n > 8 {
-		prefetch.Value(&rest[n/4])
-		prefetch.Value(&rest[n/2])
-		prefetch.Value(&rest[(n/2+1+n)/2])
-	} else {
-		prefetch.Slice(rest)
+	if n <= 8 {
+		prefetch.Slice(s.active[low : low+n])
+		return
+	}
+	half := n / 2
+	prefetch.Value(&s.active[low+half-1].user)
+	if next := (n - half) / 2; n-half > 8 {
+		prefetch.Value(&s.active[low+next-1].user)
+		prefetch.Value(&s.active[low+half+next-1].user)
 	}
 }
 
@@ -71,22 +79,28 @@ func (s *State) warmReport(stage int, m *actors.Report) {
 	switch stage {
 	case 1:
 		prefetch.Value(m.Batch)
-		prefetch.Value(s.position)
-		prefetch.Slice(friends)
+		prefetch.From(s.position, positionBytes)
 		prefetch.String(string(s.firstDevice[0].id))
+		if len(friends) > len(s.firstFriends) {
+			prefetch.Slice(friends)
+		}
 	case 2:
 		prefetch.Slice(m.Batch.Fixes)
 		for i := range friends {
-			prefetch.Value(friends[i].slot.shown)
+			prefetch.From(friends[i].slot.shown, positionBytes)
 		}
 	case 3:
 		for i := range friends {
-			if p := friends[i].slot.shown; p != nil {
-				prefetch.String(string(p.User))
-				if !p.FewViewers {
-					prefetch.From(p.Encoded.Load(), 192) // the bytes usually follow their header
-				}
-			}
+			warmEncoding(friends[i].slot.shown)
 		}
+	}
+}
+
+func warmEncoding(p *presence.Position) {
+	if p == nil || p.FewViewers {
+		return
+	}
+	if encoded := p.Encoded.Load(); encoded != nil {
+		prefetch.From(encoded, 192) // the bytes usually follow their header
 	}
 }
