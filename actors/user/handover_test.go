@@ -215,3 +215,48 @@ func TestU16_TheEndOfAResumedSessionEndsTheStoredView(t *testing.T) {
 		})
 	}
 }
+
+// A crash can lose a fix that friends have seen and that the client has yet to resend.
+func TestResume_FriendsKeepALaterPosition(t *testing.T) {
+	cfg := Default()
+	cfg.Cached, cfg.Routed = true, true
+	const now = presence.Millis(1_800_000_000_000)
+	at := time.UnixMilli(int64(now))
+	before, lost := geo.Point{Lat: 1000}, geo.Point{Lat: 5000}
+	// step returns what the user tells the friend.
+	step := func(s *State, messages ...actors.Message) (told []actors.Message) {
+		var out actors.Outbox
+		for _, m := range messages {
+			s.Step(at, m, &out)
+		}
+		for _, e := range out.Effects {
+			if e.Kind == actors.Send {
+				told = append(told, e.Message)
+			}
+		}
+		return told
+	}
+	found := func(self presence.PublicID, friend presence.UserID) []actors.Message {
+		return []actors.Message{
+			&actors.FriendsLoaded{Self: self, Friends: []presence.Friendship{{Friend: friend, Public: "friend"}}},
+			&actors.Located{Online: []presence.UserID{friend}},
+		}
+	}
+	bob, alice := New(&cfg, 2, 1), New(&cfg, 1, 1)
+	exchange := func(toBob []actors.Message) geo.Point {
+		for len(toBob) > 0 {
+			toBob = step(alice, step(bob, toBob...)...)
+		}
+		view := (&turn{State: bob, now: now}).nearby()
+		require.Len(t, view, 1)
+		return view[0].Position.At
+	}
+	step(bob, append([]actors.Message{reportAt(at, 1, geo.Point{Lat: 1})}, found("bob", 1)...)...)
+	step(alice, reportAt(at, 2, lost))
+	require.Equal(t, lost, exchange(step(alice, found("alice", 2)...)))
+
+	alice = New(&cfg, 1, 1)
+	step(alice, &actors.Claimed{User: "alice", Session: 1e6, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{At: before, TS: now - 30_000}}, Heard: now - 30_000}})
+	require.Equal(t, lost, exchange(step(alice, found("alice", 2)...)))
+	require.Equal(t, before, exchange(step(alice, &actors.Rest{Device: "phone"})), "the client does not have that fix any more")
+}

@@ -76,13 +76,17 @@ func (t *turn) hearPosition(f *friend, m *actors.Told) {
 	f.put(hides|fades, false)
 	f.put(follows, m.Follows)
 	f.put(jumped, m.Unconfirmed)
-	f.put(blurred, m.Position.At != m.At)
+	shown := m.Position
+	if was := f.slot.shown; m.Resumed && was != nil && was.Precision == presence.Exact && was.TS > shown.TS {
+		shown = was // a crash has lost this fix, and their client will resend it
+	}
+	f.put(blurred, shown.At != m.At)
 	news := true
 	if m.Follows || f.has(near|toldFollows|published) {
 		f.put(ranged, true)
 		slot := &f.slot
-		news = !sameArea(slot.shown, m.Position)
-		slot.shown = m.Position
+		news = !sameArea(slot.shown, shown)
+		slot.shown = shown
 		slot.heard = m.Heard
 	}
 	t.look(f, news)

@@ -74,6 +74,7 @@ func told(f *fields, m *actors.Told) {
 	word(f, &p.Lasts)
 	f.bad = f.bad || p.Lasts < 0 || p.Lasts > presence.LongestLasts
 	f.always()
+	flag(f, &m.Resumed)
 	if f.reading && m.Kind == actors.AtPosition {
 		m.Position = p
 	}
