@@ -123,6 +123,7 @@ type SeriesStats struct {
 }
 
 func (s *Stats) body(since presence.Millis) StatsBody {
+	s.refresh()
 	s.mu.Lock()
 	i, sample, moments := s.window(), s.sample, s.since(since)
 	s.mu.Unlock()

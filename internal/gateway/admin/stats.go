@@ -40,7 +40,8 @@ type Queue struct {
 	Full  string   // what happens at the bound
 }
 
-// Stats reads the node's own metrics once every second and makes rates of them.
+// Stats reads the node's own metrics and makes rates of them: once a window, and every second
+// while somebody asks. A reading is a large part of an idle node's CPU.
 // It keeps no figures of its own but a short history, so that whoever looks has
 // one at once: Keep moments of eleven numbers.
 type Stats struct {
@@ -51,8 +52,11 @@ type Stats struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 
+	looking sync.Mutex // keeps readings in order
+
 	mu       sync.Mutex
-	readings []reading // the last Window + 1, oldest first
+	readings []reading // of the last window, oldest first; at most Window + 1
+	asked    time.Time // when somebody last wanted the figures
 	moments  []moment  // a ring once there are Keep
 	next     int       // where the next moment goes
 	sample   ports.Sample
@@ -104,7 +108,9 @@ func (s *Stats) run(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		s.look()
+		if n%s.cfg.Window == 0 || s.watched() {
+			s.look()
+		}
 		if n%s.cfg.Window == 0 {
 			s.lookAtUsers(ctx)
 			s.remember()
@@ -112,8 +118,31 @@ func (s *Stats) run(ctx context.Context) {
 	}
 }
 
+// span is the length of a window, less half a reading for the ticker's jitter.
+func (s *Stats) span() time.Duration { return time.Duration(s.cfg.Window)*s.cfg.Every - s.cfg.Every/2 }
+
+func (s *Stats) watched() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.cfg.Now().Sub(s.asked) < s.span()
+}
+
+// refresh notes that somebody asks, and takes a reading if the last one is old.
+func (s *Stats) refresh() {
+	s.mu.Lock()
+	now := s.cfg.Now()
+	old := now.Sub(s.asked) >= s.span() && now.Sub(s.readings[len(s.readings)-1].at) >= s.cfg.Every
+	s.asked = now
+	s.mu.Unlock()
+	if old {
+		s.look()
+	}
+}
+
 // look takes a reading.
 func (s *Stats) look() {
+	s.looking.Lock()
+	defer s.looking.Unlock()
 	r, err := read(s.cfg.Now(), s.from)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,7 +150,7 @@ func (s *Stats) look() {
 		s.log.Warn("some metrics cannot be read", "err", err)
 	}
 	s.faulty = err != nil
-	if len(s.readings) > s.cfg.Window {
+	for len(s.readings) > s.cfg.Window || len(s.readings) > 1 && r.at.Sub(s.readings[1].at) >= s.span() {
 		s.readings = append(s.readings[:0], s.readings[1:]...)
 	}
 	s.readings = append(s.readings, r)

@@ -3,6 +3,7 @@ package admin
 import (
 	"encoding/json"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -184,4 +185,22 @@ func TestStatsAnswer(t *testing.T) {
 	require.Equal(t, 200, edgetest.Ask(h, "GET", "/v1/stats?since=1700000000000").Code)
 	edgetest.Problem(t, edgetest.Ask(h, "GET", "/v1/stats?since=today"), 400, "bad_field")
 	edgetest.Problem(t, edgetest.Ask(h, "GET", "/v1/stats", "Host", "evil.example.org"), 403, "forbidden")
+}
+
+func TestStatsAreReadEverySecondOnlyWhileSomebodyAsks(t *testing.T) {
+	watched(t, func(t *testing.T, s *Stats, m *socket.Metrics, reg *prometheus.Registry, _ *edgetest.StubInspector) {
+		var reads atomic.Int64
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "reads"}, func() float64 { return float64(reads.Add(1)) }))
+		time.Sleep(22*time.Second + time.Second/2)
+		require.EqualValues(t, 4, reads.Swap(0))
+		for n := range 10 {
+			m.Conns.Set(float64(n))
+			if n > 0 {
+				time.Sleep(time.Second)
+			}
+			require.Equal(t, n, s.body(0).Live.Connections)
+		}
+		require.EqualValues(t, 10, reads.Load())
+		require.EqualValues(t, 5, s.body(0).WindowS)
+	})
 }
