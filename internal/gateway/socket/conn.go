@@ -220,6 +220,9 @@ const unackedFor = 30 * time.Second
 // those who are gone or stuck.
 func (c *Conn) hangUp() {
 	giveUpAfter(c.net, unackedFor)
+	if raw := rawConn(c.net); raw != c.net && unsent(raw) > 0 {
+		_ = raw.Close() // TLS would wait up to 5 s for room for its closure alert
+	}
 	_ = c.net.Close()
 	if up := c.upstream.Load(); up != nil {
 		up.close()
