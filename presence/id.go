@@ -71,7 +71,7 @@ func madeOf(s, others string) bool {
 type UserID uint64
 
 // MaxUserID is the largest UserID that a store may give: a million million. Actors
-// pack ids into five bytes.
+// need more memory for friends whose ids exceed 32 bits.
 const MaxUserID UserID = 1<<40 - 1
 
 // DeviceID names one device of a user: 1 to 64 characters without control characters.
