@@ -27,7 +27,7 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-actors bench-rivals bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-actors bench-rivals bench-cluster bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -107,6 +107,9 @@ bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/rivals $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
+
+bench-cluster: $(KITH_BENCH_CENTRIFUGO) ## compare three nodes with one, a relay and Centrifugo (Linux, 6 minutes); KITH_BENCH_RELEASE=binary
+	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(MAKE) --no-print-directory bench BENCH=ClusterCost BENCHDIRS=bench
 
 bench-doc: ## run the benchmarks and put their table into docs/benchmarks.md
 	@KITH_BENCH_DOC='$(CURDIR)/docs/benchmarks.md' $(MAKE) --no-print-directory bench

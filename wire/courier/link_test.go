@@ -194,17 +194,14 @@ func FuzzLink(f *testing.F) {
 
 func TestC7_only_a_message_after_a_recent_batch_waits(t *testing.T) {
 	withLoop(t, func(t *testing.T, l *loop) {
-		send := func() int {
+		send := func() int64 {
 			l.courier.Send([]actors.Delivery{{To: actors.Address{Kind: actors.UserKind, Node: 1, ID: 5}, Message: &actors.Estranged{}}})
 			synctest.Wait()
-			return len(l.batches)
+			return l.courier.Traffic(1).Sent
 		}
-		require.Equal(t, []int{1, 1, 1}, []int{send(), send(), send()})
-		time.Sleep(Default().Wait)
-		synctest.Wait()
-		require.Len(t, l.batches, 2)
-		time.Sleep(Default().Wait)
-		require.Equal(t, 3, send())
-		require.Len(t, l.unpack(l.batches), 4)
+		require.Equal(t, []int64{1, 1, 1}, []int64{send(), send(), send()})
+		time.Sleep(2 * Default().Wait)
+		require.EqualValues(t, 4, send())
+		require.Len(t, l.batches, 3)
 	})
 }
