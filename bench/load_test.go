@@ -123,26 +123,27 @@ func newLoader(t *town, order loadOrder) (*loader, error) {
 	if err != nil {
 		return nil, err
 	}
-	sockets, err := openAll(order.Users, func(i int) (*socket, error) {
+	l.clients = make([]*loadClient, order.Users)
+	_, err = openAll(order.Users, func(i int) (*socket, error) {
 		s, err := dial(context.Background(), order.Addrs[i%len(order.Addrs)], i)
 		if err != nil {
 			return nil, err
 		}
-		if order.Centrifugo {
-			return s, enterCentrifugo(s, t, i)
+		if s.ackDelay = order.AckDelay; order.Centrifugo {
+			err = enterCentrifugo(s, t, i)
+		} else {
+			err = enter(s, auth, presence.UserID(i+1))
 		}
-		s.ackDelay = order.AckDelay
-		return s, enter(s, auth, presence.UserID(i+1))
+		if err == nil {
+			l.clients[i] = &loadClient{socket: s, l: l, number: i, viewers: int64(len(t.inRange(i))), room: make(chan struct{}, remembered), seen: map[int64]uint64{}}
+			go l.clients[i].read() // at once, since pings come while the others connect
+		}
+		return s, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	for i, s := range sockets {
-		c := &loadClient{socket: s, l: l, number: i, viewers: int64(len(t.inRange(i))), room: make(chan struct{}, remembered), seen: map[int64]uint64{}}
-		l.clients = append(l.clients, c)
-	}
 	for _, c := range l.clients {
-		go c.read()
 		if err := c.fix(t, time.Since(l.begun)); err != nil {
 			return nil, err
 		}
