@@ -16,6 +16,8 @@ set output "docs/images/latency.png"
 set xlabel "Fixes per second"
 set ylabel "Fix to push, ms"
 set xrange [0:21000]
+set logscale y
+set yrange [0.3:300]
 plot latency("p99-ms") linetype 1 title "Kith, p99", \
      latency("relay-p99-ms") linetype 2 title "Relay, p99", \
      latency("p50-ms") linetype 1 dashtype 2 title "Kith, p50", \
@@ -26,6 +28,8 @@ set datafile separator "|"
 set output "docs/images/cost.png"
 set xlabel "Users online"
 set ylabel "CPU per fix, µs"
+unset logscale y
+set yrange [0:*]
 set logscale x
 set xrange [1.5e4:1.4e7]
 set xtics ("20,000" 2e4, "200,000" 2e5, "1 million" 1e6, "10 million" 1e7)
