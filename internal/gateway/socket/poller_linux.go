@@ -160,8 +160,8 @@ func (p *poller) collectFrom(awaited uintptr) bool {
 	if errno != 0 {
 		n = 0
 	}
-	if p.pacer != nil {
-		p.pacer.polled(awaited, int(n))
+	if p.pacer != nil && p.pacer.polled(awaited, int(n)) {
+		return p.collectFrom(awaited)
 	}
 	p.ready = p.events[:n]
 	return n > 0

@@ -48,20 +48,23 @@ func (r *readPacer) close() {
 // early reports whether the poller must wait. The gate then becomes ready at the next tick.
 func (r *readPacer) early() bool { return r.muted && time.Now().Before(r.next) }
 
-// polled prepares the wait after a poll that found n events.
-func (r *readPacer) polled(gate uintptr, n int) {
+// polled prepares the wait after a poll that found n events. If it returns true there were none,
+// and the caller must poll once more: input that arrived just before the unmuting wakes nobody
+// if the kernel still has the sockets' instance on the gate's ready list.
+func (r *readPacer) polled(gate uintptr, n int) (again bool) {
 	if n == pollEvents { // there may be more
-		return
+		return false
 	}
 	mute := n > 0 && r.setTimer()
 	if mute == r.muted {
-		return
+		return false
 	}
 	event := unix.EpollEvent{Events: unix.EPOLLIN}
 	if r.muted = mute; mute {
 		event.Events = 0
 	}
 	_ = unix.EpollCtl(int(gate), unix.EPOLL_CTL_MOD, r.sockets, &event) // allocates nothing, so it cannot fail
+	return n == 0
 }
 
 func (r *readPacer) setTimer() bool {

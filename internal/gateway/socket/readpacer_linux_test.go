@@ -33,7 +33,8 @@ func TestReadPacer_InputWaitsForTheTickOnlyAfterOtherInput(t *testing.T) {
 	require.False(t, r.early(), "more events may wait")
 	r.polled(uintptr(gate), 1)
 	require.True(t, !wakes(0) && r.early(), "busy")
-	r.polled(uintptr(gate), 0)
+	require.True(t, r.polled(uintptr(gate), 0), "input since that poll may have woken nobody")
+	require.False(t, r.polled(uintptr(gate), 0))
 	require.True(t, wakes(0) && !r.early(), "idle again")
 
 	r.tick = time.Millisecond
