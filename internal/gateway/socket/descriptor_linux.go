@@ -13,8 +13,8 @@ import (
 // descriptor is a TCP socket that a poller watches. It replaces net.TCPConn, which would keep
 // the socket registered with the runtime's poller as well.
 //
-// The connection has exactly one reader at any time, unless it is parked. Whoever clears
-// parked, the poller or Close, provides the next reader.
+// The connection has exactly one reader at any time, unless it is parked. The poller
+// becomes the reader of a parked connection when input arrives. Close starts a new reader for one.
 type descriptor struct {
 	conn     *Conn
 	shift    *shift    // owned by the reader; nil unless the reader also runs the poller
