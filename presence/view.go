@@ -160,6 +160,7 @@ type Notice struct {
 
 	Lookout  *Lookout // of Looked, which has no User
 	Stranger bool     // of Requested: they met as strangers
+	Alert    *Alert   // of Alerted: a PlaceAlert or an SOSAlert about User
 }
 
 // NoticeKind says which.
@@ -173,4 +174,5 @@ const (
 	Changed                     // my own settings or people have changed
 	Renamed                     // somebody whom I see has another name or colour
 	Looked                      // what I am shown of strangers has changed, or is due
+	Alerted                     // a friend arrived or left, or an SOS has changed
 )

@@ -40,7 +40,8 @@ var (
 var loadedTables = []string{
 	"user", "counter", "secret", "friendship", "request", "blocked", "kept", "barred", "place", "lookout", "meeting",
 	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device",
-	"device_key", "sign_in", "last_known", "dropped", "old_history",
+	"device_key", "sign_in", "last_known", "dropped", "geofence", "crossing", "crossing_cursor", "sos", "alert_choice",
+	"push_subscription", "push_message", "old_history",
 }
 
 // loadChunk is the number of rows per COPY and per call of progress.

@@ -63,6 +63,9 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 	if err := revokeKeys(ctx, tx, id, ""); err != nil {
 		return e, err
 	}
+	if err := erasePush(ctx, tx, id); err != nil {
+		return e, err
+	}
 	for _, q := range [...]string{
 		"DELETE FROM friendship WHERE (user, friend) IN (SELECT friend, user FROM friendship WHERE user = ?1)",
 		"DELETE FROM friendship WHERE user = ?1",
@@ -79,6 +82,11 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 		"DELETE FROM lead_device WHERE user = ?1",
 		"DELETE FROM tracker_id WHERE user = ?1 OR friend = ?1",
 		"DELETE FROM last_known WHERE user = ?1",
+		"DELETE FROM geofence WHERE user = ?1",
+		"DELETE FROM crossing WHERE user = ?1",
+		"DELETE FROM crossing_cursor WHERE user = ?1",
+		"DELETE FROM sos WHERE user = ?1",
+		"DELETE FROM alert_choice WHERE user = ?1 OR friend = ?1",
 		"DELETE FROM lookout WHERE user = ?1",
 		"DELETE FROM meeting WHERE user = ?1",
 		"DELETE FROM user WHERE id = ?1",

@@ -1,0 +1,57 @@
+package ports
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Every call in this file can return ErrUnavailable.
+
+// Places keeps users' geofences, and says which friends are at theirs.
+type Places interface {
+	// PutPlace creates or replaces a valid geofence. ErrTooMany.
+	PutPlace(ctx context.Context, user presence.UserID, place presence.Geofence) (stored presence.OwnPlace, created bool, err error)
+	// Places returns the user's own, ordered by id.
+	Places(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error)
+	// DeletePlace returns ErrNotFound if there is no such place.
+	DeletePlace(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+	// Visits returns the places at which the friends are whom the user sees live and exactly.
+	Visits(ctx context.Context, user presence.UserID) ([]presence.PlaceVisit, error)
+	// TakeTransitions returns friends' recent arrivals and departures that this device has not had, oldest first.
+	TakeTransitions(ctx context.Context, user presence.UserID, device presence.DeviceID) ([]presence.PlaceTransition, error)
+}
+
+// SOS starts and ends calls for help. Connections hear of them by Hub.Notify.
+type SOS interface {
+	// SetSOS is idempotent. friends is the number with whom the user shares, who are told.
+	SetSOS(ctx context.Context, user presence.UserID, on bool) (friends int, err error)
+	// ActiveSOS returns those that are on: the user's own, and those of friends who share with the user.
+	ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error)
+}
+
+// AlertChoices keeps which push notifications users want.
+type AlertChoices interface {
+	// Choose replaces the choice for one friend. ErrNotFound if that is no friend.
+	Choose(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	// Choices returns those with at least one alert, ordered by friend.
+	Choices(ctx context.Context, user presence.UserID) ([]presence.AlertChoice, error)
+}
+
+// Refusals of Push.Subscribe. The text of an error that wraps one can be shown to the caller.
+var (
+	ErrPushEndpoint = errors.New("the push endpoint is not accepted")
+	ErrPushKeys     = errors.New("the subscription's keys are not valid")
+)
+
+// Push keeps browsers' Web Push subscriptions. It is nil unless push is configured.
+type Push interface {
+	// PublicKey is the applicationServerKey, in base64url.
+	PublicKey() string
+	// Subscribe is idempotent by endpoint, and takes the endpoint from any other user. Beyond
+	// presence.MaxPushSubscriptions it replaces the oldest. ErrPushEndpoint, ErrPushKeys.
+	Subscribe(ctx context.Context, user presence.UserID, s presence.PushSubscription) (id string, err error)
+	// Unsubscribe returns ErrNotFound if the user has no such subscription.
+	Unsubscribe(ctx context.Context, user presence.UserID, id string) error
+}

@@ -1,0 +1,92 @@
+package presence
+
+import (
+	"fmt"
+
+	"github.com/kith-nearby/kith/geo"
+)
+
+// AlertKind says what an Alert reports. Its values are stored.
+type AlertKind uint8
+
+// The kinds of Alert.
+const (
+	PlaceAlert   AlertKind = iota + 1 // arrived at a place (On) or left it
+	SOSAlert                          // needs help (On), or no longer does
+	NearAlert                         // came into the viewer's radius
+	SilentAlert                       // has shared nothing with the viewer for SilentAfter
+	BatteryAlert                      // the battery has fallen to BatteryLow
+)
+
+var alertNames = [...]string{PlaceAlert: "place", SOSAlert: "sos", NearAlert: "near", SilentAlert: "silent", BatteryAlert: "battery"}
+
+func (k AlertKind) String() string {
+	if int(k) < len(alertNames) {
+		return alertNames[k]
+	}
+	return ""
+}
+
+// Thresholds of alerts.
+const (
+	SilentAfter      = Millis(3600 * 1000)
+	BatteryLow       = 0.15
+	BatteryRecovered = 0.30 // from here on, BatteryLow causes a new alert
+)
+
+// Alert is news about User, already reduced to what its receivers may know. It is immutable,
+// and is stored in the change log and in queues, so its fields are never renamed.
+type Alert struct {
+	Kind AlertKind
+	User PublicID
+	On   bool
+	// TS is the time of the deciding fix. Of an SOS it is that of At, or else of the change;
+	// of a silent phone, when it was last seen.
+	TS Millis
+
+	// Of PlaceAlert.
+	Place PlaceID
+	Name  string
+
+	// Of an SOS that is on.
+	Since     Millis
+	Located   bool // At is known
+	At        geo.Point
+	Precision Mode
+	Accuracy  float32 // metres; 0 = unknown
+}
+
+// Format prints a without its position and place, whatever the verb.
+func (a Alert) Format(s fmt.State, _ rune) {
+	_, _ = fmt.Fprintf(s, "alert(%s user=%s on=%t)", a.Kind, a.User, a.On)
+}
+
+// AlertChoice says which push notifications a user wants about one friend. SOS is not a choice.
+type AlertChoice struct {
+	Friend                        PublicID
+	Near, Places, Silent, Battery bool
+}
+
+// PlaceVisit says that a friend is at one of their places.
+type PlaceVisit struct {
+	User  PublicID
+	Place PlaceID
+	Name  string
+	Since Millis // 0 = the viewer was not told of the arrival
+}
+
+// PlaceTransition is a friend's arrival or departure, for apps that poll.
+type PlaceTransition struct {
+	Alert
+	Created Millis // of the place
+}
+
+// MaxPushSubscriptions is the number of browsers that one user can subscribe.
+const MaxPushSubscriptions = 10
+
+// PushSubscription is where a browser receives Web Push messages (RFC 8030). All but Device are secrets.
+type PushSubscription struct {
+	Endpoint     string
+	P256DH, Auth string   // base64url, as PushSubscription.toJSON returns them
+	Device       DeviceID // of the browser key that subscribed; "" = a token did
+}
