@@ -5,24 +5,23 @@ import { meURL, socketURL, userOf } from "./address.js";
 import { Buffer } from "./buffer.js";
 import { CLOCK, aheadBy, within } from "./clock.js";
 import { identify } from "./device.js";
+import { Handlers } from "./events.js";
 import { FarFriends } from "./far.js";
 import { Me } from "./me.js";
+import { Pacer } from "./pacer.js";
 import { NOT_CONNECTED, Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
-import { Bucket, KithError, Pauses, TIMES, checkRanges, judge } from "./rules.js";
+import { KithError, Pauses, TIMES, checkRanges, judge } from "./rules.js";
 import { LOST, Socket } from "./socket.js";
 import { Journal, indexedDBStorage } from "./storage.js";
 import { Stills } from "./stills.js";
 import { Strangers } from "./strangers.js";
 import { getToken } from "./token.js";
-import { View, guarded } from "./view.js";
+import { View } from "./view.js";
 
 export { KithError, indexedDBStorage };
 
 const REPLACED = 4003;
-const BURST = 20; // frames with fixes at once; the server takes 50
-const FIXES_PER_S = 400; // in `fixes` frames; the server takes 500
-const FIXES_BURST = 8_000; // the server takes 10 000
 const DEFAULT_PING_S = 25;
 const DEFAULT_FIX_S = 30;
 const ANOTHER = [0, "the token belongs to another user; create a separate client for that user"];
@@ -35,8 +34,7 @@ export class KithClient {
   #clock;
   #times;
   #pauses;
-  #frames;
-  #bulk;
+  #pacer;
   #journal;
   #buffer;
   #view;
@@ -50,7 +48,8 @@ export class KithClient {
   );
   #guest; // the token of a guest, once an invite has been taken
   #strangers = new Strangers((now) => this.#emit("strangers", now));
-  #handlers = new Map();
+  #handlers = new Handlers();
+  #emit = (event, value) => this.#handlers.emit(event, value);
   #requests;
 
   #state = "idle";
@@ -85,9 +84,7 @@ export class KithClient {
     this.#clock = clock;
     this.#times = { ...TIMES, ...times };
     this.#pauses = new Pauses(this.#times, random);
-    const now = () => clock.now();
-    this.#frames = new Bucket(perS, BURST, now);
-    this.#bulk = new Bucket(FIXES_PER_S, FIXES_BURST, now);
+    this.#pacer = new Pacer(perS, () => clock.now());
     this.#journal = new Journal(storage, 4 * buffer, (error) => this.#emit("error", new KithError("storage", error?.message ?? String(error))));
     this.#buffer = new Buffer(buffer, this.#journal);
     this.#view = new View(clock);
@@ -161,10 +158,7 @@ export class KithClient {
 
   /** Calls fn with each event of that name; returns what ends that. */
   on(event, fn) {
-    if (!this.#handlers.has(event)) this.#handlers.set(event, new Set());
-    const handler = { fn };
-    this.#handlers.get(event).add(handler);
-    return () => void this.#handlers.get(event).delete(handler);
+    return this.#handlers.add(event, fn);
   }
 
   /** Queues one position report and returns its seq. */
@@ -528,18 +522,14 @@ export class KithClient {
     if (this.#buffer.uncorrected) return void this.#begin();
     while (this.#buffer.unsent) {
       const { text, n } = this.#buffer.frame(this.#maxFrame);
-      const bulk = n > 1 ? n : 0;
-      const wait = Math.max(this.#frames.wait(1), this.#bulk.wait(bulk));
+      const wait = this.#pacer.admit(n);
       if (wait > 0) return this.#after("flush", wait, () => this.#flush());
-      this.#frames.take(1);
-      this.#bulk.take(bulk);
       this.#buffer.sent(n);
       this.#socket.send(text);
     }
     if (!this.#still) return;
-    const wait = this.#frames.wait(1);
+    const wait = this.#pacer.admit(0);
     if (wait > 0) return this.#after("flush", wait, () => this.#flush());
-    this.#frames.take(1);
     this.#still = false;
     this.#socket.send({ type: "still" });
   }
@@ -591,9 +581,5 @@ export class KithClient {
 
   #pendingChanged() {
     this.#emit("pending", this.#buffer.size);
-  }
-
-  #emit(event, value) {
-    for (const { fn } of [...(this.#handlers.get(event) ?? [])]) guarded(fn, value);
   }
 }
