@@ -250,6 +250,32 @@ export interface Strangers {
   readonly until?: number;
 }
 
+/** A friend, or the user, has arrived at one of their own places or left it. */
+export interface PlaceEvent {
+  user: string;
+  /** The id of the place, unique for that user. */
+  place: string;
+  name: string;
+  event: "arrived" | "left";
+  /** Unix milliseconds. */
+  ts: number;
+}
+
+/** A call for help from a friend at any distance, or from the user. */
+export interface SOS {
+  user: string;
+  on: boolean;
+  /** Unix milliseconds of the position, or of the change if there is none. */
+  ts: number;
+  /** When it started, in Unix milliseconds. Only while it is on. */
+  since?: number;
+  /** Only while it is on and a position is known, as are lng and precision. */
+  lat?: number;
+  lng?: number;
+  precision?: "exact" | "area";
+  acc?: number;
+}
+
 export type State = "idle" | "connecting" | "open" | "waiting" | "closed";
 
 export interface StateChange {
@@ -293,6 +319,10 @@ export interface Events {
   /** With the option `self`, after each connect and on change; null = the server has no position. */
   self: Self | null;
   strangers: Strangers;
+  place: PlaceEvent;
+  /** Repeated when the position changes, and after each connect while it is on. */
+  sos: SOS;
+  sosCalls: ReadonlyMap<string, SOS>;
   ack: { seq: number; next_s?: number };
   error: KithError;
   /** stranger: they have met the user as a stranger. */
@@ -401,6 +431,8 @@ export class KithClient {
   readonly rooms: ReadonlyMap<string, Room>;
   /** Who is near and no friend. */
   readonly strangers: Strangers;
+  /** The SOS calls that are on, by user, including the user's own. Replaced on each change. */
+  readonly sosCalls: ReadonlyMap<string, SOS>;
   /** The user, once known. */
   readonly user: string | undefined;
   /** How many fixes are not acknowledged. */
@@ -434,6 +466,8 @@ export class KithClient {
   stranger(op: "request" | "block", id: string): Promise<void>;
   /** How one friend (absent = everyone) sees this user. */
   share(share: Share & { user?: string }): Promise<void>;
+  /** Starts or ends the user's SOS. Resolves with the number of friends who are told, which can be 0. */
+  sos(on: boolean): Promise<number>;
   /** One operation on a room, with its fields as docs/asyncapi.yaml has them. */
   room(
     op: "create" | "join" | "leave" | "position" | "send" | "signal" | "invite" | "revoke" | "pin" | "kick" | "close",

@@ -13,6 +13,7 @@ import { NOT_CONNECTED, Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
 import { KithError, Pauses, TIMES, checkRanges, judge } from "./rules.js";
 import { LOST, Socket } from "./socket.js";
+import { SOSCalls } from "./sos.js";
 import { Journal, indexedDBStorage } from "./storage.js";
 import { Stills } from "./stills.js";
 import { Strangers } from "./strangers.js";
@@ -48,6 +49,7 @@ export class KithClient {
   );
   #guest; // the token of a guest, once an invite has been taken
   #strangers = new Strangers((now) => this.#emit("strangers", now));
+  #sos = new SOSCalls((now) => this.#emit("sosCalls", now));
   #handlers = new Handlers();
   #emit = (event, value) => this.#handlers.emit(event, value);
   #requests;
@@ -119,6 +121,11 @@ export class KithClient {
   /** Who is near and no friend. */
   get strangers() {
     return this.#strangers.now;
+  }
+
+  /** The SOS calls that are on, by user, including the user's own. */
+  get sosCalls() {
+    return this.#sos.now;
   }
 
   /** The user, once known. */
@@ -220,6 +227,11 @@ export class KithClient {
 
   async share({ user, mode, until, then }) {
     await this.#request({ type: "share", user, mode, until, then });
+  }
+
+  /** Starts or ends the user's SOS. Resolves with the number of friends who are told. */
+  async sos(on) {
+    return (await this.#request({ type: "sos", on })).friends;
   }
 
   /** One operation on a room. Resolves with what the answer says: room, n, invite, url. */
@@ -348,6 +360,7 @@ export class KithClient {
   // What the server says.
 
   #frame(message) {
+    this.#sos.apply(message);
     switch (message.type) {
       case "connected":
         return this.#onConnected(message);
@@ -377,7 +390,7 @@ export class KithClient {
       case "drain":
         this.#pauses.suggest(message.retry_after_ms);
     }
-    if (["request", "friend", "drain"].includes(message.type)) this.#emit(message.type, message);
+    if (["request", "friend", "drain", "place", "sos"].includes(message.type)) this.#emit(message.type, message);
   }
 
   #onConnected(message) {

@@ -39,6 +39,9 @@ export async function use(): Promise<number> {
   await client.share({ user: "bob", mode: "area", until: 1, then: "exact" });
   client.on("me", ({ share, friends }) => console.log(share?.mode === "none", friends?.get("bob")?.last_seen?.toFixed()));
   console.log(client.me.requests?.has("bob"), client.me.cards.get("bob")?.name ?? "bob");
+  client.on("place", ({ name, event }) => console.log(name.length, event === "arrived"));
+  client.on("sos", ({ user, on }) => console.log(on, client.sosCalls.get(user)?.lat?.toFixed()));
+  console.log((await client.sos(true)).toFixed());
   await client.setCard({ name: "Alice" });
   console.log(client.heard.toFixed());
   await client.setRadius(near?.distance_m ?? 100);

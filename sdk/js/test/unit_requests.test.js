@@ -14,6 +14,7 @@ const CALLS = {
   friend: (client) => client.friend("request", "bob"),
   share: (client) => client.share({ mode: "none" }),
   room: (client) => client.room("create"),
+  sos: (client) => client.sos(true),
 };
 
 /**
