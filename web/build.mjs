@@ -85,8 +85,8 @@ async function make() {
     names[key] = hashed(name, content);
     files.set(`assets/${names[key]}`, Buffer.from(content));
   };
-  const linked = (name, root) =>
-    String(source(name)).replace(/\{\{asset (\w+)\}\}/g, (_, key) => {
+  const linked = (name, root, text = source(name)) =>
+    String(text).replace(/\{\{asset (\w+)\}\}/g, (_, key) => {
       if (!names[key]) throw new Error(`${name} asks for an asset ${key}, and there is none`);
       return `${root}/assets/${names[key]}`;
     });
@@ -96,6 +96,9 @@ async function make() {
   add("splash", "icon.png", source("icon-512.png"));
   add("manifest", "app.webmanifest", linked("app.webmanifest", ".."));
   files.set("index.html", Buffer.from(linked("index.html", ".")));
+  // Browsers identify a service worker by its URL, so its name has no hash.
+  const worker = await build({ absWorkingDir: here, entryPoints: ["src/sw.js"], bundle: true, minify: true, write: false, target: ["es2022"], logLevel: "warning" });
+  files.set("sw.js", Buffer.from(linked("sw.js", ".", worker.outputFiles[0].text)));
   return files;
 }
 

@@ -7,10 +7,12 @@
 //	    served it, and to the tile server if the operator set one. The
 //	    Content-Security-Policy says so, and so does a test with a browser.
 //	    A link to a maps app passes on coordinates only when the user follows it.
+//	    With notifications on, the browser itself contacts its push service.
 //	W2  No script and no style stands in the page itself: the policy has no
 //	    unsafe-inline and no unsafe-eval.
 //	W3  A file under /assets has the hash of its content in its name and may be
-//	    kept for ever; the page itself is asked for each time, by its ETag.
+//	    kept for ever; the page itself and the service worker, /sw.js, are asked
+//	    for each time, by their ETags.
 //	W4  All files together are below 600 KB as they cross the network, and those of
 //	    maps are asked for only where they are seen.
 //	W5  dist is what src makes.

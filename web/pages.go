@@ -85,8 +85,8 @@ type pageTiles struct {
 	Attribution string `json:"attribution,omitempty"`
 }
 
-// Pages serves the map at / and its files under /assets/. Options that are not
-// valid count as if no tiles were set.
+// Pages serves the map at /, its service worker at /sw.js and its files under /assets/.
+// Options that are not valid count as if no tiles were set.
 func Pages(o Options) http.Handler {
 	if o.Validate() != nil {
 		o.TilesURL = ""

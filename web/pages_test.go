@@ -89,7 +89,7 @@ func TestW3_Caching(t *testing.T) {
 		require.NotEmpty(t, r.Header.Get("Content-Type"), url)
 		require.Equal(t, string(content), body(t, r), url)
 		want := "public, max-age=31536000, immutable"
-		if url == "/" {
+		if url == "/" || url == "/sw.js" {
 			want = "no-cache"
 		} else {
 			require.Regexp(t, `^/assets/[a-z]+-[A-Z0-9]{8}\.[a-z]+$`, url, "no hash in the name")
@@ -141,7 +141,7 @@ func TestEveryFileIsUsed(t *testing.T) {
 		text.Write(content)
 	}
 	named := map[string]bool{"/": true}
-	for _, url := range regexp.MustCompile(`/assets/[\w.-]+`).FindAllString(text.String(), -1) {
+	for _, url := range regexp.MustCompile(`/assets/[\w.-]+|/sw\.js`).FindAllString(text.String(), -1) {
 		require.Contains(t, all, url)
 		named[url] = true
 	}

@@ -66,7 +66,11 @@ func newSite(files fs.FS, header http.Header, page func(string) string) *site {
 			s.files["/"] = newAsset(name, []byte(page(string(body))), askAlways)
 			return nil
 		}
-		s.files["/"+name] = newAsset(name, body, forEver)
+		cache := askAlways
+		if path.Dir(name) == "assets" {
+			cache = forEver
+		}
+		s.files["/"+name] = newAsset(name, body, cache)
 		return nil
 	})
 	if err != nil {

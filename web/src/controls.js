@@ -22,10 +22,10 @@ export function useRequest() {
 
 /**
  * A button that asks before an action that cannot be undone.
- * @param {{label: string, subject?: string, question: string, onConfirm: () => void}} props
- *   subject completes the label for screen readers
+ * @param {{label: string, subject?: string, question: string, action?: string, onConfirm: () => void}} props
+ *   subject completes the label for screen readers; action labels the confirming button
  */
-export function Confirm({ label, subject = "", question, onConfirm }) {
+export function Confirm({ label, subject = "", question, action = label, onConfirm }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const [open, setOpen] = useState(false);
   useLayoutEffect(() => dialog.current?.showModal(), [open]);
@@ -36,7 +36,7 @@ export function Confirm({ label, subject = "", question, onConfirm }) {
   };
   return html`<button class="plain" onClick=${() => setOpen(true)}>${label}<span class="hidden"> ${subject}</span></button>
     ${open && html`<dialog ref=${dialog} aria-label=${`${label} ${subject}`} onClose=${() => setOpen(false)}><p>${question}</p>
-      <div class="buttons"><button onClick=${close}>Cancel</button><button class="danger" onClick=${confirm}>${label}</button></div></dialog>`}`;
+      <div class="buttons"><button onClick=${close}>Cancel</button><button class="danger" onClick=${confirm}>${action}</button></div></dialog>`}`;
 }
 
 /**

@@ -6,6 +6,7 @@ import { ago, metres } from "./geo.js";
 import { html } from "./html.js";
 import { idPattern } from "./identity.js";
 import { look } from "./look.js";
+import { Alerts } from "./notifications.js";
 import { isVague } from "./precision.js";
 import { EndFriendship, Sharing, ending } from "./sharing.js";
 import { groups } from "./standing.js";
@@ -85,12 +86,13 @@ export function useRevealed(open) {
 }
 
 function Row({ live, user, is, away, open, onSelect, sub, end, children }) {
+  const visit = live.visits.text(user);
   return html`<li ref=${useRevealed(open)} class="row ${open ? "open" : ""} ${live.isFresh(user) ? "fresh" : ""}" data-user=${user} data-is=${is}>
     <button class="row-head" aria-expanded=${open} onClick=${() => onSelect(open ? "" : user)}>
       <${Avatar} live=${live} user=${user} away=${away} />
-      <span class="who"><span class="name">${live.nameOf(user)}</span><span class="sub">${sub}</span></span>${end}
+      <span class="who"><span class="name">${live.nameOf(user)}</span>${visit && html`<span class="sub visit">${visit}</span>`}<span class="sub">${sub}</span></span>${end}
     </button>
-    ${open && html`<div class="row-body">${children}<${Sharing} live=${live} user=${user} /><${EndFriendship} live=${live} user=${user} /></div>`}
+    ${open && html`<div class="row-body">${children}<${Sharing} live=${live} user=${user} /><${Alerts} live=${live} user=${user} /><${EndFriendship} live=${live} user=${user} /></div>`}
   </li>`;
 }
 

@@ -9,6 +9,7 @@ import { look } from "./look.js";
 import { paced } from "./paced.js";
 import { Places } from "./places.js";
 import { keep } from "./session.js";
+import { Visits } from "./visits.js";
 
 /** How many people who went are remembered with their reason. */
 const mostGone = 30;
@@ -48,7 +49,8 @@ export class Live {
     this.roomEnd = ""; // why the user is no longer in a room, until dismissed
     this.onVisibility = () => this.watchFar();
     document.addEventListener("visibilitychange", this.onVisibility);
-    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set() };
+    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set() };
+    this.visits = new Visits(this);
     this.open();
   }
 
@@ -72,6 +74,9 @@ export class Live {
       client.on("friend", (f) => this.onFriend(f)),
       client.on("me", (me) => this.onMe(me)),
       client.on("strangers", () => this.emit("change")),
+      client.on("place", (event) => this.emit("place", event)),
+      client.on("sos", (call) => this.onSOS(call)),
+      client.on("sosCalls", () => this.emit("change")),
       client.on("drain", () => this.emit("say", "The server is restarting.")),
       client.view.subscribe((change) => this.onView(change)),
       client.far.subscribe((change) => this.onFar(change)),
@@ -103,6 +108,7 @@ export class Live {
     for (const type of ["online", "offline"]) removeEventListener(type, this.onNetwork);
     document.removeEventListener("visibilitychange", this.onVisibility);
     this.lookAround = () => {};
+    this.visits.shut();
     this.hangUp();
   }
 
@@ -234,6 +240,10 @@ export class Live {
   onFriend({ user, op }) {
     const name = this.nameOf(user);
     this.emit("say", op === "accepted" ? `${name} is now your friend.` : `${name} is no longer your friend.`, { user });
+  }
+
+  onSOS({ user, on }) {
+    if (!on) this.emit("say", `${user === this.me.user ? "Your" : `${this.nameOf(user)}’s`} SOS has ended.`, { about: `sos ${user}` });
   }
 
   onView(change) {

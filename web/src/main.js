@@ -13,14 +13,18 @@ import { Banner, Chip } from "./link.js";
 import { Live } from "./live.js";
 import { KithMap } from "./map.js";
 import { Another, Me } from "./me.js";
+import { MyPlaces, usePlaces } from "./myplaces.js";
 import { Nodes } from "./nodes.js";
+import { usePush } from "./notifications.js";
 import { paced } from "./paced.js";
 import { Pin } from "./pin.js";
+import { forgetPush, unsubscribe } from "./push.js";
 import { Rooms } from "./rooms.js";
 import { Said } from "./said.js";
 import { isKey, resume, signOut, takeSignIn } from "./session.js";
 import { drawSheet, next } from "./sheet.js";
 import { SignIn } from "./signin.js";
+import { SOSBanners, SOSButton, useSOS } from "./sos.js";
 import { seenBy } from "./standing.js";
 import { Strangers, StrangersBar } from "./strangers.js";
 import { Tabs } from "./tabs.js";
@@ -30,6 +34,7 @@ import { unread } from "./unread.js";
 import { ByHand, WhereAmI } from "./where.js";
 import { Brand, IsThisYou, NoRoom, Who } from "./who.js";
 import "./style.css"; // after Leaflet's, which it changes
+import "./alerts.css";
 
 /** The panel is drawn at most this often, and once a second for the ages. */
 const drawMs = 120;
@@ -52,6 +57,7 @@ function Page({ town, offered, onSwitch, invited }) {
   const panel = useRef(null);
   const element = useRef(null);
   const shown = useRef(null); // the map, for whom a render is too late
+  const [places, sos, push] = [usePlaces(live, map), useSOS(live), usePush(live)];
   useEffect(() => drawSheet(page.current, panel.current, sheet, setSheet), [sheet]);
 
   /** peer is given by a row of a room; a pin of the room also opens its row there. */
@@ -76,6 +82,11 @@ function Page({ town, offered, onSwitch, invited }) {
   const showAll = () => {
     if (sheet === "tall") setSheet("half");
     map.showAll([pin.at, ...live.located].filter(Boolean));
+  };
+  const showSOS = (at) => {
+    if (sheet === "tall") setSheet("half");
+    setAskWhere(false); // it would cover the marker on a phone
+    map.showAll([at]);
   };
   const openTab = (id) => {
     if (selected && id === "rooms" && tab !== id) select(""); // or the room would open at this person's card
@@ -104,14 +115,15 @@ function Page({ town, offered, onSwitch, invited }) {
   const nowhere = (pin.server === null || (pin.stale && !pin.following)) && !pin.byHand;
   const findMe = pin.at ? "Centre on my location" : "Share my location";
   // A guest has only the room.
-  const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms", messages], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
+  const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms", messages], !live.me.guest && ["places", "Places"], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
   return html`
     <a class="skip" href="#panel">Skip to the list</a>
     <main class="page sheet-${sheet}" ref=${page}>
       <div class="map" id="map" ref=${element} role="region" aria-label="Map"></div>
       ${map && html`<${Edges} live=${live} map=${map} onSelect=${select} />`}
-      <div class="notices"><${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}
-        ${nowhere && askWhere && tab !== "track" && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${connectApp} />`}
+      <div class="notices">${map && html`<${SOSBanners} live=${live} map=${map} sos=${sos} onShow=${showSOS} />`}
+        <${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}
+        ${nowhere && askWhere && tab !== "track" && tab !== "places" && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${connectApp} />`}
         <${Toasts} live=${live} said=${said} onSelect=${select} /></div>
       <button class="float self" id="self" onClick=${() => setTab("me")}>
         <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin)}</span></span>
@@ -131,11 +143,12 @@ function Page({ town, offered, onSwitch, invited }) {
             <${Strangers} live=${live} />
             ${offered.length > 1 && html`<div class="card try"><p><b>Try both sides.</b> Stay signed in as ${live.self.name} here, and open another user in a second tab.</p><${Another} live=${live} offered=${offered} /></div>`}`}
           ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${live.me.guest ? null : invited} selected=${selected} onSelect=${select} />`}
+          ${tab === "places" && map && html`<${MyPlaces} live=${live} map=${map} pin=${pin} places=${places} onShowMap=${() => setSheet("half")} />`}
           ${tab === "track" && map && html`<${Track} live=${live} map=${map} />`}
-          ${tab === "me" && html`<${Me} live=${live} pin=${pin} map=${() => map} offered=${offered} licences=${root.dataset.licences} onSwitch=${onSwitch}
+          ${tab === "me" && html`<${Me} live=${live} pin=${pin} map=${() => map} offered=${offered} licences=${root.dataset.licences} onSwitch=${onSwitch} push=${push}
             devices=${html`<${Devices} live=${live} created=${newKey} onCreated=${setNewKey} />`} />`}
         </div>
-        <${Tabs} tabs=${tabs} tab=${tab} onTab=${openTab} />
+        <div class="foot"><${Tabs} tabs=${tabs} tab=${tab} onTab=${openTab} />${!live.me.guest && html`<${SOSButton} live=${live} located=${Boolean(pin.at) && !pin.stale} sos=${sos} />`}</div>
       </section>
     </main>
     <div class="hidden" id="said" role="status" aria-live="polite">${said.sentence}</div>`;
@@ -195,6 +208,7 @@ function App({ offered, first, door }) {
     const check = () => {
       if (live.link.code !== 4001 || !(live.me.guest || isKey(live.me.token))) return;
       off();
+      forgetPush(live.me.user).catch(() => {});
       reset();
       if (live.me.guest) setNoRoom(live.roomEnd || (live.me.user ? "You are no longer in the room." : "This link is no longer valid."));
       else setNotice("This browser has been signed out.");
@@ -230,7 +244,7 @@ function App({ offered, first, door }) {
   if (!town && invited && !signIn) return html`<${Door} invited=${invited} onBecome=${be} onSignIn=${() => setSignIn(true)} />`;
   if (noRoom && !invited) return html`<${NoRoom} reason=${noRoom} />`;
   if (!town) return html`<${Who} offered=${offered} broken=${broken} notice=${notice} onBecome=${be} />`;
-  const leave = () => signOut(town.live.me.token).then(reset, (e) => town.live.emit("say", `You are still signed in. ${messageOf(e)}`));
+  const leave = () => unsubscribe(town.live).catch(() => {}).then(() => signOut(town.live.me.token)).then(reset, (e) => town.live.emit("say", `You are still signed in. ${messageOf(e)}`));
   return html`<${Page} key=${town.key} town=${town} offered=${offered} onSwitch=${leave} invited=${invited} />`;
 }
 

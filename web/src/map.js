@@ -28,6 +28,8 @@ export class KithMap {
   /** room() says what lies over the map: {right, bottom} in pixels. */
   constructor(element, { live, pin, said }, room, onSelect) {
     Object.assign(this, { live, pin, room, onSelect });
+    /** While set, receives the position of each click. @type {((at: L.LatLng) => void) | null} */
+    this.onPick = null;
     const start = pin.at ?? live.me.at;
     const motion = !reducedMotion();
     this.map = L.map(element, {
@@ -75,6 +77,7 @@ export class KithMap {
     this.ground.addTo(map);
     this.crowd.addTo(map);
     map.on("click", (e) => {
+      if (this.onPick) return this.onPick(e.latlng);
       const user = this.people.hit(e.containerPoint);
       if (user || pin.at || !pin.byHand) onSelect(user);
       else pin.moveTo(e.latlng, true);

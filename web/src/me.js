@@ -6,6 +6,7 @@ import { ago, duration, metres } from "./geo.js";
 import { html } from "./html.js";
 import { Install } from "./install.js";
 import { closeText, linkText } from "./link.js";
+import { Notifications } from "./notifications.js";
 import { isKey } from "./session.js";
 import { Sharing } from "./sharing.js";
 
@@ -16,7 +17,7 @@ const steps = 60;
 const toStep = (m) => Math.round((Math.log(m / least) / Math.log(most / least)) * steps);
 const toMetres = (step) => Number((least * (most / least) ** (step / steps)).toPrecision(2));
 
-export function Me({ live, pin, map, offered, licences, onSwitch, devices }) {
+export function Me({ live, pin, map, offered, licences, onSwitch, devices, push }) {
   const open = live.link.state === "open";
   const ghost = live.chosen.has("") ? live.chosen.get("") === "none" : live.ghost;
   return html`
@@ -35,7 +36,7 @@ export function Me({ live, pin, map, offered, licences, onSwitch, devices }) {
       ${pin.at && html`<button onClick=${() => map().frame()}>Show nearby friends</button>`}
     </div>
     ${pin.byHand && html`<p class="hint">Drag your pin, or focus it and use the arrow keys. Hold Shift for larger steps.</p>`}
-    ${!live.me.guest && html`<${Radius} live=${live} />${devices}<${Install} />`}
+    ${!live.me.guest && html`<${Radius} live=${live} /><${Notifications} live=${live} push=${push} />${devices}<${Install} />`}
     <h2 class="section">${offered.length > 1 ? "Demo users" : "This browser"}</h2>
     <div class="buttons">
       ${offered.length > 1 && html`<${Another} live=${live} offered=${offered} />`}

@@ -1,0 +1,125 @@
+// The user's own places: their circles on the map, and the tab that edits them.
+import L from "leaflet";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Confirm, useRequest } from "./controls.js";
+import { timeText } from "./days.js";
+import { canonical, metres, nearestCopy } from "./geo.js";
+import { html } from "./html.js";
+import { useOverlay } from "./overlay.js";
+
+/** @import { KithMap } from "./map.js" */
+/** @import { FieldEvent, Live } from "./types.js" */
+/** @typedef {{id: string, name: string, lat: number, lng: number, radius_m: number, since?: number}} Place */
+/** @typedef {{live: Live, map: KithMap, pin: {at: {lat: number, lng: number} | null}, places: ReturnType<typeof usePlaces>}} Props */
+
+const radii = [50, 100, 150, 200, 300, 500, 750, 1000, 2000, 3000, 5000];
+const defaultRadius = 150;
+
+/** Friends see the id, so it must not reveal anything. randomUUID would require HTTPS. */
+const newID = () => Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** Loads the user's places and draws them, with the one being edited. @param {Live} live @param {KithMap | null} map */
+export function usePlaces(live, map) {
+  const [all, setAll] = useState(/** @type {Place[] | null} */ (null));
+  const [draft, setDraft] = useState(/** @type {Place | null} */ (null));
+  const { error, run } = useRequest();
+  const reads = useRef(0);
+  const read = () => run(async () => {
+    const own = ++reads.current;
+    const { places } = await (await live.call("GET", "me/places")).json();
+    if (own === reads.current) setAll(places.sort((/** @type {Place} */ a, /** @type {Place} */ b) => a.name.localeCompare(b.name)));
+  });
+  const online = live.link.state === "open" && !live.me.guest;
+  useEffect(() => {
+    if (!online) return;
+    read();
+    return live.on("place", (/** @type {{user: string}} */ { user }) => user === live.me.user && read());
+  }, [online]);
+  useOverlay(map, (middle) => [...(all ?? []).filter(({ id }) => id !== draft?.id), ...(draft ? [draft] : [])].map((place) =>
+    L.circle([place.lat, nearestCopy(place.lng, middle)], { radius: place.radius_m, interactive: false, className: place === draft ? "place draft" : "place" }),
+  ), [all, draft]);
+  return { all, error, read, draft, setDraft };
+}
+
+/** @param {Props & {onShowMap: () => void}} props onShowMap uncovers the map on a phone */
+export function MyPlaces({ live, map, pin, places, onShowMap }) {
+  const { all, draft, setDraft, read } = places;
+  const removal = useRequest();
+  const add = useRef(/** @type {HTMLElement | null} */ (null));
+  useEffect(() => {
+    if (all || places.error) read(); // another device may have changed them
+    return () => setDraft(null);
+  }, []);
+  // The form takes the focus with it when it closes.
+  useLayoutEffect(() => void (document.activeElement === document.body && add.current?.focus()), [draft]);
+  /** @param {Place} place */
+  const edit = (place) => {
+    onShowMap();
+    setDraft(place);
+    if (place.name) reveal(map, place); // a new place starts where the user is looking
+  };
+  /** @param {Place} place */
+  const remove = ({ id }) => removal.run(async () => {
+    await live.call("DELETE", `me/places/${id}`).finally(read);
+    add.current?.focus();
+  });
+  if (draft) return html`<${Form} live=${live} map=${map} pin=${pin} places=${places} draft=${draft} />`;
+  return html`<h2 class="section">Your places</h2>
+    <p class="hint">Friends who see your exact location${live.settings?.far ? "" : " and are in range"} are told when you arrive at a place or leave it. They see its name, but not its circle.</p>
+    <div class="buttons"><button class="primary" id="add-place" ref=${add} onClick=${() => edit({ id: newID(), name: "", ...centreOf(map), radius_m: defaultRadius })}>Add a place</button></div>
+    <p class="hint wrong" role="alert">${removal.error || places.error}</p>
+    <ul class="rows" id="places">${all?.map((place) => html`<li class="row asked" key=${place.id}>
+      <span class="who"><span class="name">${place.name}</span>
+        <span class="sub">${place.since ? `Here since ${timeText(place.since, live.now())}` : `Radius ${metres(place.radius_m)}`}</span></span>
+      <button class="plain" onClick=${() => edit(place)}>Edit<span class="hidden"> ${place.name}</span></button>
+      <${Confirm} label="Delete" subject=${place.name} question=${`Friends will no longer be told when you arrive at “${place.name}”.`} onConfirm=${() => remove(place)} /></li>`)}</ul>`;
+}
+
+/** The centre of the part of the map that the panel does not cover. @param {KithMap} map */
+const centreOf = (map) => canonical(map.map.containerPointToLatLng(map.free().getCenter()));
+
+/** @param {KithMap} map @param {Place} place */
+function reveal(map, { lat, lng, radius_m }) {
+  const bounds = L.latLng(lat, lng).toBounds(2 * radius_m);
+  map.showAll([bounds.getSouthWest(), bounds.getNorthEast()]);
+}
+
+/** @param {Props & {draft: Place}} props */
+function Form({ live, map, pin, places: { setDraft, read }, draft }) {
+  const { busy, error, run } = useRequest();
+  const name = useRef(/** @type {HTMLElement | null} */ (null));
+  /** @param {Partial<Place>} fields */
+  const change = (fields) => setDraft((before) => before && { ...before, ...fields });
+  useLayoutEffect(() => {
+    name.current?.focus();
+    map.onPick = (at) => change(canonical(at));
+    return () => void (map.onPick = null);
+  }, []);
+  const moveToMe = () => {
+    if (pin.at) change(canonical(pin.at));
+    map.findMe();
+  };
+  /** @param {Event} event */
+  const save = (event) => {
+    event.preventDefault();
+    const { id, lat, lng, radius_m } = draft;
+    run(async () => {
+      await live.call("PUT", `me/places/${id}`, { body: { name: draft.name.trim(), lat, lng, radius_m } });
+      await read();
+      setDraft(null);
+    });
+  };
+  return html`<form class="stack inset" id="place-form" aria-label="Place" onSubmit=${save}>
+    <label class="inline"><span>Name</span><input id="place-name" ref=${name} required maxlength="64" autocomplete="off" placeholder="Home" value=${draft.name}
+      onInput=${(/** @type {FieldEvent} */ e) => change({ name: e.currentTarget.value })} /></label>
+    <label class="inline"><span>Radius</span><input id="place-radius" type="range" min="0" max=${radii.length - 1} value=${radii.findIndex((r) => r >= draft.radius_m)}
+      aria-valuetext=${metres(draft.radius_m)} onInput=${(/** @type {FieldEvent} */ e) => change({ radius_m: radii[Number(e.currentTarget.value)] })} /><b>${metres(draft.radius_m)}</b></label>
+    <p class="sub">Tap the map to move the circle, or move it to:</p>
+    <div class="buttons">
+      ${pin.at && html`<button type="button" id="place-here" onClick=${moveToMe}>My location</button>`}
+      <button type="button" onClick=${() => change(centreOf(map))}>Map centre</button>
+    </div>
+    ${error && html`<p class="wrong" role="alert">${error}</p>`}
+    <div class="buttons"><button class="primary" disabled=${busy}>Save place</button><button type="button" class="plain" onClick=${() => setDraft(null)}>Cancel</button></div>
+  </form>`;
+}

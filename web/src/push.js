@@ -1,0 +1,85 @@
+// This browser's Web Push subscription. All tabs share it, and it belongs to one user.
+import { base } from "./config.js";
+import { load, save } from "./saved.js";
+
+/** @import { Live } from "./types.js" */
+
+/** Holds {user, key, id} while notifications are on. */
+const entry = "kith.push";
+/** A slow server must not delay signing out for longer than this. */
+const deleteMs = 3000;
+
+/** Why this browser cannot show notifications, or "". */
+export function obstacle() {
+  if (!isSecureContext) return "Notifications require HTTPS, and this page was loaded without it.";
+  if (!("serviceWorker" in navigator && "PushManager" in window && "Notification" in window)) {
+    // Only iOS and iPadOS have this property; it is false in a browser tab.
+    const needsApp = "standalone" in navigator && !navigator.standalone && navigator.maxTouchPoints > 0;
+    return needsApp ? "On an iPhone or iPad, add Kith to the Home Screen and open it from there." : "This browser does not support push notifications.";
+  }
+  return Notification.permission === "denied" ? "Notifications are blocked. Allow them in the browser’s settings for this site." : "";
+}
+
+/** @param {string} user */
+export const isSubscribed = (user) => load(entry)?.user === user && !obstacle() && Notification.permission === "granted";
+
+/** Turns notifications on, or renews the server's copy of the subscription. @param {Live} live */
+export async function subscribe(live) {
+  const { user } = live.me;
+  const response = await live.call("GET", "me/push").catch((error) => {
+    // An overloaded server answers 503 too.
+    throw /not configured/.test(error.message) ? new Error("Notifications are not set up on this server. Ask its operator.") : error;
+  });
+  const { key } = await response.json();
+  const allowed = Notification.permission === "granted" || (await Notification.requestPermission()) === "granted";
+  if (!allowed) throw new Error("The browser did not allow notifications.");
+  const before = load(entry);
+  if (before?.user !== user || before.key !== key) await cancel();
+  const { pushManager } = await activate();
+  const subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key }).catch((error) => {
+    throw new Error(`The browser could not subscribe to its push service: ${error.message}`);
+  });
+  const { id } = await (await live.call("PUT", "me/push", { body: subscription.toJSON() })).json();
+  save(entry, { user, key, id });
+}
+
+/** Turns the user's notifications off in this browser. @param {Live} live */
+export async function unsubscribe(live) {
+  const { user, id } = load(entry) ?? {};
+  if (user !== live.me.user) return;
+  // If this fails, the server drops the subscription when the push service reports it gone.
+  await live.call("DELETE", `me/push/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(deleteMs) }).catch(() => {});
+  await forgetPush(user);
+}
+
+/** Renews the user's subscription, or cancels that of another user. @param {Live} live */
+export async function resumePush(live) {
+  const owner = load(entry)?.user;
+  if (isSubscribed(live.me.user)) await subscribe(live);
+  else if (owner && owner !== live.me.user) await forgetPush(owner);
+}
+
+/** Turns notifications off without the server, for a user who is no longer signed in. @param {string} user */
+export async function forgetPush(user) {
+  if (load(entry)?.user !== user) return;
+  await cancel();
+  save(entry, null);
+}
+
+async function cancel() {
+  const registration = await navigator.serviceWorker?.getRegistration(base());
+  if (registration?.scope !== base()) return; // under a path prefix, it can be another application's
+  await (await registration.pushManager.getSubscription())?.unsubscribe();
+  for (const notification of await registration.getNotifications()) notification.close();
+}
+
+/** Registers the service worker, and waits until it can receive messages. */
+async function activate() {
+  const registration = await navigator.serviceWorker.register("./sw.js");
+  while (!registration.active) {
+    const worker = registration.installing ?? registration.waiting;
+    if (!worker) throw new Error("The service worker could not be installed.");
+    await new Promise((changed) => worker.addEventListener("statechange", changed, { once: true }));
+  }
+  return registration;
+}

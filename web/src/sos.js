@@ -1,0 +1,110 @@
+// SOS: the button, the sender's banner, and the banners and markers of friends who need help.
+import L from "leaflet";
+import { useEffect, useState } from "preact/hooks";
+import { Confirm, useRequest } from "./controls.js";
+import { timeText } from "./days.js";
+import { metres, nearestCopy } from "./geo.js";
+import { html } from "./html.js";
+import { useOverlay } from "./overlay.js";
+import { cellOf, coordinatesOf, directionsLink, isArea } from "./precision.js";
+
+/** @import { SOS } from "../../sdk/js/kith.js" */
+/** @import { KithMap } from "./map.js" */
+/** @import { Position } from "./precision.js" */
+/** @import { Live } from "./types.js" */
+/** @typedef {ReturnType<typeof useSOS>} Sender */
+
+const disclaimer = "SOS does not call emergency services.";
+
+/** Whether the user shares with no friend. @param {Live} live */
+function isAlone({ ghost, client: { me } }) {
+  return ghost || (me.friends !== undefined && [...me.friends.values()].every(({ share }) => share?.mode === "none"));
+}
+
+/** Starts and ends the user's own SOS. @param {Live} live */
+export function useSOS(live) {
+  const { busy, error, run } = useRequest();
+  /** The state that was requested from this tab and is not yet confirmed. */
+  const [wanted, setWanted] = useState(/** @type {boolean | null} */ (null));
+  const [told, setTold] = useState(/** @type {number | null} */ (null));
+  const on = live.client.sosCalls.has(live.me.user);
+  useEffect(() => {
+    if (wanted === on) setWanted(null); // a request can succeed although its answer is lost
+    if (!on) setTold(null);
+  }, [on]);
+  useEffect(() => setTold(null), [isAlone(live)]); // the server also tells friends with whom the user shares later
+  /** @param {boolean} start */
+  const send = (start) => run(async () => {
+    setWanted(start);
+    if (live.link.state === "closed") live.reopen(); // another tab may have taken the connection
+    const friends = await live.client.sos(start);
+    setTold(start ? friends : null);
+    setWanted(null);
+  });
+  return { on, told, wanted, busy, error, send, dismiss: () => setWanted(null) };
+}
+
+/** @param {{live: Live, located: boolean, sos: Sender}} props */
+export function SOSButton({ live, located, sos }) {
+  const effect = isAlone(live) ? "No friend will be told, because you are not sharing your location with any."
+    : `Friends you share with will be alerted at any distance until you end it. ${located ? "They will see your location as precisely as you share it." : "You are not sharing a current location."}`;
+  return html`<div id="sos"><${Confirm} label="SOS" action="Send SOS" question=${`${effect} ${disclaimer}`} onConfirm=${() => sos.send(true)} /></div>`;
+}
+
+/** @param {{live: Live, map: KithMap, sos: Sender, onShow: (at: Position) => void}} props */
+export function SOSBanners({ live, map, sos, onShow }) {
+  const calls = [...live.client.sosCalls.values()].filter(({ user }) => user !== live.me.user);
+  useOverlay(map, (middle) => calls.flatMap((call) => marker(call, live.nameOf(call.user), middle)), [live.client.sosCalls, live.mine.cards]);
+  return html`<div class="sos-list"><${Own} live=${live} sos=${sos} />
+    ${calls.map((call) => html`<${Call} key=${call.user} live=${live} call=${call} onShow=${onShow} />`)}</div>`;
+}
+
+/** @param {{live: Live, sos: Sender}} props */
+function Own({ live, sos: { on, told, wanted, busy, error, send, dismiss } }) {
+  /** The pressed button disappears, so the focus needs a new home. @param {() => void} action */
+  const leaving = (action) => () => {
+    /** @type {HTMLElement | null} */ (document.querySelector("#sos button"))?.focus();
+    action();
+  };
+  const failed = wanted !== null && error;
+  if (!on && !wanted) return null;
+  if (!on) {
+    return html`<div class="banner sos" id="my-sos">
+      <p role="alert">${failed ? html`<b>Your SOS could not be sent.</b> ${error} Call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
+      ${failed && html`<div class="buttons"><button onClick=${leaving(() => send(true))}>Try again</button><button onClick=${leaving(dismiss)}>Dismiss</button></div>`}</div>`;
+  }
+  const audience = told === 0 || isAlone(live) ? "No friend can see it, because you are not sharing your location with any."
+    : told ? `It was sent to ${told === 1 ? "1 friend" : `${told} friends`}.` : "Friends you share with can see it.";
+  return html`<div class="banner sos" id="my-sos">
+    <p role="alert"><b>Your SOS is on.</b> ${audience} ${disclaimer}</p>
+    ${failed && !wanted && html`<p role="alert"><b>It could not be ended.</b> ${error}</p>`}
+    <div class="buttons"><button disabled=${busy} onClick=${leaving(() => send(false))}>End SOS</button></div></div>`;
+}
+
+/** @param {SOS} call @returns {Position | null} */
+const positionOf = ({ lat, lng, acc, precision }) => (lat === undefined || lng === undefined ? null : { lat, lng, acc, precision });
+
+/** @param {{live: Live, call: SOS, onShow: (at: Position) => void}} props */
+function Call({ live, call, onShow }) {
+  const [name, at, now] = [live.nameOf(call.user), positionOf(call), live.now()];
+  const coordinates = at && coordinatesOf(at);
+  const where = at ? `${isArea(at) ? "Approximate area" : "Location"} as of ${timeText(call.ts, now)}${at.acc && !isArea(at) ? `, ± ${metres(at.acc)}` : ""}.` : "No location is known.";
+  // The details are outside the alert, or screen readers would repeat it with every move.
+  return html`<div class="banner sos" data-sos=${call.user}>
+    <p role="alert"><b>SOS: ${name} needs help.</b></p>
+    <p>Sent at ${timeText(call.since ?? call.ts, now)}. ${where} ${disclaimer}</p>
+    ${at && html`<div class="buttons"><button onClick=${() => onShow(at)}>Show<span class="hidden"> ${name}</span> on map</button>
+      ${coordinates && html`<a class="button" href=${directionsLink(coordinates, navigator.userAgent)} target="_blank" rel="noreferrer">Directions</a>`}</div>`}
+  </div>`;
+}
+
+/** A ring wide enough for the friend's pin, or the cell of an area. @param {SOS} call @param {string} name @param {number} middle */
+function marker(call, name, middle) {
+  const at = positionOf(call);
+  if (!at) return [];
+  const centre = { lat: at.lat, lng: nearestCopy(at.lng, middle) };
+  const style = { interactive: false, className: "sos-marker" };
+  const label = Object.assign(document.createElement("span"), { textContent: `SOS: ${name}` }); // Leaflet takes a string as HTML
+  const shape = isArea(at) ? L.rectangle(L.latLngBounds(cellOf(centre)), style) : L.circleMarker(centre, { ...style, radius: 30 });
+  return [shape.bindTooltip(label, { permanent: true, direction: "top", offset: [0, isArea(at) ? 0 : -26], opacity: 1, className: "sos-label" })];
+}

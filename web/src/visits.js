@@ -1,0 +1,92 @@
+// Which friends are at one of their places.
+import { timeText } from "./days.js";
+import { paced } from "./paced.js";
+
+/** @import { Near, PlaceEvent } from "../../sdk/js/kith.js" */
+/** @import { Live } from "./live.js" */
+/** @typedef {{user: string, place: string, name: string, since?: number}} Visit */
+
+const paceMs = 2000;
+/** The server sends no frame when a place is renamed or deleted. */
+const refreshMs = 60_000;
+
+/** @param {Visit[]} visits @param {PlaceEvent} frame */
+function applied(visits, { user, place, name, event, ts }) {
+  const others = visits.filter((v) => v.user !== user || v.place !== place);
+  return event === "arrived" ? [...others, { user, place, name, since: ts }] : others;
+}
+
+export class Visits {
+  /** @type {Visit[]} */
+  #all = [];
+  /** Friends who are shown live and exactly. @type {Set<string>} */
+  #exact = new Set();
+  /** Frames received during the newest read, whose response may predate them. @type {PlaceEvent[] | null} */
+  #during = null;
+  #live;
+  #timer;
+  #refresh = paced(() => this.#read(), () => paceMs);
+
+  /** @param {Live} live */
+  constructor(live) {
+    this.#live = live;
+    live.on("connected", this.#refresh);
+    live.on("place", (/** @type {PlaceEvent} */ frame) => this.#onPlace(frame));
+    for (const list of ["view", "far"]) {
+      live.on(list, (/** @type {Record<string, Near[]>} */ { entered, updated, gone }) => {
+        for (const { user } of [...entered, ...updated, ...gone]) this.#check(user);
+      });
+    }
+    this.#timer = setInterval(() => document.hidden || this.#refresh(), refreshMs);
+  }
+
+  shut() {
+    clearInterval(this.#timer);
+    this.#exact.clear();
+  }
+
+  /** "at Home since 14:05", or "". Where places overlap, the last arrival counts. @param {string} user */
+  text(user) {
+    if (!this.#exact.has(user)) return "";
+    const [visit] = this.#all.filter((v) => v.user === user).sort((a, b) => (b.since ?? 0) - (a.since ?? 0));
+    if (!visit) return "";
+    return visit.since ? `at ${visit.name} since ${timeText(visit.since, this.#live.now())}` : `at ${visit.name}`;
+  }
+
+  /** @param {string} user */
+  #check(user) {
+    const position = this.#live.locate(user);
+    if (position?.precision !== "exact" || position.state === "offline") {
+      if (this.#exact.delete(user)) this.#all = this.#all.filter((v) => v.user !== user);
+    } else if (!this.#exact.has(user)) {
+      this.#exact.add(user);
+      this.#refresh();
+    }
+  }
+
+  /** @param {PlaceEvent} frame */
+  #onPlace(frame) {
+    const { user, name, event } = frame;
+    const live = this.#live;
+    if (user === live.me.user) return;
+    this.#during?.push(frame);
+    this.#all = applied(this.#all, frame);
+    if (event === "arrived") live.emit("say", `${live.nameOf(user)} arrived at ${name}.`, { user, about: `place ${user}` });
+    live.emit("change");
+  }
+
+  async #read() {
+    if (this.#exact.size === 0 || this.#live.link.state !== "open") return;
+    const during = (this.#during = /** @type {PlaceEvent[]} */ ([]));
+    try {
+      const { visits } = await (await this.#live.call("GET", "visits")).json();
+      if (this.#during !== during) return;
+      this.#all = during.reduce(applied, visits);
+      this.#live.emit("change");
+    } catch {
+      // Frames keep the list current until the next read.
+    } finally {
+      if (this.#during === during) this.#during = null;
+    }
+  }
+}
