@@ -16,7 +16,7 @@ const high = 48;
 const half = 20;
 
 /** What stands over the map, in its pixels; arrows make room for it. */
-const over = () => [...document.querySelectorAll(".sos-list, .toasts, .self, .tools, .leaflet-control-attribution")].map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0);
+const over = () => [...document.querySelectorAll(".toasts, .self, .tools, .leaflet-control-attribution")].map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0);
 
 function arrows(live, map) {
   const { min, max } = map.free();

@@ -24,7 +24,7 @@ import { Said } from "./said.js";
 import { isKey, resume, signOut, takeSignIn } from "./session.js";
 import { drawSheet, next } from "./sheet.js";
 import { SignIn } from "./signin.js";
-import { SOSBanners, SOSButton, useSOS } from "./sos.js";
+import { SOSBanners, SOSButton, coveredBySOS, useSOS } from "./sos.js";
 import { seenBy } from "./standing.js";
 import { Strangers, StrangersBar } from "./strangers.js";
 import { Tabs } from "./tabs.js";
@@ -95,7 +95,7 @@ function Page({ town, offered, onSwitch, invited }) {
   };
   useEffect(() => void (invited && setTab("rooms")), [invited]);
   useEffect(() => {
-    shown.current = new KithMap(element.current, town, () => cover(panel.current), select);
+    shown.current = new KithMap(element.current, town, () => ({ ...cover(panel.current), top: coveredBySOS() }), select);
     setMap(shown.current);
     const draw = paced(() => redraw((n) => n + 1), () => (live.near.size + live.far.size > crowd ? crowdMs : drawMs));
     said.changed = draw;

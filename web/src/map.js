@@ -25,7 +25,7 @@ const farthest = 13.5;
 const overview = 9;
 
 export class KithMap {
-  /** room() says what lies over the map: {right, bottom} in pixels. */
+  /** room() says what lies over the map: {top, right, bottom} in pixels. */
   constructor(element, { live, pin, said }, room, onSelect) {
     Object.assign(this, { live, pin, room, onSelect });
     /** While set, receives the position of each click. @type {((at: L.LatLng) => void) | null} */
@@ -190,8 +190,8 @@ export class KithMap {
   /** What is seen of the map, in its pixels. */
   free() {
     const { x, y } = this.map.getSize();
-    const { right, bottom } = this.room();
-    return L.bounds([0, 0], [Math.max(x / 3, x - right), Math.max(y / 4, y - bottom)]);
+    const { top, right, bottom } = this.room();
+    return L.bounds([0, top], [Math.max(x / 3, x - right), Math.max(top + y / 8, y / 4, y - bottom)]);
   }
 
   keepInSight() {

@@ -59,6 +59,9 @@ export function SOSBanners({ live, map, sos, onShow }) {
     ${calls.map((call) => html`<${Call} key=${call.user} live=${live} call=${call} onShow=${onShow} />`)}</div>`;
 }
 
+/** How much of the top of the map the banners cover, in pixels. */
+export const coveredBySOS = () => document.querySelector(".sos-list:not(:empty)")?.getBoundingClientRect().bottom ?? 0;
+
 /** @param {{live: Live, sos: Sender}} props */
 function Own({ live, sos: { on, told, wanted, busy, error, send, dismiss } }) {
   /** The pressed button disappears, so the focus needs a new home. @param {() => void} action */
