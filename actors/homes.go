@@ -116,6 +116,8 @@ type Carried struct {
 	Settled bool            // the view is complete
 
 	Audience *presence.Audience // nil = the previous home keeps no last known positions
+
+	Watchlist *presence.Watchlist // nil = the user has none
 }
 
 // CarriedFriend is a friend who is online.

@@ -21,6 +21,8 @@ import (
 //	WatchFar       gateway                   user  once, after Attach
 //	ListFriends    gateway                   user  once, answered by Reply
 //	SaveLastKnown  node                      user  idempotent
+//	AskPosition    alert service             user  once, answered by Reply
+//	WatchlistChanged  change log             user  idempotent
 //	Subscribe      user                      user  repeated, ordered by Version
 //	Subscribed     user                      user  answer to Subscribe
 //	ShareChanged   change log                user  at least once, ordered by Rev
@@ -250,6 +252,8 @@ type FriendsLoaded struct {
 	Meeting presence.Meeting // with strangers
 	Lead    *presence.Lead   // nil = the store keeps none for this user
 	Err     error            // the store could not be read; try again later
+
+	Watchlist *presence.Watchlist // nil = the user has never had one
 }
 
 // FriendLoaded is the answer to LoadFriend.

@@ -10,7 +10,7 @@ import (
 // current reports whether the friend table is complete, and no read is pending that could change it.
 func (s *State) current() bool {
 	x := s.extra
-	return s.ready && (x == nil || !x.unread && len(x.waiting) == 0 && (x.syncing == nil || x.syncing.sought != nil && !x.syncing.again))
+	return s.ready && (x == nil || !x.unread && len(x.waiting) == 0 && x.listReads == 0 && (x.syncing == nil || x.syncing.sought != nil && !x.syncing.again))
 }
 
 // carried returns what spares the next home all reads, or nil.
@@ -24,6 +24,9 @@ func (t *turn) carried() *actors.Carried {
 	}
 	if k := t.last; k != nil && k.loaded {
 		c.Audience = k.audience.Clone()
+	}
+	if a := t.watching(); a != nil {
+		c.Watchlist = a.Clone()
 	}
 	if d := t.meets(); d != nil {
 		c.Meeting = &actors.CarriedMeeting{Meeting: d.Meeting, Last: d.last, From: d.from, LastAt: d.lastAt, Since: d.since, Placed: d.placed}
@@ -100,6 +103,7 @@ func (t *turn) takeOver(c *actors.Carried) {
 	}
 	t.mingle()
 	t.resumeAudience(c.Audience)
+	t.watch(c.Watchlist)
 	t.repack = true
 	t.rearm()
 	t.settle()

@@ -29,6 +29,8 @@ type Config struct {
 
 	// Published: each transition of a view is published to other services.
 	Published bool
+	// Notifies: users may be sent push notifications of friends who come near.
+	Notifies bool
 	// Feed: positions are published to the location feed.
 	Feed bool
 	// Strangers are the rules by which users meet strangers; nil = they do not.

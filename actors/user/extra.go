@@ -47,6 +47,8 @@ type extra struct {
 
 	far         *farView     // nil = no client watches far friends
 	subscribers *subscribers // nil = no friend watches the user
+	alerts      *alerts      // nil = there is nothing to watch
+	listReads   int          // ReadWatchlist calls under way
 }
 
 // syncing is one reading of all friendships under way, or one search for silent friends.
@@ -114,7 +116,7 @@ func (s *State) public() presence.PublicID {
 // slim gives the memory of extra back when nothing is in it.
 func (s *State) slim() {
 	x := s.extra
-	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && len(x.unanswered) == 0 && len(x.stale) == 0 && !x.expected && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil && x.far == nil && x.subscribers == nil {
+	if x != nil && x.settleBy == 0 && x.syncing == nil && len(x.waiting) == 0 && x.retryAt == 0 && len(x.unanswered) == 0 && len(x.stale) == 0 && !x.expected && x.announceAt == 0 && (x.name == "" || s.position != nil) && x.held == nil && !s.unconfirmed() && x.radiusUntil == 0 && len(x.ends) == 0 && len(x.partings) == 0 && len(x.rooms) == 0 && x.resumeAt == 0 && x.meeting == nil && x.far == nil && x.subscribers == nil && x.listReads == 0 && (x.alerts == nil || x.alerts.Empty()) {
 		s.extra = nil
 	}
 }

@@ -88,6 +88,7 @@ func (t *turn) resume(c *actors.Checkpoint) {
 		t.take(&c.Fixes[i], 0)
 		t.position.Lasts = c.Lasts // nobody has been shown it yet
 	}
+	t.markRestored(len(c.Devices) == 0)
 	if t.settling() {
 		t.extra.resumed, t.extra.settleBy = c, t.now+resumeRead
 	}

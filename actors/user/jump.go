@@ -97,7 +97,7 @@ func (s *State) unconfirmed() bool { return s.extra != nil && s.extra.beforeJump
 // noteJump records whether the position that is about to be taken is unconfirmed. It
 // reports whether that ends a time of being unconfirmed.
 func (t *turn) noteJump() (ended bool) {
-	if !t.cfg.Published {
+	if !t.cfg.Published && !t.cfg.Notifies {
 		return false
 	}
 	if d := t.leader(); d != nil && d.jump != nil {

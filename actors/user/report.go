@@ -129,6 +129,7 @@ const fewViewers = 6
 func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	name, first := t.public(), t.position == nil
 	t.selfChanged = true
+	t.markRestored(t.replaying)
 	p := presence.NewPosition(name)
 	p.At, p.TS, p.Accuracy, p.Speed, p.Heading, p.Battery = fix.At, fix.TS, fix.Accuracy, fix.Speed, fix.Heading, fix.Battery
 	p.State, p.Precision, p.Lasts, p.Born = presence.Live, presence.Exact, t.lasts(), born
@@ -200,6 +201,7 @@ func (t *turn) onRest(m *actors.Rest) {
 
 func (t *turn) rest() {
 	t.still = true
+	t.markRestored(t.replaying)
 	t.stayPresent()
 }
 

@@ -56,9 +56,16 @@ const (
 	hasDevice marks = 1 << iota // firstDevice is in use
 	tracked                     // a device has reported over HTTP
 	recalled                    // the stored record of the leading device has been merged
+	restored                    // the position is from before a crash or restart, and no report has followed
 )
 
 func (s *State) marked(m marks) bool { return s.marks&m != 0 }
+
+func (s *State) markRestored(on bool) {
+	if s.marks &^= restored; on {
+		s.marks |= restored
+	}
+}
 
 // New returns the Core of a user whose session begins now. Nothing is pushed or
 // told before an Attach or a Report.
@@ -126,7 +133,7 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case *actors.LockedOut:
 		turn.vanish()
 	default:
-		if !turn.betweenHomes(m) && !turn.amongStrangers(m) && !turn.stepFar(m) {
+		if !turn.betweenHomes(m) && !turn.amongStrangers(m) && !turn.stepFar(m) && !turn.stepAlerts(m) {
 			turn.inRooms(m)
 		}
 	}
@@ -146,7 +153,10 @@ func (t *turn) finish(m actors.Message) {
 	if t.last != nil && !t.stopped() {
 		t.audienceChanged = t.keepLastKnown(m)
 	}
-	if t.extra != nil {
+	if x := t.extra; x != nil {
+		if x.alerts != nil {
+			t.finishAlerts(x.alerts, m)
+		}
 		t.finishFar(m)
 	}
 	if t.repack {
@@ -206,6 +216,7 @@ func (t *turn) wakeBy(at presence.Millis) {
 func (t *turn) onTick() {
 	t.wake = 0
 	if t.conns == 0 && t.now >= t.quit {
+		t.endDepartures()
 		t.signOff()
 		return
 	}

@@ -56,6 +56,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 		t.setAll(m.All.At(t.now))
 	}
 	t.mindArea(m)
+	t.watch(m.Watchlist)
 	t.resumeMeeting(m, x.syncing.met)
 	t.enlist()
 	if !t.located { // it was for the name

@@ -51,7 +51,7 @@ func (c *Changes) Note(messages []actors.Delivery) {
 	}
 	for _, d := range messages {
 		switch d.Message.(type) {
-		case *actors.FriendChanged, *actors.ShareChanged, *actors.Erased, *actors.Resync:
+		case *actors.FriendChanged, *actors.ShareChanged, *actors.Erased, *actors.Resync, *actors.WatchlistChanged:
 			c.generations[0].users[presence.UserID(d.To.ID)] = before
 		}
 	}

@@ -1,0 +1,23 @@
+package actors
+
+import "github.com/kith-nearby/kith/presence"
+
+// WatchlistChanged says that the user's places, SOS or alert choices have changed in the store.
+type WatchlistChanged struct{ silent }
+
+// ReadWatchlist is the request of a Call. It is answered by a *presence.Watchlist.
+type ReadWatchlist struct{ User presence.UserID }
+
+// AskPosition asks where the user is. It is answered by an OwnPosition.
+type AskPosition struct {
+	silent
+	Ask Ask
+}
+
+// OwnPosition is a user's position as friends see it.
+type OwnPosition struct {
+	Fix, Cell *presence.Position // for `exact` and `area`; nil = none
+	Shares    presence.ShareRevs
+	Trusted   bool // Fix is current, precise and confirmed
+	Loading   bool // Cell may follow shortly
+}

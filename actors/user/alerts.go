@@ -1,0 +1,249 @@
+package user
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// sosEvery is the least time between two updates of the position of an SOS.
+const sosEvery = presence.Millis(10_000)
+
+// alerts exists only for a user with something to watch (U25). See docs/design/alerts.md.
+type alerts struct {
+	presence.Watchlist
+	checked bool // the list has been compared with the user's position and all friends
+
+	fix, cell *presence.Position // last recorded for the SOS
+	sosAt     presence.Millis    // the earliest time of its next update
+	sosDue    bool               // shares or friendships have changed since
+}
+
+// stepAlerts handles the messages about alerts, and reports whether m is one.
+func (t *turn) stepAlerts(m actors.Message) bool {
+	switch m := m.(type) {
+	case *actors.WatchlistChanged:
+		t.readWatchlist()
+	case *actors.AskPosition:
+		cell, loading := t.cellShown()
+		t.out.Reply(m.Ask, actors.OwnPosition{Fix: t.position, Cell: cell, Shares: t.shareRevs(), Trusted: t.trusted(), Loading: loading})
+	case *actors.Result:
+		if _, ok := m.Request.(actors.ReadWatchlist); !ok {
+			return false
+		}
+		if x := t.more(); x.listReads > 0 {
+			x.listReads--
+		}
+		if m.Err != nil {
+			t.sync() // it reads the list too, and retries
+		} else {
+			t.watch(m.Value.(*presence.Watchlist))
+			t.slim()
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+func (t *turn) readWatchlist() {
+	t.more().listReads++
+	t.out.Call(actors.ReadWatchlist{User: t.id})
+}
+
+// watch replaces the list, unless it is older. For entries that stay, the actor's own state
+// is kept, since the store may not have its last observations yet.
+func (t *turn) watch(list *presence.Watchlist) {
+	was := t.watching()
+	if list == nil || was != nil && list.Rev < was.Rev {
+		return
+	}
+	next := &alerts{Watchlist: *list.Clone()}
+	if was != nil {
+		for i, f := range next.Fences {
+			if j := slices.IndexFunc(was.Fences, func(w presence.Fence) bool { return w.Rev == f.Rev && w.TS >= f.TS }); j >= 0 {
+				next.Fences[i] = was.Fences[j]
+			}
+		}
+		for i, n := range next.Near {
+			if w := was.nearWatch(n.Friend); w != nil {
+				next.Near[i] = *w
+			}
+		}
+	}
+	t.more().alerts = next
+}
+
+func (s *State) watching() *alerts {
+	if s.extra == nil {
+		return nil
+	}
+	return s.extra.alerts
+}
+
+func (a *alerts) nearWatch(id presence.UserID) *presence.NearWatch {
+	i, found := slices.BinarySearchFunc(a.Near, id, func(n presence.NearWatch, id presence.UserID) int { return cmp.Compare(n.Friend, id) })
+	if !found {
+		return nil
+	}
+	return &a.Near[i]
+}
+
+func (s *State) shareRevs() presence.ShareRevs {
+	return presence.ShareRevs{All: s.allRev, AsOf: s.asOf}
+}
+
+// trusted reports whether the position may cause alerts. A restored one may be a jump whose
+// record was lost, and the first of a session may yet yield to the stored leading device.
+func (t *turn) trusted() bool {
+	leader := t.leader()
+	return t.ready && t.precise() && !t.marked(restored) && (leader == nil || leader.jump == nil) &&
+		t.now < presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
+}
+
+// finishAlerts ends every turn of a user who has a list.
+func (t *turn) finishAlerts(a *alerts, m actors.Message) {
+	if a.Empty() || t.stopped() {
+		return
+	}
+	var from presence.UserID
+	switch m := m.(type) {
+	case *actors.Told:
+		from = m.From
+	case *actors.Hello:
+		from = m.Told.From
+	case *actors.ShareChanged, *actors.FriendChanged:
+		a.sosDue = true
+	}
+	if a.SOS {
+		t.updateSOS(a)
+	}
+	switch {
+	case !t.ready || t.settling(): // it is not known yet who is in range
+		a.checked = false
+	case from != 0 && a.checked:
+		if w := a.nearWatch(from); w != nil {
+			t.checkNear(w)
+		}
+	default:
+		a.checked = true
+		t.checkFences(a, t.now)
+		t.checkBattery(a)
+		for i := range a.Near {
+			t.checkNear(&a.Near[i])
+		}
+	}
+}
+
+// checkFences records the crossings up to the given time, departures first.
+func (t *turn) checkFences(a *alerts, until presence.Millis) {
+	trusted, shares := t.trusted(), t.shareRevs()
+	var arrivals []*presence.Observation
+	for i := range a.Fences {
+		f := &a.Fences[i]
+		if !(trusted && f.Observe(t.position, shares, t.now)) && !f.Confirmed(trusted && t.still, until) {
+			continue
+		}
+		if o := f.Cross(shares); o.On && !o.Quiet {
+			arrivals = append(arrivals, o)
+		} else {
+			t.observe(o)
+		}
+	}
+	for i := range a.Fences {
+		if f := &a.Fences[i]; f.Due != 0 && len(arrivals) > 0 { // the arrival confirms it
+			t.observe(f.Cross(shares))
+		} else {
+			t.wakeBy(f.Due)
+		}
+	}
+	for _, o := range arrivals {
+		t.observe(o)
+	}
+}
+
+// endDepartures records the pending departures of a session that ends. An app that connects
+// for each fix would otherwise never leave.
+func (t *turn) endDepartures() {
+	if a := t.watching(); a != nil && a.checked {
+		t.checkFences(a, t.now+presence.DepartureDelay)
+	}
+}
+
+func (t *turn) checkBattery(a *alerts) {
+	if !a.Battery || t.position == nil || t.marked(restored) {
+		return
+	}
+	level := t.position.Battery
+	if low := level <= presence.BatteryLow; low && !a.BatteryLow || level >= presence.BatteryRecovered && !a.BatteryFine {
+		a.BatteryLow, a.BatteryFine = low, !low
+		t.observe(&presence.Observation{Kind: presence.BatteryAlert, On: low, TS: t.position.TS, Shares: t.shareRevs()})
+	}
+}
+
+// checkNear changes w only by distance, so that a friend who reconnects nearby causes no alert.
+// A wider radius than the default, which lasts only while a map is open, does not count.
+func (t *turn) checkNear(w *presence.NearWatch) {
+	if !t.trusted() {
+		return
+	}
+	isNear, radius := w.Near, min(t.radius, t.cfg.Radius)
+	if i, ok := t.activePlace(w.Friend); !ok {
+		_, far := t.dormantPlace(w.Friend)
+		isNear = isNear && !far
+	} else if f := &t.active[i]; f.has(knows) && !f.has(jumped|hides) && !f.vague() {
+		distance := float32(t.to(f))
+		isNear = f.has(near) && distance <= radius || isNear && distance <= presence.ExitRadius(radius)
+	}
+	if isNear != w.Near {
+		w.Near = isNear
+		t.out.Call(&presence.Observation{Kind: presence.NearAlert, User: t.id, Friend: w.Friend, On: isNear, TS: t.now})
+	}
+}
+
+// observe records a change of the user's own, with the friends who are close enough to know.
+func (t *turn) observe(o *presence.Observation) {
+	o.User, o.Everywhere = t.id, t.cfg.Far
+	for i := 0; i < len(t.active) && !o.Everywhere; i++ {
+		f := &t.active[i]
+		limit := f.exitRadius()
+		if shown := f.slot.shown; shown != nil && shown.Precision == presence.Area {
+			limit -= float64(leastStray)
+		}
+		if f.has(toldFollows) && f.has(knows) && t.to(f) <= limit {
+			o.InRange = append(o.InRange, f.id())
+		}
+	}
+	t.out.Call(o)
+}
+
+// cellShown returns what `area` friends see, or whether that is still being read or stored.
+func (t *turn) cellShown() (cell *presence.Position, loading bool) {
+	switch {
+	case !t.located || !t.ready:
+		return nil, t.located
+	case t.area == nil || !t.area.on:
+		return nil, false
+	case !t.areaShown():
+		return nil, true
+	}
+	return t.positionFor(presence.Area), false
+}
+
+// updateSOS records the position of an SOS. It does so too when the shares may have changed,
+// so that the store tells the friends who may know of it from now on.
+func (t *turn) updateSOS(a *alerts) {
+	if t.located && !t.ready {
+		return
+	}
+	cell, _ := t.cellShown()
+	switch moved := t.position != a.fix; {
+	case a.sosDue, cell != a.cell, moved && t.now >= a.sosAt:
+		a.fix, a.cell, a.sosAt, a.sosDue = t.position, cell, t.now+sosEvery, false
+		t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: a.fix, Cell: cell})
+	case moved:
+		t.wakeBy(a.sosAt)
+	}
+}

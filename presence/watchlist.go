@@ -1,0 +1,64 @@
+package presence
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Watchlist is what a user's actor watches for alerts, with what it last recorded. It crosses
+// between nodes, so its fields are never renamed.
+type Watchlist struct {
+	Rev    uint64
+	Fences []Fence
+	Near   []NearWatch // in order of Friend
+	SOS    bool
+
+	Battery bool // a friend wants to know when it is low
+	// All of these friends were told that it is low, or none was. If some were, both are false.
+	BatteryLow, BatteryFine bool
+}
+
+// NearWatch is a friend whose approach the user wants to know of.
+type NearWatch struct {
+	Friend UserID
+	Near   bool
+}
+
+// Empty reports whether there is nothing to watch.
+func (w *Watchlist) Empty() bool { return len(w.Fences)+len(w.Near) == 0 && !w.SOS && !w.Battery }
+
+// Clone returns a copy that shares no memory with w.
+func (w *Watchlist) Clone() *Watchlist {
+	c := *w
+	c.Fences, c.Near = slices.Clone(w.Fences), slices.Clone(w.Near)
+	return &c
+}
+
+// Observation is a change that a user's actor has seen. The store ignores repeats, decides
+// who may know of it, and makes the alerts.
+type Observation struct {
+	Kind AlertKind
+	User UserID
+	On   bool // arrived, came near, or the battery is low
+	TS   Millis
+
+	// Of PlaceAlert and BatteryAlert.
+	Shares     ShareRevs
+	Everywhere bool     // friends may know at any distance
+	InRange    []UserID // otherwise only these may, in order
+
+	// Of PlaceAlert.
+	Place  PlaceID
+	Rev    uint64 // Fence.Rev
+	Before Millis // the last fix on the previous side
+	Quiet  bool   // the first side of a place is no event
+
+	Friend UserID // of NearAlert
+
+	Fix, Cell *Position // of SOSAlert: as `exact` and `area` friends see the user; nil = unchanged
+}
+
+// Format prints o without positions, whatever the verb.
+func (o *Observation) Format(s fmt.State, _ rune) {
+	_, _ = fmt.Fprintf(s, "observation(%s user=%d on=%t)", o.Kind, o.User, o.On)
+}
