@@ -72,6 +72,13 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 		all.departure(c.Departure, asker)
 	case c.Hiding != nil:
 		all.user(c.Hiding.User, &actors.HideIn{Room: c.Hiding.Room, Hidden: c.Hiding.Hidden})
+	case c.Watchlist != 0:
+		all.user(c.Watchlist, &actors.WatchlistChanged{})
+	case c.Alerted != nil:
+		noticed := &actors.Noticed{Notice: presence.Notice{Kind: presence.Alerted, User: c.Alerted.Alert.User, Alert: &c.Alerted.Alert}}
+		for _, viewer := range c.Alerted.To {
+			all.user(viewer, noticed)
+		}
 	}
 	return all
 }

@@ -54,7 +54,7 @@ func (a *Accounts) Arrive(ctx context.Context, user presence.UserID) (self ports
 	}
 	defer a.ordered(user, user)()
 	r, err := db.Arrival(ctx, user)
-	return a.self(&r.User), r.Asked, r.InRooms, GatewayError(err)
+	return a.self(&r.User), r.Asked || r.SOS, r.InRooms, GatewayError(err)
 }
 
 // friendPage is how many friends Me returns at a time.

@@ -57,6 +57,9 @@ type Change struct {
 	Enrolled   presence.UserID  `cbor:",omitempty"` // owns a new room without being present
 	Departure  *Departure       `cbor:",omitempty"`
 	Hiding     *Hiding          `cbor:",omitempty"`
+
+	Watchlist presence.UserID `cbor:",omitempty"` // has changed
+	Alerted   *Alerted        `cbor:",omitempty"`
 }
 
 // UserRef names a user by both ids.

@@ -11,6 +11,29 @@ type Webhook struct {
 	Name string // the events that wait are found by it again after a restart
 	Near bool   // it wants to know who comes near
 	Gone bool   // it wants to know who is near no more
+
+	Alerts AlertEvents // the alerts that it wants
+}
+
+// AlertEvents is a set of the alerts that webhooks can get. Its values are stored.
+type AlertEvents uint8
+
+// The members of AlertEvents.
+const (
+	ArrivalEvents AlertEvents = 1 << iota
+	DepartureEvents
+	SOSEvents
+)
+
+// AlertEventOf returns the member that an SOS, arrival or departure belongs to.
+func AlertEventOf(a *presence.Alert) AlertEvents {
+	switch {
+	case a.Kind == presence.SOSAlert:
+		return SOSEvents
+	case a.On:
+		return ArrivalEvents
+	}
+	return DepartureEvents
 }
 
 // Event is a transition that a webhook has not taken yet.
@@ -22,6 +45,9 @@ type Event struct {
 	N            uint64 // rises by 1 with each transition of the pair
 	Tries        int    // how often it was refused
 	Due          presence.Millis
+	// Alert is set instead of Friend for an SOS, arrival or departure. N then rises with gaps,
+	// and Of.Friend only names the sequence in which the event is sent.
+	Alert *presence.Alert
 }
 
 // Near lists the friends who are near a user by what webhooks were told.

@@ -12,6 +12,8 @@ type Login struct {
 	Places  []presence.Place
 	Meeting presence.Meeting
 	Lead    string // see Leads.Lead
+
+	HasWatchlist bool // see Alerts.Watchlist
 }
 
 // Logins combines Friends, Places, Meeting and Lead in one round trip to the database.
@@ -26,6 +28,7 @@ type Arrival struct {
 	User    User
 	Asked   bool // friend requests wait for an answer
 	InRooms bool // present in a room, which may have ended
+	SOS     bool // the user or a friend has one that is on
 }
 
 // Arrivals reads an Arrival with one query.

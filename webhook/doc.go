@@ -9,6 +9,8 @@
 // told is compared with the users' views: that finds what a crash has left, or what was
 // lost.
 //
+// Arrivals, departures and SOS calls share that queue; store.Alerts adds them.
+//
 // Invariants:
 //
 //	W1  An event is sent until it was taken (answered with 2xx), or was refused more often

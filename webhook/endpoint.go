@@ -14,13 +14,16 @@ import (
 	"time"
 
 	"code.dny.dev/ssrf"
+
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/wire"
 )
 
 // Endpoint is where events are sent.
 type Endpoint struct {
 	URL     string
 	Secrets []string // each signs; two during a rotation
-	Events  []string // the types that it wants; none = all
+	Events  []string // the types that it wants; none = friend.near and friend.gone
 	Private bool     // it may be in a private network, and without TLS
 	Proxy   string   // URL of an HTTP proxy; "" = connect directly
 }
@@ -111,5 +114,17 @@ func (e *Endpoint) lookUp(ctx context.Context, dns resolver) error {
 
 // wants reports whether the endpoint is sent events of a type.
 func (e *Endpoint) wants(kind string) bool {
-	return len(e.Events) == 0 || slices.Contains(e.Events, kind)
+	if len(e.Events) == 0 {
+		return kind == wire.FriendNear || kind == wire.FriendGone
+	}
+	return slices.Contains(e.Events, kind)
+}
+
+func (e *Endpoint) alerts() (wanted store.AlertEvents) {
+	for events, kind := range alertTypes {
+		if e.wants(kind) {
+			wanted |= events
+		}
+	}
+	return wanted
 }

@@ -19,20 +19,45 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/wire"
 )
 
 // body is the event in JSON, the same each time.
 func body(e *store.Event) []byte {
+	if e.Alert != nil {
+		return alertBody(e)
+	}
 	b := wire.Event{
 		Type:      wire.FriendGone,
-		Timestamp: time.UnixMilli(int64(e.Of.At)).UTC().Format("2006-01-02T15:04:05.000Z07:00"),
+		Timestamp: isoTime(e.Of.At),
 		Data:      wire.FriendData{User: e.User, Friend: e.Friend, N: e.N},
 	}
 	if e.Of.Near {
 		metres := math.Round(float64(e.Of.Distance)*10) / 10
 		b.Type, b.Data.Distance = wire.FriendNear, &metres
+	}
+	text, _ := json.Marshal(b) // cannot fail: text and numbers
+	return text
+}
+
+func isoTime(at presence.Millis) string {
+	return time.UnixMilli(int64(at)).UTC().Format("2006-01-02T15:04:05.000Z07:00")
+}
+
+var alertTypes = map[store.AlertEvents]string{
+	store.ArrivalEvents: wire.PlaceArrived, store.DepartureEvents: wire.PlaceLeft, store.SOSEvents: wire.UserSOS,
+}
+
+func alertBody(e *store.Event) []byte {
+	a := e.Alert
+	b := wire.AlertEvent{
+		Type: alertTypes[store.AlertEventOf(a)], Timestamp: isoTime(a.TS),
+		Data: wire.AlertData{User: e.User, N: e.N, Place: a.Place, Name: a.Name},
+	}
+	if a.Kind == presence.SOSAlert {
+		b.Data.On = &a.On
 	}
 	text, _ := json.Marshal(b) // cannot fail: text and numbers
 	return text

@@ -108,7 +108,7 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 			return nil, fmt.Errorf("webhook %d: %w", i+1, err)
 		}
 		w.senders = append(w.senders, s)
-		rows[i] = store.Webhook{Name: s.to.name(), Near: s.to.wants(wire.FriendNear), Gone: s.to.wants(wire.FriendGone)}
+		rows[i] = store.Webhook{Name: s.to.name(), Near: s.to.wants(wire.FriendNear), Gone: s.to.wants(wire.FriendGone), Alerts: s.to.alerts()}
 	}
 	if err := w.subscribe(ctx, rows); err != nil {
 		return nil, fmt.Errorf("webhooks: %w", err)
@@ -191,6 +191,9 @@ func (w *Webhooks) Close(ctx context.Context) {
 func (w *Webhooks) now() presence.Millis { return millis(w.c.Now()) }
 
 func millis(t time.Time) presence.Millis { return presence.Millis(t.UnixMilli()) }
+
+// Wake says that alerts may have been queued in the store.
+func (w *Webhooks) Wake() { w.wakeSenders() }
 
 func (w *Webhooks) wakeSenders() {
 	for _, s := range w.senders {

@@ -6,10 +6,14 @@ import "github.com/kith-nearby/kith/presence"
 const (
 	FriendNear = "friend.near"
 	FriendGone = "friend.gone"
+
+	PlaceArrived = "place.arrived"
+	PlaceLeft    = "place.left"
+	UserSOS      = "user.sos"
 )
 
 // Events lists the types of events.
-var Events = []string{FriendNear, FriendGone}
+var Events = []string{FriendNear, FriendGone, PlaceArrived, PlaceLeft, UserSOS}
 
 // Event is what a webhook is sent: the form that Standard Webhooks 1.0 advises.
 type Event struct {
@@ -24,4 +28,20 @@ type FriendData struct {
 	Friend   presence.PublicID `json:"friend" example:"bob" doc:"Who came into it, or left it"`
 	N        uint64            `json:"n" doc:"Rises by 1 with each event of this user and friend"`
 	Distance *float64          `json:"distance_m,omitempty" doc:"Metres; of friend.near only"`
+}
+
+// AlertEvent is what a webhook is sent of an arrival, a departure or an SOS.
+type AlertEvent struct {
+	Type      string    `json:"type" enum:"place.arrived,place.left,user.sos"`
+	Timestamp string    `json:"timestamp" format:"date-time" example:"2026-12-18T19:04:05.678Z" doc:"When it happened, in UTC"`
+	Data      AlertData `json:"data"`
+}
+
+// AlertData is the content of an AlertEvent.
+type AlertData struct {
+	User  presence.PublicID `json:"user" example:"ann"`
+	N     uint64            `json:"n" doc:"Rises, with gaps, with each alert of this user"`
+	Place presence.PlaceID  `json:"place,omitempty" example:"home" doc:"The id of the place; not in user.sos"`
+	Name  string            `json:"name,omitempty" example:"Home" doc:"The name of the place; not in user.sos"`
+	On    *bool             `json:"on,omitempty" doc:"Whether the SOS has begun or ended; only in user.sos"`
 }

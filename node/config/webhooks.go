@@ -19,7 +19,7 @@ type Webhook struct {
 	// Secret signs them: 24 to 64 bytes in base64, perhaps after "whsec_". During a
 	// rotation there are two, and each signs.
 	Secret []Secret `koanf:"secret"`
-	// Events are the types that it wants; none = all.
+	// Events are the types that it wants; none = friend.near and friend.gone.
 	Events []string `koanf:"events"`
 	// Private allows an address of a private network or of this machine, and http.
 	Private bool `koanf:"private"`

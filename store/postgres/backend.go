@@ -49,6 +49,8 @@ func (s *session) opening(w sqlstore.Write) []string {
 		return append(begin, lock(shared, eraseKey), lock(exclusive, activityKey))
 	case sqlstore.OneUser:
 		return append(begin, lock(shared, eraseKey), lock(exclusive, firstUserKey+int(w.User%(1<<30))))
+	case sqlstore.Alerts:
+		return append(begin, lock(exclusive, outboxKey), lock(exclusive, accountsKey))
 	case sqlstore.Everything:
 		return append(begin, lock(exclusive, eraseKey), lock(exclusive, outboxKey), lock(exclusive, accountsKey))
 	}
@@ -81,7 +83,7 @@ func (s *session) oneRow(ctx context.Context, w sqlstore.Write, do func(context.
 // newGates admits two writers per lock: one holds it, and the next already waits in the server.
 func newGates() map[sqlstore.Lock]chan struct{} {
 	gates := map[sqlstore.Lock]chan struct{}{}
-	for _, lock := range [...]sqlstore.Lock{sqlstore.Accounts, sqlstore.Outbox, sqlstore.Activity, sqlstore.Everything} {
+	for _, lock := range [...]sqlstore.Lock{sqlstore.Accounts, sqlstore.Outbox, sqlstore.Activity, sqlstore.Everything, sqlstore.Alerts} {
 		gates[lock] = make(chan struct{}, 2)
 	}
 	return gates

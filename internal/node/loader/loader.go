@@ -43,6 +43,11 @@ func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.Fri
 	if _, ok := l.Store.(store.Leads); ok {
 		loaded.Lead = leads.Load(ctx, l.Store, id, r.Lead)
 	}
+	if db, ok := l.Store.(store.Alerts); ok && r.HasWatchlist {
+		if loaded.Watchlist, err = db.Watchlist(ctx, id); err != nil {
+			return &actors.FriendsLoaded{Err: err}
+		}
+	}
 	return loaded
 }
 

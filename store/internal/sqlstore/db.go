@@ -69,6 +69,7 @@ const (
 	Everything             // erasing a user
 	OneRow                 // no lock: one statement writes one row
 	LeaseRow               // OneRow that should not queue behind other work
+	Alerts                 // Accounts and Outbox together
 )
 
 // Write describes a writing transaction.

@@ -23,12 +23,16 @@ func (db *DB) Waiting(ctx context.Context, webhook, limit int) (events []store.E
 		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
 			var e store.Event
 			var message []byte
+			var body string
 			t := &e.Of
-			err := rows.Scan(&e.Number, &message, &t.User, &t.Friend, &e.User, &e.Friend, &e.N, &t.Near, &t.Distance, &t.At, &e.Tries, &e.Due)
+			err := rows.Scan(&e.Number, &message, &t.User, &t.Friend, &e.User, &e.Friend, &e.N, &t.Near, &t.Distance, &t.At, &e.Tries, &e.Due, &body)
+			if err == nil && body != "" {
+				e.Alert, err = decodeAlert(body)
+			}
 			e.Message = "evt_" + hex.EncodeToString(message)
 			events = append(events, e)
 			return err
-		}, `SELECT id, message, user, friend, user_name, friend_name, n, near, distance, at, tries, due
+		}, `SELECT id, message, user, friend, user_name, friend_name, n, near, distance, at, tries, due, body
 			FROM event WHERE webhook = ? AND due IS NOT NULL ORDER BY due, id LIMIT ?`, id, limit)
 	})
 	return events, all, err
@@ -119,6 +123,7 @@ func (db *DB) partForever(ctx context.Context, tx Tx, id presence.UserID) error 
 	for _, q := range [...]string{
 		"UPDATE counter SET value = erased.n FROM (SELECT max(t.n) + 1 AS n" + pairs + ") erased WHERE name = 'told' AND value < erased.n",
 		"DELETE FROM event WHERE id <= ?2 AND (user, friend) IN (SELECT t.user, t.friend" + pairs + ")",
+		"DELETE FROM event WHERE user = ?1 AND friend IN (0, ?1)", // alerts
 		"DELETE FROM told WHERE (user, friend) IN (SELECT t.user, t.friend" + pairs + ")",
 	} {
 		if _, err := tx.ExecContext(ctx, q, int64(id), last); err != nil {

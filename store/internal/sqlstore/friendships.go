@@ -98,7 +98,9 @@ func (l *loggedTx) queueRows() {
 			SELECT batch.*, (SELECT seen FROM user WHERE id = a) FROM batch WHERE true ON CONFLICT (user, friend) DO UPDATE SET `+shares+`,
 				their_mode = excluded.their_mode, their_until = excluded.their_until, their_then = excluded.their_then, rev = excluded.rev,
 				began = coalesce(friendship.began, friendship.rev),
-				area_rev = CASE WHEN friendship.mode = 1 THEN excluded.rev ELSE friendship.area_rev END`, l.friendships.json())
+				area_rev = CASE WHEN friendship.mode = 1 THEN excluded.rev ELSE friendship.area_rev END,
+				exact_rev = CASE WHEN (friendship.mode, friendship.until) <> (0, 0) AND (friendship.mode, friendship.until) <> (excluded.mode, excluded.until)
+					THEN excluded.rev ELSE friendship.exact_rev END`, l.friendships.json())
 	}
 	if l.kept != nil {
 		l.later(l.db.withBatch("a", "b", "m", "u", "t")+"INSERT INTO kept SELECT * FROM batch WHERE true ON CONFLICT (user, friend) DO UPDATE SET "+shares, l.kept.json())

@@ -27,7 +27,7 @@ func (db *DB) Login(ctx context.Context, id presence.UserID) (store.Login, error
 // state without a transaction.
 const (
 	selectSettings = `SELECT ` + userColumns + `, (SELECT value FROM counter WHERE counter.name = 'rev'),
-	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), coalesce(meets_until, 0), coalesce(meets_as, '')`
+	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), coalesce(meets_until, 0), coalesce(meets_as, ''), alerts_rev <> 0`
 	fromSelf  = ` FROM user LEFT JOIN (SELECT until AS meets_until, name AS meets_as FROM meeting WHERE user = ?1) m ON true`
 	whereSelf = fromSelf + ` WHERE id = ?1`
 )
@@ -35,7 +35,7 @@ const (
 // login runs a query that begins with selectSettings. Its other columns are scanned into more,
 // which parse turns into the friends.
 func (db *DB) login(ctx context.Context, query string, id presence.UserID, more []any, parse func() ([]presence.Friendship, error)) (l store.Login, err error) {
-	fields := append(append(userFields(&l.User), &l.AsOf, &l.Lead, &l.Meeting.Until, &l.Meeting.Name), more...)
+	fields := append(append(userFields(&l.User), &l.AsOf, &l.Lead, &l.Meeting.Until, &l.Meeting.Name, &l.HasWatchlist), more...)
 	err = db.readBatch(ctx,
 		Query{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
 		collect(&l.Places, placeFields, selectPlaces, int64(id)))
@@ -53,7 +53,8 @@ func (db *DB) login(ctx context.Context, query string, id presence.UserID, more 
 
 // Arrival implements store.Arrivals.
 func (db *DB) Arrival(ctx context.Context, id presence.UserID) (store.Arrival, error) {
-	return lookUpOne(ctx, db, func(a *store.Arrival) []any { return append(userFields(&a.User), &a.Asked, &a.InRooms) },
-		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = ?1), EXISTS (SELECT 1 FROM stay WHERE user = ?1 AND here = 1)
+	return lookUpOne(ctx, db, func(a *store.Arrival) []any { return append(userFields(&a.User), &a.Asked, &a.InRooms, &a.SOS) },
+		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = ?1), EXISTS (SELECT 1 FROM stay WHERE user = ?1 AND here = 1),
+			EXISTS (SELECT 1 FROM sos s WHERE `+sosOfFriend+`)
 		FROM user WHERE id = ?1`, int64(id))
 }

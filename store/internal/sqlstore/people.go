@@ -8,9 +8,12 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
+// seenByFriend is the last report of user u that the friend of u's friendship t may know of.
+const seenByFriend = "CASE WHEN u.seen > t.since AND u.mode <> 2 AND t.mode <> 2 THEN u.seen ELSE t.seen END"
+
 const selectPeople = `SELECT f.friend, u.public, f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, f.rev,
 		u.mode, u.until, u.then_mode,
-		CASE WHEN u.seen > t.since AND u.mode <> ?4 AND t.mode <> ?4 THEN u.seen ELSE t.seen END, t.since, u.name, u.color
+		` + seenByFriend + `, t.since, u.name, u.color
 	FROM friendship f JOIN user u ON u.id = f.friend JOIN friendship t ON t.user = f.friend AND t.friend = f.user
 	WHERE f.user = ?1 AND u.public > ?2 ORDER BY u.public LIMIT ?3`
 
@@ -26,7 +29,7 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 				&f.All.Mode, &f.All.Until, &f.All.Then, &f.Seen, &f.Since, &f.Card.Name, &f.Card.Color)
 			p.Friends = append(p.Friends, f)
 			return err
-		}, selectPeople, int64(id), string(after), max(limit, 0), presence.None); err != nil {
+		}, selectPeople, int64(id), string(after), max(limit, 0)); err != nil {
 			return err
 		}
 		for _, list := range [...]struct {

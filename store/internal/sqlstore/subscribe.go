@@ -23,10 +23,10 @@ type subscriber struct {
 func subscribers(ctx context.Context, q Queryer) (all []subscriber, err error) {
 	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
 		var s subscriber
-		err := rows.Scan(&s.id, &s.Name, &s.Near, &s.Gone, &s.waiting, &s.listed)
+		err := rows.Scan(&s.id, &s.Name, &s.Near, &s.Gone, &s.Alerts, &s.waiting, &s.listed)
 		all = append(all, s)
 		return err
-	}, "SELECT id, name, near, gone, waiting, listed FROM webhook ORDER BY id")
+	}, "SELECT id, name, near, gone, alerts, waiting, listed FROM webhook ORDER BY id")
 	return all, err
 }
 
@@ -62,9 +62,9 @@ func (db *DB) subscribe(ctx context.Context, all []store.Webhook, now presence.M
 	ids := make([]int64, len(all))
 	return db.backend.Write(ctx, Write{Lock: Outbox, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
 		for i, w := range all {
-			if err := tx.QueryRowContext(ctx, `INSERT INTO webhook (name, near, gone, listed, resync_at) VALUES (?1, ?2, ?3, ?4, ?4)
-				ON CONFLICT (name) DO UPDATE SET near = ?2, gone = ?3, listed = `+greatest("webhook.listed", "?4")+` RETURNING id`,
-				w.Name, w.Near, w.Gone, int64(now)).Scan(&ids[i]); err != nil {
+			if err := tx.QueryRowContext(ctx, `INSERT INTO webhook (name, near, gone, listed, resync_at, alerts) VALUES (?1, ?2, ?3, ?4, ?4, ?5)
+				ON CONFLICT (name) DO UPDATE SET near = ?2, gone = ?3, alerts = ?5, listed = `+greatest("webhook.listed", "?4")+` RETURNING id`,
+				w.Name, w.Near, w.Gone, int64(now), int64(w.Alerts)).Scan(&ids[i]); err != nil {
 				return err
 			}
 		}

@@ -119,7 +119,8 @@ func (db *DB) updateAll(ctx context.Context, id presence.UserID, update func(pre
 		}
 		turn(tx, id, 0, u.All.Mode, all.Mode)
 		u.All, u.AllRev = all, tx.nextRev()
-		tx.later("UPDATE user SET mode = ?, until = ?, then_mode = ?, rev = ?, area_rev = CASE WHEN mode = 1 THEN ?4 ELSE area_rev END WHERE id = ?",
+		tx.later(`UPDATE user SET mode = ?, until = ?, then_mode = ?, rev = ?, area_rev = CASE WHEN mode = 1 THEN ?4 ELSE area_rev END,
+			exact_rev = CASE WHEN mode <> 0 OR until <> 0 THEN ?4 ELSE exact_rev END WHERE id = ?`,
 			all.Mode, int64(all.Until), all.Then, int64(u.AllRev), int64(id))
 		logChange(tx, store.Change{Share: &store.ShareChange{User: id, Share: all, Rev: u.AllRev}})
 		return nil

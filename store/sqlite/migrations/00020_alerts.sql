@@ -3,7 +3,7 @@
 -- The last revision that changed what the user's actor must watch; 0 = nothing ever did.
 ALTER TABLE user ADD COLUMN alerts_rev INTEGER NOT NULL DEFAULT 0;
 
--- The last revision that replaced a share other than `exact`.
+-- The last revision that replaced a share other than `exact` without an end.
 ALTER TABLE user ADD COLUMN exact_rev INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE friendship ADD COLUMN exact_rev INTEGER NOT NULL DEFAULT 0;
 
@@ -72,7 +72,7 @@ CREATE INDEX alert_choice_friend ON alert_choice (friend);
 CREATE INDEX alert_choice_due ON alert_choice (due) WHERE silent = 1;
 
 -- alerts has a bit for each type of alert that a webhook wants. An event with a body is an
--- alert; its friend is the negated presence.AlertKind.
+-- alert; its friend is 0 for a place, and the user for an SOS, so each kind keeps its order.
 ALTER TABLE webhook ADD COLUMN alerts INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE event ADD COLUMN body TEXT NOT NULL DEFAULT '';
 

@@ -1,0 +1,79 @@
+package store
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Alerts turns observations into alerts. Each call is one transaction, which stores the new
+// state and queues the alerts for sockets (in the change log), webhooks and Web Push.
+type Alerts interface {
+	// Watchlist returns what a user's actor must watch. ErrNotFound.
+	Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error)
+	// Observe takes observations in order. It skips repeats, and those of users or places that
+	// no longer exist.
+	Observe(ctx context.Context, all []*presence.Observation, rules AlertRules) error
+	// SetSOS starts or ends the SOS of o.User, and returns with how many friends that user shares.
+	SetSOS(ctx context.Context, o *presence.Observation, rules AlertRules) (friends int, err error)
+	// ActiveSOS returns the viewer's own SOS, and those of friends who share with the viewer.
+	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]presence.Alert, error)
+}
+
+// AlertRules are the settings under which alerts are made.
+type AlertRules struct {
+	Now        presence.Millis
+	Mutual     bool // a friend who hides from the user learns nothing but an SOS
+	Push       bool // Web Push is configured
+	MaxWaiting int  // see Events.Publish
+}
+
+// Alerted is an alert for the connections of some users.
+type Alerted struct {
+	Alert presence.Alert
+	To    []presence.UserID
+}
+
+// Geofences keeps users' places.
+type Geofences interface {
+	// PutGeofence stores a place. If its circle is new, it begins on the side of start. ErrTooMany.
+	PutGeofence(ctx context.Context, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (stored presence.OwnPlace, created bool, err error)
+	// Geofences returns a user's places, ordered by id.
+	Geofences(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error)
+	// DeleteGeofence returns ErrNotFound if there is none.
+	DeleteGeofence(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+	// Visits returns the places at which friends who share exactly with the viewer were last.
+	Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]Visit, error)
+	// TakeCrossings returns the last arrival and departure at each place of which the viewer
+	// was told after since, unless it has returned them for this device before.
+	TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error)
+}
+
+// Visit is a friend at a place. The viewer must not be shown the circle.
+type Visit struct {
+	User presence.PublicID
+	presence.Geofence
+	Since presence.Millis // 0 = the viewer was not told of the arrival
+}
+
+// AlertChoices keeps which push notifications users want. A choice ends with the friendship.
+type AlertChoices interface {
+	// Choose returns ErrNotFound if choice.Friend is no friend of the user.
+	Choose(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	// Choices returns a user's choices, ordered by friend.
+	Choices(ctx context.Context, user presence.UserID) ([]presence.AlertChoice, error)
+	// DueSilences returns at most limit checks whose time has come.
+	DueSilences(ctx context.Context, now presence.Millis, limit int) ([]Silence, error)
+	// SettleSilences stores the checks, and queues a notification for each that has Notify set.
+	SettleSilences(ctx context.Context, all []Silence, now presence.Millis) error
+}
+
+// Silence is the check whether a friend has fallen silent, as far as Viewer may know.
+type Silence struct {
+	Viewer  User   // only ID and All are set
+	Friend  Person // without Card and Rev
+	Seen    presence.Millis
+	Alerted presence.Millis // the last value of Seen that needs no further notification
+	Due     presence.Millis
+	Notify  bool
+}

@@ -1,0 +1,254 @@
+package sqlstore
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// Watchlist implements store.Alerts.
+func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error) {
+	// The revision is read first, so the rest is at least as new.
+	w, id := new(presence.Watchlist), int64(user)
+	var exists bool
+	var watchers, told int
+	err := db.readBatch(ctx,
+		Query{`SELECT alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1),
+			(SELECT count(*) FROM alert_choice WHERE friend = ?1 AND battery = 1),
+			(SELECT count(*) FROM alert_choice WHERE friend = ?1 AND battery = 1 AND is_low = 1) FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
+			exists = true
+			return row.Scan(&w.Rev, &w.SOS, &watchers, &told)
+		}},
+		collect(&w.Fences, func(f *presence.Fence) []any {
+			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares.All, &f.Shares.AsOf}
+		}, "SELECT id, lat, lng, radius, rev, side, ts, all_rev, as_of FROM geofence WHERE user = ? ORDER BY id", id),
+		collect(&w.Near, func(n *presence.NearWatch) []any { return []any{&n.Friend, &n.Near} },
+			"SELECT friend, is_near = 1 FROM alert_choice WHERE user = ? AND near = 1 ORDER BY friend", id))
+	if err == nil && !exists {
+		err = store.ErrNotFound
+	}
+	if err != nil {
+		return nil, err
+	}
+	w.Battery, w.BatteryLow, w.BatteryFine = watchers > 0, told == watchers, told == 0
+	return w, nil
+}
+
+// changeWatchlist has a user's actor read its list again.
+func changeWatchlist(ctx context.Context, tx Tx, user presence.UserID) (rev uint64, err error) {
+	if rev, err = nextRev(ctx, tx); err != nil {
+		return 0, err
+	}
+	_, err = tx.ExecContext(ctx, "UPDATE user SET alerts_rev = ? WHERE id = ?", int64(rev), int64(user))
+	logChange(tx, store.Change{Watchlist: user})
+	return rev, err
+}
+
+// alertTx is a transaction that makes alerts.
+type alertTx struct {
+	*loggedTx
+	store.AlertRules
+	ctx      context.Context
+	webhooks []subscriber
+}
+
+func (db *DB) alerting(ctx context.Context, rules store.AlertRules, do func(*alertTx) error) error {
+	return db.logged(ctx, Write{Lock: Alerts}, func(ctx context.Context, tx *loggedTx) error {
+		webhooks, err := subscribers(ctx, tx)
+		if err != nil {
+			return err
+		}
+		return do(&alertTx{loggedTx: tx, AlertRules: rules, ctx: ctx, webhooks: webhooks})
+	})
+}
+
+// Observe implements store.Alerts.
+func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules store.AlertRules) error {
+	return db.alerting(ctx, rules, func(tx *alertTx) error {
+		for _, o := range all {
+			var err error
+			switch o.Kind {
+			case presence.PlaceAlert:
+				err = tx.cross(o)
+			case presence.SOSAlert:
+				err = tx.moveSOS(o)
+			case presence.NearAlert:
+				err = tx.approach(o)
+			case presence.BatteryAlert:
+				err = tx.battery(o)
+			}
+			if err != nil && !errors.Is(err, store.ErrNotFound) {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// audience is a user and all friends, with how they share now.
+type audience struct {
+	public   presence.PublicID
+	rev      uint64 // taken for this alert
+	all      presence.Share
+	exactRev uint64
+	friends  []viewer
+}
+
+type viewer struct {
+	id                    presence.UserID
+	mine, theirs, withAll presence.Share
+	exactRev              uint64 // since which the friendship exists and mine is unchanged or exact
+
+	wantsPlaces, awaitsLow bool
+}
+
+func (tx *alertTx) audience(user presence.UserID) (a audience, err error) {
+	if err := tx.QueryRowContext(tx.ctx, "SELECT public, mode, until, then_mode, exact_rev FROM user WHERE id = ?", int64(user)).
+		Scan(&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.exactRev); err != nil {
+		return a, found(err)
+	}
+	if a.rev, err = nextRev(tx.ctx, tx); err != nil {
+		return a, err
+	}
+	err = ScanAll(tx.ctx, tx, func(rows *sql.Rows) error {
+		var v viewer
+		err := rows.Scan(&v.id, &v.mine.Mode, &v.mine.Until, &v.mine.Then, &v.theirs.Mode, &v.theirs.Until, &v.theirs.Then,
+			&v.withAll.Mode, &v.withAll.Until, &v.withAll.Then, &v.exactRev, &v.wantsPlaces, &v.awaitsLow)
+		a.friends = append(a.friends, v)
+		return err
+	}, `SELECT f.friend, f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, u.mode, u.until, u.then_mode,
+			`+greatest("f.exact_rev", "coalesce(f.began, f.rev)")+`, coalesce(c.places, 0) = 1, coalesce(c.battery - c.is_low, 0) = 1
+		FROM friendship f JOIN user u ON u.id = f.friend LEFT JOIN alert_choice c ON c.user = f.friend AND c.friend = ?1
+		WHERE f.user = ?1 ORDER BY f.friend`, int64(user))
+	return a, err
+}
+
+// exact reports whether a share is exact now, and has been since it was stored.
+func exact(s presence.Share, now presence.Millis) bool {
+	return s.Mode == presence.Exact && s.At(now) == presence.Exact
+}
+
+// shown reports whether the share with everyone has been exact since the observation.
+func (a *audience) shown(o *presence.Observation, now presence.Millis) bool {
+	return exact(a.all, now) && a.exactRev <= o.Shares.All
+}
+
+// witnesses returns the friends who may know of o: they have been allowed the user's exact
+// position from then until now.
+func (tx *alertTx) witnesses(a *audience, o *presence.Observation) []viewer {
+	if !a.shown(o, tx.Now) {
+		return nil
+	}
+	asOf := a.rev - uint64(uint32(a.rev)-o.Shares.AsOf) // restores the high bits
+	return slices.DeleteFunc(slices.Clone(a.friends), func(v viewer) bool {
+		_, inRange := slices.BinarySearch(o.InRange, v.id)
+		hides := tx.Mutual && presence.Tighter(v.withAll.At(tx.Now), v.theirs.At(tx.Now)) == presence.None
+		return !exact(v.mine, tx.Now) || v.exactRev > asOf || hides || !o.Everywhere && !inRange
+	})
+}
+
+func idsOf(viewers []viewer, match func(*viewer) bool) (ids []presence.UserID) {
+	for i := range viewers {
+		if match == nil || match(&viewers[i]) {
+			ids = append(ids, viewers[i].id)
+		}
+	}
+	return ids
+}
+
+// idList is the stored form of a list of viewers, in which LIKE finds idList(id).
+func idList(ids ...presence.UserID) string {
+	list := []byte{','}
+	for _, id := range ids {
+		list = append(strconv.AppendUint(list, uint64(id), 10), ',')
+	}
+	return string(list)
+}
+
+func listed(list string, id presence.UserID) bool { return strings.Contains(list, idList(id)) }
+
+// tell sends an alert to the connections of some users.
+func (tx *alertTx) tell(a *presence.Alert, to []presence.UserID) {
+	if len(to) > 0 {
+		logChange(tx.loggedTx, store.Change{Alerted: &store.Alerted{Alert: *a, To: to}})
+	}
+}
+
+func (tx *alertTx) push(a *presence.Alert, about presence.UserID, to []presence.UserID) error {
+	if !tx.Push {
+		return nil
+	}
+	return tx.db.enqueuePush(tx.ctx, tx, to, about, a, tx.Now)
+}
+
+// publish queues an alert for the webhooks that want it. In a full queue, it replaces the
+// user's waiting alerts of its kind.
+func (tx *alertTx) publish(a *presence.Alert, user presence.UserID, n uint64) error {
+	var key int64
+	if a.Kind == presence.SOSAlert {
+		key = int64(user)
+	}
+	const sameKind = " FROM event WHERE webhook = ?1 AND user = ?2 AND friend = ?3"
+	for _, w := range tx.webhooks {
+		if w.Alerts&store.AlertEventOf(a) == 0 {
+			continue
+		}
+		if w.waiting >= tx.MaxWaiting {
+			if _, err := tx.ExecContext(tx.ctx, "DELETE"+sameKind, w.id, int64(user), key); err != nil {
+				return err
+			}
+		}
+		if _, err := tx.ExecContext(tx.ctx, `INSERT INTO event (webhook, user, friend, user_name, friend_name, message, n, near, distance, at, due, body)
+			SELECT ?1, ?2, ?3, ?4, '', `+tx.db.dialect.RandomID+`, ?5, 0, 0, ?6, CASE WHEN NOT EXISTS (SELECT 1`+sameKind+`) THEN ?6 END, ?7`,
+			w.id, int64(user), key, string(a.User), int64(n), int64(tx.Now), encodeAlert(a)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// approach records that a friend is near the user, or no longer is.
+func (tx *alertTx) approach(o *presence.Observation) error {
+	pair := []any{int64(o.User), int64(o.Friend), bit(o.On)}
+	err := tx.QueryRowContext(tx.ctx, "UPDATE alert_choice SET is_near = ?3 WHERE user = ?1 AND friend = ?2 AND near = 1 AND is_near <> ?3 RETURNING 1", pair...).Scan(new(int))
+	if err != nil || !o.On {
+		return found(err)
+	}
+	friend, err := byID(tx.ctx, tx, o.Friend)
+	if err != nil {
+		return err
+	}
+	f, err := oneFriendship(tx.ctx, tx, o.User, o.Friend)
+	if err != nil || presence.Tighter(friend.All.At(tx.Now), f.Theirs.At(tx.Now)) == presence.None {
+		return err
+	}
+	return tx.push(&presence.Alert{Kind: presence.NearAlert, User: friend.Public, On: true, TS: o.TS}, o.Friend, []presence.UserID{o.User})
+}
+
+// battery tells each friend who wants to know once that the battery is low, until it has recovered.
+func (tx *alertTx) battery(o *presence.Observation) error {
+	if !o.On {
+		_, err := tx.ExecContext(tx.ctx, "UPDATE alert_choice SET is_low = 0 WHERE friend = ? AND is_low = 1", int64(o.User))
+		return err
+	}
+	a, err := tx.audience(o.User)
+	if err != nil {
+		return err
+	}
+	to := idsOf(tx.witnesses(&a, o), func(v *viewer) bool { return v.awaitsLow })
+	var rows batch
+	for _, id := range to {
+		rows.add(int64(id))
+	}
+	if _, err := tx.ExecContext(tx.ctx, tx.db.withBatch("id")+"UPDATE alert_choice SET is_low = 1 WHERE friend = ?2 AND user "+tx.db.among("SELECT id FROM batch"),
+		rows.json(), int64(o.User)); err != nil {
+		return err
+	}
+	return tx.push(&presence.Alert{Kind: presence.BatteryAlert, User: a.public, On: true, TS: o.TS}, o.User, to)
+}

@@ -1,0 +1,170 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// maxCursors bounds the devices of one user for which TakeCrossings remembers its place.
+const maxCursors = 16
+
+const selectGeofences = "SELECT id, name, lat, lng, radius, CASE WHEN side = 2 THEN ts ELSE 0 END FROM geofence WHERE user = ?1"
+
+func geofenceFields(p *presence.OwnPlace) []any {
+	return []any{&p.ID, &p.Name, &p.At.Lat, &p.At.Lng, &p.Radius, &p.Since}
+}
+
+// Geofences implements store.Geofences.
+func (db *DB) Geofences(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error) {
+	return lookUp(ctx, db, geofenceFields, selectGeofences+" ORDER BY id", int64(user))
+}
+
+// PutGeofence implements store.Geofences.
+func (db *DB) PutGeofence(ctx context.Context, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (p presence.OwnPlace, created bool, err error) {
+	id := int64(user)
+	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+		var others int
+		if err := tx.QueryRowContext(ctx, "SELECT (SELECT count(*) FROM geofence WHERE user = ?1) FROM user WHERE id = ?1", id).Scan(&others); err != nil {
+			return found(err)
+		}
+		err := found(tx.QueryRowContext(ctx, selectGeofences+" AND id = ?2", id, string(g.ID)).Scan(geofenceFields(&p)...))
+		switch created = errors.Is(err, store.ErrNotFound); {
+		case created && others >= presence.MaxGeofences:
+			return store.ErrTooMany
+		case created:
+		case err != nil:
+			return err
+		case p.At == g.At && p.Radius == g.Radius:
+			p.Name = g.Name
+			_, err := tx.ExecContext(ctx, "UPDATE geofence SET name = ?3 WHERE user = ?1 AND id = ?2", id, string(g.ID), g.Name)
+			return err
+		default:
+			if err := deleteGeofence(ctx, tx, user, g.ID); err != nil {
+				return err
+			}
+		}
+		if p = (presence.OwnPlace{Geofence: g}); start.Side == presence.Inside {
+			p.Since = start.TS
+		}
+		rev, err := changeWatchlist(ctx, tx, user)
+		if err != nil {
+			return err
+		}
+		_, err = tx.ExecContext(ctx, "INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, all_rev, as_of) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			id, string(g.ID), g.Name, int64(g.At.Lat), int64(g.At.Lng), float64(g.Radius), int64(now), int64(rev),
+			int64(start.Side), int64(start.TS), int64(start.Shares.All), int64(start.Shares.AsOf))
+		return err
+	})
+	return p, created, err
+}
+
+func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id presence.PlaceID) error {
+	if err := tx.QueryRowContext(ctx, "DELETE FROM geofence WHERE user = ? AND id = ? RETURNING 1", int64(user), string(id)).Scan(new(int)); err != nil {
+		return found(err)
+	}
+	_, err := tx.ExecContext(ctx, "DELETE FROM crossing WHERE user = ? AND place = ?", int64(user), string(id))
+	return err
+}
+
+// DeleteGeofence implements store.Geofences.
+func (db *DB) DeleteGeofence(ctx context.Context, user presence.UserID, id presence.PlaceID) error {
+	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+		err := deleteGeofence(ctx, tx, user, id)
+		if err == nil {
+			_, err = changeWatchlist(ctx, tx, user)
+		}
+		return err
+	})
+}
+
+// cross records an arrival or a departure. One to the stored side is a repeat, unless the user
+// has been on the other side since: then the crossing between them was lost with its node.
+func (tx *alertTx) cross(o *presence.Observation) error {
+	side, user, place := presence.Outside, int64(o.User), string(o.Place)
+	if o.On {
+		side = presence.Inside
+	}
+	alert := &presence.Alert{Kind: presence.PlaceAlert, On: o.On, TS: o.TS, Place: o.Place}
+	err := tx.QueryRowContext(tx.ctx, `UPDATE geofence SET side = ?4, ts = ?5, all_rev = ?7, as_of = ?8
+		WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name`,
+		user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares.All), int64(o.Shares.AsOf)).Scan(&alert.Name)
+	if err != nil || o.Quiet {
+		return found(err)
+	}
+	a, err := tx.audience(o.User)
+	if err != nil {
+		return err
+	}
+	alert.User = a.public
+	witnesses := tx.witnesses(&a, o)
+	to := idsOf(witnesses, nil)
+	if _, err := tx.ExecContext(tx.ctx, `INSERT INTO crossing (user, place, arrived, rev, ts, viewers) VALUES (?, ?, ?, ?, ?, ?)
+		ON CONFLICT (user, place, arrived) DO UPDATE SET rev = excluded.rev, ts = excluded.ts, viewers = excluded.viewers`,
+		user, place, bit(o.On), int64(a.rev), int64(o.TS), idList(to...)); err != nil {
+		return err
+	}
+	tx.tell(alert, append(to, o.User))
+	if a.shown(o, tx.Now) {
+		if err := tx.publish(alert, o.User, a.rev); err != nil {
+			return err
+		}
+	}
+	return tx.push(alert, o.User, idsOf(witnesses, func(v *viewer) bool { return v.wantsPlaces }))
+}
+
+// Visits implements store.Geofences.
+func (db *DB) Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) (visits []store.Visit, err error) {
+	type row struct {
+		store.Visit
+		all, theirs presence.Share
+	}
+	rows, err := lookUp(ctx, db, func(r *row) []any {
+		return []any{
+			&r.User, &r.ID, &r.Name, &r.At.Lat, &r.At.Lng, &r.Radius, &r.Since,
+			&r.all.Mode, &r.all.Until, &r.all.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
+		}
+	}, `SELECT u.public, g.id, g.name, g.lat, g.lng, g.radius,
+			coalesce((SELECT c.ts FROM crossing c WHERE c.user = g.user AND c.place = g.id AND c.arrived = 1 AND c.ts = g.ts AND c.viewers LIKE ?2), 0),
+			u.mode, u.until, u.then_mode, f.their_mode, f.their_until, f.their_then
+		FROM friendship f JOIN geofence g ON g.user = f.friend JOIN user u ON u.id = f.friend
+		WHERE f.user = ?1 AND g.side = 2 ORDER BY u.public, g.radius, g.id`, int64(viewer), "%"+idList(viewer)+"%")
+	for i := range rows {
+		if r := &rows[i]; presence.Tighter(r.all.At(now), r.theirs.At(now)) == presence.Exact {
+			visits = append(visits, r.Visit)
+		}
+	}
+	return visits, err
+}
+
+// TakeCrossings implements store.Geofences. A friend's later hiding does not withdraw a
+// crossing, just as going offline does not.
+func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error) {
+	var last int64
+	id := int64(viewer)
+	all, err := lookUp(ctx, db, func(t *presence.PlaceTransition) []any {
+		t.Kind = presence.PlaceAlert
+		return []any{&t.User, &t.Place, &t.Name, &t.Created, &t.On, &t.TS, &last}
+	}, `SELECT u.public, g.id, g.name, g.created, c.arrived = 1, c.ts, c.rev
+		FROM friendship f JOIN crossing c ON c.user = f.friend JOIN geofence g ON g.user = c.user AND g.id = c.place JOIN user u ON u.id = c.user
+		WHERE f.user = ?1 AND c.ts > ?3 AND c.viewers LIKE ?4 AND c.rev > coalesce((SELECT rev FROM crossing_cursor WHERE user = ?1 AND device = ?2), 0)
+		ORDER BY c.rev`, id, string(device), int64(since), "%"+idList(viewer)+"%")
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	err = db.backend.Write(ctx, Write{Lock: OneUser, User: viewer, Unsynced: true}, func(ctx context.Context, tx Tx) error {
+		if _, err := tx.ExecContext(ctx, `DELETE FROM crossing_cursor WHERE user = ?1 AND device NOT IN (
+			SELECT device FROM crossing_cursor WHERE user = ?1 ORDER BY rev DESC LIMIT ?2)`, id, maxCursors); err != nil {
+			return err
+		}
+		_, err := tx.ExecContext(ctx, `INSERT INTO crossing_cursor (user, device, rev) SELECT id, ?2, ?3 FROM user WHERE id = ?1
+			ON CONFLICT (user, device) DO UPDATE SET rev = `+greatest("crossing_cursor.rev", "?3"), id, string(device), last)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return all, nil
+}

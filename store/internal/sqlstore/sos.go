@@ -1,0 +1,167 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// sosOfFriend selects the rows s of sos that are of user ?1 or a friend. Few rows exist, so
+// this is cheaper than starting from the friends.
+const sosOfFriend = "(s.user = ?1 OR (SELECT true FROM friendship WHERE user = ?1 AND friend = s.user))"
+
+// sosRow is a row of the table sos.
+type sosRow struct {
+	since              presence.Millis
+	fix, cell, viewers string
+}
+
+// alert returns the SOS as a friend with a mode may see it.
+func (s *sosRow) alert(user presence.PublicID, mode presence.Mode) *presence.Alert {
+	a := &presence.Alert{Kind: presence.SOSAlert, User: user, On: true, TS: s.since, Since: s.since, Precision: mode}
+	stored := s.fix
+	if mode == presence.Area {
+		stored = s.cell
+	}
+	if p := decodeFix(stored, user); p != nil {
+		if a.Located, a.At, a.TS = true, p.At, p.TS; p.Accuracy > 0 {
+			a.Accuracy = p.Accuracy
+		}
+	}
+	return a
+}
+
+func (tx *alertTx) readSOS(user presence.UserID) (s sosRow, err error) {
+	err = tx.QueryRowContext(tx.ctx, "SELECT since, fix, cell, viewers FROM sos WHERE user = ?", int64(user)).Scan(&s.since, &s.fix, &s.cell, &s.viewers)
+	return s, found(err)
+}
+
+func (a *audience) modeTo(v *viewer, now presence.Millis) presence.Mode {
+	return presence.Tighter(a.all.At(now), v.mine.At(now))
+}
+
+// SetSOS implements store.Alerts.
+func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.AlertRules) (friends int, err error) {
+	err = db.alerting(ctx, rules, func(tx *alertTx) error {
+		a, err := tx.audience(o.User)
+		if err != nil {
+			return err
+		}
+		friends = len(idsOf(a.friends, func(v *viewer) bool { return a.modeTo(v, tx.Now) != presence.None }))
+		was, err := tx.readSOS(o.User)
+		switch on := err == nil; {
+		case !on && !errors.Is(err, store.ErrNotFound):
+			return err
+		case on && o.On:
+			return tx.spreadSOS(&a, o, was)
+		case on:
+			err = tx.endSOS(&a, o.User, was)
+		case o.On:
+			err = tx.spreadSOS(&a, o, sosRow{since: tx.Now})
+		default:
+			return nil
+		}
+		if err == nil {
+			_, err = changeWatchlist(tx.ctx, tx.loggedTx, o.User)
+		}
+		if err != nil {
+			return err
+		}
+		return tx.publish(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: o.On, TS: tx.Now}, o.User, a.rev)
+	})
+	return friends, err
+}
+
+func (tx *alertTx) moveSOS(o *presence.Observation) error {
+	was, err := tx.readSOS(o.User)
+	if err != nil {
+		return err
+	}
+	a, err := tx.audience(o.User)
+	if err != nil {
+		return err
+	}
+	return tx.spreadSOS(&a, o, was)
+}
+
+// spreadSOS stores an SOS with the positions of o. It tells the friends who did not know of it,
+// and those whose position of it has changed. So `area` friends do not hear of single fixes.
+func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow) error {
+	is := was
+	if o.Fix != nil {
+		is.fix = encodeFix(o.Fix)
+	}
+	if o.Cell != nil {
+		is.cell = encodeFix(o.Cell)
+	}
+	var to [presence.None][]presence.UserID
+	var told, first []presence.UserID
+	for i := range a.friends {
+		v := &a.friends[i]
+		mode, knew := a.modeTo(v, tx.Now), listed(was.viewers, v.id)
+		if knew || mode != presence.None {
+			told = append(told, v.id)
+		}
+		if !knew && mode != presence.None {
+			first = append(first, v.id)
+		}
+		if mode == presence.Exact && (!knew || is.fix != was.fix) || mode == presence.Area && (!knew || is.cell != was.cell) {
+			to[mode] = append(to[mode], v.id)
+		}
+	}
+	if was.viewers == "" || is.fix != was.fix {
+		to[presence.Exact] = append(to[presence.Exact], o.User)
+	}
+	if is.viewers = idList(told...); is == was {
+		return nil
+	}
+	for mode, ids := range to {
+		tx.tell(is.alert(a.public, presence.Mode(mode)), ids)
+	}
+	if _, err := tx.ExecContext(tx.ctx, `INSERT INTO sos (user, since, fix, cell, viewers) VALUES (?1, ?2, ?3, ?4, ?5)
+		ON CONFLICT (user) DO UPDATE SET fix = ?3, cell = ?4, viewers = ?5`, int64(o.User), int64(is.since), is.fix, is.cell, is.viewers); err != nil {
+		return err
+	}
+	return tx.push(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: is.since}, o.User, first)
+}
+
+// endSOS also tells friends who were told of the SOS before the user began to hide from them.
+func (tx *alertTx) endSOS(a *audience, user presence.UserID, was sosRow) error {
+	if _, err := tx.ExecContext(tx.ctx, "DELETE FROM sos WHERE user = ?", int64(user)); err != nil {
+		return err
+	}
+	alert := &presence.Alert{Kind: presence.SOSAlert, User: a.public, TS: tx.Now}
+	to := idsOf(a.friends, func(v *viewer) bool { return listed(was.viewers, v.id) || a.modeTo(v, tx.Now) != presence.None })
+	tx.tell(alert, append(to, user))
+	return tx.push(alert, user, to)
+}
+
+// ActiveSOS implements store.Alerts.
+func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) (active []presence.Alert, err error) {
+	type row struct {
+		sosRow
+		user        store.UserRef
+		all, theirs presence.Share
+	}
+	rows, err := lookUp(ctx, db, func(r *row) []any {
+		return []any{
+			&r.user.ID, &r.user.Public, &r.since, &r.fix, &r.cell,
+			&r.all.Mode, &r.all.Until, &r.all.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
+		}
+	}, `SELECT u.id, u.public, s.since, s.fix, s.cell, u.mode, u.until, u.then_mode,
+			coalesce(f.their_mode, 0), coalesce(f.their_until, 0), coalesce(f.their_then, 0)
+		FROM sos s JOIN user u ON u.id = s.user LEFT JOIN friendship f ON f.user = ?1 AND f.friend = s.user
+		WHERE u.suspended = 0 AND (s.user = ?1 OR f.user IS NOT NULL) ORDER BY s.since, u.id`, int64(viewer))
+	for i := range rows {
+		r, mode := &rows[i], presence.Exact
+		if r.user.ID != viewer {
+			mode = presence.Tighter(r.all.At(now), r.theirs.At(now))
+		}
+		if mode != presence.None {
+			active = append(active, *r.alert(r.user.Public, mode))
+		}
+	}
+	return active, err
+}
