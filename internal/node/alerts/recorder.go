@@ -1,0 +1,128 @@
+package alerts
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+const (
+	maxQueued = 1 << 16
+	// batchSize is small because the transaction holds up account changes.
+	batchSize  = 16
+	retryPause = time.Second
+)
+
+// Config is how a Recorder makes alerts.
+type Config struct {
+	Store store.Alerts
+	Rules store.AlertRules // without Now
+	Now   func() time.Time
+	Log   *slog.Logger
+	// Stored is called after alerts may have been queued, to hasten their delivery.
+	Stored func(context.Context)
+}
+
+// Recorder writes the observations of users' actors to the store, in order. Beyond maxQueued
+// it drops them.
+type Recorder struct {
+	c       Config
+	wake    chan struct{}
+	counter *prometheus.CounterVec
+
+	mu    sync.Mutex
+	queue []*presence.Observation
+}
+
+// NewRecorder returns a Recorder that writes while Run runs.
+func NewRecorder(c Config, reg prometheus.Registerer) *Recorder {
+	r := &Recorder{c: c, wake: make(chan struct{}, 1), counter: prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "kith_alert_observations_total", Help: "Arrivals, departures and other changes that may cause an alert, by result: stored or dropped.",
+	}, []string{"result"})}
+	r.counter.WithLabelValues("stored")
+	r.counter.WithLabelValues("dropped")
+	reg.MustRegister(r.counter)
+	return r
+}
+
+// Connect lets the users' actors read their lists and record observations.
+func (r *Recorder) Connect(services *host.Services) {
+	host.HandleCast(services, r.add)
+	host.HandleCall(services, func(ctx context.Context, m actors.ReadWatchlist) (*presence.Watchlist, error) {
+		return r.c.Store.Watchlist(ctx, m.User)
+	})
+}
+
+func (r *Recorder) rules() store.AlertRules {
+	rules := r.c.Rules
+	rules.Now = presence.Millis(r.c.Now().UnixMilli())
+	return rules
+}
+
+// add never blocks.
+func (r *Recorder) add(o *presence.Observation) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.queue) >= maxQueued {
+		r.counter.WithLabelValues("dropped").Inc()
+		return
+	}
+	r.queue = append(r.queue, o)
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Run writes observations until ctx ends.
+func (r *Recorder) Run(ctx context.Context) {
+	for {
+		select {
+		case <-r.wake:
+		case <-ctx.Done():
+			return
+		}
+		for tries := 0; ; tries++ {
+			err := r.Flush(ctx)
+			if err == nil {
+				break
+			}
+			if tries == 0 && ctx.Err() == nil {
+				r.c.Log.Warn("cannot store alerts; retrying", "err", err)
+			}
+			if !task.Pause(ctx, retryPause) {
+				return
+			}
+		}
+		r.c.Stored(ctx)
+	}
+}
+
+// Flush writes what is queued now. Only Run may call it while Run runs.
+func (r *Recorder) Flush(ctx context.Context) error {
+	r.mu.Lock()
+	all := r.queue
+	r.mu.Unlock()
+	for some := range slices.Chunk(all, batchSize) {
+		if err := r.c.Store.Observe(ctx, some, r.rules()); err != nil {
+			return err
+		}
+		r.counter.WithLabelValues("stored").Add(float64(len(some)))
+		r.mu.Lock()
+		if r.queue = r.queue[len(some):]; len(r.queue) == 0 {
+			r.queue = nil
+		}
+		r.mu.Unlock()
+	}
+	return nil
+}
