@@ -236,6 +236,7 @@ var needs = [typeCount]need{
 	Room:      {must: mOp},
 	Token:     {must: mToken},
 	Far:       {must: mOn},
+	SOS:       {must: mOn},
 }
 
 func (f *Frame) check(s *scanner) *Error {

@@ -85,6 +85,9 @@ func TestW3_WhatIsRefused(t *testing.T) {
 		{`{"type":"share","mode":"none","until":-1e400}`, "bad_time", "until"},
 		{`{"type":"share","mode":"none","until":-1700000000000}`, "bad_time", "until"},
 		{`{"type":"share","mode":"none","until":99999999999.9}`, "bad_time", "until"},
+		{`{"type":"sos"}`, "bad_field", "on"},
+		{`{"type":"sos","on":null}`, "bad_field", "on"},
+		{`{"type":"sos","on":1}`, "bad_field", "on"},
 		{`{"type":"strangers"}`, "bad_field", "on"},
 		{`{"type":"strangers","on":"yes"}`, "bad_field", "on"},
 		{`{"type":"strangers","on":true,"for_s":0}`, "bad_field", "for_s"},
@@ -167,6 +170,8 @@ func TestDecodeReadsEveryType(t *testing.T) {
 	require.Zero(t, read(`{"type":"share","mode":"area","until":0}`).Until, "none")
 	require.Zero(t, read(`{"type":"share","mode":"area","until":-0.0}`).Until)
 	require.EqualValues(t, uint64(MaxSeq), read(`{"type":"share","mode":"area","until":1e400}`).Until, "for as good as ever")
+	read(`{"type":"sos","on":true}`)
+	require.True(t, f.Type == SOS && f.On)
 	read(`{"type":"strangers","on":true,"for_s":60}`)
 	require.True(t, f.On)
 	require.Equal(t, 60.0, f.ForS)
@@ -207,6 +212,7 @@ func FuzzDecode(f *testing.F) {
 		`{"type":"room","op":"pin","room":"r","key":"k","lat":91,"lng":2,"name":"n"}`, `{"type":"room","op":"create","capacity":2,"open":false,"until":1900000000000}`,
 		`{"type":"room","op":"invite","room":"r","role":"member","uses":3}`, `{"type":"connect","invite":"i","name":"Sam"}`,
 		`{"type":"room","op":"send","room":"r","data":` + strings.Repeat("[", 65) + strings.Repeat("]", 65) + `}`,
+		`{"type":"sos","id":"s","on":true}`, `{"on":false,"type":"sos"}`, `{"type":"sos","on":"true"}`,
 	} {
 		f.Add([]byte(in))
 	}

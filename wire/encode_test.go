@@ -41,6 +41,12 @@ func TestW5_GoldenFrames(t *testing.T) {
 	e := NewError(BadCoordinate, "lat", "")
 	e.ID, e.Seq, e.HasSeq = "m1", 9, true
 	name := "Alice"
+	alert := func(kind presence.AlertKind, on, located bool, precision presence.Mode, accuracy float32) []byte {
+		return AppendAlert(nil, &presence.Alert{
+			Kind: kind, User: "bob", On: on, TS: 1_790_000_000_123, Place: "school", Name: `St "Mary's"`, Since: 1_789_999_990_000,
+			Located: located, At: geo.Point{Lat: 593293421, Lng: -1}, Precision: precision, Accuracy: accuracy,
+		})
+	}
 	frames := map[string][]byte{
 		"connected": AppendConnected(nil, &Connected{
 			ID: "c", User: "alice", Node: "n1", Session: 1_790_000_000_123_456, Now: 1_790_000_000_123,
@@ -73,6 +79,13 @@ func TestW5_GoldenFrames(t *testing.T) {
 		"expiring":        AppendExpiring(nil),
 		"ping":            AppendPing(nil),
 		"drain":           AppendDrain(nil, 1500, "maintenance"),
+		"ok_sos":          AppendSOSOK(nil, "s1", 0),
+		"place_arrived":   alert(presence.PlaceAlert, true, true, presence.Exact, 5),
+		"place_left":      alert(presence.PlaceAlert, false, false, presence.Exact, 0),
+		"sos_exact":       alert(presence.SOSAlert, true, true, presence.Exact, 8.54),
+		"sos_area":        alert(presence.SOSAlert, true, true, presence.Area, 0),
+		"sos_unlocated":   alert(presence.SOSAlert, true, false, presence.Exact, 5),
+		"sos_off":         alert(presence.SOSAlert, false, true, presence.Exact, 5),
 	}
 	for name, frame := range frames {
 		parse(t, frame)

@@ -24,6 +24,7 @@ const (
 	Token
 	Pong
 	Far
+	SOS
 	typeCount
 )
 
@@ -37,7 +38,7 @@ func TypeCount() Type { return typeCount }
 
 var typeNames = [typeCount]string{
 	Connect: "connect", Fix: "fix", Fixes: "fixes", Still: "still", Radius: "radius", Friend: "friend",
-	Share: "share", Strangers: "strangers", Room: "room", Token: "token", Pong: "pong", Far: "far",
+	Share: "share", Strangers: "strangers", Room: "room", Token: "token", Pong: "pong", Far: "far", SOS: "sos",
 }
 
 // String is the type as clients write it; "" for NoType.
@@ -84,7 +85,7 @@ type Frame struct {
 	Mode     presence.Mode     // share
 	Until    presence.Millis   // share; 0 = no end
 	Then     *presence.Mode    // share; nil = as is usual
-	On       bool              // strangers, far
+	On       bool              // strangers, far, sos
 	ForS     float64           // strangers; NaN = not given
 	Call     RoomCall          // room; of connect Invite and Name
 	Name     *string           // strangers; nil = not given

@@ -1,0 +1,52 @@
+package wire
+
+import (
+	"strconv"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// AppendAlert appends a `place` frame for a PlaceAlert, or an `sos` frame for an SOSAlert.
+// Clients receive no other kind.
+func AppendAlert(b []byte, a *presence.Alert) []byte {
+	if a.Kind == presence.PlaceAlert {
+		b = appendPlace(b, a)
+	} else {
+		b = appendSOS(b, a)
+	}
+	return append(strconv.AppendInt(append(b, `,"ts":`...), int64(a.TS), 10), '}')
+}
+
+func appendPlace(b []byte, a *presence.Alert) []byte {
+	b = appendPlain(b, `{"type":"place","user":"`, string(a.User))
+	b = appendPlain(b, `,"place":"`, string(a.Place))
+	b = appendString(append(b, `,"name":`...), a.Name)
+	if a.On {
+		return append(b, `,"event":"arrived"`...)
+	}
+	return append(b, `,"event":"left"`...)
+}
+
+func appendSOS(b []byte, a *presence.Alert) []byte {
+	b = appendPlain(b, `{"type":"sos","user":"`, string(a.User))
+	b = strconv.AppendBool(append(b, `,"on":`...), a.On)
+	if !a.On {
+		return b
+	}
+	b = strconv.AppendInt(append(b, `,"since":`...), int64(a.Since), 10)
+	if !a.Located {
+		return b
+	}
+	b = appendScaled(append(b, `,"lat":`...), int64(a.At.Lat), coordinateDecimals)
+	b = appendScaled(append(b, `,"lng":`...), int64(a.At.Lng), coordinateDecimals)
+	if a.Accuracy > 0 {
+		b = appendNumber(b, `,"acc":`, float64(min(a.Accuracy, MaxAccuracy)), 1)
+	}
+	return appendPlain(b, `,"precision":"`, a.Precision.String())
+}
+
+// AppendSOSOK appends the `ok` of an `sos` message. friends is the number who are told.
+func AppendSOSOK(b []byte, id string, friends int) []byte {
+	b = appendID(append(b, `{"type":"ok"`...), id)
+	return append(strconv.AppendInt(append(b, `,"friends":`...), int64(friends), 10), '}')
+}
