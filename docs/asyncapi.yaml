@@ -51,6 +51,7 @@ channels:
       friendGreet: {$ref: '#/components/messages/friendGreet'}
       share: {$ref: '#/components/messages/share'}
       far: {$ref: '#/components/messages/far'}
+      sos: {$ref: '#/components/messages/sos'}
       strangers: {$ref: '#/components/messages/strangers'}
       roomCreate: {$ref: '#/components/messages/roomCreate'}
       roomJoin: {$ref: '#/components/messages/roomJoin'}
@@ -77,6 +78,8 @@ channels:
       error: {$ref: '#/components/messages/error'}
       request: {$ref: '#/components/messages/request'}
       friendChanged: {$ref: '#/components/messages/friendChanged'}
+      place: {$ref: '#/components/messages/place'}
+      sosChanged: {$ref: '#/components/messages/sosChanged'}
       self: {$ref: '#/components/messages/self'}
       expiring: {$ref: '#/components/messages/expiring'}
       ping: {$ref: '#/components/messages/ping'}
@@ -107,6 +110,7 @@ operations:
       - {$ref: '#/channels/socket/messages/friendGreet'}
       - {$ref: '#/channels/socket/messages/share'}
       - {$ref: '#/channels/socket/messages/far'}
+      - {$ref: '#/channels/socket/messages/sos'}
       - {$ref: '#/channels/socket/messages/strangers'}
       - {$ref: '#/channels/socket/messages/roomCreate'}
       - {$ref: '#/channels/socket/messages/roomJoin'}
@@ -138,6 +142,8 @@ operations:
       - {$ref: '#/channels/socket/messages/error'}
       - {$ref: '#/channels/socket/messages/request'}
       - {$ref: '#/channels/socket/messages/friendChanged'}
+      - {$ref: '#/channels/socket/messages/place'}
+      - {$ref: '#/channels/socket/messages/sosChanged'}
       - {$ref: '#/channels/socket/messages/self'}
       - {$ref: '#/channels/socket/messages/expiring'}
       - {$ref: '#/channels/socket/messages/ping'}
@@ -293,6 +299,19 @@ components:
         required: [type, 'on']
         properties:
           type: {const: far}
+          id: {$ref: '#/components/schemas/id'}
+          'on': {type: boolean, examples: [true]}
+    sos:
+      summary: Start or end my SOS
+      description: |
+        Answered by `ok` with `friends`. It is idempotent, and the SOS outlasts the connection.
+        Starting is limited to once every 6 s with a burst of 10, together with POST /v1/me/sos;
+        that limit does not apply to ending. Room guests get `forbidden`.
+      payload:
+        type: object
+        required: [type, 'on']
+        properties:
+          type: {const: sos}
           id: {$ref: '#/components/schemas/id'}
           'on': {type: boolean, examples: [true]}
     strangers:
@@ -610,6 +629,7 @@ components:
           invite: {type: string, description: To a room}
           url: {type: string, description: Of the invite}
           until: {type: integer, description: 'Of `strangers`: when it ends by itself'}
+          friends: {type: integer, description: 'Of `sos`: the number of friends with whom the user shares, who are told'}
     error:
       summary: Not done
       payload:
@@ -643,6 +663,43 @@ components:
           type: {const: friend}
           user: {$ref: '#/components/schemas/user'}
           op: {enum: [accepted, removed]}
+    place:
+      summary: A friend arrived at or left one of their places
+      description: |
+        Sent to friends with whom the owner shares `exact`; without `presence.far`, only to those
+        in range. It never has the place's coordinates, and is not repeated after a reconnect.
+        GET /v1/visits lists the friends who are at a place now.
+      payload:
+        type: object
+        required: [type, user, place, name, event, ts]
+        properties:
+          type: {const: place}
+          user: {$ref: '#/components/schemas/user'}
+          place: {type: string, description: The id of the place among those of its owner}
+          name: {type: string, description: The name of the place}
+          event: {enum: [arrived, left]}
+          ts: {type: integer, description: Of the deciding fix}
+    sosChanged:
+      name: sos
+      summary: An SOS started, moved or ended
+      description: |
+        Sent at any distance to the friends with whom the user shares, and to the user's own
+        devices. A message with `on: true` is repeated when the position changes, and replaces
+        the previous one for that user. Every active SOS is sent after `connected`, so clear the
+        list there; if they cannot be read, the connection is closed with 4104.
+      payload:
+        type: object
+        required: [type, user, 'on', ts]
+        properties:
+          type: {const: sos}
+          user: {$ref: '#/components/schemas/user'}
+          'on': {type: boolean}
+          ts: {type: integer, description: 'Of the position, or else of the change'}
+          since: {type: integer, description: When it started; present if it is on}
+          lat: {type: number, description: Present if it is on and a position is known}
+          lng: {type: number}
+          acc: {type: number, description: Absent = unknown}
+          precision: {enum: [exact, area], description: Present with lat and lng}
     self:
       summary: Your own position, as the server has it
       description: |

@@ -54,10 +54,15 @@ type Allowance struct {
 	Fixes    bucket // those over HTTP
 	Renames  bucket // of which all are told who know the caller
 	Friends  bucket // what is done about other users, which may tell who exists
+	SOS      bucket // see SOSStarts
 
 	holders atomic.Int32 // connections, and calls under way
 	Calls   atomic.Int32 // under way
 }
+
+// SOSStarts is how often a user may start an SOS, which notifies their friends. Ending one
+// needs no limit: it notifies only once for each start.
+var SOSStarts = Quota{PerS: 1. / 6, Burst: 10}
 
 // CallsAtOnce is how many calls of one user are served at once: more than a browser
 // makes, and few of HTTPConfig.InFlight.
@@ -67,7 +72,7 @@ func (a *Allowance) LetGo() { a.holders.Add(-1) }
 
 // spent reports whether a is held, or differs from a new one.
 func (a *Allowance) spent(now time.Duration) bool {
-	full := max(a.Frames.full.Load(), a.Signals.full.Load(), a.Backlog.full.Load(), a.Requests.full.Load(), a.Reports.full.Load(), a.Fixes.full.Load(), a.Renames.full.Load(), a.Friends.full.Load())
+	full := max(a.Frames.full.Load(), a.Signals.full.Load(), a.Backlog.full.Load(), a.Requests.full.Load(), a.Reports.full.Load(), a.Fixes.full.Load(), a.Renames.full.Load(), a.Friends.full.Load(), a.SOS.full.Load())
 	return a.holders.Load() > 0 || full > int64(now)
 }
 

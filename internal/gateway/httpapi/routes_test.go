@@ -188,7 +188,7 @@ func TestHT6_AllowancesAreBounded(t *testing.T) {
 	require.Less(t, a.Size(), 10_000)
 	require.Same(t, held, a.Hold("connected", 0))
 	require.Same(t, spent, a.Hold("spent", 0), "who has not all of it back is not forgotten")
-	require.LessOrEqual(t, unsafe.Sizeof(edge.Allowance{}), uintptr(72))
+	require.LessOrEqual(t, unsafe.Sizeof(edge.Allowance{}), uintptr(80), "the allocator's size class")
 }
 
 func TestHealth(t *testing.T) {

@@ -160,6 +160,9 @@ func serverFrames() map[string][2][]byte {
 		rows = append(rows, presence.Row{User: "bob", List: list, Share: hour}, presence.Row{User: "eve", List: list, Removed: true})
 	}
 	frames := roomFrames(near(0.5, true)[0].Position)
+	// No single ok has all members, so two are joined.
+	done, told := wire.AppendDone(nil, "q1", &wire.Done{Until: 1, Room: "r", N: 1, Invite: "i", URL: "u"}), wire.AppendSOSOK(nil, "", 3)
+	everyOK := slices.Concat(done[:len(done)-1], told[len(`{"type":"ok"`):])
 	maps.Copy(frames, map[string][2][]byte{
 		"connected": {wire.AppendConnected(nil, &wire.Connected{ID: "q1", User: "ann", Node: "n1", Share: hour, Card: ann, Room: "r", Token: "t", Settings: wire.Settings{Strangers: true, Far: true}}), wire.AppendConnected(nil, &wire.Connected{User: "ann"})},
 		"friends":   {wire.AppendFriends(nil, 1, true, near(0.5, true), gone), wire.AppendFriends(nil, 1, false, near(u, false), gone)},
@@ -174,10 +177,15 @@ func serverFrames() map[string][2][]byte {
 			wire.AppendStrangers(nil, 2, true, &presence.Lookout{}, nil, nil),
 		},
 		"ack":           both(wire.AppendAck(nil, 7, 30)),
-		"ok":            {wire.AppendDone(nil, "q1", &wire.Done{Until: 1, Room: "r", N: 1, Invite: "i", URL: "u"}), wire.AppendOK(nil, "")},
+		"ok":            {everyOK, wire.AppendOK(nil, "")},
 		"error":         {wire.AppendError(nil, full), wire.AppendError(nil, wire.NewError(wire.Internal, "", ""))},
 		"request":       {wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob", Stranger: true}), wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob"})},
 		"friendChanged": both(wire.AppendNotice(nil, presence.Notice{Kind: presence.Removed, User: "bob"})),
+		"place":         both(wire.AppendAlert(nil, &presence.Alert{Kind: presence.PlaceAlert, User: "bob"})),
+		"sosChanged": {
+			wire.AppendAlert(nil, &presence.Alert{Kind: presence.SOSAlert, User: "bob", On: true, Located: true, Accuracy: 5}),
+			wire.AppendAlert(nil, &presence.Alert{Kind: presence.SOSAlert, User: "bob"}),
+		},
 		"self": {
 			wire.AppendSelf(nil, &presence.Self{Position: &presence.Position{Accuracy: 5}, Device: `my "phone"`, Until: 1}),
 			wire.AppendSelf(nil, &presence.Self{}),

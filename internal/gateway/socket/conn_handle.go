@@ -102,6 +102,8 @@ func (c *Conn) take(f *wire.Frame) {
 		c.takeRoom(f)
 	case wire.Far:
 		c.takeFar(f)
+	case wire.SOS:
+		c.takeSOS(f)
 	case wire.Strangers:
 		c.takeStrangers(f)
 	case wire.Connect:
@@ -213,7 +215,8 @@ func (c *Conn) rejectToken(f *wire.Frame, err error) {
 
 // Arrivals is an optional extension of Accounts, which saves most connections two reads.
 type Arrivals interface {
-	// Arrive returns the user's settings, and whether there may be friend requests and rooms.
+	// Arrive returns the user's settings, and whether there may be friend requests or an
+	// active SOS (asked), and rooms.
 	Arrive(ctx context.Context, user presence.UserID) (self ports.Self, asked, inRooms bool, err error)
 }
 
@@ -318,10 +321,14 @@ const mostRequests = 100
 
 // catchUp tells the client who waits for an answer, and what has changed of the user's
 // settings since they were read for connected. What cannot be read is told at the
-// next connect.
+// next connect. Active SOS calls come first, and cannot wait for that.
 func (c *Conn) catchUp(told ports.Self) {
 	hub := c.sockets.hub
 	if !c.alive() {
+		return
+	}
+	if !c.catchUpSOS() {
+		c.close(presence.Overloaded, "The active SOS calls could not be read; connect again.")
 		return
 	}
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)

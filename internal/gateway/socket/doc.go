@@ -17,7 +17,7 @@
 // not read its own answers is not read from; one that leaves notices unread is
 // closed 4101); the view of one connection, one entry for each friend; batches
 // not yet durable, three numbers a connection, however many they are; what a caller
-// has used up (edge.Allowances), 64 bytes for each caller until all of it can be had again;
+// has used up (edge.Allowances), 80 bytes for each caller until all of it can be had again;
 // messages of watched users, 64 of each, at most 8 users (hub_trace.go); the queues of
 // the writer pool and of acknowledgements, one entry for each connection.
 //
@@ -63,6 +63,8 @@
 //	     reader otherwise. A poller never waits for a client, the store or an actor.
 //	GW20 With ack_delay_ms, the ack of a single fix waits for the next frame, for that
 //	     long at most. No other ack is held.
+//	GW21 After connect a client has every active SOS and none that has ended, or it is
+//	     closed 4104.
 //
 // Decided here: a binary message closes 4000, since such a client was written
 // for something else. A `fixes` frame counts as one frame for the rate and by

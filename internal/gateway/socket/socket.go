@@ -29,6 +29,7 @@ type SocketPorts struct {
 	Far       ports.Far
 	Router    ports.Router // nil = this is the only node
 	Keys      ports.Keys   // nil = only JWTs are accepted
+	SOS       ports.SOS    // nil = sos messages are unavailable
 }
 
 // Sockets takes WebSocket connections: an http.Handler for GET /v1/ws.

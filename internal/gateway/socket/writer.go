@@ -237,6 +237,9 @@ func (c *Conn) notify(n presence.Notice) {
 		c.meetAgain(n.User)
 	case n.Kind == presence.Looked:
 		c.tellStrangers(n.Lookout)
+	case n.Kind == presence.Alerted:
+		c.meet(c.waiting(), n.Alert.User)
+		c.post(func(b []byte) []byte { return wire.AppendAlert(b, n.Alert) })
 	default:
 		c.meet(c.waiting(), n.User)
 		c.post(func(b []byte) []byte { return wire.AppendNotice(b, n) })

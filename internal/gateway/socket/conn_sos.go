@@ -1,0 +1,102 @@
+package socket
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
+)
+
+const (
+	sosRounds = 3 // times that catchUpSOS sends differences
+	sosTries  = 3 // of one read
+	sosPause  = 100 * time.Millisecond
+)
+
+func (c *Conn) takeSOS(f *wire.Frame) {
+	hub, port := c.sockets.hub, c.sockets.ports.SOS
+	if port == nil {
+		e := wire.NewError(wire.Unavailable, "", "SOS is not available on this server.")
+		e.Temporary = false
+		c.fail(f, e)
+		return
+	}
+	if f.On && c.most.SOS.Take(hub.clock(), edge.SOSStarts, 1) > 0 {
+		c.fail(f, tooOften(f))
+		return
+	}
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	defer cancel()
+	friends, err := port.SetSOS(ctx, c.user, f.On)
+	if err != nil {
+		c.fail(f, edge.PortError(err))
+		return
+	}
+	c.answer(func(b []byte) []byte { return wire.AppendSOSOK(b, f.ID, friends) })
+}
+
+// catchUpSOS sends the active SOS calls, and reports whether the client now has the right
+// ones. A live notice can overtake a list between its reading and its sending, so each
+// sending is followed by another read.
+func (c *Conn) catchUpSOS() bool {
+	if c.sockets.ports.SOS == nil {
+		return true
+	}
+	var sent []presence.Alert
+	for round := 0; ; round++ {
+		active, err := c.activeSOS()
+		if err != nil {
+			return false
+		}
+		changes := sosChanges(sent, active, edge.Millis(c.now()))
+		if len(changes) == 0 {
+			return true
+		}
+		if round == sosRounds { // a caller on the move may never settle, and the next move is sent live
+			return !slices.ContainsFunc(changes, func(a presence.Alert) bool { return !a.On || !hasSOS(sent, a.User) })
+		}
+		for i := range changes {
+			c.enqueue(func(p *pending) {
+				c.meet(p, changes[i].User)
+				c.event(p, func(b []byte) []byte { return wire.AppendAlert(b, &changes[i]) })
+			})
+		}
+		sent = active
+	}
+}
+
+// activeSOS retries a failed read, within CallWithin in all.
+func (c *Conn) activeSOS() ([]presence.Alert, error) {
+	hub := c.sockets.hub
+	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	defer cancel()
+	for try := 1; ; try++ {
+		active, err := c.sockets.ports.SOS.ActiveSOS(ctx, c.user)
+		if err == nil || try == sosTries || ctx.Err() != nil {
+			return active, err
+		}
+		c.rest(sosPause)
+	}
+}
+
+// sosChanges returns the alerts that bring a client from sent to active.
+func sosChanges(sent, active []presence.Alert, now presence.Millis) (changes []presence.Alert) {
+	for _, a := range sent {
+		if !hasSOS(active, a.User) {
+			changes = append(changes, presence.Alert{Kind: presence.SOSAlert, User: a.User, TS: now})
+		}
+	}
+	for _, a := range active {
+		if !slices.Contains(sent, a) {
+			changes = append(changes, a)
+		}
+	}
+	return changes
+}
+
+func hasSOS(list []presence.Alert, user presence.PublicID) bool {
+	return slices.ContainsFunc(list, func(a presence.Alert) bool { return a.User == user })
+}
