@@ -147,7 +147,7 @@ func TestSetupMatchesDecoder(t *testing.T) {
 	}
 	require.Equal(t, complete, decoded(t, expand.Replace(byID["osmand"].Settings[0].Value), "batt=85"))
 	require.Equal(t, complete, decoded(t, expand.Replace(byID["gpslogger"].Settings[0].Value), ""))
-	require.Contains(t, byID["traccar"].Note, "SOS button reaches nobody")
+	require.Contains(t, byID["traccar"].Note, "SOS button alerts the friends")
 	link, err := url.Parse(byID["owntracks"].Link)
 	require.NoError(t, err)
 	config, err := base64.StdEncoding.DecodeString(link.Query().Get("inline"))

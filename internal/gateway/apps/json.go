@@ -98,13 +98,15 @@ func traccarPoint(location object) (point, bool) {
 	// The versions of Traccar Client 9 mark a heartbeat in different ways.
 	heartbeat := text(location["event"]) == "heartbeat" || text(location["heartbeat"]) == "true" ||
 		text(asObject(location["extras"])["heartbeat"]) == "true"
+	// With a location template, the app's library moves the extras into the location itself.
+	sos := isSOS(text(asObject(location["extras"])["alarm"])) || isSOS(text(location["alarm"]))
 	return point{
 		lat: text(coords["latitude"]), lng: text(coords["longitude"]), time: text(location["timestamp"]),
 		accuracy: text(coords["accuracy"]), altitude: text(coords["altitude"]), heading: text(coords["heading"]),
 		speed: text(coords["speed"]), speedUnit: 1,
 		battery: text(asObject(location["battery"])["level"]), batteryUnit: 1,
-		mock: text(location["mock"]) == "true", heartbeat: heartbeat,
-	}, coords != nil || heartbeat
+		mock: text(location["mock"]) == "true", heartbeat: heartbeat, sos: sos,
+	}, coords != nil || heartbeat || sos
 }
 
 func overlandPoint(feature object) (point, bool) {

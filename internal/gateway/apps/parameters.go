@@ -69,7 +69,7 @@ func (all parameters) point() point {
 		accuracy: all.first(accuracyNames...), altitude: all.first(altitudeNames...), heading: all.first(headingNames...),
 		speed: all.first(speedNames...), speedUnit: 1,
 		battery: all.first(batteryNames...), batteryUnit: percent,
-		mock: all["mock"] == "true",
+		mock: all["mock"] == "true", sos: isSOS(all["alarm"]),
 	}
 	if lat, lng, ok := strings.Cut(all["location"], ","); ok && p.lat == "" && p.lng == "" {
 		p.lat, p.lng = strings.TrimSpace(lat), strings.TrimSpace(lng)
@@ -100,6 +100,7 @@ func decodeParameters(query, form string) ([]point, error) {
 	_, lngOK := parseNumber(p.lng)
 	_, timeOK := parseTime(p.time)
 	switch {
+	case p.sos: // counts even if its position is refused
 	case !p.heartbeat && (p.lat == "" || p.lng == ""):
 		return nil, errUnknown
 	case !p.heartbeat && (!latOK || !lngOK):

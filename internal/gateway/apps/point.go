@@ -35,6 +35,7 @@ type point struct {
 	timeOptional                bool // a single point may use the server's time
 	event                       bool // it describes a visit or a trip instead of a position
 	heartbeat                   bool // it says that the phone is at rest, with or without a position
+	sos                         bool // it carries the alarm sos, with or without a position
 }
 
 // fix converts and checks p. An unreadable measurement is left out.

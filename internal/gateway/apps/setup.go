@@ -50,7 +50,7 @@ func Setup(base, key string) (DeviceURLs, []AppSetup) {
 		ID: "traccar", Name: "Traccar Client", Where: "Settings",
 		Settings: []AppSetting{{"Server URL", urls.In}},
 		Note: "Any device identifier works. To stay visible at rest, set the heartbeat to 300 seconds or turn stop detection off. " +
-			"The SOS button reaches nobody: Kith stores it as an ordinary position and raises no alarm.",
+			"The SOS button alerts the friends with whom you share, but no emergency service. End the SOS on the map page.",
 	}, {
 		ID: "osmand", Name: "OsmAnd", Where: "Plugins > Trip recording > Settings > Online tracking",
 		Settings: []AppSetting{{"Web address", urls.In + "?lat={0}&lon={1}&timestamp={2}&hdop={3}&altitude={4}&speed={5}&bearing={6}"}},

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -42,7 +43,7 @@ func (p *publicAPI) registerIntake() {
 		return huma.Operation{
 			OperationID: "intake-" + strings.ToLower(method), Method: method, Path: intakePath, Tags: []string{"apps"},
 			Summary: "Report from OwnTracks, Traccar Client, OsmAnd, GPSLogger or Overland",
-			Description: "The format is recognized from the query and the body; phones.md lists fields and units. " +
+			Description: "The format is recognized from the query and the body; phones.md lists fields and units. alarm=sos starts an SOS. " +
 				"200: every point was stored, or dropped and counted in the device list. 422: the format was not recognized. 503: retry the request.",
 			Middlewares:  huma.Middlewares{p.asApp},
 			MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
@@ -97,7 +98,11 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 	case err != nil:
 		return nil, edge.NewProblem(http.StatusUnprocessableEntity, wire.BadField, "%v", err)
 	}
-	if err := p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests}, now); err != nil {
+	err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests}, now)
+	if report.SOS { // even if the position was not stored, because not every app retries
+		err = cmp.Or(p.startAppSOS(ctx), err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	p.drop(ctx, "", string(report.Format), report.Refused...)

@@ -88,6 +88,8 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 		"GET /v1/users/{user}/devices", "POST /v1/users/{user}/devices", "DELETE /v1/users/{user}/devices/{device}",
 		"POST /v1/users/{user}/invites", "DELETE /v1/users/{user}/invites",
 		"GET /v1/users", "POST /v1/users/{user}/disconnect", "PUT /v1/users/{user}/suspension", "DELETE /v1/users/{user}/suspension",
+		"PUT /v1/me/places/{id}", "GET /v1/me/places", "DELETE /v1/me/places/{id}", "GET /v1/visits", "POST /v1/me/sos",
+		"GET /v1/me/alerts", "PUT /v1/me/alerts/{user}", "GET /v1/me/push", "PUT /v1/me/push", "DELETE /v1/me/push/{id}",
 		"POST /v1/signin/preview", "POST /v1/signin/redeem", "POST /v1/signin/resume", "POST /v1/signin/end",
 	}, described)
 	for _, ref := range regexp.MustCompile(`"#/components/schemas/(\w+)"`).FindAllSubmatch(raw, -1) {

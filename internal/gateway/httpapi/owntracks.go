@@ -247,35 +247,39 @@ type degree float64
 func (d degree) MarshalJSON() ([]byte, error) { return []byte(degrees(float64(d))), nil }
 
 // trackerAnswer is the view for an OwnTracks app: a location and a card for each
-// friend who has a card.
-func trackerAnswer(near []presence.Near, cards map[presence.PublicID]trackerCard) []byte {
+// friend who has a card. Transitions come first, so that the locations decide where and
+// when the app last saw each friend.
+func trackerAnswer(near []presence.Near, cards trackerCardSet, transitions ...presence.PlaceTransition) []byte {
 	near = slices.Clone(near)
 	slices.SortFunc(near, func(a, b presence.Near) int {
 		return strings.Compare(string(a.Position.User), string(b.Position.User))
 	})
-	list := make([]any, 0, 2*len(near))
+	list := append(make([]any, 0, 2*len(near)), trackerTransitions(transitions, near, cards)...)
 	for _, n := range near {
-		f := n.Position
-		card, ok := cards[f.User]
-		if !ok {
-			continue
+		if card, ok := cards[n.Position.User]; ok {
+			list = append(list, trackerLocation(n.Position, card.TID), card)
 		}
-		lat, lng := f.At.Degrees()
-		accuracy := f.Accuracy
-		if f.Precision == presence.Area { // the app would show a point where nobody is
-			accuracy = float32(presence.AreaGrid.Reach())
-			if f.Coarse() {
-				accuracy += f.Accuracy
-			}
-		}
-		list = append(list, trackerFriend{
-			Type: "location", TID: card.TID, Topic: "owntracks/" + string(f.User) + "/kith",
-			Lat: degree(lat), Lon: degree(lng), TST: int64(f.TS / 1000),
-			Acc: whole(accuracy, 1), Vel: whole(f.Speed, 3.6), Cog: whole(f.Heading, 1), Batt: whole(f.Battery, 100),
-		}, card)
 	}
 	return mustJSON(list)
 }
+
+func trackerLocation(f *presence.Position, tid string) trackerFriend {
+	lat, lng := f.At.Degrees()
+	accuracy := f.Accuracy
+	if f.Precision == presence.Area { // the app would show a point where nobody is
+		accuracy = float32(presence.AreaGrid.Reach())
+		if f.Coarse() {
+			accuracy += f.Accuracy
+		}
+	}
+	return trackerFriend{
+		Type: "location", TID: tid, Topic: trackerTopic(f.User),
+		Lat: degree(lat), Lon: degree(lng), TST: int64(f.TS / 1000),
+		Acc: whole(accuracy, 1), Vel: whole(f.Speed, 3.6), Cog: whole(f.Heading, 1), Batt: whole(f.Battery, 100),
+	}
+}
+
+func trackerTopic(user presence.PublicID) string { return "owntracks/" + string(user) + "/kith" }
 
 func whole(v float32, scale float64) *int64 {
 	if !presence.IsSet(v) {

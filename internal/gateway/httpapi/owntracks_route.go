@@ -19,6 +19,7 @@ func (p *publicAPI) registerOwnTracks() {
 		OperationID: "owntracks", Method: http.MethodPost, Path: "/owntracks", Tags: []string{"owntracks"},
 		Summary: "Report from OwnTracks in HTTP mode",
 		Description: "Accepts a location message and returns the locations and cards of nearby friends, or of all friends if presence.far is on. " +
+			"Friends' arrivals and departures are added as transition messages, once for each device. " +
 			"A resent message is stored once. Other message types get 200 and []. So does an invalid location, which would otherwise block " +
 			"the app's queue; it is counted in the device list. A body that is not an OwnTracks message gets 422. " +
 			"Temporary failures get 503, because the apps delete a message after other 4xx statuses.",
@@ -64,12 +65,12 @@ func (p *publicAPI) ownTracks(ctx context.Context, in *trackerInput) (*rawOutput
 	case refused != nil:
 		return noFriends(), nil
 	}
-	return p.trackerFriends(ctx)
+	return p.trackerFriends(ctx, report.Device)
 }
 
 func noFriends() *rawOutput { return &rawOutput{ContentType: "application/json", Body: []byte("[]")} }
 
-func (p *publicAPI) trackerFriends(ctx context.Context) (*rawOutput, error) {
+func (p *publicAPI) trackerFriends(ctx context.Context, device presence.DeviceID) (*rawOutput, error) {
 	visible := p.ports.Views.Nearby
 	if p.ports.Far != nil {
 		visible = p.ports.Far.Friends
@@ -78,9 +79,14 @@ func (p *publicAPI) trackerFriends(ctx context.Context) (*rawOutput, error) {
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	cards, err := p.trackerCards(ctx, near)
+	users := make([]presence.PublicID, len(near))
+	for i := range near {
+		users[i] = near[i].Position.User
+	}
+	cards, err := p.trackerCards(ctx, users)
 	if err != nil {
 		return nil, edge.Unavailable("the position was stored, but the friends could not be loaded; retry the request")
 	}
-	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards)}, nil
+	transitions, cards := p.takeTransitions(ctx, device, cards)
+	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards, transitions...)}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/validation"
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -63,6 +64,10 @@ func invalid(status int, msg string, errs []error) *edge.Problem {
 		if status == http.StatusBadRequest && detail.Location == "body" {
 			return edge.NewProblem(http.StatusBadRequest, wire.BadJSON, "%s", detail.Message)
 		}
+		var name string
+		if _, err := fmt.Sscanf(detail.Message, validation.MsgExpectedRequiredProperty, &name); err == nil {
+			return missingField(strings.TrimPrefix(detail.Location+"."+name, "body."))
+		}
 		_, field, inside := strings.Cut(detail.Location, ".")
 		if !inside {
 			field = detail.Location
@@ -71,6 +76,8 @@ func invalid(status int, msg string, errs []error) *edge.Problem {
 	}
 	return edge.NewProblem(http.StatusBadRequest, wire.BadJSON, "%s", msg)
 }
+
+func missingField(field string) *edge.Problem { return edge.BadField(field, "%s is missing", field) }
 
 func tooLarge() *edge.Problem {
 	return edge.NewProblem(http.StatusRequestEntityTooLarge, wire.TooLarge, "the body is too large; send it in parts")

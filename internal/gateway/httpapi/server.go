@@ -99,6 +99,10 @@ type HTTPPorts struct {
 	Users      UserLister // nil = GET /v1/histories is unavailable
 
 	Administration ports.Administration // nil = its calls are unavailable
+	Places         ports.Places         // likewise
+	SOS            ports.SOS            // likewise
+	Choices        ports.AlertChoices   // likewise
+	Push           ports.Push           // likewise
 }
 
 // publicAPI is the HTTP API of the public port. Its handlers are methods, in
@@ -185,6 +189,10 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerFixes()
 	p.registerOwn()
 	p.registerMe()
+	p.registerPlaces()
+	p.registerSOS()
+	p.registerAlerts()
+	p.registerPush()
 	p.registerStrangers()
 	p.registerRooms()
 	p.registerHistory()

@@ -1,0 +1,70 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// AlertChoiceBody chooses the push notifications about one friend.
+type AlertChoiceBody struct {
+	Near    bool `json:"near" required:"false" doc:"The friend comes into my radius"`
+	Places  bool `json:"places" required:"false" doc:"The friend arrives at or leaves one of their places"`
+	Silent  bool `json:"silent" required:"false" doc:"The friend has shared nothing with me for an hour"`
+	Battery bool `json:"battery" required:"false" doc:"The friend's battery falls to 15%"`
+}
+
+// AlertBody is the choice for one friend.
+type AlertBody struct {
+	User presence.PublicID `json:"user" example:"bob"`
+	AlertChoiceBody
+}
+
+// AlertsBody lists the caller's choices.
+type AlertsBody struct {
+	Alerts []AlertBody `json:"alerts" doc:"Friends with at least one alert, ordered by id"`
+}
+
+type alertInput struct {
+	UserPath
+	Body AlertChoiceBody
+}
+
+func (p *publicAPI) registerAlerts() {
+	call := func(id, method, path, summary string) huma.Operation {
+		return p.userOperation(id, method, path, summary, p.ports.Choices != nil, "alerts are not available on this server")
+	}
+	huma.Register(p.api, call("list-alerts", http.MethodGet, "/v1/me/alerts", "List the push notifications that I have chosen"), p.listAlerts)
+	op := call("choose-alerts", http.MethodPut, "/v1/me/alerts/{user}", "Choose the push notifications about a friend")
+	op.Description = "Replaces the previous choice; an absent field is false. An SOS is always sent. 404: the user is not my friend."
+	huma.Register(p.api, op, p.chooseAlerts)
+}
+
+func (p *publicAPI) listAlerts(ctx context.Context, _ *struct{}) (*struct{ Body AlertsBody }, error) {
+	all, err := p.ports.Choices.Choices(ctx, callerOf(ctx).id)
+	if err != nil {
+		return nil, p.fail(err)
+	}
+	body := AlertsBody{Alerts: make([]AlertBody, len(all))}
+	for i, c := range all {
+		body.Alerts[i] = AlertBody{c.Friend, AlertChoiceBody{Near: c.Near, Places: c.Places, Silent: c.Silent, Battery: c.Battery}}
+	}
+	return &struct{ Body AlertsBody }{body}, nil
+}
+
+func (p *publicAPI) chooseAlerts(ctx context.Context, in *alertInput) (*struct{}, error) {
+	friend, err := parseUser("user", in.User)
+	if err != nil {
+		return nil, err
+	}
+	who, b := callerOf(ctx), in.Body
+	err = ports.ErrNotFound
+	if friend != who.public {
+		err = p.ports.Choices.Choose(ctx, who.id, presence.AlertChoice{Friend: friend, Near: b.Near, Places: b.Places, Silent: b.Silent, Battery: b.Battery})
+	}
+	return p.noContent(err, "no such friend; GET /v1/me lists them")
+}

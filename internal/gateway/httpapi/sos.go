@@ -1,0 +1,66 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+)
+
+// SOSChangeBody starts or ends an SOS.
+type SOSChangeBody struct {
+	On *bool `json:"on,omitempty" doc:"false ends the SOS; absent = true"`
+}
+
+// SOSBody is the state of the caller's SOS.
+type SOSBody struct {
+	On      bool `json:"on"`
+	Friends int  `json:"friends" doc:"The number of friends with whom I share, who are told"`
+}
+
+const noSOS = "SOS is not available on this server"
+
+func (p *publicAPI) registerSOS() {
+	op := p.userOperation("sos", http.MethodPost, "/v1/me/sos", "Start or end my SOS", p.ports.SOS != nil, noSOS)
+	op.Description = "Tells the friends with whom I share, at any distance, at the precision that each may see. The request is idempotent. " +
+		"Starting is limited to once every 6 seconds, with a burst of 10; that limit does not apply to ending."
+	huma.Register(p.api, op, p.setSOS)
+}
+
+func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody }) (*struct{ Body SOSBody }, error) {
+	who, on := callerOf(ctx), in.Body == nil || in.Body.On == nil || *in.Body.On
+	if on {
+		if wait := who.most.SOS.Take(p.ports.Hub.At(p.cfg.Now()), edge.SOSStarts, 1); wait > 0 {
+			return nil, tooMany(wait)
+		}
+	}
+	friends, err := p.ports.SOS.SetSOS(ctx, who.id, on)
+	if err != nil {
+		return nil, p.fail(err)
+	}
+	return &struct{ Body SOSBody }{SOSBody{On: on, Friends: friends}}, nil
+}
+
+// sosPatience is the interval of edge.SOSStarts, so an app that sends one request at a time
+// is delayed but not refused. Not every app retries an SOS.
+const sosPatience = 6 * time.Second
+
+// startAppSOS starts an SOS for a tracking app. Every failure is a 503; see HT9.
+func (p *publicAPI) startAppSOS(ctx context.Context) error {
+	if p.ports.SOS == nil {
+		return edge.Unavailable(noSOS)
+	}
+	who := callerOf(ctx)
+	wait, booked := who.most.SOS.Book(p.ports.Hub.At(p.cfg.Now()), edge.SOSStarts, 1, sosPatience)
+	if wait = delay(ctx, wait, booked); wait > 0 {
+		return sendLater(wait)
+	}
+	if _, err := p.ports.SOS.SetSOS(ctx, who.id, true); err != nil {
+		_ = p.fail(err) // logs an unexpected error
+		return edge.Unavailable("the SOS could not be started; retry the request")
+	}
+	return nil
+}
