@@ -78,6 +78,9 @@ func (db *DB) Disconnect(ctx context.Context, id presence.UserID, notBefore pres
 		if l, err = lockOut(ctx, tx, "not_before = "+greatest("not_before", "?2"), int64(id), int64(notBefore)); err != nil {
 			return err
 		}
+		if _, err := tx.ExecContext(ctx, deletePushSubscriptions, int64(id)); err != nil {
+			return err
+		}
 		return revokeKeys(ctx, tx, id, " AND browser <> 0")
 	})
 	return l, err

@@ -23,6 +23,8 @@ type DB struct {
 	webhooks atomic.Pointer[[]int64] // row ids, in the order in which this process listed them
 	groups   groups
 	lookups  lookups
+
+	pushOverflows atomic.Int64
 }
 
 // New returns the store on a backend.

@@ -2,9 +2,11 @@ package sqlstore
 
 import (
 	"context"
+	"database/sql"
 	"encoding/json"
 
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 // enqueuePush queues an alert about a user for all browsers of the viewers. tx holds the Accounts lock.
@@ -16,10 +18,88 @@ func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID,
 	for _, id := range viewers {
 		ids.add(int64(id))
 	}
-	_, err := tx.ExecContext(ctx, db.withBatch("id")+`INSERT INTO push_message (subscription, about, body, at, due)
-		SELECT s.id, ?2, ?3, ?4, ?4 FROM push_subscription s WHERE s.user `+db.among("SELECT id FROM batch"),
-		ids.json(), int64(about), encodeAlert(a), int64(now))
-	return err
+	sos := a.Kind == presence.SOSAlert
+	subscriptions := "FROM push_subscription s WHERE s.user " + db.among("SELECT id FROM batch")
+	// due stays 0, so that a sender whose clock is behind does not wait.
+	if _, err := tx.ExecContext(ctx, db.withBatch("id")+"INSERT INTO push_message (subscription, about, body, at, sos) SELECT s.id, ?2, ?3, ?4, ?5 "+subscriptions,
+		ids.json(), int64(about), encodeAlert(a), int64(now), sos); err != nil {
+		return err
+	}
+	// Ranking by age within each friend keeps one friend's messages from displacing another's.
+	return ScanAll(ctx, tx, func(*sql.Rows) error {
+		db.pushOverflows.Add(1)
+		return nil
+	}, db.withBatch("id")+`, aged AS (
+			SELECT id, subscription, row_number() OVER (PARTITION BY subscription, about ORDER BY id DESC) AS age
+			FROM push_message WHERE sos = ?2 AND subscription `+db.among("SELECT s.id "+subscriptions)+`
+		), ranked AS (SELECT id, row_number() OVER (PARTITION BY subscription ORDER BY age, id DESC) AS n FROM aged)
+		DELETE FROM push_message WHERE id `+db.among("SELECT id FROM ranked WHERE n > ?3")+" RETURNING 1",
+		ids.json(), sos, store.MaxPushQueue)
+}
+
+// PushOverflows implements store.Push.
+func (db *DB) PushOverflows() int64 { return db.pushOverflows.Load() }
+
+// DuePush implements store.Push.
+func (db *DB) DuePush(ctx context.Context, q store.PushQuery) (due []store.PushMessage, err error) {
+	var waiting bool
+	if err := db.backend.Poll(ctx, func(ctx context.Context, tx Tx) error {
+		return tx.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM push_message WHERE sos = ? AND due <= ?)", q.SOS, int64(q.Now)).Scan(&waiting)
+	}); err != nil || !waiting {
+		return nil, err
+	}
+	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+		due = nil
+		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
+			var m store.PushMessage
+			var body string
+			if err := rows.Scan(&m.ID, &body, &m.Queued, &m.Tries, &m.To.ID, &m.To.User, &m.To.Service,
+				&m.To.Endpoint, &m.To.P256DH, &m.To.Auth, &m.UserName, &m.Withheld); err != nil {
+				return err
+			}
+			alert, err := decodeAlert(body)
+			m.Alert, m.Withheld = alert, m.Withheld || err != nil // one damaged row must not stop all queues
+			due = append(due, m)
+			return nil
+		}, selectDuePush, q.SOS, int64(q.Now), q.PerService, q.Limit)
+	})
+	return due, err
+}
+
+const selectDuePush = `WITH head AS (
+		SELECT m.id, row_number() OVER (PARTITION BY s.service ORDER BY m.tries, m.id) AS turn
+		FROM push_message m JOIN push_subscription s ON s.id = m.subscription
+		WHERE m.sos = ?1 AND m.due <= ?2
+			AND m.id = (SELECT min(id) FROM push_message WHERE subscription = m.subscription AND sos = ?1))
+	SELECT m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth,
+		coalesce((SELECT name FROM user WHERE id = m.about), ''),
+		NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = s.user AND f.friend = m.about AND u.suspended = 0)
+	FROM head JOIN push_message m ON m.id = head.id JOIN push_subscription s ON s.id = m.subscription
+	WHERE head.turn <= ?3 ORDER BY m.tries, head.turn, m.id LIMIT ?4`
+
+// SettlePush implements store.Push. It takes the Accounts lock, since deleting a subscription
+// during enqueuePush would violate a foreign key there.
+func (db *DB) SettlePush(ctx context.Context, outcomes []store.PushOutcome) error {
+	var rows batch
+	for _, o := range outcomes {
+		gone := 0
+		if o.Gone {
+			gone = 1
+		}
+		rows.add(o.Message, int64(o.RetryAt), gone)
+	}
+	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+		for _, q := range [...]string{
+			"DELETE FROM push_subscription WHERE id " + db.among("SELECT subscription FROM push_message WHERE id "+db.among("SELECT message FROM batch WHERE gone = 1")),
+			"DELETE FROM push_message WHERE id " + db.among("SELECT message FROM batch WHERE retry = 0"),
+			"UPDATE push_message SET tries = tries + 1, due = (SELECT retry FROM batch WHERE message = push_message.id) WHERE id " + db.among("SELECT message FROM batch"),
+		} {
+			if _, err := tx.ExecContext(ctx, db.withBatch("message", "retry", "gone")+q, rows.json()); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // encodeAlert returns an alert as queues store it: without a position.
@@ -47,8 +127,7 @@ type storedAlert struct {
 func erasePush(ctx context.Context, tx Tx, id presence.UserID) error {
 	for _, q := range [...]string{
 		"DELETE FROM push_message WHERE about = ?1",
-		"DELETE FROM push_message WHERE subscription IN (SELECT id FROM push_subscription WHERE user = ?1)",
-		"DELETE FROM push_subscription WHERE user = ?1",
+		deletePushSubscriptions,
 	} {
 		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {
 			return err

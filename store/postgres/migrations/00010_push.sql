@@ -8,7 +8,8 @@ CREATE TABLE push_subscription (
     endpoint text COLLATE "C" NOT NULL,
     p256dh   text COLLATE "C" NOT NULL,
     auth     text COLLATE "C" NOT NULL,
-    created  bigint NOT NULL
+    created  bigint NOT NULL,
+    service  text COLLATE "C" NOT NULL DEFAULT ''
 );
 CREATE INDEX push_subscription_user ON push_subscription ("user");
 
@@ -19,8 +20,20 @@ CREATE TABLE push_message (
     body         text COLLATE "C" NOT NULL,
     at           bigint NOT NULL,
     tries        bigint NOT NULL DEFAULT 0,
-    due          bigint NOT NULL
+    due          bigint NOT NULL DEFAULT 0,
+    sos          bigint NOT NULL DEFAULT 0
 );
-CREATE INDEX push_message_due ON push_message (due);
-CREATE INDEX push_message_subscription ON push_message (subscription, id);
+CREATE INDEX push_message_due ON push_message (sos, due);
+CREATE INDEX push_message_subscription ON push_message (subscription, sos, id);
 CREATE INDEX push_message_about ON push_message (about);
+
+-- A trigger also covers keys that a node of an earlier release deletes.
+-- +goose StatementBegin
+CREATE FUNCTION end_push_subscriptions() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    DELETE FROM push_subscription WHERE "user" = OLD."user" AND device = OLD.device;
+    RETURN NULL;
+END
+$$;
+-- +goose StatementEnd
+CREATE TRIGGER push_key_deleted AFTER DELETE ON device_key FOR EACH ROW EXECUTE FUNCTION end_push_subscriptions();

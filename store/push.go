@@ -1,0 +1,65 @@
+package store
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// MaxPushQueue bounds each of a subscription's two queues: that of SOS messages, and that of
+// all others. A full queue loses the oldest message about the user who has the most in it.
+const MaxPushQueue = 100
+
+// Push stores Web Push subscriptions and the messages that wait for them. A subscription ends,
+// with its messages, when its browser key is revoked or its user is disconnected or erased.
+type Push interface {
+	// AddPushSubscription creates or renews a subscription, and takes it from any other user.
+	// Beyond presence.MaxPushSubscriptions it deletes the least recently renewed. It returns
+	// ErrNotFound if the user or the key named by Device does not exist, or ErrSuspended.
+	AddPushSubscription(ctx context.Context, s PushSubscription, now presence.Millis) error
+	// DeletePushSubscription returns ErrNotFound if the user has no such subscription.
+	DeletePushSubscription(ctx context.Context, user presence.UserID, id string) error
+	// DuePush returns the first message of each selected queue, if it is due. Messages with
+	// fewer tries come first, and push services take turns.
+	DuePush(ctx context.Context, q PushQuery) ([]PushMessage, error)
+	// SettlePush records outcomes. It ignores messages that no longer exist.
+	SettlePush(ctx context.Context, outcomes []PushOutcome) error
+	// PushOverflows counts the messages that this process has removed from full queues.
+	PushOverflows() int64
+}
+
+// PushSubscription is a stored subscription.
+type PushSubscription struct {
+	presence.PushSubscription
+	ID      string
+	User    presence.UserID
+	Service string // the endpoint's host
+}
+
+// PushQuery selects messages for DuePush.
+type PushQuery struct {
+	SOS        bool // which of the two queues
+	Now        presence.Millis
+	PerService int // the limit for each PushSubscription.Service
+	Limit      int
+}
+
+// PushMessage is an alert that waits for one subscription.
+type PushMessage struct {
+	ID       int64
+	To       PushSubscription // without Device
+	Alert    *presence.Alert  // without a position
+	UserName string           // the current card name of Alert.User
+	Queued   presence.Millis
+	Tries    int
+	// Withheld is set if the recipient is suspended or is no longer a friend of Alert.User,
+	// or if the stored alert cannot be decoded.
+	Withheld bool
+}
+
+// PushOutcome deletes a message, or postpones it.
+type PushOutcome struct {
+	Message int64
+	RetryAt presence.Millis // 0 = delete the message
+	Gone    bool            // delete its subscription too
+}
