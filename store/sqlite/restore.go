@@ -115,6 +115,9 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 		if report, err = compareAll(ctx, pool, partial, database, backup, o); err != nil {
 			return report, err
 		}
+		if err := clearAlerts(ctx, pool); err != nil {
+			return report, err
+		}
 		if holdsLockouts || !slices.ContainsFunc(report.Applied, Restriction.isLockout) {
 			if err := downgrade(ctx, pool, backup.counters["schema"]); err != nil {
 				return report, err

@@ -156,11 +156,39 @@ func (r *reapplier) userSteps() []step {
 			JOIN old_meeting o ON o.user = u.old_id WHERE m.until > max(o.until, :now)`,
 		r.exec("UPDATE meeting SET until = ?2 WHERE user = ?1"),
 	}, {
+		// A database without the table has never known a place, so it has deleted none.
+		"places deleted", `SELECT g.user, g.id FROM main.geofence g JOIN same_user u ON u.id = g.user WHERE g.user <= :user AND g.rev <= :rev
+			AND EXISTS (SELECT 1 FROM pragma_table_info('geofence', 'old'))
+			AND NOT EXISTS (SELECT 1 FROM old_geofence WHERE user = u.old_id AND id = g.id)`,
+		r.exec("DELETE FROM geofence WHERE user = ? AND id = ?"),
+	}, {
 		"names removed", "SELECT u.id FROM main.user u JOIN old_user o USING (public, created) WHERE u.id <= :user AND u.name <> '' AND o.name = ''",
 		func(d difference) error {
 			return errorOf(r.db.SetCard(r.ctx, d.user(0), presence.CardChange{Name: new(string)}))
 		},
 	}}
+}
+
+// clearAlerts removes from the copy the alerts, which are out of date, and the push subscriptions,
+// which may have ended since. Unlike a step, it needs no database to compare the backup with.
+func clearAlerts(ctx context.Context, pool *sql.DB) error {
+	for table, statement := range map[string]string{
+		"push_subscription": "DELETE FROM push_subscription", // a trigger deletes the messages
+		"sos":               "DELETE FROM sos",
+		"crossing":          "DELETE FROM crossing",
+		"crossing_cursor":   "DELETE FROM crossing_cursor",
+		"geofence":          "UPDATE geofence SET side = 0",
+	} {
+		var exists bool
+		err := pool.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM pragma_table_info(?))", table).Scan(&exists)
+		if err == nil && exists {
+			_, err = pool.ExecContext(ctx, statement)
+		}
+		if err != nil {
+			return fmt.Errorf("clear %s: %w", table, err)
+		}
+	}
+	return nil
 }
 
 // Kinds of restrictions that older schemas cannot hold.

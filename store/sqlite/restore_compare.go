@@ -22,6 +22,7 @@ var comparedColumns = map[string]string{
 	"request":    "asker asked",
 	"device_key": "hash",
 	"sign_in":    "hash",
+	"geofence":   "user id",
 	"meeting":    "user until",
 	"room":       "id public created open until",
 	"stay":       "room user role hidden here",
