@@ -55,6 +55,11 @@ webhooks: []                  # endpoints notified when friends come near or lea
   #   events: [friend.near, friend.gone]
   #   private: false          # true = allow private addresses and http
 
+push:                         # Web Push to the map page's browsers; see docs/push.md
+  private_key: ""             # the same on all nodes: kith config push-key; "" = no push
+  contact: ""                 # a mailto: or https: URL for push services; "" = node.public_url
+  private: false              # true = allow endpoints with private addresses and http
+
 feed:                         # live positions for other services; see docs/feed.md
   ring: []                    # fixed Redis servers: [redis://feed1:6379#s1, redis://feed2:6379#s2]
   etcd: []                    # or the etcd that holds a changeable ring: [http://etcd1:2379]

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/jobs"
 	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -29,6 +30,7 @@ type Common struct {
 	names     *account.Names
 	changes   *changelog.Follower
 	webhooks  *webhook.Webhooks
+	push      *push.Service
 	residents *audit.Residents
 	now       func() time.Time
 }
@@ -58,6 +60,10 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 		c.sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
+	c.push = push.Start(db.(store.Push), push.Config{
+		PrivateKey: cfg.Push.PrivateKey.Reveal(), Contact: cfg.Push.Contact, PublicURL: cfg.Node.PublicURL, Private: cfg.Push.Private,
+		Lead: c.election.Lead, Now: now, Log: log,
+	})
 	if c.changes, err = changelog.Open(ctx, db.(store.ChangeLog), log); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -71,6 +77,7 @@ func (c *Common) Close() error {
 	if c.changes != nil {
 		c.changes.Close()
 	}
+	c.push.Close()
 	c.webhooks.Close(within)
 	c.history.Stop()
 	c.sessions.Close()
@@ -114,6 +121,7 @@ func (n *Node) openCommon(ctx context.Context) (closer, error) {
 	n.ready = &status.Readiness{Ping: n.store.Ping}
 	n.metrics.MustRegister(n.ready.Gauge())
 	n.metrics.MustRegister(n.common.history.Metrics...)
+	n.metrics.MustRegister(n.common.push.Metrics()...)
 	return func(context.Context) error {
 		n.ready.Set(status.Draining)
 		n.ready.Wait()

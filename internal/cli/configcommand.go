@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/node/config"
 )
 
 type configCommand struct {
 	Check configCheckCommand `cmd:"" help:"Validate the configuration and list all errors."`
 	Print configPrintCommand `cmd:"" help:"Print all keys with their values and where each comes from. Secrets are masked."`
+
+	PushKey configPushKeyCommand `cmd:"" name:"push-key" help:"Print a new random value for push.private_key."`
 }
 
 type configCheckCommand struct{ settings }
@@ -49,4 +52,17 @@ func (cmd *configPrintCommand) Run(c *console) error {
 		return err
 	}
 	return config.Print(c.out, cfg, origin)
+}
+
+type configPushKeyCommand struct{}
+
+// Help shows examples.
+func (configPushKeyCommand) Help() string {
+	return "It changes no file. Give all nodes of a cluster the same key.\n\nExamples:\n\n  kith config push-key"
+}
+
+// Run prints a key.
+func (*configPushKeyCommand) Run(c *console) error {
+	_, err := fmt.Fprintln(c.out, push.NewKey())
+	return err
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -48,6 +49,9 @@ auth:
 presence:
   far: true  # friends see each other at any distance; false = only when near
   last_known: 168h  # how long an offline friend's last position stays on the map; 0s = not at all
+push:
+  # Signs notifications to browsers. After a change, each browser must open the map again.
+  private_key: %q
 
 %s%s`
 
@@ -75,7 +79,7 @@ func (cmd *initCommand) Run(c *console) error {
 	if !cmd.wantsTiles(c) {
 		tiles, streets = commented(osmTiles), "The map has no streets. To use OpenStreetMap's, see the end of the file."
 	}
-	text := fmt.Sprintf(initialConfig, cmd.PublicURL, cmd.Data, rand.Text()+rand.Text(), rand.Text()+rand.Text(), commented(tilesNotice), tiles)
+	text := fmt.Sprintf(initialConfig, cmd.PublicURL, cmd.Data, rand.Text()+rand.Text(), rand.Text()+rand.Text(), push.NewKey(), commented(tilesNotice), tiles)
 	if err := createPrivate(cmd.Config, text); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -33,6 +34,9 @@ func Configure(cfg *config.Config, origin config.Origin, dir string) error {
 	}
 	if len(cfg.Auth.APIKeys) == 0 {
 		cfg.Auth.APIKeys = []config.Secret{randomSecret()}
+	}
+	if cfg.Push.PrivateKey == "" {
+		cfg.Push.PrivateKey = config.Secret(push.NewKey())
 	}
 	if unset("auth.auto_create") {
 		cfg.Auth.AutoCreate = true

@@ -16,6 +16,7 @@ type Config struct {
 	Strangers Strangers `koanf:"strangers"`
 	// Webhooks are the services that are told who comes near whom; none = nobody is.
 	Webhooks []Webhook `koanf:"webhooks"`
+	Push     Push      `koanf:"push"`
 	Feed     Feed      `koanf:"feed"`
 	Store    Store     `koanf:"store"`
 	History  History   `koanf:"history"`

@@ -23,6 +23,7 @@ func (c *Config) Validate() error {
 	c.Gateway.validate(&fs)
 	c.Presence.validate(&fs)
 	c.validateWebhooks(&fs)
+	c.Push.validate(&fs)
 	c.Strangers.validate(&fs)
 	c.Feed.validate(&fs)
 	c.Store.validate(&fs)

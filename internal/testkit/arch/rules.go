@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/changelog", "internal/peer", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/changelog", "internal/peer", "internal/push", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -86,7 +86,10 @@ var Folders = []Folder{
 	},
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
-	{Path: "store/internal/sqlstore", Job: "the SQL that both databases share", May: []string{"store", "presence", "geo"}},
+	{
+		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
+		May: []string{"store", "presence", "geo"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
@@ -123,6 +126,12 @@ var Folders = []Folder{
 		May: []string{"store", "presence", "wire", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{
+		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions, and sends their messages",
+		May:  []string{"account", "internal/gateway/ports", "internal/task", "internal/throttle", "presence", "store", "webhook"},
+		Test: []string{"store/sqlite"},
+	},
+	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
+	{
 		Path: "feed", Job: "the public subscriber of the location feed",
 		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/task", "redisbridge", "presence", "geo"},
 	},
@@ -143,7 +152,7 @@ var Folders = []Folder{
 	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
-		May: []string{"registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/timetext", "internal/feed/ring", "internal/feed/discovery"},
+		May: []string{"registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/push", "internal/timetext", "internal/feed/ring", "internal/feed/discovery"},
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
@@ -258,7 +267,7 @@ type ModuleRule struct {
 }
 
 // forTests may be imported by all tests.
-var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/leak", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/s3test", "internal/testkit/servers"}
+var forTests = []string{"internal/feed/feedtest", "internal/testkit/binary", "internal/testkit/leak", "internal/testkit/pgtest", "internal/testkit/port", "internal/testkit/pushtest", "internal/testkit/s3test", "internal/testkit/servers"}
 
 // kits are packages that exist for tests.
 var kits = append([]string{"actors/actorstest", "actors/actorstest/stage", "cluster/clustertest", "registry/registrytest", "store/storetest", "node/nodetest", "internal/gateway/edgetest"}, forTests...)
@@ -290,6 +299,7 @@ var Modules = []ModuleRule{
 	{"github.com/pressly/goose", []string{"store/sqlite", "store/postgres"}, false, "migrations belong to their database"},
 	{"github.com/danielgtaylor/huma", []string{"internal/gateway/httpapi"}, false, "the HTTP API has one home"},
 	{"github.com/golang-jwt", []string{"internal/gateway/...", "cmd/node/e2e"}, false, "tokens are made and checked at the edge"},
+	{"github.com/SherClockHolmes/webpush-go", []string{"internal/push"}, false, "tests check its messages with an independent implementation"},
 	{"github.com/knadh/koanf", []string{"node/config"}, false, "packages get their settings as values"},
 	{"github.com/alecthomas/kong", []string{"internal/cli"}, false, "the command line is the top's"},
 	{"github.com/stretchr/testify", kits, true, "it is for tests"},

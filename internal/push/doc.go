@@ -1,0 +1,15 @@
+// Package push keeps browsers' Web Push subscriptions and sends their messages (RFC 8030,
+// 8291 and 8292). The store queues a message in the transaction that causes its alert, and
+// one process sends for the whole cluster. See docs/push.md.
+//
+// Invariants:
+//
+//	P1  A message is retried until it is accepted, is rejected or expires. It can be sent twice.
+//	P2  A subscription has one queue for SOS messages and one for all others. Each is sent in
+//	    order, and the two share no request slots.
+//	P3  One user or one push service cannot occupy all slots, and neither can retries.
+//	P4  No request goes to an address that is not public, unless Config.Private is set.
+//	P5  All request bodies have the same length, and none contains a position.
+//	P6  Nothing is sent to a user who is suspended or is no longer a friend of the alert's user.
+//	P7  No log line, error or metric contains an endpoint, a key, a name or a user id.
+package push

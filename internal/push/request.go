@@ -1,0 +1,101 @@
+package push
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	webpush "github.com/SherClockHolmes/webpush-go"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/webhook"
+)
+
+const (
+	// bodyLength is the length to which the library pads every request. It leaves 1,945 bytes
+	// for the payload, enough for the longest ids and names with every character escaped.
+	bodyLength  = 2048
+	maxResponse = 4096 // bytes read of a response, so that its connection can be reused
+)
+
+// payload is the JSON that the page's service worker reads.
+type payload struct {
+	Type     string            `json:"type"`
+	User     presence.PublicID `json:"user"`
+	UserName string            `json:"user_name,omitempty"`
+	TS       presence.Millis   `json:"ts"`
+	On       *bool             `json:"on,omitempty"`
+	Place    presence.PlaceID  `json:"place,omitempty"`
+	Name     *string           `json:"name,omitempty"`
+	Event    string            `json:"event,omitempty"`
+}
+
+// encodePayload returns a new slice, since the library appends its padding in place.
+func encodePayload(m *store.PushMessage) []byte {
+	a := m.Alert
+	p := payload{Type: a.Kind.String(), User: a.User, UserName: m.UserName, TS: a.TS}
+	if a.Kind == presence.SOSAlert {
+		p.On = &a.On
+	}
+	if a.Kind == presence.PlaceAlert {
+		p.Place, p.Name, p.Event = a.Place, &a.Name, "left"
+		if a.On {
+			p.Event = "arrived"
+		}
+	}
+	text, _ := json.Marshal(p) // cannot fail on integers and strings
+	return text
+}
+
+// send makes one request. The push service may keep the message for ttl.
+func (s *sender) send(ctx context.Context, m *store.PushMessage, ttl time.Duration) (r result, retryAfter time.Duration) {
+	if _, err := checkEndpoint(m.To.Endpoint, s.cfg.Private); err != nil { // push.private was set when it subscribed
+		return s.failed(ctx, webhook.ErrPrivate), 0
+	}
+	to := &webpush.Subscription{Endpoint: m.To.Endpoint, Keys: webpush.Keys{P256dh: m.To.P256DH, Auth: m.To.Auth}}
+	response, err := webpush.SendNotificationWithContext(ctx, encodePayload(m), to, &webpush.Options{
+		HTTPClient: s.client, RecordSize: bodyLength, TTL: int(ttl.Seconds()), Urgency: s.urgency,
+		VAPIDPublicKey: s.publicKey, VAPIDPrivateKey: encode(decode(s.cfg.PrivateKey)),
+		Subscriber: strings.TrimPrefix(s.cfg.contact(), "mailto:"), // the library adds this scheme
+	})
+	if err != nil {
+		return s.failed(ctx, err), 0
+	}
+	_, _ = io.CopyN(io.Discard, response.Body, maxResponse)
+	_ = response.Body.Close()
+	switch status := response.StatusCode; {
+	case status/100 == 2:
+		return accepted, 0
+	case status == http.StatusNotFound || status == http.StatusGone:
+		return gone, 0
+	case status == http.StatusTooManyRequests || status >= 500:
+		s.warn("push: a push service is unavailable; will retry", "status", status)
+		return retried, webhook.RetryAfter(response.Header, s.cfg.Now())
+	default:
+		s.warn("push: a push service rejected a message", "status", status)
+		return rejected, 0
+	}
+}
+
+// failed classifies a request without a response. It does not log err, which names the endpoint.
+func (s *sender) failed(ctx context.Context, err error) result {
+	var request *url.Error
+	switch {
+	case errors.Is(err, webhook.ErrPrivate):
+		s.warn("push: dropped a message for an endpoint that is not public; see push.private")
+		return rejected
+	case !errors.As(err, &request):
+		s.warn("push: dropped a message that could not be encrypted")
+		return rejected
+	case ctx.Err() == nil:
+		s.warn("push: a push service did not respond; will retry", "timeout", request.Timeout(), "dns", errors.As(err, new(*net.DNSError)))
+	}
+	return retried
+}

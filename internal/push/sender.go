@@ -1,0 +1,179 @@
+package push
+
+import (
+	"context"
+	"math/rand/v2"
+	"net/http"
+	"sync"
+	"time"
+
+	webpush "github.com/SherClockHolmes/webpush-go"
+
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/webhook"
+)
+
+const (
+	pollEvery    = 250 * time.Millisecond
+	gatherFor    = 10 * time.Millisecond // so that responses share a transaction
+	storeTimeout = 5 * time.Second
+	firstRetry   = time.Second
+
+	// Limits on the concurrent requests of one sender. A subscription has at most one, so a
+	// user has at most presence.MaxPushSubscriptions.
+	slots        = 256
+	serviceSlots = 64
+	retrySlots   = slots / 2 // a retry starts only while fewer requests are running
+)
+
+// queue describes one of the two queues of every subscription.
+type queue struct {
+	sos      bool
+	urgency  webpush.Urgency
+	lifetime time.Duration
+	maxRetry time.Duration
+}
+
+var (
+	sosQueue      = queue{sos: true, urgency: webpush.UrgencyHigh, lifetime: 24 * time.Hour, maxRetry: time.Minute}
+	ordinaryQueue = queue{urgency: webpush.UrgencyNormal, lifetime: time.Hour, maxRetry: 5 * time.Minute}
+)
+
+// retryDelay doubles with each try. Jitter spreads the retries after an outage.
+func (q queue) retryDelay(tries int) time.Duration {
+	delay := min(firstRetry<<min(tries, 16), q.maxRetry)
+	return delay + rand.N(delay/10)
+}
+
+// attempt is a finished attempt to send a message.
+type attempt struct {
+	message *store.PushMessage
+	result  result
+	retryAt presence.Millis
+}
+
+// sender sends one kind of queue. Only the goroutine of run uses the fields after done.
+type sender struct {
+	*Service
+	queue
+	client   *http.Client
+	requests sync.WaitGroup
+	done     chan attempt // has room for every slot
+
+	// An attempt keeps its slot until its outcome is stored, or its message would be sent again.
+	busy     map[string]bool // by subscription
+	services map[string]int  // slots in use
+	finished []attempt
+}
+
+func newSender(s *Service, q queue) *sender {
+	return &sender{
+		Service: s, queue: q, client: webhook.NewClient(s.cfg.Private),
+		done: make(chan attempt, slots), busy: map[string]bool{}, services: map[string]int{},
+	}
+}
+
+func (s *sender) run(ctx context.Context) {
+	defer s.client.CloseIdleConnections()
+	poll := time.NewTicker(pollEvery)
+	defer poll.Stop()
+	for ctx.Err() == nil {
+		if err := s.round(ctx); err != nil && ctx.Err() == nil {
+			s.warn("push: the database failed; will retry", "err", err)
+		}
+		select {
+		case a := <-s.done:
+			s.finished = append(s.finished, a)
+			task.Pause(ctx, gatherFor)
+		case <-poll.C:
+		case <-ctx.Done():
+		}
+	}
+	s.requests.Wait()
+	within, cancel := context.WithTimeout(context.WithoutCancel(ctx), task.ForcedExit/8)
+	defer cancel()
+	_ = s.settle(within) // otherwise the next leader repeats these messages
+}
+
+// round stores the outcomes of finished attempts, and starts new ones in the free slots.
+func (s *sender) round(ctx context.Context) error {
+	within, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if err := s.settle(within); err != nil {
+		return err
+	}
+	// The result includes the messages that are being sent.
+	due, err := s.store.DuePush(within, store.PushQuery{SOS: s.sos, Now: s.now(), PerService: serviceSlots, Limit: 2 * slots})
+	if err != nil {
+		return err
+	}
+	for _, m := range due {
+		if !s.hasSlot(&m) {
+			continue
+		}
+		s.busy[m.To.ID] = true
+		s.services[m.To.Service]++
+		s.requests.Go(func() {
+			// A request that a shutdown cancelled is not a failure of the push service.
+			if a := s.try(ctx, &m); a.result != retried || ctx.Err() == nil {
+				s.done <- a
+			}
+		})
+	}
+	return nil
+}
+
+func (s *sender) hasSlot(m *store.PushMessage) bool {
+	limit := slots
+	if m.Tries > 0 {
+		limit = retrySlots
+	}
+	return !s.busy[m.To.ID] && len(s.busy) < limit && s.services[m.To.Service] < serviceSlots
+}
+
+// try sends a message unless it is withheld or has expired.
+func (s *sender) try(ctx context.Context, m *store.PushMessage) attempt {
+	expires := m.Queued + presence.Millis(s.lifetime.Milliseconds())
+	left := min(time.Duration(expires-s.now())*time.Millisecond, s.lifetime)
+	switch {
+	case m.Withheld:
+		return attempt{message: m, result: withheld}
+	case left <= 0:
+		return attempt{message: m, result: expired}
+	}
+	r, retryAfter := s.send(ctx, m, left)
+	a := attempt{message: m, result: r}
+	if r == retried {
+		a.retryAt = min(s.now()+presence.Millis(max(retryAfter, s.retryDelay(m.Tries)).Milliseconds()), expires)
+	}
+	return a
+}
+
+// settle stores the outcomes of finished attempts, and frees their slots.
+func (s *sender) settle(ctx context.Context) error {
+	for len(s.done) > 0 {
+		s.finished = append(s.finished, <-s.done)
+	}
+	if len(s.finished) == 0 {
+		return nil
+	}
+	outcomes := make([]store.PushOutcome, len(s.finished))
+	for i, a := range s.finished {
+		outcomes[i] = store.PushOutcome{Message: a.message.ID, RetryAt: a.retryAt, Gone: a.result == gone}
+	}
+	if err := s.store.SettlePush(ctx, outcomes); err != nil {
+		return err
+	}
+	for _, a := range s.finished {
+		to := &a.message.To
+		delete(s.busy, to.ID)
+		if s.services[to.Service]--; s.services[to.Service] == 0 {
+			delete(s.services, to.Service)
+		}
+		s.results.WithLabelValues(string(a.result)).Inc()
+	}
+	s.finished = nil
+	return nil
+}

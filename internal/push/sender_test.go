@@ -1,0 +1,209 @@
+package push
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/pushtest"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+var hang = pushtest.Answer{Hang: true}
+
+func status(code int) pushtest.Answer { return pushtest.Answer{Status: code} }
+
+func TestP5_Payloads(t *testing.T) {
+	f := newFixture(t)
+	b := f.browser(f.remote, f.ann)
+	sends := func(a presence.Alert, payload string) {
+		t.Helper()
+		want := pushtest.Message{Payload: payload, Length: bodyLength, TTL: time.Hour, Urgency: "normal", Contact: "mailto:ops@example.com"}
+		if a.Kind == presence.SOSAlert {
+			want.TTL, want.Urgency = 24*time.Hour, "high"
+		}
+		a.TS = 7
+		f.enqueue(f.ann, a)
+		require.Equal(t, want, b.Next())
+	}
+	sends(presence.Alert{Kind: presence.SOSAlert, On: true}, `{"type":"sos","user":"bob","ts":7,"on":true}`)
+	sends(presence.Alert{Kind: presence.SOSAlert}, `{"type":"sos","user":"bob","ts":7,"on":false}`)
+	sends(presence.Alert{Kind: presence.NearAlert, On: true}, `{"type":"near","user":"bob","ts":7}`)
+	sends(presence.Alert{Kind: presence.SilentAlert}, `{"type":"silent","user":"bob","ts":7}`)
+	sends(presence.Alert{Kind: presence.BatteryAlert}, `{"type":"battery","user":"bob","ts":7}`)
+	sends(presence.Alert{Kind: presence.PlaceAlert, Place: "h", Name: "Home"}, `{"type":"place","user":"bob","ts":7,"place":"h","name":"Home","event":"left"}`)
+	_, err := f.db.SetCard(t.Context(), f.bob, presence.CardChange{Name: new("Bob")})
+	require.NoError(t, err)
+	sends(presence.Alert{Kind: presence.PlaceAlert, On: true, Place: "h", Name: "Café"},
+		`{"type":"place","user":"bob","user_name":"Bob","ts":7,"place":"h","name":"Café","event":"arrived"}`)
+}
+
+func TestP5_TheLongestPayloadFits(t *testing.T) {
+	f := newFixture(t)
+	b, name := f.remote.NewBrowser(), strings.Repeat("<", presence.MaxName) // JSON escapes it in 6 bytes
+	s := newSender(f.Service, ordinaryQueue)
+	defer s.client.CloseIdleConnections()
+	r, _ := s.send(t.Context(), &store.PushMessage{To: store.PushSubscription{PushSubscription: b.Subscription}, UserName: name, Alert: &presence.Alert{
+		Kind: presence.PlaceAlert, On: true, TS: f.now(), Name: name,
+		User: presence.PublicID(strings.Repeat("u", presence.MaxPublicID)), Place: presence.PlaceID(strings.Repeat("p", presence.MaxIDLength)),
+	}}, time.Hour)
+	require.Equal(t, accepted, r)
+	require.Equal(t, bodyLength, b.Next().Length)
+}
+
+func TestGoneSubscriptionsAreDeleted(t *testing.T) {
+	f := newFixture(t)
+	missing, ended, healthy := f.browser(f.remote, f.ann, status(404)), f.browser(f.remote, f.ann, status(410)), f.browser(f.remote, f.ann)
+	f.enqueue(f.ann, near(1))
+	f.enqueue(f.ann, near(2))
+	f.await(gone, 2)
+	f.await(accepted, 2)
+	require.Equal(t, []int{1, 1, 2}, []int{missing.Unread(), ended.Unread(), healthy.Unread()})
+	require.EqualValues(t, 1, f.number("SELECT count(*) FROM push_subscription"))
+	require.Zero(t, f.number("SELECT count(*) FROM push_message"))
+}
+
+func TestRejectedMessagesAreDropped(t *testing.T) {
+	f := newFixture(t)
+	elsewhere := f.remote.NewBrowser()
+	redirect := pushtest.Answer{Status: 307, Header: http.Header{"Location": {elsewhere.Subscription.Endpoint}}}
+	b := f.browser(f.remote, f.ann, status(400), status(403), redirect)
+	for ts := range presence.Millis(4) {
+		f.enqueue(f.ann, near(ts))
+	}
+	f.receives(b, 0, 1, 2, 3)
+	f.await(rejected, 3)
+	require.Zero(t, elsewhere.Unread())
+}
+
+func TestP1_RetriesBackOffAndKeepTheOrder(t *testing.T) {
+	f := newFixture(t)
+	b := f.browser(f.remote, f.ann, status(500), status(429), pushtest.Answer{Status: 503, Header: http.Header{"Retry-After": {"600"}}})
+	f.enqueue(f.ann, near(1))
+	f.enqueue(f.ann, near(2))
+	for i, delay := range []time.Duration{time.Second, 2 * time.Second, 10 * time.Minute} {
+		f.receives(b, 1)
+		f.await(retried, i+1)
+		require.GreaterOrEqual(t, f.nextRetry(), delay)
+		require.Less(t, f.nextRetry(), delay+delay/10)
+		f.advance(2 * delay)
+	}
+	f.receives(b, 1)
+	require.Equal(t, time.Hour-20*time.Minute-6*time.Second, b.Next().TTL)
+}
+
+func TestP1_AFailedConnectionIsRetried(t *testing.T) {
+	f := newFixture(t)
+	b := f.remote.NewBrowser()
+	b.Subscription.Endpoint = strings.Replace(b.Subscription.Endpoint, "http:", "https:", 1) // the service has no TLS
+	_, err := f.Subscribe(t.Context(), f.ann, b.Subscription)
+	require.NoError(t, err)
+	f.enqueue(f.ann, sos(1))
+	f.await(retried, 1)
+	f.advance(time.Minute)
+	f.await(retried, 2)
+}
+
+func TestP1_MessagesExpire(t *testing.T) {
+	f := newFixture(t)
+	b := f.browser(f.remote, f.ann, status(500), status(500))
+	f.enqueue(f.ann, near(1))
+	f.enqueue(f.ann, near(2))
+	f.enqueue(f.ann, sos(3))
+	f.await(retried, 2)
+	b.Next()
+	b.Next()
+	f.advance(time.Hour)
+	require.Equal(t, 23*time.Hour, b.Next().TTL)
+	f.await(expired, 2)
+	require.Zero(t, b.Unread())
+}
+
+func TestP1_TheNextLeaderRepeatsAnInterruptedRequest(t *testing.T) {
+	f := newFixture(t)
+	b := f.browser(f.remote, f.ann, hang)
+	f.enqueue(f.ann, sos(1))
+	f.receives(b, 1)
+	f.restart(func(*Config) {})
+	f.receives(b, 1)
+}
+
+func TestP1_ADatabaseOutageRepeatsNoMessage(t *testing.T) {
+	f := newFixture(t)
+	b := f.browser(f.remote, f.ann)
+	f.db.failures.Store(2)
+	f.enqueue(f.ann, near(1))
+	f.enqueue(f.ann, near(2))
+	f.receives(b, 1, 2)
+}
+
+func TestP2_AnSOSOvertakesAFailingMessage(t *testing.T) {
+	f := newFixture(t)
+	hanging, failing := f.browser(f.remote, f.ann, hang), f.browser(f.remote, f.ann, status(500))
+	f.enqueue(f.ann, near(1))
+	f.receives(hanging, 1)
+	f.receives(failing, 1)
+	f.enqueue(f.ann, near(2))
+	f.enqueue(f.ann, sos(3))
+	f.receives(hanging, 3)
+	f.receives(failing, 3)
+}
+
+func TestP3_HangingEndpointsDelayNoOthers(t *testing.T) {
+	f := newFixture(t)
+	var stuck []*pushtest.Browser
+	hangs := func(name presence.PublicID, at *pushtest.Service) {
+		user := f.friend(name)
+		for range presence.MaxPushSubscriptions {
+			stuck = append(stuck, f.browser(at, user, hang))
+		}
+		f.enqueue(user, sos(1))
+	}
+	hangs("cy", f.remote)
+	dead := pushtest.Start(t, f.PublicKey())
+	for i := range serviceSlots/presence.MaxPushSubscriptions + 1 {
+		hangs(presence.PublicID(fmt.Sprint("user", i)), dead)
+	}
+	b := f.browser(f.remote, f.ann)
+	f.enqueue(f.ann, sos(2))
+	f.receives(b, 2)
+	require.Zero(t, f.counted(retried), "it did not wait for a timeout")
+	for _, b := range stuck[:presence.MaxPushSubscriptions] {
+		f.receives(b, 1)
+	}
+	f.Close()
+	var requests int
+	for _, b := range stuck[presence.MaxPushSubscriptions:] {
+		requests += b.Unread()
+	}
+	require.LessOrEqual(t, requests, serviceSlots)
+}
+
+func TestP3_RetriesLeaveSlotsFree(t *testing.T) {
+	s := newSender(&Service{}, sosQueue)
+	fill := func(tries int) int {
+		for s.hasSlot(&store.PushMessage{Tries: tries}) {
+			s.busy[fmt.Sprint(len(s.busy))] = true
+		}
+		return len(s.busy)
+	}
+	require.Equal(t, retrySlots, fill(1))
+	require.Equal(t, slots, fill(0))
+}
+
+func TestP6_AnEndedFriendshipStopsRetries(t *testing.T) {
+	f := newFixture(t)
+	b := f.browser(f.remote, f.ann, status(500))
+	f.enqueue(f.ann, sos(1))
+	f.await(retried, 1)
+	_, err := f.db.Do(t.Context(), store.Remove, f.bob, f.ann, f.now())
+	require.NoError(t, err)
+	f.advance(time.Minute)
+	f.await(withheld, 1)
+	require.Equal(t, 1, b.Unread())
+}

@@ -1,0 +1,136 @@
+package push
+
+import (
+	"context"
+	"crypto/ecdh"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/throttle"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/webhook"
+)
+
+const (
+	maxEndpoint = 2048 // bytes
+	authLength  = 16   // bytes; RFC 8291, section 3.2
+	projectURL  = "https://github.com/kith-nearby/kith"
+)
+
+// Config configures a Service.
+type Config struct {
+	PrivateKey string // push is off unless PublicKey accepts it
+	Contact    string // a mailto: or https: URL; "" = PublicURL if that is https, or else the project's URL
+	PublicURL  string
+	Private    bool // allows endpoints with private addresses, and http
+	// Lead runs a job on one of the processes that share the store.
+	Lead func(name string, job func(context.Context)) (stop func())
+	Now  func() time.Time
+	Log  *slog.Logger
+}
+
+func (c *Config) contact() string {
+	switch {
+	case c.Contact != "":
+		return c.Contact
+	case strings.HasPrefix(c.PublicURL, "https:"):
+		return c.PublicURL
+	}
+	return projectURL
+}
+
+// Service implements ports.Push and owns the senders.
+type Service struct {
+	cfg       Config
+	store     store.Push
+	publicKey string // "" = push is off
+	results   *prometheus.CounterVec
+	warnings  throttle.Lines[string]
+	stop      func()
+}
+
+// Start starts sending, unless push is off.
+func Start(db store.Push, cfg Config) *Service {
+	s := &Service{cfg: cfg, store: db, publicKey: PublicKey(cfg.PrivateKey), results: newResults(), stop: func() {}}
+	if s.publicKey != "" {
+		s.stop = cfg.Lead("push", func(ctx context.Context) {
+			defer task.Start(ctx, newSender(s, sosQueue).run, newSender(s, ordinaryQueue).run)()
+			<-ctx.Done()
+		})
+	}
+	return s
+}
+
+// Close cancels running requests. Their messages remain queued.
+func (s *Service) Close() { s.stop() }
+
+// Port returns nil if push is off.
+func (s *Service) Port() ports.Push {
+	if s.publicKey == "" {
+		return nil
+	}
+	return s
+}
+
+// PublicKey implements ports.Push.
+func (s *Service) PublicKey() string { return s.publicKey }
+
+// Subscribe implements ports.Push.
+func (s *Service) Subscribe(ctx context.Context, user presence.UserID, sub presence.PushSubscription) (string, error) {
+	host, err := checkEndpoint(sub.Endpoint, s.cfg.Private)
+	if err != nil {
+		return "", err
+	}
+	point, auth := decode(sub.P256DH), decode(sub.Auth)
+	if _, err := ecdh.P256().NewPublicKey(point); err != nil {
+		return "", fmt.Errorf("%w: p256dh is not an uncompressed P-256 point in base64url", ports.ErrPushKeys)
+	}
+	if len(auth) != authLength {
+		return "", fmt.Errorf("%w: auth is not %d bytes in base64url", ports.ErrPushKeys, authLength)
+	}
+	sub.P256DH, sub.Auth = encode(point), encode(auth)
+	sum := sha256.Sum256([]byte(sub.Endpoint))
+	stored := store.PushSubscription{PushSubscription: sub, ID: hex.EncodeToString(sum[:16]), User: user, Service: host}
+	if err := s.store.AddPushSubscription(ctx, stored, s.now()); err != nil {
+		return "", account.GatewayError(err)
+	}
+	return stored.ID, nil
+}
+
+// Unsubscribe implements ports.Push.
+func (s *Service) Unsubscribe(ctx context.Context, user presence.UserID, id string) error {
+	return account.GatewayError(s.store.DeletePushSubscription(ctx, user, id))
+}
+
+// checkEndpoint returns the host of an acceptable endpoint. The HTTP client checks the
+// addresses to which a name resolves.
+func checkEndpoint(endpoint string, private bool) (host string, err error) {
+	if len(endpoint) > maxEndpoint {
+		return "", fmt.Errorf("%w: it is longer than %d bytes", ports.ErrPushEndpoint, maxEndpoint)
+	}
+	if err := webhook.CheckURL(endpoint, private); err != nil {
+		return "", fmt.Errorf("%w: it %w", ports.ErrPushEndpoint, err)
+	}
+	u, _ := url.Parse(endpoint) // CheckURL has parsed it
+	return strings.ToLower(u.Host), nil
+}
+
+func (s *Service) now() presence.Millis { return presence.Millis(s.cfg.Now().UnixMilli()) }
+
+// warn logs each message at most once per second.
+func (s *Service) warn(message string, args ...any) {
+	if skipped, ok := s.warnings.Allow(message, time.Now()); ok {
+		s.cfg.Log.Warn(message, append(args, "skipped", skipped)...)
+	}
+}

@@ -1,0 +1,32 @@
+package config
+
+import (
+	"net/mail"
+	"strings"
+
+	"github.com/kith-nearby/kith/internal/push"
+)
+
+// Push configures Web Push to the map page's browsers.
+type Push struct {
+	// PrivateKey identifies this server to push services: a P-256 scalar in base64url; "" = no push.
+	PrivateKey Secret `koanf:"private_key"`
+	// Contact is a mailto: or https: URL at which push services can reach the operator;
+	// "" = node.public_url.
+	Contact string `koanf:"contact"`
+	// Private allows endpoints with private addresses, and http.
+	Private bool `koanf:"private"`
+}
+
+func (p *Push) validate(fs *Faults) {
+	if p.PrivateKey != "" && push.PublicKey(p.PrivateKey.Reveal()) == "" {
+		fs.add("push.private_key", "is not a P-256 private key in base64url", "use the output of: kith config push-key")
+	}
+	address, isMail := strings.CutPrefix(p.Contact, "mailto:")
+	parsed, err := mail.ParseAddress(address)
+	isMail = isMail && err == nil && parsed.Address == address
+	isHTTPS := strings.HasPrefix(p.Contact, "https:") && isURL(p.Contact, "https")
+	if p.Contact != "" && !isMail && !isHTTPS {
+		fs.add("push.contact", "is not a mailto: or https: URL", "write mailto:NAME@HOST or https://HOST")
+	}
+}
