@@ -24,14 +24,14 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	if n.cfg.Presence.Far {
 		far = live.Far{Host: n.host}
 	}
-	needs := socket.SocketPorts{Keys: n.keys, Far: far, Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.router, Rooms: n.rooms}
+	needs := socket.SocketPorts{Keys: n.keys, Far: far, Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.router, Rooms: n.rooms, SOS: n.alerts}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
 	c := httpapi.DefaultHTTPConfig()
 	c.Origins, c.Now, c.Pages = n.origins(), n.now, n.pages()
 	c.Instance = func() string { return n.Instance().String() }
 	c.BaseURL, c.BaseURLGuessed = n.PublicURL(), n.cfg.Node.PublicURL == ""
 	public := httpapi.NewPublicHandler(c, httpapi.HTTPPorts{
-		Rooms: n.rooms, Router: n.router, Far: far,
+		Rooms: n.rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.alerts, Choices: n.alerts, Push: n.pushPort(),
 		Live: actorsOf, Views: n.views, Accounts: n.accounts, Operator: n.accounts,
 		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, Phones: n.trackers,
 		Administration: account.Administration{Accounts: n.accounts, Store: n.store.(store.Administration)},

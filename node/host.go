@@ -67,6 +67,8 @@ func (n *Node) openHost(ctx context.Context) (_ closer, err error) {
 	s.users.Strangers, s.users.Published = n.strangers, n.common.webhooks.Any()
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)
+	n.alerts.Connect(s.ports.Services)
+	s.users.Notifies = n.pushPort() != nil
 	if err := app.AddServices(s.ports.Services, n.opt.Services); err != nil {
 		return nil, err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/changes"
@@ -90,6 +91,7 @@ type Node struct {
 	writer    *store.Writer
 	leads     *leads.Writer
 	lastKnown *lastknown.Positions
+	alerts    alerts.Service
 	host      *host.Host
 	users     atomic.Pointer[host.Host] // the same host; nil until it runs, since the cache may call earlier
 	accounts  *account.Accounts

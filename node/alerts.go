@@ -1,0 +1,38 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/node/alerts"
+	"github.com/kith-nearby/kith/internal/node/live"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/webhook"
+)
+
+// openRecorder precedes the actors, so that it stores their last observations when the node stops.
+func (n *Node) openRecorder(context.Context) (closer, error) {
+	n.alerts.Recorder = alerts.NewRecorder(alerts.Config{
+		Store: n.store.(store.Alerts), Now: n.now, Log: n.log,
+		Rules: store.AlertRules{Mutual: n.cfg.Presence.Mutual, Push: n.pushPort() != nil, MaxWaiting: webhook.MaxWaiting},
+		Stored: func(ctx context.Context) {
+			n.common.webhooks.Wake()
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			_ = n.common.changes.Sync(ctx) // otherwise a later poll delivers it
+		},
+	}, n.metrics)
+	return n.flushing(task.Start(context.Background(), n.alerts.Run), n.warning("some alerts were not stored", n.alerts.Flush)), nil
+}
+
+func (n *Node) openAlerts(context.Context) (closer, error) {
+	n.alerts.Store, n.alerts.Host, n.alerts.Visible = n.store.(alerts.Store), n.host, n.views.Nearby
+	if n.cfg.Presence.Far {
+		n.alerts.Visible = live.Far{Host: n.host}.Friends
+	}
+	if n.pushPort() == nil {
+		return nothing, nil
+	}
+	return stopping(n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts))), nil
+}
