@@ -50,6 +50,12 @@ type stage struct {
 // and lets the time pass.
 func newStage(t testing.TB, change func(*SocketConfig)) *stage {
 	t.Helper()
+	return newStageWith(t, change, func(*SocketPorts) {})
+}
+
+// newStageWith is newStage with other ports.
+func newStageWith(t testing.TB, change func(*SocketConfig), changePorts func(*SocketPorts)) *stage {
+	t.Helper()
 	s := &stage{t: t, reg: prometheus.NewRegistry(), people: newStageAccounts(), ready: &stageReadiness{}}
 	cfg := DefaultSocketConfig()
 	cfg.ConnectWithin, cfg.WelcomeWithin, cfg.PingEvery, cfg.PongWithin, cfg.StallAfter = farAway, farAway, farAway, farAway, farAway
@@ -67,7 +73,9 @@ func newStage(t testing.TB, change func(*SocketConfig)) *stage {
 	s.auth, err = edge.NewAuth(edge.AuthConfig{HS256Secret: "a secret of the test that is long enough", Dev: true})
 	require.NoError(t, err)
 	s.live = &stageLive{hub: s.hub}
-	s.server = httptest.NewUnstartedServer(NewSockets(s.hub, SocketPorts{Live: s.live, Accounts: s.people, Readiness: s.ready}, s.auth))
+	needs := SocketPorts{Live: s.live, Accounts: s.people, Readiness: s.ready}
+	changePorts(&needs)
+	s.server = httptest.NewUnstartedServer(NewSockets(s.hub, needs, s.auth))
 	s.listen()
 	t.Cleanup(func() {
 		s.hub.Stop()

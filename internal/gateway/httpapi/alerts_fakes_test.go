@@ -1,0 +1,115 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+const annsBrowser = presence.BrowserKeyPrefix + "ANN"
+
+// alertNode is a bench with the ports of alerts. They record their calls, and return what the test sets.
+type alertNode struct {
+	*bench
+	calls       []string
+	err         error
+	places      []presence.OwnPlace
+	visits      []presence.PlaceVisit
+	transitions []presence.PlaceTransition
+	choices     []presence.AlertChoice
+}
+
+func newAlertNode(t *testing.T, change func(*HTTPConfig, *HTTPPorts)) *alertNode {
+	n := &alertNode{bench: newBench(t, nil)}
+	cfg := HTTPConfig{Now: func() time.Time { return n.now }, Durable: edgetest.Patience, RequestsPerS: 1, Requests: 1000}
+	p := HTTPPorts{Live: n, Views: n, Accounts: n, Hub: n.hub, Keys: appAndBrowserKeys{}, Places: n, SOS: n, Choices: n, Push: n}
+	if change != nil {
+		change(&cfg, &p)
+	}
+	n.handler = NewPublicHandler(cfg, p, n.auth, http.NotFoundHandler(), slog.New(slog.NewTextHandler(n.log, nil)), prometheus.NewRegistry())
+	return n
+}
+
+type appAndBrowserKeys struct{ ports.Keys }
+
+func (appAndBrowserKeys) Check(_ context.Context, key string) (presence.DeviceKey, error) {
+	if key == annsBrowser {
+		return presence.DeviceKey{User: 1, Public: "ann", Device: "firefox", Browser: true}, nil
+	}
+	return presence.DeviceKey{User: 1, Public: "ann", Device: "watch"}, nil
+}
+
+func (n *alertNode) note(what ...any) error {
+	n.calls = append(n.calls, strings.TrimSpace(fmt.Sprintln(what...)))
+	return n.err
+}
+
+func (n *alertNode) PutPlace(_ context.Context, user presence.UserID, g presence.Geofence) (presence.OwnPlace, bool, error) {
+	created := len(n.places) == 0
+	n.places = []presence.OwnPlace{{Geofence: g}}
+	return n.places[0], created, n.note("put", user, g.ID)
+}
+
+func (n *alertNode) Places(context.Context, presence.UserID) ([]presence.OwnPlace, error) {
+	return n.places, n.err
+}
+
+func (n *alertNode) DeletePlace(_ context.Context, user presence.UserID, id presence.PlaceID) error {
+	return n.note("delete", user, id)
+}
+
+func (n *alertNode) Visits(context.Context, presence.UserID) ([]presence.PlaceVisit, error) {
+	return n.visits, n.err
+}
+
+func (n *alertNode) TakeTransitions(_ context.Context, user presence.UserID, device presence.DeviceID) ([]presence.PlaceTransition, error) {
+	return n.transitions, n.note("take", user, device)
+}
+
+func (n *alertNode) SetSOS(_ context.Context, user presence.UserID, on bool) (int, error) {
+	return 3, n.note("sos", user, on, "fixes", len(n.history[user]))
+}
+
+func (n *alertNode) ActiveSOS(context.Context, presence.UserID) ([]presence.Alert, error) {
+	return nil, nil
+}
+
+func (n *alertNode) Choose(_ context.Context, user presence.UserID, c presence.AlertChoice) error {
+	n.choices = []presence.AlertChoice{c}
+	return n.note("choose", user)
+}
+
+func (n *alertNode) Choices(context.Context, presence.UserID) ([]presence.AlertChoice, error) {
+	return n.choices, n.err
+}
+
+func (n *alertNode) PublicKey() string { return "BKey" }
+
+func (n *alertNode) Subscribe(_ context.Context, user presence.UserID, s presence.PushSubscription) (string, error) {
+	return "s1", n.note("subscribe", user, s.Endpoint, s.P256DH, s.Auth, s.Device)
+}
+
+func (n *alertNode) Unsubscribe(_ context.Context, user presence.UserID, id string) error {
+	return n.note("unsubscribe", user, id)
+}
+
+// answers requires the status and JSON body of a call by ann.
+func (n *alertNode) answers(status int, want, method, target, body string) {
+	n.t.Helper()
+	w := n.call("ann", method, target, body)
+	require.Equal(n.t, status, w.Code, w.Body.String())
+	if want != "" {
+		require.JSONEq(n.t, want, w.Body.String())
+	}
+}
