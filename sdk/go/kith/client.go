@@ -42,6 +42,8 @@ type Options struct {
 	OnFriends   func(Friends)
 	OnFar       func(Far)   // see WatchFar
 	OnSelf      func(*Self) // the own position, after each connect and on change; nil = the server has none
+	OnPlace     func(PlaceEvent)
+	OnSOS       func(SOS) // see ActiveSOS
 	OnMe        func(Me)
 	OnStrangers func(Strangers)
 	OnRoom      func(RoomEvent)
@@ -91,6 +93,8 @@ type Client struct {
 
 	far        map[string]FarFriend
 	watchesFar bool
+
+	sos map[string]SOS // the active calls, by user
 
 	wake  chan struct{} // there is something to send
 	empty chan struct{} // closed and replaced whenever pending may have become empty

@@ -232,6 +232,10 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 		return s.onFriends(text)
 	case "far":
 		return decode(text, s.client.applyFar)
+	case "place":
+		return decode(text, s.client.onPlace)
+	case "sos":
+		return decode(text, s.client.applySOS)
 	case "strangers":
 		return s.onStrangers(text)
 	case "room":

@@ -26,6 +26,7 @@ func (s *socket) onConnected(text []byte) error {
 	c.connected, c.session, c.stale = true, m.Session, int64(m.Config.StaleS*1000)
 	c.share = m.Share
 	c.strangers = nil // the server tells at once if there are any
+	c.sos = nil       // likewise
 	c.rejoin(&m)
 	c.stats.Connections++
 	c.pending.rewind()
@@ -77,6 +78,11 @@ func (s *socket) onMe(text []byte) error {
 			c.mu.Lock()
 			c.share = *m.Share
 			c.mu.Unlock()
+		}
+		for _, friend := range m.Friends {
+			if friend.Removed {
+				c.dropSOS(friend.User)
+			}
 		}
 		if c.opt.OnMe != nil {
 			c.opt.OnMe(m)
@@ -161,6 +167,9 @@ func (s *socket) onNotice(text []byte, op string) error {
 	return decode(text, func(n Notice) {
 		if op != "" {
 			n.Op = op
+		}
+		if n.Op == "removed" {
+			s.client.dropSOS(n.User)
 		}
 		if s.client.opt.OnNotice != nil {
 			s.client.opt.OnNotice(n)

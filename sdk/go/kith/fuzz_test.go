@@ -14,6 +14,7 @@ func FuzzFrame(f *testing.F) {
 		`{"type":"ack","seq":1,"next_s":30}`, `{"type":"ok","id":"1"}`, `{"type":"error","code":"too_many","seq":1,"temporary":true,"id":"1"}`,
 		`{"type":"ping"}`, `{"type":"expiring"}`, `{"type":"drain","retry_after_ms":-1}`, `{"type":"request","user":"d"}`,
 		`{"type":"friend","user":"d","op":"accepted"}`, `{"type":"?"}`, `[]`, `null`, `{"type":"ack","seq":-1}`, `{"type":"ack","seq":1e99}`,
+		`{"type":"sos","user":"b","on":true,"since":1,"lat":1,"lng":2,"precision":"area","ts":3}`, `{"type":"place","user":"b","place":"p","name":"P","event":"left","ts":3}`,
 	} {
 		f.Add([]byte(seed))
 	}
