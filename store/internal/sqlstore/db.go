@@ -23,6 +23,8 @@ type DB struct {
 	webhooks atomic.Pointer[[]int64] // row ids, in the order in which this process listed them
 	groups   groups
 	lookups  lookups
+
+	pushOverflows atomic.Int64
 }
 
 // New returns the store on a backend.
@@ -69,6 +71,7 @@ const (
 	Everything             // erasing a user
 	OneRow                 // no lock: one statement writes one row
 	LeaseRow               // OneRow that should not queue behind other work
+	Alerts                 // Accounts and Outbox together
 )
 
 // Write describes a writing transaction.
