@@ -49,7 +49,7 @@ export class Live {
     this.roomEnd = ""; // why the user is no longer in a room, until dismissed
     this.onVisibility = () => this.watchFar();
     document.addEventListener("visibilitychange", this.onVisibility);
-    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set() };
+    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set() };
     this.visits = new Visits(this);
     this.open();
   }
@@ -75,7 +75,7 @@ export class Live {
       client.on("me", (me) => this.onMe(me)),
       client.on("strangers", () => this.emit("change")),
       client.on("place", (event) => this.emit("place", event)),
-      client.on("sos", (call) => this.onSOS(call)),
+      client.on("sos", (call) => this.emit("sos", call)),
       client.on("sosCalls", () => this.emit("change")),
       client.on("drain", () => this.emit("say", "The server is restarting.")),
       client.view.subscribe((change) => this.onView(change)),
@@ -240,10 +240,6 @@ export class Live {
   onFriend({ user, op }) {
     const name = this.nameOf(user);
     this.emit("say", op === "accepted" ? `${name} is now your friend.` : `${name} is no longer your friend.`, { user });
-  }
-
-  onSOS({ user, on }) {
-    if (!on) this.emit("say", `${user === this.me.user ? "Your" : `${this.nameOf(user)}’s`} SOS has ended.`, { about: `sos ${user}` });
   }
 
   onView(change) {

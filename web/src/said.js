@@ -43,6 +43,7 @@ export class Said {
     this.streetOf = () => ""; // the map knows streets where it has them
     live.on("view", (change) => this.onView(change));
     live.on("change", () => this.onGhost(live));
+    live.on("sos", (call) => this.onSOS(call));
     live.on("say", (text, about) => this.say(text, about));
   }
 
@@ -78,6 +79,13 @@ export class Said {
     const street = !isVague(f) && this.streetOf(f);
     const more = [distanceText(f), street ? `on ${street}` : directionText(f)].filter(Boolean).join(", ");
     this.say(`${this.live.nameOf(f.user)} is nearby`, { more, user: f.user, kind: "in" });
+  }
+
+  // An SOS that is on has a banner, which the toast of an earlier one must not contradict.
+  onSOS({ user, on }) {
+    const about = `sos ${user}`;
+    if (on) this.toasts = this.toasts.filter((t) => t.about !== about);
+    else this.say(`${user === this.live.me.user ? "Your" : `${this.live.nameOf(user)}’s`} SOS has ended.`, { about });
   }
 
   // The friends leave the view a moment after the server has said that I hide.

@@ -46,8 +46,8 @@ export function useSOS(live) {
 
 /** @param {{live: Live, located: boolean, sos: Sender}} props */
 export function SOSButton({ live, located, sos }) {
-  const effect = isAlone(live) ? "No friend will be told, because you are not sharing your location with any."
-    : `Friends you share with will be alerted at any distance until you end it. ${located ? "They will see your location as precisely as you share it." : "You are not sharing a current location."}`;
+  const effect = isAlone(live) ? "Nobody will be told, because you do not share your location with any friend."
+    : `This alerts the friends you share with, at any distance, and stays on until you end it. ${located ? "They will see your location as precisely as you share it." : "You are not sharing a current location."}`;
   return html`<div id="sos"><${Confirm} label="SOS" action="Send SOS" question=${`${effect} ${disclaimer}`} onConfirm=${() => sos.send(true)} /></div>`;
 }
 
@@ -64,7 +64,7 @@ export const coveredBySOS = () => document.querySelector(".sos-list:not(:empty)"
 
 /** @param {{live: Live, sos: Sender}} props */
 function Own({ live, sos: { on, told, wanted, busy, error, send, dismiss } }) {
-  /** The pressed button disappears, so the focus needs a new home. @param {() => void} action */
+  /** The pressed button disappears, so the focus moves to the SOS button. @param {() => void} action */
   const leaving = (action) => () => {
     /** @type {HTMLElement | null} */ (document.querySelector("#sos button"))?.focus();
     action();
@@ -72,11 +72,11 @@ function Own({ live, sos: { on, told, wanted, busy, error, send, dismiss } }) {
   const failed = wanted !== null && error;
   if (!on && !wanted) return null;
   if (!on) {
-    return html`<div class="banner sos" id="my-sos">
-      <p role="alert">${failed ? html`<b>Your SOS could not be sent.</b> ${error} Call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
-      ${failed && html`<div class="buttons"><button onClick=${leaving(() => send(true))}>Try again</button><button onClick=${leaving(dismiss)}>Dismiss</button></div>`}</div>`;
+    return html`<div class="banner sos unsent" id="my-sos">
+      <p role="alert">${failed ? html`<b>Your SOS failed.</b> Try again, or call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
+      ${failed && html`<p>${error}</p><div class="buttons"><button onClick=${leaving(() => send(true))}>Try again</button><button onClick=${leaving(dismiss)}>Dismiss</button></div>`}</div>`;
   }
-  const audience = told === 0 || isAlone(live) ? "No friend can see it, because you are not sharing your location with any."
+  const audience = told === 0 || isAlone(live) ? "Nobody can see it, because you do not share your location with any friend."
     : told ? `It was sent to ${told === 1 ? "1 friend" : `${told} friends`}.` : "Friends you share with can see it.";
   return html`<div class="banner sos" id="my-sos">
     <p role="alert"><b>Your SOS is on.</b> ${audience} ${disclaimer}</p>
