@@ -1,0 +1,64 @@
+// The parts of Web Push that the browser tests cannot reach: a real subscription, and a click.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+const scope = "https://kith.test/map/";
+/** @type {string[]} */
+const log = [];
+/** @param {string} entry @param {unknown} [result] */
+const logged = (entry, result) => async () => (log.push(entry), result);
+/** @type {Map<string, string>} */
+const stored = new Map();
+/** @type {Record<string, (event: object) => void>} */
+const handlers = {};
+/** @type {{url: string, focus: () => unknown}[]} */
+const windows = [];
+const registration = {
+  scope, active: {}, getNotifications: async () => [],
+  pushManager: { subscribe: logged("subscribe", { toJSON: () => ({}) }), getSubscription: async () => ({ unsubscribe: logged("unsubscribe") }) },
+};
+const globals = {
+  window: globalThis, isSecureContext: true, PushManager: {}, Notification: { permission: "granted" },
+  document: { querySelector: () => null }, location: { href: scope },
+  localStorage: { getItem: stored.get.bind(stored), setItem: stored.set.bind(stored), removeItem: stored.delete.bind(stored) },
+  navigator: { serviceWorker: { register: async () => registration, getRegistration: async () => registration } },
+  self: {
+    registration, addEventListener: (/** @type {string} */ type, /** @type {() => void} */ fn) => (handlers[type] = fn),
+    clients: { matchAll: async () => windows, openWindow: (/** @type {string} */ url) => log.push(`open ${url}`) },
+  },
+};
+for (const [name, value] of Object.entries(globals)) Object.defineProperty(globalThis, name, { value });
+const { resumePush, subscribe, unsubscribe } = await import("../src/push.js");
+await import("../src/sw.js");
+
+/** @param {string} user @param {string} key the server's @returns {any} */
+const live = (user, key) => ({ me: { user }, call: async () => ({ json: async () => ({ key, id: "s1" }) }) });
+
+/** @param {Promise<unknown>} action @returns {Promise<string[]>} */
+const effects = (action) => action.then(() => log.splice(0));
+
+test("a subscription is renewed for its own user and key, and otherwise cancelled", async () => {
+  await effects(subscribe(live("alice", "old")));
+  assert.deepEqual(await effects(resumePush(live("alice", "old"))), ["subscribe"]);
+  assert.deepEqual(await effects(resumePush(live("alice", "new"))), ["unsubscribe", "subscribe"]);
+  assert.deepEqual(await effects(resumePush(live("bob", "new"))), ["unsubscribe"]);
+  assert.deepEqual(await effects(resumePush(live("alice", "new"))), []);
+});
+
+test("signing out cancels the subscription even if the server is down", async () => {
+  await effects(subscribe(live("alice", "key")));
+  assert.deepEqual(await effects(unsubscribe({ ...live("alice", "key"), call: () => Promise.reject(new Error("down")) })), ["unsubscribe"]);
+});
+
+test("the subscription of an application above the path prefix is left alone", async (t) => {
+  t.mock.method(globals.navigator.serviceWorker, "getRegistration", async () => ({ ...registration, scope: "https://kith.test/" }));
+  assert.deepEqual(await effects(subscribe(live("carol", "key"))), ["subscribe"]);
+});
+
+test("a click focuses the page, or opens it", async () => {
+  const click = () => effects(new Promise((waitUntil) => handlers.notificationclick({ notification: { close: logged("close") }, waitUntil })));
+  windows.push({ url: "https://kith.test/", focus: logged("focus another") });
+  assert.deepEqual(await click(), ["close", `open ${scope}`]);
+  windows.push({ url: `${scope}#panel`, focus: logged("focus") });
+  assert.deepEqual(await click(), ["close", "focus"]);
+});
