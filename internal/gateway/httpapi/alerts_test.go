@@ -193,9 +193,7 @@ func TestOwnTracksTransitions(t *testing.T) {
 	const shown = `{"_type":"location","tid":"ob","topic":"owntracks/bob/kith","lat":1.5,"lon":2.5,"tst":9,"acc":12},` + bob
 	require.JSONEq(t, fmt.Sprintf(`[%s,
 		{"_type":"transition","event":"enter","desc":"Gym","tid":"ob","topic":"owntracks/bob/kith/event","t":"c","tst":7,"wtst":1,"lat":1.5,"lon":2.5,"acc":12},
-		{"_type":"card","tid":%[2]q,"name":"rob"},
-		{"_type":"transition","event":"leave","desc":"Home","tid":%[2]q,"topic":"owntracks/rob/kith/event","t":"c","tst":8,"wtst":2},
-		%s]`, bob, trackerID("rob", map[string]bool{"ob": true}), shown), report(location))
+		%s]`, bob, shown), report(location), "rob is not visible")
 	require.Equal(t, []string{"take 1 watch"}, n.calls)
 
 	n.err = ports.ErrUnavailable

@@ -249,7 +249,7 @@ func (d degree) MarshalJSON() ([]byte, error) { return []byte(degrees(float64(d)
 // trackerAnswer is the view for an OwnTracks app: a location and a card for each
 // friend who has a card. Transitions come first, so that the locations decide where and
 // when the app last saw each friend.
-func trackerAnswer(near []presence.Near, cards trackerCardSet, transitions ...presence.PlaceTransition) []byte {
+func trackerAnswer(near []presence.Near, cards map[presence.PublicID]trackerCard, transitions ...presence.PlaceTransition) []byte {
 	near = slices.Clone(near)
 	slices.SortFunc(near, func(a, b presence.Near) int {
 		return strings.Compare(string(a.Position.User), string(b.Position.User))

@@ -17,17 +17,18 @@ type TrackerIDs interface {
 	AddTrackerIDs(ctx context.Context, viewer presence.UserID, ids map[presence.PublicID]string) error
 }
 
-type trackerCardSet = map[presence.PublicID]trackerCard
-
-// trackerCards returns the cards of users, which it sorts. A friend whose new tid was taken by
+// trackerCards returns the cards of the friends near. A friend whose new tid was taken by
 // a concurrent request has none until the next request.
-func (p *publicAPI) trackerCards(ctx context.Context, users []presence.PublicID) (trackerCardSet, error) {
-	cards := make(trackerCardSet, len(users))
-	if len(users) == 0 {
+func (p *publicAPI) trackerCards(ctx context.Context, near []presence.Near) (map[presence.PublicID]trackerCard, error) {
+	cards := make(map[presence.PublicID]trackerCard, len(near))
+	if len(near) == 0 {
 		return cards, nil
 	}
+	users := make([]presence.PublicID, len(near))
+	for i := range near {
+		users[i] = near[i].Position.User
+	}
 	slices.Sort(users)
-	users = slices.Compact(users)
 	ids, err := assignTrackerIDs(ctx, p.ports.TrackerIDs, callerOf(ctx).id, users)
 	if err != nil {
 		return nil, err

@@ -79,14 +79,9 @@ func (p *publicAPI) trackerFriends(ctx context.Context, device presence.DeviceID
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	users := make([]presence.PublicID, len(near))
-	for i := range near {
-		users[i] = near[i].Position.User
-	}
-	cards, err := p.trackerCards(ctx, users)
+	cards, err := p.trackerCards(ctx, near)
 	if err != nil {
 		return nil, edge.Unavailable("the position was stored, but the friends could not be loaded; retry the request")
 	}
-	transitions, cards := p.takeTransitions(ctx, device, cards)
-	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards, transitions...)}, nil
+	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards, p.takeTransitions(ctx, device)...)}, nil
 }

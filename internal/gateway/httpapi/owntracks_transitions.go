@@ -19,58 +19,42 @@ type trackerTransition struct {
 	WTST    int64  `json:"wtst"` // when the place was created
 
 	// The Android app moves the friend's marker here. It is never the place's position.
-	Lat *degree `json:"lat,omitempty"`
-	Lon *degree `json:"lon,omitempty"`
-	Acc *int64  `json:"acc,omitempty"`
+	Lat degree `json:"lat"`
+	Lon degree `json:"lon"`
+	Acc *int64 `json:"acc,omitempty"`
 }
 
-// takeTransitions returns the transitions that a device has not had, and cards extended by
-// their users. Failures are not the app's: a retry would not bring taken transitions back.
-func (p *publicAPI) takeTransitions(ctx context.Context, device presence.DeviceID, cards trackerCardSet) ([]presence.PlaceTransition, trackerCardSet) {
+// takeTransitions returns the transitions that a device has not had. A failure leaves them for
+// its next report.
+func (p *publicAPI) takeTransitions(ctx context.Context, device presence.DeviceID) []presence.PlaceTransition {
 	if p.ports.Places == nil {
-		return nil, cards
+		return nil
 	}
 	all, err := p.ports.Places.TakeTransitions(ctx, callerOf(ctx).id, device)
 	if err != nil {
 		_ = p.fail(err) // logs an unexpected error
-		return nil, cards
 	}
-	var users []presence.PublicID
-	for _, t := range all {
-		if _, ok := cards[t.User]; !ok {
-			users = append(users, t.User)
-		}
-	}
-	if len(users) == 0 {
-		return all, cards
-	}
-	for user := range cards {
-		users = append(users, user)
-	}
-	if more, err := p.trackerCards(ctx, users); err == nil {
-		cards = more
-	}
-	return all, cards
+	return all
 }
 
 // trackerTransitions returns the messages for transitions. Each follows its friend's card,
-// because the notification may show the name.
-func trackerTransitions(all []presence.PlaceTransition, near []presence.Near, cards trackerCardSet) (list []any) {
+// because the notification may show the name. Friends who are not visible are left out:
+// without a position, the Android app would move their markers to 0, 0.
+func trackerTransitions(all []presence.PlaceTransition, near []presence.Near, cards map[presence.PublicID]trackerCard) (list []any) {
 	for _, t := range all {
 		card, ok := cards[t.User]
-		if !ok {
+		i := slices.IndexFunc(near, func(n presence.Near) bool { return n.Position.User == t.User })
+		if !ok || i < 0 {
 			continue
 		}
+		shown := trackerLocation(near[i].Position, card.TID)
 		m := trackerTransition{
 			Type: "transition", Event: "leave", Desc: t.Name, TID: card.TID, Topic: trackerTopic(t.User) + "/event",
 			Trigger: "c", TST: int64(t.TS / 1000), WTST: int64(t.Created / 1000), // c: a circular region
+			Lat: shown.Lat, Lon: shown.Lon, Acc: shown.Acc,
 		}
 		if t.On {
 			m.Event = "enter"
-		}
-		if i := slices.IndexFunc(near, func(n presence.Near) bool { return n.Position.User == t.User }); i >= 0 {
-			shown := trackerLocation(near[i].Position, card.TID)
-			m.Lat, m.Lon, m.Acc = &shown.Lat, &shown.Lon, shown.Acc
 		}
 		list = append(list, card, m)
 	}

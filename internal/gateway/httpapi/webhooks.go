@@ -23,6 +23,11 @@ func (p *publicAPI) registerWebhooks() {
 			"default": {Description: "The event is retried with the same webhook-id"},
 		},
 	}}}
+	alert := *p.api.OpenAPI().Webhooks["event"].Post
+	alert.OperationID, alert.Summary = "alert", "A user arrived at a place, left it, or started or ended an SOS"
+	alert.Description = "Sent only to webhooks that list the type in events."
+	alert.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[wire.AlertEvent](p.api)}}}
+	p.api.OpenAPI().Webhooks["alert"] = &huma.PathItem{Post: &alert}
 	op := p.operatorCall("resync-webhooks", http.MethodPost, "/v1/webhooks/resync", "Resend the current state to all webhooks")
 	op.Description = "Resends the last event of each pair of friends with its original n. Use it after a receiver has lost data."
 	huma.Register(p.api, op, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
