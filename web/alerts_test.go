@@ -169,7 +169,9 @@ func TestAlerts_ChoicesPersist(t *testing.T) {
 		tb.click(`.alerts [name="` + kind + `"]`)
 	}
 	require.Eventually(t, func() bool {
-		var got struct{ Alerts []struct{ Near, Battery bool } }
+		var got struct {
+			Alerts []struct{ Near, Battery bool }
+		}
 		return json.Unmarshal(n.as("alice", http.MethodGet, "/v1/me/alerts", nil), &got) == nil && len(got.Alerts) == 1 && got.Alerts[0].Battery && !got.Alerts[0].Near
 	}, patience, 10*poll)
 	tb.run(chromedp.Reload())
