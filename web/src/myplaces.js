@@ -114,7 +114,7 @@ function Form({ live, map, pin, places: { setDraft, read }, draft }) {
       onInput=${(/** @type {FieldEvent} */ e) => change({ name: e.currentTarget.value })} /></label>
     <label class="inline"><span>Radius</span><input id="place-radius" type="range" min="0" max=${radii.length - 1} value=${radii.findIndex((r) => r >= draft.radius_m)}
       aria-valuetext=${metres(draft.radius_m)} onInput=${(/** @type {FieldEvent} */ e) => change({ radius_m: radii[Number(e.currentTarget.value)] })} /><b>${metres(draft.radius_m)}</b></label>
-    <p class="sub">Tap the map to move the circle, or move it to:</p>
+    <p class="sub">Tap the map to move the circle, or use:</p>
     <div class="buttons">
       ${pin.at && html`<button type="button" id="place-here" onClick=${moveToMe}>My location</button>`}
       <button type="button" onClick=${() => change(centreOf(map))}>Map centre</button>

@@ -174,7 +174,7 @@ var Oe=Object.create;var p7=Object.defineProperty;var Be=Object.getOwnPropertyDe
       onInput=${_=>g({name:_.currentTarget.value})} /></label>
     <label class="inline"><span>Radius</span><input id="place-radius" type="range" min="0" max=${J6.length-1} value=${J6.findIndex(_=>_>=l.radius_m)}
       aria-valuetext=${a1(l.radius_m)} onInput=${_=>g({radius_m:J6[Number(_.currentTarget.value)]})} /><b>${a1(l.radius_m)}</b></label>
-    <p class="sub">Tap the map to move the circle, or move it to:</p>
+    <p class="sub">Tap the map to move the circle, or use:</p>
     <div class="buttons">
       ${s.at&&v`<button type="button" id="place-here" onClick=${y}>My location</button>`}
       <button type="button" onClick=${()=>g(z9(e))}>Map centre</button>
