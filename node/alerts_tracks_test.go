@@ -26,6 +26,7 @@ type trackPoint struct {
 	presence.Fix
 	truth geo.Point
 	jump  bool
+	crash bool // the user's actor crashes after this fix, and forgets the fixes before it
 }
 
 // recordedTracks returns the tracks of a file in KITH_TEST_DATA or ../shared/data, if it is there.
@@ -70,8 +71,14 @@ func withNoise(r *rand.Rand, track []trackPoint, start presence.Millis, abroad g
 		p.Accuracy = []float32{5, 10, 10, 20, 20, 35, 65, 200}[r.IntN(8)]
 		sigma := float64(p.Accuracy) / 1.51
 		p.At = geo.Offset(p.truth, sigma*math.Hypot(r.NormFloat64(), r.NormFloat64()), 360*r.Float64())
+		if n := len(noisy); n > 0 && geo.Distance(p.truth, noisy[n-1].truth) > 100*float64(p.TS-noisy[n-1].TS)/1000 {
+			p.truth, p.jump = noisy[n-1].truth, true // an outlier of the recording itself
+			noisy = append(noisy, p)
+			continue
+		}
+		p.crash = len(noisy) > 0 && r.IntN(30) == 0
 		noisy = append(noisy, p)
-		switch p.TS += 2000; r.IntN(40) {
+		switch p.TS, p.crash = p.TS+2000, false; r.IntN(40) {
 		case 0:
 			p.At, p.Accuracy = geo.Offset(p.truth, 9000, 360*r.Float64()), 2000
 			noisy = append(noisy, p)
@@ -92,39 +99,33 @@ type crossing struct {
 	ts      presence.Millis
 }
 
-// twinCrossings applies the rules of docs/alerts.md to a whole track, by looking ahead.
+// twinCrossings applies the rules of docs/alerts.md to a whole track, by looking back and ahead.
 func twinCrossings(track []trackPoint, places []presence.Geofence) map[presence.PlaceID][]crossing {
 	track = slices.DeleteFunc(slices.Clone(track), func(p trackPoint) bool { return p.jump || p.Accuracy > 1000 })
-	measure := func(i int, g presence.Geofence) (inside, sure, outside bool) {
-		d, r, e := geo.Distance(track[i].At, g.At), float64(g.Radius), float64(max(track[i].Accuracy, 10))
-		return d+3*e <= r || d <= r/2 && e <= r, d+3*e <= r && e <= 100, d-3*e >= r
+	depth := func(i int, g presence.Geofence) float32 {
+		return (g.Radius - float32(geo.Distance(track[i].At, g.At))) / max(track[i].Accuracy, 10)
 	}
-	all, side, skip := map[presence.PlaceID][]crossing{}, map[presence.PlaceID]string{}, map[presence.PlaceID]int{}
+	good := func(i int) bool { return track[i].Accuracy <= 100 }
+	arrives := func(i int, g presence.Geofence) bool {
+		score, fixes := float32(0), 0
+		for ; fixes <= i && depth(i-fixes, g) >= 1 && (fixes < 2 || !track[i-fixes+1].crash); fixes++ {
+			score += depth(i-fixes, g) * depth(i-fixes, g)
+		}
+		return score >= 9 && (fixes > 1 || good(i))
+	}
+	all, side := map[presence.PlaceID][]crossing{}, map[presence.PlaceID]string{}
 	for i, p := range track {
+		silent := i+1 == len(track) || track[i+1].TS-p.TS >= 45_000
+		elsewhere := slices.ContainsFunc(places, func(g presence.Geofence) bool { return side[g.ID] == "out" && arrives(i, g) })
 		for _, g := range places {
-			inside, sure, outside := measure(i, g)
-			var nextInside, nextOutside, elsewhere bool
-			silent := i+1 == len(track) || track[i+1].TS-p.TS >= 45_000
-			if i+1 < len(track) {
-				nextInside, _, nextOutside = measure(i+1, g)
-			}
-			for _, other := range places { // an arrival that this fix completes
-				in, sure, _ := measure(i, other)
-				last := all[other.ID]
-				done := len(last) > 0 && last[len(last)-1].arrived && (last[len(last)-1].ts == p.TS && sure || skip[other.ID] == i && i > 0 && in)
-				elsewhere = elsewhere || done || side[other.ID] == "out" && sure
-			}
-			switch {
-			case side[g.ID] == "" && inside:
+			switch d := depth(i, g); {
+			case side[g.ID] == "" && d >= 1:
 				side[g.ID] = "in"
-			case side[g.ID] == "" && (outside || p.Accuracy <= 100 && geo.Distance(p.At, g.At) > float64(g.Radius)):
+			case side[g.ID] == "" && (d <= -3 || d < 0 && good(i)):
 				side[g.ID] = "out"
-			case side[g.ID] == "out" && (sure || inside && nextInside):
+			case side[g.ID] == "out" && arrives(i, g):
 				side[g.ID], all[g.ID] = "in", append(all[g.ID], crossing{g.ID, true, p.TS})
-				if !sure {
-					skip[g.ID] = i + 1
-				}
-			case side[g.ID] == "in" && outside && (nextOutside || p.Accuracy <= 100 && (silent || elsewhere)):
+			case side[g.ID] == "in" && d <= -3 && (i+1 < len(track) && depth(i+1, g) <= -3 || good(i) && (silent || elsewhere)):
 				side[g.ID], all[g.ID] = "out", append(all[g.ID], crossing{g.ID, false, p.TS})
 			}
 		}
@@ -140,15 +141,15 @@ func replayTrack(t *testing.T, w *alertWorld, track []trackPoint, places []prese
 	for _, g := range places {
 		w.put(bob, g)
 	}
-	for i, p := range track {
+	for _, p := range track {
 		w.RunFor(time.Duration(p.TS-w.now()) * time.Millisecond)
 		w.report(bob, p.Fix)
-		switch chance := w.Rand.IntN(30); {
-		case chance == 0 && !p.jump && !p.Coarse() && i > 0: // the client resends its last fix
+		switch {
+		case p.crash: // the client resends its last fix
 			w.Crash(bob.address())
 			bob.conn = 0
 			w.report(bob, p.Fix)
-		case chance == 1:
+		case w.Rand.IntN(30) == 0:
 			session := presence.Session(w.Now.UnixMicro() + 1)
 			c := w.Ask(bob.address(), func(ask actors.Ask) actors.Message { return &actors.HandOver{Ask: ask, Session: session} })
 			require.NotNil(t, c)
@@ -200,16 +201,19 @@ func TestAlerts_TracksWithNoiseEqualTheTwin(t *testing.T) {
 	require.Positive(t, visits)
 }
 
-// checkAgainstTruth requires that events alternate, that each has the phone on that side of the
-// edge, and that the phone counts as inside during each clear visit: three fixes in a row within
-// half the radius, each accurate to a tenth of it. It returns the number of those.
+// checkAgainstTruth requires that events alternate, that the phone really was on that side of
+// the edge at one of the deciding fixes, and that it counts as inside during each clear visit: three
+// fixes in a row within half the radius, each accurate to a tenth of it. It returns the number of those.
 func checkAgainstTruth(t *testing.T, track []trackPoint, g presence.Geofence, events []crossing) (visits int) {
-	known, inside, run := false, false, 0
+	known, inside, entered, run := false, false, false, 0
 	for _, p := range track {
 		d := geo.Distance(p.truth, g.At)
+		if !p.jump && !p.Coarse() { // during the present run of fixes that are measured inside
+			entered = (entered || d <= float64(g.Radius)) && geo.Distance(p.At, g.At) <= float64(g.Radius)
+		}
 		if len(events) > 0 && events[0].ts == p.TS {
 			require.False(t, known && events[0].arrived == inside, "%s: repeated", g.ID)
-			require.Equal(t, events[0].arrived, d <= float64(g.Radius), "%s: caused by noise at %.0f m", g.ID, d)
+			require.Equal(t, events[0].arrived, entered || d <= float64(g.Radius), "%s: caused by noise at %.0f m", g.ID, d)
 			known, inside, events = true, events[0].arrived, events[1:]
 		}
 		if run++; d > float64(g.Radius)/2 || p.Accuracy > g.Radius/10 || p.jump {

@@ -222,6 +222,16 @@ func (tw *town) person(user, device string) *person {
 			defer p.mu.Unlock()
 			note("%s %s", n.Op, n.User)
 		},
+		OnPlace: func(e kith.PlaceEvent) {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			note("%s %s %s", e.Event, e.User, e.Name)
+		},
+		OnSOS: func(s kith.SOS) {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			note("sos %s %t", s.User, s.On)
+		},
 		OnStrangers: func(m kith.Strangers) {
 			p.mu.Lock()
 			defer p.mu.Unlock()

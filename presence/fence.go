@@ -19,8 +19,12 @@ const (
 // The rules of a Fence; see docs/alerts.md.
 const (
 	leastError   = 10  // metres; phones understate their error, or do not state it
-	goodAccuracy = 100 // metres; a worse fix counts only together with a second one
-	clearErrors  = 3   // 4.5 standard deviations, since an accuracy is a 68 % radius
+	goodAccuracy = 100 // metres; a worse fix never counts alone
+
+	// A fix's depth is its distance inside the edge, in units of its accuracy. That is a 68 %
+	// radius, so clearDepth is 4.5 standard deviations.
+	clearDepth = 3
+	restDepth  = 2 // suffices if the device then rests
 
 	// DepartureDelay is how long a departure waits for a fix that contradicts it. It is longer
 	// than the usual interval between fixes.
@@ -47,9 +51,10 @@ type Fence struct {
 	Last   Millis    // of the last fix that was on Side
 	Shares ShareRevs // when the user was last known to be on Side
 
-	Pending Millis // of a fix on the other side that awaits confirmation; 0 = none
-	Good    bool   // that fix is accurate enough for a rest to confirm it
-	Due     Millis // when it counts without confirmation; 0 = never
+	Pending Millis  // of a fix on the other side that awaits confirmation; 0 = none
+	Score   float32 // the sum of the squared depths of consecutive fixes inside
+	Rests   bool    // a rest confirms the pending fix
+	Due     Millis  // when it counts without confirmation; 0 = never
 
 	SeenAt geo.Point // the last fix, which must not confirm itself
 	SeenTS Millis
@@ -63,50 +68,43 @@ func (f *Fence) Observe(p *Position, shares ShareRevs, now Millis) (crossed bool
 	if p.TS < f.TS || p.Coarse() {
 		return false
 	}
-	depth := float64(f.Radius) - geo.Distance(f.At, p.At)
-	if (depth >= 0) == (f.Side == Inside) {
+	inside := f.Radius - float32(geo.Distance(f.At, p.At))
+	if (inside >= 0) == (f.Side == Inside) {
 		f.Last, f.Shares = p.TS, shares
 	}
 	if p.TS == f.SeenTS && p.At == f.SeenAt {
 		return false
 	}
 	f.SeenTS, f.SeenAt = p.TS, p.At
-	side, clear := f.judge(depth, p.Accuracy)
-	if side == UnknownSide || side == f.Side {
-		f.Pending, f.Due = 0, 0
-		return false
+	depth, good := inside/leastError, !(p.Accuracy > goodAccuracy) // also if it is unknown
+	if p.Accuracy > leastError {
+		depth = inside / p.Accuracy
 	}
-	if f.Pending != 0 {
+	switch {
+	case f.Side == UnknownSide && (depth >= 1 || depth <= -clearDepth || depth < 0 && good):
+		f.Pending = p.TS
 		return true
+	case f.Side == Outside && depth >= 1:
+		first := f.Pending == 0
+		f.Pending, f.Score = p.TS, f.Score+depth*depth
+		f.Rests = good && f.Score >= restDepth*restDepth
+		return f.Score >= clearDepth*clearDepth && (good || !first)
+	case f.Side != Inside || depth > -clearDepth:
+		f.Pending, f.Score, f.Due = 0, 0, 0
+	case f.Pending != 0:
+		return true
+	default:
+		if f.Pending, f.Rests = p.TS, good; good {
+			f.Due = now + DepartureDelay
+		}
 	}
-	f.Pending, f.Good = p.TS, !(p.Accuracy > goodAccuracy)
-	if f.Good && side == Outside {
-		f.Due = now + DepartureDelay
-	}
-	return f.Side == UnknownSide || f.Good && clear && side == Inside
-}
-
-// judge returns the side that a fix speaks for, if any. depth is its distance inside the edge.
-func (f *Fence) judge(depth float64, accuracy float32) (side Side, clear bool) {
-	err, radius := float64(leastError), float64(f.Radius)
-	if accuracy > leastError {
-		err = float64(accuracy)
-	}
-	switch margin := clearErrors * err; {
-	case depth >= margin:
-		return Inside, true
-	case depth >= radius/2 && err <= radius:
-		return Inside, false
-	case -depth >= margin, f.Side == UnknownSide && depth < 0 && err <= goodAccuracy:
-		return Outside, true
-	}
-	return UnknownSide, false
+	return false
 }
 
 // Confirmed reports whether Cross must be called although no second fix has come: the device
 // rests at the pending fix, or a departure was not contradicted in time.
 func (f *Fence) Confirmed(rests bool, now Millis) bool {
-	return f.Pending != 0 && (rests && f.Good || f.Due != 0 && now >= f.Due)
+	return f.Pending != 0 && (rests && f.Rests || f.Due != 0 && now >= f.Due)
 }
 
 // Cross moves the user to the side of the pending fix, and returns what is to be recorded.
@@ -123,6 +121,6 @@ func (f *Fence) Cross(shares ShareRevs) *Observation {
 	if f.Side = Outside; o.On {
 		f.Side = Inside
 	}
-	f.TS, f.Last, f.Shares, f.Pending, f.Due = f.Pending, f.Pending, shares, 0, 0
+	f.TS, f.Last, f.Shares, f.Pending, f.Score, f.Due = f.Pending, f.Pending, shares, 0, 0, 0
 	return o
 }

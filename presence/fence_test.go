@@ -2,6 +2,8 @@ package presence
 
 import (
 	"fmt"
+	"math"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,11 +25,12 @@ func TestFence(t *testing.T) {
 	}{
 		"well inside":                    {Outside, []step{{69, 10}}, "0:true "},
 		"no accuracy":                    {Outside, []step{{69, Unset()}}, "0:true "},
-		"at the edge":                    {Outside, []step{{101, 5}, {80, 5}, {120, 5}, {75, 5}, rest, silence}, ""},
+		"at the edge":                    {Outside, []step{{101, 5}, {75, 5}, {120, 5}, {85, 5}, rest, silence}, ""},
 		"at the edge from inside":        {Inside, []step{{101, 5}, {125, 5}, {129, 5}, rest, silence}, ""},
-		"probably inside, once":          {Outside, []step{{10, 60}, silence, {90, 60}, {10, 60}}, ""},
-		"probably inside, twice":         {Outside, []step{{10, 60}, {40, 60}}, "1:true "},
-		"probably inside, at rest":       {Outside, []step{{10, 60}, rest}, "1:true "},
+		"probably inside, interrupted":   {Outside, []step{{10, 40}, silence, {90, 40}, {10, 40}}, ""},
+		"probably inside, twice":         {Outside, []step{{10, 40}, {15, 40}}, "1:true "},
+		"probably inside, at rest":       {Outside, []step{{10, 40}, rest}, "1:true "},
+		"possibly inside, five times":    {Outside, []step{{10, 65}, rest, {11, 65}, {10, 65}, {11, 65}, {10, 65}}, "5:true "},
 		"less accurate than the radius":  {Outside, []step{{0, 150}, {1, 150}, rest}, ""},
 		"one fix outside":                {Inside, []step{{900, 10}, {5, 10}, silence}, ""},
 		"two fixes outside":              {Inside, []step{{131, 10}, {160, 10}}, "1:false "},
@@ -56,6 +59,31 @@ func TestFence(t *testing.T) {
 			}
 		}
 		require.Equal(t, c.want, got, name)
+	}
+}
+
+func TestFence_OnePoorFixIsNoArrival(t *testing.T) {
+	f := Fence{At: geo.Point{Lat: 48e7, Lng: 11e7}, Radius: 5000, Side: Outside}
+	require.False(t, f.Observe(&Position{At: f.At, TS: 1, Accuracy: 500}, ShareRevs{}, 1))
+	require.False(t, f.Confirmed(true, DepartureDelay+1))
+	require.True(t, f.Observe(&Position{At: f.At, TS: 2, Accuracy: 500}, ShareRevs{}, 2))
+}
+
+// Each phone spends eight hours exactly on the edge, with independent Gaussian errors.
+func TestFence_NoiseAtTheEdgeCausesNoEvent(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for _, radius := range []float32{50, 100, 500} {
+		for _, accuracy := range []float32{5, 15, 30, 65, 200} {
+			for _, side := range []Side{Inside, Outside} {
+				f := Fence{At: geo.Point{Lat: 48e7, Lng: 11e7}, Radius: radius, Side: side}
+				edge := geo.Offset(f.At, float64(radius), 0)
+				for now := Millis(1); now < 8*3600_000; now += 30_000 {
+					at := geo.Offset(edge, float64(accuracy)/1.51*math.Hypot(r.NormFloat64(), r.NormFloat64()), 360*r.Float64())
+					crossed := f.Confirmed(false, now) || f.Observe(&Position{At: at, TS: now, Accuracy: accuracy}, ShareRevs{}, now)
+					require.False(t, crossed, "radius %v, accuracy %v, side %d", radius, accuracy, side)
+				}
+			}
+		}
 	}
 }
 
