@@ -14,6 +14,8 @@ import { useOverlay } from "./overlay.js";
 
 const radii = [50, 100, 150, 200, 300, 500, 750, 1000, 2000, 3000, 5000];
 const defaultRadius = 150;
+/** In a wider view, the centre is unlikely to be near the new place, so the map does not zoom to it. */
+const townZoom = 9;
 
 /** Friends see the id, so it must not reveal anything. randomUUID would require HTTPS. */
 const newID = () => Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -56,7 +58,7 @@ export function MyPlaces({ live, map, pin, places, onShowMap }) {
   const edit = (place) => {
     onShowMap();
     setDraft(place);
-    if (place.name) reveal(map, place); // a new place starts where the user is looking
+    if (place.name || map.map.getZoom() >= townZoom) reveal(map, place);
   };
   /** @param {Place} place */
   const remove = ({ id }) => removal.run(async () => {
