@@ -12,6 +12,8 @@ const (
 	// silenceCheck bounds how far the stored time lags behind the last report. A node that
 	// crashes has not stored its users' last reports.
 	silenceCheck = presence.Millis(10 * 60_000)
+	// silenceReturn is how long tracking apps get to report after the server was down.
+	silenceReturn = presence.Millis(20 * 60_000)
 	// silenceRetry is the delay of a notification while a node does not answer.
 	silenceRetry = presence.Millis(60_000)
 )
@@ -52,7 +54,7 @@ func (a *Accounts) CheckSilences(ctx context.Context, db store.AlertChoices) (mo
 
 // judgeSilence updates a check with the time at which the friend was last seen; 0 = unknown.
 func judgeSilence(s *store.Silence, seen, now presence.Millis, partial bool) {
-	first := s.Seen == 0
+	first, overdue := s.Seen == 0, now-s.Due > silenceCheck
 	s.Seen, s.Due = max(s.Seen, seen), now+silenceCheck
 	switch end := s.Seen + presence.SilentAfter; {
 	case s.Seen <= s.Alerted:
@@ -60,6 +62,8 @@ func judgeSilence(s *store.Silence, seen, now presence.Millis, partial bool) {
 		s.Due = min(s.Due, end)
 	case first: // the silence began before the user asked
 		s.Alerted = s.Seen
+	case overdue:
+		s.Due = now + silenceReturn
 	case partial && now < end+silenceCheck:
 		s.Due = now + silenceRetry
 	default:

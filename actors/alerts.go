@@ -17,7 +17,7 @@ type AskPosition struct {
 // OwnPosition is a user's position as friends see it.
 type OwnPosition struct {
 	Fix, Cell *presence.Position // for `exact` and `area`; nil = none
-	Shares    presence.ShareRevs
+	Shares    presence.ShareRev
 	Trusted   bool // Fix is current, precise and confirmed
 	Loading   bool // Cell may follow shortly
 }

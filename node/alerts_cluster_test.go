@@ -2,9 +2,11 @@ package node_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,6 +15,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/wire"
 )
 
@@ -76,4 +81,60 @@ func TestAlerts_OutlastTheNodesThatRecordedThem(t *testing.T) {
 		assert.Equal(c, slices.Repeat([]string{wire.PlaceArrived, wire.PlaceLeft}, 2), heard)
 	}, time.Minute, 50*time.Millisecond)
 	require.Len(t, bob.all("place"), 4)
+}
+
+// Traccar Client does not retry an SOS, so it cannot wait until a dead home has been replaced.
+func TestAlerts_AnSOSNeedsNoHome(t *testing.T) {
+	t.Parallel()
+	r := newJobsRing(t, 20*time.Second)
+	r.open(0)
+	r.open(1)
+	bob, alice := r.as("bob", 1).connect(t, "phone").at(0), r.as("alice", 1)
+	r.as("alice", 0).connect(t, "phone").at(100)
+	bob.sees("alice", 100)
+	var device struct{ Key string }
+	alice.call(t, http.MethodPost, "/v1/me/devices", map[string]string{"device": "app"}, &device)
+	post := func(path, body string) int {
+		q, err := http.NewRequestWithContext(t.Context(), http.MethodPost, alice.url+path, strings.NewReader(body))
+		require.NoError(t, err)
+		q.Header.Set("Authorization", "Bearer "+alice.token)
+		response, err := r.client.Do(q)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+		return response.StatusCode
+	}
+	active := func() []presence.Alert {
+		all, err := r.db.(store.Alerts).ActiveSOS(t.Context(), r.id("bob"), 1)
+		require.NoError(t, err)
+		return all
+	}
+	require.Equal(t, http.StatusOK, post("/v1/me/sos", ""))
+	require.True(t, active()[0].Located, "her home knows the position")
+	r.kill(0)
+	require.Equal(t, http.StatusOK, post("/v1/me/sos", `{"on":false}`))
+	require.Empty(t, active())
+	post("/in/"+device.Key, "id=1&lat=60.25&lon=13.4&alarm=sos")
+	require.Len(t, active(), 1)
+	require.EqualValues(t, 60.25e7, active()[0].At.Lat)
+	r.await("bob is told", func() bool { return len(bob.all("sos")) >= 3 })
+}
+
+func TestAlerts_ClientsReconnectIfTheirNodeMissedAnSOS(t *testing.T) {
+	t.Parallel()
+	r := newJobsRing(t, time.Minute)
+	r.open(0)
+	miss := func(change string) {
+		pgtest.Exec(t, string(r.cfg.Store.URL), change+"; DELETE FROM change_log; INSERT INTO change_log DEFAULT VALUES")
+	}
+	carol, bob := r.as("carol", 0).connect(t, "phone").at(0), r.as("bob", 0).connect(t, "phone")
+	alice := r.as("alice", 0).connect(t, "phone").at(0)
+	alice.sees("carol", 0) // her catch-up is over
+	miss(fmt.Sprintf("INSERT INTO sos VALUES (%d, 1, '', '', '')", r.id("bob")))
+	require.EqualValues(t, presence.Overloaded, alice.first("closed").Code)
+	bob.first("closed")
+	alice = r.as("alice", 0).connect(t, "phone")
+	alice.first("sos")
+	miss("DELETE FROM sos")
+	alice.first("closed")
+	require.Empty(t, carol.all("closed"), "she is not bob's friend")
 }

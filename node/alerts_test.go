@@ -169,10 +169,23 @@ func TestAlerts_ASilentPhoneIsReported(t *testing.T) {
 	bob.at(0)
 	bob.leave()
 	tw.as("ann", http.MethodPut, "/v1/me/alerts/bob", map[string]bool{"silent": true})
-	require.Eventually(t, func() bool { // the first check
-		due, err := tw.node.alerts.Store.DueSilences(t.Context(), presence.Millis(tw.now.now().UnixMilli()), 1)
-		return err == nil && len(due) == 0
-	}, patience, poll)
-	tw.later(time.Hour)
+	for range 7 { // one leap would count as an outage
+		require.Eventually(t, func() bool {
+			due, err := tw.node.alerts.Store.DueSilences(t.Context(), presence.Millis(tw.now.now().UnixMilli()), 1)
+			return err == nil && len(due) == 0
+		}, patience, poll)
+		tw.later(10 * time.Minute)
+	}
 	require.Contains(t, tw.browser.Next().Payload, `"type":"silent","user":"bob"`)
+}
+
+func TestAlerts_ANewFriendIsToldOfAnOfflineSender(t *testing.T) {
+	t.Parallel()
+	tw := newAlertTown(t)
+	tw.as("cy", http.MethodPost, "/v1/me/sos", nil)
+	ann := tw.person("ann", "phone")
+	ann.at(0) // her catch-up is over
+	tw.befriend("ann", "cy")
+	ann.sees("sos cy true")
+	require.Contains(t, tw.browser.Next().Payload, `"type":"sos","user":"cy"`)
 }

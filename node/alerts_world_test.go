@@ -47,6 +47,13 @@ func newAlertWorld(t *testing.T, db lastDB, seed uint64, people int) *alertWorld
 		}
 		return states, nil, nil
 	}
+	w.accounts.Committed = func(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
+		for _, d := range messages {
+			w.Send(d.To, d.Message)
+		}
+		w.After(0, w.follow)
+		return w.db.Observe(ctx, alerts.Consequences(c), w.rules())
+	}
 	for _, u := range w.people {
 		require.NoError(t, w.db.AddPushSubscription(t.Context(), store.PushSubscription{ID: string(u.name), User: u.id}, w.now()))
 	}

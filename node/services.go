@@ -54,7 +54,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 	}
 	n.changes = &changes.Applier{
 		Log: n.common.changes, Store: n.store.(store.Administration), Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys,
-		Stopped: n.trackers.Stopped, Now: n.now, Others: changes.Alone{Pace: n.cfg.Presence.FixInterval},
+		Stopped: n.trackers.Stopped, Alerts: n.alerts.Recorder, Now: n.now, Others: changes.Alone{Pace: n.cfg.Presence.FixInterval},
 	}
 	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}
 	n.overview = n.mode.wireServices(status.Overview{

@@ -72,7 +72,7 @@ type PlaceVisit struct {
 	User  PublicID
 	Place PlaceID
 	Name  string
-	Since Millis // 0 = the viewer was not told of the arrival
+	Since Millis // 0 = the viewer was not told of the arrival, or not shown the whole stay
 }
 
 // PlaceTransition is a friend's arrival or departure, for apps that poll.

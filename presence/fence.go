@@ -21,9 +21,8 @@ const (
 	leastError   = 10  // metres; phones understate their error, or do not state it
 	goodAccuracy = 100 // metres; a worse fix never counts alone
 
-	// A fix's depth is its distance inside the edge, in units of its accuracy. That is a 68 %
-	// radius, so clearDepth is 4.5 standard deviations.
-	clearDepth = 3
+	// ClearDepth is a Depth of 4.5 standard deviations, since an accuracy is a 68 % radius.
+	ClearDepth = 3
 	restDepth  = 2 // suffices if the device then rests
 
 	// DepartureDelay is how long a departure waits for a fix that contradicts it. It is longer
@@ -31,11 +30,20 @@ const (
 	DepartureDelay = Millis(45_000)
 )
 
-// ShareRevs are the revisions up to which an actor knew its user's shares at some moment.
-// A friend whose share became exact later must not learn where the user was then.
-type ShareRevs struct {
-	All  uint64 // of the share with everyone
-	AsOf uint32 // low bits
+// ShareRev is the low bits of the latest revision that an actor knew at some moment. A friend
+// whose share became exact later must not learn where the user was then.
+type ShareRev uint32
+
+// Before compares revisions as serial numbers (RFC 1982).
+func (r ShareRev) Before(other ShareRev) bool { return int32(r-other) < 0 }
+
+// Depth is the distance of p inside a circle, in units of its accuracy.
+func Depth(centre geo.Point, radius float32, p *Position) float32 {
+	inside := radius - float32(geo.Distance(centre, p.At))
+	if p.Accuracy > leastError {
+		return inside / p.Accuracy
+	}
+	return inside / leastError
 }
 
 // Fence follows a user's fixes across the edge of one geofence. It crosses between nodes, so
@@ -47,9 +55,10 @@ type Fence struct {
 	Rev    uint64 // changes with At and Radius
 
 	Side   Side
-	TS     Millis    // of the fix that decided Side; earlier fixes are ignored
-	Last   Millis    // of the last fix that was on Side
-	Shares ShareRevs // when the user was last known to be on Side
+	TS     Millis   // of the fix that decided Side; earlier fixes are ignored
+	Last   Millis   // of the last fix that was on Side
+	Shares ShareRev // when the user was last known to be on Side
+	Saved  ShareRev // the value of Shares in the store
 
 	Pending Millis  // of a fix on the other side that awaits confirmation; 0 = none
 	Score   float32 // the sum of the squared depths of consecutive fixes inside
@@ -64,32 +73,29 @@ type Fence struct {
 func (f Fence) Format(s fmt.State, _ rune) { _, _ = fmt.Fprintf(s, "fence(side=%d)", f.Side) }
 
 // Observe takes the user's position, and reports whether Cross must be called now.
-func (f *Fence) Observe(p *Position, shares ShareRevs, now Millis) (crossed bool) {
+func (f *Fence) Observe(p *Position, shares ShareRev, now Millis) (crossed bool) {
 	if p.TS < f.TS || p.Coarse() {
+		f.Rests = false // a rest would be at p, not at the pending fix
 		return false
 	}
-	inside := f.Radius - float32(geo.Distance(f.At, p.At))
-	if (inside >= 0) == (f.Side == Inside) {
+	depth, good := Depth(f.At, f.Radius, p), !(p.Accuracy > goodAccuracy) // also if it is unknown
+	if (depth >= 0) == (f.Side == Inside) {
 		f.Last, f.Shares = p.TS, shares
 	}
 	if p.TS == f.SeenTS && p.At == f.SeenAt {
 		return false
 	}
 	f.SeenTS, f.SeenAt = p.TS, p.At
-	depth, good := inside/leastError, !(p.Accuracy > goodAccuracy) // also if it is unknown
-	if p.Accuracy > leastError {
-		depth = inside / p.Accuracy
-	}
 	switch {
-	case f.Side == UnknownSide && (depth >= 1 || depth <= -clearDepth || depth < 0 && good):
+	case f.Side == UnknownSide && (depth >= 1 || depth <= -ClearDepth || depth < 0 && good):
 		f.Pending = p.TS
 		return true
 	case f.Side == Outside && depth >= 1:
 		first := f.Pending == 0
 		f.Pending, f.Score = p.TS, f.Score+depth*depth
 		f.Rests = good && f.Score >= restDepth*restDepth
-		return f.Score >= clearDepth*clearDepth && (good || !first)
-	case f.Side != Inside || depth > -clearDepth:
+		return f.Score >= ClearDepth*ClearDepth && (good || !first)
+	case f.Side != Inside || depth > -ClearDepth:
 		f.Pending, f.Score, f.Due = 0, 0, 0
 	case f.Pending != 0:
 		return true
@@ -108,7 +114,7 @@ func (f *Fence) Confirmed(rests bool, now Millis) bool {
 }
 
 // Cross moves the user to the side of the pending fix, and returns what is to be recorded.
-func (f *Fence) Cross(shares ShareRevs) *Observation {
+func (f *Fence) Cross(shares ShareRev) *Observation {
 	o := &Observation{Kind: PlaceAlert, Place: f.ID, Rev: f.Rev, TS: f.Pending, Before: f.Last, Shares: shares}
 	switch f.Side {
 	case UnknownSide:
@@ -121,6 +127,17 @@ func (f *Fence) Cross(shares ShareRevs) *Observation {
 	if f.Side = Outside; o.On {
 		f.Side = Inside
 	}
+	f.Saved = shares
 	f.TS, f.Last, f.Shares, f.Pending, f.Score, f.Due = f.Pending, f.Pending, shares, 0, 0, 0
 	return o
+}
+
+// Stay returns what is to be recorded if the user has been at the place since a share was
+// widened, or nil. The next session needs that to tell those friends of the departure.
+func (f *Fence) Stay(widened ShareRev) *Observation {
+	if f.Side != Inside || !f.Saved.Before(widened) || f.Shares.Before(widened) {
+		return nil
+	}
+	f.Saved = f.Shares
+	return &Observation{Kind: PlaceAlert, Place: f.ID, Rev: f.Rev, TS: f.Last, Shares: f.Shares, Stays: true}
 }

@@ -50,10 +50,10 @@ func TestFence(t *testing.T) {
 				now += DepartureDelay
 			} else if s != rest {
 				p := &Position{At: geo.Offset(centre, s.metres, 0), TS: now, Accuracy: s.acc}
-				crossed = f.Observe(p, ShareRevs{}, now) || f.Observe(p, ShareRevs{}, now) // a fix does not confirm itself
+				crossed = f.Observe(p, 0, now) || f.Observe(p, 0, now) // a fix does not confirm itself
 			}
 			if crossed || f.Confirmed(s == rest, now) {
-				if o := f.Cross(ShareRevs{}); !o.Quiet {
+				if o := f.Cross(0); !o.Quiet {
 					got += fmt.Sprintf("%d:%t ", i, o.On)
 				}
 			}
@@ -64,9 +64,9 @@ func TestFence(t *testing.T) {
 
 func TestFence_OnePoorFixIsNoArrival(t *testing.T) {
 	f := Fence{At: geo.Point{Lat: 48e7, Lng: 11e7}, Radius: 5000, Side: Outside}
-	require.False(t, f.Observe(&Position{At: f.At, TS: 1, Accuracy: 500}, ShareRevs{}, 1))
+	require.False(t, f.Observe(&Position{At: f.At, TS: 1, Accuracy: 500}, 0, 1))
 	require.False(t, f.Confirmed(true, DepartureDelay+1))
-	require.True(t, f.Observe(&Position{At: f.At, TS: 2, Accuracy: 500}, ShareRevs{}, 2))
+	require.True(t, f.Observe(&Position{At: f.At, TS: 2, Accuracy: 500}, 0, 2))
 }
 
 // Each phone spends eight hours exactly on the edge, with independent Gaussian errors.
@@ -79,7 +79,7 @@ func TestFence_NoiseAtTheEdgeCausesNoEvent(t *testing.T) {
 				edge := geo.Offset(f.At, float64(radius), 0)
 				for now := Millis(1); now < 8*3600_000; now += 30_000 {
 					at := geo.Offset(edge, float64(accuracy)/1.51*math.Hypot(r.NormFloat64(), r.NormFloat64()), 360*r.Float64())
-					crossed := f.Confirmed(false, now) || f.Observe(&Position{At: at, TS: now, Accuracy: accuracy}, ShareRevs{}, now)
+					crossed := f.Confirmed(false, now) || f.Observe(&Position{At: at, TS: now, Accuracy: accuracy}, 0, now)
 					require.False(t, crossed, "radius %v, accuracy %v, side %d", radius, accuracy, side)
 				}
 			}
@@ -89,8 +89,8 @@ func TestFence_NoiseAtTheEdgeCausesNoEvent(t *testing.T) {
 
 func TestFence_IgnoresFixesFromBeforeItsLastChange(t *testing.T) {
 	f := Fence{At: geo.Point{Lat: 48e7, Lng: 11e7}, Radius: 100, Side: Outside, TS: 5000}
-	require.False(t, f.Observe(&Position{At: f.At, TS: 4999}, ShareRevs{}, 6000))
-	require.True(t, f.Observe(&Position{At: f.At, TS: 5001}, ShareRevs{}, 6000))
+	require.False(t, f.Observe(&Position{At: f.At, TS: 4999}, 0, 6000))
+	require.True(t, f.Observe(&Position{At: f.At, TS: 5001}, 0, 6000))
 }
 
 func TestAlertTypesPrintNoPosition(t *testing.T) {

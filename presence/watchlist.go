@@ -13,9 +13,10 @@ type Watchlist struct {
 	Near   []NearWatch // in order of Friend
 	SOS    bool
 
-	Battery bool // a friend wants to know when it is low
-	// All of these friends were told that it is low, or none was. If some were, both are false.
-	BatteryLow, BatteryFine bool
+	Widened ShareRev // of the last new friendship or share that may have become exact
+
+	Battery     bool // a friend wants to know when it is low
+	BatteryFine bool // no friend has been told so since it recovered
 }
 
 // NearWatch is a friend whose approach the user wants to know of.
@@ -43,7 +44,7 @@ type Observation struct {
 	TS   Millis
 
 	// Of PlaceAlert and BatteryAlert.
-	Shares     ShareRevs
+	Shares     ShareRev
 	Everywhere bool     // friends may know at any distance
 	InRange    []UserID // otherwise only these may, in order
 
@@ -52,6 +53,7 @@ type Observation struct {
 	Rev    uint64 // Fence.Rev
 	Before Millis // the last fix on the previous side
 	Quiet  bool   // the first side of a place is no event
+	Stays  bool   // only Shares has changed
 
 	Friend UserID // of NearAlert
 

@@ -18,6 +18,8 @@ type Alerts interface {
 	SetSOS(ctx context.Context, o *presence.Observation, rules AlertRules) (friends int, err error)
 	// ActiveSOS returns the viewer's own SOS, and those of friends who share with the viewer.
 	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]presence.Alert, error)
+	// SOSAudience returns the users whose SOS is on, and their friends, in order.
+	SOSAudience(ctx context.Context) ([]presence.UserID, error)
 }
 
 // AlertRules are the settings under which alerts are made.
@@ -53,7 +55,7 @@ type Geofences interface {
 type Visit struct {
 	User presence.PublicID
 	presence.Geofence
-	Since presence.Millis // 0 = the viewer was not told of the arrival
+	Since presence.Millis // 0 = the viewer was not told of the arrival, or not shown the whole stay
 }
 
 // AlertChoices keeps which push notifications users want. A choice ends with the friendship.

@@ -8,8 +8,10 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// sosEvery is the least time between two updates of the position of an SOS.
-const sosEvery = presence.Millis(10_000)
+const (
+	sosEvery = presence.Millis(10_000)      // the least time between two positions of an SOS
+	lowEvery = presence.Millis(10 * 60_000) // and between two observations of a low battery
+)
 
 // alerts exists only for a user with something to watch (U25). See docs/design/alerts.md.
 type alerts struct {
@@ -18,7 +20,7 @@ type alerts struct {
 
 	fix, cell *presence.Position // last recorded for the SOS
 	sosAt     presence.Millis    // the earliest time of its next update
-	sosDue    bool               // shares or friendships have changed since
+	lowAt     presence.Millis    // when a low battery is recorded again, for friends who could not be told
 }
 
 // stepAlerts handles the messages about alerts, and reports whether m is one.
@@ -28,7 +30,7 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 		t.readWatchlist()
 	case *actors.AskPosition:
 		cell, loading := t.cellShown()
-		t.out.Reply(m.Ask, actors.OwnPosition{Fix: t.position, Cell: cell, Shares: t.shareRevs(), Trusted: t.trusted(), Loading: loading})
+		t.out.Reply(m.Ask, actors.OwnPosition{Fix: t.position, Cell: cell, Shares: t.shareRev(), Trusted: t.trusted(), Loading: loading})
 	case *actors.Result:
 		if _, ok := m.Request.(actors.ReadWatchlist); !ok {
 			return false
@@ -91,8 +93,13 @@ func (a *alerts) nearWatch(id presence.UserID) *presence.NearWatch {
 	return &a.Near[i]
 }
 
-func (s *State) shareRevs() presence.ShareRevs {
-	return presence.ShareRevs{All: s.allRev, AsOf: s.asOf}
+// shareRev is the latest revision that the actor knows. All earlier changes are committed.
+func (s *State) shareRev() presence.ShareRev {
+	all, friends := presence.ShareRev(s.allRev), presence.ShareRev(s.asOf)
+	if s.allRev != 0 && friends.Before(all) {
+		return all
+	}
+	return friends
 }
 
 // trusted reports whether the position may cause alerts. A restored one may be a jump whose
@@ -115,7 +122,7 @@ func (t *turn) finishAlerts(a *alerts, m actors.Message) {
 	case *actors.Hello:
 		from = m.Told.From
 	case *actors.ShareChanged, *actors.FriendChanged:
-		a.sosDue = true
+		a.Widened = t.shareRev()
 	}
 	if a.SOS {
 		t.updateSOS(a)
@@ -139,7 +146,7 @@ func (t *turn) finishAlerts(a *alerts, m actors.Message) {
 
 // checkFences records the crossings up to the given time, departures first.
 func (t *turn) checkFences(a *alerts, until presence.Millis) {
-	trusted, shares := t.trusted(), t.shareRevs()
+	trusted, shares := t.trusted(), t.shareRev()
 	var arrivals []*presence.Observation
 	for i := range a.Fences {
 		f := &a.Fences[i]
@@ -157,6 +164,9 @@ func (t *turn) checkFences(a *alerts, until presence.Millis) {
 			t.observe(f.Cross(shares))
 		} else {
 			t.wakeBy(f.Due)
+		}
+		if o := a.Fences[i].Stay(a.Widened); o != nil {
+			t.observe(o)
 		}
 	}
 	for _, o := range arrivals {
@@ -177,14 +187,14 @@ func (t *turn) checkBattery(a *alerts) {
 		return
 	}
 	level := t.position.Battery
-	if low := level <= presence.BatteryLow; low && !a.BatteryLow || level >= presence.BatteryRecovered && !a.BatteryFine {
-		a.BatteryLow, a.BatteryFine = low, !low
-		t.observe(&presence.Observation{Kind: presence.BatteryAlert, On: low, TS: t.position.TS, Shares: t.shareRevs()})
+	if low := level <= presence.BatteryLow; low && (a.BatteryFine || t.now >= a.lowAt) || level >= presence.BatteryRecovered && !a.BatteryFine {
+		a.BatteryFine, a.lowAt = !low, t.now+lowEvery
+		t.observe(&presence.Observation{Kind: presence.BatteryAlert, On: low, TS: t.position.TS, Shares: t.shareRev()})
 	}
 }
 
 // checkNear changes w only by distance, so that a friend who reconnects nearby causes no alert.
-// A wider radius than the default, which lasts only while a map is open, does not count.
+// Nor does a change of the user's radius, which lasts only while a map is open.
 func (t *turn) checkNear(w *presence.NearWatch) {
 	if !t.trusted() {
 		return
@@ -195,7 +205,7 @@ func (t *turn) checkNear(w *presence.NearWatch) {
 		isNear = isNear && !far
 	} else if f := &t.active[i]; f.has(knows) && !f.has(jumped|hides) && !f.vague() {
 		distance := float32(t.to(f))
-		isNear = f.has(near) && distance <= radius || isNear && distance <= presence.ExitRadius(radius)
+		isNear = f.has(near) && distance <= radius || isNear && distance <= presence.ExitRadius(t.cfg.Radius)
 	}
 	if isNear != w.Near {
 		w.Near = isNear
@@ -232,16 +242,15 @@ func (t *turn) cellShown() (cell *presence.Position, loading bool) {
 	return t.positionFor(presence.Area), false
 }
 
-// updateSOS records the position of an SOS. It does so too when the shares may have changed,
-// so that the store tells the friends who may know of it from now on.
+// updateSOS records the position of an SOS.
 func (t *turn) updateSOS(a *alerts) {
 	if t.located && !t.ready {
 		return
 	}
 	cell, _ := t.cellShown()
 	switch moved := t.position != a.fix; {
-	case a.sosDue, cell != a.cell, moved && t.now >= a.sosAt:
-		a.fix, a.cell, a.sosAt, a.sosDue = t.position, cell, t.now+sosEvery, false
+	case cell != a.cell, moved && t.now >= a.sosAt:
+		a.fix, a.cell, a.sosAt = t.position, cell, t.now+sosEvery
 		t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: a.fix, Cell: cell})
 	case moved:
 		t.wakeBy(a.sosAt)

@@ -201,7 +201,6 @@ func (t *turn) onRest(m *actors.Rest) {
 
 func (t *turn) rest() {
 	t.still = true
-	t.markRestored(t.replaying)
 	t.stayPresent()
 }
 

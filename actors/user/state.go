@@ -56,7 +56,7 @@ const (
 	hasDevice marks = 1 << iota // firstDevice is in use
 	tracked                     // a device has reported over HTTP
 	recalled                    // the stored record of the leading device has been merged
-	restored                    // the position is from before a crash or restart, and no report has followed
+	restored                    // the position is from before a crash or restart, and no fix has followed
 )
 
 func (s *State) marked(m marks) bool { return s.marks&m != 0 }

@@ -77,7 +77,7 @@ func (n *alertNode) TakeTransitions(_ context.Context, user presence.UserID, dev
 	return n.transitions, n.note("take", user, device)
 }
 
-func (n *alertNode) SetSOS(_ context.Context, user presence.UserID, on bool) (int, error) {
+func (n *alertNode) SetSOS(_ context.Context, user presence.UserID, on bool, _ ...presence.Fix) (int, error) {
 	return 3, n.note("sos", user, on, "fixes", len(n.history[user]))
 }
 

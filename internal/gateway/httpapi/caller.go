@@ -26,6 +26,8 @@ type caller struct {
 	access presence.Access
 
 	checked time.Time // when this node began to authenticate the caller
+
+	homeless bool // the call is served here because the user's home failed; see forwardSOS
 }
 
 const invalidToken = `Bearer realm="kith", error="invalid_token"`

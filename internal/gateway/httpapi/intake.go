@@ -98,9 +98,13 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 	case err != nil:
 		return nil, edge.NewProblem(http.StatusUnprocessableEntity, wire.BadField, "%v", err)
 	}
-	err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests}, now)
+	if callerOf(ctx).homeless {
+		err = edge.Unavailable("the SOS has started, but the position was not stored; retry the request")
+	} else {
+		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests}, now)
+	}
 	if report.SOS { // even if the position was not stored, because not every app retries
-		err = cmp.Or(p.startAppSOS(ctx), err)
+		err = cmp.Or(p.startAppSOS(ctx, report.Fixes), err)
 	}
 	if err != nil {
 		return nil, err

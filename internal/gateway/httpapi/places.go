@@ -42,7 +42,7 @@ type VisitBody struct {
 	User  presence.PublicID `json:"user" example:"bob"`
 	Place presence.PlaceID  `json:"place" example:"school"`
 	Name  string            `json:"name" example:"School" doc:"The name of the place"`
-	Since presence.Millis   `json:"since,omitempty" doc:"When they arrived, in Unix milliseconds; absent if I was not told of the arrival"`
+	Since presence.Millis   `json:"since,omitempty" doc:"When they arrived, in Unix milliseconds; absent unless I was told of the arrival and they have shared exactly since"`
 }
 
 // VisitsBody lists the friends who are at their places.

@@ -35,6 +35,11 @@ func (p *publicAPI) forward(w http.ResponseWriter, r *http.Request, c *caller, k
 		return true
 	}
 	home, err := p.ports.Router.Route(r.Context(), ports.RouteQuery{User: c.id, Public: c.public, Claim: kind == reportCall, Forwarded: edge.IsForwarded(r)})
+	if (err != nil || home != nil) && !edge.IsForwarded(r) {
+		if body, ok := p.peekSOS(w, r); ok {
+			return p.forwardSOS(w, r, body, c, home)
+		}
+	}
 	switch {
 	case kind == readCall:
 		return home != nil && overLimit(w, r, vouching{home, c})

@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/presence"
 )
 
 // SOSChangeBody starts or ends an SOS.
@@ -21,10 +22,13 @@ type SOSBody struct {
 	Friends int  `json:"friends" doc:"The number of friends with whom I share, who are told"`
 }
 
-const noSOS = "SOS is not available on this server"
+const (
+	sosPath = "/v1/me/sos"
+	noSOS   = "SOS is not available on this server"
+)
 
 func (p *publicAPI) registerSOS() {
-	op := p.userOperation("sos", http.MethodPost, "/v1/me/sos", "Start or end my SOS", p.ports.SOS != nil, noSOS)
+	op := p.userOperation("sos", http.MethodPost, sosPath, "Start or end my SOS", p.ports.SOS != nil, noSOS)
 	op.Description = "Tells the friends with whom I share, at any distance, at the precision that each may see. The request is idempotent. " +
 		"Starting is limited to once every 6 seconds, with a burst of 10; that limit does not apply to ending."
 	huma.Register(p.api, op, p.setSOS)
@@ -49,7 +53,7 @@ func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody 
 const sosPatience = 6 * time.Second
 
 // startAppSOS starts an SOS for a tracking app. Every failure is a 503; see HT9.
-func (p *publicAPI) startAppSOS(ctx context.Context) error {
+func (p *publicAPI) startAppSOS(ctx context.Context, fixes []presence.Fix) error {
 	if p.ports.SOS == nil {
 		return edge.Unavailable(noSOS)
 	}
@@ -58,7 +62,7 @@ func (p *publicAPI) startAppSOS(ctx context.Context) error {
 	if wait = delay(ctx, wait, booked); wait > 0 {
 		return sendLater(wait)
 	}
-	if _, err := p.ports.SOS.SetSOS(ctx, who.id, true); err != nil {
+	if _, err := p.ports.SOS.SetSOS(ctx, who.id, true, fixes...); err != nil {
 		_ = p.fail(err) // logs an unexpected error
 		return edge.Unavailable("the SOS could not be started; retry the request")
 	}

@@ -26,7 +26,8 @@ type Places interface {
 // SOS starts and ends calls for help. Connections hear of them by Hub.Notify.
 type SOS interface {
 	// SetSOS is idempotent. friends is the number with whom the user shares, who are told.
-	SetSOS(ctx context.Context, user presence.UserID, on bool) (friends int, err error)
+	// The last of the fixes that came with the call is used if the user has no position.
+	SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (friends int, err error)
 	// ActiveSOS returns those that are on: the user's own, and those of friends who share with the user.
 	ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error)
 }

@@ -77,6 +77,7 @@ type Conn struct {
 	warned    bool               // of the end of the token
 	said      bool               // our close frame is written
 	told      bool               // the client's close frame has come
+	hadSOS    bool               // the client has been told of an SOS
 	pending   *pending           // what waits to be written; nil if nothing does
 	entry     *entrance          // while entering
 	held      *held              // news of rooms that waits for an answer; nil = none has to

@@ -60,12 +60,28 @@ func (c *Conn) catchUpSOS() bool {
 		}
 		for i := range changes {
 			c.enqueue(func(p *pending) {
+				c.hadSOS = true
 				c.meet(p, changes[i].User)
 				c.event(p, func(b []byte) []byte { return wire.AppendAlert(b, &changes[i]) })
 			})
 		}
 		sent = active
 	}
+}
+
+// RepeatSOS is for a node that may have missed the start or end of an SOS. It has the clients
+// reconnect who were told of one, and those of the given users, which are in order.
+func (h *Hub) RepeatSOS(users []presence.UserID) {
+	h.conns.each(func(c *Conn) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.phase != open { // before that, c.user belongs to the reading goroutine
+			return
+		}
+		if _, found := slices.BinarySearch(users, c.user); found || c.hadSOS {
+			c.closeLocked(presence.Overloaded, "Alerts may have been missed; connect again.")
+		}
+	})
 }
 
 // activeSOS retries a failed read, within CallWithin in all.

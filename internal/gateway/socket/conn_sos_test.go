@@ -23,7 +23,7 @@ type stageSOS struct {
 	failure error
 }
 
-func (f *stageSOS) SetSOS(_ context.Context, _ presence.UserID, on bool) (int, error) {
+func (f *stageSOS) SetSOS(_ context.Context, _ presence.UserID, on bool, _ ...presence.Fix) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.changes = append(f.changes, on)

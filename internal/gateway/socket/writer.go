@@ -238,6 +238,7 @@ func (c *Conn) notify(n presence.Notice) {
 	case n.Kind == presence.Looked:
 		c.tellStrangers(n.Lookout)
 	case n.Kind == presence.Alerted:
+		c.hadSOS = c.hadSOS || n.Alert.Kind == presence.SOSAlert
 		c.meet(c.waiting(), n.Alert.User)
 		c.post(func(b []byte) []byte { return wire.AppendAlert(b, n.Alert) })
 	default:

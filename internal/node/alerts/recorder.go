@@ -63,6 +63,30 @@ func (r *Recorder) Connect(services *host.Services) {
 	})
 }
 
+// Changed takes a change that this node has committed.
+func (r *Recorder) Changed(c *store.Change) {
+	for _, o := range Consequences(c) {
+		r.add(o)
+	}
+}
+
+// Consequences returns the observations that bring an SOS to the friends who may know of it
+// after a change. They cannot come from the sender's actor, since the sender may be offline.
+func Consequences(c *store.Change) []*presence.Observation {
+	switch {
+	case c.Share != nil:
+		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Share.User}}
+	case c.Pair != nil && c.Pair.Outcome.Became:
+		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Pair.A.ID}, {Kind: presence.SOSAlert, User: c.Pair.B.ID}}
+	}
+	return nil
+}
+
+// SOSAudience returns the users who may have to be told of an active SOS, in order.
+func (r *Recorder) SOSAudience(ctx context.Context) ([]presence.UserID, error) {
+	return r.c.Store.SOSAudience(ctx)
+}
+
 func (r *Recorder) rules() store.AlertRules {
 	rules := r.c.Rules
 	rules.Now = presence.Millis(r.c.Now().UnixMilli())

@@ -9,7 +9,6 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -84,8 +83,7 @@ func (s Service) DeletePlace(ctx context.Context, user presence.UserID, id prese
 	return s.stored(ctx, s.Store.DeleteGeofence(ctx, user, id))
 }
 
-// Visits implements ports.Places. A viewer who was not told of an arrival must see the friend
-// inside the place: the stored side may be from a time of hiding.
+// Visits implements ports.Places.
 func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []presence.PlaceVisit, err error) {
 	stored, err := s.Store.Visits(ctx, user, s.rules().Now)
 	if err != nil || len(stored) == 0 {
@@ -99,11 +97,21 @@ func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []pre
 		}
 	}
 	for _, v := range stored {
-		if p := shown[v.User]; p != nil && (v.Since != 0 || !p.Coarse() && geo.Distance(p.At, v.At) <= float64(v.Radius)) {
+		if p := shown[v.User]; p != nil && shows(p, &v) {
 			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Since: v.Since})
 		}
 	}
 	return visits, err
+}
+
+// shows reports whether a position agrees with a visit. A viewer who was not told of the arrival
+// must see the friend inside the place, because the stored side may be from a time of hiding.
+func shows(p *presence.Position, v *store.Visit) bool {
+	depth := presence.Depth(v.At, v.Radius, p)
+	if v.Since == 0 {
+		return depth >= 0 && !p.Coarse()
+	}
+	return depth > -presence.ClearDepth
 }
 
 // TakeTransitions implements ports.Places.
@@ -113,11 +121,14 @@ func (s Service) TakeTransitions(ctx context.Context, user presence.UserID, devi
 }
 
 // SetSOS implements ports.SOS.
-func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool) (int, error) {
+func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (int, error) {
 	o := &presence.Observation{Kind: presence.SOSAlert, User: user, On: on}
 	if on {
 		p := s.position(ctx, user)
 		o.Fix, o.Cell = p.Fix, p.Cell
+	}
+	if n := len(fixes); o.Fix == nil && n > 0 && !fixes[n-1].Nowhere() {
+		o.Fix = &presence.Position{At: fixes[n-1].At, TS: fixes[n-1].TS, Accuracy: fixes[n-1].Accuracy}
 	}
 	friends, err := s.c.Store.SetSOS(ctx, o, s.rules())
 	return friends, s.stored(ctx, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
+	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -24,6 +25,7 @@ type Applier struct {
 	Hub      *socket.Hub
 	Accounts *account.Accounts
 	Keys     *account.Keys
+	Alerts   *alerts.Recorder
 	Stopped  func([]presence.UserID) // told which actors were stopped
 	Now      func() time.Time
 	Others   Others
@@ -77,6 +79,11 @@ func (a *Applier) missedChanges(ctx context.Context, diverged bool) error {
 	}
 	a.Host.SendAll(actors.RoomKind, &actors.Resync{})
 	if !diverged {
+		audience, err := a.Alerts.SOSAudience(ctx)
+		if err != nil {
+			return err
+		}
+		a.Hub.RepeatSOS(audience)
 		a.Others.resync(a.Host)
 		return nil
 	}
@@ -94,6 +101,7 @@ func (a *Applier) missedChanges(ctx context.Context, diverged bool) error {
 // Committed implements account.Accounts.Committed.
 func (a *Applier) Committed(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
 	a.Others.committed(ctx, a, c, messages)
+	a.Alerts.Changed(c)
 	return a.Log.Sync(ctx)
 }
 

@@ -6,28 +6,31 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
+
+// exactSince is the revision since which friendship f exists, and its share is unchanged or exact.
+var exactSince = greatest("f.exact_rev", "coalesce(f.began, f.rev)")
 
 // Watchlist implements store.Alerts.
 func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error) {
 	// The revision is read first, so the rest is at least as new.
 	w, id := new(presence.Watchlist), int64(user)
 	var exists bool
-	var watchers, told int
+	var widened uint64
 	err := db.readBatch(ctx,
 		Query{`SELECT alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1),
-			(SELECT count(*) FROM alert_choice WHERE friend = ?1 AND battery = 1),
-			(SELECT count(*) FROM alert_choice WHERE friend = ?1 AND battery = 1 AND is_low = 1) FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
+			EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1), NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1),
+			(SELECT max(rev) FROM (SELECT exact_rev AS rev FROM user WHERE id = ?1 UNION ALL SELECT ` + exactSince + ` FROM friendship f WHERE f.user = ?1) revs)
+			FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
 			exists = true
-			return row.Scan(&w.Rev, &w.SOS, &watchers, &told)
+			return row.Scan(&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &widened)
 		}},
 		collect(&w.Fences, func(f *presence.Fence) []any {
-			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares.All, &f.Shares.AsOf}
-		}, "SELECT id, lat, lng, radius, rev, side, ts, all_rev, as_of FROM geofence WHERE user = ? ORDER BY id", id),
+			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved}
+		}, "SELECT id, lat, lng, radius, rev, side, ts, shares, shares FROM geofence WHERE user = ? ORDER BY id", id),
 		collect(&w.Near, func(n *presence.NearWatch) []any { return []any{&n.Friend, &n.Near} },
 			"SELECT friend, is_near = 1 FROM alert_choice WHERE user = ? AND near = 1 ORDER BY friend", id))
 	if err == nil && !exists {
@@ -36,7 +39,7 @@ func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Wa
 	if err != nil {
 		return nil, err
 	}
-	w.Battery, w.BatteryLow, w.BatteryFine = watchers > 0, told == watchers, told == 0
+	w.Widened = presence.ShareRev(widened)
 	return w, nil
 }
 
@@ -70,6 +73,10 @@ func (db *DB) alerting(ctx context.Context, rules store.AlertRules, do func(*ale
 
 // Observe implements store.Alerts.
 func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules store.AlertRules) error {
+	all, err := db.withoutIdleSOS(ctx, all)
+	if err != nil || len(all) == 0 {
+		return err
+	}
 	return db.alerting(ctx, rules, func(tx *alertTx) error {
 		for _, o := range all {
 			var err error
@@ -103,7 +110,7 @@ type audience struct {
 type viewer struct {
 	id                    presence.UserID
 	mine, theirs, withAll presence.Share
-	exactRev              uint64 // since which the friendship exists and mine is unchanged or exact
+	exactRev              uint64 // see exactSince
 
 	wantsPlaces, awaitsLow bool
 }
@@ -123,7 +130,7 @@ func (tx *alertTx) audience(user presence.UserID) (a audience, err error) {
 		a.friends = append(a.friends, v)
 		return err
 	}, `SELECT f.friend, f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, u.mode, u.until, u.then_mode,
-			`+greatest("f.exact_rev", "coalesce(f.began, f.rev)")+`, coalesce(c.places, 0) = 1, coalesce(c.battery - c.is_low, 0) = 1
+			`+exactSince+`, coalesce(c.places, 0) = 1, coalesce(c.battery - c.is_low, 0) = 1
 		FROM friendship f JOIN user u ON u.id = f.friend LEFT JOIN alert_choice c ON c.user = f.friend AND c.friend = ?1
 		WHERE f.user = ?1 ORDER BY f.friend`, int64(user))
 	return a, err
@@ -134,9 +141,14 @@ func exact(s presence.Share, now presence.Millis) bool {
 	return s.Mode == presence.Exact && s.At(now) == presence.Exact
 }
 
+// revOf restores the high bits of an observation's revision.
+func (a *audience) revOf(o *presence.Observation) uint64 {
+	return a.rev - uint64(presence.ShareRev(a.rev)-o.Shares)
+}
+
 // shown reports whether the share with everyone has been exact since the observation.
 func (a *audience) shown(o *presence.Observation, now presence.Millis) bool {
-	return exact(a.all, now) && a.exactRev <= o.Shares.All
+	return exact(a.all, now) && a.exactRev <= a.revOf(o)
 }
 
 // witnesses returns the friends who may know of o: they have been allowed the user's exact
@@ -145,11 +157,10 @@ func (tx *alertTx) witnesses(a *audience, o *presence.Observation) []viewer {
 	if !a.shown(o, tx.Now) {
 		return nil
 	}
-	asOf := a.rev - uint64(uint32(a.rev)-o.Shares.AsOf) // restores the high bits
 	return slices.DeleteFunc(slices.Clone(a.friends), func(v viewer) bool {
 		_, inRange := slices.BinarySearch(o.InRange, v.id)
 		hides := tx.Mutual && presence.Tighter(v.withAll.At(tx.Now), v.theirs.At(tx.Now)) == presence.None
-		return !exact(v.mine, tx.Now) || v.exactRev > asOf || hides || !o.Everywhere && !inRange
+		return !exact(v.mine, tx.Now) || v.exactRev > a.revOf(o) || hides || !o.Everywhere && !inRange
 	})
 }
 
@@ -170,8 +181,6 @@ func idList(ids ...presence.UserID) string {
 	}
 	return string(list)
 }
-
-func listed(list string, id presence.UserID) bool { return strings.Contains(list, idList(id)) }
 
 // tell sends an alert to the connections of some users.
 func (tx *alertTx) tell(a *presence.Alert, to []presence.UserID) {

@@ -53,11 +53,11 @@ func (db *DB) DueSilences(ctx context.Context, now presence.Millis, limit int) (
 	err = db.readBatch(ctx, collect(&all, func(s *store.Silence) []any {
 		v, f := &s.Viewer, &s.Friend
 		return []any{
-			&v.ID, &v.All.Mode, &v.All.Until, &v.All.Then, &s.Seen, &s.Alerted,
+			&v.ID, &v.All.Mode, &v.All.Until, &v.All.Then, &s.Seen, &s.Alerted, &s.Due,
 			&f.Friend, &f.Public, &f.Mine.Mode, &f.Mine.Until, &f.Mine.Then, &f.Theirs.Mode, &f.Theirs.Until, &f.Theirs.Then,
 			&f.All.Mode, &f.All.Until, &f.All.Then, &f.Seen, &f.Since,
 		}
-	}, `SELECT v.id, v.mode, v.until, v.then_mode, c.seen, c.alerted,
+	}, `SELECT v.id, v.mode, v.until, v.then_mode, c.seen, c.alerted, c.due,
 			u.id, u.public, t.their_mode, t.their_until, t.their_then, t.mode, t.until, t.then_mode, u.mode, u.until, u.then_mode, `+seenByFriend+`, t.since
 		FROM alert_choice c JOIN friendship t ON t.user = c.friend AND t.friend = c.user JOIN user v ON v.id = c.user JOIN user u ON u.id = c.friend
 		WHERE c.silent = 1 AND c.due <= ? ORDER BY c.due LIMIT ?`, int64(now), limit))

@@ -53,9 +53,9 @@ func (db *DB) PutGeofence(ctx context.Context, user presence.UserID, g presence.
 		if err != nil {
 			return err
 		}
-		_, err = tx.ExecContext(ctx, "INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, all_rev, as_of) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		_, err = tx.ExecContext(ctx, "INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, shares) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
 			id, string(g.ID), g.Name, int64(g.At.Lat), int64(g.At.Lng), float64(g.Radius), int64(now), int64(rev),
-			int64(start.Side), int64(start.TS), int64(start.Shares.All), int64(start.Shares.AsOf))
+			int64(start.Side), int64(start.TS), int64(start.Shares))
 		return err
 	})
 	return p, created, err
@@ -87,10 +87,15 @@ func (tx *alertTx) cross(o *presence.Observation) error {
 	if o.On {
 		side = presence.Inside
 	}
+	if o.Stays {
+		_, err := tx.ExecContext(tx.ctx, "UPDATE geofence SET shares = ?4 WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = 2 AND ts <= ?5",
+			user, place, int64(o.Rev), int64(o.Shares), int64(o.TS))
+		return err
+	}
 	alert := &presence.Alert{Kind: presence.PlaceAlert, On: o.On, TS: o.TS, Place: o.Place}
-	err := tx.QueryRowContext(tx.ctx, `UPDATE geofence SET side = ?4, ts = ?5, all_rev = ?7, as_of = ?8
+	err := tx.QueryRowContext(tx.ctx, `UPDATE geofence SET side = ?4, ts = ?5, shares = ?7
 		WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name`,
-		user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares.All), int64(o.Shares.AsOf)).Scan(&alert.Name)
+		user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares)).Scan(&alert.Name)
 	if err != nil || o.Quiet {
 		return found(err)
 	}
@@ -127,7 +132,8 @@ func (db *DB) Visits(ctx context.Context, viewer presence.UserID, now presence.M
 			&r.all.Mode, &r.all.Until, &r.all.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
 		}
 	}, `SELECT u.public, g.id, g.name, g.lat, g.lng, g.radius,
-			coalesce((SELECT c.ts FROM crossing c WHERE c.user = g.user AND c.place = g.id AND c.arrived = 1 AND c.ts = g.ts AND c.viewers LIKE ?2), 0),
+			coalesce((SELECT c.ts FROM crossing c WHERE c.user = g.user AND c.place = g.id AND c.arrived = 1 AND c.ts = g.ts AND c.viewers LIKE ?2
+				AND c.rev >= u.exact_rev AND c.rev >= (SELECT exact_rev FROM friendship WHERE user = f.friend AND friend = ?1)), 0),
 			u.mode, u.until, u.then_mode, f.their_mode, f.their_until, f.their_then
 		FROM friendship f JOIN geofence g ON g.user = f.friend JOIN user u ON u.id = f.friend
 		WHERE f.user = ?1 AND g.side = 2 ORDER BY u.public, g.radius, g.id`, int64(viewer), "%"+idList(viewer)+"%")

@@ -2,7 +2,9 @@ package sqlstore
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -16,6 +18,12 @@ const sosOfFriend = "(s.user = ?1 OR (SELECT true FROM friendship WHERE user = ?
 type sosRow struct {
 	since              presence.Millis
 	fix, cell, viewers string
+}
+
+// told returns the friends who know of the SOS, with their share when it was last spread.
+func (s *sosRow) told() (modes map[presence.UserID]presence.Mode) {
+	_ = json.Unmarshal([]byte(s.viewers), &modes) // a new SOS has none
+	return modes
 }
 
 // alert returns the SOS as a friend with a mode may see it.
@@ -86,35 +94,43 @@ func (tx *alertTx) moveSOS(o *presence.Observation) error {
 	return tx.spreadSOS(&a, o, was)
 }
 
-// spreadSOS stores an SOS with the positions of o. It tells the friends who did not know of it,
-// and those whose position of it has changed. So `area` friends do not hear of single fixes.
+// later returns the encoding of p, unless that is nil or older than the stored position.
+func later(stored string, p *presence.Position) string {
+	if was := decodeFix(stored, ""); p == nil || was != nil && p.TS < was.TS {
+		return stored
+	}
+	return encodeFix(p)
+}
+
+// spreadSOS stores an SOS with the positions of o. It tells the friends whose share or position
+// of it has changed, so `area` friends do not hear of single fixes.
 func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow) error {
-	is := was
-	if o.Fix != nil {
-		is.fix = encodeFix(o.Fix)
-	}
-	if o.Cell != nil {
-		is.cell = encodeFix(o.Cell)
-	}
+	is := sosRow{since: was.since, fix: later(was.fix, o.Fix), cell: later(was.cell, o.Cell)}
+	moved := [...]bool{presence.Exact: is.fix != was.fix, presence.Area: is.cell != was.cell}
 	var to [presence.None][]presence.UserID
-	var told, first []presence.UserID
+	var first []presence.UserID
+	before, told := was.told(), map[presence.UserID]presence.Mode{}
 	for i := range a.friends {
-		v := &a.friends[i]
-		mode, knew := a.modeTo(v, tx.Now), listed(was.viewers, v.id)
+		id, mode := a.friends[i].id, a.modeTo(&a.friends[i], tx.Now)
+		last, knew := before[id]
 		if knew || mode != presence.None {
-			told = append(told, v.id)
+			told[id] = mode
 		}
-		if !knew && mode != presence.None {
-			first = append(first, v.id)
+		if mode == presence.None {
+			continue
 		}
-		if mode == presence.Exact && (!knew || is.fix != was.fix) || mode == presence.Area && (!knew || is.cell != was.cell) {
-			to[mode] = append(to[mode], v.id)
+		if !knew {
+			first = append(first, id)
+		}
+		if !knew || last != mode || moved[mode] {
+			to[mode] = append(to[mode], id)
 		}
 	}
-	if was.viewers == "" || is.fix != was.fix {
+	if was.viewers == "" || moved[presence.Exact] {
 		to[presence.Exact] = append(to[presence.Exact], o.User)
 	}
-	if is.viewers = idList(told...); is == was {
+	viewers, _ := json.Marshal(told) // cannot fail on integers
+	if is.viewers = string(viewers); is == was {
 		return nil
 	}
 	for mode, ids := range to {
@@ -133,7 +149,11 @@ func (tx *alertTx) endSOS(a *audience, user presence.UserID, was sosRow) error {
 		return err
 	}
 	alert := &presence.Alert{Kind: presence.SOSAlert, User: a.public, TS: tx.Now}
-	to := idsOf(a.friends, func(v *viewer) bool { return listed(was.viewers, v.id) || a.modeTo(v, tx.Now) != presence.None })
+	told := was.told()
+	to := idsOf(a.friends, func(v *viewer) bool {
+		_, knew := told[v.id]
+		return knew || a.modeTo(v, tx.Now) != presence.None
+	})
 	tx.tell(alert, append(to, user))
 	return tx.push(alert, user, to)
 }
@@ -164,4 +184,31 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 		}
 	}
 	return active, err
+}
+
+// SOSAudience implements store.Alerts.
+func (db *DB) SOSAudience(ctx context.Context) (users []presence.UserID, err error) {
+	err = db.readBatch(ctx, collect(&users, idField, "SELECT user FROM sos UNION SELECT friend FROM friendship WHERE user "+db.among("SELECT user FROM sos")+" ORDER BY 1"))
+	return users, err
+}
+
+func idField(id *presence.UserID) []any { return []any{id} }
+
+// withoutIdleSOS removes the SOS observations of users who have none. Every change of a share
+// causes one, and most need no lock.
+func (db *DB) withoutIdleSOS(ctx context.Context, all []*presence.Observation) ([]*presence.Observation, error) {
+	var ids batch
+	for _, o := range all {
+		if o.Kind == presence.SOSAlert {
+			ids.add(int64(o.User))
+		}
+	}
+	if len(ids) == 0 {
+		return all, nil
+	}
+	var active []presence.UserID
+	err := db.readBatch(ctx, collect(&active, idField, db.withBatch("id")+"SELECT user FROM sos WHERE user "+db.among("SELECT id FROM batch"), ids.json()))
+	return slices.DeleteFunc(slices.Clone(all), func(o *presence.Observation) bool {
+		return o.Kind == presence.SOSAlert && !slices.Contains(active, o.User)
+	}), err
 }

@@ -16,8 +16,7 @@ CREATE TABLE geofence (
     rev     bigint NOT NULL,
     side    bigint NOT NULL,
     ts      bigint NOT NULL,
-    all_rev bigint NOT NULL,
-    as_of   bigint NOT NULL,
+    shares  bigint NOT NULL,
     PRIMARY KEY ("user", id)
 );
 

@@ -7,7 +7,7 @@ ALTER TABLE user ADD COLUMN alerts_rev INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE user ADD COLUMN exact_rev INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE friendship ADD COLUMN exact_rev INTEGER NOT NULL DEFAULT 0;
 
--- See presence.Fence. all_rev and as_of are those of the shares under which the owner arrived.
+-- See presence.Fence.
 CREATE TABLE geofence (
     user    INTEGER NOT NULL,
     id      TEXT    NOT NULL,
@@ -19,8 +19,7 @@ CREATE TABLE geofence (
     rev     INTEGER NOT NULL,
     side    INTEGER NOT NULL,
     ts      INTEGER NOT NULL,
-    all_rev INTEGER NOT NULL,
-    as_of   INTEGER NOT NULL,
+    shares  INTEGER NOT NULL,
     PRIMARY KEY (user, id)
 ) WITHOUT ROWID;
 
@@ -44,7 +43,8 @@ CREATE TABLE crossing_cursor (
     PRIMARY KEY (user, device)
 ) WITHOUT ROWID;
 
--- An SOS that is on. fix and cell are encoded as last_known.fix, viewers as in crossing.
+-- An SOS that is on. fix and cell are encoded as last_known.fix. viewers is a JSON object
+-- with the share of each friend who was told.
 CREATE TABLE sos (
     user    INTEGER PRIMARY KEY,
     since   INTEGER NOT NULL,
