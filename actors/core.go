@@ -15,6 +15,16 @@ type Core interface {
 	Step(now time.Time, m Message, out *Outbox)
 }
 
+// Shared is storage for the Cores of one shard, which never run at the same time. It lets them
+// allocate memory together; they must not communicate through it.
+type Shared struct{ Value any }
+
+// Releaser is a Core that holds memory in Shared. Release is called once when the actor has
+// ended, also after a panic, and must not panic itself.
+type Releaser interface {
+	Release()
+}
+
 // Kind is a kind of actor.
 type Kind uint8
 
@@ -192,6 +202,7 @@ type Outbox struct {
 	Self   Address // of this actor
 	Asker  Ask     // for Reply, if the message came from Host.Ask; otherwise 0
 	LastID uint64  // Spawn uses the next one
+	Shared *Shared // of this actor's shard; nil = it has none
 
 	change presence.Change
 }

@@ -56,6 +56,9 @@ func (w *World) fire(m *monitor, why actors.ExitReason) {
 // exit removes actors at the same instant, and tells the survivors that monitor them.
 func (w *World) exit(why actors.ExitReason, all ...actors.Address) {
 	for _, to := range all {
+		if core, ok := w.cores[to].(actors.Releaser); ok {
+			core.Release()
+		}
 		delete(w.cores, to)
 		delete(w.frozen, to)
 		w.disarm(to)

@@ -80,6 +80,7 @@ type World struct {
 	last    map[[2]actors.Address]time.Time // latest arrival per pair, for order
 	sent    uint64
 	out     actors.Outbox
+	shared  actors.Shared
 	asking  actors.Ask // of the next Step
 	lastID  uint64     // given by Spawn
 	replies map[actors.Ask]any
@@ -349,7 +350,7 @@ func (w *World) step(to actors.Address, m actors.Message) {
 	out := w.out // a Core may be stepped from Watch
 	w.out = actors.Outbox{}
 	out.Reset()
-	out.Self, out.Asker, out.LastID = to, w.asking, w.lastID
+	out.Self, out.Asker, out.LastID, out.Shared = to, w.asking, w.lastID, &w.shared
 	w.asking = 0
 	w.cores[to].Step(w.local(to), m, &out)
 	w.lastID = out.LastID

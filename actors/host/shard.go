@@ -62,6 +62,7 @@ const (
 func newShard(h *Host, k *kind, number int) *shard {
 	s := &shard{h: h, kind: k, number: number, place: len(h.shards) + number, ended: make(chan struct{})}
 	s.out.Self.Kind, s.out.LastID = k.Kind, firstID()
+	s.out.Shared = new(actors.Shared)
 	s.box.tally = new(tally)
 	s.box.low = k.Mailbox / 2
 	s.due.Store(never)
@@ -377,6 +378,9 @@ func (s *shard) remove(i uint32, why actors.ExitReason) {
 	r := *s.directory.at(i)
 	s.directory.remove(i)
 	s.running.Add(-1)
+	if core, ok := r.core.(actors.Releaser); ok {
+		core.Release()
+	}
 	for _, d := range s.h.exited(s.kind, r.id, r.core, why) {
 		s.send(d.To, d.Message, false)
 	}
@@ -390,6 +394,7 @@ func (s *shard) end() {
 	s.box.settle(len(left), -s.reported)
 	s.directory, s.wheel, s.local, s.rounds = directory{}, Wheel{}, backlog{}, nil
 	clear(s.ahead[:])
+	s.out.Shared = nil
 	s.running.Store(0)
 	s.timers.Store(0)
 	close(s.ended)

@@ -47,8 +47,9 @@ func (s *State) roughnessOf(f *friend) roughness {
 // dropAnchor moves the anchor to the user. Dormant points that are too far from there get a
 // coarser grid.
 func (s *State) dropAnchor() {
-	for i := range s.dormant {
-		d := &s.dormant[i]
+	all := s.dormant.all()
+	for i := range all {
+		d := &all[i]
 		at, told := d.rough.at().centre(d.at, s.anchor), d.rough.told().centre(d.told, s.anchor)
 		d.rough = roughness(d.rough.at().reaching(at, s.at) | d.rough.told().reaching(told, s.at)<<4)
 		d.at, d.told = d.rough.at().round(at), d.rough.told().round(told)

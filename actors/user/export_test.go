@@ -17,4 +17,4 @@ func (s *State) ToldCell() (geo.Point, bool) {
 func (s *State) ShownCell() geo.Point { return s.positionFor(presence.Area).At }
 
 // Dormant is the number of dormant friends.
-func (s *State) Dormant() int { return len(s.dormant) }
+func (s *State) Dormant() int { return s.dormant.len() }

@@ -52,17 +52,18 @@ func TestU5_PackingNeverWidensAQuietZone(t *testing.T) {
 		f := friend{user: math.MaxUint32, bits: dormantBits, exit: turn.ownExit(), told: around(geo.Point{}, 2e7)}
 		somewhere := func() geo.Point { return around(f.told, math.Pow(10, 2+5.3*rng.Float64())) }
 		f.at, turn.anchor = somewhere(), somewhere()
-		turn.dormant = []dormant{turn.packed(&f)}
+		turn.dormant.clear()
+		turn.dormant.insert(nil, 0, turn.packed(&f), 1)
 		for range rng.IntN(4) {
 			turn.at = somewhere()
 			turn.dropAnchor()
 		}
-		rough, from := turn.unpack(&turn.dormant[0]), around(f.told, 10_000)
+		rough, from := turn.unpack(&turn.dormant.all()[0]), around(f.told, 10_000)
 		require.Equal(t, f.user, rough.user)
 		require.True(t, rough.at.Valid() && rough.told.Valid())
 		require.LessOrEqual(t, geo.Distance(f.at, rough.at), rough.rough.at().doubt())
 		require.LessOrEqual(t, geo.Distance(f.told, rough.told), rough.rough.told().doubt())
-		require.Equal(t, turn.dormant[0], turn.packed(&rough), "errors do not add up")
+		require.Equal(t, turn.dormant.all()[0], turn.packed(&rough), "errors do not add up")
 		require.LessOrEqual(t, turn.leeway(&rough, presence.Exact, from, 0), turn.leeway(&f, presence.Exact, from, math.Inf(1)))
 	}
 }
@@ -106,7 +107,7 @@ func TestU10_DormantFriendsKeepTheOrderOfChanges(t *testing.T) {
 	step(far(2))
 	step(&actors.Hello{Told: far(3), Rev: 6, AsOf: 11})
 	step(&actors.Hello{Told: far(4), Rev: 11, AsOf: 11})
-	require.Len(t, s.dormant, 2, "friendship 4 has changed since the read")
+	require.Len(t, s.dormant.all(), 2, "friendship 4 has changed since the read")
 	for _, c := range []struct {
 		friend    presence.UserID
 		old, next uint64

@@ -277,8 +277,8 @@ func (t *turn) activateDue() float64 {
 		t.everyone()
 	}
 	margin := float64(farthest)
-	for i := len(t.dormant) - 1; i >= 0; i-- {
-		f := t.unpack(&t.dormant[i])
+	for i := t.dormant.len() - 1; i >= 0; i-- {
+		f := t.unpack(&t.dormant.all()[i])
 		if m := t.marginOf(&f, margin); m < 0 {
 			t.activate(i)
 		} else {

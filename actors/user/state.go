@@ -47,7 +47,7 @@ type State struct {
 	wake     presence.Millis    // when the next Tick is due; 0 = none
 	quit     presence.Millis    // when to stop if no connection is there then
 	allRev   uint64
-	dormant  []dormant
+	dormant  dormantTable
 }
 
 type marks uint8

@@ -12,7 +12,7 @@ import (
 // or remove; after everyone, find moves nobody.
 
 // online is the number of friends who are online.
-func (s *State) online() int { return len(s.active) + len(s.dormant) }
+func (s *State) online() int { return len(s.active) + s.dormant.len() }
 
 func (s *State) activePlace(id presence.UserID) (int, bool) {
 	low, n := 0, len(s.active)
@@ -34,15 +34,16 @@ func (s *State) halve(id presence.UserID, low, n int) (int, int) {
 }
 
 func (s *State) dormantPlace(id presence.UserID) (int, bool) {
-	low, high := 0, len(s.dormant)
+	all := s.dormant.all()
+	low, high := 0, len(all)
 	for low < high {
-		if middle := int(uint(low+high) >> 1); s.dormant[middle].id() < id {
+		if middle := int(uint(low+high) >> 1); all[middle].id() < id {
 			low = middle + 1
 		} else {
 			high = middle
 		}
 	}
-	return low, low < len(s.dormant) && s.dormant[low].id() == id
+	return low, low < len(all) && all[low].id() == id
 }
 
 // find returns the friend, or nil.
@@ -58,8 +59,9 @@ func (t *turn) find(id presence.UserID) *friend {
 
 // activate makes dormant friend number i active.
 func (t *turn) activate(i int) *friend {
-	f := t.unpack(&t.dormant[i])
-	t.dormant, t.repack = slices.Delete(t.dormant, i, i+1), true
+	f := t.unpack(&t.dormant.all()[i])
+	t.dormant.delete(i)
+	t.repack = true
 	return t.insert(f)
 }
 
@@ -72,18 +74,19 @@ func (t *turn) insert(f friend) *friend {
 
 // everyone makes all friends active, and returns them.
 func (t *turn) everyone() []friend {
-	if len(t.dormant) == 0 {
+	if t.dormant.len() == 0 {
 		return t.active
 	}
 	all, rest := make([]friend, 0, t.online()), t.active
-	for i := range t.dormant {
-		f := t.unpack(&t.dormant[i])
+	for _, d := range t.dormant.all() {
+		f := t.unpack(&d)
 		for len(rest) > 0 && rest[0].user < f.user {
 			all, rest = append(all, rest[0]), rest[1:]
 		}
 		all = append(all, f)
 	}
-	t.active, t.dormant, t.repack = append(all, rest...), t.dormant[:0], true
+	t.dormant.clear()
+	t.active, t.repack = append(all, rest...), true
 	return t.active
 }
 
@@ -105,9 +108,9 @@ func (t *turn) store(f *friend) {
 }
 
 // insertDormant packs f. If the table must grow, it gets room for so many.
-func (s *State) insertDormant(f *friend, room int) {
-	i, _ := s.dormantPlace(f.user)
-	s.dormant = slices.Insert(grown(s.dormant, room), i, s.packed(f))
+func (t *turn) insertDormant(f *friend, room int) {
+	i, _ := t.dormantPlace(f.user)
+	t.dormant.insert(slabOf(t.out), i, t.packed(f), room)
 }
 
 // remove drops an active friend.
@@ -137,7 +140,7 @@ func (t *turn) pack() {
 		clear(t.active[len(kept):])
 		t.active = kept
 	}
-	t.dormant = shrunk(t.dormant)
+	t.dormant.trim(slabOf(t.out))
 	if len(t.active) > len(t.firstFriends) {
 		t.active, t.firstFriends = shrunk(t.active), [len(t.firstFriends)]friend{}
 		return
@@ -169,5 +172,5 @@ func shrunk[T any](s []T) []T {
 // anyAt reports whether a friend lives at a node that matches.
 func (s *State) anyAt(match func(presence.Node) bool) bool {
 	return slices.ContainsFunc(s.active, func(f friend) bool { return match(f.node) }) ||
-		slices.ContainsFunc(s.dormant, func(d dormant) bool { return match(d.node) })
+		slices.ContainsFunc(s.dormant.all(), func(d dormant) bool { return match(d.node) })
 }

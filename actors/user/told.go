@@ -27,9 +27,9 @@ func (t *turn) hearDormant(i int, m *actors.Told) {
 		t.hear(t.activate(i), m)
 		return
 	}
-	f := t.unpack(&t.dormant[i])
+	f := t.unpack(&t.dormant.all()[i])
 	if t.hear(&f, m); t.mayPack(&f) {
-		t.dormant[i] = t.packed(&f)
+		t.dormant.all()[i] = t.packed(&f)
 	} else {
 		*t.activate(i) = f
 	}

@@ -24,7 +24,7 @@ func (s *State) Warm(stage int, m actors.Message) uint64 {
 	case *actors.Hello:
 		if stage == 1 {
 			prefetch.Slice(s.active[:min(len(s.active), warmFriends)])
-			prefetch.Slice(s.dormant[:min(len(s.dormant), warmFriends)])
+			prefetch.Slice(s.dormant.all()[:min(s.dormant.len(), warmFriends)])
 		}
 	}
 	if stage == 0 {
