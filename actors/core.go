@@ -230,7 +230,10 @@ func (o *Outbox) Reset() {
 	clear(c.Gone)
 	c.Near = c.Near[:0]
 	c.Gone = c.Gone[:0]
-	c.Full, c.Self, c.Far = false, nil, nil
+	c.Full = false
+	if c.Self != nil || c.Far != nil {
+		c.Self, c.Far = nil, nil
+	}
 }
 
 // Change returns an empty Change to fill and push. There is one a Step: nearly

@@ -93,10 +93,16 @@ func (d *directory) home(id uint64) *uint32 {
 	return &slots[h.home&uint64(len(slots)-1)]
 }
 
-// candidate is a record that may be the one sought, and its number.
-type candidate struct {
-	*record
-	number uint32
+// candidate is the number of a record that may be the one sought, plus one; 0 = none. Storing
+// a pointer instead would cost a write barrier for each delivery.
+type candidate uint32
+
+// record returns the record of c, or nil, without reading it.
+func (d *directory) record(c candidate) *record {
+	if c == 0 {
+		return nil
+	}
+	return d.at(uint32(c - 1))
 }
 
 // guess returns the first record that find would read, or none, without reading it.
@@ -106,11 +112,10 @@ func (d *directory) guess(id uint64) candidate {
 	mask := uint64(len(slots) - 1)
 	for at := h.home & mask; len(slots) > 0 && slots[at] != 0; at = (at + 1) & mask {
 		if slots[at]&^numberMask == h.mark {
-			i := slots[at]&numberMask - 1
-			return candidate{d.at(i), i}
+			return candidate(slots[at] & numberMask)
 		}
 	}
-	return candidate{}
+	return 0
 }
 
 func (d *directory) at(i uint32) *record { return &d.pages[i>>pageBits][i&(pageSize-1)] }

@@ -205,7 +205,7 @@ func (s *shard) deliver(d delivery, guess candidate) {
 	if d.msg == nil {
 		return
 	}
-	i, r := guess.number, guess.record
+	i, r := uint32(guess-1), s.directory.record(guess)
 	if r == nil || r.id != d.id || r.core == nil {
 		i, r = s.directory.find(d.id)
 	}

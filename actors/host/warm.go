@@ -37,7 +37,7 @@ const (
 func (s *shard) deliverAll(ds []delivery) {
 	if len(ds) == 1 || !s.warmers && s.directory.used <= fewActors {
 		for _, d := range ds {
-			s.deliver(d, candidate{})
+			s.deliver(d, 0)
 		}
 		return
 	}
@@ -68,15 +68,15 @@ func (s *shard) warm(ds []delivery, i int) {
 	}
 	if i -= warmGroup; i >= 0 {
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
-			r := s.directory.guess(ds[k].id)
-			prefetch.Value(r.record)
-			s.ahead[k%ring] = r
+			c := s.directory.guess(ds[k].id)
+			prefetch.Value(s.directory.record(c))
+			s.ahead[k%ring] = c
 		}
 	}
 	for stage := 0; stage < warmStages && i >= warmGroup; stage++ {
 		i -= warmGroup
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
-			if r, d := s.ahead[k%ring].record, &ds[k]; r != nil && r.id == d.id && d.msg != nil {
+			if r, d := s.directory.record(s.ahead[k%ring]), &ds[k]; r != nil && r.id == d.id && d.msg != nil {
 				if w, ok := r.core.(Warmer); ok {
 					s.warmed += w.Warm(stage, d.msg)
 				}

@@ -167,13 +167,13 @@ func (t *turn) finish(m actors.Message) {
 // turn is one Step: the state, the time, and what the step has made so far.
 type turn struct {
 	*State
-	now    presence.Millis
-	out    *actors.Outbox
-	made   [8]*actors.Told // one Told for all who are owed the same, by form
-	change *presence.Change
-	muted  bool                  // a full view follows: changes need not be pushed one by one
-	rows   *actors.FriendsLoaded // what friends are greeted with; nil = this is no time for greetings
+	now   presence.Millis
+	out   *actors.Outbox
+	made  [8]*actors.Told       // one Told for all who are owed the same, by form
+	muted bool                  // a full view follows: changes need not be pushed one by one
+	rows  *actors.FriendsLoaded // what friends are greeted with; nil = this is no time for greetings
 
+	changed     bool // the outbox's Change is to be pushed; a pointer would cost write barriers
 	selfChanged bool // the own position, or how long it holds
 	leadChanged bool // the record of the leading device
 	replaying   bool // the report is restored from history

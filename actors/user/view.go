@@ -114,23 +114,22 @@ func (t *turn) watched() bool {
 
 // changes is the change that this turn pushes.
 func (t *turn) changes() *presence.Change {
-	if t.change == nil {
-		t.change = t.out.Change()
-	}
-	return t.change
+	t.changed = true
+	return t.out.Change()
 }
 
 // flush pushes the turn's change to every connection.
 func (t *turn) flush() {
-	if t.change == nil || len(t.change.Near)+len(t.change.Gone) == 0 {
+	change := t.out.Change()
+	if !t.changed || len(change.Near)+len(change.Gone) == 0 {
 		return
 	}
 	for i := range t.devices() {
 		if conn := t.devices()[i].conn; conn != 0 {
-			t.out.Push(conn, t.change)
+			t.out.Push(conn, change)
 		}
 	}
-	t.change = nil
+	t.changed = false
 }
 
 // pushFull pushes the whole view to conn, or to every connection (0).
