@@ -50,7 +50,9 @@ func TestFence(t *testing.T) {
 				now += DepartureDelay
 			} else if s != rest {
 				p := &Position{At: geo.Offset(centre, s.metres, 0), TS: now, Accuracy: s.acc}
-				crossed = f.Observe(p, 0, now) || f.Observe(p, 0, now) // a fix does not confirm itself
+				if crossed = f.Observe(p, 0, now); !crossed {
+					require.False(t, f.Observe(p, 0, now), "a fix does not confirm itself")
+				}
 			}
 			if crossed || f.Confirmed(s == rest, now) {
 				if o := f.Cross(0); !o.Quiet {
