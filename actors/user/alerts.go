@@ -106,8 +106,12 @@ func (s *State) shareRev() presence.ShareRev {
 // record was lost, and the first of a session may yet yield to the stored leading device.
 func (t *turn) trusted() bool {
 	leader := t.leader()
-	return t.ready && t.precise() && !t.marked(restored) && (leader == nil || leader.jump == nil) &&
-		t.now < presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
+	return t.ready && t.precise() && !t.marked(restored) && (leader == nil || leader.jump == nil) && t.fresh()
+}
+
+// fresh reports whether friends are shown the position as live.
+func (t *turn) fresh() bool {
+	return t.now < presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
 }
 
 // finishAlerts ends every turn of a user who has a list.
@@ -183,7 +187,7 @@ func (t *turn) endDepartures() {
 }
 
 func (t *turn) checkBattery(a *alerts) {
-	if !a.Battery || t.position == nil || t.marked(restored) {
+	if !a.Battery || t.position == nil || t.marked(restored) || !t.fresh() {
 		return
 	}
 	level := t.position.Battery
