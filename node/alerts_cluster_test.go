@@ -109,7 +109,7 @@ func TestAlerts_AnSOSNeedsNoHome(t *testing.T) {
 		return all
 	}
 	require.Equal(t, http.StatusOK, post("/v1/me/sos", ""))
-	require.True(t, active()[0].Located, "her home knows the position")
+	r.await("her home adds the position", func() bool { return active()[0].Located })
 	r.kill(0)
 	require.Equal(t, http.StatusOK, post("/v1/me/sos", `{"on":false}`))
 	require.Empty(t, active())

@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// positionWait bounds the wait for the user's actor. An SOS then goes out without the
-	// position, which follows.
-	positionWait = 500 * time.Millisecond
+	// These bound the wait for the user's actor. After that an SOS goes out without the
+	// position, which follows, and a place begins on no side.
+	sosWait   = 500 * time.Millisecond
+	placeWait = 5 * time.Second
 	// transitionAge is how old an arrival may be when a polling app is told of it.
 	transitionAge = time.Hour
 )
@@ -46,8 +47,8 @@ func (s Service) stored(ctx context.Context, err error) error {
 }
 
 // position returns nothing for a user who is offline.
-func (s Service) position(ctx context.Context, user presence.UserID) (p actors.OwnPosition) {
-	ctx, cancel := context.WithTimeout(ctx, positionWait)
+func (s Service) position(ctx context.Context, user presence.UserID, wait time.Duration) (p actors.OwnPosition) {
+	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
 		answer, err := s.Host.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask} })
@@ -63,7 +64,7 @@ func (s Service) position(ctx context.Context, user presence.UserID) (p actors.O
 // PutPlace implements ports.Places. The side is decided here, because the actor may get its
 // next fix before it has read the place.
 func (s Service) PutPlace(ctx context.Context, user presence.UserID, g presence.Geofence) (presence.OwnPlace, bool, error) {
-	p, now := s.position(ctx, user), s.rules().Now
+	p, now := s.position(ctx, user, placeWait), s.rules().Now
 	start := &presence.Fence{At: g.At, Radius: g.Radius}
 	if p.Trusted && start.Observe(p.Fix, p.Shares, now) {
 		start.Cross(p.Shares)
@@ -124,7 +125,7 @@ func (s Service) TakeTransitions(ctx context.Context, user presence.UserID, devi
 func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (int, error) {
 	o := &presence.Observation{Kind: presence.SOSAlert, User: user, On: on}
 	if on {
-		p := s.position(ctx, user)
+		p := s.position(ctx, user, sosWait)
 		o.Fix, o.Cell = p.Fix, p.Cell
 	}
 	if n := len(fixes); o.Fix == nil && n > 0 && !fixes[n-1].Nowhere() {
