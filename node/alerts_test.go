@@ -167,13 +167,13 @@ func TestAlerts_ASilentPhoneIsReported(t *testing.T) {
 	tw := newAlertTown(t)
 	bob := tw.person("bob", "phone")
 	bob.at(0)
-	bob.leave()
 	tw.as("ann", http.MethodPut, "/v1/me/alerts/bob", map[string]bool{"silent": true})
 	for range 7 { // one leap would count as an outage
 		require.Eventually(t, func() bool {
 			due, err := tw.node.alerts.Store.DueSilences(t.Context(), presence.Millis(tw.now.now().UnixMilli()), 1)
 			return err == nil && len(due) == 0
 		}, patience, poll)
+		bob.leave() // after the first check: this grace is too short for his last report to be stored
 		tw.later(10 * time.Minute)
 	}
 	require.Contains(t, tw.browser.Next().Payload, `"type":"silent","user":"bob"`)
