@@ -26,8 +26,8 @@ func newAlertSite(t *testing.T) *site {
 		INSERT INTO sos (user, since, fix, cell, viewers) VALUES (2, 1, '', '', ',1,');
 		INSERT INTO crossing (user, place, arrived, rev, ts, viewers) VALUES (2, 'home', 1, 1, 1, ',1,');
 		INSERT INTO crossing_cursor (user, device, rev) VALUES (1, 'phone', 1);
-		INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, all_rev, as_of)
-			VALUES (2, 'home', '', 0, 0, 50, 1, 1, 1, 1, 0, 0), (2, 'work', '', 0, 0, 50, 1, 1, 2, 1, 0, 0)`)
+		INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, shares)
+			VALUES (2, 'home', '', 0, 0, 50, 1, 1, 1, 1, 0), (2, 'work', '', 0, 0, 50, 1, 1, 2, 1, 0)`)
 	return s
 }
 

@@ -33,6 +33,7 @@ func (p *publicAPI) takeTransitions(ctx context.Context, device presence.DeviceI
 	all, err := p.ports.Places.TakeTransitions(ctx, callerOf(ctx).id, device)
 	if err != nil {
 		_ = p.fail(err) // logs an unexpected error
+		return nil
 	}
 	return all
 }
