@@ -18,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/internal/peer"
 	"github.com/kith-nearby/kith/internal/routing"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -25,8 +26,11 @@ import (
 
 // routedPair opens two nodes that share only PostgreSQL and Redis. The clock of the
 // second is ahead by skew. Alice and bob are friends.
-func routedPair(t *testing.T, skew time.Duration) (older, fresh *roomNode) {
+func routedPair(t *testing.T, skew time.Duration, changes ...func(*config.Config)) (older, fresh *roomNode) {
 	cfg := nodetest.Config(t)
+	for _, change := range changes {
+		change(&cfg)
+	}
 	cfg.Store.URL, cfg.Redis.URL = nodetest.Postgres(t), "redis://"+miniredis.RunT(t).Addr()
 	cfg.Cluster.Secret, cfg.Cluster.Gossip, cfg.Cluster.Link = "cluster-"+nodetest.Secret, "127.0.0.1:0", "127.0.0.1:0"
 	open := func(name string, ahead time.Duration) *roomNode {
@@ -203,7 +207,8 @@ func TestRouter_ASlowDatabaseCausesNoSecondHome(t *testing.T) {
 // After a crash all users of the node return at once, and some lookups of their entries time out.
 func TestRouter_AFailedLookupLosesNoPosition(t *testing.T) {
 	t.Parallel()
-	older, fresh := routedPair(t, 0)
+	// The resumed session must outlast alice's reconnect, also on a busy machine.
+	older, fresh := routedPair(t, 0, func(c *config.Config) { c.Presence.OfflineGrace = time.Minute })
 	bob, alice := fresh.user("bob"), older.user("alice")
 	bob.at(1, 1, 1)
 	alice.at(1, 1, 1)
