@@ -629,7 +629,7 @@ components:
           invite: {type: string, description: To a room}
           url: {type: string, description: Of the invite}
           until: {type: integer, description: 'Of `strangers`: when it ends by itself'}
-          friends: {type: integer, description: 'Of `sos`: the number of friends with whom the user shares, who are told'}
+          friends: {type: integer, description: 'Of `sos`: the number of friends that receive it'}
     error:
       summary: Not done
       payload:
@@ -666,7 +666,7 @@ components:
     place:
       summary: A friend arrived at or left one of their places
       description: |
-        Sent to friends with whom the owner shares `exact`; without `presence.far`, only to those
+        Sent to friends with an `exact` share; without `presence.far`, only to those
         in range. It never has the place's coordinates, and is not repeated after a reconnect.
         GET /v1/visits lists the friends who are at a place now.
       payload:
@@ -683,7 +683,7 @@ components:
       name: sos
       summary: An SOS started, moved or ended
       description: |
-        Sent at any distance to the friends with whom the user shares, and to the user's own
+        Sent at any distance to friends with an `exact` or `area` share, and to the user's own
         devices. A message with `on: true` is repeated when the position changes, and replaces
         the previous one for that user. Every active SOS is sent after `connected`, so clear the
         list there; if they cannot be read, the connection is closed with 4104.

@@ -70,7 +70,7 @@ func (p *publicAPI) registerPlaces() {
 		return p.userOperation(id, method, path, summary, p.ports.Places != nil, "places are not available on this server")
 	}
 	op := call("put-place", http.MethodPut, "/v1/me/places/{id}", "Create or replace one of my places")
-	op.Description = "Friends with whom I share exactly are told when I arrive and leave. A user can have 50 places; another one gets 409 with the code too_many."
+	op.Description = "Friends with an exact share are told when I arrive and leave. A user can have 50 places; another one gets 409 with the code too_many."
 	place := schemaFor[PlaceBody](p.api)
 	op.Responses = map[string]*huma.Response{
 		"200":     answer("The place was replaced", "application/json", place),

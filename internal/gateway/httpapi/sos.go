@@ -19,7 +19,7 @@ type SOSChangeBody struct {
 // SOSBody is the state of the caller's SOS.
 type SOSBody struct {
 	On      bool `json:"on"`
-	Friends int  `json:"friends" doc:"The number of friends with whom I share, who are told"`
+	Friends int  `json:"friends" doc:"The number of friends that receive the SOS"`
 }
 
 const (
@@ -29,7 +29,7 @@ const (
 
 func (p *publicAPI) registerSOS() {
 	op := p.userOperation("sos", http.MethodPost, sosPath, "Start or end my SOS", p.ports.SOS != nil, noSOS)
-	op.Description = "Tells the friends with whom I share, at any distance, at the precision that each may see. The request is idempotent. " +
+	op.Description = "Tells friends with an exact or area share, at any distance and at that precision. The request is idempotent. " +
 		"Starting is limited to once every 6 seconds, with a burst of 10; that limit does not apply to ending."
 	huma.Register(p.api, op, p.setSOS)
 }

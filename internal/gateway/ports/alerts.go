@@ -17,7 +17,7 @@ type Places interface {
 	Places(ctx context.Context, user presence.UserID) ([]presence.OwnPlace, error)
 	// DeletePlace returns ErrNotFound if there is no such place.
 	DeletePlace(ctx context.Context, user presence.UserID, id presence.PlaceID) error
-	// Visits returns the places at which the friends are whom the user sees live and exactly.
+	// Visits returns the current places of friends. It covers only live, exact positions in the view.
 	Visits(ctx context.Context, user presence.UserID) ([]presence.PlaceVisit, error)
 	// TakeTransitions returns friends' recent arrivals and departures that this device has not had, oldest first.
 	TakeTransitions(ctx context.Context, user presence.UserID, device presence.DeviceID) ([]presence.PlaceTransition, error)
@@ -25,7 +25,7 @@ type Places interface {
 
 // SOS starts and ends calls for help. Connections hear of them by Hub.Notify.
 type SOS interface {
-	// SetSOS is idempotent. friends is the number with whom the user shares, who are told.
+	// SetSOS is idempotent. friends is the number of recipients.
 	// The last of the fixes that came with the call is used if the user has no position.
 	SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (friends int, err error)
 	// ActiveSOS returns those that are on: the user's own, and those of friends who share with the user.

@@ -34,7 +34,7 @@ type Service struct {
 	*Recorder
 	Store Store
 	Host  *host.Host
-	// Visible returns the friends whom a user sees.
+	// Visible returns a user's view, with the far list if there is one.
 	Visible func(context.Context, presence.UserID) ([]presence.Near, error)
 }
 

@@ -13,7 +13,7 @@ CREATE TABLE push_subscription (
 ) WITHOUT ROWID;
 CREATE INDEX push_subscription_user ON push_subscription (user);
 
--- Notifications that a push service has not accepted yet. about is the user whom one concerns.
+-- Notifications that a push service has not accepted yet. about is the user in the alert.
 -- Each subscription has two queues, told apart by sos.
 CREATE TABLE push_message (
     id           INTEGER PRIMARY KEY AUTOINCREMENT,
