@@ -22,9 +22,18 @@ var topics = []struct {
 	{"History, import and export", regexp.MustCompile(`history|archive|export|imported`)},
 	{"Location cache and feed", regexp.MustCompile(`location cache|feed`)},
 	{"Rooms and strangers", regexp.MustCompile(`room|strangers`)},
-	{"Actors and encoding", regexp.MustCompile(`^(deliveries|fix through|frame:)`)},
 	{"Other", regexp.MustCompile(``)},
 }
+
+// omitted matches the figures that only the terminal shows.
+var omitted = regexp.MustCompile(strings.Join([]string{
+	// Sections of the page that are written by hand have these.
+	`^three nodes at|per login with 400|^account changes|^CPU of following|^webhook events`,
+	// Microbenchmarks, and variants of a row that the page has.
+	`^(deliveries|fix through|frame:|heap of|bytes between|CPU of both|peak memory, Parquet)`,
+	`15 000 open|that rate, p50|beside 1 000 webhook|already holds|first hour|up to 2 million|with \d+ million stored`,
+	`^archive: size|cache, p99|^feed: (channels|most|a frozen)|for 5 s$`,
+}, "|"))
 
 // byTopic is the table for the manual, which states the present: it has no goals and no
 // comparisons with earlier releases.
@@ -32,13 +41,16 @@ func (t *table) byTopic(machine string) string {
 	rows := make([]string, len(topics))
 	for _, runs := range t.lines {
 		f := middle(runs)
-		peer, ratio := "–", "–"
+		if omitted.MatchString(f.Name) {
+			continue
+		}
+		peer := "–"
 		if f.Peer != "" && f.Peer != "previous release" {
-			peer, ratio = f.Peer+": "+quantity(f.Than, f.Unit), quantity(f.Ratio, "×")
+			peer = f.Peer + ": " + quantity(f.Than, f.Unit)
 		}
 		for i, topic := range topics {
 			if topic.names.MatchString(f.Name) {
-				rows[i] += fmt.Sprintf("| %s | %s | %s | %s |\n", f.Name, quantity(f.Value, f.Unit), peer, ratio)
+				rows[i] += fmt.Sprintf("| %s | %s | %s |\n", f.Name, quantity(f.Value, f.Unit), peer)
 				break
 			}
 		}
@@ -47,7 +59,7 @@ func (t *table) byTopic(machine string) string {
 	b.WriteString(machine + "\n")
 	for i, topic := range topics {
 		if rows[i] != "" {
-			fmt.Fprintf(&b, "\n### %s\n\n| Measurement | Kith | Baseline in the same run | Ratio |\n|---|--:|---|--:|\n%s", topic.title, rows[i])
+			fmt.Fprintf(&b, "\n### %s\n\n| Measurement | Kith | Baseline |\n|---|--:|---|\n%s", topic.title, rows[i])
 		}
 	}
 	return b.String()
@@ -58,9 +70,10 @@ func TestTable_for_the_manual_is_grouped_and_has_no_goals_or_releases(t *testing
 	results.add(figure{Name: "something new", Unit: "ns", Value: 1.5})
 	results.add(figure{Name: "CPU of a login", Unit: "µs", Value: 700, Peer: "previous release", Than: 2100, Ratio: 3})
 	results.add(figure{Name: "fix to push", Unit: "ms", Value: 2, Peer: "relay", Than: 1, Ratio: 0.5, Goal: "≥ 0.5"})
-	const head = "\n\n| Measurement | Kith | Baseline in the same run | Ratio |\n|---|--:|---|--:|\n"
+	results.add(figure{Name: "frame: decode-fix", Unit: "ns", Value: 300})
+	const head = "\n\n| Measurement | Kith | Baseline |\n|---|--:|---|\n"
 	require.Equal(t, "a machine\n"+
-		"\n### Fixes on one node"+head+"| fix to push | 2.00 ms | relay: 1.00 ms | 0.500 × |\n"+
-		"\n### Connecting"+head+"| CPU of a login | 700 µs | – | – |\n"+
-		"\n### Other"+head+"| something new | 1.50 ns | – | – |\n", results.byTopic("a machine"))
+		"\n### Fixes on one node"+head+"| fix to push | 2.00 ms | relay: 1.00 ms |\n"+
+		"\n### Connecting"+head+"| CPU of a login | 700 µs | – |\n"+
+		"\n### Other"+head+"| something new | 1.50 ns | – |\n", results.byTopic("a machine"))
 }
