@@ -22,9 +22,10 @@ func TestMain(m *testing.M) {
 }
 
 func TestEveryContenderGetsTheSumsRight(t *testing.T) {
-	if testing.Short() || runtime.GOOS != "linux" || servers.Find("erlc") == "" {
+	if testing.Short() || runtime.GOOS != "linux" {
 		t.Skip("runs erl, on Linux")
 	}
+	servers.Need(t, "erl")
 	// Not between processes: another test could take a port before the child does.
 	small := slices.DeleteFunc(slices.Clone(workloads), func(w workload) bool { return w.name == "remote" })
 	for i := range small {

@@ -12,9 +12,10 @@ import (
 )
 
 func TestRivalsEqualBruteForce(t *testing.T) {
-	if testing.Short() || servers.Find("erlc") == "" || servers.Find("redis-server") == "" {
+	if testing.Short() {
 		t.Skip("runs erl and redis-server")
 	}
+	servers.Need(t, "erl", "redis-server")
 	p, err := population.New(400, 20)
 	require.NoError(t, err)
 	for _, c := range contenders[2:] {

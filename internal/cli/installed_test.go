@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
@@ -19,6 +20,7 @@ import (
 // of its own, starts what the unit starts, and imports friends as documented, from
 // somewhere else: both use the database that the unit makes room for.
 func TestOperations_InstalledAsDocumented(t *testing.T) {
+	servers.Need(t, "openssl")
 	root, elsewhere := t.TempDir(), t.TempDir()
 	page, err := os.ReadFile("../../docs/self-hosting.md")
 	require.NoError(t, err)

@@ -30,6 +30,7 @@ type replicated struct {
 
 func startReplicated(t *testing.T) *replicated {
 	servers.Shared(t, servers.PostgresVariable)
+	servers.Need(t, "postgres")
 	r := &replicated{dir: servers.Dir(t)}
 	var err error
 	r.primary, r.primaryURL, err = servers.Postgres(t.Context(), filepath.Join(r.dir, "primary"), servers.Options{})

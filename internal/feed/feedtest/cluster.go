@@ -34,9 +34,7 @@ type Member struct {
 
 // StartCluster starts three etcd members, and kills them when the test ends.
 func StartCluster(tb testing.TB) (members []*Member, endpoints []string) {
-	if servers.Find("etcd") == "" {
-		tb.Skip("etcd is not installed; make test installs Debian's etcd-server")
-	}
+	servers.Need(tb, "etcd")
 	spare := func() string {
 		address, err := port.Spare()
 		require.NoError(tb, err)

@@ -13,9 +13,7 @@ import (
 
 func TestArchive(t *testing.T) {
 	t.Parallel()
-	if servers.Find("weed") == "" {
-		t.Skip("SeaweedFS is not installed; make test installs it")
-	}
+	servers.Need(t, "weed")
 	c := start(t, Options{Archive: true, Nodes: 1})
 	url, now := "http://"+c.Nodes[0].Public, time.Now()
 	token, err := c.Token("ann")

@@ -20,9 +20,7 @@ import (
 
 // behindNginx runs the example configuration with a handler for each node.
 func behindNginx(t *testing.T, nodes ...http.HandlerFunc) *Cluster {
-	if servers.Find("nginx") == "" {
-		t.Skip("nginx is not installed")
-	}
+	servers.Need(t, "nginx")
 	t.Parallel()
 	c := &Cluster{Dir: t.TempDir()}
 	for _, handler := range nodes {

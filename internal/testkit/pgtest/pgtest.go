@@ -55,9 +55,7 @@ func Role(t testing.TB, alter ...string) string {
 // Without PgBouncer the test is skipped.
 func Pooled(t testing.TB, address string) string {
 	t.Helper()
-	if servers.Find("pgbouncer") == "" {
-		t.Skip("pgbouncer is not installed; make test installs it")
-	}
+	servers.Need(t, "pgbouncer")
 	p, pooled, err := servers.PgBouncer(t.Context(), filepath.Join(servers.Dir(t), "pgbouncer"), address, servers.Options{})
 	require.NoError(t, err)
 	t.Cleanup(p.Kill)

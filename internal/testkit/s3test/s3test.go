@@ -122,9 +122,7 @@ func (p *Prefix) Keys() (keys []string) {
 // Query has DuckDB read the objects in place, as the view "archive". It decodes the rows into a slice of structs.
 func (p *Prefix) Query(sql string, rows any) {
 	p.t.Helper()
-	if servers.Find("duckdb") == "" {
-		p.t.Skip("duckdb is not installed; make test installs it")
-	}
+	servers.Need(p.t, "duckdb")
 	// conda-forge's build of the extension lacks DuckDB's signature.
 	cmd := exec.Command(servers.Find("duckdb"), "-unsigned", "-bail", "-json", "-init", "/dev/null", "-c", fmt.Sprintf(
 		`SET autoinstall_known_extensions = false; LOAD httpfs; SET s3_endpoint = '%s'; SET s3_use_ssl = false; SET s3_url_style = 'path';

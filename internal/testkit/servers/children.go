@@ -4,13 +4,17 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
+	"runtime"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 )
 
 // SignalAll sends a signal to the process and its children. PostgreSQL's children leave
-// its process group, so a signal to the group would miss them. It needs Linux's /proc.
+// its process group, so a signal to the group would miss them.
 func (p *Process) SignalAll(s syscall.Signal) { p.signalAll(s) }
 
 // KillAll sends SIGKILL to the process and its children, and waits until all have exited.
@@ -18,10 +22,12 @@ func (p *Process) KillAll() {
 	children := p.signalAll(syscall.SIGKILL)
 	<-p.done
 	deadline := time.Now().Add(stopWithin)
-	for _, pid := range children {
-		for parentOf(pid) != 0 && time.Now().Before(deadline) {
-			time.Sleep(5 * time.Millisecond)
+	for time.Now().Before(deadline) {
+		running := parents()
+		if !slices.ContainsFunc(children, func(pid int) bool { return running[pid] != 0 }) {
+			return
 		}
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 
@@ -30,9 +36,8 @@ func (p *Process) signalAll(s syscall.Signal) (children []int) {
 		return nil
 	}
 	p.Signal(syscall.SIGSTOP) // it must not start or reap a child meanwhile
-	entries, _ := os.ReadDir("/proc")
-	for _, entry := range entries {
-		if pid, err := strconv.Atoi(entry.Name()); err == nil && parentOf(pid) == p.PID() {
+	for pid, parent := range parents() {
+		if parent == p.PID() {
 			children = append(children, pid)
 		}
 	}
@@ -45,13 +50,35 @@ func (p *Process) signalAll(s syscall.Signal) (children []int) {
 	return children
 }
 
-// parentOf returns the id of a process's parent, or 0 if the process has exited.
-func parentOf(pid int) (parent int) {
-	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	var state string
-	_, _ = fmt.Sscan(string(stat[bytes.LastIndexByte(stat, ')')+1:]), &state, &parent)
-	if state == "Z" {
-		return 0
+// parents maps the id of each process that has not exited to that of its parent.
+func parents() map[int]int {
+	if runtime.GOOS != "linux" {
+		return parentsFromPS()
 	}
-	return parent
+	all := map[int]int{} // a minimal Linux has no ps
+	entries, _ := os.ReadDir("/proc")
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		state, parent := "", 0
+		if _, err := fmt.Sscan(string(stat[bytes.LastIndexByte(stat, ')')+1:]), &state, &parent); err == nil && state != "Z" {
+			all[pid] = parent
+		}
+	}
+	return all
+}
+
+func parentsFromPS() map[int]int {
+	all := map[int]int{}
+	text, _ := exec.Command("ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "state=").Output()
+	for line := range strings.Lines(string(text)) {
+		pid, parent, state := 0, 0, ""
+		if _, err := fmt.Sscan(line, &pid, &parent, &state); err == nil && state[0] != 'Z' {
+			all[pid] = parent
+		}
+	}
+	return all
 }

@@ -25,20 +25,19 @@ func condaPrefix(program string) string {
 // RequireConda is Require for programs that Debian lacks. packages maps each program to
 // its conda-forge packages, which micromamba installs into the user's cache directory.
 func RequireConda(ctx context.Context, out io.Writer, packages map[string][]string) (err error) {
-	for _, program := range slices.Sorted(maps.Keys(packages)) {
-		if Find(program) != "" {
-			continue
+	_, noMicromamba := exec.LookPath("micromamba")
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		p := program(name)
+		p.Conda = packages[name]
+		if Find(name) == "" && noMicromamba == nil {
+			fmt.Fprintf(out, "installing conda-forge's %s, into %s\n", strings.Join(p.Conda, " "), condaPrefix(name))
+			args := append([]string{"create", "-y", "-p", condaPrefix(name), "--override-channels", "-c", "conda-forge"}, p.Conda...)
+			if err := Retried(ctx, out, "", "micromamba", args...); err != nil {
+				fmt.Fprintln(out, "micromamba create:", err)
+			}
+			versions.Clear() // it may have replaced an old version
 		}
-		names := strings.Join(packages[program], " ")
-		if _, missing := exec.LookPath("micromamba"); missing != nil {
-			err = errors.Join(err, fmt.Errorf("%s is missing: install micromamba, which is then used to install %s from conda-forge", program, names))
-			continue
-		}
-		fmt.Fprintf(out, "will install conda-forge's %s, into %s\n", names, condaPrefix(program))
-		args := append([]string{"create", "-q", "-y", "-p", condaPrefix(program), "--override-channels", "-c", "conda-forge"}, packages[program]...)
-		if text, failure := Retried(ctx, "", "micromamba", args...); failure != nil {
-			err = errors.Join(err, fmt.Errorf("micromamba create %s: %w\n%s", names, failure, text))
-		}
+		err = errors.Join(err, p.require())
 	}
 	return err
 }

@@ -21,13 +21,11 @@ type TestEtcd struct {
 // StartEtcd starts etcd and kills it when the test ends. Without etcd the test is skipped.
 func StartEtcd(tb testing.TB) *TestEtcd {
 	tb.Helper()
-	if Find("etcd") == "" {
-		tb.Skip("etcd is not installed; make test installs Debian's etcd-server")
-	}
+	etcd := Need(tb, "etcd")
 	client, err1 := port.Spare()
 	peer, err2 := port.Spare()
 	client, peer = "http://"+client, "http://"+peer
-	cmd := exec.Command(Find("etcd"), "--data-dir", "data",
+	cmd := exec.Command(etcd, "--data-dir", "data",
 		"--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
 	cmd.Env = append(os.Environ(), "ETCD_UNSUPPORTED_ARCH="+runtime.GOARCH) // etcd 3.4 needs it on arm64

@@ -40,6 +40,19 @@ func TestProcess_that_will_not_stop_is_killed(t *testing.T) {
 	requireEnded(t, p)
 }
 
+func TestParents_ListsOnlyRunningProcesses(t *testing.T) {
+	Need(t, "ps")
+	for _, list := range []func() map[int]int{parents, parentsFromPS} {
+		child := exec.Command("sleep", "600")
+		require.NoError(t, child.Start())
+		parent := list()[child.Process.Pid]
+		require.NoError(t, child.Process.Kill())
+		require.Equal(t, os.Getpid(), parent)
+		require.Eventually(t, func() bool { return list()[child.Process.Pid] == 0 }, time.Minute, 10*time.Millisecond, "a zombie has exited")
+		require.Error(t, child.Wait())
+	}
+}
+
 func requireEnded(t *testing.T, p *Process) {
 	t.Helper()
 	select {

@@ -12,6 +12,7 @@ import (
 func TestStandby_has_every_commit_after_a_failover(t *testing.T) {
 	t.Parallel()
 	Shared(t, PostgresVariable)
+	Need(t, "postgres")
 	ctx, dir := t.Context(), Dir(t)
 	primary, primaryURL, err := Postgres(ctx, filepath.Join(dir, "primary"), Options{})
 	require.NoError(t, err)

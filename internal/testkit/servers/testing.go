@@ -14,11 +14,15 @@ const (
 	S3Variable       = "KITH_TEST_S3"
 )
 
+// sharedPrograms maps each of these variables to the program of its server.
+var sharedPrograms = map[string]string{RedisVariable: "redis-server", PostgresVariable: "postgres", S3Variable: "weed"}
+
 // Shared returns the URL in one of these variables, or skips the test if there is none.
 func Shared(tb testing.TB, variable string) string {
 	tb.Helper()
 	url := os.Getenv(variable)
 	if url == "" {
+		Need(tb, sharedPrograms[variable])
 		tb.Skip(variable + " is not set; make test and make bench start a server")
 	}
 	return url
@@ -35,6 +39,7 @@ type TestRedis struct {
 func StartRedis(tb testing.TB, args ...string) *TestRedis {
 	tb.Helper()
 	Shared(tb, RedisVariable)
+	Need(tb, "redis-server")
 	r := &TestRedis{}
 	var err error
 	for range 20 { // a cluster node also needs the port 10 000 higher, which may be unavailable

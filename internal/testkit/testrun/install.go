@@ -1,57 +1,60 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"maps"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
-// programs maps the programs that tests run to their Debian packages.
-var programs = map[string]string{
-	"chromium":     "chromium",
-	"curl":         "curl",
-	"erlc":         "erlang-base",
-	"etcd":         "etcd-server",
-	"nginx":        "nginx-light",
-	"node":         "nodejs",
-	"npm":          "npm",
-	"pgbouncer":    "pgbouncer",
-	"postgres":     "postgresql",
-	"prometheus":   "prometheus",
-	"redis-server": "redis-server",
-}
-
-// condaPrograms maps the programs that Debian lacks to their conda-forge packages.
-var condaPrograms = map[string][]string{
-	"duckdb": {"duckdb-cli", "duckdb-extension-httpfs"},
-	"weed":   {"seaweedfs"},
-}
-
-// prepare announces and installs what is missing, where it has permission.
-func prepare(ctx context.Context, out io.Writer, o options) error {
-	folders, err := npmFolders(os.DirFS("."))
-	if err != nil {
-		return err
-	}
-	for _, folder := range folders {
-		fmt.Fprintf(out, "will install what %s/package-lock.json names, into %s/node_modules\n", folder, folder)
-	}
+// prepare installs what is missing, where it has permission, and adds the rest to m.
+// It returns the versions of the programs that it found.
+func prepare(ctx context.Context, out io.Writer, o options, m missing) (versions string, err error) {
 	if o.race && !haveCompiler(ctx) {
 		servers.Install(ctx, out, []string{"gcc", "libc6-dev"})
-	}
-	if err := errors.Join(servers.Require(ctx, out, programs), servers.RequireConda(ctx, out, condaPrograms)); err != nil {
-		if o.ci {
-			return err
+		if !haveCompiler(ctx) {
+			m.add(compiler, "not installed; sudo apt-get install gcc libc6-dev")
 		}
-		fmt.Fprintln(out, "some tests will be skipped:", err)
 	}
-	return npmInstall(ctx, out, ".", folders, o.ci)
+	debian, conda := map[string]string{}, map[string][]string{}
+	for _, p := range servers.Programs {
+		if p.Debian != "" {
+			debian[p.Name] = p.Debian
+		} else {
+			conda[p.Name] = p.Conda
+		}
+	}
+	_ = errors.Join(servers.Require(ctx, out, debian), servers.RequireConda(ctx, out, conda)) // the loop below finds the same faults
+	var found []string
+	for _, p := range servers.Programs {
+		if _, version, err := p.Locate(); err != nil {
+			m.add(p.Name, fmt.Sprintf("%v; %s", err, p.Remedy(err)))
+		} else {
+			found = append(found, strings.TrimSpace(p.Name+" "+version))
+		}
+	}
+	if m["node"] == nil && m["npm"] == nil {
+		if err := npmInstall(ctx, out, ".", m); err != nil {
+			return "", err
+		}
+	}
+	versions = strings.Join(found, ", ")
+	fmt.Fprintln(out, "found:", cmp.Or(versions, "none of the optional programs"))
+	if len(m) > 0 {
+		names := strings.Join(slices.Sorted(maps.Keys(m)), ", ")
+		if o.ci {
+			return "", fmt.Errorf("missing programs are a failure in CI: %s", names)
+		}
+		fmt.Fprintln(out, "missing, so some tests will be skipped:", names)
+	}
+	return versions, ctx.Err()
 }
 
 // haveCompiler reports whether cgo works, which the race detector needs.

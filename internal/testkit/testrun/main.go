@@ -4,8 +4,8 @@
 //
 // It installs missing programs (install.go), starts Redis, PostgreSQL and SeaweedFS on spare
 // loopback ports unless KITH_TEST_REDIS, KITH_TEST_POSTGRES and KITH_TEST_S3 are set, runs the tests
-// under gotestsum, and stops the servers. With -ci, a missing program or an unexpectedly skipped
-// test is a failure.
+// under gotestsum, stops the servers, and lists the programs that were missing. With -ci, a missing
+// program or an unexpectedly skipped test is a failure.
 package main
 
 import (
@@ -32,9 +32,15 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	err := run(ctx, os.Stdout, options{ci: *ci, race: *race, all: *all, bench: *bench, args: flag.Args()})
+	m := missing{}
+	err := run(ctx, os.Stdout, options{ci: *ci, race: *race, all: *all, bench: *bench, args: flag.Args()}, m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "testrun:", err)
+	}
+	if !*bench {
+		m.print(os.Stdout)
+	}
+	if err != nil {
 		stop()
 		os.Exit(1)
 	}
@@ -45,17 +51,12 @@ type options struct {
 	args                 []string // of go test
 }
 
-func run(ctx context.Context, out io.Writer, o options) error {
-	if err := prepare(ctx, out, o); err != nil {
+func run(ctx context.Context, out io.Writer, o options, m missing) error {
+	versions, err := prepare(ctx, out, o, m)
+	if err != nil {
 		return err
 	}
-	if o.race && !haveCompiler(ctx) {
-		if o.ci {
-			return errors.New("the race detector needs a C compiler: install gcc")
-		}
-		o.race = false
-		fmt.Fprintln(out, "no C compiler here, so no race detector")
-	}
+	o.race = o.race && m[compiler] == nil
 	dir, err := os.MkdirTemp("", "kith-test-")
 	if err != nil {
 		return err
@@ -66,17 +67,19 @@ func run(ctx context.Context, out io.Writer, o options) error {
 	if err != nil {
 		return err
 	}
+	env = append(env, servers.VersionsVariable+"="+versions)
 	if o.bench {
 		cmd := exec.Command("go", append([]string{"test"}, o.args...)...)
 		cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), out, out
 		return cmd.Run()
 	}
 	if o.ci { // what go test itself cannot download at once it does not try again
-		if text, err := servers.Retried(ctx, "", "sh", "-c", "go list -deps -test ./... && go list -deps gotest.tools/gotestsum"); err != nil {
-			return fmt.Errorf("get the modules: %w\n%s", err, text)
+		if err := servers.Retried(ctx, out, "", "sh", "-c", "{ go list -deps -test ./... && go list -deps gotest.tools/gotestsum; } >/dev/null"); err != nil {
+			return fmt.Errorf("get the modules: %w", err)
 		}
 	}
 	if o.all {
+		fmt.Fprintln(out, "building kith and the tests, which takes several minutes the first time")
 		path, err := binary.Build(dir)
 		if err != nil {
 			return err
@@ -88,7 +91,7 @@ func run(ctx context.Context, out io.Writer, o options) error {
 		return err
 	}
 	for _, args := range runs {
-		err = errors.Join(err, goTest(ctx, out, dir, args, env, o.ci))
+		err = errors.Join(err, goTest(ctx, out, dir, args, env, o.ci, m))
 	}
 	return err
 }

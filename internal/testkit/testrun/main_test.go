@@ -22,9 +22,14 @@ import (
 func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
 	t.Setenv("PATH", "") // nothing is installed, and nothing can be
 	var out strings.Builder
-	require.ErrorContains(t, prepare(t.Context(), &out, options{ci: true}), "redis-server")
-	require.NoError(t, prepare(t.Context(), &out, options{}))
-	require.Contains(t, out.String(), "some tests will be skipped")
+	_, err := prepare(t.Context(), io.Discard, options{ci: true}, missing{})
+	require.ErrorContains(t, err, "redis-server")
+	m := missing{}
+	_, err = prepare(t.Context(), io.Discard, options{race: true}, m)
+	require.NoError(t, err)
+	m.print(&out)
+	require.Regexp(t, `\n  gcc +no race detector +not installed; sudo apt-get install gcc`, out.String())
+	require.Regexp(t, `\n  node +0 tests skipped +not installed; sudo apt-get install nodejs\n`, out.String())
 }
 
 func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
@@ -40,7 +45,9 @@ func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
 
 func TestStartAll_StartsAndStopsServersThatAreNotGiven(t *testing.T) {
 	servers.Shared(t, servers.RedisVariable)
+	servers.Need(t, "redis-server")
 	t.Setenv(servers.RedisVariable, "")
+	t.Setenv(servers.S3Variable, "given")
 	t.Setenv(servers.PostgresVariable, "given")
 	env, stop, err := startAll(t.Context(), io.Discard, t.TempDir(), options{})
 	defer stop()
@@ -62,14 +69,22 @@ func TestGoTest(t *testing.T) {
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	dir := t.TempDir()
+	dir, m := t.TempDir(), missing{}
 	sample := func(tests string, ci bool) error {
-		return goTest(ctx, io.Discard, dir, []string{"-vet=off", "-run", tests, "./testdata"}, []string{"PID_FILE=" + dir + "/pid"}, ci)
+		return goTest(ctx, io.Discard, dir, []string{"-vet=off", "-run", tests, "./testdata"}, []string{"PID_FILE=" + dir + "/pid"}, ci, m)
 	}
 	require.NoError(t, sample("Pass|Long", true))
 	require.NoError(t, sample("Skip", false))
 	require.ErrorContains(t, sample("Skip", true), "TestSkip was skipped")
-	require.ErrorContains(t, sample("Fail", false), "tests failed")
+	require.Empty(t, m)
+
+	require.NoError(t, sample("NeedsNode", false))
+	require.ErrorContains(t, sample("Fail|NeedsBoth", false), "tests failed")
+	require.Len(t, m["node"].skipped, 2, "counts add up, also after a failure")
+	require.Len(t, m["curl"].skipped, 1)
+	m = missing{}
+	require.NoError(t, sample("NeedsNode", false))
+	require.Len(t, m["node"].skipped, 1, "a cached result counts")
 
 	result, pid := make(chan error, 1), 0
 	go func() { result <- sample("Hang", false) }()

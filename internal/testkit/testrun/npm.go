@@ -2,50 +2,40 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
-// npmFolders returns the folders below root that have a lock file of npm and not
-// yet what it names.
-func npmFolders(root fs.FS) (folders []string, err error) {
-	err = fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
-		switch {
+// npmInstall runs npm ci in each folder below root whose packages are absent or older than
+// its lock file. If that fails, it adds the packages to m.
+func npmInstall(ctx context.Context, out io.Writer, root string, m missing) error {
+	var failed []string
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		switch dir := filepath.Dir(path); {
 		case err != nil:
 			return err
-		case d.IsDir() && (d.Name() == "node_modules" || d.Name() == ".git"):
+		case d.IsDir() && slices.Contains([]string{servers.NodeModules, ".git", "bin"}, d.Name()):
 			return fs.SkipDir
-		case d.Name() != "package-lock.json":
-			return nil
+		case d.Name() == "package-lock.json" && !servers.HasNodeModules(dir):
+			fmt.Fprintf(out, "installing npm packages, into %s\n", filepath.Join(dir, servers.NodeModules))
+			// By default each attempt takes over a minute to give up on an unreachable registry.
+			if npm(ctx, out, dir, "npm", "ci", "--no-progress", "--fetch-retry-mintimeout=500", "--fetch-retry-maxtimeout=2000") != nil {
+				failed = append(failed, dir)
+			}
 		}
-		_, err = fs.Stat(root, path.Join(path.Dir(name), "node_modules"))
-		if errors.Is(err, fs.ErrNotExist) {
-			folders = append(folders, path.Dir(name))
-			return nil
-		}
-		return err
+		return nil
 	})
-	return folders, err
+	if failed != nil {
+		m.add(servers.NodeModules, "npm ci failed; run it in "+strings.Join(failed, ", "))
+	}
+	return err
 }
 
-// npmInstall installs in folders below root what the tests of JavaScript need.
-// Where it cannot, tests that need it are skipped, and in CI nothing is run.
-func npmInstall(ctx context.Context, out io.Writer, root string, folders []string, ci bool) error {
-	for _, folder := range folders {
-		text, err := servers.Retried(ctx, filepath.Join(root, filepath.FromSlash(folder)), "npm", "ci", "--no-progress")
-		switch {
-		case err == nil:
-		case ci:
-			return fmt.Errorf("npm ci in %s: %w\n%s", folder, err, text)
-		default:
-			fmt.Fprintf(out, "npm ci in %s: %v: tests that need it are skipped\n", folder, err)
-		}
-	}
-	return nil
-}
+// npm is replaced in tests, which must not wait for retries.
+var npm = servers.Retried

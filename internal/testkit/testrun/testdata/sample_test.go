@@ -4,12 +4,24 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 func TestPass(t *testing.T) {}
 func TestFail(t *testing.T) { t.Fail() }
 func TestSkip(t *testing.T) { t.Skip("no server") }
 func TestLong(t *testing.T) { t.Skip("runs in make soak") }
+
+func TestNeedsNode(t *testing.T) {
+	t.Setenv("PATH", "")
+	servers.Need(t, "node")
+}
+
+func TestNeedsBoth(t *testing.T) {
+	t.Setenv("PATH", "")
+	servers.Need(t, "curl", "node")
+}
 
 func TestHang(t *testing.T) {
 	_ = os.WriteFile(os.Getenv("PID_FILE"), []byte(strconv.Itoa(os.Getpid())), 0o600)

@@ -1,0 +1,59 @@
+package servers
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// VersionsVariable holds the versions of all programs. Need reads it, so that go's test cache
+// discards a result when a program is installed or upgraded. Its name does not begin with
+// KITH_, because kith rejects unknown settings.
+const VersionsVariable = "TESTRUN_VERSIONS"
+
+// NodeModules stands for the npm packages where a missing program is named.
+const NodeModules = "node_modules"
+
+const skipFormat = "missing program %s: %v"
+
+// SkipReason matches a line with which Need skips a test, and captures the program's name.
+var SkipReason = regexp.MustCompile(`missing program (\S+): `)
+
+// Need skips the test unless all these entries of Programs are usable. It returns the path of the first.
+func Need(tb testing.TB, names ...string) string {
+	tb.Helper()
+	_ = os.Getenv(VersionsVariable)
+	var reasons []string
+	for _, name := range names {
+		p := program(name)
+		if p.Debian == "" && p.Conda == nil {
+			tb.Fatalf("add %s to servers.Programs", name)
+		}
+		if _, _, err := p.Locate(); err != nil {
+			reasons = append(reasons, fmt.Sprintf(skipFormat+"; %s", name, err, p.Remedy(err)))
+		}
+	}
+	if reasons != nil {
+		tb.Skip(strings.Join(reasons, "\n"))
+	}
+	return Find(names[0])
+}
+
+// NeedNodeModules skips the test unless Node.js, npm and the packages of dir are installed.
+func NeedNodeModules(tb testing.TB, dir string) {
+	tb.Helper()
+	Need(tb, "node", "npm")
+	if !HasNodeModules(dir) {
+		tb.Skipf(skipFormat, NodeModules, "not installed or out of date; run make test, or npm ci")
+	}
+}
+
+// HasNodeModules reports whether npm has completed an installation in dir since its lock file changed.
+func HasNodeModules(dir string) bool {
+	lock, err1 := os.Stat(filepath.Join(dir, "package-lock.json"))
+	installed, err2 := os.Stat(filepath.Join(dir, NodeModules, ".package-lock.json"))
+	return err1 == nil && err2 == nil && !installed.ModTime().Before(lock.ModTime())
+}

@@ -1,0 +1,151 @@
+package servers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Program is an external program that tests run.
+type Program struct {
+	Name    string
+	Debian  string   // its Debian package
+	Conda   []string // its conda-forge packages, if Debian has none
+	Minimum string   // the oldest usable version; "" = any
+	version []string // the arguments that print its version; nil = --version
+	aliases []string // its names on other systems
+}
+
+// Programs lists what make test installs, with the reason for each minimum. "Debian 12"
+// means the version that it was released with; older ones are untested.
+var Programs = []Program{
+	{Name: "chromium", Debian: "chromium", Minimum: "114", aliases: []string{"chromium-browser", "google-chrome"}}, // Debian 12
+	{Name: "curl", Debian: "curl"},
+	{Name: "duckdb", Conda: []string{"duckdb-cli", "duckdb-extension-httpfs"}, Minimum: "0.9"}, // autoinstall_known_extensions
+	{Name: "erl", Debian: "erlang-base", Minimum: "25", version: erlangVersion},                // Debian 12
+	{Name: "etcd", Debian: "etcd-server", Minimum: "3.4"},                                      // Debian 12
+	{Name: "nginx", Debian: "nginx-light", Minimum: "1.15.3", version: []string{"-v"}},         // keepalive_timeout in an upstream
+	{Name: "node", Debian: "nodejs", Minimum: "18.19"},                                         // the mock timers of node:test
+	{Name: "npm", Debian: "npm", Minimum: "9"},                                                 // Debian 12
+	{Name: "openssl", Debian: "openssl"},
+	{Name: "pgbouncer", Debian: "pgbouncer", Minimum: "1.18"},   // docs/postgresql.md
+	{Name: "postgres", Debian: "postgresql", Minimum: "15"},     // docs/cluster.md
+	{Name: "prometheus", Debian: "prometheus", Minimum: "2.42"}, // Debian 12
+	{Name: "promtool", Debian: "prometheus", Minimum: "2.42"},   // Debian 12
+	{Name: "ps", Debian: "procps"},
+	{Name: "redis-server", Debian: "redis-server", Minimum: "7"},                                // docs/redis.md
+	{Name: "weed", Conda: []string{"seaweedfs"}, Minimum: "4.18", version: []string{"version"}}, // the oldest tested; its flags change often
+}
+
+var erlangVersion = []string{"-noshell", "-eval", "io:put_chars(erlang:system_info(otp_release)), halt()."}
+
+// errNotInstalled distinguishes an absent program from one that is too old or broken.
+var errNotInstalled = errors.New("not installed")
+
+// program returns the entry of Programs with this name, or one that accepts any version.
+func program(name string) Program {
+	if i := slices.IndexFunc(Programs, func(p Program) bool { return p.Name == name }); i >= 0 {
+		return Programs[i]
+	}
+	return Program{Name: name}
+}
+
+// Find returns the path of a program, or "" if it is missing or too old. Tests use Need.
+func Find(name string) string {
+	path, _, _ := program(name).Locate()
+	return path
+}
+
+// Locate returns the first usable copy of the program. version is "" if any will do.
+// The error says what was found instead.
+func (p Program) Locate() (path, version string, err error) {
+	// Debian keeps PostgreSQL's programs out of PATH, and nginx out of an ordinary user's.
+	postgres, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + p.Name)
+	slices.Reverse(postgres)
+	elsewhere := []string{"/usr/sbin/" + p.Name, filepath.Join(condaPrefix(p.Name), "bin", p.Name)}
+	for _, name := range slices.Concat([]string{p.Name}, p.aliases, elsewhere, postgres) {
+		path, absent := exec.LookPath(name)
+		if absent != nil {
+			continue
+		}
+		version, unusable := p.check(path)
+		if unusable == nil {
+			return path, version, nil
+		}
+		err = cmp.Or(err, unusable)
+	}
+	return "", "", cmp.Or(err, errNotInstalled)
+}
+
+// Remedy says how to get the program, given the error of Locate.
+func (p Program) Remedy(err error) string {
+	switch {
+	case !errors.Is(err, errNotInstalled):
+		return "upgrade it, or put a newer one first in PATH"
+	case p.Debian != "":
+		return "sudo apt-get install " + p.Debian
+	}
+	return "install micromamba, and make test installs conda-forge's " + strings.Join(p.Conda, " and ")
+}
+
+// versions maps the path of each program that has been run to its version.
+var versions sync.Map
+
+func (p Program) check(path string) (string, error) {
+	if p.Minimum == "" {
+		return "", nil
+	}
+	known, ok := versions.Load(path)
+	if !ok {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		cmd := exec.CommandContext(ctx, path, "--version")
+		if p.version != nil {
+			cmd = exec.CommandContext(ctx, path, p.version...)
+		}
+		cmd.Env = append(os.Environ(), "ETCD_UNSUPPORTED_ARCH="+runtime.GOARCH) // etcd 3.4 needs it on arm64
+		text, err := cmd.CombinedOutput()
+		if err != nil {
+			return "", fmt.Errorf("%s does not report its version: %w", path, err)
+		}
+		known = versionIn(string(text))
+		versions.Store(path, known)
+	}
+	version := known.(string)
+	if slices.Compare(numbers(version), numbers(p.Minimum)) < 0 {
+		return "", fmt.Errorf("found version %s, need %s or later", cmp.Or(version, "unknown"), p.Minimum)
+	}
+	return version, nil
+}
+
+// versionPattern matches a dotted number, or a plain one that ends the output. It does not
+// match inside a word or a time, because warnings may come first.
+var versionPattern = regexp.MustCompile(`(?:^|[\s/=v])(\d+(?:\.\d+)+|\d+(?:[a-z]+\d*)?\s*$)`)
+
+func versionIn(text string) string {
+	if m := versionPattern.FindStringSubmatch(text); m != nil {
+		return strings.TrimSpace(m[1])
+	}
+	return ""
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+func numbers(version string) (parts []int) {
+	for _, part := range digits.FindAllString(version, -1) {
+		n, _ := strconv.Atoi(part)
+		parts = append(parts, n)
+	}
+	return parts
+}
