@@ -5,6 +5,7 @@ if (!url || !token) {
   process.exit(2);
 }
 
+const WebSocket = globalThis.WebSocket ?? (await import("ws")).WebSocket; // built in since Node.js 22
 const ws = new WebSocket(url);
 ws.addEventListener("open", () => ws.send(JSON.stringify({ type: "connect", token })));
 ws.addEventListener("message", ({ data }) => {

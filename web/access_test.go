@@ -9,6 +9,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // finding is a fault that axe-core found.
@@ -19,12 +21,9 @@ type finding struct {
 
 // axeCore is the script that looks for faults of access.
 func axeCore(t *testing.T) string {
+	servers.NeedNodeModules(t, ".")
 	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
-	if err != nil {
-		const none = "there is no axe-core here: run npm ci in web to look for faults of access"
-		require.Empty(t, os.Getenv("CI"), none)
-		t.Skip(none)
-	}
+	require.NoError(t, err)
 	return string(axe)
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -20,6 +19,8 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // browser is a test's profile in the headless Chromium. There is one at a time: tests
@@ -44,8 +45,7 @@ func long(t testing.TB) {
 	}
 }
 
-// chromium is the one that all tests share: to start it takes seconds. nil = there is
-// none here.
+// chromium is the one that all tests share: to start it takes seconds.
 var chromium = sync.OnceValues(func() (ctx context.Context, err error) {
 	ctx, endChromium, err = startChromium(filepath.Join(built, "chromium"))
 	return ctx, err
@@ -53,24 +53,17 @@ var chromium = sync.OnceValues(func() (ctx context.Context, err error) {
 
 // startChromium starts a browser process on a profile directory. stop waits for its exit.
 func startChromium(profile string) (ctx context.Context, stop func(), err error) {
-	path := ""
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if found, err := exec.LookPath(name); err == nil {
-			path = found
-			break
-		}
-	}
-	if path == "" {
-		return nil, func() {}, nil
-	}
 	opts := append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(path),
+		chromedp.ExecPath(servers.Find("chromium")),
 		chromedp.WSURLReadTimeout(patience),
 		chromedp.NoSandbox, // tests may run as root
 		chromedp.DisableGPU,
 		chromedp.UserDataDir(profile),
 		chromedp.Flag("disable-quic", true),
 		chromedp.Flag("disable-component-update", true),
+		// Otherwise each window loads parts of the browser's own interface as web pages.
+		chromedp.Flag("disable-features", "Translate,BlinkGenPropertyTrees,InitialWebUI,WebUIReloadButton,WebUIOmniboxPopup,"+
+			"WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess"),
 		chromedp.WindowSize(1280, 800),
 	)
 	alloc, endAlloc := chromedp.NewExecAllocator(context.Background(), opts...)
@@ -87,11 +80,12 @@ func startChromium(profile string) (ctx context.Context, stop func(), err error)
 var endChromium = func() {}
 
 // openBrowser opens a profile of its own in Chromium, or skips the test where there is
-// none. In CI there must be one.
+// none.
 func openBrowser(t testing.TB, origin string) *browser {
 	t.Helper()
+	servers.Need(t, "chromium")
 	shared, err := chromium()
-	needChromium(t, shared, err)
+	require.NoError(t, err, "Chromium does not start")
 	ctx, end := chromedp.NewContext(shared, chromedp.WithNewBrowserContext())
 	require.NoError(t, chromedp.Do(ctx))
 	b := &browser{t: t, ctx: ctx, origin: origin, allowed: map[string]bool{}}
@@ -109,6 +103,7 @@ func openBrowser(t testing.TB, origin string) *browser {
 // openProfile starts a Chromium of its own whose storage outlasts quit.
 func openProfile(t testing.TB, dir string) (b *browser, quit func()) {
 	t.Helper()
+	servers.Need(t, "chromium")
 	ctx, stop, err := startChromium(dir)
 	b = &browser{t: t, ctx: ctx, allowed: map[string]bool{}}
 	t.Cleanup(func() {
@@ -117,18 +112,8 @@ func openProfile(t testing.TB, dir string) (b *browser, quit func()) {
 		defer b.mu.Unlock()
 		require.Empty(t, b.faults, "what the browser complained about")
 	})
-	needChromium(t, ctx, err)
-	return b, stop
-}
-
-func needChromium(t testing.TB, started context.Context, err error) {
-	t.Helper()
 	require.NoError(t, err, "Chromium does not start")
-	if started == nil {
-		const none = "there is no Chromium here: install Debian's package chromium to run the tests of the page"
-		require.Empty(t, os.Getenv("CI"), none)
-		t.Skip(none)
-	}
+	return b, stop
 }
 
 func (b *browser) fault(format string, args ...any) {
@@ -292,7 +277,7 @@ func (tb *tab) until(what, expression string) time.Duration {
 		if took > patience {
 			tb.t.Fatalf("%s: not within %v. The page says:\n%s", what, patience, eval[string](tb, `document.body.innerText`))
 		}
-		<-time.After(poll)
+		<-time.After(min(poll+took/4, 10*poll))
 	}
 }
 
@@ -330,16 +315,17 @@ func (tb *tab) drag(dx, dy float64) {
 	tb.run(actions...)
 }
 
-// capture writes a screenshot and returns where.
-func (tb *tab) capture(name string) string {
+// capture writes a screenshot if PAGES_ARTIFACTS asks for them.
+func (tb *tab) capture(name string) {
 	tb.t.Helper()
+	if os.Getenv("PAGES_ARTIFACTS") == "" {
+		return
+	}
 	ctx, cancel := context.WithTimeout(tb.ctx, patience)
 	defer cancel()
 	png, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())
 	require.NoError(tb.t, err)
-	file := artifact(tb.t, name+".png")
-	require.NoError(tb.t, os.WriteFile(file, png, 0o644))
-	return file
+	require.NoError(tb.t, os.WriteFile(artifact(tb.t, name+".png"), png, 0o644))
 }
 
 // quote is a string as JavaScript spells it.

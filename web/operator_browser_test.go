@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -160,12 +159,7 @@ var operatorLooks = []struct {
 
 // It has no serious fault of access, and nothing is cut off, in any look.
 func TestOperator_Looks(t *testing.T) {
-	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
-	if err != nil {
-		const none = "there is no axe-core here: run npm ci in web to look for faults of access"
-		require.Empty(t, os.Getenv("CI"), none)
-		t.Skip(none)
-	}
+	axe := axeCore(t)
 	n := serve(t)
 	crowd(n)
 	b := openBrowser(t, n.admin)
@@ -175,11 +169,11 @@ func TestOperator_Looks(t *testing.T) {
 		tb.watches("alice")
 		tb.until("knows friends", row("#trace-body table", "bob")+`.includes("near")`)
 		require.True(t, eval[bool](tb, `document.documentElement.scrollWidth <= innerWidth`), "%s: it scrolls sideways", look.name)
-		tb.inspect(string(axe), look.name)
+		tb.inspect(axe, look.name)
 		tb.capture(look.name)
 		tb.run(chromedp.Click(chromedp.CSS("#drain")))
-		tb.inspect(string(axe), look.name+": drain")
+		tb.inspect(axe, look.name+": drain")
 		tb.run(chromedp.Navigate(n.admin + "/operator/codes.html"))
-		tb.inspect(string(axe), look.name+": codes")
+		tb.inspect(axe, look.name+": codes")
 	}
 }

@@ -12,11 +12,14 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 func get(t *testing.T, h http.Handler, method, target string, header ...string) *http.Response {
@@ -81,8 +84,8 @@ func TestPagesTakesTheHeadersOfTheEdge(t *testing.T) {
 	require.Equal(t, []string{"Origin", "Accept-Encoding"}, w.Header().Values("Vary"))
 }
 
-func TestW3_Caching(t *testing.T) {
-	h := Pages(Options{})
+func TestW3_W4_CachingAndSize(t *testing.T) {
+	h, total := Pages(Options{}), 0
 	for url, content := range files(t) {
 		r := get(t, h, http.MethodGet, url)
 		require.Equal(t, http.StatusOK, r.StatusCode, url)
@@ -104,6 +107,7 @@ func TestW3_Caching(t *testing.T) {
 		require.Equal(t, tag, again.Header.Get("ETag"))
 
 		zipped := get(t, h, http.MethodGet, url, "Accept-Encoding", "br, gzip;q=0.8")
+		total += int(zipped.ContentLength)
 		if zipped.Header.Get("Content-Encoding") == "gzip" {
 			require.NotEqual(t, tag, zipped.Header.Get("ETag"), "two variants with one tag")
 			u, err := gzip.NewReader(zipped.Body)
@@ -117,6 +121,8 @@ func TestW3_Caching(t *testing.T) {
 		refused := get(t, h, http.MethodGet, url, "Accept-Encoding", "gzip;q=0")
 		require.Empty(t, refused.Header.Get("Content-Encoding"))
 	}
+	require.Positive(t, total)
+	require.Less(t, total, 600_000)
 }
 
 func TestMethodsAndPaths(t *testing.T) {
@@ -163,23 +169,9 @@ func TestW1_NoAddressElsewhere(t *testing.T) {
 	}
 }
 
-func TestW4_Size(t *testing.T) {
-	h, total := Pages(Options{}), 0
-	for url := range files(t) {
-		total += len(body(t, get(t, h, http.MethodGet, url, "Accept-Encoding", "gzip")))
-	}
-	t.Logf("%d bytes in all", total)
-	require.Less(t, total, 600_000)
-}
-
 // W5: what is committed is what the sources make, where they can be built.
 func TestW5_DistIsBuilt(t *testing.T) {
-	if _, err := os.Stat("node_modules/esbuild"); err != nil {
-		t.Skip("the tools that build the page are not here: run npm ci in web")
-	}
-	if _, err := exec.LookPath("node"); err != nil {
-		t.Skip("there is no node to build the page with")
-	}
+	servers.NeedNodeModules(t, ".")
 	out, err := exec.Command("node", "build.mjs", "--check").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }
@@ -228,11 +220,7 @@ func TestTilesInThePolicy(t *testing.T) {
 
 func TestScriptsPassESLintAndTypeCheck(t *testing.T) {
 	long(t)
-	if _, err := os.Stat("node_modules/eslint"); err != nil {
-		const none = "ESLint is not installed: run npm ci in web"
-		require.Empty(t, os.Getenv("CI"), none)
-		t.Skip(none)
-	}
+	servers.NeedNodeModules(t, ".")
 	for _, dir := range []string{".", "src", "test", "operator", "../sdk/js", "../sdk/js/test"} {
 		_, err := os.ReadDir(dir) // makes the test cache depend on the files
 		require.NoError(t, err)
@@ -243,11 +231,10 @@ func TestScriptsPassESLintAndTypeCheck(t *testing.T) {
 
 // What of the page needs no browser is tested by node's own runner.
 func TestScripts(t *testing.T) {
-	if _, err := exec.LookPath("node"); err != nil {
-		const none = "there is no node here to test the scripts of the page with"
-		require.Empty(t, os.Getenv("CI"), none)
-		t.Skip(none)
-	}
-	out, err := exec.Command("node", "--test", "test/").CombinedOutput()
+	servers.NeedNodeModules(t, ".")
+	files, err := filepath.Glob("test/*.test.js") // Node.js 22 accepts no directory
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	out, err := exec.Command("node", append([]string{"--test"}, files...)...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }

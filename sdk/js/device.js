@@ -37,7 +37,9 @@ function inheriting(storage) {
  * send, the next one finds. Where nothing can be kept, each call makes another name.
  */
 function deviceOf(page) {
-  const fresh = `js-${crypto.getRandomValues(new Uint32Array(1))[0].toString(36)}`;
+  // Node.js 18 has no global crypto. The name is not a secret.
+  const random = globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
+  const fresh = `js-${random.toString(36)}`;
   try {
     const storage = page.document && page.localStorage; // that of Node.js is for all programs, and warns
     const kept = storage.getItem(KEY);

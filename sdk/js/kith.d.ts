@@ -408,7 +408,7 @@ export interface Options {
   ack_delay_ms?: number;
   /** For `people`; absent = the global one. */
   fetch?: Global<"fetch", (url: any, init: any) => Promise<any>>;
-  /** Absent = the global one. Node 20 has none. */
+  /** Absent = the global one. Node 18 and 20 have none. */
   WebSocket?: new (url: string, protocol: string) => any;
   clock?: Clock;
   /** In [0, 1). */

@@ -47,7 +47,7 @@ test("T3: no pin covers another, and one that has room stays in place", () => {
 });
 
 test("a friend keeps one position while passing between the near and far lists", (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
+  t.mock.timers.enable(); // Node.js 18 and 20 have no options in common
   const lists = { near: new Map(), far: new Map() };
   const expired = /** @type {string[]} */ ([]);
   const places = new Places((user) => lists.near.get(user) ?? lists.far.get(user), (user) => expired.push(user));

@@ -37,7 +37,7 @@ test("many at once are counted", () => {
 });
 
 test("each sentence is said in turn, once, and not when it is no longer so", () => {
-  mock.timers.enable({ apis: ["setTimeout"] });
+  mock.timers.enable(); // Node.js 18 and 20 have no options in common
   const f = fake();
   f.view({ entered: [friend("a")] });
   assert.equal(f.said.sentence, "a is nearby: 1.2 km, east.");

@@ -12,16 +12,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // TestE8_Dev starts what `make run` starts, runs the commands that it prints as
 // they are printed, and ends it as Ctrl-C does.
 func TestE8_Dev(t *testing.T) {
-	for _, tool := range []string{"sh", "curl"} {
-		if _, err := exec.LookPath(tool); err != nil && os.Getenv("CI") == "" {
-			t.Skipf("%s is needed to run what kith dev prints", tool)
-		}
-	}
+	servers.Need(t, "curl")
 	tmp := t.TempDir()
 	cmd := exec.Command(kith, "dev")
 	cmd.Dir, cmd.Env = tmp, append(environment(), "TMPDIR="+tmp)

@@ -17,19 +17,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/port"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 const examples = "../../../examples"
-
-// needPrograms skips the test if a program is missing, except in CI.
-func needPrograms(t *testing.T, programs ...string) {
-	for _, program := range programs {
-		if _, err := exec.LookPath(program); err != nil && os.Getenv("CI") == "" {
-			t.Skipf("%s is not installed", program)
-		}
-	}
-}
 
 // shellBlocks returns the sh blocks of a Markdown file.
 func shellBlocks(t *testing.T, file string) (blocks []string) {
@@ -54,8 +46,7 @@ func shell(t *testing.T, dir, script string) string {
 // background runs a script that ends in "node … &" until the test ends. It returns a
 // function that waits for a text in the output.
 func background(t *testing.T, dir, script string, env ...string) (await func(text string)) {
-	// Node.js 20 needs the flag; later versions accept it.
-	script = strings.Replace(strings.TrimSuffix(script, "&\n"), "\nnode ", "\nexec node --experimental-websocket ", 1)
+	script = strings.Replace(strings.TrimSuffix(script, "&\n"), "\nnode ", "\nexec node ", 1)
 	out := &nodetest.Buffer{}
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(environment(), env...), out, out
@@ -81,6 +72,9 @@ func serveAsInReadme(t *testing.T) *server {
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(s.dir, "examples", name), text, 0o600))
 	}
+	modules, err := filepath.Abs(examples + "/node_modules")
+	require.NoError(t, err)
+	require.NoError(t, os.Symlink(modules, filepath.Join(s.dir, "examples", "node_modules")))
 	const build, start = "make build\n", "bin/kith serve\n"
 	blocks := shellBlocks(t, examples+"/../README.md")
 	i := slices.IndexFunc(blocks, func(block string) bool { return strings.HasSuffix(block, start) })
@@ -92,7 +86,8 @@ func serveAsInReadme(t *testing.T) *server {
 
 // TestE8_ReadmeAndExamplesWorkInOrder runs the documented commands on other ports.
 func TestE8_ReadmeAndExamplesWorkInOrder(t *testing.T) {
-	needPrograms(t, "curl", "node", "openssl")
+	servers.Need(t, "curl", "node", "openssl")
+	servers.NeedNodeModules(t, examples)
 	s := serveAsInReadme(t)
 	receiver, err := port.Spare()
 	require.NoError(t, err)
@@ -138,8 +133,8 @@ func TestE8_ReadmeAndExamplesWorkInOrder(t *testing.T) {
 
 func TestE8_ExamplesPassESLintAndTypeCheck(t *testing.T) {
 	long(t)
-	needPrograms(t, "npm")
+	servers.NeedNodeModules(t, examples)
 	_, err := os.ReadDir(examples) // makes the test cache depend on the files
 	require.NoError(t, err)
-	shell(t, examples, "test -d node_modules || npm ci; npm run lint")
+	shell(t, examples, "npm run lint")
 }

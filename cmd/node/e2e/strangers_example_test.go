@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // TestE8_StrangersExampleWorks runs the documented commands on other ports.
 func TestE8_StrangersExampleWorks(t *testing.T) {
-	needPrograms(t, "node")
+	servers.NeedNodeModules(t, examples)
 	const dir = examples + "/strangers"
 	for _, name := range []string{"token.mjs", "meet.mjs"} {
 		_, err := os.Stat(filepath.Join(dir, name)) // makes the test cache depend on the file
