@@ -27,7 +27,7 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test race check format lint fuzz bench bench-textbook bench-actors bench-rivals bench-cluster bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-textbook bench-actors bench-rivals bench-cluster bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -50,6 +50,9 @@ dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 test: export RAPID_SEED ?= 1
 test: ## run all tests with the race detector and the services that they ask for (what CI runs)
 	$(GO) run ./internal/testkit/testrun -race -all -- -timeout 40m -vet=off -p 3 -parallel 4
+
+test-fresh: ## run make test and make run in a minimal Debian 12 (Linux, root); AS=user CACHE=host KEEP=1 CMD=command
+	@GO='$(GO)' bash scripts/test-fresh.sh
 
 race: ## run the short tests with the race detector, twice, in shuffled order
 	$(GO) run ./internal/testkit/testrun -race -ci=false -- -short -shuffle on -count 2 -timeout 15m ./...
