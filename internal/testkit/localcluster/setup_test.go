@@ -6,10 +6,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,11 +31,7 @@ func start(t *testing.T, opt Options) *Cluster {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
-	for program := range Programs {
-		if servers.Find(program) == "" {
-			t.Skipf("%s is not installed", program)
-		}
-	}
+	servers.Need(t, slices.Sorted(maps.Keys(Programs))...)
 	if opt.Binary == "" {
 		opt.Binary = currentBinary(t)
 	}
