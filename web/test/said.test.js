@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { mock, test } from "node:test";
+import { test } from "node:test";
 import { Said } from "../src/said.js";
+import { fakeTimers } from "./timers.js";
 
 function fake() {
   const fns = {};
@@ -36,8 +37,8 @@ test("many at once are counted", () => {
   assert.equal(f.said.toasts.at(-1).text, "5 friends are no longer nearby.");
 });
 
-test("each sentence is said in turn, once, and not when it is no longer so", () => {
-  mock.timers.enable(); // Node.js 18 and 20 have no options in common
+test("each sentence is said in turn, once, and not when it is no longer so", (t) => {
+  const tick = fakeTimers(t);
   const f = fake();
   f.view({ entered: [friend("a")] });
   assert.equal(f.said.sentence, "a is nearby: 1.2 km, east.");
@@ -47,13 +48,12 @@ test("each sentence is said in turn, once, and not when it is no longer so", () 
   f.view({ gone: [{ user: "b", reason: "away" }] });
   const heard = [];
   for (let i = 0; i < 4; i++) {
-    mock.timers.tick(1200);
+    tick(1200);
     heard.push(f.said.sentence);
   }
   assert.deepEqual(heard, ["Something else.", "b is no longer nearby.", "b is no longer nearby.", "b is no longer nearby."]);
-  mock.timers.tick(60_000);
+  tick(60_000);
   assert.equal(f.said.toasts.length, 0);
-  mock.timers.reset();
 });
 
 test("who only was not there again after a reconnect is not announced", () => {

@@ -36,7 +36,7 @@ var Programs = []Program{
 	{Name: "erl", Debian: "erlang-base", Minimum: "25", version: erlangVersion},                // Debian 12
 	{Name: "etcd", Debian: "etcd-server", Minimum: "3.4"},                                      // Debian 12
 	{Name: "nginx", Debian: "nginx-light", Minimum: "1.15.3", version: []string{"-v"}},         // keepalive_timeout in an upstream
-	{Name: "node", Debian: "nodejs", Minimum: "18.19"},                                         // the mock timers of node:test
+	{Name: "node", Debian: "nodejs", Minimum: "18.18"},                                         // ESLint 9
 	{Name: "npm", Debian: "npm", Minimum: "9"},                                                 // Debian 12
 	{Name: "openssl", Debian: "openssl"},
 	{Name: "pgbouncer", Debian: "pgbouncer", Minimum: "1.18"},   // docs/postgresql.md

@@ -36,10 +36,10 @@ func (r *skipRecorder) Skip(args ...any) { r.reason = fmt.Sprint(args...) }
 
 func TestNeed_ChecksTheVersion(t *testing.T) {
 	for script, problem := range map[string]string{
-		"echo v18.19.0": "",
+		"echo v18.18.0": "",
 		"echo v100.0.0": "",
-		"echo v18.9.1":  "found version 18.9.1, need 18.19 or later; upgrade it",
-		"echo hello":    "found version unknown, need 18.19 or later",
+		"echo v18.9.1":  "found version 18.9.1, need 18.18 or later; upgrade it",
+		"echo hello":    "found version unknown, need 18.18 or later",
 		"exit 1":        "does not report its version",
 	} {
 		dir := t.TempDir()
