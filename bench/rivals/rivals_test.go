@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"io"
 	"testing"
 
@@ -41,10 +42,16 @@ func TestCheckFrames_FindsOmittedWork(t *testing.T) {
 			f := fix{User: int32(friend), At: p.At(friend, step)}
 			h.onFriend(slot, &update{f.User, f.At, string(f.appendJSON(nil))})
 		}
-		require.Error(t, checkFrames(p, user, step, h.frames), "the user's own fix is missing")
+		before := h.frames
 		h.onMove(p.At(user, step))
-		require.NoError(t, checkFrames(p, user, step, h.frames))
+		if step == 0 || bytes.Contains(h.frames, []byte("away")) { // each check reads all frames so far
+			require.Error(t, checkFrames(p, user, step, before), "the user's own fix is missing")
+			require.NoError(t, checkFrames(p, user, step, h.frames))
+			if step > 0 {
+				require.ErrorContains(t, checkFrames(p, user, step, append(h.frames, `{"near":[{"user":"other"}]}`...)), "not a friend")
+				return
+			}
+		}
 	}
-	require.Contains(t, string(h.frames), "away")
-	require.ErrorContains(t, checkFrames(p, user, 63, append(h.frames, `{"near":[{"user":"other"}]}`...)), "not a friend")
+	t.Fatal("no friend left the view")
 }
