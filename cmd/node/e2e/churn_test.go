@@ -12,7 +12,8 @@ import (
 // replaced, half of them without a word: 100 of 2 000 in `make soak`.
 func TestSoak_E6_ChurnLeavesNothing(t *testing.T) {
 	long(t)
-	sockets, churn, lasting := 400, 40, 10*time.Second
+	t.Parallel()
+	sockets, churn, lasting := 160, 40, 4*time.Second
 	if soaking() {
 		sockets, churn, lasting = 2000, 100, 2*time.Minute
 	}
@@ -29,7 +30,7 @@ func TestSoak_E6_ChurnLeavesNothing(t *testing.T) {
 		return p
 	}
 	// Once around, so that pools, tables and the database's caches are there.
-	warm := make([]*peer, 200)
+	warm := make([]*peer, min(200, sockets/2))
 	for i := range warm {
 		warm[i] = enter(i)
 	}

@@ -2,13 +2,16 @@ package e2e
 
 import (
 	"encoding/csv"
+	"flag"
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +49,36 @@ func data(t *testing.T, name string, write func(io.Writer) error) (file string, 
 	return file, false
 }
 
+// demoOnly skips a test unless -run asks for the demos.
+func demoOnly(t *testing.T) {
+	t.Helper()
+	if !strings.Contains(flag.Lookup("test.run").Value.String(), "TestDemo") {
+		t.Skip("runs in make demo")
+	}
+}
+
+// Ann stands still, Bob passes her three times, and Cat beside her is silent for 15 minutes.
+func TestE1_AShortRecording(t *testing.T) {
+	long(t)
+	t.Parallel()
+	var samples []sample
+	for minute := range 30 {
+		at := func(user string, second, metres float64) {
+			samples = append(samples, sample{user: user, t: float64(60*minute) + second, lat: lat0 + metres*metre, lng: lng0})
+		}
+		at("ann", 0, 0)
+		at("bob", 20, 700*math.Cos(float64(minute)/3))
+		if minute < 5 || minute >= 20 {
+			at("cat", 40, 100)
+		}
+	}
+	p := newReplay(t, rules{radius: 300, stale: 600}, warp{stale: 18, gap: minGap.Seconds()}, samples)
+	require.Greater(t, p.w.margin, 4.0, "seconds that a busy machine may be late")
+	require.True(t, p.run(func(moment) {}), p.late)
+	_, by := count(p.moments)
+	require.Len(t, by, 3, "near, away and stale")
+}
+
 // demo replays a recording, in slower real time if the machine is too busy to
 // keep the order of events.
 func demo(t *testing.T, r rules, w warp, samples []sample, show func(moment)) {
@@ -72,7 +105,7 @@ func demo(t *testing.T, r rules, w warp, samples []sample, show func(moment)) {
 }
 
 func TestDemo_E1_EightOnTheirWays(t *testing.T) {
-	long(t)
+	demoOnly(t)
 	t.Parallel()
 	file, _ := data(t, "bus_route14.csv", func(w io.Writer) error {
 		return sim.Recording{Seed: 1, Users: 8, Mix: walkers, Length: 144 * time.Minute, Every: 27 * time.Second, Silent: 0.04}.WriteCSV(w)
@@ -90,7 +123,7 @@ func TestDemo_E1_EightOnTheirWays(t *testing.T) {
 // marked as outliers are replayed like the others: with max_speed_mps 0 every
 // fix is believed.
 func TestDemo_E1_FourWhoReportRarely(t *testing.T) {
-	long(t)
+	demoOnly(t)
 	t.Parallel()
 	file, real := data(t, "oystercatchers.csv", func(w io.Writer) error {
 		return sim.Recording{Seed: 1, Users: 4, Mix: walkers, Length: 8 * time.Hour, Every: 10 * time.Minute, Silent: 0.1, Outliers: 4}.WriteCSV(w)
@@ -128,7 +161,7 @@ func birdsMeet(t *testing.T, unix float64) bool {
 }
 
 func TestDemo_ThousandsOfFriendships(t *testing.T) {
-	long(t)
+	demoOnly(t)
 	t.Parallel()
 	file, _ := data(t, "friends_lastfm_asia.csv", func(w io.Writer) error {
 		people, err := sim.Make{Seed: 1, Users: 7600, Friends: 7.3, SameCity: 0.8, Cities: 20, Scatter: 3000, Prefix: "-"}.Population()

@@ -42,6 +42,7 @@ func TestE3_AReconnectWithinTheGraceIsInvisible(t *testing.T) {
 }
 
 func TestE3_OnlyTheLastDeviceTakesTheUserAway(t *testing.T) {
+	t.Parallel()
 	const grace = time.Second
 	s := serve(t, "presence.offline_grace="+grace.String(), "presence.radius_m=1000")
 	for _, friend := range []string{"ann", "cat", "dan", "far"} {

@@ -64,10 +64,11 @@ func (s *server) usage() usage {
 	return usage{n, int(g["process_open_fds"]), g["go_memstats_heap_alloc_bytes"], g["process_resident_memory_bytes"]}
 }
 
-// eventually polls until ok, and fails with what is the matter otherwise.
+// eventually polls until ok, and fails with what is the matter otherwise. It polls
+// slowly, because most conditions make the node collect its garbage.
 func eventually(s *server, within time.Duration, what string, ok func() bool) {
 	s.t.Helper()
-	for end := time.Now().Add(within); !ok(); wait(50 * time.Millisecond) {
+	for end := time.Now().Add(within); !ok(); wait(500 * time.Millisecond) {
 		if time.Now().After(end) {
 			s.t.Fatalf("not within %v: %s", within, what)
 		}

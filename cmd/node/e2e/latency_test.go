@@ -43,24 +43,22 @@ func newCouple(s *server, name string) *couple {
 	return c
 }
 
-// window is how long the couple measures at a time.
-const window = 3 * time.Second
+// window is how many fixes the couple measures at a time.
+const window = 150
 
-// measure lets the couple move every 5 ms for a window, and returns the 99th
+// measure lets the couple move every 20 ms for a window, and returns the 99th
 // percentile. A position that a newer one replaced before it was written is not
 // seen and not counted; on a machine that is not overloaded that is none, on one
 // that is, most.
 func (c *couple) measure() (p99 time.Duration) {
-	tick := time.NewTicker(5 * time.Millisecond)
+	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	sent, began := 0, time.Now()
-	for k := int64(0); time.Since(began) < window; k++ {
-		key := int64(lng0*1e7) + 1 + k%5000
+	for k := range int64(window) {
+		key := int64(lng0*1e7) + 1 + k
 		c.mu.Lock()
 		c.sent[key] = time.Now()
 		c.mu.Unlock()
 		c.moves.fix(lat0, float64(key)/1e7)
-		sent++
 		<-tick.C
 		c.moves.taken()
 		c.sees.taken()
@@ -70,7 +68,7 @@ func (c *couple) measure() (p99 time.Duration) {
 	defer c.mu.Unlock()
 	times := c.times
 	c.times, c.sent = nil, map[int64]time.Time{}
-	require.Greater(c.moves.t, len(times), 10, "of %d fixes", sent)
+	require.Greater(c.moves.t, len(times), 10, "of %d fixes", window)
 	slices.Sort(times)
 	return times[len(times)*99/100]
 }

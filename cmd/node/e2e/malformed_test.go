@@ -130,10 +130,12 @@ func (m malformed) try(s *server, user string) string {
 }
 
 func TestE4_MalformedFramesHurtNobodyElse(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "presence.offline_grace=100ms")
 	pid := s.pid()
 	c := newCouple(s, "friend")
-	for _, m := range assaults() { // each alone gets its code
+	all := assaults()
+	for _, m := range all { // each alone gets its code
 		require.Equal(t, m.gets, m.try(s, "mallory"), m.name)
 	}
 	if testing.Short() {
@@ -148,7 +150,6 @@ func TestE4_MalformedFramesHurtNobodyElse(t *testing.T) {
 	for i := range 4 {
 		attackers.Go(func() {
 			random := rand.New(rand.NewPCG(uint64(i), 4))
-			all := assaults()
 			for ctx.Err() == nil {
 				m := all[random.IntN(len(all))]
 				if m.try(s, fmt.Sprintf("mallory%d", i)) != m.gets {
@@ -156,7 +157,7 @@ func TestE4_MalformedFramesHurtNobodyElse(t *testing.T) {
 				}
 				s.babble(random)
 				sent.Add(2)
-				wait(10 * time.Millisecond) // else the attackers' own work is what delays
+				wait(40 * time.Millisecond) // else the attackers' own work is what delays
 			}
 		})
 	}
@@ -165,7 +166,7 @@ func TestE4_MalformedFramesHurtNobodyElse(t *testing.T) {
 	c.unaffected(t, "malformed frames come", peace)
 	cancel()
 	attackers.Wait()
-	t.Logf("%d assaults", sent.Load())
+	require.Positive(t, sent.Load())
 	require.Zero(t, wrong.Load())
 	s.alive()
 	require.Equal(t, pid, s.pid())

@@ -163,6 +163,7 @@ func TestE7_TheView(t *testing.T) {
 }
 
 func TestE7_FriendsAndShares(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "presence.offline_grace=1s")
 	ann, bob := s.connect("ann", ""), s.connect("bob", "")
 	ann.at(lat0, lng0)

@@ -48,7 +48,7 @@ func (r *reporter) run(ctx context.Context, produce context.Context) {
 	for ctx.Err() == nil && !(produce.Err() != nil && r.left() == 0) {
 		r.connection(ctx, produce)
 		select {
-		case <-time.After(5 * time.Millisecond):
+		case <-time.After(25 * time.Millisecond):
 		case <-ctx.Done():
 		}
 	}

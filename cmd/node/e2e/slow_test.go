@@ -177,6 +177,7 @@ func (n *snail) ok(s *server) {
 // read at all, the other 1 KB a second. The node has its real ten seconds.
 func TestSoak_E5_SlowReaders(t *testing.T) {
 	long(t)
+	t.Parallel()
 	crawling := 32 * time.Second
 	if soaking() {
 		crawling = 5 * time.Minute

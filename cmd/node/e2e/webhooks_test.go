@@ -128,7 +128,7 @@ func TestSoak_E10_AWebhookKnowsWhoIsNear(t *testing.T) {
 		return true
 	}
 	walk(people, 5)
-	require.Eventually(t, agrees, patience, 100*time.Millisecond)
+	require.Eventually(t, agrees, patience, 500*time.Millisecond)
 
 	h.leave(true)
 	outage, kills := 4*time.Second, 2
@@ -144,7 +144,7 @@ func TestSoak_E10_AWebhookKnowsWhoIsNear(t *testing.T) {
 	}
 	walk(people[1:], 3)
 	h.leave(false)
-	require.Eventually(t, agrees, patience, 100*time.Millisecond)
+	require.Eventually(t, agrees, patience, 500*time.Millisecond)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	require.NoError(t, h.err)
