@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"log/slog"
+	"net/http"
 	"time"
 
 	"github.com/kith-nearby/kith/account"
@@ -37,6 +38,10 @@ type Common struct {
 
 // OpenCommon opens the store of a configuration. now may be nil.
 func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() time.Time) (*Common, error) {
+	return openCommon(ctx, cfg, log, now, nil)
+}
+
+func openCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() time.Time, transport http.RoundTripper) (*Common, error) {
 	if now == nil {
 		now = time.Now
 	}
@@ -55,14 +60,14 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 		c.sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
-	if err = c.openWebhooks(ctx, cfg, log); err != nil {
+	if err = c.openWebhooks(ctx, cfg, log, transport); err != nil {
 		c.history.Stop()
 		c.sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
 	c.push = push.Start(db.(store.Push), push.Config{
 		PrivateKey: cfg.Push.PrivateKey.Reveal(), Contact: cfg.Push.Contact, PublicURL: cfg.Node.PublicURL, Private: cfg.Push.Private,
-		Lead: c.election.Lead, Now: now, Log: log,
+		Lead: c.election.Lead, Now: now, Log: log, Transport: transport,
 	})
 	if c.changes, err = changelog.Open(ctx, db.(store.ChangeLog), log); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -113,7 +118,7 @@ func (n *Node) openCommon(ctx context.Context) (closer, error) {
 	var err error
 	n.common = n.opt.Common
 	if n.common == nil {
-		if n.common, err = OpenCommon(ctx, &n.cfg, n.log, n.now); err != nil {
+		if n.common, err = openCommon(ctx, &n.cfg, n.log, n.now, n.opt.transport); err != nil {
 			return nil, err
 		}
 	}
@@ -136,14 +141,15 @@ func (n *Node) openCommon(ctx context.Context) (closer, error) {
 }
 
 // openWebhooks starts sending events for all nodes that share the store.
-func (c *Common) openWebhooks(ctx context.Context, cfg *config.Config, log *slog.Logger) (err error) {
+func (c *Common) openWebhooks(ctx context.Context, cfg *config.Config, log *slog.Logger, transport http.RoundTripper) (err error) {
 	c.residents = audit.NewResidents(cfg.Presence.FixInterval)
 	var shared *webhook.Cluster
 	if c.election != nil {
 		shared = &webhook.Cluster{Subscriptions: c.store, Lead: c.election.Lead, Audit: c.residents.AuditCluster, Homes: c.residents, Grace: cfg.Presence.OfflineGrace}
 	}
 	c.webhooks, err = webhook.Open(ctx, webhook.Config{
-		Endpoints: cfg.Endpoints(), Return: cfg.Presence.OfflineGrace + cfg.Presence.FixInterval, Now: c.now, Log: log, Cluster: shared,
+		Endpoints: cfg.Endpoints(), Return: cfg.Presence.OfflineGrace + cfg.Presence.FixInterval, Now: c.now, Log: log,
+		Cluster: shared, Transport: transport,
 	}, c.store, c.residents)
 	return err
 }

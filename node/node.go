@@ -62,6 +62,10 @@ type Options struct {
 	// everyone. It is not told that a user hides or goes offline. Calls are made one at a time,
 	// and may begin before Open returns; a slow hook misses positions. ctx ends when the node closes.
 	OnPosition func(ctx context.Context, n *Node, p Position)
+
+	// For tests in virtual time, where no goroutine may wait for the kernel.
+	transport http.RoundTripper // of webhooks and Web Push; nil = the network
+	noPollers bool
 }
 
 // Cluster has a node meet the others of its redis.stage: who is there it knows by

@@ -152,7 +152,7 @@ func (n *Node) openHub(context.Context) (closer, error) {
 	c.ConnectsPerS, c.IPConnects = n.cfg.Gateway.ConnectsPerS, n.cfg.Gateway.IPConnectsPerS
 	c.MaxRadius = n.cfg.Presence.MaxRadiusM
 	c.FixInterval, c.StaleAfter = n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter
-	c.Now, c.ReadTick = n.now, n.mode.readTick()
+	c.Now, c.ReadTick, c.NoPollers = n.now, n.mode.readTick(), n.opt.noPollers
 	var err error
 	if c.Proxies, err = edge.ParseProxies(n.cfg.Gateway.TrustedProxies); err != nil {
 		return nil, err

@@ -14,6 +14,8 @@ var errNoNetwork = errors.New("sim: simulated network outage")
 // line is the network of one phone. It can be cut, so that the other end notices
 // at once, or frozen, so that it does not.
 type line struct {
+	connect func(ctx context.Context, network, addr string) (net.Conn, error) // nil = TCP
+
 	mu      sync.Mutex
 	down    bool
 	current *wire
@@ -37,8 +39,11 @@ func (l *line) dial(ctx context.Context, network, addr string) (net.Conn, error)
 	if l.isDown() {
 		return nil, errNoNetwork
 	}
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, network, addr)
+	connect := l.connect
+	if connect == nil {
+		connect = new(net.Dialer).DialContext
+	}
+	conn, err := connect(ctx, network, addr)
 	if err != nil {
 		return nil, err
 	}

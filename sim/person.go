@@ -44,6 +44,7 @@ func (s *Sim) person(i int32) *person {
 		w.stroll(0)
 	}
 	p.phone = newPhone(w, s.cfg.Flaws, random)
+	p.line.connect = s.cfg.Dial
 	p.client = kith.New(kith.Options{
 		URL: s.cfg.URL, Device: "sim", Radius: s.cfg.Radius, Buffer: unacknowledged, NoStills: true, HTTP: p.line.client(),
 		Now:         func() time.Time { return s.wall(s.now()) },

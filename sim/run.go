@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,8 @@ type Config struct {
 	URL    string                            // ws://HOST:PORT/v1/ws
 	Token  func(user string) (string, error) // called for each connection
 	People *Population
+	// Dial opens the connections to URL; nil = TCP.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	Seed      uint64
 	For       time.Duration // 0 = until the context ends

@@ -34,10 +34,13 @@ type Config struct {
 	Log       *slog.Logger     // nil = nobody hears of failures
 	Cluster   *Cluster         // nil = no other process shares the store
 
+	// Transport carries all requests in place of the network, without Endpoint.Proxy and
+	// without the check of the address that is dialed. nil = the network.
+	Transport http.RoundTripper
+
 	// Of tests.
-	transport http.RoundTripper // nil = the network
-	dns       resolver          // nil = that of the machine
-	queue     int               // 0 = MaxQueued
+	dns   resolver // nil = that of the machine
+	queue int      // 0 = MaxQueued
 }
 
 const (
@@ -161,8 +164,8 @@ func (w *Webhooks) sender(ctx context.Context, place int) (*sender, error) {
 			return nil, fmt.Errorf("its proxy %w", err)
 		}
 	}
-	if w.c.transport != nil {
-		s.client.Transport = w.c.transport
+	if w.c.Transport != nil {
+		s.client.Transport = w.c.Transport
 	}
 	w.metrics.addEndpoint(s.label())
 	return s, s.to.lookUp(ctx, w.c.dns)

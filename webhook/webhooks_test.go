@@ -177,7 +177,7 @@ func play(t *testing.T, people int, to *receiver, do func(s *stage)) {
 		s := &stage{t: t, db: db, names: map[presence.UserID]string{}, views: &views{gone: map[presence.UserID]bool{}, near: map[pair]bool{}}}
 		s.c = Config{
 			Endpoints: []Endpoint{{URL: "https://app.example.com/kith", Secrets: []string{secret, newSecret}}},
-			Return:    time.Minute, transport: to, queue: 20, dns: resolves("93.184.215.14"),
+			Return:    time.Minute, Transport: to, queue: 20, dns: resolves("93.184.215.14"),
 			Log: slog.New(slog.NewTextHandler(&s.log, nil)),
 		}
 		for i := range people {
@@ -397,7 +397,7 @@ func TestSender_ABacklogIsReadInLargeRounds(t *testing.T) {
 		_, err := s.db.Publish(s.t.Context(), all, MaxWaiting)
 		require.NoError(s.t, err)
 		db, transport := &counting{Events: s.db}, &parallel{RoundTripper: r, delay: func() { time.Sleep(10 * time.Millisecond) }}
-		s.c.transport = transport
+		s.c.Transport = transport
 		s.open(db)
 		time.Sleep(time.Second)
 		require.Len(s.t, r.events(), len(all))

@@ -69,8 +69,12 @@ type sender struct {
 }
 
 func newSender(s *Service, q queue) *sender {
+	client := webhook.NewClient(s.cfg.Private)
+	if s.cfg.Transport != nil {
+		client.Transport = s.cfg.Transport
+	}
 	return &sender{
-		Service: s, queue: q, client: webhook.NewClient(s.cfg.Private),
+		Service: s, queue: q, client: client,
 		done: make(chan attempt, slots), busy: map[string]bool{}, services: map[string]int{},
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -38,6 +39,8 @@ type Config struct {
 	Lead func(name string, job func(context.Context)) (stop func())
 	Now  func() time.Time
 	Log  *slog.Logger
+	// Transport carries all requests in place of the network; nil = the network.
+	Transport http.RoundTripper
 }
 
 func (c *Config) contact() string {

@@ -64,8 +64,10 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 		return nil, err
 	}
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
-	if h.pollers, err = startPollers(&h.conns, &h.work, cfg.ReadTick); err != nil {
-		return nil, err
+	if !cfg.NoPollers {
+		if h.pollers, err = startPollers(&h.conns, &h.work, cfg.ReadTick); err != nil {
+			return nil, err
+		}
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.work.Go(func() { h.pulse.run(h.clock, h.ctx.Done()) })

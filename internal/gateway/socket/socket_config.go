@@ -42,6 +42,7 @@ type SocketConfig struct {
 	SendBuffer int           // bytes of the kernel's send buffer, where nothing is replaced any more; 0 = the kernel's default
 	Coalesce   time.Duration // how long changes of a view are gathered while nothing is written, at most 20 ms; 0 = not at all
 	ReadTick   time.Duration // on Linux, a busy node reads plain TCP connections once per tick, at most 20 ms; 0 = at once
+	NoPollers  bool          // every connection keeps a goroutine; a poller would stop the clock of testing/synctest
 
 	MaxConns     int     // at once; 0 = as many as there are file descriptors, less FileReserve
 	ConnectsPerS float64 // upgrades a second on this node, twice as many at once; 0 = no limit

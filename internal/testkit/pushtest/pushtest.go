@@ -40,13 +40,18 @@ type Service struct {
 
 // Start starts a service that accepts messages signed for publicKey, an applicationServerKey.
 func Start(t testing.TB, publicKey string) *Service {
-	s := &Service{t: t, key: publicKey, mux: http.NewServeMux(), closing: make(chan struct{})}
-	server := httptest.NewServer(s.mux)
-	s.url = server.URL
-	t.Cleanup(func() {
-		close(s.closing)
-		server.Close()
+	return StartOn(t, publicKey, func(h http.Handler) string {
+		server := httptest.NewServer(h)
+		t.Cleanup(server.Close)
+		return server.URL
 	})
+}
+
+// StartOn is Start on the caller's server: serve runs a handler and returns its URL.
+func StartOn(t testing.TB, publicKey string, serve func(http.Handler) (url string)) *Service {
+	s := &Service{t: t, key: publicKey, mux: http.NewServeMux(), closing: make(chan struct{})}
+	s.url = serve(s.mux)
+	t.Cleanup(func() { close(s.closing) })
 	return s
 }
 
