@@ -1,17 +1,12 @@
-package node_test
+package node
 
 import (
-	"bufio"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
-	"log/slog"
-	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -41,63 +35,45 @@ func tokenIssued(t *testing.T, user string, issued time.Time) string {
 }
 
 // administered is a single node on SQLite, or a cluster on PostgreSQL.
-type administered struct {
-	t       *testing.T
-	nodes   []*node.Node
-	restart func()
-}
+type administered struct{ *town }
 
 func onNodeAndCluster(t *testing.T, run func(*testing.T, *administered)) {
 	t.Parallel()
 	t.Run("node", func(t *testing.T) {
-		t.Parallel()
-		a, cfg := &administered{t: t}, nodetest.Config(t)
-		cfg.Presence.OfflineGrace = time.Hour
-		a.restart = func() { a.reopen(cfg) }
-		a.restart()
-		t.Cleanup(func() { a.nodes[0].Kill() })
-		run(t, a)
+		onOneNode(t, func(t *testing.T, tw *town) {
+			run(t, &administered{tw.start(func(c *config.Config) { c.Presence.OfflineGrace = 2 * patience })})
+		})
 	})
 	t.Run("cluster", func(t *testing.T) {
 		t.Parallel()
-		r := changesRing(t)
-		run(t, &administered{t: t, nodes: r.nodes, restart: func() {
-			require.NoError(t, r.nodes[2].Close(t.Context()))
-			r.open(2)
-			for i := range r.nodes {
-				r.await("links", func() bool { return r.metric(i, "kith_links") == "2" })
-			}
-		}})
+		run(t, &administered{newChangesTown(t).town})
 	})
 }
 
-func (a *administered) reopen(cfg config.Config) {
-	if a.nodes != nil {
-		require.NoError(a.t, a.nodes[0].Close(a.t.Context()))
-	}
-	n, err := node.Open(a.t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
-	require.NoError(a.t, err)
-	a.nodes = []*node.Node{n}
+// restart restarts the last node.
+func (a *administered) restart() {
+	a.drain(len(a.slots) - 1)
+	a.open(len(a.slots) - 1)
 }
 
-func (a *administered) operator() *guest { return holderOf(nodetest.Key, a.nodes[len(a.nodes)-1]) }
+func (a *administered) operator() *caller { return a.holder(nodetest.Key, len(a.slots)-1) }
 
 // credentials is one of each kind for Alice, with open sockets on every node and a friend who sees her.
 type credentials struct {
 	token, undated, browser, app, invite string
-	sockets                              []*routedSocket
-	bob                                  *routedSocket
+	sockets                              []*rawClient
+	bob                                  *rawClient
 }
 
 func (a *administered) signIn() *credentials {
-	t, first := a.t, a.nodes[0]
-	c := &credentials{undated: tokenIssued(t, "alice", time.Time{}), browser: signInAlice(t, first), app: appKey(t, first, "alice"), invite: inviteAlice(t, first)}
-	for i, n := range a.nodes {
-		n.SyncChanges(t)
-		c.sockets = append(c.sockets, holderOf(c.undated, n).connect(t, fmt.Sprint("phone ", i)), holderOf(c.browser, n).connect(t, fmt.Sprint("tab ", i)))
+	t := a.t
+	c := &credentials{undated: tokenIssued(t, "alice", time.Time{}), browser: a.signInAlice(0), app: a.pixelKey(0, "alice"), invite: a.inviteAlice(0)}
+	a.syncChanges()
+	for i := range a.slots {
+		c.sockets = append(c.sockets, a.holder(c.undated, i).connect(fmt.Sprint("phone ", i)), a.holder(c.browser, i).connect(fmt.Sprint("tab ", i)))
 	}
-	c.bob = holderOf(tokenIssued(t, "bob", time.Now()), first).connect(t, "phone").at(100)
-	holderOf("", first).expect(t, 200, "GET /in/"+c.app+"?lat=52.5&lon=13.4", "")
+	c.bob = a.holder(tokenIssued(t, "bob", time.Now()), 0).connect("phone").at(100)
+	a.holder("", 0).expect(200, "GET /in/"+c.app+"?lat=52.5&lon=13.4", "")
 	c.bob.sees("alice", 100)
 	c.token = tokenIssued(t, "alice", time.Now()) // last, so that it is usually of the same second as the next call
 	return c
@@ -108,69 +84,67 @@ func (a *administered) signIn() *credentials {
 func (a *administered) requireOut(c *credentials, status int) {
 	t := a.t
 	for _, s := range c.sockets {
-		require.EqualValues(t, 4001, s.first("closed").Code)
+		require.EqualValues(t, 4001, s.closed())
 	}
-	require.Eventually(t, func() bool {
-		return slices.ContainsFunc(c.bob.all("friends"), func(f routedFrame) bool { return len(f.Gone) > 0 })
-	}, 20*time.Second, 10*time.Millisecond, "Bob does not wait for the grace period")
+	eventually(t, c.bob.sawGone, "Bob does not wait for the grace period")
 	for _, restart := range []func(){func() {}, a.restart} {
 		restart()
-		for _, n := range a.nodes {
+		for i := range a.slots {
 			for _, token := range []string{c.token, c.undated, c.browser} {
-				holderOf(token, n).expect(t, status, "GET /v1/me", "")
-				requireRefusedSocket(t, holderOf(token, n))
+				a.holder(token, i).expect(status, "GET /v1/me", "")
+				a.holder(token, i).requireRefusedSocket()
 			}
 			if status == http.StatusForbidden { // a disconnect spares app keys
-				holderOf("", n).expect(t, status, "GET /in/"+c.app+"?lat=52.5&lon=13.4", "")
-				holderOf(c.app, n).expect(t, status, "POST /owntracks", `{"_type":"location","lat":1,"lon":2}`)
+				a.holder("", i).expect(status, "GET /in/"+c.app+"?lat=52.5&lon=13.4", "")
+				a.holder(c.app, i).expect(status, "POST /owntracks", `{"_type":"location","lat":1,"lon":2}`)
 			}
-			holderOf("", n).expect(t, status, "POST /v1/signin/preview", c.invite)
-			holderOf("", n).expect(t, status, "POST /v1/signin/redeem", c.invite)
+			a.holder("", i).expect(status, "POST /v1/signin/preview", c.invite)
+			a.holder("", i).expect(status, "POST /v1/signin/redeem", c.invite)
 		}
-		require.Contains(t, a.operator().expect(t, 200, "GET /v1/users", ""), `"user":"alice","name":"Alice","state":"offline"`)
+		require.Contains(t, a.operator().expect(200, "GET /v1/users", ""), `"user":"alice","name":"Alice","state":"offline"`)
 	}
 }
 
 func TestAdministration_Suspension(t *testing.T) {
 	onNodeAndCluster(t, func(t *testing.T, a *administered) {
 		c := a.signIn()
-		a.operator().expect(t, 204, "PUT /v1/users/alice/suspension", "")
+		a.operator().expect(204, "PUT /v1/users/alice/suspension", "")
 		a.requireOut(c, 403)
-		a.operator().expect(t, 204, "PUT /v1/users/alice/suspension", "")
-		holderOf(tokenIssued(t, "alice", time.Now().Add(5*time.Second)), a.nodes[0]).expect(t, 403, "GET /v1/nearby", "")
-		holderOf(c.browser, a.nodes[0]).expect(t, 403, "POST /v1/signin/resume", "")
-		a.operator().expect(t, 403, "POST /v1/users/alice/devices", `{"device":"new"}`)
-		a.operator().expect(t, 403, "POST /v1/users/alice/invites", "")
-		require.Contains(t, a.operator().expect(t, 200, "GET /v1/users/alice", ""), `"suspended":true`)
+		a.operator().expect(204, "PUT /v1/users/alice/suspension", "")
+		a.holder(tokenIssued(t, "alice", time.Now().Add(5*time.Second)), 0).expect(403, "GET /v1/nearby", "")
+		a.holder(c.browser, 0).expect(403, "POST /v1/signin/resume", "")
+		a.operator().expect(403, "POST /v1/users/alice/devices", `{"device":"new"}`)
+		a.operator().expect(403, "POST /v1/users/alice/invites", "")
+		require.Contains(t, a.operator().expect(200, "GET /v1/users/alice", ""), `"suspended":true`)
 
 		for range 2 {
-			a.operator().expect(t, 204, "DELETE /v1/users/alice/suspension", "")
+			a.operator().expect(204, "DELETE /v1/users/alice/suspension", "")
 		}
 		for _, token := range []string{c.token, c.undated, c.browser} {
-			require.Contains(t, holderOf(token, a.nodes[0]).expect(t, 200, "GET /v1/me", ""), `"user":"bob"`)
+			require.Contains(t, a.holder(token, 0).expect(200, "GET /v1/me", ""), `"user":"bob"`)
 		}
-		holderOf(c.browser, a.nodes[0]).connect(t, "tab").at(0).first("ack")
-		holderOf(c.app, a.nodes[0]).expect(t, 200, "GET /v1/nearby", "")
-		holderOf("", a.nodes[0]).expect(t, 201, "POST /v1/signin/redeem", c.invite)
-		requireStored(t, a.nodes[0], "alice", 1)
+		a.holder(c.browser, 0).connect("tab").at(0).first("ack")
+		a.holder(c.app, 0).expect(200, "GET /v1/nearby", "")
+		a.holder("", 0).expect(201, "POST /v1/signin/redeem", c.invite)
+		a.requireStored("alice", 1)
 	})
 }
 
 func TestAdministration_Disconnect(t *testing.T) {
 	onNodeAndCluster(t, func(t *testing.T, a *administered) {
 		c := a.signIn()
-		a.operator().expect(t, 204, "POST /v1/users/alice/disconnect", "")
+		a.operator().expect(204, "POST /v1/users/alice/disconnect", "")
 		fresh := tokenIssued(t, "alice", time.Now())
 		a.requireOut(c, 401)
-		require.Contains(t, holderOf(c.undated, a.nodes[0]).expect(t, 401, "GET /v1/me", ""), "no iat")
+		require.Contains(t, a.holder(c.undated, 0).expect(401, "GET /v1/me", ""), "no iat")
 
-		s := holderOf(fresh, a.nodes[0]).connect(t, "phone")
+		s := a.holder(fresh, 0).connect("phone")
 		s.send(map[string]any{"type": "token", "token": c.token})
 		require.Equal(t, "error", s.first("ok", "error").Type, "an old token cannot extend a new connection")
 		s.send(map[string]any{"type": "token", "token": fresh})
 		s.first("ok")
-		holderOf(c.app, a.nodes[0]).expect(t, 200, "GET /v1/nearby", "")
-		requireStored(t, a.nodes[0], "alice", 1)
+		a.holder(c.app, 0).expect(200, "GET /v1/nearby", "")
+		a.requireStored("alice", 1)
 	})
 }
 
@@ -178,11 +152,11 @@ func TestAdministration_ADelayedBodyIsRefused(t *testing.T) {
 	onNodeAndCluster(t, func(t *testing.T, a *administered) {
 		const body = `{"fixes":[{"seq":1,"lat":1,"lng":2}]}`
 		token := tokenIssued(t, "alice", time.Now())
-		holderOf(token, a.nodes[0]).connect(t, "phone") // node 0 is her home
-		send := delayedCall(t, a.nodes[0], "/v1/fixes", token, len(body))
-		a.operator().expect(t, 204, "PUT /v1/users/alice/suspension", "")
-		a.nodes[0].SyncChanges(t)
-		require.Equal(t, 403, send(body))
+		a.holder(token, 0).connect("phone") // node 0 is her home
+		send := a.holder(token, 0).delayed("/v1/fixes", body)
+		a.operator().expect(204, "PUT /v1/users/alice/suspension", "")
+		a.syncChanges()
+		require.Equal(t, 403, send())
 	})
 }
 
@@ -190,16 +164,16 @@ func TestAdministration_ListsUsersInPages(t *testing.T) {
 	onNodeAndCluster(t, func(t *testing.T, a *administered) {
 		operator := a.operator()
 		for _, user := range []string{"alice", "bob", "carol", "b+b", "Zoe"} {
-			_, _ = operator.raw(t, "PUT", "/v1/users/"+user, `{"name":"N"}`)
+			_, _ = operator.do("PUT", "/v1/users/"+user, `{"name":"N"}`)
 		}
-		operator.expect(t, 204, "PUT /v1/users/carol/suspension", "")
-		holderOf(tokenIssued(t, "bob", time.Now()), a.nodes[0]).connect(t, "phone").at(0).first("ack")
+		operator.expect(204, "PUT /v1/users/carol/suspension", "")
+		a.holder(tokenIssued(t, "bob", time.Now()), 0).connect("phone").at(0).first("ack")
 		var rows []string
 		for cursor, pages := "", 1; ; pages++ {
 			page := decodeAs[struct {
 				Users []map[string]any
 				Next  string
-			}](t, operator.expect(t, 200, "GET /v1/users?limit=2&cursor="+cursor, ""))
+			}](t, operator.expect(200, "GET /v1/users?limit=2&cursor="+cursor, ""))
 			for _, u := range page.Users {
 				rows = append(rows, fmt.Sprintln(u["user"], u["name"], u["state"], u["last_seen"] != 0.0, u["suspended"]))
 			}
@@ -209,27 +183,27 @@ func TestAdministration_ListsUsersInPages(t *testing.T) {
 			}
 		}
 		require.Equal(t, "Zoe N offline false false\nalice N offline false false\nb+b N offline false false\nbob N live true false\ncarol N offline false true\n", strings.Join(rows, ""))
-		require.NotContains(t, operator.expect(t, 200, "GET /v1/users?limit=5", ""), `"next"`)
+		require.NotContains(t, operator.expect(200, "GET /v1/users?limit=5", ""), `"next"`)
 		for _, query := range []string{"limit=0", "limit=1001", "limit=x", "cursor=!", "cursor=AA"} {
-			operator.expect(t, 400, "GET /v1/users?"+query, "")
+			operator.expect(400, "GET /v1/users?"+query, "")
 		}
 		for _, call := range []string{"POST /v1/users/nobody/disconnect", "PUT /v1/users/nobody/suspension", "DELETE /v1/users/nobody/suspension"} {
-			operator.expect(t, 404, call, "")
-			holderOf(tokenIssued(t, "bob", time.Now()), a.nodes[0]).expect(t, 401, call, "")
+			operator.expect(404, call, "")
+			a.holder(tokenIssued(t, "bob", time.Now()), 0).expect(401, call, "")
 		}
-		holderOf(tokenIssued(t, "bob", time.Now()), a.nodes[0]).expect(t, 401, "GET /v1/users", "")
+		a.holder(tokenIssued(t, "bob", time.Now()), 0).expect(401, "GET /v1/users", "")
 	})
 }
 
 // Each of the three ways by which a node learns of a lockout suffices.
 func TestAdministration_HoldsThroughFaults(t *testing.T) {
 	t.Parallel()
-	r := changesRing(t)
-	require.NoError(t, r.nodes[0].SetCards(t.Context(), []presence.Person{{User: "logged"}, {User: "missed"}, {User: "called"}, {User: "witness"}}))
+	r := newChangesTown(t)
+	require.NoError(t, r.slots[0].SetCards(t.Context(), []presence.Person{{User: "logged"}, {User: "missed"}, {User: "called"}, {User: "witness"}}))
 	logged, missed, called := r.watch("logged"), r.watch("missed"), r.watch("called")
 	requireOut := func(w *watched) {
 		t.Helper()
-		require.EqualValues(t, 4001, w.owner.first("closed").Code)
+		require.EqualValues(t, 4001, w.owner.closed())
 		ownerIsGone(w)
 	}
 
@@ -241,40 +215,23 @@ func TestAdministration_HoldsThroughFaults(t *testing.T) {
 		DELETE FROM change_log; INSERT INTO change_log DEFAULT VALUES`, missed.id))
 	requireOut(missed)
 
-	r.nodes[0].StopChanges()
-	r.await("the call reaches the home", func() bool { // it may time out on a busy machine
-		holderOf(nodetest.Key, r.nodes[2]).expect(t, 204, "PUT /v1/users/called/suspension", "")
+	r.slots[0].common.changes.Close()
+	eventually(t, func() bool { // it may time out on a busy machine
+		r.holder(nodetest.Key, 2).expect(204, "PUT /v1/users/called/suspension", "")
 		return len(called.owner.all("closed")) > 0
-	})
+	}, "the call reaches the home")
 	requireOut(called)
 }
 
 // A node that has not heard of a disconnect yet must not let an old token create a key.
 func TestAdministration_NoKeyOutlivesADisconnect(t *testing.T) {
 	t.Parallel()
-	r := changesRing(t)
-	r.nodes[0].StopChanges()
+	r := newChangesTown(t)
+	r.slots[0].common.changes.Close()
 	const body = `{"device":"x"}`
-	send := delayedCall(t, r.nodes[0], "/v1/me/devices", tokenIssued(t, "alice", time.Now()), len(body))
+	send := r.holder(tokenIssued(t, "alice", time.Now()), 0).delayed("/v1/me/devices", body)
 	_, err := r.db.(store.Administration).Disconnect(t.Context(), r.id("alice"), 1000)
 	require.NoError(t, err)
-	require.Equal(t, 401, send(body))
-	require.JSONEq(t, `{"devices":[]}`, holderOf(nodetest.Key, r.nodes[1]).expect(t, 200, "GET /v1/users/alice/devices", ""))
-}
-
-// delayedCall sends the header of a POST, and returns once the node has admitted it and waits for the body.
-func delayedCall(t *testing.T, n *node.Node, path, token string, length int) (send func(body string) (status int)) {
-	conn, err := net.Dial("tcp", strings.TrimPrefix(n.PublicURL(), "http://"))
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = conn.Close() })
-	responses := bufio.NewReader(conn)
-	send = func(text string) int {
-		_, _ = io.WriteString(conn, text)
-		resp, err := http.ReadResponse(responses, nil)
-		require.NoError(t, err)
-		require.NoError(t, resp.Body.Close())
-		return resp.StatusCode
-	}
-	require.Equal(t, 100, send(fmt.Sprintf("POST %s HTTP/1.1\r\nHost: kith\r\nExpect: 100-continue\r\nContent-Length: %d\r\nAuthorization: Bearer %s\r\n\r\n", path, length, token)))
-	return send
+	require.Equal(t, 401, send())
+	require.JSONEq(t, `{"devices":[]}`, r.holder(nodetest.Key, 1).expect(200, "GET /v1/users/alice/devices", ""))
 }

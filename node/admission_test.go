@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,33 +18,13 @@ import (
 	"github.com/kith-nearby/kith/registry"
 )
 
-// admissionConfig is the configuration of a cluster with its own database and Redis.
-func admissionConfig(t *testing.T) (config.Config, *miniredis.Miniredis) {
-	cfg, redis := nodetest.Config(t), miniredis.RunT(t)
-	cfg.Store.URL, cfg.Redis.URL = nodetest.Postgres(t)+"&pool_max_conns=2", "redis://"+redis.Addr()
-	cfg.Cluster = config.Cluster{Secret: "the secret of the cluster", Gossip: "127.0.0.1:0", Link: "127.0.0.1:0"}
-	return cfg, redis
-}
-
-func openNamed(t *testing.T, cfg config.Config, name string, opt Options) *Node {
-	t.Helper()
-	cfg.Node.Name = name
-	if opt.Log == nil {
-		opt.Log = slog.New(slog.DiscardHandler)
-	}
-	n, err := Open(t.Context(), cfg, opt)
-	require.NoError(t, err)
-	t.Cleanup(n.Kill)
-	return n
-}
-
 func awaitStatus(t *testing.T, n *Node, check func(*assert.CollectT, ports.ClusterInfo)) {
 	t.Helper()
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		info, err := n.overview.Cluster(t.Context())
 		require.NoError(c, err)
 		check(c, info)
-	}, 2*time.Minute, 100*time.Millisecond)
+	}, patience, poll)
 }
 
 // awaitLinked waits until every node reports a link between each pair of them.
@@ -64,8 +45,9 @@ func awaitLinked(t *testing.T, nodes ...*Node) {
 
 func TestAdmission_RefusesOnlyTheNewcomer(t *testing.T) {
 	t.Parallel()
-	cfg, _ := admissionConfig(t)
-	running := openNamed(t, cfg, "n1", Options{})
+	tw := planTown(t, 2, nil).configure(onPostgres(t))
+	tw.open(1)
+	cfg, running := tw.cfg, tw.slots[1]
 	awaitLinked(t, running)
 	instance := running.Instance()
 	otherDatabase, otherRedis := nodetest.Postgres(t), "redis://"+miniredis.RunT(t).Addr()
@@ -89,7 +71,7 @@ func TestAdmission_RefusesOnlyTheNewcomer(t *testing.T) {
 			n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.DiscardHandler)})
 			if err == nil { // the first check timed out on a busy machine
 				defer n.Kill()
-				require.Eventually(t, func() bool { return len(n.Failed()) > 0 }, time.Minute, 100*time.Millisecond)
+				eventually(t, func() bool { return len(n.Failed()) > 0 })
 				err = <-n.Failed()
 			}
 			require.ErrorContains(t, err, tc.reason)
@@ -100,69 +82,61 @@ func TestAdmission_RefusesOnlyTheNewcomer(t *testing.T) {
 			}
 			require.EventuallyWithT(t, func(c *assert.CollectT) {
 				require.Contains(c, fmt.Sprint(LookAtPostgres(t.Context(), &cfg)), tc.reason)
-			}, time.Minute, 100*time.Millisecond)
+			}, patience, poll)
 		})
 	}
 }
 
 func TestAdmission_OneSingleNodePerDatabase(t *testing.T) {
 	t.Parallel()
-	cfg := nodetest.Config(t)
-	cfg.Store.URL = nodetest.Postgres(t)
+	tw := planTown(t, 1, nil).configure(onPostgres(t))
+	cfg := tw.cfg
 	for range 2 {
 		require.Contains(t, fmt.Sprint(LookAtPostgres(t.Context(), &cfg)), "will be created", "doctor creates nothing")
 	}
-	first := openNamed(t, cfg, "n1", Options{})
+	tw.open()
 	_, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.DiscardHandler)})
 	require.ErrorContains(t, err, "in use by the single node n1")
-	first.Kill()
-	openNamed(t, cfg, "n1", Options{})
+	tw.kill(0)
+	tw.open()
 }
 
 func TestAdmission_WarnsOfClockSkew(t *testing.T) {
 	t.Parallel()
-	cfg, _ := admissionConfig(t)
-	var log nodetest.Buffer
-	openNamed(t, cfg, "n1", Options{})
-	openNamed(t, cfg, "n2", Options{Log: slog.New(slog.NewTextHandler(&log, nil)), Now: func() time.Time { return time.Now().Add(3 * time.Second) }})
-	require.EventuallyWithT(t, func(c *assert.CollectT) { require.Contains(c, log.String(), "clock skew") }, time.Minute, 100*time.Millisecond)
+	tw, _, _ := routedPair(t, 3*time.Second)
+	eventually(t, func() bool { return strings.Contains(tw.log.String(), "clock skew") })
 }
 
 func TestClusterStatus_NamesSilentAndReapedNodes(t *testing.T) {
 	t.Parallel()
-	cfg, _ := admissionConfig(t)
-	cfg.Liveness = quickLiveness
-	n1, n2 := openNamed(t, cfg, "n1", Options{}), openNamed(t, cfg, "n2", Options{})
+	tw := planTown(t, 2, nil).start(onPostgres(t), fastTakeover)
+	n1, n2 := tw.slots[0], tw.slots[1]
 	awaitLinked(t, n1, n2)
 	probe := registry.Probe{Life: registry.Life{Instance: n2.Instance()}} // without a public address
-	require.Eventually(t, func() bool { return n1.clustered().place.Probe(t.Context(), probe) }, time.Minute, 100*time.Millisecond)
+	eventually(t, func() bool { return n1.clustered().place.Probe(t.Context(), probe) })
 
 	n2.clustered().others.Peers.Close()
-	awaitStatus(t, n1, func(c *assert.CollectT, info ports.ClusterInfo) { require.Equal(c, []string{"n2"}, info.Partial) })
-	n2.Kill()
-	awaitStatus(t, openNamed(t, cfg, "n2", Options{}), func(c *assert.CollectT, info ports.ClusterInfo) {
+	awaitStatus(t, n1, func(c *assert.CollectT, info ports.ClusterInfo) {
+		require.Equal(c, []string{n2.cfg.Node.Name}, info.Partial)
+	})
+	tw.kill(1)
+	tw.open(1)
+	awaitStatus(t, tw.slots[1], func(c *assert.CollectT, info ports.ClusterInfo) {
 		require.NotNil(c, info.LastReap)
 		require.Equal(c, n2.Instance(), info.LastReap.Instance)
 		require.Equal(c, "superseded", info.LastReap.Reason)
 	})
 }
 
-var quickLiveness = config.Liveness{
-	Heartbeat: time.Second, TTL: 4 * time.Second, Stale: 6 * time.Second, Confirm: time.Minute,
-	Lease: 6 * time.Second, Renew: time.Second, Unknown: time.Minute, Grace: time.Second,
-}
-
 // After an outage longer than liveness.stale, an empty Redis gives every node a new epoch.
 func TestAdmission_UsersSurviveALostRegistry(t *testing.T) {
 	t.Parallel()
-	cfg, redis := admissionConfig(t)
-	cfg.Liveness, cfg.Presence.FixInterval, cfg.Presence.OfflineGrace = quickLiveness, time.Second, time.Minute
-	n1, n2 := openNamed(t, cfg, "n1", Options{}), openNamed(t, cfg, "n2", Options{})
+	tw := planTown(t, 2, nil).start(onPostgres(t), fastTakeover, func(c *config.Config) { c.Presence.FixInterval = time.Second })
+	cfg, redis, n1, n2 := tw.cfg, tw.redis, tw.slots[0], tw.slots[1]
 	awaitLinked(t, n1, n2)
-	first := &town{t: t, node: n1, auth: n1.auth, url: n1.PublicURL()}
-	second := &town{t: t, node: n2, auth: n2.auth, url: n2.PublicURL()}
-	first.befriend("alice", "bob")
-	alice, bob := first.person("alice", "phone"), second.person("bob", "phone")
+	tw.befriend("alice", "bob")
+	alice, bob := tw.person("alice", "phone"), tw.person("bob", "phone") // the balancer gives each another node
+	require.Equal(t, []int{1, 1}, []int{n1.host.Users(), n2.host.Users()})
 	alice.at(0)
 	bob.at(100)
 	alice.seesAt("bob", 100)
@@ -177,7 +151,7 @@ func TestAdmission_UsersSurviveALostRegistry(t *testing.T) {
 
 	redis.FlushAll()
 	redis.SetError("")
-	require.Eventually(t, func() bool { return n1.Instance() != before1 && n2.Instance() != before2 }, time.Minute, 50*time.Millisecond)
+	eventually(t, func() bool { return n1.Instance() != before1 && n2.Instance() != before2 })
 	awaitLinked(t, n1, n2)
 	task.Pause(t.Context(), 3*cfg.Presence.FixInterval) // lets the resyncs finish
 	bob.at(300)

@@ -1,12 +1,10 @@
-package node_test
+package node
 
 import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -25,12 +23,12 @@ import (
 // each event must outlast the node that recorded it.
 func TestAlerts_OutlastTheNodesThatRecordedThem(t *testing.T) {
 	t.Parallel()
-	r := newJobsRing(t, 20*time.Second)
+	r := newJobsTown(t, 20*time.Second)
 	var up atomic.Bool
 	var mu sync.Mutex
 	var heard []string
 	var last uint64
-	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+	receiver := r.serve(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		var e wire.AlertEvent
 		if !up.Load() || json.NewDecoder(q.Body).Decode(&e) != nil {
 			w.Header().Set("Retry-After", "1")
@@ -43,25 +41,24 @@ func TestAlerts_OutlastTheNodesThatRecordedThem(t *testing.T) {
 			heard, last = append(heard, e.Type), e.Data.N
 		}
 	}))
-	t.Cleanup(receiver.Close)
-	r.cfg.Webhooks[0].URL, r.cfg.Webhooks[0].Events = receiver.URL, []string{wire.PlaceArrived, wire.PlaceLeft}
-	for i := range r.nodes {
-		r.open(i)
-	}
-	bob := r.as("bob", 2).connect(t, "phone").at(0)
-	alice := r.as("alice", 0).connect(t, "phone").at(100)
+
+	r.cfg.Webhooks[0].URL, r.cfg.Webhooks[0].Events = receiver, []string{wire.PlaceArrived, wire.PlaceLeft}
+	r.open()
+	bob := r.as("bob", 2).connect("phone").at(0)
+	alice := r.as("alice", 0).connect("phone").at(100)
 	bob.sees("alice", 100)
-	r.as("alice", 0).call(t, http.MethodPut, "/v1/me/places/work", map[string]any{"name": "Work", "lat": 52.5 + 2000./111_195, "lng": 13.4, "radius_m": 100}, nil)
+	r.as("alice", 0).ok(http.MethodPut, "/v1/me/places/work", map[string]any{"name": "Work", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
 	events := 0
 	goTo := func(metres float64) {
 		events++
-		r.await("bob is told", func() bool {
+		eventually(t, func() bool {
 			alice.at(metres) // a departure needs a second fix
+			<-time.After(poll)
 			return len(bob.all("place")) >= events
-		})
+		}, "bob is told")
 	}
 	stayAt := func(node int, metres float64) {
-		alice = r.as("alice", node).connect(t, "phone").at(metres)
+		alice = r.as("alice", node).connect("phone").at(metres)
 		bob.sees("alice", metres)
 	}
 	goTo(2000)
@@ -79,60 +76,49 @@ func TestAlerts_OutlastTheNodesThatRecordedThem(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		assert.Equal(c, slices.Repeat([]string{wire.PlaceArrived, wire.PlaceLeft}, 2), heard)
-	}, time.Minute, 50*time.Millisecond)
+	}, patience, poll)
 	require.Len(t, bob.all("place"), 4)
 }
 
 // Traccar Client does not retry an SOS, so it cannot wait until a dead home has been replaced.
 func TestAlerts_AnSOSNeedsNoHome(t *testing.T) {
 	t.Parallel()
-	r := newJobsRing(t, 20*time.Second)
-	r.open(0)
-	r.open(1)
-	bob, alice := r.as("bob", 1).connect(t, "phone").at(0), r.as("alice", 1)
-	r.as("alice", 0).connect(t, "phone").at(100)
+	r := newJobsTown(t, 20*time.Second)
+	r.open(0, 1)
+	bob, alice := r.as("bob", 1).connect("phone").at(0), r.as("alice", 1)
+	r.as("alice", 0).connect("phone").at(100)
 	bob.sees("alice", 100)
-	var device struct{ Key string }
-	alice.call(t, http.MethodPost, "/v1/me/devices", map[string]string{"device": "app"}, &device)
-	post := func(path, body string) int {
-		q, err := http.NewRequestWithContext(t.Context(), http.MethodPost, alice.url+path, strings.NewReader(body))
-		require.NoError(t, err)
-		q.Header.Set("Authorization", "Bearer "+alice.token)
-		response, err := r.client.Do(q)
-		require.NoError(t, err)
-		require.NoError(t, response.Body.Close())
-		return response.StatusCode
-	}
+	device := decodeAs[struct{ Key string }](t, alice.ok(http.MethodPost, "/v1/me/devices", msg{"device": "app"}))
 	active := func() []presence.Alert {
 		all, err := r.db.(store.Alerts).ActiveSOS(t.Context(), r.id("bob"), 1)
 		require.NoError(t, err)
 		return all
 	}
-	require.Equal(t, http.StatusOK, post("/v1/me/sos", ""))
-	r.await("her home adds the position", func() bool { return active()[0].Located })
+	alice.expect(200, "POST /v1/me/sos", "")
+	eventually(t, func() bool { return active()[0].Located }, "her home adds the position")
 	r.kill(0)
-	require.Equal(t, http.StatusOK, post("/v1/me/sos", `{"on":false}`))
+	alice.expect(200, "POST /v1/me/sos", `{"on":false}`)
 	require.Empty(t, active())
-	post("/in/"+device.Key, "id=1&lat=60.25&lon=13.4&alarm=sos")
+	alice.do(http.MethodPost, "/in/"+device.Key, "id=1&lat=60.25&lon=13.4&alarm=sos")
 	require.Len(t, active(), 1)
 	require.EqualValues(t, 60.25e7, active()[0].At.Lat)
-	r.await("bob is told", func() bool { return len(bob.all("sos")) >= 3 })
+	eventually(t, func() bool { return len(bob.all("sos")) >= 3 }, "bob is told")
 }
 
 func TestAlerts_ClientsReconnectIfTheirNodeMissedAnSOS(t *testing.T) {
 	t.Parallel()
-	r := newJobsRing(t, time.Minute)
+	r := newJobsTown(t, time.Minute)
 	r.open(0)
 	miss := func(change string) {
 		pgtest.Exec(t, string(r.cfg.Store.URL), change+"; DELETE FROM change_log; INSERT INTO change_log DEFAULT VALUES")
 	}
-	carol, bob := r.as("carol", 0).connect(t, "phone").at(0), r.as("bob", 0).connect(t, "phone")
-	alice := r.as("alice", 0).connect(t, "phone").at(0)
+	carol, bob := r.as("carol", 0).connect("phone").at(0), r.as("bob", 0).connect("phone")
+	alice := r.as("alice", 0).connect("phone").at(0)
 	alice.sees("carol", 0) // her catch-up is over
 	miss(fmt.Sprintf("INSERT INTO sos VALUES (%d, 1, '', '', '')", r.id("bob")))
-	require.EqualValues(t, presence.Overloaded, alice.first("closed").Code)
+	require.EqualValues(t, presence.Overloaded, alice.closed())
 	bob.first("closed")
-	alice = r.as("alice", 0).connect(t, "phone")
+	alice = r.as("alice", 0).connect("phone")
 	alice.first("sos")
 	miss("DELETE FROM sos")
 	alice.first("closed")

@@ -48,13 +48,15 @@ func TestAlerts_AnSOSReturnsAfterHiding(t *testing.T) {
 
 func TestAlerts_SinceDoesNotRevealATimeOfHiding(t *testing.T) {
 	t.Parallel()
-	since := func(goesOut bool) bool {
+	since := func(hides, goesOut bool) bool {
 		w, ann, bob := annAndBob(t)
 		ann.fix(0)
 		w.place(bob, "Home", 2)
 		w.stay(bob, 0)
 		w.stay(bob, 2)
-		bob.share("", presence.None, 0, nil)
+		if hides {
+			bob.share("", presence.None, 0, nil)
+		}
 		w.stay(bob, map[bool]float64{true: 5, false: 2}[goesOut])
 		w.stay(bob, 2)
 		bob.share("", presence.Exact, 0, nil)
@@ -62,7 +64,7 @@ func TestAlerts_SinceDoesNotRevealATimeOfHiding(t *testing.T) {
 		require.NoError(t, err)
 		return v[0].Since != 0
 	}
-	assert.Equal(t, since(false), since(true))
+	assert.Equal(t, []bool{true, false, false}, []bool{since(false, false), since(true, false), since(true, true)})
 }
 
 func TestAlerts_ChangingTheRadiusBringsNobodyNear(t *testing.T) {

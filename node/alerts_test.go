@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -27,34 +26,25 @@ type alertTown struct {
 	plain   *backend // a webhook without a list of events
 }
 
-func newAlertTown(t *testing.T) *alertTown {
-	key, tw := push.NewKey(), &alertTown{hooked: make(chan string, 100), plain: newBackend(t)}
-	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+func newAlertTown(base *town) *alertTown {
+	key, tw := push.NewKey(), &alertTown{town: base, hooked: make(chan string, 100), plain: newBackend(base)}
+	receiver := tw.serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		tw.hooked <- string(body)
 	}))
-	t.Cleanup(receiver.Close)
-	tw.browser = pushtest.Start(t, push.PublicKey(key)).NewBrowser()
-	tw.town = newTown(t, func(c *config.Config) {
+
+	tw.browser = pushtest.StartOn(tw.t, push.PublicKey(key), tw.serve).NewBrowser()
+	tw.start(func(c *config.Config) {
 		c.Push = config.Push{PrivateKey: config.Secret(key), Private: true}
 		tw.plain.hooks(c)
 		c.Webhooks = append(c.Webhooks, config.Webhook{
-			URL: receiver.URL, Secret: []config.Secret{webhookSecret}, Private: true, Events: []string{wire.PlaceArrived, wire.PlaceLeft, wire.UserSOS},
+			URL: receiver, Secret: []config.Secret{webhookSecret}, Private: true, Events: []string{wire.PlaceArrived, wire.PlaceLeft, wire.UserSOS},
 		})
 	})
 	tw.befriend("ann", "bob")
 	s := tw.browser.Subscription
-	tw.as("ann", http.MethodPut, "/v1/me/push", map[string]any{"endpoint": s.Endpoint, "keys": map[string]string{"p256dh": s.P256DH, "auth": s.Auth}})
+	tw.ask("ann", http.MethodPut, "/v1/me/push", map[string]any{"endpoint": s.Endpoint, "keys": map[string]string{"p256dh": s.P256DH, "auth": s.Auth}})
 	return tw
-}
-
-func (tw *alertTown) as(user, method, path string, body any) string {
-	tw.t.Helper()
-	token, err := tw.auth.Issue(presence.PublicID(user), time.Hour, tw.now.now())
-	require.NoError(tw.t, err)
-	status, answer := tw.call(method, path, token, body)
-	require.Less(tw.t, status, 300, answer)
-	return answer
 }
 
 // hook requires that the next alert of the webhook has these parts.
@@ -73,119 +63,120 @@ func (tw *alertTown) hook(parts ...string) {
 
 func (tw *alertTown) appKey(user string) string {
 	var device struct{ Key string }
-	require.NoError(tw.t, json.Unmarshal([]byte(tw.as(user, http.MethodPost, "/v1/me/devices", map[string]string{"device": "app"})), &device))
+	require.NoError(tw.t, json.Unmarshal([]byte(tw.ask(user, http.MethodPost, "/v1/me/devices", map[string]string{"device": "app"})), &device))
 	return device.Key
 }
 
-func TestAlerts_InClusteredTown(t *testing.T) {
-	t.Parallel()
-	t.Run("Places", TestAlerts_PlacesReachEveryChannel)
-	t.Run("SOS", TestAlerts_SOSFromTraccarClient)
-}
-
 func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
-	tw := newAlertTown(t)
-	ann, bob := tw.person("ann", "phone"), tw.person("bob", "phone")
-	ann.at(0)
-	bob.at(100)
-	ann.seesAt("bob", 100)
-	tw.as("ann", http.MethodPut, "/v1/me/alerts/bob", map[string]bool{"places": true})
-	place := tw.as("bob", http.MethodPut, "/v1/me/places/work", map[string]any{"name": "<Work>", "lat": 52.5 + 2000./111_195, "lng": 13.4, "radius_m": 100})
-	require.NotContains(t, place, "since")
-	bob.at(2000)
-	ann.sees("arrived bob <Work>")
-	tw.hook(`"type":"place.arrived"`, `"user":"bob"`, `"place":"work"`)
-	require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
-	require.Contains(t, tw.as("bob", http.MethodGet, "/v1/me/places", nil), `"since":`)
-	require.Regexp(t, `^\{"visits":\[\{"user":"bob","place":"work","name":"[^"]+","since":\d+\}\]\}\s*$`, tw.as("ann", http.MethodGet, "/v1/visits", nil))
+	onOneAndThreeNodes(t, func(t *testing.T, base *town) {
+		tw := newAlertTown(base)
+		ann, bob := tw.person("ann", "phone"), tw.person("bob", "phone")
+		ann.at(0)
+		bob.at(100)
+		ann.seesAt("bob", 100)
+		tw.ask("ann", http.MethodPut, "/v1/me/alerts/bob", map[string]bool{"places": true})
+		place := tw.ask("bob", http.MethodPut, "/v1/me/places/work", map[string]any{"name": "<Work>", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
+		require.NotContains(t, place, "since")
+		bob.at(2000)
+		ann.sees("arrived bob <Work>")
+		tw.hook(`"type":"place.arrived"`, `"user":"bob"`, `"place":"work"`)
+		require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
+		require.Contains(t, tw.ask("bob", http.MethodGet, "/v1/me/places", nil), `"since":`)
+		require.Regexp(t, `^\{"visits":\[\{"user":"bob","place":"work","name":"[^"]+","since":\d+\}\]\}\s*$`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
 
-	key := tw.appKey("ann")
-	ownTracks := func() string {
-		_, answer := tw.call(http.MethodPost, "/in/"+key, "", map[string]any{"_type": "location", "lat": 52.5, "lon": 13.4, "tst": tw.now.now().Unix()})
-		return answer
-	}
-	require.Contains(t, ownTracks(), `"_type":"transition","event":"enter"`)
-	require.NotContains(t, ownTracks(), "transition")
+		key := tw.appKey("ann")
+		ownTracks := func() string {
+			_, answer := tw.call(http.MethodPost, "/in/"+key, "", map[string]any{"_type": "location", "lat": 52.5, "lon": 13.4, "tst": tw.now.now().Unix()})
+			return answer
+		}
+		require.Contains(t, ownTracks(), `"_type":"transition","event":"enter"`)
+		require.NotContains(t, ownTracks(), "transition")
 
-	bob.at(1500)
-	tw.still(bob)
-	ann.sees("left bob <Work>")
-	tw.hook(`"type":"place.left"`)
-	require.Contains(t, tw.browser.Next().Payload, `"event":"left"`)
-	require.JSONEq(t, `{"visits":[]}`, tw.as("ann", http.MethodGet, "/v1/visits", nil))
+		bob.at(1500)
+		tw.still(bob)
+		ann.sees("left bob <Work>")
+		tw.hook(`"type":"place.left"`)
+		require.Contains(t, tw.browser.Next().Payload, `"event":"left"`)
+		require.JSONEq(t, `{"visits":[]}`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
 
-	// He goes to work while hiding, and shows himself again from elsewhere.
-	require.NoError(t, bob.Share(t.Context(), "", "none", 0))
-	bob.at(2000)
-	bob.sees("arrived bob <Work>")
-	require.JSONEq(t, `{"visits":[]}`, tw.as("ann", http.MethodGet, "/v1/visits", nil))
-	bob.at(1000)
-	require.NoError(t, bob.Share(t.Context(), "", "exact", 0))
-	ann.seesAt("bob", 1000)
-	require.JSONEq(t, `{"visits":[]}`, tw.as("ann", http.MethodGet, "/v1/visits", nil))
-	bob.at(900)
-	bob.sees("left bob <Work>")
-	bob.at(2000)
-	tw.hook(`"type":"place.arrived"`)
-	require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
-	require.Eventually(t, func() bool { return strings.Contains(strings.Join(ann.has(), ","), "arrived") }, patience, poll)
-	require.NotContains(t, ann.has(), "left bob <Work>")
-	tw.plain.hears(wire.FriendNear, "ann", "bob")
-	tw.plain.mu.Lock()
-	defer tw.plain.mu.Unlock()
-	require.NotContains(t, tw.plain.last, [2]string{"bob", ""}, "a webhook without a list gets no alerts")
-	require.NotContains(t, tw.log.String(), "Work")
+		// He goes to work while hiding, and shows himself again from elsewhere.
+		require.NoError(t, bob.Share(t.Context(), "", "none", 0))
+		bob.at(2000)
+		bob.sees("arrived bob <Work>")
+		require.JSONEq(t, `{"visits":[]}`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
+		bob.at(1000)
+		require.NoError(t, bob.Share(t.Context(), "", "exact", 0))
+		ann.seesAt("bob", 1000)
+		require.JSONEq(t, `{"visits":[]}`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
+		bob.at(900)
+		bob.sees("left bob <Work>")
+		bob.at(2000)
+		tw.hook(`"type":"place.arrived"`)
+		require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
+		eventually(t, func() bool { return strings.Contains(strings.Join(ann.has(), ","), "arrived") })
+		require.NotContains(t, ann.has(), "left bob <Work>")
+		tw.plain.hears(wire.FriendNear, "ann", "bob")
+		tw.plain.mu.Lock()
+		defer tw.plain.mu.Unlock()
+		require.NotContains(t, tw.plain.last, [2]string{"bob", ""}, "a webhook without a list gets no alerts")
+		require.NotContains(t, tw.log.String(), "Work")
+	})
 }
 
 func TestAlerts_SOSFromTraccarClient(t *testing.T) {
-	tw := newAlertTown(t)
-	status, _ := tw.call(http.MethodPost, fmt.Sprintf("/in/%s?id=1&lat=60.25&lon=13.4&timestamp=%d&alarm=sos", tw.appKey("bob"), time.Now().Unix()), "", nil)
-	require.Equal(t, http.StatusOK, status)
-	tw.hook(`"type":"user.sos"`, `"on":true`)
-	m := tw.browser.Next()
-	require.Contains(t, m.Payload, `"on":true`)
-	require.Equal(t, "high", m.Urgency)
+	onOneAndThreeNodes(t, func(t *testing.T, base *town) {
+		tw := newAlertTown(base)
+		status, _ := tw.call(http.MethodPost, fmt.Sprintf("/in/%s?id=1&lat=60.25&lon=13.4&timestamp=%d&alarm=sos", tw.appKey("bob"), time.Now().Unix()), "", nil)
+		require.Equal(t, http.StatusOK, status)
+		tw.hook(`"type":"user.sos"`, `"on":true`)
+		m := tw.browser.Next()
+		require.Contains(t, m.Payload, `"on":true`)
+		require.Equal(t, "high", m.Urgency)
 
-	ann := tw.person("ann", "phone") // later, and without a position
-	ann.sees("sos bob true")
-	require.Equal(t, 60.25, *ann.ActiveSOS()["bob"].Lat)
-	ann.leave()
-	tw.close()
-	tw.open()
-	ann, bob := tw.person("ann", "phone"), tw.person("bob", "page")
-	ann.sees("sos bob true")
-	bob.sees("sos bob true")
-	friends, err := bob.SetSOS(t.Context(), false)
-	require.NoError(t, err)
-	require.Equal(t, 1, friends)
-	ann.sees("sos bob false")
-	require.Empty(t, ann.ActiveSOS())
+		ann := tw.person("ann", "phone") // later, and without a position
+		ann.sees("sos bob true")
+		require.Equal(t, 60.25, *ann.ActiveSOS()["bob"].Lat)
+		ann.leave()
+		tw.restart()
+		ann, bob := tw.person("ann", "phone"), tw.person("bob", "page")
+		ann.sees("sos bob true")
+		bob.sees("sos bob true")
+		friends, err := bob.SetSOS(t.Context(), false)
+		require.NoError(t, err)
+		require.Equal(t, 1, friends)
+		ann.sees("sos bob false")
+		require.Empty(t, ann.ActiveSOS())
+	})
 }
 
 func TestAlerts_ASilentPhoneIsReported(t *testing.T) {
-	t.Parallel()
-	tw := newAlertTown(t)
-	bob := tw.person("bob", "phone")
-	bob.at(0)
-	tw.as("ann", http.MethodPut, "/v1/me/alerts/bob", map[string]bool{"silent": true})
-	for range 7 { // one leap would count as an outage
-		require.Eventually(t, func() bool {
-			due, err := tw.node.alerts.Store.DueSilences(t.Context(), presence.Millis(tw.now.now().UnixMilli()), 1)
-			return err == nil && len(due) == 0
-		}, patience, poll)
-		bob.leave() // after the first check: this grace is too short for his last report to be stored
-		tw.later(10 * time.Minute)
-	}
-	require.Contains(t, tw.browser.Next().Payload, `"type":"silent","user":"bob"`)
+	onOneNode(t, func(t *testing.T, base *town) {
+		tw := newAlertTown(base)
+		bob := tw.person("bob", "phone")
+		bob.at(0)
+		tw.ask("ann", http.MethodPut, "/v1/me/alerts/bob", map[string]bool{"silent": true})
+		bob.leave()
+		tw.wait(tw.cfg.Presence.OfflineGrace)
+		for range 7 { // one leap would count as an outage
+			eventually(t, func() bool {
+				due, err := tw.node.alerts.Store.DueSilences(t.Context(), presence.Millis(tw.now.now().UnixMilli()), 1)
+				return err == nil && len(due) == 0
+			})
+
+			tw.later(10 * time.Minute)
+		}
+		require.Contains(t, tw.browser.Next().Payload, `"type":"silent","user":"bob"`)
+	})
 }
 
 func TestAlerts_ANewFriendIsToldOfAnOfflineSender(t *testing.T) {
-	t.Parallel()
-	tw := newAlertTown(t)
-	tw.as("cy", http.MethodPost, "/v1/me/sos", nil)
-	ann := tw.person("ann", "phone")
-	ann.at(0) // her catch-up is over
-	tw.befriend("ann", "cy")
-	ann.sees("sos cy true")
-	require.Contains(t, tw.browser.Next().Payload, `"type":"sos","user":"cy"`)
+	onOneNode(t, func(t *testing.T, base *town) {
+		tw := newAlertTown(base)
+		tw.ask("cy", http.MethodPost, "/v1/me/sos", nil)
+		ann := tw.person("ann", "phone")
+		ann.at(0) // her catch-up is over
+		tw.befriend("ann", "cy")
+		ann.sees("sos cy true")
+		require.Contains(t, tw.browser.Next().Payload, `"type":"sos","user":"cy"`)
+	})
 }

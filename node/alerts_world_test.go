@@ -312,6 +312,9 @@ func TestAlerts_ARestoredPositionCausesNoEvent(t *testing.T) {
 		require.True(t, w.Running(bob.address()))
 		require.Empty(t, w.heard(ann), "%T", restore)
 	}
+	bob.conn = 0
+	w.stay(bob, 900)
+	require.Equal(t, "place true Abroad", w.heard(ann), "new fixes from there do")
 }
 
 func TestAlerts_AnAppThatConnectsForEachFixArrivesAndLeaves(t *testing.T) {

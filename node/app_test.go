@@ -3,10 +3,9 @@ package node
 import (
 	"context"
 	"encoding/json"
-	"io"
-	"net/http"
 	"os"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -70,12 +69,11 @@ func (p *probe) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 	}
 }
 
-func probeOptions() Options {
+func addProbes(opt *Options) {
 	kind := func(number actors.Kind, name string, scope Scope, placement host.Placement) Kind {
 		newProbe := func(uint64, time.Time) actors.Core { return &probe{} }
 		return Kind{Spec: host.Spec{Kind: number, Name: name, New: newProbe, Placement: placement}, Scope: scope}
 	}
-	opt := quiet()
 	opt.Kinds = []Kind{
 		kind(localKind, "local", Local, host.Dedicated), kind(hashedKind, "hashed", Hashed, host.Dedicated),
 		kind(shardedKind, "sharded", Hashed, host.Sharded), kind(singletonKind, "singleton", Singleton, host.Dedicated),
@@ -84,7 +82,6 @@ func probeOptions() Options {
 	opt.Services = func(s *host.Services) {
 		host.HandleCall(s, func(_ context.Context, d double) (int, error) { return 2 * int(d), nil })
 	}
-	return opt
 }
 
 // awaitSeen waits until a probe answers with want.
@@ -99,27 +96,15 @@ func awaitSeen(t *testing.T, n *Node, to actors.Address, want string) {
 	}, patience, poll)
 }
 
-func adminPage(t require.TestingT, ctx context.Context, url string) []byte {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	require.NoError(t, err)
-	req.Close = true
-	resp, err := http.DefaultClient.Do(req)
-	require.NoError(t, err)
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	require.NoError(t, err)
-	return body
-}
-
-// actorsByNode returns what GET /v1/cluster reports for one kind.
-func actorsByNode(t require.TestingT, ctx context.Context, adminURL, kind string) map[string]int {
+// actorsByNode returns what a response of GET /v1/cluster reports for one kind.
+func actorsByNode(t require.TestingT, cluster, kind string) map[string]int {
 	var view struct {
 		Members []struct {
 			Node   string
 			Actors map[string]int
 		}
 	}
-	require.NoError(t, json.Unmarshal(adminPage(t, ctx, adminURL+"/v1/cluster"), &view))
+	require.NoError(t, json.Unmarshal([]byte(cluster), &view))
 	counts := map[string]int{}
 	for _, m := range view.Members {
 		if n := m.Actors[kind]; n > 0 {
@@ -131,55 +116,60 @@ func actorsByNode(t require.TestingT, ctx context.Context, adminURL, kind string
 
 func TestApp_InEveryMode(t *testing.T) {
 	t.Parallel()
-	for _, mode := range []string{"MemoryOnly", "WithRedis", "Cluster"} {
-		t.Run(mode, func(t *testing.T) {
-			t.Parallel()
-			cfg, opt := nodetest.Config(t), probeOptions()
-			if mode != "MemoryOnly" {
-				cfg.Redis.URL = "redis://" + miniredis.RunT(t).Addr()
-			}
-			if mode == "Cluster" {
-				opt.Cluster = &Cluster{Secret: []byte(nodetest.Secret)}
-			}
-			n, err := Open(t.Context(), cfg, opt)
-			require.NoError(t, err)
-			defer n.Kill()
-			local, hashed, singleton := actors.Address{Kind: localKind, ID: 1}, actors.Address{Kind: hashedKind, ID: 1}, actors.Address{Kind: singletonKind}
+	t.Run("WithRedis", func(t *testing.T) {
+		t.Parallel()
+		tw := planTown(t, 1, nil)
+		tw.cfg.Redis.URL = "redis://" + miniredis.RunT(t).Addr()
+		testApp(t, tw)
+	})
+	t.Run("MemoryOnly", func(t *testing.T) { onOneNode(t, testApp) })
+	t.Run("Cluster", func(t *testing.T) {
+		t.Parallel()
+		testApp(t, planTown(t, 3, nil))
+	})
+}
 
-			_, err = n.Ask(t.Context(), hashed, errand{Do: "read"})
-			require.ErrorIs(t, err, host.ErrNoActor)
-			require.NoError(t, n.Start(hashed, errand{Do: "call"}))
-			awaitSeen(t, n, hashed, "result ")
-			require.NoError(t, n.Start(local, errand{Do: "sabotage", Target: hashed}))
-			awaitSeen(t, n, local, "hashed:panicked ")
-			awaitSeen(t, n, hashed, "begin ")
-			require.Contains(t, string(adminPage(t, t.Context(), n.AdminURL()+"/metrics")), `kith_actor_panics_total{kind="hashed"} 1`)
-			require.Equal(t, map[string]int{cfg.Node.Name: 1}, actorsByNode(t, t.Context(), n.AdminURL(), "hashed"))
+func testApp(t *testing.T, tw *town) {
+	addProbes(&tw.opt)
+	tw.configure().open(0)
+	n := tw.node
+	local, hashed, singleton := actors.Address{Kind: localKind, ID: 1}, actors.Address{Kind: hashedKind, ID: 1}, actors.Address{Kind: singletonKind}
 
-			for _, end := range []string{"crash", "stop"} { // A3
-				awaitSeen(t, n, singleton, "begin ")
-				require.NoError(t, n.Send(singleton, errand{Do: "mark"}))
-				awaitSeen(t, n, singleton, "begin mark ")
-				require.NoError(t, n.Send(singleton, errand{Do: end}))
-			}
-			awaitSeen(t, n, singleton, "begin ")
+	_, err := n.Ask(t.Context(), hashed, errand{Do: "read"})
+	require.ErrorIs(t, err, host.ErrNoActor)
+	require.NoError(t, n.Start(hashed, errand{Do: "call"}))
+	awaitSeen(t, n, hashed, "result ")
+	require.NoError(t, n.Start(local, errand{Do: "sabotage", Target: hashed}))
+	awaitSeen(t, n, local, "hashed:panicked ")
+	awaitSeen(t, n, hashed, "begin ")
+	require.Equal(t, 1, tw.metric("kith_actor_panics_total", "hashed"))
+	require.Equal(t, map[string]int{n.cfg.Node.Name: 1}, actorsByNode(t, tw.admin(0).expect(200, "GET /v1/cluster", nil), "hashed"))
 
-			require.ErrorContains(t, n.Send(actors.User(1), &actors.Inspect{}), "not in node.Options.Kinds")
-			require.ErrorContains(t, n.Start(hashed, &errand{}), "add *node.errand to node.Options.Messages")
-			require.ErrorContains(t, n.Start(actors.Address{Kind: singletonKind, ID: 1}, errand{}), "ID 0")
-			require.ErrorContains(t, n.Start(local, nil), "is nil")
-		})
+	for _, end := range []string{"crash", "stop"} { // A3
+		awaitSeen(t, n, singleton, "begin ")
+		require.NoError(t, n.Send(singleton, errand{Do: "mark"}))
+		awaitSeen(t, n, singleton, "begin mark ")
+		require.NoError(t, n.Send(singleton, errand{Do: end}))
 	}
+	awaitSeen(t, n, singleton, "begin ")
+
+	require.ErrorContains(t, n.Send(actors.User(1), &actors.Inspect{}), "not in node.Options.Kinds")
+	require.ErrorContains(t, n.Start(hashed, &errand{}), "add *node.errand to node.Options.Messages")
+	require.ErrorContains(t, n.Start(actors.Address{Kind: singletonKind, ID: 1}, errand{}), "ID 0")
+	require.ErrorContains(t, n.Start(local, nil), "is nil")
 }
 
 func TestA1_A2_ActorsFollowMembership(t *testing.T) {
 	t.Parallel()
 	const ids = 60
-	c := openTestCluster(t, nodetest.Config(t), probeOptions())
+	c := planTown(t, 3, nil)
+	addProbes(&c.opt)
+	c.start()
 	// settle starts all actors through every node that has the kinds, until each of those nodes
 	// runs some, no other does, and no actor runs twice.
 	settle := func(owners ...*Node) {
 		t.Helper()
+		cluster := func() string { return c.admin(slices.Index(c.slots, owners[0])).expect(200, "GET /v1/cluster", nil) }
 		require.EventuallyWithT(t, func(ct *assert.CollectT) {
 			for name, kind := range map[string]actors.Kind{"hashed": hashedKind, "sharded": shardedKind} {
 				for id := range uint64(ids) {
@@ -187,15 +177,15 @@ func TestA1_A2_ActorsFollowMembership(t *testing.T) {
 						require.NoError(ct, n.Start(actors.Address{Kind: kind, ID: id}, errand{Do: "mark"}))
 					}
 				}
-				counts, sum := actorsByNode(ct, t.Context(), owners[0].AdminURL(), name), 0
+				counts, sum := actorsByNode(ct, cluster(), name), 0
 				for _, n := range owners {
 					sum += counts[n.cfg.Node.Name]
 				}
 				require.Len(ct, counts, len(owners))
 				require.Equal(ct, ids, sum)
 			}
-			require.Len(ct, actorsByNode(ct, t.Context(), owners[0].AdminURL(), "singleton"), 1)
-		}, patience, 20*time.Millisecond)
+			require.Len(ct, actorsByNode(ct, cluster(), "singleton"), 1)
+		}, patience, poll)
 		for _, n := range owners {
 			awaitSeen(t, n, actors.Address{Kind: singletonKind}, "begin ")
 		}
@@ -204,14 +194,14 @@ func TestA1_A2_ActorsFollowMembership(t *testing.T) {
 
 	// The singleton's node is replaced by one without the kinds, and then by one with them.
 	first := -1
-	require.Eventually(t, func() bool {
+	eventually(t, func() bool {
 		for i, n := range c.nodes() {
 			if n.host.Count(singletonKind) == 1 {
 				first = i
 			}
 		}
 		return first >= 0
-	}, patience, poll)
+	})
 	c.drain(first)
 	others, kinds := c.nodes(), c.opt.Kinds
 	c.opt.Kinds = nil
@@ -221,12 +211,12 @@ func TestA1_A2_ActorsFollowMembership(t *testing.T) {
 	c.drain(first)
 	c.opt.Kinds = kinds
 	c.open(first)
-	require.Eventually(t, func() bool { // without a message to any of them
+	eventually(t, func() bool { // without a message to any of them
 		return others[0].host.Count(singletonKind)+others[1].host.Count(singletonKind) == 0 &&
 			others[0].host.Count(hashedKind)+others[1].host.Count(hashedKind) < ids &&
 			others[0].host.Count(shardedKind)+others[1].host.Count(shardedKind) < ids &&
 			c.nodes()[first].host.Count(singletonKind) == 1
-	}, patience, poll)
+	})
 	settle(c.nodes()...)
 }
 
@@ -254,7 +244,8 @@ func TestOpen_RefusesWrongOptions(t *testing.T) {
 			o.Services = func(s *host.Services) { host.HandleCast(s, func(*presence.FeedPosition) {}) }
 		},
 	} {
-		opt := probeOptions()
+		opt := quiet()
+		addProbes(&opt)
 		change(&opt)
 		_, err := Open(t.Context(), nodetest.Config(t), opt)
 		require.ErrorContains(t, err, want)

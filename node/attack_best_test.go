@@ -3,11 +3,9 @@ package node
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"maps"
 	"math"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 // spot is a place by metres east and north of the middle of a hunt.
@@ -227,24 +226,27 @@ func TestAttack_P2_TheBest(t *testing.T) {
 	for _, place := range hunted {
 		// The name is in the log, as that of the database's folder: it must not look like a position.
 		t.Run(fmt.Sprintf("%.0f,%.0f", place[0], place[1]), func(t *testing.T) {
-			t.Parallel()
-			g := newGround(t, func(c *config.Config) {
-				c.Strangers.MinPeople, c.Strangers.Most = 1, 1000 // which makes it easier
-			})
-			middle := point(t, place[0], place[1])
-			h := newHunt(g, middle, targets, spies)
-			for name, attack := range attacks {
-				errors := h.errors(attack)
-				mean := 0.0
-				for _, e := range errors {
-					mean += e / float64(len(errors))
+			attacked(t, func(t *testing.T, tw *town) {
+				var said nodetest.Buffer
+				tw.said = &said
+				g := newGround(tw, func(c *config.Config) {
+					c.Strangers.MinPeople, c.Strangers.Most = 1, 1000 // which makes it easier
+				})
+				middle := point(t, place[0], place[1])
+				h := newHunt(g, middle, targets, spies)
+				for name, attack := range attacks {
+					errors := h.errors(attack)
+					mean := 0.0
+					for _, e := range errors {
+						mean += e / float64(len(errors))
+					}
+					t.Logf("%-15s mean %.0f m, one in twenty under %.0f m", name, mean, errors[len(errors)/20])
+					require.Greater(t, mean, 363.0, name)
+					require.Greater(t, errors[len(errors)/20], 100.0, name)
 				}
-				t.Logf("%-15s mean %.0f m, one in twenty under %.0f m", name, mean, errors[len(errors)/20])
-				require.Greater(t, mean, 363.0, name)
-				require.Greater(t, errors[len(errors)/20], 100.0, name)
-			}
-			h.requireNoOrder(t)
-			g.requireNoPlaces(h, middle)
+				h.requireNoOrder(t)
+				g.requireNoPlaces(h, middle, &said)
+			})
 		})
 	}
 }
@@ -287,16 +289,12 @@ func spearman(values []float64) float64 {
 }
 
 // requireNoPlaces looks through all that the node has said, logged and counted (P9).
-func (g *ground) requireNoPlaces(h *hunt, middle geo.Point) {
+func (g *ground) requireNoPlaces(h *hunt, middle geo.Point, heard *nodetest.Buffer) {
 	g.t.Helper()
-	for _, n := range g.nodes() {
-		resp, err := http.Get(n.AdminURL() + "/metrics")
-		require.NoError(g.t, err)
-		_, err = io.Copy(&g.heard, resp.Body)
-		require.NoError(g.t, err)
-		require.NoError(g.t, resp.Body.Close())
+	for i := range g.slots {
+		g.admin(i).expect(200, "GET /metrics", nil)
 	}
-	said := g.heard.String() + g.log.String()
+	said := heard.String() + g.log.String()
 	first := h.targets["t0"].on(middle)
 	if traces := g.traces(first); len(traces) > 1 {
 		lat, lng := first.Degrees()

@@ -12,7 +12,8 @@ import (
 
 // Each change is written to the store alone, as if its node had died after the commit.
 func TestChanges_ReachRooms(t *testing.T) {
-	onOneAndThreeNodes(t, often, func(t *testing.T, n *roomNode) {
+	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+		n.start(often)
 		ctx, db, now := t.Context(), n.nodes()[0].store, presence.Millis(time.Now().UnixMilli())
 		alice := n.user("alice")
 		alice.do("create", msg{"room": "r"})
@@ -21,8 +22,8 @@ func TestChanges_ReachRooms(t *testing.T) {
 			p := n.user(name)
 			p.do("join", msg{"room": "r"})
 			p.event("state")
-			p.at(1, 52.5, 13.4)
-			alice.sees(name, 52.5)
+			p.fix(1, 52.5, 13.4)
+			alice.seesPeer(name, 52.5)
 			p.do("send", msg{"room": "r", "text": name})
 			u, err := db.User(ctx, presence.PublicID(name))
 			require.NoError(t, err)
@@ -31,12 +32,12 @@ func TestChanges_ReachRooms(t *testing.T) {
 		committed := func(_ any, err error) { require.NoError(t, err) }
 
 		committed(db.HideIn(ctx, "r", join("hider"), true, now))
-		alice.sees("hider", 0)
+		alice.seesPeer("hider", 0)
 
 		owner, err := db.User(ctx, "alice")
 		require.NoError(t, err)
 		committed(db.Do(ctx, store.Shun, join("blocker"), owner.ID, now))
-		alice.sees("blocker", 0)
+		alice.seesPeer("blocker", 0)
 
 		committed(db.Leave(ctx, "r", join("leaver"), now))
 		require.Equal(t, "leaver", alice.event("left")["user"])
@@ -50,7 +51,7 @@ func TestChanges_ReachRooms(t *testing.T) {
 		alice.event("left")
 		require.Len(t, alice.look("r")["messages"], 5)
 		committed(db.Erase(ctx, erased))
-		n.nodes()[0].SyncChanges(t)
+		n.syncChanges()
 		require.Len(t, alice.look("r")["messages"], 4)
 
 		committed(db.CloseRoom(ctx, "r", owner.ID, now))

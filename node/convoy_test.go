@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -44,7 +46,7 @@ func startConvoy(t *testing.T, program, name string, env ...string) *convoyNode 
 	})
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		require.Contains(c, string(adminPage(c, t.Context(), n.public+"/readyz")), `"ready":true`)
-	}, patience, 20*time.Millisecond)
+	}, patience, poll)
 	return n
 }
 
@@ -111,7 +113,7 @@ func TestConvoyExample_RecoversFromACrashAndAKill(t *testing.T) {
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		metrics := string(adminPage(c, t.Context(), a.admin+"/metrics")) + string(adminPage(c, t.Context(), b.admin+"/metrics"))
 		require.Regexp(c, `kith_actor_restarts_total\{kind="convoy"\} [1-9]`, metrics)
-		running = actorsByNode(c, t.Context(), a.admin, "convoy")
+		running = actorsByNode(c, string(adminPage(c, t.Context(), a.admin+"/v1/cluster")), "convoy")
 		require.Len(c, running, 1)
 	}, patience, pace)
 	driveUntil(a, b, func() bool { return strings.Count(logs(), report) > before })
@@ -124,4 +126,16 @@ func TestConvoyExample_RecoversFromACrashAndAKill(t *testing.T) {
 	victim.Kill()
 	driveUntil(survivor, survivor, func() bool { return strings.Count(survivor.log(), report) > before })
 	require.NotContains(t, logs(), "user=red.ann")
+}
+
+func adminPage(t require.TestingT, ctx context.Context, url string) []byte {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	require.NoError(t, err)
+	req.Close = true
+	resp, err := http.DefaultClient.Do(req)
+	require.NoError(t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	require.NoError(t, err)
+	return body
 }

@@ -57,6 +57,7 @@ var (
 // TestOperations_HasEveryMetric asks a running node which metrics there are, also
 // those that have had no value yet.
 func TestOperations_HasEveryMetric(t *testing.T) {
+	t.Parallel()
 	there := map[string]bool{}
 	for _, with := range []*Cluster{nil, {Secret: []byte(nodetest.Secret)}} {
 		cfg := nodetest.Config(t)
@@ -96,6 +97,7 @@ func TestOperations_HasEveryMetric(t *testing.T) {
 // TestOperations_HasEveryKeyWithItsDefault compares the table with what config
 // print shows.
 func TestOperations_HasEveryKeyWithItsDefault(t *testing.T) {
+	t.Parallel()
 	c, origin, err := config.Load(config.Sources{})
 	require.NoError(t, err)
 	var printed bytes.Buffer
@@ -122,6 +124,7 @@ func TestOperations_HasEveryKeyWithItsDefault(t *testing.T) {
 
 // TestOperations_HasEveryCode looks for each close code and error code.
 func TestOperations_HasEveryCode(t *testing.T) {
+	t.Parallel()
 	page := manual(t, "troubleshooting.md")
 	for _, code := range wire.CloseCodes() {
 		info, _ := wire.CloseInfo(code)

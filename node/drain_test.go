@@ -202,7 +202,7 @@ func TestNode_ADrainLosesNothingThoughRedisHangs(t *testing.T) {
 			}
 			tw.befriend(names...)
 			c := nodetest.NewCrowd(t, &tw.cfg, users, 5*time.Millisecond)
-			require.Eventually(t, func() bool { return c.Acked() > 100 }, patience, poll)
+			eventually(t, func() bool { return c.Acked() > 100 })
 			for i, w := range []*way{redis, cache} {
 				if hang[i] {
 					close(w.cut)
@@ -217,7 +217,7 @@ func TestNode_ADrainLosesNothingThoughRedisHangs(t *testing.T) {
 				}
 			}
 			for i, p := range c.Clients {
-				require.Eventually(t, func() bool { return p.Stats().Acked >= before[i]+20 }, patience, poll, "fixes are acknowledged without Redis")
+				eventually(t, func() bool { return p.Stats().Acked >= before[i]+20 }, "fixes are acknowledged without Redis")
 			}
 
 			const within = 20 * time.Second // a busy machine takes some of it
@@ -267,7 +267,7 @@ func TestNode_ADrainLeavesRedisThoughClientsDoNotTakeLeave(t *testing.T) {
 		require.NoError(t, err) // connected; and it reads nothing more
 	}
 	const row, lease = "kith:dev:{live}:instance:n1", "kith:dev:{live}:reaper:leader"
-	require.Eventually(t, func() bool { return server.HGet(row, "state") == "live" && server.Exists(lease) }, patience, poll)
+	eventually(t, func() bool { return server.HGet(row, "state") == "live" && server.Exists(lease) })
 
 	n := tw.node
 	ctx, cancel := context.WithTimeout(t.Context(), tw.cfg.Node.DrainWithin)

@@ -22,24 +22,22 @@ func (unfinished) EraseHistory(context.Context, presence.UserID) error {
 // TestErase_CutInARealNode: friends see the erased user go, the clients are closed,
 // and the caller is told that it is not done.
 func TestErase_CutInARealNode(t *testing.T) {
-	tw := newTown(t, nil)
-	tw.befriend("alice", "bob")
-	alice, bob := tw.person("alice", "phone"), tw.person("bob", "phone")
-	alice.at(0)
-	bob.at(100)
-	bob.sees("near alice")
-	alice.sees("near bob")
-	is := tw.node.accounts
-	cut := &account.Accounts{Store: unfinished{is.Store}, Names: is.Names, Tell: is.Tell, TellRooms: is.TellRooms, Now: is.Now}
-	id, _, err := is.Login(t.Context(), "alice")
-	require.NoError(t, err)
-	require.ErrorIs(t, cut.Erase(t.Context(), id), ports.ErrUnavailable)
-	bob.sees("gone alice offline")
-	require.Eventually(t, func() bool {
-		alice.mu.Lock()
-		defer alice.mu.Unlock()
-		return len(alice.ended) > 0
-	}, patience, poll, "4001")
-	_, sees := bob.View()["alice"]
-	require.False(t, sees)
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start()
+		tw.befriend("alice", "bob")
+		alice, bob := tw.person("alice", "phone"), tw.person("bob", "phone")
+		alice.at(0)
+		bob.at(100)
+		bob.sees("near alice")
+		alice.sees("near bob")
+		is := tw.node.accounts
+		cut := &account.Accounts{Store: unfinished{is.Store}, Names: is.Names, Tell: is.Tell, TellRooms: is.TellRooms, Now: is.Now}
+		id, _, err := is.Login(t.Context(), "alice")
+		require.NoError(t, err)
+		require.ErrorIs(t, cut.Erase(t.Context(), id), ports.ErrUnavailable)
+		bob.sees("gone alice offline")
+		eventually(t, func() bool { return len(alice.disconnects()) > 0 }, "4001")
+		_, sees := bob.View()["alice"]
+		require.False(t, sees)
+	})
 }

@@ -11,38 +11,33 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // The export spans two queries, and fixes of the same millisecond lie on both sides.
 func TestExportHasEveryFixOnce(t *testing.T) {
-	for _, database := range []string{"sqlite", "postgres"} {
-		t.Run(database, func(t *testing.T) {
-			tw := newTown(t, func(c *config.Config) {
-				if database == "postgres" {
-					c.Store.URL = nodetest.Postgres(t)
-				}
-			})
-			const n = 5100
-			began, device := presence.Millis(time.Now().UnixMilli()-n), strings.Repeat("📱", presence.MaxIDLength)
-			ann, _, err := tw.node.store.Ensure(t.Context(), "ann", began)
-			require.NoError(t, err)
-			batch := &presence.Batch{User: ann.ID, Device: presence.DeviceCalled(device)}
-			for i := range n {
-				batch.Fixes = append(batch.Fixes, presence.Fix{At: geo.Point{Lat: 1}, Seq: uint64(i + 1), TS: began + presence.Millis(i/7)})
-			}
-			require.NoError(t, tw.node.store.Append(t.Context(), []*presence.Batch{batch}))
+	t.Parallel()
+	t.Run("sqlite", func(t *testing.T) { onOneNode(t, func(t *testing.T, tw *town) { testExport(t, tw.start()) }) })
+	t.Run("postgres", func(t *testing.T) { testExport(t, newTown(t, onPostgres(t))) })
+}
 
-			status, file := tw.call(http.MethodGet, "/v1/history?format=csv", tw.token("ann"), nil)
-			require.Equal(t, http.StatusOK, status)
-			rows, err := csv.NewReader(strings.NewReader(file)).ReadAll()
-			require.NoError(t, err)
-			require.Equal(t, 1+n, len(rows))
-			for i, row := range rows[1:] {
-				require.Equal(t, []string{device, strconv.Itoa(i + 1)}, row[2:4])
-			}
-		})
+func testExport(t *testing.T, tw *town) {
+	const n = 5100
+	began, device := presence.Millis(time.Now().UnixMilli()-n), strings.Repeat("📱", presence.MaxIDLength)
+	ann, _, err := tw.node.store.Ensure(t.Context(), "ann", began)
+	require.NoError(t, err)
+	batch := &presence.Batch{User: ann.ID, Device: presence.DeviceCalled(device)}
+	for i := range n {
+		batch.Fixes = append(batch.Fixes, presence.Fix{At: geo.Point{Lat: 1}, Seq: uint64(i + 1), TS: began + presence.Millis(i/7)})
+	}
+	require.NoError(t, tw.node.store.Append(t.Context(), []*presence.Batch{batch}))
+
+	status, file := tw.call(http.MethodGet, "/v1/history?format=csv", tw.token("ann"), nil)
+	require.Equal(t, http.StatusOK, status)
+	rows, err := csv.NewReader(strings.NewReader(file)).ReadAll()
+	require.NoError(t, err)
+	require.Equal(t, 1+n, len(rows))
+	for i, row := range rows[1:] {
+		require.Equal(t, []string{device, strconv.Itoa(i + 1)}, row[2:4])
 	}
 }

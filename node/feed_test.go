@@ -23,8 +23,9 @@ func TestFeed_ScanOfAllChannels(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"MemoryOnly", "WithRedis"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			a, b := servers.StartRedis(t), servers.StartRedis(t)
-			scanFeed(t, feedtest.Scan(t, a, b), newGround(t, func(c *config.Config) {
+			scanFeed(t, feedtest.Scan(t, a, b), newGround(planTown(t, 1, nil), func(c *config.Config) {
 				c.Feed.Ring = []string{"redis://" + a.Addr, "redis://" + b.Addr}
 				if name == "WithRedis" {
 					c.Redis.URL = c.Feed.Ring[0]
@@ -32,9 +33,10 @@ func TestFeed_ScanOfAllChannels(t *testing.T) {
 			}))
 		})
 	}
-	t.Run("Etcd_InClusteredTown", func(t *testing.T) {
+	t.Run("ClusterWithEtcd", func(t *testing.T) {
+		t.Parallel()
 		r := feedtest.Start(t, 4, 0)
-		scanFeed(t, feedtest.Scan(t, r.Redis...), newGround(t, func(c *config.Config) { c.Feed.Etcd = r.Endpoints() }))
+		scanFeed(t, feedtest.Scan(t, r.Redis...), newGround(planTown(t, 3, nil), func(c *config.Config) { c.Feed.Etcd = r.Endpoints() }))
 	})
 }
 
@@ -51,25 +53,20 @@ func scanFeed(t *testing.T, scan func() []feedtest.Message, g *ground) {
 	require.NoError(t, near.Wait(ctx))
 	require.Equal(t, 9, near.Stats().Channels)
 
-	share := func(user, mode string) {
-		s := g.socket(user)
-		require.Contains(t, s.call(`"type":"share","mode":%q`, mode), `"ok"`)
-		require.NoError(t, s.ws.CloseNow())
-	}
 	await := func(n int) {
-		require.Eventually(t, func() bool { return len(scan()) >= n }, patience, 10*time.Millisecond)
-		quiesce(t, g.nodes())
+		eventually(t, func() bool { return len(scan()) >= n })
+		g.quiesce()
 	}
-	share("ghost", "none")
-	share("area", "area")
+	g.share("ghost", msg{"mode": "none"})
+	g.share("area", msg{"mode": "area"})
 	g.here(inSquare, "ann", "bob", "area", "ghost", "hides", "erased")
 	g.here(hamlet, "few1", "few2")
 	await(7)
-	share("hides", "none")
+	g.share("hides", msg{"mode": "none"})
 	g.ask("erased", http.MethodDelete, "/v1/me", nil)
-	g.pass(time.Millisecond)
+	g.later(time.Millisecond)
 	g.each(map[string]geo.Point{"hides": inSquare, "ghost": inSquare})
-	quiesce(t, g.nodes())
+	g.quiesce()
 	g.tick()
 	for range 3 {
 		p, err := near.Next(ctx)

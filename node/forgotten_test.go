@@ -16,6 +16,7 @@ import (
 // of this node, so they notice nothing if Redis comes back with old data, or if the
 // node's life has ended there.
 func TestNode_KeepsItsUsersWhateverRedisForgets(t *testing.T) {
+	t.Parallel()
 	const registry, tombstones = "kith:dev:{live}:instance:n1", "kith:dev:{live}:tombstones"
 	for name, test := range map[string]struct {
 		happens func(*miniredis.Miniredis, presence.Instance)
@@ -31,9 +32,10 @@ func TestNode_KeepsItsUsersWhateverRedisForgets(t *testing.T) {
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			server := miniredis.RunT(t)
 			tw := newTown(t, func(c *config.Config) {
-				c.Redis.URL, c.Liveness = "redis://"+server.Addr(), config.Liveness(tenth())
+				c.Redis.URL, c.Liveness = "redis://"+server.Addr(), quickly()
 				c.Presence.FixInterval = 200 * time.Millisecond
 			})
 			tw.befriend("ann", "bob")
@@ -46,21 +48,21 @@ func TestNode_KeepsItsUsersWhateverRedisForgets(t *testing.T) {
 
 			test.happens(server, first)
 			if test.ends {
-				require.Eventually(t, func() bool { return tw.node.Instance() != first }, patience, poll)
+				eventually(t, func() bool { return tw.node.Instance() != first })
 			}
-			require.Eventually(t, func() bool {
+			eventually(t, func() bool {
 				return strings.HasSuffix(tw.node.Instance().String(), "#"+server.HGet(registry, "epoch"))
-			}, patience, poll, "it is in the registry again")
-			require.Eventually(t, func() bool {
+			}, "it is in the registry again")
+			eventually(t, func() bool {
 				entry, _ := server.Get("kith:dev:user:ann")
 				return strings.Contains(entry, tw.node.Instance().String())
-			}, patience, poll, "users are written again")
+			}, "users are written again")
 			require.Equal(t, test.ends, tw.node.Instance() != first)
 			bob.at(200)
 			ann.seesAt("bob", 200)
 			require.Empty(t, ann.has())
-			require.Empty(t, ann.ended, "nobody was disconnected")
-			require.Empty(t, bob.ended)
+			require.Empty(t, ann.disconnects(), "nobody was disconnected")
+			require.Empty(t, bob.disconnects())
 		})
 	}
 }

@@ -18,6 +18,7 @@ import (
 // TestIDsOfIdentityProviders are taken on every way through a node: the API, sockets,
 // views, Redis, traces, history and erasing.
 func TestIDsOfIdentityProviders(t *testing.T) {
+	t.Parallel()
 	server := miniredis.RunT(t)
 	tw := newTown(t, func(c *config.Config) { c.Redis.URL = "redis://" + server.Addr() })
 	users := []string{"auth0|5f7c8ec7", "anna+1@example.com", "='o:~neil", strings.Repeat("|", presence.MaxPublicID)}
@@ -37,7 +38,7 @@ func TestIDsOfIdentityProviders(t *testing.T) {
 				p.seesAt(other, 100*math.Abs(float64(i-j)))
 			}
 		}
-		require.Eventually(t, func() bool { return server.Exists("kith:dev:user:" + users[i]) }, patience, poll)
+		eventually(t, func() bool { return server.Exists("kith:dev:user:" + users[i]) })
 		var b socket.TraceBody
 		status, _ := tw.adminGet("/v1/users/"+inPath[i]+"/trace", &b)
 		require.Equal(t, http.StatusOK, status)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -45,7 +44,7 @@ func onBothStores(t *testing.T, test func(*testing.T, lastDB)) {
 }
 
 func lastSQLite(t *testing.T) lastDB {
-	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "kith.db"), sqlite.Options{Synchronous: "NORMAL"})
+	db, err := sqlite.Open(t.Context(), newSQLite(t, t.TempDir()), sqlite.Options{Synchronous: "NORMAL"})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, db.Close()) })
 	return db

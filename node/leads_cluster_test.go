@@ -1,4 +1,4 @@
-package node_test
+package node
 
 import (
 	"testing"
@@ -7,21 +7,24 @@ import (
 )
 
 func TestLeadingDevice_SurvivesAChangeOfHomes(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []string{"drain", "kill"} {
 		t.Run(fault, func(t *testing.T) {
-			r := routingRing(t, nil)
-			dave := r.as("dave", 0).connect(t, "phone").at(0)
-			r.as("alice", 1).connect(t, "tablet").at(100).first("ack")
-			r.as("alice", 1).connect(t, "phone").at(800).first("ack")
+			t.Parallel()
+			r := newRoutingTown(t)
+			dave := r.as("dave", 0).connect("phone").at(0)
+			r.as("alice", 1).connect("tablet").at(100).first("ack")
+			r.as("alice", 1).connect("phone").at(800).first("ack")
 			dave.sees("alice", 800)
 			if fault == "drain" {
-				require.NoError(t, r.nodes[1].Close(t.Context()))
+				r.drain(1)
 			} else {
-				require.NoError(t, r.nodes[1].FlushLeads(t.Context()))
+				r.quiesce()
+				require.NoError(t, r.slots[1].leads.Flush(t.Context()))
 				r.kill(1)
 			}
-			r.as("alice", 2).connect(t, "tablet").at(110).first("ack")
-			laptop := r.as("alice", 2).connect(t, "laptop")
+			r.as("alice", 2).connect("tablet").at(110).first("ack")
+			laptop := r.as("alice", 2).connect("laptop")
 			laptop.sees("dave", 800)
 		})
 	}

@@ -9,37 +9,36 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/node/live"
-	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // TestLive_HistoryGetsABacklogWholeAfterTheActor knows of it: a client that is told that
 // its fixes are durable may ask for its view at once.
 func TestLive_HistoryGetsABacklogWholeAfterTheActor(t *testing.T) {
-	node, err := Open(t.Context(), nodetest.Config(t), quiet())
-	require.NoError(t, err)
-	defer func() { require.NoError(t, node.Close(t.Context())) }()
-	id, _, err := node.accounts.Login(t.Context(), "alice")
-	require.NoError(t, err)
-
-	now := time.Now()
-	b := &presence.Batch{User: id, Device: "phone", Received: presence.Micros(now.UnixMicro())}
-	for i := range uint64(1000) {
-		fix := presence.Fix{Seq: i, TS: presence.Millis(now.UnixMilli()) - 999 + presence.Millis(i)}
-		fix.At.Lat = 1
-		b.Fixes = append(b.Fixes, fix)
-	}
-	var recorded []*presence.Batch
-	record := func(b *presence.Batch) {
-		recorded = append(recorded, b)
-		got, err := node.host.Ask(t.Context(), actors.User(id), func(a actors.Ask) actors.Message {
-			return &actors.Inspect{Ask: a, Closely: true}
-		})
+	onOneNode(t, func(t *testing.T, tw *town) {
+		node := tw.start().node
+		id, _, err := node.accounts.Login(t.Context(), "alice")
 		require.NoError(t, err)
-		require.Equal(t, b.Fixes[999].TS, got.(user.Snapshot).Devices[0].Last)
-	}
-	live.Users{Host: node.host, Record: record, Leave: node.leave, Track: node.trackers.Note}.Report(b)
-	require.Len(t, recorded, 1)
-	require.Same(t, b, recorded[0])
-	require.Len(t, b.Fixes, 1000)
+
+		now := time.Now()
+		b := &presence.Batch{User: id, Device: "phone", Received: presence.Micros(now.UnixMicro())}
+		for i := range uint64(1000) {
+			fix := presence.Fix{Seq: i, TS: presence.Millis(now.UnixMilli()) - 999 + presence.Millis(i)}
+			fix.At.Lat = 1
+			b.Fixes = append(b.Fixes, fix)
+		}
+		var recorded []*presence.Batch
+		record := func(b *presence.Batch) {
+			recorded = append(recorded, b)
+			got, err := node.host.Ask(t.Context(), actors.User(id), func(a actors.Ask) actors.Message {
+				return &actors.Inspect{Ask: a, Closely: true}
+			})
+			require.NoError(t, err)
+			require.Equal(t, b.Fixes[999].TS, got.(user.Snapshot).Devices[0].Last)
+		}
+		live.Users{Host: node.host, Record: record, Leave: node.leave, Track: node.trackers.Note}.Report(b)
+		require.Len(t, recorded, 1)
+		require.Same(t, b, recorded[0])
+		require.Len(t, b.Fixes, 1000)
+	})
 }

@@ -1,22 +1,21 @@
-package node_test
+package node
 
 import (
 	"log/slog"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/servers"
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 func TestOpen_WaitsForPostgreSQL(t *testing.T) {
 	t.Parallel()
 	servers.Shared(t, servers.PostgresVariable)
+	servers.Need(t, "postgres")
 	server, address, err := servers.Postgres(t.Context(), filepath.Join(servers.Dir(t), "postgres"), servers.Options{})
 	require.NoError(t, err)
 	server.Stop()
@@ -25,18 +24,18 @@ func TestOpen_WaitsForPostgreSQL(t *testing.T) {
 	var log nodetest.Buffer
 	opened := make(chan error, 1)
 	go func() {
-		n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
+		n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
 		if err == nil {
 			n.Kill()
 		}
 		opened <- err
 	}()
-	require.Eventually(t, func() bool {
+	eventually(t, func() bool {
 		return len(opened) > 0 || strings.Contains(log.String(), "waiting for PostgreSQL")
-	}, time.Minute, 20*time.Millisecond)
+	})
 	server, err = server.Restart(t.Context())
 	require.NoError(t, err)
 	defer server.Stop()
-	require.Eventually(t, func() bool { return len(opened) > 0 }, time.Minute, 20*time.Millisecond)
+	eventually(t, func() bool { return len(opened) > 0 })
 	require.NoError(t, <-opened)
 }

@@ -17,18 +17,17 @@ import (
 )
 
 func TestPushPort_NeedsAKey(t *testing.T) {
-	for _, key := range []string{"", push.NewKey()} {
-		cfg := nodetest.Config(t)
-		cfg.Push.PrivateKey = config.Secret(key)
-		n, err := Open(t.Context(), cfg, quiet())
-		require.NoError(t, err)
-		port := n.pushPort()
-		require.NoError(t, n.Close(t.Context()))
-		require.Equal(t, key == "", port == nil)
-	}
+	t.Parallel()
+	onOneNode(t, func(t *testing.T, tw *town) {
+		require.Nil(t, tw.start().node.pushPort())
+		tw.cfg.Push.PrivateKey = config.Secret(push.NewKey())
+		tw.restart()
+		require.NotNil(t, tw.node.pushPort())
+	})
 }
 
 func TestPush_OneProcessSendsAndAnotherTakesOver(t *testing.T) {
+	t.Parallel()
 	ctx, cfg := t.Context(), nodetest.Config(t)
 	cfg.Store.URL, cfg.Push = pgtest.URL(t), config.Push{PrivateKey: config.Secret(push.NewKey()), Private: true}
 	browser := pushtest.Start(t, push.PublicKey(cfg.Push.PrivateKey.Reveal())).NewBrowser()

@@ -14,12 +14,13 @@ import (
 )
 
 func TestNode_WithRedis(t *testing.T) {
+	t.Parallel()
 	server := miniredis.RunT(t)
 	cfg := nodetest.Config(t)
 	cfg.Redis.URL = "redis://" + server.Addr()
 	n, err := Open(t.Context(), cfg, quiet())
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return n.ready.NotReady() == "" }, patience, poll)
+	eventually(t, func() bool { return n.ready.NotReady() == "" })
 	first := n.Instance()
 	require.True(t, server.Exists("kith:dev:{live}:instance:n1"))
 
@@ -42,20 +43,22 @@ func TestNode_WithRedis(t *testing.T) {
 // Invariant 24 of liveness: in memory-only mode nothing is there that could call a
 // Redis, or reap.
 func TestNode_MemoryOnlyHasNothingOfRedis(t *testing.T) {
-	n, err := Open(t.Context(), nodetest.Config(t), quiet())
-	require.NoError(t, err)
-	require.IsType(t, singleMode{}, n.mode, "which has no place, cache or homes")
-	require.Empty(t, n.ready.NotReady())
-	families, err := n.metrics.Gather()
-	require.NoError(t, err)
-	require.NotEmpty(t, families)
-	for _, f := range families {
-		require.NotRegexp(t, "^kith_(reaper|instance|cache|beat)", f.GetName())
-	}
-	require.NoError(t, n.Close(t.Context()))
+	onOneNode(t, func(t *testing.T, tw *town) {
+		n := tw.start().node
+		require.IsType(t, singleMode{}, n.mode, "which has no place, cache or homes")
+		require.Empty(t, n.ready.NotReady())
+		families, err := n.metrics.Gather()
+		require.NoError(t, err)
+		require.NotEmpty(t, families)
+		for _, f := range families {
+			require.NotRegexp(t, "^kith_(reaper|instance|cache|beat)", f.GetName())
+		}
+		require.NoError(t, n.Close(t.Context()))
+	})
 }
 
 func TestNode_StartsWithoutItsRedis(t *testing.T) {
+	t.Parallel()
 	server := miniredis.RunT(t)
 	cfg := nodetest.Config(t)
 	cfg.Redis.URL = "redis://" + server.Addr()
@@ -64,13 +67,14 @@ func TestNode_StartsWithoutItsRedis(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "fenced", n.ready.NotReady())
 	server.SetError("")
-	require.Eventually(t, func() bool { return n.ready.NotReady() == "" }, patience, poll)
+	eventually(t, func() bool { return n.ready.NotReady() == "" })
 	require.NoError(t, n.Close(t.Context()))
 }
 
 // TestNode_TwoThatStartWhileRedisIsAway opens two nodes on one stage. Once Redis is
 // back, one of them ends, and the other says why.
 func TestNode_TwoThatStartWhileRedisIsAway(t *testing.T) {
+	t.Parallel()
 	server := miniredis.RunT(t)
 	server.SetError("LOADING Redis is loading the dataset in memory")
 	var nodes []*Node
@@ -95,9 +99,9 @@ func TestNode_TwoThatStartWhileRedisIsAway(t *testing.T) {
 	}
 	left := 1 - ended
 	require.ErrorContains(t, why, "instance "+nodes[left].Instance().String()+` is live in stage "dev" of this redis`)
-	require.Eventually(t, func() bool {
+	eventually(t, func() bool {
 		return strings.Contains(logs[left].String(), "level=ERROR") && strings.Contains(logs[left].String(), "instance="+nodes[ended].Instance().String())
-	}, patience, poll)
+	})
 	require.NoError(t, nodes[ended].Close(t.Context()))
 	select {
 	case why = <-nodes[left].failed:
@@ -129,9 +133,9 @@ func TestNode_RenamedAfterAKill(t *testing.T) {
 	require.Contains(t, log.String(), "is not responding; if it is still running, the newer of the two will exit")
 	place := n.mode.(*redisMode).place
 	for range 5 { // looks of the reaper
-		require.Zero(t, gaugeOf(n, "kith_instances_apart"))
+		require.Zero(t, metricOf(n, "kith_instances_apart"))
 		list := place.LastListing.Load()
-		require.Eventually(t, func() bool { return place.LastListing.Load() != list }, patience, poll)
+		eventually(t, func() bool { return place.LastListing.Load() != list })
 	}
 	select {
 	case why := <-n.failed:
@@ -142,11 +146,10 @@ func TestNode_RenamedAfterAKill(t *testing.T) {
 	require.NoError(t, n.Close(t.Context()))
 }
 
-// quickly is tenth as a node is told.
+// quickly is the liveness of production, about five times as fast, for tests that wait for it.
 func quickly() config.Liveness {
-	d := tenth()
 	return config.Liveness{
-		Heartbeat: d.Heartbeat, TTL: d.TTL, Stale: d.Stale, Confirm: d.Confirm,
-		Lease: d.Lease, Renew: d.Renew, Unknown: d.Unknown, Grace: d.Grace,
+		Heartbeat: time.Second, TTL: 4 * time.Second, Stale: 6 * time.Second, Confirm: 6 * time.Second,
+		Lease: 6 * time.Second, Renew: time.Second, Unknown: time.Minute, Grace: time.Second,
 	}
 }

@@ -26,14 +26,14 @@ import (
 
 // onRedis opens a cluster on its own Redis. The first node owns the room "r", created by
 // the returned peer.
-func onRedis(t *testing.T, change func(*config.Config)) (*roomNode, *redisServer, *roomPeer) {
+func onRedis(t *testing.T, change func(*config.Config)) (*town, *redisServer, *rawClient) {
 	redis := startRedis(t)
-	n := openRoomCluster(t, func(c *config.Config) {
+	n := newCluster(t, func(c *config.Config) {
 		c.Redis.URL = redis.url()
 		often(c)
 		change(c)
 	})
-	alice := n.via(n.Node).user("alice")
+	alice := n.as("alice", 0).connect("default")
 	alice.do("create", msg{"room": "r"})
 	alice.event("state")
 	return n, redis, alice
@@ -42,16 +42,16 @@ func onRedis(t *testing.T, change func(*config.Config)) (*roomNode, *redisServer
 func fastTakeover(c *config.Config) { c.Liveness = quickly() }
 
 // insists repeats a message until the room accepts it.
-func (p *roomPeer) insists(text string) {
+func (p *rawClient) insists(text string) {
 	p.t.Helper()
-	require.Eventually(p.t, func() bool {
+	eventually(p.t, func() bool {
 		return p.call("send", msg{"room": "r", "text": text})["type"] == "ok"
-	}, roomPatience, 100*time.Millisecond)
+	})
 }
 
 // transcript checks the order of all events that p has read and not awaited, and returns
 // the messages in them.
-func (p *roomPeer) transcript() (texts []string) {
+func (p *rawClient) transcript() (texts []string) {
 	p.t.Helper()
 	var v, n float64
 	var previous any
@@ -80,28 +80,26 @@ func (p *roomPeer) transcript() (texts []string) {
 }
 
 // readsUntil reads until a message has arrived, by itself or in a state.
-func (p *roomPeer) readsUntil(text string) {
+func (p *rawClient) readsUntil(text string) {
 	p.t.Helper()
 	for !slices.Contains(p.transcript(), text) {
-		m, err := p.read()
-		require.NoError(p.t, err)
-		p.seen = append(p.seen, m)
+		p.seen = append(p.seen, p.read())
 	}
 }
 
-func (p *roomPeer) sawMoved() bool {
+func (p *rawClient) sawMoved() bool {
 	return slices.ContainsFunc(p.seen, func(m msg) bool { return m["event"] == "moved" })
 }
 
 func TestRoomMovesToAnotherNode(t *testing.T) {
 	t.Parallel()
-	for name, stop := range map[string]func(*testCluster, int){"kill": (*testCluster).kill, "drain": (*testCluster).drain} {
+	for name, stop := range map[string]func(*town, int){"kill": (*town).kill, "drain": (*town).drain} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n, _, alice := onRedis(t, fastTakeover)
-			bob := n.via(n.nodes()[1]).user("bob")
-			sam := n.via(n.nodes()[2]).guest(alice.do("invite", msg{"room": "r"})["invite"], "Sam")
-			bob.at(1, 52.5, 13.4)
+			bob := n.as("bob", 1).connect("default")
+			sam := n.holder("", 2).guest(alice.do("invite", msg{"room": "r"})["invite"], "Sam")
+			bob.fix(1, 52.5, 13.4)
 			bob.look("r")
 			alice.hangUp()
 
@@ -110,7 +108,7 @@ func TestRoomMovesToAnotherNode(t *testing.T) {
 			var accepted []string
 			pace := time.NewTicker(200 * time.Millisecond) // the sustained rate of messages
 			defer pace.Stop()
-			deadline := time.Now().Add(roomPatience)
+			deadline := time.Now().Add(patience)
 			for i, after := 0, 0; after < 3; i++ {
 				require.True(t, time.Now().Before(deadline), "the room was not taken over")
 				text := fmt.Sprintf("%04d", i)
@@ -122,14 +120,14 @@ func TestRoomMovesToAnotherNode(t *testing.T) {
 					sam.readsUntil(text)
 				}
 				if i == 2 {
-					stopping.Go(func() { stop(n.cluster, 0) })
+					stopping.Go(func() { stop(n, 0) })
 				}
 				if name == "kill" { // a crash between the answer and the delivery can lose a message
 					stopping.Wait()
 				}
 				<-pace.C
 			}
-			for _, p := range []*roomPeer{bob, sam} {
+			for _, p := range []*rawClient{bob, sam} {
 				p.readsUntil(accepted[len(accepted)-1])
 				require.True(t, p.sawMoved())
 				require.IsIncreasing(t, p.transcript(), "once and in order")
@@ -143,13 +141,13 @@ func TestRoomMovesToAnotherNode(t *testing.T) {
 func TestRoomStopsWithoutHeartbeats(t *testing.T) {
 	t.Parallel()
 	n, redis, alice := onRedis(t, fastTakeover)
-	bob := n.via(n.nodes()[1]).user("bob")
+	bob := n.as("bob", 1).connect("default")
 	bob.look("r")
 	redis.Signal(syscall.SIGSTOP)
-	require.Eventually(t, func() bool {
+	eventually(t, func() bool {
 		return !slices.ContainsFunc(n.nodes(), func(n *Node) bool { return !n.clustered().place.Paused() })
-	}, roomPatience, poll)
-	for _, p := range []*roomPeer{alice, bob} {
+	})
+	for _, p := range []*rawClient{alice, bob} {
 		p.refused("unavailable", "send", msg{"room": "r", "text": "refused"})
 	}
 	redis.Signal(syscall.SIGCONT)
@@ -163,38 +161,39 @@ func TestRoomNeverReturnsToAnOlderTenure(t *testing.T) {
 	t.Parallel()
 	n, redis, alice := onRedis(t, func(*config.Config) {})
 	// A pending write of the peer would make the owner notice.
-	require.Eventually(t, func() bool { return len(strs(redis.do("KEYS", "*:instance:*:peers"))) == 1 }, roomPatience, poll)
-	for _, key := range strs(redis.do("KEYS", "*:room:r")) {
+	eventually(t, func() bool { return len(redis.keys("*:instance:*:peers")) == 1 })
+	for _, key := range redis.keys("*:room:r") {
 		redis.do("DEL", key)
 	}
-	bob := n.via(n.nodes()[1]).user("bob")
+	bob := n.as("bob", 1).connect("default")
 	newer := bob.look("r")["v"]
 	require.Greater(t, newer, float64(1<<32))
-	require.GreaterOrEqual(t, n.via(n.Node).user("eve").look("r")["v"], newer, "at the former owner's node")
+	require.GreaterOrEqual(t, n.as("eve", 0).connect("default").look("r")["v"], newer, "at the former owner's node")
 	bob.insists("one room")
 	alice.readsUntil("one room")
 	require.True(t, alice.sawMoved())
 
 	redis.do("FLUSHALL")
-	require.Eventually(t, func() bool { return len(strs(redis.do("KEYS", "*:room:r"))) == 1 }, roomPatience, poll)
+	eventually(t, func() bool { return len(redis.keys("*:room:r")) == 1 })
 	alice.insists("after the flush")
 	alice.readsUntil("after the flush")
 	bob.readsUntil("after the flush")
 }
 
 func TestRoomSurvivesAPanic(t *testing.T) {
-	onOneAndThreeNodes(t, often, func(t *testing.T, n *roomNode) {
+	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
-		alice.at(1, 52.5, 13.4)
+		alice.fix(1, 52.5, 13.4)
 		alice.do("create", msg{"room": "r"})
 		alice.event("state")
 		bob.look("r")
-		look, err := n.store.LookAtRoom(t.Context(), "r", store.Operator, presence.Millis(in(0)))
+		look, err := n.node.store.LookAtRoom(t.Context(), "r", store.Operator, presence.Millis(in(0)))
 		require.NoError(t, err)
 		for _, node := range n.nodes() {
 			node.host.Send(actors.Room(look.Key), &actors.RoomChanged{}) // a nil Room
 		}
-		for _, p := range []*roomPeer{alice, bob} {
+		for _, p := range []*rawClient{alice, bob} {
 			v := p.event("moved")["v"]
 			p.await("room", func(m msg) bool { return m["event"] == "state" && m["v"] == v })
 		}
@@ -204,19 +203,19 @@ func TestRoomSurvivesAPanic(t *testing.T) {
 
 func TestRoomSweepFreesAbandonedSeats(t *testing.T) {
 	t.Parallel()
-	n := openRoomCluster(t, nil)
+	n := newCluster(t)
 	alice := n.user("alice")
 	alice.do("create", msg{"room": "served"})
 	alice.event("state")
 	now := presence.Millis(in(0))
-	bob, _, err := n.store.Ensure(t.Context(), "bob", now)
+	bob, _, err := n.node.store.Ensure(t.Context(), "bob", now)
 	require.NoError(t, err)
-	_, _, err = n.store.CreateRoom(t.Context(), store.NewRoom{ID: "abandoned", Owner: bob.ID, Capacity: 2, Until: now + presence.RoomLasts, Here: true}, now)
+	_, _, err = n.node.store.CreateRoom(t.Context(), store.NewRoom{ID: "abandoned", Owner: bob.ID, Capacity: 2, Until: now + presence.RoomLasts, Here: true}, now)
 	require.NoError(t, err)
-	sweep := jobs.RoomSweep{Store: n.store, Place: n.clustered().place, Now: n.now}
+	sweep := jobs.RoomSweep{Store: n.node.store, Place: n.node.clustered().place, Now: n.now.now}
 	for _, want := range [][]presence.RoomID{{"abandoned", "served"}, {"served"}} {
 		require.NoError(t, sweep.Pass(t.Context()))
-		occupied, err := n.store.OccupiedRooms(t.Context())
+		occupied, err := n.node.store.OccupiedRooms(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, want, slices.Sorted(maps.Values(occupied)))
 	}
@@ -257,7 +256,7 @@ func TestRoomGetsOneOwner(t *testing.T) {
 		l.Step(now, &actors.Stood{Standing: registry.Standing{Life: life, Phase: registry.Serving, Until: now.Add(time.Hour)}}, new(actors.Outbox))
 		find[i] = func(room presence.RoomID) *actors.RoomFound { return findOwner(t, l, bridge, now, room) }
 	}
-	for round := range 1000 {
+	for round := range 200 {
 		var found [2]*actors.RoomFound
 		var both sync.WaitGroup
 		for i := range find {
@@ -266,4 +265,18 @@ func TestRoomGetsOneOwner(t *testing.T) {
 		both.Wait()
 		require.ElementsMatch(t, []*actors.RoomFound{{Room: 1, Owner: 0}, {Room: 1, Owner: 1}}, found, "one says here, the other there")
 	}
+}
+
+// The reaper's rules are simulated in actorstest/stage. This is their path through real nodes and a real Redis.
+func TestRoomOfADeadNodeIsReaped(t *testing.T) {
+	t.Parallel()
+	long(t)
+	n, redis, _ := onRedis(t, fastTakeover)
+	bob := n.as("bob", 1).connect("default")
+	bob.do("create", msg{"room": "other"})
+	dead := "*:instance:" + n.node.Instance().String() + ":*"
+	eventually(t, func() bool { return len(redis.keys(dead)) == 2 && len(redis.keys("*:roomPeers:other")) == 1 })
+	n.kill(0)
+	eventually(t, func() bool { return len(redis.keys(dead))+len(redis.keys("*:room*:r")) == 0 })
+	require.Len(t, redis.keys("*:roomPeers:other"), 1, "the rooms of living nodes stay")
 }

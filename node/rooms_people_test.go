@@ -8,42 +8,41 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/kith-nearby/kith/node/config"
 )
 
 // finds waits until the state of a room shows a user at a latitude.
-func (p *roomPeer) finds(room, user string, lat float64) {
+func (p *rawClient) finds(room, user string, lat float64) {
 	p.t.Helper()
-	require.Eventually(p.t, func() bool { return peers(p.look(room))[user]["lat"] == lat }, roomPatience, 250*time.Millisecond)
+	require.Eventually(p.t, func() bool { return peers(p.look(room))[user]["lat"] == lat }, patience, 250*time.Millisecond)
 }
 
 func TestRoomMemberWithoutASocket(t *testing.T) {
-	onOneAndThreeNodes(t, often, func(t *testing.T, n *roomNode) {
+	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+		n.start(often)
 		report := func(lat float64) {
-			status, got := n.http("alice", "POST", "/v1/fixes", msg{"fixes": []msg{{"seq": in(0), "ts": in(0), "lat": lat, "lng": 13.4}}})
+			status, got := n.rest("alice", "POST", "/v1/fixes", msg{"fixes": []msg{{"seq": in(0), "ts": in(0), "lat": lat, "lng": 13.4}}})
 			require.Equal(t, []any{http.StatusOK, 1.0}, []any{status, got["accepted"]}, got)
 		}
 		bob := n.user("bob")
-		n.http("alice", "PUT", "/v1/rooms/before", nil)
+		n.rest("alice", "PUT", "/v1/rooms/before", nil)
 		report(52.5)
 		bob.finds("before", "alice", 52.5)
-		n.http("operator", "PUT", "/v1/rooms/after", msg{"owner": "alice"})
+		n.rest("operator", "PUT", "/v1/rooms/after", msg{"owner": "alice"})
 		bob.finds("after", "alice", 52.5)
 
-		n.stop()
-		n.reopen()
+		n.restart()
 		report(52.5001)
 		n.user("bob").finds("before", "alice", 52.5001)
 	})
 }
 
 func TestRoomGuestNames(t *testing.T) {
-	onOneAndThreeNodes(t, often, func(t *testing.T, n *roomNode) {
+	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+		n.start(often)
 		alice := n.user("alice")
 		alice.do("create", msg{"room": "r"})
 		alice.event("state")
-		sam := n.guest(alice.do("invite", msg{"room": "r"})["invite"], "Sam")
+		sam := n.anonymous().guest(alice.do("invite", msg{"room": "r"})["invite"], "Sam")
 		alice.event("peer")
 		sam.do("join", msg{"room": "r", "name": "Samira"})
 		require.Equal(t, "Samira", alice.event("peer")["peer"].(map[string]any)["name"])
@@ -57,22 +56,25 @@ func TestRoomGuestNames(t *testing.T) {
 }
 
 func TestRoomKeepsTheOwnersSeat(t *testing.T) {
-	n := openRoomNode(t, func(c *config.Config) { c.Presence.OfflineGrace = time.Second })
-	alice, bob := n.user("alice"), n.user("bob")
-	alice.do("create", msg{"room": "r", "capacity": 2})
-	bob.look("r")
-	alice.hangUp()
-	require.Eventually(t, func() bool {
-		_, got := n.http("operator", "GET", "/v1/rooms/r", nil)
-		return got["peers"] == 1.0
-	}, roomPatience, poll)
-	require.Equal(t, "The room is full.", n.user("eve").refused("too_many", "join", msg{"room": "r"})["message"])
-	require.Len(t, n.user("alice").look("r")["peers"], 2)
+	onOneNode(t, func(t *testing.T, n *town) {
+		n.start()
+		alice, bob := n.user("alice"), n.user("bob")
+		alice.do("create", msg{"room": "r", "capacity": 2})
+		bob.look("r")
+		alice.hangUp()
+		eventually(t, func() bool {
+			_, got := n.rest("operator", "GET", "/v1/rooms/r", nil)
+			return got["peers"] == 1.0
+		})
+		require.Equal(t, "The room is full.", n.user("eve").refused("too_many", "join", msg{"room": "r"})["message"])
+		require.Len(t, n.user("alice").look("r")["peers"], 2)
+	})
 }
 
 // At the default limits: seven session descriptions and their ICE candidates.
 func TestRoomCarriesTheStartOfACall(t *testing.T) {
-	onOneAndThreeNodes(t, nil, func(t *testing.T, n *roomNode) {
+	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+		n.start()
 		alice, bob := n.user("alice"), n.user("bob")
 		alice.do("create", msg{"room": "r"})
 		bob.look("r")

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,8 +15,7 @@ import (
 func TestRoomsStandInRedis(t *testing.T) {
 	t.Parallel()
 	server := startRedis(t)
-	n := openRoomNode(t, func(c *config.Config) {
-		often(c)
+	n := newTown(t, often, func(c *config.Config) {
 		c.Redis.URL, c.Redis.Stage, c.Liveness = server.url(), "rooms", quickly()
 	})
 	bridge, err := redisbridge.Open(t.Context(), redisbridge.Options{URL: server.url(), Stage: "rooms", Liveness: n.cfg.Liveness.Durations()})
@@ -26,38 +24,36 @@ func TestRoomsStandInRedis(t *testing.T) {
 	stands := func(room presence.RoomID, owner presence.Instance, peers int) {
 		t.Helper()
 		var row registry.RoomRow
-		require.Eventually(t, func() bool {
+		eventually(t, func() bool {
 			reply, err := bridge.Do(t.Context(), registry.ReadRoom{Room: room, Stale: 60_000})
 			row, _ = reply.(registry.RoomRow)
 			return err == nil && row.Owner == owner && row.Peers == peers
-		}, patience, poll, "%v", &row)
+		}, "%v", &row)
 	}
 	alice, bob := n.user("alice"), n.user("bob")
 	alice.do("create", msg{"room": "r"})
 	bob.do("join", msg{"room": "r"})
-	stands("r", n.Instance(), 2)
+	stands("r", n.node.Instance(), 2)
 	bob.do("leave", msg{"room": "r"})
-	stands("r", n.Instance(), 1)
+	stands("r", n.node.Instance(), 1)
 
 	server.do("FLUSHALL")
-	stands("r", n.Instance(), 1)
+	stands("r", n.node.Instance(), 1)
 	bob.do("join", msg{"room": "r"})
-	stands("r", n.Instance(), 2)
+	stands("r", n.node.Instance(), 2)
 
 	server.do("CLIENT", "PAUSE", "2000", "ALL")
 	bob.do("send", msg{"room": "r", "text": "without redis"})
 	alice.event("message")
 	bob.do("leave", msg{"room": "r"})
-	stands("r", n.Instance(), 1)
+	stands("r", n.node.Instance(), 1)
 
 	alice.do("close", msg{"room": "r"})
 	stands("r", presence.Instance{}, 0)
 	alice.do("create", msg{"room": "s"})
-	stands("s", n.Instance(), 1)
+	stands("s", n.node.Instance(), 1)
 	alice.hangUp()
 	bob.hangUp()
-	within, cancel := context.WithTimeout(t.Context(), patience) // a busy machine may need more than stop gives
-	defer cancel()
-	require.NoError(t, n.Close(within))
+	n.close()
 	stands("s", presence.Instance{}, 0)
 }

@@ -1,8 +1,6 @@
-package node_test
+package node
 
 import (
-	"context"
-	"io"
 	"net/http"
 	"strings"
 	"sync"
@@ -15,93 +13,59 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
-// routingRing is three nodes on which alice is a friend of bob, carol and dave.
-func routingRing(t *testing.T, change func(*config.Config)) *ring {
-	r := newRing(t, 3, func(c *config.Config) {
-		c.Presence.OfflineGrace, c.Presence.RadiusM, c.Node.DrainWithin = time.Minute, 1000, time.Second
-		if change != nil {
-			change(c)
-		}
-	}, store.Pair{A: "alice", B: "bob"}, store.Pair{A: "alice", B: "carol"}, store.Pair{A: "alice", B: "dave"})
-	for _, n := range r.nodes {
-		require.Eventually(t, func() bool {
-			_, body := (&guest{url: n.AdminURL(), http: r.client}).raw(t, http.MethodGet, "/metrics", "")
-			return strings.Contains(body, "\nkith_links 2\n")
-		}, time.Minute, 50*time.Millisecond)
+// newRoutingTown is three nodes on which alice is a friend of bob, carol and dave.
+func newRoutingTown(t *testing.T, changes ...func(*config.Config)) *town {
+	r := planTown(t, 3, nil)
+	r.cfg.Presence.OfflineGrace, r.cfg.Presence.RadiusM = patience, 1000
+	r.start(changes...)
+	for _, friend := range []string{"bob", "carol", "dave"} {
+		r.befriend("alice", friend)
 	}
 	return r
 }
 
-// raw makes one call, whatever its status.
-func (g *guest) raw(t *testing.T, method, path, body string) (*http.Response, string) {
-	req, err := http.NewRequestWithContext(t.Context(), method, g.url+path, strings.NewReader(body))
-	require.NoError(t, err)
-	req.Header.Set("Authorization", "Bearer "+g.token)
-	if path == "/owntracks" {
-		req.SetBasicAuth("anybody", g.token)
-	}
-	resp, err := g.http.Do(req)
-	require.NoError(t, err)
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
-	require.NoError(t, err)
-	return resp, string(answer)
-}
-
-// balanced is a user behind round robin.
-func (r *ring) balanced(user presence.PublicID) *guest {
-	g := r.as(user, 0)
-	g.url = nodetest.Front(r.t, r.liveURLs)
-	return g
-}
-
 func TestRouting_DevicesAndCallsMeetAtOneHome(t *testing.T) {
-	r := routingRing(t, nil)
-	alice := r.balanced("alice")
-	var devices [3]*routedSocket
+	t.Parallel()
+	r := newRoutingTown(t)
+	alice := r.as("alice", anyNode)
+	var devices [3]*rawClient
 	var connecting sync.WaitGroup
 	for i, name := range []string{"phone", "tablet", "watch"} {
-		connecting.Go(func() { devices[i] = alice.connect(t, name) })
+		connecting.Go(func() { devices[i] = alice.connect(name) })
 	}
 	connecting.Wait()
-	r.as("bob", 1).at(t, 100)
+	r.as("bob", 1).at(100)
 	for _, d := range devices {
-		require.Equal(t, devices[0].hello, d.hello)
+		require.Equal(t, devices[0].home(), d.home())
 		d.at(0).first("ack")
 		d.sees("bob", 100)
 	}
-	proxied := 0
-	for _, n := range r.nodes {
-		resp, body := alice.raw(t, http.MethodPost, "/owntracks", `{"_type":"location","lat":52.5,"lon":13.4,"tst":1700000000}`)
+
+	for i, n := range r.slots {
+		resp, body := alice.do(http.MethodPost, "/owntracks", `{"_type":"location","lat":52.5,"lon":13.4,"tst":1700000000}`)
 		require.Contains(t, body, "bob")
 		require.Len(t, resp.Header.Values("Cache-Control"), 1)
 
-		admin := &guest{url: n.AdminURL(), http: r.client}
-		var trace struct{ Connections []any }
-		admin.call(t, http.MethodGet, "/v1/users/alice/trace", nil, &trace)
-		require.Len(t, trace.Connections, 3)
-		_, body = admin.raw(t, http.MethodGet, "/metrics", "")
-		require.Contains(t, body, "\nkith_connections 1\n")
-		proxied += strings.Count(body, "\nkith_proxied_connections 1\n")
+		require.Len(t, decodeAs[msg](t, r.admin(i).ok(http.MethodGet, "/v1/users/alice/trace", nil))["connections"], 3)
+		require.Equal(t, 1, metricOf(n, "kith_connections"))
 	}
-	require.Equal(t, 2, proxied)
-	for range r.nodes {
-		var me struct{ Friends []struct{ State string } }
-		alice.call(t, http.MethodGet, "/v1/me", nil, &me)
+	require.Equal(t, 2, r.metric("kith_proxied_connections"))
+	for range r.slots {
+		me := decodeAs[struct{ Friends []struct{ State string } }](t, alice.ok(http.MethodGet, "/v1/me", nil))
 		require.Equal(t, []struct{ State string }{{"live"}, {"offline"}, {"offline"}}, me.Friends)
 	}
-	for range r.nodes {
-		resp, body := alice.raw(t, http.MethodGet, "/v1/history", "")
+	for range r.slots {
+		resp, body := alice.do(http.MethodGet, "/v1/history", "")
 		require.Equal(t, http.StatusOK, resp.StatusCode)
 		require.Contains(t, body, "52.5")
 	}
 }
 
 func TestRouting_LimitsOfAnOfflineUserHoldAcrossNodes(t *testing.T) {
-	alice := routingRing(t, nil).balanced("alice")
+	t.Parallel()
+	alice := newRoutingTown(t).as("alice", anyNode)
 	for _, limit := range []struct {
 		method, path, body string
 		burst, perS        float64
@@ -111,7 +75,7 @@ func TestRouting_LimitsOfAnOfflineUserHoldAcrossNodes(t *testing.T) {
 	} {
 		began, served := time.Now(), 0.0
 		for range 3 * int(limit.burst) {
-			if resp, _ := alice.raw(t, limit.method, limit.path, limit.body); resp.StatusCode < 300 {
+			if resp, _ := alice.do(limit.method, limit.path, limit.body); resp.StatusCode < 300 {
 				served++
 			}
 		}
@@ -121,50 +85,51 @@ func TestRouting_LimitsOfAnOfflineUserHoldAcrossNodes(t *testing.T) {
 }
 
 func TestRouting_OperatorsReachUsersOnOtherNodes(t *testing.T) {
-	r := routingRing(t, nil)
-	operator := func(i int) *guest { return &guest{url: r.nodes[i].PublicURL(), token: nodetest.Key, http: r.client} }
+	t.Parallel()
+	r := newRoutingTown(t)
+	operator := func(i int) *caller { return r.holder(nodetest.Key, i) }
 	online := func() bool {
-		resp, body := operator(0).raw(t, http.MethodPost, "/v1/presence", `{"users":["bob"]}`)
+		resp, body := operator(0).do(http.MethodPost, "/v1/presence", `{"users":["bob"]}`)
 		return resp.Header["Kith-Partial"] == nil && strings.Contains(body, "live")
 	}
-	bob := r.as("bob", 1).connect(t, "phone").at(0)
-	require.Eventually(t, online, time.Minute, 20*time.Millisecond)
-	operator(0).call(t, http.MethodPut, "/v1/users/bob", map[string]any{"name": "Bob"}, nil)
+	bob := r.as("bob", 1).connect("phone").at(0)
+	eventually(t, online)
+	operator(0).ok(http.MethodPut, "/v1/users/bob", map[string]any{"name": "Bob"})
 	bob.first("me")
-	operator(2).call(t, http.MethodDelete, "/v1/users/bob", nil, nil)
-	require.EqualValues(t, presence.Unauthorized, bob.first("closed").Code)
-	r.as("bob", 2).at(t, 0) // the same name, another inner id
-	require.Eventually(t, online, time.Minute, 20*time.Millisecond)
+	operator(2).ok(http.MethodDelete, "/v1/users/bob", nil)
+	require.EqualValues(t, presence.Unauthorized, bob.closed())
+	r.as("bob", 2).at(0) // the same name, another inner id
+	eventually(t, online)
 }
 
 // Alice, bob (a socket) and carol (HTTP only) lose their home; dave watches from another
 // node. Only alice comes back, and sends no fix.
 func TestRouting_NobodyNoticesAChangeOfHomes(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []string{"drain", "kill"} {
 		t.Run(fault, func(t *testing.T) {
-			r := routingRing(t, nil)
-			before := r.as("alice", 1).connect(t, "phone").at(0)
-			proxied := r.as("alice", 0).connect(t, "tablet")
-			bob := r.as("bob", 1).connect(t, "phone").at(100)
-			r.as("carol", 1).at(t, 200)
-			dave := r.as("dave", 0).connect(t, "phone").at(300)
+			t.Parallel()
+			r := newRoutingTown(t)
+			before := r.as("alice", 1).connect("phone").at(0)
+			proxied := r.as("alice", 0).connect("tablet")
+			bob := r.as("bob", 1).connect("phone").at(100)
+			r.as("carol", 1).at(200)
+			dave := r.as("dave", 0).connect("phone").at(300)
 			proxied.sees("bob", 100)
 			proxied.sees("carol", 200)
 			dave.sees("alice", 300)
 			if fault == "drain" {
 				bob.at(1020) // beyond the radius, within the exit radius
 				proxied.sees("bob", 1020)
-				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-				defer cancel()
-				require.NoError(t, r.nodes[1].Close(ctx))
+				r.drain(1)
 				proxied.first("drain")
-				require.EqualValues(t, presence.Draining, proxied.first("closed").Code)
+				require.EqualValues(t, presence.Draining, proxied.closed())
 			} else {
 				r.kill(1)
-				require.EqualValues(t, presence.Overloaded, proxied.first("closed").Code)
+				require.EqualValues(t, presence.Overloaded, proxied.closed())
 			}
-			after := r.as("alice", 2).connect(t, "phone")
-			require.Greater(t, after.hello.Session, before.hello.Session)
+			after := r.as("alice", 2).connect("phone")
+			require.Greater(t, after.hello["session"], before.hello["session"])
 			view := after.first("friends")
 			require.True(t, view.Full)
 			require.Len(t, view.Near, 3)
@@ -173,44 +138,45 @@ func TestRouting_NobodyNoticesAChangeOfHomes(t *testing.T) {
 			}
 			after.at(50)
 			dave.sees("alice", 250)
-			for _, f := range dave.all("friends") {
-				assert.Empty(t, f.Gone)
-			}
+			require.False(t, dave.sawGone())
 		})
 	}
 }
 
 func TestRouting_TheSessionSurvivesItsEntryNode(t *testing.T) {
-	r := routingRing(t, nil)
-	r.as("alice", 0).connect(t, "tablet").at(0)
-	before := r.as("alice", 1).connect(t, "phone")
+	t.Parallel()
+	r := newRoutingTown(t)
+	r.as("alice", 0).connect("tablet").at(0)
+	before := r.as("alice", 1).connect("phone")
 	r.kill(1)
 	before.first("closed")
-	require.Equal(t, before.hello, r.as("alice", 2).connect(t, "phone").hello)
+	require.Equal(t, before.home(), r.as("alice", 2).connect("phone").home())
 }
 
 func TestRouting_HomesAndFriendsAreFoundWithoutRedis(t *testing.T) {
-	r := routingRing(t, nil)
-	bob := r.as("bob", 1).connect(t, "phone").at(100)
-	r.as("carol", 2).at(t, 200)
+	t.Parallel()
+	r := newRoutingTown(t)
+	bob := r.as("bob", 1).connect("phone").at(100)
+	r.as("carol", 2).at(200)
 	r.redis.SetError("LOADING")
-	require.Equal(t, bob.hello, r.as("bob", 0).connect(t, "tablet").hello)
-	alice := r.as("alice", 0).connect(t, "phone").at(0)
-	require.Equal(t, alice.hello, r.as("alice", 2).connect(t, "tablet").hello)
+	require.Equal(t, bob.home(), r.as("bob", 0).connect("tablet").home())
+	alice := r.as("alice", 0).connect("phone").at(0)
+	require.Equal(t, alice.home(), r.as("alice", 2).connect("tablet").home())
 	alice.sees("bob", 100)
 	alice.sees("carol", 200)
 }
 
 // Neither device sends anything, so only the renewal of the entry can reveal the other home.
 func TestRouting_TwoHomesConverge(t *testing.T) {
-	r := routingRing(t, func(c *config.Config) { c.Presence.FixInterval = time.Second })
-	phone := r.as("alice", 0).connect(t, "phone").at(0)
+	t.Parallel()
+	r := newRoutingTown(t, func(c *config.Config) { c.Presence.FixInterval = time.Second })
+	phone := r.as("alice", 0).connect("phone").at(0)
 	phone.first("friends")
 	tablet := phone
-	for tablet.hello.Session == phone.hello.Session { // again if the entry was renewed in between
-		require.Eventually(t, func() bool { return r.redis.Del("kith:" + r.cfg.Redis.Stage + ":user:alice") }, time.Minute, 10*time.Millisecond)
-		tablet = r.as("alice", 1).connect(t, "tablet")
+	for tablet.hello["session"] == phone.hello["session"] { // again if the entry was renewed in between
+		eventually(t, func() bool { return r.redis.Del("kith:" + r.cfg.Redis.Stage + ":user:alice") })
+		tablet = r.as("alice", 1).connect("tablet")
 	}
-	require.EqualValues(t, presence.Moved, phone.first("closed").Code)
-	require.Equal(t, tablet.hello, r.as("alice", 0).connect(t, "phone").hello)
+	require.EqualValues(t, presence.Moved, phone.closed())
+	require.Equal(t, tablet.home(), r.as("alice", 0).connect("phone").home())
 }

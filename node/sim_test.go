@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -13,14 +11,14 @@ import (
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sim"
+	"github.com/kith-nearby/kith/store"
 )
 
 // liar is a proxy for WebSockets that may change what the node says.
 type liar struct {
-	node  string // ws://…
+	tw    *town
 	about string // the type of the frames that it changes
 	lie   func(frame map[string]any)
 }
@@ -34,7 +32,7 @@ func (l *liar) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer client.CloseNow()
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	node, _, err := websocket.Dial(ctx, l.node, nil)
+	node, _, err := websocket.Dial(ctx, socketURL(l.tw.url), &websocket.DialOptions{HTTPClient: l.tw.http})
 	if err != nil {
 		return
 	}
@@ -82,7 +80,7 @@ func near(frame map[string]any) []map[string]any {
 // TestSim_FindsWhatIsChangedOnTheWay runs people against a real node through a
 // proxy that lies to them.
 func TestSim_FindsWhatIsChangedOnTheWay(t *testing.T) {
-	long(t)
+	t.Parallel()
 	for _, c := range []struct {
 		name, kind, why string
 		lie             func(frame map[string]any)
@@ -106,21 +104,22 @@ func TestSim_FindsWhatIsChangedOnTheWay(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			r := simulated(t, c.lie)
-			require.Positive(t, r.Fixes)
-			require.Zero(t, r.GaveUp+r.Unsettled, "%v", r.Lost)
-			if c.kind == "" {
-				require.NoError(t, r.Err(), "%v", r.Examples)
-				require.GreaterOrEqual(t, r.Pairs, int64(people*(people-1)))
-				return
-			}
-			require.ErrorContains(t, r.Err(), c.kind)
-			found := map[string]bool{}
-			for _, f := range r.Examples {
-				found[f.Kind+" "+f.Why] = true
-			}
-			require.Contains(t, found, c.kind+" "+c.why)
+			onOneNode(t, func(t *testing.T, tw *town) {
+				r := simulated(t, tw, c.lie)
+				require.Positive(t, r.Fixes)
+				require.Zero(t, r.GaveUp+r.Unsettled, "%v", r.Lost)
+				if c.kind == "" {
+					require.NoError(t, r.Err(), "%v", r.Examples)
+					require.GreaterOrEqual(t, r.Pairs, int64(people*(people-1)))
+					return
+				}
+				require.ErrorContains(t, r.Err(), c.kind)
+				found := map[string]bool{}
+				for _, f := range r.Examples {
+					found[f.Kind+" "+f.Why] = true
+				}
+				require.Contains(t, found, c.kind+" "+c.why)
+			})
 		})
 	}
 }
@@ -128,28 +127,32 @@ func TestSim_FindsWhatIsChangedOnTheWay(t *testing.T) {
 // people who are all friends, in one city.
 const people = 6
 
-func simulated(t *testing.T, lie func(frame map[string]any)) sim.Result {
-	tw := newTown(t, func(c *config.Config) { c.Presence.MaxSpeedMPS = 100 })
+func simulated(t *testing.T, tw *town, lie func(frame map[string]any)) sim.Result {
+	tw.start(defaultPresence)
 	berlin, err := sim.FindCity("Berlin")
 	require.NoError(t, err)
 	p, err := sim.Make{Seed: 4, Users: people, Friends: people - 1, SameCity: 1, Town: &berlin, Scatter: 500}.Population()
 	require.NoError(t, err)
 	require.Equal(t, people*(people-1)/2, p.Pairs)
-	require.NoError(t, p.Each(func(a, b string) error {
-		tw.befriend(a, b)
-		return nil
-	}))
-	proxy := httptest.NewServer(&liar{node: tw.node.SocketURL(), about: "friends", lie: lie})
-	t.Cleanup(proxy.Close)
-	cfg := sim.Default()
-	cfg.URL, cfg.People = "ws"+strings.TrimPrefix(proxy.URL, "http"), p
-	cfg.Token = func(user string) (string, error) {
-		return tw.auth.Issue(presence.PublicID(user), time.Hour, time.Now())
-	}
-	// Distances are checked only from Tolerance after a first fix, which can be late on a busy machine.
-	cfg.Interval, cfg.For, cfg.Tolerance, cfg.Dropouts, cfg.Grace = time.Second, 8*time.Second, 1500*time.Millisecond, 0, tw.cfg.Presence.OfflineGrace
+	cfg := tw.simulation(p, tw.serve(&liar{tw: tw, about: "friends", lie: lie}))
+	cfg.For, cfg.Dropouts = 2*time.Minute, 0
 	cfg.Mix = sim.Mix{1, 1, 0, 0}
 	s, err := sim.New(cfg)
 	require.NoError(t, err)
 	return s.Run(t.Context())
+}
+
+// simulation imports a population, and returns settings that run it against url.
+func (tw *town) simulation(people *sim.Population, url string) sim.Config {
+	require.NoError(tw.t, tw.node.ImportFriends(tw.t.Context(), func(yield func(store.Pair, error) bool) {
+		_ = people.Each(func(a, b string) error {
+			yield(store.Pair{A: presence.PublicID(a), B: presence.PublicID(b)}, nil)
+			return nil
+		})
+	}))
+	cfg := sim.Default()
+	cfg.URL, cfg.Dial, cfg.People = socketURL(url), tw.dialTCP, people
+	cfg.Token = func(user string) (string, error) { return tw.token(user), nil }
+	cfg.Grace, cfg.Stale = tw.cfg.Presence.OfflineGrace, tw.cfg.Presence.StaleAfter
+	return cfg
 }

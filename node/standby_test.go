@@ -22,6 +22,7 @@ import (
 func TestRepeatedCallsWaitForTheStandby(t *testing.T) {
 	t.Parallel()
 	servers.Shared(t, servers.PostgresVariable)
+	servers.Need(t, "postgres")
 	ctx, dir, cfg := t.Context(), servers.Dir(t), nodetest.Config(t)
 	primary, url, err := servers.Postgres(ctx, filepath.Join(dir, "primary"), servers.Options{})
 	require.NoError(t, err)

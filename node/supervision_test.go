@@ -35,21 +35,6 @@ func poison(kind actors.Kind) actors.Message {
 	return (*actors.Inspect)(nil)
 }
 
-// byKind sums a counter of actors over all nodes.
-func (tw *town) byKind(metric string, kind actors.Kind) (sum int) {
-	for _, n := range tw.nodes() {
-		families, _ := n.metrics.Gather()
-		for _, f := range families {
-			for _, m := range f.GetMetric() {
-				if f.GetName() == metric && m.GetLabel()[0].GetValue() == kind.String() {
-					sum += int(m.GetCounter().GetValue())
-				}
-			}
-		}
-	}
-	return sum
-}
-
 func (tw *town) actorOf(p *person) actors.Address {
 	u, _, err := tw.node.store.Ensure(tw.t.Context(), p.user, presence.Millis(in(0)))
 	require.NoError(tw.t, err)
@@ -93,7 +78,7 @@ func (g *party) move(t *testing.T) {
 func (g *party) settles(t *testing.T, name string) {
 	t.Helper()
 	for _, p := range g.people {
-		require.Eventually(t, func() bool { return p.MeetStrangers(t.Context(), time.Hour, name) == nil }, patience, 50*time.Millisecond)
+		eventually(t, func() bool { return p.MeetStrangers(t.Context(), time.Hour, name) == nil })
 	}
 	g.move(t)
 	require.EventuallyWithT(t, func(t *assert.CollectT) {
@@ -110,7 +95,7 @@ func (g *party) settles(t *testing.T, name string) {
 				require.Equal(t, name, s.Name)
 			}
 		}
-	}, patience, 50*time.Millisecond, "party %s, %s", g.room, name)
+	}, patience, poll, "party %s, %s", g.room, name)
 }
 
 // undisturbed requires that no connection has ended, and no friend has left a view.
@@ -122,12 +107,11 @@ func undisturbed(t *testing.T, people ...*person) {
 	}
 }
 
-func TestPanicInEachKind_InClusteredTown(t *testing.T) {
+func TestPanicInEachKind(t *testing.T) {
 	t.Parallel()
 	long(t)
 	redis := startRedis(t)
-	tw := newTown(t, func(c *config.Config) {
-		often(c)
+	tw := newCluster(t, often, func(c *config.Config) {
 		c.Redis.URL, c.Strangers.Tick, c.Presence.OfflineGrace = redis.url(), 500*time.Millisecond, patience
 	})
 	hit, others := newParty(tw, "hit", 48.1), newParty(tw, "other", 50.1)
@@ -147,19 +131,19 @@ func TestPanicInEachKind_InClusteredTown(t *testing.T) {
 		})
 		task.Pause(t.Context(), 100*time.Millisecond)
 		require.Eventually(t, func() bool {
-			panics := tw.byKind("kith_actor_panics_total", victim.Kind)
+			panics := tw.metric("kith_actor_panics_total", victim.Kind.String())
 			if panics == 0 {
 				for _, n := range tw.nodes() {
 					n.host.Send(victim, poison(victim.Kind))
 				}
 			}
 			// A user restarts wherever the client reconnects, and only the same node would count it.
-			return panics > 0 && (victim.Kind == actors.UserKind || tw.byKind("kith_actor_restarts_total", victim.Kind) == panics)
+			return panics > 0 && (victim.Kind == actors.UserKind || tw.metric("kith_actor_restarts_total", victim.Kind.String()) == panics)
 		}, patience, 250*time.Millisecond)
 		stop()
 		hit.settles(t, victim.Kind.String())
 		others.settles(t, victim.Kind.String())
-		require.Eventually(t, func() bool { return tw.roomsInLedgers() == 2 }, patience, poll)
+		eventually(t, func() bool { return tw.roomsInLedgers() == 2 })
 		undisturbed(t, slices.Concat(others.people, hit.people[2:])...)
 		if victim != actors.Self { // a new registration may move any room
 			require.Len(t, others.people[0].Rooms()[others.room].Messages, 1)
@@ -180,17 +164,18 @@ func (tw *town) roomsInLedgers() (rooms int) {
 }
 
 func TestCrashedUserIsSignedOff(t *testing.T) {
-	t.Parallel()
-	tw := newTown(t, nil)
-	tw.befriend("ann", "ben")
-	ben := tw.person("ben", "phone")
-	ben.at(0)
-	status, _ := tw.call(http.MethodPost, "/v1/fixes", tw.token("ann"), msg{"fixes": []msg{{"seq": 1, "ts": in(0), "lat": 52.5, "lng": 13.4}}})
-	require.Equal(t, http.StatusOK, status)
-	ben.sees("near ann")
-	tw.node.host.Send(tw.actorOf(&person{user: "ann"}), poison(actors.UserKind))
-	ben.sees("gone ann offline")
-	require.Eventually(t, func() bool { return tw.node.host.Users() == 1 }, patience, poll)
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start()
+		tw.befriend("ann", "ben")
+		ben := tw.person("ben", "phone")
+		ben.at(0)
+		status, _ := tw.call(http.MethodPost, "/v1/fixes", tw.token("ann"), msg{"fixes": []msg{{"seq": 1, "ts": in(0), "lat": 52.5, "lng": 13.4}}})
+		require.Equal(t, http.StatusOK, status)
+		ben.sees("near ann")
+		tw.node.host.Send(tw.actorOf(&person{user: "ann"}), poison(actors.UserKind))
+		ben.sees("gone ann offline")
+		eventually(t, func() bool { return tw.node.host.Users() == 1 })
+	})
 }
 
 func TestCrashLoops(t *testing.T) {
@@ -212,17 +197,17 @@ func TestCrashLoops(t *testing.T) {
 			require.Regexp(t, "^"+a.Kind+`\..*:\d+$`, a.CrashSite)
 			require.GreaterOrEqual(t, a.LastCrash, stats.Node.Started)
 		}
-	}, patience, 100*time.Millisecond)
+	}, patience, poll)
 	ann.at(0)
 	ben.at(100)
 	ann.seesAt("ben", 100)
 	undisturbed(t, ann, ben)
 	require.Empty(t, tw.node.Failed(), "a user or a room is stopped alone")
 
-	require.Eventually(t, func() bool {
+	eventually(t, func() bool {
 		tw.node.host.Send(actors.Reaper, poison(actors.ReaperKind))
 		return len(tw.node.Failed()) > 0
-	}, patience, 20*time.Millisecond)
+	})
 	err := <-tw.node.Failed()
 	require.ErrorIs(t, err, host.ErrCrashLoop)
 	require.ErrorContains(t, err, "reaper")
@@ -231,18 +216,17 @@ func TestCrashLoops(t *testing.T) {
 }
 
 // The clock stands still and nobody moves, so only Down can tell the peers.
-func TestDownRepairsASilentRoom_InClusteredTown(t *testing.T) {
+func TestDownRepairsASilentRoom(t *testing.T) {
 	t.Parallel()
-	g := newGround(t, nil)
-	var sockets []*testSocket
+	g := newGround(planTown(t, 3, nil))
+	var sockets []*rawClient
 	for i, op := range []string{"create", "join", "join"} {
-		g.url = g.nodes()[i].PublicURL()
-		s := g.socket(fmt.Sprint("u", i))
-		s.send(`{"type":"room","id":"1","op":%q,"room":"r"}`, op)
+		s := g.as(fmt.Sprint("u", i), i).connect("phone")
+		s.send(msg{"type": "room", "id": "1", "op": op, "room": "r"})
 		s.until(`"event":"state"`)
 		sockets = append(sockets, s)
 	}
-	g.pass(0)
+	g.quiesce()
 	g.node.host.Send(actors.AllRooms, poison(actors.RoomKind))
 	for _, s := range sockets {
 		s.until(`"event":"moved"`)

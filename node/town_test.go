@@ -1,344 +1,345 @@
 package node
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/alicebob/miniredis/v2"
+	dto "github.com/prometheus/client_model/go"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/sdk/go/kith"
+	"github.com/kith-nearby/kith/store/sqlite"
 )
 
-// Tests over real sockets poll, since other processes take their own time.
-const (
-	patience = 2 * time.Minute // for what must happen; a busy machine may need much of it
-	poll     = 5 * time.Millisecond
-)
-
-// town is a node over real sockets, and people who use it.
+// town is the harness for whole nodes: one node, or a cluster behind a round-robin balancer.
+// Its clients are person (the Go SDK), caller (HTTP) and rawClient (WebSocket frames).
+//
+// onOneNode runs a town in virtual time, and suits every test that needs no server. Redis,
+// PostgreSQL and gossip need real sockets, and therefore real time: see newTown and newCluster.
+// In both, timeouts are those of production unless the test shortens one.
 type town struct {
-	t    *testing.T
-	cfg  config.Config
-	node *Node
-	now  shifted
-	log  *nodetest.Buffer
-	auth *edge.Auth
-	url  string
+	t   *testing.T
+	cfg config.Config // of nodes that are opened from now on
+	opt Options       // likewise
+	now shifted
 
-	cluster *testCluster // nil = node is the only one
+	network *nodetest.Network // nil = TCP, in real time
+	http    *http.Client
+	log     nodetest.Buffer
+	said    io.Writer // receives all responses and frames
+	auth    *edge.Auth
+	redis   *miniredis.Miniredis // of a cluster whose configuration names no Redis
 
-	onPosition func(context.Context, *Node, Position)
+	node *Node  // the latest of slot 0
+	url  string // of the only node, or of the balancer
+
+	mu    sync.Mutex
+	slots []*Node // nil = not running
 }
 
-// shifted is a clock that can be set forward.
-type shifted struct {
-	from time.Time // when it stands still, until it is set; zero = it goes
-	by   atomic.Int64
-}
-
-func (s *shifted) now() time.Time {
-	now := s.from
-	if now.IsZero() {
-		now = time.Now()
-	}
-	return now.Add(time.Duration(s.by.Load()))
-}
-
-// later sets the clock of the node forward once all that the actors have told each
-// other is heard: a timer that a leap makes due comes before a message that waits.
-func (tw *town) later(d time.Duration) {
-	tw.t.Helper()
-	quiesce(tw.t, tw.nodes())
-	tw.now.by.Add(int64(d))
-	for _, n := range tw.nodes() {
-		n.host.Wake()
-	}
-}
-
-func (tw *town) nodes() []*Node {
-	if tw.cluster != nil {
-		return tw.cluster.nodes()
-	}
-	return []*Node{tw.node}
-}
-
-func newTown(t *testing.T, change func(*config.Config)) *town {
-	t.Helper()
-	tw := &town{t: t, cfg: nodetest.Config(t), log: &nodetest.Buffer{}}
-	if change != nil {
-		change(&tw.cfg)
-	}
-	tw.begin()
-	return tw
-}
-
-func (tw *town) begin() {
-	t := tw.t
-	var err error
-	tw.auth, err = NewAuth(&tw.cfg)
-	require.NoError(t, err)
-	tw.open()
-	t.Cleanup(func() {
-		tw.close()
-		require.NotContains(t, tw.log.String(), "52.5", "positions are in no log")
-		require.NotContains(t, tw.log.String(), nodetest.Secret)
+// onOneNode runs a test in a bubble of testing/synctest, with a town that it has to start.
+// The test fails if it leaves a goroutine behind. It cannot have subtests.
+func onOneNode(t *testing.T, test func(*testing.T, *town)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(dawn.AddDate(-1, 0, 0)))
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // lets the timers of closed connections fire
+		test(t, planTown(t, 1, new(nodetest.Network)))
 	})
 }
 
-func (tw *town) open() {
-	// Without the time of each line, which has 52.5 in it now and then.
-	timeless := func(_ []string, a slog.Attr) slog.Attr {
-		if a.Key == slog.TimeKey {
-			return slog.Attr{}
-		}
-		return a
-	}
-	log := slog.New(slog.NewJSONHandler(tw.log, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: timeless}))
-	if onThreeNodes(tw.t) {
-		tw.cluster = openTestCluster(tw.t, tw.cfg, Options{Log: log, Now: tw.now.now, OnPosition: tw.onPosition})
-		tw.node, tw.url = tw.cluster.nodes()[0], tw.cluster.url
-		return
-	}
-	n, err := Open(tw.t.Context(), tw.cfg, Options{Log: log, Now: tw.now.now, OnPosition: tw.onPosition})
-	require.NoError(tw.t, err)
-	tw.node, tw.url = n, n.PublicURL()
+// onOneAndThreeNodes runs a test as onOneNode does, and again on a cluster in real time.
+func onOneAndThreeNodes(t *testing.T, test func(*testing.T, *town)) {
+	t.Parallel()
+	t.Run("one node", func(t *testing.T) { onOneNode(t, test) })
+	t.Run("three nodes", func(t *testing.T) {
+		t.Parallel()
+		test(t, planTown(t, 3, nil))
+	})
 }
 
-func (tw *town) close() {
-	if tw.cluster != nil {
-		tw.cluster.close()
-		return
+// newTown starts one node in real time.
+func newTown(t *testing.T, changes ...func(*config.Config)) *town {
+	return planTown(t, 1, nil).start(changes...)
+}
+
+// newCluster starts three nodes in real time.
+func newCluster(t *testing.T, changes ...func(*config.Config)) *town {
+	return planTown(t, 3, nil).start(changes...)
+}
+
+// planTown returns a town whose nodes do not run yet.
+func planTown(t *testing.T, nodes int, network *nodetest.Network) *town {
+	tw := &town{t: t, cfg: nodetest.Config(t), network: network, said: io.Discard, slots: make([]*Node, nodes)}
+	newSQLite(t, tw.cfg.Node.Data)
+	transport := &http.Transport{DialContext: tw.dialTCP, DisableKeepAlives: true}
+	tw.http = &http.Client{Transport: transport}
+	tw.opt = Options{Now: tw.now.now, Log: slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
+	if network != nil {
+		tw.cfg.Node.Listen = "127.0.0.1:8080" // the same after a restart
+		tw.opt.Listen, tw.opt.transport, tw.opt.noPollers = network.Listen, transport, true
 	}
+	var err error
+	tw.auth, err = NewAuth(&tw.cfg)
+	require.NoError(t, err)
+	return tw
+}
+
+// another returns a second town of the same kind, which the test has to start.
+func (tw *town) another() *town {
+	if tw.network == nil {
+		return planTown(tw.t, len(tw.slots), nil)
+	}
+	return planTown(tw.t, 1, new(nodetest.Network))
+}
+
+func (tw *town) clustered() bool { return len(tw.slots) > 1 }
+
+// start is configure followed by open.
+func (tw *town) start(changes ...func(*config.Config)) *town {
+	tw.t.Helper()
+	tw.configure(changes...).open()
+	return tw
+}
+
+// configure completes the configuration, and starts what the nodes share. On PostgreSQL, each
+// node of a cluster opens the database itself.
+func (tw *town) configure(changes ...func(*config.Config)) *town {
+	t := tw.t
+	for _, change := range changes {
+		change(&tw.cfg)
+	}
+	if tw.clustered() {
+		if tw.cfg.Redis.URL == "" {
+			tw.redis = miniredis.RunT(t)
+			tw.cfg.Redis.URL = "redis://" + tw.redis.Addr()
+		}
+		if c := &tw.cfg.Cluster; tw.cfg.Store.Postgres() {
+			c.Secret, c.Gossip, c.Link = "cluster-"+nodetest.Secret, "127.0.0.1:0", "127.0.0.1:0"
+		} else {
+			common, err := OpenCommon(t.Context(), &tw.cfg, tw.opt.Log, tw.opt.Now)
+			require.NoError(t, err)
+			t.Cleanup(func() { assert.NoError(t, common.Close()) })
+			tw.opt.Common, tw.opt.Cluster = common, &Cluster{Secret: []byte(nodetest.Secret)}
+		}
+		tw.url = nodetest.Front(t, func() (urls []string) {
+			for _, n := range tw.nodes() {
+				urls = append(urls, n.PublicURL())
+			}
+			return urls
+		})
+	}
+	t.Cleanup(func() {
+		tw.close()
+		log := tw.log.String()
+		assert.NotRegexp(t, `[^\d:]52\.5\d*[^\dµnms]`, log, "the log has a position")
+		assert.NotContains(t, log, nodetest.Secret)
+		if t.Failed() {
+			t.Log("the log ends with:", log[max(0, len(log)-8000):])
+		}
+	})
+	return tw
+}
+
+func onPostgres(t *testing.T) func(*config.Config) {
+	address := nodetest.Postgres(t)
+	return func(c *config.Config) { c.Store.URL = address }
+}
+
+// open starts the nodes of these slots, or of all, and waits until they have joined.
+func (tw *town) open(slots ...int) {
+	tw.t.Helper()
+	for i := range tw.slots {
+		if len(slots) > 0 && !slices.Contains(slots, i) {
+			continue
+		}
+		cfg := tw.cfg
+		if tw.clustered() {
+			cfg.Node.Name = fmt.Sprint("n", i)
+		}
+		n, err := Open(context.Background(), cfg, tw.opt)
+		require.NoError(tw.t, err)
+		if tw.swap(i, n); i == 0 {
+			tw.node = n
+		}
+	}
+	if tw.clustered() {
+		tw.converge()
+	} else {
+		tw.url = tw.node.PublicURL()
+	}
+}
+
+// converge waits until each running node sees exactly the others, and is linked to them.
+func (tw *town) converge() {
+	tw.t.Helper()
+	nodes := tw.nodes()
+	for _, n := range nodes {
+		eventually(tw.t, func() bool {
+			members := 1
+			for _, m := range n.clustered().others.Members.View().Others {
+				if m.Here() {
+					members++
+				}
+			}
+			return members == len(nodes) && metricOf(n, "kith_links") == len(nodes)-1
+		})
+	}
+}
+
+// nodes returns the running nodes.
+func (tw *town) nodes() []*Node {
+	tw.mu.Lock()
+	defer tw.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(tw.slots), func(n *Node) bool { return n == nil })
+}
+
+func (tw *town) swap(i int, n *Node) (old *Node) {
+	tw.mu.Lock()
+	defer tw.mu.Unlock()
+	old, tw.slots[i] = tw.slots[i], n
+	return old
+}
+
+// kill stops node i as a crash would.
+func (tw *town) kill(i int) {
+	if n := tw.swap(i, nil); n != nil {
+		n.Kill()
+	}
+}
+
+// drain shuts node i down gracefully.
+func (tw *town) drain(i int) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	require.NoError(tw.t, tw.node.Close(ctx))
-}
-
-func (tw *town) token(user string) string {
-	token, err := tw.auth.Issue(presence.PublicID(user), time.Hour, time.Now())
-	require.NoError(tw.t, err)
-	return token
-}
-
-// befriend makes users of the names and friends of every two of them.
-func (tw *town) befriend(users ...string) {
-	for _, a := range users {
-		tw.operator(http.MethodPut, "/v1/users/"+a, nil)
+	if n := tw.swap(i, nil); n != nil {
+		assert.NoError(tw.t, n.Close(ctx))
 	}
+}
+
+// close drains the only node, or kills all nodes of a cluster.
+func (tw *town) close() {
+	if !tw.clustered() {
+		tw.drain(0)
+	}
+	for i := range tw.slots {
+		tw.kill(i)
+	}
+}
+
+func (tw *town) restart() {
+	tw.t.Helper()
+	tw.close()
+	tw.open()
+}
+
+func (tw *town) dialTCP(ctx context.Context, network, address string) (net.Conn, error) {
+	if tw.network != nil {
+		return tw.network.Dial(ctx, network, address)
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+// serve runs an HTTP server that the nodes and clients can reach, and returns its URL.
+func (tw *town) serve(h http.Handler) string {
+	listen := func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+	if tw.network != nil {
+		listen = tw.network.Listen
+	}
+	l, err := listen("127.0.0.1:0")
+	require.NoError(tw.t, err)
+	server := &http.Server{Handler: h}
+	go func() { _ = server.Serve(l) }()
+	tw.t.Cleanup(func() { _ = server.Close() })
+	return "http://" + l.Addr().String()
+}
+
+// befriend creates these users, and makes every two of them friends.
+func (tw *town) befriend(users ...string) {
 	for i, a := range users {
+		tw.operator(http.MethodPut, "/v1/users/"+a, nil)
 		for _, b := range users[:i] {
 			tw.operator(http.MethodPut, "/v1/users/"+a+"/friends/"+b, nil)
 		}
 	}
+	tw.syncChanges()
 }
 
-func (tw *town) operator(method, path string, body any) (status int, answer string) {
-	return tw.call(method, path, nodetest.Key, body)
-}
-
-func (tw *town) call(method, path, bearer string, body any) (status int, answer string) {
-	tw.t.Helper()
-	var in io.Reader
-	if body != nil {
-		raw, err := json.Marshal(body)
-		require.NoError(tw.t, err)
-		in = bytes.NewReader(raw)
+// syncChanges waits until all nodes have applied the changes that are committed.
+func (tw *town) syncChanges() {
+	for _, n := range tw.nodes() {
+		require.NoError(tw.t, n.common.changes.Sync(tw.t.Context()))
 	}
-	req, err := http.NewRequestWithContext(tw.t.Context(), method, tw.url+path, in)
+}
+
+// id returns a user's internal id.
+func (tw *town) id(user string) presence.UserID {
+	u, err := tw.nodes()[0].store.User(tw.t.Context(), presence.PublicID(user))
 	require.NoError(tw.t, err)
-	req.Header.Set("Authorization", "Bearer "+bearer)
-	req.Header.Set("Content-Type", "application/json")
-	req.Close = true
-	resp, err := http.DefaultClient.Do(req)
-	require.NoError(tw.t, err)
-	defer resp.Body.Close()
-	out, err := io.ReadAll(resp.Body)
-	require.NoError(tw.t, err)
-	return resp.StatusCode, string(out)
+	return u.ID
 }
 
-// person is one device of a user, with what it has seen.
-type person struct {
-	*kith.Client
-	t    *testing.T
-	user presence.PublicID
-	now  func() time.Time // of the node
-	hang context.CancelFunc
-	over chan error
+func (n *Node) clustered() *clusterMode { return n.mode.(*clusterMode) }
 
-	mu      sync.Mutex
-	seen    []string // "near bob", "gone bob away", "requested bob"…
-	ended   []error  // of connections
-	entered map[string]int
-}
-
-func (tw *town) person(user, device string) *person {
-	tw.t.Helper()
-	p := &person{t: tw.t, user: presence.PublicID(user), now: tw.now.now, over: make(chan error, 1), entered: map[string]int{}}
-	note := func(format string, args ...any) {
-		p.seen = append(p.seen, fmt.Sprintf(format, args...))
-	}
-	connected := make(chan struct{}, 1)
-	p.Client = kith.New(kith.Options{
-		URL: "ws" + strings.TrimPrefix(tw.url, "http") + "/v1/ws", Device: device, Now: tw.now.now, NoStills: true,
-		Token: func(context.Context) (string, error) { return tw.token(user), nil },
-		OnConnected: func(kith.Connected) {
-			select {
-			case connected <- struct{}{}:
-			default:
-			}
-		},
-		OnFriends: func(m kith.Friends) {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			for _, n := range m.Near {
-				if n.Entered {
-					p.entered[n.User]++
-					note("near %s", n.User)
-				}
-			}
-			for _, g := range m.Gone {
-				note("gone %s %s", g.User, g.Reason)
-			}
-		},
-		OnNotice: func(n kith.Notice) {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			note("%s %s", n.Op, n.User)
-		},
-		OnPlace: func(e kith.PlaceEvent) {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			note("%s %s %s", e.Event, e.User, e.Name)
-		},
-		OnSOS: func(s kith.SOS) {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			note("sos %s %t", s.User, s.On)
-		},
-		OnStrangers: func(m kith.Strangers) {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			if m.Next != 0 {
-				note("strangers")
-			}
-		},
-		OnClosed: func(err error) {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			p.ended = append(p.ended, err)
-		},
-	})
-	ctx, cancel := context.WithCancel(context.Background())
-	p.hang = cancel
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		p.over <- p.Run(ctx)
-	}()
-	tw.t.Cleanup(func() {
-		cancel()
-		<-done
-	})
-	select {
-	case <-connected:
-	case <-time.After(patience):
-		tw.t.Fatalf("%s cannot connect: %v", user, p.ended)
-	}
-	return p
-}
-
-// leave closes the connection and waits until it is closed.
-func (p *person) leave() {
-	p.hang()
-	p.over <- <-p.over
-}
-
-// still has people say that they have not moved, and waits until the node knows.
-func (tw *town) still(all ...*person) {
-	tw.t.Helper()
-	for _, p := range all {
-		since := presence.Millis(tw.now.now().UnixMilli())
-		p.Still()
-		require.Eventually(tw.t, func() bool {
-			var is []struct {
-				LastSeen presence.Millis `json:"last_seen"`
-			}
-			_, body := tw.operator(http.MethodPost, "/v1/presence", map[string]any{"users": []presence.PublicID{p.user}})
-			return json.Unmarshal([]byte(body), &is) == nil && len(is) == 1 && is[0].LastSeen >= since
-		}, patience, poll)
-	}
-}
-
-// away waits until the actors of these people know that they are not connected.
-func (tw *town) away(all ...*person) {
-	tw.t.Helper()
-	for _, p := range all {
-		require.Eventually(tw.t, func() bool {
-			var b socket.TraceBody
-			status, _ := tw.adminGet("/v1/users/"+string(p.user)+"/trace", &b)
-			return status == http.StatusOK && !slices.ContainsFunc(b.Devices, func(d socket.DeviceBody) bool { return d.Conn != 0 })
-		}, patience, poll)
-	}
-}
-
-// at sends a position, metres north of a place in Berlin, and waits for its ack.
-func (p *person) at(metres float64) {
-	p.t.Helper()
-	_, err := p.Fix(kith.Fix{Lat: 52.5 + metres/111_195, Lng: 13.4, TS: p.now().UnixMilli()})
-	require.NoError(p.t, err)
-	ctx, cancel := context.WithTimeout(p.t.Context(), patience)
-	defer cancel()
-	require.NoError(p.t, p.Flush(ctx))
-}
-
-// sees waits until this happened, and forgets it and all before.
-func (p *person) sees(what string) {
-	p.t.Helper()
-	require.Eventually(p.t, func() bool {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		for i, s := range p.seen {
-			if s == what {
-				p.seen = p.seen[i+1:]
-				return true
+// metricOf sums the series of a gauge or counter whose label values begin with labels.
+func metricOf(n *Node, name string, labels ...string) (sum int) {
+	families, _ := n.metrics.Gather()
+	for _, f := range families {
+		for _, m := range f.GetMetric() {
+			if f.GetName() == name && slices.EqualFunc(labels, m.GetLabel()[:len(labels)], func(want string, l *dto.LabelPair) bool { return l.GetValue() == want }) {
+				sum += int(m.GetGauge().GetValue() + m.GetCounter().GetValue())
 			}
 		}
-		return false
-	}, patience, poll, "%s; has seen %v", what, p.has())
+	}
+	return sum
 }
 
-// has is what happened since it was last asked for.
-func (p *person) has() []string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return append([]string{}, p.seen...)
+// metric sums metricOf over the running nodes.
+func (tw *town) metric(name string, labels ...string) (sum int) {
+	for _, n := range tw.nodes() {
+		sum += metricOf(n, name, labels...)
+	}
+	return sum
 }
 
-// seesAt waits until user is in the view, about so many metres away.
-func (p *person) seesAt(user string, metres float64) kith.Friend {
-	p.t.Helper()
-	var f kith.Friend
-	require.Eventually(p.t, func() bool {
-		var ok bool
-		f, ok = p.View()[user]
-		return ok && f.DistanceM > metres-2 && f.DistanceM < metres+2
-	}, patience, poll)
-	return f
+// migrated is an empty SQLite store. Copying it is much cheaper than running the migrations.
+var migrated = sync.OnceValues(func() ([]byte, error) {
+	dir, err := os.MkdirTemp("", "kith-migrated-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	file := filepath.Join(dir, "kith.db")
+	db, err := sqlite.Open(context.Background(), file, sqlite.Options{})
+	if err == nil {
+		err = db.Close()
+	}
+	content, readErr := os.ReadFile(file)
+	return content, errors.Join(err, readErr)
+})
+
+// newSQLite creates an empty store in dir, and returns its file.
+func newSQLite(t *testing.T, dir string) string {
+	content, err := migrated()
+	require.NoError(t, err)
+	file := filepath.Join(dir, "kith.db")
+	require.NoError(t, os.WriteFile(file, content, 0o600))
+	return file
 }

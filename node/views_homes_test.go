@@ -12,9 +12,10 @@ import (
 
 // A node that does not answer shows whether it was asked.
 func TestViews_OnlyHomesAreAsked(t *testing.T) {
-	entry, other := routedPair(t, 0)
+	t.Parallel()
+	tw, entry, other := routedPair(t, 0)
 	require.NoError(t, entry.ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) { yield(store.Pair{A: "bob", B: "carol"}, nil) }))
-	other.user("alice")
+	tw.as("alice", 1).connect("default")
 	ask := func(user presence.PublicID) (ports.Status, error) {
 		all, err := entry.views.Presence(t.Context(), []presence.PublicID{user, "nobody"})
 		require.Len(t, all, 2)
@@ -25,7 +26,7 @@ func TestViews_OnlyHomesAreAsked(t *testing.T) {
 	require.Equal(t, other.Instance().String(), alice.Node)
 
 	other.clustered().others.Peers.Close()
-	partial := &ports.PartialError{Nodes: []string{"fresh"}}
+	partial := &ports.PartialError{Nodes: []string{"n1"}}
 	_, err = ask("alice")
 	require.Equal(t, partial, err)
 	_, err = ask("bob")

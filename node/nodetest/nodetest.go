@@ -68,13 +68,13 @@ func Lateness(t *testing.T) func() time.Duration {
 }
 
 // Config is a configuration for a node of a test: loopback, any ports, a directory
-// of its own.
+// of its own. Timeouts are those of production; a test that waits for one shortens it.
 func Config(t *testing.T) config.Config {
 	cfg := config.Default()
 	cfg.Node.Listen, cfg.Node.Admin, cfg.Node.Data = "127.0.0.1:0", "127.0.0.1:0", t.TempDir()
-	cfg.Node.DrainWithin = 5 * time.Second
+
 	cfg.Cluster.Rebalance = false // tests choose the nodes of their clients
 	cfg.Auth.HS256Secret, cfg.Auth.APIKeys, cfg.Auth.AutoCreate = Secret, []config.Secret{Key}, true
-	cfg.Presence.OfflineGrace, cfg.Presence.MaxSpeedMPS = 300*time.Millisecond, 0
+	cfg.Presence.MaxSpeedMPS = 0 // tests move people by kilometres at once
 	return cfg
 }

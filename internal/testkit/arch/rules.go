@@ -169,7 +169,7 @@ var Folders = []Folder{
 	{Path: "internal/node/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
 	{
-		Path: "node/nodetest", Job: "a configuration and clients for tests of nodes",
+		Path: "node/nodetest", Job: "a configuration, clients and an in-memory network for tests of nodes",
 		May: []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port"},
 	},
 	{
@@ -280,7 +280,7 @@ const measuring = "bench/..."
 // there.
 var Modules = []ModuleRule{
 	{"github.com/asynkron/protoactor-go", []string{"actors/host"}, false, "Cores do not know what runs them"},
-	{"github.com/redis/go-redis", []string{"redisbridge"}, false, "keys, scripts and error rules for Redis stand in one place"},
+	{"github.com/redis/go-redis", []string{"redisbridge"}, true, "keys, scripts and error rules for Redis stand in one place"},
 	{"github.com/alicebob/miniredis", []string{"internal/demo"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
 	{"github.com/hashicorp/memberlist", []string{"cluster"}, false, "gossip has traps that one package knows"},
 	{"google.golang.org/grpc", []string{"cluster", "internal/feed/discovery"}, false, "the link is an interface; what carries it may change (the etcd client takes gRPC options)"},
@@ -417,5 +417,4 @@ var sleepers = map[string]string{
 	"internal/gateway/httpapi/*test.go":       "real sockets: the kernel's buffers and deadlines are in no bubble",
 	"internal/testkit/localcluster/*_test.go": "real processes, and faults that last a given time",
 	"web/node_test.go":                        "a real node says how long to wait",
-	"node/*e2e_test.go":                       "whole nodes over real sockets, where for a while nothing must happen",
 }

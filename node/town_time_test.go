@@ -1,0 +1,116 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/node/config"
+)
+
+const (
+	patience = 2 * time.Minute // for what must happen; a busy machine may need much of it
+	poll     = 100 * time.Millisecond
+)
+
+// dawn is when a clock that stands still begins. It is on a tick of strangers, and later than
+// the deadlines of sockets, which follow the running clock.
+var dawn = time.Date(2031, 5, 5, 6, 0, 0, 0, time.UTC)
+
+// long skips a slow test under -short.
+func long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("takes its time; left out with -short")
+	}
+}
+
+// eventually waits until ok holds. Unlike require.Eventually it calls ok in the test's goroutine,
+// and backs off so that a long wait costs little CPU.
+func eventually(t *testing.T, ok func() bool, msgAndArgs ...any) {
+	t.Helper()
+	for began, pause := time.Now(), time.Millisecond; !ok(); pause = min(2*pause, poll) {
+		if time.Since(began) > patience {
+			require.FailNow(t, "timed out", msgAndArgs...)
+		}
+		<-time.After(pause)
+	}
+}
+
+// shifted is the clock of a town's nodes and clients, which can be set forward.
+type shifted struct {
+	from time.Time // when it stands still, until it is set; zero = it runs
+	by   atomic.Int64
+}
+
+func (s *shifted) now() time.Time {
+	now := s.from
+	if now.IsZero() {
+		now = time.Now()
+	}
+	return now.Add(time.Duration(s.by.Load()))
+}
+
+// wait lets virtual time pass, with every timer and ping on the way. The node polls its store
+// meanwhile, so hours are cheaper with later.
+func (tw *town) wait(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+// later sets the clock forward in one step, and lets the actors do all that is due.
+func (tw *town) later(d time.Duration) {
+	tw.t.Helper()
+	tw.quiesce() // or a timer that the step makes due would overtake a waiting message
+	tw.now.by.Add(int64(d))
+	for _, n := range tw.nodes() {
+		n.host.Wake()
+	}
+	tw.quiesce()
+}
+
+// quiesce waits until no actor has work, and no message is between the nodes.
+func (tw *town) quiesce() {
+	tw.t.Helper()
+	nodes := tw.nodes()
+	ctx, cancel := context.WithTimeout(tw.t.Context(), patience)
+	defer cancel()
+	eventually(tw.t, func() bool {
+		before, _ := traffic(nodes)
+		for _, n := range nodes {
+			require.NoError(tw.t, n.host.Quiesce(ctx))
+		}
+		received, pending := traffic(nodes)
+		return received == before && !pending
+	}, "messages between the nodes do not arrive")
+	if tw.network != nil {
+		synctest.Wait()
+	}
+}
+
+// traffic returns how many messages the nodes have received from each other, and whether
+// more are under way.
+func traffic(nodes []*Node) (received int64, pending bool) {
+	var sent int64
+	for _, n := range nodes {
+		for _, other := range nodes {
+			if other == n {
+				continue
+			}
+			m := n.clustered().others.Members.View().Of(other.Instance())
+			if m == nil {
+				return 0, true
+			}
+			counts := n.clustered().others.Courier.Traffic(m.Node)
+			sent, received, pending = sent+counts.Sent, received+counts.Received, pending || counts.Queued > 0
+		}
+	}
+	return received, pending || sent != received
+}
+
+// shortGrace is for tests that wait for the offline grace in real time.
+func shortGrace(c *config.Config) { c.Presence.OfflineGrace = 3 * time.Second }
