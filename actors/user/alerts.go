@@ -23,6 +23,19 @@ type alerts struct {
 	lowAt     presence.Millis    // when a low battery is recorded again, for friends who could not be told
 }
 
+// empty is also true of a list without entries, which is kept only so that its Rev can reject
+// an older list from a read that is still under way.
+func (a *alerts) empty() bool {
+	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && a.lowAt == 0
+}
+
+// watchlistState is the reads of the list. They may precede the user's alerts.
+type watchlistState struct {
+	listReads int32 // ReadWatchlist calls under way
+}
+
+func (w *watchlistState) empty() bool { return w.listReads == 0 }
+
 // stepAlerts handles the messages about alerts, and reports whether m is one.
 func (t *turn) stepAlerts(m actors.Message) bool {
 	switch m := m.(type) {

@@ -10,7 +10,7 @@ import (
 // current reports whether the friend table is complete, and no read is pending that could change it.
 func (s *State) current() bool {
 	x := s.extra
-	return s.ready && (x == nil || !x.unread && len(x.waiting) == 0 && x.listReads == 0 && (x.syncing == nil || x.syncing.sought != nil && !x.syncing.again))
+	return s.ready && (x == nil || !x.readPending() && x.listReads == 0)
 }
 
 // carried returns what spares the next home all reads, or nil.

@@ -10,6 +10,25 @@ import (
 // their home. Most report at once, and then the friends come with it.
 const announceAfter = presence.Millis(1000)
 
+// entryState is what a user without a position needs for an entry in the location cache.
+type entryState struct {
+	announceAt presence.Millis   // when to read the user's public id, if it is not known by then
+	name       presence.PublicID // the public id, until the first position holds it
+}
+
+func (e *entryState) empty() bool { return e.announceAt == 0 && e.name == "" }
+
+// public is the user's public id, "" while it is not known.
+func (s *State) public() presence.PublicID {
+	switch {
+	case s.position != nil:
+		return s.position.User
+	case s.extra != nil:
+		return s.extra.name
+	}
+	return ""
+}
+
 // announce makes sure that a user who does not say where they are is in the
 // location cache too.
 func (t *turn) announce() {

@@ -28,6 +28,8 @@ type farView struct {
 	last     lastPins
 }
 
+func (v *farView) empty() bool { return v == nil }
+
 // stepFar handles the messages about far friends, and reports whether m is one.
 func (t *turn) stepFar(m actors.Message) bool {
 	switch m := m.(type) {

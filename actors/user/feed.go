@@ -2,6 +2,13 @@ package user
 
 import "github.com/kith-nearby/kith/presence"
 
+// feedState is what waits to be published to the location feed.
+type feedState struct {
+	firstFeed *presence.FeedPosition // the newest live fix while the settings are being loaded
+}
+
+func (f *feedState) empty() bool { return f.firstFeed == nil }
+
 // feedMode is how precisely the location feed may show the user now (U20).
 func (t *turn) feedMode() presence.Mode {
 	if !t.cfg.Feed || !t.ready || t.vague || t.id.Guest() {

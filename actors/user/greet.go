@@ -15,14 +15,23 @@ import (
 // maxGreetingBackoff bounds the pause between repeats: with a Retry of a second, 2 s to 32 s.
 const maxGreetingBackoff = 4
 
+// greetState is the greetings that have not been answered.
+type greetState struct {
+	unanswered []greeting      // in order of id
+	greetAt    presence.Millis // when to greet them again; 0 = never
+	repeats    uint8           // of greetings, in a row
+}
+
+func (s *greetState) empty() bool { return len(s.unanswered) == 0 && s.greetAt == 0 && s.repeats == 0 }
+
 // greeting is a friend in the table who owes an answer.
 type greeting struct {
 	id   presence.UserID
 	name presence.PublicID // "" = not known
 }
 
-func (x *extra) greetingOf(id presence.UserID) (int, bool) {
-	return slices.BinarySearchFunc(x.unanswered, id, func(g greeting, id presence.UserID) int { return cmp.Compare(g.id, id) })
+func (s *greetState) greetingOf(id presence.UserID) (int, bool) {
+	return slices.BinarySearchFunc(s.unanswered, id, func(g greeting, id presence.UserID) int { return cmp.Compare(g.id, id) })
 }
 
 // awaits reports whether id owes an answer.

@@ -18,6 +18,13 @@ const (
 	resumeRead = presence.Millis(30_000)
 )
 
+// handoverState is a move to this home that is not complete.
+type handoverState struct {
+	expected bool // the user was claimed for a connection that has not attached yet
+}
+
+func (h *handoverState) empty() bool { return !h.expected }
+
 // betweenHomes handles the messages about the user's home, and reports whether m is one.
 func (t *turn) betweenHomes(m actors.Message) bool {
 	switch m := m.(type) {

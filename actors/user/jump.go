@@ -23,6 +23,22 @@ type jump struct {
 	heard    presence.Millis // when the fix at to arrived
 }
 
+// jumpState is the effect of the leading device's jump on the user's position.
+type jumpState struct {
+	held *held
+	// beforeJump is the last confirmed position while the current one is not; else zero.
+	beforeJump geo.Point
+}
+
+func (j *jumpState) empty() bool { return j.held == nil && j.beforeJump == geo.Point{} }
+
+// held is a fix too far away to be believed at once.
+type held struct {
+	fix   presence.Fix
+	born  presence.Micros
+	until presence.Millis
+}
+
 // jumps reports whether fix is out of reach of d, which sent its previous fix since ago.
 // A fix that confirms or contradicts an earlier jump ends it.
 func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {

@@ -72,6 +72,7 @@ func TestU13_StateFitsItsSizeClass(t *testing.T) {
 	var s State
 	require.Equal(t, uintptr(16), unsafe.Sizeof(dormant{}))
 	require.LessOrEqual(t, unsafe.Sizeof(s), uintptr(512))
+	require.LessOrEqual(t, unsafe.Sizeof(extra{}), uintptr(320))
 	require.LessOrEqual(t, unsafe.Offsetof(s.firstDevice)+unsafe.Sizeof(s.firstDevice[0].conn), uintptr(toldBytes))
 }
 

@@ -55,6 +55,7 @@ func (t *turn) onNodesDied(m *actors.NodesDied) {
 		return
 	}
 	x.waiting = slices.DeleteFunc(x.waiting, func(w waiting) bool { return w.told != nil && m.Nodes.Has(w.told.Node) })
+	x.endBackoff()
 	t.settle()
 	t.slim()
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Quiet zones (DESIGN.md section 5). For a pair let u, v be what they told each
+// Quiet zones (docs/design/presence.md). For a pair let u, v be what they told each
 // other last and R the larger exit radius, where that of a side that tells its
 // area is grown by how far it may be from it. Beyond R, each may move (d(u,v) - R)/2
 // from what it told without a word, and the pair still cannot come within R:

@@ -7,6 +7,13 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
+// publishState is the result of the last review of the stored view.
+type publishState struct {
+	stale []presence.UserID // stored as near, but not in the view
+}
+
+func (p *publishState) empty() bool { return len(p.stale) == 0 }
+
 // publish tells other services if f has come into the view, or has left it for reason.
 // A change of distance is withheld while either position is an unconfirmed jump.
 func (t *turn) publish(f *friend, reason presence.Reason) {

@@ -1,9 +1,19 @@
 package user
 
-import "github.com/kith-nearby/kith/actors"
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // All connections of a user share one view. Its radius is the one requested last, for as
 // long as a connection that requested it is open (U18).
+
+// radiusState is the grace period of a radius whose connection has closed.
+type radiusState struct {
+	radiusUntil presence.Millis // when the radius ends; 0 = never
+}
+
+func (r *radiusState) empty() bool { return r.radiusUntil == 0 }
 
 // onSetRadius changes how far the user sees. Friends must know, since it changes
 // what they owe.

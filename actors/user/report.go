@@ -135,6 +135,9 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	p.State, p.Precision, p.Lasts, p.Born = presence.Live, presence.Exact, t.lasts(), born
 	p.FewViewers = t.extra == nil && len(t.active) <= fewViewers
 	t.position = p
+	if first && t.extra != nil {
+		t.extra.name = ""
+	}
 	if t.still {
 		t.position.State = presence.Idle
 	}

@@ -7,6 +7,14 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
+// roomState is the rooms that the user is in.
+type roomState struct {
+	rooms    []inRoom        // at most presence.MaxRooms, which the store enforces
+	resumeAt presence.Millis // when to ask the store for them again; 0 = not needed
+}
+
+func (r *roomState) empty() bool { return len(r.rooms) == 0 && r.resumeAt == 0 }
+
 // inRoom is a room that the user is in, and what it was told last.
 type inRoom struct {
 	stay  presence.Stay

@@ -7,6 +7,19 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
+// shareState is the shares that have an end time (U12).
+type shareState struct {
+	ends []shareEnd
+}
+
+func (s *shareState) empty() bool { return len(s.ends) == 0 }
+
+// shareEnd is a share with an end, with one friend (or 0, everyone).
+type shareEnd struct {
+	friend presence.UserID
+	share  presence.Share
+}
+
 // onShareChanged changes how the user shares, with everyone or one friend.
 func (t *turn) onShareChanged(m *actors.ShareChanged) {
 	if m.Friend == 0 {

@@ -29,6 +29,8 @@ type meeting struct {
 	shown   *presence.Lookout // to all connections
 }
 
+func (d *meeting) empty() bool { return d == nil }
+
 // Who leaves the cell from which they look, or leaps, is believed to have done so once a
 // later report agrees. The limit holds also where fixes are believed at once.
 const (

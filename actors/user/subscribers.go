@@ -25,6 +25,8 @@ type subscribers struct {
 	heard       presence.Millis
 }
 
+func (all *subscribers) empty() bool { return all == nil }
+
 type subscriber struct {
 	id        presence.UserID
 	version   presence.Version

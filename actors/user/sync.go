@@ -12,6 +12,61 @@ import (
 // more introduction is dropped, and its sender repeats it.
 const MaxWaiting = 512
 
+// syncState is the reads of friendships and of the location cache that are under way, or due
+// to be retried.
+type syncState struct {
+	syncing *syncing
+	waiting []waiting // friendships to be read from the store
+	retryAt presence.Millis
+	// rows are the friendships for which the location cache gave a partial answer. They
+	// spare the read at retryAt; nil = they have changed.
+	rows     *actors.FriendsLoaded
+	failures uint8 // of the store, in a row
+	partials uint8 // of readings of the location cache, in a row
+	unread   bool  // all friendships must be read at retryAt
+	unfound  bool  // the last lookup may have missed friends who are online
+}
+
+func (s *syncState) empty() bool {
+	return s.syncing == nil && len(s.waiting) == 0 && s.retryAt == 0 && s.rows == nil &&
+		s.failures == 0 && s.partials == 0 && !s.unread && !s.unfound
+}
+
+// readPending reports whether a read that could change the friend table is under way or due.
+func (s *syncState) readPending() bool {
+	return s.unread || len(s.waiting) > 0 || s.syncing != nil && (s.syncing.sought == nil || s.syncing.again)
+}
+
+// endBackoff resets the count of failures if no read is left whose success would reset it.
+func (s *syncState) endBackoff() {
+	if !s.readPending() {
+		s.failures = 0
+	}
+}
+
+// syncing is one reading of all friendships under way, or one search for silent friends.
+type syncing struct {
+	sought  []presence.UserID     // the silent friends; nil = all friendships are read
+	doubted bool                  // the location cache has lost entries meanwhile
+	kept    bool                  // loaded is from an earlier attempt; the friends found then were greeted
+	loaded  *actors.FriendsLoaded // nil until the store has answered
+	changed []presence.UserID     // whose friendship changed meanwhile: what was read is outdated
+	arrived []presence.UserID     // friends who came online meanwhile; the directory may not know them
+	again   bool                  // a Resync came meanwhile
+	met     bool                  // the user has decided meanwhile whether to meet strangers
+}
+
+// waiting is one friendship being read, because its other end introduced itself
+// or became a friend.
+type waiting struct {
+	id     presence.UserID
+	told   *actors.Told // the newest it said; nil = it said nothing, introduce ourselves
+	change *actors.FriendChanged
+	share  *actors.ShareChanged
+	read   uint32 // State.read when the store was asked
+	failed bool   // the store could not say; asked again at retryAt
+}
+
 // onResync repairs whatever may have been lost.
 func (t *turn) onResync() {
 	t.reviewRooms()
@@ -86,6 +141,7 @@ func (t *turn) onLocated(m *actors.Located) {
 	if sync.again {
 		t.sync()
 	}
+	x.endBackoff()
 	t.settle()
 	t.slim()
 }

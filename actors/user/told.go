@@ -148,6 +148,21 @@ const (
 	maxPartings   = 64
 )
 
+// partingState is the friends who have signed off recently.
+type partingState struct {
+	partings []parting
+}
+
+func (p *partingState) empty() bool { return len(p.partings) == 0 }
+
+// parting is a friend who has signed off: what it said before may still be under
+// way, and must not bring it back.
+type parting struct {
+	id      presence.UserID
+	version presence.Version
+	until   presence.Millis
+}
+
 // part remembers that the sender of m has signed off.
 func (t *turn) part(m *actors.Told) {
 	x := t.more()

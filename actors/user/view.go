@@ -178,6 +178,14 @@ func (s *State) inRange() (n int) {
 	return n
 }
 
+// viewState is the wait for the first view of a session.
+type viewState struct {
+	settleBy presence.Millis    // when the first view goes out at the latest; 0 = not settling
+	resumed  *actors.Checkpoint // while settling; nil = the session is new
+}
+
+func (v *viewState) empty() bool { return v.settleBy == 0 && v.resumed == nil }
+
 // settling reports whether the first view waits for friends to answer.
 func (s *State) settling() bool { return s.extra != nil && s.extra.settleBy != 0 }
 
