@@ -14,7 +14,7 @@ import (
 // openRecorder precedes the actors, so that it stores their last observations when the node stops.
 func (n *Node) openRecorder(context.Context) (closer, error) {
 	n.alerts.Recorder = alerts.NewRecorder(alerts.Config{
-		Store: n.store.(store.Alerts), Now: n.now, Log: n.log,
+		Store: n.store, Now: n.now, Log: n.log,
 		Rules: store.AlertRules{Mutual: n.cfg.Presence.Mutual, Push: n.pushPort() != nil, MaxWaiting: webhook.MaxWaiting},
 		Stored: func(ctx context.Context) {
 			n.common.webhooks.Wake()
@@ -27,7 +27,7 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 }
 
 func (n *Node) openAlerts(context.Context) (closer, error) {
-	n.alerts.Store, n.alerts.Host, n.alerts.Visible = n.store.(alerts.Store), n.host, n.views.Nearby
+	n.alerts.Store, n.alerts.Host, n.alerts.Visible = n.store, n.host, n.views.Nearby
 	if n.cfg.Presence.Far {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends
 	}

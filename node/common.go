@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/node/audit"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/jobs"
 	"github.com/kith-nearby/kith/internal/node/status"
 	"github.com/kith-nearby/kith/internal/push"
@@ -23,7 +24,7 @@ import (
 // Common is what several nodes of one process have in common: the store, its retention,
 // its change log, the names in it, the numbers of sessions, and webhooks. It is open before them and after them.
 type Common struct {
-	store     database
+	store     database.DB
 	election  *jobs.Election // nil = no other process shares the store
 	history   *jobs.History
 	sessions  *account.Sessions
@@ -40,7 +41,7 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 	if now == nil {
 		now = time.Now
 	}
-	db, err := awaitStore(ctx, cfg, log)
+	db, err := database.Await(ctx, cfg, log)
 	if err != nil {
 		return nil, err
 	}
@@ -60,11 +61,11 @@ func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now f
 		c.sessions.Close()
 		return nil, errors.Join(err, db.Close())
 	}
-	c.push = push.Start(db.(store.Push), push.Config{
+	c.push = push.Start(db, push.Config{
 		PrivateKey: cfg.Push.PrivateKey.Reveal(), Contact: cfg.Push.Contact, PublicURL: cfg.Node.PublicURL, Private: cfg.Push.Private,
 		Lead: c.election.Lead, Now: now, Log: log,
 	})
-	if c.changes, err = changelog.Open(ctx, db.(store.ChangeLog), log); err != nil {
+	if c.changes, err = changelog.Open(ctx, db, log); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil

@@ -5,12 +5,13 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
 // histories implements ports.Histories over the store.
-type histories struct{ store store.Store }
+type histories struct{ store database.DB }
 
 // History returns a page of a user's fixes.
 func (h histories) History(ctx context.Context, user presence.PublicID, q ports.HistoryQuery) ([]ports.HistoryRow, string, error) {
@@ -33,7 +34,7 @@ func (h histories) History(ctx context.Context, user presence.PublicID, q ports.
 func (h histories) DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error {
 	u, err := h.store.User(ctx, user)
 	if err == nil {
-		err = h.store.(store.HistoryDeleter).DeleteHistory(ctx, u.ID, from, to)
+		err = h.store.DeleteHistory(ctx, u.ID, from, to)
 	}
 	return account.GatewayError(err)
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/node/audit"
 	"github.com/kith-nearby/kith/internal/node/changes"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/node/lastknown"
 	"github.com/kith-nearby/kith/internal/node/leads"
 	"github.com/kith-nearby/kith/internal/node/status"
@@ -86,7 +87,7 @@ type Node struct {
 	self    atomic.Pointer[presence.Instance]
 	metrics *prometheus.Registry
 
-	store     database
+	store     database.DB
 	hub       *socket.Hub
 	writer    *store.Writer
 	leads     *leads.Writer

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/kith-nearby/kith/account"
@@ -16,7 +15,6 @@ import (
 	"github.com/kith-nearby/kith/internal/node/trackers"
 	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/internal/task"
-	"github.com/kith-nearby/kith/store"
 )
 
 func (n *Node) openLeads(context.Context) (closer, error) {
@@ -30,13 +28,7 @@ func (n *Node) openLastKnown(context.Context) (closer, error) {
 	if n.cfg.Presence.Far {
 		keep = n.cfg.Presence.LastKnown
 	}
-	db, _ := n.store.(store.LastKnown)
-	if n.lastKnown = lastknown.New(db, keep, n.now, n.log); db == nil {
-		if keep > 0 {
-			return nil, errors.New("presence.last_known: the store cannot keep last known positions")
-		}
-		return nothing, nil
-	}
+	n.lastKnown = lastknown.New(n.store, keep, n.now, n.log)
 	return n.flushing(n.lastKnown.Start(), n.warning("some last known positions were not stored", n.lastKnown.Flush)), nil
 }
 
@@ -53,7 +45,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 		InspectAll: n.views.InspectAll, InspectUsers: n.views.InspectUsers, Inspect: n.views.Inspect,
 	}
 	n.changes = &changes.Applier{
-		Log: n.common.changes, Store: n.store.(store.Administration), Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys,
+		Log: n.common.changes, Store: n.store, Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys,
 		Stopped: n.trackers.Stopped, Alerts: n.alerts.Recorder, Now: n.now, Others: changes.Alone{Pace: n.cfg.Presence.FixInterval},
 	}
 	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}

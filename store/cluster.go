@@ -73,8 +73,9 @@ type Replicated interface {
 	Sync(ctx context.Context) error
 }
 
-// Database is everything that store/sqlite and store/postgres implement. Unlike Store,
-// it may gain methods in any release.
+// Database is a part of what store/sqlite and store/postgres both implement. They also implement
+// interfaces that it does not embed, such as Administration, Alerts, ChangeLog and Push. Unlike
+// Store, it may gain methods in any release.
 type Database interface {
 	Store
 	Importer

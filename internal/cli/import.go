@@ -11,6 +11,7 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -72,7 +73,7 @@ func (cmd *importFriendsCommand) Run(c *console) error {
 			return fmt.Errorf("import %s: user %s: %w; nothing was imported", cmd.File, user, err)
 		}
 	}
-	similar, err := db.(store.Administration).SimilarUsers(ctx, file.users)
+	similar, err := db.SimilarUsers(ctx, file.users)
 	if err != nil {
 		return fmt.Errorf("import %s: %w; nothing was imported", cmd.File, err)
 	}
@@ -139,7 +140,7 @@ func (cmd *importFriendsCommand) check(c *console, in io.Reader, size int64) (ch
 }
 
 // openForImport opens the database and prints which one it is.
-func openForImport(ctx context.Context, c *console, cfg *config.Config) (store.Database, error) {
+func openForImport(ctx context.Context, c *console, cfg *config.Config) (database.DB, error) {
 	name := "PostgreSQL at store.url"
 	if !cfg.Store.Postgres() {
 		name = node.DatabaseFile(cfg)
@@ -147,7 +148,7 @@ func openForImport(ctx context.Context, c *console, cfg *config.Config) (store.D
 			name += " (new)"
 		}
 	}
-	db, err := node.OpenDatabase(ctx, cfg, quietLogger())
+	db, err := database.Open(ctx, cfg, quietLogger())
 	if err == nil {
 		fmt.Fprintln(c.out, "database", name)
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/timetext"
 	"github.com/kith-nearby/kith/internal/trackfile"
 	"github.com/kith-nearby/kith/presence"
@@ -92,7 +93,7 @@ func (cmd *importHistoryCommand) Run(c *console) error {
 }
 
 // userForImport creates the user if necessary.
-func userForImport(ctx context.Context, c *console, db store.Database, user presence.PublicID) (presence.UserID, error) {
+func userForImport(ctx context.Context, c *console, db database.DB, user presence.PublicID) (presence.UserID, error) {
 	u, err := db.User(ctx, user)
 	switch {
 	case !errors.Is(err, store.ErrNotFound):
@@ -100,7 +101,7 @@ func userForImport(ctx context.Context, c *console, db store.Database, user pres
 	case user.Reserved():
 		return 0, presence.ErrPublicID
 	}
-	similar, err := db.(store.Administration).SimilarUsers(ctx, []presence.PublicID{user})
+	similar, err := db.SimilarUsers(ctx, []presence.PublicID{user})
 	if err != nil {
 		return 0, err
 	}

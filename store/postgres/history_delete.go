@@ -8,7 +8,6 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
@@ -16,8 +15,6 @@ const (
 	deleteStep = 5000            // rows deleted by one statement
 	eraseEvery = 5 * time.Second // how often to look for erasures that another process left unfinished
 )
-
-var _ store.HistoryDeleter = (*DB)(nil)
 
 // DeleteHistory implements store.HistoryDeleter. Archived rows are hidden, and removed by ArchiveHistory.
 func (db *DB) DeleteHistory(ctx context.Context, user presence.UserID, from, to presence.Millis) error {

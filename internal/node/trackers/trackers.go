@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
@@ -47,9 +48,9 @@ type Trackers struct {
 }
 
 // New returns the trackers of a single node.
-func New(db store.Store, h *host.Host, stale time.Duration, now func() time.Time, log *slog.Logger) *Trackers {
+func New(db database.DB, h *host.Host, stale time.Duration, now func() time.Time, log *slog.Logger) *Trackers {
 	return &Trackers{
-		store: db, dropLog: newDropLog(db.(store.DroppedPoints)), host: h, stale: stale, now: now, log: log, homes: alone{},
+		store: db, dropLog: newDropLog(db), host: h, stale: stale, now: now, log: log, homes: alone{},
 		stopped: make(chan []presence.UserID, 1), news: map[presence.UserID]store.Tracker{},
 	}
 }

@@ -26,6 +26,7 @@ var rules = []struct {
 	{"R9 text", CheckText},
 	{"R10 messages", CheckMessages},
 	{"R11 runtime", CheckRuntime},
+	{"R12 assertions", CheckAssertions},
 }
 
 // TestProject holds the project to all rules.
@@ -52,7 +53,7 @@ func TestProject_rules_match_doc(t *testing.T) {
 		number, _, _ := strings.Cut(rule.name, " ")
 		require.Contains(t, string(doc), "//\t"+number+" ", "doc.go does not say %s", number)
 	}
-	require.NotContains(t, string(doc), "//\tR12 ")
+	require.NotContains(t, string(doc), "//\tR13 ")
 }
 
 // tree loads a made-up project.

@@ -61,6 +61,34 @@ func (t *Tree) impure(n ast.Node) string {
 	return ""
 }
 
+// CheckAssertions is R12. It also covers the interfaces named Store that other packages declare.
+func CheckAssertions(t *Tree) []Breach {
+	var breaches []Breach
+	for _, f := range t.Go {
+		if f.Test || slices.Contains(kits, f.Dir) {
+			continue
+		}
+		checked := map[ast.Expr]bool{}
+		ast.Inspect(f.Syntax, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.AssignStmt:
+				checked[n.Rhs[0]] = len(n.Lhs) > len(n.Rhs)
+			case *ast.TypeAssertExpr:
+				to, ok := n.Type.(*ast.SelectorExpr)
+				if !ok || checked[n] {
+					break
+				}
+				if dir, _ := internal(t.selected(to)); dir == "store" || dir == "internal/node/database" || to.Sel.Name == "Store" {
+					breaches = append(breaches, Breach{t.at(n.Pos()), fmt.Sprintf(
+						"an unchecked assertion to %s: take a database.DB, and embed the interface there", types.ExprString(to))})
+				}
+			}
+			return true
+		})
+	}
+	return breaches
+}
+
 // CheckGlobals is R5. Tests are free.
 func CheckGlobals(t *Tree) []Breach {
 	c := globals{tree: t, excused: map[string]bool{}, inits: map[string]bool{}}

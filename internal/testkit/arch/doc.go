@@ -23,6 +23,7 @@
 //	R10  The table in actors/messages.go lists every message and nothing else.
 //	R11  In actors/host only ports*.go import presence or registry, and actors
 //	     gains no effects.
+//	R12  Product code makes no unchecked type assertion to an interface of the store.
 //
 // When a rule is in the way, either the code is in the wrong place or the rule
 // is wrong. Then change its table here, in the same commit, with the reason.

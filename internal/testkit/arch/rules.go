@@ -179,7 +179,7 @@ var Folders = []Folder{
 	{Path: "cmd/kith", Job: "the main function", May: []string{"internal/cli"}},
 	{Path: "cmd/node/...", Job: "the former path of cmd/kith, and end-to-end tests", May: append([]string{"internal/cli"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "internal/testkit/servers"}, everything...)},
-	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo", "internal/node/database"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "internal/demo", Job: "the simulated town and in-process nodes of kith dev", May: everything},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},

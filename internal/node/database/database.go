@@ -1,0 +1,100 @@
+// Package database opens the configured database, with all the interfaces that both databases implement.
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/store/postgres"
+	"github.com/kith-nearby/kith/store/sqlite"
+)
+
+// DB is every interface of package store that both databases implement. Add a new interface
+// here, so that its users need no type assertion and the compiler checks both databases.
+type DB interface {
+	store.Database
+	store.Administration
+	store.AlertChoices
+	store.Alerts
+	store.Arrivals
+	store.ChangeLog
+	store.DroppedPoints
+	store.Geofences
+	store.HistoryDeleter
+	store.InviteRevoker
+	store.LastKnown
+	store.Logins
+	store.Push
+	store.StoredViews
+}
+
+var (
+	_ DB = (*sqlite.DB)(nil)
+	_ DB = (*postgres.DB)(nil)
+)
+
+// Open opens the database that store.url names.
+func Open(ctx context.Context, cfg *config.Config, log *slog.Logger) (DB, error) {
+	return open(ctx, cfg, postgres.Options{Logger: log})
+}
+
+// Await is Open for a node. It waits for a PostgreSQL server that is down or starting.
+func Await(ctx context.Context, cfg *config.Config, log *slog.Logger) (DB, error) {
+	return open(ctx, cfg, postgres.Options{Logger: log, Wait: true})
+}
+
+func open(ctx context.Context, cfg *config.Config, o postgres.Options) (DB, error) {
+	log := o.Logger
+	if cfg.Store.Postgres() {
+		o.History = postgres.HistoryOptions{URL: cfg.History.URL, ArchiveURL: cfg.History.ArchiveURL, ArchiveAfter: cfg.History.ArchiveAfter}
+		db, err := postgres.Open(ctx, cfg.Store.URL, o)
+		if err != nil {
+			return nil, err
+		}
+		log.Info("database", "postgres", db.Name())
+		return db, nil
+	}
+	db, err := OpenSQLite(ctx, cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	return db, nil
+}
+
+// OpenSQLite opens the SQLite database of the configuration, makes its directory, and says
+// which file it is: a wrong folder would otherwise look like an empty node.
+func OpenSQLite(ctx context.Context, cfg *config.Config, log *slog.Logger) (*sqlite.DB, error) {
+	if cfg.Store.Postgres() {
+		return nil, errors.New("store.url names PostgreSQL, not an SQLite file")
+	}
+	path := File(cfg)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return nil, fmt.Errorf("create the data directory: %w; set node.data to a directory that this user can write to", err)
+	}
+	st, err := sqlite.Open(ctx, path, sqlite.Options{Logger: log})
+	if err != nil {
+		return nil, err
+	}
+	o := st.Opened()
+	log.Info("database", "file", o.File, "users", o.Users, "new", o.New)
+	return st, nil
+}
+
+// File is where the configuration has the database.
+func File(cfg *config.Config) string {
+	path := strings.TrimPrefix(cfg.Store.URL, "sqlite:")
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(cfg.Node.Data, path)
+	}
+	if whole, err := filepath.Abs(path); err == nil {
+		return whole
+	}
+	return path
+}
