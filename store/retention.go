@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -64,7 +65,7 @@ func StartRetention(h Pruner, c RetentionConfig) (*Retention, error) {
 		defer close(r.ended)
 		for c.Age > 0 {
 			c.prune(ctx, h)
-			if !pause(ctx, c.Every) {
+			if !task.Pause(ctx, c.Every) {
 				return
 			}
 		}
@@ -96,20 +97,8 @@ func (c *RetentionConfig) prune(ctx context.Context, h Pruner) {
 			}
 			return
 		}
-		if !pause(ctx, c.Pause) {
+		if !task.Pause(ctx, c.Pause) {
 			return
 		}
-	}
-}
-
-// pause waits for d, and says whether ctx still goes on.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -51,7 +51,7 @@ type WriterConfig struct {
 	Logger *slog.Logger
 }
 
-// DefaultWriterConfig returns the settings of DESIGN.
+// DefaultWriterConfig returns the default limits of the queue, the groups and the retries.
 func DefaultWriterConfig() WriterConfig {
 	return WriterConfig{
 		QueueRows: 200_000, GroupRows: 1000, BacklogRows: 10_000, GroupWait: 50 * time.Millisecond,

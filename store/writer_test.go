@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,7 +36,7 @@ func (a *table) Append(ctx context.Context, batches []*presence.Batch) error {
 	a.tries = append(a.tries, time.Now())
 	down, takes := a.down, a.takes
 	a.mu.Unlock()
-	if takes > 0 && !pause(ctx, takes) {
+	if takes > 0 && !task.Pause(ctx, takes) {
 		return ctx.Err()
 	}
 	if down {
@@ -278,7 +279,7 @@ type slowLost struct {
 }
 
 func (a *slowLost) Lost(b *presence.Batch) {
-	pause(context.Background(), 10*time.Second)
+	task.Pause(context.Background(), 10*time.Second)
 	a.note(func(*heard) { a.heardAt = append(a.heardAt, "lost") })
 	a.ackList.Lost(b)
 }

@@ -26,7 +26,7 @@ var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 // everything is all of the project but the command, which R2 forbids.
 var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/table", "internal/timetext", "internal/trackfile"}, parts...)
 
-// Folders is DESIGN section 3: who may import whom. The most exact path counts.
+// Folders lists what each folder may import. The most exact path counts.
 var Folders = []Folder{
 	{Path: "geo", Job: "points, distance, cells, the metre grid; pure"},
 	{Path: "presence", Job: "the vocabulary: ids, fixes, states, reasons", May: []string{"geo"}},
@@ -85,7 +85,7 @@ var Folders = []Folder{
 		May: []string{"presence", "registry", "geo", "internal/rawio", "internal/rendezvous"}, Test: []string{"registry/registrytest"},
 	},
 
-	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
+	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
 		May: []string{"store", "presence", "geo"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
