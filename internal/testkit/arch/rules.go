@@ -26,7 +26,7 @@ var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 // everything is all of the project but the command, which R2 forbids.
 var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/table", "internal/timetext", "internal/trackfile"}, parts...)
 
-// Folders is DESIGN section 3: who may import whom. The most exact path counts.
+// Folders lists what each folder may import. The most exact path counts.
 var Folders = []Folder{
 	{Path: "geo", Job: "points, distance, cells, the metre grid; pure"},
 	{Path: "presence", Job: "the vocabulary: ids, fixes, states, reasons", May: []string{"geo"}},
@@ -85,7 +85,7 @@ var Folders = []Folder{
 		May: []string{"presence", "registry", "geo", "internal/rawio", "internal/rendezvous"}, Test: []string{"registry/registrytest"},
 	},
 
-	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo"}},
+	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
 		May: []string{"store", "presence", "geo"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
@@ -179,7 +179,7 @@ var Folders = []Folder{
 	{Path: "cmd/kith", Job: "the main function", May: []string{"internal/cli"}},
 	{Path: "cmd/node/...", Job: "the former path of cmd/kith, and end-to-end tests", May: append([]string{"internal/cli"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "internal/testkit/servers"}, everything...)},
-	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo", "internal/node/database"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "internal/demo", Job: "the simulated town and in-process nodes of kith dev", May: everything},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
