@@ -132,3 +132,10 @@ func (c *crowd) seenMoving() error {
 	}
 	return summary(problems)
 }
+
+func restart(t *testing.T, n *Node) {
+	n.Signal(syscall.SIGTERM)
+	require.Eventually(t, n.Exited, patience, 20*time.Millisecond, "%s does not exit", n.Name)
+	assert.Zero(t, n.Wait(), "exit code of %s", n.Name)
+	require.NoError(t, n.Start(t.Context()))
+}

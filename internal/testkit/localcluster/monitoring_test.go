@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -26,9 +25,8 @@ func readConfig(t *testing.T, name string) string {
 }
 
 func TestEveryAlertFires(t *testing.T) {
-	if servers.Find("promtool") == "" {
-		t.Skip("promtool is not installed")
-	}
+	t.Parallel()
+	servers.Need(t, "promtool")
 	out, err := exec.Command("promtool", "test", "rules", "../../../configs/alerts_test.yaml").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(readConfig(t, "alerts.yaml"), -1) {
@@ -36,14 +34,10 @@ func TestEveryAlertFires(t *testing.T) {
 	}
 }
 
-// TestDashboardHasData also checks that the metrics in the alert rules exist.
-func TestDashboardHasData(t *testing.T) {
-	t.Parallel()
-	if servers.Find("prometheus") == "" {
-		t.Skip("prometheus is not installed")
-	}
-	feed := fmt.Sprintf("feed: {ring: [%q]}\n", "redis://"+servers.StartRedis(t).Addr)
-	c, dir := newCrowd(t, Options{Settings: feed}, 20, time.Second), t.TempDir()
+// checkDashboard checks that each panel has data, and that the metrics in the alert rules exist.
+func checkDashboard(t *testing.T, c *Cluster) {
+	servers.Need(t, "prometheus")
+	dir := t.TempDir()
 	config := fmt.Sprintf("scrape_configs: [{job_name: kith, scrape_interval: 2s, static_configs: [{targets: [%q, %q, %q]}]}]",
 		c.Nodes[0].Admin, c.Nodes[1].Admin, c.Nodes[2].Admin)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "config.yaml"), []byte(config), 0o600))

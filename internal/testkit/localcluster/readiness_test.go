@@ -25,9 +25,7 @@ func awaitStoreUp(t *testing.T, n *Node, value string) {
 	})
 }
 
-func TestReadinessFollowsPostgres(t *testing.T) {
-	t.Parallel()
-	c := start(t, Options{})
+func checkReadiness(t *testing.T, c *Cluster) {
 	c.Postgres.Stop()
 	for _, n := range c.Nodes {
 		awaitStoreUp(t, n, "0")
