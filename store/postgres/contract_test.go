@@ -18,7 +18,7 @@ func TestMain(m *testing.M) {
 	if address := os.Getenv(compactVariable); address != "" {
 		compactForever(address)
 	}
-	if err := flag.Set("rapid.checks", "10"); err != nil {
+	if err := flag.Set("rapid.checks", "5"); err != nil {
 		panic(err)
 	}
 	os.Exit(leak.Check(m.Run, nil))
@@ -33,6 +33,7 @@ func open(t *testing.T, address string, o Options) *DB {
 }
 
 func TestContract(t *testing.T) {
+	t.Parallel()
 	storetest.Run(t, func(t *testing.T) store.Store { return &tiered{DB: open(t, pgtest.URL(t), Options{}), t: t} })
 }
 

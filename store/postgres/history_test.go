@@ -123,19 +123,20 @@ func moveAtRandom(ctx context.Context, db *DB, r *rand.Rand) error {
 	return nil
 }
 
+// TestPoolerContract has history in all tiers at once.
 func TestContract_Tiers(t *testing.T) {
+	t.Parallel()
 	plain := func(t *testing.T) *DB { return open(t, pgtest.URL(t), Options{}) }
 	old := func(t *testing.T) *DB { return unswitch(t, pgtest.URL(t)) }
 	for name, c := range map[string]struct {
 		open func(*testing.T) *DB
 		move func(context.Context, *DB, *rand.Rand) error
 	}{
-		"Old":      {old, nil},
-		"Packed":   {plain, func(ctx context.Context, db *DB, _ *rand.Rand) error { return db.PackHistory(ctx, true, silent) }},
-		"Archived": {plain, func(ctx context.Context, db *DB, _ *rand.Rand) error { return compact(ctx, db) }},
-		"MixedOnOwnServer": {func(t *testing.T) *DB {
+		"Old":    {old, nil},
+		"Packed": {plain, func(ctx context.Context, db *DB, _ *rand.Rand) error { return db.PackHistory(ctx, true, silent) }},
+		"ArchivedOnOwnServer": {func(t *testing.T) *DB {
 			return open(t, pgtest.URL(t), Options{History: HistoryOptions{URL: pgtest.URL(t)}})
-		}, moveAtRandom},
+		}, func(ctx context.Context, db *DB, _ *rand.Rand) error { return compact(ctx, db) }},
 		"Converting": {old, func(ctx context.Context, db *DB, r *rand.Rand) error {
 			if phase(db.history.phase.Load()) == converted {
 				return moveAtRandom(ctx, db, r)

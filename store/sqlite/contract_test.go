@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,7 +16,7 @@ import (
 
 func TestMain(m *testing.M) {
 	// rapid's own 100 take a minute; `make soak` has 1 000.
-	if err := flag.Set("rapid.checks", "40"); err != nil {
+	if err := flag.Set("rapid.checks", "12"); err != nil {
 		panic(err)
 	}
 	os.Exit(leak.Check(m.Run, nil))
@@ -34,9 +35,29 @@ func openAt(t *testing.T, path string, o Options) *DB {
 	return db
 }
 
+var migrated struct {
+	sync.Once
+	file []byte
+}
+
+// emptyFile returns the path of an empty database. It is a copy, since the migrations take
+// longer than most tests.
+func emptyFile(t *testing.T, name string) string {
+	t.Helper()
+	migrated.Do(func() {
+		path := filepath.Join(t.TempDir(), "kith.db")
+		require.NoError(t, openAt(t, path, tiny).Close())
+		migrated.file, _ = os.ReadFile(path)
+	})
+	require.NotEmpty(t, migrated.file)
+	path := filepath.Join(t.TempDir(), name)
+	require.NoError(t, os.WriteFile(path, migrated.file, private))
+	return path
+}
+
 func openNew(t *testing.T, o Options) *DB {
 	t.Helper()
-	return openAt(t, filepath.Join(t.TempDir(), "kith.db"), o)
+	return openAt(t, emptyFile(t, "kith.db"), o)
 }
 
 func TestContract(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,7 +16,7 @@ import (
 
 // damaged returns a closed database in which two friends have 300 fixes, after damage ran on it.
 func damaged(t *testing.T, o Options, damage func(t *testing.T, path string, raw *sql.DB)) (string, []presence.UserID) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, o)
 	ids := fillRuns(t, db, 2, 300)
 	_, err := db.Do(t.Context(), store.Befriend, ids[0], ids[1], 1)

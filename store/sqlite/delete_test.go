@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -61,7 +60,7 @@ func midMerge(t *testing.T, path string) (*DB, presence.UserID) {
 }
 
 func TestDeleteHistory_AMergeContinuesWithoutTheRows(t *testing.T) {
-	db, user := midMerge(t, filepath.Join(t.TempDir(), "kith.db"))
+	db, user := midMerge(t, emptyFile(t, "kith.db"))
 	merge := db.keeper.merges[0]
 	require.NoError(t, db.DeleteHistory(t.Context(), user, timeOfRow(10), timeOfRow(205)))
 	require.Equal(t, []*build{merge}, db.keeper.merges)
@@ -71,7 +70,7 @@ func TestDeleteHistory_AMergeContinuesWithoutTheRows(t *testing.T) {
 
 func TestDeleteHistory_Q7_InterruptedAfterAnyStep(t *testing.T) {
 	for steps, more := 1, true; more; steps++ {
-		path := filepath.Join(t.TempDir(), "kith.db")
+		path := emptyFile(t, "kith.db")
 		db, user := midMerge(t, path)
 		d := deletion{db: db, user: user, from: timeOfRow(10), to: timeOfRow(205)}
 		phases := []func(context.Context) (bool, error){d.stepLog, d.stepRuns}
@@ -95,7 +94,7 @@ func TestDeleteHistory_Q7_InterruptedAfterAnyStep(t *testing.T) {
 }
 
 func TestDeleteHistory_NothingIsLeftInTheFiles(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, tiny)
 	u, _, err := db.Ensure(t.Context(), "ann", 1)
 	require.NoError(t, err)

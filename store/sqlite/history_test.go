@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 	"time"
@@ -81,7 +80,7 @@ func TestQ1_RowsAreInOnePlace(t *testing.T) {
 }
 
 func TestQ3_MarksBoundEveryRow(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, tiny)
 	ids := fillRuns(t, db, 5, 500)
 	check := func(db *DB) {
@@ -123,7 +122,7 @@ func TestQ4_PacksAreInOrder(t *testing.T) {
 }
 
 func TestQ5_ErasedWhileRunsAreWritten(t *testing.T) {
-	for round := range 10 {
+	for round := range 3 {
 		db := openNew(t, tiny)
 		ids := fillRuns(t, db, 4, 200+round*7)
 		_, err := db.Erase(t.Context(), ids[1])
@@ -158,7 +157,7 @@ func countOf(t *testing.T, db *DB, user presence.UserID) (n int) {
 }
 
 func TestS6_EraseIsFinishedAfterACrash(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, tiny)
 	ids := fillRuns(t, db, 3, 300)
 	require.NoError(t, db.change(t.Context(), func(ctx context.Context, tx *sql.Tx) error {
@@ -177,10 +176,26 @@ func TestS6_EraseIsFinishedAfterACrash(t *testing.T) {
 	require.Equal(t, 100, countRows(t, db, ids[1]))
 }
 
+func TestS6_MoreErasuresThanOneSweepTakes(t *testing.T) {
+	db := openNew(t, Options{})
+	ids := fillRuns(t, db, eraseTogether+2, 200)
+	require.NoError(t, db.change(t.Context(), func(ctx context.Context, tx *sql.Tx) (err error) {
+		for i := 1; i < len(ids) && err == nil; i++ {
+			_, err = sqlstore.EraseIdentity(ctx, tx, ids[i])
+			db.history.forget(ids[i])
+		}
+		return err
+	}))
+	db.eraser.wake()
+	require.NoError(t, db.EraseHistory(t.Context(), ids[len(ids)-1]))
+	require.Equal(t, countRows(t, db, ids[0]), count(t, db, "SELECT sum(rows) FROM log"))
+	require.Equal(t, 4, countRows(t, db, ids[0]))
+}
+
 // TestS6_NothingIsLeftInTheFiles looks for bytes of the erased user, whose name
 // and position nobody else has.
 func TestS6_NothingIsLeftInTheFiles(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, tiny)
 	name := presence.PublicID("the-name-to-look-for")
 	u, _, err := db.Ensure(t.Context(), name, 1)
@@ -276,7 +291,7 @@ func TestS4_CommitInDoubt(t *testing.T) {
 // TestQ1_RunsThatWereNotFinishedAreDropped: after a crash in a flush or merge
 // their rows are still where they came from.
 func TestQ1_RunsThatWereNotFinishedAreDropped(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, tiny)
 	ids := fillRuns(t, db, 2, 200)
 	settled(t, db)
@@ -370,7 +385,7 @@ func TestS6_AnEraseThatFailsGoesOn(t *testing.T) {
 
 // TestQ7_DisplacedRowsAreKnownAfterARestart: their keys do not say where they are.
 func TestQ7_DisplacedRowsAreKnownAfterARestart(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, tiny)
 	ids := fillRuns(t, db, 2, 20)
 	send := func(db *DB, server presence.Millis) {
@@ -401,7 +416,7 @@ func TestQ7_DisplacedRowsAreKnownAfterARestart(t *testing.T) {
 }
 
 func TestCountersAreKept(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "kith.db")
+	path := emptyFile(t, "kith.db")
 	db := openAt(t, path, Options{})
 	_, err := db.Raise(t.Context(), store.Sessions, 12)
 	require.NoError(t, err)

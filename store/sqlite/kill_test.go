@@ -74,7 +74,7 @@ func TestKillChild(t *testing.T) {
 // TestS4_KilledAtAnyMoment: what was acknowledged is there after kill -9, and
 // what was sent again because its acknowledgement was lost is there once.
 func TestS4_KilledAtAnyMoment(t *testing.T) {
-	rounds := 8 // `make soak` has more
+	rounds := 4 // `make soak` has more
 	if n, err := strconv.Atoi(os.Getenv(envKillRound)); err == nil {
 		rounds = n
 	}

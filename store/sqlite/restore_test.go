@@ -31,7 +31,7 @@ type site struct {
 }
 
 func newSite(t *testing.T, users ...presence.PublicID) *site {
-	s := &site{t: t, ctx: t.Context(), file: filepath.Join(t.TempDir(), "a b?.db"), clock: presence.Millis(time.Now().UnixMilli() % 1e9)}
+	s := &site{t: t, ctx: t.Context(), file: emptyFile(t, "a b?.db"), clock: presence.Millis(time.Now().UnixMilli() % 1e9)}
 	s.reopen()
 	for _, user := range users {
 		s.id(user)
@@ -39,7 +39,7 @@ func newSite(t *testing.T, users ...presence.PublicID) *site {
 	return s
 }
 
-func (s *site) reopen() { s.DB = openAt(s.t, s.file, Options{Synchronous: "NORMAL"}) }
+func (s *site) reopen() { s.DB = openAt(s.t, s.file, Options{Synchronous: "NORMAL", markParts: 1}) }
 
 // ok fails the test if the last result of a call is an error.
 func (s *site) ok(results ...any) {

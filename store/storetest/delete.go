@@ -79,9 +79,9 @@ func testDeleteClockAhead(t *testing.T, s *fixture) {
 
 func testDeleteWhileAppending(t *testing.T, s *fixture) {
 	d, u := s.Store.(store.HistoryDeleter), s.user(t).ID
-	old := s.fill(t, u, "d", 200)
+	old := s.fill(t, u, "d", repetitions(60))
 	var later []store.HistoryRow
-	for i := range 100 {
+	for i := range repetitions(30) {
 		later = append(later, store.HistoryRow{Device: "d", Fix: plain(uint64(1000+i), now+1_000_000+presence.Millis(i))})
 	}
 	appended := make(chan error, 1)

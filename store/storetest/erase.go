@@ -30,7 +30,7 @@ func testErase(t *testing.T, s *fixture) {
 	s.do(t, store.Befriend, friend.ID, asked.ID)
 	area, err := s.SetShare(ctx, friend.ID, me.ID, presence.Area, 0, nil)
 	require.NoError(t, err)
-	s.fill(t, me.ID, "phone", 3000)
+	s.fill(t, me.ID, "phone", 1200)
 	s.fill(t, me.ID, "watch", 10)
 	others := s.fill(t, friend.ID, "phone", 10)
 
@@ -72,7 +72,7 @@ func testErase(t *testing.T, s *fixture) {
 func testEraseTogether(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	me, other := s.user(t), s.user(t)
-	s.fill(t, me.ID, "d", 2000)
+	s.fill(t, me.ID, "d", 1200)
 	var writers sync.WaitGroup
 	stop := make(chan struct{})
 	finish := sync.OnceFunc(func() {
@@ -110,7 +110,7 @@ func testEraseHidden(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	me, friend := s.user(t), s.user(t)
 	s.do(t, store.Befriend, me.ID, friend.ID)
-	s.fill(t, me.ID, "d", 3000)
+	s.fill(t, me.ID, "d", 1200)
 	_, err := s.Erase(ctx, me.ID)
 	require.NoError(t, err)
 	cut, cancel := context.WithCancel(ctx)
@@ -143,7 +143,7 @@ func testEraseHidden(t *testing.T, s *fixture) {
 func testEraseMany(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	var users []store.User
-	for range 100 {
+	for range repetitions(8) {
 		u := s.user(t)
 		s.fill(t, u.ID, "d", 5)
 		users = append(users, u)

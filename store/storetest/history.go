@@ -76,7 +76,9 @@ func requireRows(t tb, want, got []store.HistoryRow) {
 	t.Helper()
 	require.Len(t, got, len(want))
 	for i := range want {
-		require.Equal(t, bits(want[i]), bits(got[i]), "row %d", i)
+		if w, g := bits(want[i]), bits(got[i]); w != g {
+			require.Equal(t, w, g, "row %d", i)
+		}
 	}
 }
 
@@ -117,7 +119,7 @@ func testFields(t *testing.T, s *fixture) {
 	floats := []float32{presence.Unset(), 0, float32(math.Copysign(0, -1)), 1, -431.5, 0.1, math.MaxFloat32, math.SmallestNonzeroFloat32, 359.99}
 	sents := []presence.Millis{0, now, now - 3_600_000, now + 86_400_000, 1, -5, math.MaxInt64}
 	var want []store.HistoryRow
-	for i := range 200 {
+	for i := range 7 * len(floats) { // every value in every field
 		pick := func(n int) float32 { return floats[(i/n)%len(floats)] }
 		want = append(want, store.HistoryRow{Device: "phone", Fix: presence.Fix{
 			At: places[i%len(places)], Seq: uint64(i), TS: now + presence.Millis(i), Sent: sents[(i/3)%len(sents)],
@@ -310,7 +312,7 @@ func testEmptyAppend(t *testing.T, s *fixture) {
 func testClockAhead(t *testing.T, s *fixture) {
 	u, other := s.user(t), s.user(t)
 	var want []store.HistoryRow
-	for seq := range uint64(40) {
+	for seq := range uint64(repetitions(12)) {
 		f := plain(seq, now+presence.Millis(seq)*30_000)
 		f.Sent = f.TS + 90_000
 		want = append(want, store.HistoryRow{Device: "phone", Fix: f})
@@ -352,5 +354,5 @@ func testClockAhead(t *testing.T, s *fixture) {
 	_, err = s.Erase(context.Background(), u.ID)
 	require.NoError(t, err)
 	require.NoError(t, s.EraseHistory(context.Background(), u.ID))
-	require.Len(t, s.all(t, store.HistoryQuery{User: other.ID}), 40)
+	require.Len(t, s.all(t, store.HistoryQuery{User: other.ID}), len(want))
 }

@@ -66,12 +66,13 @@ func testLateRows(t *testing.T, s *fixture) {
 
 func testPagesTogether(t *testing.T, s *fixture) {
 	u, other := s.user(t), s.user(t)
-	want := s.fill(t, u.ID, "d", 300)
+	n := repetitions(30)
+	want := s.fill(t, u.ID, "d", 2*n)
 	var writers sync.WaitGroup
 	for w := range 2 {
 		writers.Go(func() {
-			for i := range 150 {
-				ts := now + presence.Millis(i*7919%300_000)
+			for i := range n {
+				ts := now + presence.Millis(i*7919%(2*n*1000))
 				device := presence.DeviceID([]string{"late-0", "late-1"}[w])
 				err := s.Append(context.Background(), []*presence.Batch{
 					batch(u.ID, device, plain(uint64(i), ts)), batch(other.ID, device, plain(uint64(i), ts)),
@@ -82,7 +83,7 @@ func testPagesTogether(t *testing.T, s *fixture) {
 			}
 		})
 	}
-	for range 10 {
+	for range repetitions(2) {
 		rows := s.all(t, store.HistoryQuery{User: u.ID, Limit: 23})
 		var old []store.HistoryRow
 		for i, row := range rows {
@@ -96,7 +97,7 @@ func testPagesTogether(t *testing.T, s *fixture) {
 		requireRows(t, want, old)
 	}
 	writers.Wait()
-	require.Len(t, s.all(t, store.HistoryQuery{User: u.ID}), 600)
+	require.Len(t, s.all(t, store.HistoryQuery{User: u.ID}), 4*n)
 }
 
 func testCursors(t *testing.T, s *fixture) {

@@ -3,6 +3,7 @@ package storetest
 import (
 	"context"
 	"fmt"
+	"os"
 	"sync/atomic"
 	"testing"
 
@@ -18,14 +19,14 @@ type group struct {
 }
 
 var (
-	peopleGroups  = []group{{"users", userTests}, {"friendships", friendshipTests}, {"counters", counterTests}, {"places", placeTests}, {"events", eventTests}, {"strangers", strangerTests}, {"rooms", roomTests}}
-	historyGroups = []group{{"erase", eraseTests}, {"history", historyTests}, {"pages", pageTests}, {"prune", pruneTests}, {"delete", deleteTests}, {"ends", endTests}}
+	generalGroups = []group{{"ends", endTests}, {"users", userTests}, {"friendships", friendshipTests}, {"counters", counterTests}, {"places", placeTests}, {"events", eventTests}, {"strangers", strangerTests}, {"rooms", roomTests}}
+	historyGroups = []group{{"erase", eraseTests}, {"history", historyTests}, {"pages", pageTests}, {"prune", pruneTests}, {"delete", deleteTests}}
 )
 
 // Run tests the stores that open gives: each call a new, empty one, which open
 // closes at the end of t.
 func Run(t *testing.T, open func(t *testing.T) store.Store) {
-	runGroups(t, open, peopleGroups)
+	runGroups(t, open, generalGroups)
 	runGroups(t, open, historyGroups)
 }
 
@@ -58,6 +59,14 @@ type fixture struct {
 
 // now is the time of the tests.
 const now presence.Millis = 1_760_000_000_000
+
+// repetitions is n, or five times as many in make soak.
+func repetitions(n int) int {
+	if os.Getenv("KITH_SOAK") != "" {
+		return 5 * n
+	}
+	return n
+}
 
 // tb is what *testing.T and *rapid.T have in common.
 type tb interface {
