@@ -20,8 +20,9 @@ func TestLately(t *testing.T) {
 	require.True(t, l.first(1, 2, at.Add(latelyFor)))
 	require.False(t, l.first(1, 2, at.Add(latelyFor+1)), "counted from when it was done last")
 	for i := range presence.UserID(5 * maxLately) {
-		require.True(t, l.first(i, 9, at))
-		require.LessOrEqual(t, len(l.young)+len(l.old), 2*maxLately)
+		if first := l.first(i, 9, at); !first || len(l.young)+len(l.old) > 2*maxLately {
+			t.Fatalf("pair %d: first is %t, with %d pairs remembered", i, first, len(l.young)+len(l.old))
+		}
 	}
 	require.False(t, l.first(5*maxLately-1, 9, at))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 // mine is what a client knows that keeps what `me` messages say.
@@ -151,13 +152,15 @@ func TestAccounts_AttachedRepairsWhatWasReadTooEarly(t *testing.T) {
 func TestAccounts_MeHasAllFriendsByPages(t *testing.T) {
 	r := newRig(t, "alice")
 	var want, got []presence.PublicID
-	for i := range 2*friendPage + 1 {
-		name := presence.PublicID(fmt.Sprintf("friend%03d", i))
-		_, err := r.PutUser(t.Context(), name, presence.CardChange{})
-		require.NoError(t, err)
-		require.NoError(t, r.SetFriends(t.Context(), name, "alice", true))
-		want = append(want, name)
-	}
+	_, err := r.store.Store.(store.Importer).ImportFriends(t.Context(), func(yield func(store.Pair, error) bool) {
+		for i := range 2*friendPage + 1 {
+			want = append(want, presence.PublicID(fmt.Sprintf("friend%03d", i)))
+			if !yield(store.Pair{A: want[i], B: "alice"}, nil) {
+				return
+			}
+		}
+	}, 1, nil)
+	require.NoError(t, err)
 	pages := 0
 	for cursor := ""; pages == 0 || cursor != ""; pages++ {
 		me, err := r.Me(t.Context(), r.ids["alice"], cursor)
@@ -169,7 +172,7 @@ func TestAccounts_MeHasAllFriendsByPages(t *testing.T) {
 	}
 	require.Equal(t, 3, pages)
 	require.True(t, slices.Equal(want, got))
-	_, err := r.Me(t.Context(), r.ids["alice"], "no id")
+	_, err = r.Me(t.Context(), r.ids["alice"], "no id")
 	require.ErrorIs(t, err, ports.ErrBadCursor)
 }
 

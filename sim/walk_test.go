@@ -27,10 +27,11 @@ func TestWays_KeepToTheirHabits(t *testing.T) {
 			seconds := 0.1 + 30*random.Float64()
 			w.step(seconds)
 			far := math.Hypot(w.north-north, w.east-east)
-			require.LessOrEqual(t, far, h.fastest*seconds+1e-6)
-			require.LessOrEqual(t, math.Hypot(w.north, w.east), h.reach+1e-6)
-			require.True(t, w.heading >= 0 && w.heading < 360)
-			require.False(t, math.IsNaN(w.lat) || math.IsNaN(w.lng))
+			// One condition, since an assertion costs far more than a step.
+			if ok := far <= h.fastest*seconds+1e-6 && math.Hypot(w.north, w.east) <= h.reach+1e-6 &&
+				w.heading >= 0 && w.heading < 360 && !math.IsNaN(w.lat) && !math.IsNaN(w.lng); !ok {
+				t.Fatalf("moved %v m in %v s, to %+v", far, seconds, w)
+			}
 			moved = moved || far > 0
 			if w.speed == 0 {
 				rested++

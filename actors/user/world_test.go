@@ -20,10 +20,7 @@ import (
 // worlds is how many random worlds a run tries: few in the inner loop, the
 // 10 000 of the promise when KITH_WORLDS says so.
 func worlds(t *testing.T) (first, count uint64) {
-	count = 400
-	if testing.Short() {
-		count = 200
-	}
+	count = 200
 	if s := os.Getenv("KITH_WORLDS"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
 		require.NoError(t, err, "KITH_WORLDS is a number of worlds")

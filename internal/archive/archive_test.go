@@ -1,7 +1,7 @@
 package archive
 
 import (
-	"fmt"
+	"encoding/hex"
 	"math"
 	"math/rand/v2"
 	"net/http"
@@ -27,12 +27,15 @@ func open(t *testing.T) (*Store, *s3test.Prefix) {
 
 const perUser = 3000
 
-// manyRows fills three row groups and two parts. Users have odd ids.
-func manyRows() []Row {
-	r := rand.New(rand.NewPCG(1, 2))
-	rows := make([]Row, 2*groupRows+perUser)
+// manyRows returns rows that compress badly. Users have odd ids.
+func manyRows(n int) []Row {
+	source := rand.NewChaCha8([32]byte{})
+	r := rand.New(source)
+	var id [64]byte
+	rows := make([]Row, n)
 	for i := range rows {
-		device := presence.DeviceID(fmt.Sprintf("%x", []uint64{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()}))
+		_, _ = source.Read(id[:])
+		device := presence.DeviceID(hex.EncodeToString(id[:]))
 		rows[i] = Row{User: presence.UserID(1 + i/perUser*2), Device: device, Fix: presence.Fix{
 			At:  geo.Point{Lat: r.Int32N(900_000_000), Lng: -r.Int32N(1_800_000_000)},
 			Seq: uint64(i), TS: presence.Millis(i % perUser), Speed: r.Float32(),
@@ -54,8 +57,8 @@ func write(t *testing.T, s *Store, rows []Row) (int64, error) {
 func TestLargeObject(t *testing.T) {
 	t.Parallel()
 	s, bucket := open(t)
-	s.partSize = 5 << 20 // the least that S3 accepts
-	rows := manyRows()
+	s.partSize = 5 << 20                    // the least that S3 accepts
+	rows := manyRows(2*groupRows + perUser) // three row groups and two parts
 	size, err := write(t, s, rows)
 	require.NoError(t, err)
 	require.Greater(t, size, int64(s.partSize))
@@ -123,7 +126,7 @@ func TestRemoveDeletesAnUnfinishedUpload(t *testing.T) {
 		}
 		store.ServeHTTP(w, r)
 	})
-	_, err := write(t, s, manyRows()[:perUser])
+	_, err := write(t, s, manyRows(perUser))
 	require.ErrorIs(t, err, store.ErrUnavailable)
 	require.Len(t, bucket.Keys(), 1)
 	require.NoError(t, s.Remove(t.Context(), "a.parquet"))

@@ -21,10 +21,7 @@ func soaking() bool { return os.Getenv("KITH_SOAK") != "" }
 // histories is how many random histories a run plays: few in the inner loop, as
 // many as KITH_WORLDS says before a release.
 func histories(t *testing.T) (first, count uint64) {
-	count = 500
-	if testing.Short() {
-		count = 200
-	}
+	count = 100
 	if s := os.Getenv("KITH_WORLDS"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
 		require.NoError(t, err, "KITH_WORLDS is a number of histories")

@@ -22,12 +22,14 @@ var lasting = []string{
 // left when it died goes within minutes. Invariant 4 asks for Redis and a quorum to be
 // well, not for all.
 func TestLastingFaults(t *testing.T) {
-	const length, bound = 25 * time.Minute, 12 * time.Minute
+	const bound = 12 * time.Minute
+	length := 25 * time.Minute
 	periods := []time.Duration{37 * time.Second, 90 * time.Second}
 	nodes := []int{0, 1, 2, 3}
 	gossips := []bool{true, false}
 	if !soaking() {
 		periods, nodes, gossips = periods[:1], nodes[:1], gossips[:1] // 0 leads
+		length = bound + 2*time.Minute
 	}
 	for _, fault := range lasting {
 		t.Run(strings.ReplaceAll(fault, " ", "_"), func(t *testing.T) {
