@@ -180,6 +180,12 @@ func TestDev_PersonasAreForThisMachine(t *testing.T) {
 	require.Equal(t, http.StatusOK, code)
 	require.Contains(t, body, "&#34;dev&#34;:true", "the page offers them")
 	require.Contains(t, d.text, d.word("http")+"/#user=alice&token="+d.word("alice"))
+
+	require.NotContains(t, body, "nodes", "a single node has no button that kills it")
+	code, _ = d.get("/dev/nodes.json", "")
+	require.Equal(t, http.StatusNotFound, code)
+	code, _ = d.post("/dev/nodes/n1/kill", "", "")
+	require.NotEqual(t, http.StatusNoContent, code)
 	d.end()
 }
 

@@ -72,7 +72,7 @@ func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 	require.Eventually(t, func() bool {
 		code, room := d.operatorGet("/v1/rooms/ride")
 		return code == http.StatusOK && strings.Contains(room, `"peers":4`)
-	}, patience, 100*time.Millisecond, "the riders meet in their room")
+	}, patience, 100*time.Millisecond, "the riders meet in their room: %s", d.said)
 	const kill = "/dev/nodes/n2/kill"
 	for _, by := range []struct{ origin, host string }{
 		{"http://evil.example", ""}, {"http://127.0.0.1:1", ""}, {"null", ""}, {"http://rebound.example", "rebound.example"},
@@ -98,16 +98,5 @@ func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 	require.Contains(t, said, "n3 is the last running node")
 
 	d.firstMove(all[0])
-	d.end()
-}
-
-func TestDev_OneNodeCannotBeKilled(t *testing.T) {
-	d := startDev(t, "--people", "20")
-	code, _ := d.get("/dev/nodes.json", "")
-	require.Equal(t, http.StatusNotFound, code)
-	code, _ = d.post("/dev/nodes/n1/kill", "", "")
-	require.NotEqual(t, http.StatusNoContent, code)
-	_, page := d.get("/", "")
-	require.False(t, strings.Contains(page, "nodes"), "its page has no button for that")
 	d.end()
 }

@@ -80,6 +80,7 @@ func storeHistories(t *testing.T, cfg *config.Config, start int64) (rows []parqu
 }
 
 func TestExportEqualsTheStoredHistory(t *testing.T) {
+	t.Parallel()
 	for _, database := range []string{"SQLite", "PostgreSQL"} {
 		t.Run(database, func(t *testing.T) {
 			cfg, start := nodetest.Config(t), time.Now().Add(-time.Hour).UnixMilli()
@@ -120,6 +121,7 @@ func faultyNode(t *testing.T, second http.HandlerFunc) string {
 }
 
 func TestExportRetriesAPageWithoutDuplicates(t *testing.T) {
+	t.Parallel()
 	const page = `{"users":[{"user":"ann","fixes":[{"seq":2,"lat":1}]}]}`
 	var attempts atomic.Int32
 	url := faultyNode(t, func(w http.ResponseWriter, _ *http.Request) {

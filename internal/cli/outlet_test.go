@@ -23,6 +23,7 @@ import (
 // that is full and never emptied, and with one whose reader ends: each answers, notes
 // what was lost, and ends in order at SIGTERM.
 func TestServers_GoOnWithoutAReader(t *testing.T) {
+	t.Parallel()
 	for name, pipe := range map[string]func(*testing.T) (*os.File, func()){"full": fullPipe, "closed": brokenPipe} {
 		t.Run(name, func(t *testing.T) {
 			cfg, file := stopped(t, 5*time.Second)
@@ -139,7 +140,7 @@ func awaitPage(t *testing.T, url, want string) {
 		defer r.Body.Close()
 		body, err := io.ReadAll(r.Body)
 		return err == nil && r.StatusCode == http.StatusOK && look.Match(body)
-	}, patience/4, 20*poll, "%s never has %s", url, want)
+	}, patience, 5*poll, "%s never has %s", url, want)
 }
 
 // stubborn writes nothing until it is let.

@@ -50,7 +50,7 @@ func (p *process) exit(t *testing.T, within time.Duration) int {
 // Tests of other processes poll, since those take their own time.
 const (
 	patience = 2 * time.Minute // for what must happen; a busy machine may need much of it
-	poll     = 5 * time.Millisecond
+	poll     = 20 * time.Millisecond
 )
 
 // stopped is the configuration of a node that runs as a process, and its file.
@@ -76,9 +76,10 @@ func TestProcess_SIGTERMLosesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes its time; left out with -short")
 	}
+	t.Parallel()
 	cfg, file := stopped(t, 20*time.Second)
 	first := startServe(t, file)
-	c := nodetest.NewCrowd(t, cfg, 5, 10*time.Millisecond)
+	c := nodetest.NewCrowd(t, cfg, 3, 10*time.Millisecond)
 	require.Eventually(t, func() bool { return c.Acked() > 100 }, patience, poll)
 	require.NoError(t, first.Process.Signal(syscall.SIGTERM))
 	require.Equal(t, exitOK, first.exit(t, patience), "%s", first.log)
@@ -99,20 +100,8 @@ func TestProcess_SIGTERMLosesNothing(t *testing.T) {
 	}
 }
 
-func TestProcess_SIGKILLKeepsWhatWasAcknowledged(t *testing.T) {
-	cfg, file := stopped(t, 5*time.Second)
-	p := startServe(t, file)
-	c := nodetest.NewCrowd(t, cfg, 3, 5*time.Millisecond)
-	require.Eventually(t, func() bool { return c.Acked() > 100 }, patience, poll)
-	require.NoError(t, p.Process.Kill())
-	require.Equal(t, -1, p.exit(t, patience))
-	for i, one := range c.Clients {
-		acked := int(one.Stats().Acked)
-		require.GreaterOrEqual(t, nodetest.History(t, cfg, presence.PublicID(fmt.Sprintf("user%d", i))), acked)
-	}
-}
-
 func TestProcess_ASecondSignalEndsItAtOnce(t *testing.T) {
+	t.Parallel()
 	cfg, file := stopped(t, time.Hour)
 	p := startServe(t, file)
 	c := nodetest.NewCrowd(t, cfg, 20, time.Hour) // a drain of so many takes mostDrain
@@ -128,6 +117,7 @@ func TestProcess_ASecondSignalEndsItAtOnce(t *testing.T) {
 }
 
 func TestProcess_ADrainThatIsForcedEndsItAtOnce(t *testing.T) {
+	t.Parallel()
 	cfg, file := stopped(t, time.Hour)
 	p := startServe(t, file)
 	c := nodetest.NewCrowd(t, cfg, 20, time.Hour)

@@ -21,6 +21,7 @@ func TestReplaySurvivesAKilledNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs real processes")
 	}
+	t.Parallel()
 	cfg, file := stopped(t, time.Second)
 	auth, err := node.NewAuth(cfg)
 	require.NoError(t, err)

@@ -21,11 +21,13 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 // TestScripts runs the command line. Each script has a kith.yaml with free ports.
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata",
 		RequireExplicitExec: true,
@@ -146,11 +148,7 @@ func TestExamplesAreRun(t *testing.T) {
 
 // TestDev runs the examples of kith dev, and what it prints to try.
 func TestDev(t *testing.T) {
-	for _, tool := range []string{"sh", "curl"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("%s is needed to run what kith dev prints", tool)
-		}
-	}
+	servers.Need(t, "curl")
 	n := 0
 	for _, example := range examples(t) {
 		if !strings.HasPrefix(example+" ", "kith dev ") {
@@ -183,7 +181,7 @@ func TestDev(t *testing.T) {
 				require.Eventually(t, func() bool { // what was accepted is on its way
 					answer, err = exec.Command("sh", "-ec", look).CombinedOutput()
 					return err == nil && bytes.Contains(answer, []byte(`"user":"bob"`))
-				}, patience, 50*poll, "%s", answer)
+				}, patience, 10*poll, "%s", answer)
 			} else {
 				require.NotContains(t, string(answer), `"user":"bob"`)
 			}
