@@ -23,8 +23,8 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
-// browser is a test's profile in the headless Chromium. There is one at a time: tests
-// with a browser are not parallel.
+// browser is a test's profile in the headless Chromium. Pages cost much CPU, so only
+// tests that mostly wait are parallel.
 type browser struct {
 	t      testing.TB
 	ctx    context.Context
@@ -64,6 +64,7 @@ func startChromium(profile string) (ctx context.Context, stop func(), err error)
 		// Otherwise each window loads parts of the browser's own interface as web pages.
 		chromedp.Flag("disable-features", "Translate,BlinkGenPropertyTrees,InitialWebUI,WebUIReloadButton,WebUIOmniboxPopup,"+
 			"WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess"),
+		chromedp.Flag("force-prefers-reduced-motion", true), // animations are drawn by the CPU; see motion
 		chromedp.WindowSize(1280, 800),
 	)
 	alloc, endAlloc := chromedp.NewExecAllocator(context.Background(), opts...)

@@ -56,8 +56,9 @@ func dev(t testing.TB, args ...string) string {
 // P4, P7: the first half minute of a newcomer: people walk through the streets, Bob comes up
 // to Alice, somebody asks to be her friend, and somebody whom she asks says yes.
 func TestDev(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t, dev(t))
-	tb := b.open(b.origin, chromedp.EmulateViewport(1440, 900), scheme("light"))
+	tb := b.open(b.origin, chromedp.EmulateViewport(1440, 900), motion("no-preference"))
 	tb.until("offers people", `document.querySelectorAll(".personas button").length >= 2`)
 	tb.capture("dev-who")
 	began := time.Now()
@@ -78,6 +79,7 @@ func TestDev(t *testing.T) {
 		return true;
 	})()`)
 	t.Logf("somebody moves after %v", time.Since(began))
+	tb.run(scheme("light")) // and reduced motion again
 	tb.until("sees Bob come", `/^BBob is nearby2\d0 m, on /.test(document.querySelector(".toast.in")?.textContent)`)
 	t.Logf("Bob has come near after %v", time.Since(began))
 	tb.until("shows it", `new Promise((done) => setTimeout(() => done(true), 500))`)

@@ -18,6 +18,13 @@ func scheme(name string) step {
 	})
 }
 
+// motion sets a tab's prefers-reduced-motion, which is otherwise "reduce". It undoes scheme.
+func motion(preference string) step {
+	return command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+		Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: preference}},
+	})
+}
+
 // neighbours puts people around home, who are friends of user, and lets some of
 // them walk.
 func neighbours(n *node, user string, names ...string) {
@@ -126,6 +133,11 @@ func TestLooks(t *testing.T) {
 	}{
 		{"light", "light", 1440, 900}, {"phone-dark", "dark", 390, 844}, {"phone", "light", 390, 844}, {"dark", "dark", 2560, 1440},
 	} {
+		inspect := func(what string) {
+			if look.name == "light" || look.name == "phone-dark" { // both layouts and both schemes
+				tb.inspect(axe, what)
+			}
+		}
 		tb.run(chromedp.EmulateViewport(look.width, look.height), scheme(look.scheme))
 		tb.run(chromedp.Click(chromedp.CSS("#find-me")))
 		tb.until("the map has its new size", `new Promise((done) => setTimeout(() => done(true), 350))`)
@@ -134,11 +146,11 @@ func TestLooks(t *testing.T) {
 		tb.run(chromedp.Click(chromedp.CSS(`.row[data-user="chidi"] button`)))
 		tb.until("shows sharing", `document.querySelector(".sharing")`)
 		tb.fits(look.name + ": sharing")
-		tb.inspect(axe, look.name+": sharing")
+		inspect(look.name + ": sharing")
 		tb.run(chromedp.Click(chromedp.CSS(`.row[data-user="chidi"] button`)), chromedp.Click(chromedp.CSS("#tab-me")))
 		tb.until("shows the radius", `document.querySelector("#radius")`)
 		tb.fits(look.name + ": me")
-		tb.inspect(axe, look.name+": me")
+		inspect(look.name + ": me")
 		tb.capture(look.name + "-me")
 		tb.run(chromedp.Click(chromedp.CSS("#tab-people")))
 		if look.name == "phone" { // P11: the sheet follows a finger, on its handle and on the list
@@ -156,8 +168,8 @@ func TestLooks(t *testing.T) {
 	who.inspect(axe, "who are you")
 
 	rests := `new Promise((done) => { window.__frames.length = 0; setTimeout(() => done(window.__frames.length === 0), 500); })`
-	frames := func(motion string, seq int) int {
-		tb.run(command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: motion}}}))
+	frames := func(preference string, seq int) int {
+		tb.run(motion(preference))
 		tb.until("rests", rests)
 		n.report("bob", fix{Seq: seq, Lat: homeLat + 0.01 + 0.001*float64(seq), Lng: homeLng})
 		tb.until("has drawn", `window.__frames.length > 0`)

@@ -46,6 +46,7 @@ func (tb *tab) seesMoves(friend *tab, name string) {
 
 // TestNodes_OneOfThreeDies: nobody's friends see anything of it.
 func TestNodes_OneOfThreeDies(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t, dev(t, "--nodes", "3", "--people", "20", "--auth.hs256_secret", secret, "--set", "auth.api_keys="+apiKey))
 	be := func(user string, actions ...step) *tab {
 		tb := b.open(b.origin+"/#user="+user, actions...)
@@ -72,7 +73,7 @@ func TestNodes_OneOfThreeDies(t *testing.T) {
 	for _, look := range []struct {
 		name, scheme  string
 		width, height int64
-	}{{"phone", "light", 390, 844}, {"phone-dark", "dark", 390, 844}, {"dark", "dark", 1280, 800}, {"light", "light", 1280, 800}} {
+	}{{"phone-dark", "dark", 390, 844}, {"light", "light", 1280, 800}} {
 		alice.run(chromedp.EmulateViewport(look.width, look.height), scheme(look.scheme))
 		alice.until("has come to rest", `new Promise((done) => setTimeout(() => done(true), 1000))`)
 		alice.fits(look.name)

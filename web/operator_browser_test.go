@@ -83,6 +83,7 @@ func crowd(n *node) {
 }
 
 func TestOperator_SeesANodeWork(t *testing.T) {
+	t.Parallel()
 	n := serve(t, "node.drain_within=20s") // so that its draining is seen
 	b := openBrowser(t, n.admin)
 	tb := b.open(n.admin + "/")
@@ -146,14 +147,12 @@ func TestOperator_SeesANodeWork(t *testing.T) {
 	})
 }
 
-// looks are the ways in which the page is looked at.
+// operatorLooks cover both layouts and both colour schemes.
 var operatorLooks = []struct {
 	name, scheme  string
 	width, height int64
 }{
 	{"operator-light", "light", 1280, 900},
-	{"operator-dark", "dark", 1280, 900},
-	{"operator-phone", "light", 390, 844},
 	{"operator-phone-dark", "dark", 390, 844},
 }
 

@@ -10,6 +10,7 @@ import (
 )
 
 func TestOperator_ShowsTheCluster(t *testing.T) {
+	t.Parallel()
 	settings := []string{ // without node.name
 		"store.url=" + pgtest.URL(t), "redis.url=redis://" + miniredis.RunT(t).Addr(),
 		"cluster.secret=" + apiKey, "cluster.gossip=127.0.0.1:0", "cluster.link=127.0.0.1:0",

@@ -71,7 +71,7 @@ func TestPhone_SaysWhoCanSeeTheUser(t *testing.T) {
 	n.befriend("alice", "bob")
 	n.report("alice", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
 	n.report("bob", fix{Lat: homeLat + 3, Lng: homeLng, Seq: 1})
-	tb := openBrowser(t, n.url).signIn(n.url, "alice", phone)
+	tb := openBrowser(t, n.url).signIn(n.url, "alice", phone, motion("no-preference")) // checkHousehold needs an animated zoom
 	tb.has("#rule", "within 8.0 km, or up to 50 km")
 	tb.has(`.row[data-user="bob"]`, "")
 	require.False(t, eval[bool](tb, standing("bob", "far")))

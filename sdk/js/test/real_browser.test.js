@@ -45,6 +45,7 @@ test("J1: in Chromium, fixes of a page that was left go out from the next one, o
   const profile = mkdtempSync(join(tmpdir(), "kith-js-chromium-"));
   const query = new URLSearchParams({ first: "", url: server.http, token: token("alice") });
   const flags = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking", "--disable-component-update"];
+  flags.push("--disable-features=InitialWebUI,WebUIReloadButton,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI"); // its own interface
   const child = spawn(browser, [...flags, `--user-data-dir=${profile}`, "--remote-debugging-port=0", `${origin}/test/page.html?${query}`], { stdio: "ignore", detached: true });
   const over = new Promise((resolve) => child.once("exit", resolve));
   t.after(async () => {
