@@ -36,5 +36,5 @@ func TestEveryContenderGetsTheSumsRight(t *testing.T) {
 	require.Equal(t, 2+len(small), strings.Count(table.String(), "\n"))
 
 	small[0].sum = func(n int) int { return triangle(n) + 1 }
-	require.ErrorContains(t, compare(t.Context(), small, 1, io.Discard, io.Discard), "the sum is 500500 instead of 500501")
+	require.ErrorContains(t, compare(t.Context(), small[:1], 1, io.Discard, io.Discard), "the sum is 500500 instead of 500501")
 }

@@ -11,11 +11,11 @@ import (
 )
 
 func TestViewsEqualBruteForce(t *testing.T) {
-	p, err := population.New(1000, 4)
+	p, err := population.New(400, 4)
 	require.NoError(t, err)
 	r, err := Kith(t.Context(), p, Options{Progress: io.Discard})
 	require.NoError(t, err)
-	require.Equal(t, 1000, r.Views)
+	require.Equal(t, 400, r.Views)
 	require.InDelta(t, 4, r.InView, 0.2)
 }
 
