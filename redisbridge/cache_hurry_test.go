@@ -17,6 +17,7 @@ import (
 // find the ones of the other shard in the time that they have, and the other is
 // charged with nothing.
 func TestCache_one_shard_hangs(t *testing.T) {
+	t.Parallel()
 	long(t)
 	one, two := mini(t), newSieve(t, mini(t).Addr())
 	c := openCache(t, one.url(), func(o *CacheOptions) {

@@ -15,6 +15,7 @@ import (
 // A replica that sentinels promote is found by itself, and users are written
 // again.
 func TestCache_sentinel_promotes(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	p := launch(t)
 	q := launch(t, "--replicaof", "127.0.0.1 "+fmt.Sprint(p.port), "--repl-diskless-sync-delay", "0")

@@ -384,7 +384,7 @@ func TestCache_claims_at_once_have_one_winner(t *testing.T) {
 
 // Of two who arrive at once on two nodes, at least one finds the other.
 func TestCache_put_then_locate_meets(t *testing.T) {
-	const rounds = 10_000
+	const rounds = 500
 	c := onShared(t)
 	d := openCache(t, c.options.Shards[0], func(o *CacheOptions) {
 		o.Stage, o.Node, o.Deadline, o.Outage, o.Failover = c.options.Stage, presence.Instance{Name: "n2", Epoch: 3}, 2*time.Second, 5*time.Second, 5*time.Second

@@ -166,6 +166,7 @@ var obstacles = map[string]func(up bool, burst []byte) bool{
 // A server that answers looks and does no work is out after as long as one that is
 // silent, stays out for as long as that is so, and is back once.
 func TestCache_a_server_that_only_answers_looks(t *testing.T) {
+	t.Parallel()
 	long(t)
 	for name, holds := range obstacles {
 		for _, reset := range []bool{false, true} {
@@ -210,6 +211,7 @@ func TestCache_a_server_that_only_answers_looks(t *testing.T) {
 }
 
 func TestCache_standby_takes_over_from_a_server_that_only_answers_looks(t *testing.T) {
+	t.Parallel()
 	long(t)
 	for name, holds := range obstacles {
 		t.Run(name, func(t *testing.T) {
@@ -237,6 +239,7 @@ func TestCache_standby_takes_over_from_a_server_that_only_answers_looks(t *testi
 
 // Two servers of which neither works do not take over from each other for ever.
 func TestCache_neither_of_two_works(t *testing.T) {
+	t.Parallel()
 	long(t)
 	p, q := newSieve(t, mini(t).Addr()), newSieve(t, mini(t).Addr())
 	c := openCache(t, p.url()+"|"+q.url(), impatient)

@@ -56,6 +56,7 @@ func rawCluster(tb testing.TB, nodes []*process) redis.UniversalClient {
 }
 
 func TestCluster(t *testing.T) {
+	t.Parallel()
 	nodes := launchCluster(t)
 	raw := rawCluster(t, nodes)
 	// A bridge finds the server of its keys from whichever it was told.
@@ -65,7 +66,10 @@ func TestCluster(t *testing.T) {
 		cleanUp(t, b)
 		return subject{b, t, raw, pass}
 	}
-	t.Run("Contract", func(t *testing.T) { contract(t, subjects) })
+	t.Run("Contract", func(t *testing.T) {
+		soakOnly(t)
+		contract(t, subjects)
+	})
 	t.Run("Differ", func(t *testing.T) { registrytest.Differ(t, subjects) })
 	t.Run("ASlotMoves", func(t *testing.T) { slotMoves(t, nodes) })
 	t.Run("TheMasterOfTheSlotIsGone", func(t *testing.T) { masterGone(t, nodes) })
@@ -113,6 +117,7 @@ func masterGone(t *testing.T, nodes []*process) {
 
 // Who starts before the cluster answers follows it like one who starts after.
 func TestCluster_that_was_away_at_the_start(t *testing.T) {
+	t.Parallel()
 	long(t)
 	ctx := context.Background()
 	nodes := launchCluster(t)

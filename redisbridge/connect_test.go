@@ -32,6 +32,7 @@ func slotOwner(t *testing.T, nodes []*process, key string) (slot, index int) {
 }
 
 func TestConnect_RedisCluster(t *testing.T) {
+	t.Parallel()
 	nodes := launchCluster(t)
 	t.Run("DetectedWithoutINFO", func(t *testing.T) { detectedWithoutInfo(t, nodes) })
 	t.Run("SlotMigration", func(t *testing.T) { slotMigration(t, nodes) })
@@ -151,6 +152,7 @@ func tlsFlags(t *testing.T, roots *x509.CertPool, host string) (port string, fla
 // The URL names localhost, and the sentinel announces the primary as 127.0.0.1, as a
 // cluster announces its nodes.
 func TestConnect_SentinelWithTLSAndUser(t *testing.T) {
+	t.Parallel()
 	for host, want := range map[string]string{"127.0.0.1": "", "localhost": "", "other.invalid": "its certificate is for another name"} {
 		roots := x509.NewCertPool()
 		port, flags := tlsFlags(t, roots, host)

@@ -2,12 +2,14 @@ package redisbridge
 
 import (
 	"context"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/registry"
 	"github.com/kith-nearby/kith/registry/registrytest"
 )
@@ -108,28 +110,25 @@ func TestDiffer_on_miniredis(t *testing.T) {
 	registrytest.Differ(t, miniSubjects(t))
 }
 
+// miniSubjects skips the test if a real server runs the same scripts, which is much faster.
 func miniSubjects(t *testing.T) opener {
+	if os.Getenv(servers.RedisVariable) != "" {
+		soakOnly(t)
+	}
 	edit := mutation(t)
 	return func(t *testing.T, cfg registry.Config) registrytest.Subject { return onMini(t, cfg, edit) }
 }
 
 func TestContract_on_a_server(t *testing.T) {
-	contract(t, serverSubjects(t))
-}
-
-func TestDiffer_on_a_server(t *testing.T) {
-	registrytest.Differ(t, serverSubjects(t))
-}
-
-func serverSubjects(t *testing.T) opener {
+	t.Parallel()
 	url := realRedis(t)
 	o, err := redis.ParseURL(url)
 	require.NoError(t, err)
-	return func(t *testing.T, cfg registry.Config) registrytest.Subject {
+	contract(t, func(t *testing.T, cfg registry.Config) registrytest.Subject {
 		b := open(t, url, func(o *Options) { o.Liveness = cfg }, unhurried)
 		cleanUp(t, b)
 		return subject{b, t, rawTo(t, o.Addr), pass}
-	}
+	})
 }
 
 // pass lets time pass on a server that has its own.

@@ -177,9 +177,7 @@ func TestMutants_of_scripts_are_found(t *testing.T) {
 	if os.Getenv(mutantVariable) != "" {
 		return // this process is one
 	}
-	if os.Getenv("KITH_SOAK") == "" {
-		t.Skip("runs in make soak")
-	}
+	soakOnly(t)
 	bin := filepath.Join(t.TempDir(), "mutants")
 	built, err := exec.Command("go", "test", "-c", "-o", bin, ".").CombinedOutput()
 	require.NoError(t, err, string(built))

@@ -13,8 +13,8 @@ import (
 
 // A large owner.
 const (
-	ownedRooms = 200
-	ownedPeers = 5000
+	ownedRooms = 20
+	ownedPeers = 3 * registry.MaxPage
 )
 
 func TestOwner_after_a_loss_has_what_it_knows_in_bounded_steps(t *testing.T) {

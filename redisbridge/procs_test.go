@@ -2,6 +2,7 @@ package redisbridge
 
 import (
 	"net/netip"
+	"os"
 	"testing"
 	"time"
 
@@ -63,6 +64,13 @@ func sparePort(tb testing.TB) string {
 	address, err := port.Spare()
 	require.NoError(tb, err)
 	return port.Of(address)
+}
+
+func soakOnly(t *testing.T) {
+	t.Helper()
+	if os.Getenv("KITH_SOAK") == "" {
+		t.Skip("runs in make soak")
+	}
 }
 
 // long skips a test that takes its time under -short.

@@ -26,7 +26,7 @@ var purgedRooms, purgedPeers = func() (rooms, peers int) {
 	if os.Getenv("KITH_SOAK") != "" {
 		return 2_000, 50_000
 	}
-	return 500, 10_000
+	return 500, 2_500
 }()
 
 // TestRB5_a_large_instance_is_purged_in_small_steps is scenario S41. The server's

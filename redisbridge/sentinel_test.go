@@ -17,6 +17,7 @@ import (
 // replica that was promoted, says that it is another server, and knows what had
 // been replicated.
 func TestSentinel(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	primary := launch(t, "--repl-diskless-sync-delay", "0")
 	replica := launch(t, "--replicaof", fmt.Sprintf("127.0.0.1 %d", primary.port))

@@ -25,7 +25,7 @@ var pageTests = []test{
 }
 
 func testSweep(t *testing.T, s *fixture) {
-	const rooms = 2000
+	const rooms = about + registry.MaxPage
 	lives := []registry.Life{s.start("n1"), s.start("n2")}
 	want := map[presence.RoomID]bool{}
 	for i := range rooms {
