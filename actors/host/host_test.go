@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"flag"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -19,7 +20,12 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-func TestMain(m *testing.M) { os.Exit(leak.Check(m.Run, nil)) }
+func TestMain(m *testing.M) {
+	if err := flag.Set("rapid.checks", "25"); err != nil { // make soak has more
+		panic(err)
+	}
+	os.Exit(leak.Check(m.Run, nil))
+}
 
 // toyKind is a kind of actor outside the shards.
 const toyKind = actors.Kind(200)

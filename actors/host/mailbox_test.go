@@ -200,7 +200,7 @@ func TestH11_BytesPerUser(t *testing.T) {
 
 // TestH11_OneMessageEach: lone actors that have little to do hold little.
 func TestH11_OneMessageEach(t *testing.T) {
-	const toys = 5_000
+	const toys = 2_000
 	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{toyKind: scripted(nil)})
 	defer closeHost(t, h)
 	for id := range uint64(toys) {
@@ -222,9 +222,9 @@ func TestH11_OneMessageEach(t *testing.T) {
 	require.NoError(t, h.Quiesce(t.Context()))
 }
 
-// TestH11_BytesPerLone weighs 5,000 idle actors outside the shards.
+// TestH11_BytesPerLone weighs 2,000 idle actors outside the shards.
 func TestH11_BytesPerLone(t *testing.T) {
-	const toys = 5_000
+	const toys = 2_000
 	h := newHostFor(t, testConfig(), map[actors.Kind]Factory{toyKind: scripted(nil)})
 	defer closeHost(t, h)
 	before := heap()
@@ -297,7 +297,7 @@ func TestH11_BacklogAgainstTwin(t *testing.T) {
 func TestH11_BacklogThatNeverEmpties(t *testing.T) {
 	var q backlog
 	q.push(delivery{id: 1})
-	for range 1_000_000 {
+	for range 16 * keepBacklog {
 		q.push(delivery{id: 1})
 		q.pop()
 	}

@@ -295,14 +295,9 @@ func newBench(t testing.TB, change func(*HTTPConfig)) *bench {
 	t.Helper()
 	b := &bench{
 		t: t, auth: edgetest.Auth(t), reg: prometheus.NewRegistry(), log: &bytes.Buffer{}, now: edgetest.Now,
-		fakeNode: &fakeNode{
-			ids:     map[presence.PublicID]presence.UserID{},
-			friends: map[presence.PublicID]map[presence.PublicID]presence.Share{},
-			history: map[presence.UserID][]ports.HistoryRow{}, near: map[presence.UserID][]presence.Near{},
-		},
+		fakeNode: &fakeNode{},
 	}
-	b.id("ann")
-	b.id("bob")
+	b.reset()
 	cfg := HTTPConfig{
 		Origins: edge.NewOrigins([]string{"https://app.example.org"}, false), Now: func() time.Time { return b.now },
 		Durable: edgetest.Patience, RequestsPerS: 1, Requests: 1000,
@@ -319,6 +314,17 @@ func newBench(t testing.TB, change func(*HTTPConfig)) *bench {
 	ports := HTTPPorts{Live: b, Views: b, Accounts: b, Operator: b, Histories: b, Webhooks: b, Readiness: b, Hub: b.hub, Rooms: fakeRooms{b}}
 	b.handler = NewPublicHandler(cfg, ports, b.auth, sockets, log, b.reg)
 	return b
+}
+
+// reset leaves two users without data. It is much cheaper than a new handler.
+func (b *bench) reset() {
+	*b.fakeNode = fakeNode{
+		hub: b.hub, ids: map[presence.PublicID]presence.UserID{},
+		friends: map[presence.PublicID]map[presence.PublicID]presence.Share{},
+		history: map[presence.UserID][]ports.HistoryRow{}, near: map[presence.UserID][]presence.Near{},
+	}
+	b.id("ann")
+	b.id("bob")
 }
 
 func (b *bench) token(user presence.PublicID) string {

@@ -30,6 +30,7 @@ func (n *fakeNode) DeleteHistory(_ context.Context, user presence.PublicID, from
 
 func TestDeleteHistory(t *testing.T) {
 	const own, theirs = "/v1/history", "/v1/users/ann/history"
+	b := newBench(t, nil)
 	for _, c := range []struct {
 		who, target  string
 		status, left int
@@ -52,7 +53,7 @@ func TestDeleteHistory(t *testing.T) {
 		{"operator", theirs + "?before=2020-01-01", 400, 2},
 		{"operator", "/v1/users/carl/history", 404, 2},
 	} {
-		b := historyBench(t)
+		b.history[b.id("ann")] = []ports.HistoryRow{fullRow(t), bareRow(t)}
 		require.Equal(t, c.status, b.call(c.who, "DELETE", c.target, "").Code, c.target)
 		require.Len(t, b.history[b.id("ann")], c.left, c.target)
 	}

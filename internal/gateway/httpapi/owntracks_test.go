@@ -48,6 +48,7 @@ func TestHT1_OwnTracksLocation(t *testing.T) {
 }
 
 func TestOwnTracksDevice(t *testing.T) {
+	b := newBench(t, nil)
 	for name, tt := range map[string]struct{ topic, header, want string }{
 		"neither":         {"", "", "default"},
 		"topic":           {"owntracks/ann/pixel", "", "pixel"},
@@ -61,7 +62,7 @@ func TestOwnTracksDevice(t *testing.T) {
 		"long header":     {"", strings.Repeat("d", 65), "phone-49eee50bcf3d9973"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, nil)
+			b.reset()
 			message, _ := json.Marshal(map[string]any{"_type": "location", "lat": 1, "lon": 2, "tst": 1799999990, "topic": tt.topic})
 			got := b.track(string(message), "X-Limit-D", tt.header)
 			require.Equal(t, 200, got.StatusCode)

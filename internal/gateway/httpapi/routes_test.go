@@ -62,9 +62,12 @@ func (b *bench) callAs(who, method, path, body string, headers ...string) *http.
 }
 
 func TestEveryRouteWorks(t *testing.T) {
+	b := newBench(t, nil)
 	for _, r := range routes {
 		t.Run(r.method+" "+r.path, func(t *testing.T) {
-			got := newBench(t, nil).callAs(r.who, r.method, r.path, r.body)
+			b.t = t
+			b.reset()
+			got := b.callAs(r.who, r.method, r.path, r.body)
 			require.Equal(t, r.status, got.StatusCode)
 			require.Equal(t, "nosniff", got.Header.Get("X-Content-Type-Options"))
 			require.Equal(t, "no-store", got.Header.Get("Cache-Control"))
@@ -147,8 +150,8 @@ func TestHT3_PortErrorsBecomeProblems(t *testing.T) {
 		{ports.ErrSelf, 400, "bad_field"},
 		{errors.New("disk on fire at 51.5, -0.12"), 500, "internal"},
 	}
+	b := newBench(t, nil)
 	for _, tt := range tests {
-		b := newBench(t, nil)
 		b.failure = tt.err
 		w := b.call("operator", "PUT", "/v1/users/ann/friends/bob", "")
 		edgetest.Problem(t, w, tt.status, tt.code)

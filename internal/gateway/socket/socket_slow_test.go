@@ -65,6 +65,12 @@ func TestGW15_WhoReadsSlowlyStays(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes its time; left out with -short")
 	}
+	t.Run("default", readsSlowly)
+	t.Run(withoutPoller+"/ReadsSlowly", readsSlowly)
+}
+
+func readsSlowly(t *testing.T) {
+	t.Parallel()
 	s := newStage(t, func(c *SocketConfig) {
 		c.StallAfter, c.SendBuffer, c.FlushBytes = 3*time.Second, 4096, 4096
 		c.PingEvery, c.PongWithin = 300*time.Millisecond, 300*time.Millisecond

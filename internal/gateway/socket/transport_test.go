@@ -40,7 +40,6 @@ func TestTransports(t *testing.T) {
 			t.Run(transport+"/"+name, test)
 		}
 	}
-	t.Run(withoutPoller+"/ReadsSlowly", TestGW15_WhoReadsSlowlyStays)
 }
 
 // listen starts the server on the transport that the test's name selects.
