@@ -46,7 +46,6 @@ func (tb *tab) seesMoves(friend *tab, name string) {
 
 // TestNodes_OneOfThreeDies: nobody's friends see anything of it.
 func TestNodes_OneOfThreeDies(t *testing.T) {
-	t.Parallel()
 	b := openBrowser(t, dev(t, "--nodes", "3", "--people", "20", "--auth.hs256_secret", secret, "--set", "auth.api_keys="+apiKey))
 	be := func(user string, actions ...step) *tab {
 		tb := b.open(b.origin+"/#user="+user, actions...)
