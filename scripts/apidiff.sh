@@ -1,7 +1,7 @@
 #!/bin/sh
 # Fails if an exported Go name of a past release is missing or has changed incompatibly.
 # Test kits (packages whose names end in "test", and those below them) are exempt.
-# At a release, `sh scripts/apidiff.sh --write COMMIT` adds a snapshot of the working tree.
+# At a release, `sh scripts/apidiff.sh --write COMMIT` adds a snapshot of that commit.
 set -eu
 cd "$(dirname "$0")/.."
 go=${GO:-go}
@@ -12,7 +12,10 @@ trap 'rm -rf "$tmp"' EXIT
 
 if [ "${1:-}" = --write ]; then
 	snapshot=$snapshots-${2:?name the commit of the release}.gz
-	GOFLAGS="${GOFLAGS:-} -trimpath" "$go" tool apidiff -m -w "$tmp/api" "$module"
+	git archive -o "$tmp/source.tar" "$2"
+	mkdir "$tmp/source"
+	tar -xf "$tmp/source.tar" -C "$tmp/source"
+	CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-} -trimpath" "$go" -C "$tmp/source" tool apidiff -m -w "$tmp/api" "$module"
 	gzip -9n <"$tmp/api" >"$snapshot"
 	exit
 fi

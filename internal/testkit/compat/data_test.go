@@ -1,14 +1,9 @@
 package compat
 
 import (
-	"bytes"
-	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,32 +15,49 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/node"
-	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/postgres"
 )
 
-var formats = []string{"sqlite-2", "sqlite-12", "sqlite-14", "postgres-2"}
+var formats = []string{"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "postgres-2", "postgres-10"}
+
+// recording is the content of NAME.json.
+type recording struct {
+	Now     int64                     `json:"now"`
+	Browser presence.PushSubscription `json:"browser"` // as it subscribed
+	Calls   []call                    `json:"calls,omitempty"`
+}
+
+// load reads the recording of a format. With -record it first creates one that is missing.
+func load(t *testing.T, format string) (r recording) {
+	file := filepath.Join("testdata", format+".json")
+	if _, err := os.Stat(file); err != nil && *release != "" {
+		record(t, format)
+	}
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &r))
+	require.NotEmpty(t, r.Calls)
+	return r
+}
 
 // TestMigrationKeepsEveryRow allows new tables, columns and rows, but no changed value.
 func TestMigrationKeepsEveryRow(t *testing.T) {
 	for _, format := range formats {
 		t.Run(format, func(t *testing.T) {
-			cfg := nodetest.Config(t)
-			db := restore(t, format, &cfg)
+			load(t, format)
+			db := newDatabase(t, format)
+			db.restore(t, format)
 			before := map[string][]string{}
 			for _, query := range db.queries(t) {
 				before[query] = db.rows(t, query)
 			}
 			require.NotEmpty(t, before)
 
-			var store io.Closer
-			var err error
-			if cfg.Store.Postgres() {
-				store, err = postgres.Open(t.Context(), db.address, postgres.Options{})
-			} else {
-				store, err = node.OpenStore(t.Context(), &cfg, slog.New(slog.DiscardHandler))
-			}
+			cfg := config.Default()
+			cfg.Store.URL = db.url
+			store, err := node.OpenDatabase(t.Context(), &cfg, slog.New(slog.DiscardHandler))
 			require.NoError(t, err)
 			require.NoError(t, store.Close())
 
@@ -62,74 +74,52 @@ func TestMigrationKeepsEveryRow(t *testing.T) {
 }
 
 func TestResponsesMatchTheRelease(t *testing.T) {
-	for _, name := range append(formats, "postgres-2 converted") {
-		format, convert := strings.CutSuffix(name, " converted")
+	for _, name := range append(formats, "postgres-2 compacted", "postgres-10 compacted") {
+		format, compacted := strings.CutSuffix(name, " compacted")
 		t.Run(name, func(t *testing.T) {
-			var recorded struct {
-				Now   int64
-				Calls []struct {
-					User presence.PublicID // "" = Key
-					Key  string            // of a device or browser; "" = the API key
-					Path string
-					Post json.RawMessage // nil = a GET request
-					Body any
-				}
+			recorded := load(t, format)
+			s := restore(t, format, recorded.Browser)
+			cfg := s.cfg
+			// The node's clock is set back, because rooms, messages and positions expire. The archive
+			// uses the real clock, and would otherwise take more days as the data gets older.
+			age := time.Since(time.UnixMilli(recorded.Now))
+			s.now = func() time.Time { return time.Now().Add(-age) }
+			cfg.History.ArchiveAfter += age
+			if compacted {
+				compact(t, &cfg)
 			}
-			text, err := os.ReadFile(filepath.Join("testdata", format+".json"))
-			require.NoError(t, err)
-			require.NoError(t, json.Unmarshal(text, &recorded))
-			require.NotEmpty(t, recorded.Calls)
-
-			cfg, age := nodetest.Config(t), time.Since(time.UnixMilli(recorded.Now))
-			restore(t, format, &cfg)
-			if convert {
-				db, err := postgres.Open(t.Context(), cfg.Store.URL, postgres.Options{})
-				require.NoError(t, err)
-				var converted int
-				require.NoError(t, db.PackHistory(t.Context(), false, func(_ string, fixes int) { converted = fixes }))
-				require.Positive(t, converted)
-				require.NoError(t, db.Close())
-			}
-			now := func() time.Time { return time.Now().Add(-age) } // rooms expire
-			n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler), Now: now})
+			n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler), Now: s.now})
 			require.NoError(t, err)
 			defer func() { require.NoError(t, n.Close(t.Context())) }()
-			auth, err := node.NewAuth(&cfg)
-			require.NoError(t, err)
 			for _, call := range recorded.Calls {
-				bearer := cmp.Or(call.Key, nodetest.Key)
-				if call.User != "" {
-					bearer, err = auth.Issue(call.User, time.Hour, now())
-					require.NoError(t, err)
-				}
 				check := func(c require.TestingT) {
-					requireIncludes(c, call.Body, request(t.Context(), c, n.PublicURL()+call.Path, bearer, call.Post), fmt.Sprint(call.User, call.Path))
+					requireIncludes(c, call.Body, s.do(c, call), fmt.Sprint(call.User, " ", call.Path))
 				}
-				if call.Path != "/v1/me" {
+				// /v1/me lists the devices that the user's actor knows, and actors are restored after Open.
+				if call.Poll || call.Path == "/v1/me" {
+					require.EventuallyWithT(t, func(c *assert.CollectT) { check(c) }, time.Minute, 20*time.Millisecond)
+				} else {
 					check(t)
-					continue
 				}
-				// It lists the devices that the user's actor knows, and actors are restored after Open.
-				require.EventuallyWithT(t, func(c *assert.CollectT) { check(c) }, time.Minute, 100*time.Millisecond)
 			}
 		})
 	}
 }
 
-func request(ctx context.Context, t require.TestingT, url, bearer string, post []byte) (body any) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, bytes.NewReader(post))
+// compact converts and packs all history, and rewrites the objects that have late or deleted fixes.
+func compact(t *testing.T, cfg *config.Config) {
+	history := postgres.HistoryOptions{ArchiveURL: cfg.History.ArchiveURL, ArchiveAfter: cfg.History.ArchiveAfter}
+	db, err := postgres.Open(t.Context(), cfg.Store.URL, postgres.Options{History: history})
 	require.NoError(t, err)
-	if post != nil {
-		req.Method = http.MethodPost
-		req.Header.Set("Content-Type", "application/json")
+	defer func() { require.NoError(t, db.Close()) }()
+	var done int
+	progress := func(_ string, fixes int) { done = max(done, fixes) }
+	require.NoError(t, db.PackHistory(t.Context(), true, progress))
+	require.Positive(t, done)
+	if done = 0; history.ArchiveURL != "" {
+		require.NoError(t, db.ArchiveHistory(t.Context(), progress))
+		require.Positive(t, done)
 	}
-	req.Header.Set("Authorization", "Bearer "+bearer)
-	resp, err := http.DefaultClient.Do(req)
-	require.NoError(t, err)
-	defer resp.Body.Close()
-	require.Equal(t, http.StatusOK, resp.StatusCode, url)
-	require.NoError(t, json.NewDecoder(resp.Body).Decode(&body))
-	return body
 }
 
 // requireIncludes compares JSON values. Objects may have gained fields.

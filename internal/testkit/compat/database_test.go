@@ -3,7 +3,6 @@ package compat
 import (
 	"compress/gzip"
 	"database/sql"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -14,39 +13,34 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
-	"github.com/kith-nearby/kith/internal/testkit/servers"
-	"github.com/kith-nearby/kith/node"
-	"github.com/kith-nearby/kith/node/config"
 )
 
-var install = flag.Bool("install", false, "without a shared PostgreSQL, install and start one instead of skipping its tests")
-
-// database is a restored database of a release.
+// database is the database of a test.
 type database struct {
 	driver, address string
+	url             string // store.url
 	columns         string // a query for each table and its quoted columns
 }
 
-// restore creates the database of a format and points cfg at it.
-func restore(t *testing.T, format string, cfg *config.Config) database {
+// newDatabase returns an empty database for a format.
+func newDatabase(t *testing.T, format string) database {
 	if strings.HasPrefix(format, "sqlite") {
-		file := node.DatabaseFile(cfg)
-		require.NoError(t, os.WriteFile(file, unpack(t, format+".db.gz"), 0o600))
-		return database{"sqlite", file, `SELECT '"' || group_concat(c.name, '", "') || '" FROM "' || t.name || '"'
+		file := filepath.Join(t.TempDir(), "kith.db")
+		return database{"sqlite", file, "sqlite:" + file, `SELECT '"' || group_concat(c.name, '", "') || '" FROM "' || t.name || '"'
 			FROM sqlite_schema t, pragma_table_info(t.name) c WHERE t.type = 'table' GROUP BY t.name`}
 	}
-	if *install && os.Getenv(servers.PostgresVariable) == "" {
-		require.NoError(t, servers.Require(t.Context(), os.Stdout, map[string]string{"postgres": "postgresql"}))
-		p, url, err := servers.Postgres(t.Context(), filepath.Join(servers.Dir(t), "postgres"), servers.Options{})
-		require.NoError(t, err)
-		t.Cleanup(p.Stop)
-		t.Setenv(servers.PostgresVariable, url)
-	}
 	url := pgtest.URL(t)
-	pgtest.Exec(t, url, string(unpack(t, format+".sql.gz")))
-	cfg.Store.URL = url
-	return database{"pgx", url, `SELECT string_agg(quote_ident(column_name), ', ') || ' FROM ' || quote_ident(table_name)
+	return database{"pgx", url, url, `SELECT string_agg(quote_ident(column_name), ', ') || ' FROM ' || quote_ident(table_name)
 		FROM information_schema.columns WHERE table_schema = current_schema() GROUP BY table_name`}
+}
+
+// restore fills an empty database with the data of a format.
+func (d database) restore(t *testing.T, format string) {
+	if d.driver == "sqlite" {
+		require.NoError(t, os.WriteFile(d.address, unpack(t, format+".db.gz"), 0o600))
+		return
+	}
+	pgtest.Exec(t, d.address, string(unpack(t, format+".sql.gz")))
 }
 
 func unpack(t *testing.T, name string) []byte {
@@ -65,6 +59,7 @@ func (d database) queries(t *testing.T) (queries []string) {
 	for _, table := range d.rows(t, d.columns) {
 		switch {
 		case strings.Contains(table, "sqlite_sequence"): // migrations advance it
+		case d.driver == "sqlite" && strings.Contains(table, "change_log"): // only the running process reads it, so Open empties it
 		case strings.Contains(table, "counter"): // the count of revocations only invalidates caches
 			queries = append(queries, "SELECT "+table+" WHERE name <> 'revocations'")
 		default:
@@ -75,11 +70,11 @@ func (d database) queries(t *testing.T) (queries []string) {
 }
 
 // rows returns the result of a query, each row as text.
-func (d database) rows(t *testing.T, query string) (all []string) {
+func (d database) rows(t *testing.T, query string, args ...any) (all []string) {
 	db, err := sql.Open(d.driver, d.address)
 	require.NoError(t, err)
 	defer db.Close()
-	rows, err := db.QueryContext(t.Context(), query)
+	rows, err := db.QueryContext(t.Context(), query, args...)
 	require.NoError(t, err, query)
 	defer rows.Close()
 	columns, err := rows.Columns()

@@ -1,11 +1,23 @@
 // Package compat holds the tests behind `make compat`: data written by a release must open
 // whole.
 //
-// Each NAME.db.gz in testdata is an SQLite file written by a released binary: sqlite-2 by
-// 79dcd92, sqlite-12 by b5dc03c, sqlite-14 by bac7e9d. postgres-2.sql.gz is a database of
-// bac7e9d, from `pg_dump --inserts --no-owner` without settings and schema names. NAME.json
-// has that binary's responses to requests on it, without the fields that describe live state.
+// The files in testdata were written by released binaries, and are named by schema version:
 //
-// The api*.gz files are the exported APIs of releases. `sh scripts/apidiff.sh --write COMMIT`
-// adds one.
+//	79dcd92  sqlite-2
+//	b5dc03c  sqlite-12
+//	bac7e9d  sqlite-14, postgres-2
+//	5602c1a  sqlite-21, postgres-10
+//
+// NAME.db.gz is an SQLite file, NAME.sql.gz is a PostgreSQL dump, and the folder NAME holds the
+// objects of the archive. NAME.json has that binary's responses, push messages and webhook
+// events on this data, without the fields that describe live state. All positions are synthetic.
+// The api*.gz files are the exported APIs of releases.
+//
+// To add a release:
+//
+//  1. Run `sh scripts/apidiff.sh --write COMMIT`.
+//  2. Add its names to formats. Extend populate and interview with the data that it has added.
+//  3. Build its binary, and run `go test ./internal/testkit/compat -install -record BINARY`
+//     with an absolute path. This records the formats that have no NAME.json.
+//  4. Review NAME.json, and run `make compat`.
 package compat

@@ -1,0 +1,157 @@
+package compat
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/testkit/pushtest"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// credentials are those that the release has issued.
+type credentials struct{ browser, app, invite, disconnected string }
+
+var users = []presence.PublicID{"alice", "bob", "carol", "dave", "erin", "frank", "hugo"}
+
+func jsonf(format string, args ...any) []byte { return fmt.Appendf(nil, format, args...) }
+
+// ago returns a time in Unix milliseconds.
+func ago(d time.Duration) int64 { return time.Now().Add(-d).UnixMilli() }
+
+// report is a call that sends one fix, with all optional fields.
+func report(user presence.PublicID, device string, ts int64, lat float64) call {
+	return call{User: user, Path: "/v1/fixes", Post: jsonf(`{"device":%q,"fixes":[{"seq":%d,"ts":%[2]d,"lat":%.4f,"lng":9.52,
+		"acc":7.5,"alt":455,"speed":1.5,"heading":90,"battery":0.5,"mock":true}]}`, device, ts, lat)}
+}
+
+func ownTracks(key string, lat float64) call {
+	return call{Key: key, Path: "/owntracks", Post: jsonf(`{"_type":"location","lat":%v,"lon":9.52,"tst":%d}`, lat, time.Now().Unix())}
+}
+
+// populate has the release write one of everything. Bob arrives at a place and calls for help,
+// Alice's browser and the webhook have not been told yet, and Carol is offline.
+func (s *site) populate() (keys credentials) {
+	t := s.t
+	s.busy = true
+	s.browser.Answer(slices.Repeat([]pushtest.Answer{{Hang: true}}, 10)...)
+	if s.archive == nil { // SQLite packs rows once it has 262,144
+		var track strings.Builder
+		for i, first := 0, ago(100*time.Hour); i < 263_000; i++ {
+			fmt.Fprintf(&track, "%d,47.1,9.5\n", first+1000*int64(i))
+		}
+		s.run("ts,lat,lng\n"+track.String(), "import", "history", "erin", "-")
+	}
+	defer s.serve()()
+	send := func(user presence.PublicID, method, path, body string, args ...any) map[string]any {
+		response, _ := s.do(t, call{User: user, Method: method, Path: path, Post: jsonf(body, args...)}).(map[string]any)
+		return response
+	}
+	command := func(user presence.PublicID, fields string, args ...any) {
+		s.do(t, call{User: user, Path: "/v1/ws", Post: jsonf(`{"id":"1",`+fields+`}`, args...), Frame: "ok"})
+	}
+	invite := func(user string) string {
+		_, code, _ := strings.Cut(send("", "POST", "/v1/users/"+user+"/invites", "{}")["url"].(string), "#signin=")
+		return code
+	}
+
+	for _, user := range append(users, "gina") {
+		send("", "PUT", fmt.Sprint("/v1/users/", user), `{"name":"%s Ä.","color":"#3b62c4"}`, user)
+	}
+	for _, pair := range []string{"alice/friends/bob", "alice/friends/carol", "alice/friends/dave", "bob/friends/hugo", "bob/friends/gina"} {
+		send("", "PUT", "/v1/users/"+pair, "")
+	}
+	command("alice", `"type":"share","user":"dave","mode":"area","until":%d,"then":"exact"`, ago(-24*time.Hour))
+	command("alice", `"type":"friend","op":"block","user":"erin"`)
+	command("frank", `"type":"friend","op":"request","user":"alice"`)
+	send("alice", "PUT", "/v1/rooms/walk", `{"name":"Walk","capacity":9}`)
+	command("bob", `"type":"room","op":"join","room":"walk"`)
+	command("alice", `"type":"room","op":"pin","room":"walk","key":"meet","lat":47.15,"lng":9.53,"name":"Bridge"`)
+	keys.browser = send("", "POST", "/v1/signin/redeem", `{"invite":%q,"device":"browser"}`, invite("alice"))["key"].(string)
+	keys.app = send("", "POST", "/v1/users/hugo/devices", `{"device":"pixel"}`)["key"].(string)
+	keys.invite, keys.disconnected = invite("carol"), s.token(t, "frank")
+
+	// Each tier of history gets rows. One archived day has a late fix and a pending deletion.
+	const day = 24 * time.Hour
+	deleted := ago(9 * day)
+	for _, user := range []presence.PublicID{"alice", "bob", "gina"} {
+		for i, ts := range []int64{ago(10 * day), ago(10*day) + 1000, deleted, deleted + 1000, ago(day)} {
+			s.do(t, report(user, "phone", ts, 47.1+float64(i)/1000))
+		}
+	}
+	s.do(t, report("frank", "fast clock", ago(-time.Hour), 47.3))
+	send("", "DELETE", "/v1/users/gina", "")
+	if s.archive != nil {
+		s.run("", "history", "compact")
+	}
+	s.do(t, report("alice", "phone", deleted+2000, 47.11))
+	send("bob", "DELETE", fmt.Sprintf("/v1/history?from=%d&to=%d", deleted, deleted+1), "")
+
+	b := s.browser.Subscription
+	s.do(t, call{Key: keys.browser, Method: "PUT", Path: "/v1/me/push", Post: jsonf(`{"endpoint":%q,"keys":{"p256dh":%q,"auth":%q}}`, b.Endpoint, b.P256DH, b.Auth)})
+	send("alice", "PUT", "/v1/me/alerts/bob", `{"places":true,"battery":true}`)
+	send("alice", "PUT", "/v1/me/alerts/carol", `{"near":true,"silent":true}`)
+	send("bob", "PUT", "/v1/me/places/home", `{"name":"Home Ä.","lat":47.14,"lng":9.52,"radius_m":150}`)
+	send("bob", "PUT", "/v1/me/places/school", `{"name":"School","lat":47.16,"lng":9.52,"radius_m":200.5}`)
+	s.do(t, call{User: "carol", Path: "/v1/ws", Post: jsonf(`{"type":"fix","seq":1,"lat":46.5,"lng":9.1,"acc":12}`), Frame: "ack"})
+	s.do(t, report("alice", "phone", ago(0), 47.13))
+	s.do(t, report("bob", "phone", ago(0), 47.15))
+	s.await(call{User: "alice", Path: "/v1/nearby"}, "bob")
+	s.do(t, ownTracks(keys.app, 147)) // is dropped
+	s.await(ownTracks(keys.app, 47.12), "bob")
+	s.do(t, report("bob", "phone", ago(0), 47.14))
+	s.await(call{User: "alice", Path: "/v1/visits"}, "home")
+	send("bob", "POST", "/v1/me/sos", `{"on":true}`)
+	s.await(call{User: "alice", Path: "/v1/ws", Frame: "sos"}, "lat")
+	send("", "PUT", "/v1/users/dave/suspension", "")
+	send("", "POST", "/v1/users/frank/disconnect", "")
+	return keys
+}
+
+// interview returns the release's responses on the restored data.
+func (s *site) interview(keys credentials) (calls []call) {
+	defer s.serve()()
+	// ask waits for the texts in the response, and records it without the fields in live.
+	ask := func(c call, live string, texts ...string) {
+		if c.Poll = len(texts) > 0; c.Poll {
+			c.Body = s.await(c, texts...)
+		} else {
+			c.Body = s.do(s.t, c)
+		}
+		omit(c.Body, strings.Fields(live)...)
+		calls = append(calls, c)
+	}
+	const live = "state connected last_seen peers message"
+	for _, user := range users {
+		for _, path := range []string{"", "/friends", "/history?limit=20", "/devices"} {
+			ask(call{Path: fmt.Sprint("/v1/users/", user, path)}, live)
+		}
+	}
+	ask(call{Path: "/v1/users"}, live)
+	ask(call{Path: "/v1/users/gina", Status: http.StatusNotFound}, live)
+	ask(call{User: "dave", Path: "/v1/me", Status: http.StatusForbidden}, live)
+	ask(call{Key: keys.disconnected, Path: "/v1/me", Status: http.StatusUnauthorized}, live)
+	ask(call{Path: "/v1/signin/preview", Post: jsonf(`{"invite":%q}`, keys.invite)}, "")
+	ask(call{Key: keys.browser, Path: "/v1/me"}, live+" devices")
+	for _, user := range users[:2] {
+		for _, path := range []string{"/v1/rooms", "/v1/me/places", "/v1/me/alerts"} {
+			ask(call{User: user, Path: path}, live)
+		}
+	}
+	ask(call{User: "alice", Path: "/v1/visits"}, "", "home")
+	ask(call{User: "alice", Path: "/v1/ws", Frame: "sos"}, "", "lat")
+	ask(call{User: "alice", Path: "/v1/ws", Post: jsonf(`{"type":"far","on":true}`), Frame: "far"}, "", "offline")
+	ask(call{Path: "inbox"}, "", "push place bob home arrived", "push sos bob true", "webhook place.arrived bob home", "webhook user.sos bob true",
+		"webhook friend.near alice bob", "webhook friend.near bob alice", "webhook friend.near bob hugo", "webhook friend.near hugo bob")
+
+	// The stored state also decides what happens next.
+	ask(call{User: "hugo", Path: "/v1/nearby"}, live, "bob")
+	ask(ownTracks(keys.app, 47.12), "")
+	ask(report("bob", "phone", ago(0), 47.16), "")
+	ask(call{User: "bob", Path: "/v1/me/sos", Post: jsonf(`{"on":false}`)}, "")
+	ask(call{Path: "inbox"}, "id ts timestamp n", "push place bob home left", "push place bob school arrived", "push sos bob false",
+		"webhook place.left bob home", "webhook place.arrived bob school", "webhook user.sos bob false")
+	return calls
+}
