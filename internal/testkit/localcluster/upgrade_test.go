@@ -16,16 +16,32 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// lastRelease is the commit from which a cluster must upgrade one node at a time.
-const lastRelease = "bac7e9d"
-
-// TestFault_RollingUpgrade replaces the nodes of the last release one at a time, under load.
+// TestFault_RollingUpgrade replaces the nodes of a past release one at a time, under load.
 // The first new node migrates the schema. Old nodes must keep working after that, but none
 // is restarted: a binary refuses a schema that is newer than its own.
 func TestFault_RollingUpgrade(t *testing.T) {
 	t.Parallel()
+	for _, r := range []release{
+		{"5602c1a", Options{Archive: true, Settings: pushSettings}, prepareFamily},
+		{"bac7e9d", Options{}, prepareConversion},
+	} {
+		t.Run(r.commit, r.upgrade)
+	}
+}
+
+// release is a commit from which a cluster must upgrade one node at a time.
+type release struct {
+	commit string
+	opt    Options
+	// prepare runs on the old cluster, and returns a check to run after each node's upgrade.
+	prepare func(*testing.T, *Cluster) func(t *testing.T, upgraded *Node)
+}
+
+func (r release) upgrade(t *testing.T) {
 	current := currentBinary(t)
-	c := busyCrowd(t, Options{Binary: releaseBinary(t)})
+	r.opt.Binary = releaseBinary(t, r.commit)
+	c := busyCrowd(t, r.opt)
+	check := r.prepare(t, c.Cluster)
 	c.opt.Binary = current
 	first, last := c.Nodes[0], c.Nodes[len(c.Nodes)-1]
 	for i, n := range c.Nodes {
@@ -39,9 +55,7 @@ func TestFault_RollingUpgrade(t *testing.T) {
 		if n != first { // the first node gets users only when the second one drains
 			require.Positive(t, mixed)
 		}
-		out, err := c.Command("history", "compact").CombinedOutput()
-		require.Error(t, err)
-		require.Contains(t, string(out), "nodes of an earlier release use the database")
+		check(t, n)
 		t.Run("ChangesAfter_"+n.Name, func(t *testing.T) {
 			var couples []*couple
 			for _, change := range privacyChanges {
@@ -56,16 +70,33 @@ func TestFault_RollingUpgrade(t *testing.T) {
 		})
 	}
 	c.verify()
-	eventually(t, 3*time.Minute, func() error { // the nodes convert history by themselves
-		if scrape(last).get(t, "kith_history_converting") != 0 {
-			return errors.New("history is not converted")
-		}
-		return nil
-	})
-	out, err := c.Command("history", "compact").CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	check(t, last)
 	c.verify()
 	assert.NoError(t, c.takeFalseEvents())
+}
+
+// prepareConversion returns a check that history is converted once no old node is left, and not before.
+func prepareConversion(_ *testing.T, c *Cluster) func(*testing.T, *Node) {
+	return func(t *testing.T, upgraded *Node) {
+		if upgraded != c.Nodes[len(c.Nodes)-1] {
+			out, err := c.Command("history", "compact").CombinedOutput()
+			require.Error(t, err)
+			require.Contains(t, string(out), "nodes of an earlier release use the database")
+			return
+		}
+		eventually(t, 3*time.Minute, func() error { // the nodes convert history by themselves
+			if scrape(upgraded).get(t, "kith_history_converting") != 0 {
+				return errors.New("history is not converted")
+			}
+			return nil
+		})
+		c.compact(t)
+	}
+}
+
+func (c *Cluster) compact(t *testing.T) {
+	out, err := c.Command("history", "compact").CombinedOutput()
+	require.NoError(t, err, "%s", out)
 }
 
 // friendsAcross counts the pairs of friends in range that have exactly one member on these nodes.
@@ -84,11 +115,11 @@ func (c *crowd) friendsAcross(nodes []*Node) (pairs int) {
 	return pairs
 }
 
-// releaseBinary builds the last release from git history, unless it is in bin/ already.
-func releaseBinary(t *testing.T) string {
+// releaseBinary builds a release from git history, unless it is in bin/ already.
+func releaseBinary(t *testing.T, commit string) string {
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
-	path := filepath.Join(root, "bin", "kith-"+lastRelease)
+	path := filepath.Join(root, "bin", "kith-"+commit)
 	if _, err := os.Stat(path); err == nil {
 		return path
 	}
@@ -101,11 +132,11 @@ func releaseBinary(t *testing.T) string {
 		}
 		return nil
 	}
-	if err := run(root, "git", "archive", "-o", filepath.Join(source, "source.tar"), lastRelease); err != nil {
-		t.Fatalf("cannot read commit %s. Run `git fetch --unshallow`, or copy that release's binary to %s.\n%v", lastRelease, path, err)
+	if err := run(root, "git", "archive", "-o", filepath.Join(source, "source.tar"), commit); err != nil {
+		t.Fatalf("cannot read commit %s. Run `git fetch --unshallow`, or copy that release's binary to %s.\n%v", commit, path, err)
 	}
 	require.NoError(t, run(source, "tar", "-xf", "source.tar"))
-	require.NoError(t, run(source, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w -X main.version="+lastRelease, "-o", path+".tmp", "./cmd/kith"))
+	require.NoError(t, run(source, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w -X main.version="+commit, "-o", path+".tmp", "./cmd/kith"))
 	require.NoError(t, os.Rename(path+".tmp", path))
 	return path
 }
