@@ -310,7 +310,7 @@ func (c *Conn) onPulse(now time.Duration) {
 func (c *Conn) pulseOpen(now time.Duration) {
 	cfg := &c.sockets.hub.cfg
 	heard := time.Duration(c.heard.Load())
-	if c.pinged != 0 && heard > c.pinged {
+	if c.pinged != 0 && heard >= c.pinged { // the clock need not have advanced before the answer
 		c.pinged = 0
 	}
 	switch {
