@@ -3,6 +3,7 @@ package sqlite
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -24,11 +25,7 @@ const partSlots = 8192
 const markParts = 128
 
 func newMarks(parts int) *marks {
-	m := &marks{slots: make([]presence.Millis, parts*partSlots), dirty: make([]bool, parts)}
-	for i := range m.slots {
-		m.slots[i] = math.MinInt64
-	}
-	return m
+	return &marks{slots: slices.Repeat([]presence.Millis{math.MinInt64}, parts*partSlots), dirty: make([]bool, parts)}
 }
 
 // raise makes the bound of a device at least stamp. It says whether stamp was

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -65,10 +66,9 @@ func openAPIConfig() huma.Config {
 	return config
 }
 
-// document is the OpenAPI document, indented. It leaves out what huma adds of
-// its own and no call ever answers: faults of parameters are 400 here, in the
-// default response.
-func (p *publicAPI) document() ([]byte, error) {
+// completeDocument removes the response 422, which huma adds and no call returns: invalid
+// parameters get 400, in the default response.
+func (p *publicAPI) completeDocument() {
 	for _, item := range p.api.OpenAPI().Paths {
 		for _, op := range []*huma.Operation{item.Get, item.Put, item.Post, item.Delete} {
 			if op == nil {
@@ -81,6 +81,10 @@ func (p *publicAPI) document() ([]byte, error) {
 			op.Responses["4XX"] = answer("The call failed; see code", edge.ProblemType, schemaFor[edge.Problem](p.api))
 		}
 	}
+}
+
+// document is the OpenAPI document, indented.
+func (p *publicAPI) document() ([]byte, error) {
 	raw, err := json.Marshal(p.api.OpenAPI())
 	if err != nil {
 		return nil, fmt.Errorf("describe the API: %w", err)
@@ -93,11 +97,13 @@ func (p *publicAPI) document() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// registerDocument serves the document, which is made once: huma's own handler
-// makes it at the first request, without a lock.
+// registerDocument serves the document. It is encoded at the first request, because that takes
+// longer than the rest of a node's start. Huma's own handler does the same without a lock.
 func (p *publicAPI) registerDocument(mux *http.ServeMux) {
-	doc, err := p.document()
+	p.completeDocument()
+	document := sync.OnceValues(p.document)
 	mux.HandleFunc("GET "+openAPIPath, func(w http.ResponseWriter, _ *http.Request) {
+		doc, err := document()
 		if err != nil {
 			edge.Internal().Write(w)
 			return
