@@ -48,6 +48,8 @@ dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 
 # Random cases are the same each time here, and new ones in make soak and make fuzz.
 test: export RAPID_SEED ?= 1
+# The race detector neither sleeps at exit, nor remaps its shadow memory for each large allocation.
+test: export GORACE ?= atexit_sleep_ms=0 clear_shadow_mmap_threshold=67108864
 test: ## run all tests with the race detector and the services that they ask for (what CI runs)
 	$(GO) run ./internal/testkit/testrun -race -all -- -timeout 40m -vet=off -p 3 -parallel 4
 
@@ -63,7 +65,7 @@ check: ## before each commit: format, vet, staticcheck, architecture, short test
 
 compat: ## check the exported Go API and stored data against past releases
 	@GO='$(GO)' sh scripts/apidiff.sh
-	$(GO) test -vet=off ./internal/testkit/compat -install
+	$(GO) test -v -vet=off ./internal/testkit/compat -install
 
 faults: build ## inject faults into clusters of real processes (Linux, root); FAULTS=regexp SCENARIOS=regexp RUNS=1 USERS=4000
 	KITH_TEST_USERS='$(USERS)' KITH_TEST_RUNS='$(RUNS)' KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(GO) test -tags faults -count 1 -v -timeout 3h -parallel 2 \
@@ -138,14 +140,16 @@ attack: ## try to find out where strangers are, at all latitudes, and without ea
 	KITH_ATTACK=1 $(GO) test -count 1 -run '^TestAttack_' -v -timeout 0 ./node | grep -v '^{'
 
 soak: ## run the long tests: WORLDS=10000 random worlds, a million random cases, SOAK=1h of faults
-	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestU(1_.*Worlds|15_)' -timeout 0 ./actors/user
-	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestRoomWorlds$$' -timeout 0 ./node
+	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestU(1_.*Worlds|14_|15_)' -timeout 0 ./actors/user
+	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestRoomWorlds$$' -timeout 0 ./internal/testkit/worlds
 	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestC4_' -timeout 0 ./actors/actorstest
 	KITH_CLUSTERS=20 $(GO) test -count 1 -run '^TestCluster_People' -timeout 0 ./node
 	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestHistories$$' -timeout 0 ./actors/actorstest/stage
 	KITH_SOAK='$(SOAK)' $(GO) test -count 1 -run '^Test(Mutants|Lasting|RB5)' -timeout 0 ./actors/actorstest/stage ./redisbridge
 	KITH_KILL_ROUNDS=200 $(GO) test -count 1 -run '^TestS4_Killed' -timeout 0 ./store/sqlite
-	$(GO) test -count 1 -run '^TestContract$$' -timeout 0 ./store/sqlite -rapid.checks 1000
+	KITH_SOAK='$(SOAK)' $(GO) test -count 1 -run '^TestContract$$' -timeout 0 ./store/sqlite -rapid.checks 1000
+	KITH_SOAK='$(SOAK)' $(GO) run ./internal/testkit/testrun -ci=false -- -count 1 -run 'Contract|Differ|^TestCluster$$' -timeout 0 ./redisbridge ./store/postgres -rapid.checks 100
+	$(GO) test -count 1 -timeout 0 ./actors/host -rapid.checks 1000
 	$(GO) test -count 1 -timeout 0 ./geo ./presence -rapid.checks 1000000
 	@if grep -rq --include='*_test.go' '^func TestSoak' .; then \
 		KITH_SOAK='$(SOAK)' $(GO) test -count 1 -run '^TestSoak' -v -timeout 0 ./...; fi

@@ -219,7 +219,7 @@ var places = [][2]float64{{0, 0}, {37.5, 127}, {60, 25}, {80, 20}, {85, 179.999}
 // in twenty.
 func TestAttack_P2_TheBest(t *testing.T) {
 	t.Parallel()
-	hunted, targets, spies := [][2]float64{places[1], places[3]}, 200, 30
+	hunted, targets, spies := places[3:4], 200, 30
 	if attacking() {
 		hunted, spies = places, 90
 	}

@@ -111,6 +111,7 @@ func TestE2E_TwoDevicesAreOneUser(t *testing.T) {
 		phone.leave()
 		tw.wait(2 * tw.cfg.Presence.OfflineGrace)
 		require.Empty(t, alice.has(), "bob still has the watch")
+		require.Empty(t, watch.disconnects(), "which answers pings")
 		second := tw.person("bob", "watch")
 		var closed *kith.ClosedError
 		require.ErrorAs(t, <-watch.over, &closed)

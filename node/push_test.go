@@ -17,7 +17,6 @@ import (
 )
 
 func TestPushPort_NeedsAKey(t *testing.T) {
-	t.Parallel()
 	onOneNode(t, func(t *testing.T, tw *town) {
 		require.Nil(t, tw.start().node.pushPort())
 		tw.cfg.Push.PrivateKey = config.Secret(push.NewKey())

@@ -54,7 +54,9 @@ func TestRoomNumbersAndMessages(t *testing.T) {
 		require.Contains(t, alice.last, odd)
 		bob.await("ok", func(m msg) bool { return m["id"] == "s" })
 
-		// Each writes 60 as fast as it may: all come in one order, and those of each in theirs.
+		<-time.After(time.Second) // renews the allowance of messages
+
+		// Each writes 49 as fast as it may: all come in one order, and those of each in theirs.
 		for i := range 49 {
 			for _, p := range []*rawClient{alice, bob} {
 				p.send(msg{"type": "room", "op": "send", "room": room, "text": fmt.Sprint(i), "id": fmt.Sprint("m", i)})

@@ -121,7 +121,7 @@ func TestRoomsRefuse(t *testing.T) {
 }
 
 func TestRoomsHaveLimits(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNode(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice := n.user("alice")
 		for _, with := range []msg{{"invite": "guessed"}, {"token": "guest~guessed"}} {

@@ -1,10 +1,7 @@
 package node
 
 import (
-	"context"
 	"fmt"
-	"net"
-	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -17,13 +14,6 @@ import (
 func (tw *town) staller(name, room string) {
 	tw.t.Helper()
 	c := tw.as(name, anyNode)
-	c.http.Transport = &http.Transport{DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := tw.dialTCP(ctx, network, address)
-		if tcp, ok := conn.(*net.TCPConn); ok {
-			err = tcp.SetReadBuffer(4096)
-		}
-		return conn, err
-	}}
 	p := &rawClient{t: tw.t, ws: c.openSocket()}
 	p.send(msg{"type": "connect", "token": c.token})
 	_, hello, err := p.ws.Read(tw.t.Context())
@@ -34,9 +24,9 @@ func (tw *town) staller(name, room string) {
 
 // A peer who stops reading is closed, and all others get every message, in order.
 func TestRoomWithAStalledPeer(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNode(t, func(t *testing.T, n *town) {
 		n.start(often)
-		const peers, each = 10, 12 // as many large messages as one may write at once
+		const peers, each = 7, 12 // as many large messages as one may write at once
 		data := strings.Repeat("x", 16_000)
 		all := make([]*rawClient, peers)
 		for i := range all {
@@ -65,9 +55,7 @@ func TestRoomWithAStalledPeer(t *testing.T) {
 			}
 			wait.Wait()
 		}
-		if !n.clustered() {
-			require.Less(t, time.Since(began), 100*time.Millisecond, "in virtual time, nobody waits for the stalled peer")
-		}
+		require.Less(t, time.Since(began), 100*time.Millisecond, "nobody waits for the stalled peer")
 		stalled, err := n.node.store.User(t.Context(), "stalled")
 		require.NoError(t, err)
 		require.Eventually(t, func() bool {

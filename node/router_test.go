@@ -39,7 +39,7 @@ func routedPair(t *testing.T, skew time.Duration, changes ...func(*config.Config
 
 func TestRouter_SessionsRiseFromAFreshNodeToAnOlderOne(t *testing.T) {
 	t.Parallel()
-	tw, older, _ := routedPair(t, 20*time.Second, shortGrace)
+	tw, older, _ := routedPair(t, 20*time.Second, func(c *config.Config) { c.Presence.OfflineGrace = time.Second })
 	bob := tw.as("bob", 0).connect("default")
 	bob.fix(1, 1, 1)
 	some := func(list string) func(msg) bool {

@@ -145,7 +145,7 @@ func (s *rawClient) read() msg {
 func (s *rawClient) await(types string, is func(msg) bool) msg {
 	s.t.Helper()
 	fits := func(m msg) bool {
-		return slices.Contains(strings.Fields(types), m["type"].(string)) && (is == nil || is(m))
+		return slices.Contains(strings.Fields(types), fmt.Sprint(m["type"])) && (is == nil || is(m))
 	}
 	if i := slices.IndexFunc(s.seen, fits); i >= 0 {
 		m := s.seen[i]

@@ -112,5 +112,6 @@ func traffic(nodes []*Node) (received int64, pending bool) {
 	return received, pending || sent != received
 }
 
-// shortGrace is for tests that wait for the offline grace in real time.
-func shortGrace(c *config.Config) { c.Presence.OfflineGrace = 3 * time.Second }
+// shortGrace is for tests that wait for the offline grace in real time. It outlasts the
+// differences between the moments at which busy nodes notice a death.
+func shortGrace(c *config.Config) { c.Presence.OfflineGrace = 10 * time.Second }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	backlog    = 128      // connections that wait for Accept
+	backlog    = 1024     // connections that wait for Accept
 	bufferSize = 64 << 10 // unread bytes at which Write blocks
 )
 

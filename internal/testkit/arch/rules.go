@@ -167,7 +167,7 @@ var Folders = []Folder{
 	{Path: "internal/node/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
 	{Path: "examples/convoy", Job: "an example of a program that adds actors; a module of its own", May: []string{"actors", "actors/host", "geo", "node", "node/config"}},
 	{Path: "internal/node/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
-	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith", "registry/registrytest"}},
+	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith"}},
 	{
 		Path: "node/nodetest", Job: "a configuration, clients and an in-memory network for tests of nodes",
 		May: []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port"},
@@ -182,6 +182,7 @@ var Folders = []Folder{
 	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo", "internal/node/database"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "internal/demo", Job: "the simulated town and in-process nodes of kith dev", May: everything},
 	{Path: "internal/testkit/arch", Job: "this"},
+	{Path: "internal/testkit/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},

@@ -12,14 +12,14 @@ const module = "github.com/kith-nearby/kith/"
 
 // longest are the packages whose tests start first, so that none is left to run alone.
 var longest = []string{
-	"sdk/js", "node", "cmd/node/e2e", "internal/testkit/localcluster", "web", "redisbridge", "store/postgres", "internal/cli", "store/sqlite", "actors/host",
+	"node", "web", "store/postgres", "cmd/node/e2e", "redisbridge", "sdk/js", "internal/cli", "internal/testkit/localcluster", "store/sqlite", "actors/host",
 }
 
-// sequential are the packages whose tests start no goroutines. They run without the race
+// sequential are the packages whose tests compute on one goroutine. They run without the race
 // detector, which would find nothing and take five times as long.
 var sequential = []string{
-	"actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper",
-	"geo", "internal/testkit/arch", "internal/trackfile", "node/config", "registry",
+	"internal/testkit/worlds", "actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper",
+	"geo", "internal/rendezvous", "internal/testkit/arch", "internal/trackfile", "node/config", "presence", "registry", "wire",
 }
 
 // raceFlags leave two things without race detection: SQLite itself, which is C code
@@ -27,7 +27,7 @@ var sequential = []string{
 // their tests take twice as long. What calls them is watched.
 var raceFlags = []string{
 	"-race", "-gcflags=modernc.org/sqlite/lib=-race=false", "-gcflags=modernc.org/libc=-race=false",
-	"-gcflags=github.com/yuin/gopher-lua/...=-race=false",
+	"-gcflags=modernc.org/memory=-race=false", "-gcflags=github.com/yuin/gopher-lua/...=-race=false",
 }
 
 // runs returns the arguments of each go test that is to run, one after the other.

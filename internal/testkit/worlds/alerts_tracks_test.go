@@ -1,4 +1,4 @@
-package node
+package worlds
 
 import (
 	"cmp"
@@ -31,7 +31,7 @@ type trackPoint struct {
 
 // recordedTracks returns the tracks of a file in KITH_TEST_DATA or ../shared/data, if it is there.
 func recordedTracks(t *testing.T, name string) map[string][]trackPoint {
-	file, err := os.Open(filepath.Join(cmp.Or(os.Getenv("KITH_TEST_DATA"), "../../shared/data"), name))
+	file, err := os.Open(filepath.Join(cmp.Or(os.Getenv("KITH_TEST_DATA"), "../../../../shared/data"), name))
 	if os.IsNotExist(err) {
 		return nil
 	}
@@ -46,7 +46,9 @@ func recordedTracks(t *testing.T, name string) map[string][]trackPoint {
 			v[i], err = strconv.ParseFloat(row[at+i], 64)
 			require.NoError(t, err)
 		}
-		tracks[row[0]] = append(tracks[row[0]], trackPoint{Fix: presence.Fix{TS: presence.Millis(1000 * v[0])}, truth: point(t, v[1], v[2])})
+		truth, err := geo.FromDegrees(v[1], v[2])
+		require.NoError(t, err)
+		tracks[row[0]] = append(tracks[row[0]], trackPoint{Fix: presence.Fix{TS: presence.Millis(1000 * v[0])}, truth: truth})
 	}
 	return tracks
 }

@@ -1,10 +1,11 @@
-package node
+package worlds
 
 import (
 	"context"
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,7 +19,8 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/internal/node/loader"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/postgres"
@@ -36,7 +38,7 @@ type lastDB interface {
 func onBothStores(t *testing.T, test func(*testing.T, lastDB)) {
 	t.Run("SQLite", func(t *testing.T) { test(t, lastSQLite(t)) })
 	t.Run("PostgreSQL", func(t *testing.T) {
-		db, err := postgres.Open(t.Context(), nodetest.Postgres(t), postgres.Options{Logger: slog.New(slog.DiscardHandler)})
+		db, err := postgres.Open(t.Context(), pgtest.URL(t), postgres.Options{Logger: slog.New(slog.DiscardHandler)})
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, db.Close()) })
 		test(t, db)
@@ -44,7 +46,7 @@ func onBothStores(t *testing.T, test func(*testing.T, lastDB)) {
 }
 
 func lastSQLite(t *testing.T) lastDB {
-	db, err := sqlite.Open(t.Context(), newSQLite(t, t.TempDir()), sqlite.Options{Synchronous: "NORMAL"})
+	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "kith.db"), sqlite.Options{Synchronous: "NORMAL"})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, db.Close()) })
 	return db
@@ -103,11 +105,11 @@ func newLastWorld(t *testing.T, db lastDB, seed uint64, people int) *lastWorld {
 func (w *lastWorld) now() presence.Millis { return presence.Millis(w.Now.UnixMilli()) }
 
 func (w *lastWorld) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
-	return Loader{Store: w.db}.LoadFriends(w.t.Context(), id)
+	return loader.Loader{Store: w.db}.LoadFriends(w.t.Context(), id)
 }
 
 func (w *lastWorld) LoadFriend(id, friend presence.UserID) *actors.FriendLoaded {
-	return Loader{Store: w.db}.LoadFriend(w.t.Context(), id, friend)
+	return loader.Loader{Store: w.db}.LoadFriend(w.t.Context(), id, friend)
 }
 
 func (w *lastWorld) watch(from actors.Address, e *actors.Effect) {

@@ -1,4 +1,4 @@
-package node
+package worlds
 
 import (
 	"context"
@@ -109,7 +109,7 @@ func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 	}
 	h.redis = registrytest.NewRedis(h.cfg)
 	h.Faults.Delay = 20 * time.Millisecond
-	h.Loader = storeLoader{Loader{Store: db}}
+	h.Loader = storeLoader{loader.Loader{Store: db}}
 	now := func() time.Time { return h.Now }
 	h.rooms = &account.Rooms{
 		Accounts: &account.Accounts{Store: db, Tell: h.Send, Now: now, Grace: grace},
@@ -140,7 +140,7 @@ func newHall(t testing.TB, db *sqlite.DB, seed uint64) *hall {
 }
 
 // storeLoader is Loader as a World asks.
-type storeLoader struct{ l Loader }
+type storeLoader struct{ l loader.Loader }
 
 func (s storeLoader) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	return s.l.LoadFriends(context.Background(), id)
@@ -560,23 +560,21 @@ func (h *hall) agree() {
 }
 
 func TestRoomWorlds(t *testing.T) {
-	first, count, patience := uint64(1), uint64(1<<32), 8*time.Second
-	if testing.Short() {
-		count = 10
-	}
+	t.Parallel()
+	first, count := uint64(1), uint64(20)
 	if s := os.Getenv("KITH_SEED"); s != "" {
 		first, _ = strconv.ParseUint(s, 10, 32)
 		count = 1
 	}
 	if s := os.Getenv("KITH_WORLDS"); s != "" {
 		count, _ = strconv.ParseUint(s, 10, 32)
-		patience = 24 * time.Hour
+
 	}
 	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "kith.db"), sqlite.Options{Synchronous: "NORMAL"})
 	require.NoError(t, err)
 	defer db.Close()
-	done, began, seed := map[string]int{}, time.Now(), first
-	for ; seed < first+count && time.Since(began) < patience; seed++ {
+	done, seed := map[string]int{}, first
+	for ; seed < first+count; seed++ {
 		h := newHall(t, db, seed)
 		h.Tracing = count == 1
 		t.Cleanup(func() {
