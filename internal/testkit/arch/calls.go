@@ -78,7 +78,8 @@ func CheckAssertions(t *Tree) []Breach {
 				if !ok || checked[n] {
 					break
 				}
-				if dir, _ := internal(t.selected(to)); dir == "store" || dir == "internal/node/database" || to.Sel.Name == "Store" {
+				// By name, because the type checker skips the type if it cannot resolve the operand.
+				if pkg := types.ExprString(to.X); pkg == "store" || pkg == "database" || to.Sel.Name == "Store" {
 					breaches = append(breaches, Breach{t.at(n.Pos()), fmt.Sprintf(
 						"an unchecked assertion to %s: take a database.DB, and embed the interface there", types.ExprString(to))})
 				}

@@ -98,7 +98,7 @@ func TestR3_modules_in_their_one_place(t *testing.T) {
 		{"protoactor in a core", "actors/user/x.go", importing(proto), []string{"Cores do not know what runs them"}},
 		{"protoactor in a core's test", "actors/user/x_test.go", importing(proto), []string{"Cores do not know"}},
 		{"redis in the bridge", "redisbridge/x.go", importing(redis), nil},
-		{"redis in the top", "cmd/node/x.go", importing(redis), []string{"only [redisbridge] may"}},
+		{"redis in the top", "cmd/node/x.go", importing(redis), []string{"only [redisbridge and tests] may"}},
 		{"redis measured by itself", "bench/peer_test.go", importing(redis), nil},
 		{"a prefix is not a module", "wire/x.go", importing("github.com/redis/go-redis-other"), nil},
 		{"testify in a test", "wire/x_test.go", importing("github.com/stretchr/testify/require"), nil},
