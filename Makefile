@@ -143,7 +143,7 @@ soak: ## run the long tests: WORLDS=10000 random worlds, a million random cases,
 	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestU(1_.*Worlds|14_|15_)' -timeout 0 ./actors/user
 	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestRoomWorlds$$' -timeout 0 ./internal/testkit/worlds
 	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestC4_' -timeout 0 ./actors/actorstest
-	KITH_CLUSTERS=20 $(GO) test -count 1 -run '^TestCluster_People' -timeout 0 ./node
+	KITH_CLUSTERS=20 KITH_SOAK='$(SOAK)' $(GO) run ./internal/testkit/testrun -ci=false -- -count 1 -timeout 0 ./node
 	KITH_WORLDS='$(WORLDS)' $(GO) test -count 1 -run '^TestHistories$$' -timeout 0 ./actors/actorstest/stage
 	KITH_SOAK='$(SOAK)' $(GO) test -count 1 -run '^Test(Mutants|Lasting|RB5)' -timeout 0 ./actors/actorstest/stage ./redisbridge
 	KITH_KILL_ROUNDS=200 $(GO) test -count 1 -run '^TestS4_Killed' -timeout 0 ./store/sqlite

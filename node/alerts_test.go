@@ -124,7 +124,7 @@ func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 }
 
 func TestAlerts_SOSFromTraccarClient(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, base *town) {
+	onOneNodeOrMore(t, func(t *testing.T, base *town) {
 		tw := newAlertTown(base)
 		status, _ := tw.call(http.MethodPost, fmt.Sprintf("/in/%s?id=1&lat=60.25&lon=13.4&timestamp=%d&alarm=sos", tw.appKey("bob"), time.Now().Unix()), "", nil)
 		require.Equal(t, http.StatusOK, status)

@@ -226,7 +226,7 @@ func TestAttack_P2_TheBest(t *testing.T) {
 	for _, place := range hunted {
 		// The name is in the log, as that of the database's folder: it must not look like a position.
 		t.Run(fmt.Sprintf("%.0f,%.0f", place[0], place[1]), func(t *testing.T) {
-			attacked(t, func(t *testing.T, tw *town) {
+			onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 				var said nodetest.Buffer
 				tw.said = &said
 				g := newGround(tw, func(c *config.Config) {

@@ -26,7 +26,7 @@ func attacking() bool { return os.Getenv("KITH_ATTACK") != "" }
 
 // P1: wherever in a cell somebody is, others are told the same, byte for byte.
 func TestAttack_P1_OneCell(t *testing.T) {
-	attacked(t, func(t *testing.T, tw *town) {
+	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		rounds := 1
 		if attacking() {
 			rounds = 20 // 500 calls
@@ -89,7 +89,7 @@ func corners(cell geo.Point) (all []geo.Point) {
 // P4: the moment at which somebody is shown elsewhere is that of a tick, whenever they
 // went there.
 func TestAttack_P4_Timing(t *testing.T) {
-	attacked(t, func(t *testing.T, tw *town) {
+	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		g := newGround(tw)
 		west := presence.AreaGrid.Snap(point(t, 37.5, 127))
 		east := presence.AreaGrid.Snap(geo.Offset(west, 1000, 90))
@@ -124,7 +124,7 @@ func TestAttack_P4_Timing(t *testing.T) {
 
 // P8: nobody is shown alone, nor two.
 func TestAttack_P8_TooFew(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		g := newGround(tw)
 		home := presence.AreaGrid.Snap(point(t, 37.5, 127))
 		away := presence.AreaGrid.Snap(geo.Offset(home, 1800, 90))
@@ -155,7 +155,7 @@ func TestAttack_P8_TooFew(t *testing.T) {
 // P7: who leaps sees what they saw before, and nobody looks from more cells than a day
 // has, whatever they begin anew.
 func TestAttack_P7_Teleport(t *testing.T) {
-	attacked(t, func(t *testing.T, tw *town) {
+	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		g := newGround(tw, func(c *config.Config) { c.Strangers.CellsPerDay = 4 })
 		var homes []geo.Point
 		for i := range 6 {
@@ -204,7 +204,7 @@ func TestAttack_P7_Teleport(t *testing.T) {
 // P10: viewers who compare do not find out that they see the same person, and from one
 // day to the next nobody knows who is who.
 func TestAttack_P10_Ids(t *testing.T) {
-	attacked(t, func(t *testing.T, tw *town) {
+	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		g := newGround(tw)
 		g.here(point(t, 37.5, 127), "target", "a", "b", "c")
 		ids := map[string]string{}
@@ -284,13 +284,4 @@ func TestAttack_P6_Block(t *testing.T) {
 		})
 		require.Equal(t, erased, blocked)
 	})
-}
-
-// attacked runs an attack on one node, and in `make attack` on three nodes too.
-func attacked(t *testing.T, attack func(*testing.T, *town)) {
-	if attacking() {
-		onOneAndThreeNodes(t, attack)
-	} else {
-		onOneNode(t, attack)
-	}
 }

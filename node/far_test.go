@@ -85,7 +85,7 @@ func TestFar_PinsFollowSharing(t *testing.T) {
 }
 
 func TestFar_OwnTracks(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		tw.start(farFriends)
 		tw.befriend("ann", "bob", "cy")
 		bob, cy, ann := tw.person("bob", "phone"), tw.person("cy", "phone"), tw.phone("ann", false)

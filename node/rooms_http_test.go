@@ -23,7 +23,7 @@ func (tw *town) rest(who, method, path string, body any) (int, msg) {
 }
 
 func TestRoomsOverHTTP(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
 		for i, c := range []struct {

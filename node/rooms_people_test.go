@@ -37,7 +37,7 @@ func TestRoomMemberWithoutASocket(t *testing.T) {
 }
 
 func TestRoomGuestNames(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice := n.user("alice")
 		alice.do("create", msg{"room": "r"})
@@ -73,7 +73,7 @@ func TestRoomKeepsTheOwnersSeat(t *testing.T) {
 
 // At the default limits: seven session descriptions and their ICE candidates.
 func TestRoomCarriesTheStartOfACall(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start()
 		alice, bob := n.user("alice"), n.user("bob")
 		alice.do("create", msg{"room": "r"})

@@ -26,7 +26,7 @@ func in(ms time.Duration) int64 { return time.Now().Add(ms).UnixMilli() }
 
 // Every refusal of "Rooms, exactly", with its code. Whoever is there sees nothing of it.
 func TestRoomsRefuse(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob, eve := n.user("alice"), n.user("bob"), n.user("eve")
 		alice.do("create", msg{"room": "r", "name": "Ride", "capacity": 3})
@@ -121,7 +121,7 @@ func TestRoomsRefuse(t *testing.T) {
 }
 
 func TestRoomsHaveLimits(t *testing.T) {
-	onOneNode(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice := n.user("alice")
 		for _, with := range []msg{{"invite": "guessed"}, {"token": "guest~guessed"}} {

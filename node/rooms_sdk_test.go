@@ -11,7 +11,7 @@ import (
 
 // The Go client keeps the state of its rooms, also over a restart, and comes as a guest.
 func TestRoomsWithTheGoClient(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		run := func(o kith.Options) *kith.Client {
 			o.URL, o.HTTP = socketURL(n.url), n.http

@@ -107,6 +107,8 @@ const opensWithin = 2 * (startLooks + 2*time.Second + liveness.RegisterWithin + 
 // answer, and servers that answer, and take their time.
 func TestNode_OpensWhateverItsServersDo(t *testing.T) {
 	long(t)
+	t.Parallel()
+	const number = 12 // shards, each with a standby
 	type servers = func(t *testing.T, n int) []string
 	good := func(t *testing.T) string { return miniredis.RunT(t).Addr() }
 	holes := func(t *testing.T, n int) (all []string) {
@@ -136,46 +138,45 @@ func TestNode_OpensWhateverItsServersDo(t *testing.T) {
 		"holes beside slow one": {func(t *testing.T) string { return slow(time.Second)(t, 1)[0] }, holes, true, true},
 	}
 	for name, tc := range cases {
-		for _, number := range []int{1, 12} {
-			t.Run(fmt.Sprintf("%s, %d", name, number), func(t *testing.T) {
-				t.Parallel()
-				cfg := nodetest.Config(t)
-				cfg.Redis.URL = "redis://" + tc.redis(t)
-				addresses := tc.caches(t, 2*number)
-				for i := range number {
-					cfg.Redis.CacheURLs = append(cfg.Redis.CacheURLs, fmt.Sprintf("redis://%s|redis://%s", addresses[2*i], addresses[2*i+1]))
-				}
-				log := &nodetest.Buffer{}
-				late, began := nodetest.Lateness(t), time.Now()
-				n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.NewJSONHandler(log, nil))})
-				took := time.Since(began) - late()
-				require.NoError(t, err)
-				t.Logf("open after %v", took.Round(time.Millisecond))
-				require.Less(t, took, opensWithin)
-				resp, err := http.Get(n.PublicURL() + "/healthz")
-				require.NoError(t, err)
-				_ = resp.Body.Close()
-				require.Equal(t, http.StatusOK, resp.StatusCode)
-				for i := range number {
-					for _, which := range []string{"", ", standby"} {
-						said := fmt.Sprintf("redis.cache_urls, entry %d%s: %s", i+1, which, doctor.SilentRedis)
-						if tc.silent || late() < startLooks/6 { // else slow servers may be silent
-							require.Equal(t, tc.silent, strings.Contains(log.String(), said), said)
-						}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cfg := nodetest.Config(t)
+			cfg.Redis.URL = "redis://" + tc.redis(t)
+			addresses := tc.caches(t, 2*number)
+			for i := range number {
+				cfg.Redis.CacheURLs = append(cfg.Redis.CacheURLs, fmt.Sprintf("redis://%s|redis://%s", addresses[2*i], addresses[2*i+1]))
+			}
+			log := &nodetest.Buffer{}
+			late, began := nodetest.Lateness(t), time.Now()
+			n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.NewJSONHandler(log, nil))})
+			took := time.Since(began) - late()
+			require.NoError(t, err)
+			t.Logf("open after %v", took.Round(time.Millisecond))
+			require.Less(t, took, opensWithin)
+			resp, err := http.Get(n.PublicURL() + "/healthz")
+			require.NoError(t, err)
+			_ = resp.Body.Close()
+			require.Equal(t, http.StatusOK, resp.StatusCode)
+			for i := range number {
+				for _, which := range []string{"", ", standby"} {
+					said := fmt.Sprintf("redis.cache_urls, entry %d%s: %s", i+1, which, doctor.SilentRedis)
+					if tc.silent || late() < startLooks/6 { // else slow servers may be silent
+						require.Equal(t, tc.silent, strings.Contains(log.String(), said), said)
 					}
 				}
-				if tc.away || late() < startLooks/6 {
-					require.Equal(t, tc.away, strings.Contains(log.String(), "redis.url: "+doctor.SilentRedis))
-				}
-				require.NoError(t, n.Close(t.Context()))
-			})
-		}
+			}
+			if tc.away || late() < startLooks/6 {
+				require.Equal(t, tc.away, strings.Contains(log.String(), "redis.url: "+doctor.SilentRedis))
+			}
+			require.NoError(t, n.Close(t.Context()))
+		})
 	}
 }
 
 // TestNode_StartsBesideBlackHoles waits for /healthz of a node none of whose servers
 // answers, by every kind of URL.
 func TestNode_StartsBesideBlackHoles(t *testing.T) {
+	t.Parallel()
 	long(t)
 	hole := func() string { return blackHole(t) }
 	cfg, log := nodetest.Config(t), &nodetest.Buffer{}

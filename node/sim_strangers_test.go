@@ -24,11 +24,7 @@ func TestSim_JudgesStrangers(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			run := onOneNode
-			if name == "" {
-				run = onOneAndThreeNodes
-			}
-			run(t, func(t *testing.T, tw *town) {
+			onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 				tw.start(func(c *config.Config) { c.Strangers.Tick = 500 * time.Millisecond })
 				berlin, err := sim.FindCity("Berlin")
 				require.NoError(t, err)

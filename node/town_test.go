@@ -75,6 +75,16 @@ func onOneAndThreeNodes(t *testing.T, test func(*testing.T, *town)) {
 	})
 }
 
+// onOneNodeOrMore is for tests whose paths between nodes other tests cover. Only make soak and
+// make attack run them on a cluster too.
+func onOneNodeOrMore(t *testing.T, test func(*testing.T, *town)) {
+	if os.Getenv("KITH_SOAK") != "" || attacking() {
+		onOneAndThreeNodes(t, test)
+	} else {
+		onOneNode(t, test)
+	}
+}
+
 // newTown starts one node in real time.
 func newTown(t *testing.T, changes ...func(*config.Config)) *town {
 	return planTown(t, 1, nil).start(changes...)

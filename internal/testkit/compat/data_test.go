@@ -31,6 +31,9 @@ type recording struct {
 
 // load reads the recording of a format. With -record it first creates one that is missing.
 func load(t *testing.T, format string) (r recording) {
+	if !*install {
+		t.Skip("runs in make compat")
+	}
 	file := filepath.Join("testdata", format+".json")
 	if _, err := os.Stat(file); err != nil && *release != "" {
 		record(t, format)

@@ -12,7 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
-var install = flag.Bool("install", false, "install and start PostgreSQL and SeaweedFS unless shared ones are set, instead of skipping their tests")
+var install = flag.Bool("install", false, "run the tests; install and start PostgreSQL and SeaweedFS unless shared ones are set")
 
 func TestMain(m *testing.M) {
 	flag.Parse()
