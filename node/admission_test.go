@@ -135,8 +135,10 @@ func TestAdmission_UsersSurviveALostRegistry(t *testing.T) {
 	cfg, redis, n1, n2 := tw.cfg, tw.redis, tw.slots[0], tw.slots[1]
 	awaitLinked(t, n1, n2)
 	tw.befriend("alice", "bob")
-	alice, bob := tw.person("alice", "phone"), tw.person("bob", "phone") // the balancer gives each another node
-	require.Equal(t, []int{1, 1}, []int{n1.host.Users(), n2.host.Users()})
+	tw.url = n1.PublicURL()
+	alice := tw.person("alice", "phone")
+	tw.url = n2.PublicURL()
+	bob := tw.person("bob", "phone")
 	alice.at(0)
 	bob.at(100)
 	alice.seesAt("bob", 100)

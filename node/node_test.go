@@ -102,7 +102,6 @@ func TestNode_CloseWithoutTimeIsQuick(t *testing.T) {
 		if err != nil {
 			require.ErrorIs(t, err, context.Canceled)
 		}
-
 	})
 }
 

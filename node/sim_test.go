@@ -151,7 +151,7 @@ func (tw *town) simulation(people *sim.Population, url string) sim.Config {
 		})
 	}))
 	cfg := sim.Default()
-	cfg.URL, cfg.Dial, cfg.People = socketURL(url), tw.dialTCP, people
+	cfg.URL, cfg.Dial, cfg.People = socketURL(url), tw.dial, people
 	cfg.Token = func(user string) (string, error) { return tw.token(user), nil }
 	cfg.Grace, cfg.Stale = tw.cfg.Presence.OfflineGrace, tw.cfg.Presence.StaleAfter
 	return cfg

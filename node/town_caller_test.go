@@ -102,7 +102,7 @@ func (c *caller) ok(method, path string, body any) (answer string) {
 // delayed sends the header of a POST, and returns once the node has admitted it and waits for the body.
 func (c *caller) delayed(path, body string) (finish func() (status int)) {
 	t := c.tw.t
-	conn, err := c.tw.dialTCP(t.Context(), "tcp", strings.TrimPrefix(c.url, "http://"))
+	conn, err := c.tw.dial(t.Context(), "tcp", strings.TrimPrefix(c.url, "http://"))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	responses := bufio.NewReader(conn)

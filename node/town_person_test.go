@@ -53,7 +53,6 @@ func (tw *town) person(user, device string) *person {
 		OnFriends: func(m kith.Friends) {
 			for _, n := range m.Near {
 				if n.Entered {
-
 					note("near %s", n.User)
 				}
 			}
@@ -95,7 +94,7 @@ func (tw *town) person(user, device string) *person {
 	select {
 	case <-connected:
 	case <-time.After(patience):
-		tw.t.Fatalf("%s cannot connect: %v", user, p.ended)
+		tw.t.Fatalf("%s cannot connect: %v", user, p.disconnects())
 	}
 	return p
 }

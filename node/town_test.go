@@ -99,7 +99,7 @@ func newCluster(t *testing.T, changes ...func(*config.Config)) *town {
 func planTown(t *testing.T, nodes int, network *nodetest.Network) *town {
 	tw := &town{t: t, cfg: nodetest.Config(t), network: network, said: io.Discard, slots: make([]*Node, nodes)}
 	newSQLite(t, tw.cfg.Node.Data)
-	transport := &http.Transport{DialContext: tw.dialTCP, DisableKeepAlives: true}
+	transport := &http.Transport{DialContext: tw.dial, DisableKeepAlives: true}
 	tw.http = &http.Client{Transport: transport}
 	tw.opt = Options{Now: tw.now.now, Log: slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
 	if network != nil {
@@ -260,7 +260,7 @@ func (tw *town) restart() {
 	tw.open()
 }
 
-func (tw *town) dialTCP(ctx context.Context, network, address string) (net.Conn, error) {
+func (tw *town) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if tw.network != nil {
 		return tw.network.Dial(ctx, network, address)
 	}
@@ -283,10 +283,11 @@ func (tw *town) serve(h http.Handler) string {
 
 // befriend creates these users, and makes every two of them friends.
 func (tw *town) befriend(users ...string) {
+	operator := tw.holder(nodetest.Key, anyNode)
 	for i, a := range users {
-		tw.operator(http.MethodPut, "/v1/users/"+a, nil)
+		operator.ok(http.MethodPut, "/v1/users/"+a, nil)
 		for _, b := range users[:i] {
-			tw.operator(http.MethodPut, "/v1/users/"+a+"/friends/"+b, nil)
+			operator.ok(http.MethodPut, "/v1/users/"+a+"/friends/"+b, nil)
 		}
 	}
 	tw.syncChanges()

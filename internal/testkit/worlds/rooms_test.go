@@ -568,7 +568,6 @@ func TestRoomWorlds(t *testing.T) {
 	}
 	if s := os.Getenv("KITH_WORLDS"); s != "" {
 		count, _ = strconv.ParseUint(s, 10, 32)
-
 	}
 	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "kith.db"), sqlite.Options{Synchronous: "NORMAL"})
 	require.NoError(t, err)
