@@ -99,6 +99,7 @@ type Checkpoint struct {
 	Near    []presence.UserID // the view, sorted; unknown after a crash
 
 	Recalled bool // Devices include the stored record of the leading device, and are newer
+	Restored bool // Fixes are from before a crash, and no fix has followed
 
 	Carried *Carried // nil = the new home reads friendships and settings from the store
 }

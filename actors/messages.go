@@ -209,7 +209,7 @@ type Told struct {
 	silent
 	From        presence.UserID
 	Node        presence.Node // where the sender lives, as the receiver's node numbers it
-	Resumed     bool          // Position is from a checkpoint, so the receiver may have seen a later one
+	Resumed     bool          // Position is from before a crash, so the receiver may have seen a later one
 	Version     presence.Version
 	Kind        ToldKind
 	Follows     bool               // every further fix will be told: the sender thinks us in range

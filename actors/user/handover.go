@@ -95,7 +95,7 @@ func (t *turn) resume(c *actors.Checkpoint) {
 		t.take(&c.Fixes[i], 0)
 		t.position.Lasts = c.Lasts // nobody has been shown it yet
 	}
-	t.markRestored(len(c.Devices) == 0)
+	t.markRestored(c.Restored || len(c.Devices) == 0)
 	if t.settling() {
 		t.extra.resumed, t.extra.settleBy = c, t.now+resumeRead
 	}
@@ -167,6 +167,7 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 
 func (t *turn) checkpoint() *actors.Checkpoint {
 	c := &actors.Checkpoint{Heard: t.heard, Still: t.still, Tracked: t.marked(tracked), Lasts: t.lasts(), Until: t.quit, Radius: t.radius, Recalled: t.marked(recalled)}
+	c.Restored = t.marked(restored)
 	if t.conns > 0 {
 		c.Until = max(c.Until, t.now+millis(t.cfg.Grace))
 	}

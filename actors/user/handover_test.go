@@ -258,5 +258,12 @@ func TestResume_FriendsKeepALaterPosition(t *testing.T) {
 	alice = New(&cfg, 1, 1)
 	step(alice, &actors.Claimed{User: "alice", Session: 1e6, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{At: before, TS: now - 30_000}}, Heard: now - 30_000}})
 	require.Equal(t, lost, exchange(step(alice, found("alice", 2)...)))
-	require.Equal(t, before, exchange(step(alice, &actors.Rest{Device: "phone"})), "the client does not have that fix any more")
+	require.Equal(t, lost, exchange(step(alice, &actors.Attach{Conn: 1, Device: "phone"}, &actors.Rest{Conn: 1, Device: "phone"})), "an acknowledged fix is not sent again")
+
+	moved := (&turn{State: alice, now: now}).checkpoint()
+	moved.Carried = nil
+	alice = New(&cfg, 1, 1)
+	step(alice, &actors.Claimed{User: "alice", Session: 2e6, Resume: moved})
+	require.Equal(t, lost, exchange(step(alice, found("alice", 2)...)), "at a third home")
+	require.Equal(t, lost, exchange(step(alice, &actors.Rest{Device: "phone"})))
 }

@@ -176,7 +176,7 @@ func (t *turn) sendPosition(f *friend, mode presence.Mode, follow bool, why why)
 	}
 	if t.made[form] == nil {
 		told := &actors.Told{Kind: actors.AtPosition, Follows: follow, At: t.seenAt(mode), Position: t.positionFor(mode)}
-		told.Unconfirmed, told.Resumed = t.unconfirmed(), mode == presence.Exact && t.resuming() && t.position.Born == 0
+		told.Unconfirmed, told.Resumed = t.unconfirmed(), mode == presence.Exact && t.marked(restored)
 		t.address(told, why)
 		if mode == presence.Area {
 			t.blur(told)

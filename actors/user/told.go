@@ -78,7 +78,7 @@ func (t *turn) hearPosition(f *friend, m *actors.Told) {
 	f.put(jumped, m.Unconfirmed)
 	shown := m.Position
 	if was := f.slot.shown; m.Resumed && was != nil && was.Precision == presence.Exact && was.TS > shown.TS {
-		shown = was // a crash has lost this fix, and their client will resend it
+		shown = was // a crash has lost this fix
 	}
 	f.put(blurred, shown.At != m.At)
 	news := true
