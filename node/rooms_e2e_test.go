@@ -62,7 +62,7 @@ func TestRoomWithAGuest(t *testing.T) {
 
 // What a room is outlives a restart, and who was there is there again without a join.
 func TestRoomOutlivesARestart(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(shortGrace, func(c *config.Config) { c.Node.DrainWithin = time.Second }) // or the grace would end during the drain
 		alice, bob := n.user("alice"), n.user("bob")
 		alice.do("create", msg{"room": "r", "name": "Ride", "capacity": 3})

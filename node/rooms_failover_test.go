@@ -181,7 +181,7 @@ func TestRoomNeverReturnsToAnOlderTenure(t *testing.T) {
 }
 
 func TestRoomSurvivesAPanic(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
 		alice.fix(1, 52.5, 13.4)

@@ -132,7 +132,7 @@ func TestRoomPeerIsOneUser(t *testing.T) {
 }
 
 func TestRoomOwnersAndGuests(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob, eve := n.user("alice"), n.user("bob"), n.user("eve")
 		alice.do("create", msg{"room": "r", "open": false})
@@ -241,7 +241,7 @@ func TestRoomShowsWhatIsShared(t *testing.T) {
 
 // A new name is seen at once. Who is erased leaves, with all that they wrote.
 func TestRoomNamesAndErasing(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
 		alice.do("create", msg{"room": "r"})

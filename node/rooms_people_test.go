@@ -17,7 +17,7 @@ func (p *rawClient) finds(room, user string, lat float64) {
 }
 
 func TestRoomMemberWithoutASocket(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		report := func(lat float64) {
 			status, got := n.rest("alice", "POST", "/v1/fixes", msg{"fixes": []msg{{"seq": in(0), "ts": in(0), "lat": lat, "lng": 13.4}}})

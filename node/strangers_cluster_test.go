@@ -58,7 +58,7 @@ func (v *villages) erase(name string) {
 	}
 }
 
-func TestCluster_CellsMove(t *testing.T) {
+func TestSoakOnly_Cluster_CellsMove(t *testing.T) {
 	t.Parallel()
 	long(t)
 	v := newVillages(t)

@@ -107,7 +107,7 @@ func undisturbed(t *testing.T, people ...*person) {
 	}
 }
 
-func TestPanicInEachKind(t *testing.T) {
+func TestSoakOnly_PanicInEachKind(t *testing.T) {
 	t.Parallel()
 	long(t)
 	redis := startRedis(t)

@@ -177,7 +177,7 @@ func (tw *town) dropped(path, token string) map[string]droppedPoints {
 }
 
 func TestApps_DroppedPointsAreListed(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		tw.start()
 		tw.befriend("anna")
 		anna, token, began := tw.trackingApp("anna"), tw.token("anna"), tw.now.now().UnixMilli()

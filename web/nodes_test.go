@@ -44,8 +44,8 @@ func (tb *tab) seesMoves(friend *tab, name string) {
 	tb.t.Fatalf("the move of %s was seen after %v", name, took)
 }
 
-// TestNodes_OneOfThreeDies: nobody's friends see anything of it.
-func TestNodes_OneOfThreeDies(t *testing.T) {
+// TestSoakOnly_Nodes_OneOfThreeDies: nobody's friends see anything of it.
+func TestSoakOnly_Nodes_OneOfThreeDies(t *testing.T) {
 	b := openBrowser(t, dev(t, "--nodes", "3", "--people", "20", "--auth.hs256_secret", secret, "--set", "auth.api_keys="+apiKey))
 	be := func(user string, actions ...step) *tab {
 		tb := b.open(b.origin+"/#user="+user, actions...)

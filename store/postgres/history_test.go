@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"math/rand/v2"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -151,6 +152,9 @@ func TestContract_Tiers(t *testing.T) {
 			return err
 		}},
 	} {
+		if (name == "Old" || name == "Packed") && os.Getenv("KITH_SOAK") == "" {
+			continue // Converting and TestPoolerContract pass through both states
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(1, 2))
