@@ -71,16 +71,16 @@ func (a *Accounts) Login(ctx context.Context, user presence.PublicID) (presence.
 }
 
 // ensure returns a user, and creates the user if there is none. If that id was erased and is
-// back, the users who had blocked it are told.
+// back, the users who had blocked it are told. Publishing also stops the actor of a user who
+// had the same inner id before the database was restored.
 func (a *Accounts) ensure(ctx context.Context, user presence.PublicID) (u store.User, created bool, err error) {
 	if u, created, err = a.Store.Ensure(ctx, user, a.millis()); !created {
 		return u, created, err
 	}
-	if blockers, _ := a.Store.Apart(ctx, u.ID, a.millis()); len(blockers) > 0 { // there are no friends yet
-		ctx, cancel := writing(ctx)
-		defer cancel()
-		_ = a.publish(ctx, &store.Change{Blockers: blockers}) // the user exists either way
-	}
+	blockers, _ := a.Store.Apart(ctx, u.ID, a.millis()) // there are no friends yet
+	ctx, cancel := writing(ctx)
+	defer cancel()
+	_ = a.publish(ctx, &store.Change{Blockers: blockers}) // the user exists either way
 	return u, created, nil
 }
 

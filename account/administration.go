@@ -44,7 +44,10 @@ func (a Administration) SetSuspended(ctx context.Context, user presence.PublicID
 	if err == nil {
 		err = a.Store.Unsuspend(ctx, u.ID)
 	}
-	return GatewayError(err)
+	if err != nil || !u.Access.Suspended {
+		return GatewayError(err)
+	}
+	return a.Accounts.publish(ctx, &store.Change{Unsuspended: u.ID})
 }
 
 // Disconnect implements ports.Administration. iat has a precision of one second, so it refuses

@@ -134,6 +134,9 @@ func own(owner context.Context, secure *tls.Conn) net.Conn {
 	return &ownedConn{Conn: secure, raw: raw, disown: context.AfterFunc(owner, func() { _ = raw.Close() })}
 }
 
+// NetConn returns the connection beneath TLS, for setting socket options.
+func (c *ownedConn) NetConn() net.Conn { return c.raw }
+
 // Close omits the TLS closure alert, which blocks for seconds if the other node is frozen.
 // The protocols above detect truncation by their own framing.
 func (c *ownedConn) Close() error {

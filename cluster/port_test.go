@@ -17,6 +17,11 @@ func TestDial_LastsAsLongAsTheProcessIsAMember(t *testing.T) {
 	require.NoError(t, err)
 	in, err := b.Listener().Accept()
 	require.NoError(t, err)
+	for _, end := range []net.Conn{in, out} { // a proxied socket limits the buffers of both
+		wrapper, ok := end.(interface{ NetConn() net.Conn })
+		require.True(t, ok)
+		require.IsType(t, new(net.TCPConn), wrapper.NetConn())
+	}
 
 	meet(a, b, 2)
 	_, err = io.WriteString(out, "after a new epoch")

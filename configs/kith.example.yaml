@@ -10,6 +10,7 @@ node:
   data: ./data                # data directory; relative to this file
   public_url: ""              # the URL that clients use; "" = http:// followed by listen
   drain_within: 30s           # time limit for a graceful shutdown
+  max_pause: 1s               # commands that waited through a longer pause of the process are refused
 
 auth:
   hs256_secret: ""            # signs user tokens; at least 32 bytes: openssl rand -hex 32

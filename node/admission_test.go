@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -160,4 +161,16 @@ func TestAdmission_UsersSurviveALostRegistry(t *testing.T) {
 	alice.seesAt("bob", 300)
 	require.Equal(t, []string{"near bob"}, alice.has())
 	require.Equal(t, []string{"near alice"}, bob.has())
+}
+
+func TestAdmission_WarnsOfAnotherPushKey(t *testing.T) {
+	t.Parallel()
+	tw := planTown(t, 2, nil).configure(onPostgres(t))
+	tw.open(0)
+	tw.cfg.Push.PrivateKey = config.Secret(push.NewKey())
+	eventually(t, func() bool {
+		return strings.Contains(fmt.Sprint(LookAtPostgres(t.Context(), &tw.cfg)), "push.private_key")
+	})
+	tw.open(1)
+	eventually(t, func() bool { return strings.Contains(tw.log.String(), "push.private_key") })
 }

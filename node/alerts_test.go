@@ -180,3 +180,19 @@ func TestAlerts_ANewFriendIsToldOfAnOfflineSender(t *testing.T) {
 		require.Contains(t, tw.browser.Next().Payload, `"type":"sos","user":"cy"`)
 	})
 }
+
+func TestAlerts_AnSOSIsToldWhenASuspensionIsLifted(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("ann", "bob")
+		tw.ask("bob", http.MethodPost, "/v1/me/sos", nil)
+		tw.operator(http.MethodPut, "/v1/users/bob/suspension", nil)
+		ann, cy := tw.user("ann"), tw.user("cy")
+		tw.befriend("bob", "cy")
+		tw.wait(time.Second)
+		require.Empty(t, append(ann.all("sos"), cy.all("sos")...))
+
+		tw.operator(http.MethodDelete, "/v1/users/bob/suspension", nil)
+		ann.first("sos")
+		cy.first("sos")
+	})
+}

@@ -217,3 +217,24 @@ func TestChanges_HomeWithoutTheLog(t *testing.T) {
 		return len(r.as(string(w.viewerName), 1).near()) == 0
 	})
 }
+
+// A restored database issues the ids of the lost users again.
+func TestChanges_ARestoreLosesOnlyNewUsers(t *testing.T) {
+	t.Parallel()
+	tw := newTown(t, onPostgres(t))
+	tw.befriend("ana", "ben")
+	database := tw.cfg.Store.URL
+	pgtest.Exec(t, database, "CREATE TABLE dump AS SELECT max(number) AS last FROM change_log")
+	stranger, id := tw.user("stranger").at(100), tw.id("stranger")
+	stranger.first("ack")
+	pgtest.Exec(t, database, fmt.Sprintf(`DELETE FROM "user" WHERE id = %[1]d; SELECT setval(pg_get_serial_sequence('"user"', 'id'), %[1]d - 1);
+		DELETE FROM change_log WHERE number > (SELECT last FROM dump)`, id))
+
+	tw.befriend("ana", "cy")
+	require.Equal(t, id, tw.id("cy"))
+	ana := tw.user("ana").at(0)
+	tw.as("ben", anyNode).at(200)
+	ana.sees("ben", 200)
+	require.Len(t, tw.as("ana", anyNode).near(), 1)
+	require.EqualValues(t, presence.Moved, stranger.closed())
+}

@@ -82,6 +82,7 @@ func (m *clusterMode) wireHost(s *hostSetup) {
 	m.wireRegistry(s, func(c *registry.Config) *ledger.State { return ledger.NewShared(c, m.others.NodeOf) })
 	s.users.RoomsShared, s.users.Routed, s.rooms.Shared = true, true, true
 	s.cells, s.ports.Loader, s.ports.Remote = &m.others.Cells, m.others.Timed(s.ports.Loader), m.others.Courier
+	s.ports.Fencer = routing.Fencer{Fence: m.n.fence, Store: m.n.store}
 	host.HandleCall(s.ports.Services, m.homes.Forward)
 	host.HandleCast(s.ports.Services, m.homes.Park)
 	host.HandleCast(s.ports.Services, m.homes.CountGreetings)
@@ -115,6 +116,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	}, routing.Ports{
 		Host: n.host, Store: n.store, Cache: m.cache, Directory: m.homes, Changes: m.others.Changes.Load(), Peers: m.others.Peers,
 		Members: m.others, Sockets: n.hub, Ready: m.ready, Here: n.views.Here, Elsewhere: n.views.Elsewhere,
+		Alerts: n.alerts.Recorder, DatabaseUp: n.ready.StoreUp,
 	}, n.metrics)
 	n.router = m.router
 	return stopping(m.router.Close), nil

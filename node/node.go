@@ -2,6 +2,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -19,6 +20,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -67,6 +69,8 @@ type Options struct {
 	// For tests in virtual time, where no goroutine may wait for the kernel.
 	transport http.RoundTripper // of webhooks and Web Push; nil = the network
 	noPollers bool
+
+	pauseClock func() time.Time // by which the node notices that it was paused; nil = time.Now
 }
 
 // Cluster has a node meet the others of its redis.stage: who is there it knows by
@@ -92,6 +96,7 @@ type Node struct {
 	metrics *prometheus.Registry
 
 	store     database.DB
+	fence     *fence.Fence
 	hub       *socket.Hub
 	writer    *store.Writer
 	leads     *leads.Writer
@@ -218,7 +223,10 @@ func newNode(cfg config.Config, opt Options) *Node {
 		failed:     make(chan error, 3),
 		drainAsked: make(chan struct{}), forceAsked: make(chan struct{}),
 	}
-	n.mode = newMode(n)
+	if opt.pauseClock == nil {
+		opt.pauseClock = time.Now
+	}
+	n.mode, n.fence = newMode(n), fence.New(cmp.Or(cfg.Node.MaxPause, config.Default().Node.MaxPause), opt.pauseClock)
 	// A restart is a new instance with a later epoch. Redis gives the epoch when the
 	// node registers (mode_redis.go). Until then, and without Redis, the clock gives it.
 	n.self.Store(&presence.Instance{Name: cfg.Node.Name, Epoch: uint64(opt.Now().UnixMilli())})

@@ -36,6 +36,7 @@ func (n *Node) parts() []part {
 		n.bounded("the actors", n.openHost),
 		n.openAccounts,
 		n.openChanges,
+		n.openFence,
 		n.mode.openRouter,
 		n.openTrackers,
 		n.openAudit,
@@ -152,7 +153,7 @@ func (n *Node) openHub(context.Context) (closer, error) {
 	c.ConnectsPerS, c.IPConnects = n.cfg.Gateway.ConnectsPerS, n.cfg.Gateway.IPConnectsPerS
 	c.MaxRadius = n.cfg.Presence.MaxRadiusM
 	c.FixInterval, c.StaleAfter = n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter
-	c.Now, c.ReadTick, c.NoPollers = n.now, n.mode.readTick(), n.opt.noPollers
+	c.Now, c.ReadTick, c.NoPollers, c.Fence = n.now, n.mode.readTick(), n.opt.noPollers, n.fence
 	var err error
 	if c.Proxies, err = edge.ParseProxies(n.cfg.Gateway.TrustedProxies); err != nil {
 		return nil, err

@@ -72,6 +72,10 @@ func (n *Node) openChanges(context.Context) (closer, error) {
 	}), nil
 }
 
+func (n *Node) openFence(context.Context) (closer, error) {
+	return stopping(n.changes.WatchPauses(n.fence, n.log, n.metrics)), nil
+}
+
 func (n *Node) openTrackers(context.Context) (closer, error) {
 	return n.flushing(n.trackers.Start(), n.trackers.Flush), nil
 }

@@ -58,6 +58,7 @@ type Observation struct {
 	Friend UserID // of NearAlert
 
 	Fix, Cell *Position // of SOSAlert: as `exact` and `area` friends see the user; nil = unchanged
+	Repeat    bool      // of SOSAlert: friends who were told before are told again
 }
 
 // Format prints o without positions, whatever the verb.

@@ -51,6 +51,7 @@ type Change struct {
 	Lockout  *Lockout          `cbor:",omitempty"`
 
 	StrangersOff presence.UserID `cbor:",omitempty"`
+	Unsuspended  presence.UserID `cbor:"-"` // is not logged
 
 	Room       *presence.Room   `cbor:",omitempty"` // after the change
 	RoomClosed presence.RoomKey `cbor:",omitempty"`

@@ -30,6 +30,18 @@ type SessionNumbers interface {
 	NextSession(ctx context.Context, user presence.UserID, atLeast presence.Session) (presence.Session, error)
 }
 
+// SessionReader tells a node which of its users have had a later session elsewhere.
+type SessionReader interface {
+	// LastSessions returns the last result of NextSession for each of these users who exists.
+	LastSessions(ctx context.Context, users []presence.UserID) ([]LastSession, error)
+}
+
+// LastSession is the latest session of a user on any node; 0 = there has been none.
+type LastSession struct {
+	User    presence.UserID
+	Session presence.Session
+}
+
 // ShareExpiry replaces an expired share with the mode that follows it. The check and the
 // update are one transaction, so a share that the user has just set is never overwritten.
 type ShareExpiry interface {

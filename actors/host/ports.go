@@ -70,10 +70,20 @@ type Ports struct {
 	Cacher    Cacher
 	Commander Commander
 	Stander   Stander
+	Fencer    Fencer
 
 	// What a node without rooms does without.
 	Teller  Teller
 	Counsel Counsel
+}
+
+// Fencer ends the sessions that other nodes have taken over while this process was paused.
+// Each shard of users consults it before a turn, so before any timer that has come due.
+type Fencer interface {
+	// Lapse returns when the last pause that was long enough for that began, or the zero time.
+	Lapse() time.Time
+	// Outdated returns messages for some of these users. The shard waits for it.
+	Outdated(users []presence.UserID) []actors.Delivery
 }
 
 // Connected is a Core that says which client connections it has, so that they

@@ -6,10 +6,12 @@ import (
 	"runtime"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
 )
 
 // shard is one protoactor actor that runs many Cores of one kind, as a scheduler of
@@ -37,6 +39,7 @@ type shard struct {
 	warmed    uint64                // see Warmer
 	warmers   bool                  // a Core here has been a Warmer
 	cold      bool                  // no reading ahead any more
+	lapse     time.Time             // see Fencer
 
 	box     mailbox       // any goroutine
 	running atomic.Int64  // any goroutine may read
@@ -81,6 +84,7 @@ func (s *shard) Receive(c actor.Context) {
 
 // turn works through c, and through what its Cores send each other meanwhile.
 func (s *shard) turn(c *chunk) {
+	outdated := s.outdated()
 	// A single message that came with the baton continues its sender's turn, and shares its clock.
 	if s.box.baton.passed && c.n == 1 && s.senders.clock != nil && !s.senders.now.Before(s.clock.now) {
 		s.clock = s.senders
@@ -92,6 +96,9 @@ func (s *shard) turn(c *chunk) {
 		s.clock.left = math.MaxInt
 	}
 	s.tick = s.h.clock.passed(s.clock.now)
+	for _, d := range outdated {
+		s.deliver(delivery{d.To.ID, d.Message}, 0)
+	}
 	handled := s.wakeDue()
 	for some := range slices.Chunk(c.items[:c.n], deliveryRun) {
 		s.deliverAll(some)
@@ -109,6 +116,22 @@ func (s *shard) turn(c *chunk) {
 	s.reported += more
 	s.box.settle(done, more)
 	s.h.idle.signal()
+}
+
+// outdated consults the Fencer once after each long pause.
+func (s *shard) outdated() []actors.Delivery {
+	fencer := s.h.ports.Fencer
+	if fencer == nil || s.kind != s.h.users {
+		return nil
+	}
+	lapse := fencer.Lapse()
+	if !lapse.After(s.lapse) {
+		return nil
+	}
+	s.lapse = lapse
+	var users []presence.UserID
+	s.each(func(_ uint32, r *record) { users = append(users, presence.UserID(r.id)) })
+	return fencer.Outdated(users)
 }
 
 // publish tells the pulse when the next timer is due, and comes back at once if

@@ -78,6 +78,8 @@ func (d *Directory) Park(p actors.Park) {
 	defer r.mu.Unlock()
 	if left := r.departureLocked(p.User); left != nil {
 		left.parked = p.Checkpoint
+	} else { // the new home is unknown, but a late report must not start another session here
+		r.moved[0][p.User] = &departure{at: time.Now()}
 	}
 }
 

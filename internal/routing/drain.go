@@ -49,16 +49,27 @@ func (r *Router) Drain(ctx context.Context, reason string) {
 	defer stop()
 	r.work.Go(func() { r.reportDrain(reporting) })
 
+	if end, limited := ctx.Deadline(); limited {
+		moves := max(r.Sockets.Clients(), r.Host.Users())
+		if need, has := time.Duration(moves)*time.Second/time.Duration(r.cfg.MovesPerS), pacedShare(end); need > has {
+			r.cfg.Log.Warn("this drain must exceed cluster.moves_per_s; raise node.drain_within", "users", moves, "needs", need, "has", has.Round(time.Millisecond))
+		}
+	}
+	if err := r.moveAll(ctx, r.Sockets.DrainBy, reason); err != nil {
+		r.cfg.Log.Warn("some users were not handed over; other nodes resume them from the location cache", "users", r.Host.Users(), "err", err)
+	}
+}
+
+// pacedShare is the time that clients and phones share. A quarter is kept for stragglers.
+func pacedShare(end time.Time) time.Duration { return time.Until(end) * 3 / 4 }
+
+func (r *Router) moveAll(ctx context.Context, closeSockets func(context.Context, func(left int) bool, string), reason string) error {
 	clients, users := r.Sockets.Clients(), r.Host.Users()
 	end, limited := ctx.Deadline()
 	if !limited {
 		end = time.Now().Add(time.Hour)
 	}
-	// A quarter of the time is kept for stragglers. The rest is shared by clients and phones.
-	paced, moves := time.Until(end)*3/4, max(clients, users, 1)
-	if need := time.Duration(moves) * time.Second / time.Duration(r.cfg.MovesPerS); need > paced {
-		r.cfg.Log.Warn("this drain must exceed cluster.moves_per_s; raise node.drain_within", "users", moves, "needs", need, "has", paced.Round(time.Millisecond))
-	}
+	paced, moves := pacedShare(end), max(clients, users, 1)
 	p, pacedEnd := newPacer(r.cfg.MovesPerS), time.Now().Add(paced)
 	socketsEnd := time.Now().Add(time.Duration(float64(paced) * float64(clients) / float64(moves)))
 	sent, before := int64(0), r.released.Load()
@@ -67,16 +78,18 @@ func (r *Router) Drain(ctx context.Context, reason string) {
 
 	closing, cancel := context.WithDeadline(ctx, socketsEnd.Add(time.Until(end)/8)) // some clients never close
 	defer cancel()
-	r.Sockets.DrainBy(closing, func(left int) bool {
+	closeSockets(closing, func(left int) bool {
 		sent++
 		return p.wait(closing, socketsEnd, left, backlogged)
 	}, reason)
 	for until := time.Now().Add(min(reconnectTime, time.Until(end)/8)); underWay() > 0 && r.Host.Users() > 0 && time.Now().Before(until); {
 		task.Pause(ctx, drainPoll)
 	}
-	if err := r.evacuate(ctx, p, pacedEnd); err != nil {
-		r.cfg.Log.Warn("some users were not handed over; other nodes resume them from the location cache", "users", r.Host.Users(), "err", err)
+	err := r.evacuate(ctx, p, pacedEnd)
+	if node := r.Fallback(0); node != 0 {
+		r.passAlerts(ctx, node, 0) // of users who have gone offline
 	}
+	return err
 }
 
 func (r *Router) reportDrain(ctx context.Context) {
@@ -112,8 +125,8 @@ func (r *Router) evacuate(ctx context.Context, p *pacer, deadline time.Time) (er
 }
 
 func (r *Router) adopt(ctx context.Context, q adoptRequest) (struct{}, error) {
-	if r.draining.Load() {
-		return struct{}{}, errors.New("the node is draining")
+	if r.yielding() {
+		return struct{}{}, errors.New("the node takes no users")
 	}
 	return struct{}{}, spread.Do(len(q.Users), adopters, func(i int) error {
 		u, err := r.Store.UserByID(ctx, q.Users[i])

@@ -52,7 +52,7 @@ type transfer struct {
 
 // follows reports whether the user of a new socket is to leave the live node home (H2).
 func (r *Router) follows(ctx context.Context, q ports.RouteQuery, home *cluster.Member) bool {
-	if q.Device == "" || q.Forwarded || home.Legacy || r.draining.Load() {
+	if q.Device == "" || q.Forwarded || home.Legacy || r.yielding() {
 		return false
 	}
 	for range offerAttempts {
@@ -68,7 +68,7 @@ func (r *Router) follows(ctx context.Context, q ports.RouteQuery, home *cluster.
 }
 
 func (r *Router) answerOffer(ctx context.Context, q offerRequest) (actors.Mobility, error) {
-	if r.draining.Load() {
+	if r.yielding() {
 		return actors.MoveNow, nil
 	}
 	r.mu.Lock()
@@ -94,6 +94,9 @@ func (r *Router) handOver(ctx context.Context, q handOverRequest) ([]byte, error
 		return &actors.HandOver{Ask: ask, Session: q.Session, Device: q.Device}
 	})
 	r.Cache.Flush() // a late write of this session could outlive the next one
+	if next, _ := r.Member(q.To); next != nil {
+		r.passAlerts(ctx, next.Node, q.User) // before the new session reads the user's places, or adds alerts
+	}
 	left, _ := r.departure(q.User)
 	c, _ := answer.(*actors.Checkpoint)
 	if errors.Is(err, host.ErrNoActor) || errors.Is(err, host.ErrStopped) {

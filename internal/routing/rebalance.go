@@ -61,7 +61,7 @@ func (r *Router) rebalance(ctx context.Context) {
 			continue
 		}
 		end, p := time.Now().Add(shedRound), pacer{interval: shedRound / time.Duration(n)}
-		asked := r.Sockets.Shed(n, func() bool { return !r.draining.Load() && p.wait(ctx, end.Add(time.Hour), 1, nil) })
+		asked := r.Sockets.Shed(n, func() bool { return !r.yielding() && p.wait(ctx, end.Add(time.Hour), 1, nil) })
 		r.metrics.rebalanced.Add(float64(asked))
 		wait = time.Until(end)
 	}

@@ -47,6 +47,7 @@ type Ports struct {
 	Peers     *peer.Net
 	Members   Members
 	Sockets   Sockets
+	Alerts    Alerts
 
 	// Here returns the session of a user's actor on this node; 0 = there is none.
 	Here func(context.Context, presence.UserID) (presence.Session, error)
@@ -54,6 +55,8 @@ type Ports struct {
 	Elsewhere func(context.Context, []presence.UserID) (found map[presence.UserID]Home, complete bool)
 	// Ready reports whether this node accepts clients.
 	Ready func() bool
+	// DatabaseUp reports whether the database answered the last ping.
+	DatabaseUp func() bool
 }
 
 // Home is where a session runs.
@@ -67,6 +70,7 @@ type Store interface {
 	NextSession(ctx context.Context, user presence.UserID, least presence.Session) (presence.Session, error)
 	UserByID(ctx context.Context, id presence.UserID) (store.User, error)
 	Query(ctx context.Context, q store.HistoryQuery) (store.HistoryPage, error)
+	Ping(ctx context.Context) error
 }
 
 // Members is what a node knows of the others.
@@ -78,6 +82,8 @@ type Members interface {
 	DiedAt(presence.Instance) (at time.Time, ok bool)
 	// Stopped tells a dead instance from one beyond a partition.
 	Stopped(context.Context, presence.Instance) bool
+	// StepDown tells the others whether they are to take this node's users.
+	StepDown(down bool)
 }
 
 // Sockets are the connections of this node's clients.
@@ -87,6 +93,8 @@ type Sockets interface {
 	Shed(n int, next func() bool) (asked int)
 	// DrainBy sends all clients away, each once next has returned true.
 	DrainBy(ctx context.Context, next func(left int) bool, reason string)
+	// SendAway is DrainBy for a node that keeps running.
+	SendAway(ctx context.Context, next func(left int) bool, reason string)
 }
 
 // Router implements ports.Router.
@@ -97,6 +105,8 @@ type Router struct {
 	draining atomic.Bool
 	released atomic.Int64 // users handed over to other nodes
 	orphans  chan orphan
+
+	steppedDown atomic.Bool // see watchDatabase
 
 	mu       sync.Mutex
 	claiming map[presence.UserID]chan struct{} // one per claim in progress; closed at its end
@@ -125,10 +135,21 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 	forwardCall.Handle(p.Peers, r.takeReport)
 	adoptCall.Handle(p.Peers, r.adopt)
 	loadCall.Handle(p.Peers, r.load)
+	databaseCall.Handle(p.Peers, r.answerDatabase)
+	recordCall.Handle(p.Peers, r.record)
+	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "kith_stepped_down", Help: "1 while this node has passed its users on because it alone cannot reach the database.",
+	}, func() float64 {
+		if r.steppedDown.Load() {
+			return 1
+		}
+		return 0
+	}))
 	var ctx context.Context
 	ctx, r.stop = context.WithCancel(context.Background())
 	r.work.Go(func() { r.renew(ctx) })
 	r.work.Go(func() { r.rescue(ctx) })
+	r.work.Go(func() { r.watchDatabase(ctx) })
 	if cfg.Rebalance {
 		r.work.Go(func() { r.rebalance(ctx) })
 	}
@@ -195,7 +216,7 @@ func (r *Router) resolve(ctx context.Context, q ports.RouteQuery, leaving presen
 		return home.Node, nil
 	}
 	// Without an entry to agree on, all nodes choose the same one.
-	if node := r.Fallback(q.User); node != 0 && (q.Claim && r.draining.Load() || !q.Forwarded && (!q.Claim || cacheErr != nil)) {
+	if node := r.Fallback(q.User); node != 0 && (q.Claim && r.yielding() || !q.Forwarded && (!q.Claim || cacheErr != nil)) {
 		return node, nil
 	}
 	if !q.Claim {
@@ -277,7 +298,7 @@ func (r *Router) isSelf(i presence.Instance) bool {
 
 // yields reports whether this node may take users from the live node m.
 func (r *Router) yields(m *cluster.Member, leaving presence.Instance) bool {
-	return (m.Draining || m.Instance == leaving) && !r.draining.Load()
+	return (m.Draining || m.Instance == leaving) && !r.yielding()
 }
 
 // Fallback returns the node for a user without a home. Nodes with the same view of the
@@ -285,7 +306,7 @@ func (r *Router) yields(m *cluster.Member, leaving presence.Instance) bool {
 func (r *Router) Fallback(user presence.UserID) presence.Node {
 	view := r.Members.View()
 	serving := make([]*cluster.Member, 0, len(view.Others)+1)
-	if !r.draining.Load() {
+	if !r.yielding() {
 		serving = append(serving, &view.Self)
 	}
 	for i := range view.Others {

@@ -48,6 +48,9 @@ type Node struct {
 	// DrainWithin is the longest that a drain may take before the node ends
 	// anyway. Clients are told to go over a third of it, at most 20s.
 	DrainWithin time.Duration `koanf:"drain_within"`
+	// MaxPause is how long the process may stand still before it refuses the commands
+	// that waited meanwhile; 0 = the default.
+	MaxPause time.Duration `koanf:"max_pause"`
 }
 
 // Auth is who may come in.
@@ -231,7 +234,7 @@ func (l *Liveness) Durations() registry.Config { return registry.Config(*l) }
 // Default returns the settings of a node for which nothing is set.
 func Default() Config {
 	return Config{
-		Node: Node{Name: "n1", Listen: ":8080", Admin: "127.0.0.1:9090", AdminHosts: []string{}, Data: "./data", DrainWithin: 30 * time.Second},
+		Node: Node{Name: "n1", Listen: ":8080", Admin: "127.0.0.1:9090", AdminHosts: []string{}, Data: "./data", DrainWithin: 30 * time.Second, MaxPause: time.Second},
 		Auth: Auth{OldSecrets: []Secret{}, APIKeys: []Secret{}},
 		Gateway: Gateway{
 			Origins: []string{}, MaxFrameBytes: 65536, FixesPerS: 5,

@@ -78,6 +78,9 @@ func (n *Node) validate(fs *Faults) {
 		fs.add("node.public_url", "is not an HTTP or HTTPS URL", "write https://HOST, or leave it empty")
 	}
 	between(fs, "node.drain_within", n.DrainWithin, 10*time.Millisecond, time.Hour)
+	if n.MaxPause != 0 {
+		between(fs, "node.max_pause", n.MaxPause, 100*time.Millisecond, time.Hour)
+	}
 }
 
 func (a *Auth) validate(fs *Faults) {

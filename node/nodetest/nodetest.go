@@ -72,6 +72,7 @@ func Lateness(t *testing.T) func() time.Duration {
 func Config(t *testing.T) config.Config {
 	cfg := config.Default()
 	cfg.Node.Listen, cfg.Node.Admin, cfg.Node.Data = "127.0.0.1:0", "127.0.0.1:0", t.TempDir()
+	cfg.Node.MaxPause = time.Minute // a busy machine may stall all nodes of a test
 
 	cfg.Cluster.Rebalance = false // tests choose the nodes of their clients
 	cfg.Auth.HS256Secret, cfg.Auth.APIKeys, cfg.Auth.AutoCreate = Secret, []config.Secret{Key}, true

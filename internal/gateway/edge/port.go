@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/stack"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
@@ -34,6 +35,7 @@ type Port struct {
 	Now    func() time.Time
 	Log    *slog.Logger
 	Seen   *httpMetrics
+	Fence  *fence.Fence // of the calls that take a slot; nil = none
 }
 
 // Handler puts everything around e's mux, with guard as the innermost.
@@ -57,7 +59,13 @@ func (e *Port) route(w http.ResponseWriter, r *http.Request) {
 	case pattern == "":
 		e.noCall(h, w, r)
 	default:
+		ctx := r.Context()
 		if slots := e.Slots(r); slots != nil {
+			if ctx = e.Fence.Command(ctx, func() bool { return r.Context().Err() != nil }); !e.Fence.Trusted() {
+				r.Pattern = pattern
+				Unavailable("this node was paused, so the request was not carried out; try again").Write(w)
+				return
+			}
 			select {
 			case slots <- struct{}{}:
 				defer func() { <-slots }()
@@ -67,16 +75,16 @@ func (e *Port) route(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
-		e.call(w, r)
+		e.call(ctx, w, r)
 	}
 }
 
-func (e *Port) call(w http.ResponseWriter, r *http.Request) {
+func (e *Port) call(ctx context.Context, w http.ResponseWriter, r *http.Request) {
 	if e.Within == 0 {
 		e.Mux.ServeHTTP(w, r)
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), e.Within)
+	ctx, cancel := context.WithTimeout(ctx, e.Within)
 	defer cancel()
 	bounded := r.WithContext(ctx)
 	defer func() { r.Pattern = bounded.Pattern }() // observe reads it, also after a panic

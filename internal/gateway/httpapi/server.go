@@ -159,6 +159,7 @@ func NewPublicHandler(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, sockets 
 		Within: p.cfg.Within,
 		Now:    p.cfg.Now,
 		Log:    log,
+		Fence:  ports.Hub.Fence(),
 		Seen:   edge.NewHTTPMetrics(reg, "public", func() float64 { return float64(len(users)) }),
 	}
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{

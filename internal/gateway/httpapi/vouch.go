@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
@@ -38,6 +39,9 @@ type vouching struct {
 }
 
 func (v vouching) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := fence.Check(r.Context()); err != nil {
+		return nil, err
+	}
 	c := v.caller
 	text, _ := json.Marshal(voucher{c.id, c.public, c.key, c.access.Lockouts, c.checked.UnixMilli()}) // cannot fail on these types
 	out := *r

@@ -22,7 +22,10 @@ var decoded = sync.Pool{New: func() any { return new(wire.Frame) }}
 // message deals with one message of the client.
 func (c *Conn) message(b []byte) {
 	if up := c.upstream.Load(); up != nil {
-		c.mayBlock()
+		if c.mayBlock(); !c.sockets.hub.cfg.Fence.Trusted() { // the home cannot know how long b has waited
+			c.close(presence.Moved, pausedReason)
+			return
+		}
 		up.send(ws.OpText, b)
 		return
 	}
@@ -49,6 +52,9 @@ func staysOnPoller(t wire.Type) bool {
 
 func (c *Conn) dispatch(f *wire.Frame, raw []byte, bad *wire.Error) {
 	hub := c.sockets.hub
+	if bad == nil && c.refuseStale(f) {
+		return
+	}
 	if !c.attached {
 		switch {
 		case bad != nil:
@@ -169,7 +175,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	if !c.enter(&entrance{id: f.ID, ready: ready}) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	ctx, cancel := c.command() // it may create the user
 	var self ports.Self
 	c.user, self, err = c.sockets.ports.Accounts.Login(ctx, claims.User)
 	cancel()
@@ -371,8 +377,7 @@ func (c *Conn) takeShare(f *wire.Frame) {
 // call makes one call to the accounts and answers with how it went. Meanwhile
 // nothing is read from the client.
 func (c *Conn) call(f *wire.Frame, do func(context.Context) error) {
-	hub := c.sockets.hub
-	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	ctx, cancel := c.command()
 	defer cancel()
 	if err := do(ctx); err != nil {
 		c.fail(f, edge.PortError(err))

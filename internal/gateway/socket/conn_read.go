@@ -271,7 +271,7 @@ func (c *Conn) data(h ws.Header, p []byte) bool {
 	if !utf8.Valid(p) {
 		return c.broken(wire.CloseUTF8, "")
 	}
-	if c.alive() {
+	if c.sockets.hub.cfg.Fence.Wait(); c.alive() {
 		c.message(p)
 	}
 	return true

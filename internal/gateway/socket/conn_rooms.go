@@ -22,8 +22,7 @@ func (c *Conn) takeRoom(f *wire.Frame) {
 	}
 	c.hold()
 	defer c.letGo()
-	hub := c.sockets.hub
-	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	ctx, cancel := c.command()
 	defer cancel()
 	done, err := rooms.Call(ctx, c.user, c.id, &ports.RoomCall{RoomCall: f.Call, Op: f.Op, Until: f.Until, On: f.On})
 	if err != nil {
@@ -60,14 +59,14 @@ func isGuest(f *wire.Frame) bool {
 
 // connectGuest lets a guest in. One who may not come in is sent away.
 func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
-	hub, rooms := c.sockets.hub, c.sockets.ports.Rooms
+	rooms := c.sockets.ports.Rooms
 	ready := make(chan struct{})
 	if !c.enter(&entrance{id: f.ID, ready: ready}) {
 		return
 	}
 	g, err := ports.Guest{}, ports.ErrNoRooms
 	if rooms != nil {
-		ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+		ctx, cancel := c.command()
 		g, err = rooms.Guest(ctx, f.Call.Invite, f.Token, f.Call.Name)
 		cancel()
 	}

@@ -28,7 +28,7 @@ func (c *Conn) takeSOS(f *wire.Frame) {
 		c.fail(f, tooOften(f))
 		return
 	}
-	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
+	ctx, cancel := c.command()
 	defer cancel()
 	friends, err := port.SetSOS(ctx, c.user, f.On)
 	if err != nil {

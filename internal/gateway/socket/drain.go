@@ -30,10 +30,22 @@ func (h *Hub) DrainBy(ctx context.Context, next func(left int) bool, reason stri
 	h.drainAll(ctx, reason, clusterRetry, func(left int) bool { return next(left) && !h.hurried() })
 }
 
+// SendAway is DrainBy for a node that may take clients again later. It does not wait for them to go.
+func (h *Hub) SendAway(_ context.Context, next func(left int) bool, reason string) {
+	h.sendAway(reason, clusterRetry, next)
+	h.sendAway(reason, clusterRetry, func(int) bool { return true })
+}
+
 func (h *Hub) drainAll(ctx context.Context, reason string, retry time.Duration, next func(left int) bool) {
 	if !h.startDrain() {
 		return
 	}
+	h.sendAway(reason, retry, next)
+	h.waitEmpty(ctx, reason)
+	h.conns.each((*Conn).kill)
+}
+
+func (h *Hub) sendAway(reason string, retry time.Duration, next func(left int) bool) {
 	all := h.shuffled(func(*Conn) bool { return true })
 	for i, c := range all {
 		if c.alive() && !next(len(all)-i) {
@@ -41,8 +53,6 @@ func (h *Hub) drainAll(ctx context.Context, reason string, retry time.Duration, 
 		}
 		c.drain(time.Duration(rand.Int64N(int64(max(retry, 0))+1)), reason)
 	}
-	h.waitEmpty(ctx, reason)
-	h.conns.each((*Conn).kill)
 }
 
 // shedAfter keeps a client from being asked to reconnect twice in a row.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 )
 
@@ -48,7 +49,8 @@ type SocketConfig struct {
 	ConnectsPerS float64 // upgrades a second on this node, twice as many at once; 0 = no limit
 	IPConnects   float64 // upgrades a second from one address (IPv6: /64), five times as many at once; 0 = no limit. Loopback has none
 
-	Now func() time.Time // nil = time.Now; deadlines of writes need the real time
+	Now   func() time.Time // nil = time.Now; deadlines of writes need the real time
+	Fence *fence.Fence     // nil = pauses of the process go unnoticed
 }
 
 // FileReserve is how many file descriptors are kept for other things than client

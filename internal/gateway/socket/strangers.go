@@ -34,7 +34,7 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	if f.On {
 		until = edge.Millis(c.now().Add(time.Duration(f.ForS * float64(time.Second))))
 	}
-	ctx, cancel := context.WithTimeout(c.sockets.hub.ctx, c.sockets.hub.cfg.CallWithin)
+	ctx, cancel := c.command()
 	defer cancel()
 	begin, err := strangers.Meet(ctx, c.user, until, f.Name)
 	if err != nil {

@@ -76,6 +76,8 @@ func Consequences(c *store.Change) []*presence.Observation {
 	switch {
 	case c.Share != nil:
 		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Share.User}}
+	case c.Unsuspended != 0: // connections of the meantime were not told
+		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Unsuspended, Repeat: true}}
 	case c.Pair != nil && c.Pair.Outcome.Became:
 		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Pair.A.ID}, {Kind: presence.SOSAlert, User: c.Pair.B.ID}}
 	}
@@ -134,19 +136,56 @@ func (r *Recorder) Run(ctx context.Context) {
 
 // Flush writes what is queued now. Only Run may call it while Run runs.
 func (r *Recorder) Flush(ctx context.Context) error {
-	r.mu.Lock()
-	all := r.queue
-	r.mu.Unlock()
+	return r.write(ctx, r.Unrecorded(0), r.Forget)
+}
+
+// Record writes the observations of another node.
+func (r *Recorder) Record(ctx context.Context, all []*presence.Observation) error {
+	err := r.write(ctx, all, func([]*presence.Observation) {})
+	if err == nil {
+		r.c.Stored(ctx)
+	}
+	return err
+}
+
+func (r *Recorder) write(ctx context.Context, all []*presence.Observation, written func([]*presence.Observation)) error {
 	for some := range slices.Chunk(all, batchSize) {
 		if err := r.c.Store.Observe(ctx, some, r.rules()); err != nil {
 			return err
 		}
 		r.counter.WithLabelValues("stored").Add(float64(len(some)))
-		r.mu.Lock()
-		if r.queue = r.queue[len(some):]; len(r.queue) == 0 {
-			r.queue = nil
-		}
-		r.mu.Unlock()
+		written(some)
 	}
 	return nil
+}
+
+// Unrecorded returns the queued observations of a user, or with 0 of everybody. The caller
+// must not modify the result.
+func (r *Recorder) Unrecorded(user presence.UserID) (some []*presence.Observation) {
+	r.mu.Lock()
+	all := r.queue
+	r.mu.Unlock()
+	if user == 0 {
+		return all
+	}
+	for _, o := range all {
+		if o.User == user {
+			some = append(some, o)
+		}
+	}
+	return some
+}
+
+// Forget removes stored observations from the queue.
+func (r *Recorder) Forget(stored []*presence.Observation) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if n := len(stored); n <= len(r.queue) && slices.Equal(r.queue[:n], stored) {
+		r.queue = r.queue[n:]
+	} else {
+		r.queue = slices.DeleteFunc(slices.Clone(r.queue), func(o *presence.Observation) bool { return slices.Contains(stored, o) })
+	}
+	if len(r.queue) == 0 {
+		r.queue = nil
+	}
 }

@@ -32,6 +32,7 @@ type DB interface {
 	store.LastKnown
 	store.Logins
 	store.Push
+	store.SessionReader
 	store.StoredViews
 }
 

@@ -84,7 +84,7 @@ func clusterFindings(ctx context.Context, cfg *config.Config, database *postgres
 	if !listed {
 		return all // the findings of redis.url say why
 	}
-	self := membership.Identity{Database: hex.EncodeToString(database.ID), Settings: membership.SharedSettings(cfg)}
+	self := membership.Identity{Database: hex.EncodeToString(database.ID), Settings: membership.SharedSettings(cfg), PushKey: membership.PushKey(cfg)}
 	peers := make([]Finding, len(rows))
 	_ = spread.Do(len(rows), liveness.Probers, func(i int) error {
 		peers[i] = peerFinding(ctx, &c, &self, &rows[i], len(rows))
@@ -133,6 +133,8 @@ func peerFinding(ctx context.Context, c *cluster.Config, self *membership.Identi
 	switch err := self.Mismatch(&other); {
 	case err != nil:
 		return fatal(err)
+	case self.OtherPushKey(&other):
+		return Finding{Faulty, who + " differs in push.private_key, so some notifications are not sent", "set the same key on all nodes"}
 	case other.Skew.Abs() >= membership.MaxSkew:
 		return Finding{Unwise, fmt.Sprintf("the clock of %s is %v off this machine's", who, other.Skew.Round(time.Millisecond)), "run NTP on all machines"}
 	case other.Members < registered:

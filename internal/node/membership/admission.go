@@ -135,6 +135,9 @@ func (o *Others) checkLink(ctx context.Context, link string, listed presence.Ins
 	if err != nil {
 		return Identity{}, conflict{err, other.instance()}
 	}
+	if o.self.OtherPushKey(&other) {
+		o.ports.Log.Warn("nodes differ in push.private_key, so some notifications are not sent; set the same key on all nodes", "node", other.Name)
+	}
 	if other.Skew.Abs() >= MaxSkew {
 		o.ports.Log.Warn("clock skew between nodes; run NTP on all machines", "node", other.Name, "skew", other.Skew.Round(time.Millisecond))
 	}

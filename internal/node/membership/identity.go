@@ -2,6 +2,8 @@ package membership
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -26,6 +28,7 @@ type Identity struct {
 	Members  int               // that its gossip shows, itself included
 	Database string            // the random id stored in its database
 	Settings map[string]string // by configuration key; must be equal on all nodes
+	PushKey  string            // see PushKey; "" = an earlier release
 	Now      time.Time
 	Skew     time.Duration `json:"-"` // by how much its clock is at least ahead (or behind) of the caller's
 }
@@ -46,6 +49,18 @@ func SharedSettings(cfg *config.Config) map[string]string {
 		"strangers.min_people": fmt.Sprint(s.MinPeople), "strangers.most": fmt.Sprint(s.Most),
 		"strangers.cells_per_day": fmt.Sprint(s.CellsPerDay),
 	}
+}
+
+// PushKey returns a fingerprint of push.private_key, which may be empty.
+func PushKey(cfg *config.Config) string {
+	sum := sha256.Sum256([]byte(cfg.Push.PrivateKey.Reveal()))
+	return hex.EncodeToString(sum[:8])
+}
+
+// OtherPushKey reports whether only one of the nodes has push.private_key, or the keys differ.
+// That is no conflict, since a rolling restart must be able to set the key.
+func (i *Identity) OtherPushKey(other *Identity) bool {
+	return other.PushKey != "" && other.PushKey != i.PushKey
 }
 
 func (i *Identity) instance() presence.Instance {

@@ -69,6 +69,10 @@ type Others struct {
 	standing atomic.Pointer[registry.Standing] // nil until the node has registered
 	buried   atomic.Pointer[presence.Nodes]    // dead for longer than grace
 
+	announcing sync.Mutex // guards the next two
+	public     string
+	down       bool
+
 	mu      sync.Mutex
 	ended   bool
 	funeral *time.Timer                 // of who died first; nil = nobody waits for it
@@ -89,7 +93,7 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 	if err != nil {
 		return nil, fmt.Errorf("store.url: %w", err)
 	}
-	o.self = Identity{Name: cfg.Node.Name, Process: rand.Text(), Database: hex.EncodeToString(database), Settings: SharedSettings(cfg)}
+	o.self = Identity{Name: cfg.Node.Name, Process: rand.Text(), Database: hex.EncodeToString(database), Settings: SharedSettings(cfg), PushKey: PushKey(cfg)}
 	c, err := ClusterConfig(ctx, cfg, explicit)
 	if err != nil {
 		return nil, err
@@ -336,5 +340,17 @@ func (o *Others) nudged() {
 // Stands tells the others how this instance stands.
 func (o *Others) Stands(s *registry.Standing, public string) {
 	o.standing.Store(s)
-	o.Members.Stand(s.Life, registry.Addresses{Public: public, Link: o.Links.Address()}, s.Draining)
+	o.announce(func() { o.public = public })
+}
+
+// StepDown implements routing.Members. To the others, the node is draining.
+func (o *Others) StepDown(down bool) { o.announce(func() { o.down = down }) }
+
+func (o *Others) announce(change func()) {
+	o.announcing.Lock()
+	defer o.announcing.Unlock()
+	change()
+	if s := o.standing.Load(); s != nil {
+		o.Members.Stand(s.Life, registry.Addresses{Public: o.public, Link: o.Links.Address()}, s.Draining || o.down)
+	}
 }

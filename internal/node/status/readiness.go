@@ -111,6 +111,12 @@ func (r *Readiness) currentStoreState() string {
 	return down
 }
 
+// StoreUp reports whether the database answered the last ping.
+func (r *Readiness) StoreUp() bool {
+	down, _ := r.storeState()
+	return down != storeDown
+}
+
 func (r *Readiness) storeState() (down string, nextPing <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

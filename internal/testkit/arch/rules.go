@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/changelog", "internal/peer", "internal/push", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/changelog", "internal/fence", "internal/peer", "internal/push", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -88,7 +88,7 @@ var Folders = []Folder{
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		May: []string{"store", "presence", "geo", "internal/fence"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
@@ -118,7 +118,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/rawio", "internal/stack", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/fence", "internal/rawio", "internal/stack", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
@@ -161,7 +161,7 @@ var Folders = []Folder{
 	{Path: "internal/peer", Job: "calls between the nodes of a cluster", May: []string{"cluster", "presence"}},
 	{
 		Path: "internal/routing", Job: "finds users' homes, and moves users between nodes",
-		May:  []string{"account", "actors", "actors/host", "cluster", "internal/gateway/ports", "internal/peer", "internal/spread", "internal/task", "presence", "redisbridge", "store"},
+		May:  []string{"account", "actors", "actors/host", "cluster", "internal/fence", "internal/gateway/ports", "internal/peer", "internal/spread", "internal/task", "presence", "redisbridge", "store"},
 		Test: []string{"geo"},
 	},
 	{Path: "internal/node/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
@@ -184,6 +184,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "internal/testkit/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
+	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
 	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},

@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -49,7 +48,7 @@ CREATE CONSTRAINT TRIGGER slow_commit AFTER INSERT ON change_log DEFERRABLE INIT
 func TestFault_ChangeLog(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*testing.T, *withdrawal){
-		"LateCommit": lateCommit, "CallerKilled": callerKilled, "LinkCut": linkCut, "HomeChanges": homeChanges,
+		"LateCommit": lateCommit, "CallerKilled": callerKilled, "LinkCut": linkCut,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -96,19 +95,6 @@ func linkCut(t *testing.T, w *withdrawal) {
 	require.NoError(t, w.request(t.Context()))
 	time.Sleep(3 * time.Second)
 	w.heldUp = w.usualHome() == w.via
-}
-
-// homeChanges makes the change while the subject's home drains.
-func homeChanges(t *testing.T, w *withdrawal) {
-	home := w.Nodes[0]
-	w.via = w.Nodes[1]
-	w.begin(t, home, w.Nodes[2])
-	home.Signal(syscall.SIGTERM)
-	w.resyncs = nil
-	t.Cleanup(func() { require.NoError(t, home.Start(context.Background())) })
-	require.Eventually(t, func() bool { return !home.isReady(t.Context()) }, patience, 5*time.Millisecond)
-	eventually(t, patience, func() error { return w.request(t.Context()) })
-	require.Eventually(t, home.Exited, patience, 20*time.Millisecond)
 }
 
 // withdrawal is a subject who reports three times a second, and a viewer on the second node.

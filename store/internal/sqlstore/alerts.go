@@ -105,6 +105,8 @@ type audience struct {
 	all      presence.Share
 	exactRev uint64
 	friends  []viewer
+
+	suspended bool
 }
 
 type viewer struct {
@@ -116,8 +118,8 @@ type viewer struct {
 }
 
 func (tx *alertTx) audience(user presence.UserID) (a audience, err error) {
-	if err := tx.QueryRowContext(tx.ctx, "SELECT public, mode, until, then_mode, exact_rev FROM user WHERE id = ?", int64(user)).
-		Scan(&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.exactRev); err != nil {
+	if err := tx.QueryRowContext(tx.ctx, "SELECT public, mode, until, then_mode, exact_rev, suspended <> 0 FROM user WHERE id = ?", int64(user)).
+		Scan(&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.exactRev, &a.suspended); err != nil {
 		return a, found(err)
 	}
 	if a.rev, err = nextRev(tx.ctx, tx); err != nil {

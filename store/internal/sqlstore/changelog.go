@@ -4,11 +4,13 @@ import (
 	"context"
 	"database/sql"
 	"encoding/hex"
+	"fmt"
 	"math"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -28,7 +30,11 @@ func logChange(tx Tx, c store.Change) {
 
 // logged runs do in a transaction of its own, which must exclude Accounts.
 func (db *DB) logged(ctx context.Context, w Write, do func(context.Context, *loggedTx) error) error {
+	caller := ctx
 	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
+		if err := fenced(caller); err != nil {
+			return err
+		}
 		l := &loggedTx{Tx: tx, db: db}
 		if err := do(ctx, l); err != nil {
 			return err
@@ -46,6 +52,14 @@ func (db *DB) logged(ctx context.Context, w Write, do func(context.Context, *log
 		}
 		return l.flush(ctx)
 	})
+}
+
+// fenced refuses a stale command. Its caller holds the Accounts lock.
+func fenced(ctx context.Context) error {
+	if err := fence.Check(ctx); err != nil {
+		return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
+	}
+	return nil
 }
 
 // LastChange implements store.ChangeLog.

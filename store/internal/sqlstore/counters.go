@@ -45,6 +45,17 @@ func (db *DB) NextSession(ctx context.Context, user presence.UserID, atLeast pre
 	return next, err
 }
 
+// LastSessions implements store.SessionReader.
+func (db *DB) LastSessions(ctx context.Context, users []presence.UserID) (all []store.LastSession, err error) {
+	var wanted batch
+	for _, id := range users {
+		wanted.add(int64(id))
+	}
+	err = db.readBatch(ctx, collect(&all, func(s *store.LastSession) []any { return []any{&s.User, &s.Session} },
+		db.withBatch("wanted")+"SELECT id, session FROM batch JOIN user ON id = wanted", wanted.json()))
+	return all, err
+}
+
 const selectRev = "SELECT value FROM counter WHERE name = 'rev'"
 
 // lastRev is the latest Rev that was given to anything.

@@ -100,7 +100,7 @@ func cancelled(ctx context.Context) error {
 
 // lead runs one transaction. It is cancelled when all of its callers have given up.
 func (db *DB) lead(first *member) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(first.ctx))
+	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var callers atomic.Int32
 	leave := func() {
@@ -212,6 +212,9 @@ var refusals = []error{
 
 // attempt runs m. A refusal goes to m.err, and discards what m has queued and recorded.
 func (l *loggedTx) attempt(ctx context.Context, m *member) error {
+	if m.err = fenced(m.ctx); m.err != nil {
+		return nil
+	}
 	pending, changes := len(l.pending), len(l.changes)
 	err := m.do(ctx, l)
 	if !slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }) {

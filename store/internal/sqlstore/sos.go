@@ -88,7 +88,7 @@ func (tx *alertTx) moveSOS(o *presence.Observation) error {
 		return err
 	}
 	a, err := tx.audience(o.User)
-	if err != nil {
+	if err != nil || a.suspended {
 		return err
 	}
 	return tx.spreadSOS(&a, o, was)
@@ -122,7 +122,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow) e
 		if !knew {
 			first = append(first, id)
 		}
-		if !knew || last != mode || moved[mode] {
+		if !knew || last != mode || moved[mode] || o.Repeat {
 			to[mode] = append(to[mode], id)
 		}
 	}
@@ -130,7 +130,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow) e
 		to[presence.Exact] = append(to[presence.Exact], o.User)
 	}
 	viewers, _ := json.Marshal(told) // cannot fail on integers
-	if is.viewers = string(viewers); is == was {
+	if is.viewers = string(viewers); is == was && !o.Repeat {
 		return nil
 	}
 	for mode, ids := range to {

@@ -63,7 +63,9 @@ func (db *DB) Ensure(ctx context.Context, public presence.PublicID, now presence
 		return store.User{}, false, err
 	}
 	err = db.submit(ctx, &member{committed: func() { db.backend.UserCreated(u.ID) }, do: func(ctx context.Context, tx *loggedTx) error {
-		u, created, err = ensure(ctx, tx, public, now)
+		if u, created, err = ensure(ctx, tx, public, now); created {
+			logChange(tx, store.Change{}) // nodes must notice if the database loses this id, and issues it again
+		}
 		return err
 	}})
 	if err != nil {
