@@ -131,7 +131,8 @@ func (p *pair) checkSOS(t *testing.T) (slowest time.Duration) {
 		if k := slices.IndexFunc(p.sos, c.sent.Before); k >= 0 && p.sos[k].Before(until) {
 			until = p.sos[k]
 		}
-		assert.LessOrEqual(t, until.Sub(c.confirmed), sosWithin, "the SOS of %s at %s", p.subject, c.confirmed.Format(time.StampMilli))
+		assert.LessOrEqual(t, until.Sub(c.confirmed), sosWithin, "the SOS of %s at %s; the viewer was disconnected:\n%s",
+			p.subject, c.confirmed.Format(time.StampMilli), strings.Join(p.closes, "\n"))
 		slowest = max(slowest, until.Sub(c.confirmed))
 	}
 	return slowest

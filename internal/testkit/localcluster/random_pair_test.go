@@ -85,9 +85,10 @@ type pair struct {
 	atWork                 atomic.Bool
 	commands               []command
 
-	mu    sync.Mutex
-	shown []sighting
-	sos   []time.Time // when the viewer was told of an active SOS
+	mu     sync.Mutex
+	shown  []sighting
+	sos    []time.Time // when the viewer was told of an active SOS
+	closes []string    // of the viewer's connection
 }
 
 const workLng = 20.02
@@ -114,7 +115,7 @@ func newPair(t *testing.T, c *Cluster, ch *choice, i int, random *rand.Rand) *pa
 		eventually(t, patience, func() error { return client.SetRadius(t.Context(), 5000) })
 		return client
 	}
-	connect(p.viewer, kith.Options{URL: c.SocketURL(), Device: "phone", OnFriends: p.onFriends, OnSOS: p.onSOS}, func() float64 { return 20 })
+	connect(p.viewer, kith.Options{URL: c.SocketURL(), Device: "phone", OnFriends: p.onFriends, OnSOS: p.onSOS, OnClosed: p.onClosed}, func() float64 { return 20 })
 	for k := range c.Nodes { // the first becomes the home
 		n := c.Nodes[(k+i/len(choices))%len(c.Nodes)]
 		p.devices = append(p.devices, connect(p.subject, kith.Options{URL: "ws://" + n.Public + "/v1/ws", Device: n.Name}, func() float64 {
@@ -143,6 +144,12 @@ func (p *pair) onSOS(m kith.SOS) {
 	if m.On {
 		p.sos = append(p.sos, time.Now())
 	}
+}
+
+func (p *pair) onClosed(err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closes = append(p.closes, fmt.Sprint(time.Now().Format(time.StampMilli), " ", err))
 }
 
 func (p *pair) call(ctx context.Context, via int, method, path, token string, body any) error {

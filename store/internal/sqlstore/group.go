@@ -131,7 +131,10 @@ func (db *DB) lead(first *member) {
 			join(m)
 		}
 		leave()
-		return tx.runAll(ctx, group)
+		return tx.runAll(ctx, slices.DeleteFunc(slices.Clone(group), func(m *member) bool {
+			m.err = fenced(m.ctx)
+			return m.err != nil
+		}))
 	})
 	switch {
 	case group != nil:
@@ -212,9 +215,6 @@ var refusals = []error{
 
 // attempt runs m. A refusal goes to m.err, and discards what m has queued and recorded.
 func (l *loggedTx) attempt(ctx context.Context, m *member) error {
-	if m.err = fenced(m.ctx); m.err != nil {
-		return nil
-	}
 	pending, changes := len(l.pending), len(l.changes)
 	err := m.do(ctx, l)
 	if !slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }) {
