@@ -39,6 +39,15 @@ func (h histories) DeleteHistory(ctx context.Context, user presence.PublicID, fr
 	return account.GatewayError(err)
 }
 
+// DeleteDeviceHistory implements ports.DeviceHistoryDeleter.
+func (h histories) DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
+	u, err := h.store.User(ctx, user)
+	if err == nil {
+		err = h.store.DeleteDeviceHistory(ctx, u.ID, device, from, to)
+	}
+	return account.GatewayError(err)
+}
+
 // appender returns the destination of fixes.
 func (n *Node) appender() store.Appender {
 	if n.cfg.History.Stored() {

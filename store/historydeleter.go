@@ -14,3 +14,9 @@ type HistoryDeleter interface {
 	// deleted ones. After an error some rows may be gone, and the call can be repeated.
 	DeleteHistory(ctx context.Context, user presence.UserID, from, to presence.Millis) error
 }
+
+// DeviceHistoryDeleter deletes the history of one device.
+type DeviceHistoryDeleter interface {
+	// DeleteDeviceHistory is DeleteHistory for the rows whose device equals device.
+	DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error
+}

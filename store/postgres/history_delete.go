@@ -24,6 +24,11 @@ func (db *DB) DeleteHistory(ctx context.Context, user presence.UserID, from, to 
 	return db.history.delete(ctx, span{user, from, to - 1})
 }
 
+// insertTombstone hides a span in the archive, if an object has or may get rows of it.
+const insertTombstone = spanParameters + `INSERT INTO history_deletion SELECT $1, nextval('history_revision'), $2, $3, $4, $5
+	WHERE EXISTS (SELECT FROM ` + userObjects + `)
+		OR EXISTS (SELECT FROM history_upload WHERE bucket = $1 / 4096 AND day BETWEEN $4 AND $5)`
+
 // delete visits the tiers in the order in which rows move, and a few partitions at a time.
 func (h *history) delete(ctx context.Context, whole span) error {
 	if err := h.deleteOld(ctx, whole); err != nil {
@@ -34,7 +39,7 @@ func (h *history) delete(ctx context.Context, whole span) error {
 			var end *int64
 			t.scan(spanParameters+"SELECT "+partitionLimit+" * 86400000", s.args(), &end)
 			if s.first == whole.first {
-				if err := t.deleteFresh(whole); err != nil {
+				if err := t.deleteFresh(whole, nil); err != nil {
 					return err
 				}
 			}
@@ -42,11 +47,8 @@ func (h *history) delete(ctx context.Context, whole span) error {
 				return err
 			}
 			s.endBefore(end)
-			if s.last == whole.last {
-				t.exec(spanParameters+`INSERT INTO history_deletion SELECT $1, nextval('history_revision'), $2, $3, $4, $5
-					WHERE EXISTS (SELECT FROM `+userObjects+`)
-						OR EXISTS (SELECT FROM history_upload WHERE bucket = $1 / 4096 AND day BETWEEN $4 AND $5)`, whole.args()...)
-			}
+			// Each step has a tombstone, or a device's deletion could copy archived rows into packs that are done.
+			t.exec(insertTombstone, s.args()...)
 			return t.strip("history_pack", s, inPartitions, s, s.holds)
 		})
 		if err != nil || s.last == whole.last {
@@ -55,14 +57,17 @@ func (h *history) delete(ctx context.Context, whole span) error {
 	}
 }
 
-// deleteFresh also deletes the later copies that a displaced row has hidden.
-func (t *tx) deleteFresh(s span) error {
-	displaced, search := identities{}, s
-	if s.first == math.MinInt64 && s.last == math.MaxInt64 {
+// deleteFresh also deletes the later copies that a displaced row has hidden. A nil device means all.
+func (t *tx) deleteFresh(s span, device *string) error {
+	displaced, search, covered := identities{}, s, s
+	if device != nil {
+		covered = noSpan
+	}
+	if device == nil && s.first == math.MinInt64 && s.last == math.MaxInt64 {
 		t.exec(`DELETE FROM history_displaced WHERE "user" = $1`, int64(s.user))
 	} else {
 		displaced.collect(t, `DELETE FROM history_displaced WHERE "user" = $1 AND ts + 0 BETWEEN $2 AND $3
-			RETURNING "user", stamp, seq, device`, s.args()[:3]...)
+			AND device = coalesce($4, device) RETURNING "user", stamp, seq, device`, append(s.args()[:3], device)...)
 	}
 	if err := t.flush(); err != nil {
 		return err
@@ -70,7 +75,9 @@ func (t *tx) deleteFresh(s span) error {
 	for id := range displaced {
 		search.first, search.last = min(search.first, id.stamp), max(search.last, id.stamp)
 	}
-	return t.strip("history_fresh", search, "true", s, func(r *row) bool { return s.holds(r) || displaced[identityOf(r)] })
+	return t.strip("history_fresh", search, "true", covered, func(r *row) bool {
+		return s.holds(r) && (device == nil || *device == string(r.Device)) || displaced[identityOf(r)]
+	})
 }
 
 // strip removes the rows that drop selects from the packs that overlap search. It does not

@@ -162,9 +162,18 @@ func (w *window) readTables(t *tx) error {
 	w.endBefore(end)
 	t.eachRow(spanParameters+`SELECT revision, body FROM history_fresh WHERE `+overlapsSpan+` ORDER BY revision`, w.args(), &w.expiry,
 		func(r *row) { w.fresh = append(w.fresh, *r) })
-	t.eachRow(`SELECT revision, body FROM history_pack WHERE `+overlapsSpan+` AND `+inPartitions, w.args(), &w.expiry,
-		func(r *row) { w.packed = append(w.packed, *r) })
+	readPacks := func() {
+		t.eachRow(`SELECT revision, body FROM history_pack WHERE `+overlapsSpan+` AND `+inPartitions, w.args(), &w.expiry,
+			func(r *row) { w.packed = append(w.packed, *r) })
+	}
+	readPacks()
 	t.readObjects(spanParameters+`SELECT key, size, archived, $1 AS first_user, $1 AS last_user FROM `+userObjects+` ORDER BY day`, w.args(), &w.archived)
+	if err := t.flush(); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(w.archived, func(o object) bool { return len(o.deleted) > 0 }) {
+		readPacks() // DeleteDeviceHistory commits packs with its tombstone, perhaps since the first read
+	}
 	if err := t.flush(); err != nil || len(w.fresh) == 0 {
 		return err
 	}

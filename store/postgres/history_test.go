@@ -89,6 +89,11 @@ func (s *tiered) DeleteHistory(ctx context.Context, user presence.UserID, from, 
 	return s.DB.DeleteHistory(ctx, user, from, to)
 }
 
+func (s *tiered) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error {
+	s.before(ctx, true)
+	return s.DB.DeleteDeviceHistory(ctx, user, device, from, to)
+}
+
 func (s *tiered) Query(ctx context.Context, q store.HistoryQuery) (store.HistoryPage, error) {
 	s.before(ctx, false)
 	return s.DB.Query(ctx, q)

@@ -13,14 +13,22 @@ import (
 // them, and every step keeps the invariants, so a crash needs no recovery. The log comes
 // first because rows move only from the log to runs. Marks remain valid upper bounds.
 func (db *DB) DeleteHistory(ctx context.Context, user presence.UserID, from, to presence.Millis) error {
-	d := deletion{db: db, user: user, from: from, to: to}
+	return db.deleteRows(ctx, &deletion{db: db, user: user, from: from, to: to})
+}
+
+// DeleteDeviceHistory implements store.DeviceHistoryDeleter.
+func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error {
+	return db.deleteRows(ctx, &deletion{db: db, user: user, device: &device, from: from, to: to})
+}
+
+func (db *DB) deleteRows(ctx context.Context, d *deletion) error {
 	defer func() {
 		if d.found { // the WAL holds the former pages until the eraser truncates it
 			db.eraser.traces.Add(1)
 			db.eraser.wake()
 		}
 	}()
-	if from >= to {
+	if d.from >= d.to {
 		return nil
 	}
 	for _, step := range [...]func(context.Context) (bool, error){d.stepLog, d.stepRuns} {
@@ -38,7 +46,8 @@ func (db *DB) DeleteHistory(ctx context.Context, user presence.UserID, from, to 
 type deletion struct {
 	db       *DB
 	user     presence.UserID
-	from, to presence.Millis // stepRuns advances from
+	device   *presence.DeviceID // nil = all
+	from, to presence.Millis    // stepRuns advances from
 	found    bool
 
 	entry     int64 // log entries up to this one are done
@@ -49,7 +58,7 @@ type deletion struct {
 // keys, unless keys is nil.
 func (d *deletion) picker(end presence.Millis, keys *[]key) func(*row) bool {
 	return func(r *row) bool {
-		if r.user != d.user || r.fix.TS < d.from || r.fix.TS >= end {
+		if r.user != d.user || r.fix.TS < d.from || r.fix.TS >= end || d.device != nil && r.device != *d.device {
 			return false
 		}
 		if d.found = true; keys != nil && r.displaced() {

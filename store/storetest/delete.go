@@ -127,8 +127,16 @@ func testDeleteTwin(t *testing.T, s *fixture) {
 			user := rapid.SampledFrom(users).Draw(t, "deleting user")
 			from := now + presence.Millis(rapid.IntRange(-21, 20).Draw(t, "from"))
 			to := from + presence.Millis(rapid.IntRange(0, 42).Draw(t, "length"))
-			require.NoError(t, d.DeleteHistory(context.Background(), user, from, to))
-			maps.DeleteFunc(w.rows, func(id identity, f presence.Fix) bool { return id.user == user && from <= f.TS && f.TS < to })
+			device, all := rapid.SampledFrom(sent).Draw(t, "batch of the device").Device, true
+			if one, ok := s.Store.(store.DeviceHistoryDeleter); ok && rapid.Bool().Draw(t, "one device") {
+				all = false
+				require.NoError(t, one.DeleteDeviceHistory(context.Background(), user, device, from, to))
+			} else {
+				require.NoError(t, d.DeleteHistory(context.Background(), user, from, to))
+			}
+			maps.DeleteFunc(w.rows, func(id identity, f presence.Fix) bool {
+				return id.user == user && (all || id.device == device) && from <= f.TS && f.TS < to
+			})
 			requireRows(t, w.query(user, math.MinInt64, 0), s.all(t, store.HistoryQuery{User: user}))
 		}
 		s.append(t, sent...)

@@ -6,23 +6,25 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
-type deleteOwnHistoryInput struct {
-	From string `query:"from" required:"true" example:"2026-01-31" doc:"Start, inclusive: an ISO 8601 date or time, or Unix milliseconds"`
-	To   string `query:"to" required:"true" example:"2026-02-01" doc:"End, exclusive, in the same forms as from"`
-	TZ   string `query:"tz" example:"Europe/Berlin" doc:"IANA time zone or UTC offset for a from or to that has no offset; defaults to UTC"`
+// DeletionParams select the fixes to delete. It is exported because huma ignores embedded
+// types that are not.
+type DeletionParams struct {
+	From   string `query:"from" example:"2026-01-31" doc:"Start, inclusive: an ISO 8601 date or time, or Unix milliseconds"`
+	To     string `query:"to" example:"2026-02-01" doc:"End, exclusive, in the same forms as from"`
+	TZ     string `query:"tz" example:"Europe/Berlin" doc:"IANA time zone or UTC offset for a from or to that has no offset; defaults to UTC"`
+	Device string `query:"device" example:"import" doc:"Delete only the fixes of this device, named exactly as in the history"`
 }
 
 type deleteUserHistoryInput struct {
 	UserPath
-	From string `query:"from" example:"2026-01-31" doc:"Start, inclusive: an ISO 8601 date or time, or Unix milliseconds"`
-	To   string `query:"to" example:"2026-02-01" doc:"End, exclusive, in the same forms as from"`
-	TZ   string `query:"tz" example:"Europe/Berlin" doc:"IANA time zone or UTC offset for a from or to that has no offset; defaults to UTC"`
+	DeletionParams
 
 	whole bool
 }
@@ -35,49 +37,69 @@ func (in *deleteUserHistoryInput) Resolve(ctx huma.Context) []error {
 }
 
 func (p *publicAPI) registerHistoryDeletion() {
-	const repeatable = "After an error, part of the range may be deleted; repeat the call."
+	const rules = "A query needs both from and to, or device, or all three. An unknown, repeated or empty parameter gets 400. " +
+		"After an error, part of the range may be deleted; repeat the call."
 	huma.Register(p.api, huma.Operation{
 		OperationID: "delete-own-history", Method: http.MethodDelete, Path: "/v1/history", Tags: []string{"user"},
-		Summary:     "Delete my fixes in a time range",
-		Description: "Requires a user token or a browser key. " + repeatable,
-		Security:    needsUser, Middlewares: huma.Middlewares{p.asReader},
-	}, func(ctx context.Context, in *deleteOwnHistoryInput) (*struct{}, error) {
-		return nil, p.deleteRange(ctx, callerOf(ctx).public, &HistoryParams{From: in.From, To: in.To, TZ: in.TZ})
+		Summary:     "Delete my fixes in a time range, or those of one device",
+		Description: "Requires a user token or a browser key, and a query. " + rules,
+		Security:    needsUser, Middlewares: huma.Middlewares{p.asReader, p.withoutBody},
+	}, func(ctx context.Context, in *DeletionParams) (*struct{}, error) {
+		return nil, p.deleteSelected(ctx, callerOf(ctx).public, in)
 	})
 	theirs := p.operatorCall("delete-user-history", http.MethodDelete, "/v1/users/{user}/history", "Delete a user's fixes")
-	theirs.Description = "Without a query, deletes the whole history. Otherwise from and to are both required. " + repeatable
+	theirs.Description = "Without a query, deletes the whole history. " + rules
+	theirs.Middlewares = append(theirs.Middlewares, p.withoutBody)
 	huma.Register(p.api, theirs, func(ctx context.Context, in *deleteUserHistoryInput) (*struct{}, error) {
 		user, err := p.existingUser(ctx, "user", in.User)
 		switch {
 		case err != nil:
 			return nil, err
 		case in.whole:
-			return nil, p.deleteHistory(ctx, user, math.MinInt64, math.MaxInt64)
+			return nil, p.deleteHistory(ctx, user, "", math.MinInt64, math.MaxInt64)
 		}
-		return nil, p.deleteRange(ctx, user, &HistoryParams{From: in.From, To: in.To, TZ: in.TZ})
+		return nil, p.deleteSelected(ctx, user, &in.DeletionParams)
 	})
 }
 
-func (p *publicAPI) deleteRange(ctx context.Context, user presence.PublicID, in *HistoryParams) error {
+// withoutBody refuses parameters in a body, which curl -d sends without -G. It allows the
+// {} or null that some clients always send.
+func (p *publicAPI) withoutBody(ctx huma.Context, next func(huma.Context)) {
+	if r, _ := humago.Unwrap(ctx); r.ContentLength < 0 || r.ContentLength > int64(len("null")) {
+		p.refuse(ctx, edge.BadField("body", "this call takes no body; put from, to, tz and device in the query"))
+		return
+	}
+	next(ctx)
+}
+
+func (p *publicAPI) deleteSelected(ctx context.Context, user presence.PublicID, in *DeletionParams) error {
+	device := presence.DeviceID(in.Device)
 	switch {
+	case device != "" && presence.DeviceCalled(in.Device) != device:
+		return edge.BadField("device", "device is not a device id; copy it from the history")
+	case device != "" && in.From == "" && in.To == "" && in.TZ == "":
+		return p.deleteHistory(ctx, user, device, math.MinInt64, math.MaxInt64)
 	case in.From == "":
 		return edge.BadField("from", "from is missing; a range needs both from and to")
 	case in.To == "":
 		return edge.BadField("to", "to is missing; a range needs both from and to")
 	}
-	q, problem := in.query()
+	q, problem := (&HistoryParams{From: in.From, To: in.To, TZ: in.TZ}).query()
 	if problem != nil {
 		return problem
 	}
-	return p.deleteHistory(ctx, user, q.From, q.To)
+	return p.deleteHistory(ctx, user, device, q.From, q.To)
 }
 
-func (p *publicAPI) deleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error {
-	deleter, ok := p.ports.Histories.(ports.HistoryDeleter)
-	if !ok {
-		return p.fail(ports.ErrUnavailable)
+// deleteHistory deletes the fixes of all devices if device is "".
+func (p *publicAPI) deleteHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
+	err := ports.ErrUnavailable
+	if all, ok := p.ports.Histories.(ports.HistoryDeleter); ok && device == "" {
+		err = all.DeleteHistory(ctx, user, from, to)
+	} else if one, ok := p.ports.Histories.(ports.DeviceHistoryDeleter); ok && device != "" {
+		err = one.DeleteDeviceHistory(ctx, user, device, from, to)
 	}
-	if err := deleter.DeleteHistory(ctx, user, from, to); err != nil {
+	if err != nil {
 		return p.fail(err)
 	}
 	return nil

@@ -28,6 +28,62 @@ func (n *fakeNode) DeleteHistory(_ context.Context, user presence.PublicID, from
 	return n.failure
 }
 
+func (n *fakeNode) DeleteDeviceHistory(_ context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	id := n.ids[user]
+	n.history[id] = slices.DeleteFunc(n.history[id], func(r ports.HistoryRow) bool { return r.Device == device && from <= r.Fix.TS && r.Fix.TS < to })
+	return n.failure
+}
+
+func TestDeleteHistoryOfOneDevice(t *testing.T) {
+	b := newBench(t, nil)
+	for who, path := range map[string]string{"ann": "/v1/history", "operator": "/v1/users/ann/history"} {
+		for query, want := range map[string][]presence.DeviceID{
+			"device=import:a%20b&from=0&to=2100-01-01":      {"phone"},
+			"%64evice=phone&from=0&to=2100-01-01":           {"import:a b", "import:a b"},
+			"device=import:a+b":                             {"phone"},
+			"device=import:a+b&from=0&to=1799999991000":     {"phone", "import:a b"},
+			"device=import&from=0&to=2100-01-01&tz=%2B0100": {"phone", "import:a b", "import:a b"},
+		} {
+			rows := []ports.HistoryRow{fullRow(t), fullRow(t), bareRow(t)}
+			rows[0].Device, rows[1].Device, rows[2].Device = "phone", "import:a b", "import:a b"
+			b.history[b.id("ann")] = rows
+			require.Equal(t, 204, b.call(who, "DELETE", path+"?"+query, "").Code, query)
+			var left []presence.DeviceID
+			for _, r := range b.history[b.id("ann")] {
+				left = append(left, r.Device)
+			}
+			require.Equal(t, want, left, query)
+		}
+	}
+}
+
+func TestDeleteRefusesWhatItWouldIgnore(t *testing.T) {
+	const history, valid = "/v1/users/ann/history?from=0&to=2100-01-01", "from, to, tz, device"
+	b := historyBench(t)
+	for _, c := range []struct{ who, target, body, want string }{
+		{"ann", "/v1/history?from=0&to=2100-01-01&timezone=Asia/Seoul", "", valid},
+		{"operator", history + "&Device=phone", "", valid},
+		{"operator", history + "&device=a&device=b", "", "device is repeated"},
+		{"operator", history + "&to=1", "", valid},
+		{"operator", history + "&device=", "", "device is empty"},
+		{"operator", history + "&tz=", "", "tz is empty"},
+		{"operator", history + "&device=%zz", "", "malformed"},
+		{"operator", history + "&tz=UTC;device=phone", "", "malformed"},
+		{"operator", history + "&device=%00", "", "not a device"},
+		{"operator", "/v1/users/ann/history?device=phone&from=0", "", "to is missing"},
+		{"operator", "/v1/users/ann/history", "from=0&to=1", "body"},
+		{"operator", "/v1/users/ann?from=0&to=1", "", "takes none"},
+		{"ann", "/v1/me?device=phone", "", "takes none"},
+	} {
+		got := b.call(c.who, "DELETE", c.target, c.body)
+		edgetest.Problem(t, got, 400, "bad_field")
+		require.Contains(t, got.Body.String(), c.want, c.target)
+		require.Len(t, b.history[b.id("ann")], 2, c.target)
+	}
+}
+
 func TestDeleteHistory(t *testing.T) {
 	const own, theirs = "/v1/history", "/v1/users/ann/history"
 	b := newBench(t, nil)

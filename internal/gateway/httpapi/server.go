@@ -185,6 +185,7 @@ func newPublicAPI(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, log *slog.Lo
 // register adds every call to mux and to the OpenAPI document.
 func (p *publicAPI) register(mux *http.ServeMux) {
 	p.api = humago.New(mux, openAPIConfig())
+	p.api.UseMiddleware(p.strictDeletes)
 	p.registerHealth()
 	p.registerFixes()
 	p.registerOwn()

@@ -12,3 +12,9 @@ type HistoryDeleter interface {
 	// ErrNotFound, ErrUnavailable.
 	DeleteHistory(ctx context.Context, user presence.PublicID, from, to presence.Millis) error
 }
+
+// DeviceHistoryDeleter is implemented by Histories that can delete the fixes of one device.
+type DeviceHistoryDeleter interface {
+	// DeleteDeviceHistory is DeleteHistory for the fixes of one device.
+	DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error
+}

@@ -25,6 +25,7 @@ type DB interface {
 	store.Alerts
 	store.Arrivals
 	store.ChangeLog
+	store.DeviceHistoryDeleter
 	store.DroppedPoints
 	store.Geofences
 	store.HistoryDeleter
