@@ -12,9 +12,10 @@ import (
 
 const (
 	importCommit = 4000 // rows per commit, and per query of stored rows
-	// importWindow rows are sorted together, in about 20 MB. A file in random order costs one
+	// importWindow rows are sorted together, in about 25 MB. A file in random order costs one
 	// scan of the user's history per window.
 	importWindow = 64 * importCommit
+	namedDevices = 20 // in the output
 )
 
 // historyAppender adds the rows that a user's history lacks. Append alone would store an
@@ -24,9 +25,11 @@ type historyAppender struct {
 	user    presence.UserID
 	pending []trackfile.Row
 	added   int
+	devices map[presence.DeviceID]bool // of the added rows; at most namedDevices
 }
 
 func (a *historyAppender) add(ctx context.Context, row trackfile.Row) error {
+	row.User = "" // it would keep the whole line in memory
 	if a.pending = append(a.pending, row); len(a.pending) < importWindow {
 		return ctx.Err()
 	}
@@ -67,6 +70,9 @@ func (a *historyAppender) commit(ctx context.Context, rows []trackfile.Row) erro
 		if last == nil || last.Device != row.Device || last.LastSeq() >= row.Fix.Seq { // seq rises within a batch
 			last = &presence.Batch{User: a.user, Device: row.Device}
 			batches = append(batches, last)
+			if len(a.devices) < namedDevices {
+				a.devices[row.Device] = true
+			}
 		}
 		last.Fixes = append(last.Fixes, row.Fix)
 		a.added++

@@ -98,11 +98,15 @@ func TestImportHistoryReadsKithsExports(t *testing.T) {
 func TestDeletedHistoryCanBeImportedAgain(t *testing.T) {
 	cfg, text := nodetest.Config(t), []byte("time,lat,lng\n2024-05-01,1,1\n2024-05-02,2,2\n2024-05-03,3,3\n")
 	require.Contains(t, importHistory(&cfg, "ann", "-", text), "3 new")
+	other := []byte("device,time,lat,lng\nold phone,2024-05-01,4,4\n")
+	_, undo, _ := strings.Cut(importHistory(&cfg, "ann", "-", other), "DELETE ")
 	withNode(t, cfg, func(api *simSetup) {
+		require.NoError(t, api.call(t.Context(), http.MethodDelete, strings.TrimSpace(undo), nil))
 		require.NoError(t, api.call(t.Context(), http.MethodDelete, "/v1/users/ann/history?from=2024-05-02&to=2024-05-03", nil))
 		require.ErrorContains(t, api.call(t.Context(), http.MethodDelete, "/v1/users/bob/history", nil), "404")
 	})
 	require.Contains(t, importHistory(&cfg, "ann", "-", text), "1 new, 2 already stored")
+	require.Contains(t, importHistory(&cfg, "ann", "-", other), "1 new, 0 already stored")
 }
 
 func TestImportHistoryInSeveralCommits(t *testing.T) {
@@ -117,7 +121,7 @@ func TestImportHistoryInSeveralCommits(t *testing.T) {
 func TestImportHistoryRefusesAnOversizedFile(t *testing.T) {
 	cfg, file := nodetest.Config(t), filepath.Join(t.TempDir(), "Records.json")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
-	require.NoError(t, os.Truncate(file, maxHistoryFile+1)) // sparse
+	require.NoError(t, os.Truncate(file, trackfile.MaxSize+1)) // sparse
 	require.Contains(t, importHistory(&cfg, "ann", file, nil), "limit of 8 GiB")
 }
 
@@ -136,15 +140,16 @@ func TestHistoryAppenderCountsEachRowOnceInAnyOrder(t *testing.T) {
 	defer db.Close()
 	ann, _, err := db.Ensure(t.Context(), "ann", 1)
 	require.NoError(t, err)
-	out, random, distinct := historyAppender{history: shortPages{db}, user: ann.ID}, rand.New(rand.NewPCG(1, 2)), map[string]bool{}
+	out, random, distinct := historyAppender{history: shortPages{db}, user: ann.ID, devices: map[presence.DeviceID]bool{}}, rand.New(rand.NewPCG(1, 2)), map[string]bool{}
 	for range 20 {
 		lines := []string{"ts,lat,lng"}
 		for range 1 + random.IntN(30) {
 			line := fmt.Sprintf("%d,%d,9", 1_700_000_000+random.IntN(40), random.IntN(8))
 			lines, distinct[line] = append(lines, line), true
 		}
-		_, err := trackfile.Read(strings.NewReader(strings.Join(lines, "\n")), trackfile.Options{Zone: time.UTC, Now: 1_800_000_000_000},
-			func(row trackfile.Row) error { return out.add(t.Context(), row) })
+		in, err := trackfile.Open("-", strings.NewReader(strings.Join(lines, "\n")), trackfile.Options{Now: 1_800_000_000_000})
+		require.NoError(t, err)
+		_, err = in.Read(func(int64) {}, func(row trackfile.Row) error { return out.add(t.Context(), row) })
 		require.NoError(t, err)
 		require.NoError(t, out.flush(t.Context()))
 		require.Equal(t, len(distinct), out.added)

@@ -30,7 +30,6 @@ var (
 		`benutzer|freund|utilisateur|usuario|amigo)s?[ab012]?)+))$`)
 	stateColumn  = regexp.MustCompile(`status|state|accepted|confirmed|approved|pending|blocked|deleted|removed|active`)
 	captionLabel = regexp.MustCompile(`^(?i:exported|generated|created|date|title|report)$|:$`)
-	totalLabel   = regexp.MustCompile(`^(?i:(?:grand )?totals?|sum|count):?$`)
 )
 
 func namesID(field string) bool {
@@ -110,14 +109,14 @@ func (f *pairFormat) read(r io.Reader, notes *fileNotes, yield func(store.Pair) 
 		if err != nil {
 			return err
 		}
-		if last = row; totalLabel.MatchString(string(pair.A)) || totalLabel.MatchString(string(pair.B)) {
+		if last = row; table.IsTotal(string(pair.A)) || table.IsTotal(string(pair.B)) {
 			totals++
 		}
 		if !yield(pair) {
 			return nil
 		}
 	}
-	if _, err := table.Number(last.Field(1), false); err == nil && totals == 1 && totalLabel.MatchString(last.Field(0)) {
+	if _, err := table.Number(last.Field(1), false); err == nil && totals == 1 && table.IsTotal(last.Field(0)) {
 		return fmt.Errorf("line %d looks like a row of totals; remove it, or swap its ids if it is a pair", last.Line)
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 type replayCommand struct {
-	File   string        `arg:"" placeholder:"FILE.csv" help:"A CSV file with the columns id, time, lat and lng, or a CSV history export. Use - for standard input."`
+	File   string        `arg:"" placeholder:"FILE" help:"A CSV file with the columns id, time, lat and lng, or any input of kith import history. Use - for standard input."`
 	URL    string        `name:"url" placeholder:"ws://…" help:"WebSocket URL of the node. Defaults to node.listen, or to node.public_url if nothing listens there."`
 	Speed  float64       `default:"1" help:"Playback speed as a multiple of real time."`
 	MaxGap time.Duration `placeholder:"TIME" help:"Shorten pauses in the recording to this length."`
@@ -29,8 +29,8 @@ to the present. At high speeds the node treats movements as impossible jumps; se
 presence.max_speed_mps to 0 to allow them. If a connection breaks, the client
 reconnects and resends unacknowledged fixes.
 
-Optional columns are accuracy, altitude, speed, heading, battery, mock and outlier.
-Incomplete rows are skipped and reported.
+Optional columns are device, accuracy, altitude, speed, heading, battery, mock and outlier.
+Ignored columns and incomplete rows are reported.
 
 Examples:
 
@@ -58,13 +58,8 @@ func (cmd *replayCommand) Run(c *console) error {
 	if !strings.HasPrefix(url, "ws://") && !strings.HasPrefix(url, "wss://") {
 		return usageError{fmt.Errorf("--url is not a WebSocket URL; write ws://HOST:PORT/v1/ws")}
 	}
-	in, _, err := openInput(c, cmd.File)
-	if err != nil {
-		return err
-	}
 	notes := notesTo(c.err)
-	rec, err := readRecording(in, cmd.trackFormat, notes)
-	_ = in.Close()
+	rec, err := readRecording(c, cmd.File, cmd.trackFormat, notes)
 	if err == nil {
 		err = rec.schedule(cmd.Speed, cmd.MaxGap, notes)
 	}

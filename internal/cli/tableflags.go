@@ -16,17 +16,23 @@ type tableFlags struct {
 	Skip      uint16 `placeholder:"N" help:"Ignore the first N lines."`
 }
 
-func (f tableFlags) open(r io.Reader, opt table.Options) (*table.Reader, error) {
+func (f tableFlags) separator() (rune, error) {
 	switch f.Separator {
 	case "":
+		return 0, nil
 	case ",", ";", "|", "\t", " ":
-		opt.Separator = rune(f.Separator[0])
+		return rune(f.Separator[0]), nil
 	case "tab", `\t`:
-		opt.Separator = '\t'
+		return '\t', nil
 	case "space":
-		opt.Separator = ' '
-	default:
-		return nil, usageError{errors.New("--separator must be one of , ; | tab space")}
+		return ' ', nil
+	}
+	return 0, usageError{errors.New("--separator must be one of , ; | tab space")}
+}
+
+func (f tableFlags) open(r io.Reader, opt table.Options) (in *table.Reader, err error) {
+	if opt.Separator, err = f.separator(); err != nil {
+		return nil, err
 	}
 	opt.Skip = int(f.Skip)
 	return table.Open(r, opt)

@@ -185,7 +185,7 @@ func newRow(line int, fields []string) Row {
 }
 
 func trim(s string) string {
-	return strings.TrimFunc(s, func(c rune) bool { return unicode.IsSpace(c) || c == '\u200b' || c == '\ufeff' })
+	return strings.TrimFunc(s, func(c rune) bool { return unicode.IsSpace(c) || c == '\u200b' || c == '\ufeff' || c == 0 })
 }
 
 // Rows iterates once over the rows from a line on, and stops after an error.

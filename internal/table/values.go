@@ -98,3 +98,8 @@ func Bool(s string) (bool, error) {
 	}
 	return false, ErrBool
 }
+
+var totalLabel = regexp.MustCompile(`^(?i:(?:grand )?totals?|sum|count):?$`)
+
+// IsTotal reports whether s is the label of a spreadsheet's row of totals.
+func IsTotal(s string) bool { return totalLabel.MatchString(s) }

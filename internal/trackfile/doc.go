@@ -1,4 +1,5 @@
-// Package trackfile reads recorded positions from GPX, GeoJSON, CSV and Google Timeline files.
+// Package trackfile reads recorded positions for kith import history and kith replay: GPX,
+// GeoJSON, CSV and the exports of Google, OwnTracks and Overland, also in folders and ZIP archives.
 //
 // Invariants:
 //
@@ -8,5 +9,7 @@
 //	TF3  The device of every row is Device, or begins with Device and a colon. Code that
 //	     restores a live position from history looks for the device that reported it, and
 //	     therefore never takes an imported row.
-//	TF4  Errors say where the fault is and never quote the file, which holds positions.
+//	TF4  Errors say where the fault is and quote only names, never values, which may be positions.
+//	TF5  Every column or property that is not read, and every assumed unit of a speed or battery
+//	     level, is in the Summary.
 package trackfile

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -17,7 +18,7 @@ type feature struct {
 		Type        string         `json:"type"`
 		Coordinates jsontext.Value `json:"coordinates"`
 	} `json:"geometry"`
-	Properties map[string]jsontext.Value `json:"properties"`
+	Properties properties `json:"properties"`
 }
 
 func (f *feature) addTo(r *reader) error {
@@ -33,19 +34,57 @@ func (f *feature) addTo(r *reader) error {
 	return r.add(point{})
 }
 
-func (f *feature) addPoint(r *reader) error {
-	var p point
-	names := slices.Sorted(maps.Keys(f.Properties))
-	for field, i := range findFields(names) {
-		if i >= 0 {
-			p[field] = textOf(f.Properties[names[i]])
+// properties are the members of a JSON object, which are read like the columns of a table.
+type properties map[string]jsontext.Value
+
+// maxLayouts bounds the sets of names whose meaning is remembered.
+const maxLayouts = 256
+
+func (r *reader) pointOf(m properties) (*layout, point) {
+	names := slices.Sorted(maps.Keys(m))
+	key := strings.Join(names, "\x00")
+	l := r.layouts[key]
+	if l == nil {
+		l = layoutOf(r.visible(names))
+		if !l.has(fUser) {
+			l.of[fUser] = l.of[fVehicle]
+		}
+		if l.drop(fVehicle, fID); !l.has(fTS) && !l.has(fStamp) && !l.has(fTime) {
+			l.drop(fDate) // a saved place has a date too
+		}
+		r.explain(l, names)
+		if len(r.layouts) == maxLayouts {
+			clear(r.layouts)
+		}
+		if len(key) < bufferSize {
+			r.layouts[key] = l
 		}
 	}
-	p[fLat], p[fLng] = "", ""
+	var p point
+	for f := range p {
+		if at := l.of[f].at; at >= 0 && at < len(names) {
+			p[f] = textOf(m[names[at]])
+		}
+	}
+	return l, p
+}
+
+func (f *feature) addPoint(r *reader) error {
+	l, p := r.pointOf(f.Properties)
+	p[fLat], p[fLng], p[fNorth], p[fEast] = "", "", "", ""
+	altitude := p[fAltitude]
 	for axis, value := range leaves(f.Geometry.Coordinates) {
 		p.setAxis(axis, value)
 	}
-	return r.add(p)
+	// What the titles say about units and hemispheres does not apply to the geometry.
+	if l.has(fLat) || l.has(fLng) || l.has(fNorth) || l.has(fEast) {
+		l = new(*l)
+		l.drop(fLat, fLng, fNorth, fEast)
+	}
+	if p[fAltitude] != altitude && l.of[fAltitude].factor != 0 {
+		p[fAltitude] += " m"
+	}
+	return r.addIn(l, p)
 }
 
 // setAxis sets an element of a GeoJSON position.
@@ -62,6 +101,7 @@ func (f *feature) addLine(r *reader) error {
 	times := f.times()
 	nextTime, stop := iter.Pull2(leaves(times))
 	defer stop()
+	_, shared := r.pointOf(f.Properties)
 	var p point
 	open := false
 	finish := func() error {
@@ -79,7 +119,7 @@ func (f *feature) addLine(r *reader) error {
 			if err := finish(); err != nil {
 				return err
 			}
-			p, open = point{}, true
+			p, open = point{fUser: shared[fUser], fDevice: shared[fDevice]}, true
 		}
 		p.setAxis(axis, value)
 	}
@@ -92,14 +132,19 @@ func (f *feature) addLine(r *reader) error {
 	return nil
 }
 
-// times returns the array with the times of a line, or nil.
+// times removes the array with the times of a line from the properties, and returns it or nil.
 func (f *feature) times() jsontext.Value {
 	var nested struct {
 		Times jsontext.Value `json:"times"`
 	}
 	_ = json.Unmarshal(f.Properties["coordinateProperties"], &nested, lenient) // may be absent
-	for _, v := range []jsontext.Value{nested.Times, f.Properties["coordTimes"], f.Properties["times"], f.Properties["timestamps"]} {
-		if v.Kind() == '[' {
+	if nested.Times.Kind() == '[' {
+		delete(f.Properties, "coordinateProperties")
+		return nested.Times
+	}
+	for _, name := range [...]string{"coordTimes", "times", "timestamps"} {
+		if v := f.Properties[name]; v.Kind() == '[' {
+			delete(f.Properties, name)
 			return v
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -19,6 +20,9 @@ type gpxReader struct {
 	pointDepth int // of the open track point; 0 = none
 	point      point
 	text       []byte // of the innermost element
+
+	ofKith bool // the file is Kith's export, which names each track after its device
+	device string
 }
 
 func (r *reader) readGPX(text io.Reader) error {
@@ -52,7 +56,7 @@ func (g *gpxReader) take(token xml.Token) error {
 	case xml.EndElement:
 		return g.close(t.Name.Local)
 	case xml.CharData:
-		if g.pointDepth > 0 && len(g.text) < maxValue {
+		if len(g.text) < maxValue {
 			g.text = append(g.text, t...)
 		}
 	}
@@ -65,12 +69,14 @@ func (g *gpxReader) open(e xml.StartElement) error {
 	case g.depth > maxDepth:
 		return errDepth
 	case g.depth == 1 && name != "gpx":
-		return errors.New("the file is XML but not GPX; convert KML, TCX and other formats to GPX first")
+		return notATrack{errors.New("the file is XML but not GPX; convert KML, TCX and other formats to GPX first")}
+	case g.depth == 1:
+		g.ofKith = slices.Contains(e.Attr, xml.Attr{Name: xml.Name{Local: "creator"}, Value: "Kith"})
 	case g.pointDepth > 0:
 	case name == "wpt" || name == "rtept":
-		g.Waypoints++
+		g.count(&g.Waypoints)
 	case name == "trkpt":
-		g.pointDepth, g.point = g.depth, point{}
+		g.pointDepth, g.point = g.depth, point{fDevice: g.device}
 		for _, a := range e.Attr {
 			switch a.Name.Local {
 			case "lat":
@@ -88,6 +94,9 @@ func (g *gpxReader) close(name string) error {
 	if g.depth--; depth == g.pointDepth {
 		g.pointDepth = 0
 		return g.add(g.point)
+	}
+	if g.ofKith && name == "name" && depth == 3 && g.pointDepth == 0 {
+		g.device = strings.TrimSpace(string(g.text))
 	}
 	if f, ok := gpxFields[name]; ok && g.pointDepth > 0 && (g.point[f] == "" || depth == g.pointDepth+1) {
 		g.point[f] = strings.TrimSpace(string(g.text))

@@ -11,7 +11,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Device is the device of points that have no device and seq of their own.
+// Device is the device of points that name none.
 const Device presence.DeviceID = "import"
 
 // The results of deviceFor and seqFor are stored. If they changed, repeating an import would
@@ -47,9 +47,10 @@ func (r *Row) Repeats(device presence.DeviceID, stored *presence.Fix) bool {
 		return false
 	case r.Device == Device && samePlace:
 		return true
-	case !sameSeq:
-		return false
 	}
 	imported := deviceFor(device)
-	return r.Device == imported || samePlace && device != imported
+	if samePlace && r.Fix.Seq == seqFor(r.Fix.At) { // the point has a device but no seq
+		return r.Device == imported || device != imported || device == Device
+	}
+	return sameSeq && (r.Device == imported || samePlace && device != imported)
 }

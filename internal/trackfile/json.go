@@ -2,6 +2,7 @@ package trackfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -21,23 +22,77 @@ type record interface{ addTo(*reader) error }
 // recordTypes are the top-level arrays that are read.
 var recordTypes = map[string]func() record{
 	"features":         func() record { return new(feature) },
-	"locations":        func() record { return new(location) },
+	"locations":        func() record { return new(element) },
+	"timelineEdits":    func() record { return new(edit) },
+	"data":             func() record { return new(message) },
+	"fixes":            func() record { return new(message) },
 	"timelineObjects":  func() record { return new(timelineObject) },
 	"semanticSegments": func() record { return new(segment) },
 	"rawSignals":       func() record { return new(rawSignal) },
 }
 
-// element belongs to a file that is one array: an export from iOS, or a list of features.
-type element struct {
-	segment
-	feature
-}
+// element belongs to an array that several programs write: the locations of Google, Overland
+// and OwnTracks, or a file that is one array.
+type element struct{ message }
 
 func (e *element) addTo(r *reader) error {
-	if e.Geometry != nil {
-		return e.feature.addTo(r)
+	var all struct {
+		location
+		Geometry   jsontext.Value `json:"geometry"`
+		Properties jsontext.Value `json:"properties"`
+		StartTime  scalar         `json:"startTime"`
+		Path       jsontext.Value `json:"timelinePath"`
 	}
-	return e.segment.addTo(r)
+	err := json.Unmarshal(e.value, &all, lenient)
+	var rec record
+	switch {
+	case err != nil:
+		return errType
+	case all.LatitudeE7 != "" || all.LatE7 != "":
+		return all.addTo(r)
+	case all.Geometry != nil || all.Properties != nil:
+		rec = new(feature)
+	case all.StartTime != "" || all.Path != nil:
+		rec = new(segment)
+	case cmp.Or(all.Timestamp, all.TimestampMs) != "" && !e.members().isMessage():
+		return r.add(point{})
+	default:
+		return e.message.addTo(r)
+	}
+	if json.Unmarshal(e.value, rec, lenient) != nil {
+		return errType
+	}
+	return rec.addTo(r)
+}
+
+var errType = notATrack{errors.New("a value has an unexpected type; check that the file is GeoJSON or an export of Google, OwnTracks or Overland")}
+
+// message is a value that is read if it is an OwnTracks message, or has a latitude like a row of a table.
+type message struct {
+	value jsontext.Value // valid until the decoder reads on
+	from  owner          // set where only OwnTracks messages count
+}
+
+// UnmarshalJSONFrom implements json.UnmarshalerFrom.
+func (m *message) UnmarshalJSONFrom(in *jsontext.Decoder) (err error) {
+	m.value, err = in.ReadValue()
+	return err
+}
+
+func (m *message) addTo(r *reader) error {
+	if all := m.members(); all["_type"] != nil || m.from == (owner{}) && all.isMessage() {
+		return r.addMessage(all, m.from)
+	}
+	return nil
+}
+
+func (m *message) members() (all properties) {
+	_ = json.Unmarshal(m.value, &all, lenient) // other values have no members
+	return all
+}
+
+func (m properties) isMessage() bool {
+	return m["_type"] != nil || m["lat"] != nil || m["latitude"] != nil
 }
 
 type jsonReader struct {
@@ -78,6 +133,7 @@ func (j *jsonReader) token() (jsontext.Token, error) {
 // object reads the rest of a top-level object.
 func (j *jsonReader) object() error {
 	var single feature
+	scalars := properties{}
 	for {
 		token, err := j.token()
 		if err != nil {
@@ -86,8 +142,8 @@ func (j *jsonReader) object() error {
 		if token.Kind() == '}' {
 			break
 		}
-		switch name := token.String(); {
-		case recordTypes[name] != nil && j.in.PeekKind() == '[':
+		switch name, kind := token.String(), j.in.PeekKind(); {
+		case recordTypes[name] != nil && kind == '[':
 			if _, err = j.token(); err == nil {
 				if err := j.array(name, recordTypes[name]); err != nil {
 					return err
@@ -98,18 +154,55 @@ func (j *jsonReader) object() error {
 		case name == "properties":
 			single.Properties = nil
 			err = json.UnmarshalDecode(j.in, &single.Properties)
+		case kind == '{':
+			if err := j.devicesOf(name); err != nil {
+				return err
+			}
 		default:
-			err = j.in.SkipValue()
+			var v jsontext.Value
+			if v, err = j.in.ReadValue(); len(name)+len(v) <= maxValue && len(scalars) < maxNames {
+				scalars[name] = v.Clone()
+			}
 		}
 		if err != nil {
 			return j.fault(err)
 		}
 	}
-	if single.Geometry == nil {
-		return nil
+	var err error
+	if single.Geometry != nil {
+		err = single.addTo(j.reader)
+	} else if scalars.isMessage() {
+		err = j.addMessage(scalars, owner{})
 	}
-	if err := single.addTo(j.reader); err != nil {
-		return fmt.Errorf("the feature that ends at byte %d: %w", j.in.InputOffset(), err)
+	if err != nil {
+		return fmt.Errorf("the object that ends at byte %d: %w", j.in.InputOffset(), err)
+	}
+	return nil
+}
+
+// devicesOf reads an object that may have an array of OwnTracks messages for each device of a
+// user, as the Recorder's frontend exports them.
+func (j *jsonReader) devicesOf(user string) error {
+	_, err := j.token()
+	for err == nil && j.in.PeekKind() != '}' {
+		var token jsontext.Token
+		if token, err = j.token(); err != nil {
+			break
+		}
+		from := owner{user, token.String()}
+		if j.in.PeekKind() != '[' {
+			err = j.in.SkipValue()
+		} else if _, err = j.token(); err == nil {
+			if err := j.array(printable(from.device), func() record { return &message{from: from} }); err != nil {
+				return err
+			}
+		}
+	}
+	if err == nil {
+		_, err = j.token()
+	}
+	if err != nil {
+		return j.fault(err)
 	}
 	return nil
 }
@@ -146,7 +239,7 @@ func (j *jsonReader) fault(err error) error {
 	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		offset = syntax.ByteOffset
 	} else if _, ok := errors.AsType[*json.SemanticError](err); ok {
-		return fmt.Errorf("the value near byte %d has an unexpected type; check that the file is GeoJSON or a Google Timeline export", offset)
+		return fmt.Errorf("near byte %d: %w", offset, errType)
 	}
 	return fmt.Errorf("the JSON is malformed or cut off near byte %d; export the file again", offset)
 }

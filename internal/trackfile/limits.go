@@ -11,11 +11,22 @@ const (
 	maxRecord = 16 << 20 // bytes of a JSON feature, location or segment
 	maxDepth  = 100      // nested XML elements, or JSON objects and arrays
 	maxValue  = 256      // bytes of a number or time in XML
+	maxNames  = 1000     // values kept of an object at the top level of a JSON file
 
 	bufferSize = 64 << 10
 )
 
+// Limits of an input.
+const (
+	MaxSize      = 8 << 30  // bytes of all files that are read, uncompressed
+	maxFiles     = 100_000  // entries of a folder or archive
+	maxDirectory = 64 << 20 // bytes of an archive's list of entries, which is held in memory
+	maxInMemory  = 16 << 20 // bytes of a stream before it is copied to a temporary file
+)
+
 var (
+	errSize   = errors.New("the input is larger than the limit of 8 GiB, uncompressed; split it")
+	errFiles  = errors.New("the folder or archive has more than the limit of 100,000 entries; name a folder that has only the tracks")
 	errToken  = errors.New("a tag or text is longer than the limit of 1 MiB; check that the file is GPX")
 	errRecord = errors.New("a JSON value is larger than the limit of 16 MiB; split long lines into several features, or convert the file to GPX")
 	errDepth  = errors.New("the file is nested deeper than the limit of 100 levels; check that it is a recording of positions")
@@ -38,6 +49,19 @@ func (b *budget) Read(p []byte) (int, error) {
 	n, err := b.in.Read(p[:min(len(p), bufferSize)])
 	b.used += n
 	return n, err
+}
+
+// limitedAt fails with errFiles after a number of bytes.
+type limitedAt struct {
+	io.ReaderAt
+	left int64
+}
+
+func (l *limitedAt) ReadAt(p []byte, offset int64) (int, error) {
+	if l.left -= int64(len(p)); l.left < 0 {
+		return 0, errFiles
+	}
+	return l.ReaderAt.ReadAt(p, offset)
 }
 
 // shallowJSON fails when the JSON that passes through it is nested deeper than maxDepth.

@@ -1,102 +1,55 @@
 package trackfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/table"
-	"github.com/kith-nearby/kith/internal/timetext"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
 
-// The fields of a point.
-const (
-	fLat = iota
-	fLng
-	fTS // Unix time; preferred to fTime, whose milliseconds spreadsheets drop
-	fTime
-	fDate
-	fSent
-	fDevice
-	fSeq
-	fUser
-	fAccuracy
-	fAltitude
-	fSpeed
-	fHeading
-	fBattery
-	fMock
-	fields
-)
+// add is addIn for a format that defines its fields.
+func (r *reader) add(p point) error { return r.addIn(r.native, p) }
 
-// point is a position as a file spells it; "" = absent. All formats are reduced to it.
-type point [fields]string
-
-// fieldNames are the names of CSV columns and GeoJSON properties, as table.Name returns them,
-// in order of preference.
-var fieldNames = [fields][]string{
-	fLat:      {"lat", "latitude"},
-	fLng:      {"lng", "lon", "long", "longitude"},
-	fTS:       {"ts", "tunix", "timestampms", "tst"},
-	fTime:     {"time", "timestamp", "datetime", "timeutc"},
-	fDate:     {"date"},
-	fSent:     {"sent"},
-	fDevice:   {"device"},
-	fSeq:      {"seq"},
-	fUser:     {"user", "userid"},
-	fAccuracy: {"acc", "accuracy", "accuracym", "horizontalaccuracy"},
-	fAltitude: {"alt", "altitude", "altitudem", "ele", "elevation"},
-	fSpeed:    {"speed", "speedmps"},
-	fHeading:  {"heading", "headingdeg", "bearing", "bearingdeg", "course"},
-	fBattery:  {"battery"},
-	fMock:     {"mock"},
-}
-
-// findFields returns the index of each field in titles, or -1.
-func findFields(titles []string) (at [fields]int) {
-	names := make([]string, len(titles))
-	for i, title := range titles {
-		names[i] = table.Name(title)
-	}
-	for f := range at {
-		for _, name := range fieldNames[f] {
-			if at[f] = slices.Index(names, name); at[f] >= 0 {
-				break
-			}
-		}
-	}
-	return at
-}
-
-// add passes a point on, or counts why it is skipped.
-func (r *reader) add(p point) error {
+// addIn passes a point on, or counts why it is skipped.
+func (r *reader) addIn(l *layout, p point) error {
+	r.points++
 	if table.Missing(p[fLat]) || table.Missing(p[fLng]) {
-		r.NoPosition++
+		r.count(&r.NoPosition)
 		return nil
 	}
-	at, err := p.position()
+	if chosen, err := r.choose(p[fUser]); !chosen {
+		return err
+	}
+	if !r.Outliers && r.flag(&l.of[fOutlier], p[fOutlier]) {
+		r.count(&r.Outlier)
+		return nil
+	}
+	at, err := l.position(&p)
 	if err != nil {
 		return err
 	}
-	ts, known, err := r.timeOf(&p)
-	switch {
+	if at == (geo.Point{}) {
+		r.count(&r.NoPosition)
+		return nil
+	}
+	switch ts, known, err := r.timeOf(l, &p); {
 	case err != nil:
 		return fmt.Errorf("the time %w", err)
 	case !known:
-		r.NoTime++
-	case at == geo.Point{}:
-		r.NoPosition++
-	case ts < wire.MinTime || ts > r.Now+presence.Ahead:
-		r.BadTime++
+		r.count(&r.NoTime)
+	case !r.Replay && (ts < wire.MinTime || ts > r.Now+presence.Ahead):
+		r.count(&r.BadTime)
 	default:
 		row := r.row(&p, at, ts)
-		if err := r.measure(&p, &row.Fix); err != nil {
+		if err := r.measure(l, &p, &row.Fix); err != nil {
 			return err
 		}
 		r.Fixes++
@@ -105,71 +58,38 @@ func (r *reader) add(p point) error {
 	return r.stopped
 }
 
-// angle reads a number that is too small to have a thousands separator.
-func angle(s string) (float64, error) { return table.Number(s, strings.Contains(s, ",")) }
-
-func (p *point) position() (geo.Point, error) {
-	lat, err := angle(p[fLat])
-	if err != nil {
-		return geo.Point{}, fmt.Errorf("the latitude %w", err)
-	}
-	lng, err := angle(p[fLng])
-	if err != nil {
-		return geo.Point{}, fmt.Errorf("the longitude %w", err)
-	}
-	at, err := geo.FromDegrees(lat, lng)
-	if err != nil {
-		return at, errors.New("the position is out of range; write WGS84 degrees, with a latitude from -90 to 90 and a longitude from -180 to 180")
-	}
-	return at, nil
-}
-
-func (r *reader) timeOf(p *point) (ts presence.Millis, known bool, err error) {
-	text := p[fTS]
-	if table.Missing(text) || table.Rounded(text) && !table.Missing(p[fTime]) {
-		text = p[fTime]
-	}
-	if table.Missing(text) {
-		return 0, false, nil
-	}
-	ts, err = r.parseTime(text)
-	if errors.Is(err, timetext.ErrSyntax) && p[fDate] != "" {
-		ts, err = r.parseTime(p[fDate] + " " + text)
-	}
-	return ts, true, err
-}
-
-// parseTime reads a date and time, or Unix seconds or milliseconds.
-func (r *reader) parseTime(s string) (presence.Millis, error) {
-	var n float64
-	err := table.ErrNumber
-	if !strings.Contains(s, ":") {
-		n, err = angle(s)
+// choose reports whether the points of a person are read. An import takes only one person.
+func (r *reader) choose(user string) (bool, error) {
+	if user != "" {
+		r.People.add(printable(user))
 	}
 	switch {
-	case err != nil:
-		t, err := timetext.Parse(s, r.Zone)
-		return presence.Millis(t.UnixMilli()), err
-	case table.Rounded(s):
-		return 0, errors.New("was rounded by a spreadsheet, as in 1.79E+12; format the column as a whole number and save the file again")
-	case n == 0:
-		return 0, nil
-	case n < 1e8 || n >= 1e13:
-		return 0, errors.New("is not in Unix seconds or milliseconds; write it like 2026-01-31T12:00:00Z")
-	case n < float64(wire.MinTime):
-		n *= 1000
+	case r.Only != "" && user != r.Only:
+		r.count(&r.Others)
+		return false, nil
+	case r.Replay || user == "":
+	case r.person == "":
+		r.person = strings.Clone(user)
+	case user != r.person:
+		return false, fmt.Errorf("the input has several people, among them %q and %q; choose one with --only NAME, or pass --ignore COLUMN if the column does not name people",
+			printable(r.person), printable(user))
 	}
-	return presence.Millis(math.Round(n)), nil
+	return true, nil
 }
 
 func (r *reader) row(p *point, at geo.Point, ts presence.Millis) Row {
-	row := Row{Device: Device, Fix: presence.Fix{At: at, Seq: seqFor(at), TS: ts, Sent: ts}}
-	f := &row.Fix
-	if seq, ok := whole(p[fSeq]); ok && p[fDevice] != "" {
-		row.Device, f.Seq = deviceFor(presence.DeviceID(p[fDevice])), seq
+	row := Row{User: p[fUser], Line: r.line, Device: Device, Fix: presence.Fix{At: at, Seq: seqFor(at), TS: ts, Sent: ts}}
+	name := p[fDevice]
+	if seq, ok := whole(p[fSeq]); ok && name != "" {
+		row.Fix.Seq = seq
 		if sent, err := r.parseTime(p[fSent]); err == nil {
-			f.Sent = sent
+			row.Fix.Sent = sent
 		}
+	} else if table.Missing(name) {
+		name = r.Device
+	}
+	if name != "" {
+		row.Device = deviceFor(presence.DeviceID(name))
 	}
 	return row
 }
@@ -183,34 +103,35 @@ func whole(s string) (uint64, bool) {
 	return uint64(v), err == nil && !table.Rounded(s) && v >= 0 && v <= wire.MaxSeq && v == math.Trunc(v)
 }
 
+func (p *point) decimalComma() bool {
+	return strings.Contains(p[fLat], ",") || strings.Contains(p[fLng], ",")
+}
+
+var errValue = errors.New("is out of range")
+
 // measure reads the optional values. An invalid one is left out, but an ambiguous one is an
 // error, because the user can correct it.
-func (r *reader) measure(p *point, f *presence.Fix) error {
-	decimalComma := strings.Contains(p[fLat], ",") || strings.Contains(p[fLng], ",")
-	for _, m := range [...]struct {
-		name, text  string
+func (r *reader) measure(l *layout, p *point, f *presence.Fix) error {
+	for i, m := range [...]struct {
 		value       *float32
 		least, most float64
 	}{
-		{"accuracy", p[fAccuracy], &f.Accuracy, 0, presence.MaxAccuracy},
-		{"altitude", p[fAltitude], &f.Altitude, -wire.MaxAltitude, wire.MaxAltitude},
-		{"speed", p[fSpeed], &f.Speed, 0, wire.MaxSpeed},
-		{"heading", p[fHeading], &f.Heading, 0, 360},
-		{"battery", p[fBattery], &f.Battery, 0, 1},
+		{&f.Accuracy, 0, presence.MaxAccuracy},
+		{&f.Altitude, -wire.MaxAltitude, wire.MaxAltitude},
+		{&f.Speed, 0, wire.MaxSpeed},
+		{&f.Heading, 0, 360},
+		{&f.Battery, 0, 1},
 	} {
-		if *m.value = presence.Unset(); table.Missing(m.text) {
+		field := fAccuracy + i
+		if *m.value = presence.Unset(); table.Missing(p[field]) || field >= fSpeed && p[field] == "-1" { // unknown, on iOS
 			continue
 		}
-		text, percent := strings.CutSuffix(m.text, "%")
-		v, err := table.Number(strings.TrimSpace(text), decimalComma)
-		if percent {
-			v /= 100
-		}
+		v, err := r.quantity(l, p, field)
 		switch {
-		case errors.Is(err, table.ErrThousands):
-			return fmt.Errorf("the %s %w", m.name, err)
+		case errors.Is(err, table.ErrThousands) && (!r.Replay || field == fAccuracy):
+			return fmt.Errorf("the %s %w", [...]string{"accuracy", "altitude"}[i], err)
 		case err != nil || v < m.least || v > m.most:
-			r.Measurement++
+			r.invalid(&l.of[field], cmp.Or(err, errValue))
 		default:
 			*m.value = float32(v)
 		}
@@ -218,9 +139,77 @@ func (r *reader) measure(p *point, f *presence.Fix) error {
 	if f.Heading == 360 {
 		f.Heading = 0
 	}
-	var err error
-	if f.Mock, err = table.Bool(p[fMock]); err != nil {
-		r.Measurement++
-	}
+	f.Mock = r.flag(&l.of[fMock], p[fMock])
 	return nil
+}
+
+// quantity converts a measurement from the unit after the number, or else that of its column.
+func (r *reader) quantity(l *layout, p *point, field int) (float64, error) {
+	c, text := &l.of[field], p[field]
+	number := strings.TrimRightFunc(text, func(c rune) bool { return !unicode.IsDigit(c) && c != '.' })
+	factor := c.factor
+	switch unit := strings.TrimSpace(text[len(number):]); {
+	case unit == "" || unit == "°" && field == fHeading:
+	case unit == "%" && field == fBattery:
+		factor = percent
+	default:
+		if factor = spellings[field].units[table.Name(unit)]; factor == 0 {
+			return 0, table.ErrNumber
+		}
+	}
+	decimalComma := p.decimalComma()
+	if field >= fSpeed { // too small for a thousands separator
+		decimalComma = strings.Contains(number, ",")
+	}
+	v, err := table.Number(number, decimalComma)
+	switch {
+	case err != nil:
+		return 0, err
+	case field == fAccuracy && r.Replay && (v < 0 || v > presence.MaxAccuracy):
+		return presence.MaxAccuracy, nil // as a node reads it
+	case field == fHeading && v != -1 && (r.Replay || -180 <= v && v < 0):
+		return math.Mod(math.Mod(v, 360)+360, 360), nil
+	case field == fBattery && factor == 0 && !l.export:
+		return r.file.battery.level(v), nil
+	case field == fSpeed && factor == 0 && !l.export && !r.assumedSpeed:
+		r.assumedSpeed = true
+		r.note("reading %s as metres per second; for another unit, name the column speed_kmh, speed_mph or speed_knots", printable(c.title))
+	}
+	return v * cmp.Or(factor, 1), nil
+}
+
+// batteryUnit is what a file has shown about battery levels without a unit.
+type batteryUnit struct{ above, below, one bool } // some level is above 1, between 0 and 1, or 1
+
+func (b *batteryUnit) level(v float64) float64 {
+	b.above, b.below, b.one = b.above || 1 < v && v <= 100, b.below || 0 < v && v < 1, b.one || v == 1
+	if b.above {
+		return v / 100
+	}
+	return v
+}
+
+func (r *reader) explainBattery() {
+	switch b := r.file.battery; {
+	case b.above:
+		r.note("reading battery levels as percent, because some exceed 1")
+	case b.one && !b.below:
+		r.note("reading a battery level of 1 as full; if it is in percent, name the column battery_percent")
+	}
+}
+
+func (r *reader) flag(c *column, text string) bool {
+	set, err := table.Bool(text)
+	if err != nil {
+		r.invalid(c, err)
+	}
+	return set
+}
+
+// invalid counts a value that is left out, and explains the first of each column.
+func (r *reader) invalid(c *column, err error) {
+	if r.Measurement++; !c.warned {
+		c.warned = true
+		r.noteAt(r.line, "%s %v; such values are ignored", printable(c.title), err)
+	}
 }

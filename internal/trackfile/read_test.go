@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
@@ -23,8 +22,26 @@ const (
 	now  = noon + 86_400_000
 )
 
-func readAll(in io.Reader) (rows []Row, s Summary, err error) {
-	s, err = Read(in, Options{Zone: time.UTC, Now: now}, func(r Row) error {
+func readAll(in io.Reader) ([]Row, Summary, error) { return readWith(in, Options{Now: now}) }
+
+func readWith(stream io.Reader, opt Options) ([]Row, Summary, error) {
+	return readInput("-", stream, opt)
+}
+
+func ignoreProgress(int64) {}
+
+// readInput reads twice, as the commands do.
+func readInput(name string, stream io.Reader, opt Options) (rows []Row, s Summary, err error) {
+	in, err := Open(name, stream, opt)
+	defer in.Close()
+	if err == nil {
+		_, err = in.Read(ignoreProgress, func(Row) error { return nil })
+	}
+	if err != nil {
+		return nil, s, err
+	}
+	s, err = in.Read(ignoreProgress, func(r Row) error {
+		r.Line = 0
 		for _, v := range []*float32{&r.Fix.Accuracy, &r.Fix.Altitude, &r.Fix.Speed, &r.Fix.Heading, &r.Fix.Battery} {
 			if !presence.IsSet(*v) {
 				*v = unset
@@ -41,8 +58,8 @@ const unset = -math.MaxFloat32
 
 // walk is what every file of walks holds. The seqs are stored, and must never change.
 var walk = []Row{
-	{Device, presence.Fix{At: geo.Point{Lat: 471_412_345, Lng: -95_200_000}, Seq: 26347, TS: noon, Sent: noon, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
-	{Device, presence.Fix{At: geo.Point{Lat: 471_420_000, Lng: -95_210_000}, Seq: 5811, TS: noon + 60_000, Sent: noon + 60_000, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
+	{Device: Device, Fix: presence.Fix{At: geo.Point{Lat: 471_412_345, Lng: -95_200_000}, Seq: 26347, TS: noon, Sent: noon, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
+	{Device: Device, Fix: presence.Fix{At: geo.Point{Lat: 471_420_000, Lng: -95_210_000}, Seq: 5811, TS: noon + 60_000, Sent: noon + 60_000, Accuracy: unset, Altitude: unset, Speed: unset, Heading: unset, Battery: unset}},
 }
 
 var walks = map[string]string{
@@ -114,7 +131,7 @@ func TestSkippedPointsAreCounted(t *testing.T) {
 <trkpt lat="1" lon="2"><time>1970-01-01</time></trkpt><trkpt lat="1" lon="2"><time>2030-01-01</time></trkpt>
 <trkpt lat="1" lon="2"><time>2026-01-31</time><ele>high</ele></trkpt></gpx>`))
 	require.NoError(t, err)
-	require.Equal(t, Summary{Fixes: 1, NoTime: 1, NoPosition: 2, BadTime: 2, Waypoints: 1, Measurement: 1}, s)
+	require.Equal(t, []int{1, 1, 2, 2, 1, 1}, []int{s.Fixes, s.NoTime.Count, s.NoPosition.Count, s.BadTime.Count, s.Waypoints.Count, s.Measurement})
 }
 
 func TestTF3_DevicesAreRenamedOnce(t *testing.T) {
@@ -134,19 +151,19 @@ func TestTF3_DevicesAreRenamedOnce(t *testing.T) {
 
 var faults = map[string]string{
 	"":                 "the file is empty",
-	"PK\x03\x04":       "extract the files",
+	"PK\x03\x04":       "the ZIP archive is damaged",
 	"PAR1":             "Parquet",
 	"47.1414,9.52\n":   "CSV with a header",
 	"lat,lng\n47.1414": "no column named time",
 	"time,lat,lng,lat\n2026-01-31,1,2,47.1414":              "the column lat twice",
 	"2026-01-31,47.1414,2\ntime,lat,lng\n":                  "line 1 is a position above the header",
 	"time,lat,lng\n2026-01-31,47.1414":                      "line 2 has 2 columns",
-	"time,lat,lng\n2026-01-31,47.1414N,9":                   "line 2: the latitude is not a number",
+	"time,lat,lng\n2026-01-31,47.1414x,9":                   "line 2: the latitude is not a number",
 	"time,lat,lng\n2026-01-31,147.1414,9":                   "line 2: the position is out of range",
 	"time,lat,lng\n01/02/2026,47.1414,9":                    "line 2: the time could be day/month",
 	"time,lat,lng\n46053.5,47.1414,9":                       "is not in Unix seconds",
 	"ts,lat,lng\n1.77E+12,47.1414,9":                        "rounded by a spreadsheet",
-	"user,time,lat,lng\na,2026-01-31,1,2\nb,2026-01-31,1,2": "line 3 belongs to another user",
+	"user,time,lat,lng\na,2026-01-31,1,2\nb,2026-01-31,1,2": "line 3: the input has several people",
 	"time,lat,lng,acc\n2026-01-31,47.1414,9,\"1,200\"":      "line 2: the accuracy has a mark",
 	"<kml>47.1414</kml>":                                    "not GPX",
 	"<gpx>\n<trkpt lat=\"47.1414\" lon=\"9\">":              "line 2: the XML is malformed or cut off",
@@ -194,6 +211,7 @@ func TestTF1_EndlessInputIsRefusedAtTheLimit(t *testing.T) {
 		{`{"other":`, `{"a":`, "100 levels", 0},
 		{`{"features":[{"properties":{"name":"`, "x", "16 MiB", maxRecord},
 		{"time,lat,lng\n", "x", "1 MiB", 1 << 20},
+		{"2024-03-01T10:00:00Z\t*\t{", "x", "1 MiB", 1 << 20},
 	} {
 		rest := &endless{text: c.repeated}
 		_, _, err := readAll(io.MultiReader(strings.NewReader(c.start), rest))
@@ -209,7 +227,9 @@ func TestTF1_RowsArriveBeforeTheFileEnds(t *testing.T) {
 		`{"locations":[`: `{"latitudeE7":1,"longitudeE7":2,"timestampMs":1769860800000},`,
 		"ts,lat,lng\n":   "1769860800000,1,2\n",
 	} {
-		_, err := Read(io.MultiReader(strings.NewReader(start), &endless{text: repeated}), Options{Zone: time.UTC, Now: now}, func(Row) error { return enough })
+		in, err := Open("-", io.MultiReader(strings.NewReader(start), &endless{text: repeated}), Options{Now: now})
+		require.NoError(t, err)
+		_, err = in.Read(ignoreProgress, func(Row) error { return enough })
 		require.Equal(t, enough, err, start)
 	}
 }
@@ -237,9 +257,12 @@ func FuzzRead(f *testing.F) {
 	for _, text := range walks {
 		f.Add(text)
 	}
-	for text := range faults {
-		f.Add(text)
+	for _, texts := range []map[string]string{faults, loggers, ambiguities, exports} {
+		for text := range texts {
+			f.Add(text)
+		}
 	}
+	f.Add(string(zipOf(f, map[string]string{"rec/ann/phone/2024-03.rec": recording, "a.csv": walks["CSV"]})))
 	f.Fuzz(func(t *testing.T, text string) {
 		rows, s, err := readAll(strings.NewReader(text))
 		require.Len(t, rows, s.Fixes)

@@ -21,6 +21,7 @@ type location struct {
 	Altitude       scalar `json:"altitude"`
 	Velocity       scalar `json:"velocity"`
 	Heading        scalar `json:"heading"`
+	DeviceTag      scalar `json:"deviceTag"`
 }
 
 func (l *location) addTo(r *reader) error { return l.addAt(r, cmp.Or(l.Timestamp, l.TimestampMs)) }
@@ -29,6 +30,7 @@ func (l *location) addAt(r *reader, when scalar) error {
 	return r.add(point{
 		fLat: fromE7(cmp.Or(l.LatitudeE7, l.LatE7)), fLng: fromE7(cmp.Or(l.LongitudeE7, l.LngE7)), fTime: string(when),
 		fAccuracy: string(cmp.Or(l.Accuracy, l.AccuracyMeters)), fAltitude: string(l.Altitude), fSpeed: string(l.Velocity), fHeading: string(l.Heading),
+		fDevice: string(l.DeviceTag),
 	})
 }
 

@@ -12,20 +12,24 @@ import (
 )
 
 // latLng is a position in a Timeline export from a phone. Android writes "47.1°, 9.5°", at
-// times wrapped in an object, and iOS writes "geo:47.1,9.5".
+// times wrapped in an object, iOS writes "geo:47.1,9.5", and Timeline Edits.json has units of 1e-7 degrees.
 type latLng string
 
 // UnmarshalJSONFrom implements json.UnmarshalerFrom.
 func (l *latLng) UnmarshalJSONFrom(in *jsontext.Decoder) error {
 	var wrapped struct {
 		LatLng scalar `json:"latLng"`
+		LatE7  scalar `json:"latE7"`
+		LngE7  scalar `json:"lngE7"`
 	}
 	var target any = &wrapped.LatLng
 	if in.PeekKind() == '{' {
 		target = &wrapped
 	}
 	err := json.UnmarshalDecode(in, target)
-	*l = latLng(wrapped.LatLng)
+	if *l = latLng(wrapped.LatLng); wrapped.LatE7 != "" {
+		*l = latLng(fromE7(wrapped.LatE7) + "," + fromE7(wrapped.LngE7))
+	}
 	return err
 }
 
@@ -49,6 +53,8 @@ type segment struct {
 		End   latLng `json:"end"`
 	} `json:"activity"`
 	Path jsontext.Value `json:"timelinePath"`
+
+	device string
 }
 
 type pathPoint struct {
@@ -66,6 +72,7 @@ func (s *segment) addTo(r *reader) error {
 		ends = append(ends, a.Start.at(s.StartTime), a.End.at(s.EndTime))
 	}
 	for _, p := range ends {
+		p[fDevice] = s.device
 		if err := r.add(p); err != nil {
 			return err
 		}
@@ -99,11 +106,15 @@ type rawSignal struct {
 	Position *struct {
 		Upper    latLng `json:"LatLng"`
 		Lower    latLng `json:"latLng"`
+		Point    latLng `json:"point"`
 		Time     scalar `json:"timestamp"`
+		InMm     scalar `json:"accuracyMm"`
 		Accuracy scalar `json:"accuracyMeters"`
 		Altitude scalar `json:"altitudeMeters"`
 		Speed    scalar `json:"speedMetersPerSecond"`
 	} `json:"position"`
+
+	device string
 }
 
 func (s *rawSignal) addTo(r *reader) error {
@@ -111,7 +122,38 @@ func (s *rawSignal) addTo(r *reader) error {
 	if at == nil {
 		return nil
 	}
-	p := cmp.Or(at.Upper, at.Lower).at(at.Time)
+	p := cmp.Or(at.Upper, at.Lower, at.Point).at(at.Time)
 	p[fAccuracy], p[fAltitude], p[fSpeed] = string(at.Accuracy), string(at.Altitude), string(at.Speed)
+	if p[fDevice] = s.device; at.InMm != "" {
+		p[fAccuracy] = string(at.InMm) + " mm"
+	}
 	return r.add(p)
+}
+
+// edit is an element of Timeline Edits.json. Its place aggregates have no times, and are not read.
+type edit struct {
+	Device scalar `json:"deviceId"`
+	Raw    struct {
+		Signal rawSignal `json:"signal"`
+	} `json:"rawSignal"`
+	Inferred *editedSegment `json:"inferredSemanticSegment"`
+	Edited   *editedSegment `json:"userEditedSemanticSegment"`
+}
+
+type editedSegment struct {
+	StartTime scalar  `json:"startTime"`
+	EndTime   scalar  `json:"endTime"`
+	Segment   segment `json:"segment"`
+}
+
+func (e *edit) addTo(r *reader) error {
+	if e.Device == "0" { // no device
+		e.Device = ""
+	}
+	if s := cmp.Or(e.Edited, e.Inferred); s != nil {
+		s.Segment.StartTime, s.Segment.EndTime, s.Segment.device = s.StartTime, s.EndTime, string(e.Device)
+		return s.Segment.addTo(r)
+	}
+	e.Raw.Signal.device = string(e.Device)
+	return e.Raw.Signal.addTo(r)
 }

@@ -10,8 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func recordingOf(text string, format trackFormat, notes io.Writer) (*recording, error) {
+	return readRecording(&console{in: strings.NewReader(text), err: notes, now: func() time.Time { return time.Time{} }}, "-", format, notesTo(notes))
+}
+
 func scheduled(text string, format trackFormat, maxGap time.Duration) (*recording, error) {
-	rec, err := readRecording(strings.NewReader(text), format, notesTo(io.Discard))
+	rec, err := recordingOf(text, format, io.Discard)
 	if err != nil {
 		return nil, err
 	}
@@ -24,13 +28,25 @@ func TestRecordingOfOrdinaryFiles(t *testing.T) {
 		"ID;T_UNIX;Lat;Lng\nmina;1790000000;37,497;-127,0276\n;;;":                                         {},
 		"Ride, May\r\rLon\tLatitude (°)\tTime\tUser\rdeg\tdeg\t\t\r−127.0276\t37.497\t1790000000000\tmina": {},
 		"id,user_id,timestamp,lat,lon,speed_mps\n1,mina,2026-09-21 16:13:20+02,37.497,-127.0276,NULL,":     {},
-		"date;time;lat;lon\n21.09.2026;23:13:20;37,497;-127,0276":                                          {User: "mina", TZ: "Asia/Seoul"},
+		"date;time;lat;lon\n21.09.2026;23:13:20;37,497;-127,0276":                                          {User: "mina", trackFlags: trackFlags{TZ: "Asia/Seoul"}},
+		"id,Time (UTC),lat,N/S,lng,E/W\nmina,20260921141320,37.497,N,127.0276,W":                           {trackFlags: trackFlags{TZ: "Asia/Seoul"}},
+		`[{"_type":"location","topic":"owntracks/mina/a","tst":1790000000,"lat":37.497,"lon":-127.0276}]`:  {},
 	} {
 		rec, err := scheduled(text, format, 0)
 		require.NoError(t, err, text)
 		fix := rec.tracks[0].points[0].fix
 		require.Equal(t, "1 mina 1790000000000 37.497 -127.0276\n", fmt.Sprintln(rec.points, rec.tracks[0].user, fix.TS, fix.Lat, fix.Lng))
 	}
+}
+
+func TestRecordingKeepsDevicesApart(t *testing.T) {
+	rec, err := scheduled("user,device,time,lat,lng\nann,a,1790000000,1,1\nbob,c,1790000000,1,1\nann,b,1790000001,2,2\nann,a,1790000002,1,1\n", trackFormat{}, 0)
+	require.NoError(t, err)
+	var got []string
+	for _, track := range rec.tracks {
+		got = append(got, fmt.Sprint(track.trackID, len(track.points)))
+	}
+	require.Equal(t, []string{"{ann 0} 2", "{ann 1} 1", "{bob 0} 1"}, got)
 }
 
 func TestRecordingSkipsIncompleteRows(t *testing.T) {
@@ -40,7 +56,7 @@ func TestRecordingSkipsIncompleteRows(t *testing.T) {
 		"x,,37.49,127,5": "a time", ",1790000001,37.49,127,5": "a user", "x,1790000001,37.49,12": "all columns",
 	} {
 		var notes strings.Builder
-		rec, err := readRecording(strings.NewReader(header+good+row+"\n"+good), trackFormat{}, notesTo(&notes))
+		rec, err := recordingOf(header+good+row+"\n"+good, trackFormat{}, &notes)
 		require.NoError(t, err, row)
 		require.Equal(t, 2, rec.points, row)
 		require.Equal(t, "kith: skipped 1 row without "+want+": line 3\n", notes.String())
@@ -59,7 +75,7 @@ func TestRecordingReadsOptionalColumns(t *testing.T) {
 		{"direction", "inbound", "- - - - -", "line 2: direction is not a number"},
 	} {
 		var notes strings.Builder
-		rec, err := readRecording(strings.NewReader("time,lat,lon,"+tt.header+"\n1790000000,37.49,127,"+tt.row), trackFormat{User: "x"}, notesTo(&notes))
+		rec, err := recordingOf("time,lat,lon,"+tt.header+"\n1790000000,37.49,127,"+tt.row, trackFormat{User: "x"}, &notes)
 		require.NoError(t, err, tt.header)
 		f, got := rec.tracks[0].points[0].fix, []string{}
 		for _, v := range []*float64{f.Accuracy, f.Altitude, f.Speed, f.Heading, f.Battery} {

@@ -1,0 +1,239 @@
+package trackfile
+
+import (
+	"archive/zip"
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Input is a file, a folder, a ZIP archive or a stream. It can be read repeatedly.
+type Input struct {
+	size int64 // of all files; -1 = a stream
+
+	opt    Options
+	files  []*file
+	others List // names in a folder or archive that are not read
+	source *os.File
+	spool  spool
+}
+
+// file is one track file of an Input.
+type file struct {
+	name    string // within a folder or archive; "" = it is the input itself
+	path    string // as much as is known, with slashes
+	open    func() (io.ReadCloser, error)
+	battery batteryUnit
+}
+
+const zipSignature = "PK\x03\x04"
+
+// extensions select the files of a folder or archive. Their format is still detected from the content.
+var extensions = []string{".csv", ".geojson", ".geojsonl", ".gpx", ".json", ".jsonl", ".ndjson", ".rec", ".tsv", ".txt"}
+
+// Open opens a file, a folder, or stdin if name is "-". Close the result even after an error.
+func Open(name string, stdin io.Reader, opt Options) (*Input, error) {
+	in := &Input{opt: opt}
+	if name == "-" {
+		return in, in.openStream(stdin)
+	}
+	var err error
+	if in.source, err = os.Open(name); err != nil {
+		return in, fmt.Errorf("%w; check the path", err)
+	}
+	info, err := in.source.Stat()
+	if err == nil {
+		name, err = filepath.Abs(name)
+	}
+	switch {
+	case err != nil:
+		return in, err
+	case info.IsDir():
+		return in, in.openFolder(name)
+	case info.Mode().IsRegular():
+		return in, in.openFile(filepath.ToSlash(name), in.source, info.Size())
+	}
+	return in, in.openStream(in.source)
+}
+
+// Close releases the input and its temporary file.
+func (in *Input) Close() {
+	if in.source != nil {
+		_ = in.source.Close() // it was only read
+	}
+	in.spool.close()
+}
+
+func (in *Input) openFile(name string, content io.ReaderAt, size int64) error {
+	start := make([]byte, len(zipSignature))
+	_, _ = content.ReadAt(start, 0) // a failure recurs when the file is read
+	if string(start) == zipSignature {
+		return in.openZIP(content, size)
+	}
+	return in.add(&file{path: name, open: func() (io.ReadCloser, error) {
+		return io.NopCloser(io.NewSectionReader(content, 0, size)), nil
+	}}, uint64(size))
+}
+
+// openStream keeps a copy during the first reading, so that a fault is found without waiting for the end.
+func (in *Input) openStream(stream io.Reader) error {
+	buffered := bufio.NewReader(stream)
+	if start, _ := buffered.Peek(len(zipSignature)); string(start) == zipSignature {
+		if _, err := io.Copy(&in.spool, buffered); err != nil {
+			return err
+		}
+		return in.openZIP(in.spool.content(), in.spool.size)
+	}
+	first := true
+	in.size, in.files = -1, []*file{{open: func() (io.ReadCloser, error) {
+		if first {
+			first = false
+			return io.NopCloser(io.TeeReader(buffered, &in.spool)), nil
+		}
+		return io.NopCloser(io.NewSectionReader(in.spool.content(), 0, in.spool.size)), nil
+	}}}
+	return nil
+}
+
+// Len returns the bytes that Read reads, or -1 for a stream that has not been read yet.
+func (in *Input) Len() int64 {
+	if in.size < 0 && in.spool.size > 0 {
+		return in.spool.size
+	}
+	return in.size
+}
+
+func (in *Input) add(f *file, size uint64) error {
+	if size > uint64(MaxSize-in.size) {
+		return errSize
+	}
+	in.size, in.files = in.size+int64(size), append(in.files, f)
+	return nil
+}
+
+// wanted reports whether a file of a folder or archive is read, and records it otherwise.
+func (in *Input) wanted(name string, regular bool) bool {
+	if strings.HasPrefix(path.Base(name), ".") { // as macOS adds them
+		return false
+	}
+	if regular && slices.Contains(extensions, strings.ToLower(path.Ext(name))) {
+		return true
+	}
+	in.others.add(withoutControls(name))
+	return false
+}
+
+func (in *Input) checkListed(what string) error {
+	if len(in.files) == 0 {
+		return fmt.Errorf("%s has no file that ends in %s", what, strings.Join(extensions, ", "))
+	}
+	return nil
+}
+
+func (in *Input) openFolder(root string) error {
+	folder, entries := os.DirFS(root), 0
+	if err := fs.WalkDir(folder, ".", func(name string, entry fs.DirEntry, err error) error {
+		if entries++; entries > maxFiles {
+			return errFiles
+		}
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		info, err := fs.Stat(folder, name) // follows a link
+		if !in.wanted(name, err == nil && info.Mode().IsRegular()) {
+			return nil
+		}
+		return in.add(&file{name: withoutControls(name), path: path.Join(filepath.ToSlash(root), name), open: func() (io.ReadCloser, error) {
+			f, err := folder.Open(name)
+			return struct {
+				io.Reader
+				io.Closer
+			}{io.LimitReader(f, info.Size()), f}, err // a recorder may be appending to it
+		}}, uint64(info.Size()))
+	}); err != nil {
+		return err
+	}
+	return in.checkListed("the folder")
+}
+
+// openZIP trusts the declared sizes, because archive/zip fails when an entry exceeds its own.
+func (in *Input) openZIP(content io.ReaderAt, size int64) error {
+	if size > MaxSize {
+		return errSize
+	}
+	directory := &limitedAt{content, maxDirectory}
+	archive, err := zip.NewReader(directory, size)
+	switch {
+	case errors.Is(err, errFiles) || archive != nil && len(archive.File) > maxFiles:
+		return errFiles
+	case err != nil && !errors.Is(err, zip.ErrInsecurePath): // nothing is extracted
+		return errors.New("the ZIP archive is damaged or cut off; download it again")
+	}
+	directory.left = 1 << 62
+	for _, entry := range archive.File {
+		name := strings.ReplaceAll(entry.Name, `\`, "/")
+		switch {
+		case name == "[Content_Types].xml" || name == "mimetype":
+			return errors.New("the file is a workbook (xlsx, ods); save the sheet as CSV")
+		case strings.HasSuffix(name, "/") || !in.wanted(name, entry.Mode().IsRegular()):
+			continue
+		case entry.Flags&1 != 0 || entry.Method != zip.Store && entry.Method != zip.Deflate:
+			return errors.New("the ZIP archive is encrypted or uses an unusual compression; extract it and name the folder")
+		}
+		if err := in.add(&file{name: withoutControls(name), path: name, open: entry.Open}, entry.UncompressedSize64); err != nil {
+			return err
+		}
+	}
+	return in.checkListed("the ZIP archive")
+}
+
+// spool is a copy of a stream: in memory while it is small, and then in a temporary file.
+type spool struct {
+	small []byte
+	file  *os.File
+	size  int64
+}
+
+func (s *spool) Write(p []byte) (n int, err error) {
+	if s.size += int64(len(p)); s.size > MaxSize {
+		return 0, errSize
+	}
+	if s.size <= maxInMemory {
+		s.small = append(s.small, p...)
+		return len(p), nil
+	}
+	if s.file == nil {
+		if s.file, err = os.CreateTemp("", "kith-import-*"); err != nil {
+			return 0, fmt.Errorf("%w; set TMPDIR to a writable directory, or name a file", err)
+		}
+		// Except on Windows an open file can be removed, so that a kill leaves no positions behind.
+		_ = os.Remove(s.file.Name())
+		if _, err := s.file.Write(s.small); err != nil {
+			return 0, err
+		}
+		s.small = nil
+	}
+	return s.file.Write(p)
+}
+
+func (s *spool) content() io.ReaderAt {
+	if s.file != nil {
+		return s.file
+	}
+	return bytes.NewReader(s.small)
+}
+
+func (s *spool) close() {
+	if s.file != nil {
+		_ = s.file.Close()
+		_ = os.Remove(s.file.Name())
+	}
+}
