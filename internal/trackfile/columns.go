@@ -227,6 +227,9 @@ func layoutOf(titles []string) *layout {
 	if !l.has(fSeq) || table.Name(l.of[fDevice].title) != "device" {
 		l.drop(fSeq, fSent)
 	}
+	if table.Name(l.of[fTime].title) == "t" && (l.has(fTS) || l.has(fStamp)) {
+		l.drop(fTime) // it is probably a temperature
+	}
 	l.export = l.has(fSeq) && table.Name(l.of[fTS].title) == "ts"
 	return l
 }

@@ -116,6 +116,7 @@ const (
 )
 
 var exports = map[string]string{
+	"note,user,time,lat,lng\n\"a\nb\",Zo\u00eb,1709287200,1,2\n,Zoe\u0308,1709287200,1,2":                                        "import" + atTen + "\nimport" + atTen,
 	"id,device,time,lat,lng\n1,a,1709287200,1,2\n2,b,1709287200,1,2":                                                             "import:a" + atTen + "\nimport:b" + atTen,
 	`{"locations":[{"latitudeE7":10000000,"longitudeE7":20000000,"timestampMs":1709287200000,"deviceTag":-12}]}`:                 "import:-12" + atTen,
 	`{"geometry":{"type":"LineString","coordinates":[[2,1]]},"properties":{"device":"a","speed":3,"times":[1709287200]}}`:        "import:a" + atTen,

@@ -138,6 +138,9 @@ func (c *csvReader) takeUnits(titles []string) {
 		return
 	}
 	row := c.below[0]
+	if l := layoutOf(titles); len(row.Fields) <= max(l.of[fLat].at, l.of[fLng].at) {
+		return // the first line of a row with a quoted line break
+	}
 	c.units, c.below = row.Line, c.below[1:]
 	c.noteAt(row.Line, "read as a row of units")
 	for i, title := range titles {

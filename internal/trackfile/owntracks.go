@@ -65,7 +65,7 @@ func (r *reader) readRecording(text io.Reader) error {
 
 // addMessage adds an OwnTracks message, or another object whose properties are named like columns.
 func (r *reader) addMessage(m properties, from owner) error {
-	kind, topic, tid := textOf(m["_type"]), textOf(m["topic"]), textOf(m["tid"])
+	kind, topic, tid := strings.ToLower(textOf(m["_type"])), textOf(m["topic"]), textOf(m["tid"])
 	if kind != "" && kind != "location" {
 		r.count(&r.Messages)
 		return nil

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/table"
 	"github.com/kith-nearby/kith/presence"
@@ -60,11 +62,11 @@ func (r *reader) addIn(l *layout, p point) error {
 
 // choose reports whether the points of a person are read. An import takes only one person.
 func (r *reader) choose(user string) (bool, error) {
-	if user != "" {
+	if user = norm.NFC.String(user); user != "" {
 		r.People.add(printable(user))
 	}
 	switch {
-	case r.Only != "" && user != r.Only:
+	case r.Only != "" && user != norm.NFC.String(r.Only):
 		r.count(&r.Others)
 		return false, nil
 	case r.Replay || user == "":

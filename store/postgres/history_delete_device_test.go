@@ -7,7 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/archive"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/s3test"
 	"github.com/kith-nearby/kith/presence"
@@ -48,14 +47,7 @@ func TestDeleteDeviceHistory(t *testing.T) {
 	require.NoError(t, compact(ctx, db))
 	w.requireFixes(user, 0)
 	require.Zero(t, w.count("history_deletion"))
-	stored := 0
-	for _, o := range readStep().archived {
-		for _, err := range h.archive.Scan(ctx, o.key, o.size, archive.Filter{}) {
-			require.NoError(t, err)
-			stored++
-		}
-	}
-	require.Equal(t, w.next, stored, "the objects hold only the phone's fixes")
+	require.Len(t, readStep().objectRows, w.next, "the objects hold only the phone's fixes")
 
 	// An object that was written before the deletion enters the catalog after it.
 	w.twoDevices(10)
