@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,10 +11,13 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 )
 
-// strictDeletes refuses a DELETE with a query that its operation would ignore in part. The
-// caller probably meant to delete less.
+// destructive are the operations that delete history, which cannot be undone.
+var destructive = []string{"delete-own-history", "delete-user-history", "erase-me", "erase-user"}
+
+// strictDeletes refuses a query that a destructive operation would ignore in part. The caller
+// probably meant to delete less.
 func (p *publicAPI) strictDeletes(ctx huma.Context, next func(huma.Context)) {
-	if op := ctx.Operation(); op.Method == http.MethodDelete {
+	if op := ctx.Operation(); slices.Contains(destructive, op.OperationID) {
 		if problem := checkQuery(op, ctx.URL().RawQuery); problem != nil {
 			p.refuse(ctx, problem)
 			return
