@@ -51,6 +51,27 @@ func Role(t testing.TB, alter ...string) string {
 	return u.String()
 }
 
+// Database creates a database from a template and returns its URL. It is dropped when the test ends.
+func Database(t testing.TB, template string) string {
+	t.Helper()
+	server := servers.Shared(t, servers.PostgresVariable)
+	u, err := url.Parse(server)
+	require.NoError(t, err)
+	name := "test_" + strings.ToLower(rand.Text())
+	Exec(t, server, "CREATE DATABASE "+name+" TEMPLATE "+template)
+	t.Cleanup(func() { Exec(t, server, "DROP DATABASE "+name+" WITH (FORCE)") })
+	u.Path = "/" + name
+	return u.String()
+}
+
+// Tools returns the directory of pg_dump, psql and the other programs of PostgreSQL.
+func Tools(t testing.TB) string {
+	t.Helper()
+	postgres, err := filepath.EvalSymlinks(servers.Need(t, "postgres"))
+	require.NoError(t, err)
+	return filepath.Dir(postgres)
+}
+
 // Pooled starts PgBouncer in transaction mode in front of address and returns its URL.
 // Without PgBouncer the test is skipped.
 func Pooled(t testing.TB, address string) string {

@@ -3,6 +3,7 @@
 package s3test
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -14,6 +15,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -103,15 +105,46 @@ func Midway(w http.ResponseWriter, r *http.Request, store http.Handler) {
 	panic(http.ErrAbortHandler)
 }
 
-// Keys lists the objects and the unfinished uploads.
+// Refuse answers with an error of S3.
+func Refuse(w http.ResponseWriter, status int, code string) {
+	w.WriteHeader(status)
+	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>%[1]s</Message></Error>", code)
+}
+
+// Get returns the content of an object. Like Put and Delete, it bypasses the proxy.
+func (p *Prefix) Get(key string) []byte {
+	p.t.Helper()
+	object, err := p.client.GetObject(context.Background(), servers.Bucket, p.prefix+"/"+key, minio.GetObjectOptions{})
+	require.NoError(p.t, err)
+	defer object.Close()
+	content, err := io.ReadAll(object)
+	require.NoError(p.t, err)
+	return content
+}
+
+// Put creates or replaces an object.
+func (p *Prefix) Put(key string, content []byte) {
+	p.t.Helper()
+	_, err := p.client.PutObject(context.Background(), servers.Bucket, p.prefix+"/"+key, bytes.NewReader(content), int64(len(content)), minio.PutObjectOptions{})
+	require.NoError(p.t, err)
+}
+
+// Delete deletes an object.
+func (p *Prefix) Delete(key string) {
+	p.t.Helper()
+	require.NoError(p.t, p.client.RemoveObject(context.Background(), servers.Bucket, p.prefix+"/"+key, minio.RemoveObjectOptions{}))
+}
+
+// Keys lists the objects in order, without the record of the owner, and then the unfinished uploads.
 func (p *Prefix) Keys() (keys []string) {
 	p.t.Helper()
 	for o := range p.client.ListObjects(context.Background(), servers.Bucket, minio.ListObjectsOptions{Prefix: p.prefix + "/", Recursive: true}) {
 		require.NoError(p.t, o.Err)
-		if !strings.HasSuffix(o.Key, "/") {
+		if !strings.HasSuffix(o.Key, "/") && o.Key != p.prefix+"/_owner" {
 			keys = append(keys, strings.TrimPrefix(o.Key, p.prefix+"/"))
 		}
 	}
+	slices.Sort(keys)
 	for u := range p.client.ListIncompleteUploads(context.Background(), servers.Bucket, p.prefix+"/", true) {
 		require.NoError(p.t, u.Err)
 		keys = append(keys, "unfinished "+u.Key)
