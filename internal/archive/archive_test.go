@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/http"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -44,11 +46,11 @@ func manyRows(n int) []Row {
 	return rows
 }
 
-func write(t *testing.T, s *Store, rows []Row) (int64, error) {
+func write(t *testing.T, s *Store, rows []Row) (int64, Checksums, error) {
 	w := s.Create(t.Context(), "a.parquet")
 	for _, r := range rows {
 		if err := w.Add("ann", r); err != nil {
-			return 0, err
+			return 0, nil, err
 		}
 	}
 	return w.Finish()
@@ -59,11 +61,11 @@ func TestLargeObject(t *testing.T) {
 	s, bucket := open(t)
 	s.partSize = 5 << 20                    // the least that S3 accepts
 	rows := manyRows(2*groupRows + perUser) // three row groups and two parts
-	size, err := write(t, s, rows)
+	size, checksums, err := write(t, s, rows)
 	require.NoError(t, err)
 	require.Greater(t, size, int64(s.partSize))
 	scan := func(f Filter) (found []Row, err error) {
-		for r, err := range s.Scan(t.Context(), "a.parquet", size, f) {
+		for r, err := range s.Scan(t.Context(), "a.parquet", size, checksums, f) {
 			if err != nil {
 				return found, err
 			}
@@ -116,6 +118,55 @@ func TestLargeObject(t *testing.T) {
 	require.ErrorIs(t, err, store.ErrUnavailable, "the second row group is cut short")
 }
 
+// With checksums, every flipped bit is an error. Without them, one in the footer is an error or has no effect.
+func TestFlippedBits(t *testing.T) {
+	t.Parallel()
+	s, bucket := open(t)
+	rows := manyRows(2)
+	size, checksums, err := write(t, s, rows)
+	require.NoError(t, err)
+	content := bucket.Get("a.parquet")
+	scan := func(c Checksums, f Filter) (found []Row, err error) {
+		o := object{size: size, checksums: c, fetch: func(p []byte, offset int64) error {
+			copy(p, content[offset:])
+			return nil
+		}}
+		err = o.scan(f, func(r Row) bool {
+			found = append(found, r)
+			return true
+		})
+		return found, err
+	}
+	footer, _, _ := checksums.find(size - 1)
+	for i := int64(0); i < size; i += 7 {
+		content[i] ^= 1 << (i % 8)
+		_, err := scan(checksums, Filter{})
+		require.ErrorIs(t, err, ErrDamaged, "byte %d", i)
+		if i >= footer {
+			if found, err := scan(nil, Filter{User: 1, Last: perUser}); err == nil {
+				require.Equal(t, rows, found, "byte %d", i)
+			}
+		}
+		content[i] ^= 1 << (i % 8)
+	}
+	for _, c := range []Checksums{checksums, nil} {
+		found, err := scan(c, Filter{})
+		require.NoError(t, err)
+		require.Equal(t, rows, found)
+	}
+}
+
+func TestOwnerIsReplacedOnlyByItsReader(t *testing.T) {
+	t.Parallel()
+	s, _ := open(t)
+	require.NoError(t, s.WriteOwner(t.Context(), []byte("first"), ""))
+	require.ErrorIs(t, s.WriteOwner(t.Context(), []byte("late"), ""), ErrChanged)
+	_, version, err := s.ReadOwner(t.Context())
+	require.NoError(t, err)
+	require.NoError(t, s.WriteOwner(t.Context(), []byte("second"), version))
+	require.ErrorIs(t, s.WriteOwner(t.Context(), []byte("late"), version), ErrChanged)
+}
+
 func TestRemoveDeletesAnUnfinishedUpload(t *testing.T) {
 	t.Parallel()
 	s, bucket := open(t)
@@ -126,7 +177,7 @@ func TestRemoveDeletesAnUnfinishedUpload(t *testing.T) {
 		}
 		store.ServeHTTP(w, r)
 	})
-	_, err := write(t, s, manyRows(perUser))
+	_, _, err := write(t, s, manyRows(perUser))
 	require.ErrorIs(t, err, store.ErrUnavailable)
 	require.Len(t, bucket.Keys(), 1)
 	require.NoError(t, s.Remove(t.Context(), "a.parquet"))
@@ -136,20 +187,48 @@ func TestRemoveDeletesAnUnfinishedUpload(t *testing.T) {
 func TestProbe(t *testing.T) {
 	t.Parallel()
 	s, bucket := open(t)
-	versioned, err := s.Probe(t.Context())
-	require.NoError(t, err)
-	require.False(t, versioned)
+	require.NoError(t, s.Probe(t.Context()))
 	require.Empty(t, bucket.Keys())
 
 	bucket.Variables = append([]string{"AWS_SECRET_ACCESS_KEY=mistaken"}, bucket.Variables...)
-	s, err = Open(bucket.URL, bucket.Getenv, time.Minute)
+	s, err := Open(bucket.URL, bucket.Getenv, time.Minute)
 	require.NoError(t, err)
 	defer s.Close()
-	_, err = s.Probe(t.Context())
+	err = s.Probe(t.Context())
 	require.ErrorContains(t, err, "signature")
 	require.NotContains(t, err.Error(), "mistaken")
 
 	bucket.Variables = []string{"AWS_ENDPOINT_URL=localhost:9000"}
 	_, err = Open(bucket.URL, bucket.Getenv, time.Minute)
 	require.ErrorContains(t, err, "write https://HOST")
+}
+
+func TestCredentialsAreRequired(t *testing.T) {
+	bucket, file := s3test.New(t), filepath.Join(t.TempDir(), "config")
+	require.NoError(t, os.WriteFile(file, []byte("[profile ops]\nrole_arn = arn:aws:iam::1:role/ops\n[profile half]\naws_access_key_id = A\n"), 0o600))
+	t.Setenv("AWS_CONFIG_FILE", file)
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", file+".absent")
+	bucket.Inject(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+		t.Error("a request without credentials was sent")
+		s3test.Refuse(w, http.StatusForbidden, "AccessDenied")
+	})
+	endpoint := bucket.Getenv("AWS_ENDPOINT_URL_S3")
+	for _, c := range []struct{ profile, key, reason string }{
+		{"ops", "", "role_arn"},
+		{"half", "", "partial"},
+		{"absent", "", "absent"},
+		{"ops", "A", "AWS_SECRET_ACCESS_KEY"},
+	} {
+		t.Setenv("AWS_PROFILE", c.profile)
+		bucket.Variables = []string{
+			"AWS_ENDPOINT_URL=" + endpoint, "AWS_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true",
+			"AWS_PROFILE=" + c.profile, "AWS_ACCESS_KEY_ID=" + c.key,
+		}
+		s, err := Open(bucket.URL, bucket.Getenv, time.Minute)
+		require.NoError(t, err)
+		err = s.Remove(t.Context(), "a.parquet")
+		s.Close()
+		require.ErrorContains(t, err, "no credentials")
+		require.ErrorContains(t, err, c.reason)
+	}
 }

@@ -1,12 +1,11 @@
 // Package archive writes and reads history as Parquet objects in an S3-compatible store.
-// Objects are immutable. The caller keeps the catalog of their keys and sizes.
+// Objects are immutable. The caller keeps the catalog of their keys, sizes and checksums.
 package archive
 
 import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -15,11 +14,11 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/kith-nearby/kith/store"
 )
@@ -30,8 +29,13 @@ const (
 	maxReads     = 32 // concurrent range requests
 )
 
-// ErrMissing is returned for an object that does not exist.
-var ErrMissing = errors.New("the object does not exist")
+// Errors about one object.
+var (
+	ErrMissing = errors.New("the object does not exist")
+	ErrDamaged = errors.New("the object is damaged")
+	// ErrDenied is also store.ErrUnavailable. The object may be intact, in a cold storage class, or missing.
+	ErrDenied = errors.New("the store refuses access to the object")
+)
 
 // Store is a prefix in a bucket.
 type Store struct {
@@ -59,7 +63,8 @@ func Open(address string, getenv func(string) string, timeout time.Duration) (*S
 		return nil, err
 	}
 	s.client, err = minio.NewCore(endpoint.Host, &minio.Options{
-		Creds: findCredentials(getenv), Secure: endpoint.Scheme == "https", Transport: s.transport,
+		Creds:  findCredentials(getenv, &http.Client{Transport: s.transport, Timeout: timeout / 2}),
+		Secure: endpoint.Scheme == "https", Transport: s.transport,
 		Region: cmp.Or(getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION")), MaxRetries: 3,
 	})
 	if err != nil {
@@ -68,49 +73,48 @@ func Open(address string, getenv func(string) string, timeout time.Duration) (*S
 	return s, nil
 }
 
-// findCredentials tries the environment, the shared credentials file, and then the role of
-// the pod, task or instance.
-func findCredentials(getenv func(string) string) *credentials.Credentials {
-	if id := getenv("AWS_ACCESS_KEY_ID"); id != "" {
-		return credentials.NewStaticV4(id, getenv("AWS_SECRET_ACCESS_KEY"), getenv("AWS_SESSION_TOKEN"))
-	}
-	providers := []credentials.Provider{&credentials.FileAWSCredentials{}}
-	otherRole := getenv("AWS_WEB_IDENTITY_TOKEN_FILE") + getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") + getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")
-	if otherRole != "" || !strings.EqualFold(getenv("AWS_EC2_METADATA_DISABLED"), "true") {
-		providers = append(providers, &credentials.IAM{})
-	}
-	return credentials.NewChainCredentials(providers)
-}
-
 // Close closes idle connections.
 func (s *Store) Close() { s.transport.CloseIdleConnections() }
 
-// request runs one request for key. Its error never wraps io.EOF, which a Parquet reader
-// would take for the end of the data.
+// request runs one request for key.
 func (s *Store) request(ctx context.Context, timeout time.Duration, key string, do func(ctx context.Context, name string) error) error {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	name := path.Join(s.prefix, key)
-	switch err := do(within, name); {
+	return s.classify(ctx, name, do(within, name))
+}
+
+// classify never wraps io.EOF, which a Parquet reader would take for the end of the data.
+func (s *Store) classify(ctx context.Context, name string, err error) error {
+	switch code := minio.ToErrorResponse(err).Code; {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case minio.ToErrorResponse(err).Code == minio.NoSuchKey:
+	case code == minio.NoSuchKey:
 		return fmt.Errorf("s3://%s/%s: %w", s.bucket, name, ErrMissing)
+	case errors.Is(err, ErrDamaged):
+		return err
 	default:
-		return unavailable(fmt.Sprintf("s3://%s/%s: %v", s.bucket, name, err))
+		return &failure{fmt.Sprintf("s3://%s/%s: %v", s.bucket, name, err), code == minio.AccessDenied || code == "InvalidObjectState"}
 	}
 }
 
-// unavailable is store.ErrUnavailable without its claim that the database is silent.
-type unavailable string
+// failure is store.ErrUnavailable without its claim that the database is silent.
+type failure struct {
+	text   string
+	denied bool
+}
 
-func (e unavailable) Error() string { return string(e) }
-func (unavailable) Unwrap() error   { return store.ErrUnavailable }
+func (e *failure) Error() string { return e.text }
+func (e *failure) Is(target error) bool {
+	return target == store.ErrUnavailable || e.denied && target == ErrDenied
+}
 
-// readRange fills p from an offset of an object.
-func (s *Store) readRange(ctx context.Context, key string, p []byte, offset int64) error {
+var errSize = fmt.Errorf("%w: its size has changed", ErrDamaged)
+
+// readRange fills p from an offset of an object, which must have a size.
+func (s *Store) readRange(ctx context.Context, key string, p []byte, offset, size int64) error {
 	return s.request(ctx, s.timeout, key, func(ctx context.Context, name string) error {
 		select {
 		case s.reads <- struct{}{}:
@@ -122,11 +126,21 @@ func (s *Store) readRange(ctx context.Context, key string, p []byte, offset int6
 		if err := o.SetRange(offset, offset+int64(len(p))-1); err != nil {
 			return err
 		}
-		body, _, _, err := s.client.GetObject(ctx, s.bucket, name, o)
+		body, info, header, err := s.client.GetObject(ctx, s.bucket, name, o)
+		if minio.ToErrorResponse(err).StatusCode == http.StatusRequestedRangeNotSatisfiable {
+			return errSize
+		}
 		if err != nil {
 			return err
 		}
 		defer body.Close()
+		_, total, partial := strings.Cut(header.Get("Content-Range"), "/")
+		if n, err := strconv.ParseInt(total, 10, 64); err == nil && n != size || !partial && info.Size >= 0 && info.Size != size {
+			return errSize
+		}
+		if !partial && offset > 0 {
+			return errors.New("the store ignores the Range header")
+		}
 		_, err = io.ReadFull(body, p)
 		return err
 	})
@@ -135,26 +149,21 @@ func (s *Store) readRange(ctx context.Context, key string, p []byte, offset int6
 // Remove deletes an object and the parts of its unfinished uploads. Neither need exist.
 func (s *Store) Remove(ctx context.Context, key string) error {
 	return s.request(ctx, s.timeout, key, func(ctx context.Context, name string) error {
-		if err := s.client.RemoveIncompleteUpload(ctx, s.bucket, name); err != nil {
+		aborted := s.client.RemoveIncompleteUpload(ctx, s.bucket, name)
+		if absent(aborted) || minio.ToErrorResponse(aborted).StatusCode == http.StatusNotImplemented {
+			aborted = nil
+		}
+		if err := s.client.RemoveObject(ctx, s.bucket, name, minio.RemoveObjectOptions{}); err != nil && !absent(err) {
 			return err
 		}
-		return s.client.RemoveObject(ctx, s.bucket, name, minio.RemoveObjectOptions{})
+		return aborted
 	})
 }
 
-// Probe writes, reads and deletes a small object. It reports whether the bucket keeps
-// deleted objects as old versions, if the credentials allow that question.
-func (s *Store) Probe(ctx context.Context) (versioned bool, err error) {
-	u := upload{s: s, ctx: ctx, key: "_probe-" + rand.Text(), buffer: []byte("kith")}
-	if err := u.finish(); err != nil {
-		return false, err
-	}
-	_ = s.request(ctx, s.timeout, "", func(ctx context.Context, _ string) error {
-		config, err := s.client.GetBucketVersioning(ctx, s.bucket)
-		versioned = config.Enabled()
-		return err
-	})
-	return versioned, errors.Join(s.readRange(ctx, u.key, make([]byte, 2), 1), s.Remove(ctx, u.key))
+// absent recognizes the errors with which some stores, unlike Amazon S3, answer a needless deletion.
+func absent(err error) bool {
+	e := minio.ToErrorResponse(err)
+	return e.StatusCode == http.StatusNotFound && e.Code != minio.NoSuchBucket
 }
 
 // upload streams an object. One that fits into a part takes a single request.

@@ -1,7 +1,9 @@
 package archive
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"math"
 
 	"github.com/parquet-go/parquet-go"
@@ -70,12 +72,16 @@ type Writer struct {
 	parquet *parquet.GenericWriter[record]
 	records []record
 	floats  [batchRows][5]float32 // what the records point to
+
+	rows      int
+	encoded   bytes.Buffer // the current section
+	checksums Checksums
 }
 
 // Create begins an object, which appears when Finish succeeds.
 func (s *Store) Create(ctx context.Context, key string) *Writer {
 	w := &Writer{upload: upload{s: s, ctx: ctx, key: key}}
-	w.parquet = parquet.NewGenericWriter[record](&w.upload, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(groupRows),
+	w.parquet = parquet.NewGenericWriter[record](&w.encoded, parquet.Compression(&parquet.Zstd), parquet.WriteBufferSize(0),
 		parquet.PageBufferSize(64<<10), parquet.DefaultEncodingFor(parquet.Int64, &parquet.DeltaBinaryPacked))
 	return w
 }
@@ -100,25 +106,46 @@ func (w *Writer) Add(public presence.PublicID, r Row) error {
 		Lat: lat, Lng: lng, Mock: f.Mock,
 		Accuracy: orNull(0), Altitude: orNull(1), Speed: orNull(2), Heading: orNull(3), Battery: orNull(4),
 	}})
-	if len(w.records) < batchRows {
+	if w.rows++; len(w.records) < batchRows {
 		return nil
 	}
-	return w.flush()
+	return w.flush(w.rows%groupRows == 0)
 }
 
-func (w *Writer) flush() error {
+func (w *Writer) flush(endGroup bool) error {
 	_, err := w.parquet.Write(w.records)
-	w.records = w.records[:0]
+	if w.records = w.records[:0]; err != nil || !endGroup {
+		return err
+	}
+	if err := w.parquet.Flush(); err != nil {
+		return err
+	}
+	return w.send(w.encoded.Len())
+}
+
+// send uploads the next n encoded bytes as a section.
+func (w *Writer) send(n int) error {
+	section := w.encoded.Next(n)
+	w.checksums = w.checksums.add(section)
+	_, err := w.upload.Write(section)
 	return err
 }
 
-// Finish stores the object and returns its size.
-func (w *Writer) Finish() (size int64, err error) {
-	if err = w.flush(); err == nil {
+// Finish stores the object, and returns what Scan needs to know about it.
+func (w *Writer) Finish() (size int64, checksums Checksums, err error) {
+	if err = w.flush(true); err == nil {
 		err = w.parquet.Close()
 	}
-	if err == nil {
-		err = w.upload.finish()
+	if err != nil {
+		return 0, nil, err
 	}
-	return w.upload.size, err
+	const trailer = 8 // the length of the footer, and the magic number
+	end := w.encoded.Bytes()
+	footer := trailer + int(binary.LittleEndian.Uint32(end[len(end)-trailer:]))
+	for _, section := range [...]int{len(end) - footer, footer} {
+		if err := w.send(section); err != nil {
+			return 0, nil, err
+		}
+	}
+	return w.upload.size, w.checksums, w.upload.finish()
 }

@@ -14,4 +14,6 @@
 //	G6  Writers that wait, for a lock or the standby, cannot take all connections of a pool.
 //	G7  Behind a pooler, no setting, lock or prepared statement outlives its transaction.
 //	G8  Appends to history take no lock that packing, archiving or an erasure holds.
+//	G9  A pg_dump that succeeds has every fix that was acknowledged before it began, or its object's key.
+//	G10 Only the database that owns an archive changes its objects.
 package postgres

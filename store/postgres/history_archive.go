@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/store"
 )
 
 // affected selects the objects that have rows which the tombstone d hides.
@@ -14,15 +14,19 @@ const affected = `history_bucket WHERE bucket = d."user" / 4096 AND day BETWEEN 
 	AND archived < d.revision AND get_bit(users, d."user" % 4096) = 1`
 
 // dueBuckets lists some objects to write: both for deletions and for new packs, so that
-// neither waits for the other. It skips those in $2 and $3.
-const dueBuckets = `WITH failed AS (SELECT * FROM unnest($2::bigint[], $3::bigint[]))
-	(SELECT o.* FROM (SELECT * FROM history_deletion ORDER BY revision) d, LATERAL (SELECT day, bucket FROM ` + affected + `) o
-		WHERE (day, bucket) NOT IN (TABLE failed) LIMIT 16)
-	UNION (SELECT day, bucket FROM history_bucket WHERE packed > archived AND day < $1
-		AND (day, bucket) NOT IN (TABLE failed) ORDER BY day, bucket LIMIT 16)`
+// neither waits for the other.
+const dueBuckets = `(SELECT o.* FROM (SELECT * FROM history_deletion ORDER BY revision) d,
+		LATERAL (SELECT day, bucket FROM ` + affected + ` AND failed IS NULL) o LIMIT 16)
+	UNION (SELECT day, bucket FROM history_bucket WHERE packed > archived AND day < $1 AND failed IS NULL ORDER BY day, bucket LIMIT 16)`
 
-// maxFailures is the number of damaged or missing objects after which ArchiveHistory gives up.
-const maxFailures = 1000
+// retryFailed releases some objects that failed before revision $1, the longest waiting first, and counts them.
+const retryFailed = `WITH rewrites AS (UPDATE history_bucket SET failed = NULL WHERE (bucket, day) IN (
+		SELECT bucket, day FROM history_bucket WHERE failed < $1 ORDER BY failed LIMIT 16) RETURNING 1),
+	deletions AS (UPDATE history_garbage SET failed = NULL WHERE key IN (
+		SELECT key FROM history_garbage WHERE failed < $1 ORDER BY failed LIMIT 100) RETURNING 1)
+	SELECT count(*) FROM (TABLE rewrites UNION ALL TABLE deletions) released`
+
+const countFailed = `SELECT (SELECT count(*) FROM history_bucket WHERE failed IS NOT NULL) + (SELECT count(*) FROM history_garbage WHERE failed IS NOT NULL)`
 
 // cancelUploads returns a statement that keeps some uploads from entering the catalog.
 func cancelUploads(where string) string {
@@ -37,15 +41,61 @@ func (h *history) firstOpenDay() int64 {
 
 // ArchiveHistory moves the packs of closed days to the archive, and removes deleted and
 // expired rows from it. Several processes may run it at once. Without an archive it does nothing.
+// Objects that fail are reported when all others are done.
 func (db *DB) ArchiveHistory(ctx context.Context, progress Progress) error {
 	h := db.history
 	if h.archive == nil {
 		return nil
 	}
-	var failedDays, failedBuckets []int64
-	var failure error
-	for done, open := 0, h.firstOpenDay(); len(failedDays) < maxFailures; {
-		if err := h.removeGarbage(ctx); err != nil {
+	a := archiver{h: h, open: h.firstOpenDay(), progress: progress}
+	var start int64
+	if err := h.own(ctx); err != nil {
+		return err
+	}
+	if err := h.move(ctx, func(t *tx) error {
+		t.nextRevision(&start)
+		return nil
+	}); err != nil {
+		return err
+	}
+	// Earlier failures come last, and end the pass if they recur, so that any number of them delays nothing else.
+	var failing int
+	for retry, released := false, 1; released > 0; retry = true {
+		before := a.failures
+		if err := a.drain(ctx); err != nil {
+			return err
+		}
+		if err := h.move(ctx, func(t *tx) error {
+			t.scan(countFailed, nil, &failing)
+			if released = 0; !retry || a.failures == before {
+				t.scan(retryFailed, args{start}, &released)
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	if err := h.dropDays(ctx, a.open, true); failing == 0 {
+		return err
+	}
+	return fmt.Errorf("objects that cannot be written or deleted: %d (run kith history verify): %w", failing,
+		cmp.Or(a.failure, errors.New("another process is working on them")))
+}
+
+// archiver is one pass over the pending work.
+type archiver struct {
+	h        *history
+	open     int64 // the first day that is not due
+	progress Progress
+	fixes    int
+	failures int
+	failure  error // the last
+}
+
+// drain does all work that is not marked as failed.
+func (a *archiver) drain(ctx context.Context) error {
+	for h := a.h; ; {
+		if err := a.removeGarbage(ctx); err != nil {
 			return err
 		}
 		var due []*rewrite
@@ -54,50 +104,64 @@ func (db *DB) ArchiveHistory(ctx context.Context, progress Progress) error {
 			t.exec(cancelUploads("since < now() - interval '1 hour'"))
 			t.exec(`DELETE FROM history_deletion d WHERE NOT EXISTS (SELECT FROM ` + affected + `) AND NOT EXISTS (
 				SELECT FROM history_upload WHERE bucket = d."user" / 4096 AND day BETWEEN d.first_day AND d.last_day)`)
-			t.each(dueBuckets, args{open, failedDays, failedBuckets}, args{&day, &bucket}, func() error {
+			t.each(dueBuckets, args{a.open}, args{&day, &bucket}, func() error {
 				due = append(due, &rewrite{h: h, day: day, bucket: bucket})
 				return nil
 			})
 			return nil
-		}); err != nil {
+		}); err != nil || len(due) == 0 {
 			return err
 		}
-		if len(due) == 0 {
-			return cmp.Or(failure, h.dropDays(ctx, open, true))
-		}
 		for _, r := range due {
-			switch err := r.run(ctx); {
-			case errors.Is(err, store.ErrUnavailable) || ctx.Err() != nil:
-				return cmp.Or(err, ctx.Err())
-			case err != nil: // one damaged object must not hold up the others
-				failedDays, failedBuckets, failure = append(failedDays, r.day), append(failedBuckets, r.bucket), err
+			if err := h.own(ctx); err != nil {
+				return err
 			}
-			done += r.fixes
-			progress("archiving", done)
+			if failure := r.run(ctx); failure == nil {
+				a.fixes += r.fixes
+			} else if err := a.skip(ctx, failure, "history_bucket", "bucket = $1 AND day = $2", r.bucket, r.day); err != nil {
+				return err
+			}
+			a.progress("archiving", a.fixes)
 		}
 	}
-	return failure
+}
+
+// skip marks an object as failed. It returns an error if the failure is not that object's alone.
+func (a *archiver) skip(ctx context.Context, failure error, table, where string, key ...any) error {
+	if a.h.own(ctx) != nil {
+		return failure
+	}
+	a.failures, a.failure = a.failures+1, failure
+	return a.h.move(ctx, func(t *tx) error {
+		t.exec("UPDATE "+table+" SET failed = nextval('history_revision') WHERE "+where, key...)
+		return nil
+	})
 }
 
 // removeGarbage deletes the objects that are due for deletion.
-func (h *history) removeGarbage(ctx context.Context) error {
-	for {
-		var keys []string
+func (a *archiver) removeGarbage(ctx context.Context) error {
+	for h := a.h; ; {
+		var keys, removed []string
 		// The commit waits for the standby, so that no failover brings back a deleted key.
 		if err := h.server.write(ctx, h.pool, transact(func(t *tx) error {
-			t.scan("SELECT ARRAY(SELECT key FROM history_garbage WHERE due <= now() ORDER BY due LIMIT 100)", nil, &keys)
+			t.scan("SELECT ARRAY(SELECT key FROM history_garbage WHERE due <= now() AND failed IS NULL ORDER BY due LIMIT 100)", nil, &keys)
 			return nil
 		}, durableCommit...)); err != nil || len(keys) == 0 {
 			return err
 		}
+		if err := h.own(ctx); err != nil {
+			return err
+		}
 		for _, key := range keys {
-			if err := h.archive.Remove(ctx, key); err != nil {
+			if failure := h.archive.Remove(ctx, key); failure == nil {
+				removed = append(removed, key)
+			} else if err := a.skip(ctx, failure, "history_garbage", "key = $1", key); err != nil {
 				return err
 			}
 		}
 		if err := h.move(ctx, func(t *tx) error {
-			t.exec("DELETE FROM history_garbage WHERE key = ANY ($1) AND NOT again AND due <= now()", keys)
-			t.exec("UPDATE history_garbage SET again = false, due = now() + interval '1 hour' WHERE key = ANY ($1) AND again", keys)
+			t.exec("DELETE FROM history_garbage WHERE key = ANY ($1) AND NOT again AND due <= now()", removed)
+			t.exec("UPDATE history_garbage SET again = false, due = now() + interval '1 hour' WHERE key = ANY ($1) AND again", removed)
 			return nil
 		}); err != nil {
 			return err

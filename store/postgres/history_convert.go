@@ -14,7 +14,9 @@ const packsMark = "p1-"
 // ErrOldNodes is returned by PackHistory while a node that cannot read packs is connected.
 var ErrOldNodes = errors.New("nodes of an earlier release use the database; history is converted once all are upgraded")
 
-const endConversion = "TRUNCATE old_history; UPDATE store_history SET phase = 2, next_user = 0, next_stamp = 0, next_seq = 0, next_device = ''"
+// endConversion replaces the view, so that a dump with an older snapshot fails instead of finding the table empty (G9).
+const endConversion = "TRUNCATE old_history; DROP VIEW history;" + createNotice +
+	"; UPDATE store_history SET phase = 2, next_user = 0, next_stamp = 0, next_seq = 0, next_device = ''"
 
 // convert moves the table of schema 2 into packs.
 func (h *history) convert(ctx context.Context, progress Progress) error {
@@ -82,6 +84,9 @@ func (h *history) leave(ctx context.Context, from phase, statements string) erro
 			t.exec(setting)
 			t.scan("SELECT phase FROM store_history FOR UPDATE", nil, (*int16)(&p))
 			if err := t.flush(); err != nil || p != from {
+				return err
+			}
+			if err := t.yieldToBackups(""); err != nil {
 				return err
 			}
 			return t.script(statements)

@@ -133,6 +133,10 @@ func (w *walkers) requireArchived(bucket *s3test.Prefix) {
 	require.Equal(w.t, want, got)
 }
 
+func isUpload(r *http.Request) bool {
+	return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, ".parquet")
+}
+
 // compactVariable makes the test binary a process that compacts the store at this URL.
 const compactVariable = "KITH_TEST_COMPACT"
 
@@ -168,7 +172,7 @@ func TestS4_KilledWhileHistoryMoves(t *testing.T) {
 		require.NoError(t, cmd.Start())
 		if step == "upload" {
 			bucket.Inject(func(out http.ResponseWriter, r *http.Request, store http.Handler) {
-				if r.Method != http.MethodPut {
+				if !isUpload(r) {
 					store.ServeHTTP(out, r)
 					return
 				}
@@ -216,7 +220,7 @@ func TestS4_ArchiveFails(t *testing.T) {
 			require.Len(t, must(impatient.Query(ctx, store.HistoryQuery{User: w.users[0], From: walk(250).TS, Limit: 1000})).Rows, 70)
 
 			bucket.Inject(func(out http.ResponseWriter, r *http.Request, store http.Handler) {
-				if r.Method != http.MethodPut {
+				if !isUpload(r) {
 					store.ServeHTTP(out, r)
 					return
 				}
@@ -329,6 +333,10 @@ func TestDeletionDuringAnUpload(t *testing.T) {
 	user := w.users[0]
 	var once sync.Once
 	bucket.Inject(func(out http.ResponseWriter, r *http.Request, store http.Handler) {
+		if !isUpload(r) {
+			store.ServeHTTP(out, r)
+			return
+		}
 		once.Do(func() {
 			assert.NoError(t, w.db.DeleteHistory(ctx, user, math.MinInt64, walk(20).TS))
 			again := &presence.Batch{User: user, Device: "phone", Fixes: []presence.Fix{walk(18), walk(19)}}

@@ -40,6 +40,8 @@ func (h *history) prepare(ctx context.Context) error {
 		had, err := historySchema.apply(ctx, conn, h.server.o.Logger)
 		if err == nil && had <= 0 {
 			_, err = conn.ExecContext(ctx, "INSERT INTO history_state (store) VALUES ($1)", storeID)
+		} else if err == nil && had < ownerVersion {
+			_, err = conn.ExecContext(ctx, noteOrigin)
 		}
 		var owner string
 		if err == nil {

@@ -32,9 +32,10 @@ func (p phase) table() string {
 
 // switchTables ends the phase unswitched. The view makes an old node fail, instead of
 // answering from a part of history or finding another store's table in its search_path.
-const switchTables = `ALTER TABLE history RENAME TO old_history;
-	CREATE VIEW history AS SELECT 'History is stored in the tables history_*. Upgrade this node.'::text AS notice;
-	UPDATE store_history SET phase = 1`
+const (
+	switchTables = "ALTER TABLE history RENAME TO old_history;" + createNotice + "; UPDATE store_history SET phase = 1"
+	createNotice = "CREATE VIEW history AS SELECT 'History is stored in the tables history_*. Upgrade this node.'::text AS notice"
+)
 
 // readPhase also reports whether a user exists.
 func (h *history) readPhase(ctx context.Context, user presence.UserID) (p phase, exists bool, err error) {

@@ -66,7 +66,7 @@ func (h *history) packClosed(ctx context.Context, closed int64, packed func(fixe
 	}
 	for {
 		var left int
-		if err := h.moveExclusively(ctx, func(t *tx) error { return t.planPacking(closed, &left) }); err != nil || left == 0 {
+		if err := h.move(ctx, func(t *tx) error { return t.planPacking(closed, &left) }); err != nil || left == 0 {
 			return err
 		}
 		var packers sync.WaitGroup
@@ -93,7 +93,8 @@ func (h *history) packClosed(ctx context.Context, closed int64, packed func(fixe
 	}
 }
 
-// planPacking counts the buckets that are left of a closed partition, and truncates it if there are none.
+// planPacking counts the buckets that are left of a closed partition, and frees it if there are none.
+// Rows that a node of an earlier release has packed but not deleted are packed again in its next turn.
 func (t *tx) planPacking(closed int64, left *int) error {
 	var part int32
 	var queued bool
@@ -109,10 +110,11 @@ func (t *tx) planPacking(closed int64, left *int) error {
 	if err := t.flush(); err != nil || *left > 0 {
 		return err
 	}
-	return t.script("TRUNCATE "+freshTable(part), "UPDATE history_state SET closed = 0, closed_opened = NULL")
+	t.exec("UPDATE history_state SET closed = 0, closed_opened = NULL")
+	return nil
 }
 
-// packStep packs the next fixes of a bucket that no other transaction is packing, if it finds one.
+// packStep packs and deletes the next fixes of a bucket that no other transaction is packing, if it finds one.
 func (h *history) packStep(t *tx, closed int64) (fixes int, found bool, err error) {
 	var part int32
 	var next packingKey
@@ -127,15 +129,19 @@ func (h *history) packStep(t *tx, closed int64) (fixes int, found bool, err erro
 	if err := t.flush(); err != nil || part == 0 || !found {
 		return 0, false, err
 	}
+	first, end := next, packingKey{user: (next.user/bucketSize + 1) * bucketSize}
 	rows, more, err := h.readFresh(t, part, &next, &e)
 	if err != nil {
 		return 0, false, err
 	}
 	if more {
+		end = next
 		t.exec("UPDATE history_packing SET next_user = $1, next_revision = $2 WHERE bucket = $1::bigint / 4096", next.user, next.revision)
 	} else {
 		t.exec("DELETE FROM history_packing WHERE bucket = $1", next.user/bucketSize)
 	}
+	t.exec("DELETE FROM "+freshTable(part)+` WHERE "user" BETWEEN $1 AND $3 AND ("user" > $1 OR revision >= $2) AND ("user" < $3 OR revision < $4)`,
+		first.user, first.revision, end.user, end.revision)
 	fixes = len(rows)
 	return fixes, true, h.storePacks(t, ordered(rows), &e)
 }
@@ -212,13 +218,16 @@ func (h *history) storePacks(t *tx, rows []row, e *expiry) error {
 }
 
 // preparePartitions flushes t and returns those of days that have a partition. It creates
-// partitions only for recent days, since an import can span thousands.
+// partitions only for recent days, since an import can span thousands, and never twice (G9).
 func (h *history) preparePartitions(t *tx, days []int64) (existing []int64, err error) {
 	days = slices.Compact(slices.Sorted(slices.Values(days)))
 	today := dayOf(presence.Millis(h.now().UnixMilli()))
-	needed := func(day int64) bool { return day >= today-2 && day <= today+1 && !slices.Contains(existing, day) }
+	var dropped int64
+	needed := func(day int64) bool {
+		return day >= today-2 && day <= today+1 && day > dropped && !slices.Contains(existing, day)
+	}
 	for locked := false; ; locked = true {
-		t.scan("SELECT ARRAY(SELECT day FROM history_day WHERE day = ANY ($1))", args{days}, &existing)
+		t.scan("SELECT ARRAY(SELECT day FROM history_day WHERE day = ANY ($1)), dropped_day FROM history_state", args{days}, &existing, &dropped)
 		if err := t.flush(); err != nil || !slices.ContainsFunc(days, needed) {
 			return existing, err
 		}
@@ -232,7 +241,7 @@ func (h *history) preparePartitions(t *tx, days []int64) (existing []int64, err 
 			continue
 		}
 		// Unlike PARTITION OF, attaching a table does not block queries.
-		if err := t.script("CREATE TABLE "+dayTable(day)+" (LIKE history_pack)",
+		if err := t.script("CREATE TABLE "+dayTable(day)+" (LIKE history_pack)", "ALTER TABLE "+dayTable(day)+" REPLICA IDENTITY FULL",
 			fmt.Sprintf("ALTER TABLE history_pack ATTACH PARTITION %s FOR VALUES IN (%d)", dayTable(day), day),
 			fmt.Sprintf("INSERT INTO history_day VALUES (%d)", day)); err != nil {
 			return nil, err
@@ -246,16 +255,31 @@ func dayTable(day int64) string {
 	return time.UnixMilli(int64(dayStart(day))).UTC().Format("history_pack_20060102")
 }
 
+// maxHeldDays is how long transactions on a standby can keep a partition from being dropped.
+const maxHeldDays = 2
+
 // dropDays drops the partitions before a day. With archived, it keeps those with packs that the archive lacks.
 func (h *history) dropDays(ctx context.Context, before int64, archived bool) error {
+	var since string
 	for {
 		var day *int64
 		if err := h.moveExclusively(ctx, func(t *tx) error {
 			t.scan(`SELECT min(day) FROM history_day d WHERE day < $1
 				AND NOT ($2 AND EXISTS (SELECT FROM history_bucket WHERE day = d.day AND packed > archived))`, args{before, archived}, &day)
+			if since == "" {
+				t.scan("SELECT pg_current_xact_id()::xid::text", nil, &since)
+			}
 			if err := t.flush(); err != nil || day == nil {
 				return err
 			}
+			standbys := since
+			if *day < before-maxHeldDays {
+				standbys = ""
+			}
+			if err := t.yieldToBackups(standbys); err != nil {
+				return err
+			}
+			t.exec("UPDATE history_state SET dropped_day = greatest(dropped_day, $1)", *day)
 			return t.script("DROP TABLE "+dayTable(*day), fmt.Sprint("DELETE FROM history_day WHERE day = ", *day))
 		}); err != nil || day == nil {
 			return err

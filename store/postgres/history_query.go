@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"sync"
@@ -68,7 +69,16 @@ type window struct {
 type object struct {
 	key            string
 	size, revision int64
+	checksums      []byte
 	deleted        []span
+}
+
+// checksumsOfKey selects the checksums of a catalog entry, unless they are those of its previous object.
+const checksumsOfKey = "CASE WHEN checksums_key = key THEN checksums END AS checksums"
+
+// mayBeReplaced reports whether err is what reading a deleted object returns.
+func mayBeReplaced(err error) bool {
+	return errors.Is(err, archive.ErrMissing) || errors.Is(err, archive.ErrDenied)
 }
 
 func (o *object) hides(r *row, e *expiry) bool {
@@ -80,9 +90,12 @@ func (h *history) scan(ctx context.Context, s span, p phase, want int, each func
 	for objects, misses := 1, 0; ; objects = min(2*objects, maxObjects) {
 		w := window{span: s, want: want, objects: objects, displaced: identities{}}
 		rows, err := h.readWindow(ctx, &w, p)
-		if errors.Is(err, archive.ErrMissing) && misses < 3 { // it has just been replaced
+		if mayBeReplaced(err) && misses < 3 {
 			misses++
 			continue
+		}
+		if mayBeReplaced(err) || errors.Is(err, archive.ErrDamaged) {
+			return fmt.Errorf("%w; run kith history verify", err)
 		}
 		if err != nil {
 			return err
@@ -164,7 +177,7 @@ func (w *window) readTables(t *tx) error {
 		func(r *row) { w.fresh = append(w.fresh, *r) })
 	t.eachRow(`SELECT revision, body FROM history_pack WHERE `+overlapsSpan+` AND `+inPartitions, w.args(), &w.expiry,
 		func(r *row) { w.packed = append(w.packed, *r) })
-	t.readObjects(spanParameters+`SELECT key, size, archived, $1 AS first_user, $1 AS last_user FROM `+userObjects+` ORDER BY day`, w.args(), &w.archived)
+	t.readObjects(spanParameters+`SELECT key, size, archived, `+checksumsOfKey+`, $1 AS first_user, $1 AS last_user FROM `+userObjects+` ORDER BY day`, w.args(), &w.archived)
 	if err := t.flush(); err != nil || len(w.fresh) == 0 {
 		return err
 	}
@@ -177,9 +190,9 @@ func (w *window) readTables(t *tx) error {
 func (t *tx) readObjects(query string, a args, objects *[]object) {
 	var o object
 	var users, firsts, lasts []int64
-	t.each(`SELECT key, size, archived, d.* FROM (`+query+`) o, LATERAL (SELECT array_agg("user"), array_agg(first_ts), array_agg(last_ts)
+	t.each(`SELECT key, size, archived, checksums, d.* FROM (`+query+`) o, LATERAL (SELECT array_agg("user"), array_agg(first_ts), array_agg(last_ts)
 		FROM history_deletion WHERE "user" BETWEEN first_user AND last_user AND revision > archived) d`, a,
-		args{&o.key, &o.size, &o.revision, &users, &firsts, &lasts}, func() error {
+		args{&o.key, &o.size, &o.revision, &o.checksums, &users, &firsts, &lasts}, func() error {
 			o.deleted = nil
 			for i, user := range users {
 				o.deleted = append(o.deleted, span{presence.UserID(user), presence.Millis(firsts[i]), presence.Millis(lasts[i])})
@@ -198,7 +211,7 @@ func (h *history) readObjects(ctx context.Context, w *window) ([]row, error) {
 	var readers sync.WaitGroup
 	for i, o := range w.archived {
 		readers.Go(func() {
-			for found, err := range h.archive.Scan(ctx, o.key, o.size, archive.Filter{User: w.user, First: w.first, Last: w.last}) {
+			for found, err := range h.archive.Scan(ctx, o.key, o.size, o.checksums, archive.Filter{User: w.user, First: w.first, Last: w.last}) {
 				switch r, n := row(found), len(rows[i]); {
 				case err != nil:
 					errs[i] = err

@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -31,6 +30,7 @@ type rewrite struct {
 	users [bucketSize / 8]byte
 	fixes int
 	size  int64
+	sums  []byte
 }
 
 func (r *rewrite) firstUser() int64 { return r.bucket * bucketSize }
@@ -45,7 +45,7 @@ func (r *rewrite) run(caller context.Context) error {
 		t.exec("INSERT INTO history_upload VALUES ($1, $2, $3)", r.key, r.bucket, r.day)
 		t.nextRevision(&r.revision)
 		t.readExpiry(&r.expiry)
-		t.readObjects(`SELECT key, size, archived, $3::bigint AS first_user, $4::bigint AS last_user FROM history_bucket
+		t.readObjects(`SELECT key, size, archived, `+checksumsOfKey+`, $3::bigint AS first_user, $4::bigint AS last_user FROM history_bucket
 			WHERE bucket = $1 AND day = $2 AND key IS NOT NULL`, args{r.bucket, r.day, r.firstUser(), r.lastUser()}, &r.previous)
 		return nil
 	})
@@ -65,7 +65,7 @@ func (r *rewrite) run(caller context.Context) error {
 		t.exec(cancelUploads("key = $1"), r.key)
 		return nil
 	})
-	if !listed && errors.Is(err, archive.ErrMissing) { // another process has replaced the object
+	if !listed && mayBeReplaced(err) { // another process has replaced the object
 		return nil
 	}
 	return err
@@ -88,7 +88,7 @@ func (r *rewrite) upload(ctx context.Context) (err error) {
 	}
 	packed := packReader{r: r, after: span{user: presence.UserID(r.firstUser()), first: math.MinInt64}}
 	for _, o := range r.previous {
-		for found, err := range r.h.archive.Scan(ctx, o.key, o.size, archive.Filter{}) {
+		for found, err := range r.h.archive.Scan(ctx, o.key, o.size, o.checksums, archive.Filter{}) {
 			if next := row(found); err == nil && !o.hides(&next, &r.expiry) {
 				if err = packed.copyUntil(ctx, &next, add); err == nil {
 					err = add(&next)
@@ -102,7 +102,7 @@ func (r *rewrite) upload(ctx context.Context) (err error) {
 	if err := packed.copyUntil(ctx, nil, add); err != nil || r.fixes == 0 {
 		return err
 	}
-	r.size, err = w.Finish()
+	r.size, r.sums, err = w.Finish()
 	return err
 }
 
@@ -139,7 +139,8 @@ func (r *rewrite) publish(t *tx) error {
 	if r.fixes == 0 {
 		key, users = nil, nil
 	}
-	t.exec("UPDATE history_bucket SET archived = $3, key = $4, size = $5, users = $6 WHERE "+entry, r.bucket, r.day, r.revision, key, r.size, users)
+	t.exec("UPDATE history_bucket SET archived = $3, key = $4, size = $5, users = $6, checksums = $7, checksums_key = $4, failed = NULL WHERE "+entry,
+		r.bucket, r.day, r.revision, key, r.size, users, r.sums)
 	// The partition of a day is dropped once all its buckets are archived.
 	day := wholeDay(r.day)
 	t.exec(`DELETE FROM history_pack_other WHERE "user" BETWEEN $1 AND $2 AND first_ts BETWEEN $3 AND $4 AND revision < $5`,

@@ -133,7 +133,7 @@ func withLockTimeout(ctx context.Context, timeout time.Duration, attempt func(se
 	}
 }
 
-// moveExclusively is move for work that truncates or drops a partition.
+// moveExclusively is move for work that drops a partition.
 func (h *history) moveExclusively(ctx context.Context, do func(*tx) error) error {
 	return withLockTimeout(ctx, 250*time.Millisecond, func(setting string) error {
 		return h.move(ctx, func(t *tx) error {

@@ -24,6 +24,21 @@ var (
 	historySchema = schema{"migrations/history/*.sql", "history_version"}
 )
 
+// ownerVersion is the version of the history tables from which the archive has an owner.
+const ownerVersion = 2
+
+// identifyRows gives a replica identity to the tables without a primary key. Otherwise a publication
+// FOR ALL TABLES makes their updates and deletions fail. It runs at each start, because nodes of
+// an earlier release create partitions without one.
+const identifyRows = `DO $$ DECLARE name regclass; BEGIN
+	FOR name IN SELECT oid FROM pg_class WHERE relnamespace = ` + currentSchema + ` AND relkind IN ('r', 'p') AND relreplident = 'd'
+		AND relname ~ '^(barred|store_history|history_state|history_fresh(_[12])?|history_pack(_other|_[0-9]{8})?)$' ORDER BY oid
+	LOOP
+		SET LOCAL lock_timeout = 1500;
+		EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', name);
+	END LOOP;
+END $$`
+
 // hasTable is true if the store's own schema has the table or index $1. to_regclass alone
 // would also find one in a later schema of search_path.
 const hasTable = "to_regclass(format('%I.%I', current_schema(), $1::text)) IS NOT NULL"
@@ -106,5 +121,6 @@ func (s schema) apply(ctx context.Context, conn database.DBTxConn, log *slog.Log
 			return have, err
 		}
 	}
-	return have, nil
+	_, err = conn.ExecContext(ctx, identifyRows)
+	return have, err
 }

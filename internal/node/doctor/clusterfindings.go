@@ -29,7 +29,7 @@ func LookAtPostgres(ctx context.Context, cfg *config.Config) (ofDatabase, ofClus
 	if cfg.Cluster.Enabled() {
 		ofCluster = clusterFindings(ctx, cfg, &facts)
 	}
-	return append(postgresFindings(cfg, &facts), historyFindings(ctx, &cfg.History)...), ofCluster
+	return append(postgresFindings(cfg, &facts), historyFindings(ctx, &cfg.History, cfg.Store.URL)...), ofCluster
 }
 
 // fatal is the finding for an error that already says what to do, on one line.

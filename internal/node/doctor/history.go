@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -12,12 +13,12 @@ import (
 )
 
 // historyFindings checks the history server and the archive, where they are configured.
-func historyFindings(ctx context.Context, cfg *config.History) (all []Finding) {
+func historyFindings(ctx context.Context, cfg *config.History, storeURL string) (all []Finding) {
 	if cfg.URL != "" {
 		all = historyServerFindings(ctx, cfg.URL)
 	}
 	if cfg.ArchiveURL != "" {
-		all = append(all, archiveFinding(ctx, cfg.ArchiveURL))
+		all = append(all, archiveFindings(ctx, cmp.Or(cfg.URL, storeURL), cfg.ArchiveURL)...)
 	}
 	return all
 }
@@ -40,17 +41,43 @@ func historyServerFindings(ctx context.Context, address string) []Finding {
 	return all
 }
 
-func archiveFinding(ctx context.Context, address string) Finding {
+// archiveSample is the number of objects that are read.
+const archiveSample = 16
+
+func archiveFindings(ctx context.Context, database, address string) (all []Finding) {
 	s, err := archive.Open(address, os.Getenv, 5*time.Second)
 	if err != nil {
-		return fatal(err)
+		return []Finding{fatal(err)}
 	}
 	defer s.Close()
-	switch versioned, err := s.Probe(ctx); {
-	case err != nil:
-		return Finding{Faulty, "archive: " + err.Error(), "check that the bucket exists, and the AWS_ variables for the endpoint and the credentials"}
-	case versioned:
-		return Finding{Unwise, "archive: the bucket keeps old versions, in which erased positions remain", "expire noncurrent versions with a lifecycle rule"}
+	check := func(found bool, level Grade, what, do string) {
+		if found {
+			all = append(all, Finding{level, "archive: " + what, do})
+		}
 	}
-	return Finding{What: "archive: " + address + " can be written, read and deleted"}
+	const checkAccess = "check that the bucket exists, its permissions, and the AWS_ variables for the endpoint and the credentials"
+	within, cancel := context.WithTimeout(ctx, 6*time.Second) // large objects must leave time for the other checks
+	defer cancel()
+	r, err := postgres.InspectArchive(within, database, address, archiveSample)
+	if err == nil && r.NotOwner == nil { // a copy writes nothing, not even a probe
+		err = s.Probe(ctx)
+	}
+	if err != nil {
+		return []Finding{{Faulty, "archive: " + err.Error(), checkAccess}}
+	}
+	check(r.NotOwner == nil, Fine, address+" can be written, read and deleted", "")
+	check(r.NotOwner != nil, Faulty, fmt.Sprint(r.NotOwner), "")
+	if len(r.Problems) > 0 {
+		p := r.Problems[0]
+		check(true, Faulty, fmt.Sprintf("objects that differ from the catalog: at least %d; %s is %s", len(r.Problems), p.Key, p.Kind), "run kith history verify")
+	}
+	check(r.Failing > 0, Faulty, fmt.Sprint("objects that cannot be written or deleted: ", r.Failing), "run kith history compact to see why")
+	check(r.Unlisted != nil, Unwise, fmt.Sprint("the prefix cannot be listed: ", r.Unlisted), "allow s3:ListBucket")
+
+	const expire = "expire noncurrent versions with a lifecycle rule"
+	versioning, err := s.Versioning(ctx)
+	check(versioning == "Enabled", Unwise, "the bucket keeps old versions, in which erased positions remain", expire)
+	check(versioning == "Suspended", Unwise, "versioning is suspended, but erased positions remain in the versions from before", expire)
+	check(err != nil, Unwise, fmt.Sprint("versioning cannot be read, so erased positions may remain in old versions: ", err), "allow s3:GetBucketVersioning, or check it yourself")
+	return all
 }

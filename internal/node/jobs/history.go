@@ -51,7 +51,7 @@ func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.L
 		return tiers.PackHistory(ctx, false, p)
 	})))
 	if cfg.History.ArchiveURL != "" {
-		h.stops = append(h.stops, e.Lead("history-archive", repeat(log, "archiving", tiers.ArchiveHistory)))
+		h.stops = append(h.stops, renew(tiers), e.Lead("history-archive", repeat(log, "archiving", tiers.ArchiveHistory)))
 	}
 	return h, nil
 }
@@ -114,6 +114,16 @@ func (h *History) observe(db *postgres.DB) (stop func()) {
 			if s, err := db.HistoryStatus(ctx); err == nil { // the jobs log an outage
 				h.status.Store(&s)
 			}
+		}
+	})
+}
+
+// renew keeps the record of the archive's owner current. Every node does, because the archiving
+// job may be busy with one object, or run on a node of an earlier release.
+func renew(db *postgres.DB) (stop func()) {
+	return task.Start(context.Background(), func(ctx context.Context) {
+		for more := true; more; more = task.Pause(ctx, historyEvery) {
+			_ = db.RenewArchive(ctx) // the archiving job logs the same error
 		}
 	})
 }

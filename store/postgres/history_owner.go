@@ -1,0 +1,216 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/archive"
+)
+
+// ErrNotOwner is returned instead of changing an archive that this database does not own (G10).
+var ErrNotOwner = errors.New("this database does not own the archive")
+
+func notOwner(format string, a ...any) error {
+	return fmt.Errorf("%w: %s; if it should, and no other database uses the archive, run kith history adopt", ErrNotOwner, fmt.Sprintf(format, a...))
+}
+
+// owner is the record in the archive that names its database. docs/design/history.md has the rules.
+type owner struct {
+	Identity string `json:"identity"` // differs in a logical copy
+	Started  string `json:"started"`  // differs in a physical copy, and after a restart or failover
+	Server   string `json:"server"`   // the server's own address
+	URL      string `json:"url"`      // the hosts and the database by which nodes reach it
+	Renewed  int64  `json:"renewed"`  // Unix milliseconds on the server's clock; stored in history_state first
+}
+
+const (
+	identitySQL = `concat_ws('/', (pg_control_system()).system_identifier,
+		(SELECT oid FROM pg_database WHERE datname = current_database()), 'history_state'::regclass::oid)`
+
+	// noteOrigin decides, when the tables of a release without owners are upgraded, whether they
+	// are a copy. A database is younger than its template's tables, and pg_dump restores rows before keys.
+	noteOrigin = `UPDATE history_state SET origin = CASE WHEN copied THEN '' ELSE ` + identitySQL + ` END, dumped = CASE WHEN copied THEN opened END
+		FROM (SELECT (SELECT oid FROM pg_database WHERE datname = current_database()) > 'history_state'::regclass::oid
+			OR bool_and(age(b.xmin) >= age(c.xmin)) IS TRUE FROM history_bucket b, pg_constraint c
+			WHERE key IS NOT NULL AND conrelid = 'history_bucket'::regclass AND contype = 'p') f (copied)`
+
+	// rivalWithin is the time in which a database that uses an archive writes an object, since a day ends.
+	rivalWithin = 26 * time.Hour
+)
+
+// ownership compares the archive's record with this database.
+type ownership struct {
+	record  *owner // nil = there is none
+	version string // of the record
+
+	self         owner
+	copied       bool       // another database wrote the catalog
+	dumped       *time.Time // about when that was dumped, if the archive has had no owner since
+	now, started time.Time
+}
+
+func (h *history) readOwnership(ctx context.Context) (*ownership, error) {
+	if h.archive == nil {
+		return nil, errors.New("history.archive_url is not set")
+	}
+	o := &ownership{}
+	// The record is read first, so that it is never newer than its owner's state.
+	text, version, err := h.archive.ReadOwner(ctx)
+	if errors.Is(err, archive.ErrDenied) { // without s3:ListBucket, that is the answer for a missing key
+		if _, listErr := h.archive.List(ctx); errors.Is(listErr, archive.ErrDenied) {
+			err = archive.ErrMissing
+		}
+	}
+	switch {
+	case err == nil:
+		o.record, o.version = &owner{}, version
+		_ = json.Unmarshal(text, o.record) // a damaged record matches no database
+	case !errors.Is(err, archive.ErrMissing):
+		return nil, err
+	}
+	var hosts []string
+	for _, host := range h.server.hosts {
+		hosts = append(hosts, host.address)
+	}
+	slices.Sort(hosts)
+	o.self.URL = strings.Join(hosts, ",") + "/" + h.server.config.Database
+	err = h.read(ctx, func(t *tx) error {
+		t.scan(`SELECT identity, concat_ws(':', host(inet_server_addr()), current_setting('port')), renewed, (origin <> identity) IS TRUE,
+			dumped, now(), pg_postmaster_start_time() FROM history_state, `+identitySQL+` identity`, nil,
+			&o.self.Identity, &o.self.Server, &o.self.Renewed, &o.copied, &o.dumped, &o.now, &o.started)
+		return nil
+	})
+	o.self.Started = o.started.UTC().Format(time.RFC3339Nano)
+	return o, err
+}
+
+func (o *ownership) age() time.Duration { return o.now.Sub(time.UnixMilli(o.record.Renewed)) }
+
+// checkOwner returns ErrNotOwner unless this database owns the archive, or may claim it.
+func (h *history) checkOwner(ctx context.Context, o *ownership) error {
+	switch r, self := o.record, &o.self; {
+	case r == nil:
+		return h.checkClaim(ctx, o)
+	case r.Identity == "":
+		return notOwner("the record of its owner is damaged")
+	case r.Identity != self.Identity:
+		return notOwner("it belongs to another database, last at %s, of which this one may be a copy or a restored backup", r.URL)
+	case r.Renewed > self.Renewed:
+		return notOwner("it belongs to a later state of this database, last at %s, so this one is a copy or was restored", r.URL)
+	case r.Started == self.Started:
+	case h.owned.Load(): // a node does not follow its database to a copy
+	case r.URL != self.URL:
+		return notOwner("it belongs to this database at another address, %s, so this one is a copy or was moved", r.URL)
+	case r.Server != self.Server && o.age() < h.takeover:
+		return notOwner("the server has changed, and the previous one may still be in use; if it is not, archiving continues in %v",
+			(h.takeover - o.age()).Round(time.Second))
+	}
+	return nil
+}
+
+// checkClaim decides on an archive without an owner, such as one of an earlier release.
+func (h *history) checkClaim(ctx context.Context, o *ownership) error {
+	objects, err := h.archive.List(ctx)
+	if err == nil && len(objects) == 0 {
+		return nil
+	}
+	if err != nil && !errors.Is(err, archive.ErrDenied) {
+		return err
+	}
+	unknown, err := h.unknownKeys(ctx, objects)
+	if err != nil {
+		return err
+	}
+	var oldest, newest, foreign time.Time
+	for key, object := range objects {
+		latest := &newest
+		if _, is := slices.BinarySearch(unknown, key); is {
+			latest = &foreign
+		}
+		if object.Modified.After(*latest) {
+			*latest = object.Modified
+		}
+		if oldest.IsZero() || object.Modified.Before(oldest) {
+			oldest = object.Modified
+		}
+	}
+	// Objects that are all younger than the dump were copied with it. dumped is up to an hour early.
+	together := o.dumped != nil && oldest.After(o.dumped.Add(2*time.Hour))
+	switch wait := o.started.Add(rivalWithin).Sub(o.now); {
+	case o.copied && !together:
+		return notOwner("it has no owner yet, and this database is a copy or a restored backup")
+	case foreign.After(newest):
+		return notOwner("it has no owner yet, and has objects that this database did not write")
+	case len(objects) > 0 && o.started.After(newest) && wait > 0:
+		return notOwner("it has no owner yet, and this server has not written to it since it started, so it may be a copy; "+
+			"unless another database writes to it, archiving continues in %v", wait.Round(time.Minute))
+	}
+	return nil
+}
+
+// writeOwner makes this database the owner.
+func (h *history) writeOwner(ctx context.Context, o *ownership) error {
+	next := o.self
+	next.Renewed = o.now.UnixMilli()
+	if o.record != nil {
+		next.Renewed = max(next.Renewed, o.record.Renewed+1)
+	}
+	// The commit waits for the standby, so that a failover does not look like a restore.
+	if err := h.server.write(ctx, h.pool, transact(func(t *tx) error {
+		t.exec("UPDATE history_state SET renewed = greatest(renewed, $1), origin = $2, dumped = NULL", next.Renewed, next.Identity)
+		return nil
+	}, durableCommit...)); err != nil {
+		return err
+	}
+	text, _ := json.Marshal(next) // cannot fail
+	return h.archive.WriteOwner(ctx, text, o.version)
+}
+
+// updateOwner calls update with the current ownership, and again if another process changes that meanwhile.
+func (h *history) updateOwner(ctx context.Context, update func(*ownership) error) error {
+	for attempt := 1; ; attempt++ {
+		o, err := h.readOwnership(ctx)
+		if err == nil {
+			err = update(o)
+		}
+		if !errors.Is(err, archive.ErrChanged) || attempt == 5 {
+			return err
+		}
+	}
+}
+
+// own must succeed before objects are changed. It also shows that the object store is reachable.
+func (h *history) own(ctx context.Context) error {
+	err := h.updateOwner(ctx, func(o *ownership) error {
+		if err := h.checkOwner(ctx, o); err != nil || o.record != nil && o.record.Started == o.self.Started && o.age().Abs() < h.renewal {
+			return err
+		}
+		return h.writeOwner(ctx, o)
+	})
+	if err == nil {
+		h.owned.Store(true)
+	}
+	return err
+}
+
+// RenewArchive confirms that this database owns the archive, and claims one that has no owner.
+// Call it about every 30 s: copies of the database recognize themselves by the renewals that they lack.
+func (db *DB) RenewArchive(ctx context.Context) error { return db.history.own(ctx) }
+
+// AdoptArchive makes this database the owner of the archive. It returns the hosts and the name of
+// the previous owner, or "" if that is unknown or was this database.
+func (db *DB) AdoptArchive(ctx context.Context) (previous string, err error) {
+	h := db.history
+	err = h.updateOwner(ctx, func(o *ownership) error {
+		if previous = ""; o.record != nil && h.checkOwner(ctx, o) != nil {
+			previous = o.record.URL
+		}
+		return h.writeOwner(ctx, o)
+	})
+	return previous, err
+}
