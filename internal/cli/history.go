@@ -12,6 +12,8 @@ import (
 
 type historyCommand struct {
 	Compact compactCommand `cmd:"" help:"Pack and archive history on PostgreSQL now."`
+	Verify  verifyCommand  `cmd:"" help:"Compare the catalog of the archive with the bucket."`
+	Adopt   adoptCommand   `cmd:"" help:"Make this database the owner of the archive."`
 }
 
 type compactCommand struct{ source }
@@ -65,7 +67,7 @@ func (cmd *compactCommand) Run(c *console) error {
 	case errors.Is(err, context.Canceled):
 		return errors.New("interrupted; nothing is lost: run the command again")
 	case err != nil:
-		return fmt.Errorf("compact history: %w; nothing is lost", err)
+		return fmt.Errorf("compact history: %w", err)
 	}
 	fmt.Fprintf(c.out, "fixes converted %d, packed %d, archived %d\n", done["converting"], done["packing"], done["archiving"])
 	if cfg.History.ArchiveURL == "" {

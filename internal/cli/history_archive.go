@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/store/postgres"
+)
+
+// withArchive calls do with the database and the URL of its archive, if there is one.
+func withArchive(c *console, s *source, do func(ctx context.Context, db *postgres.DB, url string) error) error {
+	cfg, _, err := s.load(c, nil)
+	if err != nil {
+		return err
+	}
+	if cfg.History.ArchiveURL == "" {
+		fmt.Fprintln(c.out, "nothing to do: history.archive_url is not set")
+		return nil
+	}
+	// Signals keep their default action, which also ends a prompt. No step needs cleaning up.
+	ctx := context.Background()
+	db, err := node.OpenDatabase(ctx, &cfg, quietLogger())
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	return do(ctx, db.(*postgres.DB), cfg.History.ArchiveURL) // the configuration allows an archive only with PostgreSQL
+}
+
+type adoptCommand struct{ source }
+
+// Help shows examples.
+func (adoptCommand) Help() string {
+	return `Only the database that owns the prefix in history.archive_url changes its objects. Run this
+command after restoring or moving the database. The previous owner stops archiving. Running
+nodes continue within a minute, and apply their retention and deletions to the archive.
+
+Never run it on a copy, such as a staging database, that names the prefix of the original.
+
+Examples:
+
+  kith history adopt --config kith.yaml`
+}
+
+// Run adopts.
+func (cmd *adoptCommand) Run(c *console) error {
+	return withArchive(c, &cmd.source, func(ctx context.Context, db *postgres.DB, url string) error {
+		previous, err := db.AdoptArchive(ctx)
+		if err != nil {
+			return fmt.Errorf("adopt the archive: %w", err)
+		}
+		fmt.Fprintf(c.out, "this database owns %s\n", url)
+		if previous != "" {
+			fmt.Fprintf(c.out, "the previous owner was at %s; run kith history verify to find what it has changed\n", previous)
+		}
+		return nil
+	})
+}
+
+type verifyCommand struct {
+	source
+	Forget bool `help:"Give up missing and damaged objects, and delete unknown ones."`
+	Yes    bool `short:"y" help:"With --forget, do not ask for confirmation."`
+}
+
+// Help shows examples.
+func (verifyCommand) Help() string {
+	return `Reads every object of the archive, and lists by day those that are missing, damaged or
+unknown to the catalog. It exits with 1 if there are any, or if an object cannot be read.
+Nodes may run.
+
+If you have a copy of a missing or damaged object, put it back. Otherwise --forget gives up
+its fixes, so that queries and deletions of that day work again.
+
+Examples:
+
+  kith history verify --config kith.yaml
+  kith history verify --config kith.yaml --forget --yes`
+}
+
+// Run verifies.
+func (cmd *verifyCommand) Run(c *console) error {
+	if cmd.Yes && !cmd.Forget {
+		return usageError{errors.New("--yes needs --forget")}
+	}
+	return withArchive(c, &cmd.source, func(ctx context.Context, db *postgres.DB, _ string) error {
+		var shown time.Time
+		r, err := db.VerifyArchive(ctx, func(checked, objects int) {
+			if c.now().Sub(shown) >= 2*time.Second {
+				shown = c.now()
+				fmt.Fprintf(c.err, "verifying: %d of %s\n", checked, plural(objects, "object"))
+			}
+		})
+		if err != nil {
+			return fmt.Errorf("verify the archive: %w", err)
+		}
+		found := printProblems(c, &r)
+		lost, unknown := found[postgres.Missing]+found[postgres.Damaged], found[postgres.Unknown]
+		var errs []error
+		switch {
+		case r.NotOwner != nil && cmd.Forget:
+			errs = append(errs, r.NotOwner)
+		case r.NotOwner != nil:
+			fmt.Fprintln(c.err, "warning:", r.NotOwner)
+		case lost+unknown > 0 && cmd.Forget:
+			errs = append(errs, cmd.forget(ctx, c, db, r.Problems, lost, unknown))
+		}
+		if lost+unknown > 0 && !cmd.Forget {
+			errs = append(errs, errors.New("the bucket differs from the catalog: restore the objects, or give them up with --forget"))
+		}
+		if n := found[postgres.Unreadable]; n > 0 {
+			errs = append(errs, fmt.Errorf("%s cannot be read: check the permissions and the storage class", plural(n, "object")))
+		}
+		if r.Unlisted != nil {
+			errs = append(errs, fmt.Errorf("cannot look for unknown objects: %w; allow s3:ListBucket", r.Unlisted))
+		}
+		return errors.Join(errs...)
+	})
+}
+
+// printProblems prints a report, and counts its problems by kind.
+func printProblems(c *console, r *postgres.ArchiveReport) map[postgres.ProblemKind]int {
+	found := map[postgres.ProblemKind]int{}
+	out := tabwriter.NewWriter(c.out, 0, 0, 2, ' ', 0)
+	for _, p := range r.Problems {
+		found[p.Kind]++
+		day, _, _ := strings.Cut(strings.TrimPrefix(p.Key, "day="), "/")
+		fmt.Fprintf(out, "%s\t%s\t%s", day, p.Kind, p.Key)
+		if p.Kind == postgres.Unreadable {
+			fmt.Fprintf(out, "\t%v", errors.Unwrap(p.Err))
+		}
+		fmt.Fprintln(out)
+	}
+	_ = out.Flush() // like the other writes to the console
+	fmt.Fprintf(c.out, "checked %s; problems: %d\n", plural(r.Checked, "object"), len(r.Problems))
+	return found
+}
+
+func (cmd *verifyCommand) forget(ctx context.Context, c *console, db *postgres.DB, problems []postgres.ArchiveProblem, lost, unknown int) error {
+	if !cmd.Yes {
+		fmt.Fprintf(c.err, "Give up the fixes in %s, and delete %s? This cannot be undone. [y/N] ", plural(lost, "object"), plural(unknown, "unknown object"))
+		answer := bufio.NewScanner(c.in)
+		if !answer.Scan() {
+			fmt.Fprintln(c.err)
+			return usageError{errors.New("no answer; pass --yes to continue without confirmation")}
+		}
+		if word := strings.ToLower(strings.TrimSpace(answer.Text())); word != "y" && word != "yes" {
+			return errors.New("nothing was changed")
+		}
+	}
+	if err := db.ForgetProblems(ctx, problems); err != nil {
+		return fmt.Errorf("give up objects: %w", err)
+	}
+	fmt.Fprintf(c.out, "gave up %s, and deleted %s\n", plural(lost, "object"), plural(unknown, "unknown object"))
+	return nil
+}
