@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/kith-nearby/kith/internal/archive"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -41,7 +40,7 @@ func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, dev
 		}
 		switch {
 		case errors.Is(err, errOutdated):
-		case errors.Is(err, archive.ErrMissing) && misses < 3: // it has just been replaced
+		case mayBeReplaced(err) && misses < 3: // it has just been replaced
 			misses++
 		case err != nil || step.last == rest.last:
 			return err
