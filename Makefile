@@ -149,6 +149,7 @@ soak: ## run the long tests: WORLDS=10000 random worlds, a million random cases,
 	KITH_KILL_ROUNDS=200 $(GO) test -count 1 -run '^TestS4_Killed' -timeout 0 ./store/sqlite
 	KITH_SOAK='$(SOAK)' $(GO) test -count 1 -run '^TestContract$$' -timeout 0 ./store/sqlite -rapid.checks 1000
 	KITH_SOAK='$(SOAK)' $(GO) run ./internal/testkit/testrun -ci=false -- -count 1 -run 'Contract|Differ|^TestCluster$$' -timeout 0 ./redisbridge ./store/postgres -rapid.checks 100
+	KITH_DUMPS=200 $(GO) run ./internal/testkit/testrun -ci=false -- -count 1 -run '^TestG9_' -timeout 0 ./store/postgres
 	$(GO) test -count 1 -timeout 0 ./actors/host -rapid.checks 1000
 	$(GO) test -count 1 -timeout 0 ./geo ./presence -rapid.checks 1000000
 	@if grep -rq --include='*_test.go' '^func TestSoak' .; then \
