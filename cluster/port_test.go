@@ -18,9 +18,11 @@ func TestDial_LastsAsLongAsTheProcessIsAMember(t *testing.T) {
 	in, err := b.Listener().Accept()
 	require.NoError(t, err)
 	for _, end := range []net.Conn{in, out} { // a proxied socket limits the buffers of both
-		wrapper, ok := end.(interface{ NetConn() net.Conn })
-		require.True(t, ok)
-		require.IsType(t, new(net.TCPConn), wrapper.NetConn())
+		type wrapper interface{ NetConn() net.Conn }
+		for w, ok := end.(wrapper); ok; w, ok = end.(wrapper) {
+			end = w.NetConn()
+		}
+		require.IsType(t, new(net.TCPConn), end)
 	}
 
 	meet(a, b, 2)
