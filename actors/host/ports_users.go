@@ -78,3 +78,19 @@ func (d *directory) sample(n, live int) []presence.UserID {
 	}
 	return ids
 }
+
+// outdated consults the Fencer once after each long pause.
+func (s *shard) outdated() []actors.Delivery {
+	fencer := s.h.ports.Fencer
+	if fencer == nil || s.kind != s.h.users {
+		return nil
+	}
+	lapse := fencer.Lapse()
+	if !lapse.After(s.lapse) {
+		return nil
+	}
+	s.lapse = lapse
+	var users []presence.UserID
+	s.each(func(_ uint32, r *record) { users = append(users, presence.UserID(r.id)) })
+	return fencer.Outdated(users)
+}

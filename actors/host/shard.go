@@ -11,7 +11,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // shard is one protoactor actor that runs many Cores of one kind, as a scheduler of
@@ -116,22 +115,6 @@ func (s *shard) turn(c *chunk) {
 	s.reported += more
 	s.box.settle(done, more)
 	s.h.idle.signal()
-}
-
-// outdated consults the Fencer once after each long pause.
-func (s *shard) outdated() []actors.Delivery {
-	fencer := s.h.ports.Fencer
-	if fencer == nil || s.kind != s.h.users {
-		return nil
-	}
-	lapse := fencer.Lapse()
-	if !lapse.After(s.lapse) {
-		return nil
-	}
-	s.lapse = lapse
-	var users []presence.UserID
-	s.each(func(_ uint32, r *record) { users = append(users, presence.UserID(r.id)) })
-	return fencer.Outdated(users)
 }
 
 // publish tells the pulse when the next timer is due, and comes back at once if

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -73,6 +74,7 @@ func testChangeLog(t *testing.T, s *fixture, db store.Database) {
 	require.NoError(t, err)
 	require.Equal(t, []store.Change{
 		{Revoked: secret("logged")}, {Erasure: &store.Erasure{User: a.Ref(), Erased: erased}}, {Blockers: []presence.UserID{b.ID}},
+		{}, // the new user
 	}, log.next())
 }
 
@@ -128,7 +130,7 @@ func testGroupedChanges(t *testing.T, s *fixture, db store.Database) {
 	var changes []store.Change
 	for began, poll := time.Now(), time.Tick(time.Millisecond); len(changes) < 2*callers*rounds; <-poll {
 		require.False(t, t.Failed() || time.Since(began) > 2*time.Minute)
-		changes = append(changes, log.next()...)
+		changes = append(changes, slices.DeleteFunc(log.next(), func(c store.Change) bool { return c.Pair == nil })...) // new users
 	}
 	for i, c := range changes {
 		require.Equal(t, changes[0].Pair.Outcome.A.Rev+uint64(i), c.Pair.Outcome.A.Rev)

@@ -159,8 +159,10 @@ func NewPublicHandler(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, sockets 
 		Within: p.cfg.Within,
 		Now:    p.cfg.Now,
 		Log:    log,
-		Fence:  ports.Hub.Fence(),
 		Seen:   edge.NewHTTPMetrics(reg, "public", func() float64 { return float64(len(users)) }),
+	}
+	if ports.Hub != nil {
+		e.Fence = ports.Hub.Fence()
 	}
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "kith_http_callers", Help: "Users and API keys tracked for rate limits: those that are connected or called recently.",
