@@ -36,6 +36,9 @@ type conn struct {
 	in, out call
 }
 
+// NetConn returns the wrapped connection, for setting socket options.
+func (c *conn) NetConn() net.Conn { return c.Conn }
+
 // call holds the arguments and results of try, which is bound once to avoid an allocation per call.
 type call struct {
 	try func(fd uintptr) (done bool)
