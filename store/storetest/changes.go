@@ -73,7 +73,9 @@ func testChangeLog(t *testing.T, s *fixture, db store.Database) {
 	_, _, err = db.Ensure(ctx, a.Public, now)
 	require.NoError(t, err)
 	require.Equal(t, []store.Change{
-		{Revoked: secret("logged")}, {Erasure: &store.Erasure{User: a.Ref(), Erased: erased}}, {Blockers: []presence.UserID{b.ID}},
+		{Revoked: secret("logged")},
+		{Erasure: &store.Erasure{User: a.Ref(), Erased: erased}},
+		{Blockers: []presence.UserID{b.ID}},
 		{}, // the new user
 	}, log.next())
 }
