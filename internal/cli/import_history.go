@@ -62,8 +62,8 @@ func (cmd *importHistoryCommand) Run(c *console) error {
 		return usageError{errors.New("history.enabled is false, so no history is stored; set it to true to import")}
 	}
 	in, err := trackfile.Open(cmd.File, c.in, opt)
-	defer in.Close()
 	if err == nil {
+		defer in.Close()
 		err = checkHistory(c, in, opt.Now, cfg.Store.Retention)
 	}
 	if err != nil {

@@ -67,10 +67,10 @@ func readRecording(c *console, name string, format trackFormat, notes *fileNotes
 	}
 	opt.Replay, opt.Everyone = true, format.User == ""
 	in, err := trackfile.Open(name, c.in, opt)
-	defer in.Close()
 	if err != nil {
 		return nil, err
 	}
+	defer in.Close()
 	points := 0
 	s, err := checkTracks(c, in, func(trackfile.Row) error {
 		if points++; points > maxPoints {

@@ -39,15 +39,22 @@ const zipSignature = "PK\x03\x04"
 // extensions select the files of a folder or archive. Their format is still detected from the content.
 var extensions = []string{".csv", ".geojson", ".geojsonl", ".gpx", ".json", ".jsonl", ".ndjson", ".rec", ".tsv", ".txt"}
 
-// Open opens a file, a folder, or stdin if name is "-". Close the result even after an error.
+// Open opens a file, a folder, or stdin if name is "-".
 func Open(name string, stdin io.Reader, opt Options) (*Input, error) {
 	in := &Input{opt: opt}
-	if name == "-" {
-		return in, in.openStream(stdin)
+	if err := in.open(name, stdin); err != nil {
+		in.Close()
+		return nil, err
 	}
-	var err error
+	return in, nil
+}
+
+func (in *Input) open(name string, stdin io.Reader) (err error) {
+	if name == "-" {
+		return in.openStream(stdin)
+	}
 	if in.source, err = os.Open(name); err != nil {
-		return in, fmt.Errorf("%w; check the path", err)
+		return fmt.Errorf("%w; check the path", err)
 	}
 	info, err := in.source.Stat()
 	if err == nil {
@@ -55,13 +62,13 @@ func Open(name string, stdin io.Reader, opt Options) (*Input, error) {
 	}
 	switch {
 	case err != nil:
-		return in, err
+		return err
 	case info.IsDir():
-		return in, in.openFolder(name)
+		return in.openFolder(name)
 	case info.Mode().IsRegular():
-		return in, in.openFile(filepath.ToSlash(name), in.source, info.Size())
+		return in.openFile(filepath.ToSlash(name), in.source, info.Size())
 	}
-	return in, in.openStream(in.source)
+	return in.openStream(in.source)
 }
 
 // Close releases the input and its temporary file.

@@ -33,8 +33,8 @@ func ignoreProgress(int64) {}
 // readInput reads twice, as the commands do.
 func readInput(name string, stream io.Reader, opt Options) (rows []Row, s Summary, err error) {
 	in, err := Open(name, stream, opt)
-	defer in.Close()
 	if err == nil {
+		defer in.Close()
 		_, err = in.Read(ignoreProgress, func(Row) error { return nil })
 	}
 	if err != nil {
