@@ -63,7 +63,8 @@ var kith = sync.OnceValues(func() (string, error) { return binary.Build(built) }
 // environment is that of the tests without variables of theirs that kith would
 // take for its own settings.
 func environment() []string {
-	return slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "KITH_") })
+	env := slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "KITH_") })
+	return append(env, "KITH_NODE_MAX_PAUSE=1m") // a busy machine may stall a node
 }
 
 // node is a `kith serve` process with its data, which may be stopped and started

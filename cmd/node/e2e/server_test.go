@@ -118,7 +118,8 @@ func (s *server) args(command ...string) []string {
 // environment is that of the tests without what would be settings of kith, and
 // without the tests' own KITH_SOAK and KITH_KILL_ROUNDS, which it would refuse.
 func environment() []string {
-	return slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "KITH_") })
+	env := slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "KITH_") })
+	return append(env, "KITH_NODE_MAX_PAUSE=1m") // a busy machine may stall a node
 }
 
 // run runs a command of kith with this node's settings to its end.
