@@ -43,7 +43,7 @@ func (s *Store) WriteOwner(ctx context.Context, record []byte, version string) e
 	var status int
 	put := func(o minio.PutObjectOptions) error {
 		o.DisableContentSha256 = true
-		return s.request(ctx, s.timeout, ownerKey, func(ctx context.Context, name string) error {
+		return s.request(ctx, partTimeouts*s.timeout, ownerKey, func(ctx context.Context, name string) error {
 			_, err := s.client.PutObject(ctx, s.bucket, name, bytes.NewReader(record), int64(len(record)), "", checksum(record), o)
 			status = minio.ToErrorResponse(err).StatusCode
 			return err

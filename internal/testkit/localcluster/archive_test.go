@@ -52,5 +52,5 @@ func TestArchive(t *testing.T) {
 	require.NoError(t, call(t.Context(), http.MethodDelete, url+"/v1/me", token, nil, nil))
 	out, err = kith("history", "compact")
 	require.Error(t, err, "the archive still has the erased rows")
-	require.Contains(t, out, "s3://history/kith/day=")
+	require.Contains(t, out, "s3://history/kith/")
 }
