@@ -63,7 +63,7 @@ func (p *phone) next(ts int64, seconds float64, first bool) report {
 	if !first && p.way.speed == 0 && p.random.Float64() < 0.6 {
 		return report{still: true}
 	}
-	ts = max(ts, p.lastTS+1)
+	ts = max(ts, p.lastTS) // the client would change a time that is still to come
 	h := &habits[p.way.gait]
 	r := report{coarse: !first && p.random.Float64() < p.flaws.Coarse, twice: p.random.Float64() < p.flaws.Duplicates}
 	accuracy := h.sharpest + (h.fuzziest-h.sharpest)*p.random.Float64()
