@@ -14,7 +14,7 @@ import (
 	"github.com/kith-nearby/kith/registry"
 )
 
-// gossiper is one process of a test cluster, with times a fifth of the real ones. With less,
+// gossiper is one process of a test cluster, with half the real times. With less,
 // a pause of a busy machine counts as a death.
 type gossiper struct {
 	*Members
@@ -27,7 +27,7 @@ type gossiper struct {
 func gossip(t *testing.T, name string, epoch uint64, stage string) *gossiper {
 	t.Helper()
 	c := testConfig(secret)
-	c.Node, c.Stage, c.Probe = name, stage, 200*time.Millisecond
+	c.Node, c.Stage, c.Probe = name, stage, 500*time.Millisecond
 	g := &gossiper{life: member(name, epoch).Life}
 	var err error
 	g.Members, err = OpenMembers(c, func(*View) { g.views.Add(1) }, func() { g.nudges.Add(1) })
