@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -115,7 +116,15 @@ func TestChanges_HoldThroughFaults(t *testing.T) {
 				go func() { drained <- leaving.Close(t.Context()) }()
 			}
 			for name, w := range all {
-				require.NoError(t, restrictions[name].do(t.Context(), accounts, r.db, w), name)
+				var err error
+				calls := 0
+				eventually(t, func() bool { // as a client repeats a call after 503
+					calls, err = calls+1, restrictions[name].do(t.Context(), accounts, r.db, w)
+					return !errors.Is(err, store.ErrUnavailable)
+				}, name)
+				if calls == 1 || !errors.Is(err, store.ErrNotFound) { // the first call may have taken effect
+					require.NoError(t, err, name)
+				}
 			}
 			switch fault {
 			case "caller killed":
