@@ -50,7 +50,7 @@ dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 test: export RAPID_SEED ?= 1
 # The race detector neither sleeps at exit, nor remaps its shadow memory for each large allocation.
 test: export GORACE ?= atexit_sleep_ms=0 clear_shadow_mmap_threshold=67108864
-test: ## run all tests with the race detector and the services that they ask for (what CI runs)
+test: ## run the test suite with the race detector and the services that it needs (what CI runs)
 	$(GO) run ./internal/testkit/testrun -race -all -- -timeout 40m -vet=off -p 3 -parallel 4 -skip ^TestSoakOnly
 
 test-fresh: ## run make test and make run in a minimal Debian 12 (Linux, root); AS=user CACHE=host KEEP=1 CMD=command

@@ -103,9 +103,8 @@ func listenTo(t *testing.T, f func(net.Conn)) string {
 // twice over. One after the other, 24 that do not answer take 48 s and more.
 const opensWithin = 2 * (startLooks + 2*time.Second + liveness.RegisterWithin + time.Second)
 
-// TestSoakOnly_Node_OpensWhateverItsServersDo has servers that take connections and never
-// answer, and servers that answer, and take their time.
-func TestSoakOnly_Node_OpensWhateverItsServersDo(t *testing.T) {
+// A node starts in time although its Redis servers are silent or slow.
+func TestSoakOnly_Node_OpensWithSilentOrSlowServers(t *testing.T) {
 	long(t)
 	t.Parallel()
 	const number = 12 // shards, each with a standby

@@ -155,7 +155,8 @@ func (c *csvReader) takeUnits(titles []string) {
 	}
 }
 
-// findHemispheres recognizes columns of N or S and E or W after the coordinates, whatever their titles.
+// findHemispheres recognizes hemisphere columns by their values. The column after the latitude
+// must hold N or S, and the column after the longitude E or W. Their titles are ignored.
 func (c *csvReader) findHemispheres() {
 	l := c.columns
 	for axis := range hemispheres {
