@@ -31,7 +31,8 @@
 //	U5  Always: a user is told nothing about somebody farther away than the quiet
 //	    zone demands, and no pair within either exit radius is unknown to either.
 //	U6  Only a fix that is newer than the device's last one, not older than
-//	    StaleAfter, moves the user. Of a backlog the actor gets at most two fixes.
+//	    StaleAfter, moves the user. Of a backlog only the newest fix does, after the newest
+//	    precise one if it is coarse.
 //	    A clock that was ahead and is set right makes no fix look old. A device
 //	    that says that it rests keeps the user present where they are; where that
 //	    is not known, they are where the device says, however long it has known.

@@ -27,19 +27,37 @@ func NewReport(b *presence.Batch) *actors.Report {
 
 // mayMove returns the last fix of a backlog. If the device's clock was set back within
 // it, the fix of the latest time comes before that: which of the two is newer depends on
-// what the device reported earlier.
+// what the device reported earlier. The result of lastPrecise is kept too.
 func mayMove(backlog []presence.Fix) (few []presence.Fix) {
-	for _, fix := range slices.Backward(backlog) {
+	var picked []int
+	for i, fix := range slices.Backward(backlog) {
 		switch {
 		case fix.Nowhere():
-		case len(few) == 0:
-			few = append(few, fix)
-		case fix.TS > few[len(few)-1].TS && !fix.FarAhead():
-			few = append(few[:1], fix)
+		case len(picked) == 0:
+			picked = append(picked, i)
+		case fix.TS > backlog[picked[len(picked)-1]].TS && !fix.FarAhead():
+			picked = append(picked[:1], i)
 		}
 	}
-	slices.Reverse(few)
+	if i := lastPrecise(backlog); i >= 0 && !slices.Contains(picked, i) {
+		picked = append(picked, i)
+	}
+	slices.Sort(picked)
+	for _, i := range picked {
+		few = append(few, backlog[i])
+	}
 	return few
+}
+
+// lastPrecise returns the index of the latest fix that is not coarse and whose time is known, or -1.
+func lastPrecise(backlog []presence.Fix) int {
+	best := -1
+	for i := range backlog {
+		if f := &backlog[i]; !f.Coarse() && !f.Nowhere() && !f.FarAhead() && (best < 0 || f.TS >= backlog[best].TS) {
+			best = i
+		}
+	}
+	return best
 }
 
 // onReport lets the newest fix of a report move the user.
@@ -68,22 +86,34 @@ func (t *turn) onReport(m *actors.Report) {
 		}
 		t.restOn(d)
 	case newest != nil:
-		since := max(last-d.last, t.now-previous)
-		d.last, d.seq, d.sent = last, newest.Seq, newest.Sent
-		leads, jumps := t.weigh(d, newest, previous, since)
-		if !leads {
-			t.stayPresent()
-			break
+		if newest.Coarse() { // it cannot decide who is near (U7), but an earlier fix can
+			if i := lastPrecise(b.Fixes); i >= 0 {
+				if fix := &b.Fixes[i]; d.last < fix.TS && fix.TS <= last && t.now-fix.TS < millis(t.cfg.StaleAfter) {
+					t.accept(d, fix, fix.TS, previous, b.Received, false)
+				}
+			}
 		}
-		t.heard, t.still = t.now, rests
-		if jumps {
-			t.hold(newest, b.Received)
-		} else {
-			t.take(newest, b.Received)
-		}
+		t.accept(d, newest, last, previous, b.Received, rests)
 	}
 	if tracker && t.conns == 0 {
 		t.endRadius()
+	}
+}
+
+// accept makes fix the newest of d, whose report before this one came at previous.
+func (t *turn) accept(d *device, fix *presence.Fix, order, previous presence.Millis, born presence.Micros, rests bool) {
+	since := max(order-d.last, t.now-previous)
+	d.last, d.seq, d.sent = order, fix.Seq, fix.Sent
+	leads, jumps := t.weigh(d, fix, previous, since)
+	if !leads {
+		t.stayPresent()
+		return
+	}
+	t.heard, t.still = t.now, rests
+	if jumps {
+		t.hold(fix, born)
+	} else {
+		t.take(fix, born)
 	}
 }
 

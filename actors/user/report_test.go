@@ -42,6 +42,9 @@ func TestU6_OfABacklogTheFewFixesDo(t *testing.T) {
 				ahead, set = clocks[rng.IntN(len(clocks))], true
 			}
 			kept = append(kept, presence.Fix{At: geo.Point{Lat: int32(seq + 1)}, Seq: seq, Sent: presence.Millis(now.Add(ahead).UnixMilli())})
+			if rng.IntN(4) == 0 {
+				kept[len(kept)-1].Accuracy = 2000
+			}
 			if rng.IntN(3) != 0 {
 				continue
 			}
@@ -79,4 +82,22 @@ func TestU6_WhatIsLeftOutIsCounted(t *testing.T) {
 	require.Equal(t, []uint64{2, 4}, []uint64{m.Batch.Fixes[0].Seq, m.Batch.LastSeq()}, "a clock was set back, and the last fix says no place")
 	require.EqualValues(t, 3, m.Late)
 	require.EqualValues(t, 1, m.Future)
+}
+
+// A phone that reconnects indoors often ends its backlog with a cell fix.
+func TestU7_ABacklogThatEndsWithACoarseFixLocatesTheUser(t *testing.T) {
+	tw := newTown(t, 1000, "ann", "bob")
+	home := point(t, 52.5, 13.4)
+	tw.connect("ann", "phone")
+	tw.connect("bob", "phone")
+	tw.fix("ann", home)
+	now := presence.Millis(tw.world.Now.UnixMilli())
+	tw.batch("bob",
+		presence.Fix{At: geo.Offset(home, 300, 0), Seq: 1, TS: now - 60_000, Accuracy: 10},
+		presence.Fix{At: geo.Offset(home, 900, 0), Seq: 2, TS: now - 30_000, Accuracy: 2000},
+		presence.Fix{At: geo.Offset(home, 800, 0), Seq: 3, TS: now, Accuracy: 2000})
+	require.Len(t, tw.inspect("bob").Near, 1)
+	near := tw.inspect("ann").Near
+	require.Len(t, near, 1)
+	require.Equal(t, now, near[0].Position.TS)
 }
