@@ -1,6 +1,7 @@
 package user
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -18,6 +19,7 @@ type route struct {
 	known     bool          // node is set
 	monitored bool          // the room at node
 	queue     []question    // waiting for known; at most MaxConns
+	awaited   []actors.Ask  // sent to another node and not answered; the newest MaxConns
 
 	seq     uint64          // of the latest Enter
 	reviews uint64          // see actors.CurbsChanged
@@ -105,12 +107,34 @@ func (t *turn) onRoomFound(m *actors.RoomFound) {
 		return
 	}
 	t.demonitorRoom(in)
+	if in.node != m.Owner { // the former owner will not answer, and the client's later frames wait
+		for _, ask := range in.awaited {
+			t.out.Reply(ask, actors.RoomAnswer{Refusal: actors.NotNow})
+		}
+		in.awaited = nil
+	}
 	in.node, in.known = m.Owner, true
 	t.enterRoom(in, actors.Enter{Behind: len(in.asked) > 0})
 	for _, q := range in.queue {
-		t.out.Send(in.address(), q.message)
+		t.askRoom(in, q)
 	}
 	in.queue = nil
+}
+
+// askRoom sends a question to the owner. A room on this node replies without the user's actor.
+func (t *turn) askRoom(in *inRoom, q question) {
+	t.out.Send(in.address(), q.message)
+	if in.node != 0 {
+		in.awaited = append(in.awaited[max(0, len(in.awaited)-MaxConns+1):], q.ask)
+	}
+}
+
+func (t *turn) onAnswered(m *actors.Answered) {
+	t.out.Reply(m.Ask, m.Answer)
+	for i := range t.rooms() {
+		in := &t.rooms()[i]
+		in.awaited = slices.DeleteFunc(in.awaited, func(ask actors.Ask) bool { return ask == m.Ask })
+	}
 }
 
 // onGreet enters again a room that has lost the user, or has moved.

@@ -50,3 +50,27 @@ func TestRoomDownStartsTheRepair(t *testing.T) {
 	require.Regexp(t, "^demonitor room:1@4\nstart room:1@5 .*\nmonitor room:1@5", step(&actors.RoomFound{Room: 1, Owner: 5}))
 	require.Contains(t, step(&actors.News{Room: 1, Visit: 1, Last: true, News: &presence.RoomNews{}}), "demonitor room:1@5")
 }
+
+func TestAMessageToAFormerOwnerIsRefusedAtOnce(t *testing.T) {
+	cfg := user.Default()
+	cfg.RoomsShared, cfg.RoomCheck = true, actors.RoomCheck
+	core := user.New(&cfg, 1, 1)
+	replies := func(m actors.Message) (asks []actors.Ask) {
+		var out actors.Outbox
+		core.Step(time.UnixMilli(1e12), m, &out)
+		for _, e := range out.Effects {
+			if e.Value == (actors.RoomAnswer{Refusal: actors.NotNow}) {
+				asks = append(asks, e.Ask)
+			}
+		}
+		return asks
+	}
+	for _, m := range []actors.Message{
+		&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1}}, &actors.RoomFound{Room: 1, Owner: 3},
+		&actors.Say{Ask: 1, Room: "r"}, &actors.Say{Ask: 2, Room: "r"}, &actors.Answered{Ask: 1}, &actors.RoomFound{Room: 1, Owner: 3},
+	} {
+		require.Empty(t, replies(m))
+	}
+	require.Equal(t, []actors.Ask{2}, replies(&actors.RoomFound{Room: 1, Owner: 4}))
+	require.Empty(t, replies(&actors.RoomFound{Room: 1, Owner: 5}))
+}

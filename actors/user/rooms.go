@@ -43,7 +43,7 @@ func (t *turn) inRooms(m actors.Message) {
 	case *actors.Signal:
 		t.toRoom(m.Room, m.Ask, m)
 	case *actors.Answered:
-		t.out.Reply(m.Ask, m.Answer)
+		t.onAnswered(m)
 	case *actors.RoomFound:
 		t.onRoomFound(m)
 	case *actors.Seated:
@@ -158,7 +158,7 @@ func (t *turn) toRoom(id presence.RoomID, ask actors.Ask, m actors.Message) {
 	case t.unavailable(in), len(in.queue) >= MaxConns:
 		t.out.Reply(ask, actors.RoomAnswer{Refusal: actors.NotNow})
 	case in.known:
-		t.out.Send(in.address(), m)
+		t.askRoom(in, question{ask, m})
 	default:
 		in.queue = append(in.queue, question{ask, m})
 	}
