@@ -64,7 +64,7 @@ type deviceStep struct {
 // read runs without the lock, so that no other work waits for the object store.
 func (d *deviceStep) read(ctx context.Context, rest span) (err error) {
 	d.window = window{span: rest, want: min(d.h.step, deleteStep), objects: maxObjects, displaced: identities{}}
-	if err := d.h.read(ctx, d.readTables); err != nil {
+	if err := d.h.readTables(ctx, &d.window); err != nil {
 		return err
 	}
 	d.listed, d.found = d.span, noSpan
@@ -85,7 +85,10 @@ func (d *deviceStep) read(ctx context.Context, rest span) (err error) {
 
 func (d *deviceStep) commit(t *tx) error {
 	now, s := window{span: d.listed, want: math.MaxInt, objects: maxObjects, displaced: identities{}}, d.found
-	if err := now.readTables(t); err != nil {
+	if err := now.readFresh(t); err != nil { // the lock keeps partitions from being attached
+		return err
+	}
+	if err := now.readPacked(t); err != nil {
 		return err
 	}
 	if now.span != d.listed || now.expiry != d.expiry || !reflect.DeepEqual(now.archived, d.archived) {

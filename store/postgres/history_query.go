@@ -118,7 +118,7 @@ func (h *history) readWindow(ctx context.Context, w *window, p phase) ([]row, er
 			return nil, err
 		}
 	}
-	if err := h.read(ctx, w.readTables); err != nil {
+	if err := h.readTables(ctx, w); err != nil {
 		return nil, err
 	}
 	archived, err := h.readObjects(ctx, w)
@@ -159,7 +159,17 @@ func enough(from string) string {
 		FROM ` + from + ` "user" = $1 AND first_ts > $2 AND first_ts <= $3) sums WHERE earlier >= $7::bigint LIMIT 1)`
 }
 
-func (w *window) readTables(t *tx) error {
+// readTables reads the packs in a transaction of its own. One that has used history_pack does not
+// notice a partition that is attached later, and so would miss rows that have left history_fresh.
+func (h *history) readTables(ctx context.Context, w *window) error {
+	if err := h.read(ctx, w.readFresh); err != nil {
+		return err
+	}
+	return h.read(ctx, w.readPacked)
+}
+
+// readFresh shortens the window, and reads history_fresh.
+func (w *window) readFresh(t *tx) error {
 	var end *int64
 	t.scan(spanParameters+`SELECT least(`+partitionLimit+`, (SELECT day FROM `+userObjects+` ORDER BY day OFFSET $7 LIMIT 1)) * 86400000`,
 		w.args(w.objects), &end)
@@ -175,6 +185,11 @@ func (w *window) readTables(t *tx) error {
 	w.endBefore(end)
 	t.eachRow(spanParameters+`SELECT revision, body FROM history_fresh WHERE `+overlapsSpan+` ORDER BY revision`, w.args(), &w.expiry,
 		func(r *row) { w.fresh = append(w.fresh, *r) })
+	return nil
+}
+
+// readPacked reads history_pack and the archive's catalog.
+func (w *window) readPacked(t *tx) error {
 	readPacks := func() {
 		t.eachRow(`SELECT revision, body FROM history_pack WHERE `+overlapsSpan+` AND `+inPartitions, w.args(), &w.expiry,
 			func(r *row) { w.packed = append(w.packed, *r) })
