@@ -100,19 +100,25 @@ func (db *DB) Admit(ctx context.Context, key presence.RoomKey, user presence.Use
 	return s, err
 }
 
-// Roster implements store.Attendance.
+// Roster implements store.Attendance. It takes one round trip, since every peer causes one when a room
+// changes nodes. The room is read first: spots that are newer than its Rev arrive again with that change.
 func (db *DB) Roster(ctx context.Context, key presence.RoomKey, now presence.Millis) (roster store.Roster, err error) {
-	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		r := roomTx{ctx: ctx, tx: tx, room: presence.Room{Key: key}}
-		if err := r.whole(now); err != nil {
+	roster.Present = map[presence.UserID]uint64{}
+	err = db.readBatch(ctx,
+		Query{"SELECT " + roomColumns + ", tenure FROM room WHERE id = ? AND until > ?", []any{int64(key), int64(now)}, func(row Row) error {
+			return row.Scan(append(roomFields(&roster.Room), &roster.Tenure)...)
+		}},
+		collect(&roster.Room.Spots, spotFields, selectSpots, int64(key)),
+		Query{"SELECT user, visit FROM stay WHERE room = ? AND here = 1", []any{int64(key)}, func(row Row) error {
+			var user presence.UserID
+			var visit uint64
+			err := row.Scan(&user, &visit)
+			roster.Present[user] = visit
 			return err
-		}
-		roster = store.Roster{Room: r.room, Present: map[presence.UserID]uint64{}}
-		if err := tx.QueryRowContext(ctx, "SELECT tenure FROM room WHERE id = ?", r.key()).Scan(&roster.Tenure); err != nil {
-			return err
-		}
-		return scanMap(ctx, tx, roster.Present, "SELECT user, visit FROM stay WHERE room = ? AND here = 1", r.key())
-	})
+		}})
+	if err == nil && roster.Room.ID == "" {
+		return store.Roster{}, store.ErrNotFound
+	}
 	return roster, err
 }
 

@@ -16,7 +16,17 @@ type roomTx struct {
 	room presence.Room
 }
 
-const selectRoom = "SELECT id, public, name, owner, open, capacity, created, until, rev FROM room WHERE "
+const (
+	roomColumns = "id, public, name, owner, open <> 0, capacity, created, until, rev"
+	selectRoom  = "SELECT " + roomColumns + " FROM room WHERE "
+	selectSpots = "SELECT key, name, lat, lng FROM spot WHERE room = ? ORDER BY key"
+)
+
+func roomFields(m *presence.Room) []any {
+	return []any{&m.Key, &m.ID, &m.Name, &m.Owner, &m.Open, &m.Capacity, &m.Created, &m.Until, &m.Rev}
+}
+
+func spotFields(s *presence.Spot) []any { return []any{&s.Key, &s.Name, &s.At.Lat, &s.At.Lng} }
 
 // inRoom changes what belongs to the room that where picks and whose time is not over.
 func (db *DB) inRoom(ctx context.Context, where string, arg any, now presence.Millis, do func(r *roomTx) error) error {
@@ -30,10 +40,7 @@ func (db *DB) inRoom(ctx context.Context, where string, arg any, now presence.Mi
 }
 
 func (r *roomTx) load(where string, arg any, now presence.Millis) error {
-	m := &r.room
-	err := r.tx.QueryRowContext(r.ctx, selectRoom+where+" AND until > ?2", arg, int64(now)).
-		Scan(&m.Key, &m.ID, &m.Name, &m.Owner, &m.Open, &m.Capacity, &m.Created, &m.Until, &m.Rev)
-	return found(err)
+	return found(r.tx.QueryRowContext(r.ctx, selectRoom+where+" AND until > ?2", arg, int64(now)).Scan(roomFields(&r.room)...))
 }
 
 func (r *roomTx) exec(query string, args ...any) error {
@@ -69,13 +76,17 @@ func (r *roomTx) whole(now presence.Millis) error {
 	if err := r.load("id = ?1", r.key(), now); err != nil {
 		return err
 	}
+	return r.readSpots()
+}
+
+func (r *roomTx) readSpots() error {
 	r.room.Spots = nil
 	return ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
 		var s presence.Spot
-		err := rows.Scan(&s.Key, &s.Name, &s.At.Lat, &s.At.Lng)
+		err := rows.Scan(spotFields(&s)...)
 		r.room.Spots = append(r.room.Spots, s)
 		return err
-	}, "SELECT key, name, lat, lng FROM spot WHERE room = ? ORDER BY key", r.key())
+	}, selectSpots, r.key())
 }
 
 // owned lets the owner and the operator go on. To those who are not in the room there is
@@ -278,11 +289,13 @@ func (db *DB) EndRooms(ctx context.Context, now presence.Millis, limit int) (n i
 
 // ServeRoom implements store.Served.
 func (db *DB) ServeRoom(ctx context.Context, key presence.RoomKey, now presence.Millis) (room presence.Room, tenure uint64, err error) {
-	err = db.inRoom(ctx, "id = ?1", int64(key), now, func(r *roomTx) error {
-		if err := r.tx.QueryRowContext(r.ctx, "UPDATE room SET tenure = tenure + 1 WHERE id = ? RETURNING tenure", r.key()).Scan(&tenure); err != nil {
-			return err
+	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+		r := roomTx{ctx: ctx, tx: tx}
+		if err := tx.QueryRowContext(ctx, "UPDATE room SET tenure = tenure + 1 WHERE id = ? AND until > ? RETURNING "+roomColumns+", tenure", int64(key), int64(now)).
+			Scan(append(roomFields(&r.room), &tenure)...); err != nil {
+			return found(err)
 		}
-		err := r.whole(now)
+		err := r.readSpots()
 		room = r.room
 		return err
 	})
