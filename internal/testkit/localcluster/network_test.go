@@ -41,6 +41,11 @@ func isolate() error {
 	if err := servers.Require(context.Background(), os.Stdout, programs); err != nil {
 		return err
 	}
+	for _, r := range releases { // modules cannot be downloaded in the namespace
+		if _, err := releaseBinary(context.Background(), r.commit); err != nil {
+			fmt.Fprintln(os.Stderr, "faults:", err) // only the upgrade fails for it
+		}
+	}
 	const setup = `ip link set lo up && mkdir -p /run/netns && mount -t tmpfs netns /run/netns && exec "$0" "$@"`
 	cmd := exec.Command("unshare", append([]string{"--net", "--mount", "sh", "-c", setup}, os.Args...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), isolated+"=1"), os.Stdout, os.Stderr

@@ -3,6 +3,7 @@
 package localcluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -21,12 +22,14 @@ import (
 // is restarted: a binary refuses a schema that is newer than its own.
 func TestFault_RollingUpgrade(t *testing.T) {
 	t.Parallel()
-	for _, r := range []release{
-		{"5602c1a", Options{Archive: true, Settings: pushSettings}, prepareFamily},
-		{"bac7e9d", Options{}, prepareConversion},
-	} {
+	for _, r := range releases {
 		t.Run(r.commit, r.upgrade)
 	}
+}
+
+var releases = []release{
+	{"5602c1a", Options{Archive: true, Settings: pushSettings}, prepareFamily},
+	{"bac7e9d", Options{}, prepareConversion},
 }
 
 // release is a commit from which a cluster must upgrade one node at a time.
@@ -39,7 +42,9 @@ type release struct {
 
 func (r release) upgrade(t *testing.T) {
 	current := currentBinary(t)
-	r.opt.Binary = releaseBinary(t, r.commit)
+	var err error
+	r.opt.Binary, err = releaseBinary(t.Context(), r.commit)
+	require.NoError(t, err)
 	c := busyCrowd(t, r.opt)
 	check := r.prepare(t, c.Cluster)
 	c.opt.Binary = current
@@ -116,27 +121,32 @@ func (c *crowd) friendsAcross(nodes []*Node) (pairs int) {
 }
 
 // releaseBinary builds a release from git history, unless it is in bin/ already.
-func releaseBinary(t *testing.T, commit string) string {
+func releaseBinary(ctx context.Context, commit string) (string, error) {
 	root, err := filepath.Abs("../../..")
-	require.NoError(t, err)
+	if err != nil {
+		return "", err
+	}
 	path := filepath.Join(root, "bin", "kith-"+commit)
 	if _, err := os.Stat(path); err == nil {
-		return path
+		return path, nil
 	}
-	source := t.TempDir()
-	run := func(dir string, args ...string) error {
-		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
+	fmt.Println("building", path)
+	source, err := os.MkdirTemp("", "kith-release-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(source)
+	archive := filepath.Join(source, "source.tar")
+	for _, args := range [][]string{
+		{"git", "-C", root, "archive", "-o", archive, commit},
+		{"tar", "-xf", archive},
+		{"go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w -X main.version=" + commit, "-o", path + ".tmp", "./cmd/kith"},
+	} {
+		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+		cmd.Dir, cmd.Env = source, append(os.Environ(), "CGO_ENABLED=0")
 		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%s: %w\n%s", args[0], err, out)
+			return "", fmt.Errorf("cannot build %s; run `git fetch --unshallow`, or copy that release's binary to %s: %s: %w\n%s", commit, path, args[0], err, out)
 		}
-		return nil
 	}
-	if err := run(root, "git", "archive", "-o", filepath.Join(source, "source.tar"), commit); err != nil {
-		t.Fatalf("cannot read commit %s. Run `git fetch --unshallow`, or copy that release's binary to %s.\n%v", commit, path, err)
-	}
-	require.NoError(t, run(source, "tar", "-xf", "source.tar"))
-	require.NoError(t, run(source, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w -X main.version="+commit, "-o", path+".tmp", "./cmd/kith"))
-	require.NoError(t, os.Rename(path+".tmp", path))
-	return path
+	return path, os.Rename(path+".tmp", path)
 }
