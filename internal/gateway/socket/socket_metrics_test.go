@@ -150,6 +150,7 @@ func TestGW9_ChangesAreGatheredIfSoSet(t *testing.T) {
 	gathered := 0
 	for began := time.Now(); gathered < 3; {
 		require.Less(t, time.Since(began), edgetest.Patience)
+		time.Sleep(4 * time.Millisecond) // on one core, the previous write may not have returned
 		s.hub.Push(s.connID(), &presence.Change{Near: []presence.Near{near("bob", 1, true)}})
 		time.Sleep(4 * time.Millisecond) // by then it would be written
 		s.hub.Push(s.connID(), &presence.Change{Near: []presence.Near{near("carol", 1, true)}})
