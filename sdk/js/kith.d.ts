@@ -274,6 +274,26 @@ export interface SOS {
   lng?: number;
   precision?: "exact" | "area";
   acc?: number;
+  /** When it was last sent again, in Unix milliseconds. */
+  pressed?: number;
+  /** Only of the user's own: the friends who have seen it since it was last sent. */
+  seen?: string[];
+}
+
+/** A named circle at which its owner arrives. */
+export interface Place {
+  id: string;
+  name: string;
+  lat: number;
+  lng: number;
+  radius_m: number;
+  /** When the owner arrived, in Unix milliseconds; absent if they are not there. */
+  since?: number;
+}
+
+/** A place that a friend has offered to the user. */
+export interface Offer extends Place {
+  from: string;
 }
 
 export type State = "idle" | "connecting" | "open" | "waiting" | "closed";
@@ -322,6 +342,8 @@ export interface Events {
   place: PlaceEvent;
   /** Repeated when the position changes, and after each connect while it is on. */
   sos: SOS;
+  /** The offers of places() have changed. */
+  offers: object;
   sosCalls: ReadonlyMap<string, SOS>;
   ack: { seq: number; next_s?: number };
   error: KithError;
@@ -468,6 +490,18 @@ export class KithClient {
   share(share: Share & { user?: string }): Promise<void>;
   /** Starts or ends the user's SOS. Resolves with the number of friends who are told, which can be 0. */
   sos(on: boolean): Promise<number>;
+  /** sos(true), which also resolves with the number of friends who are connected or have notifications. */
+  sendSOS(): Promise<{ friends: number; reachable?: number }>;
+  /** Tells a friend that the user has seen their SOS. */
+  markSOSSeen(user: string): Promise<void>;
+  /** Makes this the device whose position counts. Call it when the user asks for that. */
+  takeLead(): Promise<void>;
+  places(): Promise<{ places: Place[]; offers: Offer[] }>;
+  putPlace(place: Place): Promise<void>;
+  /** Offers one of the user's places to a friend, who thereby learns its position; with false, withdraws the offer. */
+  offerPlace(place: string, user: string, on?: boolean): Promise<void>;
+  acceptOffer(id: string): Promise<Place>;
+  declineOffer(id: string): Promise<void>;
   /** One operation on a room, with its fields as docs/asyncapi.yaml has them. */
   room(
     op: "create" | "join" | "leave" | "position" | "send" | "signal" | "invite" | "revoke" | "pin" | "kick" | "close",

@@ -4,6 +4,7 @@
 import { meURL, socketURL, userOf } from "./address.js";
 import { Buffer } from "./buffer.js";
 import { CLOCK, aheadBy, within } from "./clock.js";
+import { Commands } from "./commands.js";
 import { identify } from "./device.js";
 import { Handlers } from "./events.js";
 import { FarFriends } from "./far.js";
@@ -30,7 +31,7 @@ const ANOTHER = [0, "the token belongs to another user; create a separate client
 const temporaryError = (code, message) => new KithError(code, message, { temporary: true });
 
 /** One device of one user: one connection, which comes back by itself. */
-export class KithClient {
+export class KithClient extends Commands {
   #opt;
   #clock;
   #times;
@@ -75,6 +76,7 @@ export class KithClient {
   #timers = {}; // retry, flush, repeat: one of each
 
   constructor(options) {
+    super({ request: (message) => this.#request(message), call: (method, path, body) => this.#call(method, path, body) });
     const { url, token, radius_m, ack_delay_ms, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
     const { fetch = (...args) => globalThis.fetch(...args) } = options;
     if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
@@ -198,40 +200,6 @@ export class KithClient {
   /** Starts or stops watching friends beyond the radius, also on later connections. */
   watchFar(on = true) {
     return this.#far.watch(Boolean(on));
-  }
-
-  /** Changes how the user is shown to others; "" = none, absent = as it is. */
-  async setCard({ name, color }) {
-    const headers = { "Content-Type": "application/json" };
-    if (this.#state !== "open") await this.#requests.connection();
-    await this.#http(meURL(this.#opt.url), { method: "PUT", headers, body: JSON.stringify({ name, color }) });
-  }
-
-  async friend(op, user) {
-    await this.#request({ type: "friend", op, user });
-  }
-
-  /** Shows strangers nearby to the user, and the user to them, for a time. */
-  async meetStrangers({ for_s, name } = {}) {
-    await this.#request({ type: "strangers", on: true, for_s, name });
-  }
-
-  async leaveStrangers() {
-    await this.#request({ type: "strangers", on: false });
-  }
-
-  /** Asks a stranger to be friends, or blocks them for good: op is "request" or "block". */
-  async stranger(op, id) {
-    await this.#request({ type: "friend", op, stranger: id });
-  }
-
-  async share({ user, mode, until, then }) {
-    await this.#request({ type: "share", user, mode, until, then });
-  }
-
-  /** Starts or ends the user's SOS. Resolves with the number of friends who are told. */
-  async sos(on) {
-    return (await this.#request({ type: "sos", on })).friends;
   }
 
   /** One operation on a room. Resolves with what the answer says: room, n, invite, url. */
@@ -390,7 +358,7 @@ export class KithClient {
       case "drain":
         this.#pauses.suggest(message.retry_after_ms);
     }
-    if (["request", "friend", "drain", "place", "sos"].includes(message.type)) this.#emit(message.type, message);
+    if (["request", "friend", "drain", "place", "sos", "offers"].includes(message.type)) this.#emit(message.type, message);
   }
 
   #onConnected(message) {
@@ -490,6 +458,14 @@ export class KithClient {
 
   async #readMe(cursor) {
     return (await this.#http(meURL(this.#opt.url, cursor))).json();
+  }
+
+  /** A call below /v1/me, once there is a connection. */
+  async #call(method, path, body) {
+    if (this.#state !== "open") await this.#requests.connection();
+    const url = meURL(this.#opt.url);
+    url.pathname = [url.pathname, ...path.map(encodeURIComponent)].join("/");
+    return this.#http(url, { method, ...(body && { headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }) });
   }
 
   /** A call of the node's HTTP API; it is rejected with the server's code. */

@@ -3,6 +3,7 @@ package kith
 import (
 	"context"
 	"maps"
+	"net/http"
 )
 
 // PlaceEvent says that a friend has arrived at or left one of their places.
@@ -24,10 +25,11 @@ type SOS struct {
 	Lng       *float64 `json:"lng"`
 	Accuracy  *float64 `json:"acc"`
 	Precision string   `json:"precision"` // exact, area; "" without a position
+	Pressed   int64    `json:"pressed"`   // when it was last sent again; 0 = never
 }
 
 // SetSOS starts or ends this user's SOS, and returns the number of friends who are told.
-// It is idempotent. It is not queued: after ErrNotConnected, call it again.
+// Starting it again notifies them again. It is not queued: after ErrNotConnected, call it again.
 func (c *Client) SetSOS(ctx context.Context, on bool) (friends int, err error) {
 	ok, err := c.ask(ctx, map[string]any{"type": "sos", "on": on})
 	if err != nil {
@@ -37,8 +39,40 @@ func (c *Client) SetSOS(ctx context.Context, on bool) (friends int, err error) {
 	return friends, err
 }
 
+// SendSOS starts or repeats this user's SOS. reachable is how many of the friends are connected
+// or have notifications.
+func (c *Client) SendSOS(ctx context.Context) (friends, reachable int, err error) {
+	ok, err := c.ask(ctx, map[string]any{"type": "sos", "on": true})
+	if err == nil {
+		err = decode(ok, func(a sosAnswer) { friends, reachable = a.Friends, a.Reachable })
+	}
+	return friends, reachable, err
+}
+
+// MarkSOSSeen tells a friend that this user has seen their SOS.
+func (c *Client) MarkSOSSeen(ctx context.Context, user string) error {
+	return c.call(ctx, http.MethodPut, nil, nil, "sos", "seen", user)
+}
+
+// TakeLead makes this the device whose position counts. Call it when the user asks for that.
+func (c *Client) TakeLead(ctx context.Context) error {
+	return c.do(ctx, map[string]any{"type": "lead"})
+}
+
 type sosAnswer struct {
-	Friends int `json:"friends"`
+	Friends   int `json:"friends"`
+	Reachable int `json:"reachable"`
+}
+
+// sosSeen is apart from SOS, which must stay comparable.
+type sosSeen struct {
+	Seen []string `json:"seen"`
+}
+
+func (c *Client) onSOSSeen(m sosSeen) {
+	if c.opt.OnSOSSeen != nil && len(m.Seen) > 0 {
+		c.opt.OnSOSSeen(m.Seen)
+	}
 }
 
 // ActiveSOS returns the calls that are on, by user, including this user's own. Each new

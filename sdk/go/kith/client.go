@@ -24,7 +24,7 @@ type Options struct {
 	Radius float64                                   // metres; 0 = the server's default
 	Buffer int                                       // fixes kept without an acknowledgement; 0 = 10 000
 	PerS   float64                                   // frames with fixes sent a second, for long; 0 = 4, below the server's default. More fixes share a frame
-	HTTP   *http.Client                              // for the handshake; nil = the default one
+	HTTP   *http.Client                              // for the handshake and for places; nil = the default one
 	Now    func() time.Time                          // the device's clock; nil = time.Now
 
 	// AckDelay lets the server hold an acknowledgement for up to this long (at most 30 s), to
@@ -43,7 +43,9 @@ type Options struct {
 	OnFar       func(Far)   // see WatchFar
 	OnSelf      func(*Self) // the own position, after each connect and on change; nil = the server has none
 	OnPlace     func(PlaceEvent)
-	OnSOS       func(SOS) // see ActiveSOS
+	OnSOS       func(SOS)              // see ActiveSOS
+	OnSOSSeen   func(friends []string) // those who have seen this user's SOS; after OnSOS
+	OnOffers    func()                 // the offers of Places have changed
 	OnMe        func(Me)
 	OnStrangers func(Strangers)
 	OnRoom      func(RoomEvent)

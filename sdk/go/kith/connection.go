@@ -1,6 +1,7 @@
 package kith
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -235,7 +236,11 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 	case "place":
 		return decode(text, s.client.onPlace)
 	case "sos":
-		return decode(text, s.client.applySOS)
+		return cmp.Or(decode(text, s.client.applySOS), decode(text, s.client.onSOSSeen))
+	case "offers":
+		if changed := s.client.opt.OnOffers; changed != nil {
+			changed()
+		}
 	case "strangers":
 		return s.onStrangers(text)
 	case "room":

@@ -24,7 +24,7 @@ test("the declarations declare what there is, and all of it", () => {
   assert.deepEqual(exported.sort(), Object.keys(kith).sort());
   const body = text.slice(text.indexOf("export class KithClient"));
   const declared = [...body.matchAll(/^  (?:readonly )?(\w+)[(<:]/gm)].map(([, name]) => name);
-  const there = Object.getOwnPropertyNames(kith.KithClient.prototype);
+  const there = [kith.KithClient, Object.getPrototypeOf(kith.KithClient)].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
   assert.deepEqual(new Set(declared), new Set(there));
 });
 
