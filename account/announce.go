@@ -74,6 +74,8 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 		all.user(c.Hiding.User, &actors.HideIn{Room: c.Hiding.Room, Hidden: c.Hiding.Hidden})
 	case c.Watchlist != 0:
 		all.user(c.Watchlist, &actors.WatchlistChanged{})
+	case c.Offers != 0:
+		all.user(c.Offers, &actors.Noticed{Notice: presence.Notice{Kind: presence.Offered}})
 	case c.Alerted != nil:
 		noticed := &actors.Noticed{Notice: presence.Notice{Kind: presence.Alerted, User: c.Alerted.Alert.User, Alert: &c.Alerted.Alert}}
 		for _, viewer := range c.Alerted.To {

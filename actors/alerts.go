@@ -16,8 +16,11 @@ type AskPosition struct {
 
 // OwnPosition is a user's position as friends see it.
 type OwnPosition struct {
-	Fix, Cell *presence.Position // for `exact` and `area`; nil = none
+	Fix, Cell *presence.Position // for `exact` and `area`; nil = none that friends may know
 	Shares    presence.ShareRev
 	Trusted   bool // Fix is current, precise and confirmed
 	Loading   bool // Cell may follow shortly
 }
+
+// Closing says that the node is about to stop its actors, so that pending arrivals are recorded now.
+type Closing struct{ silent }

@@ -179,4 +179,8 @@ type Motion struct {
 	// Of an unconfirmed jump; JumpHeard 0 = none.
 	JumpFrom, JumpTo       geo.Point
 	JumpElapsed, JumpHeard presence.Millis
+
+	Carried, Guides bool
+	Doubts          uint8
+	Newest          *presence.Fix // of a device that does not lead; nil = not known
 }

@@ -16,6 +16,7 @@ import (
 //	Detach         gateway                   user  once
 //	Report         gateway (socket or HTTP)  user  once per batch; starts the actor
 //	Rest           gateway                   user  at most once, repeated by the client
+//	TakeLead       gateway, alert service    user  once
 //	SetRadius      gateway                   user  once
 //	WatchSelf      gateway                   user  once, after Attach
 //	WatchFar       gateway                   user  once, after Attach
@@ -43,6 +44,7 @@ import (
 //	Displaced      user                      user  at most once, ordered by Version
 //	CacheLost      cache                     user  idempotent
 //	Renew          node                      user  periodic
+//	Closing        node                      user  once
 //	Fenced         instance                  user  once
 //	SeeStrangers   gateway                   user  once
 //	Estranged      change log                user  once
@@ -133,6 +135,15 @@ type Report struct {
 	Future int32 // fixes of the whole backlog that are ahead of the server's clock
 	// Heard is when it came, if that was before a restart of the node; 0 = now.
 	Heard presence.Millis
+	// Whole is the whole backlog, which places need; nil = Batch.
+	Whole *presence.Batch
+}
+
+// TakeLead says that the user is at a device, whose position is to count from now on.
+type TakeLead struct {
+	silent
+	Device presence.DeviceID
+	SOS    bool // the device has sent one
 }
 
 // Rest is a Still: the user is alive and has not moved.

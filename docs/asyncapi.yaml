@@ -52,6 +52,7 @@ channels:
       share: {$ref: '#/components/messages/share'}
       far: {$ref: '#/components/messages/far'}
       sos: {$ref: '#/components/messages/sos'}
+      lead: {$ref: '#/components/messages/lead'}
       strangers: {$ref: '#/components/messages/strangers'}
       roomCreate: {$ref: '#/components/messages/roomCreate'}
       roomJoin: {$ref: '#/components/messages/roomJoin'}
@@ -80,6 +81,7 @@ channels:
       friendChanged: {$ref: '#/components/messages/friendChanged'}
       place: {$ref: '#/components/messages/place'}
       sosChanged: {$ref: '#/components/messages/sosChanged'}
+      offers: {$ref: '#/components/messages/offers'}
       self: {$ref: '#/components/messages/self'}
       expiring: {$ref: '#/components/messages/expiring'}
       ping: {$ref: '#/components/messages/ping'}
@@ -111,6 +113,7 @@ operations:
       - {$ref: '#/channels/socket/messages/share'}
       - {$ref: '#/channels/socket/messages/far'}
       - {$ref: '#/channels/socket/messages/sos'}
+      - {$ref: '#/channels/socket/messages/lead'}
       - {$ref: '#/channels/socket/messages/strangers'}
       - {$ref: '#/channels/socket/messages/roomCreate'}
       - {$ref: '#/channels/socket/messages/roomJoin'}
@@ -144,6 +147,7 @@ operations:
       - {$ref: '#/channels/socket/messages/friendChanged'}
       - {$ref: '#/channels/socket/messages/place'}
       - {$ref: '#/channels/socket/messages/sosChanged'}
+      - {$ref: '#/channels/socket/messages/offers'}
       - {$ref: '#/channels/socket/messages/self'}
       - {$ref: '#/channels/socket/messages/expiring'}
       - {$ref: '#/channels/socket/messages/ping'}
@@ -304,7 +308,8 @@ components:
     sos:
       summary: Start or end my SOS
       description: |
-        Answered by `ok` with `friends`. It is idempotent, and the SOS outlasts the connection.
+        Answered by `ok` with `friends` and, at a start, `reachable`. The SOS follows this device, and outlasts
+        the connection. Starting one that is on notifies friends again, at most once a minute.
         Starting is limited to once every 6 s with a burst of 10, together with POST /v1/me/sos;
         that limit does not apply to ending. Room guests get `forbidden`.
       payload:
@@ -314,6 +319,17 @@ components:
           type: {const: sos}
           id: {$ref: '#/components/schemas/id'}
           'on': {type: boolean, examples: [true]}
+    lead:
+      summary: Make this the device whose position counts
+      description: |
+        Answered by `ok`. Send it when the user asks for it, since a device at rest does not otherwise
+        replace another. It has no effect during an SOS, and causes no arrival or departure.
+      payload:
+        type: object
+        required: [type]
+        properties:
+          type: {const: lead}
+          id: {$ref: '#/components/schemas/id'}
     strangers:
       summary: Whether I want to see strangers and be seen by them
       description: |
@@ -630,6 +646,7 @@ components:
           url: {type: string, description: Of the invite}
           until: {type: integer, description: 'Of `strangers`: when it ends by itself'}
           friends: {type: integer, description: 'Of `sos`: the number of friends that receive it'}
+          reachable: {type: integer, description: 'Of `sos`: how many of them are connected or have notifications'}
     error:
       summary: Not done
       payload:
@@ -678,7 +695,7 @@ components:
           place: {type: string, description: The id of the place among those of its owner}
           name: {type: string, description: The name of the place}
           event: {enum: [arrived, left]}
-          ts: {type: integer, description: Of the deciding fix}
+          ts: {type: integer, description: Of the first fix on that side}
     sosChanged:
       name: sos
       summary: An SOS started, moved or ended
@@ -696,10 +713,20 @@ components:
           'on': {type: boolean}
           ts: {type: integer, description: 'Of the position, or else of the change'}
           since: {type: integer, description: When it started; present if it is on}
+          pressed: {type: integer, description: When it was last sent again}
+          seen: {type: array, items: {$ref: '#/components/schemas/user'}, description: For its sender only; the friends who have seen it since it was last sent}
           lat: {type: number, description: Present if it is on and a position is known}
           lng: {type: number}
           acc: {type: number, description: Absent = unknown}
           precision: {enum: [exact, area], description: Present with lat and lng}
+    offers:
+      summary: The places that friends offer me have changed
+      description: GET /v1/me/places lists them. It is not sent when an offer ends with its place or friendship.
+      payload:
+        type: object
+        required: [type]
+        properties:
+          type: {const: offers}
     self:
       summary: Your own position, as the server has it
       description: |
@@ -991,7 +1018,7 @@ components:
         entered: {const: true, description: Only on the transition}
     far:
       type: object
-      required: [user, lat, lng, ts, state, precision, distance_m, bearing_deg, error_m]
+      required: [user, lat, lng, ts, state, precision, error_m]
       properties:
         user: {$ref: '#/components/schemas/user'}
         lat: {type: number}
@@ -1003,7 +1030,7 @@ components:
         battery: {type: number}
         state: {enum: [live, idle, offline], description: 'offline: the last known position; all fields describe the fix at ts'}
         precision: {enum: [exact, area], description: 'An area changes every five minutes at most, as in `friends`'}
-        distance_m: {type: number, description: Sent again when the viewer has moved by 1 % of it}
+        distance_m: {type: number, description: 'Absent, as is bearing_deg, if the viewer has no position. Sent again when the viewer has moved by 1 % of it'}
         bearing_deg: {type: number}
         error_m: {type: number, description: 'Upper bound of the distance to the position last shared: 500 m or 5 % of distance_m, whichever is more, and at least acc plus the radius of an area. Travel since ts is not included'}
     farGone:

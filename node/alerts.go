@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/node/alerts"
 	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/internal/task"
@@ -28,11 +29,16 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 
 func (n *Node) openAlerts(context.Context) (closer, error) {
 	n.alerts.Store, n.alerts.Host, n.alerts.Visible = n.store, n.host, n.views.Nearby
+	n.alerts.InspectAll, n.alerts.KeepsLast = n.views.InspectAll, n.cfg.Presence.LastKnown > 0
 	if n.cfg.Presence.Far {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends
 	}
-	if n.pushPort() == nil {
-		return nothing, nil
+	stop := func() {}
+	if n.pushPort() != nil {
+		stop = n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts))
 	}
-	return stopping(n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts))), nil
+	return n.flushing(stop, func(context.Context) error {
+		n.host.SendAll(actors.UserKind, &actors.Closing{})
+		return nil
+	}), nil
 }

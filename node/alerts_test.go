@@ -21,30 +21,40 @@ import (
 // alertTown has the friends ann and bob. Ann has a subscribed browser, and a webhook wants all alerts.
 type alertTown struct {
 	*town
+	service *pushtest.Service
 	browser *pushtest.Browser
 	hooked  chan string
 	plain   *backend // a webhook without a list of events
 }
 
 func newAlertTown(base *town) *alertTown {
-	key, tw := push.NewKey(), &alertTown{town: base, hooked: make(chan string, 100), plain: newBackend(base)}
-	receiver := tw.serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	hooked, plain := make(chan string, 100), newBackend(base)
+	receiver := base.serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		tw.hooked <- string(body)
+		hooked <- string(body)
 	}))
-
-	tw.browser = pushtest.StartOn(tw.t, push.PublicKey(key), tw.serve).NewBrowser()
-	tw.start(func(c *config.Config) {
-		c.Push = config.Push{PrivateKey: config.Secret(key), Private: true}
-		tw.plain.hooks(c)
+	tw := newPushTown(base, plain.hooks, func(c *config.Config) {
 		c.Webhooks = append(c.Webhooks, config.Webhook{
 			URL: receiver, Secret: []config.Secret{webhookSecret}, Private: true, Events: []string{wire.PlaceArrived, wire.PlaceLeft, wire.UserSOS},
 		})
 	})
-	tw.befriend("ann", "bob")
-	s := tw.browser.Subscription
-	tw.ask("ann", http.MethodPut, "/v1/me/push", map[string]any{"endpoint": s.Endpoint, "keys": map[string]string{"p256dh": s.P256DH, "auth": s.Auth}})
+	tw.hooked, tw.plain = hooked, plain
 	return tw
+}
+
+// newPushTown returns an alertTown without webhooks.
+func newPushTown(base *town, changes ...func(*config.Config)) *alertTown {
+	key, tw := push.NewKey(), &alertTown{town: base}
+	tw.service = pushtest.StartOn(tw.t, push.PublicKey(key), tw.serve)
+	tw.browser, tw.cfg.Push = tw.service.NewBrowser(), config.Push{PrivateKey: config.Secret(key), Private: true}
+	tw.start(changes...).befriend("ann", "bob")
+	tw.subscribe("ann", tw.browser)
+	return tw
+}
+
+func (tw *alertTown) subscribe(user string, b *pushtest.Browser) {
+	s := b.Subscription
+	tw.ask(user, http.MethodPut, "/v1/me/push", map[string]any{"endpoint": s.Endpoint, "keys": map[string]string{"p256dh": s.P256DH, "auth": s.Auth}})
 }
 
 // hook requires that the next alert of the webhook has these parts.
@@ -78,6 +88,7 @@ func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 		place := tw.ask("bob", http.MethodPut, "/v1/me/places/work", map[string]any{"name": "<Work>", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
 		require.NotContains(t, place, "since")
 		bob.at(2000)
+		tw.still(bob)
 		ann.sees("arrived bob <Work>")
 		tw.hook(`"type":"place.arrived"`, `"user":"bob"`, `"place":"work"`)
 		require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
@@ -92,7 +103,7 @@ func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 		require.Contains(t, ownTracks(), `"_type":"transition","event":"enter"`)
 		require.NotContains(t, ownTracks(), "transition")
 
-		bob.at(1500)
+		bob.at(-1500)
 		tw.still(bob)
 		ann.sees("left bob <Work>")
 		tw.hook(`"type":"place.left"`)
@@ -102,15 +113,17 @@ func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 		// He goes to work while hiding, and shows himself again from elsewhere.
 		require.NoError(t, bob.Share(t.Context(), "", "none", 0))
 		bob.at(2000)
+		tw.still(bob)
 		bob.sees("arrived bob <Work>")
 		require.JSONEq(t, `{"visits":[]}`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
 		bob.at(1000)
 		require.NoError(t, bob.Share(t.Context(), "", "exact", 0))
 		ann.seesAt("bob", 1000)
 		require.JSONEq(t, `{"visits":[]}`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
-		bob.at(900)
+		bob.at(1001)
 		bob.sees("left bob <Work>")
 		bob.at(2000)
+		tw.still(bob)
 		tw.hook(`"type":"place.arrived"`)
 		require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
 		eventually(t, func() bool { return strings.Contains(strings.Join(ann.has(), ","), "arrived") })

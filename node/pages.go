@@ -17,6 +17,7 @@ func (n *Node) pages() http.Handler {
 			PublicURL: n.cfg.Node.PublicURL != "", TilesURL: ui.TilesURL, TilesAttribution: ui.TilesAttribution,
 			Dev: n.opt.Personas != nil, Nodes: n.opt.Personas != nil && n.opt.Cluster != nil,
 			RadiusM: n.cfg.Presence.RadiusM, MaxRadiusM: n.cfg.Presence.MaxRadiusM,
+			LastKnown: n.cfg.Presence.LastKnown, Push: n.pushPort() != nil,
 		})
 	}
 	if n.opt.Personas == nil {

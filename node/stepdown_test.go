@@ -82,7 +82,7 @@ func TestStepDown_UsersMoveToANodeWithTheDatabase(t *testing.T) {
 	require.Empty(t, append(ana.all("closed"), ben.all("closed")...))
 
 	t.Log("one node has it again")
-	ben.at(2000)
+	ben.at(2000).send(msg{"type": "still"})
 	ana.sees("ben", 2000)
 	paths[0].stalled.Store(true)
 	defer paths[0].stalled.Store(false)
@@ -109,11 +109,11 @@ func TestStepDown_ADrainPassesOnUnrecordedAlerts(t *testing.T) {
 	ana, ben := tw.as("ana", 1).connect("phone").at(0), tw.as("ben", 0).connect("phone").at(100)
 	ana.sees("ben", 100)
 	paths[0].refused.Store(true)
-	ben.at(2000)
+	ben.at(2000).send(msg{"type": "still"})
 	ana.sees("ben", 2000)
 	leaving := tw.swap(0, nil)
 	defer task.Start(t.Context(), func(ctx context.Context) { _ = leaving.Close(ctx) })() // it cannot store its history
 	ana.await("place", event("arrived"))
-	tw.as("ben", 1).connect("phone").at(1500).at(1000)
+	tw.as("ben", 1).connect("phone").at(0).send(msg{"type": "still"})
 	ana.await("place", event("left"))
 }

@@ -11,14 +11,18 @@ type AlertKind uint8
 
 // The kinds of Alert.
 const (
-	PlaceAlert   AlertKind = iota + 1 // arrived at a place (On) or left it
-	SOSAlert                          // needs help (On), or no longer does
-	NearAlert                         // came into the viewer's radius
-	SilentAlert                       // has shared nothing with the viewer for SilentAfter
-	BatteryAlert                      // the battery has fallen to BatteryLow
+	PlaceAlert    AlertKind = iota + 1 // arrived at a place (On) or left it
+	SOSAlert                           // needs help (On), or no longer does
+	NearAlert                          // came into the viewer's radius
+	SilentAlert                        // has shared nothing with the viewer for SilentAfter
+	BatteryAlert                       // the battery has fallen to BatteryLow
+	ReminderAlert                      // the receiver's own SOS is still on
+	TestAlert                          // the receiver has asked for a notification
 )
 
-var alertNames = [...]string{PlaceAlert: "place", SOSAlert: "sos", NearAlert: "near", SilentAlert: "silent", BatteryAlert: "battery"}
+var alertNames = [...]string{
+	PlaceAlert: "place", SOSAlert: "sos", NearAlert: "near", SilentAlert: "silent", BatteryAlert: "battery", ReminderAlert: "sos_reminder", TestAlert: "test",
+}
 
 func (k AlertKind) String() string {
 	if int(k) < len(alertNames) {
@@ -32,6 +36,9 @@ const (
 	SilentAfter      = Millis(3600 * 1000)
 	BatteryLow       = 0.15
 	BatteryRecovered = 0.30 // from here on, BatteryLow causes a new alert
+
+	SOSRepeat   = Millis(60 * 1000)   // the least time between two notifications of one SOS
+	SOSReminder = Millis(3600 * 1000) // between reminders to its sender
 )
 
 // Alert is news about User, already reduced to what its receivers may know. It is immutable,
@@ -54,6 +61,8 @@ type Alert struct {
 	At        geo.Point
 	Precision Mode
 	Accuracy  float32 // metres; 0 = unknown
+	Pressed   Millis  // when it was last sent again; 0 = never
+	SeenBy    string  // for its sender only: the ids of the friends who have seen it since, separated by spaces
 }
 
 // Format prints a without its position and place, whatever the verb.
@@ -73,6 +82,7 @@ type PlaceVisit struct {
 	Place PlaceID
 	Name  string
 	Since Millis // 0 = the viewer was not told of the arrival, or not shown the whole stay
+	Past  bool   // the position is a last known one
 }
 
 // PlaceTransition is a friend's arrival or departure, for apps that poll.

@@ -12,7 +12,10 @@ func FarError(n *Near) float64 {
 	if n.Position.Precision == Area {
 		doubt += AreaGrid.Reach()
 	}
-	return max(500, 0.05*float64(n.Distance), doubt)
+	if IsSet(n.Distance) {
+		doubt = max(doubt, 0.05*float64(n.Distance))
+	}
+	return max(500, doubt)
 }
 
 // Coarse reports whether p is too inaccurate to decide who is near.

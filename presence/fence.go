@@ -16,10 +16,11 @@ const (
 	Inside
 )
 
-// The rules of a Fence; see docs/alerts.md.
+// The rules of Fence.Observe.
 const (
 	leastError   = 10  // metres; phones understate their error, or do not state it
 	goodAccuracy = 100 // metres; a worse fix never counts alone
+	passingSpeed = 2   // m/s; whoever is inside a new place at this speed is not there
 
 	// ClearDepth is a Depth of 4.5 standard deviations, since an accuracy is a 68 % radius.
 	ClearDepth = 3
@@ -46,8 +47,10 @@ func Depth(centre geo.Point, radius float32, p *Position) float32 {
 	return inside / leastError
 }
 
-// Fence follows a user's fixes across the edge of one geofence. It crosses between nodes, so
-// its fields are never renamed.
+// Fence is a user's side of one geofence. It crosses between nodes, so its fields are never renamed.
+//
+// The server uses Observe only for the first side of a place. With Confirmed and Stay, it is a simple
+// rule for devices that report often, and a baseline of make bench-places.
 type Fence struct {
 	ID     PlaceID
 	At     geo.Point
@@ -67,6 +70,13 @@ type Fence struct {
 
 	SeenAt geo.Point // the last fix, which must not confirm itself
 	SeenTS Millis
+
+	Doubts      uint8 // consecutive fixes that were clearly outside
+	SavedDoubts uint8 // the value of Doubts in the store
+	Sure        bool  // one of them shows travel
+
+	Assumed  bool     // Shares has advanced since the last report
+	Reported ShareRev // its value at that report, if so
 }
 
 // Format prints f without its position, whatever the verb.
@@ -87,6 +97,7 @@ func (f *Fence) Observe(p *Position, shares ShareRev, now Millis) (crossed bool)
 	}
 	f.SeenTS, f.SeenAt = p.TS, p.At
 	switch {
+	case f.Side == UnknownSide && depth >= 0 && p.Speed >= passingSpeed:
 	case f.Side == UnknownSide && (depth >= 1 || depth <= -ClearDepth || depth < 0 && good):
 		f.Pending = p.TS
 		return true

@@ -77,6 +77,9 @@ type Batch struct {
 	// however old that is, by the server's clock; 0 = it did not say so.
 	Rests Millis
 	Every Millis // how often the app reports by itself; 0 = not known
+
+	Region Region
+	Power  Power
 }
 
 // LastSeq is the highest Seq of the batch, the one that an ack names.

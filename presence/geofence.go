@@ -10,6 +10,7 @@ import (
 // Limits of a user's geofences.
 const (
 	MaxGeofences      = 50
+	MaxOffers         = 200  // that are listed at a time
 	MinGeofenceRadius = 50   // metres
 	MaxGeofenceRadius = 5000 // metres
 )
@@ -44,4 +45,10 @@ func (g Geofence) Format(s fmt.State, _ rune) { _, _ = fmt.Fprint(s, "geofence")
 type OwnPlace struct {
 	Geofence
 	Since Millis // when the owner arrived; 0 = the owner is not there
+}
+
+// PlaceOffer is a friend's geofence that the user may copy. Its ID is that of the offer.
+type PlaceOffer struct {
+	Geofence
+	From PublicID
 }

@@ -11,11 +11,13 @@ type Lead struct {
 // keeps. That form refers to fixes by time, so positions stay in history and expire with it.
 type LeadDevice struct {
 	ID       DeviceID `json:"id"`
-	AnchorTS Millis   `json:"anchor"`          // of the fix from which movement is measured; 0 = none
-	Moved    bool     `json:"moved,omitempty"` // that fix was a move
-	LastTS   Millis   `json:"last"`            // of its newest fix
-	Heard    Millis   `json:"heard"`           // when it last reported, by the server's clock
-	Every    Millis   `json:"every,omitempty"` // its usual interval
+	AnchorTS Millis   `json:"anchor"`            // of the fix from which movement is measured; 0 = none
+	Moved    bool     `json:"moved,omitempty"`   // that fix was a move
+	LastTS   Millis   `json:"last"`              // of its newest fix
+	Heard    Millis   `json:"heard"`             // when it last reported, by the server's clock
+	Every    Millis   `json:"every,omitempty"`   // its usual interval
+	Carried  bool     `json:"carried,omitempty"` // it has ever moved
+	Guides   bool     `json:"guides,omitempty"`  // places follow it, although it does not lead
 
 	Anchor *Fix `json:"-"` // nil = not loaded
 	Last   *Fix `json:"-"` // of the leading device only; nil = not loaded

@@ -175,4 +175,5 @@ const (
 	Renamed                     // somebody whom I see has another name or colour
 	Looked                      // what I am shown of strangers has changed, or is due
 	Alerted                     // a friend arrived or left, or an SOS has changed
+	Offered                     // the places that friends offer me have changed
 )

@@ -17,6 +17,10 @@ type Watchlist struct {
 
 	Battery     bool // a friend wants to know when it is low
 	BatteryFine bool // no friend has been told so since it recovered
+
+	// These are not stored.
+	Stop  Stop
+	Power Power // of the leading device's last report
 }
 
 // NearWatch is a friend whose approach the user wants to know of.
@@ -53,9 +57,12 @@ type Observation struct {
 	Rev    uint64 // Fence.Rev
 	Before Millis // the last fix on the previous side
 	Quiet  bool   // the first side of a place is no event
-	Stays  bool   // only Shares has changed
+	Stays  bool   // only Shares or Doubts has changed
+	Doubts uint8  // Fence.Doubts
+	// Covered is set if the user crossed a smaller place at the same time, so this one causes no notification.
+	Covered bool
 
-	Friend UserID // of NearAlert
+	Friend UserID // of NearAlert; of SOSAlert, a new friend
 
 	Fix, Cell *Position // of SOSAlert: as `exact` and `area` friends see the user; nil = unchanged
 	Repeat    bool      // of SOSAlert: friends who were told before are told again

@@ -15,11 +15,29 @@ type Alerts interface {
 	// no longer exist.
 	Observe(ctx context.Context, all []*presence.Observation, rules AlertRules) error
 	// SetSOS starts or ends the SOS of o.User, and returns with how many friends that user shares.
+	// Starting one that is on notifies them again, at most once in presence.SOSRepeat.
 	SetSOS(ctx context.Context, o *presence.Observation, rules AlertRules) (friends int, err error)
 	// ActiveSOS returns the viewer's own SOS, and those of friends who share with the viewer.
 	ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]presence.Alert, error)
 	// SOSAudience returns the users whose SOS is on, and their friends, in order.
 	SOSAudience(ctx context.Context) ([]presence.UserID, error)
+}
+
+// SOSCalls tells the sender of an SOS what has become of it.
+type SOSCalls interface {
+	// SOSRecipients returns the friends who receive the user's SOS.
+	SOSRecipients(ctx context.Context, user presence.UserID, now presence.Millis) ([]SOSRecipient, error)
+	// MarkSOSSeen returns ErrNotFound unless the viewer was told of an SOS that is on.
+	MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules AlertRules) error
+	// RemindOfSOS queues a notification for some of the senders who are due one; see presence.SOSReminder.
+	RemindOfSOS(ctx context.Context, now presence.Millis) error
+}
+
+// SOSRecipient is a friend who receives an SOS.
+type SOSRecipient struct {
+	User       presence.UserID
+	Subscribed bool // to Web Push
+	Hides      bool // from the sender
 }
 
 // AlertRules are the settings under which alerts are made.
@@ -51,6 +69,25 @@ type Geofences interface {
 	TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error)
 }
 
+// PlaceOffers keeps the places that users offer to friends. An offer ends with its circle and with the friendship.
+type PlaceOffers interface {
+	// SetOffer makes or withdraws an offer. It is idempotent. ErrNotFound if there is no such place or friend.
+	SetOffer(ctx context.Context, sender presence.UserID, place presence.PlaceID, to presence.PublicID, on bool) error
+	// Offers returns at most presence.MaxOffers of those made to the user.
+	Offers(ctx context.Context, user presence.UserID) ([]presence.PlaceOffer, error)
+	// AcceptOffer is PutGeofence of a copy with the offer's id. start must not block. ErrNotFound, ErrTooMany.
+	AcceptOffer(ctx context.Context, user presence.UserID, id presence.PlaceID, start func(presence.Geofence) *presence.Fence, now presence.Millis) (presence.OwnPlace, error)
+	// DeclineOffer returns ErrNotFound if there is none.
+	DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error
+}
+
+// FriendPlaces lists the places at which friends may have been seen last.
+type FriendPlaces interface {
+	// FriendPlaces returns the geofences of the viewer's friends whatever they share, the smallest
+	// of each first. Since is when the circle was set.
+	FriendPlaces(ctx context.Context, viewer presence.UserID) ([]Visit, error)
+}
+
 // Visit is a friend at a place. The viewer must not be shown the circle.
 type Visit struct {
 	User presence.PublicID
@@ -68,6 +105,14 @@ type AlertChoices interface {
 	DueSilences(ctx context.Context, now presence.Millis, limit int) ([]Silence, error)
 	// SettleSilences stores the checks, and queues a notification for each that has Notify set.
 	SettleSilences(ctx context.Context, all []Silence, now presence.Millis) error
+}
+
+// AlertDefaults keeps the choice that a user has made for all friends.
+type AlertDefaults interface {
+	// ChooseForAll replaces the choices for all friends. Later friends get it too, unless they are imported.
+	ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error
+	// DefaultChoice returns the last choice of ChooseForAll, or ErrNotFound.
+	DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error)
 }
 
 // Silence is the check whether a friend has fallen silent, as far as Viewer may know.

@@ -61,6 +61,7 @@ type Change struct {
 
 	Watchlist presence.UserID `cbor:",omitempty"` // has changed
 	Alerted   *Alerted        `cbor:",omitempty"`
+	Offers    presence.UserID `cbor:",omitempty"` // the places offered to this user have changed
 }
 
 // UserRef names a user by both ids.

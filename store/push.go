@@ -28,6 +28,12 @@ type Push interface {
 	PushOverflows() int64
 }
 
+// PushTests lets users try their notifications.
+type PushTests interface {
+	// QueuePushTest queues a presence.TestAlert for each of the user's subscriptions.
+	QueuePushTest(ctx context.Context, user presence.UserID, now presence.Millis) error
+}
+
 // PushSubscription is a stored subscription.
 type PushSubscription struct {
 	presence.PushSubscription

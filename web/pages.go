@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 )
 
 //go:embed dist
@@ -32,6 +33,9 @@ type Options struct {
 	// RadiusM and MaxRadiusM are the default and the largest radius of a view, in metres.
 	// The page states them to users.
 	RadiusM, MaxRadiusM float64
+	// LastKnown is how long friends keep a last position; Push says that notifications are configured.
+	LastKnown time.Duration
+	Push      bool
 }
 
 // Validate says what is wrong with o, if anything.
@@ -77,6 +81,8 @@ type pageConfig struct {
 	PublicURL bool       `json:"publicURL,omitempty"`
 	Radius    float64    `json:"radius,omitempty"`
 	MaxRadius float64    `json:"maxRadius,omitempty"`
+	LastKnown float64    `json:"lastKnown,omitempty"` // seconds
+	Push      bool       `json:"push,omitempty"`
 	Tiles     *pageTiles `json:"tiles,omitempty"`
 }
 
@@ -91,7 +97,7 @@ func Pages(o Options) http.Handler {
 	if o.Validate() != nil {
 		o.TilesURL = ""
 	}
-	cfg := pageConfig{Dev: o.Dev, Nodes: o.Nodes, PublicURL: o.PublicURL, Radius: o.RadiusM, MaxRadius: o.MaxRadiusM}
+	cfg := pageConfig{Dev: o.Dev, Nodes: o.Nodes, PublicURL: o.PublicURL, Radius: o.RadiusM, MaxRadius: o.MaxRadiusM, LastKnown: o.LastKnown.Seconds(), Push: o.Push}
 	if o.TilesURL != "" {
 		cfg.Tiles = &pageTiles{URL: o.TilesURL, Attribution: o.TilesAttribution}
 	}

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -34,6 +35,16 @@ func appendSOS(b []byte, a *presence.Alert) []byte {
 		return b
 	}
 	b = strconv.AppendInt(append(b, `,"since":`...), int64(a.Since), 10)
+	if a.Pressed != 0 {
+		b = strconv.AppendInt(append(b, `,"pressed":`...), int64(a.Pressed), 10)
+	}
+	if a.SeenBy != "" {
+		b = append(b, `,"seen":[`...)
+		for user := range strings.FieldsSeq(a.SeenBy) {
+			b = append(appendString(b, user), ',')
+		}
+		b[len(b)-1] = ']'
+	}
 	if !a.Located {
 		return b
 	}
@@ -46,7 +57,16 @@ func appendSOS(b []byte, a *presence.Alert) []byte {
 }
 
 // AppendSOSOK appends the `ok` of an `sos` message. friends is the number who are told.
-func AppendSOSOK(b []byte, id string, friends int) []byte {
-	b = appendID(append(b, `{"type":"ok"`...), id)
-	return append(strconv.AppendInt(append(b, `,"friends":`...), int64(friends), 10), '}')
+func AppendSOSOK(b []byte, id string, friends int) []byte { return AppendSOSReach(b, id, friends, -1) }
+
+// AppendSOSReach is AppendSOSOK with the number of friends who can be reached now, unless that is negative.
+func AppendSOSReach(b []byte, id string, friends, reachable int) []byte {
+	b = strconv.AppendInt(append(appendID(append(b, `{"type":"ok"`...), id), `,"friends":`...), int64(friends), 10)
+	if reachable >= 0 {
+		b = strconv.AppendInt(append(b, `,"reachable":`...), int64(reachable), 10)
+	}
+	return append(b, '}')
 }
+
+// AppendOffers appends an `offers` frame.
+func AppendOffers(b []byte) []byte { return append(b, `{"type":"offers"}`...) }

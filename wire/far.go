@@ -17,8 +17,10 @@ func AppendFar(b []byte, full bool, far []presence.Near, gone []presence.Gone) [
 		n := &far[i]
 		// Not shared(): the first encoding of a position marks its delivery to a near friend.
 		b = appendPosition(b, n.Position)
-		b = appendNumber(b, `,"distance_m":`, float64(n.Distance), 1)
-		b = appendScaled(append(b, `,"bearing_deg":`...), tenths(n.Bearing), 1)
+		if presence.IsSet(n.Distance) { // the viewer has a position
+			b = appendNumber(b, `,"distance_m":`, float64(n.Distance), 1)
+			b = appendScaled(append(b, `,"bearing_deg":`...), tenths(n.Bearing), 1)
+		}
 		b = append(appendNumber(b, `,"error_m":`, presence.FarError(n), 1), '}')
 	}
 	b = append(b, `],"gone":[`...)

@@ -25,6 +25,7 @@ const (
 	Pong
 	Far
 	SOS
+	Lead
 	typeCount
 )
 
@@ -39,6 +40,7 @@ func TypeCount() Type { return typeCount }
 var typeNames = [typeCount]string{
 	Connect: "connect", Fix: "fix", Fixes: "fixes", Still: "still", Radius: "radius", Friend: "friend",
 	Share: "share", Strangers: "strangers", Room: "room", Token: "token", Pong: "pong", Far: "far", SOS: "sos",
+	Lead: "lead",
 }
 
 // String is the type as clients write it; "" for NoType.

@@ -8,10 +8,8 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-const (
-	sosEvery = presence.Millis(10_000)      // the least time between two positions of an SOS
-	lowEvery = presence.Millis(10 * 60_000) // and between two observations of a low battery
-)
+// lowEvery is the least time between two observations of a low battery.
+const lowEvery = presence.Millis(10 * 60_000)
 
 // alerts exists only for a user with something to watch (U25). See docs/design/alerts.md.
 type alerts struct {
@@ -26,7 +24,8 @@ type alerts struct {
 // empty is also true of a list without entries, which is kept only so that its Rev can reject
 // an older list from a read that is still under way.
 func (a *alerts) empty() bool {
-	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && a.lowAt == 0
+	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && a.lowAt == 0 &&
+		a.Stop == presence.Stop{} && a.Power == presence.Power{}
 }
 
 // watchlistState is the reads of the list. They may precede the user's alerts.
@@ -41,9 +40,11 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 	switch m := m.(type) {
 	case *actors.WatchlistChanged:
 		t.readWatchlist()
+	case *actors.Closing:
+		t.endPlaces()
 	case *actors.AskPosition:
-		cell, loading := t.cellShown()
-		t.out.Reply(m.Ask, actors.OwnPosition{Fix: t.position, Cell: cell, Shares: t.shareRev(), Trusted: t.trusted(), Loading: loading})
+		fix, cell, loading := t.sosPosition()
+		t.out.Reply(m.Ask, actors.OwnPosition{Fix: fix, Cell: cell, Shares: t.shareRev(), Trusted: t.trusted() && t.guide() == t.leader(), Loading: loading})
 	case *actors.Result:
 		if _, ok := m.Request.(actors.ReadWatchlist); !ok {
 			return false
@@ -77,8 +78,14 @@ func (t *turn) watch(list *presence.Watchlist) {
 	}
 	next := &alerts{Watchlist: *list.Clone()}
 	if was != nil {
+		if len(next.Fences) > 0 {
+			next.Stop = was.Stop
+		}
+		if !next.Empty() {
+			next.Power = was.Power
+		}
 		for i, f := range next.Fences {
-			if j := slices.IndexFunc(was.Fences, func(w presence.Fence) bool { return w.Rev == f.Rev && w.TS >= f.TS }); j >= 0 {
+			if j := slices.IndexFunc(was.Fences, func(w presence.Fence) bool { return w.Rev == f.Rev && max(w.TS, w.Last) >= f.TS }); j >= 0 {
 				next.Fences[i] = was.Fences[j]
 			}
 		}
@@ -89,6 +96,9 @@ func (t *turn) watch(list *presence.Watchlist) {
 		}
 	}
 	t.more().alerts = next
+	if t.marked(listRead) && len(next.Fences) > 0 && (was == nil || len(was.Fences) == 0) { // a fix may have overtaken the first place
+		t.notePosition(next.Power)
+	}
 }
 
 func (s *State) watching() *alerts {
@@ -127,9 +137,10 @@ func (t *turn) fresh() bool {
 	return t.now < presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
 }
 
-// finishAlerts ends every turn of a user who has a list.
-func (t *turn) finishAlerts(a *alerts, m actors.Message) {
-	if a.Empty() || t.stopped() {
+// finishAlerts ends every turn of a user who has extra state.
+func (t *turn) finishAlerts(m actors.Message) {
+	a := t.extra.alerts
+	if a == nil || a.Empty() || t.stopped() {
 		return
 	}
 	var from presence.UserID
@@ -145,7 +156,7 @@ func (t *turn) finishAlerts(a *alerts, m actors.Message) {
 		t.updateSOS(a)
 	}
 	switch {
-	case !t.ready || t.settling(): // it is not known yet who is in range
+	case t.located && (!t.ready || t.settling()): // it is not known yet who is in range
 		a.checked = false
 	case from != 0 && a.checked:
 		if w := a.nearWatch(from); w != nil {
@@ -153,49 +164,13 @@ func (t *turn) finishAlerts(a *alerts, m actors.Message) {
 		}
 	default:
 		a.checked = true
-		t.checkFences(a, t.now)
+		places := placeTurn{turn: t, alerts: a}
+		places.followTrail()
+		places.checkPlaces()
 		t.checkBattery(a)
 		for i := range a.Near {
 			t.checkNear(&a.Near[i])
 		}
-	}
-}
-
-// checkFences records the crossings up to the given time, departures first.
-func (t *turn) checkFences(a *alerts, until presence.Millis) {
-	trusted, shares := t.trusted(), t.shareRev()
-	var arrivals []*presence.Observation
-	for i := range a.Fences {
-		f := &a.Fences[i]
-		if !(trusted && f.Observe(t.position, shares, t.now)) && !f.Confirmed(trusted && t.still, until) {
-			continue
-		}
-		if o := f.Cross(shares); o.On && !o.Quiet {
-			arrivals = append(arrivals, o)
-		} else {
-			t.observe(o)
-		}
-	}
-	for i := range a.Fences {
-		if f := &a.Fences[i]; f.Due != 0 && len(arrivals) > 0 { // the arrival confirms it
-			t.observe(f.Cross(shares))
-		} else {
-			t.wakeBy(f.Due)
-		}
-		if o := a.Fences[i].Stay(a.Widened); o != nil {
-			t.observe(o)
-		}
-	}
-	for _, o := range arrivals {
-		t.observe(o)
-	}
-}
-
-// endDepartures records the pending departures of a session that ends. An app that connects
-// for each fix would otherwise never leave.
-func (t *turn) endDepartures() {
-	if a := t.watching(); a != nil && a.checked {
-		t.checkFences(a, t.now+presence.DepartureDelay)
 	}
 }
 
@@ -204,9 +179,12 @@ func (t *turn) checkBattery(a *alerts) {
 		return
 	}
 	level := t.position.Battery
-	if low := level <= presence.BatteryLow; low && (a.BatteryFine || t.now >= a.lowAt) || level >= presence.BatteryRecovered && !a.BatteryFine {
+	if a.Power.Known {
+		level = a.Power.Level
+	}
+	if low := level <= presence.BatteryLow && !a.Power.Charging; low && (a.BatteryFine || t.now >= a.lowAt) || level >= presence.BatteryRecovered && !a.BatteryFine {
 		a.BatteryFine, a.lowAt = !low, t.now+lowEvery
-		t.observe(&presence.Observation{Kind: presence.BatteryAlert, On: low, TS: t.position.TS, Shares: t.shareRev()})
+		t.out.Call(t.witness(&presence.Observation{Kind: presence.BatteryAlert, On: low, TS: t.position.TS, Shares: t.shareRev()}))
 	}
 }
 
@@ -230,8 +208,8 @@ func (t *turn) checkNear(w *presence.NearWatch) {
 	}
 }
 
-// observe records a change of the user's own, with the friends who are close enough to know.
-func (t *turn) observe(o *presence.Observation) {
+// witness adds the user, and the friends who are close enough to know, to a change of the user's own.
+func (t *turn) witness(o *presence.Observation) *presence.Observation {
 	o.User, o.Everywhere = t.id, t.cfg.Far
 	for i := 0; i < len(t.active) && !o.Everywhere; i++ {
 		f := &t.active[i]
@@ -243,33 +221,5 @@ func (t *turn) observe(o *presence.Observation) {
 			o.InRange = append(o.InRange, f.id())
 		}
 	}
-	t.out.Call(o)
-}
-
-// cellShown returns what `area` friends see, or whether that is still being read or stored.
-func (t *turn) cellShown() (cell *presence.Position, loading bool) {
-	switch {
-	case !t.located || !t.ready:
-		return nil, t.located
-	case t.area == nil || !t.area.on:
-		return nil, false
-	case !t.areaShown():
-		return nil, true
-	}
-	return t.positionFor(presence.Area), false
-}
-
-// updateSOS records the position of an SOS.
-func (t *turn) updateSOS(a *alerts) {
-	if t.located && !t.ready {
-		return
-	}
-	cell, _ := t.cellShown()
-	switch moved := t.position != a.fix; {
-	case cell != a.cell, moved && t.now >= a.sosAt:
-		a.fix, a.cell, a.sosAt = t.position, cell, t.now+sosEvery
-		t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: a.fix, Cell: cell})
-	case moved:
-		t.wakeBy(a.sosAt)
-	}
+	return o
 }

@@ -104,6 +104,7 @@ func (t *turn) takeOver(c *actors.Carried) {
 	t.mingle()
 	t.resumeAudience(c.Audience)
 	t.watch(c.Watchlist)
+	t.marks |= listRead
 	t.repack = true
 	t.rearm()
 	t.settle()

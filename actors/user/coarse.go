@@ -33,14 +33,18 @@ func (t *turn) takeCoarse(first bool) {
 
 // endVague makes the precise fix that follows begin the view, as a first fix does.
 func (t *turn) endVague() {
-	t.vague, t.located, t.ready = false, false, false
+	t.vague, t.located = false, false
 	if a := t.area; a != nil {
 		a.shown, a.coarse = nil, nil
 	}
 }
 
 // standpoint is from where far friends are measured: at, unless a coarse fix rules that out.
+// It is zero for a user without a position.
 func (s *State) standpoint() geo.Point {
+	if !s.located {
+		return geo.Point{}
+	}
 	if p := s.position; p.At != s.at && geo.Distance(p.At, s.at) > float64(p.Accuracy) {
 		return p.At
 	}

@@ -31,6 +31,7 @@ type device struct {
 	radius   float32 // metres, as its connection requested; 0 = none
 	accuracy uint16  // of the anchor, metres; 0 = unknown
 	flags    deviceFlags
+	doubts   uint8 // consecutive fixes away from the anchor that may be strays
 }
 
 type deviceFlags uint8
@@ -41,7 +42,16 @@ const (
 	halted                           // its last report was a still, or repeated its position
 	mocked                           // its newest fix is marked as mock
 	watching                         // its connection is pushed the user's own position
+	carried                          // it has ever moved
+	guides                           // places follow it, although it does not lead
+	claiming                         // the user has chosen it; unless it leads, its next fix does
 )
+
+// deviceList is the devices of a user who has several.
+type deviceList struct {
+	all    []device
+	newest map[presence.DeviceID]presence.Fix // the last precise fix of those that do not lead
+}
 
 func (d *device) is(f deviceFlags) bool { return d.flags&f != 0 }
 
@@ -106,14 +116,17 @@ func (t *turn) device(id presence.DeviceID) *device {
 		return &t.firstDevice[0]
 	}
 	all := append(grown(t.devices(), 1), device{id: id})
-	t.moreDevices = &all
+	if t.moreDevices == nil {
+		t.moreDevices = &deviceList{newest: map[presence.DeviceID]presence.Fix{}}
+	}
+	t.moreDevices.all = all
 	return &all[len(all)-1]
 }
 
 // devices lists the user's devices. The list is valid until the next call of device.
 func (s *State) devices() []device {
 	if s.moreDevices != nil {
-		return *s.moreDevices
+		return s.moreDevices.all
 	}
 	return s.firstDevice[:s.marks&hasDevice]
 }
@@ -121,11 +134,12 @@ func (s *State) devices() []device {
 func (t *turn) forgetDevice() {
 	oldest := -1
 	for i := range t.devices() {
-		if t.devices()[i].conn == 0 && !t.devices()[i].is(leading) && (oldest < 0 || t.devices()[i].last < t.devices()[oldest].last) {
+		if t.devices()[i].conn == 0 && !t.devices()[i].is(leading|guides) && (oldest < 0 || t.devices()[i].last < t.devices()[oldest].last) {
 			oldest = i
 		}
 	}
-	*t.moreDevices = slices.Delete(t.devices(), oldest, oldest+1) // MaxConns < MaxDevices: there is one
+	delete(t.moreDevices.newest, t.devices()[oldest].id)
+	t.moreDevices.all = slices.Delete(t.devices(), oldest, oldest+1) // MaxConns < MaxDevices: there is one
 }
 
 // note takes in that d has reported over conn, and how often its app does. A report
@@ -211,7 +225,7 @@ func (t *turn) gone(conn presence.ConnID) bool {
 	for i := range t.devices() {
 		if t.devices()[i].conn == conn && conn != 0 {
 			t.devices()[i].conn, t.devices()[i].radius = 0, 0
-			t.devices()[i].mark(watching, false)
+			t.devices()[i].mark(watching|claiming, false)
 			t.conns--
 			return true
 		}

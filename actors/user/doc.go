@@ -82,8 +82,8 @@
 //	U24 With LastKnown: a friend who is neither in the view nor has a live pin stays in
 //	    the far list with the last position that the viewer was allowed to see during
 //	    this friendship. Nothing that the friend reports while hiding changes it.
-//	U25 Only a precise, confirmed position that was reported to this session, or handed over
-//	    to it, moves the user into or out of a place. A user without a watchlist does no
+//	U25 Only precise fixes of the device that moved last move the user into or out of a
+//	    place, and none that is restored after a crash. A user without a watchlist does no
 //	    work for alerts.
 //
 // With Cached, where every user is stands in the location cache as exactly as it

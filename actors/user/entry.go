@@ -129,7 +129,7 @@ func (t *turn) onCacheLost(m *actors.CacheLost) {
 	}
 	t.cache(true)
 	switch x := t.extra; {
-	case !t.located:
+	case !t.located && !t.ready:
 	case x != nil && x.syncing != nil && x.syncing.sought == nil:
 		x.syncing.doubted = true
 	case x != nil && x.unread: // it may have been waiting for the cache, with ever longer pauses

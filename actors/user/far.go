@@ -61,6 +61,9 @@ func (t *turn) openFar() *farView {
 	if x.far == nil {
 		x.far = &farView{pins: map[presence.UserID]*pin{}, renewAt: t.now + subscriptionRenewal, settleBy: t.now + farSettle}
 		x.far.last.byFriend = map[presence.UserID]*lastPin{}
+		if !t.located && !t.ready { // the list needs no position
+			t.beginView()
+		}
 	}
 	return x.far
 }

@@ -227,7 +227,7 @@ func (s farScene) toggle(p *person) {
 func (s farScene) comparePins(viewer *person, near map[presence.PublicID]bool) {
 	viewer = evenIfCoarse(viewer)
 	everywhere := *viewer
-	everywhere.radius = 30_000_000
+	everywhere.located, everywhere.radius = true, 30_000_000 // the list needs no position
 	lapsed := s.cfg.Cached && s.now()-viewer.heard >= presence.Millis(s.cfg.StaleAfter.Milliseconds())
 	for _, c := range viewer.conns {
 		screen := s.screens[c.conn]
@@ -292,7 +292,7 @@ func (s farScene) comparePin(viewer, friend *person, pin *presence.Near) {
 	from := func(p geo.Point) bool {
 		return math.Abs(geo.Distance(p, at)-float64(pin.Distance)) <= 0.011*float64(pin.Distance)
 	}
-	if !from(viewer.at) && !from(viewer.coarse) {
+	if viewer.located != presence.IsSet(pin.Distance) || viewer.located && !from(viewer.at) && !from(viewer.coarse) {
 		s.fail("%s is %.0f m from %s, not %.0f m", viewer.public, geo.Distance(viewer.at, at), friend.public, pin.Distance)
 	}
 }

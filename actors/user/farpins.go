@@ -82,7 +82,7 @@ func (t *turn) reviewPins(v *farView, m actors.Message) {
 // reviewPin subscribes to f if the user may see f, and updates the pin. f may be nil.
 func (t *turn) reviewPin(v *farView, f *friend, renew bool) {
 	switch {
-	case f == nil, !t.located, !t.ready:
+	case f == nil, !t.ready:
 		return
 	case t.cfg.Mutual && t.modeTo(f) == presence.None:
 		t.dropPin(f.id(), presence.Hidden)
@@ -137,18 +137,21 @@ func (t *turn) placePin(v *farView, f *friend, p *pin) {
 		v.hide(p, presence.Away)
 	case t.now >= expires:
 		v.hide(p, presence.Silent)
-	case p.shown.Position == nil && !t.vague && !f.vague() && t.to(f) <= float64(t.radius): // about to enter the near view
+	case p.shown.Position == nil && t.precise() && !f.vague() && t.to(f) <= float64(t.radius): // about to enter the near view
 	default:
 		v.show(p, t.standpoint())
 	}
 }
 
 func (v *farView) show(p *pin, from geo.Point) {
-	if p.shown.Position == p.position && geo.Distance(from, p.shownFrom) <= pinDrift*float64(p.shown.Distance) {
+	if p.shown.Position == p.position && (from == p.shownFrom || geo.Distance(from, p.shownFrom) <= pinDrift*float64(p.shown.Distance)) {
 		return
 	}
 	at := p.position.At
 	item := presence.Near{Position: p.position, Distance: float32(geo.Distance(from, at)), Bearing: float32(geo.Bearing(from, at))}
+	if from == (geo.Point{}) {
+		item.Distance, item.Bearing = presence.Unset(), presence.Unset()
+	}
 	entered := p.shown.Position == nil
 	p.shown, p.shownFrom = item, from
 	item.Entered = entered

@@ -15,6 +15,7 @@ type extra struct {
 	shareState
 	partingState
 	roomState
+	trailState
 	watchlistState // shares a word with handoverState
 	handoverState
 
@@ -36,6 +37,7 @@ func (x *extra) empty() bool {
 		x.shareState.empty() &&
 		x.partingState.empty() &&
 		x.roomState.empty() &&
+		x.trailState.empty() &&
 		x.watchlistState.empty() &&
 		x.handoverState.empty() &&
 		x.meeting.empty() &&

@@ -79,9 +79,12 @@ func (t *turn) resume(c *actors.Checkpoint) {
 		t.trackInRooms()
 	}
 	for _, was := range c.Devices {
+		t.device(was.ID) // so that the list exists
+	}
+	for _, was := range c.Devices {
 		d := t.device(was.ID)
 		d.seq, d.last, d.sent, d.heard, d.every = was.Seq, was.Last, was.Sent, was.Heard, was.Every
-		d.resumeMotion(&was.Motion)
+		t.resumeMotion(d, &was.Motion)
 	}
 	if t.marks &^= recalled; c.Recalled {
 		t.marks |= recalled
@@ -96,6 +99,10 @@ func (t *turn) resume(c *actors.Checkpoint) {
 		t.position.Lasts = c.Lasts // nobody has been shown it yet
 	}
 	t.markRestored(c.Restored || len(c.Devices) == 0)
+	t.withholdStale()
+	if c.Carried == nil { // an arrival may have been pending
+		t.notePosition(presence.Power{})
+	}
 	if t.settling() {
 		t.extra.resumed, t.extra.settleBy = c, t.now+resumeRead
 	}
@@ -172,14 +179,14 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 		c.Until = max(c.Until, t.now+millis(t.cfg.Grace))
 	}
 	if p := t.position; p != nil {
-		fix := presence.Fix{At: p.At, TS: p.TS, Accuracy: p.Accuracy, Speed: p.Speed, Heading: p.Heading, Battery: p.Battery}
+		fix := fixOf(p)
 		if t.precise() && fix.Coarse() {
 			c.Fixes = append(c.Fixes, presence.Fix{At: t.at, TS: p.TS})
 		}
 		c.Fixes = append(c.Fixes, fix)
 	}
 	for _, d := range t.devices() {
-		c.Devices = append(c.Devices, actors.DeviceCheckpoint{ID: d.id, Seq: d.seq, Last: d.last, Sent: d.sent, Heard: d.heard, Every: d.every, Motion: d.motion()})
+		c.Devices = append(c.Devices, actors.DeviceCheckpoint{ID: d.id, Seq: d.seq, Last: d.last, Sent: d.sent, Heard: d.heard, Every: d.every, Motion: t.motion(&d)})
 	}
 	if t.resuming() {
 		c.Near = slices.Clone(t.extra.resumed.Near)

@@ -42,7 +42,7 @@ type held struct {
 // jumps reports whether fix is out of reach of d, which sent its previous fix since ago.
 // A fix that confirms or contradicts an earlier jump ends it.
 func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {
-	from := d.anchor.at
+	from := t.newestOf(d)
 	switch {
 	case byHand(fix):
 		d.jump = nil
@@ -53,9 +53,7 @@ func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {
 		return false
 	case d.jump != nil:
 		from = d.jump.from
-	case d.is(leading) && t.precise():
-		from = t.at
-	case !d.anchor.known():
+	case from == geo.Point{}:
 		return false
 	}
 	distance, elapsed := geo.Distance(from, fix.At), since
@@ -146,7 +144,7 @@ func (t *turn) confirmByRest(d *device) {
 	}
 	d.jump = nil
 	if p := t.position; p.At == t.at {
-		d.track(&presence.Fix{At: p.At, TS: p.TS, Accuracy: p.Accuracy})
+		t.track(d, &presence.Fix{At: p.At, TS: p.TS, Accuracy: p.Accuracy})
 	}
 	if t.noteJump() {
 		t.trackArea()

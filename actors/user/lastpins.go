@@ -135,7 +135,7 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 		t.readLastPins(v, commitDelay)
 	}
 	switch {
-	case !t.located || !t.ready || !t.last.loaded:
+	case !t.ready || !t.last.loaded:
 	case only != 0 && !outdated:
 		t.placeLastPin(v, only)
 	default:
@@ -166,7 +166,7 @@ func (t *turn) placeLastPin(v *farView, id presence.UserID) {
 		v.hide(&l.pin, presence.Away)
 	case t.now < l.Lingers && l.pin.shown.Position != l.offline:
 		// A friend who had disconnected instead would still be live, in one list or the other.
-		if t.vague || l.Position.Coarse() || geo.Distance(t.at, l.Position.At) > float64(t.radius) {
+		if !t.precise() || l.Position.Coarse() || geo.Distance(t.at, l.Position.At) > float64(t.radius) {
 			l.pin.position = l.Position
 			v.show(&l.pin, from)
 		} else {

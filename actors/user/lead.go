@@ -1,121 +1,84 @@
 package user
 
 import (
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// One device leads: only its fixes move the user (U17). Reports of the others keep the
-// user present. docs/design/position.md gives the reasons for these values.
+// One device leads: only its fixes move the user (U17). Places follow the device that moved
+// last, which is the same one unless another has stood in for it. See docs/design/position.md.
+
 const (
-	leastMove       = 50  // metres
-	assumedAccuracy = 15  // metres, of a fix that states none
-	noiseMargin     = 100 // metres added to the accuracies, at most
-	restingSpeed    = 0.3 // m/s between two fixes
-	travelSpeed     = 2   // m/s, as reported by the device
-	// movingFor is how long a device counts as moving after a move, at least.
-	movingFor = presence.Millis(2 * 60_000)
+	// absence is the silence after which a report means that somebody has picked the device up.
+	absence = presence.Millis(3_600_000)
+	// together is the distance in metres within which two devices are at one spot.
+	together = 250
 )
 
-// anchor is the fix from which the movement of a device is measured. It stays put while
-// fixes scatter around it, so slow movement adds up and noise does not.
-type anchor struct {
-	at geo.Point       // zero = not known
-	ts presence.Millis // 0 = the device has never sent a precise fix
+// silence is the time before a report of a device.
+type silence struct {
+	previous presence.Millis // when it reported before; 0 = never
+	wasStale bool
 }
 
-func (a anchor) known() bool { return a.at != geo.Point{} }
+func (t *turn) silenceOf(d *device) silence { return silence{d.heard, d.heard != 0 && t.stale(d)} }
 
 // evidence is what a report says in favour of its device.
 type evidence struct {
-	first     bool            // its first precise fix ever
-	moved     bool            // it left its anchor
-	byHand    bool            // the user chose the position
-	wasMoving bool            // before this report
-	previous  presence.Millis // when it reported before
+	silence
+	first     bool // its first precise fix ever
+	moved     bool // it left its anchor
+	away      bool // it may have
+	byHand    bool // the user chose the position
+	wasMoving bool // before this report
+	together  bool // it was where the user is
 }
 
 // leader returns the leading device, or nil before the first fix.
-func (s *State) leader() *device {
+func (s *State) leader() *device { return s.deviceThat(leading) }
+
+// guide returns the device that places follow, or nil before the first fix.
+func (s *State) guide() *device {
+	if d := s.deviceThat(guides); d != nil {
+		return d
+	}
+	return s.leader()
+}
+
+func (s *State) deviceThat(is deviceFlags) *device {
 	for i := range s.devices() {
-		if s.devices()[i].is(leading) {
+		if s.devices()[i].is(is) {
 			return &s.devices()[i]
 		}
 	}
 	return nil
 }
 
-// track takes a precise, plausible fix into the anchor of d.
-func (d *device) track(fix *presence.Fix) (first, moved bool) {
-	first, moved = d.anchor.ts == 0, d.anchor.known() && d.differs(fix)
-	if moved || !d.anchor.known() || accuracyOf(fix) < float64(d.accuracy)/2 {
-		d.setAnchor(fix)
-		d.mark(hasMoved, moved)
-	}
-	return first, moved
-}
-
-func (d *device) setAnchor(fix *presence.Fix) {
-	d.anchor, d.accuracy = anchor{at: fix.At, ts: fix.TS}, 0
-	if fix.Accuracy > 0 {
-		d.accuracy = uint16(min(max(fix.Accuracy, 1), presence.CoarseAccuracy))
-	}
-}
-
-// anchorFix returns what is kept of the fix at the anchor.
-func (d *device) anchorFix() *presence.Fix {
-	unset := presence.Unset()
-	return &presence.Fix{
-		At: d.anchor.at, TS: d.anchor.ts, Accuracy: float32(d.accuracy), Mock: d.is(mocked),
-		Altitude: unset, Speed: unset, Heading: unset, Battery: unset,
-	}
-}
-
-// differs reports whether noise cannot explain the distance between fix and the anchor.
-func (d *device) differs(fix *presence.Fix) bool {
-	if byHand(fix) {
-		return fix.At != d.anchor.at
-	}
-	both := accuracyOf(fix) + accuracyOf(&presence.Fix{Accuracy: float32(d.accuracy)})
-	return geo.Distance(d.anchor.at, fix.At) > max(leastMove, both+min(both, noiseMargin))
-}
-
-func accuracyOf(fix *presence.Fix) float64 {
-	if fix.Accuracy > 0 {
-		return float64(fix.Accuracy)
-	}
-	return assumedAccuracy
-}
-
-// byHand reports whether fix was chosen rather than measured, and so has no error.
-func byHand(fix *presence.Fix) bool { return fix.Mock && !(fix.Accuracy > 0) }
-
-func (d *device) byHand() bool { return d.is(mocked) && d.accuracy == 0 }
-
-// moving reports whether d has moved recently. The window grows with its interval.
-func (t *turn) moving(d *device) bool {
-	window := max(movingFor, presence.Millis(d.pause)*3/2)
-	if d.is(leading) && t.now-d.heard < window && !t.still && t.position != nil && t.position.Speed >= travelSpeed {
-		return true
-	}
-	return d.is(hasMoved) && t.now-d.anchor.ts < window
-}
-
 func (t *turn) stale(d *device) bool {
 	return t.now >= presence.StaleAt(d.heard, millis(t.cfg.StaleAfter), presence.Lasts(presence.Millis(d.every)))
 }
 
-// yields reports whether leader gives way to another device that has just sent a fix.
-func (t *turn) yields(leader *device, e evidence) bool {
+// yields reports whether leader gives way to d, which has just reported.
+func (t *turn) yields(leader, d *device, e evidence) bool {
+	sos := t.sosOn()
 	switch {
-	case leader == nil, t.stale(leader), !t.precise():
+	case leader == nil, leader.anchor.ts == 0 && !t.precise(), d.chosen(), sos && d.is(claiming):
 		return true
-	case !e.first && !e.moved:
-		return false
-	case e.byHand, !t.moving(leader):
+	case sos: // the sender's screen may be off, while an app on the same phone goes on
+		return e.moved && (t.stale(leader) || e.together && leader.conn == 0 && !t.moving(leader))
+	case e.byHand && (e.first || e.moved):
+		return true
+	case d.is(guides) && (e.wasStale || d.is(carried) && (e.away || !leader.chosen())):
 		return true
 	case e.first:
-		return false
+		replaces := d.conn != 0 && (leader.conn == 0 || t.stale(leader))
+		mayMove := t.moving(leader) || leader.doubts > 0 && t.now-leader.heard < movingFor
+		return !mayMove && (replaces || !leader.is(carried) || e.together || t.now-leader.heard >= absence)
+	case !e.moved:
+		return d.conn != 0 && e.previous != 0 && t.now-e.previous >= absence && t.stale(leader)
+	case t.stale(leader), !t.moving(leader):
+		return true
 	}
 	// Both have moved. Two moving devices must not alternate, so the leader stays for as
 	// long as it keeps reporting movement.
@@ -123,37 +86,67 @@ func (t *turn) yields(leader *device, e evidence) bool {
 	return leader.is(halted) || leader.heard < e.previous && (!e.wasMoving || overdue)
 }
 
-// promote makes d the leading device.
+// chosen reports whether the user has asked for d to lead, over a connection that is still open.
+func (d *device) chosen() bool { return d.is(claiming) && d.conn != 0 }
+
+// promote makes d the leading device. Until it moves, places follow the one that they did.
 func (t *turn) promote(d *device) {
+	if guide := t.guide(); guide != nil && guide.anchor.ts != 0 {
+		guide.mark(guides, guide != d)
+	}
 	if old := t.leader(); old != nil {
-		old.mark(leading, false)
+		old.mark(leading|claiming, false)
+		if p := t.position; t.moreDevices != nil && p != nil && !p.Coarse() {
+			t.moreDevices.newest[old.id] = fixOf(p)
+		}
 	}
 	d.mark(leading, true)
 	t.dropHeld()
 	t.leadChanged = true
 }
 
-// weigh decides what the newest fix of d does. previous is when d reported before, and
-// since is the time between its last two fixes. It reports whether d leads, and whether
-// the fix is an impossible jump.
-func (t *turn) weigh(d *device, fix *presence.Fix, previous, since presence.Millis) (leads, jumps bool) {
-	e := evidence{previous: previous, byHand: byHand(fix), wasMoving: t.moving(d)}
+func fixOf(p *presence.Position) presence.Fix {
+	return presence.Fix{At: p.At, TS: p.TS, Accuracy: p.Accuracy, Speed: p.Speed, Heading: p.Heading, Battery: p.Battery}
+}
+
+// followLeader makes places follow the leading device.
+func (t *turn) followLeader() {
+	if d := t.deviceThat(guides); d != nil {
+		d.mark(guides, false)
+		t.leadChanged = true
+	}
+}
+
+// weigh decides what the newest fix of d does. since is the time between its last two fixes.
+// It reports whether d leads, and whether the fix is an impossible jump.
+func (t *turn) weigh(d *device, fix *presence.Fix, before silence, since presence.Millis) (leads, jumps bool) {
+	e := evidence{silence: before, byHand: byHand(fix)}
+	if !d.is(leading) {
+		from := fix.At
+		if d.anchor.known() {
+			from = d.anchor.at
+		}
+		e.wasMoving, e.together = t.moving(d), t.precise() && geo.Distance(from, t.at) <= together
+	}
 	if !fix.Coarse() {
-		jumps = t.jumps(d, fix, since)
-		if !jumps {
-			e.first, e.moved = d.track(fix)
+		if jumps = t.jumps(d, fix, since); !jumps {
+			e.away = !d.is(leading) && d.anchor.known() && d.differs(fix)
+			e.first, e.moved = t.track(d, fix)
 		}
 	}
 	d.mark(mocked, fix.Mock)
 	t.leadChanged = t.leadChanged || e.first
-	if !d.is(leading) && t.yields(t.leader(), e) {
+	if !d.is(leading) && t.yields(t.leader(), d, e) {
 		t.promote(d)
+	}
+	if d.is(leading) && (e.moved || e.byHand) {
+		t.followLeader()
 	}
 	return d.is(leading), jumps
 }
 
 // restOn handles a report of d that brings no new position.
-func (t *turn) restOn(d *device) {
+func (t *turn) restOn(d *device, before silence) {
 	d.mark(halted, true)
 	switch leader := t.leader(); {
 	case d == leader:
@@ -161,12 +154,35 @@ func (t *turn) restOn(d *device) {
 		t.confirmByRest(d)
 	case leader == nil, d.last == 0: // it has no position that could contradict the user's
 		t.rest()
+	case t.yields(leader, d, evidence{silence: before}) && t.leadFromRest(d):
 	case !t.stale(leader):
 		t.stayPresent()
-	case d.anchor.known():
-		t.promote(d)
-		d.jump = nil
-		t.heard, t.still = t.now, true
-		t.take(d.anchorFix(), 0)
+	}
+}
+
+// leadFromRest puts the user at the last fix of d, if that is known.
+func (t *turn) leadFromRest(d *device) bool {
+	fix, known := t.moreDevices.newest[d.id]
+	if !known {
+		if fix = *d.anchorFix(); !d.anchor.known() || d.doubts > 0 {
+			return false
+		}
+	}
+	t.promote(d)
+	d.jump = nil
+	t.heard, t.still = t.now, true
+	t.take(&fix, 0)
+	return true
+}
+
+// onTakeLead lets a device lead now, or else with its next report. Only another SOS takes the lead from an SOS.
+func (t *turn) onTakeLead(m *actors.TakeLead) {
+	if t.sosOn() && !m.SOS {
+		return
+	}
+	d := t.device(m.Device)
+	d.mark(claiming, true)
+	if !d.is(leading) && t.leader() != nil && (m.SOS || !t.stale(d)) {
+		t.leadFromRest(d)
 	}
 }

@@ -134,10 +134,15 @@ func (h *household) published(near ...bool) {
 func apart(t *testing.T) *household {
 	h := newHousehold(t)
 	h.report("tablet", 300)
+	h.report("phone", 32_800)
+	h.report("phone", 33_000, travelling)
 	h.report("phone", 33_000)
+	h.pass(3 * time.Minute)
 	h.published(true, false)
 	return h
 }
+
+func travelling(f *presence.Fix) { f.Speed = 1.4 }
 
 func TestU17_WhoTakesTheLead(t *testing.T) {
 	for name, run := range map[string]func(*household){
@@ -148,7 +153,7 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 				h.leads("phone", 33_000+400*float64(i))
 			}
 			h.published()
-			require.LessOrEqual(h.t, h.saves, 11, "80 fixes")
+			require.LessOrEqual(h.t, h.saves, 12, "80 fixes")
 		},
 		"not by noise, a coarse fix or one wrong fix": func(h *household) {
 			h.report("tablet", 340)
@@ -160,14 +165,14 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 			h.published()
 		},
 		"a device that moves, however slowly": func(h *household) {
-			for _, north := range []float64{320, 340, 360} {
+			for north := 320.0; north <= 400; north += 20 {
 				h.report("tablet", north)
 			}
-			h.leads("tablet", 360)
+			h.leads("tablet", 400)
 			h.published(true)
 		},
 		"not a new device while the leader moves": func(h *household) {
-			h.report("phone", 33_400)
+			h.report("phone", 33_400, travelling)
 			h.report("desk", 100)
 			h.pass(5 * time.Minute)
 			h.report("desk", 100)
@@ -183,23 +188,30 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 			h.report("tablet", 2500)
 			h.leads("tablet", 2500)
 		},
-		"a fix when the leader is stale": func(h *household) {
-			h.pass(9 * time.Minute)
-			h.report("tablet", 300)
-			h.leads("phone", 33_000)
-			h.pass(time.Minute)
-			h.report("tablet", 300)
-			h.leads("tablet", 300)
-		},
-		"a still when the leader is stale": func(h *household) {
-			for range 41 {
+		"not a device at rest when the leader is stale": func(h *household) {
+			for range 50 {
+				h.report("tablet", 300)
 				h.rest("tablet")
 			}
-			h.leads("tablet", 300)
-			require.Equal(h.t, h.history["tablet"][0].TS, h.self.Position.TS, "the fix keeps its time")
+			h.leads("phone", 33_000)
+			require.NotContains(h.t, h.hooks, "ann true")
+		},
+		"a new page, until the carried phone reports": func(h *household) {
+			h.report("laptop", 100)
+			h.leads("laptop", 100)
+			h.rest("phone")
+			h.leads("phone", 33_000)
+		},
+		"a page that the user has chosen, until the phone moves": func(h *household) {
+			h.world.Send(h.at("bob"), &actors.TakeLead{Device: "laptop"})
+			h.report("laptop", 100)
+			h.report("phone", 33_010)
+			h.leads("laptop", 100)
+			h.report("phone", 33_400)
+			h.leads("phone", 33_400)
 		},
 		"a position set by hand, until the phone moves on": func(h *household) {
-			h.report("phone", 33_400)
+			h.report("phone", 33_400, travelling)
 			h.report("tablet", 310, accuracy(0), func(f *presence.Fix) { f.Mock = true })
 			h.leads("tablet", 310)
 			require.True(h.t, h.self.Mock)
@@ -217,14 +229,16 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 		},
 		"a device that moved during a restart": func(h *household) {
 			h.restart()
-			h.report("tablet", 900)
+			h.report("tablet", 900, travelling)
 			h.leads("tablet", 900)
 		},
-		"any device after a restart that outlasts the leader": func(h *household) {
+		"not a device at rest after a restart that outlasts the leader": func(h *household) {
 			h.restart()
 			h.pass(11 * time.Minute)
+			h.hooks = nil
 			h.report("tablet", 300)
-			h.leads("tablet", 300)
+			require.Nil(h.t, h.self.Position)
+			h.published()
 		},
 	} {
 		t.Run(name, func(t *testing.T) { run(apart(t)) })
@@ -235,10 +249,9 @@ func TestU17_ChangeOfLeaderAtOnePlaceCausesNoEvent(t *testing.T) {
 	h := newHousehold(t)
 	h.report("tablet", 300)
 	h.report("phone", 310)
-	for range 6 {
-		h.pass(3 * time.Minute)
-		h.report("tablet", 300)
-	}
+	h.leads("phone", 310)
+	h.world.Send(h.at("bob"), &actors.TakeLead{Device: "tablet"})
+	h.pass(15 * time.Second)
 	h.leads("tablet", 300)
 	h.published(true)
 }
@@ -255,7 +268,7 @@ func TestU17_TheCarriedDeviceLeads(t *testing.T) {
 		for range 5 {
 			carried := rng.IntN(len(devices))
 			north[carried] += 300
-			h.report(devices[carried], north[carried])
+			h.report(devices[carried], north[carried], travelling)
 			for round := range 8 {
 				for _, i := range rng.Perm(len(devices)) {
 					switch rng.IntN(8) {
@@ -267,8 +280,10 @@ func TestU17_TheCarriedDeviceLeads(t *testing.T) {
 					noise := rng.Float64()*40 - 20
 					if i == carried && round < 3 {
 						north[i] += 300
+						h.report(devices[i], north[i]+noise, travelling)
+					} else {
+						h.report(devices[i], north[i]+noise)
 					}
-					h.report(devices[i], north[i]+noise)
 					require.Equal(t, devices[carried], h.self.Device, "seed %d", seed)
 					require.InDelta(t, north[carried], geo.Distance(h.home, h.self.Position.At), 21, "seed %d", seed)
 				}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -37,6 +38,7 @@ func (t *turn) lead() *presence.Lead {
 func (d *device) record() presence.LeadDevice {
 	return presence.LeadDevice{
 		ID: d.id, AnchorTS: d.anchor.ts, Moved: d.is(hasMoved), LastTS: d.last, Heard: d.heard, Every: presence.Millis(d.every),
+		Carried: d.is(carried), Guides: d.is(guides),
 	}
 }
 
@@ -50,9 +52,10 @@ func (t *turn) saveLead() {
 	}
 }
 
-// refreshLead has the record saved if a report of d is the leader's first in this period.
+// refreshLead has the record saved if a report of d is the leader's first in this period. Other
+// devices do so while the leader is stale.
 func (t *turn) refreshLead(d *device) {
-	if len(t.devices()) == 1 || !d.is(leading) {
+	if len(t.devices()) == 1 || !d.is(leading) && (t.leader() == nil || !t.stale(t.leader())) {
 		return
 	}
 	period := max(millis(t.cfg.StaleAfter)/savesPerStale, 1)
@@ -68,55 +71,84 @@ func (s *State) contested() bool {
 }
 
 // recall merges the stored record into a new session. The device that reported first has
-// led so far, and nobody has been told its position (U3). It keeps the lead only if it
-// would have taken it from the stored leader.
-func (t *turn) recall(stored *presence.Lead) {
-	if stored == nil || t.marked(recalled) || !t.precise() {
+// led so far. It keeps the lead only if it would have taken it from the stored leader.
+// untold is set if nobody has been told its position (U3).
+func (t *turn) recall(stored *presence.Lead, untold bool) {
+	if stored == nil || t.marked(recalled) {
+		return
+	}
+	known := slices.DeleteFunc(slices.Clone(stored.Devices), func(d presence.LeadDevice) bool { return t.now-d.Heard >= forgetAfter })
+	guide := max(0, slices.IndexFunc(known, func(d presence.LeadDevice) bool { return d.Guides }))
+	if !t.precise() { // a backlog may wait for places
+		if len(known) > 0 && len(t.devices()) > 0 {
+			t.followLeader()
+			t.device(known[guide].ID).mark(guides, true)
+		}
 		return
 	}
 	t.marks |= recalled
-	e := evidence{first: true, byHand: t.leader() != nil && t.leader().byHand()}
-	for i := range stored.Devices {
-		was := &stored.Devices[i]
-		if t.now-was.Heard >= forgetAfter {
-			continue
-		}
+	var first presence.DeviceID
+	e := evidence{first: true}
+	if d := t.leader(); d != nil {
+		first, e.byHand, e.moved = d.id, d.byHand(), d.is(hasMoved)
+	}
+	for i := range known {
+		was := &known[i]
 		d := t.device(was.ID)
-		if d.merge(was); d.is(leading) {
-			e.first, e.moved = was.AnchorTS == 0, d.is(hasMoved) && d.anchor.ts > was.AnchorTS
+		if away, moved := t.merge(d, was); d.is(leading) {
+			e.first, e.away, e.moved = was.AnchorTS == 0, away, e.moved || moved
+			e.silence = t.silenceOf(&device{heard: was.Heard, every: int32(was.Every)})
 		}
 	}
-	if len(stored.Devices) > 0 && t.now-stored.Devices[0].Heard < forgetAfter {
-		t.reinstate(&stored.Devices[0], e)
+	if len(known) > 0 {
+		t.followLeader()
+		if guide > 0 {
+			t.device(known[guide].ID).mark(guides, true)
+		}
+		if known[0].ID == stored.Devices[0].ID {
+			t.reinstate(&known[0], e, untold)
+		}
+		t.followLeader()
+		if d := t.device(known[guide].ID); !d.is(leading) && (t.leader() == nil || t.leader().id != first || !e.moved && !e.byHand) {
+			d.mark(guides, true)
+		}
 	}
 	// The record of a single device is only kept from expiring.
-	t.leadChanged = len(stored.Devices) != 1 || t.contested() || t.now-stored.Devices[0].Heard > forgetAfter/2
+	t.leadChanged = len(known) != 1 || t.contested() || t.now-known[0].Heard > forgetAfter/2 || t.device(known[0].ID).is(carried) != known[0].Carried
 }
 
-// merge adds what was stored of d to what this session knows.
-func (d *device) merge(was *presence.LeadDevice) {
+// merge adds what was stored of d to what this session knows, and reports whether d may have moved
+// in between, and whether it has.
+func (t *turn) merge(d *device, was *presence.LeadDevice) (away, moved bool) {
 	d.heard, d.every = max(d.heard, was.Heard), max(d.every, int32(was.Every))
+	d.mark(carried, d.is(carried) || was.Carried || was.Moved)
+	now, reported := d.anchorFix(), d.anchor.known()
+	if d.is(leading) && !t.position.Coarse() {
+		now = new(fixOf(t.position))
+		now.Mock = d.is(mocked)
+	}
+	if was.Anchor != nil && !d.is(hasMoved) {
+		d.setAnchor(was.Anchor)
+		d.mark(hasMoved, was.Moved)
+		if away = reported && d.differs(now); away {
+			_, moved = t.track(d, now)
+		}
+	} else if d.anchor.ts == 0 {
+		d.anchor.ts = was.AnchorTS
+	}
 	if d.last == 0 {
 		d.last = was.LastTS
 	}
-	switch {
-	case was.Anchor != nil && d.anchor.known() && d.differs(was.Anchor):
-		d.mark(hasMoved, true)
-	case was.Anchor != nil:
-		d.setAnchor(was.Anchor)
-		d.mark(hasMoved, was.Moved)
-	case d.anchor.ts == 0:
-		d.anchor.ts = was.AnchorTS
-	}
-	if last := was.Last; last != nil && last.TS >= d.last {
+	if last := was.Last; last != nil && last.TS >= d.last && !reported {
 		d.last, d.heard = last.TS, max(d.heard, last.TS)
 		d.mark(mocked, last.Mock)
-		d.track(last)
+		t.track(d, last)
 	}
+	return away, moved
 }
 
 // reinstate returns the lead to the stored leader, unless e outweighs it.
-func (t *turn) reinstate(was *presence.LeadDevice, e evidence) {
+func (t *turn) reinstate(was *presence.LeadDevice, e evidence, untold bool) {
 	d, fix := t.device(was.ID), was.Last
 	if t.leader() == nil { // the position came from the previous home's cache entry
 		d.heard, d.last = max(d.heard, t.position.TS), max(d.last, t.position.TS)
@@ -127,18 +159,30 @@ func (t *turn) reinstate(was *presence.LeadDevice, e evidence) {
 	if d.anchor.known() && (fix == nil || fix.TS < d.anchor.ts) {
 		fix = d.anchorFix()
 	}
-	if d.is(leading) || fix == nil || t.yields(d, e) {
-		return
+	e.together = fix != nil && geo.Distance(fix.At, t.at) <= together
+	switch {
+	case d.is(leading), fix == nil && !t.sosOn(), t.yields(d, t.leader(), e):
+	case fix != nil && !t.stale(d):
+		t.promote(d)
+		t.take(fix, 0)
+	case untold && !t.ready: // its fix may be from a time of hiding, so the user is nowhere
+		t.promote(d)
+		t.extra.name, t.position, t.located, t.heard, t.selfChanged = t.public(), nil, false, d.heard, true
+		t.extra.firstFeed = nil
 	}
-	t.promote(d)
-	t.take(fix, 0)
 }
 
 // motion returns what a new home needs to judge d as this one would.
-func (d *device) motion() actors.Motion {
+func (s *State) motion(d *device) actors.Motion {
 	m := actors.Motion{
 		Leads: d.is(leading), Moved: d.is(hasMoved), Halted: d.is(halted), Mock: d.is(mocked), Pause: d.pause,
 		Anchor: presence.Fix{At: d.anchor.at, TS: d.anchor.ts, Accuracy: float32(d.accuracy)},
+	}
+	m.Carried, m.Guides, m.Doubts = d.is(carried), d.is(guides), d.doubts
+	if s.moreDevices != nil && !m.Leads {
+		if fix, ok := s.moreDevices.newest[d.id]; ok {
+			m.Newest = &fix
+		}
 	}
 	if j := d.jump; j != nil {
 		m.JumpFrom, m.JumpTo, m.JumpElapsed, m.JumpHeard = j.from, j.to, j.elapsed, j.heard
@@ -146,9 +190,14 @@ func (d *device) motion() actors.Motion {
 	return m
 }
 
-func (d *device) resumeMotion(m *actors.Motion) {
+func (s *State) resumeMotion(d *device, m *actors.Motion) {
 	d.setAnchor(&m.Anchor)
-	d.pause = m.Pause
+	d.pause, d.doubts = m.Pause, m.Doubts
+	if m.Newest != nil && s.moreDevices != nil {
+		s.moreDevices.newest[d.id] = *m.Newest
+	}
+	d.mark(carried, m.Carried || m.Moved)
+	d.mark(guides, m.Guides)
 	d.mark(leading, m.Leads)
 	d.mark(hasMoved, m.Moved)
 	d.mark(halted, m.Halted)

@@ -1,6 +1,7 @@
 package user
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
@@ -20,7 +21,7 @@ func NewReport(b *presence.Batch) *actors.Report {
 	if len(b.Fixes) > 1 {
 		few := *b
 		few.Fixes = mayMove(b.Fixes)
-		m.Batch, m.Late = &few, int32(len(b.Fixes)-len(few.Fixes))
+		m.Batch, m.Whole, m.Late = &few, b, int32(len(b.Fixes)-len(few.Fixes))
 	}
 	return m
 }
@@ -73,7 +74,7 @@ func (t *turn) onReport(m *actors.Report) {
 	t.out.Count(actors.FixLate, int(m.Late))
 	t.out.Count(actors.FixFuture, int(m.Future))
 	d := t.device(b.Device)
-	previous, tracker := d.heard, overHTTP(b.Conn)
+	before, tracker := t.silenceOf(d), overHTTP(b.Conn)
 	t.note(d, b.Conn, b.Every)
 	rests := b.Rests != 0 && t.now-b.Rests < millis(t.cfg.StaleAfter)
 	newest, last := t.newest(d, b, rests)
@@ -81,32 +82,37 @@ func (t *turn) onReport(m *actors.Report) {
 	case rests && (newest == nil || t.position != nil && newest.TS <= t.position.TS):
 		if newest != nil && !newest.Coarse() && !d.is(leading) { // where it will lead from
 			d.last = last
-			first, _ := d.track(newest)
+			first, _ := t.track(d, newest)
 			t.leadChanged = t.leadChanged || first
 		}
-		t.restOn(d)
+		t.restOn(d, before)
 	case newest != nil:
 		if newest.Coarse() { // it cannot decide who is near (U7), but an earlier fix can
 			if i := lastPrecise(b.Fixes); i >= 0 {
 				if fix := &b.Fixes[i]; d.last < fix.TS && fix.TS <= last && t.now-fix.TS < millis(t.cfg.StaleAfter) {
-					t.accept(d, fix, fix.TS, previous, b.Received, false)
+					t.accept(d, fix, fix.TS, before, b.Received, false)
 				}
 			}
 		}
-		t.accept(d, newest, last, previous, b.Received, rests)
+		t.accept(d, newest, last, before, b.Received, rests)
 	}
 	if tracker && t.conns == 0 {
 		t.endRadius()
 	}
+	if !t.replaying && t.wantsTrail() {
+		t.noteTrail(cmp.Or(m.Whole, b))
+	}
 }
 
-// accept makes fix the newest of d, whose report before this one came at previous.
-func (t *turn) accept(d *device, fix *presence.Fix, order, previous presence.Millis, born presence.Micros, rests bool) {
-	since := max(order-d.last, t.now-previous)
+// accept makes fix the newest of d.
+func (t *turn) accept(d *device, fix *presence.Fix, order presence.Millis, before silence, born presence.Micros, rests bool) {
+	since := max(order-d.last, t.now-before.previous)
 	d.last, d.seq, d.sent = order, fix.Seq, fix.Sent
-	leads, jumps := t.weigh(d, fix, previous, since)
+	leads, jumps := t.weigh(d, fix, before, since)
 	if !leads {
-		t.stayPresent()
+		if !t.stale(t.leader()) {
+			t.stayPresent()
+		}
 		return
 	}
 	t.heard, t.still = t.now, rests
@@ -160,6 +166,7 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	name, first := t.public(), t.position == nil
 	t.selfChanged = true
 	t.markRestored(t.replaying)
+	t.marks &^= withheld
 	p := presence.NewPosition(name)
 	p.At, p.TS, p.Accuracy, p.Speed, p.Heading, p.Battery = fix.At, fix.TS, fix.Accuracy, fix.Speed, fix.Heading, fix.Battery
 	p.State, p.Precision, p.Lasts, p.Born = presence.Live, presence.Exact, t.lasts(), born
@@ -177,8 +184,8 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 		t.refresh()
 		return
 	}
-	wasVague := t.vague
-	if wasVague {
+	wasPrecise := t.precise()
+	if t.vague {
 		t.endVague()
 	}
 	t.out.Count(actors.FixLive, 1)
@@ -192,8 +199,8 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 		t.releaseEvents()
 	}
 	t.refresh()
-	if wasVague && t.extra.syncing.loaded != nil { // the record came while it was of no use
-		t.recall(t.extra.syncing.loaded.Lead)
+	if x := t.extra; !wasPrecise && x.syncing != nil && x.syncing.loaded != nil { // the record came while it was of no use
+		t.recall(x.syncing.loaded.Lead, false)
 	}
 }
 
@@ -203,7 +210,7 @@ func (t *turn) moveTo(at geo.Point) {
 	t.at, t.from = at, 0
 	t.made = [8]*actors.Told{}
 	if !t.located {
-		t.located = true
+		t.located, t.ready = true, false // a far list may have made it ready
 		t.dropAnchor()
 		t.lookAtAll()
 		t.trackArea()
@@ -228,8 +235,12 @@ func (t *turn) beginView() {
 // onRest keeps the user present where they are.
 func (t *turn) onRest(m *actors.Rest) {
 	d := t.device(m.Device)
+	before := t.silenceOf(d)
 	t.note(d, m.Conn, 0)
-	t.restOn(d)
+	t.restOn(d, before)
+	if t.located && t.wantsTrail() {
+		t.noteTrail(&presence.Batch{Device: m.Device, Rests: t.now})
+	}
 }
 
 func (t *turn) rest() {
@@ -240,6 +251,7 @@ func (t *turn) rest() {
 // stayPresent renews the user's position without changing it.
 func (t *turn) stayPresent() {
 	t.heard, t.selfChanged = t.now, true
+	t.marks &^= withheld
 	state := presence.Live
 	if t.still {
 		state = presence.Idle

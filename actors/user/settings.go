@@ -22,6 +22,7 @@ type shareEnd struct {
 
 // onShareChanged changes how the user shares, with everyone or one friend.
 func (t *turn) onShareChanged(m *actors.ShareChanged) {
+	t.withholdStale()
 	if m.Friend == 0 {
 		if m.Rev > t.allRev {
 			t.allRev = m.Rev
@@ -109,6 +110,7 @@ func (t *turn) endShares() {
 			continue
 		}
 		t.endShare(end.friend)
+		t.withholdStale()
 		if end.friend == 0 {
 			t.shareWithAll(end.share.Then)
 		} else if f := t.find(end.friend); f != nil {
@@ -122,6 +124,7 @@ func (t *turn) endShares() {
 
 // onFriendChanged adds or drops a friend.
 func (t *turn) onFriendChanged(m *actors.FriendChanged) {
+	t.withholdStale()
 	t.onEstranged(&actors.Estranged{})
 	id := m.Friendship.Friend
 	t.learn(m.Friendship.Rev)
@@ -131,7 +134,7 @@ func (t *turn) onFriendChanged(m *actors.FriendChanged) {
 	}
 	f := t.find(id)
 	switch {
-	case f == nil && m.Friends && (t.located || t.waitingFor(id) != nil):
+	case f == nil && m.Friends && (t.located || t.ready || t.waitingFor(id) != nil):
 		if w := t.await(id); w != nil && w.change == nil {
 			w.change = m
 		}

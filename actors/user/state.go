@@ -28,9 +28,9 @@ type State struct {
 
 	firstFriends [4]friend // the storage of active while they fit
 
-	radius      float32   // metres
-	margin      float32   // how far from the anchor no far friend need be told, metres
-	moreDevices *[]device // all devices once there is a second; see devices
+	radius      float32     // metres
+	margin      float32     // how far from the anchor no far friend need be told, metres
+	moreDevices *deviceList // nil until there is a second device
 	firstDevice [1]device
 
 	id      presence.UserID
@@ -57,6 +57,8 @@ const (
 	tracked                     // a device has reported over HTTP
 	recalled                    // the stored record of the leading device has been merged
 	restored                    // the position is from before a crash or restart, and no fix has followed
+	listRead                    // the session knows whether the user has a watchlist
+	withheld                    // a share has changed since the position went stale, so it may be from a time of hiding
 )
 
 func (s *State) marked(m marks) bool { return s.marks&m != 0 }
@@ -92,6 +94,8 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		turn.onReport(m)
 	case *actors.Rest:
 		turn.onRest(m)
+	case *actors.TakeLead:
+		turn.onTakeLead(m)
 	case *actors.Tick:
 		turn.onTick()
 	case *actors.Attach:
@@ -107,7 +111,6 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case *actors.FriendChanged:
 		turn.onFriendChanged(m)
 	case *actors.FriendsLoaded:
-		turn.recall(m.Lead)
 		turn.onFriendsLoaded(m)
 	case *actors.FriendLoaded:
 		turn.onFriendLoaded(m)
@@ -154,10 +157,12 @@ func (t *turn) finish(m actors.Message) {
 		t.audienceChanged = t.keepLastKnown(m)
 	}
 	if x := t.extra; x != nil {
-		if x.alerts != nil {
-			t.finishAlerts(x.alerts, m)
-		}
+		t.finishAlerts(m)
 		t.finishFar(m)
+		if x.trail != nil && !t.wantsTrail() {
+			x.trail = nil
+			t.slim()
+		}
 	}
 	if t.repack {
 		t.pack()
@@ -216,7 +221,7 @@ func (t *turn) wakeBy(at presence.Millis) {
 func (t *turn) onTick() {
 	t.wake = 0
 	if t.conns == 0 && t.now >= t.quit {
-		t.endDepartures()
+		t.endPlaces()
 		t.signOff()
 		return
 	}

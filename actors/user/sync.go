@@ -70,7 +70,7 @@ type waiting struct {
 // onResync repairs whatever may have been lost.
 func (t *turn) onResync() {
 	t.reviewRooms()
-	if t.located || t.listed {
+	if t.located || t.listed || t.ready {
 		t.sync()
 	}
 }
@@ -89,6 +89,9 @@ func (t *turn) sync() {
 
 // onFriendsLoaded takes in all friendships, and asks who is online.
 func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
+	t.watch(m.Watchlist) // an SOS decides who leads
+	t.recall(m.Lead, true)
+	t.withholdStale()
 	x := t.extra
 	if x == nil || x.syncing == nil || x.syncing.loaded != nil || x.syncing.sought != nil {
 		return
@@ -111,10 +114,10 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 		t.setAll(m.All.At(t.now))
 	}
 	t.mindArea(m)
-	t.watch(m.Watchlist)
+	t.marks |= listRead
 	t.resumeMeeting(m, x.syncing.met)
 	t.enlist()
-	if !t.located { // it was for the name
+	if !t.located && !t.ready && x.far == nil { // it was for the name, or for places
 		x.syncing = nil
 		return
 	}

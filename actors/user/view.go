@@ -211,5 +211,7 @@ func (t *turn) settle() {
 		x.unanswered = nil
 	}
 	t.slim()
-	t.pushFull(0)
+	if t.position != nil {
+		t.pushFull(0)
+	}
 }

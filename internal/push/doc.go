@@ -11,5 +11,5 @@
 //	P4  No request goes to an address that is not public, unless Config.Private is set.
 //	P5  All request bodies have the same length, and none contains a position.
 //	P6  Nothing is sent to a user who is suspended or is no longer a friend of the alert's user.
-//	P7  No log line, error or metric contains an endpoint, a key, a name or a user id.
+//	P7  No log line, error or metric contains a key, a name, a user id, or more of an endpoint than its host.
 package push

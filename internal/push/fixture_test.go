@@ -69,7 +69,7 @@ func newFixture(t *testing.T) *fixture {
 		f.Close()
 		require.NoError(t, f.sql.Close())
 		require.NoError(t, db.Close())
-		require.NotRegexp(t, `127\.0\.0\.1|localhost|bob`, f.log.String(), "P7")
+		require.NotRegexp(t, `/[A-Z2-7]{26}|http:|bob`, f.log.String(), "P7")
 	})
 	f.bob = f.user("bob")
 	f.ann = f.friend("ann")

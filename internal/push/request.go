@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -23,6 +25,7 @@ const (
 	// for the payload, enough for the longest ids and names with every character escaped.
 	bodyLength  = 2048
 	maxResponse = 4096 // bytes read of a response, so that its connection can be reused
+	maxReason   = 200  // characters
 )
 
 // payload is the JSON that the page's service worker reads.
@@ -57,35 +60,47 @@ func encodePayload(m *store.PushMessage) []byte {
 // send makes one request. The push service may keep the message for ttl.
 func (s *sender) send(ctx context.Context, m *store.PushMessage, ttl time.Duration) (r result, retryAfter time.Duration) {
 	if _, err := checkEndpoint(m.To.Endpoint, s.cfg.Private); err != nil { // push.private was set when it subscribed
-		return s.failed(ctx, webhook.ErrPrivate), 0
+		return s.failed(ctx, m.To.Service, webhook.ErrPrivate), 0
 	}
 	to := &webpush.Subscription{Endpoint: m.To.Endpoint, Keys: webpush.Keys{P256dh: m.To.P256DH, Auth: m.To.Auth}}
 	response, err := webpush.SendNotificationWithContext(ctx, encodePayload(m), to, &webpush.Options{
-		HTTPClient: s.client, RecordSize: bodyLength, TTL: int(ttl.Seconds()), Urgency: s.urgency,
+		HTTPClient: s.client, RecordSize: bodyLength, TTL: int(ttl.Seconds()), Urgency: webpush.UrgencyHigh, // a phone that dozes gets no others
 		VAPIDPublicKey: s.publicKey, VAPIDPrivateKey: encode(decode(s.cfg.PrivateKey)),
 		Subscriber: strings.TrimPrefix(s.cfg.contact(), "mailto:"), // the library adds this scheme
 	})
 	if err != nil {
-		return s.failed(ctx, err), 0
+		return s.failed(ctx, m.To.Service, err), 0
 	}
-	_, _ = io.CopyN(io.Discard, response.Body, maxResponse)
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxResponse))
 	_ = response.Body.Close()
 	switch status := response.StatusCode; {
 	case status/100 == 2:
 		return accepted, 0
 	case status == http.StatusNotFound || status == http.StatusGone:
 		return gone, 0
-	case status == http.StatusTooManyRequests || status >= 500:
-		s.warn("push: a push service is unavailable; will retry", "status", status)
+	case status == http.StatusTooManyRequests, status == http.StatusNotAcceptable, status == http.StatusRequestTimeout, status >= 500: // Windows throttles with 406
+		s.warn("push: a push service is unavailable; will retry", "service", m.To.Service, "status", status, "reason", reasonOf(body))
 		return retried, webhook.RetryAfter(response.Header, s.cfg.Now())
 	default:
-		s.warn("push: a push service rejected a message", "status", status)
+		s.warn("push: a push service rejected a message", "service", m.To.Service, "status", status, "reason", reasonOf(body))
 		return rejected, 0
 	}
 }
 
+// secretWord matches what could be part of an endpoint, a token or a key.
+var secretWord = regexp.MustCompile(`\S*(/|\S{24})\S*`)
+
+// reasonOf returns the explanation in a push service's response, for the log.
+func reasonOf(body []byte) string {
+	var fields struct{ Reason, Message string }
+	_ = json.Unmarshal(body, &fields) // others answer in plain text
+	text := secretWord.ReplaceAllString(cmp.Or(fields.Reason, fields.Message, string(body)), "…")
+	runes := []rune(strings.Join(strings.Fields(text), " "))
+	return string(runes[:min(len(runes), maxReason)])
+}
+
 // failed classifies a request without a response. It does not log err, which names the endpoint.
-func (s *sender) failed(ctx context.Context, err error) result {
+func (s *sender) failed(ctx context.Context, service string, err error) result {
 	var request *url.Error
 	switch {
 	case errors.Is(err, webhook.ErrPrivate):
@@ -95,7 +110,7 @@ func (s *sender) failed(ctx context.Context, err error) result {
 		s.warn("push: dropped a message that could not be encrypted")
 		return rejected
 	case ctx.Err() == nil:
-		s.warn("push: a push service did not respond; will retry", "timeout", request.Timeout(), "dns", errors.As(err, new(*net.DNSError)))
+		s.warn("push: a push service did not respond; will retry", "service", service, "timeout", request.Timeout(), "dns", errors.As(err, new(*net.DNSError)))
 	}
 	return retried
 }

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	webpush "github.com/SherClockHolmes/webpush-go"
-
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -31,14 +29,13 @@ const (
 // queue describes one of the two queues of every subscription.
 type queue struct {
 	sos      bool
-	urgency  webpush.Urgency
 	lifetime time.Duration
 	maxRetry time.Duration
 }
 
 var (
-	sosQueue      = queue{sos: true, urgency: webpush.UrgencyHigh, lifetime: 24 * time.Hour, maxRetry: time.Minute}
-	ordinaryQueue = queue{urgency: webpush.UrgencyNormal, lifetime: time.Hour, maxRetry: 5 * time.Minute}
+	sosQueue      = queue{sos: true, lifetime: 24 * time.Hour, maxRetry: time.Minute}
+	ordinaryQueue = queue{lifetime: time.Hour, maxRetry: 5 * time.Minute}
 )
 
 // retryDelay doubles with each try. Jitter spreads the retries after an outage.

@@ -23,9 +23,9 @@ func TestP5_Payloads(t *testing.T) {
 	b := f.browser(f.remote, f.ann)
 	sends := func(a presence.Alert, payload string) {
 		t.Helper()
-		want := pushtest.Message{Payload: payload, Length: bodyLength, TTL: time.Hour, Urgency: "normal", Contact: "mailto:ops@example.com"}
+		want := pushtest.Message{Payload: payload, Length: bodyLength, TTL: time.Hour, Urgency: "high", Contact: "mailto:ops@example.com"}
 		if a.Kind == presence.SOSAlert {
-			want.TTL, want.Urgency = 24*time.Hour, "high"
+			want.TTL = 24 * time.Hour
 		}
 		a.TS = 7
 		f.enqueue(f.ann, a)

@@ -26,13 +26,12 @@ import (
 const (
 	maxEndpoint = 2048 // bytes
 	authLength  = 16   // bytes; RFC 8291, section 3.2
-	projectURL  = "https://github.com/kith-nearby/kith"
 )
 
 // Config configures a Service.
 type Config struct {
 	PrivateKey string // push is off unless PublicKey accepts it
-	Contact    string // a mailto: or https: URL; "" = PublicURL if that is https, or else the project's URL
+	Contact    string // a mailto: or https: URL; unless it is Reachable, PublicURL or the project's URL is used
 	PublicURL  string
 	Private    bool // allows endpoints with private addresses, and http
 	// Lead runs a job on one of the processes that share the store.
@@ -43,20 +42,16 @@ type Config struct {
 	Transport http.RoundTripper
 }
 
-func (c *Config) contact() string {
-	switch {
-	case c.Contact != "":
-		return c.Contact
-	case strings.HasPrefix(c.PublicURL, "https:"):
-		return c.PublicURL
-	}
-	return projectURL
+// Store is the part of the store that a Service needs.
+type Store interface {
+	store.Push
+	store.PushTests
 }
 
 // Service implements ports.Push and owns the senders.
 type Service struct {
 	cfg       Config
-	store     store.Push
+	store     Store
 	publicKey string // "" = push is off
 	results   *prometheus.CounterVec
 	warnings  throttle.Lines[string]
@@ -64,7 +59,7 @@ type Service struct {
 }
 
 // Start starts sending, unless push is off.
-func Start(db store.Push, cfg Config) *Service {
+func Start(db Store, cfg Config) *Service {
 	s := &Service{cfg: cfg, store: db, publicKey: PublicKey(cfg.PrivateKey), results: newResults(), stop: func() {}}
 	if s.publicKey != "" {
 		s.stop = cfg.Lead("push", func(ctx context.Context) {
@@ -114,6 +109,11 @@ func (s *Service) Subscribe(ctx context.Context, user presence.UserID, sub prese
 // Unsubscribe implements ports.Push.
 func (s *Service) Unsubscribe(ctx context.Context, user presence.UserID, id string) error {
 	return account.GatewayError(s.store.DeletePushSubscription(ctx, user, id))
+}
+
+// SendTest implements ports.PushTests.
+func (s *Service) SendTest(ctx context.Context, user presence.UserID) error {
+	return account.GatewayError(s.store.QueuePushTest(ctx, user, s.now()))
 }
 
 // checkEndpoint returns the host of an acceptable endpoint. The HTTP client checks the

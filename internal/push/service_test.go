@@ -40,12 +40,6 @@ func TestSubscribe(t *testing.T) {
 	require.Zero(t, f.number("SELECT count(*) FROM push_subscription"))
 }
 
-func TestContact(t *testing.T) {
-	require.Equal(t, "mailto:a@b", (&Config{Contact: "mailto:a@b", PublicURL: "https://kith.example"}).contact())
-	require.Equal(t, "https://kith.example", (&Config{PublicURL: "https://kith.example"}).contact())
-	require.Equal(t, projectURL, (&Config{PublicURL: "http://kith.example"}).contact())
-}
-
 func TestP4_LoopbackGetsNoConnection(t *testing.T) {
 	f := newFixture(t)
 	var connections atomic.Int32
@@ -74,7 +68,7 @@ func TestP4_LoopbackGetsNoConnection(t *testing.T) {
 		require.NoError(t, err)
 		_, err = s.client.Do(request)
 		require.Error(t, err)
-		require.Equal(t, rejected, s.failed(t.Context(), err))
+		require.Equal(t, rejected, s.failed(t.Context(), "push.example.org", err))
 	}
 	require.Zero(t, connections.Load())
 }

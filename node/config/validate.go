@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/web"
 )
@@ -61,6 +62,9 @@ func (c *Config) Warnings() (all []string) {
 		if ip, err := netip.ParseAddr(host); err != nil || !ip.IsLoopback() {
 			all = append(all, "node.admin is not a loopback address: anyone who can reach it can see who is online and stop the node; keep it behind a firewall")
 		}
+	}
+	if c.Push.Contact != "" && !push.Reachable(c.Push.Contact) {
+		all = append(all, "push.contact is a local name, which Apple's push service refuses, so it is not used; set an address on the Internet")
 	}
 	return all
 }

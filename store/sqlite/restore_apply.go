@@ -175,6 +175,7 @@ func clearAlerts(ctx context.Context, pool *sql.DB) error {
 	for table, statement := range map[string]string{
 		"push_subscription": "DELETE FROM push_subscription", // a trigger deletes the messages
 		"sos":               "DELETE FROM sos",
+		"place_offer":       "DELETE FROM place_offer",
 		"crossing":          "DELETE FROM crossing",
 		"crossing_cursor":   "DELETE FROM crossing_cursor",
 		"geofence":          "UPDATE geofence SET side = 0",

@@ -38,7 +38,10 @@ type Report struct {
 	Refused []*wire.Error  // one for each point that can never be stored
 	// Rests is the time of the newest heartbeat, if no fix is newer; see presence.Batch.
 	Rests presence.Millis
-	SOS   bool // a point has a recent SOS alarm, whether or not its position was accepted
+	SOS   bool           // a point has a recent SOS alarm, whether or not its position was accepted
+	Power presence.Power // of the newest point
+
+	powerAt presence.Millis
 }
 
 // Decode recognizes a request by its content, because apps send unreliable content types.
@@ -70,6 +73,9 @@ func Decode(query string, body []byte, now presence.Millis) (Report, error) {
 
 func (r *Report) add(p *point, now presence.Millis) {
 	r.SOS = r.SOS || p.sos && p.recentAlarm(r.Format, now)
+	if at, ok := p.saidAt(now); ok && at >= r.powerAt && !p.event {
+		r.Power, r.powerAt = p.power(), at
+	}
 	if p.sos && !p.heartbeat && p.lat == "" && p.lng == "" {
 		return
 	}

@@ -105,7 +105,8 @@ func traccarPoint(location object) (point, bool) {
 		accuracy: text(coords["accuracy"]), altitude: text(coords["altitude"]), heading: text(coords["heading"]),
 		speed: text(coords["speed"]), speedUnit: 1,
 		battery: text(asObject(location["battery"])["level"]), batteryUnit: 1,
-		mock: text(location["mock"]) == "true", heartbeat: heartbeat, sos: sos,
+		charging: text(asObject(location["battery"])["is_charging"]) == "true",
+		mock:     text(location["mock"]) == "true", heartbeat: heartbeat, sos: sos,
 	}, coords != nil || heartbeat || sos
 }
 
@@ -125,6 +126,7 @@ func overlandPoint(feature object) (point, bool) {
 		accuracy: text(props["horizontal_accuracy"]), altitude: text(props["altitude"]), heading: text(props["course"]),
 		speed: text(props["speed"]), speedUnit: 1,
 		battery: text(props["battery_level"]), batteryUnit: 1,
+		charging: text(props["battery_state"]) == "charging" || text(props["battery_state"]) == "full",
 		// A visit combines the place that was left with the time at which iOS reported it.
 		event: text(props["action"]) != "" || text(props["type"]) == "trip",
 	}

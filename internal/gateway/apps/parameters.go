@@ -70,6 +70,7 @@ func (all parameters) point() point {
 		speed: all.first(speedNames...), speedUnit: 1,
 		battery: all.first(batteryNames...), batteryUnit: percent,
 		mock: all["mock"] == "true", sos: isSOS(all["alarm"]),
+		charging: all.first("charge", "charging", "ischarging") == "true",
 	}
 	if lat, lng, ok := strings.Cut(all["location"], ","); ok && p.lat == "" && p.lng == "" {
 		p.lat, p.lng = strings.TrimSpace(lat), strings.TrimSpace(lng)

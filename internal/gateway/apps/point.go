@@ -31,7 +31,7 @@ type point struct {
 	accuracy, altitude, heading string
 	speed, battery              string
 	speedUnit, batteryUnit      float64
-	mock                        bool
+	mock, charging              bool
 	timeOptional                bool // a single point may use the server's time
 	event                       bool // it describes a visit or a trip instead of a position
 	heartbeat                   bool // it says that the phone is at rest, with or without a position
@@ -67,6 +67,14 @@ func (p *point) fix(now presence.Millis) (presence.Fix, *wire.Error) {
 	}
 	fix.Seq = sequence(&fix)
 	return fix, refused
+}
+
+func (p *point) power() presence.Power {
+	level, ok := parseNumber(p.battery)
+	if level *= p.batteryUnit; !ok || !(level >= 0 && level <= 1) {
+		return presence.Power{Charging: p.charging}
+	}
+	return presence.Power{Level: float32(level), Known: true, Charging: p.charging}
 }
 
 // millis returns the time that p states, in Unix milliseconds.

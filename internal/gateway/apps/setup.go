@@ -57,7 +57,7 @@ func Setup(base, key string) (DeviceURLs, []AppSetup) {
 		Note:     "OsmAnd sends positions only while it records a trip.",
 	}, {
 		ID: "gpslogger", Name: "GPSLogger", Where: "Logging details > Log to custom URL",
-		Settings: []AppSetting{{"URL", urls.In + "?lat=%LAT&lon=%LON&time=%TIME&acc=%ACC&alt=%ALT&spd=%SPD&dir=%DIR&batt=%BATT"}, {"HTTP Method", "GET"}},
+		Settings: []AppSetting{{"URL", urls.In + "?lat=%LAT&lon=%LON&time=%TIME&acc=%ACC&alt=%ALT&spd=%SPD&dir=%DIR&batt=%BATT&charging=%ISCHARGING"}, {"HTTP Method", "GET"}},
 		Note:     "To stay visible at rest, set the distance filter to 0.",
 	}, {
 		ID: "overland", Name: "Overland", Where: "Settings",

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -26,7 +27,8 @@ type AlertBody struct {
 
 // AlertsBody lists the caller's choices.
 type AlertsBody struct {
-	Alerts []AlertBody `json:"alerts" doc:"Friends with at least one alert, ordered by id"`
+	Alerts []AlertBody      `json:"alerts" doc:"Friends with at least one alert, ordered by id"`
+	All    *AlertChoiceBody `json:"all,omitempty" doc:"What new friends get; absent until PUT /v1/me/alerts"`
 }
 
 type alertInput struct {
@@ -42,6 +44,20 @@ func (p *publicAPI) registerAlerts() {
 	op := call("choose-alerts", http.MethodPut, "/v1/me/alerts/{user}", "Choose the push notifications about a friend")
 	op.Description = "Replaces the previous choice; an absent field is false. An SOS is always sent. 404: the user is not my friend."
 	huma.Register(p.api, op, p.chooseAlerts)
+	defaults, ok := p.ports.Choices.(ports.AlertDefaults)
+	op = p.userOperation("choose-all-alerts", http.MethodPut, "/v1/me/alerts", "Choose the push notifications about all friends", ok, "alerts are not available on this server")
+	op.Description = "Replaces the choice for each friend, and is the choice for later friends. After a failure, repeat the request."
+	huma.Register(p.api, op, func(ctx context.Context, in *struct{ Body AlertChoiceBody }) (*struct{}, error) {
+		return p.noContent(defaults.ChooseForAll(ctx, callerOf(ctx).id, in.Body.choice("")), "no such user")
+	})
+}
+
+func (b AlertChoiceBody) choice(friend presence.PublicID) presence.AlertChoice {
+	return presence.AlertChoice{Friend: friend, Near: b.Near, Places: b.Places, Silent: b.Silent, Battery: b.Battery}
+}
+
+func choiceBody(c presence.AlertChoice) AlertChoiceBody {
+	return AlertChoiceBody{Near: c.Near, Places: c.Places, Silent: c.Silent, Battery: c.Battery}
 }
 
 func (p *publicAPI) listAlerts(ctx context.Context, _ *struct{}) (*struct{ Body AlertsBody }, error) {
@@ -51,7 +67,14 @@ func (p *publicAPI) listAlerts(ctx context.Context, _ *struct{}) (*struct{ Body 
 	}
 	body := AlertsBody{Alerts: make([]AlertBody, len(all))}
 	for i, c := range all {
-		body.Alerts[i] = AlertBody{c.Friend, AlertChoiceBody{Near: c.Near, Places: c.Places, Silent: c.Silent, Battery: c.Battery}}
+		body.Alerts[i] = AlertBody{c.Friend, choiceBody(c)}
+	}
+	if defaults, ok := p.ports.Choices.(ports.AlertDefaults); ok {
+		if c, err := defaults.DefaultChoice(ctx, callerOf(ctx).id); err == nil {
+			body.All = new(choiceBody(c))
+		} else if !errors.Is(err, ports.ErrNotFound) {
+			return nil, p.fail(err)
+		}
 	}
 	return &struct{ Body AlertsBody }{body}, nil
 }
@@ -64,7 +87,7 @@ func (p *publicAPI) chooseAlerts(ctx context.Context, in *alertInput) (*struct{}
 	who, b := callerOf(ctx), in.Body
 	err = ports.ErrNotFound
 	if friend != who.public {
-		err = p.ports.Choices.Choose(ctx, who.id, presence.AlertChoice{Friend: friend, Near: b.Near, Places: b.Places, Silent: b.Silent, Battery: b.Battery})
+		err = p.ports.Choices.Choose(ctx, who.id, b.choice(friend))
 	}
 	return p.noContent(err, "no such friend; GET /v1/me lists them")
 }

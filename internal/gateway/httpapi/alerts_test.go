@@ -47,13 +47,13 @@ func TestHT4_AlertCallsNeedAUserAndAPort(t *testing.T) {
 
 func TestPlaces(t *testing.T) {
 	n := newAlertNode(t, nil)
-	n.answers(200, `{"places":[]}`, "GET", "/v1/me/places", "")
+	n.answers(200, `{"places":[],"offers":[]}`, "GET", "/v1/me/places", "")
 	n.answers(200, `{"visits":[]}`, "GET", "/v1/visits", "")
 	const stored = `"id":"school","name":"School","lat":47.141,"lng":0,"radius_m":50`
 	n.answers(201, `{`+stored+`}`, "PUT", "/v1/me/places/school", school)
 	n.answers(200, `{`+stored+`}`, "PUT", "/v1/me/places/school", school)
 	n.places[0].Since = 7
-	n.answers(200, `{"places":[{`+stored+`,"since":7}]}`, "GET", "/v1/me/places", "")
+	n.answers(200, `{"places":[{`+stored+`,"since":7}],"offers":[]}`, "GET", "/v1/me/places", "")
 	n.answers(204, "", "DELETE", "/v1/me/places/school", "")
 	require.Equal(t, []string{"put 1 school", "put 1 school", "delete 1 school"}, n.calls)
 

@@ -74,6 +74,7 @@ func trackerFix(body []byte, now presence.Millis) (*trackerReport, error) {
 	switch kind := jsonText(message["_type"]); {
 	case kind == "encrypted":
 		return r, wire.NewError(wire.BadField, "_type", "Encrypted messages cannot be read; remove the encryption key from the app.")
+	case kind == "transition" && message["lat"] != nil && jsonText(message["event"]) != "":
 	case trackerTypes[kind]:
 		return nil, errNoLocation
 	case kind != "location":
@@ -95,7 +96,11 @@ func trackerFix(body []byte, now presence.Millis) (*trackerReport, error) {
 // read fills r from a location message.
 func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Millis) *wire.Error {
 	if mode, _, _ := jsonNumber(message["m"]); mode != movesMode {
-		r.Every = trackerEvery
+		r.Every, r.Region = trackerEvery, trackerRegion(message)
+	}
+	if level, there, ok := jsonNumber(message["batt"]); there && ok && level >= 0 && level <= 100 {
+		status := apps.Text(message["bs"]) // 2 is charging and 3 full; GPSLogger's recipe has a boolean
+		r.Power = presence.Power{Level: float32(level / 100), Known: true, Charging: status == "2" || status == "3" || status == "true"}
 	}
 	if created, _, refused := apps.Time(apps.Text(message["created_at"]), now); refused == nil {
 		r.said = min(presence.Millis(created), now)
@@ -118,6 +123,19 @@ func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Mil
 	}
 	r.Fixes, r.Rests = []presence.Fix{fix}, trackerRests(message, &fix, now)
 	return nil
+}
+
+// trackerRegion returns what a message says of the app's own regions.
+func trackerRegion(message map[string]jsontext.Value) presence.Region {
+	var regions []jsontext.Value
+	_ = json.Unmarshal(message["inregions"], &regions, jsontext.AllowInvalidUTF8(true))
+	switch event := jsonText(message["event"]); {
+	case event == "leave":
+		return presence.LeftRegion
+	case event == "enter", len(regions) > 0:
+		return presence.InRegion
+	}
+	return presence.NoRegion
 }
 
 // trackerRests is when the app said that the phone still is where fix says: of a

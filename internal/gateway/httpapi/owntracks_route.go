@@ -18,8 +18,8 @@ func (p *publicAPI) registerOwnTracks() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "owntracks", Method: http.MethodPost, Path: "/owntracks", Tags: []string{"owntracks"},
 		Summary: "Report from OwnTracks in HTTP mode",
-		Description: "Accepts a location message and returns the locations and cards of nearby friends, or of all friends if presence.far is on. " +
-			"Friends' arrivals and departures are added as transition messages, once for each device. " +
+		Description: "Accepts a location or transition message and returns the locations and cards of nearby friends, or of all friends if presence.far is on. " +
+			"Friends' arrivals and departures are added as transition messages, once for each device, except for the Android app. " +
 			"A resent message is stored once. Other message types get 200 and []. So does an invalid location, which would otherwise block " +
 			"the app's queue; it is counted in the device list. A body that is not an OwnTracks message gets 422. " +
 			"Temporary failures get 503, because the apps delete a message after other 4xx statuses.",
@@ -65,12 +65,14 @@ func (p *publicAPI) ownTracks(ctx context.Context, in *trackerInput) (*rawOutput
 	case refused != nil:
 		return noFriends(), nil
 	}
-	return p.trackerFriends(ctx, report.Device)
+	return p.trackerFriends(ctx, report.Device, !strings.HasPrefix(in.Agent, "Owntracks-Android"))
 }
 
 func noFriends() *rawOutput { return &rawOutput{ContentType: "application/json", Body: []byte("[]")} }
 
-func (p *publicAPI) trackerFriends(ctx context.Context, device presence.DeviceID) (*rawOutput, error) {
+// trackerFriends answers an app. In HTTP mode the one for Android files every transition under
+// a contact that does not exist, so it gets none.
+func (p *publicAPI) trackerFriends(ctx context.Context, device presence.DeviceID, withTransitions bool) (*rawOutput, error) {
 	visible := p.ports.Views.Nearby
 	if p.ports.Far != nil {
 		visible = p.ports.Far.Friends
@@ -83,5 +85,9 @@ func (p *publicAPI) trackerFriends(ctx context.Context, device presence.DeviceID
 	if err != nil {
 		return nil, edge.Unavailable("the position was stored, but the friends could not be loaded; retry the request")
 	}
-	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards, p.takeTransitions(ctx, device)...)}, nil
+	var transitions []presence.PlaceTransition
+	if withTransitions {
+		transitions = p.takeTransitions(ctx, device)
+	}
+	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards, transitions...)}, nil
 }

@@ -35,6 +35,7 @@ type PlaceBody struct {
 // PlacesBody lists the caller's places.
 type PlacesBody struct {
 	Places []PlaceBody `json:"places" doc:"Ordered by id"`
+	Offers []OfferBody `json:"offers" doc:"Places that friends offer me; at most 200"`
 }
 
 // VisitBody says that a friend is at one of their places.
@@ -47,7 +48,8 @@ type VisitBody struct {
 
 // VisitsBody lists the friends who are at their places.
 type VisitsBody struct {
-	Visits []VisitBody `json:"visits"`
+	Visits   []VisitBody `json:"visits" doc:"Of a friend at nested places, the smallest comes first"`
+	LastSeen []VisitBody `json:"last_seen,omitempty" doc:"Likewise, for friends whose last known position is at a place"`
 }
 
 // PlacePath names a place in a path.
@@ -83,6 +85,7 @@ func (p *publicAPI) registerPlaces() {
 	op = call("visits", http.MethodGet, "/v1/visits", "List the friends in my view who are at one of their places")
 	op.Description = "The WebSocket's place messages report changes."
 	huma.Register(p.api, op, p.visits)
+	p.registerOffers()
 }
 
 func (in *PlacePath) id() (presence.PlaceID, error) {
@@ -133,14 +136,19 @@ func (p *publicAPI) putPlace(ctx context.Context, in *placeInput) (*placeOutput,
 	}
 	stored, created, err := p.ports.Places.PutPlace(ctx, callerOf(ctx).id, place)
 	switch {
-	case errors.Is(err, ports.ErrTooMany): // not 429: waiting does not help
-		return nil, edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d places; delete one first", presence.MaxGeofences)
+	case errors.Is(err, ports.ErrTooMany):
+		return nil, tooManyPlaces()
 	case err != nil:
 		return nil, p.fail(err)
 	case created:
 		return &placeOutput{http.StatusCreated, placeBody(stored)}, nil
 	}
 	return &placeOutput{http.StatusOK, placeBody(stored)}, nil
+}
+
+// tooManyPlaces is not 429, since waiting does not help.
+func tooManyPlaces() error {
+	return edge.NewProblem(http.StatusConflict, wire.TooMany, "a user can have at most %d places; delete one first", presence.MaxGeofences)
 }
 
 func (p *publicAPI) listPlaces(ctx context.Context, _ *struct{}) (*struct{ Body PlacesBody }, error) {
@@ -151,6 +159,9 @@ func (p *publicAPI) listPlaces(ctx context.Context, _ *struct{}) (*struct{ Body 
 	body := PlacesBody{Places: make([]PlaceBody, len(all))}
 	for i, place := range all {
 		body.Places[i] = placeBody(place)
+	}
+	if body.Offers, err = p.listOffers(ctx); err != nil {
+		return nil, p.fail(err)
 	}
 	return &struct{ Body PlacesBody }{body}, nil
 }
@@ -168,9 +179,13 @@ func (p *publicAPI) visits(ctx context.Context, _ *struct{}) (*struct{ Body Visi
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	body := VisitsBody{Visits: make([]VisitBody, len(all))}
-	for i, v := range all {
-		body.Visits[i] = VisitBody(v)
+	body := VisitsBody{Visits: []VisitBody{}}
+	for _, v := range all {
+		if v.Past {
+			body.LastSeen = append(body.LastSeen, VisitBody{User: v.User, Place: v.Place, Name: v.Name})
+		} else {
+			body.Visits = append(body.Visits, VisitBody{User: v.User, Place: v.Place, Name: v.Name, Since: v.Since})
+		}
 	}
 	return &struct{ Body VisitsBody }{body}, nil
 }

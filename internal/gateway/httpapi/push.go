@@ -38,9 +38,11 @@ type subscriptionPath struct {
 	ID string `path:"id" pattern:"^[!-~]{1,128}$" patternDescription:"an id returned by PUT /v1/me/push"`
 }
 
+const noPush = "push notifications are not configured; the operator can set push.private_key"
+
 func (p *publicAPI) registerPush() {
 	call := func(id, method, path, summary string) huma.Operation {
-		return p.userOperation(id, method, path, summary, p.ports.Push != nil, "push notifications are not configured; the operator can set push.private_key")
+		return p.userOperation(id, method, path, summary, p.ports.Push != nil, noPush)
 	}
 	op := call("push-key", http.MethodGet, "/v1/me/push", "Read the server's Web Push key")
 	op.Description = "The calls under /v1/me/push answer 503 unless push.private_key is set."
@@ -50,6 +52,11 @@ func (p *publicAPI) registerPush() {
 		"The request is idempotent. Beyond 10 subscriptions, a new one replaces the oldest."
 	huma.Register(p.api, op, p.subscribe)
 	huma.Register(p.api, call("unsubscribe", http.MethodDelete, "/v1/me/push/{id}", "Delete a push subscription"), p.unsubscribe)
+	tests, ok := p.ports.Push.(ports.PushTests)
+	op = p.userOperation("test-push", http.MethodPost, "/v1/me/push/test", "Send a test notification to my browsers", ok, noPush)
+	huma.Register(p.api, op, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
+		return p.noContent(tests.SendTest(ctx, callerOf(ctx).id), "no such user")
+	})
 }
 
 func (p *publicAPI) pushKey(context.Context, *struct{}) (*struct{ Body PushKeyBody }, error) {

@@ -8,18 +8,21 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // SOSChangeBody starts or ends an SOS.
 type SOSChangeBody struct {
-	On *bool `json:"on,omitempty" doc:"false ends the SOS; absent = true"`
+	On     *bool  `json:"on,omitempty" doc:"false ends the SOS; absent = true"`
+	Device string `json:"device,omitempty" doc:"The device whose fixes the SOS is to follow; absent = the one that leads"`
 }
 
 // SOSBody is the state of the caller's SOS.
 type SOSBody struct {
-	On      bool `json:"on"`
-	Friends int  `json:"friends" doc:"The number of friends that receive the SOS"`
+	On        bool `json:"on"`
+	Friends   int  `json:"friends" doc:"The number of friends that receive the SOS"`
+	Reachable *int `json:"reachable,omitempty" doc:"How many of them are connected or have notifications; absent when it ends"`
 }
 
 const (
@@ -29,23 +32,44 @@ const (
 
 func (p *publicAPI) registerSOS() {
 	op := p.userOperation("sos", http.MethodPost, sosPath, "Start or end my SOS", p.ports.SOS != nil, noSOS)
-	op.Description = "Tells friends with an exact or area share, at any distance and at that precision. The request is idempotent. " +
+	op.Description = "Tells friends with an exact or area share, at any distance and at that precision. If it is on already, " +
+		"they are notified again, at most once a minute. " +
 		"Starting is limited to once every 6 seconds, with a burst of 10; that limit does not apply to ending."
 	huma.Register(p.api, op, p.setSOS)
+	calls, ok := p.ports.SOS.(ports.SOSCalls)
+	op = p.userOperation("sos-seen", http.MethodPut, sosPath+"/seen/{user}", "Tell a friend that I have seen their SOS", ok, noSOS)
+	huma.Register(p.api, op, func(ctx context.Context, in *UserPath) (*struct{}, error) {
+		sender, err := parseUser("user", in.User)
+		if err != nil {
+			return nil, err
+		}
+		return p.noContent(calls.MarkSOSSeen(ctx, callerOf(ctx).id, sender), "this user has no SOS that you receive")
+	})
 }
 
 func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody }) (*struct{ Body SOSBody }, error) {
 	who, on := callerOf(ctx), in.Body == nil || in.Body.On == nil || *in.Body.On
+	var device presence.DeviceID
+	if in.Body != nil && in.Body.Device != "" {
+		var err error
+		if device, err = presence.ParseDeviceID(in.Body.Device); err != nil {
+			return nil, edge.BadField("device", "device: %v", err)
+		}
+	}
 	if on {
 		if wait := who.most.SOS.Take(p.ports.Hub.At(p.cfg.Now()), edge.SOSStarts, 1); wait > 0 {
 			return nil, tooMany(wait)
 		}
 	}
-	friends, err := p.ports.SOS.SetSOS(ctx, who.id, on)
+	friends, reachable, err := ports.SetSOS(ctx, p.ports.SOS, who.id, device, on)
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	return &struct{ Body SOSBody }{SOSBody{On: on, Friends: friends}}, nil
+	body := SOSBody{On: on, Friends: friends}
+	if reachable >= 0 {
+		body.Reachable = &reachable
+	}
+	return &struct{ Body SOSBody }{body}, nil
 }
 
 // sosPatience is the interval of edge.SOSStarts, so an app that sends one request at a time
@@ -62,7 +86,7 @@ func (p *publicAPI) startAppSOS(ctx context.Context, fixes []presence.Fix) error
 	if wait = delay(ctx, wait, booked); wait > 0 {
 		return sendLater(wait)
 	}
-	if _, err := p.ports.SOS.SetSOS(ctx, who.id, true, fixes...); err != nil {
+	if _, _, err := ports.SetSOS(ctx, p.ports.SOS, who.id, who.key.Device, true, fixes...); err != nil {
 		_ = p.fail(err) // logs an unexpected error
 		return edge.Unavailable("the SOS could not be started; retry the request")
 	}

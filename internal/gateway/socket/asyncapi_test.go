@@ -161,7 +161,7 @@ func serverFrames() map[string][2][]byte {
 	}
 	frames := roomFrames(near(0.5, true)[0].Position)
 	// No single ok has all members, so two are joined.
-	done, told := wire.AppendDone(nil, "q1", &wire.Done{Until: 1, Room: "r", N: 1, Invite: "i", URL: "u"}), wire.AppendSOSOK(nil, "", 3)
+	done, told := wire.AppendDone(nil, "q1", &wire.Done{Until: 1, Room: "r", N: 1, Invite: "i", URL: "u"}), wire.AppendSOSReach(nil, "", 3, 2)
 	everyOK := slices.Concat(done[:len(done)-1], told[len(`{"type":"ok"`):])
 	maps.Copy(frames, map[string][2][]byte{
 		"connected": {wire.AppendConnected(nil, &wire.Connected{ID: "q1", User: "ann", Node: "n1", Share: hour, Card: ann, Room: "r", Token: "t", Settings: wire.Settings{Strangers: true, Far: true}}), wire.AppendConnected(nil, &wire.Connected{User: "ann"})},
@@ -170,7 +170,7 @@ func serverFrames() map[string][2][]byte {
 		"people":    both(wire.AppendPeople(nil, []presence.Person{{User: "ann", Card: ann}, {User: "bob"}})),
 		"farChanged": {
 			wire.AppendFar(nil, true, near(0.5, true), gone),
-			wire.AppendFar(nil, false, near(u, false), gone),
+			wire.AppendFar(nil, false, []presence.Near{{Position: near(u, false)[0].Position, Distance: u}}, gone),
 		},
 		"strangersChanged": {
 			wire.AppendStrangers(nil, 1, true, lookout, lookout.Near, []presence.StrangerID{{}}),
@@ -183,7 +183,7 @@ func serverFrames() map[string][2][]byte {
 		"friendChanged": both(wire.AppendNotice(nil, presence.Notice{Kind: presence.Removed, User: "bob"})),
 		"place":         both(wire.AppendAlert(nil, &presence.Alert{Kind: presence.PlaceAlert, User: "bob"})),
 		"sosChanged": {
-			wire.AppendAlert(nil, &presence.Alert{Kind: presence.SOSAlert, User: "bob", On: true, Located: true, Accuracy: 5}),
+			wire.AppendAlert(nil, &presence.Alert{Kind: presence.SOSAlert, User: "bob", On: true, Located: true, Accuracy: 5, Pressed: 1, SeenBy: "ann cy"}),
 			wire.AppendAlert(nil, &presence.Alert{Kind: presence.SOSAlert, User: "bob"}),
 		},
 		"self": {
@@ -191,6 +191,7 @@ func serverFrames() map[string][2][]byte {
 			wire.AppendSelf(nil, &presence.Self{}),
 		},
 		"expiring": both(wire.AppendExpiring(nil)),
+		"offers":   both(wire.AppendOffers(nil)),
 		"ping":     both(wire.AppendPing(nil)),
 		"drain":    both(wire.AppendDrain(nil, 500, "draining")),
 	})

@@ -108,6 +108,8 @@ func (c *Conn) take(f *wire.Frame) {
 		c.takeRoom(f)
 	case wire.Far:
 		c.takeFar(f)
+	case wire.Lead:
+		c.takeLead(f)
 	case wire.SOS:
 		c.takeSOS(f)
 	case wire.Strangers:

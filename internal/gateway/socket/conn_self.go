@@ -13,6 +13,19 @@ type LiveConns interface {
 	WatchSelf(user presence.UserID, conn presence.ConnID)
 }
 
+// LiveLead is an optional extension of Live.
+type LiveLead interface {
+	// TakeLead makes a device the one whose position counts.
+	TakeLead(user presence.UserID, device presence.DeviceID)
+}
+
+func (c *Conn) takeLead(f *wire.Frame) {
+	if live, ok := c.sockets.ports.Live.(LiveLead); ok {
+		live.TakeLead(c.user, c.device)
+	}
+	c.ok(f)
+}
+
 // attachLive adds the connection to its user's actor.
 func (c *Conn) attachLive(connect *wire.Frame, radius float32) {
 	c.mu.Lock()

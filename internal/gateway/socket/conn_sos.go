@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
@@ -30,12 +31,12 @@ func (c *Conn) takeSOS(f *wire.Frame) {
 	}
 	ctx, cancel := c.command()
 	defer cancel()
-	friends, err := port.SetSOS(ctx, c.user, f.On)
+	friends, reachable, err := ports.SetSOS(ctx, port, c.user, c.device, f.On)
 	if err != nil {
 		c.fail(f, edge.PortError(err))
 		return
 	}
-	c.answer(func(b []byte) []byte { return wire.AppendSOSOK(b, f.ID, friends) })
+	c.answer(func(b []byte) []byte { return wire.AppendSOSReach(b, f.ID, friends, reachable) })
 }
 
 // catchUpSOS sends the active SOS calls, and reports whether the client now has the right

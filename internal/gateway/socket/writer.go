@@ -237,6 +237,8 @@ func (c *Conn) notify(n presence.Notice) {
 		c.meetAgain(n.User)
 	case n.Kind == presence.Looked:
 		c.tellStrangers(n.Lookout)
+	case n.Kind == presence.Offered:
+		c.post(wire.AppendOffers)
 	case n.Kind == presence.Alerted:
 		c.hadSOS = c.hadSOS || n.Alert.Kind == presence.SOSAlert
 		c.meet(c.waiting(), n.Alert.User)

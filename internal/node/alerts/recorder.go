@@ -79,7 +79,7 @@ func Consequences(c *store.Change) []*presence.Observation {
 	case c.Unsuspended != 0: // connections of the meantime were not told
 		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Unsuspended, Repeat: true}}
 	case c.Pair != nil && c.Pair.Outcome.Became:
-		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Pair.A.ID}, {Kind: presence.SOSAlert, User: c.Pair.B.ID}}
+		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Pair.A.ID, Friend: c.Pair.B.ID}, {Kind: presence.SOSAlert, User: c.Pair.B.ID, Friend: c.Pair.A.ID}}
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -26,7 +27,11 @@ const (
 // Store is the part of the store that a Service needs besides that of its Recorder.
 type Store interface {
 	store.Geofences
+	store.FriendPlaces
+	store.PlaceOffers
 	store.AlertChoices
+	store.AlertDefaults
+	store.SOSCalls
 }
 
 // Service implements ports.Places, ports.SOS and ports.AlertChoices. Users call it at their home.
@@ -36,6 +41,10 @@ type Service struct {
 	Host  *host.Host
 	// Visible returns a user's view, with the far list if there is one.
 	Visible func(context.Context, presence.UserID) ([]presence.Near, error)
+	// KeepsLast says that Visible includes last known positions.
+	KeepsLast bool
+	// InspectAll is that of account.Accounts.
+	InspectAll func(context.Context, []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error)
 }
 
 // stored hastens the effect of a successful write, and maps the error of another.
@@ -61,15 +70,22 @@ func (s Service) position(ctx context.Context, user presence.UserID, wait time.D
 	}
 }
 
-// PutPlace implements ports.Places. The side is decided here, because the actor may get its
-// next fix before it has read the place.
-func (s Service) PutPlace(ctx context.Context, user presence.UserID, g presence.Geofence) (presence.OwnPlace, bool, error) {
-	p, now := s.position(ctx, user, placeWait), s.rules().Now
-	start := &presence.Fence{At: g.At, Radius: g.Radius}
-	if p.Trusted && start.Observe(p.Fix, p.Shares, now) {
-		start.Cross(p.Shares)
+// firstSide returns what decides the user's side of a new place. The actor cannot, because it may
+// get its next fix before it has read the place.
+func (s Service) firstSide(ctx context.Context, user presence.UserID) func(presence.Geofence) *presence.Fence {
+	p := s.position(ctx, user, placeWait)
+	return func(g presence.Geofence) *presence.Fence {
+		start := &presence.Fence{At: g.At, Radius: g.Radius}
+		if p.Trusted && start.Observe(p.Fix, p.Shares, s.rules().Now) {
+			start.Cross(p.Shares)
+		}
+		return start
 	}
-	place, created, err := s.Store.PutGeofence(ctx, user, g, start, now)
+}
+
+// PutPlace implements ports.Places.
+func (s Service) PutPlace(ctx context.Context, user presence.UserID, g presence.Geofence) (presence.OwnPlace, bool, error) {
+	place, created, err := s.Store.PutGeofence(ctx, user, g, s.firstSide(ctx, user)(g), s.rules().Now)
 	return place, created, s.stored(ctx, err)
 }
 
@@ -87,14 +103,18 @@ func (s Service) DeletePlace(ctx context.Context, user presence.UserID, id prese
 // Visits implements ports.Places.
 func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []presence.PlaceVisit, err error) {
 	stored, err := s.Store.Visits(ctx, user, s.rules().Now)
-	if err != nil || len(stored) == 0 {
+	if err != nil || len(stored) == 0 && !s.KeepsLast {
 		return nil, account.GatewayError(err)
 	}
 	near, err := s.Visible(ctx, user)
-	shown := make(map[presence.PublicID]*presence.Position, len(near))
+	shown, last := map[presence.PublicID]*presence.Position{}, map[presence.PublicID]*presence.Position{}
 	for _, n := range near {
-		if p := n.Position; p.Precision == presence.Exact && p.State < presence.Stale {
+		switch p := n.Position; {
+		case p.Precision != presence.Exact:
+		case p.State < presence.Stale:
 			shown[p.User] = p
+		default:
+			last[p.User] = p
 		}
 	}
 	for _, v := range stored {
@@ -102,7 +122,23 @@ func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []pre
 			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Since: v.Since})
 		}
 	}
-	return visits, err
+	if err != nil || len(last) == 0 {
+		return visits, err
+	}
+	past, err := s.lastSeen(ctx, user, last)
+	return append(visits, past...), err
+}
+
+// lastSeen returns the places that held last known positions at their time. It ignores the present
+// shares and sides, which would tell a friend who hides from one who is offline.
+func (s Service) lastSeen(ctx context.Context, user presence.UserID, last map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
+	places, err := s.Store.FriendPlaces(ctx, user)
+	for _, v := range places {
+		if p := last[v.User]; p != nil && v.Since <= p.TS && !p.Coarse() && presence.Depth(v.At, v.Radius, p) >= 0 {
+			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Past: true})
+		}
+	}
+	return visits, account.GatewayError(err)
 }
 
 // shows reports whether a position agrees with a visit. A viewer who was not told of the arrival
@@ -121,26 +157,6 @@ func (s Service) TakeTransitions(ctx context.Context, user presence.UserID, devi
 	return all, account.GatewayError(err)
 }
 
-// SetSOS implements ports.SOS.
-func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (int, error) {
-	o := &presence.Observation{Kind: presence.SOSAlert, User: user, On: on}
-	if on {
-		p := s.position(ctx, user, sosWait)
-		o.Fix, o.Cell = p.Fix, p.Cell
-	}
-	if n := len(fixes); o.Fix == nil && n > 0 && !fixes[n-1].Nowhere() {
-		o.Fix = &presence.Position{At: fixes[n-1].At, TS: fixes[n-1].TS, Accuracy: fixes[n-1].Accuracy}
-	}
-	friends, err := s.c.Store.SetSOS(ctx, o, s.rules())
-	return friends, s.stored(ctx, err)
-}
-
-// ActiveSOS implements ports.SOS.
-func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error) {
-	all, err := s.c.Store.ActiveSOS(ctx, user, s.rules().Now)
-	return all, account.GatewayError(err)
-}
-
 // Choose implements ports.AlertChoices.
 func (s Service) Choose(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error {
 	return s.stored(ctx, s.Store.Choose(ctx, user, choice))
@@ -152,12 +168,26 @@ func (s Service) Choices(ctx context.Context, user presence.UserID) ([]presence.
 	return all, account.GatewayError(err)
 }
 
-// WatchSilences returns the job that notifies users of silent friends. It first gives clients
+// ChooseForAll implements ports.AlertDefaults.
+func (s Service) ChooseForAll(ctx context.Context, user presence.UserID, choice presence.AlertChoice) error {
+	return s.stored(ctx, s.Store.ChooseForAll(ctx, user, choice))
+}
+
+// DefaultChoice implements ports.AlertDefaults.
+func (s Service) DefaultChoice(ctx context.Context, user presence.UserID) (presence.AlertChoice, error) {
+	choice, err := s.Store.DefaultChoice(ctx, user)
+	return choice, account.GatewayError(err)
+}
+
+// WatchSilences returns the job that notifies users of silent friends, and of their own SOS. It first gives clients
 // the time to reconnect that they need after a restart.
 func (s Service) WatchSilences(accounts *account.Accounts) func(context.Context) {
 	return func(ctx context.Context) {
 		for pause, failing := accounts.Grace, false; task.Pause(ctx, pause); {
 			more, err := accounts.CheckSilences(ctx, s.Store)
+			if err == nil && !more {
+				err = s.Store.RemindOfSOS(ctx, s.rules().Now)
+			}
 			if err != nil && !failing && ctx.Err() == nil {
 				s.c.Log.Warn("cannot check for silent phones; retrying", "err", err)
 			}

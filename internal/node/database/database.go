@@ -22,6 +22,7 @@ type DB interface {
 	store.Database
 	store.Administration
 	store.AlertChoices
+	store.AlertDefaults
 	store.Alerts
 	store.Arrivals
 	store.ChangeLog
@@ -29,10 +30,14 @@ type DB interface {
 	store.DroppedPoints
 	store.Geofences
 	store.HistoryDeleter
+	store.FriendPlaces
 	store.InviteRevoker
 	store.LastKnown
 	store.Logins
+	store.PlaceOffers
 	store.Push
+	store.PushTests
+	store.SOSCalls
 	store.SessionReader
 	store.StoredViews
 }

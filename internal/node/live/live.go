@@ -105,6 +105,15 @@ func (l Users) WatchSelf(user presence.UserID, conn presence.ConnID) {
 	l.Host.Send(actors.User(user), &actors.WatchSelf{Conn: conn})
 }
 
+var _ socket.LiveLead = Users{}
+
+// TakeLead implements socket.LiveLead.
+func (l Users) TakeLead(user presence.UserID, device presence.DeviceID) {
+	to := actors.User(user)
+	l.admit(to)
+	l.Host.Send(to, &actors.TakeLead{Device: device})
+}
+
 // Far implements ports.Far over the users' actors.
 type Far struct{ Host *host.Host }
 

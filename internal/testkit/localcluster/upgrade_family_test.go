@@ -103,9 +103,9 @@ func (f *family) cross(t *testing.T, childAt, parentAt *Node, first bool) {
 		return client
 	}
 	child, parent := connect(childAt, "child", nil), connect(parentAt, "parent", func(e kith.PlaceEvent) { events <- e })
-	move := func(lat float64) { // a departure needs two fixes
-		for _, lng := range []float64{20, 20.0001} {
-			_, err := child.Fix(kith.Fix{Lat: lat, Lng: lng})
+	move := func(lat float64) { // the second fix confirms the first
+		for range 2 {
+			_, err := child.Fix(kith.Fix{Lat: lat, Lng: 20})
 			require.NoError(t, err)
 			require.NoError(t, child.Flush(t.Context()))
 			time.Sleep(2 * time.Second) // at less than presence.max_speed_mps

@@ -79,6 +79,7 @@ type Message struct {
 
 // Answer is a response to one request.
 type Answer struct {
+	Body   string
 	Status int
 	Header http.Header
 	Hang   bool // send no response
@@ -152,6 +153,7 @@ func (b *Browser) serve(w http.ResponseWriter, r *http.Request) {
 		w.Header()[name] = values
 	}
 	w.WriteHeader(answer.Status)
+	_, _ = io.WriteString(w, answer.Body)
 }
 
 func (b *Browser) check(r *http.Request, body []byte) (m Message, err error) {

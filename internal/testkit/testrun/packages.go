@@ -18,7 +18,7 @@ var longest = []string{
 // sequential are the packages whose tests compute on one goroutine. They run without the race
 // detector, which would find nothing and take five times as long.
 var sequential = []string{
-	"internal/testkit/worlds", "actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper",
+	"internal/testkit/worlds", "actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper", "bench/places",
 	"geo", "internal/rendezvous", "internal/testkit/arch", "internal/trackfile", "node/config", "presence", "registry", "wire",
 }
 

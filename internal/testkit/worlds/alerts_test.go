@@ -324,7 +324,7 @@ func TestAlerts_AnAppThatConnectsForEachFixArrivesAndLeaves(t *testing.T) {
 	ann.fix(0)
 	w.place(bob, "Work", 2)
 	for _, km := range []float64{0, 2, 2, 0} {
-		bob.fix(km)
+		bob.fixAt(km, 0)
 		bob.disconnect()
 		w.RunFor(5 * time.Minute)
 	}
@@ -527,8 +527,7 @@ func TestAlerts_PlacesAreLimitedEditedAndErased(t *testing.T) {
 		w.stay(bob, 1)
 		w.put(bob, presence.Geofence{ID: "p0", Name: "Renamed", At: geo.Offset(lastHome, 1000, 0), Radius: 100})
 		w.RunFor(time.Minute)
-		bob.fix(2)
-		w.RunFor(0)
+		w.stay(bob, 2)
 		require.Equal(t, "place true p0, place false Renamed, place true p1", w.heard(ann))
 		w.place(bob, "p1", 60)
 		w.place(bob, "p2", 2)

@@ -164,12 +164,14 @@ func (u *lastUser) disconnect() {
 }
 
 // fix reports a position so many kilometres north of lastHome, and connects if necessary.
-func (u *lastUser) fix(km float64) geo.Point {
+func (u *lastUser) fix(km float64) geo.Point { return u.fixAt(km, 1.25) }
+
+func (u *lastUser) fixAt(km float64, speed float32) geo.Point {
 	if u.conn == 0 {
 		u.connect()
 	}
 	u.seq++
-	fix := presence.Fix{At: geo.Offset(lastHome, 1000*km, 0), Seq: u.seq, TS: u.w.now(), Accuracy: 12.3, Speed: 1.25, Heading: presence.Unset(), Battery: 0.59}
+	fix := presence.Fix{At: geo.Offset(lastHome, 1000*km, 0), Seq: u.seq, TS: u.w.now(), Accuracy: 12.3, Speed: speed, Heading: presence.Unset(), Battery: 0.59}
 	u.w.Send(u.address(), user.NewReport(&presence.Batch{User: u.id, Device: "phone", Conn: u.conn, Fixes: []presence.Fix{fix}}))
 	u.w.RunFor(0)
 	return fix.At

@@ -213,3 +213,24 @@ test("a far friend is shown by name, on a second connection too, until they come
   bob.fix(NEAR);
   await until("bob is near", () => alice.view.has("bob") && alice.far.size === 0);
 });
+
+test("a place is offered and accepted, and an SOS is seen", async (t) => {
+  const server = await Server.start(t);
+  await server.befriend("alice", "bob");
+  const [alice, bob] = [server.client(t, "alice"), server.client(t, "bob")];
+  await bob.takeLead();
+  const school = { name: "School", ...HERE, radius_m: 150 };
+  await alice.putPlace({ id: "school", ...school });
+  await Promise.all([next(bob, "offers"), alice.offerPlace("school", "bob")]);
+  const [declined] = (await bob.places()).offers;
+  assert.deepEqual(declined, { id: declined.id, from: "alice", ...school });
+  await bob.declineOffer(declined.id);
+  await assert.rejects(bob.acceptOffer(declined.id), { code: "not_found" });
+  await alice.offerPlace("school", "bob");
+  const place = await bob.acceptOffer((await bob.places()).offers[0].id);
+  assert.deepEqual(await bob.places(), { places: [place], offers: [] });
+
+  assert.equal((await alice.sendSOS()).friends, 1);
+  await bob.markSOSSeen("alice");
+  await until("alice knows", () => alice.sosCalls.get("alice")?.seen?.[0] === "bob");
+});

@@ -29,8 +29,8 @@ func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Wa
 			return row.Scan(&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &widened)
 		}},
 		collect(&w.Fences, func(f *presence.Fence) []any {
-			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved}
-		}, "SELECT id, lat, lng, radius, rev, side, ts, shares, shares FROM geofence WHERE user = ? ORDER BY id", id),
+			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved, &f.Doubts, &f.SavedDoubts}
+		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", shares, shares, doubts, doubts FROM geofence WHERE user = ? ORDER BY id", id),
 		collect(&w.Near, func(n *presence.NearWatch) []any { return []any{&n.Friend, &n.Near} },
 			"SELECT friend, is_near = 1 FROM alert_choice WHERE user = ? AND near = 1 ORDER BY friend", id))
 	if err == nil && !exists {
@@ -73,6 +73,9 @@ func (db *DB) alerting(ctx context.Context, rules store.AlertRules, do func(*ale
 
 // Observe implements store.Alerts.
 func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules store.AlertRules) error {
+	if err := db.applyDefaults(ctx, all); err != nil {
+		return err
+	}
 	all, err := db.withoutIdleSOS(ctx, all)
 	if err != nil || len(all) == 0 {
 		return err
@@ -114,7 +117,7 @@ type viewer struct {
 	mine, theirs, withAll presence.Share
 	exactRev              uint64 // see exactSince
 
-	wantsPlaces, awaitsLow bool
+	suspended, wantsPlaces, awaitsLow bool
 }
 
 func (tx *alertTx) audience(user presence.UserID) (a audience, err error) {
@@ -128,11 +131,11 @@ func (tx *alertTx) audience(user presence.UserID) (a audience, err error) {
 	err = ScanAll(tx.ctx, tx, func(rows *sql.Rows) error {
 		var v viewer
 		err := rows.Scan(&v.id, &v.mine.Mode, &v.mine.Until, &v.mine.Then, &v.theirs.Mode, &v.theirs.Until, &v.theirs.Then,
-			&v.withAll.Mode, &v.withAll.Until, &v.withAll.Then, &v.exactRev, &v.wantsPlaces, &v.awaitsLow)
+			&v.withAll.Mode, &v.withAll.Until, &v.withAll.Then, &v.exactRev, &v.suspended, &v.wantsPlaces, &v.awaitsLow)
 		a.friends = append(a.friends, v)
 		return err
 	}, `SELECT f.friend, f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, u.mode, u.until, u.then_mode,
-			`+exactSince+`, coalesce(c.places, 0) = 1, coalesce(c.battery - c.is_low, 0) = 1
+			`+exactSince+`, u.suspended <> 0, coalesce(c.places, 0) = 1, coalesce(c.battery - c.is_low, 0) = 1
 		FROM friendship f JOIN user u ON u.id = f.friend LEFT JOIN alert_choice c ON c.user = f.friend AND c.friend = ?1
 		WHERE f.user = ?1 ORDER BY f.friend`, int64(user))
 	return a, err

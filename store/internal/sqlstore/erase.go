@@ -82,6 +82,8 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 		"DELETE FROM lead_device WHERE user = ?1",
 		"DELETE FROM tracker_id WHERE user = ?1 OR friend = ?1",
 		"DELETE FROM last_known WHERE user = ?1",
+		"DELETE FROM place_offer WHERE user = ?1 OR sender = ?1",
+		"DELETE FROM alert_default WHERE user = ?1",
 		"DELETE FROM geofence WHERE user = ?1",
 		"DELETE FROM crossing WHERE user = ?1",
 		"DELETE FROM crossing_cursor WHERE user = ?1",

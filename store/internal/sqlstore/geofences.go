@@ -24,40 +24,44 @@ func (db *DB) Geofences(ctx context.Context, user presence.UserID) ([]presence.O
 
 // PutGeofence implements store.Geofences.
 func (db *DB) PutGeofence(ctx context.Context, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (p presence.OwnPlace, created bool, err error) {
-	id := int64(user)
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
-		var others int
-		if err := tx.QueryRowContext(ctx, "SELECT (SELECT count(*) FROM geofence WHERE user = ?1) FROM user WHERE id = ?1", id).Scan(&others); err != nil {
-			return found(err)
-		}
-		err := found(tx.QueryRowContext(ctx, selectGeofences+" AND id = ?2", id, string(g.ID)).Scan(geofenceFields(&p)...))
-		switch created = errors.Is(err, store.ErrNotFound); {
-		case created && others >= presence.MaxGeofences:
-			return store.ErrTooMany
-		case created:
-		case err != nil:
-			return err
-		case p.At == g.At && p.Radius == g.Radius:
-			p.Name = g.Name
-			_, err := tx.ExecContext(ctx, "UPDATE geofence SET name = ?3 WHERE user = ?1 AND id = ?2", id, string(g.ID), g.Name)
-			return err
-		default:
-			if err := deleteGeofence(ctx, tx, user, g.ID); err != nil {
-				return err
-			}
-		}
-		if p = (presence.OwnPlace{Geofence: g}); start.Side == presence.Inside {
-			p.Since = start.TS
-		}
-		rev, err := changeWatchlist(ctx, tx, user)
-		if err != nil {
-			return err
-		}
-		_, err = tx.ExecContext(ctx, "INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, shares) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-			id, string(g.ID), g.Name, int64(g.At.Lat), int64(g.At.Lng), float64(g.Radius), int64(now), int64(rev),
-			int64(start.Side), int64(start.TS), int64(start.Shares))
+	err = db.change(ctx, func(ctx context.Context, tx Tx) (err error) {
+		p, created, err = putGeofence(ctx, tx, user, g, start, now)
 		return err
 	})
+	return p, created, err
+}
+
+func putGeofence(ctx context.Context, tx Tx, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (p presence.OwnPlace, created bool, err error) {
+	id, others := int64(user), 0
+	if err := tx.QueryRowContext(ctx, "SELECT (SELECT count(*) FROM geofence WHERE user = ?1) FROM user WHERE id = ?1", id).Scan(&others); err != nil {
+		return p, false, found(err)
+	}
+	err = found(tx.QueryRowContext(ctx, selectGeofences+" AND id = ?2", id, string(g.ID)).Scan(geofenceFields(&p)...))
+	switch created = errors.Is(err, store.ErrNotFound); {
+	case created && others >= presence.MaxGeofences:
+		return p, false, store.ErrTooMany
+	case created:
+	case err != nil:
+		return p, false, err
+	case p.At == g.At && p.Radius == g.Radius:
+		p.Name = g.Name
+		_, err := tx.ExecContext(ctx, "UPDATE geofence SET name = ?3 WHERE user = ?1 AND id = ?2", id, string(g.ID), g.Name)
+		return p, false, err
+	default:
+		if err := deleteGeofence(ctx, tx, user, g.ID); err != nil {
+			return p, false, err
+		}
+	}
+	if p = (presence.OwnPlace{Geofence: g}); start.Side == presence.Inside {
+		p.Since = start.TS
+	}
+	rev, err := changeWatchlist(ctx, tx, user)
+	if err != nil {
+		return p, false, err
+	}
+	_, err = tx.ExecContext(ctx, "INSERT INTO geofence (user, id, name, lat, lng, radius, created, rev, side, ts, shares) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		id, string(g.ID), g.Name, int64(g.At.Lat), int64(g.At.Lng), float64(g.Radius), int64(now), int64(rev),
+		int64(start.Side), int64(start.TS), int64(start.Shares))
 	return p, created, err
 }
 
@@ -66,6 +70,9 @@ func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id presenc
 		return found(err)
 	}
 	_, err := tx.ExecContext(ctx, "DELETE FROM crossing WHERE user = ? AND place = ?", int64(user), string(id))
+	if err == nil {
+		_, err = tx.ExecContext(ctx, "DELETE FROM place_offer WHERE sender = ? AND place = ?", int64(user), string(id))
+	}
 	return err
 }
 
@@ -88,12 +95,12 @@ func (tx *alertTx) cross(o *presence.Observation) error {
 		side = presence.Inside
 	}
 	if o.Stays {
-		_, err := tx.ExecContext(tx.ctx, "UPDATE geofence SET shares = ?4 WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = 2 AND ts <= ?5",
-			user, place, int64(o.Rev), int64(o.Shares), int64(o.TS))
+		_, err := tx.ExecContext(tx.ctx, "UPDATE geofence SET shares = ?4, seen = ?5, doubts = ?7 WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = ?6 AND ts <= ?5 AND seen <= ?5",
+			user, place, int64(o.Rev), int64(o.Shares), int64(o.TS), int64(side), int64(o.Doubts))
 		return err
 	}
 	alert := &presence.Alert{Kind: presence.PlaceAlert, On: o.On, TS: o.TS, Place: o.Place}
-	err := tx.QueryRowContext(tx.ctx, `UPDATE geofence SET side = ?4, ts = ?5, shares = ?7
+	err := tx.QueryRowContext(tx.ctx, `UPDATE geofence SET side = ?4, ts = ?5, shares = ?7, doubts = 0
 		WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name`,
 		user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares)).Scan(&alert.Name)
 	if err != nil || o.Quiet {
@@ -117,7 +124,16 @@ func (tx *alertTx) cross(o *presence.Observation) error {
 			return err
 		}
 	}
-	return tx.push(alert, o.User, idsOf(witnesses, func(v *viewer) bool { return v.wantsPlaces }))
+	return tx.push(alert, o.User, idsOf(witnesses, func(v *viewer) bool { return v.wantsPlaces && !o.Covered }))
+}
+
+// FriendPlaces implements store.FriendPlaces.
+func (db *DB) FriendPlaces(ctx context.Context, viewer presence.UserID) ([]store.Visit, error) {
+	return lookUp(ctx, db, func(v *store.Visit) []any {
+		return []any{&v.User, &v.ID, &v.Name, &v.At.Lat, &v.At.Lng, &v.Radius, &v.Since}
+	},
+		`SELECT u.public, g.id, g.name, g.lat, g.lng, g.radius, g.created
+		FROM friendship f JOIN geofence g ON g.user = f.friend JOIN user u ON u.id = f.friend WHERE f.user = ? ORDER BY u.public, g.radius, g.id`, int64(viewer))
 }
 
 // Visits implements store.Geofences.

@@ -100,33 +100,39 @@ const selectLastKnown = `SELECT f.user, u.public, u.mode, u.until, u.then_mode, 
 		k.all_rev < u.area_rev OR k.rev < f.area_rev, k.heard, k.lingers, k.fix
 	FROM friendship mine JOIN friendship f ON f.user = mine.friend AND f.friend = mine.user JOIN user u ON u.id = f.user
 	JOIN last_known k ON k.user = f.user AND k.viewer = coalesce((SELECT viewer FROM last_known WHERE user = f.user AND viewer = ?1), 0)
-	WHERE mine.user = ?1 AND k.heard > ?2 AND coalesce(f.began, f.rev) <= k.rev ORDER BY mine.friend`
+	WHERE mine.user = ?1 AND k.heard > ?2 AND coalesce(f.began, f.rev) <= k.rev`
 
 // LastKnown implements store.LastKnown.
 func (db *DB) LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) (all []presence.Sighting, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		all = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var s presence.Sighting
-			var public presence.PublicID
-			var everyone, one presence.Share
-			var wasArea bool
-			var fix string
-			if err := rows.Scan(&s.Friend, &public, &everyone.Mode, &everyone.Until, &everyone.Then, &one.Mode, &one.Until, &one.Then,
-				&wasArea, &s.Heard, &s.Lingers, &fix); err != nil {
-				return err
-			}
-			if s.Position = decodeFix(fix, public); s.Position == nil {
-				return nil
-			}
-			// Each share counts by itself, so that the result does not depend on whether the other is none.
-			if s.Position.Precision == presence.Exact && (wasArea || everyone.At(now) == presence.Area || one.At(now) == presence.Area) {
-				s.Position = s.Position.AsArea()
-			}
-			all = append(all, s)
-			return nil
-		}, selectLastKnown, int64(viewer), int64(since))
+		all, err = readLastKnown(ctx, tx, now, " ORDER BY mine.friend", int64(viewer), int64(since))
+		return err
 	})
+	return all, err
+}
+
+// readLastKnown runs selectLastKnown with a suffix.
+func readLastKnown(ctx context.Context, q Queryer, now presence.Millis, suffix string, args ...any) (all []presence.Sighting, err error) {
+	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
+		var s presence.Sighting
+		var public presence.PublicID
+		var everyone, one presence.Share
+		var wasArea bool
+		var fix string
+		if err := rows.Scan(&s.Friend, &public, &everyone.Mode, &everyone.Until, &everyone.Then, &one.Mode, &one.Until, &one.Then,
+			&wasArea, &s.Heard, &s.Lingers, &fix); err != nil {
+			return err
+		}
+		if s.Position = decodeFix(fix, public); s.Position == nil {
+			return nil
+		}
+		// Each share counts by itself, so that the result does not depend on whether the other is none.
+		if s.Position.Precision == presence.Exact && (wasArea || everyone.At(now) == presence.Area || one.At(now) == presence.Area) {
+			s.Position = s.Position.AsArea()
+		}
+		all = append(all, s)
+		return nil
+	}, selectLastKnown+suffix, args...)
 	return all, err
 }
 

@@ -37,6 +37,17 @@ func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID,
 		ids.json(), sos, store.MaxPushQueue)
 }
 
+// QueuePushTest implements store.PushTests.
+func (db *DB) QueuePushTest(ctx context.Context, user presence.UserID, now presence.Millis) error {
+	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+		u, err := byID(ctx, tx, user)
+		if err != nil {
+			return err
+		}
+		return db.enqueuePush(ctx, tx, []presence.UserID{user}, user, &presence.Alert{Kind: presence.TestAlert, User: u.Public, TS: now}, now)
+	})
+}
+
 // PushOverflows implements store.Push.
 func (db *DB) PushOverflows() int64 { return db.pushOverflows.Load() }
 
@@ -73,7 +84,7 @@ const selectDuePush = `WITH head AS (
 			AND m.id = (SELECT min(id) FROM push_message WHERE subscription = m.subscription AND sos = ?1))
 	SELECT m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth,
 		coalesce((SELECT name FROM user WHERE id = m.about), ''),
-		NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = s.user AND f.friend = m.about AND u.suspended = 0)
+		m.about <> s.user AND NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = s.user AND f.friend = m.about AND u.suspended = 0)
 	FROM head JOIN push_message m ON m.id = head.id JOIN push_subscription s ON s.id = m.subscription
 	WHERE head.turn <= ?3 ORDER BY m.tries, head.turn, m.id LIMIT ?4`
 

@@ -16,8 +16,8 @@ const sosOfFriend = "(s.user = ?1 OR (SELECT true FROM friendship WHERE user = ?
 
 // sosRow is a row of the table sos.
 type sosRow struct {
-	since              presence.Millis
-	fix, cell, viewers string
+	since, pressed             presence.Millis
+	fix, cell, viewers, seenBy string
 }
 
 // told returns the friends who know of the SOS, with their share when it was last spread.
@@ -28,21 +28,36 @@ func (s *sosRow) told() (modes map[presence.UserID]presence.Mode) {
 
 // alert returns the SOS as a friend with a mode may see it.
 func (s *sosRow) alert(user presence.PublicID, mode presence.Mode) *presence.Alert {
-	a := &presence.Alert{Kind: presence.SOSAlert, User: user, On: true, TS: s.since, Since: s.since, Precision: mode}
+	a := &presence.Alert{Kind: presence.SOSAlert, User: user, On: true, TS: s.since, Since: s.since, Pressed: s.pressed, Precision: mode}
 	stored := s.fix
 	if mode == presence.Area {
 		stored = s.cell
 	}
-	if p := decodeFix(stored, user); p != nil {
+	locate(a, decodeFix(stored, user))
+	return a
+}
+
+func locate(a *presence.Alert, p *presence.Position) {
+	if p != nil {
 		if a.Located, a.At, a.TS = true, p.At, p.TS; p.Accuracy > 0 {
 			a.Accuracy = p.Accuracy
 		}
 	}
-	return a
+}
+
+// withLastKnown gives an SOS without a position the last one that its sender has shared with the viewer.
+func withLastKnown(ctx context.Context, q Queryer, a presence.Alert, sender, viewer presence.UserID, now presence.Millis) (*presence.Alert, error) {
+	last, err := readLastKnown(ctx, q, now, " AND mine.friend = ?3", int64(viewer), 0, int64(sender))
+	if len(last) > 0 {
+		locate(&a, last[0].Position)
+		a.Precision = last[0].Position.Precision
+	}
+	return &a, err
 }
 
 func (tx *alertTx) readSOS(user presence.UserID) (s sosRow, err error) {
-	err = tx.QueryRowContext(tx.ctx, "SELECT since, fix, cell, viewers FROM sos WHERE user = ?", int64(user)).Scan(&s.since, &s.fix, &s.cell, &s.viewers)
+	err = tx.QueryRowContext(tx.ctx, "SELECT since, pressed, fix, cell, viewers, seen_by FROM sos WHERE user = ?", int64(user)).
+		Scan(&s.since, &s.pressed, &s.fix, &s.cell, &s.viewers, &s.seenBy)
 	return s, found(err)
 }
 
@@ -57,17 +72,19 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 		if err != nil {
 			return err
 		}
-		friends = len(idsOf(a.friends, func(v *viewer) bool { return a.modeTo(v, tx.Now) != presence.None }))
+		friends = len(idsOf(a.friends, func(v *viewer) bool { return !v.suspended && a.modeTo(v, tx.Now) != presence.None }))
 		was, err := tx.readSOS(o.User)
 		switch on := err == nil; {
 		case !on && !errors.Is(err, store.ErrNotFound):
 			return err
+		case on && o.On && tx.Now-max(was.since, was.pressed) < presence.SOSRepeat:
+			return tx.spreadSOS(&a, o, was, false)
 		case on && o.On:
-			return tx.spreadSOS(&a, o, was)
+			err = tx.spreadSOS(&a, o, was, true)
 		case on:
 			err = tx.endSOS(&a, o.User, was)
 		case o.On:
-			err = tx.spreadSOS(&a, o, sosRow{since: tx.Now})
+			err = tx.spreadSOS(&a, o, sosRow{since: tx.Now}, false)
 		default:
 			return nil
 		}
@@ -91,7 +108,7 @@ func (tx *alertTx) moveSOS(o *presence.Observation) error {
 	if err != nil || a.suspended {
 		return err
 	}
-	return tx.spreadSOS(&a, o, was)
+	return tx.spreadSOS(&a, o, was, false)
 }
 
 // later returns the encoding of p, unless that is nil or older than the stored position.
@@ -103,12 +120,18 @@ func later(stored string, p *presence.Position) string {
 }
 
 // spreadSOS stores an SOS with the positions of o. It tells the friends whose share or position
-// of it has changed, so `area` friends do not hear of single fixes.
-func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow) error {
-	is := sosRow{since: was.since, fix: later(was.fix, o.Fix), cell: later(was.cell, o.Cell)}
+// of it has changed, so `area` friends do not hear of single fixes. again notifies all anew.
+func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, again bool) error {
+	is := was
+	if is.fix, is.cell = later(was.fix, o.Fix), later(was.cell, o.Cell); o.On && o.Fix != nil { // another device may have sent it
+		is.fix = encodeFix(o.Fix)
+	}
+	if again {
+		is.pressed, is.seenBy = tx.Now, ""
+	}
 	moved := [...]bool{presence.Exact: is.fix != was.fix, presence.Area: is.cell != was.cell}
 	var to [presence.None][]presence.UserID
-	var first []presence.UserID
+	var notified []presence.UserID
 	before, told := was.told(), map[presence.UserID]presence.Mode{}
 	for i := range a.friends {
 		id, mode := a.friends[i].id, a.modeTo(&a.friends[i], tx.Now)
@@ -119,28 +142,52 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow) e
 		if mode == presence.None {
 			continue
 		}
-		if !knew {
-			first = append(first, id)
+		if !knew || again {
+			notified = append(notified, id)
 		}
-		if !knew || last != mode || moved[mode] || o.Repeat {
+		if !knew || again || last != mode || moved[mode] || o.Repeat {
 			to[mode] = append(to[mode], id)
 		}
-	}
-	if was.viewers == "" || moved[presence.Exact] {
-		to[presence.Exact] = append(to[presence.Exact], o.User)
 	}
 	viewers, _ := json.Marshal(told) // cannot fail on integers
 	if is.viewers = string(viewers); is == was && !o.Repeat {
 		return nil
 	}
 	for mode, ids := range to {
-		tx.tell(is.alert(a.public, presence.Mode(mode)), ids)
+		if err := tx.tellSOS(is.alert(a.public, presence.Mode(mode)), o.User, ids); err != nil {
+			return err
+		}
 	}
-	if _, err := tx.ExecContext(tx.ctx, `INSERT INTO sos (user, since, fix, cell, viewers) VALUES (?1, ?2, ?3, ?4, ?5)
-		ON CONFLICT (user) DO UPDATE SET fix = ?3, cell = ?4, viewers = ?5`, int64(o.User), int64(is.since), is.fix, is.cell, is.viewers); err != nil {
+	if was.viewers == "" || moved[presence.Exact] || again {
+		if err := tx.tellSender(store.UserRef{ID: o.User, Public: a.public}, &is); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.ExecContext(tx.ctx, `INSERT INTO sos (user, since, fix, cell, viewers, pressed, seen_by) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+		ON CONFLICT (user) DO UPDATE SET fix = ?3, cell = ?4, viewers = ?5, pressed = ?6, seen_by = ?7`,
+		int64(o.User), int64(is.since), is.fix, is.cell, is.viewers, int64(is.pressed), is.seenBy); err != nil {
 		return err
 	}
-	return tx.push(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: is.since}, o.User, first)
+	return tx.push(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
+}
+
+func (tx *alertTx) tellSOS(a *presence.Alert, sender presence.UserID, to []presence.UserID) error {
+	var rest []presence.UserID
+	for _, viewer := range to {
+		if !a.Located {
+			own, err := withLastKnown(tx.ctx, tx, *a, sender, viewer, tx.Now)
+			if err != nil {
+				return err
+			}
+			if own.Located {
+				tx.tell(own, []presence.UserID{viewer})
+				continue
+			}
+		}
+		rest = append(rest, viewer)
+	}
+	tx.tell(a, rest)
+	return nil
 }
 
 // endSOS also tells friends who were told of the SOS before the user began to hide from them.
@@ -167,10 +214,10 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 	}
 	rows, err := lookUp(ctx, db, func(r *row) []any {
 		return []any{
-			&r.user.ID, &r.user.Public, &r.since, &r.fix, &r.cell,
+			&r.user.ID, &r.user.Public, &r.since, &r.pressed, &r.fix, &r.cell, &r.seenBy,
 			&r.all.Mode, &r.all.Until, &r.all.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
 		}
-	}, `SELECT u.id, u.public, s.since, s.fix, s.cell, u.mode, u.until, u.then_mode,
+	}, `SELECT u.id, u.public, s.since, s.pressed, s.fix, s.cell, s.seen_by, u.mode, u.until, u.then_mode,
 			coalesce(f.their_mode, 0), coalesce(f.their_until, 0), coalesce(f.their_then, 0)
 		FROM sos s JOIN user u ON u.id = s.user LEFT JOIN friendship f ON f.user = ?1 AND f.friend = s.user
 		WHERE u.suspended = 0 AND (s.user = ?1 OR f.user IS NOT NULL) ORDER BY s.since, u.id`, int64(viewer))
@@ -179,9 +226,23 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 		if r.user.ID != viewer {
 			mode = presence.Tighter(r.all.At(now), r.theirs.At(now))
 		}
-		if mode != presence.None {
-			active = append(active, *r.alert(r.user.Public, mode))
+		if mode == presence.None {
+			continue
 		}
+		a := r.alert(r.user.Public, mode)
+		if own := r.user.ID == viewer; own && r.seenBy != "" || !own && !a.Located {
+			if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) (err error) {
+				if own {
+					a.SeenBy, err = r.seenNames(ctx, tx, viewer)
+				} else {
+					a, err = withLastKnown(ctx, tx, *a, r.user.ID, viewer, now)
+				}
+				return err
+			}); err != nil {
+				return nil, err
+			}
+		}
+		active = append(active, *a)
 	}
 	return active, err
 }

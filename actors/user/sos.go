@@ -1,0 +1,49 @@
+package user
+
+import "github.com/kith-nearby/kith/presence"
+
+// sosEvery is the least time between two positions of an SOS.
+const sosEvery = presence.Millis(10_000)
+
+func (s *State) sosOn() bool {
+	a := s.watching()
+	return a != nil && a.SOS
+}
+
+// withholdStale is called when shares may change. Friends are not shown a stale position, so those
+// who may see the user from now on have no right to it.
+func (t *turn) withholdStale() {
+	if t.position != nil && !t.fresh() {
+		t.marks |= withheld
+	}
+}
+
+// sosPosition returns what `exact` and `area` friends may see, and whether that is still being read or stored.
+func (t *turn) sosPosition() (fix, cell *presence.Position, loading bool) {
+	switch {
+	case t.marked(withheld) && !t.fresh():
+		return nil, nil, false
+	case !t.located || !t.ready:
+		return t.position, nil, t.located
+	case t.area == nil || !t.area.on:
+		return t.position, nil, false
+	case !t.areaShown():
+		return t.position, nil, true
+	}
+	return t.position, t.positionFor(presence.Area), false
+}
+
+// updateSOS records the position of an SOS.
+func (t *turn) updateSOS(a *alerts) {
+	fix, cell, _ := t.sosPosition()
+	if fix == nil || t.located && !t.ready {
+		return
+	}
+	switch moved := fix != a.fix; {
+	case cell != a.cell, moved && t.now >= a.sosAt:
+		a.fix, a.cell, a.sosAt = fix, cell, t.now+sosEvery
+		t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: fix, Cell: cell})
+	case moved:
+		t.wakeBy(a.sosAt)
+	}
+}

@@ -1,0 +1,77 @@
+package user
+
+import (
+	"github.com/kith-nearby/kith/presence"
+)
+
+const (
+	maxUnread   = 64   // reports; one more replaces the oldest
+	maxFollowed = 1000 // fixes of one report; earlier ones are skipped
+)
+
+// trailState is the reports that alerts have not seen yet. Those that begin a session wait for
+// the user's places and devices to be read.
+type trailState struct {
+	trail *[]*presence.Batch // a pointer keeps extra in its size class
+}
+
+func (s *trailState) empty() bool { return s.trail == nil }
+
+func (s *trailState) takeTrail() (reports []*presence.Batch) {
+	if s.trail != nil {
+		reports, s.trail = *s.trail, nil
+	}
+	return reports
+}
+
+// noteTrail keeps a report for alerts. One without fixes is a still.
+func (t *turn) noteTrail(b *presence.Batch) {
+	x := t.more()
+	earlier := x.takeTrail()
+	x.trail = new(append(earlier[max(0, len(earlier)-maxUnread+1):], b))
+	// A backlog that is too old to locate the user causes no read by itself.
+	if i := lastPrecise(b.Fixes); i >= 0 && t.now-b.Fixes[i].TS < longestLate && !t.marked(listRead) && x.syncing == nil && !x.unread {
+		t.sync()
+	}
+}
+
+// notePosition keeps the present position for places that have not seen its report.
+func (t *turn) notePosition(power presence.Power) {
+	if d := t.leader(); d != nil && d.jump == nil && t.precise() && !t.marked(restored) && t.fresh() {
+		t.noteTrail(&presence.Batch{Device: d.id, Fixes: []presence.Fix{fixOf(t.position)}, Power: power})
+		if t.still {
+			t.noteTrail(&presence.Batch{Device: d.id, Rests: t.heard})
+		}
+	}
+}
+
+// wantsTrail reports whether alerts may need the user's reports.
+func (s *State) wantsTrail() bool {
+	a := s.watching()
+	return !s.marked(listRead) || a != nil && !a.Empty()
+}
+
+// followTrail applies the waiting reports to the places and the battery.
+func (t *placeTurn) followTrail() {
+	for _, b := range t.extra.takeTrail() {
+		if d := t.leader(); d != nil && d.id == b.Device && len(b.Fixes) > 0 {
+			t.Power = b.Power
+		}
+		guide := t.guide()
+		if len(t.Fences) == 0 || guide != nil && guide.id != b.Device {
+			continue
+		}
+		for i := max(0, len(b.Fixes)-maxFollowed); i < len(b.Fixes); i++ {
+			if fix := b.Fixes[i]; t.now-max(fix.TS, b.Rests) < longestLate && (!fix.FarAhead() || i == len(b.Fixes)-1) {
+				t.follow(&fix, b.Region)
+			}
+		}
+		if b.Rests != 0 && (len(b.Fixes) == 0 || b.Rests-t.Stop.Last >= shortRest) {
+			interval := b.Every
+			if guide != nil {
+				interval = max(interval, presence.Millis(guide.every))
+			}
+			t.restUntil(b.Rests, interval, len(b.Fixes) > 0)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package alerts
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+var _ ports.SOSCalls = Service{}
+
+// SetSOS implements ports.SOS.
+func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (int, error) {
+	o := &presence.Observation{Kind: presence.SOSAlert, User: user, On: on}
+	if on {
+		p := s.position(ctx, user, sosWait)
+		o.Fix, o.Cell = p.Fix, p.Cell
+	}
+	// The actor may have refused the fix that came with the call, as too old or too far away.
+	if n := len(fixes); n > 0 && !fixes[n-1].Nowhere() && (o.Fix == nil || o.Fix.TS < fixes[n-1].TS) {
+		o.Fix = &presence.Position{At: fixes[n-1].At, TS: fixes[n-1].TS, Accuracy: fixes[n-1].Accuracy}
+	}
+	friends, err := s.c.Store.SetSOS(ctx, o, s.rules())
+	return friends, s.stored(ctx, err)
+}
+
+// PressSOS implements ports.SOSCalls.
+func (s Service) PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error) {
+	if device != "" {
+		s.Host.Send(actors.User(user), &actors.TakeLead{Device: device, SOS: true})
+	}
+	if friends, err = s.SetSOS(ctx, user, true, fixes...); err != nil {
+		return 0, 0, err
+	}
+	return friends, s.reachable(ctx, user), nil
+}
+
+// reachable counts the friends who have notifications or a connection. The SOS is out already, so
+// a failure only lowers the count. The connection of a friend who hides is not revealed.
+func (s Service) reachable(ctx context.Context, user presence.UserID) (n int) {
+	ctx, cancel := context.WithTimeout(ctx, 2*sosWait)
+	defer cancel()
+	all, _ := s.Store.SOSRecipients(ctx, user, s.rules().Now)
+	var others []presence.UserID
+	for _, r := range all {
+		if r.Subscribed && s.c.Rules.Push {
+			n++
+		} else if !r.Hides {
+			others = append(others, r.User)
+		}
+	}
+	states, _, _ := s.InspectAll(ctx, others)
+	for _, state := range states {
+		if state.Connections > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// MarkSOSSeen implements ports.SOSCalls.
+func (s Service) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID) error {
+	return s.stored(ctx, s.Store.MarkSOSSeen(ctx, viewer, sender, s.rules()))
+}
+
+// ActiveSOS implements ports.SOS.
+func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error) {
+	all, err := s.c.Store.ActiveSOS(ctx, user, s.rules().Now)
+	return all, account.GatewayError(err)
+}

@@ -1,0 +1,106 @@
+package sqlstore
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"strings"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// SOSRecipients implements store.SOSCalls.
+func (db *DB) SOSRecipients(ctx context.Context, user presence.UserID, now presence.Millis) (all []store.SOSRecipient, err error) {
+	type row struct {
+		store.SOSRecipient
+		all, mine, withAll, theirs presence.Share
+	}
+	rows, err := lookUp(ctx, db, func(r *row) []any {
+		return []any{
+			&r.User, &r.Subscribed, &r.all.Mode, &r.all.Until, &r.all.Then, &r.mine.Mode, &r.mine.Until, &r.mine.Then,
+			&r.withAll.Mode, &r.withAll.Until, &r.withAll.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
+		}
+	}, `SELECT u.id, EXISTS (SELECT 1 FROM push_subscription WHERE user = u.id), me.mode, me.until, me.then_mode, f.mode, f.until, f.then_mode,
+			u.mode, u.until, u.then_mode, f.their_mode, f.their_until, f.their_then
+		FROM user me JOIN friendship f ON f.user = me.id JOIN user u ON u.id = f.friend WHERE me.id = ? AND u.suspended = 0`, int64(user))
+	for _, r := range rows {
+		if presence.Tighter(r.all.At(now), r.mine.At(now)) != presence.None {
+			r.Hides = presence.Tighter(r.withAll.At(now), r.theirs.At(now)) == presence.None
+			all = append(all, r.SOSRecipient)
+		}
+	}
+	return all, err
+}
+
+// MarkSOSSeen implements store.SOSCalls.
+func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules store.AlertRules) error {
+	return db.alerting(ctx, rules, func(tx *alertTx) error {
+		u, err := byPublic(tx.ctx, tx, sender)
+		if err != nil {
+			return err
+		}
+		s, err := tx.readSOS(u.ID)
+		if _, told := s.told()[viewer]; err == nil && !told {
+			err = store.ErrNotFound
+		}
+		if err != nil || strings.Contains(s.seenBy, idList(viewer)) {
+			return err
+		}
+		s.seenBy = strings.TrimSuffix(s.seenBy, ",") + idList(viewer)
+		if _, err := tx.ExecContext(tx.ctx, "UPDATE sos SET seen_by = ?2 WHERE user = ?1", int64(u.ID), s.seenBy); err != nil {
+			return err
+		}
+		return tx.tellSender(u.Ref(), &s)
+	})
+}
+
+// tellSender sends an SOS to the sender's own devices, which also learn who has seen it.
+func (tx *alertTx) tellSender(user store.UserRef, s *sosRow) (err error) {
+	a := s.alert(user.Public, presence.Exact)
+	a.SeenBy, err = s.seenNames(tx.ctx, tx, user.ID)
+	tx.tell(a, []presence.UserID{user.ID})
+	return err
+}
+
+// seenNames returns presence.Alert.SeenBy.
+func (s *sosRow) seenNames(ctx context.Context, q Queryer, user presence.UserID) (string, error) {
+	if s.seenBy == "" {
+		return "", nil
+	}
+	var names []string
+	err := ScanAll(ctx, q, func(rows *sql.Rows) error {
+		names = append(names, "")
+		return rows.Scan(&names[len(names)-1])
+	}, `SELECT u.public FROM friendship f JOIN user u ON u.id = f.friend
+		WHERE f.user = ?1 AND CAST(?2 AS TEXT) LIKE '%,' || CAST(f.friend AS TEXT) || ',%' ORDER BY u.public`, int64(user), s.seenBy)
+	return strings.Join(names, " "), err
+}
+
+// RemindOfSOS implements store.SOSCalls.
+func (db *DB) RemindOfSOS(ctx context.Context, now presence.Millis) error {
+	type row struct {
+		id    presence.UserID
+		alert presence.Alert
+	}
+	const overdue = "since <= ?1 AND pressed <= ?1 AND reminded <= ?1"
+	before := int64(now - presence.SOSReminder)
+	due, err := lookUp(ctx, db, func(r *row) []any { return []any{&r.id, &r.alert.User, &r.alert.TS} },
+		"SELECT u.id, u.public, s.since FROM sos s JOIN user u ON u.id = s.user WHERE "+overdue+" LIMIT 100", before)
+	if err != nil || len(due) == 0 {
+		return err
+	}
+	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+		for _, r := range due {
+			r.alert.Kind, r.alert.On = presence.ReminderAlert, true
+			err := tx.QueryRowContext(ctx, "UPDATE sos SET reminded = ?2 WHERE user = ?3 AND "+overdue+" RETURNING 1", before, int64(now), int64(r.id)).Scan(new(int))
+			if err == nil {
+				err = db.enqueuePush(ctx, tx, []presence.UserID{r.id}, r.id, &r.alert, now)
+			}
+			if err != nil && !errors.Is(err, sql.ErrNoRows) {
+				return err
+			}
+		}
+		return nil
+	})
+}
