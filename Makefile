@@ -27,7 +27,7 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-textbook bench-actors bench-rivals bench-cluster bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-cluster bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -93,6 +93,9 @@ bench: ## run the benchmarks (20 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='
 	@sh scripts/machine.sh
 	$(GO) run ./internal/testkit/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \
 		$(foreach d,$(BENCHDIRS),./$(d)/...) | tee $(OUT)/bench.txt
+
+bench-places: ## score arrivals and departures on simulated days of people and their phones (5 minutes); DAYS=7000 SEED=4
+	@$(GO) run ./bench/places $(if $(DAYS),-days $(DAYS)) $(if $(SEED),-seed $(SEED))
 
 bench-textbook: export GOMEMLIMIT ?= 15000MiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
