@@ -9,7 +9,7 @@ import { coordinatesOf, directionText, directionsLink, distanceText, isArea } fr
 /** @import { Position, Relative } from "./precision.js" */
 
 /** @param {{item: Relative}} props */
-export const Distance = ({ item }) => html`<span class="far"><b>${distanceText(item)}</b><span class="sub">${directionText(item)}</span></span>`;
+export const Distance = ({ item }) => item.distance_m !== undefined && html`<span class="far"><b>${distanceText(item)}</b><span class="sub">${directionText(item)}</span></span>`;
 
 /** @param {{item: Position & {ts?: number, state?: string, speed?: number, battery?: number}, now: number}} props */
 export function Facts({ item, now }) {

@@ -8,7 +8,7 @@ import { idPattern } from "./identity.js";
 import { look } from "./look.js";
 import { Alerts } from "./notifications.js";
 import { isVague } from "./precision.js";
-import { EndFriendship, Sharing, ending } from "./sharing.js";
+import { EndFriendship, Sharing, ending, whatGhostsLeave } from "./sharing.js";
 import { groups } from "./standing.js";
 
 /** Rows shown at once of each group; there is a button for more. */
@@ -41,7 +41,7 @@ export function People({ live, pin, selected, onSelect, onShowAll }) {
     <${Requests} live=${live} users=${requests} />
     ${pin.at && !live.ghost && html`<${Group} id="near" title="Nearby" people=${near} ...${rows}
       none=${friends?.size === 0 ? "No friends yet. Add one below." : far.length > 0 ? "" : `No friends within ${metres(live.radius || 0)}. They appear here when they are nearby.`} />`}
-    <${Group} id="far" title="Farther away" people=${far} ...${rows} />
+    <${Group} id="far" title=${pin.server === null ? "Friends" : "Farther away"} people=${far} ...${rows} />
     ${far.length > 0 && showAll}
     <${Group} id="ghosted" title="Friends" people=${ghost} ...${rows} />
     <${Group} id="elsewhere" title=${unplaced ? "Online" : "Out of range"} people=${unplaced ? elsewhere.map((f) => ({ ...f, words: "share your location to see theirs" })) : elsewhere} ...${rows} />
@@ -118,7 +118,7 @@ function Ghost({ live }) {
   if (!live.ghost) return null;
   const share = live.shareWith("");
   return html`<div class="card" id="is-ghost">
-    <p><b>Ghost mode is on.</b> Your location is hidden${live.near.size ? "" : ", and you cannot see your friends"}.</p>
+    <p><b>Ghost mode is on.</b> Your current location is hidden${live.near.size ? "" : ", and you cannot see your friends"}. ${whatGhostsLeave()}</p>
     ${share.until > 0 && html`<p class="sub">${ending(live, share)}</p>`}
     <div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Turn off ghost mode</button></div>
   </div>`;

@@ -49,7 +49,7 @@ export class Live {
     this.roomEnd = ""; // why the user is no longer in a room, until dismissed
     this.onVisibility = () => this.watchFar();
     document.addEventListener("visibilitychange", this.onVisibility);
-    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set() };
+    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set() };
     this.visits = new Visits(this);
     this.open();
   }
@@ -75,6 +75,7 @@ export class Live {
       client.on("me", (me) => this.onMe(me)),
       client.on("strangers", () => this.emit("change")),
       client.on("place", (event) => this.emit("place", event)),
+      client.on("offers", () => this.emit("offers")),
       client.on("sos", (call) => this.emit("sos", call)),
       client.on("sosCalls", () => this.emit("change")),
       client.on("drain", () => this.emit("say", "The server is restarting.")),

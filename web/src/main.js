@@ -13,9 +13,10 @@ import { Banner, Chip } from "./link.js";
 import { Live } from "./live.js";
 import { KithMap } from "./map.js";
 import { Another, Me } from "./me.js";
-import { MyPlaces, usePlaces } from "./myplaces.js";
+import { MyPlaces, reveal, usePlaces } from "./myplaces.js";
 import { Nodes } from "./nodes.js";
-import { usePush } from "./notifications.js";
+import { NotificationsPrompt, usePush } from "./notifications.js";
+import { Offers } from "./offers.js";
 import { paced } from "./paced.js";
 import { Pin } from "./pin.js";
 import { forgetPush, unsubscribe } from "./push.js";
@@ -24,7 +25,7 @@ import { Said } from "./said.js";
 import { isKey, resume, signOut, takeSignIn } from "./session.js";
 import { drawSheet, next } from "./sheet.js";
 import { SignIn } from "./signin.js";
-import { SOSBanners, SOSButton, coveredBySOS, useSOS } from "./sos.js";
+import { SOSBanners, SOSButton, coveredBySOS, titleOf, useSOS } from "./sos.js";
 import { seenBy } from "./standing.js";
 import { Strangers, StrangersBar } from "./strangers.js";
 import { Tabs } from "./tabs.js";
@@ -57,7 +58,7 @@ function Page({ town, offered, onSwitch, invited }) {
   const panel = useRef(null);
   const element = useRef(null);
   const shown = useRef(null); // the map, for whom a render is too late
-  const [places, sos, push] = [usePlaces(live, map), useSOS(live), usePush(live)];
+  const [places, sos, push] = [usePlaces(live, map), useSOS(live, pin), usePush(live)];
   useEffect(() => drawSheet(page.current, panel.current, sheet, setSheet), [sheet]);
 
   /** peer is given by a row of a room; a pin of the room also opens its row there. */
@@ -88,6 +89,11 @@ function Page({ town, offered, onSwitch, invited }) {
     setAskWhere(false); // it would cover the marker on a phone
     map.showAll([at]);
   };
+  const showOffer = (offer) => {
+    setSheet("half");
+    setAskWhere(false);
+    reveal(map, offer);
+  };
   const openTab = (id) => {
     if (selected && id === "rooms" && tab !== id) select(""); // or the room would open at this person's card
     setTab(id);
@@ -115,18 +121,19 @@ function Page({ town, offered, onSwitch, invited }) {
   const nowhere = (pin.server === null || (pin.stale && !pin.following)) && !pin.byHand;
   const findMe = pin.at ? "Centre on my location" : "Share my location";
   // A guest has only the room.
-  const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms", messages], !live.me.guest && ["places", "Places"], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
+  const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms", messages], !live.me.guest && ["places", "Places", places.offers.length], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
   return html`
     <a class="skip" href="#panel">Skip to the list</a>
     <main class="page sheet-${sheet}" ref=${page}>
       <div class="map" id="map" ref=${element} role="region" aria-label="Map"></div>
       ${map && html`<${Edges} live=${live} map=${map} onSelect=${select} />`}
       <div class="notices">${map && html`<${SOSBanners} live=${live} map=${map} sos=${sos} onShow=${showSOS} />`}
+        ${map?.tilesFail && html`<div class="banner" id="no-tiles" role="status"><p>The street map could not be loaded. Positions are still up to date.</p></div>`}
         <${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}
         ${nowhere && askWhere && tab !== "track" && tab !== "places" && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${connectApp} />`}
         <${Toasts} live=${live} said=${said} onSelect=${select} /></div>
       <button class="float self" id="self" onClick=${() => setTab("me")}>
-        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin)}</span></span>
+        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin, config.lastKnown > 0)}</span></span>
       </button>
       <div class="float tools">
         ${(pin.at || (nowhere && !askWhere)) && html`<button id="find-me" aria-label=${findMe} title=${findMe} onClick=${() => (pin.at ? map.findMe() : setAskWhere(true))}><svg viewBox="0 0 24 24" aria-hidden="true"><circle cx="12" cy="12" r="7.5" /><circle cx="12" cy="12" r="3" class="full" /><path d="M12 1.5v4M12 18.5v4M1.5 12h4M18.5 12h4" /></svg></button>`}
@@ -139,6 +146,8 @@ function Page({ town, offered, onSwitch, invited }) {
         ${config.nodes && html`<${Nodes} live=${live} />`}
         <${StrangersBar} live=${live} />
         <div key=${tab} class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${tab}`} tabindex="0">
+          ${tab === "people" && html`<${NotificationsPrompt} live=${live} push=${push} />`}
+          ${(tab === "people" || (tab === "places" && !places.draft)) && html`<${Offers} live=${live} offers=${places.offers} onChange=${places.read} onShow=${showOffer} />`}
           ${tab === "people" && html`<${People} live=${live} pin=${pin} selected=${selected} onSelect=${select} onShowAll=${showAll} />
             <${Strangers} live=${live} />
             ${offered.length > 1 && html`<div class="card try"><p><b>Try both sides.</b> Stay signed in as ${live.self.name} here, and open another user in a second tab.</p><${Another} live=${live} offered=${offered} /></div>`}`}
@@ -218,7 +227,11 @@ function App({ offered, first, door }) {
     return off;
   }, [town]);
   useEffect(() => {
-    document.title = town ? `${town.live.me.name} · Kith` : "Kith";
+    const entitle = () => (document.title = titleOf(town?.live));
+    entitle();
+    return town?.live.on("change", entitle);
+  }, [town]);
+  useEffect(() => {
     const onLink = () => {
       const code = takeSignIn();
       if (code !== null) return setInvite(code);

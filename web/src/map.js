@@ -59,14 +59,14 @@ export class KithMap {
     this.grid = new Grid();
     this.land = new Land(() => this.ground.redraw());
     this.ground = new CanvasLayer((ctx, m, size) => {
-      if (!tiles && !this.streets) {
+      if ((!tiles || this.tilesFail) && !this.streets) {
         this.land.paint(ctx, m, size);
         this.grid.paint(ctx, m, size, pin.at);
       }
       paintRing(ctx, m, pin, live.radius);
     }, { pane: "overlayPane" });
     // OpenStreetMap refuses requests without a Referer, and a proxy may have replaced the page's policy.
-    if (tiles) L.tileLayer(tiles, { attribution: config.tiles.attribution, maxZoom: 19, referrerPolicy: "strict-origin" }).addTo(map);
+    if (tiles) L.tileLayer(tiles, { attribution: config.tiles.attribution, maxZoom: 19, referrerPolicy: "strict-origin" }).on("tileload tileerror", (e) => this.onTile(e)).addTo(map);
     else if (config.dev) {
       map.on("moveend", () => this.findStreets());
       this.findStreets();
@@ -83,6 +83,14 @@ export class KithMap {
       else pin.moveTo(e.latlng, true);
     });
     map.on("mousemove", (e) => map.getContainer().classList.toggle("over-friend", this.people.hit(e.containerPoint) !== ""));
+  }
+
+  // The last tile decides, so the street map returns with the network.
+  onTile({ type }) {
+    if (Boolean(this.tilesFail) === (type === "tileerror")) return;
+    this.tilesFail = type === "tileerror";
+    this.ground.redraw();
+    this.live.emit("change");
   }
 
   paintPeople(ctx, size) {

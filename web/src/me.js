@@ -8,7 +8,7 @@ import { Install } from "./install.js";
 import { closeText, linkText } from "./link.js";
 import { Notifications } from "./notifications.js";
 import { isKey } from "./session.js";
-import { Sharing } from "./sharing.js";
+import { Sharing, whatGhostsLeave } from "./sharing.js";
 
 const least = 500;
 const most = 50_000;
@@ -24,7 +24,7 @@ export function Me({ live, pin, map, offered, licences, onSwitch, devices, push 
     ${!live.me.guest && html`<${Shown} live=${live} />
     <h2 class="section">Who can see you</h2>
     <p class="hint">${rule(live)}</p>
-    <label class="switch"><span class="who"><span class="name">Ghost mode</span><span class="sub">Hides your location. You cannot see your friends while it is on.</span></span>
+    <label class="switch"><span class="who"><span class="name">Ghost mode</span><span class="sub">Hides your location. You cannot see your friends while it is on. ${whatGhostsLeave()}</span></span>
       <input type="checkbox" role="switch" id="ghost" disabled=${!open} checked=${ghost} onChange=${(e) => live.hide(e.currentTarget.checked)} /><span class="track" aria-hidden="true"></span></label>
     <${Sharing} live=${live} user="" />`}
     <h2 class="section">Your location</h2>
@@ -81,7 +81,7 @@ function Shown({ live }) {
 function Follow({ pin, live }) {
   const toggle = async () => {
     if (pin.following) return pin.stop();
-    const wrong = await pin.follow();
+    const wrong = await pin.use();
     if (wrong) live.emit("say", wrong);
   };
   return html`<button class=${pin.following ? "" : "primary"} aria-pressed=${pin.following} onClick=${toggle}>${pin.following ? "Stop using my location" : "Use my location"}</button>`;

@@ -5,11 +5,12 @@ import { Confirm, useRequest } from "./controls.js";
 import { timeText } from "./days.js";
 import { canonical, metres, nearestCopy } from "./geo.js";
 import { html } from "./html.js";
+import { OfferDialog } from "./offers.js";
 import { useOverlay } from "./overlay.js";
 
 /** @import { KithMap } from "./map.js" */
 /** @import { FieldEvent, Live } from "./types.js" */
-/** @typedef {{id: string, name: string, lat: number, lng: number, radius_m: number, since?: number}} Place */
+/** @import { Offer, Place } from "../../sdk/js/kith.js" */
 /** @typedef {{live: Live, map: KithMap, pin: {at: {lat: number, lng: number} | null}, places: ReturnType<typeof usePlaces>}} Props */
 
 const radii = [50, 100, 150, 200, 300, 500, 750, 1000, 2000, 3000, 5000];
@@ -23,30 +24,36 @@ const newID = () => Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte)
 /** Loads the user's places and draws them, with the one being edited. @param {Live} live @param {KithMap | null} map */
 export function usePlaces(live, map) {
   const [all, setAll] = useState(/** @type {Place[] | null} */ (null));
+  const [offers, setOffers] = useState(/** @type {Offer[]} */ ([]));
   const [draft, setDraft] = useState(/** @type {Place | null} */ (null));
   const { error, run } = useRequest();
   const reads = useRef(0);
   const read = () => run(async () => {
     const own = ++reads.current;
-    const { places } = await (await live.call("GET", "me/places")).json();
-    if (own === reads.current) setAll(places.sort((/** @type {Place} */ a, /** @type {Place} */ b) => a.name.localeCompare(b.name)));
+    const { places, offers: offered } = await (await live.call("GET", "me/places")).json();
+    if (own !== reads.current) return;
+    setOffers(offered ?? []);
+    setAll(places.sort((/** @type {Place} */ a, /** @type {Place} */ b) => a.name.localeCompare(b.name)));
   });
   const online = live.link.state === "open" && !live.me.guest;
   useEffect(() => {
     if (!online) return;
     read();
-    return live.on("place", (/** @type {{user: string}} */ { user }) => user === live.me.user && read());
+    const offs = [live.on("offers", read), live.on("place", (/** @type {{user: string}} */ { user }) => user === live.me.user && read())];
+    return () => offs.forEach((off) => off());
   }, [online]);
-  useOverlay(map, (middle) => [...(all ?? []).filter(({ id }) => id !== draft?.id), ...(draft ? [draft] : [])].map((place) =>
-    L.circle([place.lat, nearestCopy(place.lng, middle)], { radius: place.radius_m, interactive: false, className: place === draft ? "place draft" : "place" }),
-  ), [all, draft]);
-  return { all, error, read, draft, setDraft };
+  useOverlay(map, (middle) => [...(all ?? []).filter(({ id }) => id !== draft?.id), ...offers, ...(draft ? [draft] : [])].map((place) =>
+    L.circle([place.lat, nearestCopy(place.lng, middle)], { radius: place.radius_m, interactive: false, className: place === draft || "from" in place ? "place draft" : "place" }),
+  ), [all, offers, draft]);
+  return { all, offers, error, read, draft, setDraft };
 }
 
 /** @param {Props & {onShowMap: () => void}} props onShowMap uncovers the map on a phone */
 export function MyPlaces({ live, map, pin, places, onShowMap }) {
   const { all, draft, setDraft, read } = places;
   const removal = useRequest();
+  const [offering, setOffering] = useState(/** @type {Place | null} */ (null));
+  const hasFriends = Boolean(live.mine.friends?.size);
   const add = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => {
     if (all || places.error) read(); // another device may have changed them
@@ -65,14 +72,20 @@ export function MyPlaces({ live, map, pin, places, onShowMap }) {
     await live.call("DELETE", `me/places/${id}`).finally(read);
     add.current?.focus();
   });
-  if (draft) return html`<${Form} live=${live} map=${map} pin=${pin} places=${places} draft=${draft} />`;
-  return html`<h2 class="section">Your places</h2>
-    <p class="hint">Friends who see your exact location${live.settings?.far ? "" : " and are in range"} are told when you arrive at a place or leave it. They see its name, but not its circle.</p>
+  const endOffer = () => {
+    setOffering(null);
+    if (!document.activeElement?.closest("#places")) add.current?.focus(); // the form that had the focus is gone
+  };
+  if (draft) return html`<${Form} live=${live} map=${map} pin=${pin} places=${places} draft=${draft} onCreated=${hasFriends ? setOffering : undefined} />`;
+  return html`${offering && html`<${OfferDialog} live=${live} place=${offering} onClose=${endOffer} />`}
+    <h2 class="section">Your places</h2>
+    <p class="hint">Friends who see your exact location${live.settings?.far ? "" : " and are in range"} are told when you arrive at a place or leave it. They see its name, but not its circle. To hear of a friend’s arrival, offer them the place.</p>
     <div class="buttons"><button class="primary" id="add-place" ref=${add} onClick=${() => edit({ id: newID(), name: "", ...centreOf(map), radius_m: defaultRadius })}>Add a place</button></div>
     <p class="hint wrong" role="alert">${removal.error || places.error}</p>
     <ul class="rows" id="places">${all?.map((place) => html`<li class="row asked" key=${place.id}>
       <span class="who"><span class="name">${place.name}</span>
         <span class="sub">${place.since ? `Here since ${timeText(place.since, live.now())}` : `Radius ${metres(place.radius_m)}`}</span></span>
+      ${hasFriends && html`<button class="plain" onClick=${() => setOffering(place)}>Offer<span class="hidden"> ${place.name}</span></button>`}
       <button class="plain" onClick=${() => edit(place)}>Edit<span class="hidden"> ${place.name}</span></button>
       <${Confirm} label="Delete" subject=${place.name} question=${`Friends will no longer be told when you arrive at “${place.name}”.`} onConfirm=${() => remove(place)} /></li>`)}</ul>`;
 }
@@ -81,13 +94,13 @@ export function MyPlaces({ live, map, pin, places, onShowMap }) {
 const centreOf = (map) => canonical(map.map.containerPointToLatLng(map.free().getCenter()));
 
 /** @param {KithMap} map @param {Place} place */
-function reveal(map, { lat, lng, radius_m }) {
+export function reveal(map, { lat, lng, radius_m }) {
   const bounds = L.latLng(lat, lng).toBounds(2 * radius_m);
   map.showAll([bounds.getSouthWest(), bounds.getNorthEast()]);
 }
 
-/** @param {Props & {draft: Place}} props */
-function Form({ live, map, pin, places: { setDraft, read }, draft }) {
+/** @param {Props & {draft: Place, onCreated?: (place: Place) => void}} props */
+function Form({ live, map, pin, places: { all, setDraft, read }, draft, onCreated }) {
   const { busy, error, run } = useRequest();
   const name = useRef(/** @type {HTMLElement | null} */ (null));
   /** @param {Partial<Place>} fields */
@@ -108,6 +121,7 @@ function Form({ live, map, pin, places: { setDraft, read }, draft }) {
     run(async () => {
       await live.call("PUT", `me/places/${id}`, { body: { name: draft.name.trim(), lat, lng, radius_m } });
       await read();
+      if (!all?.some((place) => place.id === id)) onCreated?.(draft);
       setDraft(null);
     });
   };

@@ -16,6 +16,28 @@ export function noticeOf(payload, now) {
   }
 }
 
+/** The number of friends whose last SOS message is remembered. */
+const remembered = 100;
+
+/**
+ * Push services keep no order, so an SOS message is replaced by a later one that has overtaken it.
+ * @param {string} payload @param {Record<string, {ts: number, payload: string}>} sos the last message about each friend
+ */
+export function newest(payload, sos) {
+  /** @type {Message} */
+  let message = {};
+  try {
+    message = JSON.parse(payload) ?? {};
+  } catch {
+    // noticeOf has a text for it.
+  }
+  const { type, user, ts = 0 } = message;
+  if (type !== "sos" || !user) return { payload, sos };
+  if (Object.hasOwn(sos, user) && sos[user].ts > ts) return { payload: sos[user].payload, sos };
+  const others = Object.entries(sos).filter(([other]) => other !== user).slice(1 - remembered);
+  return { payload, sos: Object.fromEntries([...others, [user, { ts, payload }]]) };
+}
+
 /** @param {Message} message @param {number} now @returns {Notice} */
 function describe({ type, user, user_name, ts, on, name, event }, now) {
   if (!user) return unknown;
@@ -25,7 +47,11 @@ function describe({ type, user, user_name, ts, on, name, event }, now) {
   switch (type) {
     case "sos":
       if (on === false) return { ...common, title: `${who}’s SOS has ended` };
-      return { ...common, title: `SOS: ${who} needs help`, body: "Open Kith to see the map. SOS does not call emergency services.", requireInteraction: true };
+      return { ...common, title: `SOS: ${who} needs help`, body: `Sent at ${time}. Open Kith to see the map. SOS does not call emergency services.`, requireInteraction: true };
+    case "sos_reminder":
+      return { ...common, title: "Your SOS is still on", body: `Since ${time}. Open Kith to end it.` };
+    case "test":
+      return { ...common, title: "Notifications from Kith work" };
     case "place":
       return { ...common, title: `${who} ${event === "left" ? "left" : "arrived at"} ${name || "a place"}` };
     case "near":

@@ -1,8 +1,10 @@
 // The switch for notifications in this browser, and the choice of alerts for each friend.
 import { useEffect, useRef, useState } from "preact/hooks";
+import { config } from "./config.js";
 import { useRequest } from "./controls.js";
 import { html } from "./html.js";
 import { isSubscribed, obstacle, resumePush, subscribe, unsubscribe } from "./push.js";
+import { load, save } from "./saved.js";
 
 /** @import { FieldEvent, Live } from "./types.js" */
 /** @typedef {Record<string, boolean>} Choice */
@@ -21,21 +23,44 @@ export function usePush(live) {
 export function Notifications({ live, push: { busy, error, run } }) {
   const [on, blocked] = [isSubscribed(live.me.user), obstacle()];
   const toggle = () => busy || run(() => (on ? unsubscribe(live) : subscribe(live)));
-  const state = blocked || (busy ? "Please wait…" : on ? "On for every SOS. Choose other alerts on each friend’s card." : "Get an SOS and other alerts while Kith is closed.");
+  const state = blocked || (busy ? "Please wait…" : on ? "On for every SOS. Choose other alerts below, or on a friend’s card." : "Get an SOS and other alerts while Kith is closed.");
   return html`<h2 class="section">Notifications</h2>
     <label class="switch"><span class="who"><span class="name">Notify this device</span><span class="sub" id="push-state">${state}</span></span>
       <input type="checkbox" role="switch" id="push" disabled=${blocked !== ""} aria-busy=${busy} checked=${on} onChange=${toggle} /><span class="track" aria-hidden="true"></span></label>
-    <p class="hint wrong" id="push-error" role="alert">${!blocked && error}</p>`;
+    <p class="hint wrong" id="push-error" role="alert">${!blocked && error}</p>
+    ${on && html`<div class="buttons"><button id="push-test" disabled=${busy} onClick=${() => run(() => live.call("POST", "me/push/test"))}>Send a test notification</button></div>`}
+    <div class="inset"><${Alerts} live=${live} user="" /></div>`;
 }
 
-/** @param {{live: Live, user: string}} props */
+const askedEntry = "kith.push-asked";
+
+/** Asks once in each browser that stays signed in. @param {{live: Live, push: ReturnType<typeof usePush>}} props */
+export function NotificationsPrompt({ live, push: { busy, error, run } }) {
+  const { user, kept } = live.me;
+  if (!config.push || !kept || load(askedEntry) === user || isSubscribed(user)) return null;
+  const blocked = obstacle();
+  const accept = () => run(async () => {
+    await subscribe(live);
+    const { all, alerts: chosen } = await (await live.call("GET", "me/alerts")).json();
+    if (!all && chosen.length === 0) await live.call("PUT", "me/alerts", { body: { places: true, battery: true } });
+    save(askedEntry, user);
+    live.emit("say", "Notifications are on. You can change them under Me.");
+  });
+  return html`<div class="card" id="push-prompt">
+    <p><b>Get notified</b> when a friend sends an SOS, arrives at a place or has a low battery.</p>
+    ${(blocked || error) && html`<p class="sub" role="alert">${blocked || error}</p>`}
+    <div class="buttons">${!blocked && html`<button class="primary" disabled=${busy} onClick=${accept}>Turn on notifications</button>`}
+      <button class="plain" onClick=${() => run(async () => save(askedEntry, user))}>Not now</button></div></div>`;
+}
+
+/** The choice for one friend, or with user "" for all. @param {{live: Live, user: string}} props */
 export function Alerts({ live, user }) {
   const [choice, setChoice] = useState(/** @type {Choice | null} */ (null));
   const { error, run } = useRequest();
   const saving = useRef(Promise.resolve());
   const read = async () => {
-    const all = (await (await live.call("GET", "me/alerts")).json()).alerts;
-    const stored = all.find((/** @type {{user: string}} */ row) => row.user === user);
+    const { all, alerts: rows } = await (await live.call("GET", "me/alerts")).json();
+    const stored = !user ? all : rows.find((/** @type {{user: string}} */ row) => row.user === user);
     setChoice(Object.fromEntries(Object.keys(alerts).map((kind) => [kind, Boolean(stored?.[kind])])));
   };
   /** @param {Choice} body */
@@ -43,17 +68,17 @@ export function Alerts({ live, user }) {
     const before = choice;
     setChoice(body);
     // Each request replaces the whole choice, so they must arrive in order.
-    saving.current = saving.current.then(() => run(() => live.call("PUT", `me/alerts/${encodeURIComponent(user)}`, { body }).then(() => {}, async (failure) => {
+    saving.current = saving.current.then(() => run(() => live.call("PUT", user ? `me/alerts/${encodeURIComponent(user)}` : "me/alerts", { body }).then(() => {}, async (failure) => {
       await read().catch(() => setChoice(before));
       throw failure;
     })));
   };
   return html`<details class="alerts" onToggle=${(/** @type {{currentTarget: HTMLDetailsElement}} */ e) => e.currentTarget.open && saving.current.then(() => run(read))}>
-    <summary>Alerts</summary>
-    ${choice && html`<fieldset><legend class="sub">Notify me when ${live.nameOf(user)}:</legend>
+    <summary>${user ? "Alerts" : "Alerts for all friends"}</summary>
+    ${choice && html`<fieldset><legend class="sub">Notify me when ${user ? live.nameOf(user) : "any friend"}:</legend>
       ${Object.entries(alerts).map(([kind, label]) => html`<label key=${kind}><input type="checkbox" name=${kind} checked=${choice[kind]}
         onChange=${(/** @type {FieldEvent} */ e) => choose({ ...choice, [kind]: e.currentTarget.checked })} />${label}</label>`)}</fieldset>
-      <p class="sub">SOS is always on. “Comes near” requires your own location. Place and battery alerts require their exact location.</p>
+      <p class="sub">SOS is always on. “Comes near” requires your own location. Place and battery alerts require their exact location.${!user && " A change here replaces your choices for single friends."}</p>
       ${!isSubscribed(live.me.user) && html`<p class="sub"><b>Notifications are off on this device.</b> Turn them on under Me.</p>`}`}
     <p class="wrong" role="alert">${error}</p>
   </details>`;

@@ -32,7 +32,28 @@ export class Pin {
   resume() {
     const { live } = this;
     this.yielded = false;
-    if (wasFollowing(live.me.user, live.me.kept)) this.follow().then((wrong) => wrong && live.emit("say", wrong));
+    if (wasFollowing(live.me.user, live.me.kept)) this.follow().then((wrong) => {
+      if (wrong) live.emit("say", wrong);
+      else this.opened = !document.hidden;
+      this.standIn();
+    });
+  }
+
+  /** Who opens the page is where it is, unless another device of theirs says otherwise. */
+  standIn() {
+    if (!this.opened || this.server === undefined) return;
+    this.opened = false;
+    if (!this.server || (this.stale && !this.server.this_device)) this.takeLead();
+  }
+
+  takeLead() {
+    if (!this.live.me.guest) this.live.client.takeLead().catch(() => {});
+  }
+
+  /** follow, because the user has asked for it: this browser leads from now on. */
+  use() {
+    this.takeLead();
+    return this.follow();
   }
 
   // Otherwise this tab would go on recording after the user has stopped in the newer one.
@@ -75,6 +96,7 @@ export class Pin {
       if (!position) this.moveTo(before ?? this.live.me.at, true);
       else if (first) this.live.client.still();
     }
+    this.standIn();
     this.settle();
     this.changed();
   }

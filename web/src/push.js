@@ -1,5 +1,6 @@
 // This browser's Web Push subscription. All tabs share it, and it belongs to one user.
 import { base } from "./config.js";
+import { changeState } from "./pushstate.js";
 import { load, save } from "./saved.js";
 
 /** @import { Live } from "./types.js" */
@@ -41,6 +42,7 @@ export async function subscribe(live) {
   });
   const { id } = await (await live.call("PUT", "me/push", { body: subscription.toJSON() })).json();
   save(entry, { user, key, id });
+  await changeState({ key, token: live.me.kept ? live.me.token : "" }); // the worker renews it while the page is closed
 }
 
 /** Turns the user's notifications off in this browser. @param {Live} live */
@@ -63,6 +65,7 @@ export async function resumePush(live) {
 export async function forgetPush(user) {
   if (load(entry)?.user !== user) return;
   await cancel();
+  await changeState({ token: "", sos: {} });
   save(entry, null);
 }
 

@@ -1,6 +1,7 @@
 // What one friend, or everyone, may see of me, until when, and what then; and the end of
 // a friendship.
 import { useState } from "preact/hooks";
+import { config } from "./config.js";
 import { html } from "./html.js";
 
 const modes = [
@@ -21,6 +22,13 @@ const clock = (ms) => new Date(ms).toLocaleTimeString([], { hour: "2-digit", min
 
 /** When a share ends and what comes then, or "". */
 export const ending = (live, { until, then = "none" }) => (until ? `Until ${clock(until - live.clockAhead)}, then ${label(then)}.` : "");
+
+/** What friends still see of a user who hides, or "". */
+export function whatGhostsLeave() {
+  const hours = Math.ceil(config.lastKnown / 3600);
+  if (!hours) return "";
+  return `Friends still see your last shared location, for up to ${hours === 1 ? "an hour" : hours < 48 ? `${hours} hours` : `${Math.ceil(hours / 24)} days`}.`;
+}
 
 /** The choice for one friend, or with user "" for everyone. */
 export function Sharing({ live, user }) {

@@ -21,12 +21,18 @@ function isAlone({ ghost, client: { me } }) {
   return ghost || (me.friends !== undefined && [...me.friends.values()].every(({ share }) => share?.mode === "none"));
 }
 
-/** Starts and ends the user's own SOS. @param {Live} live */
-export function useSOS(live) {
+/** The tab's title, which shows an SOS while the tab is in the background. @param {Live} [live] */
+export function titleOf(live) {
+  const senders = [...(live?.client.sosCalls.keys() ?? [])].map((user) => live?.nameOf(user));
+  return [senders.length > 0 && `SOS: ${senders.join(", ")}`, live?.me.name, "Kith"].filter(Boolean).join(" · ");
+}
+
+/** Starts and ends the user's own SOS. @param {Live} live @param {import("./pin.js").Pin} pin */
+export function useSOS(live, pin) {
   const { busy, error, run } = useRequest();
   /** The state that was requested from this tab and is not yet confirmed. */
   const [wanted, setWanted] = useState(/** @type {boolean | null} */ (null));
-  const [told, setTold] = useState(/** @type {number | null} */ (null));
+  const [told, setTold] = useState(/** @type {{friends: number, reachable?: number} | null} */ (null));
   const on = live.client.sosCalls.has(live.me.user);
   useEffect(() => {
     if (wanted === on) setWanted(null); // a request can succeed although its answer is lost
@@ -37,8 +43,9 @@ export function useSOS(live) {
   const send = (start) => run(async () => {
     setWanted(start);
     if (live.link.state === "closed") live.reopen(); // another tab may have taken the connection
-    const friends = await live.client.sos(start);
-    setTold(start ? friends : null);
+    if (start && (pin.following || !pin.server || pin.stale) && !pin.byHand) pin.follow(); // the SOS does not wait for the fix
+    else if (start && pin.fix) pin.send();
+    setTold(start ? await live.client.sendSOS() : (await live.client.sos(false), null));
     setWanted(null);
   });
   return { on, told, wanted, busy, error, send, dismiss: () => setWanted(null) };
@@ -47,7 +54,7 @@ export function useSOS(live) {
 /** @param {{live: Live, located: boolean, sos: Sender}} props */
 export function SOSButton({ live, located, sos }) {
   const effect = isAlone(live) ? "Nobody will be told, because you do not share your location with any friend."
-    : `This alerts the friends you share with, at any distance, and stays on until you end it. ${located ? "They will see your location as precisely as you share it." : "You are not sharing a current location."}`;
+    : `This alerts the friends you share with, at any distance, and stays on until you end it. ${located ? "They will see your location as precisely as you share it." : "This browser will try to find your location and share it."}`;
   return html`<div id="sos"><${Confirm} label="SOS" action="Send SOS" question=${`${effect} ${disclaimer}`} onConfirm=${() => sos.send(true)} /></div>`;
 }
 
@@ -76,12 +83,29 @@ function Own({ live, sos: { on, told, wanted, busy, error, send, dismiss } }) {
       <p role="alert">${failed ? html`<b>Your SOS failed.</b> Try again, or call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
       ${failed && html`<p>${error}</p><div class="buttons"><button onClick=${leaving(() => send(true))}>Try again</button><button onClick=${leaving(dismiss)}>Dismiss</button></div>`}</div>`;
   }
-  const audience = told === 0 || isAlone(live) ? "Nobody can see it, because you do not share your location with any friend."
-    : told ? `It was sent to ${told === 1 ? "1 friend" : `${told} friends`}.` : "Friends you share with can see it.";
+  const seen = live.client.sosCalls.get(live.me.user)?.seen?.map((user) => live.nameOf(user));
+  const audience = told?.friends === 0 || isAlone(live) ? "Nobody can see it, because you do not share your location with any friend."
+    : seen ? `Seen by ${seen.join(", ")}.` : `${told ? reachText(told) : "Friends you share with can see it."} Nobody has seen it yet.`;
   return html`<div class="banner sos" id="my-sos">
     <p role="alert"><b>Your SOS is on.</b> ${audience} ${disclaimer}</p>
     ${failed && !wanted && html`<p role="alert"><b>It could not be ended.</b> ${error}</p>`}
-    <div class="buttons"><button disabled=${busy} onClick=${leaving(() => send(false))}>End SOS</button></div></div>`;
+    <div class="buttons"><button disabled=${busy} onClick=${leaving(() => send(false))}>End SOS</button>
+      <button disabled=${busy} onClick=${() => send(true)}>Send again</button></div></div>`;
+}
+
+/** @param {{friends: number, reachable?: number}} told */
+function reachText({ friends, reachable = friends }) {
+  if (reachable === 0) return "None of your friends is online or has notifications on. Call for help in another way.";
+  if (reachable === friends) return `It was sent to ${friends === 1 ? "1 friend" : `${friends} friends`}.`;
+  return `${reachable} of ${friends} friends can be reached now.`;
+}
+
+/** Tells the sender once the banner is on screen. Who hides from the sender tells only by a tap. @param {Live} live @param {SOS} call */
+function useSeen(live, { user, since, pressed }) {
+  const tell = () => live.client.markSOSSeen(user).catch(() => {});
+  const looks = !document.hidden && live.link.state === "open" && !live.ghost && (live.shareWith(user)?.mode ?? "none") !== "none";
+  useEffect(() => void (looks && tell()), [looks, since, pressed]);
+  return tell;
 }
 
 /** @param {SOS} call @returns {Position | null} */
@@ -91,12 +115,13 @@ const positionOf = ({ lat, lng, acc, precision }) => (lat === undefined || lng =
 function Call({ live, call, onShow }) {
   const [name, at, now] = [live.nameOf(call.user), positionOf(call), live.now()];
   const coordinates = at && coordinatesOf(at);
+  const tell = useSeen(live, call);
   const where = at ? `${isArea(at) ? "Approximate area" : "Location"} as of ${timeText(call.ts, now)}${at.acc && !isArea(at) ? `, ± ${metres(at.acc)}` : ""}.` : "No location is known.";
   // The details are outside the alert, or screen readers would repeat it with every move.
   return html`<div class="banner sos" data-sos=${call.user}>
     <p role="alert"><b>SOS: ${name} needs help.</b></p>
-    <p>Sent at ${timeText(call.since ?? call.ts, now)}. ${where} ${disclaimer}</p>
-    ${at && html`<div class="buttons"><button onClick=${() => onShow(at)}>Show<span class="hidden"> ${name}</span> on map</button>
+    <p>Sent at ${timeText(call.pressed ?? call.since ?? call.ts, now)}. ${where} ${disclaimer}</p>
+    ${at && html`<div class="buttons"><button onClick=${() => (tell(), onShow(at))}>Show<span class="hidden"> ${name}</span> on map</button>
       ${coordinates && html`<a class="button" href=${directionsLink(coordinates, navigator.userAgent)} target="_blank" rel="noreferrer">Directions</a>`}</div>`}
   </div>`;
 }

@@ -56,18 +56,18 @@ export function groups(live) {
   for (const f of live.mine.friends?.values() ?? []) if (!live.locate(f.user)) add(f);
   live.located.forEach(add);
   const byName = (a, b) => live.nameOf(a.user).localeCompare(live.nameOf(b.user));
-  for (const group of [of.near, of.far]) group.sort((a, b) => a.distance_m - b.distance_m || (a.user < b.user ? -1 : 1));
+  for (const group of [of.near, of.far]) group.sort((a, b) => (a.distance_m ?? 0) - (b.distance_m ?? 0) || (a.user < b.user ? -1 : 1));
   of.offline.sort((a, b) => (b.ts ?? 0) - (a.ts ?? 0) || (b.last_seen ?? 0) - (a.last_seen ?? 0) || byName(a, b));
   for (const group of [of.elsewhere, of.hidden, of.ghost]) group.sort(byName);
   return of;
 }
 
 /** Who sees me, as the server says; without it nothing is known. Who is in a room with me need be no friend. */
-export function seenBy(live, pin) {
+export function seenBy(live, pin, keepsLast = false) {
   const { share } = live.mine;
   if (live.me.guest) return "In a room as a guest";
   if (live.link.state !== "open" || live.cutOff || !share) return live.pending > 0 ? waiting(live.pending) : "Not connected";
-  if (share.mode === "none") return "Your location is hidden";
+  if (share.mode === "none") return keepsLast ? "Hidden; friends see your last shared location" : "Your location is hidden";
   if (!pin.at) return pin.server === undefined ? "Connected" : "You are not sharing a location";
   if (pin.stale) return "Your last location is too old to share";
   const { rooms, user } = live.client;

@@ -1,6 +1,8 @@
-// The service worker. It only shows notifications: it has no cache and handles no requests.
+// The service worker. It shows notifications and renews the subscription; it handles no requests.
 /// <reference lib="webworker" />
-import { noticeOf } from "./notice.js";
+import { call } from "./api.js";
+import { newest, noticeOf } from "./notice.js";
+import { changeState, readState } from "./pushstate.js";
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
 /** The build replaces this with the icon's URL. */
@@ -8,11 +10,31 @@ const icon = "{{asset launcher}}";
 
 worker.addEventListener("install", () => worker.skipWaiting());
 
+/** Messages are shown one at a time, since each reads what the last one stored. */
+let showing = Promise.resolve();
+
 worker.addEventListener("push", (event) => {
-  const { title, ...notice } = noticeOf(event.data?.text() ?? "", Date.now());
-  const options = { ...notice, icon, renotify: true }; // a replacement is otherwise silent
-  event.waitUntil(worker.registration.showNotification(title, options));
+  showing = showing.catch(() => {}).then(() => show(event.data?.text() ?? ""));
+  event.waitUntil(showing);
 });
+
+/** @param {string} received */
+async function show(received) {
+  const { payload, sos } = newest(received, (await readState()).sos ?? {});
+  await changeState({ sos });
+  const { title, ...notice } = noticeOf(payload, Date.now());
+  const options = { ...notice, icon, renotify: payload === received }; // a replacement is otherwise silent
+  await worker.registration.showNotification(title, options);
+}
+
+worker.addEventListener("pushsubscriptionchange", (event) => /** @type {ExtendableEvent} */ (event).waitUntil(renew()));
+
+async function renew() {
+  const { token, key } = await readState();
+  if (!token) return;
+  const subscription = await worker.registration.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
+  await call("PUT", "me/push", { token, body: subscription.toJSON() });
+}
 
 worker.addEventListener("notificationclick", (event) => {
   event.notification.close();

@@ -10,17 +10,19 @@ const paceMs = 2000;
 /** The server sends no frame when a place is renamed or deleted. */
 const refreshMs = 60_000;
 
-/** @param {Visit[]} visits @param {PlaceEvent} frame */
+/** Of nested places, the server sends the smallest last. @param {Visit[]} visits @param {PlaceEvent} frame */
 function applied(visits, { user, place, name, event, ts }) {
   const others = visits.filter((v) => v.user !== user || v.place !== place);
-  return event === "arrived" ? [...others, { user, place, name, since: ts }] : others;
+  return event === "arrived" ? [{ user, place, name, since: ts }, ...others] : others;
 }
 
 export class Visits {
   /** @type {Visit[]} */
   #all = [];
-  /** Friends who are shown live and exactly. @type {Set<string>} */
-  #exact = new Set();
+  /** @type {Visit[]} */
+  #last = [];
+  /** Friends who are shown exactly, and whether live. @type {Map<string, boolean>} */
+  #exact = new Map();
   /** Frames received during the newest read, whose response may predate them. @type {PlaceEvent[] | null} */
   #during = null;
   #live;
@@ -45,23 +47,25 @@ export class Visits {
     this.#exact.clear();
   }
 
-  /** "at Home since 14:05", or "". Where places overlap, the last arrival counts. @param {string} user */
+  /** "at Home since 14:05", "last seen at Home" or "". Of nested places, the smallest counts. @param {string} user */
   text(user) {
-    if (!this.#exact.has(user)) return "";
-    const [visit] = this.#all.filter((v) => v.user === user).sort((a, b) => (b.since ?? 0) - (a.since ?? 0));
-    if (!visit) return "";
+    const isLive = this.#exact.get(user);
+    const visit = (isLive ? this.#all : this.#last).find((v) => v.user === user);
+    if (isLive === undefined || !visit) return "";
+    if (!isLive) return `last seen at ${visit.name}`;
     return visit.since ? `at ${visit.name} since ${timeText(visit.since, this.#live.now())}` : `at ${visit.name}`;
   }
 
   /** @param {string} user */
   #check(user) {
     const position = this.#live.locate(user);
-    if (position?.precision !== "exact" || position.state === "offline") {
-      if (this.#exact.delete(user)) this.#all = this.#all.filter((v) => v.user !== user);
-    } else if (!this.#exact.has(user)) {
-      this.#exact.add(user);
-      this.#refresh();
-    }
+    const isLive = position?.precision === "exact" ? position.state !== "offline" : undefined;
+    if (isLive === this.#exact.get(user)) return;
+    if (!isLive) this.#all = this.#all.filter((v) => v.user !== user);
+    this.#last = this.#last.filter((v) => v.user !== user);
+    if (isLive === undefined) return void this.#exact.delete(user);
+    this.#exact.set(user, isLive);
+    this.#refresh();
   }
 
   /** @param {PlaceEvent} frame */
@@ -71,6 +75,7 @@ export class Visits {
     if (user === live.me.user) return;
     this.#during?.push(frame);
     this.#all = applied(this.#all, frame);
+    this.#refresh(); // for the order of nested places
     if (event === "arrived") live.emit("say", `${live.nameOf(user)} arrived at ${name}.`, { user, about: `place ${user}` });
     live.emit("change");
   }
@@ -79,9 +84,10 @@ export class Visits {
     if (this.#exact.size === 0 || this.#live.link.state !== "open") return;
     const during = (this.#during = /** @type {PlaceEvent[]} */ ([]));
     try {
-      const { visits } = await (await this.#live.call("GET", "visits")).json();
+      const { visits, last_seen = [] } = await (await this.#live.call("GET", "visits")).json();
       if (this.#during !== during) return;
       this.#all = during.reduce(applied, visits);
+      this.#last = last_seen;
       this.#live.emit("change");
     } catch {
       // Frames keep the list current until the next read.

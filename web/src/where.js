@@ -8,11 +8,11 @@ export function WhereAmI({ pin, live, onClose, onApp }) {
   const [asking, setAsking] = useState(false);
   const use = async () => {
     setAsking(true);
-    setWrong(await pin.follow());
+    setWrong(await pin.use());
     setAsking(false);
   };
   const { guest } = live.me;
-  const who = guest ? "Everyone in this room will see your location." : live.ghost ? "Ghost mode is on, so your location will stay hidden." : `Share your location to see your friends. ${rule(live)}`;
+  const who = guest ? "Everyone in this room will see your location." : live.ghost ? "Ghost mode is on, so your location will stay hidden." : `Share your location ${live.settings?.far ? "with" : "to see"} your friends. ${rule(live)}`;
   return html`<div class="float where" id="where">
     <h2>Where are you?</h2>
     <button class="close" aria-label="Not now" onClick=${onClose}>×</button>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { timeText } from "../src/days.js";
-import { noticeOf } from "../src/notice.js";
+import { newest, noticeOf } from "../src/notice.js";
 
 const now = 1_800_000_000_000;
 /** @param {object} message */
@@ -33,4 +33,11 @@ test("an unknown or malformed message still has a notification", () => {
   for (const payload of ["", "{", "null", "7", "{}", '{"type":"new","user":"u1"}', '{"type":"near","user":"u1","ts":"soon"}']) {
     assert.equal(noticeOf(payload, now).title, "Kith", payload);
   }
+});
+
+test("the end of an SOS does not replace a newer SOS", () => {
+  const [ended, again] = [{ on: false, ts: now - 60_000 }, { on: true, ts: now }].map((m) => JSON.stringify({ type: "sos", user: "u1", ...m }));
+  assert.equal(newest(ended, newest(again, {}).sos).payload, again);
+  assert.equal(newest(again, newest(ended, {}).sos).payload, again);
+  assert.ok(noticeOf(again, now).body.includes(timeText(now)));
 });

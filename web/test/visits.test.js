@@ -38,7 +38,7 @@ test("a response does not undo the frames that overtook it", async (t) => {
   assert.equal(visits.text("bob"), "");
 });
 
-test("of overlapping places the last arrival is shown, with its day", async (t) => {
+test("of nested places the smallest, which arrives last, is shown, with its day", async (t) => {
   const { visits, answer, frame } = await reading(t);
   await answer([home]);
   assert.equal(visits.text("bob"), "at Home");
