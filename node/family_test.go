@@ -191,6 +191,19 @@ func TestPlaces_RoughAndRareFixes(t *testing.T) {
 			f.restart()
 			require.Contains(t, strings.Join(f.pushed(), ""), `"name":"School","event":"arrived"`)
 		},
+		"a place that is added on the page of the same phone": func(t *testing.T, f *family) {
+			f.goToSchool()
+			f.phone.at(-3000, nil)
+			require.Equal(t, "left School", f.after(2*time.Minute))
+			page := f.as("bob", anyNode).connect("page")
+			page.request(msg{"type": "lead"})
+			page.at(-3010)
+			f.requireSelf("bob", "page", -3010)
+			f.place("Gym", -6000, 150)
+			f.later(5 * time.Minute)
+			f.phone.at(-6000, nil)
+			require.Equal(t, "arrived Gym", f.after(time.Minute))
+		},
 		"a stray fix": func(t *testing.T, f *family) {
 			f.phone.at(400, nil)
 			require.Empty(t, f.after(time.Minute))

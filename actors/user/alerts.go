@@ -44,7 +44,7 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 		t.endPlaces()
 	case *actors.AskPosition:
 		fix, cell, loading := t.sosPosition()
-		t.out.Reply(m.Ask, actors.OwnPosition{Fix: fix, Cell: cell, Shares: t.shareRev(), Trusted: t.trusted() && t.guide() == t.leader(), Loading: loading})
+		t.out.Reply(m.Ask, actors.OwnPosition{Fix: fix, Cell: cell, Shares: t.shareRev(), Trusted: t.trusted() && t.besideGuide(), Loading: loading})
 	case *actors.Result:
 		if _, ok := m.Request.(actors.ReadWatchlist); !ok {
 			return false

@@ -46,6 +46,12 @@ func (s *State) guide() *device {
 	return s.leader()
 }
 
+// besideGuide reports whether the user is shown where the device that places follow is.
+func (s *State) besideGuide() bool {
+	guide := s.guide()
+	return guide == s.leader() || geo.Distance(s.newestOf(guide), s.at) <= together
+}
+
 func (s *State) deviceThat(is deviceFlags) *device {
 	for i := range s.devices() {
 		if s.devices()[i].is(is) {

@@ -92,7 +92,11 @@ func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
 		switch f := &t.Fences[i]; {
 		case fix.TS < f.TS:
 		case f.Side == presence.UnknownSide && !s.Jumped:
-			t.decideSide(f, &presence.Position{At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed})
+			shares := t.shareRev()
+			if t.late {
+				shares = f.Shares
+			}
+			t.decideSide(f, &presence.Position{At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed}, shares)
 		case f.Side == presence.Inside:
 			t.doubt(f, fix, travels)
 		case f.Side == presence.Outside:
@@ -177,11 +181,7 @@ func holds(f *presence.Fence, s *presence.Stop) bool {
 }
 
 // decideSide gives a new place its side. That is no event.
-func (t *placeTurn) decideSide(f *presence.Fence, p *presence.Position) {
-	shares := t.shareRev()
-	if t.late {
-		shares = f.Shares
-	}
+func (t *placeTurn) decideSide(f *presence.Fence, p *presence.Position, shares presence.ShareRev) {
 	if f.Observe(p, shares, t.now) {
 		t.crossed = append(t.crossed, crossing{f.Cross(shares), f})
 	}
@@ -367,8 +367,8 @@ func (t *placeTurn) checkPlaces() {
 	shown := t.trusted() && t.guide() == t.leader()
 	t.late = !shown
 	for i := range t.Fences {
-		if f := &t.Fences[i]; shown && f.Side == presence.UnknownSide {
-			t.decideSide(f, t.position)
+		if f := &t.Fences[i]; f.Side == presence.UnknownSide && t.trusted() && t.besideGuide() {
+			t.decideSide(f, t.position, t.shareRev())
 		}
 	}
 	if shown && t.position.TS == t.Stop.Last {
