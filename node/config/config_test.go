@@ -224,6 +224,9 @@ func TestG2_Validate(t *testing.T) {
 		}, nil},
 		{"no store", func(c *Config) { c.Store.URL = "kith.db" }, []string{"store.url: is not a database URL"}},
 		{"log", func(c *Config) { c.Log.Level, c.Log.Format = "loud", "xml" }, []string{`log.level: "loud" is not a valid value; use one of debug, info, warn, error`, "log.format: "}},
+		{"origins", func(c *Config) {
+			c.Gateway.Origins = []string{"capacitor://localhost", "https://*.example.org"}
+		}, nil},
 		{"gateway", func(c *Config) {
 			c.Gateway.Origins, c.Gateway.MaxFrameBytes, c.Gateway.FixesPerS = []string{"https://a.example/x"}, 10, 0
 		}, []string{"gateway.origins: entry 1", "gateway.max_frame_bytes: is 10;", "gateway.fixes_per_s: is 0;"}},

@@ -63,6 +63,11 @@ func (c *Config) Warnings() (all []string) {
 			all = append(all, "node.admin is not a loopback address: anyone who can reach it can see who is online and stop the node; keep it behind a firewall")
 		}
 	}
+	for i, origin := range c.Gateway.Origins {
+		if strings.Contains(strings.Replace(origin, "://*.", "", 1), "*") {
+			all = append(all, fmt.Sprintf("gateway.origins: entry %d matches nothing; * must be the first label, as in https://*.example.org", i+1))
+		}
+	}
 	if c.Push.Contact != "" && !push.Reachable(c.Push.Contact) {
 		all = append(all, "push.contact is a local name, which Apple's push service refuses, so it is not used; set an address on the Internet")
 	}
@@ -122,8 +127,8 @@ func (a *Auth) validate(fs *Faults) {
 func (g *Gateway) validate(fs *Faults) {
 	for i, origin := range g.Origins {
 		u, err := url.Parse(origin)
-		if err != nil || !isURL(origin, "http", "https") || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" {
-			fs.add("gateway.origins", fmt.Sprintf("entry %d is not a browser origin", i+1), "write https://HOST or https://HOST:PORT")
+		if err != nil || u.Scheme == "" || u.Host == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" {
+			fs.add("gateway.origins", fmt.Sprintf("entry %d is not a browser origin", i+1), "write SCHEME://HOST or SCHEME://HOST:PORT; a HOST of *.DOMAIN matches subdomains")
 		}
 	}
 	inRange(fs, "gateway.max_frame_bytes", float64(g.MaxFrameBytes), 1024, 1<<20)

@@ -13,18 +13,34 @@ import (
 // lets in only pages that the node itself served.
 type Origins struct {
 	allowed  map[string]bool
+	patterns [][2]string // what precedes and follows the * of an entry
 	loopback bool
 }
 
-// NewOrigins allows the listed origins ("https://app.example.org", scheme and
-// port as the browser sends them), and with loopback also every page from this
+// NewOrigins allows the listed origins ("https://app.example.org", "capacitor://localhost",
+// or "https://*.example.org" for all subdomains), and with loopback also every page from this
 // machine. An entry that is not an origin matches nothing.
 func NewOrigins(list []string, loopback bool) Origins {
 	o := Origins{allowed: make(map[string]bool, len(list)), loopback: loopback}
 	for _, s := range list {
-		o.allowed[strings.ToLower(strings.TrimSuffix(s, "/"))] = true
+		s = canonical(strings.TrimSuffix(s, "/"))
+		if scheme, domain, ok := strings.Cut(s, "://*."); ok {
+			o.patterns = append(o.patterns, [2]string{scheme + "://", "." + domain})
+		} else {
+			o.allowed[s] = true
+		}
 	}
 	return o
+}
+
+// canonical returns an origin as browsers send it: in lower case, and without a default port.
+func canonical(origin string) string {
+	if origin = strings.ToLower(origin); strings.HasPrefix(origin, "https:") {
+		return strings.TrimSuffix(origin, ":443")
+	} else if strings.HasPrefix(origin, "http:") {
+		return strings.TrimSuffix(origin, ":80")
+	}
+	return origin
 }
 
 // Allows reports whether r comes from a page that may call. A request without
@@ -35,8 +51,13 @@ func (o Origins) Allows(r *http.Request) bool {
 }
 
 func (o Origins) listed(origin string) bool {
-	if o.allowed[strings.ToLower(origin)] {
+	if origin = canonical(origin); o.allowed[origin] {
 		return true
+	}
+	for _, p := range o.patterns {
+		if host, ok := strings.CutPrefix(origin, p[0]); ok && strings.HasSuffix(host, p[1]) && !strings.ContainsAny(host, "/?#@") {
+			return true
+		}
 	}
 	if !o.loopback {
 		return false
@@ -47,7 +68,7 @@ func (o Origins) listed(origin string) bool {
 
 func sameOrigin(origin string, r *http.Request) bool {
 	u, err := url.Parse(origin)
-	return err == nil && u.Host != "" && strings.EqualFold(u.Host, r.Host)
+	return err == nil && u.Host != "" && canonical(u.Scheme+"://"+u.Host) == canonical(u.Scheme+"://"+r.Host)
 }
 
 // LoopbackHost reports whether a Host header or URL host, with or without port,
@@ -92,7 +113,9 @@ func (o Origins) CORS(next http.Handler) http.Handler {
 		h.Set("Access-Control-Allow-Origin", origin)
 		if r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != "" {
 			h.Set("Access-Control-Allow-Methods", "GET, POST, PUT, DELETE")
-			h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type")
+			// Tracing libraries add headers of their own.
+			h.Set("Access-Control-Allow-Headers", strings.TrimSuffix("Authorization, Content-Type, "+r.Header.Get("Access-Control-Request-Headers"), ", "))
+			h.Add("Vary", "Access-Control-Request-Headers")
 			h.Set("Access-Control-Max-Age", "600")
 			w.WriteHeader(http.StatusNoContent)
 			return
