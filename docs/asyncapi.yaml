@@ -757,7 +757,7 @@ components:
               until: {type: integer, description: When the position becomes stale without another report}
     expiring:
       summary: Your token ends in 60 s
-      description: Without a fresh one the connection closes with 4002 at its end.
+      description: Without a fresh one the connection closes with 4002 at its end. After a renewal, it is not sent before half of the token's time has passed.
       payload:
         type: object
         required: [type]

@@ -1,21 +1,21 @@
 // Addresses of a node, and whom a token is for.
 
+// React Native's URL class cannot be changed, and in older versions not even read.
+const PARTS = /^(?:http|ws)(s?:\/\/[^/?#]+)([^?#]*)([^#]*)/i;
+
 /** The address of the WebSocket that an option `url` means. */
 export function socketURL(given) {
-  const url = new URL(given, globalThis.location?.href);
-  url.protocol = url.protocol.replace("http", "ws");
-  if (url.pathname === "/") url.pathname = "/v1/ws";
-  url.hash = "";
-  return url.href;
+  const parts = PARTS.exec(given) ?? PARTS.exec(new URL(given, globalThis.location?.href));
+  if (!parts) throw new TypeError("url must begin with ws://, wss://, http:// or https://");
+  const [, host, path, query] = parts;
+  return `ws${host.toLowerCase()}${(path || "/").replace(/\/$/, "/v1/ws")}${query}`;
 }
 
-/** Where the same node answers GET /v1/me. */
-export function meURL(socket, cursor) {
-  const url = new URL(socket);
-  url.protocol = url.protocol.replace("ws", "http");
-  url.pathname = url.pathname.replace(/ws$/, "me");
-  url.search = cursor === undefined ? "" : new URLSearchParams({ cursor });
-  return url;
+/** Where the same node answers /v1/me, or a path below it. */
+export function meURL(socket, below = [], cursor = undefined) {
+  const [, host, path] = PARTS.exec(socket);
+  const url = [`http${host}${path.replace(/ws$/, "me")}`, ...below.map(encodeURIComponent)].join("/");
+  return cursor === undefined ? url : `${url}?cursor=${encodeURIComponent(cursor)}`;
 }
 
 /** The user that a token speaks of, or undefined if it cannot be read here. */

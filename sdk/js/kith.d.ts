@@ -404,10 +404,10 @@ export interface Times {
 }
 
 export interface Options {
-  /** ws://, wss://, http:// or https://; without a path it is /v1/ws. */
+  /** ws://, wss://, http:// or https://; v1/ws is added to a path that is empty or ends with a slash. */
   url: string | { readonly href: string; toString(): string };
-  /** Called for each connection, and before a token ends. */
-  token: () => string | Invite | Promise<string | Invite>;
+  /** Called for each connection, and before a token ends. With `refused`, the previous one has expired: bypass any cache. */
+  token: (why?: { refused: true }) => string | Invite | Promise<string | Invite>;
   /** 1 to 64 characters; absent = a random name, which a browser keeps for all its tabs; elsewhere "default" if there is a storage. */
   device?: string;
   /** Metres; absent = the server's. */

@@ -23,6 +23,7 @@ import { View } from "./view.js";
 
 export { KithError, indexedDBStorage };
 
+const EXPIRED = 4002;
 const REPLACED = 4003;
 const DEFAULT_PING_S = 25;
 const DEFAULT_FIX_S = 30;
@@ -66,6 +67,7 @@ export class KithClient extends Commands {
   #radius; // that the server knows
   #askedAt = 0; // when the hello went out
   #connectedAt = 0;
+  #retryAt = 0;
   #gaveUpAt = -Infinity;
   #maxFrame = 65_536;
   #still = false;
@@ -229,7 +231,7 @@ export class KithClient extends Commands {
       return this.#ended(LOST, error.message);
     }
     if (life !== this.#life) return;
-    if (token === this.#expired) return this.#stop(4002, "the token has expired, and the token function returned no new one");
+    if (token === this.#expired) return this.#ended(EXPIRED, "the token has expired, and the token function returned no new one");
     this.#token = token;
     const user = userOf(token);
     // Not even connected: that alone would end the other user's own connection.
@@ -252,7 +254,7 @@ export class KithClient extends Commands {
 
   async #freshToken() {
     if (this.#guest !== undefined && this.#guest !== this.#expired) return this.#guest;
-    return getToken(() => this.#opt.token(), this.#times.token, this.#clock);
+    return getToken(() => (this.#expired === null ? this.#opt.token() : this.#opt.token({ refused: true })), this.#times.token, this.#clock);
   }
 
   #hello() {
@@ -292,7 +294,7 @@ export class KithClient extends Commands {
     if (gaveUp) this.#gaveUpAt = now;
     else if (byItself) this.#gaveUpAt = -Infinity;
     const verdict = byItself ? "backoff" : judge(code);
-    if (verdict === "stop" || (verdict === "token" && this.#expired !== null)) return this.#stop(code, reason);
+    if (verdict === "stop") return this.#stop(code, reason);
     if (verdict === "token") this.#expired = this.#token;
     const { ms, asked } = this.#pauses.next(lasted, verdict === "at once");
     this.#asked = asked;
@@ -301,6 +303,7 @@ export class KithClient extends Commands {
   }
 
   #wait(ms) {
+    this.#retryAt = this.#clock.now() + ms;
     this.#timers.retry = this.#clock.setTimeout(() => void this.#connect(), ms);
     this.#setState({ state: "waiting", ...this.#last, retryInMs: ms });
   }
@@ -457,15 +460,13 @@ export class KithClient extends Commands {
   }
 
   async #readMe(cursor) {
-    return (await this.#http(meURL(this.#opt.url, cursor))).json();
+    return (await this.#http(meURL(this.#opt.url, [], cursor))).json();
   }
 
   /** A call below /v1/me, once there is a connection. */
   async #call(method, path, body) {
     if (this.#state !== "open") await this.#requests.connection();
-    const url = meURL(this.#opt.url);
-    url.pathname = [url.pathname, ...path.map(encodeURIComponent)].join("/");
-    return this.#http(url, { method, ...(body && { headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }) });
+    return this.#http(meURL(this.#opt.url, path), { method, ...(body && { headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }) });
   }
 
   /** A call of the node's HTTP API; it is rejected with the server's code. */
@@ -474,7 +475,7 @@ export class KithClient extends Commands {
     const answer = await this.#opt.fetch(url, { ...how, headers: { ...headers, Authorization: `Bearer ${this.#token}` } });
     if (answer.ok) return answer;
     const { code, detail, field } = await answer.json().catch(() => ({}));
-    throw new KithError(code ?? "internal", detail ?? `${url.pathname} answered ${answer.status}`, { field, temporary: answer.status >= 500 });
+    throw new KithError(code ?? "internal", detail ?? `the server answered ${answer.status}`, { field, temporary: answer.status >= 500 });
   }
 
   async #renew() {
@@ -495,6 +496,11 @@ export class KithClient extends Commands {
     const { seq } = this.#buffer.add(given, this.#clock.now());
     this.#pendingChanged();
     this.#flush();
+    // In the background, React Native delivers fixes but runs no timers.
+    if (this.#state === "waiting" && this.#clock.now() >= this.#retryAt) {
+      this.#cancel("retry");
+      void this.#connect();
+    }
     return seq;
   }
 

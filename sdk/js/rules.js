@@ -23,11 +23,12 @@ export function checkRanges(options) {
 }
 
 /**
- * What a close code asks of a client: "stop", "token" (stop, unless there is a
- * fresh token), "at once" or "backoff".
+ * What a close code asks of a client: "stop", "token" (ask for a fresh
+ * one), "at once" or "backoff".
  */
 export function judge(code) {
   if (code === 4002) return "token";
+  if (code === 4004 || code === 4005) return "backoff"; // a network that stalls causes both
   if (code >= 4000 && code < 4100) return "stop";
   if (code >= 4200 && code < 4300) return "at once";
   // Broken framing, bad UTF-8, a frame too large: the same frames would follow.

@@ -74,7 +74,6 @@ type Conn struct {
 	code      presence.CloseCode // why it ends; 0 = does not
 	flushing  bool               // a flush is queued or running
 	ackPaced  bool               // the ackPacer has it
-	warned    bool               // of the end of the token
 	said      bool               // our close frame is written
 	told      bool               // the client's close frame has come
 	hadSOS    bool               // the client has been told of an SOS
@@ -91,6 +90,7 @@ type Conn struct {
 	pinged    time.Duration // clock of the ping that waits for an answer; 0 = none does
 	taken     int64         // bytes that the client's side had taken then
 	expires   time.Duration // clock of the end of the token; 0 = far away
+	warnAt    time.Duration // clock: when to send `expiring`; 0 = never
 	deadline  time.Duration // clock: of connect, or of the end when closing; 0 = none
 	leaveAt   time.Duration // clock: when to send it away as overloaded; 0 = never
 }
@@ -322,7 +322,9 @@ func (c *Conn) pulseOpen(now time.Duration) {
 		return
 	case c.pinged != 0 && now >= c.pinged+cfg.PongWithin:
 		// If it is much later than that the node has stood still, and the answer may wait.
-		if now < c.pinged+2*cfg.PongWithin && !c.reading() {
+		if c.in.uploading() { // the pong waits behind a frame, and the client needs a sign of life too
+			c.post(wire.AppendPing)
+		} else if now < c.pinged+2*cfg.PongWithin && !c.reading() {
 			c.closeLocked(presence.NoPong, "")
 			return
 		}
@@ -331,13 +333,14 @@ func (c *Conn) pulseOpen(now time.Duration) {
 	if c.ackBy != 0 && now >= c.ackBy {
 		c.acknowledge(c.acks.sent)
 	}
-	if c.expires != 0 && !c.warned && now >= c.expires-cfg.ExpiringBefore {
-		c.warned = true
+	if c.warnAt != 0 && now >= c.warnAt {
+		c.warnAt = 0
 		c.post(wire.AppendExpiring)
 	}
 	if c.phase == open && c.pinged == 0 && now >= heard+cfg.PingEvery {
 		c.pinged = now
 		_, c.taken = c.progress()
+		c.in.arrived.Store(0)
 		c.post(wire.AppendPing)
 	}
 }
@@ -379,9 +382,9 @@ func (c *Conn) next() time.Duration {
 	}
 	if c.expires != 0 {
 		next = min(next, c.expires)
-		if !c.warned {
-			next = min(next, c.expires-cfg.ExpiringBefore)
-		}
+	}
+	if c.warnAt != 0 {
+		next = min(next, c.warnAt)
 	}
 	return next
 }

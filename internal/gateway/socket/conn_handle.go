@@ -194,7 +194,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	}
 	c.attach(claims.User, f.Device)
 	c.mu.Lock()
-	c.expires = c.endOf(claims)
+	c.expireWith(claims, false)
 	if c.entry != nil {
 		c.entry.self = self
 	}
@@ -407,9 +407,23 @@ func (c *Conn) takeToken(f *wire.Frame) {
 	}
 	c.mu.Lock()
 	if c.phase == open {
-		c.expires, c.warned = c.endOf(claims), false
+		c.expireWith(claims, true)
 		c.sockets.hub.pulse.arm(c, c.next())
 	}
 	c.mu.Unlock()
 	c.ok(f)
+}
+
+// expireWith sets the end of the connection's token. After a renewal, `expiring` waits for half
+// of the token's time, or a client with short or cached tokens would renew without a pause.
+// The caller holds c.mu.
+func (c *Conn) expireWith(claims edge.Claims, renewed bool) {
+	hub := c.sockets.hub
+	if c.expires, c.warnAt = c.endOf(claims), 0; c.expires == 0 {
+		return
+	}
+	c.warnAt = max(c.expires-hub.cfg.ExpiringBefore, 1)
+	if now := hub.clock(); renewed {
+		c.warnAt = max(c.warnAt, now+max((c.expires-now)/2, time.Second))
+	}
 }

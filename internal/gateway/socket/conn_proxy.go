@@ -167,12 +167,16 @@ func (c *Conn) relay(up *upstream) {
 	}
 }
 
-// pulseProxied tells the home that a slow client still reads. The home's ping may be
-// waiting in this node's buffers, where the home cannot see it. The caller holds c.mu.
+// pulseProxied tells the home that a slow client still reads or writes. The home's ping, or part of a
+// frame, may be waiting in this node's buffers, where the home cannot see it. The caller holds c.mu.
 func (c *Conn) pulseProxied(now time.Duration) {
 	hub, up := c.sockets.hub, c.upstream.Load()
 	c.deadline = now + hub.cfg.PongWithin/2
-	if c.written.Load() != c.taken && c.reading() && up.writing.TryLock() {
+	uploading := c.in.uploading()
+	if uploading {
+		c.post(wire.AppendPing)
+	}
+	if (uploading || c.written.Load() != c.taken && c.reading()) && up.writing.TryLock() {
 		hub.work.Go(func() {
 			defer up.writing.Unlock()
 			up.write(ws.OpPong, nil)

@@ -128,3 +128,21 @@ func TestConnected_PrecedesPeople(t *testing.T) {
 		require.Equal(t, want, c.read()["type"])
 	}
 }
+
+func TestProxy_ASlowUplinkIsKeptAlive(t *testing.T) {
+	entry, home := proxyStages(t, func(c *SocketConfig) { c.PingEvery, c.PongWithin = time.Hour, 10*time.Minute })
+	nc := entry.connectRaw("alice", 64<<10)
+	_, err := nc.Write(masked(finBit|textOp, make([]byte, 40_000))[:20_000])
+	require.NoError(t, err)
+	var client, forwarded *Conn
+	entry.hub.conns.each(func(c *Conn) { client = c })
+	home.hub.conns.each(func(c *Conn) { forwarded = c })
+	entry.eventually("part of the frame has arrived", func() bool { return client.in.arrived.Load() > 10_000 })
+	before := forwarded.framesIn.Load()
+	entry.pass(5 * time.Minute)
+	for p := []byte(nil); string(p) != `{"type":"ping"}`; {
+		_, p, err = readFrame(t, nc)
+		require.NoError(t, err)
+	}
+	home.eventually("the home has heard of it", func() bool { return forwarded.framesIn.Load() > before })
+}

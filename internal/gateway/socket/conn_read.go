@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"sync/atomic"
 	"unicode/utf8"
 
 	"github.com/gobwas/ws"
@@ -28,6 +29,7 @@ type reader struct {
 	message []byte // the fragments so far of a message
 	inside  bool   // a fragmented message
 	first   [1]byte
+	arrived atomic.Uint32 // bytes that frames have waited for; see uploading
 
 	onReadable func(fd uintptr) bool // readFrom, bound once
 }
@@ -94,12 +96,20 @@ func (r *reader) fill(nc io.Reader, n int) error {
 		}
 		got, err := nc.Read(r.buf[r.to:])
 		r.to += got
+		r.arrived.Add(uint32(got))
 		if err != nil && r.to-r.from < n {
 			return err
 		}
 	}
 	return nil
 }
+
+// leastUplink is the bytes that must arrive of a frame in each SocketConfig.PongWithin. By default
+// that bounds a frame to 17 minutes.
+const leastUplink = 512
+
+// uploading reports whether a frame has made progress since the last call. Any goroutine may call it.
+func (r *reader) uploading() bool { return r.arrived.Swap(0) >= leastUplink }
 
 // header reads a frame's header (RFC 6455, 5.2).
 func (r *reader) header(nc io.Reader) (h ws.Header, err error) {

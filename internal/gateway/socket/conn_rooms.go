@@ -46,6 +46,9 @@ const (
 // allowFrame charges a frame to its sender's allowance.
 func (c *Conn) allowFrame(f *wire.Frame) bool {
 	hub := c.sockets.hub
+	if f.Type == wire.SOS && f.On { // takeSOS has its allowance
+		return true
+	}
 	if f.Type == wire.Room && f.Op == "signal" {
 		return c.most.Signals.Take(hub.clock(), edge.Quota{PerS: signalRate * hub.cfg.FixesPerS, Burst: signalBurst * hub.cfg.FrameBurst}, 1) == 0
 	}

@@ -8,7 +8,9 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/http"
+	"net/url"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,8 +19,8 @@ import (
 
 // Options says how a Client connects. URL and Token are needed.
 type Options struct {
-	URL    string                                    // ws://HOST:PORT/v1/ws
-	Token  func(ctx context.Context) (string, error) // called for each connection, and before a token ends
+	URL    string                                    // ws://HOST:PORT/v1/ws; v1/ws is added to a path that is empty or ends with /
+	Token  func(ctx context.Context) (string, error) // called for each connection, and before a token ends; see TokenRefused
 	Guest  *Guest                                    // comes into a room without an account; then Token may be nil
 	Device string                                    // 1 to 64 characters; "" = a random name. Of two Clients of one user with the same the older is closed
 	Radius float64                                   // metres; 0 = the server's default
@@ -123,6 +125,9 @@ func New(opt Options) *Client {
 	}
 	if opt.Now == nil {
 		opt.Now = time.Now
+	}
+	if u, err := url.Parse(opt.URL); err == nil && (u.Path == "" || strings.HasSuffix(u.Path, "/")) {
+		opt.URL = u.JoinPath("v1/ws").String()
 	}
 	if opt.Guest != nil {
 		opt.Token = func(context.Context) (string, error) { return "", nil } // it comes with connected
@@ -259,9 +264,10 @@ func (c *Client) Flush(ctx context.Context) error {
 // Run connects, and connects again, until ctx ends (nil) or the server closes
 // for good (ClosedError), no token is to be had, or it is another user's (ErrUser).
 func (c *Client) Run(ctx context.Context) error {
-	for {
+	refused := context.WithValue(ctx, refusedKey{}, true)
+	for asking := ctx; ; {
 		began := time.Now()
-		worked, err := c.connection(ctx)
+		worked, err := c.connection(ctx, asking)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -274,8 +280,12 @@ func (c *Client) Run(ctx context.Context) error {
 			return err
 		case what == never:
 			return closed
-		case what == newToken && !c.fresher(ctx):
+		case what == newToken && closed.Code == codeExpired && c.opt.Guest == nil:
+			asking = refused
+		case what == newToken && !c.fresher(refused):
 			return closed
+		case worked:
+			asking = ctx
 		}
 		pause := c.pauses.next(time.Since(began), what == atOnce, worked)
 		select {

@@ -1,6 +1,7 @@
 package kith
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -13,13 +14,15 @@ type verdict uint8
 const (
 	again    verdict = iota // reconnect after a pause
 	atOnce                  // reconnect now
-	newToken                // reconnect, but not with the same token
+	newToken                // reconnect with another token
 	never                   // do not reconnect
 )
 
 const (
 	codeUnauthorized = 4001
 	codeExpired      = 4002
+	codeLate         = 4004
+	codeFlooded      = 4005
 )
 
 // ClosedError says that the server closed for good.
@@ -42,6 +45,7 @@ func judge(err error) (verdict, *ClosedError) {
 	switch code := e.Code; {
 	case code == codeUnauthorized || code == codeExpired:
 		return newToken, e
+	case code == codeLate || code == codeFlooded: // a network that stalls causes both
 	case code >= 4000 && code < 4100:
 		return never, e
 	case code >= 4200 && code < 4300:
@@ -51,3 +55,9 @@ func judge(err error) (verdict, *ClosedError) {
 	}
 	return again, e
 }
+
+type refusedKey struct{}
+
+// TokenRefused reports, in Options.Token, whether the server has refused the previous token. A
+// cached one will not do then.
+func TokenRefused(ctx context.Context) bool { return ctx.Value(refusedKey{}) != nil }

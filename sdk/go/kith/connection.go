@@ -25,9 +25,9 @@ const (
 var errToken = errors.New("kith: no token")
 
 // connection is one life of the socket. worked says that the server answered the
-// connect.
-func (c *Client) connection(ctx context.Context) (worked bool, err error) {
-	token, err := c.opt.Token(ctx)
+// connect. asking is the context for Options.Token.
+func (c *Client) connection(ctx, asking context.Context) (worked bool, err error) {
+	token, err := c.opt.Token(asking)
 	if err != nil {
 		return false, fmt.Errorf("%w: %w", errToken, err)
 	}
@@ -49,7 +49,9 @@ func (c *Client) connection(ctx context.Context) (worked bool, err error) {
 	}
 	s := &socket{client: c, ws: ws, silence: 2 * defaultPing, urgent: make(chan []byte, 8), ready: make(chan struct{})}
 	s.asked = c.now()
-	if err := s.write(ctx, encode(hello)); err != nil {
+	writing, stop := context.WithTimeout(ctx, writeTimeout)
+	defer stop()
+	if err := s.write(writing, encode(hello)); err != nil {
 		return false, err
 	}
 	err = s.run(ctx)
@@ -87,6 +89,13 @@ type socket struct {
 // under ctx would cut the line instead.
 func (s *socket) run(ctx context.Context) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, func() { // a write may block the goodbye
+		select {
+		case <-time.After(writeTimeout):
+			end()
+		case <-life.Done():
+		}
+	})()
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer end() // a socket that cannot be written to is not read either
@@ -210,9 +219,8 @@ func (c *Client) takeFrame(maxFrame int) (text []byte, wait time.Duration, later
 	return nil, wait, len(c.pending.later) > 0
 }
 
+// write has no time limit, since an uplink may be slow. read notices a dead connection.
 func (s *socket) write(ctx context.Context, text []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
-	defer cancel()
 	return s.ws.Write(ctx, websocket.MessageText, text)
 }
 
@@ -256,7 +264,9 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 	case "error":
 		return s.onError(text)
 	case "ping":
-		s.put(ctx, encode(map[string]any{"type": "pong"}))
+		if len(s.urgent) == 0 { // any frame answers it
+			s.put(ctx, encode(map[string]any{"type": "pong"}))
+		}
 	case "expiring":
 		s.onExpiring(ctx)
 	case "drain":

@@ -179,7 +179,7 @@ func TestL4_Pauses(t *testing.T) {
 
 func TestL4_CloseCodes(t *testing.T) {
 	cases := map[int]verdict{
-		4000: never, 4001: newToken, 4002: newToken, 4003: never, 4004: never, 4005: never, 4099: never,
+		4000: never, 4001: newToken, 4002: newToken, 4003: never, 4004: again, 4005: again, 4099: never,
 		4100: again, 4101: again, 4199: again, 4200: atOnce, 4299: atOnce,
 		1000: again, 1001: again, 1002: never, 1007: never, 1009: never, 1011: again,
 	}

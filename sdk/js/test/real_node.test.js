@@ -150,7 +150,7 @@ test("the same device twice: the older is closed for good, the newer stays", asy
   await until("the newer is open", () => newer.state === "open");
 });
 
-test("a token that ends: a fresh one goes out in time, and without one the end is final", async (t) => {
+test("a token that ends: a fresh one goes out in time, and without one the client waits", async (t) => {
   const server = await Server.start(t);
   let left = [15, 3600];
   const alice = server.client(t, "alice", { token: () => token("alice", left.shift()) });
@@ -159,8 +159,8 @@ test("a token that ends: a fresh one goes out in time, and without one the end i
   await until("the fresh token was fetched", () => left.length === 0); // expiring comes at once
   const ended = Date.now() + 15_000;
   const same = token("bob", 3);
-  const bob = server.client(t, "bob", { token: () => same, random: () => 0 });
-  const end = await next(bob, "state", ({ state }) => state === "closed");
+  const bob = server.client(t, "bob", { token: () => same });
+  const end = await next(bob, "state", ({ state }) => state === "waiting");
   assert.equal(end.code, 4002);
   await pause(ended - Date.now() + 1000);
   assert.equal(alice.state, "open", "it outlived its first token");

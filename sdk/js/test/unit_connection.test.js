@@ -117,8 +117,8 @@ test("J5: closed while the token is fetched: nothing is opened", async () => {
 });
 
 test("J4: after every close code the client does what it asks for", async () => {
-  const stops = [1002, 1007, 1009, 4000, 4001, 4003, 4004, 4005, 4099];
-  const backs = [1000, 1001, 1005, 1006, 1011, 3000, 4100, 4101, 4102, 4103, 4104, 4199, 4300];
+  const stops = [1002, 1007, 1009, 4000, 4001, 4003, 4099];
+  const backs = [1000, 1001, 1005, 1006, 1011, 3000, 4004, 4005, 4100, 4101, 4102, 4103, 4104, 4199, 4300];
   const atOnce = [4200, 4299];
   for (const code of [...stops, ...backs, ...atOnce]) {
     const w = fakeClient();
@@ -142,7 +142,7 @@ test("J4: after every close code the client does what it asks for", async () => 
   }
 });
 
-test("J4: 4002 means a fresh token, once", async () => {
+test("J4: 4002 means a fresh token", async () => {
   const tokens = ["first", "second", "third"];
   const w = fakeClient({ token: async () => tokens.shift() });
   await w.open();
@@ -151,7 +151,7 @@ test("J4: 4002 means a fresh token, once", async () => {
   w.ws.accept();
   assert.equal(w.ws.sent[0].token, "second");
   w.ws.hangUp(4002);
-  assert.equal(w.client.state, "closed");
+  assert.equal(w.client.state, "waiting");
 
   const again = fakeClient({ token: () => `token ${(tokens.n = (tokens.n ?? 0) + 1)}` });
   await again.open();
@@ -168,7 +168,7 @@ test("J4: 4002 means a fresh token, once", async () => {
   same.ws.hangUp(4002);
   await same.clock.pass(60_000);
   assert.equal(same.WebSocket.made.length, 1, "the same token would be refused again");
-  assert.equal(same.client.state, "closed");
+  assert.equal(same.client.state, "waiting");
 });
 
 test("J4: 4003 soon after a connection was given up may be that one's doing, once", async () => {

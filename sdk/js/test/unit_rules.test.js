@@ -6,10 +6,10 @@ const TIMES = { backoff: 500, backoffMost: 20_000, stable: 60_000 };
 
 test("J4: what every close code asks for", () => {
   const table = {
-    stop: [1002, 1007, 1009, 4000, 4001, 4003, 4004, 4005, 4006, 4050, 4099],
+    stop: [1002, 1007, 1009, 4000, 4001, 4003, 4006, 4050, 4099],
     token: [4002],
     "at once": [4200, 4201, 4299],
-    backoff: [1000, 1001, 1003, 1005, 1006, 1008, 1010, 1011, 1012, 1013, 1014, 1015, 3000, 3999, 4100, 4101, 4102, 4103, 4104, 4150, 4199, 4300, 4999, 0, undefined],
+    backoff: [1000, 1001, 1003, 1005, 1006, 1008, 1010, 1011, 1012, 1013, 1014, 1015, 3000, 3999, 4004, 4005, 4100, 4101, 4102, 4103, 4104, 4150, 4199, 4300, 4999, 0, undefined],
   };
   for (const [verdict, codes] of Object.entries(table)) {
     for (const code of codes) assert.equal(judge(code), verdict, `${code}`);
