@@ -128,6 +128,9 @@ func (p *pair) checkSOS(t *testing.T) (slowest time.Duration) {
 		if i+1 < len(p.commands) {
 			until = p.commands[i+1].sent
 		}
+		if i > 0 && p.commands[i-1].confirmed.IsZero() && p.showsSOS(c.sent, until) { // the attempt to end it had no effect
+			continue
+		}
 		if k := slices.IndexFunc(p.sos, c.sent.Before); k >= 0 && p.sos[k].Before(until) {
 			until = p.sos[k]
 		}
@@ -136,6 +139,17 @@ func (p *pair) checkSOS(t *testing.T) (slowest time.Duration) {
 		slowest = max(slowest, until.Sub(c.confirmed))
 	}
 	return slowest
+}
+
+// showsSOS reports whether the viewer knew of an SOS at from, and was not told of its end before until.
+func (p *pair) showsSOS(from, until time.Time) bool {
+	var told time.Time
+	for _, at := range p.sos {
+		if at.Before(from) {
+			told = at
+		}
+	}
+	return !told.IsZero() && !slices.ContainsFunc(p.ended, func(at time.Time) bool { return at.After(told) && at.Before(until) })
 }
 
 // placeEvents is a webhook for arrivals and departures.

@@ -88,6 +88,7 @@ type pair struct {
 	mu     sync.Mutex
 	shown  []sighting
 	sos    []time.Time // when the viewer was told of an active SOS
+	ended  []time.Time // when it was told of the end
 	closes []string    // of the viewer's connection
 }
 
@@ -143,6 +144,8 @@ func (p *pair) onSOS(m kith.SOS) {
 	defer p.mu.Unlock()
 	if m.On {
 		p.sos = append(p.sos, time.Now())
+	} else {
+		p.ended = append(p.ended, time.Now())
 	}
 }
 
