@@ -68,7 +68,7 @@ func (r *jobsTown) eraseAlice(at int) {
 
 func TestJobs_ContinueWhenTheLeaderIsKilled(t *testing.T) {
 	t.Parallel()
-	r := newJobsTown(t, 20*time.Second)
+	r := newJobsTown(t, patience)
 	r.hook.refuse.Store(true)
 	r.populate()
 	bob := r.id("bob")

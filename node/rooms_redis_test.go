@@ -54,6 +54,7 @@ func TestRoomsStandInRedis(t *testing.T) {
 	stands("s", n.node.Instance(), 1)
 	alice.hangUp()
 	bob.hangUp()
+	eventually(t, func() bool { return n.node.ready.NotReady() == "" }, "a paused instance releases nothing")
 	n.close()
 	stands("s", presence.Instance{}, 0)
 }
