@@ -20,7 +20,7 @@
 //	L2  Fixes are sent in rising Seq on every connection, from the first that is
 //	    not acknowledged.
 //	L3  View is what the last full `friends` said, with all that followed it.
-//	L4  Close codes 4000–4099 end Run (an expired token is replaced first, once);
+//	L4  Close codes 4000–4099 end Run, except 4004, 4005 and a token that can be replaced;
 //	    others lead to a reconnect, with full jitter between them. A server's
 //	    retry_after_ms is obeyed once.
 //	L5  Run owns every goroutine and ends them before it returns.
