@@ -63,4 +63,6 @@ func TestOffersAndASeenSOS(t *testing.T) {
 	require.Equal(t, []int{1, 0}, []int{friends, reachable})
 	require.NoError(t, parent.MarkSOSSeen(ctx, "child"))
 	await("parent")
+	_, err = child.SetSOS(ctx, false)
+	require.NoError(t, err)
 }
