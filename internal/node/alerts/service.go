@@ -24,12 +24,17 @@ const (
 	transitionAge = time.Hour
 )
 
-// Store is the part of the store that a Service needs besides that of its Recorder.
+// Store keeps users' places and their choices of alerts.
 type Store interface {
 	store.Geofences
+	store.AlertChoices
+}
+
+// Database is the part of the store that a Service needs besides that of its Recorder.
+type Database interface {
+	Store
 	store.FriendPlaces
 	store.PlaceOffers
-	store.AlertChoices
 	store.AlertDefaults
 	store.SOSCalls
 }
@@ -37,7 +42,7 @@ type Store interface {
 // Service implements ports.Places, ports.SOS and ports.AlertChoices. Users call it at their home.
 type Service struct {
 	*Recorder
-	Store Store
+	Store Database
 	Host  *host.Host
 	// Visible returns a user's view, with the far list if there is one.
 	Visible func(context.Context, presence.UserID) ([]presence.Near, error)
