@@ -104,6 +104,13 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 				} else {
 					check(t)
 				}
+				if call.Path == "/v1/fixes" && strings.Contains(string(call.Post), `"lat":47.1600`) {
+					// For 5602c1a, this fix at walking speed was an arrival at School. Now it takes a stop.
+					var walk struct{ Fixes []struct{ TS int64 } }
+					require.NoError(t, json.Unmarshal(call.Post, &walk))
+					call.Post = jsonf(`{"device":"phone","fixes":[{"seq":%d,"ts":%[1]d,"lat":47.1601,"lng":9.52,"mock":true}]}`, max(walk.Fixes[0].TS, s.now().UnixMilli())+1)
+					s.do(t, call)
+				}
 			}
 		})
 	}
