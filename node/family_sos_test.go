@@ -36,8 +36,8 @@ func TestSOS_FollowsTheDeviceThatSentIt(t *testing.T) {
 		}
 		f.later(2 * time.Hour)
 		f.restart()
+		f.ann = f.person("ann", "later") // her first client reconnects at a random time
 		f.tablet.at(1200, nil)
-		f.ann.sees("sos bob true")
 		require.InDelta(t, school, f.sosAt(), 1, "a tablet at rest outlasts the phone")
 		f.phone.at(school+200, nil)
 		require.InDelta(t, school+200, f.sosAt(), 1)

@@ -186,6 +186,14 @@ func TestPlaces_RoughAndRareFixes(t *testing.T) {
 			require.Empty(t, f.after(5*time.Minute))
 			page.sees("left bob School")
 		},
+	} {
+		t.Run(name, func(t *testing.T) { onAFamily(t, test) })
+	}
+}
+
+func TestPlaces_InterruptionsAndFalseLeads(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]func(*testing.T, *family){
 		"a restart before the arrival is due": func(t *testing.T, f *family) {
 			f.phone.at(school, nil)
 			f.restart()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
@@ -26,7 +27,7 @@ type uplink struct {
 func (u uplink) Write(b []byte) (n int, err error) {
 	for part := range slices.Chunk(b, 500) {
 		if delay := u.delay(); delay != lost {
-			time.Sleep(delay)
+			task.Pause(context.Background(), delay)
 			if _, err := u.Conn.Write(part); err != nil {
 				return n, err
 			}
