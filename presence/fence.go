@@ -20,7 +20,7 @@ const (
 const (
 	leastError   = 10  // metres; phones understate their error, or do not state it
 	goodAccuracy = 100 // metres; a worse fix never counts alone
-	passingSpeed = 2   // m/s; whoever is inside a new place at this speed is not there
+	passingSpeed = 2   // m/s; a fix this fast does not put the user inside a new place
 
 	// ClearDepth is a Depth of 4.5 standard deviations, since an accuracy is a 68 % radius.
 	ClearDepth = 3

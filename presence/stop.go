@@ -26,7 +26,7 @@ type Stop struct {
 	Due       Millis  // when it settles without another report, by the server's clock; 0 = never
 }
 
-// Format prints s without its position, whatever the verb.
+// Format prints only the number of fixes. No verb prints the position.
 func (s Stop) Format(f fmt.State, _ rune) { _, _ = fmt.Fprintf(f, "stop(fixes=%d)", s.Fixes) }
 
 // Region is what a tracking app says of the regions that it monitors itself.

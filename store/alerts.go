@@ -83,8 +83,8 @@ type PlaceOffers interface {
 
 // FriendPlaces lists the places at which friends may have been seen last.
 type FriendPlaces interface {
-	// FriendPlaces returns the geofences of the viewer's friends whatever they share, the smallest
-	// of each first. Since is when the circle was set.
+	// FriendPlaces returns the geofences of the viewer's friends. It ignores shares.
+	// Each friend's smallest geofence comes first. Since is when the circle was set.
 	FriendPlaces(ctx context.Context, viewer presence.UserID) ([]Visit, error)
 }
 
