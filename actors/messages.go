@@ -20,6 +20,7 @@ import (
 //	SetRadius      gateway                   user  once
 //	WatchSelf      gateway                   user  once, after Attach
 //	WatchFar       gateway                   user  once, after Attach
+//	SetView        gateway                   user  once, after Attach
 //	ListFriends    gateway                   user  once, answered by Reply
 //	SaveLastKnown  node                      user  idempotent
 //	AskPosition    alert service             user  once, answered by Reply
@@ -164,6 +165,14 @@ type SetRadius struct {
 type WatchSelf struct {
 	silent
 	Conn presence.ConnID
+}
+
+// SetView says that a connection has gone to the background, which ends its far list, or has
+// come to the foreground, where it needs the full view and the state of each room.
+type SetView struct {
+	silent
+	Conn presence.ConnID
+	On   bool
 }
 
 // ShareChanged says how the user now shares, with one friend or (Friend 0) with

@@ -53,6 +53,7 @@ channels:
       far: {$ref: '#/components/messages/far'}
       sos: {$ref: '#/components/messages/sos'}
       lead: {$ref: '#/components/messages/lead'}
+      view: {$ref: '#/components/messages/view'}
       strangers: {$ref: '#/components/messages/strangers'}
       roomCreate: {$ref: '#/components/messages/roomCreate'}
       roomJoin: {$ref: '#/components/messages/roomJoin'}
@@ -114,6 +115,7 @@ operations:
       - {$ref: '#/channels/socket/messages/far'}
       - {$ref: '#/channels/socket/messages/sos'}
       - {$ref: '#/channels/socket/messages/lead'}
+      - {$ref: '#/channels/socket/messages/view'}
       - {$ref: '#/channels/socket/messages/strangers'}
       - {$ref: '#/channels/socket/messages/roomCreate'}
       - {$ref: '#/channels/socket/messages/roomJoin'}
@@ -178,6 +180,8 @@ components:
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
           ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
+          ping_s: {$ref: '#/components/schemas/askedPing'}
+          view: {type: boolean, default: true, examples: [false], description: 'With false, the connection starts in the background; see `view`'}
     connectGuest:
       name: connect
       summary: I come into a room by an invite, without an account
@@ -197,6 +201,8 @@ components:
           radius_m: {type: number, minimum: 100, examples: [5000]}
           self: {type: boolean, default: false, examples: [true]}
           ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
+          ping_s: {$ref: '#/components/schemas/askedPing'}
+          view: {type: boolean, default: true, examples: [false], description: 'With false, the connection starts in the background; see `view`'}
     fix:
       summary: Where I am
       description: Answered by `ack` once it is durable, or by an `error` with its seq.
@@ -330,6 +336,19 @@ components:
         properties:
           type: {const: lead}
           id: {$ref: '#/components/schemas/id'}
+    view:
+      summary: Whether somebody looks at the map
+      description: |
+        Answered by `ok`. `on: false` stops `friends`, `far`, `strangers` and rooms' `positions` on this
+        connection. Everything else still arrives, and the user stays visible. `on: true` is followed by the
+        full state of each: for a room, its `state`. Friends cannot tell whether a view is on.
+      payload:
+        type: object
+        required: [type, on]
+        properties:
+          type: {const: view}
+          id: {$ref: '#/components/schemas/id'}
+          on: {type: boolean, examples: [false]}
     strangers:
       summary: Whether I want to see strangers and be seen by them
       description: |
@@ -922,6 +941,11 @@ components:
           event: {const: closed}
           reason: {enum: [closed, ended, kicked]}
   schemas:
+    askedPing:
+      type: number
+      exclusiveMinimum: 0
+      examples: [300]
+      description: Seconds of silence before a `ping`, instead of 25. The server grants from 1 to `gateway.max_ping`, and states the result in `config.ping_s`
     ackDelay:
       type: number
       minimum: 0

@@ -79,6 +79,16 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 			f.AckDelay = time.Duration(ms) * time.Millisecond
 		}
 		return ok
+	case mView:
+		view, ok := s.bool()
+		f.Background = ok && !view
+		return ok
+	case mPing:
+		seconds, ok := s.float()
+		if ok = ok && seconds > 0; ok {
+			f.Ping = max(time.Duration(min(seconds, MaxPing.Seconds())*float64(time.Second)), 1)
+		}
+		return ok
 	case mOn:
 		f.On, ok = s.bool()
 		return ok
@@ -227,7 +237,7 @@ func readItems(s *scanner, items []Item) []Item {
 type need struct{ must, may member }
 
 var needs = [typeCount]need{
-	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mAckDelay},
+	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mAckDelay | mView | mPing},
 	Fixes:     {must: mFixes},
 	Radius:    {must: mRadius},
 	Friend:    {must: mOp, may: mUser | mStranger},
@@ -237,6 +247,7 @@ var needs = [typeCount]need{
 	Token:     {must: mToken},
 	Far:       {must: mOn},
 	SOS:       {must: mOn},
+	View:      {must: mOn},
 }
 
 func (f *Frame) check(s *scanner) *Error {
@@ -320,6 +331,8 @@ var memberNames = map[member]struct{ name, must string }{
 	mThen:     {"then", "must be exact, area or none."},
 	mSelf:     {"self", "must be true or false."},
 	mAckDelay: {"ack_delay_ms", "must be a number of milliseconds from 0 to 30000."},
+	mView:     {"view", "must be true or false."},
+	mPing:     {"ping_s", "must be a number of seconds above 0."},
 	mOn:       {"on", "must be true or false."},
 	mFor:      {"for_s", "must be a number of seconds above 0."},
 	mRoom:     {"room", "must be the id of a room: " + presence.ErrRoomID.Error() + "."},

@@ -26,6 +26,7 @@ const (
 	Far
 	SOS
 	Lead
+	View
 	typeCount
 )
 
@@ -40,7 +41,7 @@ func TypeCount() Type { return typeCount }
 var typeNames = [typeCount]string{
 	Connect: "connect", Fix: "fix", Fixes: "fixes", Still: "still", Radius: "radius", Friend: "friend",
 	Share: "share", Strangers: "strangers", Room: "room", Token: "token", Pong: "pong", Far: "far", SOS: "sos",
-	Lead: "lead",
+	Lead: "lead", View: "view",
 }
 
 // String is the type as clients write it; "" for NoType.
@@ -87,18 +88,24 @@ type Frame struct {
 	Mode     presence.Mode     // share
 	Until    presence.Millis   // share; 0 = no end
 	Then     *presence.Mode    // share; nil = as is usual
-	On       bool              // strangers, far, sos
+	On       bool              // strangers, far, sos, view
 	ForS     float64           // strangers; NaN = not given
 	Call     RoomCall          // room; of connect Invite and Name
 	Name     *string           // strangers; nil = not given
 	// Stranger is whom a friend frame is about that has no User.
 	Stranger presence.StrangerID
 
+	Background bool          // connect: the connection starts without views
+	Ping       time.Duration // connect: the silence that the client asks for before a ping; 0 = not given
+
 	has, bad member
 }
 
 // maxAckDelay bounds how long a client keeps a fix that is durable already.
 const maxAckDelay = 30 * time.Second
+
+// MaxPing is the longest silence before a ping that a server grants.
+const MaxPing = 5 * time.Minute
 
 // member is a member that a frame may have.
 type member uint32
@@ -131,6 +138,8 @@ const (
 	mStranger
 	mSelf
 	mAckDelay
+	mView
+	mPing
 )
 
 // memberOf maps names to members; 0 = unknown, or a member of a fix.
@@ -186,6 +195,10 @@ func memberOf(name []byte) member {
 		return mKey
 	case "ack_delay_ms":
 		return mAckDelay
+	case "view":
+		return mView
+	case "ping_s":
+		return mPing
 	case "self":
 		return mSelf
 	case "stranger":

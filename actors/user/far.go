@@ -30,11 +30,13 @@ type farView struct {
 
 func (v *farView) empty() bool { return v == nil }
 
-// stepFar handles the messages about far friends, and reports whether m is one.
+// stepFar handles the messages that concern far friends, and reports whether m is one.
 func (t *turn) stepFar(m actors.Message) bool {
 	switch m := m.(type) {
 	case *actors.WatchFar:
 		t.onWatchFar(m)
+	case *actors.SetView:
+		t.onSetView(m)
 	case *actors.ListFriends:
 		t.onListFriends(m)
 	case *actors.Subscribe:
@@ -68,10 +70,14 @@ func (t *turn) openFar() *farView {
 	return x.far
 }
 
-func (t *turn) onWatchFar(m *actors.WatchFar) {
+func (t *turn) stopFar(conn presence.ConnID) {
 	if t.extra != nil && t.extra.far != nil {
-		t.extra.far.dropConns(func(conn presence.ConnID) bool { return conn == m.Conn })
+		t.extra.far.dropConns(func(c presence.ConnID) bool { return c == conn })
 	}
+}
+
+func (t *turn) onWatchFar(m *actors.WatchFar) {
+	t.stopFar(m.Conn)
 	if !m.On {
 		t.out.Push(m.Conn, &presence.Change{Far: &presence.Change{Full: true}})
 		return

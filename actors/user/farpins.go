@@ -37,7 +37,7 @@ func (s *State) pinOf(id presence.UserID) *pin {
 func (s *State) movePin(m *actors.Told) {
 	if p := s.pinOf(m.From); p != nil {
 		p.heard, p.fadesAt = m.Heard, 0
-		if !sameArea(p.position, m.Position) {
+		if !samePosition(p.position, m.Position) {
 			p.position = m.Position
 		}
 	}

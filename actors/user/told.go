@@ -85,7 +85,7 @@ func (t *turn) hearPosition(f *friend, m *actors.Told) {
 	if m.Follows || f.has(near|toldFollows|published) {
 		f.put(ranged, true)
 		slot := &f.slot
-		news = !sameArea(slot.shown, shown)
+		news = !samePosition(slot.shown, shown)
 		slot.shown = shown
 		slot.heard = m.Heard
 	}
@@ -93,11 +93,15 @@ func (t *turn) hearPosition(f *friend, m *actors.Told) {
 	f.tidySlot()
 }
 
-// sameArea reports whether clients were told of an area what now says. When its user
-// says it again may have to do with where they are.
-func sameArea(was, now *presence.Position) bool {
-	return was != nil && now.Precision == presence.Area && was.Precision == presence.Area &&
-		was.At == now.At && was.TS == now.TS && was.State == now.State
+// samePosition reports whether clients were told already what now says. Of an area nothing
+// else may count: when its user says it again may have to do with where they are.
+func samePosition(was, now *presence.Position) bool {
+	if was == nil || was.At != now.At || was.TS != now.TS || was.State != now.State || was.Precision != now.Precision {
+		return false
+	}
+	same := func(a, b float32) bool { return a == b || !presence.IsSet(a) && !presence.IsSet(b) }
+	return now.Precision == presence.Area || was.Lasts == now.Lasts &&
+		same(was.Accuracy, now.Accuracy) && same(was.Speed, now.Speed) && same(was.Heading, now.Heading) && same(was.Battery, now.Battery)
 }
 
 // fade notes that f hides. That looks as if f had hung up at this moment: f stays in

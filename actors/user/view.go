@@ -1,6 +1,8 @@
 package user
 
 import (
+	"slices"
+
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -141,6 +143,26 @@ func (t *turn) pushFull(conn presence.ConnID) {
 		}
 	}
 	t.allSeen()
+}
+
+// onSetView serves a connection that changes between foreground and background. The gateway
+// drops what is pushed to one in the background.
+func (t *turn) onSetView(m *actors.SetView) {
+	if t.closed(m.Conn) {
+		return
+	}
+	if !m.On {
+		t.stopFar(m.Conn)
+		return
+	}
+	if t.position != nil && !t.settling() {
+		t.pushFull(m.Conn)
+	}
+	for _, in := range slices.Clone(t.rooms()) {
+		if !in.left {
+			t.onJoin(&actors.Join{Stay: in.stay, Conn: m.Conn})
+		}
+	}
 }
 
 // allSeen notes that a client was shown the whole view.

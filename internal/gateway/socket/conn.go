@@ -1,6 +1,7 @@
 package socket
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"sync"
@@ -64,6 +65,7 @@ type Conn struct {
 
 	framesIn atomic.Uint32
 	heard    atomic.Int64          // clock of the last frame of the client
+	wroteAt  atomic.Int64          // clock of the last write
 	written  atomic.Int64          // bytes
 	trace    atomic.Pointer[trace] // nil unless somebody looks at the user
 	since    uint32                // clock of the start, in seconds; never changes
@@ -77,16 +79,18 @@ type Conn struct {
 	said      bool               // our close frame is written
 	told      bool               // the client's close frame has come
 	hadSOS    bool               // the client has been told of an SOS
-	pending   *pending           // what waits to be written; nil if nothing does
-	entry     *entrance          // while entering
-	held      *held              // news of rooms that waits for an answer; nil = none has to
-	version   uint64             // v of the last friends frame
-	met       []uint64           // who was shown to the client: hashes of their ids, in order
-	nameless  []unmet            // was shown, without a name as these could not be read
-	lookout   *lookout           // nil = the client was told nothing of strangers
+	viewing   viewing
+	pending   *pending  // what waits to be written; nil if nothing does
+	entry     *entrance // while entering
+	held      *held     // news of rooms that waits for an answer; nil = none has to
+	version   uint64    // v of the last friends frame
+	met       []uint64  // who was shown to the client: hashes of their ids, in order
+	nameless  []unmet   // was shown, without a name as these could not be read
+	lookout   *lookout  // nil = the client was told nothing of strangers
 	acks      acks
 	ackDelay  time.Duration // how long the client lets an ack wait for another frame
 	ackBy     time.Duration // clock: when the ack that waits is due; 0 = none waits
+	ping      time.Duration // the silence before a ping that was granted; 0 = the client did not ask
 	pinged    time.Duration // clock of the ping that waits for an answer; 0 = none does
 	taken     int64         // bytes that the client's side had taken then
 	expires   time.Duration // clock of the end of the token; 0 = far away
@@ -337,12 +341,28 @@ func (c *Conn) pulseOpen(now time.Duration) {
 		c.warnAt = 0
 		c.post(wire.AppendExpiring)
 	}
-	if c.phase == open && c.pinged == 0 && now >= heard+cfg.PingEvery {
+	if c.phase == open && c.pinged == 0 && now >= c.pingDue() {
 		c.pinged = now
+		c.wroteAt.Store(int64(now)) // also if the write has to wait
 		_, c.taken = c.progress()
 		c.in.arrived.Store(0)
 		c.post(wire.AppendPing)
 	}
+}
+
+// pingEvery is config.ping_s. The caller holds c.mu.
+func (c *Conn) pingEvery() time.Duration { return cmp.Or(c.ping, c.sockets.hub.cfg.PingEvery) }
+
+// longestQuiet is how long the server writes nothing to a client that keeps sending, unless
+// the client asked for longer. Proxies commonly close after 60 s without a response.
+const longestQuiet = 50 * time.Second
+
+// pingDue is when the client or the server will have been silent for too long. Clients give up
+// on a server after more than twice config.ping_s. The caller holds c.mu.
+func (c *Conn) pingDue() time.Duration {
+	every := c.pingEvery()
+	quiet := min(2*every, max(every, longestQuiet))
+	return min(time.Duration(c.heard.Load())+every, time.Duration(c.wroteAt.Load())+quiet)
 }
 
 // reading reports whether a client that has not answered a ping cannot have got
@@ -370,7 +390,7 @@ func (c *Conn) next() time.Duration {
 		return c.deadline
 	}
 	cfg := &c.sockets.hub.cfg
-	next := time.Duration(c.heard.Load()) + cfg.PingEvery
+	next := c.pingDue()
 	if c.pinged != 0 {
 		next = c.pinged + cfg.PongWithin
 	}

@@ -108,6 +108,8 @@ func (c *Conn) take(f *wire.Frame) {
 		c.takeRoom(f)
 	case wire.Far:
 		c.takeFar(f)
+	case wire.View:
+		c.takeView(f)
 	case wire.Lead:
 		c.takeLead(f)
 	case wire.SOS:
@@ -306,7 +308,7 @@ func (c *Conn) welcome(w *presence.Welcome) {
 		ID: c.entry.id, User: c.public, Room: c.entry.room, Token: c.entry.token, Node: hub.cfg.Node(), Session: w.Session, Now: edge.Millis(c.now()), Share: c.entry.self.Share, Card: c.entry.self.Card,
 		Settings: wire.Settings{
 			RadiusM: float64(w.Radius), ExitRadiusM: float64(w.ExitRadius),
-			FixS: hub.cfg.FixInterval.Seconds(), StaleS: hub.cfg.StaleAfter.Seconds(), PingS: hub.cfg.PingEvery.Seconds(),
+			FixS: hub.cfg.FixInterval.Seconds(), StaleS: hub.cfg.StaleAfter.Seconds(), PingS: c.pingEvery().Seconds(),
 			MaxFrameBytes: hub.cfg.MaxFrameBytes, Strangers: c.sockets.ports.Strangers != nil, Far: c.sockets.ports.Far != nil,
 		},
 	}
@@ -314,9 +316,13 @@ func (c *Conn) welcome(w *presence.Welcome) {
 	c.post(func(b []byte) []byte { return wire.AppendConnected(b, &answer) })
 	c.pending.greeting = len(c.pending.events)
 	now := hub.clock()
-	// As if the client had been silent for a while, a different one for each:
-	// clients that came together are not pinged together.
-	c.heard.Store(int64(now - time.Duration(rand.Int64N(int64(hub.cfg.PingEvery)))))
+	c.wroteAt.Store(int64(now))
+	if c.ping == 0 {
+		// As if the client had been silent for a while, a different one for each:
+		// clients that came together are not pinged together.
+		now -= time.Duration(rand.Int64N(int64(hub.cfg.PingEvery)))
+	}
+	c.heard.Store(int64(now))
 	hub.metrics.connects.Inc()
 	hub.pulse.arm(c, c.next())
 	close(c.entry.ready)

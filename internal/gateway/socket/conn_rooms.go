@@ -114,7 +114,7 @@ func (c *Conn) joinRooms() {
 // mayGuest reports whether guests may send messages of this type: they are in one room,
 // and have no friends and no account.
 func mayGuest(t wire.Type) bool {
-	return t == wire.Fix || t == wire.Fixes || t == wire.Still || t == wire.Room || t == wire.Connect || t == wire.Pong
+	return t == wire.Fix || t == wire.Fixes || t == wire.Still || t == wire.Room || t == wire.Connect || t == wire.Pong || t == wire.View
 }
 
 // held is news of rooms that waits for an answer.
@@ -173,7 +173,7 @@ func (c *Conn) tooMuchNews() {
 }
 
 func (c *Conn) tellLocked(n *presence.RoomNews) {
-	if c.phase != open {
+	if c.phase != open || n.Event == presence.PeersMoved && c.viewing&background != 0 {
 		return
 	}
 	p := c.waiting()

@@ -29,7 +29,10 @@ func (c *Conn) takeLead(f *wire.Frame) {
 // attachLive adds the connection to its user's actor.
 func (c *Conn) attachLive(connect *wire.Frame, radius float32) {
 	c.mu.Lock()
-	c.ackDelay = connect.AckDelay
+	c.ackDelay, c.ping = connect.AckDelay, c.sockets.hub.cfg.grantPing(connect.Ping)
+	if connect.Background {
+		c.viewing = background | awaitsFriends
+	}
 	c.mu.Unlock()
 	c.sockets.ports.Live.Attach(c.user, c.id, c.device, radius)
 	if live, ok := c.sockets.ports.Live.(LiveConns); ok && connect.Self {

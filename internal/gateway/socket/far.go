@@ -14,7 +14,9 @@ func (c *Conn) takeFar(f *wire.Frame) {
 		return
 	}
 	c.ok(f) // before the list
-	far.Watch(c.user, c.id, f.On)
+	if c.wantFar(f.On) {
+		far.Watch(c.user, c.id, f.On)
+	}
 }
 
 // pushFar queues a change of the far friends, conflated like the near view. The caller

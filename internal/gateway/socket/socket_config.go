@@ -1,12 +1,14 @@
 package socket
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/wire"
 )
 
 // MinRadius is the smallest radius a client may ask for, metres.
@@ -33,6 +35,7 @@ type SocketConfig struct {
 	WelcomeWithin  time.Duration // from `connect` to the actor's answer
 	CallWithin     time.Duration // for one call to the accounts
 	PingEvery      time.Duration // of silence of the client; the first ping comes earlier, at random
+	MaxPing        time.Duration // the longest PingEvery that a client may ask for; 0 = PingEvery
 	PongWithin     time.Duration // from a ping to any frame of the client
 	ExpiringBefore time.Duration // the end of the token
 	StallAfter     time.Duration // without a byte taken by the client; then it is closed as slow
@@ -42,7 +45,7 @@ type SocketConfig struct {
 	FlushBytes int           // written at once, about; 1 024 to 65 536. What waits longer is still replaced by newer
 	SendBuffer int           // bytes of the kernel's send buffer, where nothing is replaced any more; 0 = the kernel's default
 	Coalesce   time.Duration // how long changes of a view are gathered while nothing is written, at most 20 ms; 0 = not at all
-	ReadTick   time.Duration // on Linux, a busy node reads plain TCP connections once per tick, at most 20 ms; 0 = at once
+	ReadTick   time.Duration // on Linux, a busy node reads plain TCP connections once per tick, at most 50 ms; 0 = at once
 	NoPollers  bool          // every connection keeps a goroutine; a poller would stop the clock of testing/synctest
 
 	MaxConns     int     // at once; 0 = as many as there are file descriptors, less FileReserve
@@ -64,7 +67,7 @@ func DefaultSocketConfig() SocketConfig {
 		FixesPerS: 5, FrameBurst: 50, BacklogPerS: 500, BacklogBurst: 10_000,
 		MaxRadius: 50_000, FixInterval: 30 * time.Second, StaleAfter: 10 * time.Minute,
 		ConnectWithin: 10 * time.Second, WelcomeWithin: 10 * time.Second, CallWithin: 5 * time.Second,
-		PingEvery: 25 * time.Second, PongWithin: 8 * time.Second, ExpiringBefore: time.Minute,
+		PingEvery: 25 * time.Second, MaxPing: 55 * time.Second, PongWithin: 8 * time.Second, ExpiringBefore: time.Minute,
 		StallAfter: 10 * time.Second, CloseWithin: 2 * time.Second, RecoverWithin: 5 * time.Second,
 		FlushBytes: 16 << 10, SendBuffer: 32 << 10,
 		ConnectsPerS: 500, IPConnects: 20,
@@ -106,7 +109,8 @@ func (c *SocketConfig) Validate() error {
 	check(c.FlushBytes >= 1024 && c.FlushBytes <= 64<<10, "FlushBytes", "from 1024 to 65536")
 	check(c.SendBuffer >= 0, "SendBuffer", "at least 0")
 	check(c.Coalesce >= 0 && c.Coalesce <= 20*time.Millisecond, "Coalesce", "from 0 to 20ms")
-	check(c.ReadTick >= 0 && c.ReadTick <= 20*time.Millisecond, "ReadTick", "from 0 to 20ms")
+	check(c.ReadTick >= 0 && c.ReadTick <= 50*time.Millisecond, "ReadTick", "from 0 to 50ms")
+	check(c.MaxPing >= 0 && c.MaxPing <= wire.MaxPing, "gateway.max_ping", "at most 5m")
 	check(c.MaxConns >= 0, "MaxConns", "at least 0")
 	check(c.ConnectsPerS >= 0, "ConnectsPerS", "at least 0")
 	check(c.IPConnects >= 0, "IPConnects", "at least 0")
@@ -122,4 +126,12 @@ func (c *SocketConfig) pulseEvery() time.Duration {
 		return 100 * time.Millisecond
 	}
 	return max(shortest/50, time.Millisecond)
+}
+
+// grantPing returns the silence before a ping for a client that asks for one, or else 0.
+func (c *SocketConfig) grantPing(asked time.Duration) time.Duration {
+	if asked == 0 {
+		return 0
+	}
+	return min(max(asked, time.Second), cmp.Or(c.MaxPing, c.PingEvery))
 }

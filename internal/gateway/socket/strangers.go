@@ -75,12 +75,19 @@ func (c *Conn) takeFriend(f *wire.Frame) {
 // lookout is what a client knows of strangers.
 type lookout struct {
 	version uint64
-	known   *presence.Lookout // nil = nothing
+	known   *presence.Lookout // nil = nothing; in the background, the newest instead
 }
 
 // tellStrangers queues what the user is shown of strangers; of several only the last is
 // sent. The caller holds c.mu.
 func (c *Conn) tellStrangers(l *presence.Lookout) {
+	if c.viewing&background != 0 {
+		if c.lookout == nil {
+			c.lookout = new(lookout)
+		}
+		c.lookout.known = l
+		return
+	}
 	c.waiting().strangers = l
 	c.wake()
 }

@@ -204,13 +204,30 @@ func (c *Conn) push(change *presence.Change) {
 	if c.phase != open {
 		return
 	}
+	far := change.Far != nil && c.viewing.admits(awaitsFar, change.Far.Full)
+	near := c.viewing.admits(awaitsFriends, change.Full)
+	if !far && !near && change.Self == nil {
+		return
+	}
 	p := c.waiting()
-	if change.Far != nil {
+	if far {
 		c.pushFar(p, change.Far)
 	}
 	if change.Self != nil {
 		p.self = change.Self
 	}
+	if near {
+		c.pushNear(p, change)
+	}
+	if p.view.empty() && len(p.unmet) == 0 && p.news.empty() && p.rooms.empty() && p.strangers == nil && p.self == nil && p.far == nil && p.count == 0 && !p.acks && !c.flushing {
+		c.drop()
+		return
+	}
+	c.wake()
+}
+
+// pushNear queues a change of the view. The caller holds c.mu.
+func (c *Conn) pushNear(p *pending, change *presence.Change) {
 	for i := range change.Near {
 		if change.Full || change.Near[i].Entered {
 			c.meet(p, change.Near[i].Position.User)
@@ -219,11 +236,6 @@ func (c *Conn) push(change *presence.Change) {
 	if n := p.view.apply(change); n > 0 {
 		c.sockets.hub.metrics.conflated.Add(float64(n))
 	}
-	if p.view.empty() && len(p.unmet) == 0 && p.news.empty() && p.rooms.empty() && p.strangers == nil && p.self == nil && p.far == nil && p.count == 0 && !p.acks && !c.flushing {
-		c.drop()
-		return
-	}
-	c.wake()
 }
 
 func (c *Conn) notify(n presence.Notice) {
@@ -461,6 +473,7 @@ func (f *batch) friends(version uint64, full bool) {
 // wrote does what follows a successful write.
 func (c *Conn) wrote(f *batch) {
 	hub := c.sockets.hub
+	c.wroteAt.Store(int64(hub.clock()))
 	if len(f.fresh) > 0 {
 		now := micros(hub.cfg.Now())
 		for _, born := range f.fresh {

@@ -114,6 +114,15 @@ func (l Users) TakeLead(user presence.UserID, device presence.DeviceID) {
 	l.Host.Send(to, &actors.TakeLead{Device: device})
 }
 
+var _ socket.LiveViews = Users{}
+
+// SetView implements socket.LiveViews.
+func (l Users) SetView(user presence.UserID, conn presence.ConnID, on bool) {
+	to := actors.User(user)
+	l.admit(to)
+	l.Host.Send(to, &actors.SetView{Conn: conn, On: on})
+}
+
 // Far implements ports.Far over the users' actors.
 type Far struct{ Host *host.Host }
 
