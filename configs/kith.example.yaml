@@ -28,6 +28,7 @@ gateway:
   trusted_proxies: []         # addresses or ranges (10.0.0.0/8) whose X-Forwarded-For is trusted
   connects_per_s: 500         # new connections per second per node, burst 2×; 0 = no limit
   ip_connects_per_s: 20       # new connections per second per address, burst 5×; 0 = no limit
+  max_ping: 55s               # the longest silence that a client may ask for; keep it below your proxy's idle timeout
 
 presence:
   radius_m: 8047              # friends within this distance are shown; 8,047 m is 5 miles
@@ -101,6 +102,7 @@ cluster:
   secret: ""                  # the same on all nodes: openssl rand -hex 32; "" = a single node
   old_secrets: []             # also accepted, while the secret is being changed
   moves_per_s: 200            # users that a node sends away per second, to drain or rebalance
+  tick: 20ms                  # how long a busy node gathers messages; 0 = least latency, most CPU
   rebalance: true             # nodes with more than their share ask clients to reconnect
 
 liveness:

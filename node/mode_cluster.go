@@ -51,12 +51,12 @@ func (m *clusterMode) connect() []part {
 }
 
 // readTick lets the fixes of one tick share a wake-up, and a batch for each other node.
-func (*clusterMode) readTick() time.Duration { return 4 * time.Millisecond }
+func (m *clusterMode) readTick() time.Duration { return m.n.cfg.Cluster.Tick }
 
 // openOthers starts gossip, links and the courier of actors' messages.
 func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	n, way := m.n, m.n.app.Courier()
-	way.Now, way.Log = n.now, n.log
+	way.Now, way.Log, way.Wait = n.now, n.log, min(way.Wait, m.readTick())
 	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
 		Store: n.store, Users: n.users.Load, Ready: m.ready, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
 	})

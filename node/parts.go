@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,7 +106,9 @@ func (n *Node) warning(message string, flush closer) closer {
 func (n *Node) bind(l *listener, addr string) part {
 	listen := n.opt.Listen
 	if listen == nil {
-		listen = func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
+		// Pings find dead clients. TCP's own probes would wake a resting phone every 15 s.
+		tcp := net.ListenConfig{KeepAlive: -1}
+		listen = func(addr string) (net.Listener, error) { return tcp.Listen(context.Background(), "tcp", addr) }
 	}
 	return func(context.Context) (_ closer, err error) {
 		if l.Listener, err = listen(addr); err != nil {
@@ -151,7 +154,7 @@ func (n *Node) openHub(context.Context) (closer, error) {
 	c.Origins = n.origins()
 	c.MaxFrameBytes, c.FixesPerS = n.cfg.Gateway.MaxFrameBytes, n.cfg.Gateway.FixesPerS
 	c.ConnectsPerS, c.IPConnects = n.cfg.Gateway.ConnectsPerS, n.cfg.Gateway.IPConnectsPerS
-	c.MaxRadius = n.cfg.Presence.MaxRadiusM
+	c.MaxRadius, c.MaxPing = n.cfg.Presence.MaxRadiusM, cmp.Or(n.cfg.Gateway.MaxPing, c.MaxPing)
 	c.FixInterval, c.StaleAfter = n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter
 	c.Now, c.ReadTick, c.NoPollers, c.Fence = n.now, n.mode.readTick(), n.opt.noPollers, n.fence
 	var err error

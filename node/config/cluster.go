@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // The limits that package cluster enforces, reported here under their keys.
@@ -24,6 +25,7 @@ func (c *Config) validateCluster(fs *Faults) {
 	if cl.MovesPerS < 0 || cl.MovesPerS > 100_000 {
 		fs.add("cluster.moves_per_s", fmt.Sprintf("is %d", cl.MovesPerS), "use 1 to 100000, or 0 for the default")
 	}
+	between(fs, "cluster.tick", cl.Tick, 0, 50*time.Millisecond)
 	if !cl.Enabled() {
 		needsSecret := func(key string, set bool) {
 			if set {

@@ -89,6 +89,9 @@ type Gateway struct {
 	// IPConnectsPerS is the same for one address (IPv6: one /64), five times as
 	// many at once; 0 = no limit. Loopback has none.
 	IPConnectsPerS float64 `koanf:"ip_connects_per_s"`
+	// MaxPing is the longest silence before a ping that a client may ask for, 1 s to 5 min;
+	// 0 = the default. Keep it below the idle timeout of every proxy.
+	MaxPing time.Duration `koanf:"max_ping"`
 }
 
 // Presence is the rules of who is seen.
@@ -204,6 +207,9 @@ type Cluster struct {
 	MovesPerS int `koanf:"moves_per_s"`
 	// Rebalance makes a node with more than its share of clients ask some to reconnect.
 	Rebalance bool `koanf:"rebalance"`
+	// Tick is how long a busy node gathers clients' messages, 0 to 50 ms. Those of one tick
+	// share a wake-up, and a batch for each other node.
+	Tick time.Duration `koanf:"tick"`
 }
 
 // Liveness is how a dead node is told from a slow one. Not used in memory-only
@@ -238,7 +244,7 @@ func Default() Config {
 		Auth: Auth{OldSecrets: []Secret{}, APIKeys: []Secret{}},
 		Gateway: Gateway{
 			Origins: []string{}, MaxFrameBytes: 65536, FixesPerS: 5,
-			TrustedProxies: []string{}, ConnectsPerS: 500, IPConnectsPerS: 20,
+			TrustedProxies: []string{}, ConnectsPerS: 500, IPConnectsPerS: 20, MaxPing: 55 * time.Second,
 		},
 		Presence: Presence{
 			RadiusM: 8047, MaxRadiusM: 50_000, FixInterval: 30 * time.Second,
@@ -254,7 +260,7 @@ func Default() Config {
 		UI:       UI{Enabled: true},
 		Log:      Log{Level: "info", Format: "auto"},
 		Redis:    Redis{CacheURLs: []string{}, Stage: "dev"},
-		Cluster:  Cluster{Gossip: ":7946", Link: ":7947", Join: []string{}, OldSecrets: []Secret{}, MovesPerS: 200, Rebalance: true},
+		Cluster:  Cluster{Gossip: ":7946", Link: ":7947", Join: []string{}, OldSecrets: []Secret{}, MovesPerS: 200, Rebalance: true, Tick: 20 * time.Millisecond},
 		Liveness: Liveness{
 			Heartbeat: 5 * time.Second, TTL: 30 * time.Second, Stale: 45 * time.Second, Confirm: time.Minute,
 			Lease: 90 * time.Second, Renew: 30 * time.Second, Unknown: 5 * time.Minute, Grace: 50 * time.Second,

@@ -138,6 +138,9 @@ func (g *Gateway) validate(fs *Faults) {
 	}
 	inRange(fs, "gateway.connects_per_s", g.ConnectsPerS, 0, 1e6)
 	inRange(fs, "gateway.ip_connects_per_s", g.IPConnectsPerS, 0, 1e6)
+	if g.MaxPing != 0 {
+		between(fs, "gateway.max_ping", g.MaxPing, time.Second, 5*time.Minute)
+	}
 }
 
 // The least and most metres that a view may reach. Actors keep the exit radius
