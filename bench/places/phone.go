@@ -2,8 +2,10 @@ package main
 
 import (
 	"math"
+	"time"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/rest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -74,6 +76,7 @@ var apps = []app{
 func (a app) reports(s *sensor, device presence.DeviceID) (all []report) {
 	var last presence.Fix
 	var parked *leg
+	var resting sdkRest
 	send := func(t presence.Millis, rests presence.Millis, fixes ...presence.Fix) {
 		all = append(all, report{Batch: presence.Batch{Device: device, Fixes: fixes, Rests: rests, Every: a.states}, at: t, socket: a.socket})
 	}
@@ -93,14 +96,39 @@ func (a app) reports(s *sensor, device presence.DeviceID) (all []report) {
 		if parked = nil; a.dormant && g.speed == 0 && t-g.begins >= 5*minute {
 			parked = g // and reports that it has stopped
 		}
-		if last.TS == 0 || parked != nil || geo.Distance(last.At, fix.At) >= a.filter {
+		if a.socket {
+			if isFix, sends := resting.measure(&fix, t); isFix {
+				send(t, 0, fix)
+			} else if sends {
+				send(t, 0)
+			}
+		} else if last.TS == 0 || parked != nil || geo.Distance(last.At, fix.At) >= a.filter {
 			last = fix
 			send(t, 0, fix)
-		} else if a.socket {
-			send(t, 0)
 		}
 	}
 	return all
+}
+
+// sdkRest is an SDK in the background.
+type sdkRest struct {
+	filter          rest.Filter
+	fixedAt, saidAt presence.Millis
+}
+
+// measure reports whether the SDK sends anything at t, and whether that is the fix or a still.
+func (r *sdkRest) measure(fix *presence.Fix, t presence.Millis) (isFix, sends bool) {
+	lat, lng := fix.At.Degrees()
+	measured := rest.Fix{Lat: lat, Lng: lng, Accuracy: float64(fix.Accuracy), Speed: float64(fix.Speed), Battery: float64(fix.Battery)}
+	if !r.filter.Skip(measured, int64(t), true) {
+		r.fixedAt, r.saidAt = t, t
+		return true, true
+	}
+	interval := rest.Interval(time.Duration(r.saidAt-r.fixedAt)*time.Millisecond, 30*time.Second, 10*time.Minute)
+	if sends = int64(t-r.saidAt) >= interval.Milliseconds(); sends {
+		r.saidAt = t
+	}
+	return false, sends
 }
 
 // withGaps delays the reports of about three gaps a day. A socket sends them as one batch.

@@ -10,7 +10,7 @@ const ENVELOPE = 64; // bytes around the fixes of a frame
  * A fix as it is sent. Browsers say "not known" as null, some as NaN: what is no
  * finite number is left out. A position must be one.
  */
-function fixOf(given, seq, now) {
+export function fixOf(given, seq, now) {
   const { lat, lng } = given;
   if (![lat, lng].every(Number.isFinite)) throw new TypeError("lat and lng must be finite numbers");
   const fix = { seq, lat, lng, ts: takenAt(given.ts, now) };

@@ -428,6 +428,8 @@ export interface Options {
   self?: boolean;
   /** How long the server may hold an acknowledgement to send it with the next message; 0 to 30 000; absent = 0. */
   ack_delay_ms?: number;
+  /** Seconds of silence to ask for before the server pings. Default 300; the server grants at most its gateway.max_ping. */
+  ping_s?: number;
   /** For `people`; absent = the global one. */
   fetch?: Global<"fetch", (url: any, init: any) => Promise<any>>;
   /** Absent = the global one. Node 18 and 20 have none. */
@@ -473,6 +475,11 @@ export class KithClient {
   still(): void;
   /** Sends no more stills until the next fix() or still(), so that the position goes stale. */
   pauseStills(): void;
+  /**
+   * Says whether nobody looks at the map. In the background no positions arrive, and fix() returns 0 for
+   * a fix that only repeats where the device rests. In the foreground the full state arrives.
+   */
+  setBackground(on?: boolean): void;
   /** Sees as far as that from now on, also over later connections. */
   setRadius(metres: number): Promise<void>;
   /** Starts or stops watching far friends, also on later connections. Rejects with "unavailable" if connected without `config.far`. */

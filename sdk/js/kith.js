@@ -2,15 +2,17 @@
 // which rules it follows.
 
 import { meURL, socketURL, userOf } from "./address.js";
-import { Buffer } from "./buffer.js";
+import { Buffer, fixOf } from "./buffer.js";
 import { CLOCK, aheadBy, within } from "./clock.js";
 import { Commands } from "./commands.js";
 import { identify } from "./device.js";
 import { Handlers } from "./events.js";
 import { FarFriends } from "./far.js";
+import { callAPI } from "./http.js";
 import { Me } from "./me.js";
 import { Pacer } from "./pacer.js";
 import { NOT_CONNECTED, Requests } from "./requests.js";
+import { RestFilter } from "./rest.js";
 import { Rooms } from "./rooms.js";
 import { KithError, Pauses, TIMES, checkRanges, judge } from "./rules.js";
 import { LOST, Socket } from "./socket.js";
@@ -18,6 +20,7 @@ import { SOSCalls } from "./sos.js";
 import { Journal, indexedDBStorage } from "./storage.js";
 import { Stills } from "./stills.js";
 import { Strangers } from "./strangers.js";
+import { Timers } from "./timers.js";
 import { getToken } from "./token.js";
 import { View } from "./view.js";
 
@@ -27,6 +30,7 @@ const EXPIRED = 4002;
 const REPLACED = 4003;
 const DEFAULT_PING_S = 25;
 const DEFAULT_FIX_S = 30;
+const BACKLOG = 10; // fixes
 const ANOTHER = [0, "the token belongs to another user; create a separate client for that user"];
 
 const temporaryError = (code, message) => new KithError(code, message, { temporary: true });
@@ -43,6 +47,10 @@ export class KithClient extends Commands {
   #view;
   #far;
   #stills;
+  #filter = new RestFilter();
+  #background = false;
+  #serverBackground = false; // what the hello said of it
+  #pingMs = 0;
   #me = new Me((now) => this.#emit("me", now));
   #rooms = new Rooms(
     () => this.#user,
@@ -75,26 +83,27 @@ export class KithClient extends Commands {
   #staleMs = 600_000; // an older fix tells the server nothing of that
   #asked = false; // the pause is the server's wish
   #last = {}; // code and reason of the last end
-  #timers = {}; // retry, flush, repeat: one of each
+  #timers;
 
   constructor(options) {
     super({ request: (message) => this.#request(message), call: (method, path, body) => this.#call(method, path, body) });
-    const { url, token, radius_m, ack_delay_ms, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
+    const { url, token, radius_m, ack_delay_ms, ping_s = 300, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
     const { fetch = (...args) => globalThis.fetch(...args) } = options;
     if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
     if (typeof WebSocket !== "function") throw new TypeError("WebSocket is not available; pass an implementation in the WebSocket option");
     checkRanges(options);
     const { clock = CLOCK, random = Math.random, page = globalThis, buffer = 10_000, perS = 4, stills = true, times } = options;
     const { device, storage } = identify(options, page);
-    this.#opt = { url: socketURL(url), token, device, radius_m, ack_delay_ms, people, self, WebSocket, fetch, page };
+    this.#opt = { url: socketURL(url), token, device, radius_m, ack_delay_ms, ping_s, people, self, WebSocket, fetch, page };
     this.#clock = clock;
+    this.#timers = new Timers(clock);
     this.#times = { ...TIMES, ...times };
     this.#pauses = new Pauses(this.#times, random);
     this.#pacer = new Pacer(perS, () => clock.now());
     this.#journal = new Journal(storage, 4 * buffer, (error) => this.#emit("error", new KithError("storage", error?.message ?? String(error))));
     this.#buffer = new Buffer(buffer, this.#journal);
     this.#view = new View(clock);
-    this.#far = new FarFriends(new View(clock), { send: (on) => this.#ask({ type: "far", on }), later: (ms, fn) => this.#after("far", ms, fn) });
+    this.#far = new FarFriends(new View(clock), { send: (on) => this.#ask({ type: "far", on }), later: (ms, fn) => this.#timers.after("far", ms, fn) });
     this.#requests = new Requests(clock, this.#times, temporaryError);
     if (stills) this.#stills = new Stills(clock, page, () => this.#rest());
   }
@@ -172,17 +181,23 @@ export class KithClient extends Commands {
     return this.#handlers.add(event, fn);
   }
 
-  /** Queues one position report and returns its seq. */
+  /** Queues one position report and returns its seq, or 0 if it only repeats the last; see setBackground(). */
   fix(given) {
+    const known = this.#state === "open" && this.#toldIn === this.#session;
+    const allowed = this.#background && known && this.#stills !== undefined && !this.#sos.now.has(this.#user);
+    if (this.#filter.skips(fixOf(given, 0, this.#clock.now()), allowed)) {
+      this.#stills.confirmed();
+      return 0;
+    }
     const seq = this.#report(given);
-    this.#stills?.reported();
+    this.#stills?.reported(true);
     return seq;
   }
 
   /** Says that the device has not moved. Without a connection it says nothing later. */
   still() {
     this.#rest();
-    this.#stills?.reported();
+    this.#stills?.reported(false);
   }
 
   /** Sends no more stills until the next fix() or still(), so that the position goes stale. */
@@ -197,6 +212,14 @@ export class KithClient extends Commands {
       this.#radius = metres;
     }
     this.#opt.radius_m = metres;
+  }
+
+  /** Says whether nobody looks at the map, also for later connections. In the background no positions arrive. */
+  setBackground(on = true) {
+    if (Boolean(on) === this.#background) return;
+    this.#background = Boolean(on);
+    if (this.#state === "open") this.#tellView();
+    if (!on) this.#stirred({ type: "foreground" });
   }
 
   /** Starts or stops watching friends beyond the radius, also on later connections. */
@@ -258,11 +281,17 @@ export class KithClient extends Commands {
   }
 
   #hello() {
-    const { device, radius_m, ack_delay_ms, self } = this.#opt;
+    const { device, radius_m, ack_delay_ms, ping_s, self } = this.#opt;
+    const view = (this.#serverBackground = this.#background) ? false : undefined;
     this.#radius = radius_m;
     this.#askedAt = this.#clock.now();
     const who = typeof this.#token === "string" ? { token: this.#token } : this.#token;
-    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, self: self || undefined });
+    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined });
+  }
+
+  // An older server answers unknown_type, and keeps sending views.
+  #tellView() {
+    this.#ask({ type: "view", on: !this.#background }).catch((error) => error.temporary && this.#state === "open" && this.#timers.after("view", this.#times.repeat, () => this.#tellView()));
   }
 
   #isAnother(user) {
@@ -304,7 +333,7 @@ export class KithClient extends Commands {
 
   #wait(ms) {
     this.#retryAt = this.#clock.now() + ms;
-    this.#timers.retry = this.#clock.setTimeout(() => void this.#connect(), ms);
+    this.#timers.after("retry", ms, () => void this.#connect());
     this.#setState({ state: "waiting", ...this.#last, retryInMs: ms });
   }
 
@@ -318,7 +347,7 @@ export class KithClient extends Commands {
   // Ends what belongs to the connection.
   #hangUp() {
     this.#life++;
-    for (const name of Object.keys(this.#timers)) this.#cancel(name);
+    this.#timers.cancelAll();
     this.#socket?.close();
     this.#socket = null;
     this.#stills?.end();
@@ -355,7 +384,7 @@ export class KithClient extends Commands {
       case "error":
         return this.#onError(message);
       case "ping":
-        return this.#socket.send({ type: "pong" });
+        return this.#onPing();
       case "expiring":
         return void this.#renew();
       case "drain":
@@ -374,16 +403,20 @@ export class KithClient extends Commands {
     const { now = this.#connectedAt } = message;
     this.#buffer.ahead = aheadBy(now, this.#askedAt, this.#connectedAt, this.#buffer.ahead);
     this.#maxFrame = config?.max_frame_bytes ?? this.#maxFrame;
-    this.#socket.watch(this.#times.ping ?? (config?.ping_s ?? DEFAULT_PING_S) * 1000);
-    this.#stills?.begin((config?.fix_s ?? DEFAULT_FIX_S) * 1000);
-    this.#view.begin();
+    this.#pingMs = (config?.ping_s ?? DEFAULT_PING_S) * 1000;
     this.#staleMs = (config?.stale_s ?? 600) * 1000;
+    // A map that is looked at must not freeze for long. But a probe would wait behind a backlog on a slow uplink.
+    const patient = () => this.#background || this.#buffer.size > BACKLOG;
+    this.#socket.watch(() => this.#times.ping ?? (patient() ? this.#pingMs : Math.min(this.#pingMs, DEFAULT_PING_S * 1000)));
+    this.#stills?.begin((config?.fix_s ?? DEFAULT_FIX_S) * 1000, this.#staleMs);
+    this.#view.begin();
     if (this.#ready) this.#buffer.remind(now - this.#staleMs);
     // Somebody else's memory: until there is a fix it says nothing of who is near.
     if (session !== this.#session && this.#buffer.size === 0 && this.#view.size > 0) this.#view.clear();
     this.#session = session;
     this.#strangers.forget();
     this.#setState({ state: "open" });
+    if (this.#background !== this.#serverBackground) this.#tellView();
     this.#far.begin(config?.far === true);
     this.#emit("connected", message);
     this.#me.apply({ share, name, color });
@@ -422,6 +455,13 @@ export class KithClient extends Commands {
     return this.#clock.now() + (this.#buffer.ahead ?? 0);
   }
 
+  // A still that is due before the next ping answers this one, which saves waking the radio for it.
+  #onPing() {
+    const before = this.#socket.sent;
+    this.#stills?.sendIfDue(this.#pingMs);
+    if (this.#socket?.sent === before) this.#socket.send({ type: "pong" });
+  }
+
   #onAck(message) {
     if (this.#buffer.acked(message.seq)) {
       if (this.#buffer.newestAt > this.#serverNow() - this.#staleMs) this.#toldIn = this.#session;
@@ -445,37 +485,30 @@ export class KithClient extends Commands {
     if (seq === undefined) return;
     if (!this.#buffer.refused(seq, temporary)) return this.#ended(LOST, "a resent fix was temporarily refused");
     this.#pendingChanged();
-    if (this.#buffer.repeats) this.#after("repeat", this.#times.repeat, () => void this.#begin());
+    if (this.#buffer.repeats) this.#timers.after("repeat", this.#times.repeat, () => void this.#begin());
   }
 
   async #readPeople() {
     const life = this.#life;
+    const readPage = async (cursor) => (await this.#http(meURL(this.#opt.url, [], cursor))).json();
     try {
-      await this.#me.read((cursor) => within(this.#readMe(cursor), this.#times.request, this.#clock, "the request"));
+      await this.#me.read((cursor) => within(readPage(cursor), this.#times.request, this.#clock, "the request"));
     } catch (error) {
       if (life !== this.#life) return;
       this.#emit("error", new KithError("people", `could not load friends, requests and blocks: ${error?.message ?? error}`, { temporary: true }));
-      this.#after("people", this.#times.request, () => void this.#readPeople());
+      this.#timers.after("people", this.#times.request, () => void this.#readPeople());
     }
-  }
-
-  async #readMe(cursor) {
-    return (await this.#http(meURL(this.#opt.url, [], cursor))).json();
   }
 
   /** A call below /v1/me, once there is a connection. */
   async #call(method, path, body) {
     if (this.#state !== "open") await this.#requests.connection();
-    return this.#http(meURL(this.#opt.url, path), { method, ...(body && { headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }) });
+    return this.#http(meURL(this.#opt.url, path), { method, body });
   }
 
-  /** A call of the node's HTTP API; it is rejected with the server's code. */
-  async #http(url, { headers, ...how } = {}) {
+  async #http(url, request) {
     if (this.#state !== "open") throw new KithError(...NOT_CONNECTED, { temporary: true });
-    const answer = await this.#opt.fetch(url, { ...how, headers: { ...headers, Authorization: `Bearer ${this.#token}` } });
-    if (answer.ok) return answer;
-    const { code, detail, field } = await answer.json().catch(() => ({}));
-    throw new KithError(code ?? "internal", detail ?? `the server answered ${answer.status}`, { field, temporary: answer.status >= 500 });
+    return callAPI(this.#opt.fetch, url, this.#token, request);
   }
 
   async #renew() {
@@ -498,7 +531,7 @@ export class KithClient extends Commands {
     this.#flush();
     // In the background, React Native delivers fixes but runs no timers.
     if (this.#state === "waiting" && this.#clock.now() >= this.#retryAt) {
-      this.#cancel("retry");
+      this.#timers.cancel("retry");
       void this.#connect();
     }
     return seq;
@@ -518,13 +551,13 @@ export class KithClient extends Commands {
     while (this.#buffer.unsent) {
       const { text, n } = this.#buffer.frame(this.#maxFrame);
       const wait = this.#pacer.admit(n);
-      if (wait > 0) return this.#after("flush", wait, () => this.#flush());
+      if (wait > 0) return this.#timers.after("flush", wait, () => this.#flush());
       this.#buffer.sent(n);
       this.#socket.send(text);
     }
     if (!this.#still) return;
     const wait = this.#pacer.admit(0);
-    if (wait > 0) return this.#after("flush", wait, () => this.#flush());
+    if (wait > 0) return this.#timers.after("flush", wait, () => this.#flush());
     this.#still = false;
     this.#socket.send({ type: "still" });
   }
@@ -539,21 +572,6 @@ export class KithClient extends Commands {
     return this.#requests.queue((id) => this.#socket.send({ ...frame, id }));
   }
 
-  // Around it.
-
-  #after(name, ms, fn) {
-    if (this.#timers[name] !== undefined) return;
-    this.#timers[name] = this.#clock.setTimeout(() => {
-      this.#timers[name] = undefined;
-      fn();
-    }, ms);
-  }
-
-  #cancel(name) {
-    this.#clock.clearTimeout(this.#timers[name]);
-    this.#timers[name] = undefined;
-  }
-
   #listen(how) {
     const { page } = this.#opt;
     if (typeof page?.[how] === "function") for (const name of ["online", "offline"]) page[how](name, this.#stirred);
@@ -565,7 +583,7 @@ export class KithClient extends Commands {
     if (event.type === "visibilitychange" && this.#opt.page.document.visibilityState === "hidden") return;
     if (this.#state === "open") return this.#socket.check();
     if (this.#state !== "waiting" || this.#asked || event.type === "offline") return;
-    this.#cancel("retry");
+    this.#timers.cancel("retry");
     this.#wait(this.#pauses.next(this.#times.stable).ms); // as after a first failure
   };
 

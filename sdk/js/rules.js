@@ -18,7 +18,8 @@ export const TIMES = {
 export function checkRanges(options) {
   const wrong = ["buffer", "perS"].find((key) => options[key] !== undefined && !(options[key] >= 1));
   if (wrong !== undefined) throw new RangeError(`${wrong} must be at least 1`);
-  const { ack_delay_ms = 0 } = options;
+  const { ack_delay_ms = 0, ping_s = 1 } = options;
+  if (!Number.isFinite(ping_s) || ping_s <= 0) throw new RangeError("ping_s must be a number of seconds above 0");
   if (!Number.isFinite(ack_delay_ms) || ack_delay_ms < 0 || ack_delay_ms > 30_000) throw new RangeError("ack_delay_ms must be from 0 to 30000");
 }
 

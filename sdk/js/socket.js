@@ -16,7 +16,8 @@ export class Socket {
   #ws;
   #timer;
   #over = false;
-  #ping = 0; // ms of silence that are normal; 0 = not welcomed yet
+  #ping = null; // returns the ms of silence that are normal; null = not welcomed yet
+  sent = 0; // frames
   #heard = 0;
   #probed = null;
 
@@ -38,10 +39,11 @@ export class Socket {
   /** Sends an object, or text that is a frame already. */
   send(frame) {
     if (this.#ws.readyState > 1) return; // closing: a browser would drop the frame and log an error
+    this.sent++;
     this.#ws.send(typeof frame === "string" ? frame : JSON.stringify(frame));
   }
 
-  /** From now on a silence of ping ms and a bit is looked into. */
+  /** From now on a silence of ping() ms and a bit is looked into. */
   watch(ping) {
     this.#opt.clock.clearTimeout(this.#timer);
     this.#ping = ping;
@@ -51,7 +53,7 @@ export class Socket {
 
   /** Finds out now whether the other side is there. */
   check() {
-    if (this.#ping === 0 || this.#probed !== null) return;
+    if (this.#ping === null || this.#probed !== null) return;
     this.#opt.clock.clearTimeout(this.#timer);
     this.#probe();
   }
@@ -81,7 +83,7 @@ export class Socket {
   // What is known of the server's clock is then wrong: the next connection finds it anew.
   #wasSet() {
     const passed = this.#opt.clock.now() - this.#heard;
-    if (this.#ping === 0 || (passed >= -this.#opt.times.slack && passed < LEAP)) return false;
+    if (this.#ping === null || (passed >= -this.#opt.times.slack && passed < LEAP)) return false;
     this.#giveUp("the device's clock changed");
     return true;
   }
@@ -103,7 +105,7 @@ export class Socket {
   #look() {
     const { clock, times } = this.#opt;
     if (this.#wasSet()) return;
-    const left = this.#heard + this.#ping + times.slack - clock.now();
+    const left = this.#heard + this.#ping() + times.slack - clock.now();
     if (left > 0) this.#timer = clock.setTimeout(() => this.#look(), left);
     else this.#probe();
   }

@@ -2,13 +2,17 @@
 // when it changes, and who says nothing is gone for their friends after stale_s.
 
 const LONGEST = 3_600_000; // ms; the server, too, lets a silent device stay no longer than this
+const OF_STALE = 0.3; // the longest interval: two stills in a row can be lost
 
 export class Stills {
   #clock;
   #page;
   #say;
-  #every = 0; // ms; 0 = there is no connection
+  #every = 0; // ms, the server's fix interval; 0 = there is no connection
+  #stale = 0;
   #sureAt = -Infinity; // when it was last known that the position holds
+  #saidAt = 0;
+  #fixedAt = 0;
   #timer;
 
   constructor(clock, page, say) {
@@ -17,20 +21,34 @@ export class Stills {
     this.#say = say;
   }
 
-  /** There is a connection, and the server wants a word every so many ms. */
-  begin(every) {
+  /** There is a connection, with the server's fix_s and stale_s in ms. */
+  begin(every, stale) {
     this.#every = every;
-    this.#wait();
+    this.#stale = stale;
+    this.reported(true, false); // the session may not know the position
   }
 
   end() {
-    this.begin(0);
+    this.begin(0, 0);
   }
 
-  /** The application has said where the device is, or that it has not moved. */
-  reported() {
-    this.#sureAt = this.#clock.now();
+  /** A fix or a still has been sent, for the application unless sure is false. */
+  reported(fix, sure = true) {
+    this.#saidAt = this.#clock.now();
+    if (sure) this.#sureAt = this.#saidAt;
+    if (fix) this.#fixedAt = this.#saidAt;
     this.#wait();
+  }
+
+  /** The application's fix was left out, as it repeats the position. */
+  confirmed() {
+    this.#sureAt = this.#clock.now();
+    if (!this.sendIfDue(0)) this.#wait(); // React Native runs no timers in the background
+  }
+
+  /** Sends a still if one is due within so many ms, and returns whether it did. */
+  sendIfDue(within) {
+    return this.#every > 0 && this.#left <= within && this.#beat();
   }
 
   pause() {
@@ -44,15 +62,21 @@ export class Stills {
     return Math.abs(this.#clock.now() - this.#sureAt) < LONGEST; // the clock may be set back
   }
 
+  // The interval starts short, so that an arrival is confirmed soon, and grows with the rest.
+  get #left() {
+    const interval = Math.max(this.#every, Math.min(this.#saidAt - this.#fixedAt, OF_STALE * this.#stale));
+    return interval - Math.max(this.#clock.now() - this.#saidAt, 0);
+  }
+
   #wait() {
     this.#clock.clearTimeout(this.#timer);
-    if (this.#every > 0 && this.#sure) this.#timer = this.#clock.setTimeout(() => this.#beat(), this.#every);
+    if (this.#every > 0 && this.#sure) this.#timer = this.#clock.setTimeout(() => this.#beat(), this.#left);
   }
 
   #beat() {
-    if (!this.#sure) return; // the device slept
-    if (this.#page?.document?.visibilityState === "visible") this.#sureAt = this.#clock.now();
+    if (!this.#sure) return false; // the device slept
     this.#say();
-    this.#wait();
+    this.reported(false, this.#page?.document?.visibilityState === "visible");
+    return true;
   }
 }

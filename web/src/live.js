@@ -47,7 +47,7 @@ export class Live {
     this.onNetwork = (e) => this.set({ offlineAt: e.type === "offline" ? Date.now() : Infinity });
     for (const type of ["online", "offline"]) addEventListener(type, this.onNetwork);
     this.roomEnd = ""; // why the user is no longer in a room, until dismissed
-    this.onVisibility = () => this.watchFar();
+    this.onVisibility = () => this.client.setBackground(document.hidden);
     document.addEventListener("visibilitychange", this.onVisibility);
     this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set() };
     this.visits = new Visits(this);
@@ -83,6 +83,7 @@ export class Live {
       client.far.subscribe((change) => this.onFar(change)),
       client.on("room", (event) => this.onRoom(event)),
     ];
+    client.setBackground(document.hidden);
     client.start();
   }
 
@@ -150,9 +151,8 @@ export class Live {
     return [...this.places.all.values()];
   }
 
-  /** Far friends cost messages, so a hidden tab does not ask for them. */
   watchFar() {
-    if (this.settings?.far && !this.me.guest) this.client.watchFar(!document.hidden).catch((e) => this.onError(e));
+    if (this.settings?.far && !this.me.guest) this.client.watchFar(true).catch((e) => this.onError(e));
   }
 
   /** Calls the HTTP API as this user; see api.js. */

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -15,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/kith-nearby/kith/internal/rest"
 )
 
 // Options says how a Client connects. URL and Token are needed.
@@ -33,8 +36,12 @@ type Options struct {
 	// send it with the next frame. Flush can take that much longer.
 	AckDelay time.Duration
 
+	// Ping is the silence to ask for before the server pings; 0 = as long as the server allows.
+	// With a shorter one, both sides notice a dead connection sooner.
+	Ping time.Duration
+
 	// NoStills: the program itself says that the device has not moved. Otherwise, once
-	// there was a Fix, the Client does so as often as the server wants a word, until an
+	// there was a Fix, the Client does so as rarely as keeps the user visible, until an
 	// hour after the last Fix or Still of the program.
 	NoStills bool
 
@@ -98,6 +105,11 @@ type Client struct {
 	far        map[string]FarFriend
 	watchesFar bool
 
+	background      bool
+	helloBackground bool      // what the last connect said of it
+	fixedAt         time.Time // of the last Fix that was not left out
+	filter          rest.Filter
+
 	sos map[string]SOS // the active calls, by user
 
 	wake  chan struct{} // there is something to send
@@ -150,13 +162,18 @@ func New(opt Options) *Client {
 // ErrFix says that the latitude or longitude of a fix is NaN or infinite.
 var ErrFix = errors.New("kith: the position of the fix is not finite")
 
+// ErrStop ends Run when Options.Token returns it or an error that wraps it, for example after
+// the user has signed out.
+var ErrStop = errors.New("kith: stopped by the token function")
+
 // ErrUser says that a later token was for another user than the first. The fixes
 // that wait are not theirs, so nothing was sent.
 var ErrUser = errors.New("kith: the token belongs to another user; create a separate Client for that user")
 
 // Fix queues one position report and returns its Seq. TS is by the device's clock, and
 // is corrected if that is wrong; 0, or one that is many years off, becomes now. An
-// optional measurement that is NaN or infinite is not known, and left out.
+// optional measurement that is NaN or infinite is not known, and left out. The Seq is 0 for
+// a fix that is not sent; see SetBackground.
 func (c *Client) Fix(f Fix) (uint64, error) {
 	if !finite(f.Lat) || !finite(f.Lng) {
 		return 0, ErrFix
@@ -167,9 +184,14 @@ func (c *Client) Fix(f Fix) (uint64, error) {
 		}
 	}
 	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.skips(f) {
+		c.sureAt = c.now()
+		return 0, nil
+	}
 	seq := c.report(f)
 	c.assure()
-	c.mu.Unlock()
+	c.fixedAt = c.saidAt
 	c.nudge()
 	return seq, nil
 }
@@ -262,7 +284,8 @@ func (c *Client) Flush(ctx context.Context) error {
 }
 
 // Run connects, and connects again, until ctx ends (nil) or the server closes
-// for good (ClosedError), no token is to be had, or it is another user's (ErrUser).
+// for good (ClosedError), or a token is another user's (ErrUser). Errors of Options.Token are
+// retried, except ErrStop, and one that is no network error before there ever was a token.
 func (c *Client) Run(ctx context.Context) error {
 	refused := context.WithValue(ctx, refusedKey{}, true)
 	for asking := ctx; ; {
@@ -276,7 +299,7 @@ func (c *Client) Run(ctx context.Context) error {
 		}
 		what, closed := judge(err)
 		switch {
-		case errors.Is(err, errToken), errors.Is(err, ErrUser):
+		case errors.Is(err, errToken) && c.givesUp(err), errors.Is(err, ErrUser):
 			return err
 		case what == never:
 			return closed
@@ -296,10 +319,19 @@ func (c *Client) Run(ctx context.Context) error {
 	}
 }
 
-// fresher reports whether a token other than the refused one is to be had.
+// givesUp reports whether an error of Options.Token ends Run.
+func (c *Client) givesUp(err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	return errors.Is(err, ErrStop) || !network && c.token == ""
+}
+
+// fresher reports whether a token other than the refused one may be had.
 func (c *Client) fresher(ctx context.Context) bool {
 	token, err := c.opt.Token(ctx)
-	return err == nil && token != c.token && c.opt.Guest == nil
+	if err != nil {
+		return !c.givesUp(err)
+	}
+	return token != c.token && c.opt.Guest == nil
 }
 
 func (c *Client) nudge() {

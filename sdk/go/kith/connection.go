@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"sync"
 	"time"
 
@@ -17,12 +19,34 @@ const (
 	dialTimeout  = 10 * time.Second
 	writeTimeout = 10 * time.Second
 	defaultPing  = 25 * time.Second
+	longestPing  = 5 * time.Minute
 	repeatAfter  = 2 * time.Second // a fix refused for a moment is sent again after this
 	readLimit    = 8 << 20         // bytes of a server's frame: 5 000 friends fit
 	subprotocol  = "kith.v1.json"
 )
 
 var errToken = errors.New("kith: no token")
+
+// socketClient is http.DefaultClient without TCP's keep-alive probes, which would wake the radio
+// between pings. A default client that the program has replaced is left as it is.
+func socketClient() *http.Client {
+	standard, ok := http.DefaultTransport.(*http.Transport)
+	if !ok || http.DefaultClient.Transport != nil {
+		return http.DefaultClient
+	}
+	client, transport := *http.DefaultClient, standard.Clone()
+	transport.DisableKeepAlives, client.Transport = true, transport
+	if dial := standard.DialContext; dial != nil {
+		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dial(ctx, network, address)
+			if tcp, ok := conn.(*net.TCPConn); ok {
+				_ = tcp.SetKeepAlive(false) // a failure costs only the probes
+			}
+			return conn, err
+		}
+	}
+	return &client
+}
 
 // connection is one life of the socket. worked says that the server answered the
 // connect. asking is the context for Options.Token.
@@ -36,7 +60,7 @@ func (c *Client) connection(ctx, asking context.Context) (worked bool, err error
 	radius := c.opt.Radius
 	c.mu.Unlock()
 	dialing, stop := context.WithTimeout(ctx, dialTimeout)
-	ws, _, err := websocket.Dial(dialing, c.opt.URL, &websocket.DialOptions{HTTPClient: c.opt.HTTP, Subprotocols: []string{subprotocol}})
+	ws, _, err := websocket.Dial(dialing, c.opt.URL, &websocket.DialOptions{HTTPClient: cmp.Or(c.opt.HTTP, socketClient()), Subprotocols: []string{subprotocol}})
 	stop()
 	if err != nil {
 		return false, fmt.Errorf("connect: %w", err)
@@ -76,6 +100,7 @@ type socket struct {
 	client   *Client
 	ws       *websocket.Conn
 	silence  time.Duration // the longest that the server may say nothing
+	ping     time.Duration // config.ping_s
 	maxFrame int
 	worked   bool
 	asked    int64         // unix ms by the device, when the connect went out
@@ -153,7 +178,8 @@ func (s *socket) send(ctx context.Context, leave <-chan struct{}) (goodbye bool)
 				rest = time.After(s.every)
 			}
 		case <-rest:
-			rest = time.After(s.client.rest(s.every))
+			next, _ := s.client.rest(s.every, 0)
+			rest = time.After(next)
 		case <-wake:
 		case <-paced:
 			paced = nil
@@ -264,9 +290,7 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 	case "error":
 		return s.onError(text)
 	case "ping":
-		if len(s.urgent) == 0 { // any frame answers it
-			s.put(ctx, encode(map[string]any{"type": "pong"}))
-		}
+		s.onPing(ctx)
 	case "expiring":
 		s.onExpiring(ctx)
 	case "drain":

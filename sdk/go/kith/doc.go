@@ -8,7 +8,7 @@
 // A Client is one device of one user. Make it with New, let Run work in a
 // goroutine of its own, and call Fix whenever there is a position. What happens
 // is told to the handlers of Options; View and All say who is near at any time, and
-// Sharing who sees the user.
+// Sharing who sees the user. Call SetBackground while nobody looks at the map.
 //
 // Positions are WGS84 degrees, distances and accuracies metres, speeds m/s,
 // angles degrees, times unix milliseconds.

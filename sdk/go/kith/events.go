@@ -27,6 +27,9 @@ func (s *socket) onConnected(text []byte) error {
 	c.share = m.Share
 	c.strangers = nil // the server tells at once if there are any
 	c.sos = nil       // likewise
+	if c.background != c.helloBackground {
+		_, _ = c.command(viewFrame(c.background), func(answer) {}) // it is the first, so there is room
+	}
 	c.rejoin(&m)
 	c.stats.Connections++
 	c.pending.rewind()
@@ -35,7 +38,7 @@ func (s *socket) onConnected(text []byte) error {
 	s.worked = true
 	s.maxFrame = m.Config.MaxFrameBytes
 	if ping := time.Duration(m.Config.PingS * float64(time.Second)); ping > 0 {
-		s.silence = 2*ping + dialTimeout
+		s.ping, s.silence = ping, ping+min(ping, defaultPing)+dialTimeout
 	}
 	if !c.opt.NoStills {
 		s.every = time.Duration(m.Config.FixS * float64(time.Second))
@@ -45,6 +48,19 @@ func (s *socket) onConnected(text []byte) error {
 		c.opt.OnConnected(m)
 	}
 	return nil
+}
+
+// onPing answers with a still if one is due before the next ping, which saves waking the radio for it.
+func (s *socket) onPing(ctx context.Context) {
+	if s.every > 0 {
+		if _, said := s.client.rest(s.every, s.ping); said {
+			s.client.nudge()
+			return
+		}
+	}
+	if len(s.urgent) == 0 { // any frame answers it
+		s.put(ctx, encode(map[string]any{"type": "pong"}))
+	}
 }
 
 func (s *socket) onFriends(text []byte) error {

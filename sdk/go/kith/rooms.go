@@ -1,6 +1,7 @@
 package kith
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -131,7 +132,7 @@ func (c *Client) Rooms() map[string]Room {
 
 // hello is the connect frame.
 func (c *Client) hello(token string) map[string]any {
-	hello := map[string]any{"type": "connect", "device": c.opt.Device}
+	hello := map[string]any{"type": "connect", "device": c.opt.Device, "ping_s": cmp.Or(max(c.opt.Ping, 0), longestPing).Seconds()}
 	if c.opt.AckDelay > 0 {
 		hello["ack_delay_ms"] = min(c.opt.AckDelay, 30*time.Second).Milliseconds()
 	}
@@ -140,6 +141,9 @@ func (c *Client) hello(token string) map[string]any {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.helloBackground = c.background; c.background {
+		hello["view"] = false
+	}
 	switch g := c.opt.Guest; {
 	case g == nil:
 		hello["token"] = token

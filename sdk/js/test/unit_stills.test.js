@@ -4,7 +4,7 @@ import { BERLIN, fakeClient } from "./fakes.js";
 
 const MINUTE = 60_000;
 
-/** Lets time pass while the server answers, and returns the type of all that was sent but pongs. */
+/** Lets time pass while the server answers, and returns the type of all that was sent. */
 async function pass(w, ms) {
   const types = [];
   for (let left = ms; left > 0; left -= 10_000) {
@@ -13,18 +13,17 @@ async function pass(w, ms) {
       types.push(type);
       if (type === "fix") w.ws.say({ type: "ack", seq });
     }
-    w.ws.say({ type: "ping" });
-    w.ws.take("pong");
+    w.ws.say({ type: "ok" });
   }
   return types;
 }
 
-test("V12: who reports once and stays is present: a still goes out as often as the server wants a word", async () => {
+test("V12: who reports once and stays is present: stills go out, ever more rarely", async () => {
   const w = fakeClient();
   await w.open();
   assert.deepEqual(await pass(w, MINUTE), ["connect"], "no position yet");
   w.client.fix(BERLIN);
-  assert.deepEqual(await pass(w, 20 * MINUTE), ["fix", ...Array(40).fill("still")]);
+  assert.deepEqual(await pass(w, 20 * MINUTE), ["fix", ...Array(9).fill("still")]);
   await pass(w, 20_000);
   w.client.fix(BERLIN);
   assert.deepEqual(await pass(w, 20_000), ["fix"]);
@@ -54,12 +53,12 @@ test("V12: a forgotten tab keeps its position for an hour, also if it reconnects
   await w.open();
   w.client.fix(BERLIN);
   await pass(w, 90 * MINUTE);
-  assert.deepEqual(await pass(w, MINUTE), ["still", "still"], "it is looked at");
+  assert.deepEqual(await pass(w, 6 * MINUTE), ["still", "still"], "it is looked at");
   w.page.document.visibilityState = "hidden";
   await pass(w, 30 * MINUTE);
   await w.comeBack({ session: 2 });
   assert.equal((await pass(w, 29 * MINUTE)).filter((type) => type === "fix").length, 1);
-  await pass(w, 2 * MINUTE);
+  await pass(w, 4 * MINUTE);
   assert.deepEqual(await pass(w, 60 * MINUTE), []);
   await w.comeBack({ session: 2 });
   w.page.document.visibilityState = "visible";
@@ -102,4 +101,47 @@ test("paused stills resume with the next fix", async () => {
   assert.deepEqual(await pass(w, MINUTE), ["connect", "fix"]);
   w.client.fix(BERLIN);
   assert.deepEqual(await pass(w, MINUTE), ["fix", "still", "still"]);
+});
+
+test("a ping is answered by a still that is due before the next one", async () => {
+  const w = fakeClient();
+  await w.open();
+  w.client.fix(BERLIN);
+  await pass(w, 4 * MINUTE); // the next still is due in 3 minutes, and pings come after 25 s
+  await pass(w, 150_000);
+  w.ws.say({ type: "ping" });
+  assert.deepEqual(await pass(w, 10_000), ["pong"]);
+  w.ws.say({ type: "ping" });
+  assert.deepEqual(await pass(w, MINUTE), ["still"]);
+});
+
+test("in the background, fixes that repeat a place of rest are left out, and news is sent at once", async () => {
+  const w = fakeClient();
+  await w.open();
+  const at = (metres, more) => w.client.fix({ lat: BERLIN.lat + metres / 111_195, lng: BERLIN.lng, acc: 40, battery: 0.5, ...more });
+  const stay = async (metres) => {
+    for (let i = 0; i < 4; i++, await pass(w, 30_000)) assert.notEqual(at(metres + i), 0);
+  };
+  await stay(0);
+  assert.notEqual(at(5), 0, "in the foreground");
+  w.client.setBackground(true);
+  assert.equal(at(30), 0);
+  assert.notEqual(at(5, { battery: 0.4 }), 0);
+  assert.notEqual(at(5, { battery: 0.4, acc: 10 }), 0);
+  assert.equal(at(5, { battery: 0.4 }), 0);
+  await stay(100);
+  assert.equal(at(100), 0);
+  w.ws.say({ type: "sos", user: w.client.user, on: true });
+  assert.notEqual(at(100), 0, "during an SOS");
+});
+
+test("the background holds for later connections", async () => {
+  const w = fakeClient();
+  w.client.setBackground(true);
+  await w.open();
+  assert.equal(w.ws.take("connect")[0].view, false);
+  w.client.setBackground(false);
+  assert.equal(w.ws.take("view")[0].on, true);
+  await w.comeBack();
+  assert.equal(w.ws.take("connect")[0].view, undefined);
 });

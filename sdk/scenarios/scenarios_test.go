@@ -1,0 +1,207 @@
+package scenarios
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/presence"
+)
+
+var scenarios = map[string]func(*run){
+	"a slow uplink delivers its backlog": func(r *run) {
+		c := r.start(func(_, _ int, up bool) verdict {
+			if up {
+				return verdict{delay: time.Second / 3} // 1,500 B/s
+			}
+			return verdict{}
+		})
+		c(command{Fixes: 800, Lat: 52.5123456})
+		require.Equal(r.t, 1, r.delivered(c, 800).Connections)
+	},
+	"a stall after the upgrade is retried": func(r *run) {
+		c := r.start(func(connection, part int, up bool) verdict { return verdict{lose: connection == 0 && up && part > 0} })
+		c(command{Fixes: 1, Lat: 52.5})
+		r.delivered(c, 1)
+	},
+	"cuts lose nothing and double nothing": func(r *run) {
+		c := r.start(func(connection, part int, up bool) verdict {
+			return verdict{cut: connection < 3 && up == (connection == 1) && part == 2+connection%2}
+		})
+		sent := 0
+		r.await(c, func(s state) bool {
+			sent++
+			return c(command{Fixes: 1, Lat: 52.5}).Connections >= 3
+		})
+		r.delivered(c, sent)
+	},
+	"a connection that dies silently is replaced": func(r *run) {
+		var dead atomic.Bool
+		r.pingS = 1
+		c := r.start(func(connection, _ int, _ bool) verdict { return verdict{lose: connection == 0 && dead.Load()} })
+		r.connected(c, 1)
+		dead.Store(true)
+		c(command{Fixes: 3, Lat: 52.5})
+		r.delivered(c, 3)
+	},
+	"short tokens are renewed without a storm": func(r *run) {
+		var asked atomic.Int64
+		began := time.Now()
+		r.token = func(bool) string { asked.Add(1); return r.issue(r.user, 0, 10*time.Second) }
+		r.await(r.start(perfect), func(s state) bool { return asked.Load() >= 4 })
+		require.Greater(r.t, time.Since(began), 4*time.Second)
+	},
+	"expired tokens and a failing token service are retried": func(r *run) {
+		var asked atomic.Int64
+		r.token = func(refused bool) string {
+			switch n := asked.Add(1); {
+			case n == 2:
+				return ""
+			case n < 4 || !refused:
+				return r.issue(r.user, time.Hour, time.Minute)
+			}
+			return r.issue(r.user, 0, time.Hour)
+		}
+		r.connected(r.start(perfect), 1)
+	},
+	"the view is complete after the background": func(r *run) {
+		friend := r.user + "-friend"
+		r.operator(http.MethodPut, "/v1/users/"+friend)
+		r.operator(http.MethodPut, "/v1/users/"+r.user+"/friends/"+friend)
+		c := r.start(perfect)
+		c(command{Background: new(true), Fixes: 1, Lat: 52.5})
+		other := *r
+		other.user = friend
+		f := other.start(perfect)
+		f(command{Fixes: 1, Lat: 52.501})
+		r.await(f, func(s state) bool { return s.View[r.user] == 52.5 })
+		require.Empty(r.t, c(command{}).View)
+		c(command{Background: new(false)})
+		r.await(c, func(s state) bool { return s.View[friend] == 52.501 })
+	},
+	"it stops when it is replaced": func(r *run) {
+		c := r.start(perfect)
+		r.connected(c, 1)
+		r.start(perfect)
+		r.stops(c)
+	},
+	"it stops when the user is suspended": func(r *run) {
+		c := r.start(perfect)
+		r.connected(c, 1)
+		r.operator(http.MethodPut, "/v1/users/"+r.user+"/suspension")
+		r.stops(c)
+	},
+}
+
+// The scenarios mostly wait, so all run at once, regardless of -parallel.
+func TestScenarios(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes its time; left out with -short")
+	}
+	servers.NeedNodeModules(t, "../js")
+	cfg := nodetest.Config(t)
+	n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, n.Close(context.Background())) }()
+	var all sync.WaitGroup
+	var users atomic.Int64
+	for language, driver := range drivers {
+		for name, scenario := range scenarios {
+			all.Go(func() {
+				t.Run(language+"/"+name, func(t *testing.T) {
+					r := &run{t: t, cfg: &cfg, url: n.PublicURL(), driver: driver, user: fmt.Sprint("user", users.Add(1))}
+					r.operator(http.MethodPut, "/v1/users/"+r.user)
+					scenario(r)
+				})
+			})
+		}
+	}
+	all.Wait()
+}
+
+// run is one scenario with one client.
+type run struct {
+	t      *testing.T
+	cfg    *config.Config
+	url    string
+	driver func(*testing.T, order) client
+	user   string
+	pingS  float64
+	token  func(refused bool) string // "" = the service fails; nil = a token for an hour
+}
+
+func (r *run) issue(user string, age, ttl time.Duration) string {
+	auth, err := node.NewAuth(r.cfg)
+	require.NoError(r.t, err)
+	token, err := auth.Issue(presence.PublicID(user), ttl, time.Now().Add(-age))
+	require.NoError(r.t, err)
+	return token
+}
+
+func (r *run) start(through network) client {
+	tokens := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		token := r.issue(r.user, 0, time.Hour)
+		if r.token != nil {
+			token = r.token(request.FormValue("refused") == "true")
+		}
+		if token == "" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_, _ = io.WriteString(w, token)
+	}))
+	r.t.Cleanup(tokens.Close)
+	address := proxy(r.t, strings.TrimPrefix(r.url, "http://"), through)
+	return r.driver(r.t, order{URL: "http://" + address + "/kith/", TokenURL: tokens.URL, PingS: r.pingS})
+}
+
+func (r *run) operator(method, path string) string {
+	request, err := http.NewRequestWithContext(r.t.Context(), method, r.url+path, nil)
+	require.NoError(r.t, err)
+	request.Header.Set("Authorization", "Bearer "+nodetest.Key)
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(r.t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	require.NoError(r.t, err)
+	require.Less(r.t, response.StatusCode, 300, "%s: %s", path, body)
+	return string(body)
+}
+
+func (r *run) await(c client, done func(state) bool) state {
+	r.t.Helper()
+	for deadline := time.Now().Add(3 * time.Minute); ; <-time.After(300 * time.Millisecond) {
+		s := c(command{})
+		if done(s) {
+			return s
+		}
+		require.False(r.t, s.Stopped, "the client has given up")
+		require.True(r.t, time.Now().Before(deadline), "%+v", s)
+	}
+}
+
+func (r *run) connected(c client, times int) {
+	r.await(c, func(s state) bool { return s.Connections >= times })
+}
+
+func (r *run) stops(c client) { r.await(c, func(s state) bool { return s.Stopped }) }
+
+// delivered waits until nothing is pending, and checks that history has so many fixes.
+func (r *run) delivered(c client, fixes int) state {
+	s := r.await(c, func(s state) bool { return s.Pending == 0 })
+	require.Equal(r.t, fixes, strings.Count(r.operator(http.MethodGet, "/v1/users/"+r.user+"/history?limit=1000"), `"seq"`))
+	return s
+}
