@@ -127,6 +127,25 @@ func TestSim_FindsWhatIsChangedOnTheWay(t *testing.T) {
 // people who are all friends, in one city.
 const people = 6
 
+func TestSim_ClientsRestAndChangeBetweenForegroundAndBackground(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start(defaultPresence)
+		berlin, err := sim.FindCity("Berlin")
+		require.NoError(t, err)
+		p, err := sim.Make{Seed: 5, Users: people, Friends: people - 1, SameCity: 1, Town: &berlin, Scatter: 6000}.Population()
+		require.NoError(t, err)
+		cfg := tw.simulation(p, tw.url)
+		cfg.For, cfg.Background, cfg.Mix = 15*time.Minute, 0.7, sim.Mix{3, 1, 1, 0}
+		s, err := sim.New(cfg)
+		require.NoError(t, err)
+		r := s.Run(t.Context())
+		require.Equal(t, map[string]int{"ghost": 0, "missing": 0, "wrong": 0}, r.Faults)
+		require.Zero(t, r.GaveUp+r.Unsettled, "%v", r.Lost)
+		require.Positive(t, r.Stills)
+		require.Positive(t, r.Pairs)
+	})
+}
+
 func simulated(t *testing.T, tw *town, lie func(frame map[string]any)) sim.Result {
 	tw.start(defaultPresence)
 	berlin, err := sim.FindCity("Berlin")

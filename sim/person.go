@@ -32,6 +32,8 @@ type person struct {
 	spoke  bool          // it has reported
 	over   atomic.Bool   // the client gave up
 	random *rand.Rand
+
+	background bool
 }
 
 func (s *Sim) person(i int32) *person {
@@ -46,7 +48,7 @@ func (s *Sim) person(i int32) *person {
 	p.phone = newPhone(w, s.cfg.Flaws, random)
 	p.line.connect = s.cfg.Dial
 	p.client = kith.New(kith.Options{
-		URL: s.cfg.URL, Device: "sim", Radius: s.cfg.Radius, Buffer: unacknowledged, NoStills: true, HTTP: p.line.client(),
+		URL: s.cfg.URL, Device: "sim", Radius: s.cfg.Radius, Buffer: unacknowledged, NoStills: s.cfg.Background == 0, HTTP: p.line.client(),
 		Now:         func() time.Time { return s.wall(s.now()) },
 		Token:       p.token,
 		OnConnected: p.onConnected,
@@ -144,6 +146,17 @@ func (p *person) onFriends(m kith.Friends) {
 	}
 }
 
+// setBackground does not wait for the answer.
+func (p *person) setBackground(on bool) {
+	if on == p.background {
+		return
+	}
+	p.background = on
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	_ = p.client.SetBackground(ctx, on)
+}
+
 // waits reports whether this person's first connection is still to come.
 func (p *person) waits() bool {
 	p.track.mu.Lock()
@@ -161,7 +174,9 @@ func (p *person) report(now time.Duration) (twice bool) {
 	p.lived = now
 	r := p.phone.next(s.wall(now).UnixMilli(), seconds, p.track.located == 0)
 	if r.still {
-		p.client.Still()
+		if s.cfg.Background == 0 {
+			p.client.Still()
+		}
 		s.tally.stills.Add(1)
 		return false
 	}
@@ -187,6 +202,10 @@ func (p *person) send(f kith.Fix, is standing, now time.Duration) {
 	seq, err := p.client.Fix(f)
 	if err != nil {
 		panic(err) // it has only numbers
+	}
+	if seq == 0 { // the client rests
+		p.sim.tally.stills.Add(1)
+		return
 	}
 	p.sim.tally.fixes.Add(1)
 	p.track.report(mark{seq: seq, ts: f.TS, at: spotAt(f.Lat, f.Lng), is: is, sent: now})

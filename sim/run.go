@@ -32,6 +32,9 @@ type Config struct {
 	Flaws     Flaws
 	Dropouts  float64 // losses of the network of one person, an hour
 	Radius    float64 // metres that each client asks to see; 0 = the node's
+	// Background is the share of time for which a person's map is closed, 0 to 1. Unless it is 0,
+	// the clients also decide how rarely they report at rest.
+	Background float64
 	// Strangers says who meets strangers, and by what name; nil = nobody. The oracle knows
 	// only those by name who are called by their id.
 	Strangers func(user string) (name string, meets bool)
@@ -79,6 +82,7 @@ func (c *Config) Validate() error {
 	fault(c.TimeScale > 0 && 2.2*float64(c.Interval)/c.TimeScale > float64(c.Stale), "each person would report every %v, but positions go stale after %v; use less than half of that",
 		time.Duration(float64(c.Interval)/c.TimeScale), c.Stale)
 	fault(c.Grace < 0, "the grace is negative")
+	share("the share of time in the background", c.Background)
 	share("the share of duplicates", c.Flaws.Duplicates)
 	share("the share of late fixes", c.Flaws.Late)
 	share("the share of coarse fixes", c.Flaws.Coarse)
@@ -122,9 +126,11 @@ func (s *Sim) wall(now time.Duration) time.Time { return s.began.Add(now) }
 
 // Times of the work of a Sim.
 const (
-	beat       = 20 * time.Millisecond // between two looks at the schedule
-	judgeFor   = 4 * time.Millisecond  // of each beat
-	restWithin = 40 * time.Second      // for reconnects and acknowledgements at the end: a client waits up to 20 s
+	beat        = 20 * time.Millisecond // between two looks at the schedule
+	judgeFor    = 4 * time.Millisecond  // of each beat
+	glanceEvery = 2 * time.Minute       // on average, a person may open or close the map
+	beforeStill = 25 * time.Second      // a client that rests would repeat its position to a new session, unknown to the oracle
+	restWithin  = 40 * time.Second      // for reconnects and acknowledgements at the end: a client waits up to 20 s
 )
 
 // Run lets the people live until For is over or ctx ends, brings them to rest
@@ -182,6 +188,12 @@ func (s *Sim) do(d due, begin func(*person)) {
 		begin(p)
 		s.plan.add(d.at, d.person, speak)
 		s.planLoss(d.at, d.person)
+		if s.cfg.Background > 0 {
+			s.plan.add(d.at, d.person, glance)
+		}
+	case glance:
+		p.setBackground(s.random.Float64() < s.cfg.Background)
+		s.plan.add(d.at+time.Second+time.Duration(s.random.ExpFloat64()*float64(glanceEvery)/s.cfg.TimeScale), d.person, glance)
 	case speak:
 		if p.waits() { // a person begins to report once connected
 			s.plan.add(s.now()+beat, d.person, speak)
@@ -196,6 +208,9 @@ func (s *Sim) do(d due, begin func(*person)) {
 		} else { // those who joined together do not report together for ever
 			p.spoke = true
 			pause *= 0.2 + 0.8*s.random.Float64()
+		}
+		if s.cfg.Background > 0 {
+			pause = min(pause, float64(beforeStill))
 		}
 		s.plan.add(d.at+time.Duration(pause), d.person, speak)
 	case repeat:
@@ -237,6 +252,10 @@ func (s *Sim) judge(now time.Duration) {
 
 func (s *Sim) judgeOne(i int32, rest bool) {
 	o := s.oracle
+	if s.people[i].background {
+		clear(o.going[i])
+		return
+	}
 	now := s.now()
 	clear(o.view)
 	for f := range s.people[i].client.All() {
@@ -254,6 +273,7 @@ func (s *Sim) rest() (unsettled int) {
 	s.resting.Store(true)
 	for _, p := range s.people {
 		p.line.lift()
+		p.setBackground(false)
 	}
 	tick := time.NewTicker(beat)
 	defer tick.Stop()

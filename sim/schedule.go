@@ -14,6 +14,7 @@ const (
 	repeat             // sends again what is not acknowledged
 	lose               // loses the network
 	regain             // has it again
+	glance             // may open or close the map
 )
 
 // due is one thing to do.

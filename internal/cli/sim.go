@@ -36,6 +36,7 @@ type simCommand struct {
 	TimeScale  float64       `default:"1" group:"Behaviour" help:"Speed-up factor for movement, reports and network dropouts."`
 	Mix        string        `default:"still=40,walk=35,drive=20,train=5" group:"Behaviour" help:"Proportions of users who stay still, walk, drive and take trains."`
 	Dropouts   float64       `default:"6" group:"Behaviour" help:"Network dropouts per user per hour."`
+	Background float64       `default:"0" group:"Behaviour" help:"Share of time with the map closed, 0 to 1. Above 0, clients also report rarely at rest."`
 	Duplicates float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are sent twice."`
 	Late       float64       `default:"0.03" group:"Behaviour" help:"Fraction of fixes that are followed by an older one."`
 	Coarse     float64       `default:"0.01" group:"Behaviour" help:"Fraction of fixes with an accuracy worse than 1 km."`
@@ -179,7 +180,7 @@ func (cmd *simCommand) config(cfg *config.Config, auth *edge.Auth, people *sim.P
 	mix, err := sim.ParseMix(cmd.Mix)
 	run := sim.Config{
 		URL: cmd.URL, People: people, Seed: cmd.Seed, For: cmd.For, Interval: cmd.Interval, TimeScale: cmd.TimeScale, Joins: cmd.Joins,
-		Mix: mix, Flaws: sim.Flaws{Duplicates: cmd.Duplicates, Late: cmd.Late, Coarse: cmd.Coarse}, Dropouts: cmd.Dropouts, Radius: cmd.Radius,
+		Mix: mix, Flaws: sim.Flaws{Duplicates: cmd.Duplicates, Late: cmd.Late, Coarse: cmd.Coarse}, Dropouts: cmd.Dropouts, Background: cmd.Background, Radius: cmd.Radius,
 		Judge: true, Tolerance: cmd.Tolerance, Grace: cfg.Presence.OfflineGrace, Stale: cfg.Presence.StaleAfter,
 		Token: func(user string) (string, error) { return auth.Issue(presence.PublicID(user), simTTL, now()) },
 	}
