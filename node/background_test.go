@@ -201,3 +201,17 @@ func TestPing_AClientThatKeepsSendingHearsFromTheServer(t *testing.T) {
 		require.EqualValues(t, 1, bob.Stats().Connections)
 	})
 }
+
+func TestTick_FixesCrossNodesAtBothEndsOfItsRange(t *testing.T) {
+	t.Parallel()
+	for _, tick := range []time.Duration{0, 50 * time.Millisecond} {
+		t.Run(tick.String(), func(t *testing.T) {
+			tw := newCluster(t, func(c *config.Config) { c.Cluster.Tick = tick })
+			tw.befriend("ann", "bob")
+			ann, bob := tw.person("ann", "phone"), tw.person("bob", "phone")
+			ann.at(0)
+			bob.at(100)
+			ann.seesAt("bob", 100)
+		})
+	}
+}

@@ -55,7 +55,7 @@ func (a *ackPacer) run(done <-chan struct{}) {
 		if now := time.Now(); due.Before(now) {
 			due = now
 		}
-		size := max(ackBurst*int(a.step/ackStep), len(round)/int(ackSpread/a.step)+1)
+		size := max(ackBurst*int(a.step/ackStep), len(round)/max(int(ackSpread/a.step), 1)+1)
 		for step := range slices.Chunk(round, size) {
 			time.Sleep(time.Until(due))
 			for _, c := range step {
