@@ -27,7 +27,7 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-cluster bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-hour bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -116,8 +116,15 @@ bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor
 	@$(GO) run ./bench/rivals $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
 
-bench-cluster: $(KITH_BENCH_CENTRIFUGO) ## compare three nodes with one, a relay and Centrifugo (Linux, 6 minutes); KITH_BENCH_RELEASE=binary
-	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(MAKE) --no-print-directory bench BENCH=ClusterCost BENCHDIRS=bench
+RELEASE := 5602c1a
+$(OUT)/release-$(RELEASE)/phones: $(wildcard bench/phones/*.go)
+	mkdir -p '$(@D)/.src' && git archive $(RELEASE) | tar -x -C '$(@D)/.src' && cp -R bench/phones '$(@D)/.src/bench/'
+	$(GO) -C '$(@D)/.src' build -buildvcs=false -o .. ./cmd/kith ./bench/phones && rm -r '$(@D)/.src'
+
+bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=18000 FOR=3m NODES='3 1' TICKS=0s
+	@sh scripts/machine.sh
+	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(RELEASE)' \
+		$(GO) test ./bench -run '^$$' -bench Hour -benchtime 1x -timeout 0 -v
 
 bench-doc: ## run the benchmarks and put their table into docs/benchmarks.md
 	@KITH_BENCH_DOC='$(CURDIR)/docs/benchmarks.md' $(MAKE) --no-print-directory bench

@@ -72,8 +72,8 @@ http_server: {address: %[1]q, internal_address: %[1]q, port: %s}
 http_api: {disabled: true}
 health: {enabled: true, handler_prefix: /readyz}
 websocket: {handler_prefix: /v1/ws}
-client: {token: {hmac_secret_key: %q}}
-channel: {without_namespace: {allow_publish_for_client: true}}
+client: {token: {hmac_secret_key: %q}, ping_interval: 55s}
+channel: {without_namespace: {allow_publish_for_client: true, allow_subscribe_for_client: true}}
 log: {level: warn}
 `, host, port, benchSecret) + more
 	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {

@@ -68,8 +68,16 @@ func startChild(b *testing.B, name string, start, ready any, env ...string) *chi
 	if err != nil {
 		b.Fatal(err)
 	}
-	c := &child{b: b, name: name, cmd: exec.Command(self)}
-	c.cmd.Env = append(append(os.Environ(), roleVariable+"="+name), env...)
+	cmd := exec.Command(self)
+	cmd.Env = append(append(os.Environ(), roleVariable+"="+name), env...)
+	return startProgram(b, name, cmd, start, ready)
+}
+
+// startProgram is startChild for any program that answers lines of JSON.
+func startProgram(b *testing.B, name string, cmd *exec.Cmd, start, ready any) *child {
+	b.Helper()
+	var err error
+	c := &child{b: b, name: name, cmd: cmd}
 	c.cmd.Stderr = os.Stderr
 	if c.in, err = c.cmd.StdinPipe(); err != nil {
 		b.Fatal(err)

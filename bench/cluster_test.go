@@ -32,7 +32,7 @@ func BenchmarkCluster(b *testing.B) {
 		results.add(f)
 	}
 	const direct = "sockets at their homes"
-	compare("logins/s", figure{Name: "three nodes: logins that claim a home, 32 at a time", Unit: "logins/s", Value: three.logins, Peer: oneNode, Than: logins})
+	compare("logins/s", figure{Name: "three nodes: logins that claim a home, 32 at a time", Unit: "logins/s", Value: three.logins, Peer: "one node", Than: logins})
 	compare("proxied-p99-ms", figure{Name: "proxied sockets: fix to push, p99", Unit: "ms", Value: proxied.Push.P99, Peer: direct, Than: three.Push.P99})
 	compare("proxied-cpu-us/fix", figure{Name: "proxied sockets: CPU of all nodes per fix", Unit: "µs", Value: proxied.cpu, Peer: direct, Than: three.cpu})
 	compare("proxied-B/conn", figure{Name: "proxied sockets: heap and stack of all nodes per user", Unit: "B", Value: proxied.memory, Peer: direct, Than: three.memory})

@@ -5,9 +5,11 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	random "math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -29,7 +31,11 @@ func newTownDatabase(b *testing.B, kith string, t *town, o servers.Options) *tow
 	require.NoError(b, err)
 	defer server.Stop()
 	load := kithCommand(kith, "import", "friends", "-", "--set", "store.url="+url, "--set", "node.data="+b.TempDir())
-	load.Stdin = bytes.NewReader(t.csv())
+	// In random order, as friendships that have grown over years, a user's rows lie on different pages.
+	lines := slices.Collect(bytes.Lines(t.csv()))
+	pairs := lines[1:]
+	random.New(random.NewPCG(1, 2)).Shuffle(len(pairs), func(i, j int) { pairs[i], pairs[j] = pairs[j], pairs[i] })
+	load.Stdin = bytes.NewReader(bytes.Join(lines, nil))
 	out, err := load.CombinedOutput()
 	require.NoError(b, err, "%s", out)
 	pgtest.Exec(b, url, "VACUUM ANALYZE")
@@ -47,7 +53,7 @@ type benchCluster struct {
 
 // startCluster starts nodes on a new copy of the database and a new stage. A single node has
 // no cluster settings.
-func (d *townDatabase) startCluster(b *testing.B, kith, redis string, size int) *benchCluster {
+func (d *townDatabase) startCluster(b *testing.B, kith, redis string, size int, flags ...string) *benchCluster {
 	dir := b.TempDir()
 	postgres, url, err := servers.Postgres(b.Context(), filepath.Join(servers.Dir(b), "postgres"), d.Options)
 	require.NoError(b, err)
@@ -69,6 +75,7 @@ log: {level: warn}
 		public, admin := freeAddress(b), freeAddress(b)
 		p := &process{addr: public, Cmd: kithCommand(kith, "serve", "--config", config,
 			"--set", fmt.Sprint("node.name=n", i), "--set", "node.listen="+public, "--set", "node.admin="+admin)}
+		p.Args = append(p.Args, flags...)
 		p.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as servers.Launch does, and for its reason
 		p.start(b)
 		c.nodes, c.public, c.admin = append(c.nodes, p), append(c.public, public), append(c.admin, admin)

@@ -21,7 +21,6 @@ type loadOrder struct {
 	Users int
 
 	Centrifugo bool // speak its protocol instead of Kith's
-	AckDelay   int  // ack_delay_ms
 }
 
 // loadPhase is one thing to measure: closed loop with so many fixes under way on
@@ -129,7 +128,7 @@ func newLoader(t *town, order loadOrder) (*loader, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.ackDelay = order.AckDelay; order.Centrifugo {
+		if order.Centrifugo {
 			err = enterCentrifugo(s, t, i)
 		} else {
 			err = enter(s, auth, presence.UserID(i+1))

@@ -28,8 +28,6 @@ type socket struct {
 	mu  sync.Mutex // guards out and writes
 	out []byte
 	big []byte
-
-	ackDelay int // ack_delay_ms of its connect
 }
 
 // dial opens the i-th WebSocket to addr. Many of them come from several
@@ -137,7 +135,7 @@ func (s *socket) hello(user presence.PublicID, token string) error {
 }
 
 func (s *socket) helloAs(user presence.PublicID, device, token string) error {
-	if err := s.send(fmt.Appendf(nil, `{"type":"connect","device":%q,"token":%q,"ack_delay_ms":%d}`, device, token, s.ackDelay)); err != nil {
+	if err := s.send(fmt.Appendf(nil, `{"type":"connect","device":%q,"token":%q}`, device, token)); err != nil {
 		return err
 	}
 	answer, err := s.next()
