@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -142,9 +143,10 @@ func (a *archiver) skip(ctx context.Context, failure error, table, where string,
 func (a *archiver) removeGarbage(ctx context.Context) error {
 	for h := a.h; ; {
 		var keys, removed []string
+		var began time.Time
 		// The commit waits for the standby, so that no failover brings back a deleted key.
 		if err := h.server.write(ctx, h.pool, transact(func(t *tx) error {
-			t.scan("SELECT ARRAY(SELECT key FROM history_garbage WHERE due <= now() AND failed IS NULL ORDER BY due LIMIT 100)", nil, &keys)
+			t.scan("SELECT ARRAY(SELECT key FROM history_garbage WHERE due <= now() AND failed IS NULL ORDER BY due LIMIT 100), now()", nil, &keys, &began)
 			return nil
 		}, durableCommit...)); err != nil || len(keys) == 0 {
 			return err
@@ -159,9 +161,11 @@ func (a *archiver) removeGarbage(ctx context.Context) error {
 				return err
 			}
 		}
+		// A cancelled upload that has ended meanwhile has made its key due again.
 		if err := h.move(ctx, func(t *tx) error {
-			t.exec("DELETE FROM history_garbage WHERE key = ANY ($1) AND NOT again AND due <= now()", removed)
-			t.exec("UPDATE history_garbage SET again = false, due = now() + interval '1 hour' WHERE key = ANY ($1) AND again", removed)
+			const settled = "key = ANY ($1) AND due <= $2"
+			t.exec("DELETE FROM history_garbage WHERE NOT again AND "+settled, removed, began)
+			t.exec("UPDATE history_garbage SET again = false, due = now() + interval '1 hour' WHERE again AND "+settled, removed, began)
 			return nil
 		}); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -347,6 +348,36 @@ func TestDeletionDuringAnUpload(t *testing.T) {
 	})
 	require.NoError(t, w.db.PackHistory(ctx, true, silent))
 	require.NoError(t, w.db.ArchiveHistory(ctx, func(string, int) { w.requireFixes(user, 18) }))
+	w.requireArchived(bucket)
+}
+
+func TestAnUploadThatEndsDuringItsRemovalIsRemovedAgain(t *testing.T) {
+	t.Parallel()
+	ctx, bucket := t.Context(), s3test.New(t)
+	w := newWalkers(t, withArchive(open(t, pgtest.URL(t), Options{}), bucket, time.Minute), 1)
+	w.add(20)
+	require.NoError(t, w.db.PackHistory(ctx, true, silent))
+	late := &rewrite{h: w.db.history, day: dayOf(walk(0).TS), bucket: int64(w.users[0]) / bucketSize}
+	uploading, removed, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	start, finish := sync.OnceFunc(func() { close(uploading) }), sync.OnceFunc(func() { close(removed) })
+	bucket.Inject(func(out http.ResponseWriter, r *http.Request, store http.Handler) {
+		its := strings.HasSuffix(r.URL.Path, path.Base(late.key))
+		if its && isUpload(r) {
+			start()
+			<-removed
+		}
+		store.ServeHTTP(out, r)
+		if its && r.Method == http.MethodDelete {
+			finish()
+			<-ended
+		}
+	})
+	go func() {
+		defer close(ended)
+		assert.NoError(t, late.run(ctx))
+	}()
+	<-uploading
+	require.NoError(t, compact(ctx, w.db))
 	w.requireArchived(bucket)
 }
 
