@@ -21,13 +21,14 @@ const lost = -1
 // uplink delays each 500 bytes that a client writes.
 type uplink struct {
 	net.Conn
+	ctx   context.Context
 	delay func() time.Duration
 }
 
 func (u uplink) Write(b []byte) (n int, err error) {
 	for part := range slices.Chunk(b, 500) {
 		if delay := u.delay(); delay != lost {
-			task.Pause(context.Background(), delay)
+			task.Pause(u.ctx, delay)
 			if _, err := u.Conn.Write(part); err != nil {
 				return n, err
 			}
@@ -48,7 +49,7 @@ func (tw *town) mobile(opt kith.Options, delay func() time.Duration) *mobile {
 	opt.URL, opt.Now, opt.OnClosed = tw.url+"/", tw.now.now, func(error) { m.closes.Add(1) }
 	opt.HTTP = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := tw.dial(ctx, network, address)
-		return uplink{conn, delay}, err
+		return uplink{conn, tw.t.Context(), delay}, err
 	}}}
 	if opt.Token == nil {
 		opt.Token = func(context.Context) (string, error) { return tw.token("bob"), nil }
@@ -94,7 +95,7 @@ func TestMobile_ATrickleIsClosed(t *testing.T) {
 		for range 500 {
 			_, _ = m.Fix(kith.Fix{Lat: 52.5, Lng: 13.4})
 		}
-		tw.wait(time.Minute)
+		tw.wait(70 * time.Second) // the granted ping_s, and the time for a pong
 		require.Zero(t, tw.node.hub.Len())
 	})
 }
