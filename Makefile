@@ -121,7 +121,7 @@ $(OUT)/release-$(RELEASE)/phones: $(wildcard bench/phones/*.go)
 	mkdir -p '$(@D)/.src' && git archive $(RELEASE) | tar -x -C '$(@D)/.src' && cp -R bench/phones '$(@D)/.src/bench/'
 	$(GO) -C '$(@D)/.src' build -buildvcs=false -o .. ./cmd/kith ./bench/phones && rm -r '$(@D)/.src'
 
-bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=18000 FOR=3m NODES='3 1' TICKS=0s
+bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=6000 FOR=3m NODES='3 1' TICKS=0s
 	@sh scripts/machine.sh
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(RELEASE)' \
 		$(GO) test ./bench -run '^$$' -bench Hour -benchtime 1x -timeout 0 -v

@@ -25,7 +25,7 @@ func BenchmarkHour(b *testing.B) {
 	if release == "" || centrifugo == "" {
 		b.Skip("run make bench-hour")
 	}
-	users, err := strconv.Atoi(cmp.Or(os.Getenv("USERS"), "18000"))
+	users, err := strconv.Atoi(cmp.Or(os.Getenv("USERS"), "6000"))
 	require.NoError(b, err, "USERS")
 	period, err := time.ParseDuration(cmp.Or(os.Getenv("FOR"), "3m"))
 	require.NoError(b, err, "FOR")
