@@ -37,6 +37,14 @@ type Subscribed struct {
 type ReadLastKnown struct {
 	Viewer presence.UserID
 	Since  presence.Millis
+	Held   *HeldPositions // if set, the answer may be empty while these need no correction
+}
+
+// HeldPositions describes the last known positions of a view that has followed its friends
+// since a read. Only a friend's change to an area can outdate them without a message.
+type HeldPositions struct {
+	Read    presence.Millis // when that read was requested
+	Friends []presence.UserID
 }
 
 // SaveLastKnown has a user save the last known position now, because the node is stopping.

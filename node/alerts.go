@@ -29,7 +29,7 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 
 func (n *Node) openAlerts(context.Context) (closer, error) {
 	n.alerts.Store, n.alerts.Host, n.alerts.Visible = n.store, n.host, n.views.Nearby
-	n.alerts.InspectAll, n.alerts.KeepsLast = n.views.InspectAll, n.cfg.Presence.LastKnown > 0
+	n.alerts.InspectAll = n.views.InspectAll
 	if n.cfg.Presence.Far {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends
 	}

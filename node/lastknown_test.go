@@ -104,6 +104,32 @@ func TestLastKnown_StaysUntilRemoved(t *testing.T) {
 	})
 }
 
+func TestLastKnown_AnOpenMapReadsOnlyAfterAChangeToAnArea(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start(keepingLastKnown)
+		tw.befriend("ann", "bob", "cy")
+		ann, bob := tw.watcher("ann"), tw.person("bob", "phone")
+		bob.at(100_000)
+		ann.pinned(map[string]float64{"bob": 100})
+		bob.leave()
+		tw.lastSeen(ann, map[string]float64{"bob": 100})
+
+		// Only a read of the store can bring this position to the map.
+		now := presence.Millis(tw.now.now().UnixMilli())
+		unseen := presence.Sighting{Position: &presence.Position{TS: now}, Heard: now, Rev: 1 << 30}
+		require.NoError(t, tw.node.store.SaveLastKnown(t.Context(), []*presence.LastKnown{{User: tw.id("cy"), Taken: now, Sightings: []presence.Sighting{unseen}}}))
+		shareAndWait := func(mode presence.Mode) {
+			require.NoError(t, tw.node.accounts.Share(t.Context(), tw.id("bob"), "", mode, 0, nil))
+			tw.wait(3 * time.Minute)
+		}
+		shareAndWait(presence.None)
+		require.Len(t, ann.Far(), 1)
+		shareAndWait(presence.Area)
+		require.Len(t, ann.Far(), 2)
+		require.Equal(t, "area", ann.Far()["bob"].Precision)
+	})
+}
+
 func TestLastKnown_SurvivesRestartsUntilTurnedOff(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start(keepingLastKnown)

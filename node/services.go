@@ -45,7 +45,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 		InspectAll: n.views.InspectAll, InspectUsers: n.views.InspectUsers, Inspect: n.views.Inspect,
 	}
 	n.changes = &changes.Applier{
-		Log: n.common.changes, Store: n.store, Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys,
+		Log: n.common.changes, Store: n.store, Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys, Last: n.lastKnown,
 		Stopped: n.trackers.Stopped, Alerts: n.alerts.Recorder, Now: n.now, Others: changes.Alone{Pace: n.cfg.Presence.FixInterval},
 	}
 	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}

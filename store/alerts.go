@@ -81,11 +81,13 @@ type PlaceOffers interface {
 	DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error
 }
 
-// FriendPlaces lists the places at which friends may have been seen last.
+// FriendPlaces reads the places of the friends in a view.
 type FriendPlaces interface {
-	// FriendPlaces returns the geofences of the viewer's friends. It ignores shares.
-	// Each friend's smallest geofence comes first. Since is when the circle was set.
-	FriendPlaces(ctx context.Context, viewer presence.UserID) ([]Visit, error)
+	// VisitsOf is Geofences.Visits for the given friends only.
+	VisitsOf(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) ([]Visit, error)
+	// PlacesOf returns the geofences of some users. It ignores friendships and shares.
+	// Each user's smallest geofence comes first. Since is when the circle was set.
+	PlacesOf(ctx context.Context, users []presence.PublicID) ([]Visit, error)
 }
 
 // Visit is a friend at a place. The viewer must not be shown the circle.

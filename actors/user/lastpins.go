@@ -18,6 +18,7 @@ type lastPins struct {
 	byFriend map[presence.UserID]*lastPin
 	reading  *actors.ReadLastKnown // under way; nil = none, or its answer will be outdated
 	readAt   presence.Millis       // 0 = not planned
+	held     presence.Millis       // when the last answered read was requested; 0 = byFriend may be incomplete
 	awaited  bool                  // the next full list waits for a read
 }
 
@@ -54,7 +55,7 @@ func (t *turn) keepPin(v *farView, id presence.UserID, p *pin) {
 	case p.live != nil:
 		v.setLastPin(presence.Sighting{Friend: id, Position: p.live, Heard: min(p.liveHeard, t.now)})
 	case p.awaited: // the friend has left or hidden instead of replying
-		v.last.reading, v.last.awaited = nil, true
+		v.last.reading, v.last.held, v.last.awaited = nil, 0, true
 		t.readLastPins(v, commitDelay)
 	}
 	p.live = nil
@@ -100,6 +101,7 @@ func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) 
 		return
 	}
 	t.readLastPins(v, subscriptionRenewal)
+	v.last.held = request.Since + millis(t.cfg.LastKnown)
 	for _, s := range m.Value.([]presence.Sighting) {
 		if l := v.last.byFriend[s.Friend]; l == nil || l.Position.TS <= s.Position.TS || l.Position.Precision < s.Position.Precision {
 			v.setLastPin(s)
@@ -131,7 +133,7 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 		outdated = true
 	}
 	if outdated {
-		v.last.reading = nil
+		v.last.reading, v.last.held = nil, 0
 		t.readLastPins(v, commitDelay)
 	}
 	switch {
@@ -145,6 +147,9 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 	}
 	if l := &v.last; l.reading == nil && l.readAt != 0 && t.now >= l.readAt {
 		l.reading, l.readAt = &actors.ReadLastKnown{Viewer: t.id, Since: t.now - millis(t.cfg.LastKnown)}, 0
+		if l.held != 0 {
+			l.reading.Held = &actors.HeldPositions{Read: l.held, Friends: slices.Sorted(maps.Keys(l.byFriend))}
+		}
 		t.out.Call(l.reading)
 	} else if l.reading == nil {
 		t.wakeBy(l.readAt)

@@ -3,6 +3,8 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
@@ -15,8 +17,11 @@ const (
 	activityKey
 	outboxKey
 	accountsKey
-	firstUserKey // never taken together with the three before
+	firstUserKey // never taken together with the two before
 )
+
+// userKeys is the number of locks for users.
+const userKeys = 1 << 30
 
 // Second keys of the locks on history, which are never taken together with those above.
 const (
@@ -48,13 +53,31 @@ func (s *session) opening(w sqlstore.Write) []string {
 	case sqlstore.Activity:
 		return append(begin, lock(shared, eraseKey), lock(exclusive, activityKey))
 	case sqlstore.OneUser:
-		return append(begin, lock(shared, eraseKey), lock(exclusive, firstUserKey+int(w.User%(1<<30))))
+		return append(begin, lock(shared, eraseKey), lock(exclusive, firstUserKey+int(w.User%userKeys)))
+	case sqlstore.SomeUsers:
+		return append(append(begin, lock(shared, eraseKey)), s.db.lockUsers(w.Users)...)
 	case sqlstore.Alerts:
 		return append(begin, lock(exclusive, outboxKey), lock(exclusive, accountsKey))
 	case sqlstore.Everything:
 		return append(begin, lock(exclusive, eraseKey), lock(exclusive, outboxKey), lock(exclusive, accountsKey))
 	}
 	return nil
+}
+
+// lockUsers returns the statements that lock some users. Earlier releases take the activity lock instead.
+func (db *DB) lockUsers(users []presence.UserID) []string {
+	if len(users) == 0 {
+		return nil
+	}
+	keys := make([]int, len(users))
+	for i, id := range users {
+		keys[i] = firstUserKey + int(id%userKeys)
+	}
+	slices.Sort(keys)
+	return []string{
+		db.lockSQL(exclusive, activityKey) + " WHERE " + dialect.OldNodes(),
+		fmt.Sprintf("SELECT count(%s(%d, key::integer)) FROM string_to_table('%s', ' ') key", exclusive, db.schema, strings.Trim(fmt.Sprint(keys), "[]")),
+	}
 }
 
 // commit ends the transaction of a write.

@@ -16,4 +16,5 @@
 //	G8  Appends to history take no lock that packing, archiving or an erasure holds.
 //	G9  A pg_dump that succeeds has every fix that was acknowledged before it began, or its object's key.
 //	G10 Only the database that owns an archive changes its objects.
+//	G11 In every snapshot, a user's friend list with its pending changes equals the table friendship.
 package postgres

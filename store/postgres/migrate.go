@@ -71,7 +71,14 @@ func (db *DB) migrate(ctx context.Context, do func(context.Context, *sql.Conn) e
 
 // migrateStore brings all but history to the newest version. No old node uses a new store.
 func (db *DB) migrateStore(ctx context.Context, conn *sql.Conn) error {
-	had, err := storeSchema.apply(ctx, conn, db.o.Logger)
+	files, _ := fs.Glob(migrations, storeSchema.files) // the pattern is valid
+	had, err := storeSchema.version(ctx, conn)
+	if err == nil && had > 0 && had < len(files) { // running writers would lock the tables in another order
+		_, err = conn.ExecContext(ctx, db.lockSQL(exclusive, eraseKey)+";"+db.lockSQL(exclusive, outboxKey)+";"+db.lockSQL(exclusive, accountsKey))
+	}
+	if err == nil {
+		had, err = storeSchema.apply(ctx, conn, db.o.Logger)
+	}
 	if err == nil && had <= 0 {
 		_, err = conn.ExecContext(ctx, switchTables+";"+endConversion)
 	}

@@ -83,6 +83,7 @@ func Open(ctx context.Context, address string, o Options) (*DB, error) {
 		return nil, err
 	}
 	db.workers.Go(db.eraseLoop)
+	db.workers.Go(db.listLoop)
 	return db, nil
 }
 

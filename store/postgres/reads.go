@@ -12,20 +12,23 @@ import (
 // which starts a goroutine.
 func (b backend) ReadBatch(ctx context.Context, all []sqlstore.Query) error {
 	return b.db.use(ctx, b.db.pool, func(ctx context.Context, s *session) error {
-		var batch pgx.Batch
-		for _, q := range all {
-			text, args := s.prepare(q.Text, q.Args)
-			batch.Queue(text, args...).Query(func(rows pgx.Rows) error {
-				for rows.Next() {
-					if err := q.Each(rows); err != nil {
-						return err
-					}
-				}
-				return rows.Err()
-			})
-		}
-		return s.autocommit(ctx, func() error {
-			return s.native(func(c *pgx.Conn) error { return c.SendBatch(ctx, &batch).Close() })
-		})
+		return s.autocommit(ctx, func() error { return s.ReadBatch(ctx, all) })
 	})
+}
+
+// ReadBatch implements sqlstore.BatchReader.
+func (s *session) ReadBatch(ctx context.Context, all []sqlstore.Query) error {
+	var batch pgx.Batch
+	for _, q := range all {
+		text, args := s.prepare(q.Text, q.Args)
+		batch.Queue(text, args...).Query(func(rows pgx.Rows) error {
+			for rows.Next() {
+				if err := q.Each(rows); err != nil {
+					return err
+				}
+			}
+			return rows.Err()
+		})
+	}
+	return s.native(func(c *pgx.Conn) error { return c.SendBatch(ctx, &batch).Close() })
 }

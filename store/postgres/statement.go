@@ -17,7 +17,7 @@ var dialect = sqlstore.Dialect{
 	Among:     "= ANY (ARRAY(%s))",
 	Arrays:    true,
 
-	FriendColumns: true,
+	FriendLists: true,
 }
 
 // statement is a query of sqlstore in PostgreSQL's syntax.

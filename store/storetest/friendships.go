@@ -24,6 +24,7 @@ var friendshipTests = []test{
 	{"FriendsAreInOrder", testOrder},
 	{"PeopleAreAllWithARelation", testPeople},
 	{"SeenIsWhileShared", testSeen},
+	{"SeenEqualsItsModel", testSeenModel},
 	{"TrackersAreKept", testTrackers},
 	{"EndingIsWhatHasEnded", testEnding},
 	{"MaxFriendsOnBothSides", testMaxFriends},

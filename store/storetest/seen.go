@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"context"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -88,4 +89,44 @@ func testEnding(t *testing.T, s *fixture) {
 	got, err = s.Ending(ctx, now+7, 10)
 	require.NoError(t, err)
 	require.Len(t, got, 1, "it has been replaced")
+}
+
+// testSeenModel compares "last seen" with the last report that each friend was allowed to know of.
+func testSeenModel(t *testing.T, s *fixture) {
+	ctx, random := context.Background(), rand.New(rand.NewPCG(1, 2))
+	ann, viewers := s.user(t), [...]store.User{s.user(t), s.user(t)}
+	var want [len(viewers)]presence.Millis
+	var modes [len(viewers)]presence.Mode
+	var all presence.Mode
+	for _, v := range viewers {
+		s.do(t, store.Befriend, ann.ID, v.ID)
+	}
+	for at := range presence.Millis(150) {
+		var err error
+		switch i, mode := random.IntN(len(viewers)), presence.Mode(2*random.IntN(2)); random.IntN(7) {
+		case 0, 1:
+			all = mode
+			_, err = s.SetAll(ctx, ann.ID, mode, 0, nil)
+		case 2, 3:
+			modes[i] = mode
+			_, err = s.SetShare(ctx, ann.ID, viewers[i].ID, mode, 0, nil)
+		case 4:
+			want[i] = 0
+			s.do(t, store.Remove, ann.ID, viewers[i].ID)
+			s.do(t, store.Befriend, ann.ID, viewers[i].ID)
+		default:
+			err = s.Seen(ctx, []store.Sighting{{User: ann.ID, At: at}})
+			for i := range want {
+				if presence.Tighter(all, modes[i]) != presence.None {
+					want[i] = at
+				}
+			}
+		}
+		require.NoError(t, err)
+		for i, v := range viewers {
+			p, err := s.People(ctx, v.ID, "", 1)
+			require.NoError(t, err)
+			require.Equal(t, want[i], p.Friends[0].Seen, "viewer %d at step %d", i, at)
+		}
+	}
 }

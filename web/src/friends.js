@@ -13,8 +13,6 @@ import { groups } from "./standing.js";
 
 /** Rows shown at once of each group; there is a button for more. */
 const page = 50;
-/** Where friends are who are not near is asked this often while somebody looks, ms. */
-const lookMs = 30_000;
 
 /** Somebody's letter on their colour; card = {name, color} where there is no connection that knows them. */
 export function Avatar({ live, user, card, self, away, small }) {
@@ -23,14 +21,7 @@ export function Avatar({ live, user, card, self, away, small }) {
 }
 
 export function People({ live, pin, selected, onSelect, onShowAll }) {
-  useEffect(() => {
-    const off = live.on("view", ({ entered, gone }) => entered.length + gone.length > 0 && live.lookAround());
-    const timer = setInterval(() => document.hidden || live.lookAround(), lookMs);
-    return () => {
-      off();
-      clearInterval(timer);
-    };
-  }, [live]);
+  useEffect(() => live.lookAgain(), [live, selected]);
   const { near, far, elsewhere, offline, hidden, ghost } = groups(live);
   const { friends, requests, asked, blocked } = live.mine;
   const unplaced = pin.server === null || pin.stale;

@@ -12,11 +12,13 @@ import { keep } from "./session.js";
 import { Visits } from "./visits.js";
 
 /** How many people who went are remembered with their reason. */
-const mostGone = 30;
+const mostGone = 1000;
 /** So long after a change of mine the server's `me` message may come, ms. */
 const tellMs = 1000;
 /** Who is online and not near is asked at most this often, ms. */
 const lookMs = 3000;
+/** A list that is older is read again when the user turns to it, ms. */
+const outdatedMs = 30_000;
 /** What was on its way when the network went may still come for so long, ms. */
 const trailMs = 1000;
 /** Who came is shown as new for so long, ms. */
@@ -47,7 +49,10 @@ export class Live {
     this.onNetwork = (e) => this.set({ offlineAt: e.type === "offline" ? Date.now() : Infinity });
     for (const type of ["online", "offline"]) addEventListener(type, this.onNetwork);
     this.roomEnd = ""; // why the user is no longer in a room, until dismissed
-    this.onVisibility = () => this.client.setBackground(document.hidden);
+    this.onVisibility = () => {
+      this.client.setBackground(document.hidden);
+      if (!document.hidden) this.lookAgain();
+    };
     document.addEventListener("visibilitychange", this.onVisibility);
     this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set() };
     this.visits = new Visits(this);
@@ -219,7 +224,7 @@ export class Live {
 
   onConnected(c) {
     welcome(this.me, c);
-    this.set({ node: c.node, settings: c.config, clockAhead: c.now - Date.now(), radius: c.config.radius_m });
+    this.set({ node: c.node, settings: c.config, clockAhead: c.now - Date.now(), radius: c.config.radius_m, readAt: Date.now() });
     this.watchFar();
     this.emit("connected", c);
   }
@@ -254,20 +259,24 @@ export class Live {
     // A new radius is answered with a whole new view: who is not in it is too far.
     const outside = change.full && this.resizing;
     if (change.full) this.resizing = false;
-    for (const g of change.gone) {
-      if (outside && g.reason === "replaced") g.reason = "away";
-      this.gone.delete(g.user);
-      // Whom I hide from has not gone anywhere: the tab of friends has them.
-      if (g.reason !== "hidden") this.gone.set(g.user, { ...g, at });
-    }
-    while (this.gone.size > mostGone) this.gone.delete(this.gone.keys().next().value);
+    for (const g of change.gone) if (outside && g.reason === "replaced") g.reason = "away";
+    this.noteGone(change.gone);
     this.emit("view", change);
     this.emit("change");
   }
 
+  noteGone(all) {
+    for (const g of all) {
+      this.gone.delete(g.user);
+      // Whom I hide from has not gone anywhere: the tab of friends has them.
+      if (g.reason !== "hidden") this.gone.set(g.user, { ...g, at: Date.now() });
+    }
+    while (this.gone.size > mostGone) this.gone.delete(this.gone.keys().next().value);
+  }
+
   onFar(change) {
     this.places.apply(change, Boolean(this.settings?.far));
-    if (change.gone.length > 0 && !document.hidden) this.lookAround();
+    this.noteGone(change.gone);
     this.emit("far", change);
     this.emit("change");
   }
@@ -314,6 +323,11 @@ export class Live {
     this.emit("say", done);
     this.emit("change");
     return true;
+  }
+
+  /** No frame tells of friends who are not shown, so their state is read when the user looks. */
+  lookAgain() {
+    if (this.link.state === "open" && Date.now() - this.readAt > outdatedMs) this.lookAround();
   }
 
   /** Reads anew which friends are online, and when the others were last seen. */

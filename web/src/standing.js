@@ -3,6 +3,8 @@ import { ago } from "./geo.js";
 import { isOffline } from "./places.js";
 
 const dayMs = 86_400_000;
+/** After this long, a friend who was online out of range may no longer be, so the age is shown. */
+const currentMs = 120_000;
 const clock = (at) => at.toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
 
 /** When somebody was seen, as one says it: "25 min ago", "today, 18:40", "yesterday, 18:40", "12 May". */
@@ -40,7 +42,8 @@ export function standing(live, { user, share, state, last_seen: last }) {
   const newer = gone && gone.at > live.readAt && left[gone.reason];
   const is = newer || (state === "live" || state === "idle" ? "elsewhere" : "offline");
   const area = share?.mode === "area" ? " · sees only your area" : "";
-  if (is === "elsewhere") return { is, words: `online, not nearby${area}` };
+  const age = live.now() - live.clockAhead - (newer ? gone.at : live.readAt);
+  if (is === "elsewhere") return { is, words: `online${age > currentMs ? ` ${ago(age)}` : ""}, not nearby${area}` };
   if (gone?.reason === "stale" && newer) return { is, words: `no recent location${area}` };
   const at = newer ? gone.at + live.clockAhead : last;
   return { is, words: (at ? `last seen ${seen(at, live.now())}` : "not seen recently") + area };

@@ -1,14 +1,17 @@
 // Which friends are at one of their places.
 import { timeText } from "./days.js";
+import { distance } from "./geo.js";
 import { paced } from "./paced.js";
 
 /** @import { Near, PlaceEvent } from "../../sdk/js/kith.js" */
 /** @import { Live } from "./live.js" */
+/** @import { Place } from "./places.js" */
 /** @typedef {{user: string, place: string, name: string, since?: number}} Visit */
 
 const paceMs = 2000;
-/** The server sends no frame when a place is renamed or deleted. */
-const refreshMs = 60_000;
+const retryMs = 60_000;
+/** No departure follows the deletion of a place, so a visit is read again after a move of this many metres. */
+const movedM = 200;
 
 /** Of nested places, the server sends the smallest last. @param {Visit[]} visits @param {PlaceEvent} frame */
 function applied(visits, { user, place, name, event, ts }) {
@@ -25,8 +28,11 @@ export class Visits {
   #exact = new Map();
   /** Frames received during the newest read, whose response may predate them. @type {PlaceEvent[] | null} */
   #during = null;
+  /** Where friends were when their visit was last confirmed. @type {Map<string, Place | undefined>} */
+  #confirmedAt = new Map();
   #live;
-  #timer;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #retry;
   #refresh = paced(() => this.#read(), () => paceMs);
 
   /** @param {Live} live */
@@ -35,15 +41,15 @@ export class Visits {
     live.on("connected", this.#refresh);
     live.on("place", (/** @type {PlaceEvent} */ frame) => this.#onPlace(frame));
     for (const list of ["view", "far"]) {
-      live.on(list, (/** @type {Record<string, Near[]>} */ { entered, updated, gone }) => {
+      live.on(list, (/** @type {{full: boolean} & Record<"entered" | "updated" | "gone", Near[]>} */ { full, entered, updated, gone }) => {
+        if (full) this.#refresh(); // the page has returned to the foreground
         for (const { user } of [...entered, ...updated, ...gone]) this.#check(user);
       });
     }
-    this.#timer = setInterval(() => document.hidden || this.#refresh(), refreshMs);
   }
 
   shut() {
-    clearInterval(this.#timer);
+    clearTimeout(this.#retry);
     this.#exact.clear();
   }
 
@@ -60,6 +66,8 @@ export class Visits {
   #check(user) {
     const position = this.#live.locate(user);
     const isLive = position?.precision === "exact" ? position.state !== "offline" : undefined;
+    const confirmed = this.#confirmedAt.get(user);
+    if (isLive && confirmed && distance(confirmed, position) > movedM) this.#refresh();
     if (isLive === this.#exact.get(user)) return;
     if (!isLive) this.#all = this.#all.filter((v) => v.user !== user);
     this.#last = this.#last.filter((v) => v.user !== user);
@@ -87,10 +95,12 @@ export class Visits {
       const { visits, last_seen = [] } = await (await this.#live.call("GET", "visits")).json();
       if (this.#during !== during) return;
       this.#all = during.reduce(applied, visits);
+      this.#confirmedAt = new Map(this.#all.map(({ user }) => [user, this.#live.locate(user)]));
       this.#last = last_seen;
       this.#live.emit("change");
     } catch {
-      // Frames keep the list current until the next read.
+      clearTimeout(this.#retry);
+      this.#retry = setTimeout(this.#refresh, retryMs); // frames keep the list current until then
     } finally {
       if (this.#during === during) this.#during = null;
     }

@@ -8,7 +8,7 @@ const friend = (user, more = {}) => ({ user, state: "offline", share: exact, ...
 const now = new Date(2026, 4, 20, 12).getTime();
 
 const fake = () => ({
-  near: new Map(), far: new Map(), gone: new Map(), ghost: false, readAt: 0, clockAhead: 0, now: () => now, nameOf: (user) => user, mine: {},
+  near: new Map(), far: new Map(), gone: new Map(), ghost: false, readAt: now - 1, clockAhead: 0, now: () => now, nameOf: (user) => user, mine: {},
   locate(user) {
     return this.near.get(user) ?? this.far.get(user);
   },
@@ -42,6 +42,11 @@ test("who has just left is where the view says, until the people are read anew",
   }
   live.readAt = now + 1;
   assert.equal(standing(live, friend("f", { state: "live" })).is, "elsewhere");
+});
+
+test("a friend out of range is not called online long after the last news", () => {
+  const live = { ...fake(), readAt: now - 600_000 };
+  assert.equal(standing(live, friend("f", { state: "live" })).words, "online 10 min ago, not nearby");
 });
 
 test("when somebody was seen is said as people say it", () => {

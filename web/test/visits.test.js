@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { timeText } from "../src/days.js";
 import { Visits } from "../src/visits.js";
+import { fakeTimers } from "./timers.js";
 
 const now = 1_800_000_000_000;
 const home = { user: "bob", place: "p1", name: "Home" };
@@ -10,7 +11,8 @@ const home = { user: "bob", place: "p1", name: "Home" };
 async function reading(t) {
   /** @type {Record<string, (value: unknown) => void>} */
   const handlers = {};
-  const bob = { user: "bob", precision: "exact", state: "idle" };
+  const bob = { user: "bob", precision: "exact", state: "idle", lat: 0, lng: 0 };
+  let reads = 0;
   /** @type {(visits: object[]) => void} */
   let respond = () => {};
   const json = new Promise((resolve) => (respond = (visits) => resolve({ visits })));
@@ -19,16 +21,16 @@ async function reading(t) {
   /** @type {Visits} */
   const visits = await new Promise((called) => {
     const made = new Visits(/** @type {any} */ ({
-      me: { user: "alice" }, link: { state: "open" }, now: () => now, locate: () => bob, nameOf: String, emit() {},
+      me: { user: "alice" }, link: { state: "open" }, now: () => now, locate: () => ({ ...bob }), nameOf: String, emit() {},
       on: (/** @type {string} */ event, /** @type {() => void} */ fn) => (handlers[event] = fn),
-      call: () => (called(made), { json: () => json }),
+      call: () => (reads++, called(made), { json: () => json }),
     }));
     show({});
   });
   t.after(() => visits.shut());
   /** @param {object[]} list */
   const answer = (list) => new Promise((done) => (respond(list), setImmediate(done)));
-  return { visits, show, answer, frame: handlers.place };
+  return { visits, show, answer, frame: handlers.place, reads: () => reads };
 }
 
 test("a response does not undo the frames that overtook it", async (t) => {
@@ -54,4 +56,16 @@ test("a visit is shown only while the friend is live and exact", async (t) => {
     show(change);
     assert.equal(visits.text("bob"), "");
   }
+});
+
+test("a visit is read again when the friend has moved away, and not as time passes", async (t) => {
+  const { show, answer, reads } = await reading(t);
+  await answer([home]);
+  const advance = fakeTimers(t);
+  show({ lat: 0.001 });
+  advance(3_600_000);
+  assert.equal(reads(), 1);
+  show({ lat: 0.01 });
+  advance(3_600_000);
+  assert.equal(reads(), 2);
 });

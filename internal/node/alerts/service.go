@@ -4,6 +4,8 @@ package alerts
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/account"
@@ -46,8 +48,6 @@ type Service struct {
 	Host  *host.Host
 	// Visible returns a user's view, with the far list if there is one.
 	Visible func(context.Context, presence.UserID) ([]presence.Near, error)
-	// KeepsLast says that Visible includes last known positions.
-	KeepsLast bool
 	// InspectAll is that of account.Accounts.
 	InspectAll func(context.Context, []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error)
 }
@@ -107,11 +107,10 @@ func (s Service) DeletePlace(ctx context.Context, user presence.UserID, id prese
 
 // Visits implements ports.Places.
 func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []presence.PlaceVisit, err error) {
-	stored, err := s.Store.Visits(ctx, user, s.rules().Now)
-	if err != nil || len(stored) == 0 && !s.KeepsLast {
-		return nil, account.GatewayError(err)
-	}
 	near, err := s.Visible(ctx, user)
+	if err != nil {
+		return nil, err
+	}
 	shown, last := map[presence.PublicID]*presence.Position{}, map[presence.PublicID]*presence.Position{}
 	for _, n := range near {
 		switch p := n.Position; {
@@ -122,22 +121,26 @@ func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []pre
 			last[p.User] = p
 		}
 	}
+	var stored []store.Visit
+	if len(shown) > 0 {
+		stored, err = s.Store.VisitsOf(ctx, user, slices.Collect(maps.Keys(shown)), s.rules().Now)
+	}
 	for _, v := range stored {
 		if p := shown[v.User]; p != nil && shows(p, &v) {
 			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Since: v.Since})
 		}
 	}
 	if err != nil || len(last) == 0 {
-		return visits, err
+		return visits, account.GatewayError(err)
 	}
-	past, err := s.lastSeen(ctx, user, last)
+	past, err := s.lastSeen(ctx, last)
 	return append(visits, past...), err
 }
 
 // lastSeen returns the places that held last known positions at their time. It ignores the present
 // shares and sides, which would tell a friend who hides from one who is offline.
-func (s Service) lastSeen(ctx context.Context, user presence.UserID, last map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
-	places, err := s.Store.FriendPlaces(ctx, user)
+func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
+	places, err := s.Store.PlacesOf(ctx, slices.Collect(maps.Keys(last)))
 	for _, v := range places {
 		if p := last[v.User]; p != nil && v.Since <= p.TS && !p.Coarse() && presence.Depth(v.At, v.Radius, p) >= 0 {
 			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Past: true})

@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/node/alerts"
+	"github.com/kith-nearby/kith/internal/node/lastknown"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -26,6 +27,7 @@ type Applier struct {
 	Accounts *account.Accounts
 	Keys     *account.Keys
 	Alerts   *alerts.Recorder
+	Last     *lastknown.Positions
 	Stopped  func([]presence.UserID) // told which actors were stopped
 	Now      func() time.Time
 	Others   Others
@@ -64,6 +66,7 @@ func (a *Applier) applyChange(c *store.Change) {
 	if c.Lockout != nil {
 		a.lockOut(*c.Lockout)
 	}
+	a.Last.Changed(c)
 	a.Others.deliver(a.Host, a.Accounts.Replay(c))
 }
 

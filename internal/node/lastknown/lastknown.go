@@ -34,6 +34,8 @@ type Positions struct {
 	wake  chan struct{}
 	turn  chan struct{} // holds a token during a flush
 
+	areas areaChanges
+
 	mu      sync.Mutex
 	queue   []*presence.LastKnown
 	dropped int
@@ -82,6 +84,9 @@ func (k *Positions) save(update *presence.LastKnown) {
 
 // read writes the queue first, so that a friend who has just begun to hide is up to date.
 func (k *Positions) read(ctx context.Context, r *actors.ReadLastKnown) ([]presence.Sighting, error) {
+	if r.Held != nil && !k.areas.outdate(r.Viewer, r.Held) {
+		return nil, nil
+	}
 	if err := k.Flush(ctx); err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"slices"
 	"strconv"
@@ -11,23 +10,21 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// exactSince is the revision since which friendship f exists, and its share is unchanged or exact.
-var exactSince = greatest("f.exact_rev", "coalesce(f.began, f.rev)")
-
 // Watchlist implements store.Alerts.
 func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error) {
 	// The revision is read first, so the rest is at least as new.
 	w, id := new(presence.Watchlist), int64(user)
 	var exists bool
 	var widened uint64
+	var friends []friend
 	err := db.readBatch(ctx,
 		Query{`SELECT alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1),
 			EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1), NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1),
-			(SELECT max(rev) FROM (SELECT exact_rev AS rev FROM user WHERE id = ?1 UNION ALL SELECT ` + exactSince + ` FROM friendship f WHERE f.user = ?1) revs)
-			FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
+			exact_rev FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
 			exists = true
 			return row.Scan(&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &widened)
 		}},
+		db.readFriends(user, &friends),
 		collect(&w.Fences, func(f *presence.Fence) []any {
 			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved, &f.Doubts, &f.SavedDoubts}
 		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", shares, shares, doubts, doubts FROM geofence WHERE user = ? ORDER BY id", id),
@@ -38,6 +35,9 @@ func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Wa
 	}
 	if err != nil {
 		return nil, err
+	}
+	for i := range friends {
+		widened = max(widened, friends[i].exactSince())
 	}
 	w.Widened = presence.ShareRev(widened)
 	return w, nil
@@ -59,15 +59,26 @@ type alertTx struct {
 	store.AlertRules
 	ctx      context.Context
 	webhooks []subscriber
+	ahead    map[*presence.Observation]*viewers // read before the lock was taken
 }
 
-func (db *DB) alerting(ctx context.Context, rules store.AlertRules, do func(*alertTx) error) error {
+// alerting runs do, which may ask for the audiences of the given observations.
+func (db *DB) alerting(ctx context.Context, rules store.AlertRules, all []*presence.Observation, do func(*alertTx) error) error {
+	var ahead map[*presence.Observation]*viewers
+	if db.dialect.FriendLists && slices.ContainsFunc(all, needsAudience) {
+		if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) (err error) {
+			ahead, err = db.readViewers(ctx, tx, all...)
+			return err
+		}); err != nil {
+			return err
+		}
+	}
 	return db.logged(ctx, Write{Lock: Alerts}, func(ctx context.Context, tx *loggedTx) error {
 		webhooks, err := subscribers(ctx, tx)
 		if err != nil {
 			return err
 		}
-		return do(&alertTx{loggedTx: tx, AlertRules: rules, ctx: ctx, webhooks: webhooks})
+		return do(&alertTx{loggedTx: tx, AlertRules: rules, ctx: ctx, webhooks: webhooks, ahead: ahead})
 	})
 }
 
@@ -80,7 +91,7 @@ func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules st
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	return db.alerting(ctx, rules, func(tx *alertTx) error {
+	return db.alerting(ctx, rules, all, func(tx *alertTx) error {
 		for _, o := range all {
 			var err error
 			switch o.Kind {
@@ -99,83 +110,6 @@ func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules st
 		}
 		return nil
 	})
-}
-
-// audience is a user and all friends, with how they share now.
-type audience struct {
-	public   presence.PublicID
-	rev      uint64 // taken for this alert
-	all      presence.Share
-	exactRev uint64
-	friends  []viewer
-
-	suspended bool
-}
-
-type viewer struct {
-	id                    presence.UserID
-	mine, theirs, withAll presence.Share
-	exactRev              uint64 // see exactSince
-
-	suspended, wantsPlaces, awaitsLow bool
-}
-
-func (tx *alertTx) audience(user presence.UserID) (a audience, err error) {
-	if err := tx.QueryRowContext(tx.ctx, "SELECT public, mode, until, then_mode, exact_rev, suspended <> 0 FROM user WHERE id = ?", int64(user)).
-		Scan(&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.exactRev, &a.suspended); err != nil {
-		return a, found(err)
-	}
-	if a.rev, err = nextRev(tx.ctx, tx); err != nil {
-		return a, err
-	}
-	err = ScanAll(tx.ctx, tx, func(rows *sql.Rows) error {
-		var v viewer
-		err := rows.Scan(&v.id, &v.mine.Mode, &v.mine.Until, &v.mine.Then, &v.theirs.Mode, &v.theirs.Until, &v.theirs.Then,
-			&v.withAll.Mode, &v.withAll.Until, &v.withAll.Then, &v.exactRev, &v.suspended, &v.wantsPlaces, &v.awaitsLow)
-		a.friends = append(a.friends, v)
-		return err
-	}, `SELECT f.friend, f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, u.mode, u.until, u.then_mode,
-			`+exactSince+`, u.suspended <> 0, coalesce(c.places, 0) = 1, coalesce(c.battery - c.is_low, 0) = 1
-		FROM friendship f JOIN user u ON u.id = f.friend LEFT JOIN alert_choice c ON c.user = f.friend AND c.friend = ?1
-		WHERE f.user = ?1 ORDER BY f.friend`, int64(user))
-	return a, err
-}
-
-// exact reports whether a share is exact now, and has been since it was stored.
-func exact(s presence.Share, now presence.Millis) bool {
-	return s.Mode == presence.Exact && s.At(now) == presence.Exact
-}
-
-// revOf restores the high bits of an observation's revision.
-func (a *audience) revOf(o *presence.Observation) uint64 {
-	return a.rev - uint64(presence.ShareRev(a.rev)-o.Shares)
-}
-
-// shown reports whether the share with everyone has been exact since the observation.
-func (a *audience) shown(o *presence.Observation, now presence.Millis) bool {
-	return exact(a.all, now) && a.exactRev <= a.revOf(o)
-}
-
-// witnesses returns the friends who may know of o: they have been allowed the user's exact
-// position from then until now.
-func (tx *alertTx) witnesses(a *audience, o *presence.Observation) []viewer {
-	if !a.shown(o, tx.Now) {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(a.friends), func(v viewer) bool {
-		_, inRange := slices.BinarySearch(o.InRange, v.id)
-		hides := tx.Mutual && presence.Tighter(v.withAll.At(tx.Now), v.theirs.At(tx.Now)) == presence.None
-		return !exact(v.mine, tx.Now) || v.exactRev > a.revOf(o) || hides || !o.Everywhere && !inRange
-	})
-}
-
-func idsOf(viewers []viewer, match func(*viewer) bool) (ids []presence.UserID) {
-	for i := range viewers {
-		if match == nil || match(&viewers[i]) {
-			ids = append(ids, viewers[i].id)
-		}
-	}
-	return ids
 }
 
 // idList is the stored form of a list of viewers, in which LIKE finds idList(id).
@@ -251,17 +185,17 @@ func (tx *alertTx) battery(o *presence.Observation) error {
 		_, err := tx.ExecContext(tx.ctx, "UPDATE alert_choice SET is_low = 0 WHERE friend = ? AND is_low = 1", int64(o.User))
 		return err
 	}
-	a, err := tx.audience(o.User)
+	a, err := tx.audience(o)
 	if err != nil {
 		return err
 	}
-	to := idsOf(tx.witnesses(&a, o), func(v *viewer) bool { return v.awaitsLow })
 	var rows batch
-	for _, id := range to {
+	for _, id := range tx.witnesses(&a, o) {
 		rows.add(int64(id))
 	}
-	if _, err := tx.ExecContext(tx.ctx, tx.db.withBatch("id")+"UPDATE alert_choice SET is_low = 1 WHERE friend = ?2 AND user "+tx.db.among("SELECT id FROM batch"),
-		rows.json(), int64(o.User)); err != nil {
+	var to []presence.UserID
+	if err := readAll(tx.ctx, tx.Tx, collect(&to, idField, tx.db.withBatch("id")+`UPDATE alert_choice SET is_low = 1
+		WHERE friend = ?2 AND battery = 1 AND is_low = 0 AND user IN (SELECT id FROM batch) RETURNING user`, rows.json(), int64(o.User))); err != nil {
 		return err
 	}
 	return tx.push(&presence.Alert{Kind: presence.BatteryAlert, User: a.public, On: true, TS: o.TS}, o.User, to)

@@ -56,7 +56,10 @@ func (db *DB) LastSessions(ctx context.Context, users []presence.UserID) (all []
 	return all, err
 }
 
-const selectRev = "SELECT value FROM counter WHERE name = 'rev'"
+const (
+	selectRev = "SELECT value FROM counter WHERE name = 'rev'"
+	raiseRev  = "UPDATE counter SET value = value + 1 WHERE name = 'rev' RETURNING value"
+)
 
 // lastRev is the latest Rev that was given to anything.
 func lastRev(ctx context.Context, q Queryer) (rev uint64, err error) {
@@ -66,6 +69,6 @@ func lastRev(ctx context.Context, q Queryer) (rev uint64, err error) {
 
 // nextRev raises the sequence of all Revs.
 func nextRev(ctx context.Context, tx Tx) (rev uint64, err error) {
-	err = tx.QueryRowContext(ctx, "UPDATE counter SET value = value + 1 WHERE name = 'rev' RETURNING value").Scan(&rev)
+	err = tx.QueryRowContext(ctx, raiseRev).Scan(&rev)
 	return rev, err
 }

@@ -55,7 +55,7 @@ type Dialect struct {
 	Among     string // "is in the result of the query %s", evaluated by index lookups
 	Arrays    bool   // it has PostgreSQL's arrays and unnest
 
-	FriendColumns bool // the database runs selectFriendColumns
+	FriendLists bool // it keeps a derived list of each user's friends
 }
 
 // Lock names the transactions that must not overlap. A backend may exclude more:
@@ -72,15 +72,20 @@ const (
 	OneRow                 // no lock: one statement writes one row
 	LeaseRow               // OneRow that should not queue behind other work
 	Alerts                 // Accounts and Outbox together
+	SomeUsers              // OneUser for each of Write.Users, at most maxLockedUsers: last known positions
 )
+
+// maxLockedUsers is PostgreSQL's default for max_locks_per_transaction.
+const maxLockedUsers = 64
 
 // Write describes a writing transaction.
 type Write struct {
 	Lock       Lock
-	User       presence.UserID // for OneUser
-	Background bool            // no client waits for it
-	Unsynced   bool            // a power failure may undo it
-	Committed  func()          // if set, runs after the commit; on SQLite, before the next write
+	User       presence.UserID   // for OneUser
+	Users      []presence.UserID // for SomeUsers
+	Background bool              // no client waits for it
+	Unsynced   bool              // a power failure may undo it
+	Committed  func()            // if set, runs after the commit; on SQLite, before the next write
 }
 
 // Tx runs statements. In a Write, it passes text arguments through CleanText.

@@ -16,34 +16,22 @@ func TestFriendList_SeparatorsAreInNoID(t *testing.T) {
 	}
 }
 
-func FuzzParseFriendList(f *testing.F) {
-	for _, list := range []string{"bob 7 3,al 2 9 1 1800000000000 2 0 0 0", "bob 7", "bob 7 3 1", "bob 7 3,", "a b 1 2"} {
+func FuzzParseFriends(f *testing.F) {
+	for _, list := range []string{
+		"bob 7 3,al 2 9 1 1800000000000 2 0 0 0", "bob 7 3 -5,al 2 9 1 0 0 2 0 0 4 5 6 7 8 100 200", "bob 7", "bob 7 3 1 1", "bob 7 3,", "a b 1 2",
+	} {
 		f.Add(list)
 	}
 	f.Fuzz(func(t *testing.T, list string) {
-		all, err := parseFriendList(list)
+		all, err := parseFriends(list, nil)
+		short, shortErr := parseFriendships(list)
+		require.Equal(t, err, shortErr)
+		require.Len(t, short, len(all))
 		if err != nil || list == "" {
 			require.Empty(t, all)
 			return
 		}
 		require.Len(t, all, strings.Count(list, ",")+1)
-		for i := 1; i < len(all); i++ {
-			require.LessOrEqual(t, all[i-1].Friend, all[i].Friend)
-		}
-	})
-}
-
-func FuzzParseFriendColumns(f *testing.F) {
-	const two, seven = "\x00\x00\x00\x00\x00\x00\x00\x02", "\x00\x00\x00\x00\x00\x00\x00\x07"
-	f.Add([]byte(seven+two), "bob al", []byte(two+seven), []byte(seven+two), " 2 7 1 0 0 0 0 0")
-	f.Add([]byte(seven), "bob al", []byte(two), []byte{1}, "")
-	f.Fuzz(func(t *testing.T, ids []byte, names string, friends, revs []byte, shares string) {
-		all, err := (&friendColumns{ids, names, friends, revs, shares}).parse()
-		if err != nil {
-			require.Empty(t, all)
-			return
-		}
-		require.Len(t, all, len(ids)/8)
 		for i := 1; i < len(all); i++ {
 			require.LessOrEqual(t, all[i-1].Friend, all[i].Friend)
 		}

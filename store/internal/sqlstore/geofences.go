@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -100,65 +101,35 @@ func (tx *alertTx) cross(o *presence.Observation) error {
 		return err
 	}
 	alert := &presence.Alert{Kind: presence.PlaceAlert, On: o.On, TS: o.TS, Place: o.Place}
-	err := tx.QueryRowContext(tx.ctx, `UPDATE geofence SET side = ?4, ts = ?5, shares = ?7, doubts = 0
-		WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name`,
-		user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares)).Scan(&alert.Name)
-	if err != nil || o.Quiet {
-		return found(err)
+	var crossed int
+	update := Statement{
+		`UPDATE geofence SET side = ?4, ts = ?5, shares = ?7, doubts = 0
+		WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name, 1`,
+		[]any{user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares)},
+		[]any{&alert.Name, &crossed},
 	}
-	a, err := tx.audience(o.User)
-	if err != nil {
+	if o.Quiet {
+		return update.run(tx.ctx, tx)
+	}
+	a, err := tx.audience(o, update)
+	if err != nil || crossed == 0 {
 		return err
 	}
 	alert.User = a.public
-	witnesses := tx.witnesses(&a, o)
-	to := idsOf(witnesses, nil)
-	if _, err := tx.ExecContext(tx.ctx, `INSERT INTO crossing (user, place, arrived, rev, ts, viewers) VALUES (?, ?, ?, ?, ?, ?)
+	to := tx.witnesses(&a, o)
+	tx.later(`INSERT INTO crossing (user, place, arrived, rev, ts, viewers) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (user, place, arrived) DO UPDATE SET rev = excluded.rev, ts = excluded.ts, viewers = excluded.viewers`,
-		user, place, bit(o.On), int64(a.rev), int64(o.TS), idList(to...)); err != nil {
-		return err
-	}
+		user, place, bit(o.On), int64(a.rev), int64(o.TS), idList(to...))
 	tx.tell(alert, append(to, o.User))
 	if a.shown(o, tx.Now) {
 		if err := tx.publish(alert, o.User, a.rev); err != nil {
 			return err
 		}
 	}
-	return tx.push(alert, o.User, idsOf(witnesses, func(v *viewer) bool { return v.wantsPlaces && !o.Covered }))
-}
-
-// FriendPlaces implements store.FriendPlaces.
-func (db *DB) FriendPlaces(ctx context.Context, viewer presence.UserID) ([]store.Visit, error) {
-	return lookUp(ctx, db, func(v *store.Visit) []any {
-		return []any{&v.User, &v.ID, &v.Name, &v.At.Lat, &v.At.Lng, &v.Radius, &v.Since}
-	},
-		`SELECT u.public, g.id, g.name, g.lat, g.lng, g.radius, g.created
-		FROM friendship f JOIN geofence g ON g.user = f.friend JOIN user u ON u.id = f.friend WHERE f.user = ? ORDER BY u.public, g.radius, g.id`, int64(viewer))
-}
-
-// Visits implements store.Geofences.
-func (db *DB) Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) (visits []store.Visit, err error) {
-	type row struct {
-		store.Visit
-		all, theirs presence.Share
-	}
-	rows, err := lookUp(ctx, db, func(r *row) []any {
-		return []any{
-			&r.User, &r.ID, &r.Name, &r.At.Lat, &r.At.Lng, &r.Radius, &r.Since,
-			&r.all.Mode, &r.all.Until, &r.all.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
-		}
-	}, `SELECT u.public, g.id, g.name, g.lat, g.lng, g.radius,
-			coalesce((SELECT c.ts FROM crossing c WHERE c.user = g.user AND c.place = g.id AND c.arrived = 1 AND c.ts = g.ts AND c.viewers LIKE ?2
-				AND c.rev >= u.exact_rev AND c.rev >= (SELECT exact_rev FROM friendship WHERE user = f.friend AND friend = ?1)), 0),
-			u.mode, u.until, u.then_mode, f.their_mode, f.their_until, f.their_then
-		FROM friendship f JOIN geofence g ON g.user = f.friend JOIN user u ON u.id = f.friend
-		WHERE f.user = ?1 AND g.side = 2 ORDER BY u.public, g.radius, g.id`, int64(viewer), "%"+idList(viewer)+"%")
-	for i := range rows {
-		if r := &rows[i]; presence.Tighter(r.all.At(now), r.theirs.At(now)) == presence.Exact {
-			visits = append(visits, r.Visit)
-		}
-	}
-	return visits, err
+	return tx.push(alert, o.User, slices.DeleteFunc(a.wantsPlaces, func(id presence.UserID) bool {
+		_, witness := slices.BinarySearch(to, id)
+		return !witness
+	}))
 }
 
 // TakeCrossings implements store.Geofences. A friend's later hiding does not withdraw a

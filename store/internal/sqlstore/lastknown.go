@@ -1,10 +1,12 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
 	"math"
+	"slices"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -52,12 +54,23 @@ func decodeFix(text string, user presence.PublicID) *presence.Position {
 
 // SaveLastKnown implements store.LastKnown.
 func (db *DB) SaveLastKnown(ctx context.Context, updates []*presence.LastKnown) error {
+	for some := range slices.Chunk(updates, maxLockedUsers) {
+		if err := db.saveLastKnown(ctx, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (db *DB) saveLastKnown(ctx context.Context, updates []*presence.LastKnown) error {
 	var ids batch
+	w := Write{Lock: SomeUsers}
 	for _, u := range updates {
 		ids.add(int64(u.User))
+		w.Users = append(w.Users, u.User)
 	}
 	with, ofBatch := db.withBatch("id"), " FROM last_known WHERE user "+db.among("SELECT id FROM batch")
-	return db.backend.Write(ctx, Write{Lock: Activity}, func(ctx context.Context, tx Tx) error {
+	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
 		records := make(map[presence.UserID]*presence.LastKnown, len(updates))
 		for _, u := range updates {
 			records[u.User] = &presence.LastKnown{User: u.User}
@@ -95,62 +108,110 @@ func (db *DB) SaveLastKnown(ctx context.Context, updates []*presence.LastKnown) 
 	})
 }
 
-// selectLastKnown takes the viewer's own row if there is one, and otherwise that for everyone.
-const selectLastKnown = `SELECT f.user, u.public, u.mode, u.until, u.then_mode, f.mode, f.until, f.then_mode,
-		k.all_rev < u.area_rev OR k.rev < f.area_rev, k.heard, k.lingers, k.fix
-	FROM friendship mine JOIN friendship f ON f.user = mine.friend AND f.friend = mine.user JOIN user u ON u.id = f.user
-	JOIN last_known k ON k.user = f.user AND k.viewer = coalesce((SELECT viewer FROM last_known WHERE user = f.user AND viewer = ?1), 0)
-	WHERE mine.user = ?1 AND k.heard > ?2 AND coalesce(f.began, f.rev) <= k.rev`
-
-// LastKnown implements store.LastKnown.
-func (db *DB) LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) (all []presence.Sighting, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		all, err = readLastKnown(ctx, tx, now, " ORDER BY mine.friend", int64(viewer), int64(since))
-		return err
-	})
-	return all, err
+// knownRow is a row of last_known, with its user's share with everyone.
+type knownRow struct {
+	user, viewer   presence.UserID
+	rev            uint64
+	heard, lingers presence.Millis
+	fix            string
+	all            presence.Share
+	wasArea        bool // with everyone, since the row was written
 }
 
-// readLastKnown runs selectLastKnown with a suffix.
-func readLastKnown(ctx context.Context, q Queryer, now presence.Millis, suffix string, args ...any) (all []presence.Sighting, err error) {
-	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
-		var s presence.Sighting
-		var public presence.PublicID
-		var everyone, one presence.Share
-		var wasArea bool
-		var fix string
-		if err := rows.Scan(&s.Friend, &public, &everyone.Mode, &everyone.Until, &everyone.Then, &one.Mode, &one.Until, &one.Then,
-			&wasArea, &s.Heard, &s.Lingers, &fix); err != nil {
+const selectKnown = `SELECT k.user, k.viewer, k.rev, k.heard, k.lingers, k.fix, u.mode, u.until, u.then_mode, k.all_rev < u.area_rev
+	FROM last_known k JOIN user u ON u.id = k.user WHERE `
+
+func (k *knownRow) fields() []any {
+	return []any{&k.user, &k.viewer, &k.rev, &k.heard, &k.lingers, &k.fix, &k.all.Mode, &k.all.Until, &k.all.Then, &k.wasArea}
+}
+
+// rowFor picks from one user's rows, in order of viewer, the viewer's own or else that for everyone.
+// Without either it returns an empty row.
+func rowFor(rows []knownRow, viewer presence.UserID) *knownRow {
+	if i, ok := slices.BinarySearchFunc(rows, viewer, func(k knownRow, id presence.UserID) int { return cmp.Compare(k.viewer, id) }); ok {
+		return &rows[i]
+	}
+	if len(rows) > 0 && rows[0].viewer == 0 {
+		return &rows[0]
+	}
+	return &knownRow{}
+}
+
+// position returns what the row shows to a friend, or nil. share and areaRev are those of its user with that friend.
+func (k *knownRow) position(user presence.PublicID, began uint64, share presence.Share, areaRev uint64, now presence.Millis) *presence.Position {
+	p := decodeFix(k.fix, user)
+	if p == nil || began > k.rev {
+		return nil
+	}
+	// Each share counts by itself, so that the result does not depend on whether the other is none.
+	if p.Precision == presence.Exact && (k.wasArea || k.rev < areaRev || k.all.At(now) == presence.Area || share.At(now) == presence.Area) {
+		return p.AsArea()
+	}
+	return p
+}
+
+// LastKnown implements store.LastKnown.
+func (db *DB) LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error) {
+	return db.lastKnown(ctx, viewer, since, now, 0)
+}
+
+// lastKnown reads the positions of one friend, or with 0 of all.
+func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis, only presence.UserID) (all []presence.Sighting, err error) {
+	var friends []friend
+	var rows []knownRow
+	if err := db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
+		if err := readAll(ctx, tx, db.readFriends(viewer, &friends)); err != nil {
 			return err
 		}
-		if s.Position = decodeFix(fix, public); s.Position == nil {
-			return nil
+		if only != 0 {
+			friends = slices.DeleteFunc(friends, func(f friend) bool { return f.Friend != only })
 		}
-		// Each share counts by itself, so that the result does not depend on whether the other is none.
-		if s.Position.Precision == presence.Exact && (wasArea || everyone.At(now) == presence.Area || one.At(now) == presence.Area) {
-			s.Position = s.Position.AsArea()
+		// The addition keeps the planner from searching the index twice for each friend.
+		among, ids := db.amongFriends(friends)
+		return readAll(ctx, tx, collect(&rows, (*knownRow).fields, selectKnown+"k.viewer + 0 IN (0, ?1) AND k.user "+among+" ORDER BY k.user, k.viewer", int64(viewer), ids))
+	}); err != nil {
+		return nil, err
+	}
+	for i := range friends {
+		f, n := &friends[i], 0
+		for n < len(rows) && rows[n].user == f.Friend {
+			n++
 		}
-		all = append(all, s)
-		return nil
-	}, selectLastKnown+suffix, args...)
-	return all, err
+		k := rowFor(rows[:n], viewer)
+		if rows = rows[n:]; k.heard <= since {
+			continue
+		}
+		if p := k.position(f.Public, f.began, f.Theirs, f.theirs.area, now); p != nil {
+			all = append(all, presence.Sighting{Friend: f.Friend, Position: p, Heard: k.heard, Lingers: k.lingers})
+		}
+	}
+	return all, nil
 }
 
 // ExpireLastKnown implements store.LastKnown. A friend's own row is only emptied while there
 // is a row for everyone, which that friend must not see.
 func (db *DB) ExpireLastKnown(ctx context.Context, since presence.Millis) error {
-	var due bool
-	if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM last_known WHERE heard <= ?)", int64(since)).Scan(&due)
-	}); err != nil || !due {
-		return err
-	}
-	return db.backend.Write(ctx, Write{Lock: Activity, Background: true}, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, `DELETE FROM last_known WHERE heard <= ?1 AND NOT EXISTS (
-			SELECT 1 FROM last_known k WHERE k.user = last_known.user AND k.viewer = 0 AND k.heard > ?1)`, int64(since))
-		if err == nil {
-			_, err = tx.ExecContext(ctx, "UPDATE last_known SET fix = '' WHERE heard <= ? AND fix <> ''", int64(since))
+	const covered = "EXISTS (SELECT 1 FROM last_known k WHERE k.user = last_known.user AND k.viewer = 0 AND k.heard > ?2)"
+	for from := int64(math.MinInt64); ; {
+		var users []presence.UserID
+		if err := db.readBatch(ctx, collect(&users, func(id *presence.UserID) []any { return []any{id, &from} },
+			"SELECT user, heard FROM last_known WHERE heard >= ?1 AND heard <= ?2 AND (fix <> '' OR NOT "+covered+") ORDER BY heard LIMIT ?3",
+			from, int64(since), maxLockedUsers)); err != nil || len(users) == 0 {
+			return err
 		}
-		return err
-	})
+		var ids batch
+		for _, id := range users {
+			ids.add(int64(id))
+		}
+		with, expired := db.withBatch("id"), " WHERE heard + 0 <= ?2 AND user "+db.among("SELECT id FROM batch")
+		if err := db.backend.Write(ctx, Write{Lock: SomeUsers, Users: users, Background: true}, func(ctx context.Context, tx Tx) error {
+			_, err := tx.ExecContext(ctx, with+"DELETE FROM last_known"+expired+" AND NOT "+covered, ids.json(), int64(since))
+			if err == nil {
+				_, err = tx.ExecContext(ctx, with+"UPDATE last_known SET fix = ''"+expired+" AND fix <> ''", ids.json(), int64(since))
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+	}
 }

@@ -5,11 +5,21 @@ import (
 	"time"
 )
 
+// oldExpiry is the last expiry that a node of an earlier release has written.
+const oldExpiry = "CASE WHEN lease.expires = lease.own_expires THEN lease.old_expires ELSE lease.expires END"
+
+// OldNodes returns the condition that a node of an earlier release has run within the last minute.
+// Every node renews this lease, and such a node cannot start once the schema is newer.
+func (d Dialect) OldNodes() string {
+	return "EXISTS (SELECT 1 FROM lease WHERE name = 'deployment' AND " + oldExpiry + " > " + d.NowMillis + " - 60000)"
+}
+
 // Lease implements store.Leases.
 func (db *DB) Lease(ctx context.Context, name, holder string, ttl time.Duration) (held bool, err error) {
 	err = db.backend.Write(ctx, Write{Lock: LeaseRow}, func(ctx context.Context, tx Tx) error {
-		done, err := tx.ExecContext(ctx, `INSERT INTO lease (name, holder, expires) VALUES (?, ?, `+db.dialect.NowMillis+` + ?)
-			ON CONFLICT (name) DO UPDATE SET holder = excluded.holder, expires = excluded.expires
+		done, err := tx.ExecContext(ctx, `WITH until AS MATERIALIZED (SELECT `+db.dialect.NowMillis+` + ?3 AS at)
+			INSERT INTO lease (name, holder, expires, own_expires) SELECT ?1, ?2, at, at FROM until WHERE true
+			ON CONFLICT (name) DO UPDATE SET holder = excluded.holder, expires = excluded.expires, own_expires = excluded.expires, old_expires = `+oldExpiry+`
 			WHERE lease.holder = excluded.holder OR lease.expires <= `+db.dialect.NowMillis, name, holder, ttl.Milliseconds())
 		if err != nil {
 			return err

@@ -1,50 +1,36 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
-	"database/sql"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// seenByFriend is the last report of user u that the friend of u's friendship t may know of.
-const seenByFriend = "CASE WHEN u.seen > t.since AND u.mode <> 2 AND t.mode <> 2 THEN u.seen ELSE t.seen END"
-
-const selectPeople = `SELECT f.friend, u.public, f.mode, f.until, f.then_mode, f.their_mode, f.their_until, f.their_then, f.rev,
-		u.mode, u.until, u.then_mode,
-		` + seenByFriend + `, t.since, u.name, u.color
-	FROM friendship f JOIN user u ON u.id = f.friend JOIN friendship t ON t.user = f.friend AND t.friend = f.user
-	WHERE f.user = ?1 AND u.public > ?2 ORDER BY u.public LIMIT ?3`
-
 // People implements store.Circles.
 func (db *DB) People(ctx context.Context, id presence.UserID, after presence.PublicID, limit int) (p store.People, err error) {
+	persons := func(to *[]presence.Person, from string) Query {
+		return collect(to, func(p *presence.Person) []any { return []any{&p.User, &p.Card.Name, &p.Card.Color} },
+			"SELECT u.public, u.name, u.color FROM "+from+" LIMIT ?", int64(id), store.MaxFriends)
+	}
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		if p.User, err = byID(ctx, tx, id); err != nil {
+		var all []friend
+		if err := readAll(ctx, tx,
+			Query{selectUser + "id = ?", []any{int64(id)}, func(row Row) error { return row.Scan(userFields(&p.User)...) }},
+			db.readFriends(id, &all),
+			persons(&p.Requests, "request r JOIN user u ON u.id = r.asker WHERE r.asked = ? ORDER BY r.id"),
+			persons(&p.Asked, "request r JOIN user u ON u.id = r.asked WHERE r.asker = ? AND r.stranger <> 1 ORDER BY r.id"),
+			persons(&p.Blocked, "blocked b JOIN user u ON u.id = b.other WHERE b.user = ? AND b.stranger = 0 ORDER BY b.other"),
+		); err != nil {
 			return err
 		}
-		if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var f store.Person
-			err := rows.Scan(&f.Friend, &f.Public, &f.Mine.Mode, &f.Mine.Until, &f.Mine.Then, &f.Theirs.Mode, &f.Theirs.Until, &f.Theirs.Then, &f.Rev,
-				&f.All.Mode, &f.All.Until, &f.All.Then, &f.Seen, &f.Since, &f.Card.Name, &f.Card.Color)
-			p.Friends = append(p.Friends, f)
-			return err
-		}, selectPeople, int64(id), string(after), max(limit, 0)); err != nil {
-			return err
+		if p.User.ID == 0 {
+			return store.ErrNotFound
 		}
-		for _, list := range [...]struct {
-			to    *[]presence.Person
-			query string
-		}{
-			{&p.Requests, "SELECT u.public, u.name, u.color FROM request r JOIN user u ON u.id = r.asker WHERE r.asked = ? ORDER BY r.id LIMIT ?"},
-			{&p.Asked, "SELECT u.public, u.name, u.color FROM request r JOIN user u ON u.id = r.asked WHERE r.asker = ? AND r.stranger <> 1 ORDER BY r.id LIMIT ?"},
-			{&p.Blocked, "SELECT u.public, u.name, u.color FROM blocked b JOIN user u ON u.id = b.other WHERE b.user = ? AND b.stranger = 0 ORDER BY b.other LIMIT ?"},
-		} {
-			if *list.to, err = persons(ctx, tx, list.query, int64(id), store.MaxFriends); err != nil {
-				return err
-			}
-		}
-		return nil
+		p.Friends, err = db.describe(ctx, tx, pageOf(all, after, limit))
+		return err
 	})
 	if err != nil {
 		return store.People{}, err
@@ -52,13 +38,38 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 	return p, nil
 }
 
-// persons returns what a query for public ids, names and colours finds.
-func persons(ctx context.Context, q Queryer, query string, args ...any) (all []presence.Person, err error) {
-	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
-		var p presence.Person
-		err := rows.Scan(&p.User, &p.Card.Name, &p.Card.Color)
-		all = append(all, p)
+// pageOf returns the limit friends whose public ids follow after. It keeps their order, and reuses all.
+func pageOf(all []friend, after presence.PublicID, limit int) []friend {
+	var names []presence.PublicID
+	for i := range all {
+		if all[i].Public > after {
+			names = append(names, all[i].Public)
+		}
+	}
+	if limit = min(limit, len(names)); limit <= 0 {
+		return nil
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(all, func(f friend) bool { return f.Public <= after || f.Public > names[limit-1] })
+}
+
+// describe reads the friends' own rows, and returns them in order of public id.
+func (db *DB) describe(ctx context.Context, tx Tx, friends []friend) (all []store.Person, err error) {
+	if len(friends) == 0 {
+		return nil, nil
+	}
+	var p store.Person
+	all = make([]store.Person, 0, len(friends))
+	fields := []any{&p.Friend, &p.All.Mode, &p.All.Until, &p.All.Then, &p.Seen, &p.Since, &p.Card.Name, &p.Card.Color}
+	among, ids := db.amongFriends(friends)
+	err = readAll(ctx, tx, Query{"SELECT id, mode, until, then_mode, " + sharedSeen + ", since, name, color FROM user u WHERE id " + among, []any{0, ids}, func(row Row) error {
+		err := row.Scan(fields...)
+		if i, ok := indexOf(friends, p.Friend); ok {
+			f := &friends[i]
+			all = append(all, store.Person{Friendship: f.Friendship, Card: p.Card, All: p.All, Seen: f.lastSeen(p.Seen), Since: max(p.Since, f.since)})
+		}
 		return err
-	}, query, args...)
+	}})
+	slices.SortFunc(all, func(a, b store.Person) int { return cmp.Compare(a.Public, b.Public) })
 	return all, err
 }

@@ -19,7 +19,7 @@ type Query struct {
 	Each func(Row) error
 }
 
-// BatchReader is a Backend for which a round trip costs more than a small query.
+// BatchReader is a Backend or a Tx for which a round trip costs more than a small query.
 type BatchReader interface {
 	// ReadBatch runs the queries in order, in one round trip. Each may see a later state.
 	ReadBatch(ctx context.Context, all []Query) error
@@ -30,14 +30,20 @@ func (db *DB) readBatch(ctx context.Context, all ...Query) error {
 	if b, ok := db.backend.(BatchReader); ok {
 		return b.ReadBatch(ctx, all)
 	}
-	return db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		for _, q := range all {
-			if err := ScanAll(ctx, tx, func(rows *sql.Rows) error { return q.Each(rows) }, q.Text, q.Args...); err != nil {
-				return err
-			}
+	return db.backend.Read(ctx, func(ctx context.Context, tx Tx) error { return readAll(ctx, tx, all...) })
+}
+
+// readAll runs the queries in order.
+func readAll(ctx context.Context, tx Tx, all ...Query) error {
+	if b, ok := tx.(BatchReader); ok && len(all) > 0 {
+		return b.ReadBatch(ctx, all)
+	}
+	for _, q := range all {
+		if err := ScanAll(ctx, tx, func(rows *sql.Rows) error { return q.Each(rows) }, q.Text, q.Args...); err != nil {
+			return err
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // collect returns a query that appends its rows to all. fields returns a row's destinations.

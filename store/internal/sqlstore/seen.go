@@ -25,17 +25,47 @@ func (db *DB) Seen(ctx context.Context, all []store.Sighting) error {
 	})
 }
 
-// turn keeps what friends know of when id was last seen, before id's share goes from
-// was to is: with one friend, or with everyone (0).
+// sharedSeen is the last report of user u that was not hidden from everyone.
+const sharedSeen = "CASE WHEN u.mode <> 2 AND u.seen > u.since THEN u.seen ELSE u.hidden_seen END"
+
+// seenThrough is the last report of user u that the friend of u's friendship t may know of.
+// It equals friend.lastSeen.
+func seenThrough(t string) string {
+	return "CASE WHEN " + t + ".mode <> 2 AND " + sharedSeen + " > " + greatest(t+".since", t+".seen") + " THEN " + sharedSeen + " ELSE " + t + ".seen END"
+}
+
+// lastSeen is the last report of the friend that the user may know of, given the friend's sharedSeen.
+func (f *friend) lastSeen(shared presence.Millis) presence.Millis {
+	if f.Theirs.Mode != presence.None && shared > max(f.since, f.seen) {
+		return shared
+	}
+	return f.seen
+}
+
+// turn updates the rows of friendship in which id begins or ceases to hide: from one friend, or
+// from everyone (0). seen keeps the last report before hiding, and since the last one before it ended.
 func turn(tx *loggedTx, id, friend presence.UserID, was, is presence.Mode) {
+	rows, args := " FROM user u WHERE u.id = ?1 AND user = ?1", []any{int64(id)}
+	if friend != 0 {
+		rows, args = rows+" AND friend = ?2", append(args, int64(friend))
+	}
 	switch {
 	case (was == presence.None) == (is == presence.None):
 	case is != presence.None:
-		tx.later("UPDATE friendship SET since = u.seen FROM user u WHERE u.id = ?1 AND user = ?1 AND ?2 IN (0, friend)",
-			int64(id), int64(friend))
+		tx.later("UPDATE friendship SET since = u.seen"+rows, args...)
 	default:
-		tx.later(`UPDATE friendship SET seen = u.seen FROM user u WHERE u.id = ?1 AND user = ?1 AND ?2 IN (0, friend)
-			AND u.seen > since AND u.mode <> ?3 AND friendship.mode <> ?3`, int64(id), int64(friend), presence.None)
+		tx.later("UPDATE friendship SET seen = "+seenThrough("friendship")+rows, args...)
+	}
+}
+
+// turnAll is turn for hiding from everyone, which is kept in the user's own row.
+func turnAll(tx *loggedTx, id presence.UserID, was, is presence.Mode) {
+	switch {
+	case (was == presence.None) == (is == presence.None):
+	case is != presence.None:
+		tx.later("UPDATE user SET since = seen WHERE id = ?", int64(id))
+	default:
+		tx.later("UPDATE user SET hidden_seen = seen WHERE id = ? AND seen > since", int64(id))
 	}
 }
 

@@ -10,10 +10,6 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// sosOfFriend selects the rows s of sos that are of user ?1 or a friend. Few rows exist, so
-// this is cheaper than starting from the friends.
-const sosOfFriend = "(s.user = ?1 OR (SELECT true FROM friendship WHERE user = ?1 AND friend = s.user))"
-
 // sosRow is a row of the table sos.
 type sosRow struct {
 	since, pressed             presence.Millis
@@ -46,13 +42,12 @@ func locate(a *presence.Alert, p *presence.Position) {
 }
 
 // withLastKnown gives an SOS without a position the last one that its sender has shared with the viewer.
-func withLastKnown(ctx context.Context, q Queryer, a presence.Alert, sender, viewer presence.UserID, now presence.Millis) (*presence.Alert, error) {
-	last, err := readLastKnown(ctx, q, now, " AND mine.friend = ?3", int64(viewer), 0, int64(sender))
-	if len(last) > 0 {
-		locate(&a, last[0].Position)
-		a.Precision = last[0].Position.Precision
+func withLastKnown(a presence.Alert, last *presence.Position) *presence.Alert {
+	if last != nil {
+		locate(&a, last)
+		a.Precision = last.Precision
 	}
-	return &a, err
+	return &a
 }
 
 func (tx *alertTx) readSOS(user presence.UserID) (s sosRow, err error) {
@@ -61,18 +56,20 @@ func (tx *alertTx) readSOS(user presence.UserID) (s sosRow, err error) {
 	return s, found(err)
 }
 
-func (a *audience) modeTo(v *viewer, now presence.Millis) presence.Mode {
-	return presence.Tighter(a.all.At(now), v.mine.At(now))
+func (a *audience) modeTo(f *friend, now presence.Millis) presence.Mode {
+	return presence.Tighter(a.all.At(now), f.Mine.At(now))
 }
 
 // SetSOS implements store.Alerts.
 func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.AlertRules) (friends int, err error) {
-	err = db.alerting(ctx, rules, func(tx *alertTx) error {
-		a, err := tx.audience(o.User)
+	call := *o
+	call.Kind, o = presence.SOSAlert, &call
+	err = db.alerting(ctx, rules, []*presence.Observation{o}, func(tx *alertTx) error {
+		a, err := tx.audience(o)
 		if err != nil {
 			return err
 		}
-		friends = len(idsOf(a.friends, func(v *viewer) bool { return !v.suspended && a.modeTo(v, tx.Now) != presence.None }))
+		friends = len(a.ids(func(f *friend) bool { return !a.restricted[f.Friend].suspended && a.modeTo(f, tx.Now) != presence.None }))
 		was, err := tx.readSOS(o.User)
 		switch on := err == nil; {
 		case !on && !errors.Is(err, store.ErrNotFound):
@@ -104,7 +101,7 @@ func (tx *alertTx) moveSOS(o *presence.Observation) error {
 	if err != nil {
 		return err
 	}
-	a, err := tx.audience(o.User)
+	a, err := tx.audience(o)
 	if err != nil || a.suspended {
 		return err
 	}
@@ -134,7 +131,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	var notified []presence.UserID
 	before, told := was.told(), map[presence.UserID]presence.Mode{}
 	for i := range a.friends {
-		id, mode := a.friends[i].id, a.modeTo(&a.friends[i], tx.Now)
+		id, mode := a.friends[i].Friend, a.modeTo(&a.friends[i], tx.Now)
 		last, knew := before[id]
 		if knew || mode != presence.None {
 			told[id] = mode
@@ -154,7 +151,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		return nil
 	}
 	for mode, ids := range to {
-		if err := tx.tellSOS(is.alert(a.public, presence.Mode(mode)), o.User, ids); err != nil {
+		if err := tx.tellSOS(a, o.User, is.alert(a.public, presence.Mode(mode)), ids); err != nil {
 			return err
 		}
 	}
@@ -171,22 +168,27 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	return tx.push(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
 }
 
-func (tx *alertTx) tellSOS(a *presence.Alert, sender presence.UserID, to []presence.UserID) error {
+// tellSOS sends alert to some friends of the sender.
+func (tx *alertTx) tellSOS(a *audience, sender presence.UserID, alert *presence.Alert, to []presence.UserID) error {
+	if alert.Located || len(to) == 0 {
+		tx.tell(alert, to)
+		return nil
+	}
+	var stored []knownRow
+	if err := readAll(tx.ctx, tx.Tx, collect(&stored, (*knownRow).fields, selectKnown+"k.user = ? ORDER BY k.viewer", int64(sender))); err != nil {
+		return err
+	}
 	var rest []presence.UserID
 	for _, viewer := range to {
-		if !a.Located {
-			own, err := withLastKnown(tx.ctx, tx, *a, sender, viewer, tx.Now)
-			if err != nil {
-				return err
-			}
-			if own.Located {
-				tx.tell(own, []presence.UserID{viewer})
-				continue
-			}
+		i, _ := indexOf(a.friends, viewer)
+		f := &a.friends[i]
+		if last := rowFor(stored, viewer).position(a.public, f.began, f.Mine, f.mine.area, tx.Now); last != nil {
+			tx.tell(withLastKnown(*alert, last), []presence.UserID{viewer})
+		} else {
+			rest = append(rest, viewer)
 		}
-		rest = append(rest, viewer)
 	}
-	tx.tell(a, rest)
+	tx.tell(alert, rest)
 	return nil
 }
 
@@ -197,9 +199,9 @@ func (tx *alertTx) endSOS(a *audience, user presence.UserID, was sosRow) error {
 	}
 	alert := &presence.Alert{Kind: presence.SOSAlert, User: a.public, TS: tx.Now}
 	told := was.told()
-	to := idsOf(a.friends, func(v *viewer) bool {
-		_, knew := told[v.id]
-		return knew || a.modeTo(v, tx.Now) != presence.None
+	to := a.ids(func(f *friend) bool {
+		_, knew := told[f.Friend]
+		return knew || a.modeTo(f, tx.Now) != presence.None
 	})
 	tx.tell(alert, append(to, user))
 	return tx.push(alert, user, to)
@@ -220,7 +222,8 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 	}, `SELECT u.id, u.public, s.since, s.pressed, s.fix, s.cell, s.seen_by, u.mode, u.until, u.then_mode,
 			coalesce(f.their_mode, 0), coalesce(f.their_until, 0), coalesce(f.their_then, 0)
 		FROM sos s JOIN user u ON u.id = s.user LEFT JOIN friendship f ON f.user = ?1 AND f.friend = s.user
-		WHERE u.suspended = 0 AND (s.user = ?1 OR f.user IS NOT NULL) ORDER BY s.since, u.id`, int64(viewer))
+		WHERE u.suspended = 0 AND s.user `+db.among("SELECT caller FROM sos_friend WHERE user = ?1 UNION ALL SELECT ?1")+`
+			AND (s.user = ?1 OR f.user IS NOT NULL) ORDER BY s.since, u.id`, int64(viewer))
 	for i := range rows {
 		r, mode := &rows[i], presence.Exact
 		if r.user.ID != viewer {
@@ -230,17 +233,20 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 			continue
 		}
 		a := r.alert(r.user.Public, mode)
-		if own := r.user.ID == viewer; own && r.seenBy != "" || !own && !a.Located {
-			if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) (err error) {
-				if own {
-					a.SeenBy, err = r.seenNames(ctx, tx, viewer)
-				} else {
-					a, err = withLastKnown(ctx, tx, *a, r.user.ID, viewer, now)
-				}
+		switch own := r.user.ID == viewer; {
+		case own && r.seenBy != "":
+			err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) (err error) {
+				a.SeenBy, err = db.seenNames(ctx, tx, viewer, r.seenBy)
 				return err
-			}); err != nil {
-				return nil, err
+			})
+		case !own && !a.Located:
+			var last []presence.Sighting
+			if last, err = db.lastKnown(ctx, viewer, 0, now, r.user.ID); len(last) > 0 {
+				a = withLastKnown(*a, last[0].Position)
 			}
+		}
+		if err != nil {
+			return nil, err
 		}
 		active = append(active, *a)
 	}
@@ -249,7 +255,7 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 
 // SOSAudience implements store.Alerts.
 func (db *DB) SOSAudience(ctx context.Context) (users []presence.UserID, err error) {
-	err = db.readBatch(ctx, collect(&users, idField, "SELECT user FROM sos UNION SELECT friend FROM friendship WHERE user "+db.among("SELECT user FROM sos")+" ORDER BY 1"))
+	err = db.readBatch(ctx, collect(&users, idField, "SELECT user FROM sos UNION SELECT user FROM sos_friend ORDER BY 1"))
 	return users, err
 }
 

@@ -35,7 +35,7 @@ func (db *DB) SOSRecipients(ctx context.Context, user presence.UserID, now prese
 
 // MarkSOSSeen implements store.SOSCalls.
 func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules store.AlertRules) error {
-	return db.alerting(ctx, rules, func(tx *alertTx) error {
+	return db.alerting(ctx, rules, nil, func(tx *alertTx) error {
 		u, err := byPublic(tx.ctx, tx, sender)
 		if err != nil {
 			return err
@@ -58,22 +58,20 @@ func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender pr
 // tellSender sends an SOS to the sender's own devices, which also learn who has seen it.
 func (tx *alertTx) tellSender(user store.UserRef, s *sosRow) (err error) {
 	a := s.alert(user.Public, presence.Exact)
-	a.SeenBy, err = s.seenNames(tx.ctx, tx, user.ID)
+	a.SeenBy, err = tx.db.seenNames(tx.ctx, tx.Tx, user.ID, s.seenBy)
 	tx.tell(a, []presence.UserID{user.ID})
 	return err
 }
 
 // seenNames returns presence.Alert.SeenBy.
-func (s *sosRow) seenNames(ctx context.Context, q Queryer, user presence.UserID) (string, error) {
-	if s.seenBy == "" {
+func (db *DB) seenNames(ctx context.Context, tx Tx, user presence.UserID, seenBy string) (string, error) {
+	if seenBy == "" {
 		return "", nil
 	}
 	var names []string
-	err := ScanAll(ctx, q, func(rows *sql.Rows) error {
-		names = append(names, "")
-		return rows.Scan(&names[len(names)-1])
-	}, `SELECT u.public FROM friendship f JOIN user u ON u.id = f.friend
-		WHERE f.user = ?1 AND CAST(?2 AS TEXT) LIKE '%,' || CAST(f.friend AS TEXT) || ',%' ORDER BY u.public`, int64(user), s.seenBy)
+	err := readAll(ctx, tx, collect(&names, func(name *string) []any { return []any{name} },
+		"SELECT u.public FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ?2 AND f.friend "+
+			db.among("SELECT CAST(value AS BIGINT) FROM "+db.dialect.JSONArray)+" ORDER BY u.public", "["+strings.Trim(seenBy, ",")+"]", int64(user)))
 	return strings.Join(names, " "), err
 }
 

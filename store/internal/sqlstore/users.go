@@ -111,7 +111,9 @@ func expireAt(now presence.Millis) func(presence.Share) presence.Share {
 
 func (db *DB) updateAll(ctx context.Context, id presence.UserID, update func(presence.Share) presence.Share) (u store.User, changed bool, err error) {
 	read := Statement{selectUser + "id = ?", []any{int64(id)}, userFields(&u)}
-	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: []Statement{read}, do: func(_ context.Context, tx *loggedTx) error {
+	var oldNodes bool
+	reads := []Statement{read, {Query: "SELECT " + db.dialect.OldNodes(), Into: []any{&oldNodes}}}
+	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: reads, do: func(_ context.Context, tx *loggedTx) error {
 		if u.ID == 0 {
 			return store.ErrNotFound
 		}
@@ -119,7 +121,10 @@ func (db *DB) updateAll(ctx context.Context, id presence.UserID, update func(pre
 		if changed = all != u.All; !changed {
 			return nil
 		}
-		turn(tx, id, 0, u.All.Mode, all.Mode)
+		if oldNodes { // they read only the friendships
+			turn(tx, id, 0, u.All.Mode, all.Mode)
+		}
+		turnAll(tx, id, u.All.Mode, all.Mode)
 		u.All, u.AllRev = all, tx.nextRev()
 		tx.later(`UPDATE user SET mode = ?, until = ?, then_mode = ?, rev = ?, area_rev = CASE WHEN mode = 1 THEN ?4 ELSE area_rev END,
 			exact_rev = CASE WHEN mode <> 0 OR until <> 0 THEN ?4 ELSE exact_rev END WHERE id = ?`,

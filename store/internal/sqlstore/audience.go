@@ -1,0 +1,157 @@
+package sqlstore
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// audience is a user, and the friends who might learn of an observation.
+type audience struct {
+	public    presence.PublicID
+	rev       uint64 // taken for this alert
+	all       presence.Share
+	allRevs   shareRevs
+	suspended bool
+	viewers
+}
+
+// viewers is the part of an audience that grows with the number of friends. Where lists have
+// versions, it is read before the Accounts lock is taken.
+type viewers struct {
+	friends     []friend
+	version     int64
+	restricted  map[presence.UserID]restriction
+	wantsPlaces []presence.UserID // in order
+}
+
+// restriction describes a friend who is suspended, or does not share exactly with everyone.
+type restriction struct {
+	all       presence.Share
+	suspended bool
+}
+
+// needsAudience reports whether recording o may tell friends.
+func needsAudience(o *presence.Observation) bool {
+	return o.Kind == presence.SOSAlert || o.Kind == presence.PlaceAlert && !o.Stays && !o.Quiet || o.Kind == presence.BatteryAlert && o.On
+}
+
+// readViewers reads the viewers of each observation that needs them, in two round trips.
+func (db *DB) readViewers(ctx context.Context, tx Tx, all ...*presence.Observation) (map[*presence.Observation]*viewers, error) {
+	of := make(map[*presence.Observation]*viewers, len(all))
+	var lists, details []Query
+	for _, o := range all {
+		if needsAudience(o) {
+			of[o] = &viewers{restricted: map[presence.UserID]restriction{}}
+			lists = append(lists, of[o].readList(db, o))
+		}
+	}
+	if err := readAll(ctx, tx, lists...); err != nil {
+		return nil, err
+	}
+	for o, v := range of {
+		if len(v.friends) == 0 {
+			continue
+		}
+		details = append(details, v.readRestrictions(db))
+		if o.Kind == presence.PlaceAlert && !o.Covered {
+			details = append(details, collect(&v.wantsPlaces, idField, "SELECT user FROM alert_choice WHERE friend = ? AND places = 1 ORDER BY user", int64(o.User)))
+		}
+	}
+	return of, readAll(ctx, tx, details...)
+}
+
+func (v *viewers) readList(db *DB, o *presence.Observation) Query {
+	var keep func(presence.UserID) bool
+	if o.Kind != presence.SOSAlert && !o.Everywhere {
+		keep = func(id presence.UserID) bool {
+			_, inRange := slices.BinarySearch(o.InRange, id)
+			return inRange
+		}
+	}
+	list, version := db.friendList()
+	return Query{"SELECT " + list + ", " + version, []any{int64(o.User)}, func(row Row) (err error) {
+		var text string
+		if err = row.Scan(&text, &v.version); err == nil {
+			v.friends, err = parseFriends(text, keep)
+		}
+		return err
+	}}
+}
+
+// readRestrictions repeats the condition of the small index user_restricted.
+func (v *viewers) readRestrictions(db *DB) Query {
+	among, ids := db.amongFriends(v.friends)
+	return Query{"SELECT id, mode, until, then_mode, suspended <> 0 FROM user WHERE (mode | until | suspended) <> 0 AND id " + among, []any{0, ids}, func(row Row) error {
+		var id presence.UserID
+		var r restriction
+		err := row.Scan(&id, &r.all.Mode, &r.all.Until, &r.all.Then, &r.suspended)
+		v.restricted[id] = r
+		return err
+	}}
+}
+
+// audience runs the queued writes and first, and returns the audience of o. The user's own shares are
+// those of this transaction: viewers that were read before a change of a friendship are read again.
+// The friends' own settings may be a moment older, which reveals nothing of the user.
+func (tx *alertTx) audience(o *presence.Observation, first ...Statement) (a audience, err error) {
+	_, version := tx.db.friendList()
+	if err := tx.flush(tx.ctx, append(first,
+		Statement{
+			"SELECT public, mode, until, then_mode, area_rev, exact_rev, suspended <> 0, " + version + " FROM user WHERE id = ?1",
+			[]any{int64(o.User)},
+			[]any{&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.allRevs.area, &a.allRevs.exact, &a.suspended, &a.version},
+		},
+		Statement{Query: raiseRev, Into: []any{&a.rev}})...); err != nil {
+		return a, err
+	}
+	if a.public == "" {
+		return a, store.ErrNotFound
+	}
+	read := tx.ahead
+	if v := read[o]; v == nil || v.version != a.version {
+		if read, err = tx.db.readViewers(tx.ctx, tx.Tx, o); err != nil {
+			return a, err
+		}
+	}
+	a.viewers = *read[o]
+	return a, nil
+}
+
+// exact reports whether a share is exact now, and has been since it was stored.
+func exact(s presence.Share, now presence.Millis) bool {
+	return s.Mode == presence.Exact && s.At(now) == presence.Exact
+}
+
+// revOf restores the high bits of an observation's revision.
+func (a *audience) revOf(o *presence.Observation) uint64 {
+	return a.rev - uint64(presence.ShareRev(a.rev)-o.Shares)
+}
+
+// shown reports whether the share with everyone has been exact since the observation.
+func (a *audience) shown(o *presence.Observation, now presence.Millis) bool {
+	return exact(a.all, now) && a.allRevs.exact <= a.revOf(o)
+}
+
+// witnesses returns the friends who may know of o: they have been allowed the user's exact
+// position from then until now.
+func (tx *alertTx) witnesses(a *audience, o *presence.Observation) []presence.UserID {
+	if !a.shown(o, tx.Now) {
+		return nil
+	}
+	return a.ids(func(f *friend) bool {
+		hides := tx.Mutual && presence.Tighter(a.restricted[f.Friend].all.At(tx.Now), f.Theirs.At(tx.Now)) == presence.None
+		return exact(f.Mine, tx.Now) && f.exactSince() <= a.revOf(o) && !hides
+	})
+}
+
+func (v *viewers) ids(match func(*friend) bool) (ids []presence.UserID) {
+	for i := range v.friends {
+		if match(&v.friends[i]) {
+			ids = append(ids, v.friends[i].Friend)
+		}
+	}
+	return ids
+}
