@@ -27,7 +27,7 @@ export GOFLAGS := $(GOFLAGS) -buildvcs=false
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-hour bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-hour bench-database bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -117,9 +117,13 @@ bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
 
 RELEASE := 5602c1a
-$(OUT)/release-$(RELEASE)/phones: $(wildcard bench/phones/*.go)
-	mkdir -p '$(@D)/.src' && git archive $(RELEASE) | tar -x -C '$(@D)/.src' && cp -R bench/phones '$(@D)/.src/bench/'
-	$(GO) -C '$(@D)/.src' build -buildvcs=false -o .. ./cmd/kith ./bench/phones && rm -r '$(@D)/.src'
+$(OUT)/release-$(RELEASE)/phones: $(wildcard bench/phones/*.go bench/database/*.go)
+	mkdir -p '$(@D)/.src' && git archive $(RELEASE) | tar -x -C '$(@D)/.src' && cp -R bench/phones bench/database '$(@D)/.src/bench/'
+	$(GO) -C '$(@D)/.src' build -trimpath -buildvcs=false -o .. ./cmd/kith ./bench/phones ./bench/database && rm -r '$(@D)/.src'
+
+bench-database: $(OUT)/release-$(RELEASE)/phones ## the database's part of an ordinary hour, beside the last release (Linux, 20 minutes); ACCOUNTS=100000 FOR=2s
+	@sh scripts/machine.sh
+	@KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(RELEASE)' $(GO) test ./bench -run '^$$' -bench '^BenchmarkDatabase$$' -benchtime 1x -timeout 0 -v
 
 bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=6000 FOR=3m NODES='3 1' TICKS=0s
 	@sh scripts/machine.sh
