@@ -50,8 +50,9 @@ $$;
 -- +goose StatementEnd
 
 -- friend_entries returns the user's list with its pending changes, as of the caller's snapshot.
+-- Its plans outlive the statistics, also behind a pooler, so they must use the indexes.
 -- +goose StatementBegin
-CREATE FUNCTION friend_entries(owner bigint) RETURNS text LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan AS $$
+CREATE FUNCTION friend_entries(owner bigint) RETURNS text LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
 DECLARE
     stored  text := (SELECT entries FROM friend_list WHERE "user" = owner);
     changed bigint[];
@@ -72,7 +73,7 @@ END $$;
 -- +goose StatementEnd
 
 -- +goose StatementBegin
-CREATE FUNCTION note_friendships() RETURNS trigger LANGUAGE plpgsql AS $$
+CREATE FUNCTION note_friendships() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off AS $$
 BEGIN
     IF NOT EXISTS (SELECT FROM changed) THEN -- an upsert fires two triggers
         RETURN NULL;
