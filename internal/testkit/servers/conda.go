@@ -37,7 +37,22 @@ func RequireConda(ctx context.Context, out io.Writer, packages map[string][]stri
 			}
 			versions.Clear() // it may have replaced an old version
 		}
-		err = errors.Join(err, p.require())
+		err = errors.Join(err, p.require(), p.writeVersionFile())
 	}
 	return err
+}
+
+// writeVersionFile completes an installation by RequireConda, also one that was interrupted
+// before this step. It leaves copies of the program elsewhere alone.
+func (p Program) writeVersionFile() error {
+	prefix := condaPrefix(p.Name)
+	file := filepath.Join(prefix, "version")
+	path, version, _ := p.Locate()
+	if !p.versionFile || path != filepath.Join(prefix, "bin", p.Name) {
+		return nil
+	}
+	if old, _ := os.ReadFile(file); string(old) == version+"\n" {
+		return nil
+	}
+	return os.WriteFile(file, []byte(version+"\n"), 0o644)
 }

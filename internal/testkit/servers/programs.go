@@ -25,6 +25,9 @@ type Program struct {
 	Minimum string   // the oldest usable version; "" = any
 	version []string // the arguments that print its version; nil = --version
 	aliases []string // its names on other systems
+
+	// versionFile: the program reads its version from the root of its prefix, and conda-forge omits that file.
+	versionFile bool
 }
 
 // Programs lists what make test installs, with the reason for each minimum. "Debian 12"
@@ -32,12 +35,14 @@ type Program struct {
 var Programs = []Program{
 	{Name: "chromium", Debian: "chromium", Minimum: "114", aliases: []string{"chromium-browser", "google-chrome"}}, // Debian 12
 	{Name: "curl", Debian: "curl"},
+	{Name: "dart", Conda: []string{"dart-sdk"}, Minimum: "3.8", versionFile: true},             // sdk/dart/pubspec.yaml
 	{Name: "duckdb", Conda: []string{"duckdb-cli", "duckdb-extension-httpfs"}, Minimum: "0.9"}, // autoinstall_known_extensions
 	{Name: "erl", Debian: "erlang-base", Minimum: "25", version: erlangVersion},                // Debian 12
 	{Name: "etcd", Debian: "etcd-server", Minimum: "3.4"},                                      // Debian 12
-	{Name: "nginx", Debian: "nginx-light", Minimum: "1.15.3", version: []string{"-v"}},         // keepalive_timeout in an upstream
-	{Name: "node", Debian: "nodejs", Minimum: "18.18"},                                         // ESLint 9
-	{Name: "npm", Debian: "npm", Minimum: "9"},                                                 // Debian 12
+	{Name: "git", Debian: "git"},
+	{Name: "nginx", Debian: "nginx-light", Minimum: "1.15.3", version: []string{"-v"}}, // keepalive_timeout in an upstream
+	{Name: "node", Debian: "nodejs", Minimum: "18.18"},                                 // ESLint 9
+	{Name: "npm", Debian: "npm", Minimum: "9"},                                         // Debian 12
 	{Name: "openssl", Debian: "openssl"},
 	{Name: "pgbouncer", Debian: "pgbouncer", Minimum: "1.18"},   // docs/postgresql.md
 	{Name: "postgres", Debian: "postgresql", Minimum: "15"},     // docs/cluster.md
