@@ -13,7 +13,7 @@ import (
 var generated = regexp.MustCompile(`(?m)^(//|#|--|/\*) Code generated .* DO NOT EDIT`)
 
 // ours are kinds of files that people read and write.
-var ours = []string{".go", ".lua", ".sql", ".sh", ".js", ".mjs", ".css", ".html"}
+var ours = []string{".go", ".lua", ".sql", ".sh", ".js", ".mjs", ".dart", ".css", ".html"}
 
 // built are folders of files that a tool made.
 var built = regexp.MustCompile(`(^|/)(dist|vendor)/|\.min\.(js|css)$|(^|/)package-lock\.json$`)

@@ -1,0 +1,256 @@
+part of '../kith_client.dart';
+
+enum FriendAction { request, accept, decline, remove, block, unblock }
+
+/// One device of one user. It reconnects automatically, and resends fixes until they are acknowledged.
+///
+/// Requests wait up to 20 s for a connection, and fail with a [KithException].
+final class KithClient {
+  /// Give either [token] or, for a room's guest, [invite]. The README describes the options.
+  KithClient({
+    required Uri url,
+    TokenSource? token,
+    Invite? invite,
+    QueueFile? queue,
+    String? device,
+    double? radius,
+    int capacity = 10000,
+    bool stills = true,
+    Duration ping = const Duration(minutes: 5),
+    Duration ackDelay = Duration.zero,
+    Environment environment = const Environment(),
+  }) {
+    if ((token == null) == (invite == null)) throw ArgumentError('give either token or invite');
+    if (capacity < 1) throw ArgumentError('capacity must be at least 1');
+    if (ping.inMilliseconds < 1) throw ArgumentError('ping must be positive');
+    RangeError.checkValueInInterval(ackDelay.inMilliseconds, 0, 30000, 'ackDelay');
+    _settings = {'ping_s': ping.inMilliseconds / 1000, 'ack_delay_ms': ackDelay.inMilliseconds};
+    _session = _Session(environment, _socketUrl(url), token, invite, queue?.user, this);
+    _session.radius = _checkRadius(radius);
+    // The microtask lets the caller subscribe before a failure to open the file is reported.
+    final journal = _Journal(queue, (error) => scheduleMicrotask(() => _events.add(Failed(error))));
+    _reporter = _Reporter(_session, _FixQueue(capacity, journal, device), stills: stills);
+  }
+
+  // ignore: close_sinks, because a closed client can be started again.
+  final _events = StreamController<KithEvent>.broadcast();
+  late final _Json _settings;
+  late final _Session _session;
+  late final _Reporter _reporter;
+  late final _account = _Account(_session);
+  late final _api = _Api(_session);
+  late final _near = _View(_events.add, far: false), _far = _View(_events.add, far: true);
+  Strangers _strangers = Strangers._(const {}, const []);
+  bool _background = false, _connectedInBackground = false, _watchingFar = false;
+
+  late final Rooms rooms = Rooms._(_session);
+
+  /// All events, as a broadcast stream. Events without a listener are discarded.
+  Stream<KithEvent> get events => _events.stream;
+
+  /// The events of one type.
+  Stream<T> on<T extends KithEvent>() => events.where((event) => event is T).cast();
+
+  KithState get state => _session.state;
+  String? get user => _session.user;
+  String get device => _reporter.queue.device;
+  Strangers get strangers => _strangers;
+
+  /// The friends within the radius, by user. The map is replaced after each change.
+  Map<String, Friend> get near => _near.snapshot;
+
+  /// The friends beyond the radius; see [watchFar].
+  Map<String, Friend> get far => _far.snapshot;
+
+  /// How the user shares with everyone; null before the first connection.
+  Share? get sharing => _account.sharing;
+
+  /// Names and colours by user, including the user's own. Each arrives before its user is first shown.
+  Map<String, Profile> get profiles => UnmodifiableMapView(_account.profiles);
+
+  /// The active SOS calls by user, including the user's own.
+  Map<String, Sos> get sosCalls => UnmodifiableMapView(_account.calls);
+
+  /// The number of unacknowledged fixes.
+  int get pending => _reporter.queue.length;
+
+  /// The number of fixes dropped from a full queue.
+  int get dropped => _reporter.queue.dropped;
+
+  /// Whether fixes are being written to the queue file.
+  bool get durable => _reporter.queue.durable;
+
+  /// Connects, and stays connected until [close] or a final close code.
+  void start() => _session.start();
+
+  /// Disconnects and fails all pending requests. Unacknowledged fixes stay queued.
+  void close() => _session.stop(1000, 'Closed by the application.');
+
+  /// Queues a position, even while offline. Returns its sequence number, or null if [setBackground] omits it.
+  int? report(Fix fix) => _reporter.report(fix, mayOmit: _background && !sosCalls.containsKey(user));
+
+  /// Reports that the device has not moved. Nothing is sent while disconnected.
+  void still() => _reporter.still();
+
+  /// Stops automatic stills until the next [report] or [still], so that the position goes stale.
+  void pauseStills() => _reporter.stills?.pause();
+
+  /// Says whether no map is visible. In the background no positions arrive, and fixes at rest are omitted.
+  void setBackground(bool on) {
+    _reporter.stills?.visible = !on;
+    if (on == _background) return;
+    _background = on;
+    if (_session.isOpen) _sendView();
+    if (!on) _session.wake();
+  }
+
+  /// Checks the connection, or retries without the remaining delay. Call it when connectivity changes.
+  void networkChanged() => _session.wake();
+
+  /// Sets the radius of the near view, for this and later connections.
+  Future<void> setRadius(double metres) => _session.setRadius(_checkRadius(metres)!);
+
+  /// Starts or stops the far view, for this and later connections. The server must have `presence.far`.
+  Future<void> watchFar(bool on) async {
+    _watchingFar = on;
+    if (!on) _far.clear();
+    if (_session.isOpen) await _persist('far', () => _session.ask({'type': 'far', 'on': _watchingFar}));
+  }
+
+  /// Makes this the device whose position counts.
+  Future<void> takeLead() async => _session.request({'type': 'lead'});
+
+  /// Sets how the user is shown. An empty string clears a field, and null leaves it unchanged.
+  Future<void> setProfile({String? name, String? color}) async =>
+      _api.call('PUT', [], body: {'name': ?name, 'color': ?color});
+
+  Future<Contacts> contacts() => _account.load(_api);
+
+  Future<void> friend(FriendAction action, String user) async =>
+      _session.request({'type': 'friend', 'op': action.name, 'user': user});
+
+  /// Sets the precision for one friend, or without [user] for everyone. [then] is the mode after [until].
+  Future<void> share(ShareMode mode, {String? user, DateTime? until, ShareMode? then}) async {
+    final end = {'until': ?until?.millisecondsSinceEpoch, 'then': ?then?.name};
+    await _session.request({'type': 'share', 'mode': mode.name, 'user': ?user, ...end});
+  }
+
+  /// Opts in to seeing strangers and being seen by them, by default for an hour.
+  Future<void> meetStrangers({Duration? duration, String? name}) async =>
+      _session.request({'type': 'strangers', 'on': true, 'for_s': ?duration?.inSeconds, 'name': ?name});
+
+  Future<void> leaveStrangers() async => _session.request({'type': 'strangers', 'on': false});
+
+  /// Sends a stranger a friend request, which reveals the user's id.
+  Future<void> greetStranger(String id) async => _session.request({'type': 'friend', 'op': 'request', 'stranger': id});
+
+  /// Blocks a stranger permanently.
+  Future<void> blockStranger(String id) async => _session.request({'type': 'friend', 'op': 'block', 'stranger': id});
+
+  /// Starts or repeats the user's SOS. Returns how many friends receive it, which can be 0, and how many of those are
+  /// connected or have notifications.
+  Future<({int friends, int? reachable})> startSos() async {
+    final ok = await _session.request({'type': 'sos', 'on': true});
+    return (friends: ok.get<int>('friends'), reachable: ok.get<int?>('reachable'));
+  }
+
+  Future<void> endSos() async => _session.request({'type': 'sos', 'on': false});
+
+  /// Tells a friend that the user has seen their SOS.
+  Future<void> markSosSeen(String user) async => _api.call('PUT', ['sos', 'seen', user]);
+
+  /// Lists the user's places, and those that friends offer.
+  Future<({List<Place> places, List<Place> offers})> places() async {
+    final json = await _api.call('GET', ['places']);
+    return (places: json.objects('places', Place._), offers: json.objects('offers', Place._));
+  }
+
+  /// Creates or replaces a place, with a [radius] of 50 to 5,000 m.
+  Future<void> putPlace(String id, String name, double lat, double lng, {double radius = 150}) async =>
+      _api.call('PUT', ['places', id], body: {'name': name, 'lat': lat, 'lng': lng, 'radius_m': radius});
+
+  Future<void> deletePlace(String id) async => _api.call('DELETE', ['places', id]);
+
+  /// Offers a place to a friend, who thereby learns its position.
+  Future<void> offerPlace(String id, String user) async => _api.call('PUT', ['places', id, 'offers', user]);
+
+  Future<void> withdrawOffer(String place, String user) async => _api.call('DELETE', ['places', place, 'offers', user]);
+
+  Future<Place> acceptOffer(String id) => _api.call('POST', ['offers', id, 'accept']).then(Place._);
+
+  Future<void> declineOffer(String id) async => _api.call('DELETE', ['offers', id]);
+
+  static double? _checkRadius(double? metres) =>
+      metres == null || metres.isFinite ? metres : throw ArgumentError('radius must be finite');
+
+  _Json _connectFields() {
+    _connectedInBackground = _background;
+    return {..._settings, 'device': device, if (_background) 'view': false};
+  }
+
+  // A visible map must not freeze for long, but a probe would wait behind a backlog on a slow uplink.
+  bool get _patient => _background || pending > 10;
+
+  // Repeats [action] after temporary failures while this connection lasts. The next connection starts it again.
+  Future<void> _persist(String name, Future<void> Function() action) async {
+    final connection = _session.connection;
+    try {
+      await action();
+    } on KithException catch (error) {
+      if (!error.temporary) rethrow;
+      connection?.after(name, 2000, () => _session.report(_persist(name, action)));
+    }
+  }
+
+  // An older server answers unknown_type, and keeps sending views.
+  void _sendView() => _persist('view', () => _session.ask({'type': 'view', 'on': !_background})).ignore();
+
+  void _onConnected(_Json frame) {
+    _near.version = -1;
+    if (_reporter.onConnected(frame)) _near.clear();
+    _account.onConnected(frame);
+    if (_strangers.next != null) _onFrame({'type': 'strangers', 'full': true}); // the server repeats an opt-in
+    if (_background != _connectedInBackground) _sendView();
+    if (!_session.config!.far) _far.clear();
+    if (_session.config!.far && _watchingFar) _session.report(watchFar(true));
+    rooms._onConnected();
+    _session.requests.release();
+    _reporter.flush();
+  }
+
+  void _onFrame(_Json frame) {
+    switch (frame['type']) {
+      case 'connected':
+        _onConnected(frame);
+      case 'ack':
+        _reporter.onAck(frame.get('seq'));
+      case 'error' when frame['seq'] != null:
+        _reporter.onRefusal(frame.get('seq'), temporary: frame.flag('temporary'));
+      case 'ping':
+        _reporter.onPing();
+      case 'friends':
+        _near.apply(frame);
+      case 'far' when _watchingFar:
+        _far.apply(frame);
+      case 'room':
+        rooms._onFrame(frame);
+      case 'me' || 'people':
+        _account.apply(frame);
+      case 'strangers':
+        _strangers = Strangers._(frame, _strangers.near);
+        _events.add(StrangersChanged());
+      case 'sos':
+        _account.setCall(_userOf(frame), frame.get<bool>('on') ? Sos._(frame) : null);
+      case 'request':
+        _events.add(FriendRequested(frame.get('user'), stranger: frame.flag('stranger')));
+      case 'friend' when frame['op'] == 'accepted' || frame['op'] == 'removed':
+        if (frame['op'] == 'removed') _account.setCall(_userOf(frame));
+        _events.add(FriendshipChanged(frame.get('user'), friends: frame['op'] == 'accepted'));
+      case 'place' when frame['event'] == 'arrived' || frame['event'] == 'left':
+        final (user, arrived) = (frame.get<String>('user'), frame['event'] == 'arrived');
+        _events.add(PlaceCrossed(user, frame.get('place'), frame.get('name'), frame.time('ts'), arrived: arrived));
+      case 'offers':
+        _events.add(OffersChanged());
+    }
+  }
+}

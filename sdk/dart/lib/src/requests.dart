@@ -1,0 +1,64 @@
+part of '../kith_client.dart';
+
+const _requestTimeout = Duration(seconds: 10);
+const _maxRequests = 64;
+
+final class _Request {
+  _Request(this.send, this.timer);
+  final answer = Completer<_Json>();
+  void Function(String id)? send; // null once sent
+  Timer timer;
+}
+
+/// The requests that wait for a connection or for an answer.
+final class _Requests {
+  final _pending = <String, _Request>{};
+  int _lastId = 0;
+
+  /// Whether requests are sent at once, instead of being queued until [release].
+  bool released = false;
+
+  /// Adds a request, which [send] transmits with the given id. An [urgent] one overtakes the queue and has a higher
+  /// limit, so that a full queue cannot prevent token renewal or rejoining rooms.
+  Future<_Json> add(void Function(String id) send, {bool urgent = false}) {
+    if (_pending.length >= (urgent ? 2 : 1) * _maxRequests) return Future.error(_tooMany);
+    final id = '${++_lastId}';
+    final request = _pending[id] = _Request(send, Timer(const Duration(seconds: 20), () => fail(id, _notSent)));
+    if (urgent || released) _send(id, request);
+    return request.answer.future;
+  }
+
+  /// Sends the queued requests in order.
+  void release() {
+    released = true;
+    Map.of(_pending).forEach(_send);
+  }
+
+  /// Fails the requests that were sent on a connection that has ended, and with [all] the queued ones too.
+  void interrupt({required bool all}) {
+    released = false;
+    for (final MapEntry(key: id, value: request) in _pending.entries.toList()) {
+      if (all || request.send == null) fail(id, request.send == null ? _interrupted() : _notSent);
+    }
+  }
+
+  void complete(String? id, _Json answer) => _remove(id)?.complete(answer);
+
+  /// Returns whether the request was pending.
+  bool fail(String? id, KithException error) => (_remove(id)?..completeError(error)) != null;
+
+  Completer<_Json>? _remove(String? id) => (_pending.remove(id)?..timer.cancel())?.answer;
+
+  void _send(String id, _Request request) {
+    final send = request.send;
+    if (send == null) return;
+    request.send = null;
+    request.timer.cancel();
+    request.timer = Timer(_requestTimeout, () => fail(id, _timedOut));
+    try {
+      send(id);
+    } on KithException catch (error) {
+      fail(id, error);
+    }
+  }
+}

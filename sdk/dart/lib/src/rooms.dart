@@ -1,0 +1,138 @@
+part of '../kith_client.dart';
+
+/// A room that the user is in. The client keeps it up to date.
+final class Room {
+  Room._(_Json json)
+    : name = json.get('name'),
+      until = json.time('until'),
+      capacity = json.get('capacity'),
+      _role = _roleIn(json),
+      _peers = Map.fromEntries(json.objects('peers', _peer)),
+      _pins = json.objects('pins', Pin._),
+      _messages = [...json.objects('messages', RoomMessage._)],
+      _v = json.get('v'),
+      _n = json.get('n');
+  final String name;
+  final DateTime until;
+  final int capacity;
+  final Map<String, Peer> _peers;
+  final List<RoomMessage> _messages;
+  RoomRole _role;
+  List<Pin> _pins;
+  int _v, _n;
+
+  RoomRole get role => _role;
+  List<Pin> get pins => _pins;
+
+  /// Everybody in the room by user, including the user.
+  Map<String, Peer> get peers => UnmodifiableMapView(_peers);
+
+  /// The last 100 messages, oldest first.
+  List<RoomMessage> get messages => UnmodifiableListView(_messages);
+
+  /// Returns false if a frame is missing before this one.
+  bool _apply(_Json frame, String? me) {
+    final (v, n) = (frame.get<int?>('v'), frame.get<int?>('n'));
+    if ((v != null && v != _v + 1) || (n != null && n != _n + 1)) return false;
+    _v = v ?? _v;
+    _n = n ?? _n;
+    switch (frame['event']) {
+      case 'peer':
+        _peers.addEntries([_peer(frame.get('peer'))]);
+        _role = _peers[me]?.role ?? _role;
+      case 'left':
+        _peers.remove(_userOf(frame));
+      case 'positions':
+        for (final to in frame.list<_Json>('peers').where((to) => _peers.containsKey(to['user']))) {
+          _peers.update(_userOf(to), (peer) => (name: peer.name, role: peer.role, location: _locationIn(to)));
+        }
+      case 'pins':
+        _pins = frame.objects('pins', Pin._);
+      case 'message':
+        _messages.add(RoomMessage._(frame));
+        if (_messages.length > 100) _messages.removeAt(0);
+    }
+    return true;
+  }
+}
+
+/// The user's rooms, and the operations on them.
+final class Rooms {
+  Rooms._(this._session);
+  final _Session _session;
+  final _rooms = <String, Room>{};
+  final _rejoining = <String>{};
+
+  /// The rooms by id. They are joined again after a reconnect.
+  Map<String, Room> get joined => UnmodifiableMapView(_rooms);
+
+  /// Creates and enters a room, and returns its id. Unless it is [open], joining needs an invite.
+  Future<String> create({String? id, String? name, bool? open, int? capacity, DateTime? until}) async {
+    final fields = {'name': ?name, 'open': ?open, 'capacity': ?capacity, 'until': ?until?.millisecondsSinceEpoch};
+    return (await _op('create', id, fields)).get<String>('room');
+  }
+
+  Future<void> join(String room, {String? invite, String? name}) async =>
+      _op('join', room, {'invite': ?invite, 'name': ?name});
+  Future<void> leave(String room) => _op('leave', room).then((_) => _remove(room, 'left'));
+  Future<void> kick(String room, String user) async => _op('kick', room, {'user': user});
+  Future<void> close(String room) async => _op('close', room);
+  Future<void> showPosition(String room, bool on) async => _op('position', room, {'on': on});
+
+  /// Sends [text], JSON [data] or both to everybody, and returns the message's number.
+  Future<int> send(String room, {String? text, Object? data}) =>
+      _op('send', room, {'text': ?text, 'data': ?data}).then((ok) => ok.get<int>('n'));
+
+  /// Sends JSON [data] to one peer.
+  Future<void> signal(String room, String to, Object data) async => _op('signal', room, {'to': to, 'data': data});
+
+  /// Creates an invite. Its URL opens the room in the server's map page.
+  Future<({String code, String? url})> invite(String room, {RoomRole? role, DateTime? until, int? uses}) async {
+    final ok = await _op('invite', room, {'role': ?role?.name, 'until': ?until?.millisecondsSinceEpoch, 'uses': ?uses});
+    return (code: ok.get<String>('invite'), url: ok.get<String?>('url'));
+  }
+
+  Future<void> revokeInvites(String room) async => _op('revoke', room);
+  Future<void> unpin(String room, String key) async => _op('pin', room, {'key': key});
+  Future<void> pin(String room, String key, double lat, double lng, {String? name}) async =>
+      _op('pin', room, {'key': key, 'lat': lat, 'lng': lng, 'name': ?name});
+
+  Future<_Json> _op(String op, String? room, [_Json fields = const {}]) =>
+      _session.request({'type': 'room', 'op': op, 'room': ?room, ...fields});
+
+  void _onConnected() {
+    _rejoining.clear();
+    _rooms.keys.forEach(_rejoin);
+  }
+
+  void _onFrame(_Json frame) {
+    final (id, event) = (frame.get<String>('room'), frame['event']);
+    switch (event) {
+      case 'state':
+        _rooms[id] = Room._(frame);
+        _rejoining.remove(id);
+        _session.emit(RoomChanged(id));
+      case 'closed' || 'left' when event == 'closed' || frame['user'] == _session.user:
+        _remove(id, frame.get('reason'));
+      case 'signal':
+        _session.emit(RoomSignalReceived(id, _userOf(frame), frame['data']));
+      case 'ending':
+        _session.emit(RoomEnding(id));
+      case 'peer' || 'left' || 'positions' || 'pins' || 'message' when _rooms.containsKey(id):
+        if (!_rejoining.contains(id) && !_rooms[id]!._apply(frame, _session.user)) _rejoin(id);
+        _session.emit(event == 'message' ? RoomMessageReceived(id, RoomMessage._(frame)) : RoomChanged(id));
+    }
+  }
+
+  void _remove(String id, String reason) {
+    _rejoining.remove(id);
+    if (_rooms.remove(id) != null) _session.emit(RoomClosed(id, reason));
+  }
+
+  // After a temporary failure, the next connection or gap asks again.
+  void _rejoin(String id) {
+    if (!_rejoining.add(id)) return;
+    final Future<void> join = _session.ask({'type': 'room', 'op': 'join', 'room': id});
+    unawaited(join.onError<KithException>((e, _) => e.temporary ? _rejoining.remove(id) : _remove(id, e.code)));
+  }
+}

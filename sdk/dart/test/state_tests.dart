@@ -1,0 +1,167 @@
+import 'package:kith_client/kith_client.dart';
+
+import 'checks.dart';
+import 'world.dart';
+
+Json _friends(int v, Iterable<String> users, {bool full = false, String? away}) => {
+  'type': 'friends',
+  'v': v,
+  'full': full,
+  'near': users.map(friendRow).toList(),
+  'gone': [
+    if (away != null) {'user': away, 'reason': 'away'},
+  ],
+};
+
+Json room(String event, Json more) => {'type': 'room', 'room': 'r', 'event': event, ...more};
+
+final Json roomState = room('state', {
+  'v': 5,
+  'n': 0,
+  'name': 'Ride',
+  'role': 'member',
+  'until': 1900000000000,
+  'capacity': 9,
+  'peers': [
+    {...friendRow('alice'), 'role': 'member'},
+  ],
+});
+
+final Map<String, WorldTest> stateTests = {
+  'D3 the view ignores old frames, and reports the pages of a full one as one difference': (w) async {
+    final client = w.create()..report(Fix(1, 0));
+    await w.accept();
+    await w.say(_friends(1, ['a', 'b', 'c'], full: true));
+    await w.say(_friends(2, [], away: 'c'));
+    await w.say(_friends(2, ['old']));
+    same(w.last<ViewChanged>().gone, {'c': 'away'});
+    await w.hangUp();
+    await w.accept();
+    await w.say(_friends(1, [for (var i = 0; i < 100; i++) 'u$i'], full: true));
+    same(client.near.keys, ['a', 'b']);
+    await w.say(_friends(2, ['a']));
+    final change = w.last<ViewChanged>();
+    same((change.entered.length, change.updated.single.user, change.gone), (100, 'a', {'b': 'replaced'}));
+    await w.say(_friends(3, [for (var i = 0; i < 100; i++) 'u$i'], full: true));
+    await w.pass(250);
+    same(w.last<ViewChanged>().gone, {'a': 'replaced'});
+  },
+  'D3 a session without a position empties the view': (w) async {
+    w.create();
+    await w.accept();
+    await w.say(_friends(1, ['a'], full: true));
+    await w.hangUp();
+    await w.accept(session: 2);
+    same((w.client.near.length, w.last<ViewChanged>().gone), (0, {'a': 'replaced'}));
+  },
+  'a room is joined again after a gap or a reconnect, and keeps 100 messages': (w) async {
+    final rooms = w.create().rooms;
+    await w.accept();
+    await w.say(roomState);
+    for (var n = 1; n <= 101; n++) {
+      await w.say(room('message', {'n': n, 'user': 'bob', 'ts': 1}));
+    }
+    await w.say(
+      room('peer', {
+        'v': 6,
+        'peer': {'user': 'alice', 'role': 'owner'},
+      }),
+    );
+    same((rooms.joined['r']?.messages.first.n, rooms.joined['r']?.role), (2, RoomRole.owner));
+    await w.say(room('left', {'v': 8, 'user': 'bob'}));
+    await w.say(room('left', {'v': 9, 'user': 'carol'}));
+    same(w.socket.of('room').single['op'], 'join');
+    await w.say(roomState);
+    await w.say(room('ending', {'until': 1}));
+    same(w.last<RoomEnding>().room, 'r');
+    await w.hangUp();
+    await w.accept();
+    await w.refuse('not_found', {'id': w.socket.of('room').single['id']});
+    same((rooms.joined.length, w.last<RoomClosed>().reason), (0, 'not_found'));
+  },
+  'calls for help end with the friendship, and are cleared with strangers by a new connection': (w) async {
+    final client = w.create();
+    await w.accept();
+    for (final user in ['a', 'b', 'c', 'd']) {
+      await w.say({'type': 'sos', 'user': user, 'on': true});
+    }
+    await w.say({'type': 'friend', 'user': 'a', 'op': 'removed'});
+    await w.say({
+      'type': 'me',
+      'friends': [
+        {'user': 'b', 'removed': true},
+      ],
+      'blocked': [
+        {'user': 'c'},
+      ],
+    });
+    same(client.sosCalls.keys, ['d']);
+    Json stranger(String id, String bucket) => {'id': id, 'bucket': bucket, 'seen': '1h'};
+    await w.say({
+      'type': 'strangers',
+      'next': 1,
+      'near': [stranger('x', '2-5'), stranger('y', '1-2')],
+    });
+    await w.say({
+      'type': 'strangers',
+      'next': 2,
+      'near': [stranger('z', '<1')],
+      'gone': ['y'],
+    });
+    same(client.strangers.near.map((one) => one.id), ['z', 'x']);
+    await w.hangUp();
+    await w.accept();
+    same((client.sosCalls.length, client.strangers.near.length, client.strangers.next), (0, 0, null));
+  },
+  'D7 unknown frames are ignored, and a malformed one causes a reconnect': (w) async {
+    w.create();
+    await w.accept();
+    await w.say({'type': 'future'});
+    await w.say(room('future', {}));
+    await w.say({
+      ..._friends(1, []),
+      'near': [
+        {...friendRow('a'), 'state': 'future', 'extra': 1},
+      ],
+    });
+    same(w.client.near.keys, ['a']);
+    w.socket.text('{"type":"friends","near":[{"lat":52.5');
+    await w.pass();
+    same(
+      (w.client.state, w.last<StateChanged>().reason),
+      (KithState.waiting, 'The server sent an invalid JSON object.'),
+    );
+  },
+  'D8 positions are not printed': (w) async {
+    final client = w.create();
+    await w.accept();
+    await w.say(_friends(1, ['a']));
+    await w.say(roomState);
+    await w.say(
+      room('pins', {
+        'v': 6,
+        'pins': [
+          {...friendRow('a'), 'key': 'k'},
+        ],
+      }),
+    );
+    await w.say({...friendRow('a'), 'type': 'sos', 'on': true});
+    final joined = client.rooms.joined['r']!;
+    final printed = [
+      client,
+      client.near,
+      client.sosCalls,
+      joined,
+      joined.peers,
+      joined.pins,
+      w.events,
+      Fix(52.5, 13.4),
+    ];
+    try {
+      Fix(52.5, double.nan);
+    } on ArgumentError catch (error) {
+      printed.add(error);
+    }
+    check(printed.last is ArgumentError && !'$printed'.contains('52.5'), 'no position in $printed');
+  },
+};
