@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
@@ -40,9 +41,20 @@ type state struct {
 
 type client func(command) state
 
-var drivers = map[string]func(*testing.T, order) client{
-	"Go":         startGo,
-	"JavaScript": startProgram("node", "../js/test/driver.js"),
+type driver func(*testing.T, order) client
+
+// drivers prepares each language once, or skips it if its programs are missing.
+var drivers = map[string]func(*testing.T) driver{
+	"Go": func(*testing.T) driver { return startGo },
+	"JavaScript": func(t *testing.T) driver {
+		servers.NeedNodeModules(t, "../js")
+		return startProgram(func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, "node", "../js/test/driver.js") })
+	},
+	"Dart": func(t *testing.T) driver {
+		dart := servers.NewDart(t)
+		snapshot := dart.Compile(dart.Copy("../dart"), "test/driver.dart")
+		return startProgram(func(ctx context.Context) *exec.Cmd { return dart.Command(ctx, snapshot) })
+	},
 }
 
 func startGo(t *testing.T, o order) client {
@@ -82,9 +94,9 @@ func startGo(t *testing.T, o order) client {
 
 // startProgram drives a program that reads the order and then commands as lines of JSON, and
 // answers each with a line.
-func startProgram(name string, args ...string) func(*testing.T, order) client {
+func startProgram(program func(context.Context) *exec.Cmd) driver {
 	return func(t *testing.T, o order) client {
-		cmd := exec.CommandContext(t.Context(), name, args...)
+		cmd := program(t.Context())
 		cmd.Stderr = os.Stderr
 		in, err := cmd.StdinPipe()
 		require.NoError(t, err)

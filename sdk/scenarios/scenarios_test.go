@@ -15,7 +15,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -112,23 +111,29 @@ func TestScenarios(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes its time; left out with -short")
 	}
-	servers.NeedNodeModules(t, "../js")
 	cfg := nodetest.Config(t)
 	n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, n.Close(context.Background())) }()
 	var all sync.WaitGroup
 	var users atomic.Int64
-	for language, driver := range drivers {
-		for name, scenario := range scenarios {
-			all.Go(func() {
-				t.Run(language+"/"+name, func(t *testing.T) {
-					r := &run{t: t, cfg: &cfg, url: n.PublicURL(), driver: driver, user: fmt.Sprint("user", users.Add(1))}
-					r.operator(http.MethodPut, "/v1/users/"+r.user)
-					scenario(r)
-				})
+	for language, prepare := range drivers {
+		all.Go(func() {
+			t.Run(language, func(t *testing.T) {
+				driver := prepare(t)
+				var each sync.WaitGroup
+				for name, scenario := range scenarios {
+					each.Go(func() {
+						t.Run(name, func(t *testing.T) {
+							r := &run{t: t, cfg: &cfg, url: n.PublicURL(), driver: driver, user: fmt.Sprint("user", users.Add(1))}
+							r.operator(http.MethodPut, "/v1/users/"+r.user)
+							scenario(r)
+						})
+					})
+				}
+				each.Wait()
 			})
-		}
+		})
 	}
 	all.Wait()
 }
@@ -138,7 +143,7 @@ type run struct {
 	t      *testing.T
 	cfg    *config.Config
 	url    string
-	driver func(*testing.T, order) client
+	driver driver
 	user   string
 	pingS  float64
 	token  func(refused bool) string // "" = the service fails; nil = a token for an hour
