@@ -25,7 +25,7 @@ func TestPushPort_NeedsAKey(t *testing.T) {
 	})
 }
 
-func TestPush_OneProcessSendsAndAnotherTakesOver(t *testing.T) {
+func TestPush_AnyProcessSends(t *testing.T) {
 	t.Parallel()
 	ctx, cfg := t.Context(), nodetest.Config(t)
 	cfg.Store.URL, cfg.Push = pgtest.URL(t), config.Push{PrivateKey: config.Secret(push.NewKey()), Private: true}
@@ -50,7 +50,7 @@ func TestPush_OneProcessSendsAndAnotherTakesOver(t *testing.T) {
 		pgtest.Exec(t, cfg.Store.URL, fmt.Sprintf(`INSERT INTO push_message (subscription, about, body, at)
 			SELECT id, %d, '{"Kind":3,"User":"bob","TS":%d}', created FROM push_subscription`, int64(bob.ID), ts))
 		want := fmt.Sprintf(`{"type":"near","user":"bob","ts":%d}`, ts)
-		for browser.Next().Payload != want { // a takeover may repeat the previous message
+		for browser.Next().Payload != want { // a shutdown may repeat the previous message
 			require.Equal(t, 3, ts)
 		}
 	}

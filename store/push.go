@@ -20,12 +20,49 @@ type Push interface {
 	// DeletePushSubscription returns ErrNotFound if the user has no such subscription.
 	DeletePushSubscription(ctx context.Context, user presence.UserID, id string) error
 	// DuePush returns the first message of each selected queue, if it is due. Messages with
-	// fewer tries come first, and push services take turns.
+	// fewer tries come first, and push services take turns. It reads all queues and ignores
+	// claims; senders use PushClaims.
 	DuePush(ctx context.Context, q PushQuery) ([]PushMessage, error)
 	// SettlePush records outcomes. It ignores messages that no longer exist.
 	SettlePush(ctx context.Context, outcomes []PushOutcome) error
 	// PushOverflows counts the messages that this process has removed from full queues.
 	PushOverflows() int64
+}
+
+// PushClaims lets any number of senders share the queues. A sender claims a queue in order to
+// send its first message, and no other gets that queue until the claim ends. No call reads the
+// messages that are not due, or that wait behind another.
+type PushClaims interface {
+	// ClaimPush claims queues whose first message is due, and returns those messages. Push
+	// services share the limit. Within each, messages with fewer tries come first, then older ones.
+	// It returns nothing while a node of an earlier release holds the lease "push".
+	ClaimPush(ctx context.Context, c PushClaim) ([]PushMessage, error)
+	// ExtendPush sets the end of the sender's claims on the subscriptions; 0 ends them now.
+	// It skips a queue that another transaction is changing.
+	ExtendPush(ctx context.Context, by PushSender, subscriptions []string, until presence.Millis) error
+	// FinishPush records outcomes, given by subscription id, and ends their claims. Unless it is
+	// Gone, an outcome is ignored if another sender has claimed the queue since. The result lists
+	// the queues that another transaction was changing: pass their outcomes again.
+	FinishPush(ctx context.Context, by PushSender, outcomes map[string]PushOutcome) (deferred []string, err error)
+	// ExpirePush deletes up to limit messages that were queued at or before a time, except from
+	// claimed queues, and returns their number.
+	ExpirePush(ctx context.Context, sos bool, queued presence.Millis, limit int) (int, error)
+}
+
+// PushSender identifies a sender of one kind of queue.
+type PushSender struct {
+	Sender int64 // unique among the senders, and not 0
+	SOS    bool
+}
+
+// PushClaim is a request for messages to send.
+type PushClaim struct {
+	PushSender
+	Now, Until presence.Millis // the claims last until Until
+	Limit      int
+	RetryLimit int            // a retry is claimed only while the call has claimed fewer messages
+	PerService int            // the limit for each PushSubscription.Service, including Running
+	Running    map[string]int // the sender's requests, by service
 }
 
 // PushTests lets users try their notifications.

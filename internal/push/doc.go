@@ -1,6 +1,6 @@
 // Package push keeps browsers' Web Push subscriptions and sends their messages (RFC 8030,
 // 8291 and 8292). The store queues a message in the transaction that causes its alert, and
-// one process sends for the whole cluster. See docs/push.md.
+// every process sends the messages that it claims. See docs/push.md.
 //
 // Invariants:
 //

@@ -5,8 +5,10 @@ import (
 	"database/sql"
 	"encoding/json"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,7 +17,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/presence"
@@ -37,17 +38,20 @@ type fixture struct {
 	log      strings.Builder // read only after Close
 }
 
-// flakyStore fails SettlePush a number of times.
+// flakyStore fails FinishPush a number of times, and then defers all outcomes a number of times.
 type flakyStore struct {
 	*sqlite.DB
-	failures atomic.Int32
+	failures, deferrals atomic.Int32
 }
 
-func (f *flakyStore) SettlePush(ctx context.Context, outcomes []store.PushOutcome) error {
-	if f.failures.Add(-1) >= 0 {
-		return store.ErrUnavailable
+func (f *flakyStore) FinishPush(ctx context.Context, by store.PushSender, outcomes map[string]store.PushOutcome) ([]string, error) {
+	switch {
+	case f.failures.Add(-1) >= 0:
+		return nil, store.ErrUnavailable
+	case f.deferrals.Add(-1) >= 0:
+		return slices.Collect(maps.Keys(outcomes)), nil
 	}
-	return f.DB.SettlePush(ctx, outcomes)
+	return f.DB.FinishPush(ctx, by, outcomes)
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -61,9 +65,8 @@ func newFixture(t *testing.T) *fixture {
 	f.clock.Store(1_760_000_000_000)
 	f.Service = Start(f.db, Config{
 		PrivateKey: key, Contact: "mailto:ops@example.com", Private: true,
-		Lead: func(_ string, job func(context.Context)) func() { return task.Start(context.Background(), job) },
-		Now:  func() time.Time { return time.UnixMilli(f.clock.Load()) },
-		Log:  slog.New(slog.NewTextHandler(&f.log, nil)),
+		Now: func() time.Time { return time.UnixMilli(f.clock.Load()) },
+		Log: slog.New(slog.NewTextHandler(&f.log, nil)),
 	})
 	t.Cleanup(func() {
 		f.Close()
@@ -76,7 +79,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// restart replaces the Service, as a restart or a new leader does.
+// restart replaces the Service, as a restart does.
 func (f *fixture) restart(change func(*Config)) {
 	f.Close()
 	cfg := f.cfg

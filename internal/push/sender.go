@@ -2,8 +2,11 @@ package push
 
 import (
 	"context"
+	"maps"
+	"math"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,6 +21,13 @@ const (
 	gatherFor    = 10 * time.Millisecond // so that responses share a transaction
 	storeTimeout = 5 * time.Second
 	firstRetry   = time.Second
+
+	// claimFor is the time for which the messages of a process that has died are delayed.
+	claimFor    = 10 * time.Second
+	extendEvery = claimFor / 4
+
+	expireEvery = 10 * time.Second
+	expireBatch = 500 // messages per transaction
 
 	// Limits on the concurrent requests of one sender. A subscription has at most one, so a
 	// user has at most presence.MaxPushSubscriptions.
@@ -55,6 +65,7 @@ type attempt struct {
 type sender struct {
 	*Service
 	queue
+	id       store.PushSender
 	client   *http.Client
 	requests sync.WaitGroup
 	done     chan attempt // has room for every slot
@@ -63,6 +74,7 @@ type sender struct {
 	busy     map[string]bool // by subscription
 	services map[string]int  // slots in use
 	finished []attempt
+	extended presence.Millis // when the claims were last extended
 }
 
 func newSender(s *Service, q queue) *sender {
@@ -71,7 +83,7 @@ func newSender(s *Service, q queue) *sender {
 		client.Transport = s.cfg.Transport
 	}
 	return &sender{
-		Service: s, queue: q, client: client,
+		Service: s, queue: q, client: client, id: store.PushSender{Sender: 1 + rand.Int64N(math.MaxInt64), SOS: q.sos},
 		done: make(chan attempt, slots), busy: map[string]bool{}, services: map[string]int{},
 	}
 }
@@ -95,7 +107,31 @@ func (s *sender) run(ctx context.Context) {
 	s.requests.Wait()
 	within, cancel := context.WithTimeout(context.WithoutCancel(ctx), task.ForcedExit/8)
 	defer cancel()
-	_ = s.settle(within) // otherwise the next leader repeats these messages
+	// If these fail, the claims expire and another sender repeats the messages.
+	_ = s.settle(within)
+	_ = s.extend(within, 0)
+}
+
+// expire deletes the messages whose lifetime has passed, wherever they are in their queues.
+func (s *sender) expire(ctx context.Context) {
+	for more := true; more; {
+		within, cancel := context.WithTimeout(ctx, storeTimeout)
+		n, err := s.store.ExpirePush(within, s.sos, s.now()-presence.Millis(s.lifetime.Milliseconds()), expireBatch)
+		cancel()
+		if err != nil && ctx.Err() == nil {
+			s.warn("push: the database failed; will retry", "err", err)
+		}
+		s.results.WithLabelValues(string(expired)).Add(float64(n))
+		more = n == expireBatch || task.Pause(ctx, expireEvery)
+	}
+}
+
+// extend sets the end of the sender's claims.
+func (s *sender) extend(ctx context.Context, until presence.Millis) error {
+	if len(s.busy) == 0 {
+		return nil
+	}
+	return s.store.ExtendPush(ctx, s.id, slices.Collect(maps.Keys(s.busy)), until)
 }
 
 // round stores the outcomes of finished attempts, and starts new ones in the free slots.
@@ -105,13 +141,22 @@ func (s *sender) round(ctx context.Context) error {
 	if err := s.settle(within); err != nil {
 		return err
 	}
-	// The result includes the messages that are being sent.
-	due, err := s.store.DuePush(within, store.PushQuery{SOS: s.sos, Now: s.now(), PerService: serviceSlots, Limit: 2 * slots})
+	claim := s.claim(s.now())
+	if claim.Now-s.extended >= presence.Millis(extendEvery.Milliseconds()) {
+		if err := s.extend(within, claim.Until); err != nil {
+			return err
+		}
+		s.extended = claim.Now
+	}
+	if claim.Limit == 0 {
+		return nil
+	}
+	due, err := s.store.ClaimPush(within, claim)
 	if err != nil {
 		return err
 	}
 	for _, m := range due {
-		if !s.hasSlot(&m) {
+		if s.busy[m.To.ID] { // its claim had ended during the request
 			continue
 		}
 		s.busy[m.To.ID] = true
@@ -126,12 +171,12 @@ func (s *sender) round(ctx context.Context) error {
 	return nil
 }
 
-func (s *sender) hasSlot(m *store.PushMessage) bool {
-	limit := slots
-	if m.Tries > 0 {
-		limit = retrySlots
+// claim returns the request that fills the free slots.
+func (s *sender) claim(now presence.Millis) store.PushClaim {
+	return store.PushClaim{
+		PushSender: s.id, Now: now, Until: now + presence.Millis(claimFor.Milliseconds()),
+		Limit: slots - len(s.busy), RetryLimit: retrySlots - len(s.busy), PerService: serviceSlots, Running: s.services,
 	}
-	return !s.busy[m.To.ID] && len(s.busy) < limit && s.services[m.To.Service] < serviceSlots
 }
 
 // try sends a message unless it is withheld or has expired.
@@ -160,21 +205,27 @@ func (s *sender) settle(ctx context.Context) error {
 	if len(s.finished) == 0 {
 		return nil
 	}
-	outcomes := make([]store.PushOutcome, len(s.finished))
-	for i, a := range s.finished {
-		outcomes[i] = store.PushOutcome{Message: a.message.ID, RetryAt: a.retryAt, Gone: a.result == gone}
+	outcomes := make(map[string]store.PushOutcome, len(s.finished))
+	for _, a := range s.finished {
+		outcomes[a.message.To.ID] = store.PushOutcome{Message: a.message.ID, RetryAt: a.retryAt, Gone: a.result == gone}
 	}
-	if err := s.store.SettlePush(ctx, outcomes); err != nil {
+	deferred, err := s.store.FinishPush(ctx, s.id, outcomes)
+	if err != nil {
 		return err
 	}
+	var left []attempt
 	for _, a := range s.finished {
 		to := &a.message.To
+		if slices.Contains(deferred, to.ID) {
+			left = append(left, a)
+			continue
+		}
 		delete(s.busy, to.ID)
 		if s.services[to.Service]--; s.services[to.Service] == 0 {
 			delete(s.services, to.Service)
 		}
 		s.results.WithLabelValues(string(a.result)).Inc()
 	}
-	s.finished = nil
+	s.finished = left
 	return nil
 }

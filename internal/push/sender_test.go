@@ -124,7 +124,7 @@ func TestP1_MessagesExpire(t *testing.T) {
 	require.Zero(t, b.Unread())
 }
 
-func TestP1_TheNextLeaderRepeatsAnInterruptedRequest(t *testing.T) {
+func TestP1_TheNextSenderRepeatsAnInterruptedRequest(t *testing.T) {
 	f := newFixture(t)
 	b := f.browser(f.remote, f.ann, hang)
 	f.enqueue(f.ann, sos(1))
@@ -137,9 +137,32 @@ func TestP1_ADatabaseOutageRepeatsNoMessage(t *testing.T) {
 	f := newFixture(t)
 	b := f.browser(f.remote, f.ann)
 	f.db.failures.Store(2)
+	f.db.deferrals.Store(2)
 	f.enqueue(f.ann, near(1))
 	f.enqueue(f.ann, near(2))
 	f.receives(b, 1, 2)
+}
+
+func TestP1_ABacklogExpiresBehindAPostponedMessage(t *testing.T) {
+	f := newFixture(t)
+	f.browser(f.remote, f.ann)
+	f.Close()
+	_, err := f.sql.ExecContext(t.Context(), `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?1)
+		INSERT INTO push_message (subscription, about, body, at, due) SELECT id, user, '{}', i, 2 * ?2 FROM push_subscription, n`, 2*expireBatch+1, f.now())
+	require.NoError(t, err)
+	f.restart(func(*Config) {})
+	f.await(expired, 2*expireBatch+1)
+	require.Zero(t, f.number("SELECT count(*) FROM push_queue"))
+}
+
+func TestP2_ARunningRequestKeepsItsClaim(t *testing.T) {
+	f := newFixture(t)
+	b := f.browser(f.remote, f.ann, hang)
+	f.enqueue(f.ann, near(1))
+	f.receives(b, 1)
+	f.advance(extendEvery)
+	until := int64(f.now()) + claimFor.Milliseconds()
+	require.Eventually(t, func() bool { return f.number("SELECT due FROM push_queue") == until }, time.Minute, 5*time.Millisecond)
 }
 
 func TestP2_AnSOSOvertakesAFailingMessage(t *testing.T) {
@@ -186,14 +209,11 @@ func TestP3_HangingEndpointsDelayNoOthers(t *testing.T) {
 
 func TestP3_RetriesLeaveSlotsFree(t *testing.T) {
 	s := newSender(&Service{}, sosQueue)
-	fill := func(tries int) int {
-		for s.hasSlot(&store.PushMessage{Tries: tries}) {
-			s.busy[fmt.Sprint(len(s.busy))] = true
-		}
-		return len(s.busy)
+	for i := range retrySlots {
+		s.busy[fmt.Sprint(i)] = true
 	}
-	require.Equal(t, retrySlots, fill(1))
-	require.Equal(t, slots, fill(0))
+	require.Zero(t, s.claim(0).RetryLimit)
+	require.Equal(t, slots-retrySlots, s.claim(0).Limit)
 }
 
 func TestP6_AnEndedFriendshipStopsRetries(t *testing.T) {

@@ -34,10 +34,8 @@ type Config struct {
 	Contact    string // a mailto: or https: URL; unless it is Reachable, PublicURL or the project's URL is used
 	PublicURL  string
 	Private    bool // allows endpoints with private addresses, and http
-	// Lead runs a job on one of the processes that share the store.
-	Lead func(name string, job func(context.Context)) (stop func())
-	Now  func() time.Time
-	Log  *slog.Logger
+	Now        func() time.Time
+	Log        *slog.Logger
 	// Transport carries all requests in place of the network; nil = the network.
 	Transport http.RoundTripper
 }
@@ -45,6 +43,7 @@ type Config struct {
 // Store is the part of the store that a Service needs.
 type Store interface {
 	store.Push
+	store.PushClaims
 	store.PushTests
 }
 
@@ -62,10 +61,8 @@ type Service struct {
 func Start(db Store, cfg Config) *Service {
 	s := &Service{cfg: cfg, store: db, publicKey: PublicKey(cfg.PrivateKey), results: newResults(), stop: func() {}}
 	if s.publicKey != "" {
-		s.stop = cfg.Lead("push", func(ctx context.Context) {
-			defer task.Start(ctx, newSender(s, sosQueue).run, newSender(s, ordinaryQueue).run)()
-			<-ctx.Done()
-		})
+		sos, ordinary := newSender(s, sosQueue), newSender(s, ordinaryQueue)
+		s.stop = task.Start(context.Background(), sos.run, ordinary.run, sos.expire, ordinary.expire)
 	}
 	return s
 }

@@ -49,6 +49,8 @@ func (s *session) opening(w sqlstore.Write) []string {
 		return append(begin, lock(shared, eraseKey), lock(exclusive, activityKey))
 	case sqlstore.OneUser:
 		return append(begin, lock(shared, eraseKey), lock(exclusive, firstUserKey+int(w.User%(1<<30))))
+	case sqlstore.Rows:
+		return begin
 	case sqlstore.Alerts:
 		return append(begin, lock(exclusive, outboxKey), lock(exclusive, accountsKey))
 	case sqlstore.Everything:

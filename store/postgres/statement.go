@@ -18,6 +18,8 @@ var dialect = sqlstore.Dialect{
 	Arrays:    true,
 
 	FriendColumns: true,
+
+	SkipLocked: " FOR UPDATE SKIP LOCKED",
 }
 
 // statement is a query of sqlstore in PostgreSQL's syntax.

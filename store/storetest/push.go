@@ -14,15 +14,18 @@ import (
 type PushDatabase interface {
 	store.Database
 	store.Push
+	store.PushClaims
 	store.Administration
 	EnqueuePush(viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis) error
 }
 
-// RunPush tests store.Push. Each call of open returns an empty database.
+// RunPush tests store.Push and store.PushClaims. Each call of open returns an empty database.
 func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 	for name, run := range map[string]func(*pushFixture){
 		"Message": testPushMessage, "Subscriptions": testPushSubscriptions, "Order": testPushOrder, "Turns": testPushTurns,
 		"Overflow": testPushOverflow, "Withheld": testPushWithheld, "Revocation": testPushRevocation, "Erasure": testPushErasure,
+		"Claims": testPushClaims, "DeadSender": testPushDeadSender, "Shares": testPushShares, "ClaimedOverflow": testPushClaimedOverflow,
+		"Expiry": testPushExpiry, "EarlierRelease": testPushEarlierRelease, "Concurrent": testPushConcurrent,
 	} {
 		t.Run(name, func(t *testing.T) {
 			db := open(t)
@@ -75,12 +78,10 @@ func (p *pushFixture) record(outcomes ...store.PushOutcome) {
 // drain deletes all due messages of one kind of queue, and returns them as "SUBSCRIPTION:TS".
 func (p *pushFixture) drain(sos bool) (all []string) {
 	p.t.Helper()
-	for due := p.due(sos, now); len(due) > 0; due = p.due(sos, now) {
-		var outcomes []store.PushOutcome
-		for _, m := range due {
-			all, outcomes = append(all, fmt.Sprint(m.To.ID, ":", int64(m.Alert.TS))), append(outcomes, store.PushOutcome{Message: m.ID})
-		}
-		p.record(outcomes...)
+	by := store.PushSender{Sender: 99, SOS: sos}
+	for due := p.claim(by, now); len(due) > 0; due = p.claim(by, now) {
+		all = append(all, describePush(due)...)
+		p.finish(by, 0, due...)
 	}
 	return all
 }
@@ -97,6 +98,7 @@ func testPushMessage(p *pushFixture) {
 	due := p.due(false, now-1000) // the sender's clock is behind
 	require.Len(t, due, 1)
 	require.Equal(t, store.PushMessage{ID: due[0].ID, To: subscription(p.ann, "a", ""), Alert: &want, UserName: "Bob", Queued: now}, due[0])
+	require.Equal(t, due, p.claim(sender1, now-1000))
 }
 
 func testPushSubscriptions(p *pushFixture) {
@@ -188,7 +190,7 @@ func testPushWithheld(p *pushFixture) {
 	require.NoError(t, p.db.Unsuspend(ctx, p.ann.ID))
 	require.False(t, p.due(true, now)[0].Withheld)
 	p.do(t, store.Block, p.bob.ID, p.ann.ID)
-	require.True(t, p.due(true, now)[0].Withheld)
+	require.True(t, p.claim(store.PushSender{Sender: 1, SOS: true}, now)[0].Withheld)
 }
 
 func testPushRevocation(p *pushFixture) {

@@ -36,6 +36,7 @@ type DB interface {
 	store.Logins
 	store.PlaceOffers
 	store.Push
+	store.PushClaims
 	store.PushTests
 	store.SOSCalls
 	store.SessionReader

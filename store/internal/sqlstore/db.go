@@ -56,6 +56,8 @@ type Dialect struct {
 	Arrays    bool   // it has PostgreSQL's arrays and unnest
 
 	FriendColumns bool // the database runs selectFriendColumns
+
+	SkipLocked string // ends a SELECT that locks its rows, and skips those that others have locked
 }
 
 // Lock names the transactions that must not overlap. A backend may exclude more:
@@ -72,6 +74,7 @@ const (
 	OneRow                 // no lock: one statement writes one row
 	LeaseRow               // OneRow that should not queue behind other work
 	Alerts                 // Accounts and Outbox together
+	Rows                   // no lock: a transaction that locks rows with Dialect.SkipLocked
 )
 
 // Write describes a writing transaction.

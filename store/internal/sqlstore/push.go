@@ -53,40 +53,44 @@ func (db *DB) PushOverflows() int64 { return db.pushOverflows.Load() }
 
 // DuePush implements store.Push.
 func (db *DB) DuePush(ctx context.Context, q store.PushQuery) (due []store.PushMessage, err error) {
-	var waiting bool
-	if err := db.backend.Poll(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM push_message WHERE sos = ? AND due <= ?)", q.SOS, int64(q.Now)).Scan(&waiting)
-	}); err != nil || !waiting {
-		return nil, err
-	}
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		due = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var m store.PushMessage
-			var body string
-			if err := rows.Scan(&m.ID, &body, &m.Queued, &m.Tries, &m.To.ID, &m.To.User, &m.To.Service,
-				&m.To.Endpoint, &m.To.P256DH, &m.To.Auth, &m.UserName, &m.Withheld); err != nil {
-				return err
-			}
-			alert, err := decodeAlert(body)
-			m.Alert, m.Withheld = alert, m.Withheld || err != nil // one damaged row must not stop all queues
-			due = append(due, m)
-			return nil
-		}, selectDuePush, q.SOS, int64(q.Now), q.PerService, q.Limit)
+		due, err = scanPush(ctx, tx, selectDuePush, q.SOS, int64(q.Now), q.PerService, q.Limit)
+		return err
 	})
 	return due, err
 }
 
 const selectDuePush = `WITH head AS (
 		SELECT m.id, row_number() OVER (PARTITION BY s.service ORDER BY m.tries, m.id) AS turn
-		FROM push_message m JOIN push_subscription s ON s.id = m.subscription
-		WHERE m.sos = ?1 AND m.due <= ?2
-			AND m.id = (SELECT min(id) FROM push_message WHERE subscription = m.subscription AND sos = ?1))
-	SELECT m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth,
-		coalesce((SELECT name FROM user WHERE id = m.about), ''),
-		m.about <> s.user AND NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = s.user AND f.friend = m.about AND u.suspended = 0)
-	FROM head JOIN push_message m ON m.id = head.id JOIN push_subscription s ON s.id = m.subscription
+		FROM push_queue q JOIN push_message m ON m.id = q.head JOIN push_subscription s ON s.id = m.subscription
+		WHERE q.sos = ?1 AND m.due <= ?2)
+	SELECT ` + pushColumns + ` FROM head JOIN push_message m ON m.id = head.id JOIN push_subscription s ON s.id = m.subscription
 	WHERE head.turn <= ?3 ORDER BY m.tries, head.turn, m.id LIMIT ?4`
+
+// pushColumns describes the message m for the subscription s.
+const pushColumns = `m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth,
+	coalesce((SELECT name FROM user WHERE id = m.about), ''),
+	m.about <> s.user AND NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = s.user AND f.friend = m.about AND u.suspended = 0)`
+
+// scanPush runs a query for pushColumns.
+func scanPush(ctx context.Context, q Queryer, query string, args ...any) (all []store.PushMessage, err error) {
+	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
+		var m store.PushMessage
+		var body string
+		if err := rows.Scan(&m.ID, &body, &m.Queued, &m.Tries, &m.To.ID, &m.To.User, &m.To.Service,
+			&m.To.Endpoint, &m.To.P256DH, &m.To.Auth, &m.UserName, &m.Withheld); err != nil {
+			return err
+		}
+		alert, err := decodeAlert(body)
+		m.Alert, m.Withheld = alert, m.Withheld || err != nil // one damaged row must not stop all queues
+		all = append(all, m)
+		return nil
+	}, query, args...)
+	return all, err
+}
+
+// postponePush applies the table batch to the messages that a following condition selects.
+const postponePush = "UPDATE push_message SET tries = tries + 1, due = (SELECT retry FROM batch WHERE message = push_message.id) WHERE "
 
 // SettlePush implements store.Push. It takes the Accounts lock, since deleting a subscription
 // during enqueuePush would violate a foreign key there.
@@ -103,7 +107,7 @@ func (db *DB) SettlePush(ctx context.Context, outcomes []store.PushOutcome) erro
 		for _, q := range [...]string{
 			"DELETE FROM push_subscription WHERE id " + db.among("SELECT subscription FROM push_message WHERE id "+db.among("SELECT message FROM batch WHERE gone = 1")),
 			"DELETE FROM push_message WHERE id " + db.among("SELECT message FROM batch WHERE retry = 0"),
-			"UPDATE push_message SET tries = tries + 1, due = (SELECT retry FROM batch WHERE message = push_message.id) WHERE id " + db.among("SELECT message FROM batch"),
+			postponePush + "id " + db.among("SELECT message FROM batch"),
 		} {
 			if _, err := tx.ExecContext(ctx, db.withBatch("message", "retry", "gone")+q, rows.json()); err != nil {
 				return err
