@@ -35,8 +35,8 @@ var (
 	ErrInUse    = errors.New("a node is connected to the target: stop it first")
 )
 
-// loadedTables omits lease and erasing, which describe work in progress. event precedes
-// webhook, or its trigger would count the waiting events a second time.
+// loadedTables omits lease and erasing, which describe work in progress, and push_queue, which a
+// trigger fills. event precedes webhook, or its trigger would count the waiting events a second time.
 var loadedTables = []string{
 	"user", "counter", "secret", "friendship", "request", "blocked", "kept", "barred", "place", "lookout", "meeting",
 	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device",

@@ -135,10 +135,12 @@ func (db *DB) trim(ctx context.Context, where string, args ...any) (trimmed bool
 	}); err != nil || last == 0 {
 		return false, err
 	}
-	err = db.backend.Write(ctx, Write{Lock: OneRow, Background: true, Unsynced: true}, func(ctx context.Context, tx Tx) error {
-		if _, err := tx.ExecContext(ctx, "DELETE FROM change_log WHERE number < ?", last); err != nil {
-			return err
-		}
+	w := Write{Lock: OneRow, Background: true, Unsynced: true}
+	const older = "change_log WHERE number < ?3"
+	if err := db.inBatches(ctx, w, older, "number", "DELETE FROM "+older, last); err != nil {
+		return false, err
+	}
+	err = db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, "UPDATE change_log SET body = NULL, revoked = NULL, erased = NULL WHERE number = ?", last)
 		return err
 	})

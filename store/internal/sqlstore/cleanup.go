@@ -1,18 +1,29 @@
 package sqlstore
 
-import "context"
+import (
+	"context"
+	"fmt"
+)
 
-// deleteBatch runs a statement in a transaction of its own, and returns the number of rows that it deleted.
-func (db *DB) deleteBatch(ctx context.Context, w Write, query string, args ...any) (int, error) {
-	var n int64
-	if err := db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
-		result, err := tx.ExecContext(ctx, query, args...)
-		if err == nil {
-			n, err = result.RowsAffected()
+// cleanupBatch is the number of rows that a cleanup changes in one transaction.
+const cleanupBatch = 1000
+
+// inBatches runs a statement on successive ranges of an indexed key, each in a transaction of its
+// own. rows is a table with a WHERE clause, over which the ranges are counted. The statement must
+// end in a WHERE clause. Both can use args, from ?3 on.
+func (db *DB) inBatches(ctx context.Context, w Write, rows, key, statement string, args ...any) error {
+	limit := fmt.Sprintf("SELECT coalesce((SELECT %s FROM %s AND %[1]s > ?1 ORDER BY %[1]s LIMIT 1 OFFSET %[3]d), ?2)", key, rows, cleanupBatch-1)
+	statement += fmt.Sprintf(" AND %s > ?1 AND %[1]s <= ?2", key)
+	for after, last := int64(-1), int64(0); after != end; after = last {
+		if err := db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
+			err := tx.QueryRowContext(ctx, limit, append([]any{after, end}, args...)...).Scan(&last)
+			if err == nil {
+				_, err = tx.ExecContext(ctx, statement, append([]any{after, last}, args...)...)
+			}
+			return err
+		}); err != nil {
+			return err
 		}
-		return err
-	}); err != nil {
-		return 0, err
 	}
-	return int(n), nil
+	return nil
 }

@@ -167,18 +167,17 @@ func (db *DB) releaseQueues(ctx context.Context, tx Tx, sos bool, done, retried 
 	for _, step := range [...]struct {
 		rows  batch
 		query string
-		args  []any
 	}{
-		{done, "DELETE FROM push_message WHERE " + messages, nil},
-		{done, "UPDATE push_queue SET sender = 0, due = 0 WHERE " + db.listedQueues(), []any{sos}},
-		{retried, postponePush + messages, nil},
+		{done, "DELETE FROM push_message WHERE " + messages},
+		{done, "UPDATE push_queue SET sender = 0, due = 0 WHERE " + db.listedQueues()},
+		{retried, postponePush + messages},
 		{retried, `UPDATE push_queue SET sender = 0, tries = tries + 1,
-			due = (SELECT retry FROM batch WHERE subscription = push_queue.subscription) WHERE ` + db.listedQueues(), []any{sos}},
+			due = (SELECT retry FROM batch WHERE subscription = push_queue.subscription) WHERE ` + db.listedQueues()},
 	} {
 		if len(step.rows) == 0 {
 			continue
 		}
-		if _, err := tx.ExecContext(ctx, db.withBatch("subscription TEXT", "message", "retry")+step.query, append([]any{step.rows.json()}, step.args...)...); err != nil {
+		if _, err := tx.ExecContext(ctx, db.withBatch("subscription TEXT", "message", "retry")+step.query, step.rows.json(), sos); err != nil {
 			return err
 		}
 	}
@@ -192,6 +191,15 @@ func (db *DB) ExpirePush(ctx context.Context, sos bool, queued presence.Millis, 
 		return 0, err
 	}
 	const unclaimed = "SELECT 1 FROM push_queue WHERE subscription = m.subscription AND sos + 0 = ?1 AND (sender = 0 OR due = 0)"
-	return db.deleteBatch(ctx, pushWrite, "DELETE FROM push_message WHERE id "+
-		db.among("SELECT id"+old+" AND EXISTS ("+unclaimed+db.dialect.SkipLocked+") ORDER BY at LIMIT ?3"+db.dialect.SkipLocked), sos, int64(queued), limit)
+	err = db.backend.Write(ctx, pushWrite, func(ctx context.Context, tx Tx) error {
+		return ScanAll(ctx, tx, func(*sql.Rows) error {
+			expired++
+			return nil
+		}, "DELETE FROM push_message WHERE id "+db.among("SELECT id"+old+" AND EXISTS ("+unclaimed+db.dialect.SkipLocked+
+			") ORDER BY at LIMIT ?3"+db.dialect.SkipLocked)+" RETURNING 1", sos, int64(queued), limit)
+	})
+	if err != nil {
+		return 0, err
+	}
+	return expired, nil
 }

@@ -66,21 +66,24 @@ func (db *DB) LookFrom(ctx context.Context, l store.Look) (from geo.Point, ok bo
 			return nil
 		}
 		from, ok = l.From, true
-		return noteLookout(ctx, tx, &l)
+		return db.noteLookout(ctx, tx, &l)
 	})
 	return from, ok, err
 }
 
-func noteLookout(ctx context.Context, tx Tx, l *store.Look) error {
-	if _, err := tx.ExecContext(ctx, "DELETE FROM lookout WHERE day < ?", l.Day-1); err != nil {
-		return err
-	}
+func (db *DB) noteLookout(ctx context.Context, tx Tx, l *store.Look) error {
 	if _, err := tx.ExecContext(ctx, "UPDATE lookout SET last = 0 WHERE user = ? AND last = 1", int64(l.User)); err != nil {
 		return err
 	}
-	_, err := tx.ExecContext(ctx, `INSERT INTO lookout (user, lat, lng, day, last) VALUES (?, ?, ?, ?, 1)
+	if _, err := tx.ExecContext(ctx, `INSERT INTO lookout (user, lat, lng, day, last) VALUES (?, ?, ?, ?, 1)
 		ON CONFLICT (user, lat, lng) DO UPDATE SET day = ?4, last = 1`,
-		int64(l.User), l.From.Lat, l.From.Lng, l.Day)
+		int64(l.User), l.From.Lat, l.From.Lng, l.Day); err != nil {
+		return err
+	}
+	// A look adds at most one row, so this keeps up. It comes last and skips locked rows, or two
+	// users could wait for each other's.
+	_, err := tx.ExecContext(ctx, "WITH expired AS MATERIALIZED (SELECT user, lat, lng FROM lookout WHERE day < ?1 ORDER BY day LIMIT ?2"+db.dialect.SkipLocked+
+		") DELETE FROM lookout WHERE user "+db.among("SELECT user FROM expired")+" AND (user, lat + 0, lng + 0) IN (SELECT * FROM expired)", l.Day-1, cleanupBatch)
 	return err
 }
 

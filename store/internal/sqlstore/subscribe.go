@@ -41,24 +41,21 @@ func (db *DB) webhookID(index int) (int64, error) {
 
 // Subscribe implements store.Events.
 func (db *DB) Subscribe(ctx context.Context, all []store.Webhook, now presence.Millis) error {
-	return db.subscribe(ctx, all, now, func(s subscriber) bool {
+	if err := db.RenewWebhooks(ctx, all, now); err != nil {
+		return err
+	}
+	return db.unsubscribe(ctx, func(s subscriber) bool {
 		return !slices.ContainsFunc(all, func(w store.Webhook) bool { return w.Name == s.Name })
 	})
 }
 
-// RenewWebhooks implements store.Subscriptions.
-func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presence.Millis) error {
-	return db.subscribe(ctx, all, now, func(subscriber) bool { return false })
-}
-
 // ExpireWebhooks implements store.Subscriptions.
 func (db *DB) ExpireWebhooks(ctx context.Context, before presence.Millis) error {
-	return db.backend.Write(ctx, Write{Lock: Outbox}, func(ctx context.Context, tx Tx) error {
-		return unsubscribe(ctx, tx, func(s subscriber) bool { return s.listed < before })
-	})
+	return db.unsubscribe(ctx, func(s subscriber) bool { return s.listed < before })
 }
 
-func (db *DB) subscribe(ctx context.Context, all []store.Webhook, now presence.Millis, drop func(subscriber) bool) error {
+// RenewWebhooks implements store.Subscriptions.
+func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presence.Millis) error {
 	ids := make([]int64, len(all))
 	return db.backend.Write(ctx, Write{Lock: Outbox, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
 		for i, w := range all {
@@ -68,30 +65,41 @@ func (db *DB) subscribe(ctx context.Context, all []store.Webhook, now presence.M
 				return err
 			}
 		}
-		return unsubscribe(ctx, tx, drop)
+		return nil
 	})
 }
 
+// retireWebhook stops a webhook's events and frees its name. The row stays until its events are
+// deleted, so that the next call of unsubscribe finishes an interrupted one.
+const retireWebhook = "UPDATE webhook SET name = 'retired ' || id, listed = -1, near = 0, gone = 0, alerts = 0, resync_user = NULL WHERE id = ?"
+
 // unsubscribe deletes the webhooks that drop selects, with their events.
-func unsubscribe(ctx context.Context, tx Tx, drop func(subscriber) bool) error {
-	all, err := subscribers(ctx, tx)
-	if err != nil {
-		return err
-	}
-	left := len(all)
-	for _, s := range all {
-		if !drop(s) {
-			continue
-		}
-		left--
-		for _, q := range [...]string{"DELETE FROM event WHERE webhook = ?", "DELETE FROM webhook WHERE id = ?"} {
-			if _, err := tx.ExecContext(ctx, q, s.id); err != nil {
-				return err
+func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error {
+	var all, retired []subscriber
+	err := db.backend.Write(ctx, Write{Lock: Outbox}, func(ctx context.Context, tx Tx) (err error) {
+		all, err = subscribers(ctx, tx)
+		for _, s := range all {
+			if err == nil && drop(s) {
+				retired = append(retired, s)
+				_, err = tx.ExecContext(ctx, retireWebhook, s.id)
 			}
 		}
+		return err
+	})
+	w := Write{Lock: Outbox, Background: true}
+	if err == nil && len(retired) == len(all) { // from now on nobody keeps it up to date
+		err = db.inBatches(ctx, w, "told WHERE near = 1", "user",
+			"UPDATE told SET near = 0, n = n + 1 WHERE near = 1 AND NOT EXISTS (SELECT 1 FROM webhook WHERE listed >= 0)")
 	}
-	if left == 0 { // from now on nobody keeps it up to date
-		_, err = tx.ExecContext(ctx, "UPDATE told SET near = 0, n = n + 1 WHERE near = 1")
+	for _, s := range retired {
+		if err == nil {
+			err = db.inBatches(ctx, w, "event WHERE true", "id", "DELETE FROM event WHERE webhook + 0 = ?3", s.id)
+		}
+		if err == nil {
+			err = db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
+				return Statement{Query: "DELETE FROM webhook WHERE id = ?", Args: []any{s.id}}.run(ctx, tx)
+			})
+		}
 	}
 	return err
 }
