@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/kith-nearby/kith/presence"
@@ -14,11 +15,19 @@ import (
 const affected = `history_bucket WHERE bucket = d."user" / 4096 AND day BETWEEN d.first_day AND d.last_day
 	AND archived < d.revision AND get_bit(users, d."user" % 4096) = 1`
 
+// available is true if an object has not failed and, unless $2 is true, nobody is writing it.
+const available = `failed IS NULL AND ($2 OR NOT EXISTS (
+	SELECT FROM history_upload u WHERE u.bucket = history_bucket.bucket AND u.day = history_bucket.day))`
+
 // dueBuckets lists some objects to write: both for deletions and for new packs, so that
 // neither waits for the other.
 const dueBuckets = `(SELECT o.* FROM (SELECT * FROM history_deletion ORDER BY revision) d,
-		LATERAL (SELECT day, bucket FROM ` + affected + ` AND failed IS NULL) o LIMIT 16)
-	UNION (SELECT day, bucket FROM history_bucket WHERE packed > archived AND day < $1 AND failed IS NULL ORDER BY day, bucket LIMIT 16)`
+		LATERAL (SELECT day, bucket, archived FROM ` + affected + ` AND ` + available + `) o LIMIT 16)
+	UNION (SELECT day, bucket, archived FROM history_bucket WHERE packed > archived AND day < $1 AND ` + available + ` ORDER BY day, bucket LIMIT 16)`
+
+// applied is true if the tombstone d hides nothing in any object or upload.
+const applied = `NOT EXISTS (SELECT FROM ` + affected + `) AND NOT EXISTS (
+	SELECT FROM history_upload WHERE bucket = d."user" / 4096 AND day BETWEEN d.first_day AND d.last_day)`
 
 // retryFailed releases some objects that failed before revision $1, the longest waiting first, and counts them.
 const retryFailed = `WITH rewrites AS (UPDATE history_bucket SET failed = NULL WHERE (bucket, day) IN (
@@ -83,10 +92,26 @@ func (db *DB) ArchiveHistory(ctx context.Context, progress Progress) error {
 		cmp.Or(a.failure, errors.New("another process is working on them")))
 }
 
+// AssistArchive writes due objects that no other process is writing, until there are none or one
+// fails. It leaves failed objects, abandoned uploads and all removal to ArchiveHistory.
+func (db *DB) AssistArchive(ctx context.Context, progress Progress) error {
+	h := db.history
+	if h.archive == nil {
+		return nil
+	}
+	a := archiver{h: h, open: h.firstOpenDay(), progress: progress, assists: true}
+	for {
+		if found, err := a.writeSome(ctx, false); err != nil || !found {
+			return err
+		}
+	}
+}
+
 // archiver is one pass over the pending work.
 type archiver struct {
 	h        *history
 	open     int64 // the first day that is not due
+	assists  bool  // it stops at a failure, whose cause may be this process
 	progress Progress
 	fixes    int
 	failures int
@@ -95,36 +120,78 @@ type archiver struct {
 
 // drain does all work that is not marked as failed.
 func (a *archiver) drain(ctx context.Context) error {
-	for h := a.h; ; {
+	for {
 		if err := a.removeGarbage(ctx); err != nil {
 			return err
 		}
-		var due []*rewrite
-		if err := h.move(ctx, func(t *tx) error {
-			var day, bucket int64
-			t.exec(cancelUploads("since < now() - interval '1 hour'"))
-			t.exec(`DELETE FROM history_deletion d WHERE NOT EXISTS (SELECT FROM ` + affected + `) AND NOT EXISTS (
-				SELECT FROM history_upload WHERE bucket = d."user" / 4096 AND day BETWEEN d.first_day AND d.last_day)`)
-			t.each(dueBuckets, args{a.open}, args{&day, &bucket}, func() error {
-				due = append(due, &rewrite{h: h, day: day, bucket: bucket})
-				return nil
-			})
-			return nil
-		}); err != nil || len(due) == 0 {
+		if err := a.h.removeRecords(ctx); err != nil {
 			return err
 		}
-		for _, r := range due {
-			if err := h.own(ctx); err != nil {
-				return err
-			}
-			if failure := r.run(ctx); failure == nil {
-				a.fixes += r.fixes
-			} else if err := a.skip(ctx, failure, "history_bucket", "bucket = $1 AND day = $2", r.bucket, r.day); err != nil {
-				return err
-			}
-			a.progress("archiving", a.fixes)
+		found, err := a.writeSome(ctx, false)
+		if err == nil && !found { // the writers of the remaining objects may have died
+			found, err = a.writeSome(ctx, true)
+		}
+		if err != nil || !found {
+			return err
 		}
 	}
+}
+
+// removeRecords cancels abandoned uploads and deletes applied tombstones. It searches without
+// the lock, which all writers of objects need.
+func (h *history) removeRecords(ctx context.Context) error {
+	for {
+		var users, revisions []int64
+		err := h.read(ctx, func(t *tx) error {
+			t.scan(`SELECT array_agg("user"), array_agg(revision) FROM (SELECT * FROM history_deletion d WHERE `+applied+` LIMIT $1) found`,
+				args{deleteStep}, &users, &revisions)
+			return nil
+		})
+		if err == nil {
+			err = h.move(ctx, func(t *tx) error {
+				t.exec(cancelUploads("since < now() - interval '1 hour'"))
+				t.exec(`DELETE FROM history_deletion d WHERE "user" = ANY ($1) AND revision + 0 = ANY ($2) AND `+applied, users, revisions)
+				return nil
+			})
+		}
+		if err != nil || len(users) < deleteStep {
+			return err
+		}
+	}
+}
+
+// writeSome writes a few objects, and reports whether any was due. With compete, it also
+// writes those that another process is writing; the first to finish cancels the other.
+func (a *archiver) writeSome(ctx context.Context, compete bool) (found bool, err error) {
+	var due []rewrite
+	if err := a.h.read(ctx, func(t *tx) error {
+		r := rewrite{h: a.h, competes: compete}
+		t.each(dueBuckets, args{a.open, compete}, args{&r.day, &r.bucket, &r.archived}, func() error {
+			due = append(due, r)
+			return nil
+		})
+		return nil
+	}); err != nil {
+		return false, err
+	}
+	for _, i := range rand.Perm(len(due)) { // other processes have similar lists
+		r := &due[i]
+		if err := a.h.own(ctx); err != nil {
+			return true, err
+		}
+		switch failure := r.run(ctx); {
+		case errors.Is(failure, errTaken):
+			return true, nil
+		case failure == nil:
+			a.fixes += r.fixes
+		default:
+			if err := a.skip(ctx, failure, "history_bucket", "bucket = $1 AND day = $2", r.bucket, r.day); err != nil || a.assists {
+				return true, cmp.Or(err, failure)
+			}
+		}
+		a.progress("archiving", a.fixes)
+	}
+	return len(due) > 0, nil
 }
 
 // skip marks an object as failed. It returns an error if the failure is not that object's alone.

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -20,6 +21,8 @@ import (
 type rewrite struct {
 	h           *history
 	day, bucket int64
+	archived    int64 // of the catalog's entry when it was found due
+	competes    bool  // with a running upload
 
 	key      string
 	revision int64
@@ -36,19 +39,29 @@ type rewrite struct {
 func (r *rewrite) firstUser() int64 { return r.bucket * bucketSize }
 func (r *rewrite) lastUser() int64  { return r.firstUser() + bucketSize - 1 }
 
+var errTaken = errors.New("another process has taken the object")
+
+// claimObject records an upload, which keeps other processes away from its object.
+const claimObject = `WITH claimed AS (INSERT INTO history_upload SELECT $1, bucket, day FROM history_bucket
+	WHERE bucket = $3 AND day = $4 AND archived = $5 AND ` + available + ` RETURNING 1) SELECT EXISTS (TABLE claimed)`
+
 func (r *rewrite) run(caller context.Context) error {
 	ctx, cancel := context.WithTimeout(caller, time.Hour)
 	defer cancel()
 	date := time.UnixMilli(int64(dayStart(r.day))).UTC().Format(time.DateOnly)
 	r.key = fmt.Sprintf("day=%s/bucket=%d/%s.parquet", date, r.bucket, rand.Text()[:16])
+	var claimed bool
 	err := r.h.move(ctx, func(t *tx) error {
-		t.exec("INSERT INTO history_upload VALUES ($1, $2, $3)", r.key, r.bucket, r.day)
+		t.scan(claimObject, args{r.key, r.competes, r.bucket, r.day, r.archived}, &claimed)
 		t.nextRevision(&r.revision)
 		t.readExpiry(&r.expiry)
 		t.readObjects(`SELECT key, size, archived, `+checksumsOfKey+`, $3::bigint AS first_user, $4::bigint AS last_user FROM history_bucket
 			WHERE bucket = $1 AND day = $2 AND key IS NOT NULL`, args{r.bucket, r.day, r.firstUser(), r.lastUser()}, &r.previous)
 		return nil
 	})
+	if err == nil && !claimed {
+		return errTaken
+	}
 	if err == nil {
 		err = r.upload(ctx)
 	}

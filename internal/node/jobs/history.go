@@ -51,9 +51,24 @@ func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.L
 		return tiers.PackHistory(ctx, false, p)
 	})))
 	if cfg.History.ArchiveURL != "" {
-		h.stops = append(h.stops, renew(tiers), e.Lead("history-archive", repeat(log, "archiving", tiers.ArchiveHistory)))
+		h.stops = append(h.stops, renew(tiers), archive(e, tiers, log))
 	}
 	return h, nil
+}
+
+// archive runs the archiving job while this process holds its lease, and otherwise assists the holder.
+func archive(e *Election, db *postgres.DB, log *slog.Logger) (stop func()) {
+	assist := func() func() { return task.Start(context.Background(), repeat(log, "archiving", db.AssistArchive)) }
+	stopAssisting := assist()
+	resign := e.Lead("history-archive", func(ctx context.Context) {
+		stopAssisting()
+		repeat(log, "archiving", db.ArchiveHistory)(ctx)
+		stopAssisting = assist()
+	})
+	return func() {
+		resign()
+		stopAssisting()
+	}
 }
 
 // Stop stops the jobs and releases their leases.
