@@ -128,7 +128,7 @@ var Folders = []Folder{
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions, and sends their messages",
 		May:  []string{"account", "internal/gateway/ports", "internal/task", "internal/throttle", "presence", "store", "webhook"},
-		Test: []string{"store/sqlite"},
+		Test: []string{"store/sqlite", "store/postgres"},
 	},
 	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
 	{
