@@ -14,9 +14,13 @@ import (
 type PushDatabase interface {
 	store.Database
 	store.Push
-	store.PushClaims
 	store.Administration
 	EnqueuePush(viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis) error
+}
+
+type claimsDatabase interface {
+	PushDatabase
+	store.PushClaims
 }
 
 // RunPush tests store.Push and store.PushClaims. Each call of open returns an empty database.
@@ -28,7 +32,8 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 		"Expiry": testPushExpiry, "EarlierRelease": testPushEarlierRelease, "Concurrent": testPushConcurrent,
 	} {
 		t.Run(name, func(t *testing.T) {
-			db := open(t)
+			db, ok := open(t).(claimsDatabase)
+			require.True(t, ok, "the database lacks store.PushClaims")
 			p := &pushFixture{fixture: &fixture{Store: db}, t: t, db: db}
 			p.ann, p.bob = p.user(t), p.user(t)
 			p.do(t, store.Befriend, p.ann.ID, p.bob.ID)
@@ -41,7 +46,7 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 type pushFixture struct {
 	*fixture
 	t        *testing.T
-	db       PushDatabase
+	db       claimsDatabase
 	ann, bob store.User
 }
 
