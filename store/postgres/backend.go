@@ -56,6 +56,8 @@ func (s *session) opening(w sqlstore.Write) []string {
 		return append(begin, lock(shared, eraseKey), lock(exclusive, firstUserKey+int(w.User%userKeys)))
 	case sqlstore.SomeUsers:
 		return append(append(begin, lock(shared, eraseKey)), s.db.lockUsers(w.Users)...)
+	case sqlstore.Rows:
+		return begin
 	case sqlstore.Alerts:
 		return append(begin, lock(exclusive, outboxKey), lock(exclusive, accountsKey))
 	case sqlstore.Everything:

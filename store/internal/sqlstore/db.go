@@ -56,6 +56,8 @@ type Dialect struct {
 	Arrays    bool   // it has PostgreSQL's arrays and unnest
 
 	FriendLists bool // it keeps a derived list of each user's friends
+
+	SkipLocked string // ends a SELECT that locks its rows, and skips those that others have locked
 }
 
 // Lock names the transactions that must not overlap. A backend may exclude more:
@@ -73,6 +75,7 @@ const (
 	LeaseRow               // OneRow that should not queue behind other work
 	Alerts                 // Accounts and Outbox together
 	SomeUsers              // OneUser for each of Write.Users, at most maxLockedUsers: last known positions
+	Rows                   // no lock: a transaction that locks rows with Dialect.SkipLocked
 )
 
 // maxLockedUsers is PostgreSQL's default for max_locks_per_transaction.
