@@ -12,10 +12,10 @@ type Webhook struct {
 	Near bool   // it wants to know who comes near
 	Gone bool   // it wants to know who is near no more
 
-	Alerts AlertEvents // the alerts that it wants
+	Alerts AlertEvents // the alerts and friendship events that it wants
 }
 
-// AlertEvents is a set of the alerts that webhooks can get. Its values are stored.
+// AlertEvents is a set of the alerts and friendship events that webhooks can get. Its values are stored.
 type AlertEvents uint8
 
 // The members of AlertEvents.
@@ -23,7 +23,13 @@ const (
 	ArrivalEvents AlertEvents = 1 << iota
 	DepartureEvents
 	SOSEvents
+	FriendshipStarts
+	FriendshipEnds
 )
+
+// MaxFriendshipEvents is how many friendship events wait for a webhook before a new one
+// replaces the older ones of its pair.
+const MaxFriendshipEvents = 1_000_000
 
 // AlertEventOf returns the member that an SOS, arrival or departure belongs to.
 func AlertEventOf(a *presence.Alert) AlertEvents {
@@ -48,6 +54,9 @@ type Event struct {
 	// Alert is set instead of Friend for an SOS, arrival or departure. N then rises with gaps,
 	// and Of.Friend only names the sequence in which the event is sent.
 	Alert *presence.Alert
+	// Friendship is FriendshipStarts or FriendshipEnds if User has started or ended a friendship
+	// with Friend. N then rises with gaps, and the ids in Of are in ascending order.
+	Friendship AlertEvents
 }
 
 // Near lists the friends who are near a user by what webhooks were told.

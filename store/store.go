@@ -138,6 +138,9 @@ const (
 	Separate           // Remove by the operator; only for stores with a ChangeLog
 )
 
+// ByOperator reports whether op is the operator's, not a user's.
+func (op Op) ByOperator() bool { return op == Befriend || op == Separate }
+
 // Asker is somebody who asked to be a user's friend.
 type Asker struct {
 	User     presence.PublicID

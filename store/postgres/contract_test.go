@@ -38,3 +38,7 @@ func TestContract(t *testing.T) {
 }
 
 func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, open(t, pgtest.URL(t), Options{})) }
+
+func TestFriendSyncContract(t *testing.T) {
+	storetest.RunFriendSync(t, open(t, pgtest.URL(t), Options{}))
+}

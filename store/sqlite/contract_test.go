@@ -70,3 +70,7 @@ func TestContract(t *testing.T) {
 }
 
 func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, openNew(t, Options{})) }
+
+func TestFriendSyncContract(t *testing.T) {
+	storetest.RunFriendSync(t, openNew(t, Options{}))
+}

@@ -31,6 +31,7 @@ type DB interface {
 	store.Geofences
 	store.HistoryDeleter
 	store.FriendPlaces
+	store.FriendSync
 	store.InviteRevoker
 	store.LastKnown
 	store.Logins

@@ -15,7 +15,7 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// logPage is how many entries Changes returns. The largest, an import's, has about 300 kB.
+// logPage is how many entries Changes returns. The largest, from ReplaceFriends, has about 2 MB.
 const logPage = 128
 
 // changeDecoder accepts the text that the store was given, and lists as long as it wrote them.

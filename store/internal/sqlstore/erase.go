@@ -11,13 +11,20 @@ import (
 
 // Erase implements store.Erasures. The same transaction adds the user to the table
 // erasing, from which the backend learns whose history to delete.
-func (db *DB) Erase(ctx context.Context, id presence.UserID) (e store.Erased, err error) {
+func (db *DB) Erase(ctx context.Context, id presence.UserID) (store.Erased, error) {
+	return db.erase(ctx, id, nil)
+}
+
+// erase runs after, unless it is nil, at the end of the transaction.
+func (db *DB) erase(ctx context.Context, id presence.UserID, after func(context.Context, *loggedTx) error) (e store.Erased, err error) {
 	err = db.logged(ctx, Write{Lock: Everything, Committed: func() { db.backend.UserErased(id) }}, func(ctx context.Context, tx *loggedTx) error {
 		if err := db.partForever(ctx, tx, id); err != nil {
 			return err
 		}
-		e, err = EraseIdentity(ctx, tx, id)
-		return err
+		if e, err = EraseIdentity(ctx, tx, id); err != nil || after == nil {
+			return err
+		}
+		return after(ctx, tx)
 	})
 	if err != nil {
 		return store.Erased{}, err

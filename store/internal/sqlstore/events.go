@@ -1,9 +1,11 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/hex"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -11,37 +13,50 @@ import (
 
 // Waiting implements store.Events.
 func (db *DB) Waiting(ctx context.Context, webhook, limit int) (events []store.Event, all int, err error) {
-	id, err := db.webhookID(webhook)
+	id, friendships, err := db.queues(webhook)
 	if err != nil {
 		return nil, 0, err
 	}
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		events = nil
-		if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(waiting), 0) FROM webhook WHERE id = ?", id).Scan(&all); err != nil || all == 0 {
+		if events, all, err = waitingIn(ctx, tx, id, limit); err != nil || friendships == 0 {
 			return err
 		}
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var e store.Event
-			var message []byte
-			var body string
-			t := &e.Of
-			err := rows.Scan(&e.Number, &message, &t.User, &t.Friend, &e.User, &e.Friend, &e.N, &t.Near, &t.Distance, &t.At, &e.Tries, &e.Due, &body)
-			if err == nil && body != "" {
+		more, n, err := waitingIn(ctx, tx, friendships, limit)
+		events, all = append(events, more...), all+n
+		slices.SortStableFunc(events, func(a, b store.Event) int { return cmp.Compare(a.Due, b.Due) })
+		events = events[:min(len(events), limit)]
+		return err
+	})
+	return events, all, err
+}
+
+func waitingIn(ctx context.Context, tx Tx, queue int64, limit int) (events []store.Event, all int, err error) {
+	if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(waiting), 0) FROM webhook WHERE id = ?", queue).Scan(&all); err != nil || all == 0 {
+		return nil, 0, err
+	}
+	err = ScanAll(ctx, tx, func(rows *sql.Rows) error {
+		var e store.Event
+		var message []byte
+		var body string
+		t := &e.Of
+		err := rows.Scan(&e.Number, &message, &t.User, &t.Friend, &e.User, &e.Friend, &e.N, &t.Near, &t.Distance, &t.At, &e.Tries, &e.Due, &body)
+		if err == nil && body != "" {
+			if e.Friendship = friendshipEventOf(body); e.Friendship == 0 {
 				e.Alert, err = decodeAlert(body)
 			}
-			e.Message = "evt_" + hex.EncodeToString(message)
-			events = append(events, e)
-			return err
-		}, `SELECT id, message, user, friend, user_name, friend_name, n, near, distance, at, tries, due, body
-			FROM event WHERE webhook = ? AND due IS NOT NULL ORDER BY due, id LIMIT ?`, id, limit)
-	})
+		}
+		e.Message = "evt_" + hex.EncodeToString(message)
+		events = append(events, e)
+		return err
+	}, `SELECT id, message, user, friend, user_name, friend_name, n, near, distance, at, tries, due, body
+		FROM event WHERE webhook = ? AND due IS NOT NULL ORDER BY due, id LIMIT ?`, queue, limit)
 	return events, all, err
 }
 
 // Settle implements store.Events. It does not wait for the disk: after a loss of power
 // a webhook may get again what it has taken.
 func (db *DB) Settle(ctx context.Context, webhook int, over, refused []store.Event) error {
-	id, err := db.webhookID(webhook)
+	id, friendships, err := db.queues(webhook)
 	if err != nil {
 		return err
 	}
@@ -60,8 +75,11 @@ func (db *DB) Settle(ctx context.Context, webhook int, over, refused []store.Eve
 	}
 	if len(done) > 0 {
 		with, arg := db.withRows(done, "id", "user", "friend")
-		all = append(all, Statement{Args: []any{arg}, Query: with + "DELETE FROM event WHERE " + listed},
-			Statement{Args: []any{arg, id}, Query: with + "UPDATE event SET due = at WHERE due IS NULL AND id " + db.among("SELECT "+firstEvent+" FROM batch")})
+		release := with + "UPDATE event SET due = at WHERE due IS NULL AND id " + db.among("SELECT "+firstEvent+" FROM batch")
+		all = append(all, Statement{Args: []any{arg}, Query: with + "DELETE FROM event WHERE " + listed}, Statement{Args: []any{arg, id}, Query: release})
+		if slices.ContainsFunc(over, func(e store.Event) bool { return e.Friendship != 0 }) {
+			all = append(all, Statement{Args: []any{arg, friendships}, Query: release})
+		}
 	}
 	return db.backend.Write(ctx, Write{Lock: Outbox, Background: true, Unsynced: true}, func(ctx context.Context, tx Tx) error {
 		for _, s := range all {
@@ -122,7 +140,7 @@ func (db *DB) partForever(ctx context.Context, tx Tx, id presence.UserID) error 
 	}
 	for _, q := range [...]string{
 		"UPDATE counter SET value = erased.n FROM (SELECT max(t.n) + 1 AS n" + pairs + ") erased WHERE name = 'told' AND value < erased.n",
-		"DELETE FROM event WHERE id <= ?2 AND (user, friend) IN (SELECT t.user, t.friend" + pairs + ")",
+		"DELETE FROM event WHERE id <= ?2 AND body = '' AND (user, friend) IN (SELECT t.user, t.friend" + pairs + ")",
 		"DELETE FROM event WHERE user = ?1 AND friend IN (0, ?1)", // alerts
 		"DELETE FROM told WHERE (user, friend) IN (SELECT t.user, t.friend" + pairs + ")",
 	} {

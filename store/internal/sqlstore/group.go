@@ -25,10 +25,18 @@ type member struct {
 	reads     []Statement
 	do        func(context.Context, *loggedTx) error
 	committed func() // as Write.Committed; may be nil
+	outbox    bool   // it queues webhook events, and so needs the Outbox lock too
 
 	ctx  context.Context
 	err  error
 	done chan struct{}
+}
+
+func (m *member) lock() Lock {
+	if m.outbox {
+		return Alerts
+	}
+	return Accounts
 }
 
 // groups commits concurrent account changes together. It has no goroutine: one caller at a
@@ -41,6 +49,7 @@ type groups struct {
 }
 
 // take removes from the queue the given member, and the oldest others up to limit in all.
+// It stops at a member that needs a lock which m does not.
 func (g *groups) take(m *member, limit int) []*member {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -50,6 +59,9 @@ func (g *groups) take(m *member, limit int) []*member {
 	}
 	g.queue = slices.Delete(g.queue, i, i+1)
 	n := min(limit-1, len(g.queue))
+	if i := slices.IndexFunc(g.queue[:n], func(other *member) bool { return other.outbox && !m.outbox }); i >= 0 {
+		n = i
+	}
 	taken := append([]*member{m}, g.queue[:n]...)
 	g.queue = slices.Delete(g.queue, 0, n)
 	return taken
@@ -122,7 +134,7 @@ func (db *DB) lead(first *member) {
 			}
 		}
 	}
-	err := db.logged(ctx, Write{Lock: Accounts, Committed: committed}, func(ctx context.Context, tx *loggedTx) error {
+	err := db.logged(ctx, Write{Lock: first.lock(), Committed: committed}, func(ctx context.Context, tx *loggedTx) error {
 		if callers.Add(1) == 1 {
 			return context.Canceled
 		}

@@ -105,7 +105,9 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 		return store.Outcome{}, store.ErrSelf
 	}
 	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
-	if err := db.submit(ctx, p.member(op, &out)); err != nil {
+	m := p.member(op, &out)
+	m.outbox = !op.ByOperator() && db.reportsFriendships()
+	if err := db.submit(ctx, m); err != nil {
 		return store.Outcome{}, err
 	}
 	if !p.exists(op) { // an Unblock, which was carried out
@@ -129,6 +131,9 @@ func (p *pair) member(op store.Op, out *store.Outcome) *member {
 		queued := len(tx.pending)
 		if *out, err = p.apply(op); err == nil && (out.Became || len(tx.pending) > queued) {
 			logChange(tx, store.Change{Pair: &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: *out}})
+			if m.outbox {
+				p.publish(out)
+			}
 		}
 		return err
 	}

@@ -30,25 +30,26 @@ func subscribers(ctx context.Context, q Queryer) (all []subscriber, err error) {
 	return all, err
 }
 
-// webhookID returns the row of the webhook at an index of this process's list.
-func (db *DB) webhookID(index int) (int64, error) {
+// queues returns the rows of the webhook at an index of this process's list; see queuesOf.
+func (db *DB) queues(index int) (main, friendships int64, err error) {
 	ids := db.webhooks.Load()
-	if ids == nil || index < 0 || index >= len(*ids) {
-		return 0, fmt.Errorf("store: unknown webhook number %d", index)
+	if ids == nil || index < 0 || index >= len(*ids)/queuesPerWebhook {
+		return 0, 0, fmt.Errorf("store: unknown webhook number %d", index)
 	}
-	return (*ids)[index], nil
+	return (*ids)[queuesPerWebhook*index], (*ids)[queuesPerWebhook*index+1], nil
 }
 
 // Subscribe implements store.Events.
 func (db *DB) Subscribe(ctx context.Context, all []store.Webhook, now presence.Millis) error {
-	return db.subscribe(ctx, all, now, func(s subscriber) bool {
-		return !slices.ContainsFunc(all, func(w store.Webhook) bool { return w.Name == s.Name })
+	rows := queuesOf(all)
+	return db.subscribe(ctx, rows, now, func(s subscriber) bool {
+		return !slices.ContainsFunc(rows, func(w store.Webhook) bool { return w.Name == s.Name })
 	})
 }
 
 // RenewWebhooks implements store.Subscriptions.
 func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presence.Millis) error {
-	return db.subscribe(ctx, all, now, func(subscriber) bool { return false })
+	return db.subscribe(ctx, queuesOf(all), now, func(subscriber) bool { return false })
 }
 
 // ExpireWebhooks implements store.Subscriptions.
@@ -62,6 +63,9 @@ func (db *DB) subscribe(ctx context.Context, all []store.Webhook, now presence.M
 	ids := make([]int64, len(all))
 	return db.backend.Write(ctx, Write{Lock: Outbox, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
 		for i, w := range all {
+			if i%queuesPerWebhook != 0 && w.Name == "" {
+				continue
+			}
 			if err := tx.QueryRowContext(ctx, `INSERT INTO webhook (name, near, gone, listed, resync_at, alerts) VALUES (?1, ?2, ?3, ?4, ?4, ?5)
 				ON CONFLICT (name) DO UPDATE SET near = ?2, gone = ?3, alerts = ?5, listed = `+greatest("webhook.listed", "?4")+` RETURNING id`,
 				w.Name, w.Near, w.Gone, int64(now), int64(w.Alerts)).Scan(&ids[i]); err != nil {

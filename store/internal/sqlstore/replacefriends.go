@@ -1,0 +1,172 @@
+package sqlstore
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// ReplaceFriends implements store.FriendSync.
+func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friends []presence.PublicID) (store.Replacement, error) {
+	if len(friends) > store.MaxFriends {
+		return store.Replacement{}, store.ErrTooMany
+	}
+	if slices.Contains(friends, user) {
+		return store.Replacement{}, store.ErrSelf
+	}
+	var r replacer
+	err := db.logged(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx *loggedTx) error {
+		u, err := byPublic(ctx, tx, user)
+		if err != nil {
+			return err
+		}
+		r = replacer{ctx: ctx, tx: tx, user: u.Ref()}
+		return r.replace(friends)
+	})
+	if err != nil {
+		return store.Replacement{}, err
+	}
+	return r.Replacement, nil
+}
+
+// replacer is the transaction of ReplaceFriends. It writes the table friendship with at most
+// three statements, however long the list is.
+type replacer struct {
+	store.Replacement
+	ctx  context.Context
+	tx   *loggedTx
+	user store.UserRef
+}
+
+func (r *replacer) replace(friends []presence.PublicID) (err error) {
+	if r.tx.rev, err = lastRev(r.ctx, r.tx); err != nil {
+		return err
+	}
+	surplus, err := r.current()
+	if err != nil {
+		return err
+	}
+	var missing []presence.PublicID
+	seen := make(map[presence.PublicID]bool, len(friends))
+	for _, name := range friends {
+		if surplus[name] == nil && !seen[name] {
+			missing = append(missing, name)
+		}
+		seen[name] = true
+		delete(surplus, name)
+	}
+	r.remove(surplus)
+	if err := r.add(missing); err != nil || r.Added+r.Removed == 0 {
+		return err
+	}
+	r.tx.queueRows()
+	r.tx.later("UPDATE counter SET value = ? WHERE name = 'rev'", int64(r.tx.rev))
+	r.tx.changes = r.Changes
+	return nil
+}
+
+func (r *replacer) current() (map[presence.PublicID]*presence.Friendship, error) {
+	all := map[presence.PublicID]*presence.Friendship{}
+	return all, ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
+		f := new(presence.Friendship)
+		err := rows.Scan(friendshipFields(f)...)
+		all[f.Public] = f
+		return err
+	}, `SELECT friend, (SELECT public FROM user WHERE id = f.friend), mode, until, then_mode, their_mode, their_until, their_then, rev
+		FROM friendship f WHERE f.user = ?`, int64(r.user.ID))
+}
+
+// remove is pair.end for many friends.
+func (r *replacer) remove(friends map[presence.PublicID]*presence.Friendship) {
+	var ids batch
+	for _, f := range friends {
+		ids.add(int64(f.Friend))
+		r.tx.keep(r.user.ID, f.Friend, f.Mine)
+		r.tx.keep(f.Friend, r.user.ID, f.Theirs)
+		other, rev := store.UserRef{ID: f.Friend, Public: f.Public}, r.tx.nextRev()
+		r.log(store.Separate, other, store.Outcome{
+			Ended: true, Was: presence.Friends, Is: presence.Unrelated, BackWas: presence.Friends, BackIs: presence.Unrelated,
+			A: endedWith(other, rev), B: endedWith(r.user, rev),
+		})
+	}
+	if r.Removed = len(ids); r.Removed == 0 {
+		return
+	}
+	list, listed := ids.json(), " "+r.tx.db.among("SELECT id FROM batch")
+	for _, t := range [...]struct{ table, other string }{{"friendship", "friend"}, {"place_offer", "sender"}, {"alert_choice", "friend"}} {
+		from := r.tx.db.withBatch("id") + "DELETE FROM " + t.table + " WHERE "
+		r.tx.later(from+"user = ?2 AND "+t.other+listed, list, int64(r.user.ID))
+		r.tx.later(from+t.other+" = ?2 AND user"+listed, list, int64(r.user.ID))
+	}
+}
+
+func (r *replacer) add(names []presence.PublicID) error {
+	candidates, err := r.candidates(names)
+	if err != nil {
+		return err
+	}
+	var plain []store.ImportedPair
+	for _, name := range names {
+		p := candidates[name]
+		if p == nil {
+			r.Skipped = append(r.Skipped, name)
+			continue
+		}
+		unrelated := p.asked+p.wasAsked == 0 && p.prospect.kept == [2]presence.Share{}
+		out, err := p.apply(store.Befriend)
+		switch {
+		case errors.Is(err, store.ErrBlocked), errors.Is(err, store.ErrTooMany):
+			r.Skipped = append(r.Skipped, name)
+			continue
+		case err != nil:
+			return err
+		case unrelated:
+			plain = append(plain, store.ImportedPair{p.a, p.b})
+		default:
+			r.log(store.Befriend, p.b, out)
+		}
+		r.Added++
+	}
+	if plain != nil {
+		r.Changes = append(r.Changes, store.Change{Imported: plain})
+	}
+	return nil
+}
+
+// candidates is pair.read and pair.readProspect for many users, none of whom is a friend.
+// It does not count the user's own friends, which the length of the list bounds.
+func (r *replacer) candidates(names []presence.PublicID) (map[presence.PublicID]*pair, error) {
+	var list batch
+	for _, name := range names {
+		list.add(string(name))
+	}
+	kept := func(where string) (columns string) {
+		for _, c := range [...]string{"mode", "until", "then_mode"} {
+			columns += ", coalesce((SELECT " + c + " FROM kept WHERE " + where + "), 0)"
+		}
+		return columns
+	}
+	all := make(map[presence.PublicID]*pair, len(names))
+	return all, ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
+		p := &pair{ctx: r.ctx, tx: r.tx, a: r.user, prospect: new(prospect)}
+		a, b := &p.prospect.kept[0], &p.prospect.kept[1]
+		err := rows.Scan(&p.b.ID, &p.b.Public, &p.prospect.friends[1], &p.asked, &p.wasAsked, &p.blocks, &p.blocked,
+			&a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then)
+		all[p.b.Public] = p
+		return err
+	}, r.tx.db.withBatch("name TEXT")+`, known AS MATERIALIZED (SELECT name, (SELECT id FROM user WHERE public = batch.name) AS b FROM batch)
+		SELECT b, name, (SELECT count(*) FROM friendship WHERE user = b),
+		coalesce((SELECT 1 + stranger FROM request WHERE asker = ?2 AND asked = b), 0),
+		coalesce((SELECT 1 + stranger FROM request WHERE asker = b AND asked = ?2), 0),
+		coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = b), 0),
+		coalesce((SELECT 1 + stranger FROM blocked WHERE user = b AND other = ?2), 0)`+
+		kept("user = ?2 AND friend = b")+kept("user = b AND friend = ?2")+" FROM known WHERE b IS NOT NULL", list.json(), int64(r.user.ID))
+}
+
+func (r *replacer) log(op store.Op, other store.UserRef, out store.Outcome) {
+	r.Changes = append(r.Changes, store.Change{Pair: &store.PairChange{Op: op, A: r.user, B: other, Outcome: out}})
+}
