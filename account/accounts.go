@@ -33,6 +33,8 @@ type Accounts struct {
 	Now        func() time.Time
 	Grace      time.Duration // how long a user who has hung up may come back
 	Mutual     bool          // a user who hides from a friend does not see the friend either
+	// NoClientFriends refuses the requests and acceptances of clients.
+	NoClientFriends bool
 	// Inspect asks a user's actor for its state; closely adds devices and friends. here
 	// is false if the user has no actor.
 	Inspect func(ctx context.Context, id presence.UserID, closely bool) (s user.Snapshot, here bool, err error)
@@ -94,6 +96,9 @@ func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op ports.Fr
 	if !ok {
 		return fmt.Errorf("unknown friend operation %.16q", string(op))
 	}
+	if err := a.permits(do); err != nil {
+		return err
+	}
 	them, err := a.lookUp(ctx, other)
 	if err != nil {
 		return GatewayError(err)
@@ -107,6 +112,14 @@ func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op ports.Fr
 		return nil // the answer must not tell whether a user exists
 	}
 	return err
+}
+
+// permits refuses the operations by which a client makes a friendship, if only the backend may.
+func (a *Accounts) permits(do store.Op) error {
+	if a.NoClientFriends && (do == store.Request || do == store.Accept || do == store.Greet) {
+		return ports.ErrBackendFriends
+	}
+	return nil
 }
 
 // friend carries out an operation and gives the other user notice of it.

@@ -11,7 +11,10 @@ import (
 
 // publish makes a change that this node has committed take effect.
 func (a *Accounts) publish(ctx context.Context, c *store.Change) error {
-	messages := a.messages(c, &a.requests)
+	return a.deliver(ctx, c, a.messages(c, &a.requests))
+}
+
+func (a *Accounts) deliver(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
 	if a.Committed != nil {
 		return GatewayError(a.Committed(ctx, c, messages))
 	}

@@ -53,13 +53,16 @@ func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.
 // list shown now. If one of them has blocked the user since the last tick, or was erased,
 // the answer is the same as for one who has turned it off.
 func (s Strangers) Greet(ctx context.Context, user presence.UserID, op ports.FriendOp, id presence.StrangerID) error {
-	l, err := s.Around(ctx, user)
-	if err != nil {
-		return err
-	}
 	do := store.Greet
 	if op == ports.OpBlock {
 		do = store.Shun
+	}
+	if err := s.permits(do); err != nil {
+		return err
+	}
+	l, err := s.Around(ctx, user)
+	if err != nil {
+		return err
 	}
 	for i := range l.Near {
 		if l.Near[i].ID != id {

@@ -263,7 +263,8 @@ components:
       summary: Something about another user
       description: |
         Answered by `ok`. `remove` and `unblock` are answered so of any `user`, also of one who
-        does not exist. 100 at once, then one each 6 seconds.
+        does not exist. 100 at once, then one each 6 seconds. With `auth.client_friends: false`,
+        `request` and `accept` get `forbidden`.
       payload:
         type: object
         required: [type, op, user]
@@ -278,6 +279,7 @@ components:
       description: |
         Of somebody whom the last `strangers` messages have shown. Answered by `ok`. A
         friendship that begins so shares `area` both ways until each of the two changes it.
+        With `auth.client_friends: false`, `request` gets `forbidden`.
       payload:
         type: object
         required: [type, op, stranger]

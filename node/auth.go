@@ -20,10 +20,17 @@ func newAuth(cfg *config.Config, log *slog.Logger) (*edge.Auth, error) {
 	if err := cfg.ValidateServe(); err != nil {
 		return nil, err
 	}
-	return edge.NewAuth(edge.AuthConfig{
+	auth, err := edge.NewAuth(edge.AuthConfig{
 		HS256Secret: cfg.Auth.HS256Secret.Reveal(), OldSecrets: reveal(cfg.Auth.OldSecrets), APIKeys: reveal(cfg.Auth.APIKeys),
 		Audience: cfg.Auth.Audience, Issuer: cfg.Auth.Issuer, JWKSURL: cfg.Auth.JWKSURL, Log: log,
 	})
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range cfg.Auth.ScopedKeys {
+		auth = auth.WithScopedKey(k.Key.Reveal(), edge.ScopesNamed(k.Scopes...))
+	}
+	return auth, nil
 }
 
 // userStored is for edge.Auth.WithStoredUsers. If the database fails it returns true,

@@ -33,6 +33,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 		Rooms: n.rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.alerts, Choices: n.alerts, Push: n.pushPort(),
 		Live: actorsOf, Views: n.views, Accounts: n.accounts, Operator: n.accounts,
 		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, Phones: n.trackers,
+		FriendLists:    account.FriendLists{Accounts: n.accounts, Store: n.store},
 		Administration: account.Administration{Accounts: n.accounts, Store: n.store},
 		Histories:      histories{n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
 	}, n.auth, sockets, n.log, n.metrics)

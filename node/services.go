@@ -42,10 +42,10 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 	n.accounts = &account.Accounts{
 		Store: n.store, Names: n.common.names, AutoCreate: n.cfg.Auth.AutoCreate, Mutual: n.cfg.Presence.Mutual, Grace: n.cfg.Presence.OfflineGrace,
 		Tell: n.host.Send, TellRooms: func(m actors.Message) { n.host.Send(actors.AllRooms, m) }, Now: n.now,
-		InspectAll: n.views.InspectAll, InspectUsers: n.views.InspectUsers, Inspect: n.views.Inspect,
+		InspectAll: n.views.InspectAll, InspectUsers: n.views.InspectUsers, Inspect: n.views.Inspect, NoClientFriends: !n.cfg.Auth.AllowsClientFriends(),
 	}
 	n.changes = &changes.Applier{
-		Log: n.common.changes, Store: n.store, Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys,
+		Log: n.common.changes, Store: n.store, Host: n.host, Hub: n.hub, Accounts: n.accounts, Keys: n.keys, Queued: n.common.webhooks.Wake,
 		Stopped: n.trackers.Stopped, Alerts: n.alerts.Recorder, Now: n.now, Others: changes.Alone{Pace: n.cfg.Presence.FixInterval},
 	}
 	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}

@@ -9,7 +9,8 @@
 // told is compared with the users' views: that finds what a crash has left, or what was
 // lost.
 //
-// Arrivals, departures and SOS calls share that queue; store.Alerts adds them.
+// Arrivals, departures and SOS calls share that queue; store.Alerts adds them. The store
+// adds friendship events in the transaction that changes the friendship.
 //
 // Invariants:
 //

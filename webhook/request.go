@@ -29,6 +29,12 @@ func body(e *store.Event) []byte {
 	if e.Alert != nil {
 		return alertBody(e)
 	}
+	if e.Friendship != 0 {
+		text, _ := json.Marshal(wire.FriendshipEvent{ // cannot fail: text and numbers
+			Type: alertTypes[e.Friendship], Timestamp: isoTime(e.Of.At), Data: wire.FriendshipData{User: e.User, Friend: e.Friend, N: e.N},
+		})
+		return text
+	}
 	b := wire.Event{
 		Type:      wire.FriendGone,
 		Timestamp: isoTime(e.Of.At),
@@ -48,6 +54,7 @@ func isoTime(at presence.Millis) string {
 
 var alertTypes = map[store.AlertEvents]string{
 	store.ArrivalEvents: wire.PlaceArrived, store.DepartureEvents: wire.PlaceLeft, store.SOSEvents: wire.UserSOS,
+	store.FriendshipStarts: wire.FriendshipStarted, store.FriendshipEnds: wire.FriendshipEnded,
 }
 
 func alertBody(e *store.Event) []byte {

@@ -10,10 +10,13 @@ const (
 	PlaceArrived = "place.arrived"
 	PlaceLeft    = "place.left"
 	UserSOS      = "user.sos"
+
+	FriendshipStarted = "friendship.started"
+	FriendshipEnded   = "friendship.ended"
 )
 
 // Events lists the types of events.
-var Events = []string{FriendNear, FriendGone, PlaceArrived, PlaceLeft, UserSOS}
+var Events = []string{FriendNear, FriendGone, PlaceArrived, PlaceLeft, UserSOS, FriendshipStarted, FriendshipEnded}
 
 // Event is what a webhook is sent: the form that Standard Webhooks 1.0 advises.
 type Event struct {
@@ -44,4 +47,18 @@ type AlertData struct {
 	Place presence.PlaceID  `json:"place,omitempty" example:"home" doc:"The id of the place; not in user.sos"`
 	Name  string            `json:"name,omitempty" example:"Home" doc:"The name of the place; not in user.sos"`
 	On    *bool             `json:"on,omitempty" doc:"Whether the SOS has begun or ended; only in user.sos"`
+}
+
+// FriendshipEvent is sent to a webhook when a user starts or ends a friendship.
+type FriendshipEvent struct {
+	Type      string         `json:"type" enum:"friendship.started,friendship.ended"`
+	Timestamp string         `json:"timestamp" format:"date-time" example:"2026-12-18T19:04:05.678Z" doc:"When it happened, in UTC"`
+	Data      FriendshipData `json:"data"`
+}
+
+// FriendshipData is the content of a FriendshipEvent.
+type FriendshipData struct {
+	User   presence.PublicID `json:"user" example:"ann" doc:"The user who made the change"`
+	Friend presence.PublicID `json:"friend" example:"bob" doc:"The other user"`
+	N      uint64            `json:"n" doc:"Rises, with gaps, with each friendship event of the two, whichever of them is user"`
 }

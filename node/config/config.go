@@ -69,7 +69,14 @@ type Auth struct {
 	APIKeys []Secret `koanf:"api_keys"`
 	// AutoCreate makes a user with a valid token at the first connect.
 	AutoCreate bool `koanf:"auto_create"`
+	// ScopedKeys are API keys with limited rights.
+	ScopedKeys []ScopedKey `koanf:"scoped_keys"`
+	// ClientFriends lets clients request and accept friendships; nil = true.
+	ClientFriends *bool `koanf:"client_friends"`
 }
+
+// AllowsClientFriends reports whether clients may request and accept friendships.
+func (a Auth) AllowsClientFriends() bool { return a.ClientFriends == nil || *a.ClientFriends }
 
 // Gateway is the edge: sockets and HTTP.
 type Gateway struct {
@@ -241,7 +248,7 @@ func (l *Liveness) Durations() registry.Config { return registry.Config(*l) }
 func Default() Config {
 	return Config{
 		Node: Node{Name: "n1", Listen: ":8080", Admin: "127.0.0.1:9090", AdminHosts: []string{}, Data: "./data", DrainWithin: 30 * time.Second, MaxPause: time.Second},
-		Auth: Auth{OldSecrets: []Secret{}, APIKeys: []Secret{}},
+		Auth: Auth{OldSecrets: []Secret{}, APIKeys: []Secret{}, ScopedKeys: []ScopedKey{}, ClientFriends: new(true)},
 		Gateway: Gateway{
 			Origins: []string{}, MaxFrameBytes: 65536, FixesPerS: 5,
 			TrustedProxies: []string{}, ConnectsPerS: 500, IPConnectsPerS: 20, MaxPing: 55 * time.Second,

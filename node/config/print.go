@@ -36,6 +36,8 @@ func (e entry) show(c *Config) string {
 	switch e.key {
 	case "ui.tiles_attribution": // public HTML, which would be masked as a malformed URL
 		return strconv.Quote(c.UI.TilesAttribution)
+	case "auth.client_friends":
+		return strconv.FormatBool(c.Auth.AllowsClientFriends())
 	case "history.enabled":
 		return strconv.FormatBool(c.History.Stored())
 	case "ui.tiles_url":

@@ -152,7 +152,8 @@ func toList(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 	if text, ok := raw.(string); ok && t.Elem().Kind() == reflect.Struct {
 		list, ok := sectionsIn(text)
 		if !ok {
-			return v, "is not a list of sections", `write it as JSON: [{"url": …, "secret": …}]`
+			keys := keysIn(t.Elem())
+			return v, "is not a list of sections", fmt.Sprintf(`write it as JSON: [{%q: …, %q: …}]`, keys[0], keys[1])
 		}
 		raw = list
 	}

@@ -122,6 +122,7 @@ func (a *Auth) validate(fs *Faults) {
 	if a.HS256Secret != "" && seen[a.HS256Secret] {
 		fs.add("auth.api_keys", "a key equals auth.hs256_secret, so its holder could sign in as any user", "use different values")
 	}
+	a.validateScopedKeys(fs)
 }
 
 func (g *Gateway) validate(fs *Faults) {

@@ -85,7 +85,8 @@ func (c *Config) Endpoints() []webhook.Endpoint {
 func toStruct(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 	section, ok := raw.(map[string]any)
 	if !ok {
-		return v, "is " + describe(raw) + ", not a section", "write {url: …, secret: …}"
+		keys := keysIn(t)
+		return v, "is " + describe(raw) + ", not a section", fmt.Sprintf("write {%s: …, %s: …}", keys[0], keys[1])
 	}
 	v = reflect.New(t).Elem()
 	names := map[string]int{}
@@ -94,6 +95,9 @@ func toStruct(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 	}
 	for name, value := range section {
 		i, known := names[name]
+		if !known && t == reflect.TypeFor[ScopedKey]() { // the name may be a misplaced API key
+			return v, "has an unknown key", "use " + strings.Join(keysIn(t), ", ")
+		}
 		if !known {
 			return v, fmt.Sprintf("has the unknown key %q", brief(name)), "use " + strings.Join(keysIn(t), ", ")
 		}

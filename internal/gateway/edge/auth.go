@@ -67,6 +67,7 @@ type Auth struct {
 	secret           []byte
 	taken            jwt.VerificationKeySet // secret and the old ones
 	keys             [][sha256.Size]byte
+	scoped           []scopedKey
 	parser           *jwt.Parser
 	algorithms       []string
 	provider         *providerKeys                // nil = no JWKS URL

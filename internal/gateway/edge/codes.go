@@ -30,6 +30,7 @@ var portErrors = []struct {
 	{ports.ErrConflict, wire.Conflict, "", ""},
 	{ports.ErrTooMany, wire.TooMany, "", "The limit has been reached; remove some first."},
 	{ports.ErrSuspended, wire.Forbidden, "", "This account is suspended."},
+	{ports.ErrBackendFriends, wire.Forbidden, "", "Clients cannot request or accept friendships on this server; add friends through the app's backend."},
 	{ports.ErrForbidden, wire.Forbidden, "", ""},
 	{ports.ErrSelf, wire.BadField, "user", "user must not be your own id."},
 	{ErrUnauthorized, wire.Unauthorized, "token", ""},

@@ -179,7 +179,7 @@ func (p *publicAPI) failLogin(err error) *edge.Problem {
 	return p.fail(err)
 }
 
-// asOperator lets in requests with an API key.
+// asOperator lets in requests with an API key that has the operation's scopes.
 func (p *publicAPI) asOperator(ctx huma.Context, next func(huma.Context)) {
 	r, _ := humago.Unwrap(ctx)
 	key, problem := bearer(r, `Bearer realm="kith operator"`)
@@ -187,8 +187,9 @@ func (p *publicAPI) asOperator(ctx huma.Context, next func(huma.Context)) {
 		p.refuse(ctx, problem)
 		return
 	}
-	if !p.auth.APIKey(key) {
-		detail := "the API key is not listed in auth.api_keys"
+	scopes := p.auth.Scopes(key)
+	if scopes == 0 {
+		detail := "the API key is not listed in auth.api_keys or auth.scoped_keys"
 		if strings.Count(key, ".") == 2 {
 			detail = "this call requires an API key, not a user token"
 		}
@@ -202,6 +203,10 @@ func (p *publicAPI) asOperator(ctx huma.Context, next func(huma.Context)) {
 		p.refuse(ctx, tooMany(wait))
 		return
 	}
+	if problem := checkScopes(ctx.Operation(), scopes); problem != nil {
+		p.refuse(ctx, problem)
+		return
+	}
 	next(ctx)
 }
 
@@ -213,7 +218,7 @@ func (p *publicAPI) asEither(ctx huma.Context, next func(huma.Context)) {
 	switch {
 	case problem != nil:
 		p.refuse(ctx, problem)
-	case (strings.Count(token, ".") == 2 || presence.IsDeviceKey(token)) && !p.auth.APIKey(token):
+	case (strings.Count(token, ".") == 2 || presence.IsDeviceKey(token)) && p.auth.Scopes(token) == 0:
 		p.asUser(ctx, next)
 	default:
 		p.asOperator(ctx, func(ctx huma.Context) { next(huma.WithValue(ctx, callerKey{}, &caller{})) })

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -30,7 +31,28 @@ type friendsInput struct {
 	A string `path:"a" example:"ann" doc:"A user's id"`
 }
 
+// FriendListBody is all friends that a user is to have.
+type FriendListBody struct {
+	Friends []string `json:"friends" maxItems:"5000" doc:"User ids; duplicates are ignored, and an empty list ends all friendships"`
+}
+
+// ReplacedBody is the result of replacing a friend list.
+type ReplacedBody struct {
+	Added   int                 `json:"added"`
+	Removed int                 `json:"removed"`
+	Skipped []presence.PublicID `json:"skipped" doc:"Entries that did not become friends: the user does not exist or has 5,000 friends, or one of the two blocks the other"`
+}
+
+type replaceFriendsInput struct {
+	A    string `path:"a" example:"ann" doc:"A user's id"`
+	Body FriendListBody
+}
+
 func (p *publicAPI) registerFriends() {
+	op := p.operatorCall("replace-friends", http.MethodPut, "/v1/users/{a}/friends", "Replace a user's friends, in one transaction")
+	op.Middlewares = append(op.Middlewares, jsonBody)
+	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(1<<20), bodyWithin // 5,000 ids of 128 characters take 655 kB
+	huma.Register(p.api, op, p.replaceFriends)
 	huma.Register(p.api, p.operatorCall("make-friends", http.MethodPut, "/v1/users/{a}/friends/{b}", "Make two users friends"),
 		func(ctx context.Context, in *pairInput) (*struct{}, error) { return nil, p.setFriends(ctx, in, true) })
 	huma.Register(p.api, p.operatorCall("end-friends", http.MethodDelete, "/v1/users/{a}/friends/{b}", "End the friendship of two users"),
@@ -70,4 +92,32 @@ func (p *publicAPI) friends(ctx context.Context, in *friendsInput) (*struct{ Bod
 		out.Body.Friends = append(out.Body.Friends, FriendBody{User: f.User, Share: shareBody(f.Share)})
 	}
 	return out, nil
+}
+
+func (p *publicAPI) replaceFriends(ctx context.Context, in *replaceFriendsInput) (*struct{ Body ReplacedBody }, error) {
+	user, err := p.existingUser(ctx, "a", in.A)
+	if err != nil {
+		return nil, err
+	}
+	if in.Body.Friends == nil { // null must not end all friendships
+		return nil, missingField("friends")
+	}
+	friends := make([]presence.PublicID, len(in.Body.Friends))
+	for i, s := range in.Body.Friends {
+		field := fmt.Sprintf("friends[%d]", i)
+		if friends[i], err = parseUser(field, s); err != nil {
+			return nil, err
+		}
+		if friends[i] == user {
+			return nil, edge.BadField(field, "%s: a user cannot be their own friend; remove this entry", field)
+		}
+	}
+	if p.ports.FriendLists == nil {
+		return nil, edge.Unavailable("this server cannot replace friend lists; change each friendship separately")
+	}
+	r, err := p.ports.FriendLists.ReplaceFriends(ctx, user, friends)
+	if err != nil {
+		return nil, p.fail(err)
+	}
+	return &struct{ Body ReplacedBody }{ReplacedBody{Added: r.Added, Removed: r.Removed, Skipped: append([]presence.PublicID{}, r.Skipped...)}}, nil
 }

@@ -45,7 +45,7 @@ func openAPIConfig() huma.Config {
 				SecuritySchemes: map[string]*huma.SecurityScheme{
 					"user":     {Type: "http", Scheme: "bearer", BearerFormat: "JWT", Description: "A user token: a JWT with sub = the user's id and exp, or a browser key (kb_…)."},
 					"app":      {Type: "http", Scheme: "bearer", Description: "An app key (kd_…); also accepted as the Basic password."},
-					"operator": {Type: "http", Scheme: "bearer", Description: "An API key from auth.api_keys."},
+					"operator": {Type: "http", Scheme: "bearer", Description: "An API key from auth.api_keys, or one from auth.scoped_keys that has all scopes that the operation lists."},
 					"tracker":  {Type: "http", Scheme: "basic", Description: "Any user name; an app key or a user token as password."},
 				},
 			},
@@ -78,6 +78,7 @@ func (p *publicAPI) completeDocument() {
 			if op.Security == nil {
 				op.Security = needsNobody
 			}
+			describeScopes(op)
 			op.Responses["4XX"] = answer("The call failed; see code", edge.ProblemType, schemaFor[edge.Problem](p.api))
 		}
 	}

@@ -103,6 +103,7 @@ type HTTPPorts struct {
 	SOS            ports.SOS            // likewise
 	Choices        ports.AlertChoices   // likewise
 	Push           ports.Push           // likewise
+	FriendLists    ports.FriendLists    // likewise
 }
 
 // publicAPI is the HTTP API of the public port. Its handlers are methods, in
@@ -151,7 +152,7 @@ func NewPublicHandler(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, sockets 
 			if r.URL.Path == healthPath || r.URL.Path == readyPath || isDocs(r.URL.Path) {
 				return nil // anybody may ask for these, and must not use up the slots of users
 			}
-			if key, _ := bearer(r, ""); auth.APIKey(key) {
+			if key, _ := bearer(r, ""); auth.Scopes(key) != 0 {
 				return operators
 			}
 			return users

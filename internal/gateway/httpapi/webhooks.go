@@ -28,6 +28,10 @@ func (p *publicAPI) registerWebhooks() {
 	alert.Description = "Sent only to webhooks that list the type in events."
 	alert.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[wire.AlertEvent](p.api)}}}
 	p.api.OpenAPI().Webhooks["alert"] = &huma.PathItem{Post: &alert}
+	friendship := alert
+	friendship.OperationID, friendship.Summary = "friendship", "A user started or ended a friendship"
+	friendship.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[wire.FriendshipEvent](p.api)}}}
+	p.api.OpenAPI().Webhooks["friendship"] = &huma.PathItem{Post: &friendship}
 	op := p.operatorCall("resync-webhooks", http.MethodPost, "/v1/webhooks/resync", "Resend the current state to all webhooks")
 	op.Description = "Resends the last event of each pair of friends with its original n. Use it after a receiver has lost data."
 	huma.Register(p.api, op, func(ctx context.Context, _ *struct{}) (*struct{}, error) {

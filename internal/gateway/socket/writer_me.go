@@ -6,7 +6,8 @@ import (
 )
 
 // maxRows is how many changed rows of a user's lists wait for one client at most.
-const maxRows = 8192
+// Replacing a full friend list changes 10,000.
+const maxRows = 16384
 
 // news is what a client does not know yet of its user's own settings and people:
 // the newest of each.

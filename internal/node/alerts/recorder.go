@@ -79,9 +79,17 @@ func Consequences(c *store.Change) []*presence.Observation {
 	case c.Unsuspended != 0: // connections of the meantime were not told
 		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Unsuspended, Repeat: true}}
 	case c.Pair != nil && c.Pair.Outcome.Became:
-		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Pair.A.ID, Friend: c.Pair.B.ID}, {Kind: presence.SOSAlert, User: c.Pair.B.ID, Friend: c.Pair.A.ID}}
+		return befriended(c.Pair.A.ID, c.Pair.B.ID)
 	}
-	return nil
+	var all []*presence.Observation
+	for _, pair := range c.Imported {
+		all = append(all, befriended(pair[0].ID, pair[1].ID)...)
+	}
+	return all
+}
+
+func befriended(a, b presence.UserID) []*presence.Observation {
+	return []*presence.Observation{{Kind: presence.SOSAlert, User: a, Friend: b}, {Kind: presence.SOSAlert, User: b, Friend: a}}
 }
 
 // SOSAudience returns the users who may have to be told of an active SOS, in order.

@@ -27,6 +27,7 @@ type Applier struct {
 	Keys     *account.Keys
 	Alerts   *alerts.Recorder
 	Stopped  func([]presence.UserID) // told which actors were stopped
+	Queued   func()                  // told that a change may have queued webhook events
 	Now      func() time.Time
 	Others   Others
 }
@@ -63,6 +64,9 @@ func (a *Applier) applyChange(c *store.Change) {
 	}
 	if c.Lockout != nil {
 		a.lockOut(*c.Lockout)
+	}
+	if p := c.Pair; c.Erasure != nil || p != nil && !p.Op.ByOperator() && (p.Outcome.Became || p.Outcome.Ended) {
+		a.Queued()
 	}
 	a.Others.deliver(a.Host, a.Accounts.Replay(c))
 }

@@ -1,0 +1,72 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/wire"
+)
+
+// operationScopes lists the scopes that an API key needs for each operation.
+var operationScopes = map[string]edge.Scopes{
+	"list-users":      edge.ScopeUsers,
+	"put-user":        edge.ScopeUsers,
+	"get-user":        edge.ScopeUsers,
+	"suspend-user":    edge.ScopeUsers,
+	"resume-user":     edge.ScopeUsers,
+	"disconnect-user": edge.ScopeUsers,
+	"make-friends":    edge.ScopeUsers,
+	"end-friends":     edge.ScopeUsers,
+	"list-friends":    edge.ScopeUsers,
+	"replace-friends": edge.ScopeUsers,
+	"devices":         edge.ScopeUsers,
+	"revoke-device":   edge.ScopeUsers,
+	"cancel-invites":  edge.ScopeUsers,
+	"erase-user":      edge.ScopeUsers | edge.ScopeHistoryDelete,
+
+	// These return a credential, and so need the scopes of all that its holder can do.
+	"add-device":  edge.ScopeUsers | edge.ScopePresence,
+	"invite-user": edge.AllScopes,
+
+	"presence":        edge.ScopePresence,
+	"resync-webhooks": edge.ScopePresence,
+
+	"list-rooms":     edge.ScopeRooms,
+	"put-room":       edge.ScopeRooms,
+	"get-room":       edge.ScopeRooms,
+	"close-room":     edge.ScopeRooms,
+	"invite-to-room": edge.ScopeRooms,
+
+	"user-history":        edge.ScopeHistoryRead,
+	"all-histories":       edge.ScopeHistoryRead,
+	"delete-user-history": edge.ScopeHistoryDelete,
+}
+
+// scopesOf returns the scopes that op needs. An operation that is not listed needs all.
+func scopesOf(op *huma.Operation) edge.Scopes {
+	return cmp.Or(operationScopes[op.OperationID], edge.AllScopes)
+}
+
+func checkScopes(op *huma.Operation, held edge.Scopes) *edge.Problem {
+	missing := scopesOf(op) &^ held
+	if missing == 0 {
+		return nil
+	}
+	return edge.NewProblem(http.StatusForbidden, wire.Forbidden,
+		"the API key lacks a scope for this call; use another key, or add to its entry in auth.scoped_keys: %s", strings.Join(missing.Names(), ", "))
+}
+
+// describeScopes names the scopes in op's security requirement for API keys.
+func describeScopes(op *huma.Operation) {
+	op.Security = slices.Clone(op.Security)
+	for i, need := range op.Security {
+		if _, ok := need["operator"]; ok {
+			op.Security[i] = map[string][]string{"operator": scopesOf(op).Names()}
+		}
+	}
+}

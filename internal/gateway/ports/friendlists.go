@@ -1,0 +1,23 @@
+package ports
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// ErrBackendFriends refuses a client's request or acceptance of a friendship.
+var ErrBackendFriends = fmt.Errorf("%w: only the backend creates friendships", ErrForbidden)
+
+// FriendLists lets the operator replace all friendships of a user.
+type FriendLists interface {
+	// ReplaceFriends makes friends the user's only friends, in one transaction. ErrNotFound.
+	ReplaceFriends(ctx context.Context, user presence.PublicID, friends []presence.PublicID) (Replacement, error)
+}
+
+// Replacement is the result of ReplaceFriends.
+type Replacement struct {
+	Added, Removed int
+	Skipped        []presence.PublicID // unknown, blocked, or at the friend limit
+}
