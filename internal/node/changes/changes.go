@@ -29,6 +29,7 @@ type Applier struct {
 	Alerts   *alerts.Recorder
 	Last     *lastknown.Positions
 	Stopped  func([]presence.UserID) // told which actors were stopped
+	Queued   func()                  // told that a change may have queued webhook events
 	Now      func() time.Time
 	Others   Others
 }
@@ -67,6 +68,9 @@ func (a *Applier) applyChange(c *store.Change) {
 		a.lockOut(*c.Lockout)
 	}
 	a.Last.Changed(c)
+	if p := c.Pair; c.Erasure != nil || p != nil && !p.Op.ByOperator() && (p.Outcome.Became || p.Outcome.Ended) {
+		a.Queued()
+	}
 	a.Others.deliver(a.Host, a.Accounts.Replay(c))
 }
 
