@@ -63,6 +63,7 @@ type PushClaim struct {
 	RetryLimit int            // a retry is claimed only while the call has claimed fewer messages
 	PerService int            // the limit for each PushSubscription.Service, including Running
 	Running    map[string]int // the sender's requests, by service
+	Newest     bool           // take a service's newest untried messages, if it has any
 }
 
 // PushTests lets users try their notifications.

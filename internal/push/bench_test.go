@@ -29,9 +29,10 @@ type backlog struct {
 	queues, depth int
 	postponed     int // further queues, half of them for SOS, each with a message that is not due
 	send          int // the messages over which the rate is measured
+	sos           int // 1 = the queues hold SOS messages
 }
 
-// BenchmarkPushBacklog compares three backlogs of 500,000 messages with one of 5,000, which is
+// BenchmarkPushBacklog compares four backlogs of 500,000 messages with one of 5,000, which is
 // drained before and after each. sos-ms is the longest delay of an SOS that is queued meanwhile.
 func BenchmarkPushBacklog(b *testing.B) {
 	small := backlog{queues: 5000, depth: 1, send: 5000}
@@ -42,6 +43,7 @@ func BenchmarkPushBacklog(b *testing.B) {
 		}{
 			{"Wide", backlog{queues: 500_000, depth: 1, send: 25_000}},
 			{"Deep", backlog{queues: 5000, depth: 100, send: 25_000}},
+			{"Calls", backlog{queues: 500_000, depth: 1, send: 25_000, sos: 1}},
 			{"Postponed", backlog{queues: 5000, depth: 1, postponed: 495_000, send: 5000}},
 		} {
 			b.Run(database+"/"+large.name, func(b *testing.B) {
@@ -96,7 +98,7 @@ func (l backlog) drain(b *testing.B, database string) (rate float64, delay time.
 	var sent, calls atomic.Int64
 	remote := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
-		if len(r.Header.Get("TTL")) > len("3600") {
+		if r.URL.Path == "/call" {
 			calls.Add(1)
 		} else {
 			sent.Add(1)
@@ -121,6 +123,7 @@ func (l backlog) drain(b *testing.B, database string) (rate float64, delay time.
 	}
 	exec(insert(l.queues+l.postponed, "push_subscription",
 		fmt.Sprintf("%s, 1, '', '%s', '%s', '%s', 1, 'service'", id, remote.URL, browser.P256DH, browser.Auth)))
+	exec(insert(1, "push_subscription", fmt.Sprintf("'call', 1, '', '%s/call', '%s', '%s', 1, 'service'", remote.URL, browser.P256DH, browser.Auth)))
 	defer Start(db, Config{PrivateKey: key, Private: true, Now: time.Now, Log: slog.New(slog.DiscardHandler)}).Close()
 
 	// The sender prepares its statements while the queues are nearly empty, as on a real node.
@@ -130,12 +133,12 @@ func (l backlog) drain(b *testing.B, database string) (rate float64, delay time.
 	if l.postponed > 0 {
 		exec(queue(l.postponed, fmt.Sprint("i + ", l.queues), "i % 2", fmt.Sprint(now+time.Hour.Milliseconds())))
 	}
-	exec(queue(l.queues*l.depth, fmt.Sprint("i % ", l.queues), "0", "0"))
+	exec(queue(l.queues*l.depth, fmt.Sprint("i % ", l.queues), fmt.Sprint(l.sos), "0"))
 	await(&sent, warmup+1)
 	began, first := time.Now(), sent.Load()
 	for call := 1; call <= 3; call++ {
 		await(&sent, l.send*call/5)
-		exec(queue(1, "1", "1", "0"))
+		exec(fmt.Sprintf(`INSERT INTO push_message (subscription, about, body, at, sos) VALUES ('call', 2, '{"Kind":3,"User":"bob"}', %d, 1)`, now))
 		queued := time.Now()
 		await(&calls, call)
 		delay = max(delay, time.Since(queued))

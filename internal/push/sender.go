@@ -75,6 +75,7 @@ type sender struct {
 	services map[string]int  // slots in use
 	finished []attempt
 	extended presence.Millis // when the claims were last extended
+	newest   bool            // every other claim of SOS messages, so that a new call does not wait for a backlog of calls
 }
 
 func newSender(s *Service, q queue) *sender {
@@ -155,6 +156,9 @@ func (s *sender) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if len(due) > 0 {
+		s.newest = s.sos && !s.newest
+	}
 	for _, m := range due {
 		if s.busy[m.To.ID] { // its claim had ended during the request
 			continue
@@ -175,7 +179,7 @@ func (s *sender) round(ctx context.Context) error {
 func (s *sender) claim(now presence.Millis) store.PushClaim {
 	return store.PushClaim{
 		PushSender: s.id, Now: now, Until: now + presence.Millis(claimFor.Milliseconds()),
-		Limit: slots - len(s.busy), RetryLimit: retrySlots - len(s.busy), PerService: serviceSlots, Running: s.services,
+		Limit: slots - len(s.busy), RetryLimit: retrySlots - len(s.busy), PerService: serviceSlots, Running: s.services, Newest: s.newest,
 	}
 }
 

@@ -28,7 +28,8 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 	for name, run := range map[string]func(*pushFixture){
 		"Message": testPushMessage, "Subscriptions": testPushSubscriptions, "Order": testPushOrder, "Turns": testPushTurns,
 		"Overflow": testPushOverflow, "Withheld": testPushWithheld, "Revocation": testPushRevocation, "Erasure": testPushErasure,
-		"Claims": testPushClaims, "DeadSender": testPushDeadSender, "Shares": testPushShares, "ClaimedOverflow": testPushClaimedOverflow,
+		"Claims": testPushClaims, "DeadSender": testPushDeadSender,
+		"NewestFirst": testPushNewest, "Shares": testPushShares, "ClaimedOverflow": testPushClaimedOverflow,
 		"Expiry": testPushExpiry, "EarlierRelease": testPushEarlierRelease, "Concurrent": testPushConcurrent,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -87,6 +87,25 @@ func testPushClaims(p *pushFixture) {
 	require.Equal(t, []string{"a:1", "a:2"}, p.drain(false))
 }
 
+func testPushNewest(p *pushFixture) {
+	p.subscribe(p.ann, "a", "", now)
+	p.subscribe(p.bob, "b", "", now)
+	p.subscribe(p.bob, "c", "", now)
+	p.enqueue(p.bob, p.bob, presence.NearAlert, 1)
+	p.enqueue(p.ann, p.bob, presence.NearAlert, 2)
+	newest := func(limit int) []store.PushMessage {
+		c := pushClaim(sender1, now, limit)
+		c.Newest = true
+		claimed, err := p.db.ClaimPush(p.t.Context(), c)
+		require.NoError(p.t, err)
+		p.finish(sender1, now, claimed...)
+		return claimed
+	}
+	require.Equal(p.t, []string{"a:2"}, describePush(newest(1)))
+	require.Len(p.t, newest(3), 2, "retries wait for untried messages")
+	require.Len(p.t, newest(3), 3)
+}
+
 func testPushDeadSender(p *pushFixture) {
 	extend := func(by store.PushSender, until presence.Millis) {
 		require.NoError(p.t, p.db.ExtendPush(p.t.Context(), by, []string{"a"}, until))

@@ -82,17 +82,25 @@ func (db *DB) lockReadyQueues(ctx context.Context, tx Tx, c *store.PushClaim) (q
 	services, err := scanTexts(ctx, tx, selectReadyServices, c.SOS, c.Limit+len(c.Running))
 	services = slices.DeleteFunc(services, func(name string) bool { return c.Running[name] >= c.PerService })
 	for i := 0; err == nil && i < len(services) && len(queues) < c.Limit; i++ {
-		share := max(1, (c.Limit-len(queues))/(len(services)-i))
-		err = ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var subscription string
-			var head, tries int64
-			err := rows.Scan(&subscription, &head, &tries)
-			if tries == 0 || len(queues) < c.RetryLimit {
-				queues.add(subscription, head)
-			}
-			return err
-		}, "SELECT subscription, head, tries"+readyQueues+" AND service = ?2 ORDER BY tries, head LIMIT ?3"+db.dialect.SkipLocked,
-			c.SOS, services[i], min(share, c.PerService-c.Running[services[i]]))
+		share := min(max(1, (c.Limit-len(queues))/(len(services)-i)), c.PerService-c.Running[services[i]])
+		take := func(order string) error {
+			return ScanAll(ctx, tx, func(rows *sql.Rows) error {
+				var subscription string
+				var head, tries int64
+				err := rows.Scan(&subscription, &head, &tries)
+				if tries == 0 || len(queues) < c.RetryLimit {
+					queues.add(subscription, head)
+				}
+				return err
+			}, "SELECT subscription, head, tries"+readyQueues+" AND service = ?2"+order+" LIMIT ?3"+db.dialect.SkipLocked, c.SOS, services[i], share)
+		}
+		before := len(queues)
+		if c.Newest {
+			err = take(" AND tries = 0 ORDER BY head DESC")
+		}
+		if err == nil && len(queues) == before {
+			err = take(" ORDER BY tries, head")
+		}
 	}
 	return queues, err
 }

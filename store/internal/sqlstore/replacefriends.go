@@ -70,14 +70,13 @@ func (r *replacer) replace(friends []presence.PublicID) (err error) {
 }
 
 func (r *replacer) current() (map[presence.PublicID]*presence.Friendship, error) {
-	all := map[presence.PublicID]*presence.Friendship{}
-	return all, ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
-		f := new(presence.Friendship)
-		err := rows.Scan(friendshipFields(f)...)
-		all[f.Public] = f
-		return err
-	}, `SELECT friend, (SELECT public FROM user WHERE id = f.friend), mode, until, then_mode, their_mode, their_until, their_then, rev
-		FROM friendship f WHERE f.user = ?`, int64(r.user.ID))
+	var list []friend
+	err := readAll(r.ctx, r.tx.Tx, r.tx.db.readFriends(r.user.ID, &list))
+	all := make(map[presence.PublicID]*presence.Friendship, len(list))
+	for i := range list {
+		all[list[i].Public] = &list[i].Friendship
+	}
+	return all, err
 }
 
 // remove is pair.end for many friends.
