@@ -48,10 +48,9 @@ func BenchmarkDatabase(b *testing.B) {
 
 func compareDatabases(b *testing.B, sides [2]*measuredDatabase, period time.Duration) {
 	b.ReportMetric(0, "ns/op")
-	table := "\n| Per operation: Kith (last release) | PostgreSQL, µs | node, µs | buffers | WAL, kB | accounts lock, µs | per second |\n|---|" + strings.Repeat("--:|", 6) + "\n"
+	fmt.Println("\n| Per operation: Kith (last release) | PostgreSQL, µs | node, µs | buffers | WAL, kB | accounts lock, µs | per second |\n|---|" + strings.Repeat("--:|", 6))
 	var million [2]databaseCost
-	run := func(label, operation string) (costs [2]databaseCost) {
-		progress("measuring: %s", label)
+	run := func(operation string) (costs [2]databaseCost) {
 		for round := range 4 { // the first warms the connections
 			for i, side := range sides {
 				if cost := side.measure(operation, period); round > 0 {
@@ -62,11 +61,11 @@ func compareDatabases(b *testing.B, sides [2]*measuredDatabase, period time.Dura
 		return costs
 	}
 	row := func(label, operation string) {
-		costs := run(label, operation)
-		table += costRow(label, costs, func(c *databaseCost) []float64 {
+		costs := run(operation)
+		fmt.Print(costRow(label, costs, func(c *databaseCost) []float64 {
 			require.NotZero(b, c.count)
 			return []float64{1e6 * c.postgres / c.count, 1e6 * c.node / c.count, c.buffers / c.count, c.wal / 1e3 / c.count, 1e6 * c.locked / c.count, c.count / c.elapsed}
-		})
+		}))
 		for i := range million {
 			million[i].add(costs[i], hourly[label]/costs[i].count)
 		}
@@ -76,7 +75,7 @@ func compareDatabases(b *testing.B, sides [2]*measuredDatabase, period time.Dura
 	}
 	var blocks string
 	for _, operation := range []string{"block", "block, arrivals"} {
-		blocks += costRow(operation, run(operation, operation), func(c *databaseCost) []float64 {
+		blocks += costRow(operation, run(operation), func(c *databaseCost) []float64 {
 			slices.Sort(c.blocks)
 			return []float64{1e3 * c.blocks[len(c.blocks)/2].Seconds(), 1e3 * c.blocks[len(c.blocks)-1].Seconds()}
 		})
@@ -89,7 +88,7 @@ func compareDatabases(b *testing.B, sides [2]*measuredDatabase, period time.Dura
 		side.callSOSElsewhere()
 	}
 	row("login, 10,000 SOS", "login")
-	fmt.Println(table + "\n| Duration in ms | p50 | longest |\n|---|--:|--:|\n" + blocks)
+	fmt.Println("\n| Duration in ms | p50 | longest |\n|---|--:|--:|\n" + blocks)
 	fmt.Println("| Per million users online, without polling | PostgreSQL, cores | nodes, cores | buffers/s | WAL, MB/s | accounts lock, % |\n|---|" + strings.Repeat("--:|", 5) + "\n" +
 		costRow("an ordinary hour", million, func(c *databaseCost) []float64 {
 			return []float64{c.postgres, c.node, c.buffers, c.wal / 1e6, 100 * c.locked}

@@ -36,7 +36,8 @@ const populate = `SET work_mem = '1GB'; SET maintenance_work_mem = '1GB'; SELECT
 // sosElsewhere adds 10,000 users with an SOS, each a friend of 40 of the others.
 const sosElsewhere = `CREATE TEMP TABLE caller (id bigint);
 	WITH made AS (INSERT INTO "user" (public, created) SELECT 'caller-' || n, 1 FROM generate_series(1, 10000) n RETURNING id) INSERT INTO caller SELECT id FROM made;
-	INSERT INTO friendship ("user", friend, rev) SELECT id, id + step, 1 FROM caller, generate_series(-20, 20) step WHERE step <> 0 AND id + step IN (SELECT id FROM caller);
+	INSERT INTO friendship ("user", friend, rev) SELECT id, id + step, 1 FROM caller, generate_series(-20, 20) step
+		WHERE step <> 0 AND id + step BETWEEN (SELECT min(id) FROM caller) AND (SELECT max(id) FROM caller);
 	INSERT INTO sos SELECT id, 1, '', '', '{}' FROM caller`
 
 // measuredDatabase is a PostgreSQL server, and the program that uses it.
@@ -134,12 +135,13 @@ func (d *measuredDatabase) measure(operation string, period time.Duration) datab
 	}
 	before, share := d.used(), make(chan float64, 1)
 	go func() {
-		var held float64
-		_ = d.conn.QueryRow(d.b.Context(), `WITH RECURSIVE sample (held) AS (SELECT 0::bigint UNION ALL
-				SELECT (SELECT count(*) FROM pg_lock_status() l WHERE l.locktype = 'advisory' AND l.objid = 4 AND l.granted AND held >= 0)
-				FROM sample WHERE pg_sleep(0.002 + 0 * held)::text = '' AND clock_timestamp() < statement_timestamp() + $1 * interval '1 second')
-			SELECT avg(held) FROM sample`, period.Seconds()).Scan(&held) // a failure shows in the next statement
-		share <- held
+		var samples, held float64
+		for start := time.Now(); time.Since(start) < period; time.Sleep(3 * time.Millisecond) {
+			var n float64 // a failure shows in the next statement
+			_ = d.conn.QueryRow(d.b.Context(), "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 4 AND granted").Scan(&n)
+			samples, held = samples+1, held+n
+		}
+		share <- held / samples
 	}()
 	d.node.ask(map[string]any{"Operation": operation, "For": period}, &r)
 	locked := <-share * r.Elapsed.Seconds()

@@ -15,6 +15,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -46,6 +47,8 @@ func main() {
 	check(in.Decode(&o))
 	db, err := postgres.Open(context.Background(), o.URL, postgres.Options{Timeout: time.Minute})
 	check(err)
+	// A node's heap is large, so it collects garbage far less often than this program would.
+	defer runtime.KeepAlive(make([]byte, 256<<20))
 	n := &node{db: db, active: o.Active, ctx: context.Background()}
 	for r := (report{}); ; {
 		var q question

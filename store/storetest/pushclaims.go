@@ -89,8 +89,8 @@ func testPushClaims(p *pushFixture) {
 
 func testPushNewest(p *pushFixture) {
 	p.subscribe(p.ann, "a", "", now)
-	p.subscribe(p.bob, "b", "", now)
-	p.subscribe(p.bob, "c", "", now)
+	p.subscribe(p.bob, "a2", "", now)
+	p.subscribe(p.bob, "a3", "", now)
 	p.enqueue(p.bob, p.bob, presence.NearAlert, 1)
 	p.enqueue(p.ann, p.bob, presence.NearAlert, 2)
 	newest := func(limit int) []store.PushMessage {

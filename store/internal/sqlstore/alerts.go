@@ -16,15 +16,15 @@ func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Wa
 	w, id := new(presence.Watchlist), int64(user)
 	var exists bool
 	var widened uint64
-	var friends []friend
+	list, _ := db.friendList()
+	var friends string
 	err := db.readBatch(ctx,
 		Query{`SELECT alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1),
 			EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1), NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1),
-			exact_rev FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
+			exact_rev, ` + list + ` FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
 			exists = true
-			return row.Scan(&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &widened)
+			return row.Scan(&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &widened, &friends)
 		}},
-		db.readFriends(user, &friends),
 		collect(&w.Fences, func(f *presence.Fence) []any {
 			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved, &f.Doubts, &f.SavedDoubts}
 		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", shares, shares, doubts, doubts FROM geofence WHERE user = ? ORDER BY id", id),
@@ -33,11 +33,11 @@ func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Wa
 	if err == nil && !exists {
 		err = store.ErrNotFound
 	}
+	if err == nil {
+		err = scanFriends(friends, func(f *friend) { widened = max(widened, f.exactSince()) })
+	}
 	if err != nil {
 		return nil, err
-	}
-	for i := range friends {
-		widened = max(widened, friends[i].exactSince())
 	}
 	w.Widened = presence.ShareRev(widened)
 	return w, nil
@@ -60,9 +60,11 @@ type alertTx struct {
 	ctx      context.Context
 	webhooks []subscriber
 	ahead    map[*presence.Observation]*viewers // read before the lock was taken
+
+	lastRev, unusedRevs uint64 // of the revisions for audiences
 }
 
-// alerting runs do, which may ask for the audiences of the given observations.
+// alerting runs do, which may ask once for the audience of each given observation.
 func (db *DB) alerting(ctx context.Context, rules store.AlertRules, all []*presence.Observation, do func(*alertTx) error) error {
 	var ahead map[*presence.Observation]*viewers
 	if db.dialect.FriendLists && slices.ContainsFunc(all, needsAudience) {
@@ -78,7 +80,7 @@ func (db *DB) alerting(ctx context.Context, rules store.AlertRules, all []*prese
 		if err != nil {
 			return err
 		}
-		return do(&alertTx{loggedTx: tx, AlertRules: rules, ctx: ctx, webhooks: webhooks, ahead: ahead})
+		return do(&alertTx{loggedTx: tx, AlertRules: rules, ctx: ctx, webhooks: webhooks, ahead: ahead, unusedRevs: uint64(len(all))})
 	})
 }
 

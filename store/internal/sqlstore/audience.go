@@ -98,15 +98,19 @@ func (v *viewers) readRestrictions(db *DB) Query {
 // The friends' own settings may be a moment older, which reveals nothing of the user.
 func (tx *alertTx) audience(o *presence.Observation, first ...Statement) (a audience, err error) {
 	_, version := tx.db.friendList()
-	if err := tx.flush(tx.ctx, append(first,
-		Statement{
-			"SELECT public, mode, until, then_mode, area_rev, exact_rev, suspended <> 0, " + version + " FROM user WHERE id = ?1",
-			[]any{int64(o.User)},
-			[]any{&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.allRevs.area, &a.allRevs.exact, &a.suspended, &a.version},
-		},
-		Statement{Query: raiseRev, Into: []any{&a.rev}})...); err != nil {
+	first = append(first, Statement{
+		"SELECT public, mode, until, then_mode, area_rev, exact_rev, suspended <> 0, " + version + " FROM user WHERE id = ?1",
+		[]any{int64(o.User)},
+		[]any{&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.allRevs.area, &a.allRevs.exact, &a.suspended, &a.version},
+	})
+	if tx.lastRev == 0 { // one statement takes the revisions for all observations
+		first = append(first, Statement{raiseRev, []any{tx.unusedRevs}, []any{&tx.lastRev}})
+	}
+	if err := tx.flush(tx.ctx, first...); err != nil {
 		return a, err
 	}
+	tx.unusedRevs--
+	a.rev = tx.lastRev - tx.unusedRevs
 	if a.public == "" {
 		return a, store.ErrNotFound
 	}

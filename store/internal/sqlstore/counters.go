@@ -58,7 +58,7 @@ func (db *DB) LastSessions(ctx context.Context, users []presence.UserID) (all []
 
 const (
 	selectRev = "SELECT value FROM counter WHERE name = 'rev'"
-	raiseRev  = "UPDATE counter SET value = value + 1 WHERE name = 'rev' RETURNING value"
+	raiseRev  = "UPDATE counter SET value = value + ? WHERE name = 'rev' RETURNING value"
 )
 
 // lastRev is the latest Rev that was given to anything.
@@ -69,6 +69,6 @@ func lastRev(ctx context.Context, q Queryer) (rev uint64, err error) {
 
 // nextRev raises the sequence of all Revs.
 func nextRev(ctx context.Context, tx Tx) (rev uint64, err error) {
-	err = tx.QueryRowContext(ctx, raiseRev).Scan(&rev)
+	err = tx.QueryRowContext(ctx, raiseRev, 1).Scan(&rev)
 	return rev, err
 }

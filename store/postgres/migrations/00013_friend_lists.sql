@@ -92,7 +92,7 @@ CREATE TRIGGER friendship_updated AFTER UPDATE ON friendship REFERENCING NEW TAB
 CREATE TRIGGER friendship_deleted AFTER DELETE ON friendship REFERENCING OLD TABLE AS changed EXECUTE FUNCTION note_friendships();
 
 -- +goose StatementBegin
-CREATE FUNCTION note_sos() RETURNS trigger LANGUAGE plpgsql AS $$
+CREATE FUNCTION note_sos() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off AS $$
 BEGIN
     INSERT INTO sos_friend SELECT split_part(entry, ' ', 2)::bigint, NEW."user" FROM string_to_table(friend_entries(NEW."user"), ',') entry
     ON CONFLICT DO NOTHING;
