@@ -3,6 +3,7 @@ package sqlite
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -140,6 +141,33 @@ func TestMigrationFillsInTheirShares(t *testing.T) {
 	require.NoError(t, file.Close())
 	db = openAt(t, path, tiny)
 	require.Equal(t, want, both())
+}
+
+// A restore can return a database to a schema that has the times of hiding only in the friendships.
+func TestAnOlderSchemaKeepsTheTimesOfHiding(t *testing.T) {
+	ctx, path := t.Context(), filepath.Join(t.TempDir(), "kith.db")
+	db := openAt(t, path, tiny)
+	for _, name := range []presence.PublicID{"ann", "bob"} {
+		_, _, err := db.Ensure(ctx, name, 1)
+		require.NoError(t, err)
+	}
+	_, err := db.Do(ctx, store.Befriend, 1, 2, 1)
+	require.NoError(t, err)
+	for i, mode := range []presence.Mode{presence.None, presence.Exact} {
+		require.NoError(t, db.Seen(ctx, []store.Sighting{{User: 1, At: presence.Millis(10 + i)}}))
+		_, err := db.SetAll(ctx, 1, mode, 0, nil)
+		require.NoError(t, err)
+	}
+	require.NoError(t, db.Close())
+	file, err := sql.Open("sqlite", path)
+	require.NoError(t, err)
+	older, err := migrator(file)
+	require.NoError(t, err)
+	_, err = older.DownTo(ctx, 21)
+	require.NoError(t, errors.Join(err, file.Close()))
+	p, err := openAt(t, path, tiny).People(ctx, 2, "", 1)
+	require.NoError(t, err)
+	require.Equal(t, []presence.Millis{10, 11}, []presence.Millis{p.Friends[0].Seen, p.Friends[0].Since})
 }
 
 // testBatch is the batch of one fix with number n.

@@ -72,6 +72,7 @@ func (r release) upgrade(t *testing.T) {
 				require.NoError(t, p.withdraw(t.Context()), p.change)
 			}
 			assert.NoError(t, checkWithdrawn(t.Context(), couples))
+			assert.Equal(t, "0", c.sql(t, wrongLists))
 		})
 	}
 	c.verify()
@@ -79,6 +80,10 @@ func (r release) upgrade(t *testing.T) {
 	c.verify()
 	assert.NoError(t, c.takeFalseEvents())
 }
+
+// wrongLists counts the users of couples whose friend list differs from the table.
+const wrongLists = `SELECT count(*) FROM "user" u WHERE public ~ '-(subject|viewer)$' AND friend_entries(id) <>
+	(SELECT coalesce(string_agg(entry, ',' ORDER BY friend), '') FROM friendship f, friend_entry(u.id, friend) entry WHERE f."user" = u.id)`
 
 // prepareConversion returns a check that history is converted once no old node is left, and not before.
 func prepareConversion(_ *testing.T, c *Cluster) func(*testing.T, *Node) {

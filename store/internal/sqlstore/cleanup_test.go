@@ -24,6 +24,7 @@ type cleanup struct {
 	db interface {
 		store.Database
 		store.ChangeLog
+		store.LastKnown
 	}
 	sql      *sql.DB
 	postgres bool
@@ -111,6 +112,18 @@ func TestCleanup_ChangeLog(t *testing.T) {
 		require.Zero(t, c.count("change_log WHERE revoked IS NULL"), "a reader that is behind misses nothing")
 		require.NoError(t, trim())
 		require.Equal(t, []int{1, 1}, []int{c.count("change_log"), c.count("change_log WHERE revoked IS NULL")})
+	})
+}
+
+func TestCleanup_LastKnown(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		c.fill(`"user" (id, public, created)`, "i, 'u' || i, 1")
+		c.fill("last_known", "i, 0, 1, 1, 1, CASE WHEN i <= 100 THEN 9000 ELSE i END, 0, 'fix'")
+		c.exec(`INSERT INTO last_known SELECT "user", 7, 1, 1, 1, 5, 0, 'fix' FROM last_known WHERE "user" <= 100`)
+		expire := func() error { return c.db.ExpireLastKnown(t.Context(), 5000) }
+		c.interrupt("DELETE", "last_known", `"user"`, "last_known", expire)
+		require.NoError(t, expire())
+		require.Equal(t, []int{200, 100}, []int{c.count("last_known"), c.count("last_known WHERE viewer = 7 AND fix = ''")})
 	})
 }
 
