@@ -58,7 +58,7 @@ func (db *DB) DueSilences(ctx context.Context, now presence.Millis, limit int) (
 			&f.All.Mode, &f.All.Until, &f.All.Then, &f.Seen, &f.Since,
 		}
 	}, `SELECT v.id, v.mode, v.until, v.then_mode, c.seen, c.alerted, c.due,
-			u.id, u.public, t.their_mode, t.their_until, t.their_then, t.mode, t.until, t.then_mode, u.mode, u.until, u.then_mode, `+seenThrough("t")+`, `+greatest("t.since", "u.since")+`
+			u.id, u.public, t.their_mode, t.their_until, t.their_then, t.mode, t.until, t.then_mode, u.mode, u.until, u.then_mode, `+seenThrough("t")+`, `+greatest("t.since", "u.shown_since")+`
 		FROM alert_choice c JOIN friendship t ON t.user = c.friend AND t.friend = c.user JOIN user v ON v.id = c.user JOIN user u ON u.id = c.friend
 		WHERE c.silent = 1 AND c.due <= ? ORDER BY c.due LIMIT ?`, int64(now), limit))
 	return all, err

@@ -62,7 +62,7 @@ func (db *DB) describe(ctx context.Context, tx Tx, friends []friend) (all []stor
 	all = make([]store.Person, 0, len(friends))
 	fields := []any{&p.Friend, &p.All.Mode, &p.All.Until, &p.All.Then, &p.Seen, &p.Since, &p.Card.Name, &p.Card.Color}
 	among, ids := db.amongFriends(friends)
-	err = readAll(ctx, tx, Query{"SELECT id, mode, until, then_mode, " + sharedSeen + ", since, name, color FROM user u WHERE id " + among, []any{0, ids}, func(row Row) error {
+	err = readAll(ctx, tx, Query{"SELECT id, mode, until, then_mode, " + sharedSeen + ", shown_since, name, color FROM user u WHERE id " + among, []any{0, ids}, func(row Row) error {
 		err := row.Scan(fields...)
 		if i, ok := indexOf(friends, p.Friend); ok {
 			f := &friends[i]

@@ -26,7 +26,7 @@ func (db *DB) Seen(ctx context.Context, all []store.Sighting) error {
 }
 
 // sharedSeen is the last report of user u that was not hidden from everyone.
-const sharedSeen = "CASE WHEN u.mode <> 2 AND u.seen > u.since THEN u.seen ELSE u.hidden_seen END"
+const sharedSeen = "CASE WHEN u.mode <> 2 AND u.seen > u.shown_since THEN u.seen ELSE u.hidden_seen END"
 
 // seenThrough is the last report of user u that the friend of u's friendship t may know of.
 // It equals friend.lastSeen.
@@ -63,9 +63,9 @@ func turnAll(tx *loggedTx, id presence.UserID, was, is presence.Mode) {
 	switch {
 	case (was == presence.None) == (is == presence.None):
 	case is != presence.None:
-		tx.later("UPDATE user SET since = seen WHERE id = ?", int64(id))
+		tx.later("UPDATE user SET shown_since = seen WHERE id = ?", int64(id))
 	default:
-		tx.later("UPDATE user SET hidden_seen = seen WHERE id = ? AND seen > since", int64(id))
+		tx.later("UPDATE user SET hidden_seen = seen WHERE id = ? AND seen > shown_since", int64(id))
 	}
 }
 

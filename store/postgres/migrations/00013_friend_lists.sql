@@ -1,7 +1,7 @@
 -- +goose Up
 
 -- The columns are described in the SQLite migration of the same name.
-ALTER TABLE "user" ADD COLUMN hidden_seen bigint NOT NULL DEFAULT 0, ADD COLUMN since bigint NOT NULL DEFAULT 0;
+ALTER TABLE "user" ADD COLUMN hidden_seen bigint NOT NULL DEFAULT 0, ADD COLUMN shown_since bigint NOT NULL DEFAULT 0;
 ALTER TABLE lease ADD COLUMN own_expires bigint NOT NULL DEFAULT 0, ADD COLUMN old_expires bigint NOT NULL DEFAULT 0;
 CREATE INDEX user_restricted ON "user" (id) WHERE (mode | until | suspended) <> 0;
 
