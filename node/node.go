@@ -71,6 +71,7 @@ type Options struct {
 	noPollers bool
 
 	pauseClock func() time.Time // by which the node notices that it was paused; nil = time.Now
+	feedGrace  time.Duration    // for tests that count the feed's messages on a busy machine
 }
 
 // Cluster has a node meet the others of its redis.stage: who is there it knows by

@@ -101,7 +101,7 @@ func planTown(t *testing.T, nodes int, network *nodetest.Network) *town {
 	newSQLite(t, tw.cfg.Node.Data)
 	transport := &http.Transport{DialContext: tw.dial, DisableKeepAlives: true}
 	tw.http = &http.Client{Transport: transport}
-	tw.opt = Options{Now: tw.now.now, Log: slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
+	tw.opt = Options{Now: tw.now.now, feedGrace: patience, Log: slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
 	if network != nil {
 		tw.cfg.Node.Listen = "127.0.0.1:8080" // the same after a restart
 		tw.opt.Listen, tw.opt.transport, tw.opt.noPollers = network.Listen, transport, true

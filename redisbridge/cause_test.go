@@ -112,7 +112,9 @@ func TestRB3_no_error_repeats_what_redis_said(t *testing.T) {
 				var log lockedBuffer
 				logger := slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 				o := Options{URL: f.url(), Stage: newStage(), Liveness: registry.Default(), Logger: logger}
-				o.Liveness = registry.Default()
+				if want != "" { // a timeout would hide the cause
+					unhurried(&o)
+				}
 				o.Observe = func(s Sample) {
 					if s.Err != nil {
 						requireNoSecret(t, s.Err)

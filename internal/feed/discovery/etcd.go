@@ -37,6 +37,9 @@ const (
 // lease renewals to the next. The etcd client's own round robin would keep sending to a
 // member that is frozen or has no leader.
 type Etcd struct {
+	// Timeout limits each operation, including its attempts on other members. Set it before the first one.
+	Timeout time.Duration
+
 	config clientv3.Config
 	stage  string
 	cancel context.CancelFunc
@@ -82,7 +85,7 @@ func Open(ctx context.Context, endpoints []string, stage string) (*Etcd, error) 
 	c.Logger = zap.NewNop()
 	c.MaxUnaryRetries = 3 // enough to renew a login; do handles the rest
 	c.DialOptions = []grpc.DialOption{grpc.WithChainUnaryInterceptor(failFast)}
-	e := &Etcd{config: c, stage: stage}
+	e := &Etcd{Timeout: requestTimeout, config: c, stage: stage}
 	e.config.Context, e.cancel = context.WithCancel(clientv3.WithRequireLeader(ctx))
 	return e, nil
 }
@@ -152,9 +155,9 @@ func (e *Etcd) try(ctx context.Context, timeout time.Duration, requests func(con
 	return err
 }
 
-// do runs requests on a member that has a leader, within requestTimeout. It may repeat them.
+// do runs requests on a member that has a leader, within e.Timeout. It may repeat them.
 func (e *Etcd) do(ctx context.Context, requests func(context.Context, *clientv3.Client) error) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, e.Timeout)
 	defer cancel()
 	members := len(e.config.Endpoints)
 	for attempt := 0; ; attempt++ {

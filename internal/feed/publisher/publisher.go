@@ -37,6 +37,9 @@ type Options struct {
 	Node      string // unique within the stage
 	CacheFile string // keeps etcd's ring across restarts
 	Log       *slog.Logger
+
+	// Grace lengthens the times after which a queued or unconfirmed position is dropped.
+	Grace time.Duration
 }
 
 // Publisher is a node's end of the feed, and the Prometheus collector of its metrics.
@@ -86,7 +89,7 @@ func Open(opt Options) (*Publisher, error) {
 
 // Close sends what is queued, until ctx ends or for flushTimeout, and stops all goroutines.
 func (p *Publisher) Close(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout+p.opt.Grace)
 	defer cancel()
 	servers := p.routing().servers
 	for _, s := range servers {

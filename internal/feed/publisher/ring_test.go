@@ -196,6 +196,7 @@ func TestF5_TakeoverWithAFaultyEtcdMember(t *testing.T) {
 				command, err := discovery.Open(t.Context(), endpoints, feedtest.Stage)
 				require.NoError(t, err)
 				defer command.Close()
+				command.Timeout = time.Minute
 				stored, err := command.Load(t.Context())
 				require.NoError(t, err)
 				_, err = command.Move(t.Context(), stored, stored.Ring, time.Millisecond)

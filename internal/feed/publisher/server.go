@@ -70,7 +70,7 @@ type server struct {
 }
 
 func (p *Publisher) startServer(url ring.Server) *server {
-	client, _ := redisbridge.OpenPubSub(string(url), commandTimeout) // the URLs of a valid ring parse
+	client, _ := redisbridge.OpenPubSub(string(url), commandTimeout+p.opt.Grace) // the URLs of a valid ring parse
 	ctx, cancel := context.WithCancel(p.ctx)
 	retired := make(chan struct{})
 	s := &server{
@@ -122,7 +122,7 @@ func (s *server) send(ctx context.Context, retired <-chan struct{}) {
 func (s *server) publish(ctx context.Context, batch []message) bool {
 	defer clear(batch)
 	now := time.Since(s.p.started)
-	fresh := slices.DeleteFunc(batch, func(m message) bool { return now-m.queued > maxAge })
+	fresh := slices.DeleteFunc(batch, func(m message) bool { return now-m.queued > maxAge+s.p.opt.Grace })
 	confirmed, err := s.client.Publish(ctx, len(fresh), func(i int, channel, payload []byte) ([]byte, []byte) {
 		position, prefix := fresh[i].position, s.p.channels.User
 		if position.Cell != 0 {
