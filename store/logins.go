@@ -22,6 +22,12 @@ type Logins interface {
 	Login(ctx context.Context, id presence.UserID) (Login, error)
 }
 
+// WatchlistLogins combines Login and Alerts.Watchlist, which both read the user's friends.
+type WatchlistLogins interface {
+	// LoginWithWatchlist returns a nil Watchlist unless Login.HasWatchlist is set.
+	LoginWithWatchlist(ctx context.Context, id presence.UserID) (Login, *presence.Watchlist, error)
+}
+
 // Arrival is what a new connection needs to know of its user. Most users have neither
 // requests nor rooms, so it only says whether those are worth reading.
 type Arrival struct {

@@ -66,8 +66,7 @@ func (n *node) inRange(user presence.UserID) (ids []presence.UserID, names []pre
 func (n *node) login() int {
 	id := must(n.db.User(n.ctx, publicID(n.user()))).ID
 	must(n.db.NextSession(n.ctx, id, 0))
-	l := must(n.db.Login(n.ctx, id))
-	if len(l.Friends) < 400 || len(must(n.db.Watchlist(n.ctx, id)).Fences) != 1 {
+	if l, w := n.load(id); len(l.Friends) < 400 || len(w.Fences) != 1 {
 		check(errors.New("a login is incomplete"))
 	}
 	if must(n.db.Arrival(n.ctx, id)).SOS {
@@ -76,6 +75,17 @@ func (n *node) login() int {
 	_, names := n.inRange(id)
 	must(n.db.Cards(n.ctx, names))
 	return 1
+}
+
+// load reads what a user's actor starts with, as each version's loader does.
+func (n *node) load(id presence.UserID) (store.Login, *presence.Watchlist) {
+	if db, ok := any(n.db).(interface {
+		LoginWithWatchlist(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
+	}); ok {
+		l, w, err := db.LoginWithWatchlist(n.ctx, id)
+		return l, must(w, err)
+	}
+	return must(n.db.Login(n.ctx, id)), must(n.db.Watchlist(n.ctx, id))
 }
 
 func (n *node) logout() int {

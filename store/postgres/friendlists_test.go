@@ -34,6 +34,7 @@ func awaitLists(t *testing.T, db *DB) {
 	var wrong int
 	require.NoError(t, db.pool.QueryRow(fmt.Sprintf(wrongLists, `coalesce((SELECT entries FROM friend_list WHERE "user" = u.id), '')`)).Scan(&wrong))
 	require.Zero(t, wrong)
+	require.Zero(t, r.count(`friend_list l WHERE friends <> (SELECT count(*) FROM friendship WHERE "user" = l."user")`))
 }
 
 // randomChange makes one change among a dozen users. It may be refused, or fail in a crash.
@@ -169,4 +170,27 @@ func TestHidingFromEveryoneWritesFriendshipsOnlyForOldNodes(t *testing.T) {
 	require.Equal(t, 1, hideAndReturn(20))
 	pgtest.Exec(t, address, "UPDATE lease SET old_expires = old_expires - 70000")
 	require.Zero(t, hideAndReturn(30))
+}
+
+func TestTheLimitOfFriendsCountsPendingChangesExactly(t *testing.T) {
+	t.Parallel()
+	ctx, address := t.Context(), pgtest.URL(t)
+	db := open(t, address, Options{})
+	hub := newUser(t, db, "hub")
+	pgtest.Exec(t, address, fmt.Sprintf(`WITH made AS (INSERT INTO "user" (public, created) SELECT 'u' || n, 1 FROM generate_series(3, %[2]d) n RETURNING id)
+		INSERT INTO friendship ("user", friend, rev) SELECT %[1]d, id, 1 FROM made`, hub, store.MaxFriends))
+	pgtest.Exec(t, address, fmt.Sprintf(`DELETE FROM friend_pending;
+		INSERT INTO friend_list VALUES (%d, 0, repeat('a 1 1,', %d) || 'a 1 1') ON CONFLICT ("user") DO UPDATE SET entries = excluded.entries`, hub, store.MaxFriends-3))
+	holder := must(db.pool.BeginTx(ctx, nil)) // keeps the changes pending
+	defer func() { _ = holder.Rollback() }()
+	must(holder.Exec(db.lockSQL(exclusive, firstUserKey+int(hub))))
+
+	ann := newUser(t, db, "ann")
+	must(db.Do(ctx, store.Befriend, hub, ann, now))
+	must(db.SetShare(ctx, hub, ann, presence.Area, 0, nil)) // pending, but no new friend
+	require.True(t, must(db.Do(ctx, store.Befriend, newUser(t, db, "bob"), hub, now)).Became)
+	for _, op := range []store.Op{store.Befriend, store.Request} {
+		_, err := db.Do(ctx, op, hub, newUser(t, db, "cy"), now)
+		require.ErrorIs(t, err, store.ErrTooMany)
+	}
 }

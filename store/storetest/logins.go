@@ -45,6 +45,30 @@ func testLogins(t *testing.T, s *fixture, db store.Database) {
 
 	_, err = db.(store.Logins).Login(ctx, friends[3].ID)
 	require.ErrorIs(t, err, store.ErrNotFound)
+	_, _, err = db.(store.WatchlistLogins).LoginWithWatchlist(ctx, friends[3].ID)
+	require.ErrorIs(t, err, store.ErrNotFound)
+	checkLoginWithWatchlist(t, s, db, want)
+}
+
+// checkLoginWithWatchlist compares the combined read with the separate ones.
+func checkLoginWithWatchlist(t *testing.T, s *fixture, db store.Database, before store.Login) {
+	ctx, me, logins := t.Context(), before.User.ID, db.(store.WatchlistLogins)
+	l, w, err := logins.LoginWithWatchlist(ctx, me)
+	require.NoError(t, err)
+	require.Equal(t, before.Friends, l.Friends)
+	require.Nil(t, w)
+
+	_, _, err = db.(store.Geofences).PutGeofence(ctx, me, presence.Geofence{ID: "home", Radius: 100}, &presence.Fence{}, now)
+	require.NoError(t, err)
+	require.NoError(t, db.(store.AlertChoices).Choose(ctx, me, presence.AlertChoice{Friend: before.Friends[1].Public, Near: true}))
+	newest := s.do(t, store.Befriend, me, s.user(t).ID).A
+	l, w, err = logins.LoginWithWatchlist(ctx, me)
+	require.NoError(t, err)
+	returns(t, l)(db.(store.Logins).Login(ctx, me))
+	returns(t, w)(db.(store.Alerts).Watchlist(ctx, me))
+	require.Len(t, w.Fences, 1)
+	require.Len(t, w.Near, 1)
+	require.Equal(t, presence.ShareRev(newest.Rev), w.Widened)
 }
 
 // A store may send concurrent reads together.

@@ -35,6 +35,7 @@ type DB interface {
 	store.InviteRevoker
 	store.LastKnown
 	store.Logins
+	store.WatchlistLogins
 	store.PlaceOffers
 	store.Push
 	store.PushClaims

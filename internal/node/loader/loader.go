@@ -25,30 +25,36 @@ func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.Fri
 	if id.Guest() {
 		return l.loadGuest(ctx, id)
 	}
-	logins, ok := l.Store.(store.Logins)
-	if !ok {
-		logins = separateReads{l.Store}
-	}
-	r, err := logins.Login(ctx, id)
+	r, watchlist, err := l.login(ctx, id)
 	switch {
 	case errors.Is(err, store.ErrNotFound), r.User.Access.Suspended:
 		return &actors.FriendsLoaded{Gone: true}
 	case err != nil:
 		return &actors.FriendsLoaded{Err: err}
 	}
-	loaded := &actors.FriendsLoaded{Self: r.User.Public, All: r.User.All, AllRev: r.User.AllRev, Friends: r.Friends, AsOf: r.AsOf, Places: r.Places}
+	loaded := &actors.FriendsLoaded{Self: r.User.Public, All: r.User.All, AllRev: r.User.AllRev, Friends: r.Friends, AsOf: r.AsOf, Places: r.Places, Watchlist: watchlist}
 	if l.CellsPerDay > 0 {
 		loaded.Meeting = r.Meeting
 	}
 	if _, ok := l.Store.(store.Leads); ok {
 		loaded.Lead = leads.Load(ctx, l.Store, id, r.Lead)
 	}
-	if db, ok := l.Store.(store.Alerts); ok && r.HasWatchlist {
-		if loaded.Watchlist, err = db.Watchlist(ctx, id); err != nil {
-			return &actors.FriendsLoaded{Err: err}
-		}
-	}
 	return loaded
+}
+
+func (l Loader) login(ctx context.Context, id presence.UserID) (r store.Login, w *presence.Watchlist, err error) {
+	switch db := l.Store.(type) {
+	case store.WatchlistLogins:
+		return db.LoginWithWatchlist(ctx, id)
+	case store.Logins:
+		r, err = db.Login(ctx, id)
+	default:
+		r, err = separateReads{db}.Login(ctx, id)
+	}
+	if db, ok := l.Store.(store.Alerts); ok && err == nil && r.HasWatchlist {
+		w, err = db.Watchlist(ctx, id)
+	}
+	return r, w, err
 }
 
 // separateReads implements store.Logins for a store that does not.

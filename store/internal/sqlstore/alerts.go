@@ -10,49 +10,6 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// Watchlist implements store.Alerts.
-func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error) {
-	// The revision is read first, so the rest is at least as new.
-	w, id := new(presence.Watchlist), int64(user)
-	var exists bool
-	var widened uint64
-	list, _ := db.friendList()
-	var friends string
-	err := db.readBatch(ctx,
-		Query{`SELECT alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1),
-			EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1), NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1),
-			exact_rev, ` + list + ` FROM user WHERE id = ?1`, []any{id}, func(row Row) error {
-			exists = true
-			return row.Scan(&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &widened, &friends)
-		}},
-		collect(&w.Fences, func(f *presence.Fence) []any {
-			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved, &f.Doubts, &f.SavedDoubts}
-		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", shares, shares, doubts, doubts FROM geofence WHERE user = ? ORDER BY id", id),
-		collect(&w.Near, func(n *presence.NearWatch) []any { return []any{&n.Friend, &n.Near} },
-			"SELECT friend, is_near = 1 FROM alert_choice WHERE user = ? AND near = 1 ORDER BY friend", id))
-	if err == nil && !exists {
-		err = store.ErrNotFound
-	}
-	if err == nil {
-		err = scanFriends(friends, func(f *friend) { widened = max(widened, f.exactSince()) })
-	}
-	if err != nil {
-		return nil, err
-	}
-	w.Widened = presence.ShareRev(widened)
-	return w, nil
-}
-
-// changeWatchlist has a user's actor read its list again.
-func changeWatchlist(ctx context.Context, tx Tx, user presence.UserID) (rev uint64, err error) {
-	if rev, err = nextRev(ctx, tx); err != nil {
-		return 0, err
-	}
-	_, err = tx.ExecContext(ctx, "UPDATE user SET alerts_rev = ? WHERE id = ?", int64(rev), int64(user))
-	logChange(tx, store.Change{Watchlist: user})
-	return rev, err
-}
-
 // alertTx is a transaction that makes alerts.
 type alertTx struct {
 	*loggedTx
@@ -61,7 +18,8 @@ type alertTx struct {
 	webhooks []subscriber
 	ahead    map[*presence.Observation]*viewers // read before the lock was taken
 
-	lastRev, unusedRevs uint64 // of the revisions for audiences
+	lastRev    *uint64 // of the revisions for audiences; nil until they are requested
+	unusedRevs uint64
 }
 
 // alerting runs do, which may ask once for the audience of each given observation.
@@ -94,11 +52,15 @@ func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules st
 		return err
 	}
 	return db.alerting(ctx, rules, all, func(tx *alertTx) error {
-		for _, o := range all {
+		crossings, err := tx.moveSides(all)
+		if err != nil {
+			return err
+		}
+		for i, o := range all {
 			var err error
 			switch o.Kind {
 			case presence.PlaceAlert:
-				err = tx.cross(o)
+				err = tx.announce(o, &crossings[i])
 			case presence.SOSAlert:
 				err = tx.moveSOS(o)
 			case presence.NearAlert:

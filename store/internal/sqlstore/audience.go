@@ -93,35 +93,47 @@ func (v *viewers) readRestrictions(db *DB) Query {
 	}}
 }
 
-// audience runs the queued writes and first, and returns the audience of o. The user's own shares are
-// those of this transaction: viewers that were read before a change of a friendship are read again.
-// The friends' own settings may be a moment older, which reveals nothing of the user.
-func (tx *alertTx) audience(o *presence.Observation, first ...Statement) (a audience, err error) {
+// audience runs the queued writes, and returns the audience of o.
+func (tx *alertTx) audience(o *presence.Observation) (a audience, err error) {
+	tx.queueAudience(&a, o)
+	if err := tx.flush(tx.ctx); err != nil {
+		return a, err
+	}
+	err = tx.completeAudience(&a, o)
+	return a, err
+}
+
+// queueAudience queues the reads of an audience, which completeAudience needs.
+func (tx *alertTx) queueAudience(a *audience, o *presence.Observation) {
 	_, version := tx.db.friendList()
-	first = append(first, Statement{
+	tx.pending = append(tx.pending, Statement{
 		"SELECT public, mode, until, then_mode, area_rev, exact_rev, suspended <> 0, " + version + " FROM user WHERE id = ?1",
 		[]any{int64(o.User)},
 		[]any{&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.allRevs.area, &a.allRevs.exact, &a.suspended, &a.version},
 	})
-	if tx.lastRev == 0 { // one statement takes the revisions for all observations
-		first = append(first, Statement{raiseRev, []any{tx.unusedRevs}, []any{&tx.lastRev}})
+	if tx.lastRev == nil { // one statement takes the revisions for all observations
+		tx.lastRev = new(uint64)
+		tx.pending = append(tx.pending, Statement{raiseRev, []any{tx.unusedRevs}, []any{tx.lastRev}})
 	}
-	if err := tx.flush(tx.ctx, first...); err != nil {
-		return a, err
-	}
+}
+
+// completeAudience adds the revision and the viewers. The user's own shares are those of this
+// transaction: viewers that were read before a change of a friendship are read again.
+// The friends' own settings may be a moment older, which reveals nothing of the user.
+func (tx *alertTx) completeAudience(a *audience, o *presence.Observation) (err error) {
 	tx.unusedRevs--
-	a.rev = tx.lastRev - tx.unusedRevs
+	a.rev = *tx.lastRev - tx.unusedRevs
 	if a.public == "" {
-		return a, store.ErrNotFound
+		return store.ErrNotFound
 	}
 	read := tx.ahead
 	if v := read[o]; v == nil || v.version != a.version {
 		if read, err = tx.db.readViewers(tx.ctx, tx.Tx, o); err != nil {
-			return a, err
+			return err
 		}
 	}
 	a.viewers = *read[o]
-	return a, nil
+	return nil
 }
 
 // exact reports whether a share is exact now, and has been since it was stored.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 // friend is an entry of a user's friend list: both rows of one friendship.
@@ -56,6 +57,20 @@ func (db *DB) friendList() (list, version string) {
 	return joinedFriends, "0"
 }
 
+// friendLoad returns an expression for the number of a user's friends plus more, which is only good
+// for comparing with store.MaxFriends: below that limit it may be too high. Each pending change adds
+// at most one friend, so only a user near the limit needs a count of the table's rows.
+func (db *DB) friendLoad(user, more string) string {
+	count := "(SELECT count(*) FROM friendship WHERE user = " + user + ") + " + more
+	if !db.dialect.FriendLists {
+		return count
+	}
+	return "coalesce(nullif(least((SELECT friends FROM friend_list WHERE user = " + user + ") + (SELECT count(*) FROM friend_pending WHERE user = " + user + ") + " +
+		more + ", " + maxFriends + "), " + maxFriends + "), " + count + ")"
+}
+
+var maxFriends = strconv.Itoa(store.MaxFriends)
+
 // readFriends returns a query that stores a user's friends in order of id.
 func (db *DB) readFriends(id presence.UserID, all *[]friend) Query {
 	list, _ := db.friendList()
@@ -88,13 +103,16 @@ func parseFriends(list string, keep func(presence.UserID) bool) (all []friend, e
 	return all, nil
 }
 
-// parseFriendships is parseFriends for a login.
-func parseFriendships(list string) ([]presence.Friendship, error) {
+// parseFriendships is parseFriends for a login. It also passes the whole entries to each.
+func parseFriendships(list string, each func(*friend)) ([]presence.Friendship, error) {
 	if list == "" {
 		return nil, nil
 	}
 	all := make([]presence.Friendship, 0, strings.Count(list, ",")+1)
-	if err := scanFriends(list, func(f *friend) { all = append(all, f.Friendship) }); err != nil {
+	if err := scanFriends(list, func(f *friend) {
+		all = append(all, f.Friendship)
+		each(f)
+	}); err != nil {
 		return nil, err
 	}
 	if !ascending(len(all), func(i int) presence.UserID { return all[i].Friend }) {

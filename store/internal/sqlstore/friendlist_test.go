@@ -24,7 +24,7 @@ func FuzzParseFriends(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, list string) {
 		all, err := parseFriends(list, nil)
-		short, shortErr := parseFriendships(list)
+		short, shortErr := parseFriendships(list, func(*friend) {})
 		require.Equal(t, err, shortErr)
 		require.Len(t, short, len(all))
 		if err != nil || list == "" {

@@ -88,35 +88,55 @@ func (db *DB) DeleteGeofence(ctx context.Context, user presence.UserID, id prese
 	})
 }
 
-// cross records an arrival or a departure. One to the stored side is a repeat, unless the user
-// has been on the other side since: then the crossing between them was lost with its node.
-func (tx *alertTx) cross(o *presence.Observation) error {
-	side, user, place := presence.Outside, int64(o.User), string(o.Place)
-	if o.On {
-		side = presence.Inside
+// crossing is the result of an observation of a place.
+type crossing struct {
+	happened bool
+	name     string // of the place
+	audience
+}
+
+// moveSides stores on which side of their places users are, in one round trip, and returns a
+// crossing for each observation. One to the stored side is a repeat, unless the user has been
+// on the other side since: then the crossing between them was lost with its node.
+func (tx *alertTx) moveSides(all []*presence.Observation) ([]crossing, error) {
+	crossings := make([]crossing, len(all))
+	for i, o := range all {
+		if o.Kind != presence.PlaceAlert {
+			continue
+		}
+		c, side, user, place := &crossings[i], presence.Outside, int64(o.User), string(o.Place)
+		if o.On {
+			side = presence.Inside
+		}
+		if o.Stays {
+			tx.later("UPDATE geofence SET shares = ?4, seen = ?5, doubts = ?7 WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = ?6 AND ts <= ?5 AND seen <= ?5",
+				user, place, int64(o.Rev), int64(o.Shares), int64(o.TS), int64(side), int64(o.Doubts))
+			continue
+		}
+		tx.pending = append(tx.pending, Statement{
+			`UPDATE geofence SET side = ?4, ts = ?5, shares = ?7, doubts = 0
+			WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name, true`,
+			[]any{user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares)},
+			[]any{&c.name, &c.happened},
+		})
+		if !o.Quiet {
+			tx.queueAudience(&c.audience, o)
+		}
 	}
-	if o.Stays {
-		_, err := tx.ExecContext(tx.ctx, "UPDATE geofence SET shares = ?4, seen = ?5, doubts = ?7 WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = ?6 AND ts <= ?5 AND seen <= ?5",
-			user, place, int64(o.Rev), int64(o.Shares), int64(o.TS), int64(side), int64(o.Doubts))
+	return crossings, tx.flush(tx.ctx)
+}
+
+// announce records an arrival or a departure for the user's friends, and tells them.
+func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
+	if !c.happened || o.Quiet {
+		return nil
+	}
+	a, user, place := &c.audience, int64(o.User), string(o.Place)
+	if err := tx.completeAudience(a, o); err != nil {
 		return err
 	}
-	alert := &presence.Alert{Kind: presence.PlaceAlert, On: o.On, TS: o.TS, Place: o.Place}
-	var crossed int
-	update := Statement{
-		`UPDATE geofence SET side = ?4, ts = ?5, shares = ?7, doubts = 0
-		WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name, 1`,
-		[]any{user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares)},
-		[]any{&alert.Name, &crossed},
-	}
-	if o.Quiet {
-		return update.run(tx.ctx, tx)
-	}
-	a, err := tx.audience(o, update)
-	if err != nil || crossed == 0 {
-		return err
-	}
-	alert.User = a.public
-	to := tx.witnesses(&a, o)
+	alert := &presence.Alert{Kind: presence.PlaceAlert, User: a.public, On: o.On, TS: o.TS, Place: o.Place, Name: c.name}
+	to := tx.witnesses(a, o)
 	tx.later(`INSERT INTO crossing (user, place, arrived, rev, ts, viewers) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (user, place, arrived) DO UPDATE SET rev = excluded.rev, ts = excluded.ts, viewers = excluded.viewers`,
 		user, place, bit(o.On), int64(a.rev), int64(o.TS), idList(to...))

@@ -250,7 +250,7 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx) error {
 
 func befriendPending(ctx context.Context, tx *loggedTx, e edge) error {
 	p := pair{a: store.UserRef{ID: e[0]}, b: store.UserRef{ID: e[1]}}
-	m := p.member(store.Befriend, new(store.Outcome))
+	m := p.member(tx.db, store.Befriend, new(store.Outcome))
 	if err := tx.runWave(ctx, m); err != nil {
 		return err
 	}

@@ -20,23 +20,56 @@ const selectLogin = `SELECT ` + userColumns + `, (SELECT value FROM counter WHER
 	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), coalesce(meets_until, 0), coalesce(meets_as, ''), alerts_rev <> 0, %s
 	FROM user LEFT JOIN (SELECT until AS meets_until, name AS meets_as FROM meeting WHERE user = ?1) m ON true WHERE id = ?1`
 
-var selectStoredLogin, selectJoinedLogin = fmt.Sprintf(selectLogin, storedFriends), fmt.Sprintf(selectLogin, joinedFriendships)
+var (
+	selectStoredLogin    = fmt.Sprintf(selectLogin, storedFriends)
+	selectJoinedLogin    = fmt.Sprintf(selectLogin, joinedFriendships)
+	selectWatchlistLogin = fmt.Sprintf(selectLogin, storedFriends+", "+watchColumns)
+)
 
 // Login implements store.Logins.
-func (db *DB) Login(ctx context.Context, id presence.UserID) (l store.Login, err error) {
-	query, list := selectJoinedLogin, ""
+func (db *DB) Login(ctx context.Context, id presence.UserID) (store.Login, error) {
 	if db.dialect.FriendLists {
-		query = selectStoredLogin
+		return db.login(ctx, id, selectStoredLogin, nil)
 	}
+	return db.login(ctx, id, selectJoinedLogin, nil)
+}
+
+// LoginWithWatchlist implements store.WatchlistLogins.
+func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store.Login, *presence.Watchlist, error) {
+	if !db.dialect.FriendLists { // a watchlist needs a wider join, which most logins can do without
+		l, err := db.Login(ctx, id)
+		if !l.HasWatchlist {
+			return l, nil, err
+		}
+		w, err := db.Watchlist(ctx, id)
+		return l, w, err
+	}
+	var w watchlistRead
+	l, err := db.login(ctx, id, selectWatchlistLogin, &w)
+	if !l.HasWatchlist {
+		return l, nil, err
+	}
+	return l, w.result(), nil
+}
+
+// login fills in w unless it is nil. The query must then end with watchColumns.
+func (db *DB) login(ctx context.Context, id presence.UserID, query string, w *watchlistRead) (l store.Login, err error) {
+	var list string
 	fields := append(userFields(&l.User), &l.AsOf, &l.Lead, &l.Meeting.Until, &l.Meeting.Name, &l.HasWatchlist, &list)
-	err = db.readBatch(ctx,
-		Query{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
-		collect(&l.Places, placeFields, selectPlaces, int64(id)))
+	queries := []Query{
+		{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
+		collect(&l.Places, placeFields, selectPlaces, int64(id)),
+	}
+	each := func(*friend) {}
+	if w != nil {
+		fields, queries, each = append(fields, w.fields()...), append(queries, w.rest(id)...), w.addFriend
+	}
+	err = db.readBatch(ctx, queries...)
 	if err == nil && l.User.ID == 0 {
 		err = store.ErrNotFound
 	}
 	if err == nil {
-		l.Friends, err = parseFriendships(list)
+		l.Friends, err = parseFriendships(list, each)
 	}
 	if err != nil {
 		return store.Login{}, err

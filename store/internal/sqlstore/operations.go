@@ -29,7 +29,7 @@ type pair struct {
 
 // prospect is what a new friendship depends on.
 type prospect struct {
-	friends [2]int            // of a and of b
+	friends [2]int            // of a and of b; see friendLoad
 	kept    [2]presence.Share // a's and b's, from their last friendship
 }
 
@@ -53,16 +53,18 @@ const selectPair = `SELECT
 	coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = ?1), 0)
 	FROM (SELECT 1) one LEFT JOIN friendship f ON f.user = ?1 AND f.friend = ?2`
 
-const selectLimits = `SELECT count(CASE WHEN stranger <> 1 THEN 1 END), count(*) + (SELECT count(*) FROM friendship WHERE user = ?1)
-	FROM request WHERE asker = ?1`
+func (db *DB) selectLimits() string {
+	return "SELECT count(CASE WHEN stranger <> 1 THEN 1 END), " + db.friendLoad("?1", "count(*)") + " FROM request WHERE asker = ?1"
+}
 
 // selectProspect counts b's friends only if b has asked or ?3 is set. Otherwise the time of
 // a refusal would tell a user who blocks a from one who does not exist (S5).
-const selectProspect = `SELECT (SELECT count(*) FROM friendship WHERE user = ?1),
-	CASE WHEN ?3 = 1 OR EXISTS (SELECT 1 FROM request WHERE asker = ?2 AND asked = ?1)
-		THEN (SELECT count(*) FROM friendship WHERE user = ?2) ELSE 0 END,
+func (db *DB) selectProspect() string {
+	return "SELECT " + db.friendLoad("?1", "0") + `,
+	CASE WHEN ?3 = 1 OR EXISTS (SELECT 1 FROM request WHERE asker = ?2 AND asked = ?1) THEN ` + db.friendLoad("?2", "0") + ` ELSE 0 END,
 	coalesce(k.mode, 0), coalesce(k.until, 0), coalesce(k.then_mode, 0), coalesce(t.mode, 0), coalesce(t.until, 0), coalesce(t.then_mode, 0)
 	FROM (SELECT 1) one LEFT JOIN kept k ON k.user = ?1 AND k.friend = ?2 LEFT JOIN kept t ON t.user = ?2 AND t.friend = ?1`
+}
 
 // relations is how b stands to a and a to b, as each of them may know it.
 func (p *pair) relations() (b, a presence.Relation) {
@@ -91,10 +93,10 @@ func (p *pair) read() Statement {
 	}}
 }
 
-func (p *pair) readProspect(unasked bool) Statement {
+func (p *pair) readProspect(db *DB, unasked bool) Statement {
 	p.prospect = new(prospect)
 	n, a, b := &p.prospect.friends, &p.prospect.kept[0], &p.prospect.kept[1]
-	return Statement{selectProspect, p.ids(unasked), []any{&n[0], &n[1], &a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then}}
+	return Statement{db.selectProspect(), p.ids(unasked), []any{&n[0], &n[1], &a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then}}
 }
 
 func (p *pair) ids(more ...any) []any { return append([]any{int64(p.a.ID), int64(p.b.ID)}, more...) }
@@ -105,7 +107,7 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 		return store.Outcome{}, store.ErrSelf
 	}
 	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
-	m := p.member(op, &out)
+	m := p.member(db, op, &out)
 	m.outbox = !op.ByOperator() && db.reportsFriendships()
 	if err := db.submit(ctx, m); err != nil {
 		return store.Outcome{}, err
@@ -118,13 +120,13 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 
 // member returns op as a part of a group. It reads the same rows for a user who does not
 // exist as for one who blocks a (S5).
-func (p *pair) member(op store.Op, out *store.Outcome) *member {
+func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 	m := &member{users: []presence.UserID{p.a.ID, p.b.ID}, reads: []Statement{p.read()}}
 	switch op {
 	case store.Request, store.Greet:
-		m.reads = append(m.reads, Statement{selectLimits, []any{int64(p.a.ID)}, []any{&p.open, &p.related}})
+		m.reads = append(m.reads, Statement{db.selectLimits(), []any{int64(p.a.ID)}, []any{&p.open, &p.related}})
 	case store.Accept, store.Befriend:
-		m.reads = append(m.reads, p.readProspect(op == store.Befriend))
+		m.reads = append(m.reads, p.readProspect(db, op == store.Befriend))
 	}
 	m.do = func(ctx context.Context, tx *loggedTx) (err error) {
 		p.ctx, p.tx = ctx, tx
@@ -238,7 +240,7 @@ func (p *pair) befriend(asked way) (store.Outcome, error) {
 		return store.Outcome{}, nil
 	}
 	if p.prospect == nil { // two requests have crossed
-		if err := p.readProspect(true).run(p.ctx, p.tx); err != nil {
+		if err := p.readProspect(p.tx.db, true).run(p.ctx, p.tx); err != nil {
 			return store.Outcome{}, err
 		}
 	}

@@ -158,7 +158,7 @@ func (r *replacer) candidates(names []presence.PublicID) (map[presence.PublicID]
 		all[p.b.Public] = p
 		return err
 	}, r.tx.db.withBatch("name TEXT")+`, known AS MATERIALIZED (SELECT name, (SELECT id FROM user WHERE public = batch.name) AS b FROM batch)
-		SELECT b, name, (SELECT count(*) FROM friendship WHERE user = b),
+		SELECT b, name, `+r.tx.db.friendLoad("b", "0")+`,
 		coalesce((SELECT 1 + stranger FROM request WHERE asker = ?2 AND asked = b), 0),
 		coalesce((SELECT 1 + stranger FROM request WHERE asker = b AND asked = ?2), 0),
 		coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = b), 0),

@@ -9,10 +9,12 @@ CREATE INDEX user_restricted ON "user" (id) WHERE (mode | until | suspended) <> 
 -- Triggers maintain them, and so cover the writes of nodes that predate them.
 
 -- entries has the format of sqlstore.parseFriends. It includes the user's changes up to version.
+-- friends is the number of entries.
 CREATE TABLE friend_list (
     "user"  bigint PRIMARY KEY REFERENCES "user" (id) ON DELETE CASCADE,
     version bigint NOT NULL,
-    entries text COLLATE "C" NOT NULL
+    entries text COLLATE "C" NOT NULL,
+    friends integer GENERATED ALWAYS AS (octet_length(entries) - octet_length(replace(entries, ',', '')) + (entries <> '')::integer) STORED
 );
 ALTER TABLE friend_list ALTER entries SET STORAGE EXTERNAL;
 

@@ -1,0 +1,74 @@
+package sqlstore
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// watchColumns are the part of a watchlist that is read with the row of user ?1.
+const watchColumns = `alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1), EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1),
+	NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1), exact_rev`
+
+// watchlistRead collects a Watchlist.
+type watchlistRead struct {
+	presence.Watchlist
+	widened uint64
+}
+
+// fields returns the destinations for watchColumns.
+func (w *watchlistRead) fields() []any {
+	return []any{&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &w.widened}
+}
+
+// rest returns the remaining queries. They follow that of watchColumns, so they are at least as new as the revision.
+func (w *watchlistRead) rest(user presence.UserID) []Query {
+	return []Query{
+		collect(&w.Fences, func(f *presence.Fence) []any {
+			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved, &f.Doubts, &f.SavedDoubts}
+		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", shares, shares, doubts, doubts FROM geofence WHERE user = ? ORDER BY id", int64(user)),
+		collect(&w.Near, func(n *presence.NearWatch) []any { return []any{&n.Friend, &n.Near} },
+			"SELECT friend, is_near = 1 FROM alert_choice WHERE user = ? AND near = 1 ORDER BY friend", int64(user)),
+	}
+}
+
+func (w *watchlistRead) addFriend(f *friend) { w.widened = max(w.widened, f.exactSince()) }
+
+func (w *watchlistRead) result() *presence.Watchlist {
+	w.Widened = presence.ShareRev(w.widened)
+	return &w.Watchlist
+}
+
+// Watchlist implements store.Alerts.
+func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Watchlist, error) {
+	var w watchlistRead
+	var friends string
+	var exists bool
+	list, _ := db.friendList()
+	first := Query{"SELECT " + watchColumns + ", " + list + " FROM user WHERE id = ?1", []any{int64(user)}, func(row Row) error {
+		exists = true
+		return row.Scan(append(w.fields(), &friends)...)
+	}}
+	err := db.readBatch(ctx, append([]Query{first}, w.rest(user)...)...)
+	if err == nil && !exists {
+		err = store.ErrNotFound
+	}
+	if err == nil {
+		err = scanFriends(friends, w.addFriend)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return w.result(), nil
+}
+
+// changeWatchlist has a user's actor read its list again.
+func changeWatchlist(ctx context.Context, tx Tx, user presence.UserID) (rev uint64, err error) {
+	if rev, err = nextRev(ctx, tx); err != nil {
+		return 0, err
+	}
+	_, err = tx.ExecContext(ctx, "UPDATE user SET alerts_rev = ? WHERE id = ?", int64(rev), int64(user))
+	logChange(tx, store.Change{Watchlist: user})
+	return rev, err
+}
