@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
@@ -82,7 +83,12 @@ log: {level: warn}
 	}
 	b.Cleanup(c.stop)
 	require.Eventually(b, func() bool { return size == 1 || int(c.metric(b, "kith_links")) == size*(size-1) }, time.Minute, 100*time.Millisecond)
-	pgtest.Exec(b, url, "VACUUM ANALYZE") // or autovacuum would do it during the measurement
+	conn, err := pgx.Connect(b.Context(), url)
+	require.NoError(b, err)
+	defer conn.Close(b.Context())
+	db := measuredDatabase{b: b, conn: conn}
+	db.settle()               // a database of the last release has no friend lists yet
+	db.exec("VACUUM ANALYZE") // or autovacuum would do it during the measurement
 	return c
 }
 
