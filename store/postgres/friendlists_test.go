@@ -177,13 +177,13 @@ func TestTheLimitOfFriendsCountsPendingChangesExactly(t *testing.T) {
 	ctx, address := t.Context(), pgtest.URL(t)
 	db := open(t, address, Options{})
 	hub := newUser(t, db, "hub")
-	pgtest.Exec(t, address, fmt.Sprintf(`WITH made AS (INSERT INTO "user" (public, created) SELECT 'u' || n, 1 FROM generate_series(3, %[2]d) n RETURNING id)
-		INSERT INTO friendship ("user", friend, rev) SELECT %[1]d, id, 1 FROM made`, hub, store.MaxFriends))
-	pgtest.Exec(t, address, fmt.Sprintf(`DELETE FROM friend_pending;
-		INSERT INTO friend_list VALUES (%d, 0, repeat('a 1 1,', %d) || 'a 1 1') ON CONFLICT ("user") DO UPDATE SET entries = excluded.entries`, hub, store.MaxFriends-3))
 	holder := must(db.pool.BeginTx(ctx, nil)) // keeps the changes pending
 	defer func() { _ = holder.Rollback() }()
 	must(holder.Exec(db.lockSQL(exclusive, firstUserKey+int(hub))))
+	pgtest.Exec(t, address, fmt.Sprintf(`WITH made AS (INSERT INTO "user" (public, created) SELECT 'u' || n, 1 FROM generate_series(3, %[2]d) n RETURNING id)
+		INSERT INTO friendship ("user", friend, rev) SELECT %[1]d, id, 1 FROM made`, hub, store.MaxFriends))
+	pgtest.Exec(t, address, fmt.Sprintf(`DELETE FROM friend_pending WHERE "user" = %[1]d;
+		INSERT INTO friend_list VALUES (%[1]d, 0, repeat('a 1 1,', %[2]d) || 'a 1 1')`, hub, store.MaxFriends-3))
 
 	ann := newUser(t, db, "ann")
 	must(db.Do(ctx, store.Befriend, hub, ann, now))
