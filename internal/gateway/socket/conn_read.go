@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 	"unicode/utf8"
 
 	"github.com/gobwas/ws"
@@ -221,8 +222,24 @@ func (c *Conn) receive() bool {
 // broken closes a connection whose bytes cannot be understood any more.
 func (c *Conn) broken(code presence.CloseCode, reason string) bool {
 	c.close(code, reason)
-	c.in.discard(c.net)
+	c.awaitClose()
 	return false
+}
+
+// awaitClose returns when the input has ended and the close frame is written, or after CloseWithin.
+// A client that has shut down only its sending side still reads that frame.
+func (c *Conn) awaitClose() {
+	c.in.discard(c.net)
+	for wait := time.Millisecond; c.writesClose(); wait = min(2*wait, 50*time.Millisecond) {
+		time.Sleep(wait)
+	}
+}
+
+// writesClose reports whether a flush has yet to write the close frame. Closing the socket ends a flush.
+func (c *Conn) writesClose() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.flushing && !c.said
 }
 
 func (c *Conn) control(op ws.OpCode, p []byte) bool {
@@ -249,6 +266,9 @@ func (c *Conn) control(op ws.OpCode, p []byte) bool {
 		// Service Restart, Try Again Later and Bad Gateway were registered after RFC 6455,
 		// and the library does not know them.
 		registered := code >= 1012 && code <= 1014
+		if code > ws.StatusRangePrivate.Max {
+			return c.broken(wire.CloseProtocol, "A close code cannot be greater than 4999.")
+		}
 		if err := ws.CheckCloseFrameData(code, reason); err != nil && !registered {
 			return c.broken(wire.CloseProtocol, err.Error())
 		}
@@ -257,7 +277,7 @@ func (c *Conn) control(op ws.OpCode, p []byte) bool {
 		return true
 	}
 	if op == ws.OpClose {
-		c.in.discard(c.net)
+		c.awaitClose()
 		return false
 	}
 	return true

@@ -158,6 +158,10 @@ func (s *Sockets) ipMay(r *http.Request, now time.Time) bool {
 
 // start upgrades the request and starts the connection's goroutine.
 func (s *Sockets) start(w http.ResponseWriter, r *http.Request) bool {
+	if p := checkHandshake(r.Header); p != nil {
+		p.Write(w)
+		return false
+	}
 	nc, rw, _, err := s.up.Upgrade(r, w)
 	if err != nil {
 		if nc != nil {

@@ -28,6 +28,7 @@ func TestTransports(t *testing.T) {
 			"MalformedFrames": TestGW13_MalformedFramesEndOnlyTheirConnection,
 			"BadMessages":     TestGW13_BadMessagesLeaveTheConnectionOpen,
 			"Fragments":       TestGW13_FragmentsAndControlFramesBetweenThem,
+			"HalfClose":       TestClose_IsAnsweredAfterAHalfClose,
 			"HalfAFrame":      TestGW13_HalfAFrameIsSilence,
 			"EarlyFrame":      TestGW13_AFrameThatDoesNotWaitForTheUpgrade,
 			"ReadsNothing":    TestGW15_WhoReadsNothingIsClosed,
