@@ -99,6 +99,33 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 	}
 }
 
+// Linters refuse a keyword that is not in JSON Schema, such as Huma's patternDescription.
+func TestOpenAPI_SchemasHaveOnlyStandardKeywords(t *testing.T) {
+	standard := strings.Fields(`$ref additionalProperties allOf anyOf const contentEncoding contentMediaType default deprecated description enum
+		examples exclusiveMaximum exclusiveMinimum format items maxItems maxLength maximum minItems minLength minimum oneOf pattern
+		properties readOnly required title type uniqueItems writeOnly`)
+	var doc any
+	require.NoError(t, json.Unmarshal(newBench(t, nil).call("", "GET", openAPIPath, "").Body.Bytes(), &doc))
+	var walk func(v any, parent, key string)
+	walk = func(v any, parent, key string) {
+		switch v := v.(type) {
+		case []any:
+			for _, item := range v {
+				walk(item, key, "")
+			}
+		case map[string]any:
+			isSchema := key == "schema" || key == "items" || parent == "schemas" || parent == "properties" || strings.HasSuffix(parent, "Of")
+			for name, member := range v {
+				if isSchema {
+					require.Contains(t, standard, name)
+				}
+				walk(member, key, name)
+			}
+		}
+	}
+	walk(doc, "", "")
+}
+
 func TestHT3_ProblemCodesAreThoseOfTheWire(t *testing.T) {
 	raw, err := os.ReadFile(openAPIFile)
 	require.NoError(t, err)

@@ -35,7 +35,7 @@ type SubscribedBody struct {
 }
 
 type subscriptionPath struct {
-	ID string `path:"id" pattern:"^[!-~]{1,128}$" patternDescription:"an id returned by PUT /v1/me/push"`
+	ID string `path:"id" pattern:"^[!-~]{1,128}$" doc:"An id returned by PUT /v1/me/push"`
 }
 
 const noPush = "push notifications are not configured; the operator can set push.private_key"
