@@ -179,8 +179,9 @@ func (t *turn) quitAfter(at presence.Millis) {
 
 // onAttach adds a connection.
 func (t *turn) onAttach(m *actors.Attach) {
-	if x := t.extra; x != nil && x.expected {
-		x.expected = false
+	t.marks &^= expected
+	if x := t.extra; x != nil && x.offerEnds != 0 { // this connection is newer than the offer's
+		x.offerEnds = 0
 		t.slim()
 	}
 	d := t.device(m.Device)

@@ -119,6 +119,7 @@ func (t *turn) onSuperseded(m *actors.Superseded) {
 	for i := range t.everyone() {
 		t.out.Send(t.active[i].address(), displaced)
 	}
+	t.closeReplaced()
 	t.handOver()
 }
 

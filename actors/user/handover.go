@@ -16,14 +16,19 @@ const (
 	// resumeRead is how long the first view waits for the user's and the friends' reads of their
 	// friendships. After a crash, all users of the node are reading theirs.
 	resumeRead = presence.Millis(30_000)
+	// offerSeconds is how long another node may take to claim the user after an Offer.
+	offerSeconds = 15
 )
 
-// handoverState is a move to this home that is not complete.
+// handoverState is a move from this home that is about to begin: the user's only connected
+// device has connected to another node as well.
 type handoverState struct {
-	expected bool // the user was claimed for a connection that has not attached yet
+	offerEnds uint32 // in seconds, which keeps extra in its size class; 0 = no move
 }
 
-func (h *handoverState) empty() bool { return !h.expected }
+func (h *handoverState) empty() bool { return h.offerEnds == 0 }
+
+func (h *handoverState) offerEndsAt() presence.Millis { return presence.Millis(h.offerEnds) * 1000 }
 
 // betweenHomes handles the messages about the user's home, and reports whether m is one.
 func (t *turn) betweenHomes(m actors.Message) bool {
@@ -35,7 +40,7 @@ func (t *turn) betweenHomes(m actors.Message) bool {
 	case *actors.HandOver:
 		t.onHandOver(m)
 	case *actors.Offer:
-		t.out.Reply(m.Ask, t.mobility(m.Device))
+		t.onOffer(m)
 	case *actors.Displaced:
 		t.onDisplaced(m)
 	case *actors.CacheLost:
@@ -60,7 +65,7 @@ func (t *turn) onClaimed(m *actors.Claimed) {
 	t.setName(m.User)
 	t.quitAfter(t.now + claimHolds)
 	if m.Socket {
-		t.more().expected = true
+		t.marks |= expected
 	}
 	if m.Resume != nil && t.position == nil {
 		t.resume(m.Resume)
@@ -123,12 +128,37 @@ func (t *turn) awaitAnswers(carried bool) {
 	t.wakeBy(t.extra.settleBy)
 }
 
+func (t *turn) onOffer(m *actors.Offer) {
+	answer := t.mobility(m.Device)
+	t.out.Reply(m.Ask, answer)
+	if answer == actors.MoveNow && t.conns > 0 {
+		t.more().offerEnds = t.second() + offerSeconds
+		t.wakeBy(t.extra.offerEndsAt())
+	}
+}
+
+func (t *turn) expireOffer() {
+	if x := t.extra; x != nil && t.now >= x.offerEndsAt() {
+		x.offerEnds = 0
+	}
+}
+
+// closeReplaced closes the older connection of a device whose new one has taken the user away.
+// If it were sent to the new home, it would replace the newer connection.
+func (t *turn) closeReplaced() {
+	if x := t.extra; x != nil && x.offerEnds != 0 {
+		for _, conn := range t.Connections() {
+			t.disconnect(conn)
+		}
+	}
+}
+
 // mobility says whether the user can follow a new connection of device to another node.
 func (t *turn) mobility(id presence.DeviceID) actors.Mobility {
 	switch {
 	case slices.ContainsFunc(t.devices(), func(d device) bool { return d.conn != 0 && d.id != id }):
 		return actors.Stay
-	case t.extra != nil && t.extra.expected, t.located && !t.ready:
+	case t.marked(expected), t.located && !t.ready:
 		return actors.MoveLater
 	}
 	return actors.MoveNow

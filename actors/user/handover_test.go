@@ -267,3 +267,32 @@ func TestResume_FriendsKeepALaterPosition(t *testing.T) {
 	require.Equal(t, lost, exchange(step(alice, found("alice", 2)...)), "at a third home")
 	require.Equal(t, lost, exchange(step(alice, &actors.Rest{Device: "phone"})))
 }
+
+// The old home can write its cache entry between the new home's claim and the handover. If
+// it told the device's older connection to reconnect, that would replace the newer one.
+func TestHandover_TheOlderConnectionIsReplacedIfTheClaimIsNoticedFirst(t *testing.T) {
+	for name, c := range map[string]struct {
+		after time.Duration
+		then  actors.Message
+		conn  presence.ConnID
+		want  presence.CloseCode
+	}{
+		"during the move":          {time.Second, &actors.Tick{}, 1, presence.Replaced},
+		"after the move failed":    {time.Minute, &actors.Tick{}, 1, presence.Moved},
+		"after a newer connection": {time.Second, &actors.Attach{Conn: 2, Device: "phone"}, 2, presence.Moved},
+	} {
+		t.Run(name, func(t *testing.T) {
+			now := time.UnixMilli(1_800_000_000_500)
+			s := loggedIn(now, presence.Share{})
+			var offered, out actors.Outbox
+			s.Step(now, &actors.Offer{Ask: 1, Device: "phone"}, &offered)
+			require.Equal(t, actors.MoveNow, offered.Effects[0].Value)
+			now = now.Add(c.after)
+			s.Step(now, c.then, new(actors.Outbox))
+			s.Step(now, &actors.Superseded{Session: s.session + 1e6}, &out)
+			var want actors.Outbox
+			want.Close(c.conn, c.want)
+			require.Equal(t, want.Effects, slices.DeleteFunc(out.Effects, func(e actors.Effect) bool { return e.Kind != actors.Close }))
+		})
+	}
+}

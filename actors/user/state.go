@@ -59,6 +59,7 @@ const (
 	restored                    // the position is from before a crash or restart, and no fix has followed
 	listRead                    // the session knows whether the user has a watchlist
 	withheld                    // a share has changed since the position went stale, so it may be from a time of hiding
+	expected                    // the user was claimed for a connection that has not attached yet
 )
 
 func (s *State) marked(m marks) bool { return s.marks&m != 0 }
@@ -237,6 +238,7 @@ func (t *turn) onTick() {
 	t.announceNow()
 	t.forgetPartings()
 	t.checkRooms()
+	t.expireOffer()
 	t.rearm()
 }
 
@@ -265,6 +267,7 @@ func (t *turn) rearm() {
 		consider(x.greetAt)
 		consider(x.radiusUntil)
 		consider(x.announceAt)
+		consider(x.offerEndsAt())
 		if x.held != nil {
 			consider(x.held.until)
 		}
