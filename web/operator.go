@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"net/http"
 	"strings"
+	"sync"
 )
 
 //go:embed operator
@@ -22,7 +23,7 @@ func Operator() http.Handler {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("X-Content-Type-Options", "nosniff")
-	s := &site{files: map[string]*asset{}, header: h}
+	s := &site{files: map[string]func() *asset{}, header: h}
 	names, err := fs.Glob(operator, "operator/*")
 	if err != nil {
 		panic(err) // the pattern is valid
@@ -32,7 +33,7 @@ func Operator() http.Handler {
 		if err != nil {
 			panic(err) // it is embedded
 		}
-		s.files["/"+name] = newAsset(name, body, askAlways)
+		s.files["/"+name] = sync.OnceValue(func() *asset { return newAsset(name, body, askAlways) })
 	}
 	s.files["/"] = s.files["/operator/index.html"]
 	delete(s.files, "/operator/index.html")

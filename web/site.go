@@ -15,7 +15,7 @@ import (
 
 // site serves the files of a built page from memory.
 type site struct {
-	files  map[string]*asset // by URL path
+	files  map[string]func() *asset // by URL path; each is read at its first request
 	header http.Header
 }
 
@@ -53,24 +53,24 @@ var kinds = map[string]string{
 // newSite serves index.html of files at / and the rest by its path. page may
 // change the text of index.html.
 func newSite(files fs.FS, header http.Header, page func(string) string) *site {
-	s := &site{files: map[string]*asset{}, header: header}
+	s := &site{files: map[string]func() *asset{}, header: header}
 	err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		body, err := fs.ReadFile(files, name)
-		if err != nil {
-			return err
-		}
+		at, cache := "/"+name, askAlways
 		if name == "index.html" {
-			s.files["/"] = newAsset(name, []byte(page(string(body))), askAlways)
-			return nil
-		}
-		cache := askAlways
-		if path.Dir(name) == "assets" {
+			at = "/"
+		} else if path.Dir(name) == "assets" {
 			cache = forEver
 		}
-		s.files["/"+name] = newAsset(name, body, cache)
+		s.files[at] = sync.OnceValue(func() *asset {
+			body, _ := fs.ReadFile(files, name) // the files are embedded
+			if at == "/" {
+				body = []byte(page(string(body)))
+			}
+			return newAsset(name, body, cache)
+		})
 		return nil
 	})
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "there is no such page; the map is at /", http.StatusNotFound)
 		return
 	}
-	a.serve(w, r)
+	a().serve(w, r)
 }
 
 func (a *asset) serve(w http.ResponseWriter, r *http.Request) {

@@ -13,8 +13,8 @@ import (
 // above it cannot be in the store, since its stamp is part of what names it. Sharing a slot, an erase and a prune leave
 // bounds that are too high, which costs a look-up and is never wrong.
 type marks struct {
-	slots []presence.Millis
-	dirty []bool // by part
+	parts [][]presence.Millis // nil = no slot of the part has been raised
+	dirty []bool              // by part
 }
 
 // partSlots is how many slots make one row of the table mark: 64 KiB.
@@ -25,24 +25,33 @@ const partSlots = 8192
 const markParts = 128
 
 func newMarks(parts int) *marks {
-	return &marks{slots: slices.Repeat([]presence.Millis{math.MinInt64}, parts*partSlots), dirty: make([]bool, parts)}
+	return &marks{parts: make([][]presence.Millis, parts), dirty: make([]bool, parts)}
 }
 
 // raise makes the bound of a device at least stamp. It says whether stamp was
 // above it, so that a row with that stamp is provably new.
 func (m *marks) raise(device uint64, stamp presence.Millis) bool {
-	i := device & uint64(len(m.slots)-1)
-	if stamp <= m.slots[i] {
+	i := device & uint64(len(m.parts)*partSlots-1)
+	slot := &m.part(int(i / partSlots))[i%partSlots]
+	if stamp <= *slot {
 		return false
 	}
-	m.slots[i] = stamp
+	*slot = stamp
 	m.dirty[i/partSlots] = true
 	return true
 }
 
+// part returns the slots of a part, which it allocates at their first use.
+func (m *marks) part(n int) []presence.Millis {
+	if m.parts[n] == nil {
+		m.parts[n] = slices.Repeat([]presence.Millis{math.MinInt64}, partSlots)
+	}
+	return m.parts[n]
+}
+
 func (m *marks) encode(part int) []byte {
 	b := make([]byte, 0, partSlots*8)
-	for _, stamp := range m.slots[part*partSlots : (part+1)*partSlots] {
+	for _, stamp := range m.part(part) {
 		b = binary.LittleEndian.AppendUint64(b, uint64(stamp))
 	}
 	return b
