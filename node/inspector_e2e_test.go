@@ -77,6 +77,7 @@ func TestE2E_TheOperatorSeesOneUser(t *testing.T) {
 // TestE2E_StatsFollowTheNode compares a snapshot with what people did.
 func TestE2E_StatsFollowTheNode(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.opt.statsEvery = 0
 		tw.start(func(c *config.Config) { c.Presence.FixInterval, c.Presence.StaleAfter = time.Second, 3*time.Second })
 		tw.befriend("alice", "bob", "cy")
 		alice, bob, cy := tw.person("alice", "phone"), tw.person("bob", "phone"), tw.person("cy", "phone")

@@ -72,6 +72,7 @@ type Options struct {
 
 	pauseClock func() time.Time // by which the node notices that it was paused; nil = time.Now
 	feedGrace  time.Duration    // for tests that count the feed's messages on a busy machine
+	statsEvery time.Duration    // for tests in virtual time, where the readings would be most of the work
 }
 
 // Cluster has a node meet the others of its redis.stage: who is there it knows by

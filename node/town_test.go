@@ -105,6 +105,7 @@ func planTown(t *testing.T, nodes int, network *nodetest.Network) *town {
 	if network != nil {
 		tw.cfg.Node.Listen = "127.0.0.1:8080" // the same after a restart
 		tw.opt.Listen, tw.opt.transport, tw.opt.noPollers = network.Listen, transport, true
+		tw.opt.statsEvery = time.Minute
 	}
 	var err error
 	tw.auth, err = NewAuth(&tw.cfg)
