@@ -32,9 +32,27 @@ func open(t *testing.T, address string, o Options) *DB {
 	return db
 }
 
+// reopener migrates the schemas of a store, and returns a function that opens it as if it
+// were new. The store must be closed before the next call.
+func reopener(t *testing.T, address string, o Options, schemas ...string) func(*testing.T) *DB {
+	require.NoError(t, must(Open(t.Context(), address, o)).Close())
+	var restores []func(testing.TB)
+	for _, schema := range schemas {
+		restores = append(restores, pgtest.Snapshot(t, schema))
+	}
+	return func(t *testing.T) *DB {
+		for _, restore := range restores {
+			restore(t)
+		}
+		return open(t, address, o)
+	}
+}
+
 func TestContract(t *testing.T) {
 	t.Parallel()
-	storetest.Run(t, func(t *testing.T) store.Store { return &tiered{DB: open(t, pgtest.URL(t), Options{}), t: t} })
+	address := pgtest.URL(t)
+	reopen := reopener(t, address, Options{}, address)
+	storetest.Run(t, func(t *testing.T) store.Store { return &tiered{DB: reopen(t), t: t} })
 }
 
 func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, open(t, pgtest.URL(t), Options{})) }

@@ -134,15 +134,15 @@ func TestContract_Tiers(t *testing.T) {
 	t.Parallel()
 	plain := func(t *testing.T) *DB { return open(t, pgtest.URL(t), Options{}) }
 	old := func(t *testing.T) *DB { return unswitch(t, pgtest.URL(t)) }
+	accounts, history := pgtest.URL(t), pgtest.URL(t)
+	apart := reopener(t, accounts, Options{History: HistoryOptions{URL: history}}, accounts, history)
 	for name, c := range map[string]struct {
 		open func(*testing.T) *DB
 		move func(context.Context, *DB, *rand.Rand) error
 	}{
-		"Old":    {old, nil},
-		"Packed": {plain, func(ctx context.Context, db *DB, _ *rand.Rand) error { return db.PackHistory(ctx, true, silent) }},
-		"ArchivedOnOwnServer": {func(t *testing.T) *DB {
-			return open(t, pgtest.URL(t), Options{History: HistoryOptions{URL: pgtest.URL(t)}})
-		}, func(ctx context.Context, db *DB, _ *rand.Rand) error { return compact(ctx, db) }},
+		"Old":                 {old, nil},
+		"Packed":              {plain, func(ctx context.Context, db *DB, _ *rand.Rand) error { return db.PackHistory(ctx, true, silent) }},
+		"ArchivedOnOwnServer": {apart, func(ctx context.Context, db *DB, _ *rand.Rand) error { return compact(ctx, db) }},
 		"Converting": {old, func(ctx context.Context, db *DB, r *rand.Rand) error {
 			if phase(db.history.phase.Load()) == converted {
 				return moveAtRandom(ctx, db, r)

@@ -23,8 +23,10 @@ func pooledURL(t *testing.T) string { return pgtest.Pooled(t, pgtest.Role(t)) }
 
 func TestPoolerContract(t *testing.T) {
 	t.Parallel()
+	direct := pgtest.Role(t)
+	reopen := reopener(t, pgtest.Pooled(t, direct), Options{}, direct)
 	storetest.Run(t, func(t *testing.T) store.Store {
-		db := withArchive(open(t, pooledURL(t), Options{}), s3test.New(t), time.Minute)
+		db := withArchive(reopen(t), s3test.New(t), time.Minute)
 		return &tiered{DB: db, t: t, move: moveAtRandom, r: rand.New(rand.NewPCG(3, 4))}
 	})
 }
