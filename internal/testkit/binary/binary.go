@@ -19,7 +19,7 @@ func Build(dir string) (path string, err error) {
 		return path, nil
 	}
 	path = filepath.Join(dir, "kith")
-	out, err := exec.Command("go", "build", "-buildvcs=false", "-o", path, "github.com/kith-nearby/kith/cmd/kith").CombinedOutput()
+	out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-w", "-o", path, "github.com/kith-nearby/kith/cmd/kith").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("build kith: %w\n%s", err, out)
 	}

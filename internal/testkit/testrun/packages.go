@@ -12,7 +12,9 @@ const module = "github.com/kith-nearby/kith/"
 
 // longest are the packages whose tests start first, so that none is left to run alone.
 var longest = []string{
-	"node", "web", "store/postgres", "cmd/node/e2e", "redisbridge", "sdk/js", "internal/cli", "internal/testkit/localcluster", "store/sqlite", "actors/host",
+	"node", "web", "store/postgres", "internal/cli", "cmd/node/e2e", "redisbridge", "sdk/js", "sdk/scenarios", "store/sqlite", "sdk/dart",
+	"internal/testkit/localcluster", "internal/gateway/socket", "internal/feed/publisher", "internal/node/jobs", "cluster",
+	"store/internal/sqlstore", "actors/host", "webhook", "sdk/go/kith", "sim",
 }
 
 // sequential are the packages whose tests compute on one goroutine. They run without the race
