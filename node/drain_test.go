@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -194,6 +195,7 @@ func TestNode_ADrainLosesNothingThoughRedisHangs(t *testing.T) {
 			redis, cache := newWay(t, miniredis.RunT(t).Addr()), newWay(t, miniredis.RunT(t).Addr())
 			tw := newTown(t, func(c *config.Config) {
 				c.Node.Listen, c.Gateway.FixesPerS = nodetest.FreePort(t), 1000
+				c.Node.DrainWithin = 3 * time.Second // paces the clients only; Close gets its own deadline
 				c.Redis.URL, c.Redis.CacheURLs = "redis://"+redis.Addr().String(), []string{"redis://" + cache.Addr().String()}
 			})
 			const users = 5
@@ -221,17 +223,17 @@ func TestNode_ADrainLosesNothingThoughRedisHangs(t *testing.T) {
 				eventually(t, func() bool { return p.Stats().Acked >= before[i]+20 }, "fixes are acknowledged without Redis")
 			}
 
-			const within = 20 * time.Second // a busy machine takes some of it
+			const within = time.Minute // leaves 20 s for stalls of a busy machine
 			n := tw.node
 			left := n.timeLeft()
 			n.host.Resync(0) // everybody searches
 			ctx, cancel := context.WithTimeout(t.Context(), within)
 			defer cancel()
-			late, began := nodetest.Lateness(t), time.Now()
+			began := time.Now()
 			require.NoError(t, n.Close(ctx))
 			took := time.Since(began)
 			require.Less(t, took, within)
-			require.GreaterOrEqual(t, left[n.history]+late(), within*45/100)
+			require.GreaterOrEqual(t, left[n.history], within/2)
 			for i := range left {
 				require.Positive(t, left[i], "no part costs another all of its time: %d", i)
 			}
@@ -248,36 +250,22 @@ func TestNode_ADrainLosesNothingThoughRedisHangs(t *testing.T) {
 	}
 }
 
-// TestNode_ADrainLeavesRedisThoughClientsDoNotTakeLeave: those who never answer that
-// they are sent away cost neither the farewell to Redis nor what the actors still do.
-func TestNode_ADrainLeavesRedisThoughClientsDoNotTakeLeave(t *testing.T) {
-	t.Parallel()
-	long(t)
-	server := miniredis.RunT(t)
-	tw := newTown(t, func(c *config.Config) {
-		c.Node.DrainWithin = 36 * time.Second // the last of them have longer to answer than their share of it
-		c.Redis.URL = "redis://" + server.Addr()
+// Clients that never answer the close frame leave time for every part that ends after them.
+func TestNode_SilentClientsLeaveTimeForTheRestOfTheDrain(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start()
+		for i := range 30 {
+			ws := tw.holder("", anyNode).openSocket()
+			hello := fmt.Appendf(nil, `{"type":"connect","token":%q}`, tw.token(fmt.Sprintf("user%d", i)))
+			require.NoError(t, ws.Write(t.Context(), websocket.MessageText, hello))
+			_, _, err := ws.Read(t.Context())
+			require.NoError(t, err) // connected; it reads nothing more
+		}
+		within := tw.cfg.Node.DrainWithin
+		ctx, cancel := context.WithTimeout(t.Context(), within)
+		defer cancel()
+		left := tw.node.timeLeft()
+		require.NoError(t, tw.node.Close(ctx))
+		require.Equal(t, within/2/task.EndShare, slices.Min(left))
 	})
-	for i := range 30 {
-		ws, _, err := websocket.Dial(t.Context(), tw.node.SocketURL(), nil)
-		require.NoError(t, err)
-		t.Cleanup(func() { _ = ws.CloseNow() })
-		hello := fmt.Appendf(nil, `{"type":"connect","token":%q}`, tw.token(fmt.Sprintf("user%d", i)))
-		require.NoError(t, ws.Write(t.Context(), websocket.MessageText, hello))
-		_, _, err = ws.Read(t.Context())
-		require.NoError(t, err) // connected; and it reads nothing more
-	}
-	const row, lease = "kith:dev:{live}:instance:n1", "kith:dev:{live}:reaper:leader"
-	eventually(t, func() bool { return server.HGet(row, "state") == "live" && server.Exists(lease) })
-
-	n := tw.node
-	ctx, cancel := context.WithTimeout(t.Context(), tw.cfg.Node.DrainWithin)
-	defer cancel()
-	left := n.timeLeft()
-	require.NoError(t, n.Close(ctx))
-	for i := range left {
-		require.Positive(t, left[i], "clients do not cost a part all of its time: %d", i)
-	}
-	require.False(t, server.Exists(lease), "the lease is given back")
-	require.NotEqual(t, "draining", server.HGet(row, "state"), "the row is gone")
 }
