@@ -171,7 +171,7 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	p.At, p.TS, p.Accuracy, p.Speed, p.Heading, p.Battery = fix.At, fix.TS, fix.Accuracy, fix.Speed, fix.Heading, fix.Battery
 	p.State, p.Precision, p.Lasts, p.Born = presence.Live, presence.Exact, t.lasts(), born
 	p.FewViewers = t.extra == nil && len(t.active) <= fewViewers
-	t.position = p
+	t.position, t.made = p, [8]*actors.Told{} // a step may take more than one fix
 	if first && t.extra != nil {
 		t.extra.name = ""
 	}
@@ -208,7 +208,6 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 func (t *turn) moveTo(at geo.Point) {
 	moved := at != t.at || !t.located
 	t.at, t.from = at, 0
-	t.made = [8]*actors.Told{}
 	if !t.located {
 		t.located, t.ready = true, false // a far list may have made it ready
 		t.dropAnchor()

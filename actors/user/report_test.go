@@ -101,3 +101,21 @@ func TestU7_ABacklogThatEndsWithACoarseFixLocatesTheUser(t *testing.T) {
 	require.Len(t, near, 1)
 	require.Equal(t, now, near[0].Position.TS)
 }
+
+// Both fixes are taken in one step, and a friend who is near already is told of each.
+func TestU7_AFriendWhoIsNearSeesTheCoarseEndOfABacklog(t *testing.T) {
+	tw := newTown(t, 1000, "ann", "bob")
+	home := point(t, 52.5, 13.4)
+	for _, name := range []presence.PublicID{"ann", "bob"} {
+		tw.connect(name, "phone")
+		tw.fix(name, home)
+	}
+	tw.wait(time.Minute)
+	now := presence.Millis(tw.world.Now.UnixMilli())
+	last := presence.Fix{At: geo.Offset(home, 800, 0), Seq: 11, TS: now, Accuracy: 2000}
+	tw.batch("bob", presence.Fix{At: geo.Offset(home, 300, 0), Seq: 10, TS: now - 30_000, Accuracy: 10}, last)
+	near := tw.inspect("ann").Near
+	require.Len(t, near, 1)
+	require.Equal(t, last.TS, near[0].Position.TS)
+	require.Equal(t, last.At, near[0].Position.At)
+}
