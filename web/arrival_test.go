@@ -95,7 +95,11 @@ func TestFamily_ThePageSaysWhatIsKnown(t *testing.T) {
 		anna.has(`[data-sos="clara"]`, "Location as of")
 		clara.button("End SOS")
 
-		anna.run(command(page.BringToFront, cdp.Empty{}))
+		// No event follows the first fix at a new place, so it has to be stored before the page reads.
+		require.Eventually(t, func() bool {
+			return strings.Contains(string(n.as("anna", http.MethodGet, "/v1/visits", nil)), "School")
+		}, patience, 10*poll)
+		anna.run(command(page.BringToFront, cdp.Empty{}), chromedp.Reload())
 		anna.has(`[data-user="clara"] .visit`, "at School")
 		anna.lacks("#my-pin")
 		clara.click("#tab-me")
