@@ -14,6 +14,7 @@ cd "$(dirname "$0")/.."
 tree=$(pwd -P) # the same path inside, because Go's build cache depends on it
 go=${GO:-go}
 suite=bookworm
+root_gb=12 # Debian, the installed programs, Go's caches and the tests' files
 
 fail() {
 	echo "test-fresh: $*" >&2
@@ -157,6 +158,17 @@ try_demo() {
 	! compgen -G "$root/tmp/kith-dev-*" || fail "the demo left its data behind"
 }
 
+# check_space DIRECTORY fails if the root would fill the file system.
+check_space() {
+	local free copies need=$root_gb advice="free some, or set TMPDIR"
+	if [ "$as" = user ] && [ "$cache" = host ]; then
+		copies=$({ du -skc "$("$go" env GOMODCACHE)" "$("$go" env GOCACHE)" 2>/dev/null || true; } | awk 'END { print $1 }')
+		need=$((need + (copies >> 20) + 1)) advice="run go clean -cache, omit CACHE=host, or set TMPDIR"
+	fi
+	free=$(df -Pk "$1" | awk 'NR == 2 { print int($4 / 1048576) }')
+	[ "$free" -ge "$need" ] || fail "this needs about $need GB in $1, which has $free GB free; $advice"
+}
+
 finish() {
 	local status=$?
 	printf '\n==> Summary\n'
@@ -188,8 +200,10 @@ for program in "$go" curl debootstrap git unshare; do
 	command -v "$program" >/dev/null || fail "$program is not in PATH"
 done
 git diff --quiet HEAD || echo "test-fresh: uncommitted changes are not tested"
+parent=${TMPDIR:-/var/tmp}
+check_space "$parent"
 umask 022
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/kith-fresh.XXXXXX")
+work=$(mktemp -d "$parent/kith-fresh.XXXXXX")
 : >"$work/times"
 trap finish EXIT
 # Mounts and processes end with these namespaces, so none is left when finish deletes the root.
