@@ -27,7 +27,8 @@ func TestNode_KeepsItsUsersWhateverRedisForgets(t *testing.T) {
 		}, false},
 		"nothing is left": {func(r *miniredis.Miniredis, _ presence.Instance) { r.FlushAll() }, false},
 		"it was declared dead": {func(r *miniredis.Miniredis, i presence.Instance) {
-			_, err := r.ZAdd(tombstones, 1, i.String())
+			// The score is the time of death: the reaper may drop an old tombstone before the next heartbeat.
+			_, err := r.ZAdd(tombstones, float64(time.Now().UnixMilli()), i.String())
 			require.NoError(t, err)
 		}, true},
 	} {
