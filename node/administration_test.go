@@ -16,7 +16,6 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -199,7 +198,6 @@ func TestAdministration_ListsUsersInPages(t *testing.T) {
 func TestAdministration_HoldsThroughFaults(t *testing.T) {
 	t.Parallel()
 	r := newChangesTown(t)
-	require.NoError(t, r.slots[0].SetCards(t.Context(), []presence.Person{{User: "logged"}, {User: "missed"}, {User: "called"}, {User: "witness"}}))
 	logged, missed, called := r.watch("logged"), r.watch("missed"), r.watch("called")
 	requireOut := func(w *watched) {
 		t.Helper()

@@ -26,6 +26,7 @@ type watched struct {
 	name, viewerName presence.PublicID
 	id, viewerID     presence.UserID
 	owner, viewer    *rawClient
+	browser          presence.DeviceID // the viewer's
 }
 
 // restrictions are the changes after which the viewer gets no exact position. told waits until
@@ -50,7 +51,7 @@ var restrictions = map[string]struct {
 		return a.EraseUser(ctx, w.name)
 	}, ownerIsGone},
 	"revoke": {func(ctx context.Context, _ *account.Accounts, db store.Database, w *watched) error {
-		return db.RevokeKey(ctx, w.viewerID, "laptop")
+		return db.RevokeKey(ctx, w.viewerID, w.browser)
 	}, viewerIsSignedOut},
 }
 
@@ -83,13 +84,25 @@ func (r *jobsTown) silent() *account.Accounts {
 func (r *jobsTown) watch(name string) *watched {
 	t, w := r.t, &watched{name: presence.PublicID(name), viewerName: presence.PublicID(name + "-viewer")}
 	operator := r.holder(nodetest.Key, 0)
-	link := operator.expect(201, "POST /v1/users/"+name+"-viewer/invites", fmt.Sprintf(`{"friends":[%q,"witness"]}`, name))
-	_, invite, _ := strings.Cut(decodeAs[httpapi.SignInLinkBody](t, link).URL, "#signin=")
-	signedIn := r.holder("", 1).expect(201, "POST /v1/signin/redeem", fmt.Sprintf(`{"invite":%q,"device":"laptop"}`, invite))
+	operator.ok(http.MethodPut, "/v1/users/"+name, nil)
+	operator.ok(http.MethodPut, "/v1/users/witness", nil)
+	var signedIn httpapi.SignedInBody
+	eventually(t, func() bool { // a call that ends with 503 may have used up its link
+		link := operator.ok(http.MethodPost, "/v1/users/"+name+"-viewer/invites", fmt.Sprintf(`{"friends":[%q,"witness"]}`, name))
+		_, invite, _ := strings.Cut(decodeAs[httpapi.SignInLinkBody](t, link).URL, "#signin=")
+		resp, answer := r.holder("", 1).do(http.MethodPost, "/v1/signin/redeem", fmt.Sprintf(`{"invite":%q,"device":"laptop"}`, invite))
+		if resp.StatusCode == http.StatusServiceUnavailable {
+			return false
+		}
+		require.Equal(t, http.StatusCreated, resp.StatusCode, answer)
+		signedIn = decodeAs[httpapi.SignedInBody](t, answer)
+		return true
+	}, "signed in")
+	w.browser = signedIn.Device
 	r.syncChanges()
 	w.id, w.viewerID = r.id(string(w.name)), r.id(string(w.viewerName))
 	w.owner = r.as(string(w.name), 0).connect("phone").at(100)
-	w.viewer = r.holder(decodeAs[httpapi.SignedInBody](t, signedIn).Key, 1).connect("laptop").at(0)
+	w.viewer = r.holder(signedIn.Key, 1).connect(string(w.browser)).at(0)
 	w.viewer.sees(name, 100)
 	return w
 }
@@ -102,7 +115,6 @@ func TestChanges_HoldThroughFaults(t *testing.T) {
 			r := newChangesTown(t)
 			all := map[string]*watched{}
 			for name := range restrictions {
-				require.NoError(t, r.slots[0].SetCards(t.Context(), []presence.Person{{User: presence.PublicID(name)}, {User: "witness"}}))
 				all[name] = r.watch(name)
 			}
 			accounts, home, drained := r.silent(), 0, make(chan error, 1)
@@ -176,7 +188,6 @@ func TestChanges_ImportReachesOnlineUsers(t *testing.T) {
 func TestChanges_TrimmedPastANode(t *testing.T) {
 	t.Parallel()
 	r := newChangesTown(t)
-	require.NoError(t, r.slots[0].SetCards(t.Context(), []presence.Person{{User: "one"}, {User: "two"}, {User: "witness"}}))
 	unfriended, revoked := r.watch("one"), r.watch("two")
 	pgtest.Exec(t, string(r.cfg.Store.URL), fmt.Sprintf(`DELETE FROM friendship WHERE %d IN ("user", friend); DELETE FROM device_key WHERE "user" = %d;
 		UPDATE counter SET value = value + 1 WHERE name = 'rev'; DELETE FROM change_log; INSERT INTO change_log DEFAULT VALUES`, unfriended.id, revoked.viewerID))
@@ -189,7 +200,6 @@ func TestChanges_TrimmedPastANode(t *testing.T) {
 func TestChanges_LostByAFailover(t *testing.T) {
 	t.Parallel()
 	r := newChangesTown(t)
-	require.NoError(t, r.slots[0].SetCards(t.Context(), []presence.Person{{User: "ann"}, {User: "witness"}}))
 	w := r.watch("ann")
 	require.NoError(t, r.silent().Share(t.Context(), w.id, "", presence.Exact, presence.Millis(time.Now().Add(time.Hour).UnixMilli()), nil))
 	w.owner.first("me")
@@ -215,7 +225,6 @@ func TestChanges_LostByAFailover(t *testing.T) {
 func TestChanges_HomeWithoutTheLog(t *testing.T) {
 	t.Parallel()
 	r := newChangesTown(t)
-	require.NoError(t, r.slots[0].SetCards(t.Context(), []presence.Person{{User: "ann"}, {User: "witness"}}))
 	w := r.watch("ann")
 	r.slots[0].common.changes.Close()
 	r.slots[1].common.changes.Close()
