@@ -17,7 +17,7 @@ func TestNode_WithRedis(t *testing.T) {
 	t.Parallel()
 	server := miniredis.RunT(t)
 	cfg := nodetest.Config(t)
-	cfg.Redis.URL = "redis://" + server.Addr()
+	cfg.Redis.URL, cfg.Liveness = "redis://"+server.Addr(), unhurried()
 	n, err := Open(t.Context(), cfg, quiet())
 	require.NoError(t, err)
 	eventually(t, func() bool { return n.ready.NotReady() == "" })
@@ -112,10 +112,9 @@ func TestNode_TwoThatStartWhileRedisIsAway(t *testing.T) {
 }
 
 // TestNode_RenamedAfterAKill starts beside the fresh row of a node that was killed
-// a moment ago, and stays.
+// a moment ago. TestCompany_WhoIsNone in package liveness shows that it then stays.
 func TestNode_RenamedAfterAKill(t *testing.T) {
 	t.Parallel()
-	long(t)
 	server := miniredis.RunT(t)
 	now := time.Now().UnixMilli()
 	const dead = "old#1"
@@ -125,25 +124,25 @@ func TestNode_RenamedAfterAKill(t *testing.T) {
 	_, err := server.ZAdd("kith:dev:{live}:instances", float64(now), dead)
 	require.NoError(t, err)
 	cfg := nodetest.Config(t)
-	cfg.Redis.URL = "redis://" + server.Addr()
-	cfg.Liveness.Heartbeat, cfg.Liveness.Stale = time.Second, patience // and a deadline that a busy machine keeps
+	cfg.Redis.URL, cfg.Liveness = "redis://"+server.Addr(), unhurried()
 	log := &nodetest.Buffer{}
 	n, err := Open(t.Context(), cfg, Options{Log: slog.New(slog.NewTextHandler(log, nil))})
 	require.NoError(t, err)
 	require.Contains(t, log.String(), "is not responding; if it is still running, the newer of the two will exit")
-	place := n.mode.(*redisMode).place
-	for range 5 { // looks of the reaper
-		require.Zero(t, metricOf(n, "kith_instances_apart"))
-		list := place.LastListing.Load()
-		eventually(t, func() bool { return place.LastListing.Load() != list })
-	}
-	select {
-	case why := <-n.failed:
-		t.Fatal(why)
-	default:
-	}
+	eventually(t, func() bool { return n.ready.NotReady() == "" })
+	require.Empty(t, n.Failed())
 	require.NotContains(t, log.String(), "ERROR")
 	require.NoError(t, n.Close(t.Context()))
+}
+
+// unhurried is the liveness of production, ten times as slow, for tests in which one command
+// to Redis must succeed: its deadline is a fraction of the heartbeat interval.
+func unhurried() config.Liveness {
+	l := config.Default().Liveness
+	for _, d := range []*time.Duration{&l.Heartbeat, &l.TTL, &l.Stale, &l.Confirm, &l.Lease, &l.Renew, &l.Unknown, &l.Grace} {
+		*d *= 10
+	}
+	return l
 }
 
 // quickly is the liveness of production, about five times as fast, for tests that wait for it.

@@ -242,10 +242,7 @@ func findOwner(t *testing.T, l *ledger.State, redis liveness.Redis, now time.Tim
 
 func TestRoomGetsOneOwner(t *testing.T) {
 	t.Parallel()
-	url, cfg, now := startRedis(t).url(), registry.Default(), time.Now()
-	for _, d := range []*time.Duration{&cfg.Heartbeat, &cfg.TTL, &cfg.Stale, &cfg.Confirm, &cfg.Lease, &cfg.Renew, &cfg.Unknown, &cfg.Grace} {
-		*d *= 10 // and so the deadline of a command, which a busy machine may miss
-	}
+	url, cfg, now := startRedis(t).url(), registry.Config(unhurried()), time.Now()
 	var find [2]func(presence.RoomID) *actors.RoomFound
 	for i := range find {
 		bridge, err := redisbridge.Open(t.Context(), redisbridge.Options{URL: url, Stage: "rooms", Liveness: cfg})

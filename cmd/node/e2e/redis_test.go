@@ -282,8 +282,14 @@ func TestE9_KilledAndRestarted(t *testing.T) {
 func TestE9_WhoElseMayStart(t *testing.T) {
 	t.Parallel()
 	r := startRedis(t)
-	s := serve(t, onRedis(r)...)
-	stranger := prepare(t, onRedis(r, "node.name=n2")...)
+	// A starting node checks once, with a deadline that is a fraction of the heartbeat interval.
+	unhurried := func(more ...string) []string {
+		return onRedis(r, append(more, "liveness.heartbeat=50s", "liveness.ttl=5m", "liveness.stale=450s", "liveness.confirm=10m",
+			"liveness.lease=15m", "liveness.renew=5m", "liveness.unknown=50m", "liveness.grace=500s")...)
+	}
+	s := serve(t, unhurried()...)
+	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
+	stranger := prepare(t, unhurried("node.name=n2")...)
 	out, code := stranger.tell("serve")
 	require.Equal(t, 1, code, "%s", out)
 	require.Regexp(t, `instance n1#\d+ is live in stage "e2e" of this redis.*stop it, or set another redis.stage`, out)
@@ -292,14 +298,14 @@ func TestE9_WhoElseMayStart(t *testing.T) {
 
 	// Nor does one of the same name, while that answers: the two would end each other
 	// in turn. One that was killed does not (TestE9_KilledAndRestarted).
-	namesake := prepare(t, onRedis(r)...)
+	namesake := prepare(t, unhurried()...)
 	out, code = namesake.tell("serve")
 	require.Equal(t, 1, code, "%s", out)
 	require.Regexp(t, `instance n1#\d+, with the same node.name, is live at http://127.0.0.1:\d+; give each node a unique name`, out)
 	s.alive()
 	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
 
-	elsewhere := serve(t, onRedis(r, "node.name=n2", "redis.stage=other")...)
+	elsewhere := serve(t, unhurried("node.name=n2", "redis.stage=other")...)
 	eventually(elsewhere, patience, "it is ready", func() bool { return elsewhere.ready() == "" })
 }
 
