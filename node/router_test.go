@@ -193,11 +193,16 @@ func TestRouter_AFailedLookupLosesNoPosition(t *testing.T) {
 	alice.await("friends", func(m msg) bool { return len(m["near"].([]any)) > 0 })
 	stored, err := fresh.store.User(t.Context(), "alice")
 	require.NoError(t, err)
+	cached := func() bool { // the write is asynchronous, and a busy machine can cause an outage of the cache
+		entry, err := fresh.clustered().router.Cache.Lookup(t.Context(), "alice")
+		return err == nil && entry.Located
+	}
+	eventually(t, cached)
 	dead := older.Instance()
 	tw.kill(0)
 	eventually(t, func() bool {
 		m, known := fresh.clustered().router.Member(dead)
-		return known && m == nil
+		return known && m == nil && cached()
 	})
 
 	ctx, expire := context.WithCancel(t.Context())

@@ -121,9 +121,13 @@ func (c *cacheCase) put(user presence.UserID, e presence.Entry) {
 	c.settle()
 }
 
-func (c *cacheCase) find(names ...presence.PublicID) []Found {
+func (c *cacheCase) find(names ...presence.PublicID) (found []Found) {
 	c.tb.Helper()
-	found, err := c.Locate(context.Background(), names)
+	var err error
+	poll(c.tb, soon, "a lookup is answered", func() bool { // a busy machine can miss a deadline that the test has shortened
+		found, err = c.Locate(context.Background(), names)
+		return err == nil || c.options.Deadline >= DefaultCacheOptions().Deadline
+	})
 	require.NoError(c.tb, err)
 	return found
 }

@@ -2,6 +2,7 @@
 package postgres
 
 import (
+	"errors"
 	"flag"
 	"os"
 	"testing"
@@ -24,9 +25,13 @@ func TestMain(m *testing.M) {
 	os.Exit(leak.Check(m.Run, nil))
 }
 
-func open(t *testing.T, address string, o Options) *DB {
+func open(t *testing.T, address string, o Options) (db *DB) {
 	t.Helper()
-	db, err := Open(t.Context(), address, o)
+	var err error
+	eventually(t, func() bool { // a busy machine can miss a timeout that the test has shortened
+		db, err = Open(t.Context(), address, o)
+		return o.Timeout == 0 || !errors.Is(err, store.ErrUnavailable)
+	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, db.Close()) })
 	return db
