@@ -289,7 +289,8 @@ func TestU14_EntryCostsOneAllocationAReport(t *testing.T) {
 		step(&actors.Located{})
 		return testing.AllocsPerRun(100, fix)
 	}
-	require.Equal(t, allocs(false)+1, allocs(true))
+	require.EqualValues(t, 1, allocs(false), "only the position: the turn must stay on the stack")
+	require.EqualValues(t, 2, allocs(true))
 }
 
 // Views are the twin's also where friends are found through the cache only, which

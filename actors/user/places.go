@@ -33,12 +33,11 @@ const (
 	longestLate = presence.Millis(3 * 3_600_000)
 )
 
-// placeTurn applies reports to a user's places, and collects the crossings of one moment.
+// placeTurn applies reports to a user's places.
 type placeTurn struct {
 	*turn
 	*alerts
-	late    bool // the fix is not the position that friends are shown
-	crossed []crossing
+	late bool // the fix is not the position that friends are shown
 }
 
 type crossing struct {
