@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,6 +42,12 @@ func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
 	require.Subset(t, runs[1], []string{"-race", "-short", module + "node"})
 	require.NotContains(t, runs[1], module+"actors/user")
 	require.Less(t, slices.Index(runs[1], module+"node"), slices.Index(runs[1], module+"account"))
+	require.Subset(t, runs[2], []string{"-race", "-short", module + "web", module + "store/postgres"})
+
+	list, err := exec.CommandContext(t.Context(), "go", "list", "./...").Output()
+	require.NoError(t, err)
+	tested := slices.DeleteFunc(slices.Concat(runs...), func(arg string) bool { return !strings.HasPrefix(arg+"/", module) })
+	require.ElementsMatch(t, strings.Fields(string(list)), tested, "each package runs once")
 }
 
 func TestStartAll_StartsAndStopsServersThatAreNotGiven(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 
 const module = "github.com/kith-nearby/kith/"
 
-// longest are the packages whose tests start first, so that none is left to run alone.
+// longest are the packages of the last run, in an order that leaves none to run alone.
 var longest = []string{
-	"node", "web", "store/postgres", "internal/cli", "cmd/node/e2e", "redisbridge", "sdk/js", "sdk/scenarios", "store/sqlite", "sdk/dart",
+	"web", "store/postgres", "internal/cli", "cmd/node/e2e", "redisbridge", "sdk/js", "sdk/scenarios", "store/sqlite", "sdk/dart",
 	"internal/testkit/localcluster", "internal/gateway/socket", "internal/feed/publisher", "internal/node/jobs", "cluster",
 	"store/internal/sqlstore", "actors/host", "webhook", "sdk/go/kith", "sim",
 }
@@ -33,6 +33,9 @@ var raceFlags = []string{
 }
 
 // runs returns the arguments of each go test that is to run, one after the other.
+//
+// Package node runs beside one small package at a time. Its clusters live in one process, which
+// beside browsers and PostgreSQL's backends can get less CPU than they use when idle.
 func (o options) runs(ctx context.Context) ([][]string, error) {
 	plain, raced := slices.Clone(o.args), slices.Clone(o.args)
 	if o.race {
@@ -48,13 +51,14 @@ func (o options) runs(ctx context.Context) ([][]string, error) {
 	for _, dir := range sequential {
 		plain = append(plain, module+dir)
 	}
+	small := slices.Concat(raced, []string{"-p", "2", module + "node"})
 	for _, dir := range longest {
 		raced = append(raced, module+dir)
 	}
 	for path := range strings.FieldsSeq(string(list)) {
-		if !slices.Contains(plain, path) && !slices.Contains(raced, path) {
-			raced = append(raced, path)
+		if !slices.Contains(plain, path) && !slices.Contains(small, path) && !slices.Contains(raced, path) {
+			small = append(small, path)
 		}
 	}
-	return [][]string{plain, raced}, nil
+	return [][]string{plain, small, raced}, nil
 }
