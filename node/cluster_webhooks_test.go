@@ -4,23 +4,46 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kith-nearby/kith/node/config"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/wire"
 )
 
 // TestCluster_WebhooksOverlookThatSomebodyMoves to another node, since theirs has died. Who
 // does not come back has gone, for both sides.
 func TestCluster_WebhooksOverlookThatSomebodyMoves(t *testing.T) {
 	t.Parallel()
-	r := planTown(t, 3, nil)
-	b := newBackend(r)
-	r.start(b.hooks, shortGrace, func(c *config.Config) { c.Presence.FixInterval = time.Second })
-	r.befriend("alice", "bob")
-	r.befriend("alice", "carol")
+	r := newJobsTown(t, 10*time.Second)
+	r.open()
 	r.as("alice", 0).at(0)
 	r.as("bob", 1).at(100)
 	r.as("carol", 1).connect("phone").at(200)
-	b.hearsOfAlice("near", "near")
+	r.hook.hearsOfAlice("near", "near")
 	r.kill(1)
 	r.as("bob", 2).at(110)
-	b.hearsOfAlice("near", "near gone")
+	r.hook.hearsOfAlice("near", "near gone")
+}
+
+// Nodes that share SQLite have no auditor. Their review counts from the end of the node.
+func TestCommon_WebhooksReportTheUsersOfAKilledNodeGone(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		b := newBackend(tw)
+		b.hooks(&tw.cfg)
+		common, err := openCommon(t.Context(), &tw.cfg, tw.opt.Log, tw.opt.Now, tw.opt.transport)
+		require.NoError(t, err)
+		t.Cleanup(func() { assert.NoError(t, common.Close()) })
+		tw.opt.Common = common
+		tw.start().befriend("alice", "bob")
+		tw.user("alice").at(0)
+		tw.user("bob").at(100)
+		returnWithin := tw.cfg.Presence.OfflineGrace + tw.cfg.Presence.FixInterval
+		tw.wait(returnWithin + time.Second) // past the first review
+		tw.kill(0)
+		tw.open()
+		tw.wait(returnWithin - time.Second)
+		require.Equal(t, 2, b.count())
+		b.hears(wire.FriendGone, "alice", "bob")
+		b.hears(wire.FriendGone, "bob", "alice")
+	})
 }
