@@ -77,24 +77,34 @@ func (c *caller) do(method, path string, body any) (*http.Response, string) {
 	return resp, string(answer)
 }
 
+// retryable reports whether a client would repeat the request. In real time, a node answers 503 or
+// in part until it has noticed that another is dead, and whenever a busy machine delays a
+// database or a peer. In virtual time nothing is delayed, so the first answer counts.
+func (c *caller) retryable(resp *http.Response) bool {
+	return c.tw.network == nil && resp != nil && (resp.StatusCode == http.StatusServiceUnavailable || resp.Header.Get("Kith-Partial") != "")
+}
+
 // expect makes a call such as "GET /v1/me", requires its status and returns its body.
-func (c *caller) expect(status int, call string, body any) string {
+func (c *caller) expect(status int, call string, body any) (answer string) {
 	c.tw.t.Helper()
 	method, path, _ := strings.Cut(call, " ")
-	resp, answer := c.do(method, path, body)
+	var resp *http.Response
+	eventually(c.tw.t, func() bool {
+		resp, answer = c.do(method, path, body)
+		return status == http.StatusServiceUnavailable || !c.retryable(resp)
+	}, "%s is not served", call)
 	require.Equal(c.tw.t, status, resp.StatusCode, "%s: %s", call, answer)
 	return answer
 }
 
-// ok makes a call that must succeed. Like a real client it repeats the call after 503, which
-// a cluster answers until it has noticed that the user's home is dead.
+// ok makes a call that must succeed.
 func (c *caller) ok(method, path string, body any) (answer string) {
 	c.tw.t.Helper()
 	var resp *http.Response
 	eventually(c.tw.t, func() bool {
 		resp, answer = c.do(method, path, body)
-		return resp.StatusCode != http.StatusServiceUnavailable || !c.tw.clustered()
-	})
+		return !c.retryable(resp)
+	}, "%s %s is not served", method, path)
 	require.Less(c.tw.t, resp.StatusCode, 300, "%s %s: %s", method, path, answer)
 	return answer
 }

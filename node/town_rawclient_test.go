@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -43,9 +44,14 @@ type frame struct {
 	Close      presence.CloseCode
 }
 
-func (c *caller) openSocket() *websocket.Conn {
+func (c *caller) openSocket() (ws *websocket.Conn) {
 	c.tw.t.Helper()
-	ws, _, err := websocket.Dial(c.tw.t.Context(), c.url+"/v1/ws", &websocket.DialOptions{HTTPClient: &c.http})
+	var err error
+	eventually(c.tw.t, func() bool {
+		var resp *http.Response
+		ws, resp, err = websocket.Dial(c.tw.t.Context(), c.url+"/v1/ws", &websocket.DialOptions{HTTPClient: &c.http})
+		return !c.retryable(resp)
+	}, "the node accepts no socket")
 	require.NoError(c.tw.t, err)
 	ws.SetReadLimit(4 << 20)
 	c.tw.t.Cleanup(func() { _ = ws.CloseNow() })

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"sync"
 	"testing"
@@ -158,16 +159,21 @@ func (tw *town) configure(changes ...func(*config.Config)) *town {
 		})
 	}
 	t.Cleanup(func() {
+		before := len(tw.log.String())
 		tw.close()
 		log := tw.log.String()
 		assert.NotRegexp(t, `[^\d:]52\.5\d*[^\dµnms]`, log, "the log has a position")
 		assert.NotContains(t, log, nodetest.Secret)
 		if t.Failed() {
-			t.Log("the log ends with:", log[max(0, len(log)-8000):])
+			log = gossipDebug.ReplaceAllString(log[:before], "")
+			t.Log("the log before shutdown ends with:", log[max(0, len(log)-8000):])
 		}
 	})
 	return tw
 }
+
+// gossipDebug matches the routine lines of gossip, which would fill the log of a failed test.
+var gossipDebug = regexp.MustCompile(`.*"DEBUG","msg":"gossip: (Stream|Initiating|Failed UDP|failed to join).*\n`)
 
 func onPostgres(t *testing.T) func(*config.Config) {
 	address := nodetest.Postgres(t)
