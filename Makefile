@@ -140,7 +140,7 @@ bench-save: ## run the benchmarks BENCHRUNS (6) times and keep them as the basel
 benchdiff: ## run the benchmarks BENCHRUNS (6) times and compare them with the baseline
 	@test -f $(OUT)/bench-baseline.txt || { echo 'no baseline: run make bench-save on the commit to compare with'; exit 1; }
 	@$(MAKE) --no-print-directory bench BENCHCOUNT=$(BENCHRUNS)
-	$(GO) tool benchstat $(OUT)/bench-baseline.txt $(OUT)/bench.txt
+	$(GO) tool benchstat -ignore found,machine $(OUT)/bench-baseline.txt $(OUT)/bench.txt
 
 golden: ## write the golden files anew; review the diff
 	@dirs=$$(grep -rlE --include='*_test.go' 'flag\.Bool\("rewrite"' . | xargs -r -n1 dirname | sort -u); \
