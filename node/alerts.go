@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/node/alerts"
-	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/alerts"
+	"github.com/kith-nearby/kith/node/internal/live"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/webhook"
 )

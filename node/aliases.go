@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/internal/node/doctor"
-	"github.com/kith-nearby/kith/internal/node/loader"
-	"github.com/kith-nearby/kith/internal/node/membership"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/internal/doctor"
+	"github.com/kith-nearby/kith/node/internal/loader"
+	"github.com/kith-nearby/kith/node/internal/membership"
 )
 
 type (

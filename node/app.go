@@ -6,8 +6,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/node/app"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/app"
 	"github.com/kith-nearby/kith/presence"
 )
 

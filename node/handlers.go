@@ -10,8 +10,8 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
-	"github.com/kith-nearby/kith/internal/node/live"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/live"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/web"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/internal/node/app"
-	"github.com/kith-nearby/kith/internal/node/loader"
+	"github.com/kith-nearby/kith/node/internal/app"
+	"github.com/kith-nearby/kith/node/internal/loader"
 	"github.com/kith-nearby/kith/presence"
 )
 

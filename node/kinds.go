@@ -15,7 +15,7 @@ import (
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/node/liveness"
+	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )

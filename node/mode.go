@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/node/membership"
-	"github.com/kith-nearby/kith/internal/node/status"
+	"github.com/kith-nearby/kith/node/internal/membership"
+	"github.com/kith-nearby/kith/node/internal/status"
 	"github.com/kith-nearby/kith/store"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/kith-nearby/kith/internal/node/database"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/sqlite"
 )

@@ -15,9 +15,9 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
-	"github.com/kith-nearby/kith/internal/node/jobs"
-	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/internal/jobs"
+	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"

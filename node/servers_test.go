@@ -13,9 +13,9 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/node/doctor"
-	"github.com/kith-nearby/kith/internal/node/liveness"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/doctor"
+	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 

@@ -7,14 +7,14 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
-	"github.com/kith-nearby/kith/internal/node/audit"
-	"github.com/kith-nearby/kith/internal/node/changes"
-	"github.com/kith-nearby/kith/internal/node/lastknown"
-	"github.com/kith-nearby/kith/internal/node/leads"
-	"github.com/kith-nearby/kith/internal/node/status"
-	"github.com/kith-nearby/kith/internal/node/trackers"
-	"github.com/kith-nearby/kith/internal/node/views"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/audit"
+	"github.com/kith-nearby/kith/node/internal/changes"
+	"github.com/kith-nearby/kith/node/internal/lastknown"
+	"github.com/kith-nearby/kith/node/internal/leads"
+	"github.com/kith-nearby/kith/node/internal/status"
+	"github.com/kith-nearby/kith/node/internal/trackers"
+	"github.com/kith-nearby/kith/node/internal/views"
 )
 
 func (n *Node) openLeads(context.Context) (closer, error) {

@@ -15,8 +15,8 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/node/live"
-	"github.com/kith-nearby/kith/internal/node/views"
+	"github.com/kith-nearby/kith/node/internal/live"
+	"github.com/kith-nearby/kith/node/internal/views"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

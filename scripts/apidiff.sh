@@ -36,7 +36,7 @@ for package in admin edge httpapi ports socket; do
 	grep -hE "^- (\./internal/gateway/$package\.)?[(*]*($names)[).:]" "$tmp/moved" "$tmp/all" >>"$tmp/changes" || true
 done
 # The fields and methods behind node's aliases are checked by node/aliases_test.go.
-if sed -E "s#$module/((internal/)?gateway(/[a-z]+)?|internal/node/[a-z]+)\.##g" "$tmp/changes" | sort -u | grep -v 'changed from \(.*\) to \1$' |
+if sed -E "s#$module/((internal/)?gateway(/[a-z]+)?|(internal/node|node/internal)/[a-z]+)\.##g" "$tmp/changes" | sort -u | grep -v 'changed from \(.*\) to \1$' |
 	grep -vE '^- (package )?[^ :]*/[a-z]+test[./:]'; then
 	echo 'These changes break programs built on a past release. Leave an alias, or add a new name.'
 	exit 1

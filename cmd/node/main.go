@@ -1,7 +1,7 @@
 // Command node is cmd/kith under its former import path.
 package main
 
-import "github.com/kith-nearby/kith/internal/cli"
+import "github.com/kith-nearby/kith/cmd/internal/cli"
 
 // version is set at a release: go build -ldflags "-X main.version=v1.2.3".
 var version string

@@ -10,7 +10,7 @@
 //	    brute-force pass over the file predicts is seen by both sides, in order,
 //	    and none else.
 //	E2  A fix that was acknowledged is in history after a kill -9 at any moment,
-//	    and none is there twice. Package internal/cli tests the graceful stop.
+//	    and none is there twice. Package cmd/internal/cli tests the graceful stop.
 //	E3  A reconnect within the grace is invisible, a user is offline only when
 //	    the last device is, and then once for each near friend.
 //	E4  Bytes that are no protocol get their code, and nobody else notices.

@@ -39,8 +39,8 @@ func TestR1_the_table_has_each_folder_once_with_its_job(t *testing.T) {
 	}
 	got, ok := folderOf("cmd/node/e2e")
 	require.True(t, ok)
-	require.Equal(t, "cmd/node/...", got.Path)
-	_, ok = folderOf("cmd/other")
+	require.Equal(t, "cmd/...", got.Path)
+	_, ok = folderOf("other")
 	require.False(t, ok)
 }
 
@@ -80,9 +80,8 @@ func TestR2_arrows_that_must_not_exist(t *testing.T) {
 		{"gateway's test and the host", "internal/gateway/socket/x_test.go", importing("kith/actors/host"), []string{"ports.go"}},
 		{"a store and the gateway", "store/sqlite/x.go", importing("kith/internal/gateway/socket"), []string{"a database keeps"}},
 		{"presence and the store", "presence/x.go", importing("kith/store"), []string{"a Core has no I/O"}},
-		{"the top", "internal/gateway/socket/x.go", importing("kith/cmd/node"), []string{"wiring is the top"}},
+		{"the top", "internal/gateway/socket/x.go", importing("kith/node"), []string{"wiring is the top"}},
 		{"below the top", "web/x.go", importing("kith/node/config"), []string{"wiring is the top"}},
-		{"a node and its command", "node/x.go", importing("kith/cmd/node"), []string{"other programs open nodes too"}},
 		{"the top itself", "cmd/node/x.go", importing("kith/node", "kith/node/config", "kith/actors/user"), nil},
 	})
 }
@@ -104,7 +103,7 @@ func TestR3_modules_in_their_one_place(t *testing.T) {
 		{"testify in a test", "wire/x_test.go", importing("github.com/stretchr/testify/require"), nil},
 		{"testify in a kit", "store/storetest/x.go", importing("github.com/stretchr/testify/require", "testing"), nil},
 		{"testify in the product", "wire/x.go", importing("github.com/stretchr/testify/require"), []string{"and tests] may"}},
-		{"miniredis in the product", "redisbridge/x.go", importing("github.com/alicebob/miniredis/v2"), []string{"[internal/demo and tests] may"}},
+		{"miniredis in the product", "redisbridge/x.go", importing("github.com/alicebob/miniredis/v2"), []string{"[cmd/internal/demo and tests] may"}},
 		{"geohash outside of geo", "actors/cell/x.go", importing("github.com/mmcloughlin/geohash"), []string{"geo clamps"}},
 	})
 }

@@ -13,18 +13,18 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/changelog", "internal/fence", "internal/peer", "internal/push", "internal/routing", "internal/spread", "internal/task", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/changelog", "internal/fence", "internal/push", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
-var services = append([]string{"internal/node/..."}, parts...)
+var services = append([]string{"node/internal/..."}, parts...)
 
 // betweenNodes is what the tests of actors/user may import whatever Arrows says: their
 // worlds have several nodes, which talk as real ones do.
 var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 
-// everything is all of the project but the command, which R2 forbids.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/table", "internal/timetext", "internal/trackfile"}, parts...)
+// everything is what commands and benchmarks may import.
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/timetext"}, parts...)
 
 // Folders lists what each folder may import. The most exact path counts.
 var Folders = []Folder{
@@ -161,15 +161,9 @@ var Folders = []Folder{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
 	},
-	{Path: "internal/peer", Job: "calls between the nodes of a cluster", May: []string{"cluster", "presence"}},
-	{
-		Path: "internal/routing", Job: "finds users' homes, and moves users between nodes",
-		May:  []string{"account", "actors", "actors/host", "cluster", "internal/fence", "internal/gateway/ports", "internal/peer", "internal/spread", "internal/task", "presence", "redisbridge", "store"},
-		Test: []string{"geo"},
-	},
-	{Path: "internal/node/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
+	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
 	{Path: "examples/convoy", Job: "an example of a program that adds actors; a module of its own", May: []string{"actors", "actors/host", "geo", "node", "node/config"}},
-	{Path: "internal/node/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
+	{Path: "node/internal/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith"}},
 	{
 		Path: "node/nodetest", Job: "a configuration, clients and an in-memory network for tests of nodes",
@@ -179,13 +173,10 @@ var Folders = []Folder{
 		Path: "sim", Job: "a simulated population, and an oracle that checks what it is shown",
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
-	{Path: "cmd/kith", Job: "the main function", May: []string{"internal/cli"}},
-	{Path: "cmd/node/...", Job: "the former path of cmd/kith, and end-to-end tests", May: append([]string{"internal/cli"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: everything, Test: []string{"node/nodetest"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "internal/rest", "internal/testkit/servers"}, everything...)},
-	{Path: "internal/cli", Job: "the kith command: flags, configuration, output", May: append([]string{"internal/demo", "internal/node/database"}, everything...), Test: []string{"node/nodetest"}},
-	{Path: "internal/demo", Job: "the simulated town and in-process nodes of kith dev", May: everything},
 	{Path: "internal/testkit/arch", Job: "this"},
-	{Path: "internal/testkit/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
+	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
 	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
@@ -195,11 +186,9 @@ var Folders = []Folder{
 	{Path: "internal/prefetch", Job: "loads memory into the processor's caches ahead of its use"},
 	{Path: "internal/spread", Job: "does many like things a few at a time"},
 	{Path: "internal/stack", Job: "says where a panic happened, without what was passed"},
-	{Path: "internal/table", Job: "reads CSV files as spreadsheets save them"},
 	{Path: "internal/task", Job: "starts, paces and stops background goroutines"},
 	{Path: "internal/throttle", Job: "limits repeated log lines"},
 	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
-	{Path: "internal/trackfile", Job: "reads recorded positions from files", May: []string{"geo", "presence", "wire", "internal/table", "internal/timetext"}},
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "node/config", "presence", "store/postgres"}},
@@ -240,7 +229,7 @@ var Arrows = []Arrow{
 	},
 	{
 		[]string{"actors/...", "presence", "registry", "geo"},
-		[]string{"store/...", "internal/gateway/...", "redisbridge", "cluster", "wire/...", "cmd/...", "internal/cli", "bench/..."},
+		[]string{"store/...", "internal/gateway/...", "redisbridge", "cluster", "wire/..."},
 		"a Core has no I/O: what it wants done it appends to its Outbox",
 	},
 	{
@@ -253,13 +242,8 @@ var Arrows = []Arrow{
 			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
 			"configs", "sdk/go/kith", "internal/spread", "internal/stack", "internal/task", "sim",
 		},
-		[]string{"node/...", "internal/node/...", "cmd/...", "internal/cli", "bench/..."},
-		"wiring is the top; what it needs, it passes down",
-	},
-	{
 		[]string{"node/..."},
-		[]string{"cmd/...", "internal/cli", "bench/..."},
-		"tests, benchmarks and other programs open nodes too; a command can be imported by none of them",
+		"wiring is the top; what it needs, it passes down",
 	},
 }
 
@@ -286,7 +270,7 @@ const measuring = "bench/..."
 var Modules = []ModuleRule{
 	{"github.com/asynkron/protoactor-go", []string{"actors/host"}, false, "Cores do not know what runs them"},
 	{"github.com/redis/go-redis", []string{"redisbridge"}, true, "keys, scripts and error rules for Redis stand in one place"},
-	{"github.com/alicebob/miniredis", []string{"internal/demo"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
+	{"github.com/alicebob/miniredis", []string{"cmd/internal/demo"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
 	{"github.com/hashicorp/memberlist", []string{"cluster"}, false, "gossip has traps that one package knows"},
 	{"google.golang.org/grpc", []string{"cluster", "internal/feed/discovery"}, false, "the link is an interface; what carries it may change (the etcd client takes gRPC options)"},
 	{"go.etcd.io/etcd", []string{"internal/feed/discovery"}, true, "keys, timeouts and retries for etcd are in one place"},
@@ -294,7 +278,7 @@ var Modules = []ModuleRule{
 	{"github.com/gobwas", []string{"internal/gateway/socket"}, false, "the server's WebSocket has one home"},
 	{
 		"github.com/coder/websocket",
-		[]string{"sdk/go/kith", "sim", "cmd/...", "internal/cli", "bench/..."},
+		[]string{"sdk/go/kith", "sim", "cmd/...", "bench/..."},
 		true,
 		"clients use another WebSocket than the server, so that the two check each other",
 	},
@@ -306,7 +290,7 @@ var Modules = []ModuleRule{
 	{"github.com/golang-jwt", []string{"internal/gateway/...", "cmd/node/e2e"}, false, "tokens are made and checked at the edge"},
 	{"github.com/SherClockHolmes/webpush-go", []string{"internal/push"}, false, "tests check its messages with an independent implementation"},
 	{"github.com/knadh/koanf", []string{"node/config"}, false, "packages get their settings as values"},
-	{"github.com/alecthomas/kong", []string{"internal/cli"}, false, "the command line is the top's"},
+	{"github.com/alecthomas/kong", []string{"cmd/internal/cli"}, false, "the command line is the top's"},
 	{"github.com/stretchr/testify", kits, true, "it is for tests"},
 	{"pgregory.net/rapid", kits, true, "it is for tests"},
 	{"go.uber.org/goleak", kits, true, "it is for tests"},
@@ -360,13 +344,13 @@ var globalCalls = []struct {
 	{
 		"log/slog",
 		[]string{"SetDefault", "SetLogLoggerLevel"},
-		[]string{"internal/cli"},
+		[]string{"cmd/internal/cli"},
 		"main alone sets the process's logger; pass a *slog.Logger",
 	},
 	{
 		"log/slog",
 		[]string{"Default", "Debug", "Info", "Warn", "Error", "Log", "LogAttrs", "DebugContext", "InfoContext", "WarnContext", "ErrorContext"},
-		[]string{"internal/cli"},
+		[]string{"cmd/internal/cli"},
 		"log to the *slog.Logger that was passed",
 	},
 	{

@@ -12,16 +12,16 @@ const module = "github.com/kith-nearby/kith/"
 
 // longest are the packages of the last run, in an order that leaves none to run alone.
 var longest = []string{
-	"web", "store/postgres", "internal/cli", "cmd/node/e2e", "redisbridge", "sdk/js", "sdk/scenarios", "store/sqlite", "sdk/dart",
-	"internal/testkit/localcluster", "internal/gateway/socket", "internal/feed/publisher", "internal/node/jobs", "cluster",
+	"web", "store/postgres", "cmd/internal/cli", "cmd/node/e2e", "redisbridge", "sdk/js", "sdk/scenarios", "store/sqlite", "sdk/dart",
+	"internal/testkit/localcluster", "internal/gateway/socket", "internal/feed/publisher", "node/internal/jobs", "cluster",
 	"store/internal/sqlstore", "actors/host", "webhook", "sdk/go/kith", "sim",
 }
 
 // sequential are the packages whose tests compute on one goroutine. They run without the race
 // detector, which would find nothing and take five times as long.
 var sequential = []string{
-	"internal/testkit/worlds", "actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper", "bench/places",
-	"geo", "internal/rendezvous", "internal/testkit/arch", "internal/trackfile", "node/config", "presence", "registry", "wire",
+	"node/internal/worlds", "actors/actorstest/stage", "actors/user", "actors/actorstest", "actors/instance", "actors/reaper", "bench/places",
+	"geo", "internal/rendezvous", "internal/testkit/arch", "cmd/internal/trackfile", "node/config", "presence", "registry", "wire",
 }
 
 // raceFlags leave two things without race detection: SQLite itself, which is C code

@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"sync"
+
+	"github.com/kith-nearby/kith/cmd/internal/demo"
+	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/sim"
+)
+
+type devCommand struct {
+	City   string `default:"Vaduz" placeholder:"NAME" help:"Location of the demo: NAME, NAME,COUNTRY or LAT,LNG."`
+	People int    `default:"200" help:"Number of simulated people."`
+	Seed   uint64 `default:"1" help:"Random seed; the same seed gives the same people."`
+	Nodes  int    `default:"1" placeholder:"N" help:"Number of nodes, 1 to 9. The map page can kill them to show failover."`
+	settings
+}
+
+// Help shows examples.
+func (devCommand) Help() string {
+	return `Listens on loopback only, on ports 8080 and 9090, or on free ports if those are in use.
+Simulated people walk the streets of Vaduz at ten times normal speed. Sign in as alice, bob,
+carol, dave, erin or frank; Bob walks towards you. All data is deleted on exit, and
+./kith.yaml is not read.
+
+With --nodes, several nodes run behind a round-robin load balancer. A button on the map page
+kills your node: you reconnect to another, your friends notice nothing, and the node
+restarts after 30 seconds.
+
+Examples:
+
+  kith dev
+  kith dev --nodes 3
+  kith dev --presence.radius_m 200
+  kith dev --city Tokyo --people 500 --set ui.tiles_url=https://tiles.example.org/{z}/{x}/{y}.png --set ui.tiles_attribution=Example
+
+Only the streets of Vaduz are built in. For other cities, set ui.tiles_url.`
+}
+
+// Run serves until a signal.
+func (cmd *devCommand) Run(c *console) error {
+	city, err := sim.FindCity(cmd.City)
+	if err != nil {
+		return usageError{fmt.Errorf("--city: %w", err)}
+	}
+	town, err := demo.NewTown(city, cmd.People, cmd.Seed)
+	if err != nil {
+		return usageError{fmt.Errorf("--people: %w", err)}
+	}
+	if cmd.Nodes < 1 || cmd.Nodes > demo.MaxNodes {
+		return usageError{fmt.Errorf("--nodes is %d; use 1 to %d", cmd.Nodes, demo.MaxNodes)}
+	}
+	cmd.noDefault = true // that file describes a real server, with its data and secrets
+	cfg, origin, faults := cmd.read(c)
+	dir, err := os.MkdirTemp("", "kith-dev-")
+	if err != nil {
+		return fmt.Errorf("create a temporary directory: %w", err)
+	}
+	defer os.RemoveAll(dir)
+	if err := config.Join(faults, demo.Configure(&cfg, origin, dir)); err != nil {
+		return err
+	}
+	dropped := c.serve()
+	// The people hear a signal too, and leave before they are sent away.
+	ctx, leave := untilSignal(context.Background())
+	var people sync.WaitGroup
+	defer func() {
+		leave()
+		people.Wait()
+	}()
+	opt := node.Options{Log: newLogger(c.err, cfg.Log), Dropped: dropped, Version: c.versionName(), Dev: true, Personas: &town.Personas, Listen: demo.ListenNear}
+	open := func(ctx context.Context) (demo.Server, error) { return demo.Open(ctx, cfg, opt, cmd.Nodes) }
+	return runUntil(opt.Log, cfg.Node.DrainWithin, open, func(n demo.Server) error {
+		if err := town.MoveIn(context.Background(), n, &cfg); err != nil { // it is quick, and half of it would not do
+			return err
+		}
+		people.Go(func() { town.Play(ctx, n) })
+		people.Go(func() {
+			if err := town.Live(ctx, n, cmd.Seed); err != nil {
+				opt.Log.Warn("the simulation stopped", "err", err)
+			}
+		})
+		if err := town.Introduce(n, &cfg, cmd.Nodes, opt.Version, c.out); err != nil || !cfg.UI.Enabled {
+			return err // without the page no link leads to the room
+		}
+		people.Go(func() {
+			if err := town.Ride(ctx, n, c.out); err != nil && ctx.Err() == nil {
+				opt.Log.Warn("cannot create the demo room", "err", err)
+			}
+		})
+		return nil
+	})
+}

@@ -1,0 +1,158 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/kith-nearby/kith/cmd/internal/trackfile"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+type importHistoryCommand struct {
+	User   string `arg:"" placeholder:"USER" help:"The user whose history this is; created if missing."`
+	File   string `arg:"" placeholder:"FILE" help:"GPX, GeoJSON, CSV, or an export of Google, OwnTracks or Overland; or a folder or ZIP archive of such files. - reads standard input."`
+	Device string `placeholder:"NAME" help:"Store positions that name no device under import:NAME, so that they can be deleted separately."`
+	trackFlags
+	source
+}
+
+// Help shows examples.
+func (importHistoryCommand) Help() string {
+	return `The whole input is checked first: if it is invalid, nothing is imported. Fixes keep their
+times and are stored under the device "import", or "import:NAME" if the file names one. They
+do not move the user, and friends do not see them. Importing again adds nothing. The command
+prints the API call that deletes the imported fixes.
+
+The input may have 8 GiB, uncompressed, and 100,000 files; a file 100 levels of nesting; a
+JSON feature or segment 16 MiB; a CSV row or XML tag 1 MiB.
+
+With SQLite, stop the node first. With PostgreSQL nodes may run.
+
+Examples:
+
+  kith import history anna walk.gpx
+  kith import history anna Timeline.json --config kith.yaml
+  kith import history ben trip.csv --tz Europe/Berlin
+  kith import history dora recorder --only dora --device old-phone`
+}
+
+// Run imports.
+func (cmd *importHistoryCommand) Run(c *console) error {
+	user, err := presence.ParseExistingID(cmd.User)
+	if err != nil {
+		return usageError{fmt.Errorf("USER: %w", err)}
+	}
+	opt, err := cmd.options()
+	if err != nil {
+		return err
+	}
+	opt.Device, opt.Now = cmd.Device, presence.Millis(c.now().UnixMilli())
+	cfg, _, err := cmd.load(c, nil)
+	if err != nil {
+		return err
+	}
+	if !cfg.History.Stored() {
+		return usageError{errors.New("history.enabled is false, so no history is stored; set it to true to import")}
+	}
+	in, err := trackfile.Open(cmd.File, c.in, opt)
+	if err == nil {
+		defer in.Close()
+		err = checkHistory(c, in, opt.Now, cfg.Store.Retention)
+	}
+	if err != nil {
+		return fmt.Errorf("import %s: %w; nothing was imported", cmd.File, err)
+	}
+	ctx, stop := untilSignal(context.Background())
+	defer stop()
+	db, err := openForImport(ctx, c, &cfg)
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	id, err := userForImport(ctx, c, db, user)
+	if err != nil {
+		return fmt.Errorf("import %s: user %s: %w; nothing was imported", cmd.File, user, err)
+	}
+	out := historyAppender{history: db, user: id, devices: map[presence.DeviceID]bool{}}
+	summary, err := readTracks(c, in, "importing", func(row trackfile.Row) error { return out.add(ctx, row) })
+	if err == nil {
+		err = out.flush(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("import %s: %w; run the import again to continue", cmd.File, err)
+	}
+	_, err = fmt.Fprintf(c.out, "fixes for %s: %d new, %d already stored\n", user, out.added, summary.Fixes-out.added)
+	// These calls have no range, so a node of an earlier release refuses them instead of ignoring device.
+	for _, device := range slices.Sorted(maps.Keys(out.devices)) {
+		fmt.Fprintf(c.out, "to undo all imports as %q: DELETE /v1/users/%s/history?device=%s\n", device, url.PathEscape(string(user)), url.QueryEscape(string(device)))
+	}
+	if len(out.devices) == namedDevices {
+		fmt.Fprintln(c.out, "the history may have more imported devices; their names begin with import:")
+	}
+	return err
+}
+
+// userForImport creates the user if necessary.
+func userForImport(ctx context.Context, c *console, db importStore, user presence.PublicID) (presence.UserID, error) {
+	u, err := db.User(ctx, user)
+	switch {
+	case !errors.Is(err, store.ErrNotFound):
+		return u.ID, err
+	case user.Reserved():
+		return 0, presence.ErrPublicID
+	}
+	similar, err := db.SimilarUsers(ctx, []presence.PublicID{user})
+	if err != nil {
+		return 0, err
+	}
+	if u, _, err = db.Ensure(ctx, user, presence.Millis(c.now().UnixMilli())); err == nil {
+		fmt.Fprintln(c.out, "created user", user)
+		warnOfAllSimilar(c, similar)
+	}
+	return u.ID, err
+}
+
+// checkHistory reads the whole input without touching the database, and says what will be left out.
+func checkHistory(c *console, in *trackfile.Input, now presence.Millis, retention time.Duration) error {
+	expired, oldest := 0, now-presence.Millis(retention.Milliseconds())
+	s, err := checkTracks(c, in, func(row trackfile.Row) error {
+		if retention > 0 && row.Fix.TS < oldest {
+			expired++
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, note := range []struct {
+		count int
+		text  string
+	}{
+		{s.NoTime.Count, "points skipped because they have no time"},
+		{s.NoPosition.Count, "points skipped because they have no position or are at 0, 0"},
+		{s.BadTime.Count, "points skipped because they are dated before 1973 or in the future"},
+		{s.Waypoints.Count, "waypoints and route points skipped because only tracks are imported"},
+		{s.Messages.Count, "OwnTracks messages skipped because they are not locations"},
+		{s.Outlier.Count, "points skipped because they are marked as outliers (--outliers includes them)"},
+		{s.Others.Count, "points skipped because they are not of the person in --only"},
+		{s.Measurement, "invalid values of accuracy, altitude, speed, heading, battery or mock left out"},
+	} {
+		if note.count > 0 {
+			fmt.Fprintf(c.err, "kith: %s: %d\n", note.text, note.count)
+		}
+	}
+	if expired > 0 {
+		fmt.Fprintf(c.err, "kith: warning: fixes older than store.retention (%v): %d of %d. A running node deletes them; "+
+			"to keep them, raise store.retention or set it to 0, and import again\n", retention, expired, s.Fixes)
+	}
+	if s.Fixes == 0 {
+		return errors.New("the file has no positions with times; use a recorded GPX track, GeoJSON with time properties, CSV, or an export of Google, OwnTracks or Overland")
+	}
+	return nil
+}

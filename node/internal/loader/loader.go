@@ -1,0 +1,112 @@
+// Package loader reads and writes the store on behalf of user and room actors.
+package loader
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/node/internal/leads"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// Loader implements host.Loader over a store.
+type Loader struct {
+	Store store.Store
+	// Of who meets strangers; 0 = nobody does.
+	CellsPerDay int
+	Now         func() time.Time
+}
+
+// LoadFriends reads the friendships of a user, and the settings.
+func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+	if id.Guest() {
+		return l.loadGuest(ctx, id)
+	}
+	r, watchlist, err := l.login(ctx, id)
+	switch {
+	case errors.Is(err, store.ErrNotFound), r.User.Access.Suspended:
+		return &actors.FriendsLoaded{Gone: true}
+	case err != nil:
+		return &actors.FriendsLoaded{Err: err}
+	}
+	loaded := &actors.FriendsLoaded{Self: r.User.Public, All: r.User.All, AllRev: r.User.AllRev, Friends: r.Friends, AsOf: r.AsOf, Places: r.Places, Watchlist: watchlist}
+	if l.CellsPerDay > 0 {
+		loaded.Meeting = r.Meeting
+	}
+	if _, ok := l.Store.(store.Leads); ok {
+		loaded.Lead = leads.Load(ctx, l.Store, id, r.Lead)
+	}
+	return loaded
+}
+
+func (l Loader) login(ctx context.Context, id presence.UserID) (r store.Login, w *presence.Watchlist, err error) {
+	switch db := l.Store.(type) {
+	case store.WatchlistLogins:
+		return db.LoginWithWatchlist(ctx, id)
+	case store.Logins:
+		r, err = db.Login(ctx, id)
+	default:
+		r, err = separateReads{db}.Login(ctx, id)
+	}
+	if db, ok := l.Store.(store.Alerts); ok && err == nil && r.HasWatchlist {
+		w, err = db.Watchlist(ctx, id)
+	}
+	return r, w, err
+}
+
+// separateReads implements store.Logins for a store that does not.
+type separateReads struct{ store.Store }
+
+func (s separateReads) Login(ctx context.Context, id presence.UserID) (l store.Login, err error) {
+	if l.Reading, err = s.Friends(ctx, id); err != nil {
+		return l, err
+	}
+	if l.Places, err = s.Places(ctx, id); err != nil {
+		return l, err
+	}
+	l.Meeting, err = s.Meeting(ctx, id)
+	if leads, ok := s.Store.(store.Leads); ok && err == nil {
+		l.Lead, err = leads.Lead(ctx, id)
+	}
+	return l, err
+}
+
+// loadGuest reads a guest of a room, who has no friends.
+func (l Loader) loadGuest(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+	public, err := l.Store.Guest(ctx, id)
+	if errors.Is(err, store.ErrNotFound) {
+		return &actors.FriendsLoaded{Gone: true}
+	}
+	return &actors.FriendsLoaded{Self: public, Err: err}
+}
+
+// LoadFriend reads one friendship.
+func (l Loader) LoadFriend(ctx context.Context, id, friend presence.UserID) *actors.FriendLoaded {
+	f, err := l.Store.Friend(ctx, id, friend)
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return &actors.FriendLoaded{Friendship: f} // of which Friend and Rev are set
+	case err != nil:
+		return &actors.FriendLoaded{Friendship: presence.Friendship{Friend: friend}, Err: err}
+	}
+	return &actors.FriendLoaded{Friendship: f, Friends: true}
+}
+
+// Remember keeps a Place.
+func (l Loader) Remember(ctx context.Context, id presence.UserID, r *actors.Remembering) *actors.Remembered {
+	return &actors.Remembered{Err: l.Store.SavePlace(ctx, id, r.Index, r.Place)}
+}
+
+// Permit says from where a user may look at strangers, and who is none to them.
+func (l Loader) Permit(ctx context.Context, id presence.UserID, p *actors.Permitting) *actors.Permitted {
+	day := int(l.Now().Unix() / 86_400)
+	from, ok, err := l.Store.LookFrom(ctx, store.Look{User: id, From: p.From, Sure: p.Sure, Day: day, Most: l.CellsPerDay})
+	if err != nil {
+		return &actors.Permitted{Err: err}
+	}
+	apart, err := l.Store.Apart(ctx, id, p.Tick)
+	return &actors.Permitted{From: from, None: !ok, Apart: apart, Err: err}
+}

@@ -1,0 +1,159 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/liveness"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/registry"
+)
+
+// ContactLease is held by one node of a cluster, under its link address. Through it, a node
+// finds the cluster that uses its database even if its Redis does not list that cluster.
+const ContactLease = "contact"
+
+// recheckEvery is how often a running node repeats the checks of admission.
+const recheckEvery = 10 * time.Second
+
+const contactTimeout = 2 * time.Second
+
+// conflict is the reason why this node cannot form a cluster with another.
+type conflict struct {
+	error
+	with presence.Instance
+}
+
+// Admit fails if the running nodes are configured differently from this one. It runs before
+// the node registers, so a refused node does not disturb them. The checks repeat until stop
+// is called, because nodes may start at the same moment or be unreachable at first.
+func (o *Others) Admit(ctx context.Context, fail func(error)) (stop func(), err error) {
+	if err := o.checkPeers(ctx); err != nil {
+		return nil, fmt.Errorf("cannot join the cluster: %w", err)
+	}
+	return task.Start(context.Background(),
+		task.Every(recheckEvery, func(ctx context.Context) { o.recheck(ctx, fail) }),
+		task.Every(databaseLeaseTTL/4, func(ctx context.Context) { o.contact(ctx) })), nil
+}
+
+// recheck stops a node that conflicts with an older one and has never had a peer. Any
+// other node only logs the conflict.
+func (o *Others) recheck(ctx context.Context, fail func(error)) {
+	var c conflict
+	if !errors.As(o.checkPeers(ctx), &c) || ctx.Err() != nil {
+		return
+	}
+	v := o.Members.View()
+	first := v.Self.Former == 0 && len(v.Others) == 0
+	if first && c.with.Epoch != 0 && (v.Self.Epoch == 0 || liveness.Older(c.with, v.Self.Instance)) {
+		fail(fmt.Errorf("cannot join the cluster: %w", c))
+		return
+	}
+	o.ports.Log.Error("a node with a conflicting configuration is running; its users and ours do not see each other", "err", c)
+}
+
+// checkPeers compares this node with those in the registry, and with the database's contact.
+func (o *Others) checkPeers(ctx context.Context) error {
+	rows, _ := o.place.Living(ctx) // without Redis, the contact is still checked
+	if err := spread.Do(len(rows), liveness.Probers, func(i int) error { return o.checkRow(ctx, &rows[i]) }); err != nil {
+		return err
+	}
+	link := o.contact(ctx)
+	if link == "" {
+		return nil
+	}
+	// After Redis lost its data, the contact needs up to two heartbeats to register again.
+	giveUp := time.Now().Add(3*o.config.Liveness.Heartbeat + time.Second)
+	for !ListsLink(rows, link) {
+		other, err := o.checkLink(ctx, link, presence.Instance{})
+		if err != nil || !other.Serving {
+			return err
+		}
+		if time.Now().After(giveUp) {
+			return conflict{OtherRedis(other.Name), other.instance()}
+		}
+		task.Pause(ctx, 250*time.Millisecond)
+		if rows, err = o.place.Living(ctx); err != nil {
+			break
+		}
+	}
+	return nil
+}
+
+// ListsLink reports whether an instance has this link address.
+func ListsLink(rows []registry.Row, link string) bool {
+	return slices.ContainsFunc(rows, func(r registry.Row) bool { return r.Addresses.Link == link })
+}
+
+// OtherRedis is the error for a node with the same database and a different Redis.
+func OtherRedis(name string) error {
+	return fmt.Errorf("node %s uses this database with a different Redis; set the same redis.url on all nodes", name)
+}
+
+func (o *Others) checkRow(ctx context.Context, row *registry.Row) error {
+	if row.Addresses.Link != "" {
+		_, err := o.checkLink(ctx, row.Addresses.Link, row.Instance)
+		return err
+	}
+	if o.place.Probe(ctx, registry.Probe{Life: registry.Life{Instance: row.Instance}, Address: row.Addresses.Public}) {
+		return conflict{NotClustered(row), row.Instance}
+	}
+	return nil
+}
+
+// NotClustered is the error for a single node in the stage of a cluster.
+func NotClustered(row *registry.Row) error {
+	return fmt.Errorf("node %s runs in this Redis stage without cluster.secret; stop it, or set another redis.stage", row.Name)
+}
+
+// checkLink compares this node with the one at a link address, and returns its identity.
+// A node that does not answer is no conflict: it may have just crashed.
+func (o *Others) checkLink(ctx context.Context, link string, listed presence.Instance) (Identity, error) {
+	if link == o.Links.Address() && (listed.Name == "" || listed.Name == o.self.Name) {
+		return Identity{}, nil
+	}
+	other, err := Identify(ctx, &o.cfg, link, o.ports.Now)
+	switch {
+	case errors.Is(err, cluster.ErrSecret):
+		return Identity{}, conflict{WrongSecret(link), listed}
+	case err != nil || other.Process == o.self.Process:
+		if listed.Name != "" && listed.Name != o.self.Name && ctx.Err() == nil {
+			o.ports.Log.Warn("a registered node does not answer on its link port; if it is running, check the firewall and its cluster.advertise", "node", listed.Name, "address", link)
+		}
+		return Identity{}, nil
+	case other.Name == o.self.Name:
+		err = fmt.Errorf("a node named %s is already running at %s; give each node its own node.name", other.Name, link)
+	default:
+		err = o.self.Mismatch(&other)
+	}
+	if err != nil {
+		return Identity{}, conflict{err, other.instance()}
+	}
+	if o.self.OtherPushKey(&other) {
+		o.ports.Log.Warn("nodes differ in push.private_key, so some notifications are not sent; set the same key on all nodes", "node", other.Name)
+	}
+	if other.Skew.Abs() >= MaxSkew {
+		o.ports.Log.Warn("clock skew between nodes; run NTP on all machines", "node", other.Name, "skew", other.Skew.Round(time.Millisecond))
+	}
+	return other, nil
+}
+
+// contact acquires or renews ContactLease. If another node holds it, contact returns that
+// node's link address.
+func (o *Others) contact(ctx context.Context) (link string) {
+	if !o.config.Store.Postgres() {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
+	defer cancel()
+	if held, err := o.ports.Store.Lease(ctx, ContactLease, o.Links.Address(), databaseLeaseTTL); err == nil && !held {
+		link, _ = o.ports.Store.LeaseHolder(ctx, ContactLease) // readiness reports a failing database
+	}
+	return link
+}

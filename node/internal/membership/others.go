@@ -1,0 +1,356 @@
+// Package membership connects a node to the other nodes of its cluster: admission, gossip, links,
+// and what the actors are told when nodes come and go. See docs/design/membership.md.
+package membership
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/internal/liveness"
+	"github.com/kith-nearby/kith/node/internal/peer"
+	"github.com/kith-nearby/kith/node/internal/routing"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/registry"
+	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/wire/courier"
+)
+
+// Override replaces the cluster.* keys; see node.Cluster.
+type Override struct {
+	Secret       []byte
+	Gossip, Link string
+	Probe        time.Duration
+}
+
+// Ports is what the membership needs from the rest of the node.
+type Ports struct {
+	Store   store.Database
+	Users   func() *host.Host   // nil until there is one
+	Ready   func() bool         // the node takes new clients
+	Changed func(*cluster.View) // gets each new view; must not block
+	Now     func() time.Time
+	Log     *slog.Logger
+	Metrics prometheus.Registerer
+}
+
+// Others is what a node knows of the others, and its way to them.
+type Others struct {
+	cfg     cluster.Config
+	self    Identity // the fields that never change
+	ports   Ports
+	config  *config.Config
+	place   *liveness.Place // nil until Use
+	Members *cluster.Members
+	Links   *cluster.Streams
+	Courier *courier.Courier
+	Cells   cellPlacement
+	grace   time.Duration // how long friends see the users of a dead node
+	pace    time.Duration // over which users resync
+	reads   readTime
+
+	Peers   *peer.Net
+	Changes atomic.Pointer[routing.Changes] // nil until the node follows the change log
+
+	standing atomic.Pointer[registry.Standing] // nil until the node has registered
+	buried   atomic.Pointer[presence.Nodes]    // dead for longer than grace
+
+	announcing sync.Mutex // guards the next two
+	public     string
+	down       bool
+
+	mu      sync.Mutex
+	ended   bool
+	funeral *time.Timer                 // of who died first; nil = nobody waits for it
+	died    map[presence.Node]time.Time // when gossip gave them up; at most cluster.MaxOthers
+	broke   map[presence.Node]time.Time // when messages to or from them were lost last
+	dropped []presence.Instance         // buried, but perhaps only cut off; at most cluster.MaxOthers
+	met     presence.Nodes              // have had a stream with this node, or were there before it
+}
+
+// Open starts gossip and links. Both wait for the node's life.
+func Open(ctx context.Context, cfg *config.Config, explicit *Override, way courier.Config, p Ports) (*Others, error) {
+	o := &Others{
+		ports: p, config: cfg, grace: cfg.Presence.OfflineGrace, pace: cfg.Presence.FixInterval,
+		died: map[presence.Node]time.Time{}, broke: map[presence.Node]time.Time{},
+	}
+	o.buried.Store(new(presence.Nodes))
+	database, err := p.Store.Secret(ctx, "database", []byte(rand.Text()))
+	if err != nil {
+		return nil, fmt.Errorf("store.url: %w", err)
+	}
+	o.self = Identity{Name: cfg.Node.Name, Process: rand.Text(), Database: hex.EncodeToString(database), Settings: SharedSettings(cfg), PushKey: PushKey(cfg)}
+	c, err := ClusterConfig(ctx, cfg, explicit)
+	if err != nil {
+		return nil, err
+	}
+	c.Log, c.Metrics, c.Settings = p.Log, p.Metrics, fmt.Sprint(o.self.Database, o.self.Settings)
+	for _, kind := range way.Placed {
+		c.Kinds = append(c.Kinds, uint8(kind))
+	}
+	o.cfg = c
+	if o.Courier, err = courier.Open(way, o.deliver, p.Metrics); err != nil {
+		return nil, fmt.Errorf("messages to other nodes: %w", err)
+	}
+	if o.Links, err = cluster.OpenStreams(c, o); err != nil {
+		return nil, fmt.Errorf("%w; choose another address with cluster.link", err)
+	}
+	o.Courier.Use(o.Links)
+	if o.Members, err = cluster.OpenMembers(c, o.changed, o.nudged); err != nil {
+		o.Links.Kill()
+		return nil, fmt.Errorf("%w; choose another address with cluster.gossip", err)
+	}
+	o.Peers = peer.New(o.Links, o.Members, p.Log)
+	identityCall.Handle(o.Peers, o.answerIdentity)
+	o.Peers.Serve()
+	p.Log.Info("cluster addresses", "gossip", o.Members.Address(), "link", o.Links.Address())
+	return o, nil
+}
+
+// Use connects the node's place in the registry with gossip and links.
+func (o *Others) Use(place *liveness.Place, public func() net.Addr) {
+	o.place = place
+	place.Ways = registry.Addresses{Gossip: o.Members.Address(), Link: o.Links.Address()}
+	place.Listed, place.Answers = o.Members.Know, o.answers
+	place.Address = func(ctx context.Context) string { return DirectURL(ctx, o.config, public(), o.cfg.Advertise) }
+}
+
+// Leave delivers what is queued and says goodbye.
+func (o *Others) Leave(ctx context.Context) {
+	within, cancel := task.Share(ctx, task.EndShare) // a node that has just died takes nothing
+	defer cancel()
+	o.Peers.Close()
+	o.Courier.Close(within)
+	o.Links.Close(within)
+	goodbye, cancel := task.Share(ctx, task.EndShare) // nor do others that leave too
+	defer cancel()
+	o.Members.Leave(goodbye)
+	o.end()
+}
+
+// Isolated reports whether gossip has lost all other nodes.
+func (o *Others) Isolated() bool {
+	all := o.Members.View().Others
+	return len(all) > 0 && !slices.ContainsFunc(all, func(m cluster.Member) bool { return m.Here() })
+}
+
+// meetWithin is how long a starting node waits for others. After that they meet later.
+const meetWithin = 3 * time.Second
+
+// Meet waits until those who live are known, so that the first users find their friends
+// there.
+func (o *Others) Meet(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, meetWithin)
+	defer cancel()
+	select {
+	case <-o.Members.Met():
+	case <-ctx.Done():
+	}
+}
+
+// Kill cuts gossip and links. Nobody is told.
+func (o *Others) Kill() {
+	o.Links.Kill()
+	o.Peers.Close()
+	o.Members.Kill()
+	o.end()
+	o.Courier.Close(context.Background()) // the links are closed, so queued messages are dropped at once
+}
+
+// Receive implements cluster.Receiver.
+func (o *Others) Receive(from presence.Node, batch []byte) { o.Courier.Receive(from, batch) }
+
+// deliver hands what came over a link to the actors here. While they have too much to do,
+// the other node waits.
+func (o *Others) deliver(d actors.Delivery) {
+	if h := o.ports.Users(); h != nil {
+		h.Deliver(d)
+	}
+}
+
+// TellLegacy sends messages to all nodes that do not follow the change log.
+func (o *Others) TellLegacy(messages ...actors.Delivery) {
+	view := o.Members.View()
+	var all []actors.Delivery
+	for i := range view.Others {
+		if other := &view.Others[i]; other.Legacy && other.Here() {
+			for _, d := range messages {
+				d.To.Node = other.Node
+				all = append(all, d)
+			}
+		}
+	}
+	if all != nil {
+		o.Courier.Send(all)
+	}
+}
+
+// Resync implements cluster.Receiver. Friends on the two nodes greet each other again. That is
+// not enough with a legacy node, which sends account changes over the link.
+func (o *Others) Resync(with presence.Node) {
+	o.Courier.Resync(with)
+	warnCells(o.ports.Users(), with)
+	if h := o.ports.Users(); h != nil {
+		h.LinkLost(with)
+	}
+	legacy := o.legacy(with)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	h, met := o.ports.Users(), o.met.Has(with)
+	o.met.Add(with)
+	if h == nil { // nobody is here yet
+		return
+	}
+	if met {
+		h.SendAll(actors.RoomKind, &actors.Resync{})
+	}
+	if met && legacy {
+		o.ResyncUsers(h)
+		return
+	}
+	h.Everyone(greetingSpread(h.Users(), o.pace), &actors.LinksBroke{With: o.brokeLocked(with)})
+}
+
+func (o *Others) legacy(node presence.Node) bool {
+	m := o.Members.View().Find(node)
+	return m != nil && m.Legacy
+}
+
+// brokeLocked adds a node to those of the time that a round takes, and returns them all:
+// a new round ends the one before.
+func (o *Others) brokeLocked(with presence.Node) (broke presence.Nodes) {
+	now := time.Now()
+	o.broke[with] = now
+	for node, at := range o.broke {
+		if now.Sub(at) > o.pace {
+			delete(o.broke, node)
+		} else {
+			broke.Add(node)
+		}
+	}
+	return broke
+}
+
+// changed takes a new view. Friends see the users of who has died for a grace longer.
+func (o *Others) changed(v *cluster.View) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	resync, live := false, presence.Nodes{}
+	for i := range v.Others {
+		m := &v.Others[i]
+		if m.Here() {
+			live.Add(m.Node)
+			delete(o.died, m.Node)
+			if m.Epoch < v.Self.Epoch { // it told its news before it knew of us
+				o.met.Add(m.Node)
+			}
+		} else if _, known := o.died[m.Node]; !known {
+			o.died[m.Node] = time.Now()
+			resync = resync || m.Legacy && m.State == registry.Dead // account changes may have died with it
+		}
+	}
+	o.dropped = slices.DeleteFunc(o.dropped, func(i presence.Instance) bool {
+		m := v.Process(i)
+		back := m != nil && m.Here()
+		resync = resync || back // users here have forgotten their friends there
+		return back
+	})
+	o.Links.Follow(v)
+	if h := o.ports.Users(); h != nil {
+		h.SetLiveNodes(live)
+	}
+	o.Cells.follow(v, o.ports.Users())
+	o.ports.Changed(v)
+	o.buryLocked()
+	if h := o.ports.Users(); resync && h != nil {
+		o.ResyncUsers(h)
+	}
+}
+
+func (o *Others) bury() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.funeral = nil
+	o.buryLocked()
+}
+
+// buryLocked tells all users which nodes are dead for longer than the grace, if that is
+// news, and comes back when the next one is.
+func (o *Others) buryLocked() {
+	dead, wait := presence.Nodes{}, time.Duration(-1)
+	for node, at := range o.died {
+		if left := o.grace - time.Since(at); left <= 0 {
+			dead.Add(node)
+			o.noteDropped(node)
+		} else if wait < 0 || left < wait {
+			wait = left
+		}
+	}
+	if wait >= 0 && o.funeral == nil && !o.ended {
+		o.funeral = time.AfterFunc(wait, o.bury)
+	}
+	if *o.buried.Swap(&dead) == dead { // first, so that nobody is found there any more
+		return
+	}
+	if h := o.ports.Users(); h != nil && dead != (presence.Nodes{}) {
+		h.Everyone(0, &actors.NodesDied{Nodes: dead})
+	}
+}
+
+// noteDropped remembers a node that is being buried, unless it has left or lives on under another number.
+func (o *Others) noteDropped(node presence.Node) {
+	v := o.Members.View()
+	m := v.Find(node)
+	if o.buried.Load().Has(node) || m == nil || m.State != registry.Dead || v.Process(m.Instance).Here() {
+		return
+	}
+	o.dropped = append(o.dropped[max(0, len(o.dropped)+1-cluster.MaxOthers):], m.Instance)
+}
+
+// end has nobody buried any more.
+func (o *Others) end() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.ended = true
+	if o.funeral != nil {
+		o.funeral.Stop()
+	}
+}
+
+func (o *Others) nudged() {
+	if h := o.ports.Users(); h != nil {
+		h.Send(actors.Self, &actors.Nudged{})
+	}
+}
+
+// Stands tells the others how this instance stands.
+func (o *Others) Stands(s *registry.Standing, public string) {
+	o.standing.Store(s)
+	o.announce(func() { o.public = public })
+}
+
+// StepDown implements routing.Members. To the others, the node is draining.
+func (o *Others) StepDown(down bool) { o.announce(func() { o.down = down }) }
+
+func (o *Others) announce(change func()) {
+	o.announcing.Lock()
+	defer o.announcing.Unlock()
+	change()
+	if s := o.standing.Load(); s != nil {
+		o.Members.Stand(s.Life, registry.Addresses{Public: o.public, Link: o.Links.Address()}, s.Draining || o.down)
+	}
+}

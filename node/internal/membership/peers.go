@@ -1,0 +1,105 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/node/internal/peer"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/registry"
+)
+
+// View returns the members that gossip shows.
+func (o *Others) View() *cluster.View { return o.Members.View() }
+
+// Find returns the node of an instance that the location cache names. there: its users
+// may be online. sure: that is known; an instance later than all that gossip shows has
+// just begun.
+func (o *Others) Find(i presence.Instance) (node presence.Node, there, sure bool) {
+	v := o.Members.View()
+	if m := v.Process(i); m != nil {
+		return m.Node, m.Node != 0 && (m.Here() || !o.buried.Load().Has(m.Node)), true
+	}
+	latest := v.Self.Epoch
+	for k := range v.Others {
+		m := &v.Others[k]
+		if m.Here() && m.Name == i.Name && m.Epoch < i.Epoch {
+			return m.Node, true, false // it has just registered again
+		}
+		latest = max(latest, m.Epoch)
+	}
+	return 0, false, i.Epoch < latest
+}
+
+// DiedAt implements routing.Members.
+func (o *Others) DiedAt(i presence.Instance) (at time.Time, ok bool) {
+	member := o.View().Process(i)
+	if member == nil {
+		return at, false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if at, ok = o.died[member.Node]; !ok && !member.Here() { // changed has yet to see this view
+		return time.Now(), true
+	}
+	return at, ok
+}
+
+// Stopped tells a dead instance from one beyond a partition, which still serves its users.
+// Without this check the two sides would keep taking each other's users.
+func (o *Others) Stopped(ctx context.Context, i presence.Instance) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	list, err := o.place.List(ctx)
+	if err != nil {
+		return false
+	}
+	k := slices.IndexFunc(list.Rows, func(row registry.Row) bool { return row.Instance == i })
+	if k < 0 || !o.place.Fresh(&list.Rows[k], list.Now) {
+		return true
+	}
+	silence := time.Duration(list.Now-list.Rows[k].Beat) * time.Millisecond
+	if silence > o.config.Liveness.Heartbeat*3/2 {
+		return true
+	}
+	if died, ok := o.DiedAt(i); ok && silence < time.Since(died) {
+		return false
+	}
+	nc, err := new(net.Dialer).DialContext(ctx, "tcp", list.Rows[k].Addresses.Link)
+	if err == nil {
+		_ = nc.Close()
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// SeesAllNodes reports whether gossip shows every node that is running according to Redis.
+// Beyond a partition, a node that gossip has given up still serves its users.
+func (o *Others) SeesAllNodes(ctx context.Context) bool {
+	if !o.ports.Ready() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, peer.Timeout)
+	defer cancel()
+	rows, err := o.place.Living(ctx)
+	view := o.Members.View()
+	return err == nil && !slices.ContainsFunc(rows, func(row registry.Row) bool {
+		m := view.Process(row.Instance)
+		return row.Instance.Name != o.config.Node.Name && (m == nil || !m.Here()) && !o.Stopped(ctx, row.Instance)
+	})
+}
+
+// Poll is how often background jobs look for changes of the membership.
+const Poll = 250 * time.Millisecond
+
+// NodeOf returns the node of an instance, and whether it is another node that is running.
+func (o *Others) NodeOf(i presence.Instance) (presence.Node, bool) {
+	if m := o.View().Of(i); m != nil {
+		return m.Node, m.Node != 0 && m.Here()
+	}
+	return 0, false
+}

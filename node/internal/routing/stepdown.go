@@ -1,0 +1,126 @@
+package routing
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/peer"
+	"github.com/kith-nearby/kith/presence"
+)
+
+const (
+	// databaseCall succeeds if the node reaches the database now, and takes users.
+	databaseCall peer.Call[struct{}, struct{}] = "database"
+	// recordCall stores observations, in CBOR, that the caller has not stored.
+	recordCall peer.Call[[]byte, struct{}] = "record"
+)
+
+const (
+	checkEvery = time.Second
+	// confirmations is how many checks in a row make a node step down, or return. Nodes notice the
+	// start and the end of a common outage at different times.
+	confirmations = 3
+	// stepDownWithin keeps an SOS from waiting long for the friends on this node.
+	stepDownWithin = 8 * time.Second
+	stepDownReason = "The server has lost its database."
+
+	recordBatch = 256 // observations per recordCall
+)
+
+// Alerts is the queue of observations that this node has yet to store.
+type Alerts interface {
+	// Unrecorded returns those of a user, or with 0 of everybody.
+	Unrecorded(presence.UserID) []*presence.Observation
+	// Forget removes those that another node has stored.
+	Forget([]*presence.Observation)
+	// Record stores those of another node.
+	Record(context.Context, []*presence.Observation) error
+}
+
+// yielding reports whether this node gives its users to others, and takes none.
+func (r *Router) yielding() bool { return r.draining.Load() || r.steppedDown.Load() }
+
+// watchDatabase moves all users away while other nodes reach the database and this one does
+// not, until ctx ends. Here they would miss every alert, and could change no setting.
+func (r *Router) watchDatabase(ctx context.Context) {
+	for alone, well := 0, 0; task.Pause(ctx, checkEvery); {
+		switch {
+		case r.draining.Load():
+			return
+		case r.DatabaseUp():
+			if alone, well = 0, well+1; well >= confirmations && r.stepDown(false) {
+				r.cfg.Log.Info("the database answers again; this node takes users")
+			}
+		case !r.aloneWithoutDatabase(ctx):
+			alone, well = 0, 0
+		default:
+			if alone, well = alone+1, 0; alone < confirmations {
+				continue
+			}
+			if r.stepDown(true) {
+				r.cfg.Log.Warn("other nodes reach the database, and this one does not; moving its users to them", "users", r.Host.Users())
+			}
+			within, cancel := context.WithTimeout(ctx, stepDownWithin)
+			_ = r.moveAll(within, r.Sockets.SendAway, stepDownReason) // the next check moves who is left
+			cancel()
+		}
+	}
+}
+
+// stepDown reports whether it has changed anything.
+func (r *Router) stepDown(down bool) (changed bool) {
+	if changed = r.steppedDown.Swap(down) != down; changed {
+		r.Members.StepDown(down)
+	}
+	return changed
+}
+
+// aloneWithoutDatabase tries the database after another node has, so the end of a common
+// outage does not count.
+func (r *Router) aloneWithoutDatabase(ctx context.Context) bool {
+	asking, cancel := context.WithTimeout(ctx, checkEvery)
+	defer cancel()
+	if others, _ := databaseCall.AskAll(asking, r.Peers, struct{}{}); len(others) == 0 {
+		return false
+	}
+	trying, cancel := context.WithTimeout(ctx, checkEvery)
+	defer cancel()
+	return r.Store.Ping(trying) != nil
+}
+
+func (r *Router) answerDatabase(ctx context.Context, _ struct{}) (struct{}, error) {
+	if r.draining.Load() {
+		return struct{}{}, errors.New("the node is draining")
+	}
+	return struct{}{}, r.Store.Ping(ctx)
+}
+
+// passAlerts has another node store the queued observations of a user, or with 0 of everybody.
+// What it does not store stays queued.
+func (r *Router) passAlerts(ctx context.Context, to presence.Node, user presence.UserID) {
+	for some := range slices.Chunk(r.Alerts.Unrecorded(user), recordBatch) {
+		data, err := cbor.Marshal(some)
+		if err == nil {
+			within, cancel := context.WithTimeout(ctx, peer.Timeout)
+			_, err = recordCall.Ask(within, r.Peers, to, data)
+			cancel()
+		}
+		if err != nil {
+			return
+		}
+		r.Alerts.Forget(some)
+	}
+}
+
+func (r *Router) record(ctx context.Context, data []byte) (struct{}, error) {
+	var all []*presence.Observation
+	if cbor.Unmarshal(data, &all) != nil || slices.Contains(all, nil) {
+		return struct{}{}, errors.New("malformed observations")
+	}
+	return struct{}{}, r.Alerts.Record(ctx, all)
+}

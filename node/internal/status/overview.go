@@ -1,0 +1,103 @@
+package status
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/reaper"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/node/internal/liveness"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Overview implements ports.Cluster for a node without Redis.
+type Overview struct {
+	Host     *host.Host
+	Ready    *Readiness
+	Version  string
+	Instance func() presence.Instance
+	URL      func() string
+	Stop     func(force bool)
+	Actors   func(*host.Host) map[string]int // of an embedding program, by kind
+}
+
+// RedisOverview implements ports.Cluster by asking the instance and the reaper of this node.
+type RedisOverview struct {
+	Overview
+	Liveness *liveness.Metrics
+}
+
+// Cluster describes this node.
+func (c Overview) Cluster(context.Context) (ports.ClusterInfo, error) { return c.describe(nil), nil }
+
+// Cluster also describes what this node's reaper sees of all nodes.
+func (c RedisOverview) Cluster(context.Context) (ports.ClusterInfo, error) {
+	self, looks := c.Liveness.Newest()
+	info := c.describe(looks)
+	info.Reaper = &ports.ReaperInfo{Phase: self.Phase.String()}
+	if looks != nil {
+		showReaper(&info, looks)
+	}
+	return info, nil
+}
+
+func (c Overview) describe(looks *reaper.Snapshot) ports.ClusterInfo {
+	own := c.status(looks)
+	own.Member.Self = true
+	return ports.ClusterInfo{
+		Members: []ports.Member{own.Member}, Rooms: own.Member.Rooms, LastReap: own.LastReap,
+		Actors: map[presence.Instance]map[string]int{own.Member.Instance: own.Actors},
+	}
+}
+
+// status describes this node. looks is nil without a reaper.
+func (c Overview) status(looks *reaper.Snapshot) nodeStatus {
+	s := nodeStatus{Member: ports.Member{
+		Instance: c.Instance(), Address: c.URL(), State: "live", Version: c.Version,
+		Users: c.Host.Users(), Rooms: c.Host.Count(actors.RoomKind), Cells: c.Host.Count(actors.CellKind),
+	}, Actors: c.Actors(c.Host)}
+	if phase(c.Ready.phase.Load()) == Draining {
+		s.Member.State = "draining"
+	}
+	if looks == nil {
+		return s
+	}
+	s.Leading = looks.Leading
+	if r := looks.Last; !r.At.IsZero() {
+		s.LastReap = &ports.ReapInfo{
+			Instance: r.Instance, By: c.Instance(), At: presence.Millis(r.At.UnixMilli()), Reason: r.Reason, Rooms: r.Rooms, Peers: r.Peers,
+		}
+	}
+	return s
+}
+
+// showReaper adds what the reaper sees.
+func showReaper(info *ports.ClusterInfo, s *reaper.Snapshot) {
+	for _, w := range s.Instances {
+		row := ports.InstanceInfo{
+			Instance: w.Instance, State: w.State, Redis: w.Redis, Gossip: w.Gossip, Verdict: w.Action, For: s.Now.Sub(w.Since),
+		}
+		if w.Age > 0 || w.Redis != "absent" {
+			row.Beat = presence.Millis(s.Now.Add(-w.Age).UnixMilli())
+		}
+		info.Instances = append(info.Instances, row)
+	}
+	if holder, ok := s.Holder.Instance(); ok {
+		info.Lease = &ports.LeaseInfo{Holder: holder}
+		if s.Leading && s.Now.Before(s.Trust) {
+			info.Lease.Until, info.Lease.Term = presence.Millis(s.Trust.UnixMilli()), s.Term
+		}
+	}
+	r := info.Reaper
+	r.Leading, r.FullView, r.Closed = s.Leading, s.Complete, s.Closed
+	if s.Job != nil {
+		r.Purging = s.Job.Instance
+	}
+	if !s.Good.IsZero() {
+		r.LastGood = presence.Millis(s.Good.UnixMilli())
+	}
+}
+
+// Drain asks the caller of Open to close the node (DrainAsked, ForceAsked).
+func (c Overview) Drain(force bool) { c.Stop(force) }

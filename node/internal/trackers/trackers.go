@@ -1,0 +1,225 @@
+// Package trackers remembers the devices that report over HTTP, and restores their users after a restart.
+package trackers
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/database"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+const (
+	maxTracked   = 1 << 16 // users whose last report is still to be written
+	trackedBatch = 1000    // reports written or read at a time
+	restorers    = 8       // users who are restored at a time
+)
+
+// Trackers keeps who reports over HTTP. Such a device does not notice a restart of the
+// node, and its user would be out of sight until its next message: a quarter of an hour
+// for a phone at rest.
+//
+// It implements ports.Phones. It reads the store, so it is right after a restart and on
+// any node that becomes the user's home.
+type Trackers struct {
+	NoHistory bool // fixes are not stored, so the newest in history is not the device's last
+
+	store store.Store
+	*dropLog
+	host    *host.Host
+	homes   homes
+	stale   time.Duration
+	now     func() time.Time
+	log     *slog.Logger
+	stopped chan []presence.UserID
+
+	mu   sync.Mutex
+	news map[presence.UserID]store.Tracker
+}
+
+// New returns the trackers of a single node.
+func New(db database.DB, h *host.Host, stale time.Duration, now func() time.Time, log *slog.Logger) *Trackers {
+	return &Trackers{
+		store: db, dropLog: newDropLog(db), host: h, stale: stale, now: now, log: log, homes: alone{},
+		stopped: make(chan []presence.UserID, 1), news: map[presence.UserID]store.Tracker{},
+	}
+}
+
+// homes decides which node restores a user.
+type homes interface {
+	watch(context.Context, *Trackers)
+	claim(context.Context, *Trackers, presence.UserID) (bool, error)
+}
+
+type alone struct{}
+
+func (alone) claim(context.Context, *Trackers, presence.UserID) (bool, error) { return true, nil }
+
+func (alone) watch(ctx context.Context, t *Trackers) {
+	if err := t.restore(ctx, t.restoreAll); err != nil && ctx.Err() == nil {
+		t.log.Warn("could not restore HTTP-only phones; they will reappear with their next report", "err", err)
+	}
+}
+
+// Start shows again who was here before a restart, and keeps who is here now.
+func (t *Trackers) Start() (stop func()) {
+	return task.Start(context.Background(), func(ctx context.Context) { t.homes.watch(ctx, t) }, t.keep)
+}
+
+// Flush writes what is pending.
+func (t *Trackers) Flush(ctx context.Context) error {
+	t.flush(ctx)
+	return t.write(ctx)
+}
+
+// Note takes what a device has reported over HTTP. Beyond maxTracked it is left out.
+func (t *Trackers) Note(b *presence.Batch) {
+	if len(b.Fixes) == 0 {
+		return
+	}
+	ts := b.Fixes[0].TS
+	for i := range b.Fixes {
+		ts = max(ts, b.Fixes[i].TS)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if _, known := t.news[b.User]; known || len(t.news) < maxTracked {
+		t.news[b.User] = store.Tracker{User: b.User, Device: b.Device, TS: ts, Heard: presence.Millis(b.Received / 1000), Rests: b.Rests, Every: b.Every}
+	}
+}
+
+// keep writes each second what is new. What cannot be written is left out: the next
+// message of the device brings it again.
+func (t *Trackers) keep(ctx context.Context) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			_ = t.write(ctx)
+			t.flush(ctx)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// previous returns the last report of a user over HTTP, or the zero value.
+func (t *Trackers) previous(ctx context.Context, user presence.UserID) (store.Tracker, error) {
+	t.mu.Lock()
+	last, known := t.news[user]
+	t.mu.Unlock()
+	if known {
+		return last, nil
+	}
+	all, err := t.store.Trackers(ctx, 0, user-1, 1)
+	if err != nil || len(all) == 0 || all[0].User != user {
+		return store.Tracker{}, err
+	}
+	return all[0], nil
+}
+
+func (t *Trackers) write(ctx context.Context) error {
+	t.mu.Lock()
+	all := slices.Collect(maps.Values(t.news))
+	t.mu.Unlock()
+	defer t.forget(all) // until then, previous would find older rows in the store
+	for some := range slices.Chunk(all, trackedBatch) {
+		if err := t.store.SaveTrackers(ctx, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *Trackers) forget(all []store.Tracker) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, one := range all {
+		if t.news[one.User] == one {
+			delete(t.news, one.User)
+		}
+	}
+}
+
+// restore passes the trackers that are not stale yet to do, in batches.
+func (t *Trackers) restore(ctx context.Context, do func(context.Context, []store.Tracker) error) error {
+	now, stale := presence.Millis(t.now().UnixMilli()), presence.Millis(t.stale.Milliseconds())
+	since := now - max(stale, presence.LongestLasts)
+	for after := presence.UserID(0); ; {
+		all, err := t.store.Trackers(ctx, since, after, trackedBatch)
+		if err != nil || len(all) == 0 {
+			return err
+		}
+		after = all[len(all)-1].User
+		all = slices.DeleteFunc(all, func(t store.Tracker) bool { return now >= presence.StaleAt(t.Heard, stale, presence.Lasts(t.Every)) })
+		if err := do(ctx, all); err != nil {
+			return err
+		}
+	}
+}
+
+// Stopped hands users whose actors this node has stopped to RestoreStopped. Calls must not overlap.
+func (t *Trackers) Stopped(users []presence.UserID) {
+	select {
+	case earlier := <-t.stopped:
+		users = append(users, earlier...)
+	default:
+	}
+	t.stopped <- users
+}
+
+// RestoreStopped restores the trackers among users whose actors this node has stopped, until ctx ends.
+func (t *Trackers) RestoreStopped(ctx context.Context) {
+	for {
+		select {
+		case users := <-t.stopped:
+			slices.Sort(users)
+			restore := func(ctx context.Context, all []store.Tracker) error {
+				return t.restoreAll(ctx, slices.DeleteFunc(all, func(t store.Tracker) bool {
+					_, found := slices.BinarySearch(users, t.User)
+					return !found
+				}))
+			}
+			for t.restore(ctx, restore) != nil && task.Pause(ctx, maxRestorePause) {
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (t *Trackers) restoreAll(ctx context.Context, all []store.Tracker) error {
+	return spread.Do(len(all), restorers, func(i int) error { return t.restoreOne(ctx, &all[i]) })
+}
+
+// restoreOne replays a tracker's last fix from history. If another device leads, the actor
+// corrects the position before friends see it.
+func (t *Trackers) restoreOne(ctx context.Context, last *store.Tracker) error {
+	page, err := t.store.Query(ctx, store.HistoryQuery{User: last.User, From: last.TS, Limit: trackedBatch})
+	if err != nil || page.Next != "" {
+		return err
+	}
+	if fix := lastOf(page.Rows, last.Device); fix != nil {
+		b := &presence.Batch{User: last.User, Device: last.Device, Fixes: []presence.Fix{*fix}, Received: presence.Micros(last.Heard) * 1000, Rests: last.Rests, Every: last.Every}
+		if home, err := t.homes.claim(ctx, t, last.User); !home {
+			return err
+		}
+		to := actors.User(last.User)
+		_ = t.host.Admit(ctx, to)
+		m := user.NewReport(b)
+		m.Heard = last.Heard
+		t.host.Start(to, m)
+	}
+	return nil
+}
