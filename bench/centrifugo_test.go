@@ -4,17 +4,18 @@ import (
 	"bytes"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -42,8 +43,8 @@ func BenchmarkCentrifugo(b *testing.B) {
 		b.Run(c.name, func(b *testing.B) {
 			var ours, theirs series
 			for range 3 {
-				ours = append(ours, nodeLoad.measure(b, node.Process.Pid, c.phase))
-				theirs = append(theirs, rivalLoad.measure(b, rival.Process.Pid, c.phase))
+				ours = append(ours, nodeLoad.measure(b, node.PID(), c.phase))
+				theirs = append(theirs, rivalLoad.measure(b, rival.PID(), c.phase))
 			}
 			cpu, rivalCPU := ours.median(measured.cpuPerFix), theirs.median(measured.cpuPerFix)
 			b.ReportMetric(0, "ns/op")
@@ -79,11 +80,16 @@ log: {level: warn}
 	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {
 		b.Fatal(err)
 	}
-	p := &process{Cmd: exec.Command(path, "--config", config), addr: addr}
-	p.Env = []string{}                                 // variables would override the file
-	p.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as the nodes of a cluster
-	p.start(b)
-	return p
+	cmd := exec.Command(path, "--config", config)
+	cmd.Env = []string{} // variables would override the file
+	p, err := servers.Launch(cmd, b.TempDir())
+	if err == nil {
+		err = p.Ready(b.Context(), func() bool { return servers.Status(b.Context(), "http://"+addr+"/readyz") == http.StatusOK })
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
+	return stopAtEnd(b, &process{Process: p, addr: addr})
 }
 
 // enterCentrifugo connects user i with server-side subscriptions to the friends in range.

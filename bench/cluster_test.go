@@ -68,7 +68,7 @@ func measureCluster(b *testing.B, c *benchCluster, shift int) (f clusterFigures)
 	}
 	l.ask(loadPhase{Seconds: 2, Rate: phase.Rate}, nil) // warm-up
 	before := c.metric(b, "process_cpu_seconds_total")
-	f.measured = l.measure(b, c.nodes[0].Process.Pid, phase)
+	f.measured = l.measure(b, c.nodes[0].PID(), phase)
 	f.cpu = (c.metric(b, "process_cpu_seconds_total") - before) * 1e6 / (f.FixesPerS * (phase.Seconds + 1))
 	f.memory = (c.memory(b) - empty) / float64(clusterUsers())
 	return f

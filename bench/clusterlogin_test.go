@@ -99,7 +99,7 @@ func (l *loginBench) measure(b *testing.B, kith string) (nodes, postgres float64
 	used := func(after time.Duration) (u usage) {
 		time.Sleep(after)
 		for _, p := range c.nodes {
-			u.nodes += cpuOf(b, p.Process.Pid)
+			u.nodes += cpuOf(b, p.PID())
 		}
 		u.postgres, u.at = familyCPU(b, c.postgres.PID()), time.Now()
 		return u

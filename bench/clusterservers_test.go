@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -74,11 +73,9 @@ log: {level: warn}
 	c := &benchCluster{postgres: postgres}
 	for i := range size {
 		public, admin := freeAddress(b), freeAddress(b)
-		p := &process{addr: public, Cmd: kithCommand(kith, "serve", "--config", config,
-			"--set", fmt.Sprint("node.name=n", i), "--set", "node.listen="+public, "--set", "node.admin="+admin)}
-		p.Args = append(p.Args, flags...)
-		p.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as servers.Launch does, and for its reason
-		p.start(b)
+		p := serveKith(b, servers.Kith{Binary: kith, Public: public, Detached: true, Flags: append([]string{
+			"--config", config, "--set", fmt.Sprint("node.name=n", i), "--set", "node.listen=" + public, "--set", "node.admin=" + admin,
+		}, flags...)})
 		c.nodes, c.public, c.admin = append(c.nodes, p), append(c.public, public), append(c.admin, admin)
 	}
 	b.Cleanup(c.stop)
@@ -94,15 +91,14 @@ log: {level: warn}
 
 func (c *benchCluster) stop() {
 	for _, p := range c.nodes {
-		_ = p.Process.Kill() // a drain would hand the users from node to node
-		p.stop()
+		p.Kill() // a drain would hand the users from node to node
 	}
 	c.postgres.Stop()
 }
 
 func (c *benchCluster) pids() (all []int) {
 	for _, p := range c.nodes {
-		all = append(all, p.Process.Pid)
+		all = append(all, p.PID())
 	}
 	return all
 }

@@ -21,7 +21,7 @@ func BenchmarkEndToEnd(b *testing.B) {
 
 	t := newTown(e2eUsers, degree, 4, perVillage)
 	node := serveTown(b, t)
-	load, pid := startLoad(b, node.addr), node.Process.Pid
+	load, pid := startLoad(b, node.addr), node.PID()
 	most := load.measure(b, pid, loadPhase{Seconds: 6, InFlight: inFlight})
 	half := load.measure(b, pid, loadPhase{Seconds: 8, Rate: most.FixesPerS / 2})
 

@@ -100,7 +100,7 @@ func exportTrack(b *testing.B, cfg *config.Config, began presence.Millis, n int)
 		require.Equal(b, n, got, format)
 	}
 	took := time.Since(start)
-	peakMiB, err := peakResident(p.Process.Pid)
+	peakMiB, err := peakResident(p.PID())
 	require.NoError(b, err)
 	return peakMiB, float64(len(marks)*n) / took.Seconds()
 }
@@ -121,7 +121,7 @@ func exportParquet(b *testing.B, cfg *config.Config, began presence.Millis, n in
 	const key = "auth.api_keys=the-key-of-the-export-benchmark"
 	p := serveTown(b, &town{friends: [][]presence.UserID{{2}, {1}}}, "--store.url", cfg.Store.URL, "--set", key)
 	defer p.stop()
-	cmd := kithCommand(p.Path, "export", "history", filepath.Join(b.TempDir(), "history.parquet"),
+	cmd := kithCommand(p.binary, "export", "history", filepath.Join(b.TempDir(), "history.parquet"),
 		"--url", "http://"+p.addr, "--set", key, "--to", fmt.Sprint(int64(began)+int64(n)))
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
@@ -139,7 +139,7 @@ func exportParquet(b *testing.B, cfg *config.Config, began presence.Millis, n in
 	require.NoError(b, cmd.Wait(), "%s", &out)
 	took := time.Since(start)
 	require.Contains(b, out.String(), "parquet: fixes "+humanize.Comma(int64(n))+", ")
-	server, err := peakResident(p.Process.Pid)
+	server, err := peakResident(p.PID())
 	require.NoError(b, err)
 	b.Logf("%d fixes: command %.0f MiB, node %.0f MiB", n, command, server)
 	return command + server, float64(n) / took.Seconds()

@@ -100,7 +100,7 @@ func (h *hour) startCentrifugo(b *testing.B, path, phones string) *contender {
 	var addrs []string
 	for range h.size {
 		p := serveCentrifugo(b, path, engine)
-		c.nodes, addrs = append(c.nodes, p.Process.Pid), append(addrs, p.addr)
+		c.nodes, addrs = append(c.nodes, p.PID()), append(addrs, p.addr)
 	}
 	c.phones = h.startPhones(b, c.name, phones, addrs, true)
 	return c

@@ -21,7 +21,7 @@ func BenchmarkLatency(b *testing.B) {
 			}
 			var ours, floor series
 			for range rounds {
-				ours = append(ours, nodeLoad.measure(b, node.Process.Pid, phase))
+				ours = append(ours, nodeLoad.measure(b, node.PID(), phase))
 				floor = append(floor, relayLoad.measure(b, relay.cmd.Process.Pid, phase))
 			}
 			b.ReportMetric(0, "ns/op")

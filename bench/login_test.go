@@ -51,7 +51,7 @@ func loginCPU(b *testing.B, node *process, t *town) float64 {
 	}
 	defer node.stop()
 	var views sync.WaitGroup
-	before := cpuOf(b, node.Process.Pid)
+	before := cpuOf(b, node.PID())
 	sockets, err := openAll(len(t.homes), func(i int) (*socket, error) {
 		s, err := dial(b.Context(), node.addr, i)
 		if err != nil {
@@ -76,7 +76,7 @@ func loginCPU(b *testing.B, node *process, t *town) float64 {
 	if b.Failed() {
 		b.FailNow()
 	}
-	used := cpuOf(b, node.Process.Pid) - before
+	used := cpuOf(b, node.PID()) - before
 	for _, s := range sockets {
 		_ = s.nc.Close()
 	}

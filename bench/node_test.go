@@ -5,33 +5,28 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/testkit/binary"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // process is a server under test.
 type process struct {
-	*exec.Cmd
-	addr string
-	log  bytes.Buffer
+	*servers.Process
+	addr   string
+	binary string // of kith
 }
 
-// kithCommand is a command of kith, without variables of this process that kith
-// would take for its own settings.
 func kithCommand(path string, args ...string) *exec.Cmd {
-	cmd := exec.Command(path, args...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "KITH_") })
-	return cmd
+	return servers.Kith{Binary: path}.Command(context.Background(), args...)
 }
 
 // serveTown starts a node with all friendships of t in its database. more is flags.
@@ -73,59 +68,34 @@ log: {level: warn, format: json}
 		b.Fatalf("import: %v\n%s", err, out)
 	}
 	return func(flags ...string) *process {
-		p := &process{Cmd: kithCommand(kith, append([]string{"serve", "--config", config}, flags...)...), addr: public}
-		p.start(b)
-		return p
+		return serveKith(b, servers.Kith{Binary: kith, Flags: append([]string{"--config", config}, flags...), Public: public})
 	}
 }
 
-// start runs the server until the benchmark ends, and waits until it is ready.
-func (p *process) start(b *testing.B) {
+// serveKith runs a node until the benchmark ends.
+func serveKith(b *testing.B, k servers.Kith) *process {
 	b.Helper()
-	p.Stdout, p.Stderr = &p.log, &p.log
-	if err := p.Start(); err != nil {
+	k.Dir = b.TempDir()
+	p, err := k.Serve(b.Context())
+	if err != nil {
 		b.Fatal(err)
 	}
+	return stopAtEnd(b, &process{Process: p, addr: k.Public, binary: k.Binary})
+}
+
+func stopAtEnd(b *testing.B, p *process) *process {
 	b.Cleanup(func() {
-		p.stop()
-		if b.Failed() {
-			b.Logf("the node said:\n%s", p.log.String())
+		if p.stop(); b.Failed() {
+			b.Logf("the server's log:\n%s", p)
 		}
 	})
-	p.waitReady(b)
+	return p
 }
 
 // stop ends the node, unless it has ended.
 func (p *process) stop() {
-	if p.ProcessState != nil {
-		return
-	}
-	_ = p.Process.Signal(syscall.SIGTERM)
-	late := time.AfterFunc(20*time.Second, func() { _ = p.Process.Kill() })
-	defer late.Stop()
-	_ = p.Wait()
-}
-
-func (p *process) waitReady(b *testing.B) {
-	b.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	for {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.addr+"/readyz", nil)
-		if err != nil {
-			b.Fatal(err)
-		}
-		if resp, err := http.DefaultClient.Do(req); err == nil {
-			_ = resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return
-			}
-		}
-		if ctx.Err() != nil {
-			b.Fatal("the node does not become ready")
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+	p.Signal(syscall.SIGTERM)
+	p.ExitWithin(20 * time.Second)
 }
 
 // csv is all friendships, once each.

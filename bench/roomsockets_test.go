@@ -35,7 +35,7 @@ func BenchmarkRoomSockets(b *testing.B) {
 				r.move(b, every, int(length/every))
 				return 1e3 * float64(cpuOf(b, pid)-before) / float64(length)
 			}
-			cpu, hubCPU := measure(ours, node.Process.Pid), measure(theirs, hub.cmd.Process.Pid)
+			cpu, hubCPU := measure(ours, node.PID()), measure(theirs, hub.cmd.Process.Pid)
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(cpu, "cpu-ms/s")
 			b.ReportMetric(hubCPU, "hub-cpu-ms/s")

@@ -52,7 +52,7 @@ func BenchmarkWebhooks(b *testing.B) {
 		settled(&got)
 		stop := dance(b, node.addr)
 		before, began := got.Load(), time.Now()
-		m := load.measure(b, node.Process.Pid, loadPhase{Seconds: seconds, Rate: webhookLoad})
+		m := load.measure(b, node.PID(), loadPhase{Seconds: seconds, Rate: webhookLoad})
 		if told {
 			events = append(events, float64(got.Load()-before)/time.Since(began).Seconds())
 		}

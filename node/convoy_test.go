@@ -25,7 +25,7 @@ import (
 // convoyNode is a process of examples/convoy.
 type convoyNode struct {
 	*servers.Process
-	dir, public, admin string
+	public, admin string
 }
 
 func startConvoy(t *testing.T, program, name string, env ...string) *convoyNode {
@@ -38,21 +38,16 @@ func startConvoy(t *testing.T, program, name string, env ...string) *convoyNode 
 	}, env...)
 	p, err := servers.Launch(cmd, dir)
 	require.NoError(t, err)
-	n := &convoyNode{Process: p, dir: dir, public: "http://" + public, admin: "http://" + admin}
+	n := &convoyNode{Process: p, public: "http://" + public, admin: "http://" + admin}
 	t.Cleanup(func() {
 		if p.Kill(); t.Failed() {
-			t.Logf("%s:\n%s", name, n.log())
+			t.Logf("%s:\n%s", name, n)
 		}
 	})
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		require.Contains(c, string(adminPage(c, t.Context(), n.public+"/readyz")), `"ready":true`)
 	}, patience, poll)
 	return n
-}
-
-func (n *convoyNode) log() string {
-	text, _ := os.ReadFile(filepath.Join(n.dir, "log"))
-	return string(text)
 }
 
 func TestConvoyExample_RecoversFromACrashAndAKill(t *testing.T) {
@@ -89,7 +84,7 @@ func TestConvoyExample_RecoversFromACrashAndAKill(t *testing.T) {
 			_ = resp.Body.Close()
 		}
 	}
-	logs := func() string { return a.log() + b.log() }
+	logs := func() string { return a.String() + b.String() }
 	const report, pace = `msg="fell behind" user=red.bob`, 250 * time.Millisecond
 	// Bob stays behind, so only an actor with fresh state reports him again.
 	driveUntil := func(front, back *convoyNode, done func() bool) {
@@ -122,9 +117,9 @@ func TestConvoyExample_RecoversFromACrashAndAKill(t *testing.T) {
 	if running["b"] == 1 {
 		victim, survivor = b, a
 	}
-	before = strings.Count(survivor.log(), report)
+	before = strings.Count(survivor.String(), report)
 	victim.Kill()
-	driveUntil(survivor, survivor, func() bool { return strings.Count(survivor.log(), report) > before })
+	driveUntil(survivor, survivor, func() bool { return strings.Count(survivor.String(), report) > before })
 	require.NotContains(t, logs(), "user=red.ann")
 }
 

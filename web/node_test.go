@@ -1,7 +1,6 @@
 package web
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"crypto/hmac"
@@ -12,9 +11,7 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -27,6 +24,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/binary"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/port"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 const (
@@ -60,12 +58,10 @@ func runTests(m *testing.M) int {
 // kith is the binary under test.
 var kith = sync.OnceValues(func() (string, error) { return binary.Build(built) })
 
-// environment is that of the tests without variables of theirs that kith would
-// take for its own settings.
-func environment() []string {
-	env := slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "KITH_") })
-	return append(env, "KITH_NODE_MAX_PAUSE=1m") // a busy machine may stall a node
-}
+// longPause allows for a busy machine, which may stall a node.
+const longPause = "KITH_NODE_MAX_PAUSE=1m"
+
+func environment() []string { return append(servers.Environ(), longPause) }
 
 // node is a `kith serve` process with its data, which may be stopped and started
 // again on the same data and port.
@@ -73,10 +69,9 @@ type node struct {
 	t        testing.TB
 	dir      string
 	settings []string
-	url      string // http://HOST:PORT of the public port
-	admin    string // of the admin port
-	cmd      *exec.Cmd
-	over     chan error
+	url      string           // http://HOST:PORT of the public port
+	admin    string           // of the admin port
+	process  *servers.Process // the latest
 }
 
 // serve starts a node with these settings, key=value each, besides those that all
@@ -89,6 +84,7 @@ func serve(t testing.TB, settings ...string) *node {
 	n := &node{t: t, dir: t.TempDir(), settings: settings, url: "http://" + address}
 	admin, err := port.Spare()
 	require.NoError(t, err)
+	n.admin = "http://" + admin
 	yaml := fmt.Sprintf("node: {admin: %q, drain_within: 5s}\nauth: {hs256_secret: %q, api_keys: [%q], auto_create: true}\n"+
 		"presence: {offline_grace: 2s}\nlog: {format: json}\n", admin, secret, apiKey)
 	require.NoError(t, os.WriteFile(filepath.Join(n.dir, "kith.yaml"), []byte(yaml), 0o600))
@@ -102,61 +98,23 @@ func (n *node) start() {
 	n.t.Helper()
 	bin, err := kith()
 	require.NoError(n.t, err)
-	args := []string{"serve", "--config", "kith.yaml", "--set", "node.data=" + n.dir, "--set", "node.listen=" + strings.TrimPrefix(n.url, "http://")}
+	k := servers.Kith{Binary: bin, Dir: n.dir, Env: []string{longPause}, Public: strings.TrimPrefix(n.url, "http://")}
+	k.Flags = []string{"--config", "kith.yaml", "--set", "node.data=" + n.dir, "--set", "node.listen=" + k.Public}
 	for _, setting := range n.settings {
-		args = append(args, "--set", setting)
+		k.Flags = append(k.Flags, "--set", setting)
 	}
-	n.cmd = exec.Command(bin, args...)
-	n.cmd.Dir, n.cmd.Env = n.dir, environment()
-	stderr, err := n.cmd.StderrPipe()
+	n.process, err = k.Serve(n.t.Context())
 	require.NoError(n.t, err)
-	require.NoError(n.t, n.cmd.Start())
-	lines, over, cmd := make(chan string, 64), make(chan error, 1), n.cmd
-	n.over = over
-	go func() {
-		in := bufio.NewScanner(stderr)
-		for in.Scan() {
-			select {
-			case lines <- in.Text():
-			default: // nobody waits for lines any more
-			}
-		}
-		over <- cmd.Wait()
-	}()
-	deadline := time.After(patience)
-	var said []string
-	for {
-		select {
-		case line := <-lines:
-			said = append(said, line)
-			var m struct{ Msg, Public, Admin string }
-			if json.Unmarshal([]byte(line), &m) == nil && m.Msg == "serving" {
-				n.url, n.admin = m.Public, m.Admin
-				return
-			}
-		case err := <-over:
-			n.cmd = nil
-			n.t.Fatalf("the node ended: %v\n%s", err, strings.Join(said, "\n"))
-		case <-deadline:
-			n.t.Fatalf("the node does not serve:\n%s", strings.Join(said, "\n"))
-		}
-	}
 }
 
 // stop ends the process as an operator does.
 func (n *node) stop() {
-	if n.cmd == nil {
+	if n.process == nil {
 		return
 	}
-	_ = n.cmd.Process.Signal(syscall.SIGTERM)
-	select {
-	case <-n.over:
-	case <-time.After(patience):
-		_ = n.cmd.Process.Kill()
-		<-n.over
+	if n.process.Signal(syscall.SIGTERM); n.process.ExitWithin(patience) == -1 {
 		n.t.Error("the node did not end by itself")
 	}
-	n.cmd = nil
 }
 
 // call sends a request with a bearer token and returns the answer's body.

@@ -140,8 +140,7 @@ func TestOperator_SeesANodeWork(t *testing.T) {
 		tb.run(chromedp.Focus(chromedp.CSS("#drain")), chromedp.KeyEvent("\r"), chromedp.KeyEvent("\t\r"))
 		tb.until("shows the drain", `document.querySelector("#drained-text").textContent.includes("still connected")`)
 		tb.until("shows the end", `document.querySelector("#drained-text").textContent.startsWith("The node has stopped") && document.querySelector("#state").textContent.includes("not responding")`)
-		require.NoError(t, <-n.over)
-		n.cmd = nil
+		require.Zero(t, n.process.ExitWithin(patience))
 		n.start() // on the same admin port: the page goes on
 		tb.until("is back", `document.querySelector("#drained").hidden && document.querySelector("#state").textContent.includes("serving") && `+card("Connections")+` === "0"`)
 	})

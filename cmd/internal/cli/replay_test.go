@@ -53,13 +53,12 @@ func TestReplaySurvivesAKilledNode(t *testing.T) {
 	for i := range n {
 		recording = fmt.Appendf(recording, "bus,%d,53.4,-2.9\n", min(i, 1))
 	}
-	server := startServe(t, file)
+	server := startServe(t, cfg, file)
 	running := replay(recording)
 	require.Eventually(t, func() bool { return fixes("bus") > 0 }, patience, 200*time.Millisecond)
-	require.NoError(t, server.Process.Kill())
-	server.exit(t, patience)
+	server.Kill()
 	<-time.After(time.Second) // the outage
-	startServe(t, file)
+	startServe(t, cfg, file)
 	require.NoError(t, running.Wait(), "%s", output)
 	require.Equal(t, n, fixes("bus"))
 

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 // TestE8_Dev starts what `make run` starts, runs the commands that it prints as
@@ -23,25 +24,18 @@ func TestE8_Dev(t *testing.T) {
 	tmp := t.TempDir()
 	cmd := exec.Command(kith, "dev")
 	cmd.Dir, cmd.Env = tmp, append(environment(), "TMPDIR="+tmp)
-	said := &transcript{lines: make(chan string)}
-	stderr, err := cmd.StderrPipe()
-	require.NoError(t, err)
+	said := &nodetest.Buffer{}
+	cmd.Stderr = said
 	stdout, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	began := time.Now()
 	require.NoError(t, cmd.Start())
-	logged := make(chan struct{})
-	go func() {
-		defer close(logged)
-		said.follow(stderr)
-	}()
 	over := false
 	t.Cleanup(func() {
 		if !over {
 			_ = cmd.Process.Kill()
 			_ = cmd.Wait()
 		}
-		<-logged
 	})
 
 	lines := make(chan string, 256)
@@ -73,7 +67,6 @@ func TestE8_Dev(t *testing.T) {
 	go func() {
 		for range lines {
 		}
-		<-logged
 		ended <- cmd.Wait()
 	}()
 	select {
@@ -89,7 +82,7 @@ func TestE8_Dev(t *testing.T) {
 }
 
 // untilScript gathers what is printed up to the empty line after the commands.
-func untilScript(t *testing.T, lines <-chan string, said *transcript) string {
+func untilScript(t *testing.T, lines <-chan string, said *nodetest.Buffer) string {
 	t.Helper()
 	var all strings.Builder
 	deadline := time.After(patience)

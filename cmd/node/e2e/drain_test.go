@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"net/http"
-	"os/exec"
 	"testing"
 	"time"
 
@@ -30,8 +29,7 @@ func TestE7_Drain(t *testing.T) {
 	status := s.run("status")
 	require.Contains(t, status, "ready")
 
-	cmd := exec.Command(kith, s.args("drain")...)
-	cmd.Dir, cmd.Env = s.dir, environment()
+	cmd := s.kith().Command(t.Context(), "drain")
 	began := time.Now()
 	drained := make(chan error, 1)
 	var said []byte

@@ -38,10 +38,10 @@ func TestSoak_E2_KillsLoseNothingAcknowledged(t *testing.T) {
 		// From the moment of the start: some kills hit the node before it serves.
 		// Before every other one somebody has got something stored.
 		if before := c.acked(); round%2 == 1 {
-			require.Eventually(t, func() bool { return c.acked() > before }, patience, 10*time.Millisecond, "%s", s.log)
+			require.Eventually(t, func() bool { return c.acked() > before }, patience, 10*time.Millisecond, "%s", s.process)
 		}
 		wait(time.Duration(random.Int64N(int64(450 * time.Millisecond))))
-		require.True(t, s.kill(), "the node ended by itself: %s", s.log)
+		require.True(t, s.kill(), "the node ended by itself: %s", s.process)
 		s.launch()
 	}
 	c.finish(t)

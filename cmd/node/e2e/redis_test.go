@@ -105,8 +105,7 @@ func (s *server) tell(command ...string) (string, int) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, kith, s.args(command...)...)
-	cmd.Dir, cmd.Env = s.dir, environment()
+	cmd := s.kith().Command(ctx, command...)
 	out, _ := cmd.CombinedOutput()
 	return string(out), cmd.ProcessState.ExitCode()
 }
@@ -141,10 +140,10 @@ func TestE9_UsersAreInTheLocationCache(t *testing.T) {
 	require.Less(t, time.Since(began), grace+margin)
 	require.Equal(t, "1", r.do("EXISTS", "kith:e2e:user:ann")[0])
 	// Without the time of each line, which has 52.5 in it now and then.
-	require.NotContains(t, regexp.MustCompile(`"time":"[^"]*"`).ReplaceAllString(s.log.String(), ""), "52.5")
+	require.NotContains(t, regexp.MustCompile(`"time":"[^"]*"`).ReplaceAllString(s.process.String(), ""), "52.5")
 
 	s.signal(syscall.SIGTERM)
-	require.Equal(t, 0, s.exit(patience), "%s", s.log)
+	require.Equal(t, 0, s.exit(patience), "%s", s.process)
 	require.Empty(t, r.instances())
 	require.Empty(t, r.do("GET", "kith:e2e:{live}:reaper:leader"), "the lease is free")
 	require.Equal(t, instance, r.do("ZRANGE", "kith:e2e:{live}:tombstones", "0", "-1"))
@@ -193,7 +192,7 @@ func TestE9_RedisStops(t *testing.T) {
 	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
 	t.Logf("redis is back: ready after %v", time.Since(back).Round(10*time.Millisecond))
 	require.Less(t, time.Since(back), 2*beat+margin)
-	require.NotContains(t, s.log.String(), "panic")
+	require.NotContains(t, s.process.String(), "panic")
 }
 
 // All of Redis is gone: what users have there comes back before they say anything

@@ -150,7 +150,7 @@ var Folders = []Folder{
 	{Path: "sdk/dart", Job: "the Dart client; its tests run from Go", Test: []string{"node", "node/nodetest", "presence"}},
 	{Path: "docs", Job: "the manual; embeds the protocol document that a node serves"},
 	{Path: "configs", Job: "example configuration, dashboard, unit file"},
-	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/rest"}},
+	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/rest"}, Test: []string{"node", "node/config", "presence"}},
 	{Path: "sdk/scenarios", Job: "tests that run every client through the faults of a mobile network", Test: []string{"node", "node/config", "node/nodetest", "presence", "internal/task", "sdk/go/kith"}},
 	{Path: "internal/rest", Job: "how rarely a device at rest reports"},
 	{
@@ -240,7 +240,7 @@ var Arrows = []Arrow{
 	{
 		[]string{
 			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
-			"configs", "sdk/go/kith", "internal/spread", "internal/stack", "internal/task", "sim",
+			"configs", "internal/spread", "internal/stack", "internal/task", "sim",
 		},
 		[]string{"node/..."},
 		"wiring is the top; what it needs, it passes down",

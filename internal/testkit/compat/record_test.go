@@ -42,15 +42,12 @@ func record(t *testing.T, format string) {
 	require.NoError(t, os.WriteFile(filepath.Join("testdata", format+".json"), text, 0o644))
 }
 
-// command returns a command of the release. It inherits no KITH_ variable.
-func (s *site) command(args ...string) *exec.Cmd {
-	cmd := exec.Command(*release, append(args, "--config", s.file)...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "KITH_") })
-	return cmd
+func (s *site) release() servers.Kith {
+	return servers.Kith{Binary: *release, Dir: filepath.Dir(s.file), Flags: []string{"--config", s.file}, Public: s.cfg.Node.Listen}
 }
 
 func (s *site) run(input string, args ...string) {
-	cmd := s.command(args...)
+	cmd := s.release().Command(s.t.Context(), args...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	require.NoError(s.t, err, "%s", out)
@@ -58,14 +55,9 @@ func (s *site) run(input string, args ...string) {
 
 // serve starts a node of the release.
 func (s *site) serve() (stop func()) {
-	p, err := servers.Launch(s.command("serve"), filepath.Dir(s.file))
+	p, err := s.release().Serve(s.t.Context())
 	require.NoError(s.t, err)
 	s.t.Cleanup(p.Kill)
-	require.NoError(s.t, p.Ready(s.t.Context(), func() bool {
-		req, _ := http.NewRequestWithContext(s.t.Context(), http.MethodGet, "http://"+s.cfg.Node.Listen+"/readyz", nil)
-		resp, err := http.DefaultClient.Do(req)
-		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
-	}))
 	return func() {
 		p.Stop()
 		require.Zero(s.t, p.Wait())

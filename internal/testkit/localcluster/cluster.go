@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -156,16 +155,17 @@ func (c *Cluster) Token(user string) (string, error) {
 	return c.auth.Issue(presence.PublicID(user), 24*time.Hour, time.Now())
 }
 
-// Command returns a kith command with the cluster's configuration. It inherits no KITH_
-// variable, which could point it at another database.
+// Command returns a kith command with the cluster's configuration.
 func (c *Cluster) Command(args ...string) *exec.Cmd {
-	cmd := exec.Command(c.opt.Binary, append(args, "--config", c.Config())...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "KITH_") })
-	cmd.Env = append(cmd.Env, "KITH_NODE_DATA="+filepath.Join(c.Dir, "data"))
+	return c.kith().Command(context.Background(), args...)
+}
+
+func (c *Cluster) kith() servers.Kith {
+	k := servers.Kith{Binary: c.opt.Binary, Flags: []string{"--config", c.Config()}, Env: []string{"KITH_NODE_DATA=" + filepath.Join(c.Dir, "data")}}
 	if c.S3URL != "" {
-		cmd.Env = append(cmd.Env, servers.S3Variables(c.S3URL)...)
+		k.Env = append(k.Env, servers.S3Variables(c.S3URL)...)
 	}
-	return cmd
+	return k
 }
 
 // Import creates friendships, and the users in them, with `kith import`.

@@ -35,7 +35,7 @@ func (c *Cluster) startNginx(ctx context.Context) (err error) {
 	if c.nginx, err = servers.Launch(cmd, dir); err != nil {
 		return err
 	}
-	return c.nginx.Ready(ctx, func() bool { return status(ctx, c.URL+"/healthz") != 0 })
+	return c.nginx.Ready(ctx, func() bool { return servers.Status(ctx, c.URL+"/healthz") != 0 })
 }
 
 // writeNginxConfig adapts the example configuration to the cluster's addresses, and moves

@@ -117,9 +117,9 @@ func TestNginxLogsNoKey(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		}
 	})
-	require.Equal(t, 502, status(t.Context(), c.URL+"/v1/me?crash"))
+	require.Equal(t, 502, servers.Status(t.Context(), c.URL+"/v1/me?crash"))
 	for path, want := range map[string]int{"/in/kd_SECRET": 200, "/in/kd_SECRET?crash": 502, "//in/kd_SECRET?crash": 502} {
-		require.Equal(t, want, status(t.Context(), c.URL+path), path)
+		require.Equal(t, want, servers.Status(t.Context(), c.URL+path), path)
 	}
 	var logs strings.Builder
 	dir := os.DirFS(c.Dir)

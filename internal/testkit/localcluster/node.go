@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/kith-nearby/kith/internal/testkit/port"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
@@ -53,21 +52,20 @@ func (n *Node) Start(ctx context.Context) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	cmd := c.Command("serve")
-	cmd.Env = append(cmd.Env, "KITH_NODE_NAME="+n.Name, "KITH_NODE_ADMIN="+n.Admin, "KITH_NODE_PUBLIC_URL="+c.URL)
+	k := c.kith()
+	k.Dir, k.Public, k.Namespace, k.Detached = dir, n.Public, n.Namespace, true
+	k.Env = append(k.Env, "KITH_NODE_NAME="+n.Name, "KITH_NODE_ADMIN="+n.Admin, "KITH_NODE_PUBLIC_URL="+c.URL)
 	if n.Namespace == "" {
-		cmd.Env = append(cmd.Env, "KITH_NODE_LISTEN="+n.Public)
+		k.Env = append(k.Env, "KITH_NODE_LISTEN="+n.Public)
 	} else {
-		cmd.Env = append(cmd.Env, "KITH_NODE_ADMIN_HOSTS="+n.IP, "KITH_GATEWAY_TRUSTED_PROXIES="+c.opt.Servers.Host)
-		cmd.Path, cmd.Args = servers.Find("ip"), append([]string{"ip", "netns", "exec", n.Namespace}, cmd.Args...)
+		k.Env = append(k.Env, "KITH_NODE_ADMIN_HOSTS="+n.IP, "KITH_GATEWAY_TRUSTED_PROXIES="+c.opt.Servers.Host)
 	}
 	if n.gossip != "" && !c.opt.Single {
-		cmd.Env = append(cmd.Env, "KITH_CLUSTER_GOSSIP="+n.gossip, "KITH_CLUSTER_LINK="+n.link)
+		k.Env = append(k.Env, "KITH_CLUSTER_GOSSIP="+n.gossip, "KITH_CLUSTER_LINK="+n.link)
 	}
-	p, err := servers.Launch(cmd, dir)
-	if err == nil {
+	p, err := k.Serve(ctx)
+	if p != nil {
 		n.Process = p
-		err = p.Ready(ctx, func() bool { return n.isReady(ctx) })
 	}
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
@@ -76,20 +74,5 @@ func (n *Node) Start(ctx context.Context) error {
 }
 
 func (n *Node) isReady(ctx context.Context) bool {
-	return status(ctx, "http://"+n.Public+"/readyz") == http.StatusOK
-}
-
-// status returns the status code of a GET, 0 if there is no response.
-func status(ctx context.Context, url string) int {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return 0
-	}
-	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	resp, err := client.Do(req)
-	if err != nil {
-		return 0
-	}
-	defer resp.Body.Close()
-	return resp.StatusCode
+	return servers.Status(ctx, "http://"+n.Public+"/readyz") == http.StatusOK
 }

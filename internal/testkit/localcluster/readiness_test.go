@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // awaitStoreUp waits for a value of kith_store_up. A scrape does not ping the database.
@@ -31,7 +33,7 @@ func checkReadiness(t *testing.T, c *Cluster) {
 		awaitStoreUp(t, n, "0")
 		require.False(t, n.isReady(t.Context()))
 	}
-	require.Equal(t, http.StatusOK, status(t.Context(), c.URL+"/healthz"), "nginx still passes on calls")
+	require.Equal(t, http.StatusOK, servers.Status(t.Context(), c.URL+"/healthz"), "nginx still passes on calls")
 
 	restarted, err := c.Postgres.Restart(t.Context())
 	require.NoError(t, err)

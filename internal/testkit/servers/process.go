@@ -3,6 +3,7 @@ package servers
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +20,7 @@ const (
 type Process struct {
 	cmd  *exec.Cmd
 	log  string // the file of its output
+	from int64  // where its output begins; a restart appends
 	done chan struct{}
 	// patience is how long it may take to stop before it is killed.
 	patience time.Duration
@@ -43,11 +45,15 @@ func launch(cmd *exec.Cmd, dir string) (*Process, error) {
 		return nil, err
 	}
 	defer logFile.Close()
+	from, err := logFile.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil, err
+	}
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, logFile, logFile
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	p := &Process{cmd: cmd, log: logFile.Name(), done: make(chan struct{}), patience: stopWithin}
+	p := &Process{cmd: cmd, log: logFile.Name(), from: from, done: make(chan struct{}), patience: stopWithin}
 	go func() {
 		defer close(p.done)
 		_ = cmd.Wait()
@@ -73,8 +79,7 @@ func (p *Process) Ready(ctx context.Context, answers func() bool) error {
 			why = "it does not answer"
 		}
 		p.Stop()
-		text, _ := os.ReadFile(p.log)
-		return fmt.Errorf("%s:\n%s", why, text)
+		return fmt.Errorf("%s:\n%s", why, p)
 	}
 	return nil
 }
@@ -108,6 +113,19 @@ func (p *Process) PID() int { return p.cmd.Process.Pid }
 func (p *Process) Wait() int {
 	<-p.done
 	return p.cmd.ProcessState.ExitCode()
+}
+
+// ExitWithin is Wait with a limit, after which it kills the process.
+func (p *Process) ExitWithin(limit time.Duration) int {
+	late := time.AfterFunc(limit, p.Kill)
+	defer late.Stop()
+	return p.Wait()
+}
+
+// String returns the output of the process so far.
+func (p *Process) String() string {
+	text, _ := os.ReadFile(p.log)
+	return string(text[min(p.from, int64(len(text))):])
 }
 
 // Exited reports whether the process has exited.
