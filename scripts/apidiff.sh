@@ -1,5 +1,6 @@
 #!/bin/sh
-# Fails if an exported Go name of a past release is missing or has changed incompatibly.
+# Fails if an exported Go name of a past release is missing or has changed incompatibly,
+# and lists the names that have been added since the last release.
 # Test kits (packages whose names end in "test", and those below them) are exempt.
 # At a release, `sh scripts/apidiff.sh --write COMMIT` adds a snapshot of that commit.
 set -eu
@@ -7,6 +8,7 @@ cd "$(dirname "$0")/.."
 go=${GO:-go}
 module=$("$go" list -m)
 snapshots=internal/testkit/compat/testdata/api
+last=$snapshots-41e4a2b.gz
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 
@@ -22,9 +24,12 @@ fi
 "$go" tool apidiff -m -w "$tmp/current" "$module"
 for snapshot in "$snapshots"*.gz; do
 	gzip -dc "$snapshot" >"$tmp/api"
-	"$go" tool apidiff -m -allow-internal -incompatible "$tmp/api" "$tmp/current" >>"$tmp/all"
+	"$go" tool apidiff -m -allow-internal "$tmp/api" "$tmp/current" >"$tmp/report"
+	sed -n '/^Compatible changes:/q; /^- /p' "$tmp/report" >>"$tmp/all"
+	[ "$snapshot" != "$last" ] || sed -n '/^Compatible changes:/,$p' "$tmp/report" >"$tmp/added"
 done
 grep -vE '^- (package )?[^ :]*/internal[/:]' "$tmp/all" >"$tmp/changes" || true
+grep '^- ' "$tmp/added" | grep -vE '^- (package )?[^ :]*/(internal|[a-z]+test)[./:]' >"$tmp/new" || true
 
 # apidiff does not follow an alias into another package. The types behind gateway's aliases
 # are compared with the snapshots of their internal packages, and with the last release in
@@ -33,7 +38,9 @@ gzip -dc internal/testkit/compat/testdata/gateway.gz >"$tmp/gateway"
 for package in admin edge httpapi ports socket; do
 	names=$(sed -n "s/.* = $package\.//p" gateway/doc.go | paste -sd '|' -)
 	"$go" tool apidiff -allow-internal -incompatible "$tmp/gateway" "./internal/gateway/$package" >"$tmp/moved"
-	grep -hE "^- (\./internal/gateway/$package\.)?[(*]*($names)[).:]" "$tmp/moved" "$tmp/all" >>"$tmp/changes" || true
+	aliased="^- (\./internal/gateway/$package\.)?[(*]*($names)[).:]"
+	grep -hE "$aliased" "$tmp/moved" "$tmp/all" >>"$tmp/changes" || true
+	grep -E "$aliased" "$tmp/added" >>"$tmp/new" || true
 done
 # The fields and methods behind node's aliases are checked by node/aliases_test.go.
 if sed -E "s#$module/((internal/)?gateway(/[a-z]+)?|(internal/node|node/internal)/[a-z]+)\.##g" "$tmp/changes" | sort -u | grep -v 'changed from \(.*\) to \1$' |
@@ -42,3 +49,9 @@ if sed -E "s#$module/((internal/)?gateway(/[a-z]+)?|(internal/node|node/internal
 	exit 1
 fi
 echo 'the exported API is compatible with past releases'
+if [ -s "$tmp/new" ]; then
+	echo 'These exported names are new since the last release, and must be kept once they are released:'
+	sort -u "$tmp/new"
+else
+	echo 'no exported name has been added since the last release'
+fi

@@ -20,7 +20,7 @@ import (
 	"github.com/kith-nearby/kith/store/postgres"
 )
 
-var formats = []string{"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "postgres-2", "postgres-10"}
+var formats = []string{"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "sqlite-24", "postgres-2", "postgres-10", "postgres-13"}
 
 // recording is the content of NAME.json.
 type recording struct {
@@ -77,7 +77,7 @@ func TestMigrationKeepsEveryRow(t *testing.T) {
 }
 
 func TestResponsesMatchTheRelease(t *testing.T) {
-	for _, name := range append(formats, "postgres-2 compacted", "postgres-10 compacted") {
+	for _, name := range append(formats, "postgres-2 compacted", "postgres-10 compacted", "postgres-13 compacted") {
 		format, compacted := strings.CutSuffix(name, " compacted")
 		t.Run(name, func(t *testing.T) {
 			recorded := load(t, format)
@@ -89,7 +89,7 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 			s.now = func() time.Time { return time.Now().Add(-age) }
 			cfg.History.ArchiveAfter += age
 			if compacted {
-				compact(t, &cfg)
+				compact(t, &cfg, format)
 			}
 			n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler), Now: s.now})
 			require.NoError(t, err)
@@ -104,8 +104,8 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 				} else {
 					check(t)
 				}
-				if call.Path == "/v1/fixes" && strings.Contains(string(call.Post), `"lat":47.1600`) {
-					// For 5602c1a, this fix at walking speed was an arrival at School. Now it takes a stop.
+				if call.Path == "/v1/fixes" && strings.Contains(string(call.Post), `"lat":47.1600`) && strings.Contains(string(call.Post), `"speed"`) {
+					// For 0.4, this fix at walking speed was an arrival at School. Now it takes a stop.
 					var walk struct{ Fixes []struct{ TS int64 } }
 					require.NoError(t, json.Unmarshal(call.Post, &walk))
 					call.Post = jsonf(`{"device":"phone","fixes":[{"seq":%d,"ts":%[1]d,"lat":47.1601,"lng":9.52,"mock":true}]}`, max(walk.Fixes[0].TS, s.now().UnixMilli())+1)
@@ -117,11 +117,15 @@ func TestResponsesMatchTheRelease(t *testing.T) {
 }
 
 // compact converts and packs all history, and rewrites the objects that have late or deleted fixes.
-func compact(t *testing.T, cfg *config.Config) {
+func compact(t *testing.T, cfg *config.Config, format string) {
 	history := postgres.HistoryOptions{ArchiveURL: cfg.History.ArchiveURL, ArchiveAfter: cfg.History.ArchiveAfter}
 	db, err := postgres.Open(t.Context(), cfg.Store.URL, postgres.Options{History: history})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, db.Close()) }()
+	if format == "postgres-13" { // since 0.5, a dump records that its restored copy does not own the archive
+		_, err := db.AdoptArchive(t.Context())
+		require.NoError(t, err)
+	}
 	var done int
 	progress := func(_ string, fixes int) { done = max(done, fixes) }
 	require.NoError(t, db.PackHistory(t.Context(), true, progress))

@@ -3,10 +3,11 @@
 //
 // The files in testdata were written by released binaries, and are named by schema version:
 //
-//	79dcd92  sqlite-2
-//	b5dc03c  sqlite-12
-//	bac7e9d  sqlite-14, postgres-2
-//	5602c1a  sqlite-21, postgres-10
+//	0.1  79dcd92  sqlite-2
+//	0.2  b5dc03c  sqlite-12
+//	0.3  bac7e9d  sqlite-14, postgres-2
+//	0.4  5602c1a  sqlite-21, postgres-10
+//	0.5  41e4a2b  sqlite-24, postgres-13
 //
 // NAME.db.gz is an SQLite file, NAME.sql.gz is a PostgreSQL dump, and the folder NAME holds the
 // objects of the archive. NAME.json has that binary's responses, push messages and webhook
@@ -15,7 +16,7 @@
 //
 // To add a release:
 //
-//  1. Run `sh scripts/apidiff.sh --write COMMIT`.
+//  1. Run `sh scripts/apidiff.sh --write COMMIT`, and set last in that script.
 //  2. Add its names to formats. Extend populate and interview with the data that it has added.
 //  3. Build its binary, and run `go test ./internal/testkit/compat -install -record BINARY`
 //     with an absolute path. This records the formats that have no NAME.json.

@@ -27,6 +27,11 @@ func report(user presence.PublicID, device string, ts int64, lat float64) call {
 		"acc":7.5,"alt":455,"speed":1.5,"heading":90,"battery":0.5,"mock":true}]}`, device, ts, lat)}
 }
 
+// stop is a call that sends a position set by hand, which arrives at a place at once.
+func stop(user presence.PublicID, lat float64) call {
+	return call{User: user, Path: "/v1/fixes", Post: jsonf(`{"device":"phone","fixes":[{"seq":%d,"ts":%[1]d,"lat":%.4f,"lng":9.52,"mock":true}]}`, ago(0), lat)}
+}
+
 func ownTracks(key string, lat float64) call {
 	return call{Key: key, Path: "/owntracks", Post: jsonf(`{"_type":"location","lat":%v,"lon":9.52,"tst":%d}`, lat, time.Now().Unix())}
 }
@@ -95,16 +100,20 @@ func (s *site) populate() (keys credentials) {
 	send("alice", "PUT", "/v1/me/alerts/carol", `{"near":true,"silent":true}`)
 	send("bob", "PUT", "/v1/me/places/home", `{"name":"Home Ä.","lat":47.14,"lng":9.52,"radius_m":150}`)
 	send("bob", "PUT", "/v1/me/places/school", `{"name":"School","lat":47.16,"lng":9.52,"radius_m":200.5}`)
+	send("bob", "PUT", "/v1/me/places/school/offers/alice", "")
+	send("carol", "PUT", "/v1/me/alerts", `{"near":true,"places":true}`)
 	s.do(t, call{User: "carol", Path: "/v1/ws", Post: jsonf(`{"type":"fix","seq":1,"lat":46.5,"lng":9.1,"acc":12}`), Frame: "ack"})
 	s.do(t, report("alice", "phone", ago(0), 47.13))
 	s.do(t, report("bob", "phone", ago(0), 47.15))
 	s.await(call{User: "alice", Path: "/v1/nearby"}, "bob")
 	s.do(t, ownTracks(keys.app, 147)) // is dropped
 	s.await(ownTracks(keys.app, 47.12), "bob")
-	s.do(t, report("bob", "phone", ago(0), 47.14))
+	s.do(t, stop("bob", 47.14))
 	s.await(call{User: "alice", Path: "/v1/visits"}, "home")
 	send("bob", "POST", "/v1/me/sos", `{"on":true}`)
 	s.await(call{User: "alice", Path: "/v1/ws", Frame: "sos"}, "lat")
+	send("alice", "PUT", "/v1/me/sos/seen/bob", "")
+	command("dave", `"type":"share","mode":"none"`)
 	send("", "PUT", "/v1/users/dave/suspension", "")
 	send("", "POST", "/v1/users/frank/disconnect", "")
 	return keys
@@ -135,7 +144,7 @@ func (s *site) interview(keys credentials) (calls []call) {
 	ask(call{Key: keys.disconnected, Path: "/v1/me", Status: http.StatusUnauthorized}, live)
 	ask(call{Path: "/v1/signin/preview", Post: jsonf(`{"invite":%q}`, keys.invite)}, "")
 	ask(call{Key: keys.browser, Path: "/v1/me"}, live+" devices")
-	for _, user := range users[:2] {
+	for _, user := range users[:3] {
 		for _, path := range []string{"/v1/rooms", "/v1/me/places", "/v1/me/alerts"} {
 			ask(call{User: user, Path: path}, live)
 		}
@@ -149,7 +158,7 @@ func (s *site) interview(keys credentials) (calls []call) {
 	// The stored state also decides what happens next.
 	ask(call{User: "hugo", Path: "/v1/nearby"}, live, "bob")
 	ask(ownTracks(keys.app, 47.12), "")
-	ask(report("bob", "phone", ago(0), 47.16), "")
+	ask(stop("bob", 47.16), "")
 	ask(call{User: "bob", Path: "/v1/me/sos", Post: jsonf(`{"on":false}`)}, "")
 	ask(call{Path: "inbox"}, "id ts timestamp n", "push place bob home left", "push place bob school arrived", "push sos bob false",
 		"webhook place.left bob home", "webhook place.arrived bob school", "webhook user.sos bob false")

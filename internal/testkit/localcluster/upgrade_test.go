@@ -28,6 +28,7 @@ func TestFault_RollingUpgrade(t *testing.T) {
 }
 
 var releases = []release{
+	{"41e4a2b", Options{Archive: true, Settings: pushSettings}, prepareFamily},
 	{"5602c1a", Options{Archive: true, Settings: pushSettings}, prepareFamily},
 	{"bac7e9d", Options{}, prepareConversion},
 }
