@@ -6,7 +6,7 @@ builds:
   - main: ./cmd/kith
     env: [CGO_ENABLED=0]
     flags: [-trimpath]
-    ldflags: ["-s -w -X main.version={{.Version}}"]
+    ldflags: ["-s -w -X main.commit={{.ShortCommit}}"]
     goos: [linux, darwin]
     goarch: [amd64, arm64]
 archives:

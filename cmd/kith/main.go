@@ -3,7 +3,7 @@ package main
 
 import "github.com/kith-nearby/kith/cmd/internal/cli"
 
-// version is set at a release: go build -ldflags "-X main.version=v1.2.3".
-var version string
+// The linker sets these: go build -ldflags "-X main.commit=0123abc".
+var version, commit string
 
-func main() { cli.Main(version) }
+func main() { cli.Main(cli.Build{Version: version, Commit: commit}) }

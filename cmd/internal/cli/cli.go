@@ -25,7 +25,7 @@ type console struct {
 	in       io.Reader
 	out, err io.Writer
 	env      []string
-	release  string // the version set by the linker; "" = none
+	build    Build
 	now      func() time.Time
 	end      func() // says what waits to be said; nil = nothing waits
 }
@@ -38,28 +38,32 @@ func terminal(w io.Writer) bool {
 
 // commands is the command line, for kong.
 type commands struct {
-	Init    initCommand    `cmd:"" help:"Create a configuration file with new secrets."`
-	Serve   serveCommand   `cmd:"" help:"Run a node."`
-	Dev     devCommand     `cmd:"" help:"Run a temporary demo with simulated people."`
-	Invite  inviteCommand  `cmd:"" help:"Print a link and a QR code that sign a browser in."`
-	User    userCommand    `cmd:"" help:"List, remove, suspend and disconnect users."`
-	Device  deviceCommand  `cmd:"" help:"Add, list and revoke the keys of phones and browsers."`
-	Token   tokenCommand   `cmd:"" help:"Print a user token."`
-	Import  importCommand  `cmd:"" help:"Import data into the database."`
-	Export  exportCommand  `cmd:"" help:"Export data from a running node."`
-	History historyCommand `cmd:"" help:"Maintain stored history."`
-	Replay  replayCommand  `cmd:"" help:"Replay recorded positions over WebSockets."`
-	Sim     simCommand     `cmd:"" help:"Simulate users and verify what they see."`
-	Config  configCommand  `cmd:"" help:"Check or print the configuration."`
-	Status  statusCommand  `cmd:"" help:"Show the status of a node and its cluster."`
-	Doctor  doctorCommand  `cmd:"" help:"Check a node's configuration, database, Redis and system limits."`
-	Top     topCommand     `cmd:"" help:"Show live statistics of a node."`
-	Feed    feedCommand    `cmd:"" help:"Follow the location feed, or manage its servers."`
-	Drain   drainCommand   `cmd:"" help:"Disconnect a node's clients gracefully and stop it."`
-	Backup  backupCommand  `cmd:"" help:"Back up the SQLite database, even while the node is running."`
-	Restore restoreCommand `cmd:"" help:"Replace the SQLite database with a backup."`
-	Move    moveCommand    `cmd:"" help:"Copy a stopped node's SQLite database to PostgreSQL."`
-	Version versionCommand `cmd:"" help:"Print the version."`
+	Init    initCommand    `cmd:"" group:"Getting started" help:"Create a configuration file with new secrets."`
+	Serve   serveCommand   `cmd:"" group:"Getting started" help:"Run a node."`
+	Dev     devCommand     `cmd:"" group:"Getting started" help:"Run a temporary demo with simulated people."`
+	Version versionCommand `cmd:"" group:"Getting started" help:"Print the version."`
+
+	Invite inviteCommand `cmd:"" group:"Users" help:"Print a link and a QR code that sign a browser in."`
+	Token  tokenCommand  `cmd:"" group:"Users" help:"Print a user token."`
+	User   userCommand   `cmd:"" group:"Users" help:"List, remove, suspend and disconnect users."`
+	Device deviceCommand `cmd:"" group:"Users" help:"Add, list and revoke the keys of phones and browsers."`
+
+	Status statusCommand `cmd:"" group:"Monitoring and operation" help:"Show the status of a node and its cluster."`
+	Top    topCommand    `cmd:"" group:"Monitoring and operation" help:"Show live statistics of a node."`
+	Doctor doctorCommand `cmd:"" group:"Monitoring and operation" help:"Check a node's configuration, database, Redis and system limits."`
+	Config configCommand `cmd:"" group:"Monitoring and operation" help:"Check or print the configuration."`
+	Drain  drainCommand  `cmd:"" group:"Monitoring and operation" help:"Disconnect a node's clients gracefully and stop it."`
+	Feed   feedCommand   `cmd:"" group:"Monitoring and operation" help:"Follow the location feed, or manage its servers."`
+
+	Import  importCommand  `cmd:"" group:"Data" help:"Import data into the database."`
+	Export  exportCommand  `cmd:"" group:"Data" help:"Export data from a running node."`
+	History historyCommand `cmd:"" group:"Data" help:"Maintain stored history."`
+	Backup  backupCommand  `cmd:"" group:"Data" help:"Back up the SQLite database, even while the node is running."`
+	Restore restoreCommand `cmd:"" group:"Data" help:"Replace the SQLite database with a backup."`
+	Move    moveCommand    `cmd:"" group:"Data" help:"Copy a stopped node's SQLite database to PostgreSQL."`
+
+	Replay replayCommand `cmd:"" group:"Testing" help:"Replay recorded positions over WebSockets."`
+	Sim    simCommand    `cmd:"" group:"Testing" help:"Simulate users and verify what they see."`
 }
 
 const about = `Kith is a server for sharing live locations with friends.

@@ -1,37 +1,39 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"runtime/debug"
 )
 
-// versionName is the version of this program: that of the release, else of the
-// module, else the commit.
-func (c *console) versionName() string {
-	if c.release != "" {
-		return c.release
-	}
+// release is the number of this tree. docs/upgrading.md lists those of past releases.
+const release = "0.6-dev"
+
+// Build is what the linker has set; both fields may be empty.
+type Build struct {
+	Version string // replaces the release number, for example in a distribution's package
+	Commit  string
+}
+
+func (c *console) versionName() string { return cmp.Or(c.build.Version, release) }
+
+// stampedCommit returns the commit that go build has recorded, if any.
+func stampedCommit() (commit string) {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return "unknown"
+		return ""
 	}
-	if v := info.Main.Version; v != "" && v != "(devel)" {
-		return v
-	}
-	commit, changed := "", ""
+	changed := ""
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":
-			commit = s.Value[:min(12, len(s.Value))]
+			commit = s.Value[:min(8, len(s.Value))]
 		case s.Key == "vcs.modified" && s.Value == "true":
-			changed = "+changes"
+			changed = "-dirty"
 		}
 	}
-	if commit == "" {
-		return "dev"
-	}
-	return "dev-" + commit + changed
+	return commit + changed
 }
 
 type versionCommand struct{}
@@ -41,6 +43,10 @@ func (versionCommand) Help() string { return "Examples:\n\n  kith version" }
 
 // Run prints the version.
 func (versionCommand) Run(c *console) error {
-	_, err := fmt.Fprintf(c.out, "kith %s (%s %s/%s)\n", c.versionName(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	details := fmt.Sprintf("%s %s/%s", runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	if commit := cmp.Or(c.build.Commit, stampedCommit()); commit != "" {
+		details += ", commit " + commit
+	}
+	_, err := fmt.Fprintf(c.out, "kith %s (%s)\n", c.versionName(), details)
 	return err
 }
