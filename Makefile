@@ -24,13 +24,15 @@ BENCHRUNS  ?= 6
 # The sources may stand in somebody else's checkout, where git refuses to answer.
 export GOFLAGS := $(GOFLAGS) -buildvcs=false
 # Any version of git knows the commit; a tarball knows none.
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+COMMIT := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
+# Replaces the release number that `kith version` prints.
+VERSION :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-hour bench-database bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-hour bench-database bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run: build ## build and start Kith for trying out: one process, simulated people, loopback only
 	$(OUT)/kith dev
@@ -40,28 +42,31 @@ cluster: build ## start a local cluster: Redis, PostgreSQL with a standby, three
 	@exec $(OUT)/cluster -kith $(OUT)/kith
 
 build: ## build bin/kith
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION)' -o $(OUT)/kith ./cmd/kith
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o $(OUT)/kith ./cmd/kith
 
 dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 	CGO_ENABLED=0 GOOS=windows $(GO) build -trimpath -o /dev/null ./cmd/kith
 	$(GORELEASER) release --snapshot --clean
 
 # Random cases are the same each time here, and new ones in make soak and make fuzz.
-test: export RAPID_SEED ?= 1
+test test-integration: export RAPID_SEED ?= 1
 # The race detector neither sleeps at exit, nor remaps its shadow memory for each large allocation.
-test: export GORACE ?= atexit_sleep_ms=0 clear_shadow_mmap_threshold=67108864
-test: ## run the test suite with the race detector and the services that it needs (what CI runs)
-	$(GO) run ./internal/testkit/testrun -race -all -- -timeout 40m -vet=off -p 3 -parallel 4 -skip ^TestSoakOnly
+test test-integration: export GORACE ?= atexit_sleep_ms=0 clear_shadow_mmap_threshold=67108864
+TESTFLAGS = $(if $(RACE),-race) -- -timeout 40m -vet=off -p 3 -parallel 4 -skip ^TestSoakOnly
+
+test: ## run the tests that need only Go; RACE=1 adds the race detector
+	@$(GO) run ./internal/testkit/testrun -tier unit $(TESTFLAGS)
+
+test-integration: ## run the tests of real servers, processes, browsers and SDKs; as root, installs their programs; RACE=1
+	@$(GO) run ./internal/testkit/testrun -tier integration $(TESTFLAGS)
 
 test-fresh: ## run make test and make run in a minimal Debian 12 (Linux, root); AS=user CACHE=host KEEP=1 CMD=command
 	@GO='$(GO)' bash scripts/test-fresh.sh
 
-race: ## run the short tests with the race detector, twice, in shuffled order
-	$(GO) run ./internal/testkit/testrun -race -ci=false -- -short -shuffle on -count 2 -timeout 15m ./...
+race: ## run the tests that need only Go with the race detector, twice, in shuffled order
+	$(GO) test -race -short -shuffle on -count 2 -timeout 40m -skip ^TestSoakOnly ./...
 
-check: ## before each commit: format, vet, staticcheck, architecture, short tests
-	@$(MAKE) --no-print-directory lint
-	$(GO) test -short -vet=off -timeout 3m ./...
+check: lint test ## before each commit: make lint and make test
 
 compat: ## check the exported Go API and stored data against past releases
 	@GO='$(GO)' sh scripts/apidiff.sh

@@ -616,7 +616,7 @@ components:
         Lists every friend who shares and is not in `friends`, because of the distance or because
         one of the two has only fixes with an `acc` above 1000. With `presence.last_known` it also
         lists the last known positions of friends who are offline, stale or hiding, at any distance.
-        It is empty until the user has a position. It is conflated and split into frames like `friends`.
+        It is conflated and split into frames like `friends`.
       payload:
         type: object
         required: [type, full, far, gone]

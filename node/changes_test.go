@@ -87,17 +87,16 @@ func (r *jobsTown) watch(name string) *watched {
 	operator.ok(http.MethodPut, "/v1/users/"+name, nil)
 	operator.ok(http.MethodPut, "/v1/users/witness", nil)
 	var signedIn httpapi.SignedInBody
-	eventually(t, func() bool { // a call that ends with 503 may have used up its link
+	operator.repeat("signing in", func() *http.Response { // a call that ends with 503 may have used up its link
 		link := operator.ok(http.MethodPost, "/v1/users/"+name+"-viewer/invites", fmt.Sprintf(`{"friends":[%q,"witness"]}`, name))
 		_, invite, _ := strings.Cut(decodeAs[httpapi.SignInLinkBody](t, link).URL, "#signin=")
 		resp, answer := r.holder("", 1).do(http.MethodPost, "/v1/signin/redeem", fmt.Sprintf(`{"invite":%q,"device":"laptop"}`, invite))
-		if resp.StatusCode == http.StatusServiceUnavailable {
-			return false
+		if resp.StatusCode != http.StatusServiceUnavailable {
+			require.Equal(t, http.StatusCreated, resp.StatusCode, answer)
+			signedIn = decodeAs[httpapi.SignedInBody](t, answer)
 		}
-		require.Equal(t, http.StatusCreated, resp.StatusCode, answer)
-		signedIn = decodeAs[httpapi.SignedInBody](t, answer)
-		return true
-	}, "signed in")
+		return resp
+	})
 	w.browser = signedIn.Device
 	r.syncChanges()
 	w.id, w.viewerID = r.id(string(w.name)), r.id(string(w.viewerName))

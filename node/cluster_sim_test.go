@@ -18,7 +18,6 @@ import (
 // shown with the simulator's oracle, while nodes are killed and return.
 func TestCluster_PeopleSeeEachOtherWhileNodesDie(t *testing.T) {
 	t.Parallel()
-	long(t)
 	rounds := 1
 	if s := os.Getenv("KITH_CLUSTERS"); s != "" {
 		var err error

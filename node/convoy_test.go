@@ -51,9 +51,6 @@ func startConvoy(t *testing.T, program, name string, env ...string) *convoyNode 
 }
 
 func TestConvoyExample_RecoversFromACrashAndAKill(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test")
-	}
 	t.Parallel()
 	env := []string{
 		"KITH_REDIS_URL=" + servers.Shared(t, servers.RedisVariable), "KITH_REDIS_STAGE=convoy-" + strings.ToLower(rand.Text()[:12]),

@@ -188,7 +188,6 @@ func (n *Node) timeLeft() []time.Duration {
 // its time, and the drain ends in its own and as it should.
 func TestNode_ADrainLosesNothingThoughRedisHangs(t *testing.T) {
 	t.Parallel()
-	long(t)
 	for name, hang := range map[string][2]bool{"redis": {true, false}, "cache": {false, true}, "both": {true, true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

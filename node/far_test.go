@@ -32,7 +32,6 @@ func (p *person) pinned(want map[string]float64) {
 
 func TestFar_SurvivesARollingRestart(t *testing.T) {
 	t.Parallel()
-	long(t)
 	tw := newCluster(t, farFriends)
 	tw.befriend("ann", "bob")
 	ann, bob := tw.person("ann", "phone"), tw.person("bob", "phone")

@@ -86,7 +86,6 @@ func TestReplaceFriends_ANewFriendLearnsOfAnActiveSOS(t *testing.T) {
 // On one node the limit of 1 s is in virtual time, so it shows that no timer or retry is needed.
 // On three nodes the test logs the real time.
 func TestReplaceFriends_AFullListChangesLiveViews(t *testing.T) {
-	long(t)
 	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		tw.start()
 		var lists [2][]string

@@ -45,7 +45,6 @@ func (tw *town) watcher(name string) *person {
 
 func TestLastKnown_SurvivesARollingRestart(t *testing.T) {
 	t.Parallel()
-	long(t)
 	tw := newCluster(t, keepingLastKnown, onPostgres(t))
 	tw.befriend("ann", "bob", "cy")
 	ann, bob, cy := tw.watcher("ann"), tw.person("bob", "phone"), tw.watcher("cy")

@@ -270,7 +270,6 @@ func TestRoomGetsOneOwner(t *testing.T) {
 // The reaper's rules are simulated in actorstest/stage. This is their path through real nodes and a real Redis.
 func TestRoomOfADeadNodeIsReaped(t *testing.T) {
 	t.Parallel()
-	long(t)
 	n, redis, _ := onRedis(t, fastTakeover)
 	bob := n.as("bob", 1).connect("default")
 	bob.do("create", msg{"room": "other"})

@@ -105,7 +105,6 @@ const opensWithin = 2 * (startLooks + 2*time.Second + liveness.RegisterWithin + 
 
 // A node starts in time although its Redis servers are silent or slow.
 func TestSoakOnly_Node_OpensWithSilentOrSlowServers(t *testing.T) {
-	long(t)
 	t.Parallel()
 	const number = 12 // shards, each with a standby
 	type servers = func(t *testing.T, n int) []string
@@ -176,7 +175,6 @@ func TestSoakOnly_Node_OpensWithSilentOrSlowServers(t *testing.T) {
 // answers, by every kind of URL.
 func TestNode_StartsBesideBlackHoles(t *testing.T) {
 	t.Parallel()
-	long(t)
 	hole := func() string { return blackHole(t) }
 	cfg, log := nodetest.Config(t), &nodetest.Buffer{}
 	cfg.Redis.URL = fmt.Sprintf("sentinel://%s/main?sentinel=%s", hole(), hole())

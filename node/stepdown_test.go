@@ -65,7 +65,6 @@ func event(name string) func(msg) bool { return func(m msg) bool { return m["eve
 
 func TestStepDown_UsersMoveToANodeWithTheDatabase(t *testing.T) {
 	t.Parallel()
-	long(t)
 	tw, paths := newCutTown(t)
 	tw.befriend("ana", "cy")
 	ana, ben := tw.as("ana", 1).connect("phone").at(0), tw.as("ben", 0).connect("phone").at(100)

@@ -60,7 +60,6 @@ func (v *villages) erase(name string) {
 
 func TestSoakOnly_Cluster_CellsMove(t *testing.T) {
 	t.Parallel()
-	long(t)
 	v := newVillages(t)
 	v.expect(map[string]string{"a": "b c d"})
 	for i, n := range v.nodes() {

@@ -109,7 +109,6 @@ func undisturbed(t *testing.T, people ...*person) {
 
 func TestSoakOnly_PanicInEachKind(t *testing.T) {
 	t.Parallel()
-	long(t)
 	redis := startRedis(t)
 	tw := newCluster(t, often, func(c *config.Config) {
 		c.Redis.URL, c.Strangers.Tick, c.Presence.OfflineGrace = redis.url(), 500*time.Millisecond, patience

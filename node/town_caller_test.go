@@ -77,11 +77,27 @@ func (c *caller) do(method, path string, body any) (*http.Response, string) {
 	return resp, string(answer)
 }
 
-// retryable reports whether a client would repeat the request. In real time, a node answers 503 or
+// maxRepeats is how many requests to a town may need repeating. More would hide a wrong 503.
+const maxRepeats = 10
+
+// repeat makes a request until it is served, as a client does. In real time, a node answers 503 or
 // in part until it has noticed that another is dead, and whenever a busy machine delays a
 // database or a peer. In virtual time nothing is delayed, so the first answer counts.
-func (c *caller) retryable(resp *http.Response) bool {
-	return c.tw.network == nil && resp != nil && (resp.StatusCode == http.StatusServiceUnavailable || resp.Header.Get("Kith-Partial") != "")
+func (c *caller) repeat(what string, request func() *http.Response) {
+	t, counted := c.tw.t, false
+	t.Helper()
+	eventually(t, func() bool {
+		resp := request()
+		if c.tw.network != nil || resp == nil || resp.StatusCode != http.StatusServiceUnavailable && resp.Header.Get("Kith-Partial") == "" {
+			return true
+		}
+		if !counted {
+			counted = true
+			t.Logf("repeating %s after status %d", what, resp.StatusCode)
+			require.LessOrEqual(t, int(c.tw.repeats.Add(1)), maxRepeats, "too many requests got 503 or a partial answer")
+		}
+		return false
+	}, "%s is not served", what)
 }
 
 // expect makes a call such as "GET /v1/me", requires its status and returns its body.
@@ -89,10 +105,12 @@ func (c *caller) expect(status int, call string, body any) (answer string) {
 	c.tw.t.Helper()
 	method, path, _ := strings.Cut(call, " ")
 	var resp *http.Response
-	eventually(c.tw.t, func() bool {
-		resp, answer = c.do(method, path, body)
-		return status == http.StatusServiceUnavailable || !c.retryable(resp)
-	}, "%s is not served", call)
+	c.repeat(call, func() *http.Response {
+		if resp, answer = c.do(method, path, body); status == http.StatusServiceUnavailable {
+			return nil
+		}
+		return resp
+	})
 	require.Equal(c.tw.t, status, resp.StatusCode, "%s: %s", call, answer)
 	return answer
 }
@@ -101,10 +119,10 @@ func (c *caller) expect(status int, call string, body any) (answer string) {
 func (c *caller) ok(method, path string, body any) (answer string) {
 	c.tw.t.Helper()
 	var resp *http.Response
-	eventually(c.tw.t, func() bool {
+	c.repeat(method+" "+path, func() *http.Response {
 		resp, answer = c.do(method, path, body)
-		return !c.retryable(resp)
-	}, "%s %s is not served", method, path)
+		return resp
+	})
 	require.Less(c.tw.t, resp.StatusCode, 300, "%s %s: %s", method, path, answer)
 	return answer
 }

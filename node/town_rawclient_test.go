@@ -47,11 +47,10 @@ type frame struct {
 func (c *caller) openSocket() (ws *websocket.Conn) {
 	c.tw.t.Helper()
 	var err error
-	eventually(c.tw.t, func() bool {
-		var resp *http.Response
+	c.repeat("a new socket", func() (resp *http.Response) {
 		ws, resp, err = websocket.Dial(c.tw.t.Context(), c.url+"/v1/ws", &websocket.DialOptions{HTTPClient: &c.http})
-		return !c.retryable(resp)
-	}, "the node accepts no socket")
+		return resp
+	})
 	require.NoError(c.tw.t, err)
 	ws.SetReadLimit(4 << 20)
 	c.tw.t.Cleanup(func() { _ = ws.CloseNow() })

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,6 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -50,6 +52,8 @@ type town struct {
 
 	node *Node  // the latest of slot 0
 	url  string // of the only node, or of the balancer
+
+	repeats atomic.Int32 // requests that were repeated; see caller.repeat
 
 	mu    sync.Mutex
 	slots []*Node // nil = not running
@@ -98,6 +102,9 @@ func newCluster(t *testing.T, changes ...func(*config.Config)) *town {
 
 // planTown returns a town whose nodes do not run yet.
 func planTown(t *testing.T, nodes int, network *nodetest.Network) *town {
+	if network == nil {
+		servers.Integration(t)
+	}
 	tw := &town{t: t, cfg: nodetest.Config(t), network: network, said: io.Discard, slots: make([]*Node, nodes)}
 	newSQLite(t, tw.cfg.Node.Data)
 	transport := &http.Transport{DialContext: tw.dial, DisableKeepAlives: true}

@@ -21,14 +21,6 @@ const (
 // the deadlines of sockets, which follow the running clock.
 var dawn = time.Date(2031, 5, 5, 6, 0, 0, 0, time.UTC)
 
-// long skips a slow test under -short.
-func long(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
-}
-
 // eventually waits until ok holds. Unlike require.Eventually it calls ok in the test's goroutine,
 // and backs off so that a long wait costs little CPU.
 func eventually(t *testing.T, ok func() bool, msgAndArgs ...any) {

@@ -18,7 +18,6 @@ import (
 // charged with nothing.
 func TestCache_one_shard_hangs(t *testing.T) {
 	t.Parallel()
-	long(t)
 	one, two := mini(t), newSieve(t, mini(t).Addr())
 	c := openCache(t, one.url(), func(o *CacheOptions) {
 		o.Shards = append(o.Shards, two.url())

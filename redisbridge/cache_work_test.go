@@ -167,7 +167,6 @@ var obstacles = map[string]func(up bool, burst []byte) bool{
 // silent, stays out for as long as that is so, and is back once.
 func TestCache_a_server_that_only_answers_looks(t *testing.T) {
 	t.Parallel()
-	long(t)
 	for name, holds := range obstacles {
 		for _, reset := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " reset ", reset), func(t *testing.T) {
@@ -212,7 +211,6 @@ func TestCache_a_server_that_only_answers_looks(t *testing.T) {
 
 func TestCache_standby_takes_over_from_a_server_that_only_answers_looks(t *testing.T) {
 	t.Parallel()
-	long(t)
 	for name, holds := range obstacles {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -240,7 +238,6 @@ func TestCache_standby_takes_over_from_a_server_that_only_answers_looks(t *testi
 // Two servers of which neither works do not take over from each other for ever.
 func TestCache_neither_of_two_works(t *testing.T) {
 	t.Parallel()
-	long(t)
 	p, q := newSieve(t, mini(t).Addr()), newSieve(t, mini(t).Addr())
 	c := openCache(t, p.url()+"|"+q.url(), impatient)
 	p.use(sieveRule{holds: obstacles["writes"]})
@@ -257,7 +254,6 @@ func TestCache_neither_of_two_works(t *testing.T) {
 
 // A server each of whose answers comes shortly before the deadline is in.
 func TestCache_slow_is_not_out(t *testing.T) {
-	long(t)
 	t.Parallel()
 	s := newSieve(t, mini(t).Addr())
 	c := openCache(t, s.url(), func(o *CacheOptions) {

@@ -118,7 +118,6 @@ func masterGone(t *testing.T, nodes []*process) {
 // Who starts before the cluster answers follows it like one who starts after.
 func TestCluster_that_was_away_at_the_start(t *testing.T) {
 	t.Parallel()
-	long(t)
 	ctx := context.Background()
 	nodes := launchCluster(t)
 	stage := newStage()

@@ -112,7 +112,7 @@ func TestDiffer_on_miniredis(t *testing.T) {
 
 // miniSubjects skips the test if a real server runs the same scripts, which is much faster.
 func miniSubjects(t *testing.T) opener {
-	if os.Getenv(servers.RedisVariable) != "" {
+	if testing.Short() || os.Getenv(servers.RedisVariable) != "" {
 		soakOnly(t)
 	}
 	edit := mutation(t)

@@ -51,7 +51,6 @@ func silent(t *testing.T) map[string]string {
 
 // Neither the beginning nor the end waits for a server for long.
 func TestCache_of_silent_servers_opens_and_closes(t *testing.T) {
-	long(t)
 	for name, url := range silent(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -135,7 +134,6 @@ func TestCache_closed_twice(t *testing.T) {
 }
 
 func TestOpen_of_silent_servers_opens_and_closes(t *testing.T) {
-	long(t)
 	for name, url := range silent(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

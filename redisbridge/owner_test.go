@@ -18,7 +18,6 @@ const (
 )
 
 func TestOwner_after_a_loss_has_what_it_knows_in_bounded_steps(t *testing.T) {
-	long(t)
 	b := open(t, realRedis(t), unhurried) // with so many commands miniredis takes minutes
 	cleanUp(t, b)
 	recovers(t, b)

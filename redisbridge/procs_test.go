@@ -72,11 +72,3 @@ func soakOnly(t *testing.T) {
 		t.Skip("runs in make soak")
 	}
 }
-
-// long skips a test that takes its time under -short.
-func long(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
-}

@@ -2,7 +2,7 @@
 # Runs the README's two commands, make test and make run, on the committed tree in a minimal
 # Debian 12 root that has only Go, make and CA certificates. Needs Linux, root, debootstrap and curl.
 #
-#   AS=user      run as an ordinary user, who also gets a C compiler
+#   AS=user      run as an ordinary user
 #   CACHE=host   reuse the host's Go module and build caches, but not its test results
 #   KEEP=1       keep the root, which is created in TMPDIR or /var/tmp
 #   CMD=command  run this shell command instead of make test
@@ -39,7 +39,6 @@ bootstrap() {
 	mirror=$(awk -v suite="$suite" '$3 == suite { print $2; exit }' <<<"$sources")
 	settings=$(apt-config dump 2>/dev/null | grep -iE '^Acquire::(https?::Proxy|Check-Date|Check-Valid-Until)[ :]' || true)
 	proxy=${http_proxy:-$(sed -n 's/^Acquire::http::Proxy "\(http.*\)";/\1/Ip' <<<"$settings")}
-	[ "$as" = root ] || packages+=,gcc,libc6-dev
 	env ${proxy:+"http_proxy=$proxy"} debootstrap --variant=minbase --include="$packages" "$suite" "$root" ${mirror:+"$mirror"}
 	[ -z "$mirror" ] || echo "$sources" >"$root/etc/apt/sources.list"
 	echo "$settings" >"$root/etc/apt/apt.conf.d/90host"

@@ -38,14 +38,6 @@ type browser struct {
 	wasDown bool // calm has been set
 }
 
-// long skips a test that takes its time under -short.
-func long(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("nodes and browsers take their time; left out with -short")
-	}
-}
-
 // chromium is the one that all tests share: to start it takes seconds.
 var chromium = sync.OnceValues(func() (ctx context.Context, err error) {
 	ctx, endChromium, err = startChromium(filepath.Join(built, "chromium"))

@@ -17,9 +17,7 @@ import (
 // dev starts `kith dev` and returns where its map is.
 func dev(t testing.TB, args ...string) string {
 	t.Helper()
-	long(t)
-	bin, err := kith()
-	require.NoError(t, err)
+	bin := kith(t)
 	cmd := exec.Command(bin, append([]string{"dev", "--node.listen", "127.0.0.1:0", "--node.admin", "127.0.0.1:0"}, args...)...)
 	cmd.Env = environment()
 	out, err := cmd.StdoutPipe()

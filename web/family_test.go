@@ -20,8 +20,7 @@ import (
 // serveAsDocumented runs the commands of the self-hosting guide, with ports and tiles
 // moved to the test's own, and returns each user's invite link.
 func serveAsDocumented(t *testing.T, tiles string) (*node, map[string]string) {
-	bin, err := kith()
-	require.NoError(t, err)
+	bin := kith(t)
 	public, err := port.Spare()
 	require.NoError(t, err)
 	admin, err := port.Spare()
@@ -30,7 +29,7 @@ func serveAsDocumented(t *testing.T, tiles string) (*node, map[string]string) {
 		"node.admin=" + admin, "node.drain_within=5s", "log.format=json", "ui.tiles_url=" + tiles + "/{z}/{x}/{y}.svg",
 	}}
 	t.Cleanup(n.stop)
-	guide, err := os.ReadFile("../docs/self-hosting.md")
+	guide, err := os.ReadFile("../docs/family.md")
 	require.NoError(t, err)
 	links := map[string]string{}
 	for _, line := range regexp.MustCompile(`(?m)^   kith .*$`).FindAllString(string(guide), -1) {
@@ -53,7 +52,6 @@ func serveAsDocumented(t *testing.T, tiles string) (*node, map[string]string) {
 
 // Four people in two cities 325 km apart. David's phone reports through an app.
 func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
-	long(t)
 	tiles := serveTiles(t)
 	n, links := serveAsDocumented(t, tiles.url)
 	const north, south = homeLat, homeLat - 325/111.195

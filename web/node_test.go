@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -34,6 +35,8 @@ const (
 	// need much of it.
 	patience = 2 * time.Minute
 	poll     = 20 * time.Millisecond
+	// maxRepeats is how many calls to a node may need repeating. More would hide a wrong 503.
+	maxRepeats = 10
 )
 
 // built is a folder for what the tests build. It ends with them.
@@ -55,8 +58,16 @@ func runTests(m *testing.M) int {
 	})
 }
 
-// kith is the binary under test.
-var kith = sync.OnceValues(func() (string, error) { return binary.Build(built) })
+var buildOnce = sync.OnceValues(func() (string, error) { return binary.Build(built) })
+
+// kith returns the binary under test.
+func kith(t testing.TB) string {
+	t.Helper()
+	servers.Integration(t)
+	bin, err := buildOnce()
+	require.NoError(t, err)
+	return bin
+}
 
 // longPause allows for a busy machine, which may stall a node.
 const longPause = "KITH_NODE_MAX_PAUSE=1m"
@@ -71,6 +82,7 @@ type node struct {
 	settings []string
 	url      string           // http://HOST:PORT of the public port
 	admin    string           // of the admin port
+	repeats  atomic.Int32     // calls that were repeated after 503
 	process  *servers.Process // the latest
 }
 
@@ -78,7 +90,6 @@ type node struct {
 // tests have.
 func serve(t testing.TB, settings ...string) *node {
 	t.Helper()
-	long(t)
 	address, err := port.Spare() // it may be started again there
 	require.NoError(t, err)
 	n := &node{t: t, dir: t.TempDir(), settings: settings, url: "http://" + address}
@@ -96,13 +107,12 @@ func serve(t testing.TB, settings ...string) *node {
 // start starts the process and waits until it serves.
 func (n *node) start() {
 	n.t.Helper()
-	bin, err := kith()
-	require.NoError(n.t, err)
-	k := servers.Kith{Binary: bin, Dir: n.dir, Env: []string{longPause}, Public: strings.TrimPrefix(n.url, "http://")}
+	k := servers.Kith{Binary: kith(n.t), Dir: n.dir, Env: []string{longPause}, Public: strings.TrimPrefix(n.url, "http://")}
 	k.Flags = []string{"--config", "kith.yaml", "--set", "node.data=" + n.dir, "--set", "node.listen=" + k.Public}
 	for _, setting := range n.settings {
 		k.Flags = append(k.Flags, "--set", setting)
 	}
+	var err error
 	n.process, err = k.Serve(n.t.Context())
 	require.NoError(n.t, err)
 }
@@ -122,7 +132,7 @@ func (n *node) call(method, path, bearer string, body any) []byte {
 	n.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	for {
+	for repeated := false; ; {
 		var b bytes.Buffer
 		if body != nil {
 			require.NoError(n.t, json.NewEncoder(&b).Encode(body))
@@ -146,6 +156,10 @@ func (n *node) call(method, path, bearer string, body any) []byte {
 			continue
 		}
 		if answer.StatusCode == http.StatusServiceUnavailable { // the machine is busy; each of our calls may come twice
+			if !repeated {
+				repeated = true
+				require.LessOrEqual(n.t, int(n.repeats.Add(1)), maxRepeats, "too many calls got 503")
+			}
 			time.Sleep(poll)
 			continue
 		}

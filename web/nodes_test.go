@@ -86,8 +86,7 @@ func TestSoakOnly_Nodes_OneOfThreeDies(t *testing.T) {
 // judge begins to simulate people at an address, and to check whom they are shown. What
 // is wrong for 30 s makes the error.
 func judge(t *testing.T, url string) <-chan error {
-	bin, err := kith()
-	require.NoError(t, err)
+	bin := kith(t)
 	cmd := exec.Command(bin, "sim", "--url", strings.Replace(url, "http", "ws", 1)+"/v1/ws", "--users", "30", "--city", "Berlin",
 		"--interval", "1s", "--for", "15s", "--tolerance", "30s", "--secret", secret, "--api-key", apiKey)
 	cmd.Env = environment()

@@ -219,7 +219,6 @@ func TestTilesInThePolicy(t *testing.T) {
 }
 
 func TestScriptsPassESLintAndTypeCheck(t *testing.T) {
-	long(t)
 	servers.NeedNodeModules(t, ".")
 	for _, dir := range []string{".", "src", "test", "operator", "../sdk/js", "../sdk/js/test"} {
 		_, err := os.ReadDir(dir) // makes the test cache depend on the files

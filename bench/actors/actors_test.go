@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestEveryContenderGetsTheSumsRight(t *testing.T) {
-	if testing.Short() || runtime.GOOS != "linux" {
+	if runtime.GOOS != "linux" {
 		t.Skip("runs erl, on Linux")
 	}
 	servers.Need(t, "erl")

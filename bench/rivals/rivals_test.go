@@ -13,9 +13,6 @@ import (
 )
 
 func TestRivalsEqualBruteForce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs erl and redis-server")
-	}
 	servers.Need(t, "erl", "redis-server")
 	p, err := population.New(400, 20)
 	require.NoError(t, err)

@@ -19,9 +19,6 @@ import (
 )
 
 func needDart(t *testing.T) *servers.Dart {
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
 	t.Parallel()
 	return servers.NewDart(t)
 }

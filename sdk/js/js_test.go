@@ -49,9 +49,6 @@ func TestJavaScript(t *testing.T) {
 }
 
 func TestJavaScript_against_the_node(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
 	t.Parallel()
 	servers.NeedNodeModules(t, ".")
 	fresh(t)

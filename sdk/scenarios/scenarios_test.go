@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -108,9 +109,7 @@ var scenarios = map[string]func(*run){
 
 // The scenarios mostly wait, so all run at once, regardless of -parallel.
 func TestScenarios(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
+	servers.Integration(t)
 	cfg := nodetest.Config(t)
 	n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -74,6 +75,7 @@ func TestKillChild(t *testing.T) {
 // TestS4_KilledAtAnyMoment: what was acknowledged is there after kill -9, and
 // what was sent again because its acknowledgement was lost is there once.
 func TestS4_KilledAtAnyMoment(t *testing.T) {
+	servers.Integration(t)
 	rounds := 4 // `make soak` has more
 	if n, err := strconv.Atoi(os.Getenv(envKillRound)); err == nil {
 		rounds = n

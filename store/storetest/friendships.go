@@ -345,9 +345,6 @@ func testOrder(t *testing.T, s *fixture) {
 }
 
 func testMaxFriends(t *testing.T, s *fixture) {
-	if testing.Short() {
-		t.Skip("makes 5 000 friends")
-	}
 	ctx := context.Background()
 	full := s.user(t)
 	one := s.user(t)

@@ -110,9 +110,6 @@ func testReplaceFriendsSkips(t *testing.T, s *fixture, db store.Database) {
 }
 
 func testReplaceFullFriendList(t *testing.T, s *fixture, db store.Database) {
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
 	ctx, lists, me := t.Context(), db.(store.FriendSync), s.user(t)
 	var old, fresh []presence.PublicID
 	for range store.MaxFriends {

@@ -11,12 +11,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func TestBackupUnderLoadHasEveryAcknowledgedFix(t *testing.T) {
+	servers.Integration(t)
 	cfg, restored, file := nodetest.Config(t), nodetest.Config(t), filepath.Join(t.TempDir(), "a b?.db")
 	cfg.Node.Listen, cfg.Gateway.FixesPerS = nodetest.FreePort(t), 1000
 	n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/cmd/internal/demo"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/sdk/go/kith"
@@ -35,6 +36,7 @@ type trial struct {
 
 func startDev(t *testing.T, args ...string) *trial {
 	t.Helper()
+	servers.Integration(t)
 	d := &trial{t: t, cmd: exec.Command("kith", append([]string{"dev"}, args...)...), said: &nodetest.Buffer{}}
 	d.cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 	d.cmd.Stderr = d.said

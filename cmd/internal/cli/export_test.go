@@ -20,6 +20,7 @@ import (
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
@@ -80,6 +81,7 @@ func storeHistories(t *testing.T, cfg *config.Config, start int64) (rows []parqu
 }
 
 func TestExportEqualsTheStoredHistory(t *testing.T) {
+	servers.Integration(t)
 	t.Parallel()
 	for _, database := range []string{"SQLite", "PostgreSQL"} {
 		t.Run(database, func(t *testing.T) {
@@ -121,6 +123,7 @@ func faultyNode(t *testing.T, second http.HandlerFunc) string {
 }
 
 func TestExportRetriesAPageWithoutDuplicates(t *testing.T) {
+	servers.Integration(t)
 	t.Parallel()
 	const page = `{"users":[{"user":"ann","fixes":[{"seq":2,"lat":1}]}]}`
 	var attempts atomic.Int32
@@ -138,6 +141,7 @@ func TestExportRetriesAPageWithoutDuplicates(t *testing.T) {
 }
 
 func TestExportThatFailsLeavesNothingReadable(t *testing.T) {
+	servers.Integration(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "out.parquet")
 	left := func() []string {

@@ -20,6 +20,7 @@ import (
 // of its own, starts what the unit starts, and imports friends as documented, from
 // somewhere else: both use the database that the unit makes room for.
 func TestOperations_InstalledAsDocumented(t *testing.T) {
+	servers.Integration(t)
 	servers.Need(t, "openssl")
 	root, elsewhere := t.TempDir(), t.TempDir()
 	page, err := os.ReadFile("../../../docs/self-hosting.md")

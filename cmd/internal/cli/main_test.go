@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,6 +18,9 @@ func TestMain(m *testing.M) { os.Exit(runTests(m)) }
 
 // runTests puts the kith command in PATH, for scripts and for tests of real processes.
 func runTests(m *testing.M) int {
+	if flag.Parse(); testing.Short() { // the tests that run kith call servers.Integration
+		return leak.Check(m.Run, nil)
+	}
 	dir, err := os.MkdirTemp("", "kith-command-")
 	if err == nil {
 		defer os.RemoveAll(dir)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
@@ -23,6 +24,7 @@ import (
 // that is full and never emptied, and with one whose reader ends: each answers, notes
 // what was lost, and ends in order at SIGTERM.
 func TestServers_GoOnWithoutAReader(t *testing.T) {
+	servers.Integration(t)
 	t.Parallel()
 	for name, pipe := range map[string]func(*testing.T) (*os.File, func()){"full": fullPipe, "closed": brokenPipe} {
 		t.Run(name, func(t *testing.T) {

@@ -34,6 +34,7 @@ const (
 
 // stopped is the configuration of a node that runs as a process, and its file.
 func stopped(t *testing.T, drain time.Duration) (*config.Config, string) {
+	servers.Integration(t)
 	cfg := nodetest.Config(t)
 	cfg.Node.DrainWithin = drain
 	cfg.Node.Listen, cfg.Node.Admin = nodetest.FreePort(t), nodetest.FreePort(t)
@@ -52,9 +53,6 @@ var timeOfLine = regexp.MustCompile(`"time":"[^"]*"`)
 // TestProcess_SIGTERMLosesNothing ends a node under load, and starts it again: what
 // was acknowledged before is there, and the clients' own copies bring the rest.
 func TestProcess_SIGTERMLosesNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
 	t.Parallel()
 	cfg, file := stopped(t, 20*time.Second)
 	first := startServe(t, cfg, file)

@@ -18,9 +18,6 @@ import (
 
 // More fixes fall due during the outage than a client keeps by default.
 func TestReplaySurvivesAKilledNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs real processes")
-	}
 	t.Parallel()
 	cfg, file := stopped(t, time.Second)
 	auth, err := node.NewAuth(cfg)

@@ -27,6 +27,7 @@ import (
 
 // TestScripts runs the command line. Each script has a kith.yaml with free ports.
 func TestScripts(t *testing.T) {
+	servers.Integration(t)
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata",
@@ -148,6 +149,7 @@ func TestExamplesAreRun(t *testing.T) {
 
 // TestDev runs the examples of kith dev, and what it prints to try.
 func TestDev(t *testing.T) {
+	servers.Integration(t)
 	servers.Need(t, "curl")
 	n := 0
 	for _, example := range examples(t) {
@@ -212,6 +214,7 @@ func tryLines(in *bufio.Scanner) string {
 }
 
 func TestDevKeepsToItself(t *testing.T) {
+	servers.Integration(t)
 	for _, args := range [][]string{
 		{"dev", "--node.listen", "0.0.0.0:0"},
 		{"dev", "--node.admin", ":0"},

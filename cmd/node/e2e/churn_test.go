@@ -11,7 +11,6 @@ import (
 // TestSoak_E6_ChurnLeavesNothing holds many sockets, of which some go each second and are
 // replaced, half of them without a word: 100 of 2 000 in `make soak`.
 func TestSoak_E6_ChurnLeavesNothing(t *testing.T) {
-	long(t)
 	t.Parallel()
 	sockets, churn, lasting := 160, 40, 4*time.Second
 	if soaking() {

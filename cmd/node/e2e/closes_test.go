@@ -48,7 +48,6 @@ func TestE7_TheSameDeviceAgain(t *testing.T) {
 }
 
 func TestE7_NoConnectInTime(t *testing.T) {
-	long(t)
 	t.Parallel()
 	s := serve(t)
 	began := time.Now()
@@ -61,7 +60,6 @@ func TestE7_NoConnectInTime(t *testing.T) {
 
 // A token is renewed on the connection; one that is not ends it.
 func TestE7_TokensEnd(t *testing.T) {
-	long(t)
 	t.Parallel()
 	s := serve(t)
 	enter := func(user string, ttl time.Duration) *peer {
@@ -95,7 +93,6 @@ func TestE7_TokensEnd(t *testing.T) {
 
 // The server pings who is silent, and closes who does not answer.
 func TestE7_Pings(t *testing.T) {
-	long(t)
 	t.Parallel()
 	s := serve(t)
 	deaf := s.rawDial(0).hello("ann")
@@ -114,7 +111,6 @@ func TestE7_Pings(t *testing.T) {
 }
 
 func TestE7_FloodsAreClosed(t *testing.T) {
-	long(t)
 	t.Parallel()
 	s := serve(t, "gateway.fixes_per_s=1")
 	p := s.connect("ann", "")

@@ -59,7 +59,6 @@ func demoOnly(t *testing.T) {
 
 // Ann stands still, Bob passes her three times, and Cat beside her is silent for 15 minutes.
 func TestE1_AShortRecording(t *testing.T) {
-	long(t)
 	t.Parallel()
 	var samples []sample
 	for minute := range 30 {

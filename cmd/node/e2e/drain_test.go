@@ -11,7 +11,6 @@ import (
 // `kith drain` tells every client when to come back, each at another time, and
 // ends the node.
 func TestE7_Drain(t *testing.T) {
-	long(t)
 	t.Parallel()
 	const clients, most = 24, 20 * time.Second
 	s := serve(t, "node.drain_within="+most.String())

@@ -27,7 +27,6 @@ func killRounds(t testing.TB) int {
 // TestSoak_E2_KillsLoseNothingAcknowledged kills the node at a random moment, of
 // its start too, again and again, while clients go on reporting.
 func TestSoak_E2_KillsLoseNothingAcknowledged(t *testing.T) {
-	long(t)
 	t.Parallel()
 	s := serve(t, "presence.offline_grace=1s")
 	seed := uint64(time.Now().UnixNano())

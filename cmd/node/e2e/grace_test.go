@@ -14,7 +14,6 @@ const (
 )
 
 func TestE3_AReconnectWithinTheGraceIsInvisible(t *testing.T) {
-	long(t)
 	t.Parallel()
 	const grace = 5 * time.Second // time enough to come back on a loaded machine
 	s := serve(t, "presence.offline_grace="+grace.String())

@@ -25,6 +25,9 @@ var kith string
 func TestMain(m *testing.M) { os.Exit(runTests(m)) }
 
 func runTests(m *testing.M) int {
+	if flag.Parse(); testing.Short() { // no test gets as far as using kith
+		return m.Run()
+	}
 	dir, err := os.MkdirTemp("", "kith-e2e-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -36,20 +39,11 @@ func runTests(m *testing.M) int {
 		return 1
 	}
 	// Tests that run in parallel have nodes of their own, and mostly wait.
-	flag.Parse()
 	if err := flag.Set("test.parallel", "6"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	return leak.Check(m.Run, caller.CloseIdleConnections)
-}
-
-// long skips a test that takes its time under -short.
-func long(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
 }
 
 // soaking reports whether the long tests are to be really long.

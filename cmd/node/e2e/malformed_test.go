@@ -138,9 +138,6 @@ func TestE4_MalformedFramesHurtNobodyElse(t *testing.T) {
 	for _, m := range all { // each alone gets its code
 		require.Equal(t, m.gets, m.try(s, "mallory"), m.name)
 	}
-	if testing.Short() {
-		return
-	}
 	peace := c.measure()
 	before := s.usage()
 

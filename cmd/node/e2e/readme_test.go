@@ -132,7 +132,6 @@ func TestE8_ReadmeAndExamplesWorkInOrder(t *testing.T) {
 }
 
 func TestE8_ExamplesPassESLintAndTypeCheck(t *testing.T) {
-	long(t)
 	servers.NeedNodeModules(t, examples)
 	_, err := os.ReadDir(examples) // makes the test cache depend on the files
 	require.NoError(t, err)

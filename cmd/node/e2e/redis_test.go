@@ -152,7 +152,6 @@ func TestE9_UsersAreInTheLocationCache(t *testing.T) {
 // Redis stands still: the node takes no new clients by its readiness, and all who
 // come or are there go on.
 func TestE9_RedisStops(t *testing.T) {
-	long(t)
 	t.Parallel()
 	r := startRedis(t)
 	s := serve(t, onRedis(r)...)
@@ -198,7 +197,6 @@ func TestE9_RedisStops(t *testing.T) {
 // All of Redis is gone: what users have there comes back before they say anything
 // more, since the node knows it.
 func TestE9_RedisIsFlushed(t *testing.T) {
-	long(t)
 	t.Parallel()
 	const interval = 2 * time.Second
 	r := startRedis(t)
@@ -233,7 +231,6 @@ func TestE9_RedisIsFlushed(t *testing.T) {
 // A node is killed and starts again. Who comes back is the new one's; the entry
 // of who does not lapses.
 func TestE9_KilledAndRestarted(t *testing.T) {
-	long(t)
 	t.Parallel()
 	const staleAfter = 6 * time.Second
 	r := startRedis(t)

@@ -45,6 +45,7 @@ func serve(t testing.TB, settings ...string) *server {
 // prepare is serve without the start.
 func prepare(t testing.TB, settings ...string) *server {
 	t.Helper()
+	servers.Integration(t)
 	s := &server{t: t, dir: t.TempDir(), settings: settings}
 	for _, url := range []*string{&s.http, &s.admin} {
 		address, err := port.Spare() // it may be started again on them

@@ -176,7 +176,6 @@ func (n *snail) ok(s *server) {
 // TestSoak_E5_SlowReaders has a herd of friends move for two viewers: one does not
 // read at all, the other 1 KB a second. The node has its real ten seconds.
 func TestSoak_E5_SlowReaders(t *testing.T) {
-	long(t)
 	t.Parallel()
 	crawling := 32 * time.Second
 	if soaking() {

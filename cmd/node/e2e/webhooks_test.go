@@ -93,7 +93,6 @@ func (h *hook) leave(away bool) {
 // and the node is killed meanwhile. Every event arrives, and who applies those of rising n
 // has what GET /v1/nearby says.
 func TestSoak_E10_AWebhookKnowsWhoIsNear(t *testing.T) {
-	long(t)
 	t.Parallel()
 	h := newHook(t)
 	s := serve(t, h.setting(), "presence.offline_grace=1s", "presence.fix_interval=1s")

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -62,9 +63,7 @@ func TestGW15_WhoReadsNothingIsClosed(t *testing.T) {
 // A client that reads a little all the time stays, although it can never catch
 // up and does not answer pings in time; and it gets the newest of each friend.
 func TestGW15_WhoReadsSlowlyStays(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes its time; left out with -short")
-	}
+	servers.Integration(t)
 	t.Run("default", readsSlowly)
 	t.Run(withoutPoller+"/ReadsSlowly", readsSlowly)
 }

@@ -13,9 +13,7 @@ import (
 // TestCluster runs its subtests in order on one cluster of three nodes.
 func TestCluster(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+	servers.Integration(t)
 	servers.Need(t, "redis-server")
 	settings := fmt.Sprintf("presence: {offline_grace: 3s, fix_interval: 2s}\nfeed: {ring: [%q]}\n", "redis://"+servers.StartRedis(t).Addr)
 	c := newCrowd(t, Options{Settings: settings}, 21, time.Second)

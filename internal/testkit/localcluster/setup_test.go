@@ -28,9 +28,6 @@ const patience = 3 * time.Minute
 
 func start(t *testing.T, opt Options) *Cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
 	servers.Need(t, slices.Sorted(maps.Keys(Programs))...)
 	if opt.Binary == "" {
 		opt.Binary = currentBinary(t)

@@ -77,7 +77,7 @@ func holdServices(root string) (release func(), err error) {
 		mode       os.FileMode
 	}{
 		// 101 denies the action. The script is harmless if this process is killed before release.
-		{"usr/sbin/policy-rc.d", fmt.Sprintf("#!/bin/sh\n# Written by Kith's make test; safe to delete.\n! kill -0 %d 2>/dev/null || exit 101\n", os.Getpid()), 0o755},
+		{"usr/sbin/policy-rc.d", fmt.Sprintf("#!/bin/sh\n# Written by Kith's tests; safe to delete.\n! kill -0 %d 2>/dev/null || exit 101\n", os.Getpid()), 0o755},
 		{"run/systemd/system-preset/00-kith-test.preset", "disable *\n", 0o644},
 	} {
 		path := filepath.Join(root, file.path)

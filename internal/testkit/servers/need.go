@@ -22,9 +22,22 @@ const skipFormat = "missing program %s: %v"
 // SkipReason matches a line with which Need skips a test, and captures the program's name.
 var SkipReason = regexp.MustCompile(`missing program (\S+): `)
 
+// IntegrationReason is the message with which Integration skips a test.
+const IntegrationReason = "runs in make test-integration"
+
+// Integration puts the test into the tier of make test-integration, by skipping it under -short.
+// The helpers that provide a program, a server, a process or nodes in real time call it.
+func Integration(tb testing.TB) {
+	tb.Helper()
+	if testing.Short() {
+		tb.Skip(IntegrationReason)
+	}
+}
+
 // Need skips the test unless all these entries of Programs are usable. It returns the path of the first.
 func Need(tb testing.TB, names ...string) string {
 	tb.Helper()
+	Integration(tb)
 	_ = os.Getenv(VersionsVariable)
 	var reasons []string
 	for _, name := range names {
@@ -47,7 +60,7 @@ func NeedNodeModules(tb testing.TB, dir string) {
 	tb.Helper()
 	Need(tb, "node", "npm")
 	if !HasNodeModules(dir) {
-		tb.Skipf(skipFormat, NodeModules, "not installed or out of date; run make test, or npm ci")
+		tb.Skipf(skipFormat, NodeModules, "not installed or out of date; run make test-integration, or npm ci")
 	}
 }
 

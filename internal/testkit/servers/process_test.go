@@ -12,6 +12,7 @@ import (
 )
 
 func TestProcess_that_ends_at_once_says_why(t *testing.T) {
+	Integration(t)
 	p, err := Launch(exec.Command("sh", "-c", "echo no such option; exit 1"), t.TempDir())
 	require.NoError(t, err)
 	err = p.Ready(t.Context(), func() bool { return false })
@@ -20,6 +21,7 @@ func TestProcess_that_ends_at_once_says_why(t *testing.T) {
 }
 
 func TestProcess_that_never_answers_is_stopped(t *testing.T) {
+	Integration(t)
 	p, err := Launch(exec.Command("sleep", "60"), t.TempDir())
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -29,6 +31,7 @@ func TestProcess_that_never_answers_is_stopped(t *testing.T) {
 }
 
 func TestProcess_that_will_not_stop_is_killed(t *testing.T) {
+	Integration(t)
 	p, err := Launch(exec.Command("sh", "-c", `trap "" INT; echo up; while :; do sleep 1; done`), t.TempDir())
 	require.NoError(t, err)
 	require.NoError(t, p.Ready(t.Context(), func() bool {

@@ -30,7 +30,7 @@ type Program struct {
 	versionFile bool
 }
 
-// Programs lists what make test installs, with the reason for each minimum. "Debian 12"
+// Programs lists what make test-integration installs, with the reason for each minimum. "Debian 12"
 // means the version that it was released with; older ones are untested.
 var Programs = []Program{
 	{Name: "chromium", Debian: "chromium", Minimum: "114", aliases: []string{"chromium-browser", "google-chrome"}}, // Debian 12
@@ -44,12 +44,12 @@ var Programs = []Program{
 	{Name: "node", Debian: "nodejs", Minimum: "18.18"},                                 // ESLint 9
 	{Name: "npm", Debian: "npm", Minimum: "9"},                                         // Debian 12
 	{Name: "openssl", Debian: "openssl"},
-	{Name: "pgbouncer", Debian: "pgbouncer", Minimum: "1.18"},   // docs/postgresql.md
+	{Name: "pgbouncer", Debian: "pgbouncer", Minimum: "1.18"},   // docs/cluster.md#postgresql
 	{Name: "postgres", Debian: "postgresql", Minimum: "15"},     // docs/cluster.md
 	{Name: "prometheus", Debian: "prometheus", Minimum: "2.42"}, // Debian 12
 	{Name: "promtool", Debian: "prometheus", Minimum: "2.42"},   // Debian 12
 	{Name: "ps", Debian: "procps"},
-	{Name: "redis-server", Debian: "redis-server", Minimum: "7"},                                // docs/redis.md
+	{Name: "redis-server", Debian: "redis-server", Minimum: "7"},                                // docs/cluster.md#redis
 	{Name: "weed", Conda: []string{"seaweedfs"}, Minimum: "4.18", version: []string{"version"}}, // the oldest tested; its flags change often
 }
 
@@ -101,7 +101,7 @@ func (p Program) Remedy(err error) string {
 	case p.Debian != "":
 		return "sudo apt-get install " + p.Debian
 	}
-	return "install micromamba, and make test installs conda-forge's " + strings.Join(p.Conda, " and ")
+	return "install micromamba, and make test-integration installs conda-forge's " + strings.Join(p.Conda, " and ")
 }
 
 // versions maps the path of each program that has been run to its version.

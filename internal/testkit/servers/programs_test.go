@@ -35,6 +35,7 @@ type skipRecorder struct {
 func (r *skipRecorder) Skip(args ...any) { r.reason = fmt.Sprint(args...) }
 
 func TestNeed_ChecksTheVersion(t *testing.T) {
+	Integration(t)
 	for script, problem := range map[string]string{
 		"echo v18.18.0": "",
 		"echo v100.0.0": "",

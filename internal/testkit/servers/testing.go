@@ -20,10 +20,11 @@ var sharedPrograms = map[string]string{RedisVariable: "redis-server", PostgresVa
 // Shared returns the URL in one of these variables, or skips the test if there is none.
 func Shared(tb testing.TB, variable string) string {
 	tb.Helper()
+	Integration(tb)
 	url := os.Getenv(variable)
 	if url == "" {
 		Need(tb, sharedPrograms[variable])
-		tb.Skip(variable + " is not set; make test and make bench start a server")
+		tb.Skip(variable + " is not set; make test-integration and make bench start a server")
 	}
 	return url
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // goTest runs go test under gotestsum, which writes its event log into dir.
-// It adds the skipped tests to m.
-func goTest(ctx context.Context, out io.Writer, dir string, args, env []string, ci bool, m missing) error {
+// It adds the events to r.
+func goTest(ctx context.Context, out io.Writer, dir string, args, env []string, ci bool, r *results) error {
 	events := filepath.Join(dir, "events.json")
 	cmd := exec.CommandContext(ctx, "go", append([]string{
 		"tool", "gotestsum", "--format-icons", "text", "--format-hide-empty-pkg", "--hide-summary", "skipped", "--jsonfile", events, "--",
@@ -32,5 +32,5 @@ func goTest(ctx context.Context, out io.Writer, dir string, args, env []string, 
 	case err != nil:
 		err = fmt.Errorf("tests failed: %w", err)
 	}
-	return errors.Join(err, m.count(events, ci))
+	return errors.Join(err, r.read(events, ci))
 }

@@ -17,12 +17,6 @@ import (
 // prepare installs what is missing, where it has permission, and adds the rest to m.
 // It returns the versions of the programs that it found.
 func prepare(ctx context.Context, out io.Writer, o options, m missing) (versions string, err error) {
-	if o.race && !haveCompiler(ctx) {
-		servers.Install(ctx, out, []string{"gcc", "libc6-dev"})
-		if !haveCompiler(ctx) {
-			m.add(compiler, "not installed; sudo apt-get install gcc libc6-dev")
-		}
-	}
 	debian, conda := map[string]string{}, map[string][]string{}
 	for _, p := range servers.Programs {
 		if p.Debian != "" {

@@ -7,7 +7,7 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,28 +26,64 @@ func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
 	_, err := prepare(t.Context(), io.Discard, options{ci: true}, missing{})
 	require.ErrorContains(t, err, "redis-server")
 	m := missing{}
-	_, err = prepare(t.Context(), io.Discard, options{race: true}, m)
+	_, err = prepare(t.Context(), io.Discard, options{}, m)
 	require.NoError(t, err)
 	m.print(&out)
-	require.Regexp(t, `\n  gcc +no race detector +not installed; sudo apt-get install gcc`, out.String())
 	require.Regexp(t, `\n  node +0 tests skipped +not installed; sudo apt-get install nodejs\n`, out.String())
 }
 
 func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
-	t.Chdir("../../..")
-	runs, err := options{race: true, all: true, args: []string{"-short"}}.runs(t.Context())
-	require.NoError(t, err)
-	require.NotContains(t, runs[0], "-race")
-	require.Contains(t, runs[0], module+"actors/user")
-	require.Subset(t, runs[1], []string{"-race", "-short", module + "node"})
-	require.NotContains(t, runs[1], module+"actors/user")
-	require.Less(t, slices.Index(runs[1], module+"node"), slices.Index(runs[1], module+"account"))
-	require.Subset(t, runs[2], []string{"-race", "-short", module + "web", module + "store/postgres"})
+	packages := []string{"account", "actors/user", "node", "store/postgres", "web"}
+	in := func(dirs ...string) []string {
+		for i := range dirs {
+			dirs[i] = module + dirs[i]
+		}
+		return dirs
+	}
+	require.Equal(t, [][]string{
+		in("actors/user"),
+		slices.Concat(raceFlags, []string{"-p", "2"}, in("node", "account")),
+		slices.Concat(raceFlags, in("web", "store/postgres")),
+	}, options{tier: integration, race: true}.runs(packages))
+	require.Equal(t, [][]string{in("node", "web", "store/postgres", "actors/user", "account")}, options{tier: unit}.runs(packages))
+	for _, dir := range slices.Concat(longest, sequential) {
+		require.DirExists(t, "../../../"+dir)
+	}
+}
 
-	list, err := exec.CommandContext(t.Context(), "go", "list", "./...").Output()
-	require.NoError(t, err)
-	tested := slices.DeleteFunc(slices.Concat(runs...), func(arg string) bool { return !strings.HasPrefix(arg+"/", module) })
-	require.ElementsMatch(t, strings.Fields(string(list)), tested, "each package runs once")
+func TestDigest_FollowsGoFilesOnly(t *testing.T) {
+	t.Chdir(t.TempDir())
+	after := func(file, text string) string {
+		require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o700))
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		sum, err := digest(".")
+		require.NoError(t, err)
+		return sum
+	}
+	first := after("a/a_test.go", "package a")
+	require.Equal(t, first, after("README.md", "text"))
+	require.Equal(t, first, after("bin/b.go", "package b"))
+	require.NotEqual(t, first, after("a/a_test.go", "package a // changed"))
+}
+
+func TestTiers_RunEachTestOnce(t *testing.T) {
+	servers.Integration(t)
+	const sample = "internal/testkit/testrun/testdata"
+	ran := func(args ...string) *results {
+		r := newResults()
+		require.NoError(t, goTest(t.Context(), io.Discard, t.TempDir(), append(args, "-vet=off", "./testdata"), nil, true, r))
+		return r
+	}
+	first := ran("-short", "-run", "Tier")
+	p := plan{Tests: first.deferred}
+	require.ElementsMatch(t, []string{"TestTier", "TestTiers/real_(a|b)/c"}, p.Tests[sample])
+	require.Contains(t, first.ended[sample], "TestTiers/virtual")
+
+	second := ran("-run", pattern(p.Tests[sample]))
+	require.ElementsMatch(t, []string{"TestTier", "TestTiers", "TestTiers/real_(a|b)/c"}, second.ended[sample])
+	require.Empty(t, second.deferred)
+	require.NoError(t, p.checkEnded(second.ended))
+	require.ErrorContains(t, p.checkEnded(nil), "TestTier did not run")
 }
 
 func TestStartAll_StartsAndStopsServersThatAreNotGiven(t *testing.T) {
@@ -71,14 +107,13 @@ func TestStartAll_StartsAndStopsServersThatAreNotGiven(t *testing.T) {
 }
 
 func TestGoTest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs go test")
-	}
+	servers.Integration(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	dir, m := t.TempDir(), missing{}
+	dir, r := t.TempDir(), newResults()
+	m := r.missing
 	sample := func(tests string, ci bool) error {
-		return goTest(ctx, io.Discard, dir, []string{"-vet=off", "-run", tests, "./testdata"}, []string{"PID_FILE=" + dir + "/pid"}, ci, m)
+		return goTest(ctx, io.Discard, dir, []string{"-vet=off", "-run", tests, "./testdata"}, []string{"PID_FILE=" + dir + "/pid"}, ci, r)
 	}
 	require.NoError(t, sample("Pass|Long", true))
 	require.NoError(t, sample("Skip", false))
@@ -89,7 +124,7 @@ func TestGoTest(t *testing.T) {
 	require.ErrorContains(t, sample("Fail|NeedsBoth", false), "tests failed")
 	require.Len(t, m["node"].skipped, 2, "counts add up, also after a failure")
 	require.Len(t, m["curl"].skipped, 1)
-	m = missing{}
+	clear(m)
 	require.NoError(t, sample("NeedsNode", false))
 	require.Len(t, m["node"].skipped, 1, "a cached result counts")
 

@@ -20,7 +20,7 @@ func npmInstall(ctx context.Context, out io.Writer, root string, m missing) erro
 		switch dir := filepath.Dir(path); {
 		case err != nil:
 			return err
-		case d.IsDir() && slices.Contains([]string{servers.NodeModules, ".git", "bin"}, d.Name()):
+		case d.IsDir() && slices.Contains(generated, d.Name()):
 			return fs.SkipDir
 		case d.Name() == "package-lock.json" && !servers.HasNodeModules(dir):
 			fmt.Fprintf(out, "installing npm packages, into %s\n", filepath.Join(dir, servers.NodeModules))

@@ -10,7 +10,7 @@ import (
 
 const module = "github.com/kith-nearby/kith/"
 
-// longest are the packages of the last run, in an order that leaves none to run alone.
+// longest are the packages whose integration tests run last, in an order that leaves none to run alone.
 var longest = []string{
 	"web", "store/postgres", "cmd/internal/cli", "cmd/node/e2e", "redisbridge", "sdk/js", "sdk/scenarios", "store/sqlite", "sdk/dart",
 	"internal/testkit/localcluster", "internal/gateway/socket", "internal/feed/publisher", "node/internal/jobs", "cluster",
@@ -32,33 +32,48 @@ var raceFlags = []string{
 	"-gcflags=modernc.org/memory=-race=false", "-gcflags=github.com/yuin/gopher-lua/...=-race=false",
 }
 
-// runs returns the arguments of each go test that is to run, one after the other.
-//
-// Package node runs beside one small package at a time. Its clusters live in one process, which
-// beside browsers and PostgreSQL's backends can get less CPU than they use when idle.
-func (o options) runs(ctx context.Context) ([][]string, error) {
-	plain, raced := slices.Clone(o.args), slices.Clone(o.args)
+// withRace returns the arguments of go test, with the race detector if it was asked for.
+func (o options) withRace() []string {
 	if o.race {
-		raced = slices.Concat(raceFlags, o.args)
+		return slices.Concat(raceFlags, o.args)
 	}
-	if !o.all {
-		return [][]string{raced}, nil
-	}
+	return slices.Clone(o.args)
+}
+
+// allPackages returns the folders of the module's packages.
+func allPackages(ctx context.Context) ([]string, error) {
 	list, err := exec.CommandContext(ctx, "go", "list", "./...").Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list ./...: %w", err)
 	}
-	for _, dir := range sequential {
-		plain = append(plain, module+dir)
-	}
-	small := slices.Concat(raced, []string{"-p", "2", module + "node"})
-	for _, dir := range longest {
-		raced = append(raced, module+dir)
-	}
-	for path := range strings.FieldsSeq(string(list)) {
-		if !slices.Contains(plain, path) && !slices.Contains(small, path) && !slices.Contains(raced, path) {
-			small = append(small, path)
+	return strings.Fields(strings.ReplaceAll(string(list), module, "")), nil
+}
+
+// runs distributes packages over invocations of go test, which run one after the other.
+//
+// The integration tests of node run beside one small package at a time. Its clusters live in one
+// process, which beside browsers and PostgreSQL's backends can get less CPU than they use when idle.
+func (o options) runs(packages []string) (runs [][]string) {
+	ordered := slices.Concat([]string{"node"}, longest, sequential, packages)
+	var plain, small, rest []string
+	for i, dir := range ordered {
+		switch {
+		case slices.Index(ordered, dir) < i || !slices.Contains(packages, dir):
+		case o.race && slices.Contains(sequential, dir):
+			plain = append(plain, module+dir)
+		case o.tier == integration && !slices.Contains(longest, dir):
+			small = append(small, module+dir)
+		default:
+			rest = append(rest, module+dir)
 		}
 	}
-	return [][]string{plain, small, raced}, nil
+	add := func(args, packages []string) {
+		if len(packages) > 0 {
+			runs = append(runs, slices.Concat(args, packages))
+		}
+	}
+	add(o.args, plain)
+	add(append(o.withRace(), "-p", "2"), small)
+	add(o.withRace(), rest)
+	return runs
 }

@@ -13,6 +13,13 @@ func TestFail(t *testing.T) { t.Fail() }
 func TestSkip(t *testing.T) { t.Skip("no server") }
 func TestLong(t *testing.T) { t.Skip("runs in make soak") }
 
+func TestTier(t *testing.T) { servers.Integration(t) }
+
+func TestTiers(t *testing.T) {
+	t.Run("virtual", func(*testing.T) {})
+	t.Run("real (a|b)/c", func(t *testing.T) { servers.Integration(t) })
+}
+
 func TestNeedsNode(t *testing.T) {
 	t.Setenv("PATH", "")
 	servers.Need(t, "node")
