@@ -28,7 +28,7 @@ type Rooms struct {
 	TellHere func(to actors.Address, m actors.Message)
 }
 
-// roomOps is what a user may do in a room, by its name in PROTOCOL.md.
+// roomOps is what a user may do in a room, by its name in docs/asyncapi.yaml.
 var roomOps = map[string]func(*Rooms, context.Context, *caller, *ports.RoomCall) (ports.RoomDone, error){
 	"create": (*Rooms).create, "join": (*Rooms).join, "leave": (*Rooms).leave, "position": (*Rooms).position,
 	"send": (*Rooms).send, "signal": (*Rooms).signal, "invite": (*Rooms).invite, "pin": (*Rooms).pin,

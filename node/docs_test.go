@@ -86,7 +86,7 @@ func TestOperations_HasEveryMetric(t *testing.T) {
 	for name := range there {
 		require.Contains(t, table, name, "docs/metrics.md has no row for it")
 	}
-	for _, other := range []string{"clients.md", "limits.md", "redis.md", "troubleshooting.md"} {
+	for _, other := range []string{"clients.md", "cluster.md", "configuration.md", "failures.md", "troubleshooting.md"} {
 		page += manual(t, other)
 	}
 	for _, name := range inText.FindAllString(page, -1) {

@@ -16,7 +16,7 @@ type Sighting struct {
 	Rev, AllRev uint64
 }
 
-// LastKnown is what a user has last shared with each friend. See docs/design/far.md.
+// LastKnown is what a user has last shared with each friend. See docs/design/presence.md#friends-at-any-distance.
 type LastKnown struct {
 	User  UserID
 	Taken Millis

@@ -74,7 +74,7 @@ func TestNames_are_complete_and_unique(t *testing.T) {
 	})
 }
 
-// The words of PROTOCOL.md: clients compare with them.
+// The words of docs/asyncapi.yaml: clients compare with them.
 func TestNames_are_those_of_the_protocol(t *testing.T) {
 	require.Equal(t, []string{"exact", "area", "none"}, modeNames[:])
 	require.Equal(t, []string{"live", "idle", "stale", "offline"}, stateNames[:])

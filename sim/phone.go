@@ -18,7 +18,7 @@ type Flaws struct {
 func DefaultFlaws() Flaws { return Flaws{Duplicates: 0.03, Late: 0.03, Coarse: 0.01} }
 
 // coarseFrom is the accuracy in metres beyond which a fix moves nobody in or
-// out (PROTOCOL.md).
+// out (docs/asyncapi.yaml).
 const coarseFrom = 1000
 
 // phone makes reports of a way.

@@ -2,7 +2,7 @@ package sim
 
 import "math"
 
-// earth is the radius of the sphere of PROTOCOL.md, in metres.
+// earth is the radius of the sphere of Kith's distances, in metres.
 const earth = 6_371_008.8
 
 // spot is a position in units of 1e-7 degree, as finely as the server keeps it.

@@ -25,7 +25,7 @@ const (
 )
 
 // auditor replaces the review in a cluster, and runs in every process. It decides which
-// stored views to check, and when. docs/design/jobs.md explains its rules.
+// stored views to check, and when. docs/design/store.md#background-jobs explains its rules.
 type auditor struct {
 	*Webhooks
 	tick    time.Duration

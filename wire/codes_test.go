@@ -13,7 +13,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// What PROTOCOL.md lists.
+// What docs/troubleshooting.md lists.
 const protocolErrors = `bad_json unknown_type not_connected unauthorized forbidden bad_field bad_coordinate
 	bad_time too_many too_large not_found conflict unavailable internal`
 

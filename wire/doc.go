@@ -1,5 +1,5 @@
 // Package wire is what clients and Kith say to each other: the JSON frames of
-// docs/PROTOCOL, checked on the way in and appended on the way out, and the
+// docs/asyncapi.yaml, checked on the way in and appended on the way out, and the
 // tables of error and close codes. It has no clock, no I/O and no state.
 //
 // In: Decode turns the bytes of one frame into a Frame; DecodeReport does the

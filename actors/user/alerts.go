@@ -11,7 +11,7 @@ import (
 // lowEvery is the least time between two observations of a low battery.
 const lowEvery = presence.Millis(10 * 60_000)
 
-// alerts exists only for a user with something to watch (U25). See docs/design/alerts.md.
+// alerts exists only for a user with something to watch (U25). See docs/design/delivery.md#alerts.
 type alerts struct {
 	presence.Watchlist
 	checked bool // the list has been compared with the user's position and all friends

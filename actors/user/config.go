@@ -56,7 +56,7 @@ type Config struct {
 // MinRadius is the least radius that a user can set, in metres.
 const MinRadius = 100
 
-// Default returns what PROTOCOL.md says.
+// Default returns what docs/configuration.md says.
 func Default() Config {
 	return Config{
 		Radius:     8047,

@@ -15,7 +15,7 @@ const (
 )
 
 // farView is the list of friends beyond the radius (U19). It exists only while a client
-// looks at it. See docs/design/far.md.
+// looks at it. See docs/design/presence.md#friends-at-any-distance.
 type farView struct {
 	pins     map[presence.UserID]*pin // the friends subscribed to
 	awaited  int                      // pins without a reply

@@ -7,7 +7,7 @@ import (
 )
 
 // One device leads: only its fixes move the user (U17). Places follow the device that moved
-// last, which is the same one unless another has stood in for it. See docs/design/position.md.
+// last, which is the same one unless another has stood in for it. See docs/design/presence.md#where-a-user-is.
 
 const (
 	// absence is the silence after which a report means that somebody has picked the device up.

@@ -7,7 +7,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Whether a device has moved. docs/design/position.md gives the reasons for these values.
+// Whether a device has moved. docs/design/presence.md#where-a-user-is explains the rule.
 const (
 	leastMove       = 50  // metres
 	assumedAccuracy = 15  // metres, of a fix that states none

@@ -9,7 +9,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// The rules for places. docs/alerts.md states them, and make bench-places scores them.
+// The rules for places. docs/alerts.md summarizes them, and make bench-places scores them.
 const (
 	goodAccuracy = 100  // metres; a worse fix never counts alone
 	walkingSpeed = 0.7  // m/s

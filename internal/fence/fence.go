@@ -1,5 +1,5 @@
 // Package fence keeps a process that has stood still from acting on the input that waited
-// meanwhile. See docs/design/fencing.md.
+// meanwhile. See docs/design/cluster.md#fencing.
 package fence
 
 import (

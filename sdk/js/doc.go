@@ -9,7 +9,7 @@
 //	J2  Fixes go out in rising seq on every connection, from the first that is not
 //	    acknowledged, no faster than the server takes them.
 //	J3  The view is what the last full `friends` said, with all that followed it.
-//	J4  Close codes and retry_after_ms are obeyed as docs/PROTOCOL.md says.
+//	J4  Close codes and retry_after_ms are obeyed as docs/clients.md says.
 //	J5  There is one connection at most, and one set of timers and listeners,
 //	    whatever is called how often.
 //	J6  A connection whose other side has vanished is noticed, and one whose other

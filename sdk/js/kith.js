@@ -1,4 +1,4 @@
-// The JavaScript client of Kith. README.md says how to use it, docs/PROTOCOL.md
+// The JavaScript client of Kith. README.md says how to use it, docs/clients.md
 // which rules it follows.
 
 import { meURL, socketURL, userOf } from "./address.js";

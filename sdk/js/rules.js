@@ -1,4 +1,4 @@
-// The rules of docs/PROTOCOL.md that need no connection: what a close code asks
+// The rules of docs/clients.md that need no connection: what a close code asks
 // for, how long to wait, and how fast to send.
 
 export const TIMES = {

@@ -19,7 +19,7 @@ func notOwner(format string, a ...any) error {
 	return fmt.Errorf("%w: %s; if it should, and no other database uses the archive, run kith history adopt", ErrNotOwner, fmt.Sprintf(format, a...))
 }
 
-// owner is the record in the archive that names its database. docs/design/history.md has the rules.
+// owner is the record in the archive that names its database. docs/design/store.md#history has the rules.
 type owner struct {
 	Identity string `json:"identity"` // differs in a logical copy
 	Started  string `json:"started"`  // differs in a physical copy, and after a restart or failover

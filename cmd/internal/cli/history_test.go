@@ -41,7 +41,7 @@ func TestRestoreDrill(t *testing.T) {
 	t.Parallel()
 	address, restored, bucket := pgtest.Database(t, "template0"), pgtest.Database(t, "template0"), s3test.New(t)
 	sh := archiveShell(t, address, bucket, "STORE_URL="+address, "RESTORED_URL="+restored)
-	manual, err := os.ReadFile("../../../docs/postgresql.md")
+	manual, err := os.ReadFile("../../../docs/backup.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(manual), "### Restore drill")
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1)

@@ -17,7 +17,7 @@
 //	E5  Who does not read costs bounded memory and is closed; who reads slowly
 //	    stays, and gets the newest.
 //	E6  Connections that come and go leave nothing behind.
-//	E7  PROTOCOL.md, message by message and call by call.
+//	E7  The protocol, message by message and call by call.
 //	E8  What `kith dev` prints works as printed.
 //	E9  With a Redis: users stand in the location cache while they are online;
 //	    whatever becomes of Redis, friends see each other; a kill leaves nothing

@@ -18,7 +18,7 @@ import (
 // obj is a JSON object to be sent.
 type obj = map[string]any
 
-// near is a friend in a view, as PROTOCOL.md has it.
+// near is a friend in a view, as docs/asyncapi.yaml has it.
 type near struct {
 	User      string
 	Lat, Lng  float64

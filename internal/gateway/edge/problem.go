@@ -16,7 +16,7 @@ import (
 
 const ProblemType = "application/problem+json"
 
-// Problem is every error of the HTTP API: RFC 9457 with a code of PROTOCOL.md.
+// Problem is every error of the HTTP API: RFC 9457 with a code of docs/troubleshooting.md.
 // It holds nothing of the request but the name of a field.
 type Problem struct {
 	Title  string `json:"title" example:"Bad Request" doc:"The HTTP status text"`

@@ -135,8 +135,8 @@ type publicAPI struct {
 	api       huma.API
 }
 
-// NewPublicHandler returns the handler of the public port: the HTTP API of
-// PROTOCOL.md, the WebSocket at GET /v1/ws, and the API's description at
+// NewPublicHandler returns the handler of the public port: the HTTP API,
+// the WebSocket at GET /v1/ws, and the API's description at
 // /docs/openapi.json. Its metrics are registered with reg.
 func NewPublicHandler(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, sockets http.Handler, log *slog.Logger, reg prometheus.Registerer) http.Handler {
 	p := newPublicAPI(cfg, ports, auth, log)

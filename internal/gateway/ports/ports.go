@@ -55,7 +55,7 @@ type Views interface {
 // FriendOp is what one user does about another.
 type FriendOp string
 
-// The operations, as PROTOCOL.md names them.
+// The operations, as docs/asyncapi.yaml names them.
 const (
 	OpRequest FriendOp = "request"
 	OpAccept  FriendOp = "accept"

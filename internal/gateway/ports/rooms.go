@@ -23,7 +23,7 @@ var (
 	ErrNoRooms   = errors.New("rooms are disabled")
 )
 
-// RoomCall is an operation of PROTOCOL.md on a room, as the wire has checked it.
+// RoomCall is an operation of docs/asyncapi.yaml on a room, as the wire has checked it.
 type RoomCall struct {
 	wire.RoomCall
 	Op    string

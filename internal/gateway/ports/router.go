@@ -10,7 +10,7 @@ import (
 )
 
 // Router finds a user's home: the one node of a cluster that serves all the user's
-// sockets and calls. See docs/design/routing.md.
+// sockets and calls. See docs/design/cluster.md#routing.
 type Router interface {
 	// Route returns the node to forward to, or nil to serve locally. ErrUnavailable.
 	Route(ctx context.Context, q RouteQuery) (Peer, error)

@@ -1,5 +1,5 @@
 // Package alerts connects places, SOS and alert choices to the store and the users' actors.
-// See docs/design/alerts.md.
+// See docs/design/delivery.md#alerts.
 package alerts
 
 import (

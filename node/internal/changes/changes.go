@@ -1,4 +1,4 @@
-// Package changes applies account changes to a node's actors and sockets; see docs/design/changes.md.
+// Package changes applies account changes to a node's actors and sockets; see docs/design/store.md#the-change-log.
 package changes
 
 import (

@@ -1,4 +1,4 @@
-// Package jobs runs background jobs under database leases; see docs/design/jobs.md.
+// Package jobs runs background jobs under database leases; see docs/design/store.md#background-jobs.
 package jobs
 
 import (

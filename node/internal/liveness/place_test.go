@@ -232,7 +232,7 @@ func TestRegistry_PausedByTheClockAlone(t *testing.T) {
 
 // TestOperations_ExplainsVerdictsAndAlarms compares the page with the reaper.
 func TestOperations_ExplainsVerdictsAndAlarms(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/redis.md")
+	page, err := os.ReadFile("../../../docs/failures.md")
 	require.NoError(t, err)
 	var out actors.Outbox
 	c := reaper.Default()

@@ -1,5 +1,5 @@
 // Package membership connects a node to the other nodes of its cluster: admission, gossip, links,
-// and what the actors are told when nodes come and go. See docs/design/membership.md.
+// and what the actors are told when nodes come and go. See docs/design/cluster.md#membership.
 package membership
 
 import (

@@ -1,6 +1,6 @@
 // Package routing decides which node is a user's home, and moves users between nodes: after
 // their socket, away from a draining or dead node, and towards a lightly loaded one.
-// docs/design/routing.md explains the rules.
+// docs/design/cluster.md#routing explains the rules.
 //
 // Invariants:
 //

@@ -1,6 +1,6 @@
 package kith
 
-// The frames, as PROTOCOL.md has them. They are spelt here on their own, and not
+// The frames, as docs/asyncapi.yaml has them. They are spelt here on their own, and not
 // taken from the server's code, so that the two check each other.
 
 // Fix is one position report. Fields that are nil are not sent.

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { FakeClock, fakeClient, settle } from "./fakes.js";
 import { seeded } from "./proxy.js";
 
-/** Keeps fixes as history does, and answers as docs/PROTOCOL.md says. */
+/** Keeps fixes as history does, and answers as docs/asyncapi.yaml says. */
 class DumbServer {
   history = new Map(); // seq and ts → the fix
   #random;
