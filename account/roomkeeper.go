@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"net/url"
+	"strings"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
@@ -137,10 +138,14 @@ func (r *Rooms) InviteTo(ctx context.Context, by presence.UserID, id presence.Ro
 	if err != nil {
 		return ports.RoomDone{}, roomError(err)
 	}
-	link := r.Page() + "/#room=" + url.QueryEscape(string(id))
-	// The page shows the name before the person joins. The link works without it.
-	if room, err := r.Store.LookAtRoom(ctx, id, by, now); err == nil && room.Name != "" {
-		link += "&name=" + url.QueryEscape(room.Name)
+	// The id of an open room admits everybody, so it would outlast the invite's limits.
+	link, limited := r.Page()+"/#", i.Until != 0 || i.Uses != 0
+	if !limited {
+		link += "room=" + url.QueryEscape(string(id)) + "&"
 	}
-	return ports.RoomDone{Invite: secret, URL: link + "&invite=" + secret}, nil
+	// The page shows the name before the person joins. The link works without it.
+	if room, err := r.Store.LookAtRoom(ctx, id, by, now); err == nil && room.Name != "" && (!limited || !strings.EqualFold(room.Name, string(id))) {
+		link += "name=" + url.QueryEscape(room.Name) + "&"
+	}
+	return ports.RoomDone{Invite: secret, URL: link + "invite=" + secret}, nil
 }

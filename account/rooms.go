@@ -138,7 +138,7 @@ func (r *Rooms) join(ctx context.Context, by *caller, c *ports.RoomCall) (done p
 		r.changed(ctx, &room) // perhaps the user owns it now
 		r.tellCaller(by.user, &actors.Join{Stay: stay, Conn: by.conn})
 	}
-	return ports.RoomDone{Room: c.Room}, err
+	return ports.RoomDone{Room: room.ID}, err
 }
 
 func (r *Rooms) leave(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {

@@ -384,16 +384,16 @@ components:
     roomJoin:
       name: room
       summary: Enter a room, or be told its state again
-      description: Answered by `ok`, then by `state`. Sent again after a gap in `v` or `n`. Who was offline for longer than the grace sends it too.
+      description: Answered by `ok`, then by `state`. Sent again after a gap in `v` or `n`. Who was offline for longer than the grace sends it too. It needs `room`, `invite` or both; `ok` names the room.
       payload:
         type: object
-        required: [type, op, room]
+        required: [type, op]
         properties:
           type: {const: room}
           id: {$ref: '#/components/schemas/id'}
           op: {const: join}
           room: {$ref: '#/components/schemas/room'}
-          invite: {type: string, description: 'Where the room is not open, and by who was kicked', examples: [K3WJ5QTCHYI7DOZM2VBN6XARSE]}
+          invite: {type: string, description: 'Needed in a private room and after a kick. A newcomer uses it in an open room too, so it must be valid', examples: [K3WJ5QTCHYI7DOZM2VBN6XARSE]}
           name: {type: string, maxLength: 64, description: Renames a guest, examples: [Sam]}
     roomLeave:
       name: room
@@ -451,7 +451,7 @@ components:
     roomInvite:
       name: room
       summary: Make an invite
-      description: Answered by `ok` with the invite and a url that opens the map page in the room. Members only.
+      description: Answered by `ok` with the invite and a url that opens the map page in the room. With `until` or `uses`, the url does not contain the room's id. Members only.
       payload:
         type: object
         required: [type, op, room]

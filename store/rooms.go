@@ -93,7 +93,8 @@ type NewGuest struct {
 
 // Stays keeps who is in which room.
 type Stays interface {
-	// Join puts a user into a room, or finds them there. invite may be nil. ErrNotFound,
+	// Join puts a user into a room, or finds them there. invite may be nil; otherwise a
+	// newcomer uses it, also in an open room, and an empty id means its room. ErrNotFound,
 	// ErrForbidden (the room is not open to them), ErrInvite, ErrFull, ErrTooMany.
 	Join(ctx context.Context, id presence.RoomID, user presence.UserID, invite *Secret, now presence.Millis) (presence.Room, presence.Stay, error)
 	// Leave takes a user out. If it was the owner, the member who has been there longest

@@ -65,9 +65,11 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 		Rooms []struct {
 			Room  string
 			Until int64
+			Open  bool
 		}
 	}
 	require.NoError(t, json.Unmarshal(n.call(http.MethodGet, "/v1/rooms", apiKey, nil), &list))
+	require.False(t, list.Rooms[0].Open)
 	require.WithinDuration(t, time.Now().Add(7*24*time.Hour), time.UnixMilli(list.Rooms[0].Until), time.Hour)
 	invite := func() string {
 		alice.until("has no old link", `!document.querySelector("#room-link")`)

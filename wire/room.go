@@ -108,6 +108,9 @@ func (f *Frame) checkRoom() *Error {
 	if !ok {
 		return badMember(mOp)
 	}
+	if f.Op == "join" && f.has&mInvite != 0 { // the invite names the room
+		n.must, n.may = 0, n.must|n.may
+	}
 	if bad := f.bad & (n.must | n.may); bad != 0 {
 		return badMember(bad & -bad)
 	}

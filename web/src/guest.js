@@ -1,5 +1,5 @@
 // A link to a room: /#room=ID&name=NAME&invite=SECRET. Who is somebody here joins as that person;
-// everybody else comes in as a guest, with a name and without an account.
+// everybody else comes in as a guest, with a name and without an account. A limited invite has no ID.
 import { useState } from "preact/hooks";
 import { html } from "./html.js";
 

@@ -49,6 +49,7 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   const enter = async (op, fields) => {
     const done = await ask(op, fields);
     if (!done) return;
+    if (fields.invite) invited.room = done.room; // the link may not name it
     choose(done.room);
     setChat(false);
     live.set({ roomEnd: "" });
@@ -61,7 +62,7 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   return html`<div class="rooms ${chatting ? "chatting" : ""}">
     ${live.roomEnd && html`<div class="bar" id="room-end"><span class="who">${live.roomEnd}</span><button class="plain" onClick=${() => live.set({ roomEnd: "" })}>OK</button></div>`}
     ${!chatting && invited && !rooms.has(invited.room) && html`<div class="card"><p>You are invited to ${roomTitle(invited)}. Everyone in the room can see your location until you leave.</p>
-      <div class="buttons"><button class="primary" id="join-invited" onClick=${() => enter("join", { room: invited.room, invite: invited.invite })}>Join as ${live.self.name}</button></div></div>`}
+      <div class="buttons"><button class="primary" id="join-invited" onClick=${() => enter("join", { room: invited.room || undefined, invite: invited.invite })}>Join as ${live.self.name}</button></div></div>`}
     ${!chatting && rooms.size > 1 && html`<div class="buttons">${[...rooms.values()].map((r) => html`<button key=${r.room} aria-pressed=${r === room} onClick=${() => choose(r.room)}>${r.name || r.room}${waiting(r)}</button>`)}</div>`}
     ${room ? html`<div class="room-head inset">
       <div class="who"><h2 class="name" id="room-name">${room.name || room.room} · <span class="count">${room.peers.size}</span></h2>
@@ -79,7 +80,7 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
   const owner = room.role === "owner";
   const act = (op, fields) => ask(op, { room: room.room, ...fields });
   const invite = async () => {
-    const done = await act("invite");
+    const done = await act("invite", { role: "member" });
     if (done) setLink(publicLink(done.url));
   };
   const revoke = async () => {
@@ -124,7 +125,7 @@ function Enter({ live, enter }) {
   const [lifetime, setLifetime] = useState(24 * hourMs);
   const form = (op, field) => (e) => {
     e.preventDefault();
-    enter(op, { [field]: name.trim(), ...(op === "create" && { until: Math.round(live.now()) + lifetime }) });
+    enter(op, { [field]: name.trim(), ...(op === "create" && { open: false, until: Math.round(live.now()) + lifetime }) });
     setName("");
   };
   return html`<form class="field" id="new-room" onSubmit=${form("create", "name")}>

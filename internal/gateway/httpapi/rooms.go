@@ -53,7 +53,7 @@ type InviteBody struct {
 // InvitedBody is a new invite.
 type InvitedBody struct {
 	Invite string `json:"invite"`
-	URL    string `json:"url" doc:"Opens the map page in the room"`
+	URL    string `json:"url" doc:"Opens the map page in the room. With until or uses, it does not contain the room's id"`
 }
 
 // RoomsBody is a page of rooms.

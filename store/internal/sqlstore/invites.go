@@ -14,6 +14,9 @@ import (
 // has been away longest needs a new invite.
 const maxAway = 1000
 
+// invitedTo picks the room of an invite.
+const invitedTo = "id = (SELECT room FROM invite WHERE secret = ?1)"
+
 // Invite implements store.Invites.
 func (db *DB) Invite(ctx context.Context, id presence.RoomID, by presence.UserID, i store.Invite, now presence.Millis) error {
 	return db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
@@ -64,7 +67,7 @@ func (r *roomTx) use(secret store.Secret, now presence.Millis) (as presence.Role
 
 // GuestComes implements store.Invites.
 func (db *DB) GuestComes(ctx context.Context, g store.NewGuest, now presence.Millis) (s presence.Stay, err error) {
-	err = db.inRoom(ctx, "id = (SELECT room FROM invite WHERE secret = ?1)", g.Invite[:], now, func(r *roomTx) error {
+	err = db.inRoom(ctx, invitedTo, g.Invite[:], now, func(r *roomTx) error {
 		if _, err := r.use(g.Invite, now); err != nil {
 			return err
 		}

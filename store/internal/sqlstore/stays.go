@@ -64,7 +64,11 @@ func (r *roomTx) enrol(user presence.UserID, role presence.Role) error {
 
 // Join implements store.Stays.
 func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID, invite *store.Secret, now presence.Millis) (room presence.Room, s presence.Stay, err error) {
-	err = db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+	where, arg, missing := "public = ?1", any(string(id)), store.ErrNotFound
+	if id == "" && invite != nil {
+		where, arg, missing = invitedTo, invite[:], store.ErrInvite
+	}
+	err = db.inRoom(ctx, where, arg, now, func(r *roomTx) error {
 		_, err := r.stay(user)
 		if errors.Is(err, store.ErrNotFound) {
 			err = r.letIn(user, invite, now)
@@ -79,6 +83,9 @@ func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID
 		room = r.room
 		return err
 	})
+	if errors.Is(err, store.ErrNotFound) {
+		err = missing
+	}
 	return room, s, err
 }
 
@@ -95,7 +102,7 @@ func (r *roomTx) letIn(user presence.UserID, secret *store.Secret, now presence.
 	role := presence.MemberRole
 	switch {
 	case user == r.room.Owner: // who had left it when nobody else could own it
-	case secret != nil && (kicked != 0 || !r.room.Open):
+	case secret != nil:
 		as, err := r.use(*secret, now)
 		if err != nil {
 			return err
