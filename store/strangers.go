@@ -29,7 +29,8 @@ type Strangers interface {
 	// user is not surely in it and looked from another before.
 	LookFrom(ctx context.Context, l Look) (from geo.Point, ok bool, err error)
 	// Apart returns, in order of id, the users that are hidden from id among strangers: its
-	// friends, the users it blocks, and the users that blocked it before a time.
+	// friends, the users it blocks, the users that blocked it before a time, and the former
+	// friends whose last share with it is None at that time or later.
 	Apart(ctx context.Context, id presence.UserID, before presence.Millis) ([]presence.UserID, error)
 	// Secret returns the secret called name: fresh, if there was none.
 	Secret(ctx context.Context, name string, fresh []byte) ([]byte, error)

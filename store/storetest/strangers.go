@@ -14,6 +14,7 @@ import (
 var strangerTests = []test{
 	{"WhoGreetsDoesNotLearnWhom", testGreet},
 	{"WhoShunsDoesNotLearnWhom", testShun},
+	{"HidingOutlastsTheFriendship", testHiddenFromFormerFriend},
 	{"ALookIsFromFewCells", testLookFrom},
 	{"AMeetingIsKept", testMeeting},
 	{"ASecretStays", testSecret},
@@ -75,6 +76,25 @@ func testShun(t *testing.T, s *fixture) {
 	require.ErrorIs(t, err, store.ErrNotFound, "to a there is no b")
 	s.do(t, store.Unblock, b.ID, a.ID)
 	require.Equal(t, 0, apart(a.ID, now+1)+apart(b.ID, now+1), "both have ended it")
+}
+
+func testHiddenFromFormerFriend(t *testing.T, s *fixture) {
+	for share, hidden := range map[presence.Share]bool{
+		{Mode: presence.None}:                 true,
+		{Mode: presence.None, Until: now + 1}: true,
+		{Mode: presence.None, Until: now}:     false,
+		{Until: now, Then: presence.None}:     true,
+		{Until: now + 1, Then: presence.None}: true,
+		{Mode: presence.Area}:                 false,
+	} {
+		hider, viewer := s.user(t).ID, s.user(t).ID
+		s.do(t, store.Befriend, hider, viewer)
+		succeeds(t)(s.SetShare(t.Context(), hider, viewer, share.Mode, share.Until, &share.Then))
+		s.do(t, store.Remove, viewer, hider)
+		apart, err := s.Apart(t.Context(), viewer, now)
+		require.NoError(t, err)
+		require.Equal(t, hidden, len(apart) == 1 && apart[0] == hider, "%+v", share)
+	}
 }
 
 func testLookFrom(t *testing.T, s *fixture) {

@@ -87,7 +87,8 @@ func (db *DB) noteLookout(ctx context.Context, tx Tx, l *store.Look) error {
 	return err
 }
 
-// Apart implements store.Strangers.
+// Apart implements store.Strangers. A share that will end in None counts already, because
+// actors keep the result, and nothing tells them of that end.
 func (db *DB) Apart(ctx context.Context, id presence.UserID, before presence.Millis) (all []presence.UserID, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
@@ -96,7 +97,9 @@ func (db *DB) Apart(ctx context.Context, id presence.UserID, before presence.Mil
 			all = append(all, other)
 			return err
 		}, `SELECT friend FROM friendship WHERE user = ?1 UNION SELECT other FROM blocked WHERE user = ?1
-			UNION SELECT user FROM blocked WHERE other = ?1 AND since < ?2 ORDER BY 1`, int64(id), int64(before))
+			UNION SELECT user FROM blocked WHERE other = ?1 AND since < ?2
+			UNION SELECT user FROM kept WHERE friend = ?1 AND (mode = ?3 AND (until = 0 OR until > ?2) OR until <> 0 AND then_mode = ?3)
+			ORDER BY 1`, int64(id), int64(before), presence.None)
 	})
 	return all, err
 }
