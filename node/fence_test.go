@@ -40,7 +40,7 @@ func TestFence_CommandsThatWaitedAreRefused(t *testing.T) {
 		pause := tw.pausable()
 		tw.start(defaultPause).befriend("ana", "ben")
 		ana, operator := tw.user("ana"), tw.holder(nodetest.Key, anyNode)
-		early := tw.as("ana", anyNode).delayed("/v1/me/sos", `{"on":true}`)
+		early := tw.as("ana", anyNode).delayed("/v1/me/sos", `{"on":false}`)
 		unconnected := &rawClient{t: t, ws: tw.as("ana", anyNode).openSocket(), arrived: make(chan struct{}, 1)}
 		go unconnected.receive(tw.said)
 
@@ -51,7 +51,7 @@ func TestFence_CommandsThatWaitedAreRefused(t *testing.T) {
 		for _, command := range []msg{
 			{"type": "share", "mode": "exact"},
 			{"type": "friend", "op": "unblock", "user": "ben"},
-			{"type": "sos", "on": true},
+			{"type": "sos", "on": false},
 			{"type": "strangers", "on": true},
 			{"type": "room", "op": "create", "room": "trip"},
 		} {

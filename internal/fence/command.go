@@ -14,6 +14,7 @@ type commandKey struct{}
 type command struct {
 	fence     *Fence
 	read      time.Time
+	made      time.Time // see Made
 	abandoned func() bool
 }
 
@@ -23,14 +24,51 @@ func (f *Fence) Command(ctx context.Context, abandoned func() bool) context.Cont
 	if f == nil {
 		return ctx
 	}
-	return context.WithValue(ctx, commandKey{}, &command{f, f.now(), abandoned})
+	now := f.now()
+	c := &command{fence: f, read: now, made: now, abandoned: abandoned}
+	if s := f.load(); s != nil && (s.pause != 0 || between(s.tick, now) > f.limit || now.Before(s.trusted)) {
+		c.made = f.began(s, now)
+	}
+	return context.WithValue(ctx, commandKey{}, c)
+}
+
+// Made returns when the command of ctx was made, as far as this node can tell: when it was read,
+// or the start of a pause through which it may have waited.
+func Made(ctx context.Context) (made time.Time, ok bool) {
+	c, ok := ctx.Value(commandKey{}).(*command)
+	if !ok {
+		return time.Time{}, false
+	}
+	return c.made, true
+}
+
+// Backdate notes that the command of ctx is by now at least age old.
+func Backdate(ctx context.Context, age time.Duration) context.Context {
+	c, ok := ctx.Value(commandKey{}).(*command)
+	if !ok {
+		return ctx
+	}
+	older := *c
+	if made := c.fence.now().Add(-age); made.Before(c.made) {
+		older.made = made
+	}
+	return context.WithValue(ctx, commandKey{}, &older)
+}
+
+// Exempt returns ctx without its command, for a writer that deals with a late one itself.
+func Exempt(ctx context.Context) context.Context { return context.WithValue(ctx, commandKey{}, nil) }
+
+// Paused reports whether the command of ctx may have waited through a pause.
+func Paused(ctx context.Context) bool {
+	c, ok := ctx.Value(commandKey{}).(*command)
+	return ok && !c.fence.trusts(c.read)
 }
 
 // Check returns ErrStale if ctx belongs to a command that must not take effect any more. A
 // writer calls it while it holds the lock that orders commands: a pause after that check
 // delays the later commands too.
 func Check(ctx context.Context) error {
-	if c, ok := ctx.Value(commandKey{}).(*command); ok && (!c.fence.trusts(c.read) || c.abandoned()) {
+	if c, ok := ctx.Value(commandKey{}).(*command); ok && (Paused(ctx) || c.abandoned()) {
 		return ErrStale
 	}
 	return nil

@@ -26,6 +26,7 @@ type state struct {
 	count   int           // of pauses
 	lapse   time.Time     // the start of the last long pause
 	trusted time.Time     // what is read before may have waited through a pause
+	began   time.Time     // when input stopped being trusted
 }
 
 // Fence notices pauses of its process. A nil Fence never does.
@@ -53,6 +54,7 @@ func (f *Fence) Start(catchUp func(ctx context.Context, pause time.Duration)) (s
 		f.update(func(s *state) {
 			now := f.now()
 			if gap := between(s.tick, now); gap > f.limit {
+				s.began = f.began(s, now)
 				s.pause, s.count, s.lapse = max(s.pause, gap), s.count+1, f.lapse(s, now)
 			}
 			if s.tick = now; s.pause != 0 && len(paused) == 0 {
@@ -136,6 +138,14 @@ func (f *Fence) Trusted() bool { return f == nil || f.trusts(f.now()) }
 func (f *Fence) trusts(read time.Time) bool {
 	s := f.load()
 	return s == nil || !f.paused(s) && !read.Before(s.trusted)
+}
+
+// began returns when input stopped being trusted. Pauses without trust between them count as one.
+func (f *Fence) began(s *state, now time.Time) time.Time {
+	if s.pause == 0 && !s.tick.Before(s.trusted) && between(s.tick, now) > f.limit {
+		return s.tick.Add(f.limit)
+	}
+	return s.began
 }
 
 // Long reports whether a pause may have cost the node its users.

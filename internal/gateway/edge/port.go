@@ -36,6 +36,8 @@ type Port struct {
 	Log    *slog.Logger
 	Seen   *httpMetrics
 	Fence  *fence.Fence // of the calls that take a slot; nil = none
+	// Protective selects the calls that pass the Fence, because their handlers deal with a pause; nil = none.
+	Protective func(*http.Request) bool
 }
 
 // Handler puts everything around e's mux, with guard as the innermost.
@@ -61,9 +63,9 @@ func (e *Port) route(w http.ResponseWriter, r *http.Request) {
 	default:
 		ctx := r.Context()
 		if slots := e.Slots(r); slots != nil {
-			if ctx = e.Fence.Command(ctx, func() bool { return r.Context().Err() != nil }); !e.Fence.Trusted() {
+			if ctx = e.Fence.Command(ctx, func() bool { return r.Context().Err() != nil }); fence.Paused(ctx) && (e.Protective == nil || !e.Protective(r)) {
 				r.Pattern = pattern
-				Unavailable("this node was paused, so the request was not carried out; try again").Write(w)
+				Paused().Write(w)
 				return
 			}
 			select {
@@ -77,6 +79,11 @@ func (e *Port) route(w http.ResponseWriter, r *http.Request) {
 		}
 		e.call(ctx, w, r)
 	}
+}
+
+// Paused refuses a call that may have waited through a pause of the process.
+func Paused() *Problem {
+	return Unavailable("this node was paused, so the request was not carried out; try again")
 }
 
 func (e *Port) call(ctx context.Context, w http.ResponseWriter, r *http.Request) {

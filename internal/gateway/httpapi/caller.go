@@ -27,7 +27,7 @@ type caller struct {
 
 	checked time.Time // when this node began to authenticate the caller
 
-	homeless bool // the call is served here because the user's home failed; see forwardSOS
+	homeless bool // the call is served here without the user's home; see forwardSOS and refuseUnlessSOS
 }
 
 const invalidToken = `Bearer realm="kith", error="invalid_token"`
@@ -96,7 +96,7 @@ func basicPassword(r *http.Request) (string, bool) {
 
 // authenticate checks a JWT or a key, unless the entry node has. For a JWT that it checks, the
 // caller's id is still to be looked up.
-func (p *publicAPI) authenticate(r *http.Request, token string, now time.Time) (*caller, error) {
+func (p *publicAPI) authenticate(ctx context.Context, r *http.Request, token string, now time.Time) (*caller, error) {
 	if c := vouchedCaller(r, now); c != nil {
 		return c, nil
 	}
@@ -104,7 +104,7 @@ func (p *publicAPI) authenticate(r *http.Request, token string, now time.Time) (
 		claims, err := p.auth.User(token, now)
 		return &caller{public: claims.User, claims: claims}, err
 	}
-	claims, key, err := edge.CheckKey(r.Context(), p.ports.Keys, token)
+	claims, key, err := edge.CheckKey(ctx, p.ports.Keys, token)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,14 @@ func (c *caller) isApp() bool { return c.key != nil && !c.key.Browser }
 func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, challenge string, kind callKind) {
 	now := p.cfg.Now()
 	r, w := humago.Unwrap(ctx)
-	c, err := p.authenticate(r, token, now)
+	admission := ctx.Context()
+	if mayBeSOS(r) {
+		var cancel context.CancelFunc
+		admission, cancel = p.outliveClient(admission)
+		defer cancel()
+		ctx = huma.WithContext(ctx, backdated(ctx.Context(), r, now))
+	}
+	c, err := p.authenticate(admission, r, token, now)
 	if errors.Is(err, ports.ErrUnavailable) {
 		p.refuse(ctx, edge.Unavailable(err.Error()))
 		return
@@ -142,11 +149,11 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 		return
 	}
 	defer most.Calls.Add(-1)
-	if wait := kind.take(ctx.Context(), used, clock, allowed); wait > 0 {
+	if wait := kind.take(admission, used, clock, allowed); wait > 0 {
 		p.refuse(ctx, full(wait))
 		return
 	}
-	if problem := p.login(ctx.Context(), c, challenge); problem != nil {
+	if problem := p.login(admission, c, challenge); problem != nil {
 		p.refuse(ctx, problem)
 		return
 	}

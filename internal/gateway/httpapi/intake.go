@@ -98,6 +98,11 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 	case err != nil:
 		return nil, edge.NewProblem(http.StatusUnprocessableEntity, wire.BadField, "%v", err)
 	}
+	if report.SOS {
+		var cancel context.CancelFunc
+		ctx, cancel = p.outliveClient(ctx)
+		defer cancel()
+	}
 	if callerOf(ctx).homeless {
 		err = edge.Unavailable("the SOS has started, but the position was not stored; retry the request")
 	} else {

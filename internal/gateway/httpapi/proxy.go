@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 )
@@ -27,6 +28,9 @@ const chargeTimeout = time.Second
 // forward answers a call through the user's home. It returns false if this node is to
 // serve the call.
 func (p *publicAPI) forward(w http.ResponseWriter, r *http.Request, c *caller, kind callKind) (answered bool) {
+	if mayBeSOS(r) && fence.Paused(r.Context()) {
+		return p.refuseUnlessSOS(w, r, c)
+	}
 	if p.ports.Router == nil {
 		return false
 	}

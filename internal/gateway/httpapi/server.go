@@ -163,7 +163,7 @@ func NewPublicHandler(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, sockets 
 		Seen:   edge.NewHTTPMetrics(reg, "public", func() float64 { return float64(len(users)) }),
 	}
 	if ports.Hub != nil {
-		e.Fence = ports.Hub.Fence()
+		e.Fence, e.Protective = ports.Hub.Fence(), mayBeSOS
 	}
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "kith_http_callers", Help: "Users and API keys tracked for rate limits: those that are connected or called recently.",

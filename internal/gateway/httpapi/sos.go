@@ -60,6 +60,9 @@ func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody 
 		if wait := who.most.SOS.Take(p.ports.Hub.At(p.cfg.Now()), edge.SOSStarts, 1); wait > 0 {
 			return nil, tooMany(wait)
 		}
+		var cancel context.CancelFunc
+		ctx, cancel = p.outliveClient(ctx)
+		defer cancel()
 	}
 	friends, reachable, err := ports.SetSOS(ctx, p.ports.SOS, who.id, device, on)
 	if err != nil {
@@ -70,6 +73,11 @@ func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody 
 		body.Reachable = &reachable
 	}
 	return &struct{ Body SOSBody }{body}, nil
+}
+
+// outliveClient returns the context for work on an SOS, which continues if the client disconnects.
+func (p *publicAPI) outliveClient(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), p.cfg.Within)
 }
 
 // sosPatience is the interval of edge.SOSStarts, so an app that sends one request at a time

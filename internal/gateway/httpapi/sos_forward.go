@@ -17,9 +17,14 @@ import (
 // sosHomeTimeout is how long an SOS waits for the user's home, which knows the position.
 const sosHomeTimeout = 3 * time.Second
 
+// mayBeSOS reports whether a request is for a route that can start an SOS.
+func mayBeSOS(r *http.Request) bool {
+	return r.URL.Path == sosPath || strings.HasPrefix(r.URL.Path, "/in/")
+}
+
 // peekSOS returns the body of a request that starts or ends an SOS. It leaves r.Body unread.
 func (p *publicAPI) peekSOS(w http.ResponseWriter, r *http.Request) (body []byte, ok bool) {
-	if r.URL.Path != sosPath && !strings.HasPrefix(r.URL.Path, "/in/") || r.ContentLength > smallBody {
+	if !mayBeSOS(r) || r.ContentLength > smallBody {
 		return nil, false
 	}
 	if r.ContentLength != 0 {
@@ -36,6 +41,15 @@ func (p *publicAPI) peekSOS(w http.ResponseWriter, r *http.Request) (body []byte
 	}
 	report, err := apps.Decode(r.URL.RawQuery, body, p.millis())
 	return body, err == nil && report.SOS
+}
+
+// refuseUnlessSOS replaces forward for a call that may have waited through a pause. An SOS is
+// served here, since the home could not tell that it is late.
+func (p *publicAPI) refuseUnlessSOS(w http.ResponseWriter, r *http.Request, c *caller) (answered bool) {
+	if _, c.homeless = p.peekSOS(w, r); !c.homeless {
+		edge.Paused().Write(w)
+	}
+	return !c.homeless
 }
 
 // forwardSOS is forward for an SOS, which cannot wait until a dead home has been replaced. If

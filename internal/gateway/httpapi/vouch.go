@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
@@ -50,16 +51,31 @@ func (v vouching) RoundTrip(r *http.Request) (*http.Response, error) {
 	return v.Peer.RoundTrip(&out)
 }
 
-// vouchedCaller returns the caller that a valid voucher names, or nil.
-func vouchedCaller(r *http.Request, now time.Time) *caller {
+// readVoucher returns the voucher that an entry node has sent, of any age.
+func readVoucher(r *http.Request) (v voucher, ok bool) {
 	encoded, ok := strings.CutPrefix(r.Header.Get(voucherHeader), voucherScheme)
 	if !ok || !edge.IsForwarded(r) {
-		return nil
+		return v, false
 	}
-	var v voucher
 	text, err := base64.StdEncoding.DecodeString(encoded)
-	if err != nil || json.Unmarshal(text, &v) != nil || v.User == 0 || now.Sub(time.UnixMilli(v.Checked)).Abs() > voucherLasts {
+	ok = err == nil && json.Unmarshal(text, &v) == nil && v.User != 0
+	return v, ok
+}
+
+// vouchedCaller returns the caller that a valid voucher names, or nil.
+func vouchedCaller(r *http.Request, now time.Time) *caller {
+	v, ok := readVoucher(r)
+	if !ok || now.Sub(time.UnixMilli(v.Checked)).Abs() > voucherLasts {
 		return nil
 	}
 	return &caller{id: v.User, public: v.Public, key: v.Key, access: presence.Access{Lockouts: v.Lockouts}}
+}
+
+// backdated dates a forwarded command by its arrival at the entry node. A partition can delay it
+// until after the user's next choice.
+func backdated(ctx context.Context, r *http.Request, now time.Time) context.Context {
+	if v, ok := readVoucher(r); ok {
+		return fence.Backdate(ctx, now.Sub(time.UnixMilli(v.Checked)))
+	}
+	return ctx
 }

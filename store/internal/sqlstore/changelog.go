@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"encoding/hex"
-	"fmt"
 	"math"
 	"time"
 
@@ -39,25 +38,40 @@ func (db *DB) logged(ctx context.Context, w Write, do func(context.Context, *log
 		if err := do(ctx, l); err != nil {
 			return err
 		}
-		if len(l.changes) > 0 {
-			body, err := cbor.Marshal(l.changes)
-			if err != nil {
-				return err
-			}
-			var erased presence.UserID
-			if e := l.changes[len(l.changes)-1].Erasure; e != nil {
-				erased = e.User.ID
-			}
-			l.later("INSERT INTO change_log (body, erased) VALUES (?, nullif(?, 0))", body, int64(erased))
+		if err := l.queueEntry(); err != nil {
+			return err
 		}
 		return l.flush(ctx)
 	})
 }
 
+// queueEntry appends what the transaction has recorded to the log.
+func (l *loggedTx) queueEntry() error {
+	var entry []any
+	if len(l.chosen) > 0 {
+		entry = append(entry, choiceTimes{l.chosen})
+	}
+	var erased presence.UserID
+	for i := range l.changes {
+		entry = append(entry, &l.changes[i])
+		if e := l.changes[i].Erasure; e != nil {
+			erased = e.User.ID
+		}
+	}
+	if len(entry) == 0 {
+		return nil
+	}
+	body, err := cbor.Marshal(entry)
+	if err == nil {
+		l.later("INSERT INTO change_log (body, erased) VALUES (?, nullif(?, 0))", body, int64(erased))
+	}
+	return err
+}
+
 // fenced refuses a stale command. Its caller holds the Accounts lock.
 func fenced(ctx context.Context) error {
-	if err := fence.Check(ctx); err != nil {
-		return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
+	if fence.Check(ctx) != nil {
+		return errStale
 	}
 	return nil
 }

@@ -25,7 +25,8 @@ type loggedTx struct {
 	Tx
 	db      *DB
 	changes []store.Change
-	pending []Statement // sent by flush
+	chosen  map[subject]int64 // see choiceTimes
+	pending []Statement       // sent by flush
 
 	// While a wave runs:
 	rev               uint64 // the counter
