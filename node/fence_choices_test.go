@@ -107,3 +107,77 @@ func TestLateSOS_StartsAfterAPauseUnlessItWasEnded(t *testing.T) {
 		require.Contains(t, answer, "the SOS has started, but the position was not stored")
 	})
 }
+
+func TestLateChoices_SurviveTheirSocket(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("ana", "ben")
+		ana, ben := tw.user("ana").at(100), tw.user("ben").at(0)
+		ben.sees("ana", 100)
+		tw.stall(func() {
+			ana.send(msg{"type": "share", "mode": "none"})
+			tw.wait(time.Millisecond)
+			tw.node.hub.CloseAfterPause()
+			tw.wait(2500 * time.Millisecond)
+		})
+		require.Equal(t, presence.None, tw.shareOf("ana"))
+	})
+}
+
+func TestLateChoices_AreCarriedOutAfterAPause(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		pause := tw.pausable()
+		tw.start(defaultPause, often).befriend("ana", "ben", "cy")
+		ana := tw.user("ana")
+		ana.do("create", msg{"room": "trip"})
+		require.Equal(t, "ok", ana.request(msg{"type": "share", "mode": "exact"})["type"])
+		pause(2 * time.Second)
+		for _, command := range []msg{
+			{"type": "sos", "on": true},
+			{"type": "share", "mode": "area"},
+			{"type": "share", "mode": "none"},
+			{"type": "share", "mode": "none", "user": "ben"},
+			{"type": "friend", "op": "remove", "user": "ben"},
+			{"type": "friend", "op": "block", "user": "cy"},
+			{"type": "strangers", "on": false},
+			{"type": "room", "op": "position", "room": "trip", "on": false},
+			{"type": "room", "op": "leave", "room": "trip"},
+		} {
+			require.Equal(t, "ok", ana.request(command)["type"], "%v", command)
+		}
+		require.Equal(t, "unavailable", ana.request(msg{"type": "share", "mode": "area"})["code"])
+		require.Equal(t, presence.None, tw.shareOf("ana"))
+	})
+}
+
+func TestLateChoices_AreReadFromASocketThatIsClosing(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		pause := tw.pausable()
+		tw.start(defaultPause).befriend("ana", "ben", "cy")
+		unread := func(user string) *rawClient { // and so does not answer the close frame
+			c := tw.as(user, anyNode)
+			s := &rawClient{t: t, ws: c.openSocket()}
+			s.send(msg{"type": "connect", "token": c.token})
+			tw.wait(time.Second)
+			return s
+		}
+		ana, ben, cy := unread("ana"), unread("ben"), unread("cy")
+		hide := msg{"type": "share", "mode": "none"}
+
+		successor := tw.user("ben")
+		tw.wait(time.Millisecond)
+		require.Equal(t, "ok", successor.request(msg{"type": "share", "mode": "area"})["type"])
+		ben.send(hide)
+		tw.wait(time.Second)
+		require.Equal(t, presence.Area, tw.shareOf("ben"), "he has chosen again on the socket that replaced it")
+
+		_, err := tw.node.store.Suspend(t.Context(), tw.id("cy"))
+		require.NoError(t, err)
+		pause(10 * time.Second)
+		cy.send(hide)
+		ana.send(hide)
+		ana.send(msg{"type": "share", "mode": "exact"})
+		tw.wait(3 * time.Second)
+		require.Equal(t, presence.None, tw.shareOf("ana"))
+		require.Equal(t, presence.Exact, tw.shareOf("cy"), "a suspended user changes nothing")
+	})
+}

@@ -31,7 +31,7 @@ const (
 	entering              // connect is being checked, or the actor has not answered
 	open
 	proxied // frames are relayed to and from the user's home
-	closing // the close frame is on its way; nothing is taken or pushed any more
+	closing // the close frame is on its way; nothing is pushed any more, and only protective choices are taken
 	dead
 )
 
@@ -79,6 +79,7 @@ type Conn struct {
 	said      bool               // our close frame is written
 	told      bool               // the client's close frame has come
 	hadSOS    bool               // the client has been told of an SOS
+	barred    bool               // some reason to close it has ended the client's rights
 	viewing   viewing
 	pending   *pending  // what waits to be written; nil if nothing does
 	entry     *entrance // while entering
@@ -183,7 +184,7 @@ func (c *Conn) close(code presence.CloseCode, reason string) {
 }
 
 func (c *Conn) closeLocked(code presence.CloseCode, reason string) {
-	if c.phase >= closing {
+	if c.barred = c.barred || bars(code); c.phase >= closing {
 		return
 	}
 	if reason == "" {
@@ -239,6 +240,7 @@ func (c *Conn) kill() {
 	c.mu.Lock()
 	if c.phase < closing {
 		c.phase, c.code = closing, CloseAbnormal
+		c.deadline = c.sockets.hub.clock() + c.sockets.hub.cfg.CloseWithin // for closedFor
 	}
 	c.release()
 	c.mu.Unlock()

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
 
 // abandonAfter is how long a command may still take effect although its connection has ended,
-// as when a client hides and quits at once.
+// as when a client sends it and quits at once. Protective choices have no such limit.
 const abandonAfter = time.Second
 
 const pausedReason = "The server was paused; connect again."
@@ -18,7 +19,7 @@ const pausedReason = "The server was paused; connect again."
 // Fence returns SocketConfig.Fence.
 func (h *Hub) Fence() *fence.Fence { return h.cfg.Fence }
 
-// CloseAfterPause has all clients reconnect. Nothing that they have sent is handled any more.
+// CloseAfterPause has all clients reconnect. Of what they have sent, only protective choices are handled.
 func (h *Hub) CloseAfterPause() {
 	h.conns.each(func(c *Conn) { c.close(presence.Moved, pausedReason) })
 }
@@ -26,15 +27,65 @@ func (h *Hub) CloseAfterPause() {
 // command returns the context for a message that changes stored state.
 func (c *Conn) command() (context.Context, context.CancelFunc) {
 	hub, read := c.sockets.hub, time.Now()
-	ctx := hub.cfg.Fence.Command(hub.ctx, func() bool { return time.Since(read) > abandonAfter && !c.alive() })
+	age, closed := c.closedFor()
+	ctx := hub.cfg.Fence.Command(hub.ctx, func() bool { return closed || time.Since(read) > abandonAfter && !c.alive() })
+	if closed { // the client may have chosen again on its next connection
+		ctx = fence.Backdate(ctx, age)
+	}
 	return context.WithTimeout(ctx, hub.cfg.CallWithin)
+}
+
+// closedFor returns how long ago the connection stopped being alive, if it has.
+func (c *Conn) closedFor() (age time.Duration, closed bool) {
+	hub := c.sockets.hub
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return hub.clock() - (c.deadline - hub.cfg.CloseWithin), c.phase >= closing
+}
+
+// protective reports whether f may be a protective choice. If it is late, the store decides.
+func protective(f *wire.Frame) bool {
+	switch f.Type {
+	case wire.Share:
+		return f.Mode != presence.Exact || f.Until != 0
+	case wire.Friend:
+		return f.Op == string(ports.OpRemove) || f.Op == string(ports.OpBlock)
+	case wire.Room:
+		return f.Op == "leave" || f.Op == "position" && !f.On
+	case wire.Strangers:
+		return !f.On
+	case wire.SOS:
+		return f.On
+	}
+	return false
+}
+
+// bars reports whether a close code means that the client may do nothing more.
+func bars(code presence.CloseCode) bool {
+	return code >= presence.BadRequest && code < presence.Draining && code != presence.Replaced
+}
+
+// messageAfterClose carries out a protective choice that is read from a closed connection. It may
+// have waited behind a slow command, or through a pause. Without a Fence nothing could order it.
+func (c *Conn) messageAfterClose(b []byte) {
+	hub := c.sockets.hub
+	c.mu.Lock()
+	barred := c.barred || c.expires != 0 && hub.clock() >= c.expires
+	c.mu.Unlock()
+	if age, _ := c.closedFor(); barred || !c.attached || age > 2*hub.cfg.CallWithin || hub.cfg.Fence == nil || hub.ctx.Err() != nil {
+		return
+	}
+	if f := new(wire.Frame); wire.Decode(b, f) == nil && protective(f) && c.allowFrame(f) {
+		c.mayBlock()
+		c.take(f)
+	}
 }
 
 // refuseStale refuses f if it is a command that may have waited through a pause.
 func (c *Conn) refuseStale(f *wire.Frame) (refused bool) {
 	switch f.Type {
 	case wire.Connect, wire.Friend, wire.Share, wire.Room, wire.SOS, wire.Strangers:
-		refused = !c.sockets.hub.cfg.Fence.Trusted()
+		refused = !protective(f) && !c.sockets.hub.cfg.Fence.Trusted()
 	}
 	switch {
 	case refused && c.attached:

@@ -303,6 +303,8 @@ func (c *Conn) data(h ws.Header, p []byte) bool {
 	}
 	if c.sockets.hub.cfg.Fence.Wait(); c.alive() {
 		c.message(p)
+	} else {
+		c.messageAfterClose(p)
 	}
 	return true
 }

@@ -39,7 +39,8 @@ func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f presenc
 
 // SetShare implements store.Friendships.
 func (db *DB) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (presence.Friendship, error) {
-	f, _, err := db.updateShare(ctx, id, friend, func(was presence.Share) presence.Share { return presence.NewShare(mode, until, then, was) })
+	ctx, update := chooseShare(ctx, shareTopic.of(id, friend), mode, until, then)
+	f, _, err := db.updateShare(ctx, id, friend, update)
 	return f, err
 }
 
@@ -48,15 +49,15 @@ func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now p
 	return db.updateShare(ctx, id, friend, expireAt(now))
 }
 
-func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update func(presence.Share) presence.Share) (f presence.Friendship, changed bool, err error) {
+func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate) (f presence.Friendship, changed bool, err error) {
 	read := Statement{selectFriendship, []any{int64(id), int64(friend)}, friendshipFields(&f)}
-	err = db.submit(ctx, &member{users: []presence.UserID{id, friend}, reads: []Statement{read}, do: func(_ context.Context, tx *loggedTx) error {
+	err = db.submit(ctx, &member{users: []presence.UserID{id, friend}, reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) error {
 		if f.Friend == 0 {
 			return store.ErrNotFound
 		}
-		mine := update(f.Mine)
-		if changed = mine != f.Mine; !changed {
-			return nil
+		mine, err := update(ctx, tx, f.Mine)
+		if changed = mine != f.Mine; err != nil || !changed {
+			return err
 		}
 		turn(tx, id, friend, f.Mine.Mode, mine.Mode)
 		f.Mine, f.Rev = mine, tx.nextRev()

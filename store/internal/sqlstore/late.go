@@ -24,7 +24,23 @@ const searchMargin = 30 * time.Second
 // subject names something that a user decides. It is stored in the log, so its form must not change.
 type subject string
 
-func sosSubject(user presence.UserID) subject { return subject(fmt.Sprintf("%d sos", user)) }
+// topic is a kind of subject.
+type topic string
+
+// The comments name the objects of a topic.
+const (
+	sosTopic       topic = "sos"
+	strangersTopic topic = "strangers"
+	shareTopic     topic = "share"    // a friend, or 0 for everyone
+	friendTopic    topic = "friend"   // another user
+	blockTopic     topic = "block"    // another user
+	stayTopic      topic = "stay"     // a room's public id
+	positionTopic  topic = "position" // a room's public id
+)
+
+func (t topic) of(user presence.UserID, object ...any) subject {
+	return subject(fmt.Sprintf("%d %s %v", user, t, object))
+}
 
 // choiceTimes precedes the changes of a log entry. Readers take it for an empty store.Change.
 type choiceTimes struct {

@@ -109,13 +109,44 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
 	m := p.member(db, op, &out)
 	m.outbox = !op.ByOperator() && db.reportsFriendships()
-	if err := db.submit(ctx, m); err != nil {
+	if err := db.submit(p.choose(ctx, op, m), m); err != nil {
 		return store.Outcome{}, err
 	}
 	if !p.exists(op) { // an Unblock, which was carried out
 		return store.Outcome{}, store.ErrNotFound
 	}
 	return out, nil
+}
+
+// choose makes m a choice of a, and returns the context to submit it with. Only operations that
+// contradict a protective one are recorded, and none on a b who blocks a: the time of that write
+// would tell b from a user who does not exist (S5).
+func (p *pair) choose(caller context.Context, op store.Op, m *member) context.Context {
+	friend, block := friendTopic.of(p.a.ID, p.b.ID), blockTopic.of(p.a.ID, p.b.ID)
+	c := choice{caller: caller}
+	var contradicts []subject
+	switch op {
+	case store.Remove:
+		c.about, c.protective = friend, true
+	case store.Block, store.Shun:
+		c.about, c.protective = block, true
+	case store.Unblock:
+		contradicts = []subject{block}
+	case store.Request, store.Greet, store.Accept:
+		contradicts = []subject{friend, block}
+	}
+	do := m.do
+	m.do = func(ctx context.Context, tx *loggedTx) error {
+		if _, err := c.admit(ctx, tx); err != nil {
+			return err
+		}
+		err := do(ctx, tx)
+		if err == nil && p.exists(op) {
+			logChoice(caller, tx, contradicts...)
+		}
+		return err
+	}
+	return c.context()
 }
 
 // member returns op as a part of a group. It reads the same rows for a user who does not

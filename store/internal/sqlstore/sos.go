@@ -64,7 +64,7 @@ func (a *audience) modeTo(f *friend, now presence.Millis) presence.Mode {
 func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.AlertRules) (friends int, err error) {
 	call := *o
 	call.Kind, o = presence.SOSAlert, &call
-	c := choice{caller: ctx, about: sosSubject(o.User), protective: o.On}
+	c := choice{caller: ctx, about: sosTopic.of(o.User), protective: o.On}
 	err = db.alerting(c.context(), rules, []*presence.Observation{o}, func(tx *alertTx) error {
 		if err := c.decide(tx.ctx, tx.loggedTx); err != nil {
 			return err

@@ -91,7 +91,8 @@ func ensure(ctx context.Context, tx Tx, public presence.PublicID, now presence.M
 
 // SetAll implements store.Users.
 func (db *DB) SetAll(ctx context.Context, id presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (store.User, error) {
-	u, _, err := db.updateAll(ctx, id, func(was presence.Share) presence.Share { return presence.NewShare(mode, until, then, was) })
+	ctx, update := chooseShare(ctx, shareTopic.of(id, 0), mode, until, then)
+	u, _, err := db.updateAll(ctx, id, update)
 	return u, err
 }
 
@@ -100,26 +101,26 @@ func (db *DB) ExpireAll(ctx context.Context, id presence.UserID, now presence.Mi
 	return db.updateAll(ctx, id, expireAt(now))
 }
 
-func expireAt(now presence.Millis) func(presence.Share) presence.Share {
-	return func(was presence.Share) presence.Share {
+func expireAt(now presence.Millis) shareUpdate {
+	return func(_ context.Context, _ Tx, was presence.Share) (presence.Share, error) {
 		if was.Until == 0 || was.Until > now {
-			return was
+			return was, nil
 		}
-		return presence.NewShare(was.Then, 0, nil, was)
+		return presence.NewShare(was.Then, 0, nil, was), nil
 	}
 }
 
-func (db *DB) updateAll(ctx context.Context, id presence.UserID, update func(presence.Share) presence.Share) (u store.User, changed bool, err error) {
+func (db *DB) updateAll(ctx context.Context, id presence.UserID, update shareUpdate) (u store.User, changed bool, err error) {
 	read := Statement{selectUser + "id = ?", []any{int64(id)}, userFields(&u)}
 	var oldNodes bool
 	reads := []Statement{read, {Query: "SELECT " + db.dialect.OldNodes(), Into: []any{&oldNodes}}}
-	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: reads, do: func(_ context.Context, tx *loggedTx) error {
+	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: reads, do: func(ctx context.Context, tx *loggedTx) error {
 		if u.ID == 0 {
 			return store.ErrNotFound
 		}
-		all := update(u.All)
-		if changed = all != u.All; !changed {
-			return nil
+		all, err := update(ctx, tx, u.All)
+		if changed = all != u.All; err != nil || !changed {
+			return err
 		}
 		if oldNodes { // they read only the friendships
 			turn(tx, id, 0, u.All.Mode, all.Mode)

@@ -1,0 +1,154 @@
+package sqlstore_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// chooser is a user with a friend, an opt-in to strangers and a room. All choices are off.
+type chooser struct {
+	*cleanup
+	me, friend presence.UserID
+	room       presence.RoomID
+}
+
+// epoch is the time of all choices, to which commandAt adds seconds.
+var epoch = time.Now()
+
+func second(n int) presence.Millis {
+	return presence.Millis(epoch.UnixMilli()) + presence.Millis(n)*1000
+}
+
+func (c *cleanup) commandAt(n int, late bool) context.Context {
+	made := func() time.Time { return epoch.Add(time.Duration(n) * time.Second) }
+	return fence.New(time.Second, made).Command(c.t.Context(), func() bool { return late })
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func (c *cleanup) chooser() chooser {
+	ctx, n := c.t.Context(), c.count(`"user"`)
+	user := func(name string) presence.UserID {
+		u, _, err := c.db.Ensure(ctx, presence.PublicID(fmt.Sprint(name, n)), 1)
+		require.NoError(c.t, err)
+		return u.ID
+	}
+	u := chooser{c, user("me"), user("friend"), presence.RoomID(fmt.Sprint("room", n))}
+	require.NoError(c.t, errorOf(c.db.Do(ctx, store.Befriend, u.me, u.friend, 1)))
+	require.NoError(c.t, errorOf(c.db.SetMeeting(ctx, u.me, 9, nil)))
+	_, _, err := c.db.CreateRoom(ctx, store.NewRoom{ID: u.room, Owner: u.me, Open: true, Capacity: 2, Until: 9, Here: true}, 1)
+	require.NoError(c.t, err)
+	return u
+}
+
+// pick returns one of two values.
+func pick[T any](on bool, yes, no T) T { return map[bool]T{true: yes, false: no}[on] }
+
+var protections = map[string]struct {
+	holds string // selects a row while the user %d has made the choice
+	set   func(ctx context.Context, u chooser, on bool) error
+}{
+	"hide": {`"user" WHERE id = %d AND mode = 2`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.SetAll(ctx, u.me, pick(on, presence.None, presence.Exact), 0, nil))
+	}},
+	"hide from a friend": {`friendship WHERE "user" = %d AND mode = 2`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.SetShare(ctx, u.me, u.friend, pick(on, presence.None, presence.Exact), 0, nil))
+	}},
+	"block": {`blocked WHERE "user" = %d`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.Do(ctx, pick(on, store.Block, store.Unblock), u.me, u.friend, 1))
+	}},
+	"block a stranger": {`blocked WHERE "user" = %d`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.Do(ctx, pick(on, store.Shun, store.Greet), u.me, u.friend, 1))
+	}},
+	"remove": {`"user" u WHERE id = %d AND id NOT IN (SELECT friend FROM friendship)`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.Do(ctx, pick(on, store.Remove, store.Request), u.me, u.friend, 1))
+	}},
+	"strangers off": {`meeting WHERE "user" = %d AND until = 0`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.SetMeeting(ctx, u.me, pick[presence.Millis](on, 0, 9), nil))
+	}},
+	"position off": {`stay WHERE "user" = %d AND hidden = 1`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.HideIn(ctx, u.room, u.me, on, 1))
+	}},
+	"leave": {`"user" WHERE id = %d AND id NOT IN (SELECT "user" FROM stay)`, func(ctx context.Context, u chooser, on bool) error {
+		if on {
+			return errorOf(u.db.Leave(ctx, u.room, u.me, 1))
+		}
+		_, _, err := u.db.Join(ctx, u.room, u.me, nil, 1)
+		return err
+	}},
+	"sos": {`sos WHERE "user" = %d`, func(ctx context.Context, u chooser, on bool) error {
+		return errorOf(u.db.(store.Alerts).SetSOS(ctx, &presence.Observation{User: u.me, On: on}, store.AlertRules{Now: 1}))
+	}},
+}
+
+func TestLateChoice_IsDroppedOnlyForALaterOne(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		for name, p := range protections {
+			u := c.chooser()
+			holds := func() bool { return c.count(fmt.Sprintf(p.holds, u.me)) == 1 }
+			require.NoError(t, p.set(c.commandAt(2, false), u, false), name)
+			require.ErrorIs(t, p.set(c.commandAt(1, true), u, true), store.ErrUnavailable, name)
+			require.False(t, holds(), "%s: the later choice counts although it changed nothing", name)
+
+			require.NoError(t, p.set(c.commandAt(9, false), c.chooser(), false), name)
+			require.NoError(t, errorOf(c.db.SetAll(c.commandAt(9, false), u.friend, presence.Exact, 0, nil)))
+			require.NoError(t, p.set(c.commandAt(3, true), u, true), name)
+			require.True(t, holds(), name)
+			require.ErrorIs(t, p.set(c.commandAt(4, true), u, false), store.ErrUnavailable, name)
+			require.True(t, holds(), "%s: the opposite is fenced", name)
+		}
+	})
+}
+
+func TestLateChoice_OutlivesChoicesAboutOtherThings(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		u := c.chooser()
+		for _, name := range []string{"hide from a friend", "block", "strangers off", "leave", "sos"} {
+			require.NoError(t, protections[name].set(c.commandAt(2, false), u, false), name)
+		}
+		for _, name := range []string{"hide", "position off", "remove"} {
+			require.NoError(t, protections[name].set(c.commandAt(1, true), u, true), name)
+		}
+	})
+}
+
+func TestLateShare_NeverRevealsMore(t *testing.T) {
+	const exact, area, none = presence.Exact, presence.Area, presence.None
+	lasting := func(mode presence.Mode) presence.Share { return presence.Share{Mode: mode} }
+	timed := func(mode presence.Mode, until int, then presence.Mode) presence.Share {
+		return presence.Share{Mode: mode, Until: second(until), Then: then}
+	}
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		u := c.chooser()
+		for _, row := range []struct{ was, late, want presence.Share }{
+			{lasting(exact), lasting(area), lasting(area)},
+			{lasting(exact), timed(exact, 10, none), timed(exact, 10, none)},
+			{lasting(none), lasting(area), lasting(none)},
+			{lasting(none), timed(none, 10, exact), lasting(none)},
+			{lasting(area), timed(exact, 10, none), lasting(area)},
+			{lasting(area), timed(none, 10, exact), timed(none, 10, area)},
+			{timed(none, 10, exact), lasting(area), timed(none, 10, area)},
+			{timed(none, 20, exact), timed(none, 10, exact), timed(none, 20, exact)},
+			{timed(exact, 10, none), lasting(area), timed(area, 10, none)},
+			{timed(exact, 10, none), timed(none, 20, exact), lasting(none)},
+			{timed(area, 20, exact), timed(none, 10, exact), timed(none, 20, exact)},
+			{timed(area, 20, area), timed(none, 10, exact), timed(none, 10, area)},
+			{timed(none, -1, exact), timed(area, 10, exact), timed(area, 10, exact)},
+		} {
+			require.NoError(t, errorOf(c.db.SetAll(t.Context(), u.me, row.was.Mode, row.was.Until, &row.was.Then)))
+			_, refusal := c.db.SetAll(c.commandAt(0, true), u.me, row.late.Mode, row.late.Until, &row.late.Then)
+			is, err := c.db.UserByID(t.Context(), u.me)
+			require.NoError(t, err)
+			require.Equal(t, row.want, is.All, "%+v", row)
+			require.Equal(t, row.want == row.was, refusal != nil, "%+v: %v", row, refusal)
+		}
+	})
+}
