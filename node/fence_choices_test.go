@@ -18,7 +18,7 @@ import (
 // stall holds the accounts lock while it runs do, and then lets the waiting calls finish.
 func (tw *town) stall(do func()) {
 	release := make(chan struct{})
-	ctx := fence.New(time.Second, time.Now).Command(tw.t.Context(), func() bool {
+	ctx := fence.New(time.Second, time.Now).Command(tw.t.Context(), 0, func() bool {
 		<-release
 		return true
 	})

@@ -1,7 +1,10 @@
 package node
 
 import (
+	"bufio"
+	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -136,4 +139,33 @@ func TestFence_ASessionThatWasTakenOverWritesNothing(t *testing.T) {
 	eventually(t, func() bool { return tw.node.host.Users() == 2 })
 	require.NoError(t, tw.node.lastKnown.Flush(t.Context()))
 	require.Less(t, tw.lastKnownOf("ana", "ben"), latNorth(110))
+}
+
+func TestFence_OlderConnectionsMayRetransmitForAsLongAsThePause(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		pause := tw.pausable()
+		tw.start(defaultPause).befriend("ana", "ben")
+		old, show := tw.user("ana"), msg{"type": "share", "mode": "exact"}
+		conn, err := tw.dial(t.Context(), "tcp", strings.TrimPrefix(tw.as("ana", anyNode).url, "http://"))
+		require.NoError(t, err)
+		defer conn.Close()
+		tw.wait(time.Second)
+		tw.hideInStore("ana")
+
+		pause(4 * time.Second)
+		tw.wait(2 * time.Second)
+		require.Equal(t, "unavailable", old.request(show)["code"])
+		_, err = fmt.Fprintf(conn, "DELETE /v1/me HTTP/1.1\r\nHost: kith\r\nAuthorization: Bearer %s\r\n\r\n", tw.token("ana"))
+		require.NoError(t, err)
+		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		require.NoError(t, err)
+		require.NoError(t, resp.Body.Close())
+		require.Equal(t, 503, resp.StatusCode)
+		require.True(t, resp.Close, "the retry gets a new connection")
+		require.Equal(t, presence.None, tw.shareOf("ana"))
+		require.Equal(t, "ok", tw.user("ben").request(show)["type"], "a new connection is trusted")
+
+		tw.wait(3 * time.Second)
+		require.Equal(t, "ok", old.request(show)["type"])
+	})
 }

@@ -3,6 +3,7 @@ package fence
 import (
 	"context"
 	"errors"
+	"net"
 	"time"
 )
 
@@ -13,20 +14,36 @@ type commandKey struct{}
 
 type command struct {
 	fence     *Fence
+	opened    time.Time // its connection
 	read      time.Time
 	made      time.Time // see Made
 	abandoned func() bool
 }
 
-// Command returns the context of a client's command that was read just now. abandoned reports
-// whether the client has stopped waiting for the result.
-func (f *Fence) Command(ctx context.Context, abandoned func() bool) context.Context {
+type openedKey struct{}
+
+// ConnContext is an http.Server's ConnContext, for ConnAge.
+func ConnContext(ctx context.Context, _ net.Conn) context.Context {
+	return context.WithValue(ctx, openedKey{}, time.Now())
+}
+
+// ConnAge returns the age of the connection of a request, or 0 if its server lacks ConnContext.
+func ConnAge(ctx context.Context) time.Duration {
+	if opened, ok := ctx.Value(openedKey{}).(time.Time); ok {
+		return time.Since(opened)
+	}
+	return 0
+}
+
+// Command returns the context of a client's command that was read just now, from a connection of
+// this age. abandoned reports whether the client has stopped waiting for the result.
+func (f *Fence) Command(ctx context.Context, age time.Duration, abandoned func() bool) context.Context {
 	if f == nil {
 		return ctx
 	}
 	now := f.now()
-	c := &command{fence: f, read: now, made: now, abandoned: abandoned}
-	if s := f.load(); s != nil && (s.pause != 0 || between(s.tick, now) > f.limit || now.Before(s.trusted)) {
+	c := &command{fence: f, opened: now.Add(-age), read: now, made: now, abandoned: abandoned}
+	if s := f.load(); s != nil && (s.pause != 0 || between(s.tick, now) > f.limit || s.doubts(now, c.opened)) {
 		c.made = f.began(s, now)
 	}
 	return context.WithValue(ctx, commandKey{}, c)
@@ -61,7 +78,7 @@ func Exempt(ctx context.Context) context.Context { return context.WithValue(ctx,
 // Paused reports whether the command of ctx may have waited through a pause.
 func Paused(ctx context.Context) bool {
 	c, ok := ctx.Value(commandKey{}).(*command)
-	return ok && !c.fence.trusts(c.read)
+	return ok && !c.fence.trusts(c.read, c.opened)
 }
 
 // Check returns ErrStale if ctx belongs to a command that must not take effect any more. A

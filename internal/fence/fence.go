@@ -17,6 +17,8 @@ const (
 	LongPause = 5 * time.Second
 	// settle is how long the process has to read what the kernel has buffered.
 	settle = time.Second
+	// maxBackoff is the longest time between two retransmissions of TCP on Linux and Android.
+	maxBackoff = 2 * time.Minute
 )
 
 // state is replaced, never modified.
@@ -27,6 +29,11 @@ type state struct {
 	lapse   time.Time     // the start of the last long pause
 	trusted time.Time     // what is read before may have waited through a pause
 	began   time.Time     // when input stopped being trusted
+
+	// A paused machine receives nothing, and its peers double the time between retransmissions
+	// (RFC 6298, 5.5). Old input can therefore arrive for as long again as the pause lasted.
+	resumed time.Time // connections from before this time…
+	resent  time.Time // …are not trusted before this one
 }
 
 // Fence notices pauses of its process. A nil Fence never does.
@@ -89,7 +96,11 @@ func (f *Fence) recover(ctx context.Context, catchUp func(context.Context, time.
 	catchUp(ctx, before.pause)
 	f.update(func(s *state) {
 		if s.count == before.count { // otherwise it was paused again
-			s.pause, s.trusted = 0, f.now().Add(settle)
+			now := f.now()
+			if resent := now.Add(min(s.pause, maxBackoff)); resent.After(s.resent) {
+				s.resent = resent
+			}
+			s.pause, s.resumed, s.trusted = 0, now, now.Add(settle)
 		}
 	})
 }
@@ -132,12 +143,24 @@ func (f *Fence) Wait() {
 	}
 }
 
-// Trusted reports whether input that was read just now cannot have waited through a pause.
-func (f *Fence) Trusted() bool { return f == nil || f.trusts(f.now()) }
+// Trusted reports whether input that was read just now, from a connection of this age, cannot
+// have waited through a pause.
+func (f *Fence) Trusted(age time.Duration) bool {
+	if f == nil {
+		return true
+	}
+	now := f.now()
+	return f.trusts(now, now.Add(-age))
+}
 
-func (f *Fence) trusts(read time.Time) bool {
+func (f *Fence) trusts(read, opened time.Time) bool {
 	s := f.load()
-	return s == nil || !f.paused(s) && !read.Before(s.trusted)
+	return s == nil || !f.paused(s) && !s.doubts(read, opened)
+}
+
+// doubts reports whether input may stem from a pause from which the process has recovered.
+func (s *state) doubts(read, opened time.Time) bool {
+	return read.Before(s.trusted) || read.Before(s.resent) && !opened.After(s.resumed)
 }
 
 // began returns when input stopped being trusted. Pauses without trust between them count as one.

@@ -21,10 +21,10 @@ func TestFence_APauseDuringRecoveryRepeatsIt(t *testing.T) {
 			time.Sleep(time.Second)
 		})()
 		waiting := func() bool { return false }
-		before := f.Command(t.Context(), waiting)
+		before := f.Command(t.Context(), 0, waiting)
 		time.Sleep(time.Minute)
 		require.NoError(t, Check(before), "a slow command is not stale")
-		require.ErrorIs(t, Check(f.Command(t.Context(), func() bool { return true })), ErrStale)
+		require.ErrorIs(t, Check(f.Command(t.Context(), 0, func() bool { return true })), ErrStale)
 
 		skipped.Add(int64(2 * time.Second))
 		require.ErrorIs(t, Check(before), ErrStale, "before the pause is noticed")
@@ -33,10 +33,10 @@ func TestFence_APauseDuringRecoveryRepeatsIt(t *testing.T) {
 		require.EqualValues(t, 2, caughtUp.Load())
 		require.NotZero(t, f.Lapse())
 
-		buffered := f.Command(t.Context(), waiting)
+		buffered := f.Command(t.Context(), 0, waiting)
 		time.Sleep(settle)
 		require.ErrorIs(t, Check(before), ErrStale)
 		require.ErrorIs(t, Check(buffered), ErrStale)
-		require.NoError(t, Check(f.Command(t.Context(), waiting)))
+		require.NoError(t, Check(f.Command(t.Context(), 0, waiting)))
 	})
 }

@@ -63,10 +63,13 @@ func (e *Port) route(w http.ResponseWriter, r *http.Request) {
 	default:
 		ctx := r.Context()
 		if slots := e.Slots(r); slots != nil {
-			if ctx = e.Fence.Command(ctx, func() bool { return r.Context().Err() != nil }); fence.Paused(ctx) && (e.Protective == nil || !e.Protective(r)) {
-				r.Pattern = pattern
-				Paused().Write(w)
-				return
+			if ctx = e.Fence.Command(ctx, fence.ConnAge(ctx), func() bool { return r.Context().Err() != nil }); fence.Paused(ctx) {
+				w.Header().Set("Connection", "close") // a new connection is trusted sooner
+				if e.Protective == nil || !e.Protective(r) {
+					r.Pattern = pattern
+					Paused().Write(w)
+					return
+				}
 			}
 			select {
 			case slots <- struct{}{}:
@@ -323,6 +326,7 @@ func WriteBody(w http.ResponseWriter, status int, body any) {
 func NewServer(h http.Handler, log *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           h,
+		ConnContext:       fence.ConnContext,
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       90 * time.Second, // a CPU profile takes 30 s; bodies have shorter deadlines of their own
 		WriteTimeout:      AnswerWithin,

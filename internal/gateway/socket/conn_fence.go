@@ -24,11 +24,17 @@ func (h *Hub) CloseAfterPause() {
 	h.conns.each(func(c *Conn) { c.close(presence.Moved, pausedReason) })
 }
 
+// age may be up to a second too high. No socket is opened in the first second after a pause, so
+// that does not make a later one seem older than the pause.
+func (c *Conn) age() time.Duration { return c.sockets.hub.clock() - time.Duration(c.since)*time.Second }
+
+func (c *Conn) trusted() bool { return c.sockets.hub.cfg.Fence.Trusted(c.age()) }
+
 // command returns the context for a message that changes stored state.
 func (c *Conn) command() (context.Context, context.CancelFunc) {
 	hub, read := c.sockets.hub, time.Now()
 	age, closed := c.closedFor()
-	ctx := hub.cfg.Fence.Command(hub.ctx, func() bool { return closed || time.Since(read) > abandonAfter && !c.alive() })
+	ctx := hub.cfg.Fence.Command(hub.ctx, c.age(), func() bool { return closed || time.Since(read) > abandonAfter && !c.alive() })
 	if closed { // the client may have chosen again on its next connection
 		ctx = fence.Backdate(ctx, age)
 	}
@@ -85,7 +91,7 @@ func (c *Conn) messageAfterClose(b []byte) {
 func (c *Conn) refuseStale(f *wire.Frame) (refused bool) {
 	switch f.Type {
 	case wire.Connect, wire.Friend, wire.Share, wire.Room, wire.SOS, wire.Strangers:
-		refused = !protective(f) && !c.sockets.hub.cfg.Fence.Trusted()
+		refused = !protective(f) && !c.trusted()
 	}
 	switch {
 	case refused && c.attached:

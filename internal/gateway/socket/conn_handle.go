@@ -22,7 +22,7 @@ var decoded = sync.Pool{New: func() any { return new(wire.Frame) }}
 // message deals with one message of the client.
 func (c *Conn) message(b []byte) {
 	if up := c.upstream.Load(); up != nil {
-		if c.mayBlock(); !c.sockets.hub.cfg.Fence.Trusted() { // the home cannot know how long b has waited
+		if c.mayBlock(); !c.trusted() { // the home cannot know how long b has waited
 			c.close(presence.Moved, pausedReason)
 			return
 		}

@@ -102,7 +102,7 @@ func (s *Sockets) mayConnect(r *http.Request) (reason string, _ *edge.Problem) {
 	switch {
 	case s.hub.draining.Load():
 		return "not_ready", comeBack("this node is draining; try again")
-	case !s.hub.cfg.Fence.Trusted():
+	case !s.hub.cfg.Fence.Trusted(0):
 		return "not_ready", comeBack("this node was paused; try again")
 	case notReady != "" && notReady != ports.Fenced && notReady != ports.StoreFull:
 		return "not_ready", comeBack("this node is not ready (" + notReady + "); try again")

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -49,7 +50,7 @@ func New(links *cluster.Streams, members *cluster.Members, log *slog.Logger) *Ne
 	}
 	n.server = &http.Server{
 		Handler: n.Mux, IdleTimeout: 2 * time.Minute, ReadHeaderTimeout: 2 * time.Minute, // the dialer closes unused connections first
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelWarn),
+		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelWarn), ConnContext: fence.ConnContext,
 	}
 	return n
 }

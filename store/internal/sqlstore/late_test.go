@@ -29,7 +29,7 @@ func second(n int) presence.Millis {
 
 func (c *cleanup) commandAt(n int, late bool) context.Context {
 	made := func() time.Time { return epoch.Add(time.Duration(n) * time.Second) }
-	return fence.New(time.Second, made).Command(c.t.Context(), func() bool { return late })
+	return fence.New(time.Second, made).Command(c.t.Context(), 0, func() bool { return late })
 }
 
 func errorOf[T any](_ T, err error) error { return err }
