@@ -21,6 +21,13 @@ func checkHandshake(h http.Header) *edge.Problem {
 		return nil // the upgrader refuses it
 	}
 	h.Set("Connection", strings.Join(h["Connection"], ", "))
+	// The upgrader refuses an empty list. mayConnect has refused one without our subprotocol.
+	const protocols = "Sec-WebSocket-Protocol"
+	if strings.Trim(strings.Join(h.Values(protocols), ""), ", \t") == "" {
+		h.Del(protocols)
+	} else {
+		h.Set(protocols, Subprotocol)
+	}
 	const field = "Sec-WebSocket-Key"
 	if key, err := base64.StdEncoding.DecodeString(strings.Join(h.Values(field), ",")); err != nil || len(key) != 16 {
 		p := edge.NewProblem(http.StatusBadRequest, wire.BadField, "send one %s header with 16 random bytes in base64", field)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,6 +35,10 @@ func TestHandshake_FollowsRFC6455(t *testing.T) {
 		"a key of 18 bytes":                     {upgrade + connection + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAAAA\r\n", 400},
 		"two keys":                              {upgrade + connection + key + key, 400},
 		"no key":                                {upgrade + connection, 400},
+		"an empty list of subprotocols":         {upgrade + connection + key + "Sec-WebSocket-Protocol:\r\n", 101},
+		"only empty subprotocols":               {upgrade + connection + key + "Sec-WebSocket-Protocol: , ,\r\n", 101},
+		"ours after an empty line":              {upgrade + connection + key + "Sec-WebSocket-Protocol:\r\nSec-WebSocket-Protocol: " + Subprotocol + "\r\n", 101},
+		"an empty list of extensions":           {upgrade + connection + key + "Sec-WebSocket-Extensions:\r\n", 101},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nc, err := net.Dial("tcp", s.address())
@@ -45,6 +50,7 @@ func TestHandshake_FollowsRFC6455(t *testing.T) {
 			answer, err := http.ReadResponse(bufio.NewReader(nc), nil)
 			require.NoError(t, err)
 			require.Equal(t, row.want, answer.StatusCode)
+			require.Equal(t, strings.Contains(row.headers, Subprotocol), answer.Header.Get("Sec-WebSocket-Protocol") == Subprotocol)
 		})
 	}
 }
