@@ -59,7 +59,10 @@ func encodePayload(m *store.PushMessage) []byte {
 
 // send makes one request. The push service may keep the message for ttl.
 func (s *sender) send(ctx context.Context, m *store.PushMessage, ttl time.Duration) (r result, retryAfter time.Duration) {
-	if _, err := checkEndpoint(m.To.Endpoint, s.cfg.Private); err != nil { // push.private was set when it subscribed
+	switch _, err := checkEndpoint(m.To.Endpoint, s.cfg.Private); {
+	case errors.Is(err, errNoService): // earlier releases accept it
+		return gone, 0
+	case err != nil: // push.private was set when it subscribed
 		return s.failed(ctx, m.To.Service, webhook.ErrPrivate), 0
 	}
 	to := &webpush.Subscription{Endpoint: m.To.Endpoint, Keys: webpush.Keys{P256dh: m.To.P256DH, Auth: m.To.Auth}}

@@ -28,6 +28,10 @@ const (
 	authLength  = 16   // bytes; RFC 8291, section 3.2
 )
 
+// errNoService refuses an endpoint under .invalid, which never resolves (RFC 6761, 6.4). Edge on
+// Android issues such endpoints.
+var errNoService = fmt.Errorf("%w: this browser has no working push service; turn notifications on in another browser", ports.ErrPushEndpoint)
+
 // Config configures a Service.
 type Config struct {
 	PrivateKey string // push is off unless PublicKey accepts it
@@ -123,6 +127,9 @@ func checkEndpoint(endpoint string, private bool) (host string, err error) {
 		return "", fmt.Errorf("%w: it %w", ports.ErrPushEndpoint, err)
 	}
 	u, _ := url.Parse(endpoint) // CheckURL has parsed it
+	if strings.HasSuffix(strings.TrimSuffix(strings.ToLower(u.Hostname()), "."), ".invalid") {
+		return "", errNoService
+	}
 	return strings.ToLower(u.Host), nil
 }
 

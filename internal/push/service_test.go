@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 func TestSubscribe(t *testing.T) {
@@ -72,3 +73,28 @@ func TestP4_LoopbackGetsNoConnection(t *testing.T) {
 	}
 	require.Zero(t, connections.Load())
 }
+
+func TestEndpointsUnderInvalidAreRefusedAndDeleted(t *testing.T) {
+	f := newFixture(t)
+	ctx, sub := t.Context(), f.remote.NewBrowser().Subscription
+	f.restart(func(c *Config) { c.Transport = noNetwork{} })
+	for _, host := range []string{"Permanently-Removed.INVALID.", "a.invalid:8443", "permanently-removed.invalid"} {
+		sub.Endpoint = "https://" + host + "/fcm/send/a"
+		_, err := f.Subscribe(ctx, f.ann, sub)
+		require.ErrorIs(t, err, ports.ErrPushEndpoint)
+		require.ErrorContains(t, err, "another browser")
+	}
+
+	stored := store.PushSubscription{PushSubscription: sub, ID: "old", User: f.ann, Service: "permanently-removed.invalid"}
+	require.NoError(t, f.db.AddPushSubscription(ctx, stored, f.now()))
+	recipients, err := f.db.SOSRecipients(ctx, f.bob, f.now())
+	require.NoError(t, err)
+	require.Equal(t, []store.SOSRecipient{{User: f.ann}}, recipients)
+	f.enqueue(f.ann, sos(1))
+	f.await(gone, 1)
+	require.Zero(t, f.number("SELECT count(*) FROM push_subscription"))
+}
+
+type noNetwork struct{}
+
+func (noNetwork) RoundTrip(*http.Request) (*http.Response, error) { return nil, net.ErrClosed }

@@ -40,7 +40,11 @@ export async function subscribe(live) {
   const subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key }).catch((error) => {
     throw new Error(`The browser could not subscribe to its push service: ${error.message}`);
   });
-  const { id } = await (await live.call("PUT", "me/push", { body: subscription.toJSON() })).json();
+  const stored = await live.call("PUT", "me/push", { body: subscription.toJSON() }).catch(async (error) => {
+    if (error.status === 400) await forgetPush(user); // the server can never use it
+    throw error;
+  });
+  const { id } = await stored.json();
   save(entry, { user, key, id });
   await changeState({ key, token: live.me.kept ? live.me.token : "" }); // the worker renews it while the page is closed
 }

@@ -28,7 +28,8 @@ const globals = {
   },
 };
 for (const [name, value] of Object.entries(globals)) Object.defineProperty(globalThis, name, { value });
-const { resumePush, subscribe, unsubscribe } = await import("../src/push.js");
+const { APIError } = await import("../src/api.js");
+const { isSubscribed, resumePush, subscribe, unsubscribe } = await import("../src/push.js");
 await import("../src/sw.js");
 
 /** @param {string} user @param {string} key the server's @returns {any} */
@@ -48,6 +49,17 @@ test("a subscription is renewed for its own user and key, and otherwise cancelle
 test("signing out cancels the subscription even if the server is down", async () => {
   await effects(subscribe(live("alice", "key")));
   assert.deepEqual(await effects(unsubscribe({ ...live("alice", "key"), call: () => Promise.reject(new Error("down")) })), ["unsubscribe"]);
+});
+
+test("notifications are off once the server refuses the subscription, but not while it is down", async () => {
+  await effects(subscribe(live("alice", "key")));
+  for (const status of [503, 400]) {
+    const working = live("alice", "key");
+    const call = (/** @type {string} */ method) => (method === "PUT" ? Promise.reject(new APIError(status, "advice")) : working.call());
+    await assert.rejects(resumePush({ ...working, call }), /advice/);
+    assert.equal(isSubscribed("alice"), status === 503);
+  }
+  assert.deepEqual(log.splice(0), ["subscribe", "subscribe", "unsubscribe"]);
 });
 
 test("the subscription of an application above the path prefix is left alone", async (t) => {

@@ -10,7 +10,8 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// SOSRecipients implements store.SOSCalls.
+// SOSRecipients implements store.SOSCalls. Earlier releases store subscriptions under .invalid,
+// which reach nobody, and last until their first message.
 func (db *DB) SOSRecipients(ctx context.Context, user presence.UserID, now presence.Millis) (all []store.SOSRecipient, err error) {
 	type row struct {
 		store.SOSRecipient
@@ -21,7 +22,8 @@ func (db *DB) SOSRecipients(ctx context.Context, user presence.UserID, now prese
 			&r.User, &r.Subscribed, &r.all.Mode, &r.all.Until, &r.all.Then, &r.mine.Mode, &r.mine.Until, &r.mine.Then,
 			&r.withAll.Mode, &r.withAll.Until, &r.withAll.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
 		}
-	}, `SELECT u.id, EXISTS (SELECT 1 FROM push_subscription WHERE user = u.id), me.mode, me.until, me.then_mode, f.mode, f.until, f.then_mode,
+	}, `SELECT u.id, EXISTS (SELECT 1 FROM push_subscription WHERE user = u.id AND service || ':' NOT LIKE '%.invalid:%'),
+			me.mode, me.until, me.then_mode, f.mode, f.until, f.then_mode,
 			u.mode, u.until, u.then_mode, f.their_mode, f.their_until, f.their_then
 		FROM user me JOIN friendship f ON f.user = me.id JOIN user u ON u.id = f.friend WHERE me.id = ? AND u.suspended = 0`, int64(user))
 	for _, r := range rows {
