@@ -161,3 +161,40 @@ func TestFriendshipWebhooks_ReportTheChangesOfUsers(t *testing.T) {
 		require.False(t, slices.ContainsFunc(plain.all, func(e wire.Event) bool { return !strings.HasPrefix(e.Type, "friend.") }), "a webhook without events got a new type")
 	})
 }
+
+func TestReplaceFriends_AnOutdatedIfMatchChangesNothing(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("alice", "bob", "carol")
+		const path = "/v1/users/alice/friends"
+		operator := tw.holder(nodetest.Key, anyNode)
+		read := func() (tag, list string) {
+			resp, list := operator.do(http.MethodGet, path, nil)
+			return resp.Header.Get("ETag"), list
+		}
+		put := func(body string, ifMatch ...string) int {
+			r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, operator.url+path, strings.NewReader(body))
+			require.NoError(t, err)
+			r.Header = http.Header{"Authorization": {"Bearer " + operator.token}, "If-Match": ifMatch}
+			resp, err := operator.http.Do(r)
+			require.NoError(t, err)
+			require.NoError(t, resp.Body.Close())
+			return resp.StatusCode
+		}
+		const both = `{"friends":["bob","carol"]}`
+		old, _ := read()
+		require.Equal(t, "ok", tw.user("bob").friend("remove", "alice")["type"])
+		require.Equal(t, 412, put(both, old))
+		current, list := read()
+		require.NotContains(t, list, "bob")
+		require.Regexp(t, `^"[0-9a-f]+"$`, current)
+		for _, other := range []string{"", "W/" + current, strings.Trim(current, `"`)} {
+			require.Equal(t, 412, put(both, other), other)
+		}
+
+		require.Equal(t, 200, put(both, old, `"other", `+current))
+		require.Equal(t, 412, put(`{"friends":[]}`, current))
+		require.Equal(t, 200, put(`{"friends":[]}`, "*"))
+		empty, _ := read()
+		require.Equal(t, 200, put(both, empty))
+	})
+}

@@ -2,13 +2,16 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
 )
 
 // FriendBody is one friend of a user, as the operator sees it.
@@ -43,6 +46,11 @@ type ReplacedBody struct {
 	Skipped []presence.PublicID `json:"skipped" doc:"Entries that did not become friends: the user does not exist or has 5,000 friends, or one of the two blocks the other"`
 }
 
+type friendsOutput struct {
+	ETag string `header:"ETag" doc:"For If-Match when the list is replaced. It changes with the friends and their shares"`
+	Body FriendsBody
+}
+
 type replaceFriendsInput struct {
 	A    string `path:"a" example:"ann" doc:"A user's id"`
 	Body FriendListBody
@@ -50,7 +58,11 @@ type replaceFriendsInput struct {
 
 func (p *publicAPI) registerFriends() {
 	op := p.operatorCall("replace-friends", http.MethodPut, "/v1/users/{a}/friends", "Replace a user's friends, in one transaction")
-	op.Middlewares = append(op.Middlewares, jsonBody)
+	op.Middlewares = append(op.Middlewares, jsonBody, ifFriendsMatch)
+	op.Parameters = append(op.Parameters, &huma.Param{
+		Name: "If-Match", In: "header", Schema: &huma.Schema{Type: huma.TypeString},
+		Description: "The ETag of the list that was read. If the list has changed since, the answer is 412 and nothing changes",
+	})
 	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(1<<20), bodyWithin // 5,000 ids of 128 characters take 655 kB
 	huma.Register(p.api, op, p.replaceFriends)
 	huma.Register(p.api, p.operatorCall("make-friends", http.MethodPut, "/v1/users/{a}/friends/{b}", "Make two users friends"),
@@ -78,7 +90,7 @@ func (p *publicAPI) setFriends(ctx context.Context, in *pairInput, friends bool)
 	return nil
 }
 
-func (p *publicAPI) friends(ctx context.Context, in *friendsInput) (*struct{ Body FriendsBody }, error) {
+func (p *publicAPI) friends(ctx context.Context, in *friendsInput) (*friendsOutput, error) {
 	a, err := p.existingUser(ctx, "a", in.A)
 	if err != nil {
 		return nil, err
@@ -87,10 +99,13 @@ func (p *publicAPI) friends(ctx context.Context, in *friendsInput) (*struct{ Bod
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	out := &struct{ Body FriendsBody }{FriendsBody{Friends: make([]FriendBody, 0, len(list))}}
+	out := &friendsOutput{Body: FriendsBody{Friends: make([]FriendBody, 0, len(list))}}
+	shares := make(map[presence.PublicID]presence.Share, len(list))
 	for _, f := range list {
 		out.Body.Friends = append(out.Body.Friends, FriendBody{User: f.User, Share: shareBody(f.Share)})
+		shares[f.User] = f.Share
 	}
+	out.ETag = friendsETag(shares)
 	return out, nil
 }
 
@@ -116,6 +131,9 @@ func (p *publicAPI) replaceFriends(ctx context.Context, in *replaceFriendsInput)
 		return nil, edge.Unavailable("this server cannot replace friend lists; change each friendship separately")
 	}
 	r, err := p.ports.FriendLists.ReplaceFriends(ctx, user, friends)
+	if errors.Is(err, fence.ErrOutdated) {
+		return nil, edge.NewProblem(http.StatusPreconditionFailed, wire.Conflict, "If-Match is not the current ETag of the friend list; read the list again, and send its ETag with the quotes")
+	}
 	if err != nil {
 		return nil, p.fail(err)
 	}

@@ -6,11 +6,12 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// ReplaceFriends implements store.FriendSync.
+// ReplaceFriends implements store.FriendSync. It passes the current friendships, by public id, to fence.Verify.
 func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friends []presence.PublicID) (store.Replacement, error) {
 	if len(friends) > store.MaxFriends {
 		return store.Replacement{}, store.ErrTooMany
@@ -19,13 +20,14 @@ func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friend
 		return store.Replacement{}, store.ErrSelf
 	}
 	var r replacer
+	caller := ctx
 	err := db.logged(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx *loggedTx) error {
 		u, err := byPublic(ctx, tx, user)
 		if err != nil {
 			return err
 		}
 		r = replacer{ctx: ctx, tx: tx, user: u.Ref()}
-		return r.replace(friends)
+		return r.replace(caller, friends)
 	})
 	if err != nil {
 		return store.Replacement{}, err
@@ -42,12 +44,15 @@ type replacer struct {
 	user store.UserRef
 }
 
-func (r *replacer) replace(friends []presence.PublicID) (err error) {
+func (r *replacer) replace(caller context.Context, friends []presence.PublicID) (err error) {
 	if r.tx.rev, err = lastRev(r.ctx, r.tx); err != nil {
 		return err
 	}
 	surplus, err := r.current()
 	if err != nil {
+		return err
+	}
+	if err := fence.Verify(caller, surplus); err != nil {
 		return err
 	}
 	var missing []presence.PublicID
