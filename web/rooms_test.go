@@ -50,6 +50,22 @@ func TestARoomWithAGuestByLink(t *testing.T) {
 	alice.until("still knows who wrote", `document.querySelector("#room-said li p")?.textContent === "Sam hello"`)
 }
 
+func TestRoom_AnAccountJoinsByALinkWithoutTheRoomsID(t *testing.T) {
+	n := serve(t)
+	n.befriend("alice", "bob")
+	n.call(http.MethodPut, "/v1/rooms/trip", apiKey, map[string]string{"name": "Weekend", "owner": "bob"})
+	var invite struct{ URL string }
+	require.NoError(t, json.Unmarshal(n.call(http.MethodPost, "/v1/rooms/trip/invites", apiKey, map[string]int{"uses": 1}), &invite))
+	require.NotContains(t, invite.URL, "trip")
+
+	alice := openBrowser(t, n.url).signIn(n.url, "alice", phone)
+	alice.is("alice")
+	alice.run(chromedp.Navigate(invite.URL))
+	alice.click("#join-invited")
+	alice.has("#room-name", "Weekend")
+	alice.until("has used the invite", `!document.querySelector("#join-invited")`)
+}
+
 func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	n := serve(t)
 	n.call(http.MethodPut, "/v1/users/alice", apiKey, map[string]string{"name": "Alice", "color": "#aa3366"})
