@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +16,7 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write docs/commands.md anew")
 
 const commandsIntro = "# Commands\n\n" +
-	"This page is generated from `kith COMMAND --help`, which adds further notes and examples. The exit code is 0 for success,\n" +
+	"This page is generated from `kith COMMAND --help`, which adds notes and more examples. The exit code is 0 for success,\n" +
 	"1 for a failure, and 2 for an invalid command line or configuration. [Common flags](#common-flags) are described at the end.\n" +
 	"The commands `invite`, `user`, `device` and `export` call a running node with the first of `auth.api_keys`.\n"
 
@@ -33,7 +34,7 @@ func TestManual_DescribesEveryCommand(t *testing.T) {
 	require.Equal(t, page, string(stored), "run make golden")
 }
 
-// commandsPage has the first paragraph of each help text; the manual's other pages cover the rest.
+// commandsPage omits the notes of the help texts, whose topics have pages of their own.
 func commandsPage(leaves []*kong.Node) string {
 	uses := map[string]int{}
 	for _, command := range leaves {
@@ -66,8 +67,8 @@ func commandsPage(leaves []*kong.Node) string {
 			}
 		}
 		text := command.Help
-		if first, _, _ := strings.Cut(command.Detail, "\n\n"); !strings.HasPrefix(first, "Example") {
-			text += "\n" + first
+		if example := firstExample.FindStringSubmatch(command.Detail); example != nil && example[1] != command.FullPath() {
+			text += " Example: `" + example[1] + "`"
 		}
 		if items.Len() > 0 {
 			text += "\n\n" + strings.TrimSuffix(items.String(), "\n")
@@ -76,6 +77,8 @@ func commandsPage(leaves []*kong.Node) string {
 	}
 	return commandsIntro + page.String() + "\n## Common flags\n\n" + strings.Join(common, "")
 }
+
+var firstExample = regexp.MustCompile(`(?m)^  (kith .*?)(?: --config kith.yaml)?$`)
 
 // keyFlags stands for the flags that are named after configuration keys.
 const keyFlags = " [--SECTION.KEY]"

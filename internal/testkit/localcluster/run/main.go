@@ -70,7 +70,7 @@ func run(ctx context.Context, binary string) error {
 	if opt.Archive {
 		fmt.Printf("  archive  SeaweedFS; for kith history compact: export %s\n", strings.Join(servers.S3Variables(c.S3URL), " "))
 	} else {
-		fmt.Println("  archive  none, because SeaweedFS is not installed; make test installs it")
+		fmt.Println("  archive  none, because SeaweedFS is not installed; make test-integration installs it")
 	}
 	fmt.Printf("\nA node restarts %v after it exits. Ctrl-C stops everything and deletes the data.\n", restartAfter)
 	return supervise(ctx, c)
