@@ -46,7 +46,7 @@ func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
 		slices.Concat(raceFlags, in("web", "store/postgres")),
 	}, options{tier: integration, race: true}.runs(packages))
 	require.Equal(t, [][]string{in("node", "web", "store/postgres", "actors/user", "account")}, options{tier: unit}.runs(packages))
-	for _, dir := range slices.Concat(longest, sequential) {
+	for _, dir := range slices.Concat(early, longest, sequential) {
 		require.DirExists(t, "../../../"+dir)
 	}
 }

@@ -10,12 +10,14 @@ import (
 
 const module = "github.com/kith-nearby/kith/"
 
-// longest are the packages whose integration tests run last, in an order that leaves none to run alone.
+// longest are the packages whose integration tests keep browsers, PostgreSQL or other processes busy,
+// in an order that leaves none to run alone.
 var longest = []string{
-	"web", "store/postgres", "cmd/internal/cli", "cmd/node/e2e", "redisbridge", "sdk/js", "sdk/scenarios", "store/sqlite", "sdk/dart",
-	"internal/testkit/localcluster", "internal/gateway/socket", "internal/feed/publisher", "node/internal/jobs", "cluster",
-	"store/internal/sqlstore", "actors/host", "webhook", "sdk/go/kith", "sim",
+	"web", "store/postgres", "cmd/internal/cli", "cmd/node/e2e", "sdk/js", "sdk/scenarios", "sdk/dart", "internal/testkit/localcluster",
 }
+
+// early are the packages that start first, because their tests take long or mostly wait.
+var early = []string{"node", "redisbridge", "store/sqlite", "internal/gateway/socket", "cluster", "webhook", "actors/host"}
 
 // sequential are the packages whose tests compute on one goroutine. They run without the race
 // detector, which would find nothing and take five times as long.
@@ -54,7 +56,7 @@ func allPackages(ctx context.Context) ([]string, error) {
 // The integration tests of node run beside one small package at a time. Its clusters live in one
 // process, which beside browsers and PostgreSQL's backends can get less CPU than they use when idle.
 func (o options) runs(packages []string) (runs [][]string) {
-	ordered := slices.Concat([]string{"node"}, longest, sequential, packages)
+	ordered := slices.Concat(early, longest, sequential, packages)
 	var plain, small, rest []string
 	for i, dir := range ordered {
 		switch {
