@@ -15,7 +15,7 @@ export interface FixInput {
   heading?: number | null;
   /** 0 to 1. */
   battery?: number | null;
-  /** Unix milliseconds by the device's clock, which the client corrects; absent = now. */
+  /** Unix milliseconds by the device's clock, which the client corrects, or satellite time; absent = now. */
   ts?: number;
   /** A program made this position up. */
   mock?: boolean;
@@ -35,6 +35,8 @@ export interface Fix {
   mock?: true;
   /** Only where it is stored: it was never sent, and ts is by the device's clock. */
   uncorrected?: true;
+  /** Only with `uncorrected`: when it was reported, by the device's clock. Its ts may then be satellite time. */
+  called?: number;
 }
 
 /** A friend who is near. */
@@ -109,7 +111,7 @@ export interface View<Item = Near, Left = Gone> extends Iterable<[string, Item]>
 /** How a user shares, with everyone or with one friend. Both hold, and the less revealing wins. */
 export interface Share {
   mode: "exact" | "area" | "none";
-  /** Unix milliseconds; absent = it does not end. */
+  /** Unix milliseconds: by the server's clock when read, by the device's in a call; absent = it does not end. */
   until?: number;
   /** The mode from then on. Of none without an end: what was shared before it, absent = exact. */
   then?: "exact" | "area" | "none";
@@ -332,7 +334,28 @@ export interface Connected {
   token?: string;
 }
 
+/** A protective choice that the server has not answered. */
+export interface Choice {
+  readonly key: string;
+  /** The socket message, without `id`, `key` and `age_ms`. */
+  readonly message: { readonly type: "share" | "friend" | "strangers" | "sos" | "room"; readonly [field: string]: unknown };
+  /** When it was made, in Unix milliseconds by the device's clock. */
+  readonly made: number;
+}
+
+/** A choice that no longer waits. */
+export interface ChoiceEvent extends Choice {
+  readonly state: "confirmed" | "refused" | "cancelled";
+  /** Why it was refused. */
+  readonly error?: KithError;
+  /** Of a confirmed choice. The answer to an SOS counts the friends who are told. */
+  readonly answer?: { friends?: number; reachable?: number };
+}
+
 export interface Events {
+  /** The new `client.choices`. */
+  choices: readonly Choice[];
+  choice: ChoiceEvent;
   state: StateChange;
   connected: Connected;
   me: Me;
@@ -360,8 +383,8 @@ export class KithError extends Error {
   constructor(code: string, message: string, more?: { field?: string; temporary?: boolean; seq?: number });
   /**
    * A code of the server, or of this side: "not_connected", "timeout", "too_many"
-   * (requests), "token" (the function gave none), "storage" (given up; fixes are
-   * kept in memory only), "people" (not read; tried again).
+   * (requests or choices), "cancelled" (a waiting SOS), "token" (the function gave none),
+   * "storage" (failed; tried again), "people" (not read; tried again).
    */
   code: string;
   field?: string;
@@ -369,16 +392,31 @@ export class KithError extends Error {
   temporary: boolean;
   /** Of the fix that was refused. */
   seq?: number;
+  /** The call failed, but its choice is in `client.choices` and will be sent. */
+  waiting?: true;
 }
 
-/** Where unacknowledged fixes are kept over restarts. */
+/** A JSON object that a storage keeps unchanged under its key. */
+export interface StoredChoice {
+  key: string;
+  [field: string]: unknown;
+}
+
+/**
+ * Where unacknowledged fixes and waiting choices are kept over restarts, separately for each user and device.
+ * A save changes only the items that it names. Without the methods for choices, these are kept in memory.
+ * With them, the user "" holds what was reported before a token was available.
+ */
 export interface FixStorage {
   load(user: string, device: string): Promise<{ fixes: Fix[]; seq: number }>;
   save(user: string, device: string, change: { put: Fix[]; remove: number[]; seq: number }): Promise<void>;
+  /** In any order. */
+  loadChoices?(user: string, device: string): Promise<StoredChoice[]>;
+  saveChoices?(user: string, device: string, change: { put: StoredChoice[]; remove: string[] }): Promise<void>;
 }
 
 /** A storage in IndexedDB, in the database of that name. */
-export function indexedDBStorage(name?: string, indexedDB?: Global<"indexedDB", object>): FixStorage;
+export function indexedDBStorage(name?: string, indexedDB?: Global<"indexedDB", object>): Required<FixStorage>;
 
 export interface Clock {
   /** Unix milliseconds. */
@@ -408,6 +446,8 @@ export interface Options {
   url: string | { readonly href: string; toString(): string };
   /** Called for each connection, and before a token ends. With `refused`, the previous one has expired: bypass any cache. */
   token: (why?: { refused: true }) => string | Invite | Promise<string | Invite>;
+  /** The user whom the tokens are for. It tells whose fixes and choices these are while no token is available. */
+  user?: string;
   /** 1 to 64 characters; absent = a random name, which a browser keeps for all its tabs; elsewhere "default" if there is a storage. */
   device?: string;
   /** Metres; absent = the server's. */
@@ -442,6 +482,31 @@ export interface Options {
   times?: Partial<Times>;
 }
 
+export interface UploadOptions extends Pick<Options, "url" | "token" | "user" | "buffer" | "fetch" | "clock"> {
+  /** The same as the client's. */
+  device: string;
+  /** It must have the methods for choices. Absent = IndexedDB. */
+  storage?: FixStorage;
+  /** New fixes, oldest first. */
+  fixes?: readonly FixInput[];
+  /** Absent = 20 000. */
+  timeout_ms?: number;
+}
+
+export interface UploadResult {
+  sent: { choices: ChoiceEvent[]; fixes: number };
+  refused: { choices: ChoiceEvent[]; fixes: number };
+  waiting: { choices: Choice[]; fixes: number };
+  /** Why something still waits, or could not be stored. */
+  error?: KithError;
+}
+
+/**
+ * Stores new fixes, and sends the stored choices and then the stored fixes over HTTP. It also resolves
+ * without a network, and can run while a client with the same storage and device is connected.
+ */
+export function upload(options: UploadOptions): Promise<UploadResult>;
+
 /** One device of one user: one connection, which comes back by itself. */
 export class KithClient {
   constructor(options: Options);
@@ -457,6 +522,8 @@ export class KithClient {
   readonly strangers: Strangers;
   /** The SOS calls that are on, by user, including the user's own. Replaced on each change. */
   readonly sosCalls: ReadonlyMap<string, SOS>;
+  /** The protective choices that wait for the server, oldest first. Replaced on each change. */
+  readonly choices: readonly Choice[];
   /** The user, once known. */
   readonly user: string | undefined;
   /** How many fixes are not acknowledged. */
@@ -469,6 +536,13 @@ export class KithClient {
   start(): void;
   /** Ends the connection. Resolves once what is unacknowledged is stored. */
   close(): Promise<void>;
+  /**
+   * Ends the client for good, and deletes its stored fixes and choices. A connected client first tries for 10 s to send
+   * its choices. Resolves with the unsent choices and the number of discarded fixes.
+   */
+  signOut(): Promise<{ choices: Choice[]; fixes: number }>;
+  /** The server's clock in Unix milliseconds; before the first connection, the device's. */
+  serverTime(): number;
   /** Queues one position report and returns its seq. Throws if lat or lng is not a finite number. */
   fix(fix: FixInput): number;
   /** Says that the device has not moved, as the client does by itself. Without a connection it says nothing later. */
