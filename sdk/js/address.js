@@ -11,10 +11,15 @@ export function socketURL(given) {
   return `ws${host.toLowerCase()}${(path || "/").replace(/\/$/, "/v1/ws")}${query}`;
 }
 
+/** Where the same node answers a path below /v1. */
+export function apiURL(socket, below) {
+  const [, host, path] = PARTS.exec(socket);
+  return `http${host}${path.replace(/ws$/, "")}${below}`;
+}
+
 /** Where the same node answers /v1/me, or a path below it. */
 export function meURL(socket, below = [], cursor = undefined) {
-  const [, host, path] = PARTS.exec(socket);
-  const url = [`http${host}${path.replace(/ws$/, "me")}`, ...below.map(encodeURIComponent)].join("/");
+  const url = apiURL(socket, ["me", ...below.map(encodeURIComponent)].join("/"));
   return cursor === undefined ? url : `${url}?cursor=${encodeURIComponent(cursor)}`;
 }
 

@@ -1,25 +1,25 @@
 // The fixes that the server has not acknowledged.
 
-import { takenAt } from "./clock.js";
+import { givenTime } from "./clock.js";
 
 const MEASUREMENTS = ["acc", "alt", "speed", "heading", "battery"];
 const MOST_IN_FRAME = 1000;
 const ENVELOPE = 64; // bytes around the fixes of a frame
 
 /**
- * A fix as it is sent. Browsers say "not known" as null, some as NaN: what is no
+ * A fix before its time is corrected. Browsers say "not known" as null, some as NaN: what is no
  * finite number is left out. A position must be one.
  */
 export function fixOf(given, seq, now) {
   const { lat, lng } = given;
   if (![lat, lng].every(Number.isFinite)) throw new TypeError("lat and lng must be finite numbers");
-  const fix = { seq, lat, lng, ts: takenAt(given.ts, now) };
+  const ts = givenTime(given.ts, now);
+  const fix = { seq, lat, lng, ts: ts ?? Math.trunc(now), uncorrected: true };
+  if (ts !== undefined) fix.called = Math.trunc(now);
   for (const name of MEASUREMENTS) if (Number.isFinite(given[name])) fix[name] = given[name];
   if (given.mock) fix.mock = true;
   return fix;
 }
-
-const wellFormed = (fix) => [fix?.seq, fix?.ts, fix?.lat, fix?.lng].every(Number.isFinite);
 
 /**
  * Keeps fixes in rising seq until they are acknowledged or refused, or until
@@ -28,20 +28,23 @@ const wellFormed = (fix) => [fix?.seq, fix?.ts, fix?.lat, fix?.lng].every(Number
 export class Buffer {
   #most;
   #journal;
+  #time;
   #fixes = []; // rising seq
   #sent = 0; // how many of them, from the first, went out on this connection
+  #used = false; // a fix went out on this connection
   #tried = 0; // up to this seq they may have gone out on an earlier connection
   #later = []; // refused for the moment
   #seq = 0;
   #newest = null; // of those acknowledged
   #reminder = null; // #newest, while it is on its way once more
-  ahead; // ms that the server's clock is ahead of the device's; undefined = not known yet
+  #place = null; // the latest fix that was acknowledged here, or sent by an upload
   uncorrected = false; // correct() has something to do
   dropped = 0;
 
-  constructor(most, journal) {
+  constructor(most, journal, time) {
     this.#most = most;
     this.#journal = journal;
+    this.#time = time;
   }
 
   get size() {
@@ -52,11 +55,21 @@ export class Buffer {
     return this.#fixes.length > this.#sent;
   }
 
-  /** Where the device was last, if nothing waits; else null. */
+  /** The last fix as a still carries it, if nothing waits; else null. */
   get place() {
-    if (this.size > 0 || this.#newest === null) return null;
-    const { lat, lng, acc, mock } = this.#newest;
-    return { lat, lng, acc, mock };
+    if (this.size > 0 || this.#place === null) return null;
+    const { lat, lng, ts, acc, mock } = this.#place;
+    return { lat, lng, ts, acc, mock };
+  }
+
+  /** When the latest fix was taken, by the server's clock. All must be corrected. */
+  get lastAt() {
+    return this.#fixes.reduce((last, fix) => Math.max(last, fix.ts), this.#place?.ts ?? -Infinity);
+  }
+
+  /** The seq of each fix that the server does not have. */
+  get waiting() {
+    return [...this.#fixes, ...this.#later].filter((fix) => fix !== this.#reminder).map((fix) => fix.seq);
   }
 
   /** When the newest acknowledged fix was taken, by the server's clock. */
@@ -70,10 +83,10 @@ export class Buffer {
 
   /** Takes one fix and returns it; now in unix ms, by the device. */
   add(given, now) {
-    const fix = fixOf(given, this.#nextSeq(now), now);
+    let fix = fixOf(given, this.#nextSeq(now), now);
     this.#seq = fix.seq;
-    if (this.ahead === undefined) this.uncorrected = fix.uncorrected = true;
-    else fix.ts += this.ahead;
+    if (this.#time.ahead === undefined) this.uncorrected = true;
+    else fix = this.#time.correct(fix, now);
     if (this.size >= this.#most) this.#dropOldest();
     this.#fixes.push(fix);
     this.#journal.put(fix);
@@ -81,25 +94,32 @@ export class Buffer {
   }
 
   /**
-   * Takes in what an earlier run left, before all that was added since. seq is
-   * the last that any run used; if the clock was set back in between, what was
-   * added since is numbered anew above it.
+   * Takes in what the storage holds: the fixes of an earlier run or an upload, the last seq
+   * that was used, and which fixes an upload has sent (`gone`). False: the fixes that are
+   * new here must wait for the next connection, since seq must rise on this one.
    */
-  restore({ fixes, seq }) {
-    const old = fixes.filter(wellFormed).sort((a, b) => a.seq - b.seq);
-    const last = Math.max(Number.isSafeInteger(seq) ? seq : 0, old.at(-1)?.seq ?? 0);
-    const added = this.#fixes;
-    if (added.length > 0 && added[0].seq <= last) {
-      for (const fix of added) this.#journal.remove(fix.seq);
-      this.#seq = Math.max(this.#seq, last);
-      this.#fixes = added.map((fix) => ({ ...fix, seq: ++this.#seq }));
-      for (const fix of this.#fixes) this.#journal.put(fix);
-    }
-    this.#fixes = old.concat(this.#fixes);
-    this.uncorrected ||= old.some((fix) => fix.uncorrected);
-    this.#tried = last;
+  restore({ fixes, seq, gone }, first, now) {
+    const last = Math.max(seq, fixes.at(-1)?.seq ?? 0);
+    if (first) this.#follow(last);
+    else this.#adopt(new Map(fixes.map((fix) => [fix.seq, fix])), gone, now);
     this.#seq = Math.max(this.#seq, last);
+    const own = new Set([...this.#fixes, ...this.#later].map((fix) => fix.seq));
+    const found = fixes.filter((fix) => !own.has(fix.seq));
+    if (found.length === 0) return true;
+    if (this.#used) return false;
+    this.#fixes = found.concat(this.#fixes).sort((a, b) => a.seq - b.seq);
+    this.uncorrected ||= found.some((fix) => fix.uncorrected);
+    this.#tried = Math.max(this.#tried, found.at(-1).seq);
     while (this.size > this.#most) this.#dropOldest();
+    return true;
+  }
+
+  /** Forgets all fixes. */
+  clear() {
+    this.#fixes = [];
+    this.#later = [];
+    this.#sent = 0;
+    this.#newest = this.#reminder = this.#place = null;
   }
 
   /** Forgets all up to seq that went out, and returns whether there were any. */
@@ -109,6 +129,7 @@ export class Buffer {
     for (const fix of this.#fixes.splice(0, n)) {
       this.#journal.remove(fix.seq);
       this.#newest = fix;
+      this.#reached(fix);
     }
     this.#sent -= n;
     return n > 0;
@@ -151,8 +172,7 @@ export class Buffer {
     this.uncorrected = false;
     this.#fixes = this.#fixes.map((fix) => {
       if (!fix.uncorrected) return fix;
-      const { uncorrected, ...right } = fix;
-      right.ts = Math.min(fix.ts, now) + this.ahead;
+      const right = this.#time.correct(fix, now);
       this.#journal.put(right);
       return right;
     });
@@ -162,6 +182,7 @@ export class Buffer {
   rewind() {
     if (this.#sent > 0) this.#tried = Math.max(this.#tried, this.#fixes[this.#sent - 1].seq);
     this.#sent = 0;
+    this.#used = false;
   }
 
   /** The next frame of at most maxBytes, with how many fixes it has; sent(n) takes them. */
@@ -174,12 +195,16 @@ export class Buffer {
       parts.push(part);
       size += part.length + 1;
     }
-    const text = parts.length === 1 ? `{"type":"fix",${parts[0].slice(1)}` : `{"type":"fixes","fixes":[${parts}]}`;
+    const end = this.#sent + parts.length;
+    const latest = Math.max(...this.#fixes.slice(this.#sent, end).map((fix) => fix.ts));
+    const more = this.#fixes.slice(end).some((fix) => fix.ts >= latest) ? `"more":true,` : "";
+    const text = parts.length === 1 ? `{"type":"fix",${more}${parts[0].slice(1)}` : `{"type":"fixes",${more}"fixes":[${parts}]}`;
     return { text, n: parts.length };
   }
 
   sent(n) {
     this.#sent += n;
+    this.#used = true;
   }
 
   /**
@@ -191,6 +216,35 @@ export class Buffer {
     if (this.size > 0 || this.#newest === null || this.#newest.ts < since) return;
     this.#reminder = this.#newest;
     this.#fixes.push(this.#newest);
+  }
+
+  // If the clock was set back since the last run, this run's fixes are numbered anew, unless one went out.
+  #follow(last) {
+    if (!this.#used && this.#tried === 0 && this.#place === null && this.#fixes[0]?.seq <= last) {
+      this.#seq = Math.max(this.#seq, last);
+      for (const fix of this.#fixes) fix.seq = ++this.#seq;
+    }
+    for (const fix of [...this.#fixes, ...this.#later]) this.#journal.put(fix);
+  }
+
+  // History would hold a fix twice if it got another ts or seq here than an upload gave it.
+  #adopt(stored, gone, now) {
+    this.#later = this.#later.filter((fix) => !gone.has(fix.seq));
+    this.#fixes = this.#fixes.flatMap((fix) => {
+      if (!fix.uncorrected) return [fix];
+      const other = stored.get(fix.seq);
+      if (other?.lat === fix.lat && other.lng === fix.lng && !other.uncorrected) {
+        this.#tried = Math.max(this.#tried, fix.seq);
+        return [other];
+      }
+      if (!gone.has(fix.seq)) return [fix];
+      if (this.#time.ahead !== undefined) this.#reached(this.#time.correct(fix, now));
+      return [];
+    });
+  }
+
+  #reached(fix) {
+    if (this.#place === null || fix.ts >= this.#place.ts) this.#place = fix;
   }
 
   // Milliseconds since 1970 rise over restarts even where nothing is stored.

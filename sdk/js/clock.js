@@ -19,21 +19,20 @@ export function within(promise, ms, clock, what) {
 }
 
 /**
- * When a fix was taken, by the device's clock: as given, unless that is no time,
- * many years off, or still to come.
+ * The time of a fix as given, or undefined if that is no time or many years off.
  */
-export function takenAt(given, now) {
-  const ts = Number(given ?? now); // a Date, too
-  if (Math.abs(now - ts) < ABSURD) return Math.trunc(Math.min(ts, now));
-  return Math.trunc(ts > 0 && ts < SECONDS ? ts : now);
+export function givenTime(given, now) {
+  const ts = Number(given ?? NaN); // a Date, too
+  return Math.abs(now - ts) < ABSURD || (ts > 0 && ts < SECONDS) ? Math.trunc(ts) : undefined;
 }
 
 /**
  * How far the server's clock is ahead of the device's, if the server said `now`
  * between asked and answered. A small difference counts as none. What was found
  * before stays while it fits, so that a slow answer puts no fix before an older one.
+ * Whole seconds let a client and an upload that measure at once agree on a fix's time.
  */
 export function aheadBy(now, asked, answered, before) {
   const fits = (ahead) => now > asked + ahead - SLACK && now < answered + ahead + SLACK;
-  return [0, before].find(fits) ?? now - answered;
+  return [0, before].find(fits) ?? Math.round((now - answered) / 1000) * 1000;
 }

@@ -1,3 +1,4 @@
+import { keepsChoices } from "./owner.js";
 import { indexedDBStorage } from "./storage.js";
 
 const KEY = "kith.device"; // in localStorage
@@ -14,21 +15,30 @@ export function identify({ device, storage, name }, page) {
 
 /** A storage that adds the queue of DEFAULT to a device's own. Each fix stays there until it is acknowledged. */
 function inheriting(storage) {
-  let inherited = new Set();
+  const inherited = new Map(); // by user
   return {
+    ...(keepsChoices(storage) && {
+      loadChoices: (user, device) => storage.loadChoices(user, device),
+      saveChoices: (user, device, change) => storage.saveChoices(user, device, change),
+    }),
     async load(user, device) {
       const { fixes = [], seq = 0 } = (await storage.load(user, device)) ?? {};
       const old = (await storage.load(user, DEFAULT))?.fixes ?? [];
       const own = new Set(fixes.map((fix) => fix?.seq));
-      inherited = new Set(old.map((fix) => fix?.seq));
+      inherited.set(user, new Set(old.map((fix) => fix?.seq)));
       return { fixes: [...old.filter((fix) => !own.has(fix?.seq)), ...fixes], seq };
     },
     async save(user, device, change) {
       await storage.save(user, device, change);
-      const remove = change.remove.filter((seq) => inherited.delete(seq));
+      const remove = change.remove.filter((seq) => inherited.get(user)?.has(seq));
       if (remove.length > 0) await storage.save(user, DEFAULT, { put: [], remove, seq: change.seq });
     },
   };
+}
+
+/** 32 random bits as text. They are not a secret, and Node.js 18 has no global crypto. */
+export function randomName() {
+  return (globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32)).toString(36);
 }
 
 /**
@@ -37,9 +47,7 @@ function inheriting(storage) {
  * send, the next one finds. Where nothing can be kept, each call makes another name.
  */
 function deviceOf(page) {
-  // Node.js 18 has no global crypto. The name is not a secret.
-  const random = globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
-  const fresh = `js-${random.toString(36)}`;
+  const fresh = `js-${randomName()}`;
   try {
     const storage = page.document && page.localStorage; // that of Node.js is for all programs, and warns
     const kept = storage.getItem(KEY);

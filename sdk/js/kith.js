@@ -2,34 +2,35 @@
 // which rules it follows.
 
 import { meURL, socketURL, userOf } from "./address.js";
-import { Buffer, fixOf } from "./buffer.js";
-import { CLOCK, aheadBy, within } from "./clock.js";
+import { CLOCK, within } from "./clock.js";
 import { Commands } from "./commands.js";
 import { identify } from "./device.js";
 import { Handlers } from "./events.js";
 import { FarFriends } from "./far.js";
 import { callAPI } from "./http.js";
 import { Me } from "./me.js";
-import { Pacer } from "./pacer.js";
+import { Outbox } from "./outbox.js";
+import { Reporter } from "./reporter.js";
 import { NOT_CONNECTED, Requests } from "./requests.js";
-import { RestFilter } from "./rest.js";
 import { Rooms } from "./rooms.js";
-import { KithError, Pauses, TIMES, checkRanges, judge } from "./rules.js";
+import { Abandoned, KithError, Pauses, TIMES, checkRanges, judge } from "./rules.js";
+import { ServerTime } from "./servertime.js";
+import { signOut, signedOut } from "./signout.js";
 import { LOST, Socket } from "./socket.js";
 import { SOSCalls } from "./sos.js";
-import { Journal, indexedDBStorage } from "./storage.js";
-import { Stills } from "./stills.js";
+import { indexedDBStorage } from "./storage.js";
+import { Store } from "./store.js";
 import { Strangers } from "./strangers.js";
 import { Timers } from "./timers.js";
 import { getToken } from "./token.js";
+import { upload } from "./upload.js";
 import { View } from "./view.js";
 
-export { KithError, indexedDBStorage };
+export { KithError, indexedDBStorage, upload };
 
 const EXPIRED = 4002;
 const REPLACED = 4003;
 const DEFAULT_PING_S = 25;
-const DEFAULT_FIX_S = 30;
 const BACKLOG = 10; // fixes
 const ANOTHER = [0, "the token belongs to another user; create a separate client for that user"];
 
@@ -41,20 +42,19 @@ export class KithClient extends Commands {
   #clock;
   #times;
   #pauses;
-  #pacer;
-  #journal;
-  #buffer;
+  #time = new ServerTime();
+  #store;
+  #outbox;
+  #reporter;
   #view;
   #far;
-  #stills;
-  #filter = new RestFilter();
   #background = false;
   #serverBackground = false; // what the hello said of it
   #pingMs = 0;
-  #me = new Me((now) => this.#emit("me", now));
+  #me = new Me((now) => this.#onMe(now));
   #rooms = new Rooms(
     () => this.#user,
-    (room) => this.#ask({ type: "room", op: "join", room }),
+    (room) => (this.#outbox.leaves(room) ? Promise.reject(temporaryError(...NOT_CONNECTED)) : this.#ask({ type: "room", op: "join", room })),
     (message) => this.#emit("room", message),
   );
   #guest; // the token of a guest, once an invite has been taken
@@ -70,17 +70,14 @@ export class KithClient extends Commands {
   #token;
   #expired = null; // the token that was refused as such
   #user; // whose fixes are kept; known from the first token or `connected` on
-  #ready = false; // what an earlier run left is there
+  #identifying; // the last wait for a token
+  #signOut; // its result, once signOut() has been called
   #session;
   #radius; // that the server knows
   #askedAt = 0; // when the hello went out
   #connectedAt = 0;
   #retryAt = 0;
-  #gaveUpAt = -Infinity;
-  #maxFrame = 65_536;
-  #still = false;
-  #toldIn; // the session that knows where the device is
-  #staleMs = 600_000; // an older fix tells the server nothing of that
+  #abandoned;
   #asked = false; // the pause is the server's wish
   #last = {}; // code and reason of the last end
   #timers;
@@ -99,13 +96,37 @@ export class KithClient extends Commands {
     this.#timers = new Timers(clock);
     this.#times = { ...TIMES, ...times };
     this.#pauses = new Pauses(this.#times, random);
-    this.#pacer = new Pacer(perS, () => clock.now());
-    this.#journal = new Journal(storage, 4 * buffer, (error) => this.#emit("error", new KithError("storage", error?.message ?? String(error))));
-    this.#buffer = new Buffer(buffer, this.#journal);
+    this.#abandoned = new Abandoned(this.#times.stable, () => clock.now());
     this.#view = new View(clock);
     this.#far = new FarFriends(new View(clock), { send: (on) => this.#ask({ type: "far", on }), later: (ms, fn) => this.#timers.after("far", ms, fn) });
     this.#requests = new Requests(clock, this.#times, temporaryError);
-    if (stills) this.#stills = new Stills(clock, page, () => this.#rest());
+    this.#makeQueues(storage, { buffer, perS, stills, page });
+    if (options.user) this.#identify(options.user);
+  }
+
+  #makeQueues(storage, options) {
+    const parts = { clock: this.#clock, times: this.#times, time: this.#time, requests: this.#requests, send: (frame) => this.#socket.send(frame) };
+    this.#store = new Store(storage, {
+      device: this.#opt.device,
+      clock: this.#clock,
+      limit: this.#times.storage,
+      running: () => this.#requests.started,
+      loaded: (contents, first) => {
+        this.#reporter.restore(contents, first);
+        this.#outbox.restore(contents.choices);
+        this.#reporter.flush();
+      },
+      unreadable: () => this.#outbox.unreadable(),
+      failed: (error) => this.#emit("error", error),
+    });
+    this.#outbox = new Outbox({
+      ...parts,
+      journal: this.#store.journal,
+      silent: () => this.#ended(LOST, "the server did not answer a choice", true),
+      left: (event) => this.#onChoice(event),
+      changed: (choices) => (this.#emit("choices", choices), this.#reporter.flush()),
+    });
+    this.#reporter = new Reporter({ ...parts, store: this.#store, outbox: this.#outbox, pending: (size) => this.#emit("pending", size) }, options);
   }
 
   get state() {
@@ -141,6 +162,11 @@ export class KithClient extends Commands {
     return this.#sos.now;
   }
 
+  /** The protective choices that wait for the server, oldest first. */
+  get choices() {
+    return this.#outbox.now;
+  }
+
   /** The user, once known. */
   get user() {
     return this.#user;
@@ -148,12 +174,12 @@ export class KithClient extends Commands {
 
   /** How many fixes are not acknowledged. */
   get pending() {
-    return this.#buffer.size;
+    return this.#reporter.buffer.size;
   }
 
   /** How many fixes found no room in the buffer. */
   get dropped() {
-    return this.#buffer.dropped;
+    return this.#reporter.buffer.dropped;
   }
 
   /** When something last came from the server; 0 = there is no connection. */
@@ -163,17 +189,36 @@ export class KithClient extends Commands {
 
   /** Connects, and keeps connected until close(). */
   start() {
-    if (this.#state !== "idle" && this.#state !== "closed") return;
+    if (this.#signOut || (this.#state !== "idle" && this.#state !== "closed")) return;
     this.#expired = null;
     this.#requests.start();
+    this.#store.start();
     this.#listen("addEventListener");
     void this.#connect();
   }
 
   /** Ends the connection. Resolves once what is unacknowledged is stored. */
   async close() {
+    // Its hello may reach the server after that of the next connection.
+    if (this.#state === "connecting" && this.#socket?.sent > 0) this.#abandoned.add();
     if (this.#state !== "closed") this.#stop(1000, "closed by the application");
-    await this.#stored();
+    if (this.#user === undefined && this.#store.journal.unsaved) await this.#awaitToken();
+    await this.#store.close();
+  }
+
+  /** Ends the client for good, deletes what it has stored, and resolves with what was not sent. */
+  signOut() {
+    const stop = async () => {
+      if (this.#state !== "closed") this.#stop(1000, "the user signed out");
+      if (this.#user === undefined) await this.#awaitToken();
+    };
+    const parts = { client: this, reporter: this.#reporter, outbox: this.#outbox, store: this.#store, clock: this.#clock, limit: this.#times.request, stop };
+    return (this.#signOut ??= Promise.resolve(parts).then(signOut));
+  }
+
+  /** The server's clock, as far as it is known. */
+  serverTime() {
+    return this.#clock.now() + (this.#time.ahead ?? 0);
   }
 
   /** Calls fn with each event of that name; returns what ends that. */
@@ -183,30 +228,25 @@ export class KithClient extends Commands {
 
   /** Queues one position report and returns its seq, or 0 if it only repeats the last; see setBackground(). */
   fix(given) {
-    const known = this.#state === "open" && this.#toldIn === this.#session;
-    const allowed = this.#background && known && this.#stills !== undefined && !this.#sos.now.has(this.#user);
-    if (this.#filter.skips(fixOf(given, 0, this.#clock.now()), allowed)) {
-      this.#stills.confirmed();
-      return 0;
-    }
-    const seq = this.#report(given);
-    this.#stills?.reported(true);
+    if (this.#signOut) return 0;
+    const seq = this.#reporter.fix(given, this.#background && !this.#sos.now.has(this.#user));
+    this.#retryIfDue();
     return seq;
   }
 
   /** Says that the device has not moved. Without a connection it says nothing later. */
   still() {
-    this.#rest();
-    this.#stills?.reported(false);
+    if (!this.#signOut) this.#reporter.still();
   }
 
   /** Sends no more stills until the next fix() or still(), so that the position goes stale. */
   pauseStills() {
-    this.#stills?.pause();
+    this.#reporter.pauseStills();
   }
 
   /** Sees as far as that from now on, also over later connections. */
   async setRadius(metres) {
+    if (this.#signOut) throw signedOut();
     if (this.#state === "open") {
       await this.#ask({ type: "radius", radius_m: metres });
       this.#radius = metres;
@@ -224,13 +264,12 @@ export class KithClient extends Commands {
 
   /** Starts or stops watching friends beyond the radius, also on later connections. */
   watchFar(on = true) {
-    return this.#far.watch(Boolean(on));
+    return this.#signOut ? Promise.reject(signedOut()) : this.#far.watch(Boolean(on));
   }
 
   /** One operation on a room. Resolves with what the answer says: room, n, invite, url. */
   async room(op, fields = {}) {
     const { type, id, ...said } = await this.#request({ ...fields, type: "room", op });
-    if (op === "leave") this.#rooms.leave(fields.room);
     return said;
   }
 
@@ -247,7 +286,7 @@ export class KithClient extends Commands {
     this.#setState({ state: "connecting" });
     let token;
     try {
-      token = await this.#freshToken();
+      token = await (this.#identifying = this.#freshToken());
     } catch (error) {
       if (life !== this.#life) return;
       this.#emit("error", error);
@@ -255,11 +294,12 @@ export class KithClient extends Commands {
     }
     if (life !== this.#life) return;
     if (token === this.#expired) return this.#ended(EXPIRED, "the token has expired, and the token function returned no new one");
-    this.#token = token;
     const user = userOf(token);
     // Not even connected: that alone would end the other user's own connection.
     if (this.#isAnother(user)) return this.#stop(...ANOTHER);
-    if (user !== undefined) void this.#restore(user);
+    this.#token = token;
+    if (user !== undefined) this.#identify(user);
+    else if (token.invite && this.#user === undefined) this.#store.disown();
     try {
       this.#socket = new Socket(this.#opt.url, {
         WebSocket: this.#opt.WebSocket,
@@ -275,9 +315,9 @@ export class KithClient extends Commands {
     }
   }
 
-  async #freshToken() {
+  async #freshToken(refused = this.#expired !== null) {
     if (this.#guest !== undefined && this.#guest !== this.#expired) return this.#guest;
-    return getToken(() => (this.#expired === null ? this.#opt.token() : this.#opt.token({ refused: true })), this.#times.token, this.#clock);
+    return getToken(() => (refused ? this.#opt.token({ refused }) : this.#opt.token()), this.#times.token, this.#clock);
   }
 
   #hello() {
@@ -298,30 +338,31 @@ export class KithClient extends Commands {
     return user !== undefined && this.#user !== undefined && this.#user !== user;
   }
 
-  async #restore(user) {
+  #identify(user) {
     if (this.#user !== undefined) return;
     this.#user = user;
-    const device = this.#opt.device;
-    try {
-      this.#buffer.restore(await within(this.#journal.load(user, device), this.#times.storage, this.#clock, "the storage"));
-      this.#journal.begin(user, device);
-    } catch (error) {
-      this.#journal.fail(error);
-    }
-    this.#ready = true;
-    this.#pendingChanged();
-    void this.#begin();
+    this.#store.identify(user);
+  }
+
+  // Only a token that was asked for while the client ran says whose queue this is: a later one may be the next user's.
+  async #awaitToken() {
+    const user = userOf(await within(this.#identifying, this.#times.storage, this.#clock, "the token function").catch(() => {}));
+    if (user !== undefined) this.#identify(user);
+  }
+
+  // In the background, React Native delivers fixes and calls, but runs no timers.
+  #retryIfDue() {
+    if (this.#state !== "waiting" || this.#clock.now() < this.#retryAt) return;
+    this.#timers.cancel("retry");
+    void this.#connect();
   }
 
   #ended(code, reason, gaveUp = false) {
     const now = this.#clock.now();
     const lasted = this.#connectedAt === 0 ? 0 : Math.max(now - this.#connectedAt, 1);
     this.#hangUp();
-    // The network may deliver the hello of a connection that was given up late, and
-    // the server then takes that one for the newer. It can happen once for each.
-    const byItself = code === REPLACED && now - this.#gaveUpAt < this.#times.stable;
-    if (gaveUp) this.#gaveUpAt = now;
-    else if (byItself) this.#gaveUpAt = -Infinity;
+    const byItself = code === REPLACED && this.#abandoned.take();
+    if (gaveUp) this.#abandoned.add();
     const verdict = byItself ? "backoff" : judge(code);
     if (verdict === "stop") return this.#stop(code, reason);
     if (verdict === "token") this.#expired = this.#token;
@@ -340,6 +381,7 @@ export class KithClient extends Commands {
   #stop(code, reason) {
     this.#hangUp();
     this.#requests.stop();
+    this.#outbox.stop();
     this.#listen("removeEventListener");
     this.#setState({ state: "closed", code, reason });
   }
@@ -348,12 +390,11 @@ export class KithClient extends Commands {
   #hangUp() {
     this.#life++;
     this.#timers.cancelAll();
+    this.#reporter.end(this.heard);
     this.#socket?.close();
     this.#socket = null;
-    this.#stills?.end();
     this.#connectedAt = 0;
-    this.#still = false;
-    this.#buffer.rewind();
+    this.#outbox.interrupt();
     this.#requests.interrupt();
   }
 
@@ -374,13 +415,16 @@ export class KithClient extends Commands {
       case "people":
         return this.#me.apply(message);
       case "strangers":
+        this.#time.note(message.until);
         return this.#strangers.apply(message);
       case "ack":
-        return this.#onAck(message);
+        this.#reporter.acked(message.seq);
+        return this.#emit("ack", message);
       case "room":
+        this.#time.note(message.until);
         return this.#rooms.apply(message);
       case "ok":
-        return this.#requests.settle(message.id, undefined, message);
+        return this.#outbox.answer(message.id, undefined, message) || this.#requests.settle(message.id, undefined, message);
       case "error":
         return this.#onError(message);
       case "ping":
@@ -401,18 +445,16 @@ export class KithClient extends Commands {
     if (token !== undefined) this.#token = this.#guest = token;
     this.#connectedAt = this.#clock.now();
     const { now = this.#connectedAt } = message;
-    this.#buffer.ahead = aheadBy(now, this.#askedAt, this.#connectedAt, this.#buffer.ahead);
-    this.#maxFrame = config?.max_frame_bytes ?? this.#maxFrame;
+    this.#time.measure(now, this.#askedAt, this.#connectedAt);
+    this.#identify(user);
     this.#pingMs = (config?.ping_s ?? DEFAULT_PING_S) * 1000;
-    this.#staleMs = (config?.stale_s ?? 600) * 1000;
     // A map that is looked at must not freeze for long. But a probe would wait behind a backlog on a slow uplink.
-    const patient = () => this.#background || this.#buffer.size > BACKLOG;
+    const patient = () => this.#background || this.pending > BACKLOG;
     this.#socket.watch(() => this.#times.ping ?? (patient() ? this.#pingMs : Math.min(this.#pingMs, DEFAULT_PING_S * 1000)));
-    this.#stills?.begin((config?.fix_s ?? DEFAULT_FIX_S) * 1000, this.#staleMs);
+    this.#reporter.begin(message);
     this.#view.begin();
-    if (this.#ready) this.#buffer.remind(now - this.#staleMs);
     // Somebody else's memory: until there is a fix it says nothing of who is near.
-    if (session !== this.#session && this.#buffer.size === 0 && this.#view.size > 0) this.#view.clear();
+    if (session !== this.#session && this.pending === 0 && this.#view.size > 0) this.#view.clear();
     this.#session = session;
     this.#strangers.forget();
     this.#setState({ state: "open" });
@@ -421,53 +463,29 @@ export class KithClient extends Commands {
     this.#emit("connected", message);
     this.#me.apply({ share, name, color });
     this.#rooms.begin();
-    if (this.#state === "open") this.#requests.release(); // a handler may have closed the client
+    if (this.#state === "open") this.#outbox.begin(); // a handler may have closed the client
     if (this.#opt.people) void this.#readPeople();
     const wanted = this.#opt.radius_m; // changed since the hello?
     if (wanted !== this.#radius) this.setRadius(wanted).catch((error) => this.#emit("error", error));
-    if (this.#ready) void this.#begin();
-    else void this.#restore(user);
+    void this.#reporter.prepare();
   }
 
-  async #begin() {
-    if (this.#state !== "open") return;
-    if (this.#buffer.repeats || this.#buffer.uncorrected) {
-      // A new seq or ts is stored before it is used. Otherwise a page that ends in between
-      // comes back with the old one, and both may end up in history.
-      this.#buffer.repeat(this.#clock.now());
-      this.#buffer.correct(this.#clock.now());
-      this.#ready = false;
-      await this.#stored();
-      this.#ready = true;
-    }
-    this.#flush();
+  #onMe(now) {
+    for (const { share } of [...(now.friends?.values() ?? []), now]) this.#time.note(share?.until);
+    this.#emit("me", now);
   }
 
-  async #stored() {
-    try {
-      await within(this.#journal.flushed(), this.#times.storage, this.#clock, "the storage");
-    } catch (error) {
-      this.#journal.fail(error);
-    }
-  }
-
-  #serverNow() {
-    return this.#clock.now() + (this.#buffer.ahead ?? 0);
+  #onChoice(event) {
+    const { type, op, room } = event.message;
+    if (type === "room" && op === "leave") this.#rooms[event.state === "confirmed" ? "leave" : "refresh"](room);
+    this.#emit("choice", event);
   }
 
   // A still that is due before the next ping answers this one, which saves waking the radio for it.
   #onPing() {
     const before = this.#socket.sent;
-    this.#stills?.sendIfDue(this.#pingMs);
+    this.#reporter.sendStillIfDue(this.#pingMs);
     if (this.#socket?.sent === before) this.#socket.send({ type: "pong" });
-  }
-
-  #onAck(message) {
-    if (this.#buffer.acked(message.seq)) {
-      if (this.#buffer.newestAt > this.#serverNow() - this.#staleMs) this.#toldIn = this.#session;
-      this.#pendingChanged();
-    }
-    this.#emit("ack", message);
   }
 
   #onError(message) {
@@ -481,11 +499,8 @@ export class KithClient extends Commands {
       } else if (!temporary && code !== "unauthorized") this.#stop(0, message.message);
       return;
     }
-    if (!this.#requests.settle(id, error)) this.#emit("error", error);
-    if (seq === undefined) return;
-    if (!this.#buffer.refused(seq, temporary)) return this.#ended(LOST, "a resent fix was temporarily refused");
-    this.#pendingChanged();
-    if (this.#buffer.repeats) this.#timers.after("repeat", this.#times.repeat, () => void this.#begin());
+    if (!this.#outbox.answer(id, error) && !this.#requests.settle(id, error)) this.#emit("error", error);
+    if (seq !== undefined && !this.#reporter.refused(seq, temporary)) this.#ended(LOST, "a resent fix was temporarily refused");
   }
 
   async #readPeople() {
@@ -502,65 +517,43 @@ export class KithClient extends Commands {
 
   /** A call below /v1/me, once there is a connection. */
   async #call(method, path, body) {
+    if (this.#signOut) throw signedOut();
     if (this.#state !== "open") await this.#requests.connection();
     return this.#http(meURL(this.#opt.url, path), { method, body });
   }
 
   async #http(url, request) {
     if (this.#state !== "open") throw new KithError(...NOT_CONNECTED, { temporary: true });
-    return callAPI(this.#opt.fetch, url, this.#token, request);
+    return callAPI(this.#opt.fetch, url, this.#token, { ...request, renew: () => this.#renewRefused() });
+  }
+
+  // The token expired while the application was suspended.
+  async #renewRefused() {
+    if (this.#guest !== undefined) return undefined;
+    const token = await this.#freshToken(true);
+    const user = userOf(token);
+    if (typeof token !== "string" || this.#isAnother(user) || this.#state === "closed" || this.#signOut) return undefined;
+    const accepted = this.#useToken(token).then(() => true, () => false);
+    // The server refuses another user's token on the socket, which is the only check of one that cannot be read.
+    return user !== undefined || (await accepted) ? token : undefined;
   }
 
   async #renew() {
     const life = this.#life;
     try {
       const token = await this.#freshToken();
-      if (life !== this.#life) return;
-      await this.#ask({ type: "token", token });
-      this.#token = token;
+      if (life === this.#life) await this.#useToken(token);
     } catch (error) {
       if (life === this.#life) this.#emit("error", error);
     }
   }
 
+  async #useToken(token) {
+    await this.#ask({ type: "token", token });
+    this.#token = token;
+  }
+
   // What is sent.
-
-  #report(given) {
-    const { seq } = this.#buffer.add(given, this.#clock.now());
-    this.#pendingChanged();
-    this.#flush();
-    // In the background, React Native delivers fixes but runs no timers.
-    if (this.#state === "waiting" && this.#clock.now() >= this.#retryAt) {
-      this.#timers.cancel("retry");
-      void this.#connect();
-    }
-    return seq;
-  }
-
-  #rest() {
-    const place = this.#toldIn === this.#session ? null : this.#buffer.place;
-    if (this.#state === "open" && place !== null) return void this.#report(place);
-    this.#still = this.#state === "open";
-    this.#flush();
-  }
-
-  #flush() {
-    // Queued requests go first: one of them may hide the user.
-    if (!this.#requests.released || !this.#ready) return;
-    if (this.#buffer.uncorrected) return void this.#begin();
-    while (this.#buffer.unsent) {
-      const { text, n } = this.#buffer.frame(this.#maxFrame);
-      const wait = this.#pacer.admit(n);
-      if (wait > 0) return this.#timers.after("flush", wait, () => this.#flush());
-      this.#buffer.sent(n);
-      this.#socket.send(text);
-    }
-    if (!this.#still) return;
-    const wait = this.#pacer.admit(0);
-    if (wait > 0) return this.#timers.after("flush", wait, () => this.#flush());
-    this.#still = false;
-    this.#socket.send({ type: "still" });
-  }
 
   #ask(frame) {
     if (this.#state !== "open") return Promise.reject(temporaryError(...NOT_CONNECTED));
@@ -569,7 +562,9 @@ export class KithClient extends Commands {
 
   /** A request of the application. Unlike #ask, it waits while the client is connecting. */
   #request(frame) {
-    return this.#requests.queue((id) => this.#socket.send({ ...frame, id }));
+    if (this.#signOut) return Promise.reject(signedOut());
+    this.#retryIfDue();
+    return this.#outbox.request(frame);
   }
 
   #listen(how) {
@@ -590,9 +585,5 @@ export class KithClient extends Commands {
   #setState(change) {
     this.#state = change.state;
     this.#emit("state", { code: undefined, reason: undefined, retryInMs: undefined, ...change });
-  }
-
-  #pendingChanged() {
-    this.#emit("pending", this.#buffer.size);
   }
 }

@@ -11,6 +11,7 @@ export const NOT_CONNECTED = ["not_connected", "The client is not connected. The
  * @property {(answer: unknown) => void} resolve
  * @property {(error: Error) => void} reject
  * @property {unknown} [timer]
+ * @property {boolean} ordered It waits for the choices that were made before it.
  * @property {((id: string) => void) | undefined} send Present until the request is sent.
  */
 
@@ -20,6 +21,7 @@ export class Requests {
   #lastID = 0;
   #started = false;
   #released = false;
+  #upTo = 0; // the last queued request that may be sent
   #clock;
   #times;
   #error;
@@ -40,26 +42,36 @@ export class Requests {
     return this.#released;
   }
 
+  get started() {
+    return this.#started;
+  }
+
+  /** The number of the last request. */
+  get last() {
+    return this.#lastID;
+  }
+
   /**
    * Sends a request now, ahead of the queued ones.
    * @param {(id: string) => void} send Sends the request under this id.
    */
   ask(send) {
-    return this.#add(send, true);
+    return this.#add(send, true, false);
   }
 
   /**
    * Sends a request now, or queues it until release().
    * @param {(id: string) => void} send
+   * @param {boolean} [ordered]
    */
-  queue(send) {
+  queue(send, ordered = true) {
     if (!this.#started) return Promise.reject(this.#error("not_connected", "The client is not running. Call start() first."));
-    return this.#add(send, this.#released);
+    return this.#add(send, this.#released && (!ordered || this.#lastID < this.#upTo), ordered);
   }
 
   /** Waits for a connection, within the same limits as a request. */
   connection() {
-    return this.queue((id) => this.settle(id, undefined));
+    return this.queue((id) => this.settle(id, undefined), false);
   }
 
   /** The client is started: requests may be queued. */
@@ -73,10 +85,11 @@ export class Requests {
     for (const id of this.#waiting.keys()) this.settle(id, this.#error(...NOT_CONNECTED));
   }
 
-  /** A connection is ready: sends the queued requests in order. */
-  release() {
+  /** A connection is ready: sends the queued requests in order. @param {number} upTo Later ones keep waiting. */
+  release(upTo) {
     this.#released = true;
-    for (const [id, request] of this.#waiting) this.#send(id, request);
+    this.#upTo = upTo;
+    for (const [id, request] of this.#waiting) if (!request.ordered || Number(id) <= upTo) this.#send(id, request);
   }
 
   /** The connection has ended: rejects the requests that were sent, and queues new ones. */
@@ -105,15 +118,16 @@ export class Requests {
   /**
    * @param {(id: string) => void} send
    * @param {boolean} now
+   * @param {boolean} ordered
    */
-  #add(send, now) {
+  #add(send, now, ordered) {
     return new Promise((resolve, reject) => {
-      // Until release(), a full queue must not keep the client from rejoining its rooms.
-      const most = now && !this.#released ? 2 * MOST_REQUESTS : MOST_REQUESTS;
+      // A full queue must not keep the client from rejoining its rooms or renewing its token.
+      const most = now && !ordered ? 2 * MOST_REQUESTS : MOST_REQUESTS;
       if (this.#waiting.size >= most) throw this.#error("too_many", "Too many requests are pending.");
       const id = String(++this.#lastID);
       /** @type {Request} */
-      const request = { resolve, reject, send };
+      const request = { resolve, reject, send, ordered };
       this.#waiting.set(id, request);
       if (now) return this.#send(id, request);
       const late = () => this.settle(id, this.#error("not_connected", "Could not connect to the server. The request was not sent."));

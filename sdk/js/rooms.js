@@ -61,6 +61,11 @@ export class Rooms {
     for (const room of this.#all.keys()) this.#again(room);
   }
 
+  /** Asks for a room again, if the user is in it. */
+  refresh(room) {
+    if (this.#all.has(room)) this.#again(room);
+  }
+
   /** The user has left. */
   leave(room) {
     this.#all.delete(room);

@@ -79,6 +79,34 @@ export class Pauses {
   }
 }
 
+/**
+ * The connections that this side gave up recently. The network may deliver the hello of
+ * one late, and the server then takes it for the newer. That can happen once for each.
+ */
+export class Abandoned {
+  #times = [];
+  #within;
+  #now;
+
+  constructor(within, now) {
+    this.#within = within;
+    this.#now = now;
+  }
+
+  add() {
+    this.#recent().push(this.#now());
+  }
+
+  /** Forgets one, and returns whether there was any. */
+  take() {
+    return this.#recent().shift() !== undefined;
+  }
+
+  #recent() {
+    return (this.#times = this.#times.filter((at) => Math.abs(this.#now() - at) < this.#within));
+  }
+}
+
 /** A token bucket; it starts full. */
 export class Bucket {
   #perS;
@@ -109,6 +137,9 @@ export class Bucket {
     this.#level -= n;
   }
 }
+
+/** @param {unknown} error What a storage threw. */
+export const storageError = (error) => new KithError("storage", error?.message ?? String(error));
 
 /** What a promise of the client is rejected with, and what "error" events carry. */
 export class KithError extends Error {

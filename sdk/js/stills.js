@@ -25,24 +25,24 @@ export class Stills {
   begin(every, stale) {
     this.#every = every;
     this.#stale = stale;
-    this.reported(true, false); // the session may not know the position
+    this.reported(true); // the session may not know the position
   }
 
   end() {
     this.begin(0, 0);
   }
 
-  /** A fix or a still has been sent, for the application unless sure is false. */
-  reported(fix, sure = true) {
+  /** A fix or a still has been sent. The position is known to have held at sureAt, by the device's clock. */
+  reported(fix, sureAt = -Infinity) {
     this.#saidAt = this.#clock.now();
-    if (sure) this.#sureAt = this.#saidAt;
+    this.#vouch(sureAt);
     if (fix) this.#fixedAt = this.#saidAt;
     this.#wait();
   }
 
   /** The application's fix was left out, as it repeats the position. */
-  confirmed() {
-    this.#sureAt = this.#clock.now();
+  confirmed(takenAt) {
+    this.#vouch(takenAt);
     if (!this.sendIfDue(0)) this.#wait(); // React Native runs no timers in the background
   }
 
@@ -54,6 +54,11 @@ export class Stills {
   pause() {
     this.#sureAt = -Infinity;
     this.#wait();
+  }
+
+  #vouch(at) {
+    const setBack = this.#sureAt > this.#clock.now();
+    if (at > this.#sureAt || (setBack && at > -Infinity)) this.#sureAt = at;
   }
 
   // A tab that was forgotten must not keep an old position alive for ever. One that
@@ -76,7 +81,7 @@ export class Stills {
   #beat() {
     if (!this.#sure) return false; // the device slept
     this.#say();
-    this.reported(false, this.#page?.document?.visibilityState === "visible");
+    this.reported(false, this.#page?.document?.visibilityState === "visible" ? this.#clock.now() : undefined);
     return true;
   }
 }

@@ -1,13 +1,10 @@
-// Where fixes are kept while the server has not acknowledged them.
+// Where fixes and choices are kept while the server has not answered them.
 
+// Choices share the object store of the fixes, under an owner that 0.5 does not read.
+// A new store would need a new version, which closes the database in a tab of 0.5.
 const VERSION = 1;
-
-function done(request) {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-}
+const CHOICES = "choices";
+const FORBIDDEN = ["SecurityError", "InvalidStateError"];
 
 /**
  * A storage in IndexedDB. Fixes lie under [user, device, seq], so neither another
@@ -15,125 +12,75 @@ function done(request) {
  * last seq of each user and device.
  */
 export function indexedDBStorage(name = "kith", indexedDB = globalThis.indexedDB) {
-  let opening = null;
-  function open() {
-    opening ??= new Promise((resolve, reject) => {
-      const request = indexedDB.open(name, VERSION);
-      request.onupgradeneeded = () => {
-        request.result.createObjectStore("fixes").createIndex("owner", "owner");
-        request.result.createObjectStore("seqs");
-      };
-      request.onerror = () => reject(request.error);
-      request.onsuccess = () => {
-        const db = request.result;
-        db.onversionchange = () => db.close();
-        resolve(db);
-      };
-    });
-    return opening;
-  }
+  const transact = connect(name, indexedDB);
   return {
     async load(user, device) {
-      const tx = (await open()).transaction(["fixes", "seqs"]);
-      const rows = done(tx.objectStore("fixes").index("owner").getAll([user, device]));
-      const seq = done(tx.objectStore("seqs").get([user, device]));
-      return { fixes: (await rows).map((row) => row.fix), seq: (await seq) ?? 0 };
+      const [rows, seq] = await transact("readonly", (fixes, seqs) => [fixes.index("owner").getAll([user, device]), seqs.get([user, device])]);
+      return { fixes: (rows ?? []).map((row) => row.fix), seq: seq ?? 0 };
     },
     async save(user, device, { put, remove, seq }) {
-      const tx = (await open()).transaction(["fixes", "seqs"], "readwrite");
-      const over = new Promise((resolve, reject) => {
-        tx.oncomplete = () => resolve();
-        tx.onabort = () => reject(tx.error ?? new Error("the transaction was aborted"));
+      await transact("readwrite", (fixes, seqs) => {
+        for (const n of remove) fixes.delete([user, device, n]);
+        for (const fix of put) fixes.put({ owner: [user, device], fix }, [user, device, fix.seq]);
+        const last = seqs.get([user, device]);
+        // Another tab may have written a higher one.
+        last.onsuccess = () => seqs.put(Math.max(seq, last.result ?? 0), [user, device]);
       });
-      const fixes = tx.objectStore("fixes");
-      for (const n of remove) fixes.delete([user, device, n]);
-      for (const fix of put) fixes.put({ owner: [user, device], fix }, [user, device, fix.seq]);
-      const seqs = tx.objectStore("seqs");
-      const last = seqs.get([user, device]);
-      // Another tab may have written a higher one.
-      last.onsuccess = () => seqs.put(Math.max(seq, last.result ?? 0), [user, device]);
-      await over;
+    },
+    async loadChoices(user, device) {
+      const [rows] = await transact("readonly", (store) => [store.index("owner").getAll([user, device, CHOICES])]);
+      return (rows ?? []).map((row) => row.choice);
+    },
+    async saveChoices(user, device, { put, remove }) {
+      await transact("readwrite", (store) => {
+        for (const key of remove) store.delete([user, device, CHOICES, key]);
+        for (const choice of put) store.put({ owner: [user, device, CHOICES], choice }, [user, device, CHOICES, choice.key]);
+      });
     },
   };
 }
 
 /**
- * Writes changes to a storage, one write at a time; what changes meanwhile is
- * gathered. A storage that fails is left alone from then on: the fixes are in
- * memory anyway.
+ * Returns a function that runs one transaction, and resolves with the results of the requests
+ * that its callback returns. After a failure the database is opened again.
  */
-export class Journal {
-  #storage;
-  #most;
-  #failed;
-  #owner = null;
-  #writing = null;
-  #put = new Map();
-  #remove = new Set();
-  #seq = 0;
-
-  /** storage null = keep nothing; most = entries that may wait; failed(error). */
-  constructor(storage, most, failed) {
-    this.#storage = storage;
-    this.#most = most;
-    this.#failed = failed;
-  }
-
-  /** What the storage has of an owner. */
-  async load(user, device) {
-    return (await this.#storage?.load(user, device)) ?? { fixes: [], seq: 0 };
-  }
-
-  /** Begins to write, also what has changed so far. */
-  begin(user, device) {
-    this.#owner = [user, device];
-    this.#change(() => {});
-  }
-
-  put(fix) {
-    this.#seq = Math.max(this.#seq, fix.seq);
-    this.#change(() => this.#put.set(fix.seq, fix));
-  }
-
-  remove(seq) {
-    this.#change(() => {
-      const unwritten = this.#put.delete(seq) && this.#owner === null;
-      if (!unwritten) this.#remove.add(seq);
-    });
-  }
-
-  /** Resolves once all changes so far are written, or given up. */
-  async flushed() {
-    while (this.#writing !== null) await this.#writing;
-  }
-
-  /** Gives the storage up. */
-  fail(error) {
-    if (this.#storage === null) return;
-    this.#storage = null;
-    this.#put.clear();
-    this.#remove.clear();
-    this.#failed(error);
-  }
-
-  #change(apply) {
-    if (this.#storage === null) return;
-    apply();
-    if (this.#put.size + this.#remove.size > this.#most) this.fail(new Error("the storage is too slow"));
-    else if (this.#writing === null && this.#owner !== null) this.#writing = Promise.resolve().then(() => this.#write());
-  }
-
-  async #write() {
-    while (this.#storage !== null && this.#put.size + this.#remove.size > 0) {
-      const batch = { put: [...this.#put.values()], remove: [...this.#remove], seq: this.#seq };
-      this.#put.clear();
-      this.#remove.clear();
-      try {
-        await this.#storage.save(...this.#owner, batch);
-      } catch (error) {
-        this.fail(error);
-      }
+function connect(name, indexedDB) {
+  let opening = null;
+  let opened = false;
+  return async (mode, use) => {
+    const attempt = (opening ??= open(name, indexedDB));
+    try {
+      const tx = (await attempt).transaction(["fixes", "seqs"], mode);
+      opened = true;
+      const over = new Promise((resolve, reject) => {
+        tx.oncomplete = () => resolve();
+        tx.onabort = () => reject(tx.error ?? new Error("the transaction was aborted"));
+      });
+      const requests = use(tx.objectStore("fixes"), tx.objectStore("seqs")) ?? [];
+      await over;
+      return requests.map((request) => request.result);
+    } catch (error) {
+      if (opening === attempt) opening = null;
+      attempt.then((db) => db.close(), () => {});
+      // Where the browser forbids IndexedDB, no choice can be waiting in it.
+      if (mode === "readonly" && !opened && FORBIDDEN.includes(error?.name)) return [];
+      throw error;
     }
-    this.#writing = null;
-  }
+  };
+}
+
+function open(name, indexedDB) {
+  return new Promise((resolve, reject) => {
+    const request = indexedDB.open(name, VERSION);
+    request.onupgradeneeded = () => {
+      request.result.createObjectStore("fixes").createIndex("owner", "owner");
+      request.result.createObjectStore("seqs");
+    };
+    request.onerror = () => reject(request.error);
+    request.onsuccess = () => {
+      const db = request.result;
+      db.onversionchange = () => db.close();
+      resolve(db);
+    };
+  });
 }

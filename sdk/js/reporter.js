@@ -1,0 +1,212 @@
+// @ts-check
+// Sends fixes and stills, but only once the storage has been read and no choice waits.
+
+import { Buffer, fixOf } from "./buffer.js";
+import { Pacer } from "./pacer.js";
+import { RestFilter } from "./rest.js";
+import { Stills } from "./stills.js";
+import { Timers } from "./timers.js";
+
+/** @import { Clock, Connected, FixInput } from "./kith.js" */
+/**
+ * @typedef {object} Parts
+ * @property {Clock} clock
+ * @property {{repeat: number}} times
+ * @property {import("./servertime.js").ServerTime} time
+ * @property {import("./store.js").Store} store
+ * @property {import("./outbox.js").Outbox} outbox
+ * @property {import("./requests.js").Requests} requests
+ * @property {(frame: object | string) => void} send
+ * @property {(size: number) => void} pending
+ */
+
+const DEFAULT_FIX_S = 30;
+const DEFAULT_STALE_S = 600;
+
+export class Reporter {
+  buffer;
+  #parts;
+  #stills;
+  #pacer;
+  #timers;
+  #filter = new RestFilter();
+  #open = false;
+  #preparing = false;
+  #again = false; // prepare once more
+  #discarded = false;
+  #leftOver = false; // the storage holds fixes that the buffer could not take in
+  #maxFrame = 65_536;
+  #staleMs = DEFAULT_STALE_S * 1000;
+  #still = false; // one is to be sent
+  #early = false; // the application reported before the server's time was known
+  /** @type {number | undefined} */
+  #session;
+  /** The session that knows where the device is, and when it was last told. @type {{session: number | undefined, at: number} | undefined} */
+  #told;
+  #placedAt = -Infinity; // when a still told it, to which there is no answer
+
+  /** @param {Parts} parts @param {{buffer: number, perS: number, stills: boolean, page: unknown}} options */
+  constructor(parts, { buffer, perS, stills, page }) {
+    const { clock, store, time } = (this.#parts = parts);
+    this.buffer = new Buffer(buffer, store.journal, time);
+    this.#pacer = new Pacer(perS, () => clock.now());
+    this.#timers = new Timers(clock);
+    if (stills) this.#stills = new Stills(clock, page, () => this.#rest());
+  }
+
+  /** Returns the fix's seq, or 0 if it is left out. @param {FixInput} given @param {boolean} maySkip */
+  fix(given, maySkip) {
+    const { clock, time, pending } = this.#parts;
+    const now = clock.now();
+    const measured = time.correct(fixOf(given, 0, now), now);
+    const taken = measured.ts - (time.ahead ?? 0);
+    if (this.#filter.skips({ ...measured, ts: taken }, maySkip && this.#open && this.#known && this.#stills !== undefined)) {
+      this.#stills?.confirmed(taken);
+      return 0;
+    }
+    const { seq } = this.buffer.add(given, now);
+    this.#early ||= time.ahead === undefined;
+    pending(this.buffer.size);
+    this.flush();
+    this.#stills?.reported(true, time.ahead === undefined ? -Infinity : taken);
+    return seq;
+  }
+
+  still() {
+    this.#rest();
+    this.#stills?.reported(false, this.#parts.clock.now());
+  }
+
+  pauseStills() {
+    this.#early = false;
+    this.#stills?.pause();
+  }
+
+  /** Sends a still if one is due within so many milliseconds. @param {number} ms */
+  sendStillIfDue(ms) {
+    this.#stills?.sendIfDue(ms);
+  }
+
+  /** @param {Parameters<import("./store.js").Options["loaded"]>[0]} contents @param {boolean} first */
+  restore(contents, first) {
+    if (this.#discarded) return;
+    const before = this.buffer.size;
+    this.#leftOver = !this.buffer.restore(contents, first, this.#parts.clock.now());
+    if (first || this.buffer.size !== before) this.#parts.pending(this.buffer.size);
+  }
+
+  /** Forgets all fixes for good, and returns the seq of those that the server does not have. @returns {number[]} */
+  discard() {
+    const { waiting } = this.buffer;
+    this.#discarded = true;
+    this.#still = false;
+    this.pauseStills();
+    this.buffer.clear();
+    this.#parts.pending(0);
+    return waiting;
+  }
+
+  /** A connection is ready. Nothing is sent before prepare(). @param {Partial<Connected>} connected */
+  begin({ session, config }) {
+    const { clock, time } = this.#parts;
+    this.#open = true;
+    this.#again = true;
+    this.#session = session;
+    this.#maxFrame = config?.max_frame_bytes ?? this.#maxFrame;
+    this.#staleMs = (config?.stale_s ?? DEFAULT_STALE_S) * 1000;
+    this.#stills?.begin((config?.fix_s ?? DEFAULT_FIX_S) * 1000, this.#staleMs);
+    this.buffer.remind(clock.now() + (time.ahead ?? 0) - this.#staleMs);
+  }
+
+  /** The connection has ended. @param {number} heard When the server was last heard. */
+  end(heard) {
+    if (this.#open && this.#told !== undefined) this.#told = this.#placedAt >= heard ? undefined : { ...this.#told, at: Math.min(this.#told.at, heard) };
+    this.#placedAt = -Infinity;
+    this.#open = this.#still = false;
+    this.#timers.cancelAll();
+    this.#stills?.end();
+    this.buffer.rewind();
+  }
+
+  /** @param {number} seq */
+  acked(seq) {
+    const { clock, time, pending } = this.#parts;
+    if (!this.buffer.acked(seq)) return;
+    if (this.buffer.newestAt > clock.now() + (time.ahead ?? 0) - this.#staleMs) this.#told = { session: this.#session, at: clock.now() };
+    pending(this.buffer.size);
+  }
+
+  /** Returns false if the fix must be resent on a new connection. @param {number} seq @param {boolean} temporary */
+  refused(seq, temporary) {
+    if (!this.buffer.refused(seq, temporary)) return false;
+    if (this.buffer.repeats && this.#open) this.#timers.after("repeat", this.#parts.times.repeat, () => void this.prepare());
+    this.#parts.pending(this.buffer.size);
+    return true;
+  }
+
+  /** Reads the storage, which an upload may have changed, gives the fixes their final seq and ts, and sends them. */
+  async prepare() {
+    this.#again = true;
+    if (this.#preparing) return;
+    const { store } = this.#parts;
+    this.#preparing = true;
+    while (this.#again) {
+      this.#again = false;
+      if (store.unread || this.#leftOver || store.journal.keepsChoices) await store.load();
+      if (this.#open && !this.#again && this.#finalize()) await store.journal.flush();
+    }
+    this.#preparing = false;
+    this.flush();
+  }
+
+  flush() {
+    const { requests, outbox, send } = this.#parts;
+    if (!this.#open || this.#preparing || this.#again || !requests.released || !outbox.clear) return;
+    if (this.buffer.uncorrected) return void this.prepare();
+    while (this.buffer.unsent) {
+      const { text, n } = this.buffer.frame(this.#maxFrame);
+      if (!this.#admit(n)) return;
+      this.buffer.sent(n);
+      send(text);
+    }
+    if (this.#still && this.#admit(0)) this.#sendStill();
+  }
+
+  get #known() {
+    return this.#told !== undefined && this.#told.session === this.#session && this.#parts.clock.now() - this.#told.at < this.#staleMs;
+  }
+
+  // A new seq or ts is stored before it is used. Otherwise a page that ends in between
+  // comes back with the old one, and both may end up in history.
+  #finalize() {
+    const { clock, time } = this.#parts;
+    const changes = this.buffer.repeats || this.buffer.uncorrected;
+    this.buffer.repeat(clock.now());
+    this.buffer.correct(clock.now());
+    if (this.#early) this.#stills?.reported(true, this.buffer.lastAt - (time.ahead ?? 0));
+    this.#early = false;
+    return changes;
+  }
+
+  /** @param {number} fixes */
+  #admit(fixes) {
+    const wait = this.#pacer.admit(fixes);
+    if (wait > 0) this.#timers.after("flush", wait, () => this.flush());
+    return wait <= 0;
+  }
+
+  #rest() {
+    this.#still = this.#open;
+    this.flush();
+  }
+
+  // A session that does not know the position is given the last fix, with its own time.
+  #sendStill() {
+    const known = this.#known;
+    const place = known ? null : this.buffer.place;
+    this.#still = false;
+    if (known || place !== null) this.#told = { session: this.#session, at: this.#parts.clock.now() };
+    if (place !== null) this.#placedAt = this.#parts.clock.now();
+    this.#parts.send({ type: "still", ...place });
+  }
+}

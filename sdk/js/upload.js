@@ -1,0 +1,200 @@
+// @ts-check
+// Sends the stored choices and fixes over HTTP, without a client or a socket.
+
+import { apiURL, socketURL, userOf } from "./address.js";
+import { fixOf } from "./buffer.js";
+import { answered, frameOf, shown } from "./choices.js";
+import { CLOCK, within } from "./clock.js";
+import { callAPI } from "./http.js";
+import { Queues, UNKNOWN, keepsChoices } from "./owner.js";
+import { KithError, TIMES, checkRanges, storageError } from "./rules.js";
+import { ServerTime } from "./servertime.js";
+import { indexedDBStorage } from "./storage.js";
+import { getToken } from "./token.js";
+
+/** @import { Entry } from "./choices.js" */
+/** @import { Fix, FixStorage, UploadOptions, UploadResult } from "./kith.js" */
+
+const MOST_IN_REQUEST = 1000;
+
+// A client numbers its fixes from the current time upwards. Those of an upload are numbered from
+// a random moment of the recent past downwards, so that neither overwrites the other's.
+const SEQ_GAP = 1_000;
+const SEQ_SPREAD = 4_000;
+
+/** @param {UploadOptions} options @returns {Promise<UploadResult>} */
+export async function upload(options) {
+  const { token, device, timeout_ms = 20_000, storage = globalThis.indexedDB && indexedDBStorage() } = options;
+  if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
+  if (typeof device !== "string" || device === "") throw new TypeError("device must be the name that the client uses");
+  if (!keepsChoices(storage)) throw new TypeError("upload needs a storage with loadChoices and saveChoices, or it could send fixes ahead of a hide");
+  if (!(Number.isFinite(timeout_ms) && timeout_ms > 0)) throw new RangeError("timeout_ms must be a number above 0");
+  checkRanges(options);
+  return new Upload({ ...options, timeout_ms, storage }).run();
+}
+
+class Upload {
+  #opt;
+  #url;
+  #clock;
+  #deadline;
+  #queues;
+  #time = new ServerTime();
+  #user = UNKNOWN;
+  /** @type {string | undefined} */
+  #token;
+  #seq = 0;
+  /** @type {Fix[]} */
+  #fixes = [];
+  /** Those that could not be stored. @type {Fix[]} */
+  #unstored = [];
+  /** @type {Entry[]} */
+  #choices = [];
+  /** @type {Omit<UploadResult, "waiting">} */
+  #result = { sent: { choices: [], fixes: 0 }, refused: { choices: [], fixes: 0 } };
+
+  /** @param {UploadOptions & {timeout_ms: number, storage: FixStorage}} options */
+  constructor(options) {
+    this.#opt = options;
+    this.#url = socketURL(options.url);
+    this.#clock = options.clock ?? CLOCK;
+    this.#deadline = this.#clock.now() + options.timeout_ms;
+    this.#queues = new Queues(options.storage, options.device);
+  }
+
+  async run() {
+    const now = this.#clock.now();
+    const added = (this.#opt.fixes ?? []).map((given) => /** @type {Fix} */ (fixOf(given, 0, now)));
+    if (this.#opt.user) this.#user = this.#opt.user;
+    else await this.#attempt(() => this.#signIn());
+    await this.#store(added);
+    if (this.#user !== UNKNOWN && this.#fixes.length + this.#choices.length > 0) await this.#attempt(() => this.#send());
+    return { ...this.#result, waiting: { choices: this.#choices.map(shown), fixes: this.#fixes.length } };
+  }
+
+  /** @param {() => Promise<unknown>} step */
+  async #attempt(step) {
+    try {
+      await step();
+    } catch (error) {
+      const unreachable = () => new KithError("not_connected", `Could not reach the server: ${/** @type {Error} */ (error)?.message ?? error}`, { temporary: true });
+      this.#result.error = error instanceof KithError ? /** @type {import("./kith.js").KithError} */ (error) : unreachable();
+    }
+  }
+
+  /**
+   * Gets a token. Half of the remaining time is kept for storing and sending.
+   * @param {{refused: true}} [why]
+   * @returns {Promise<string>}
+   */
+  async #signIn(why) {
+    const source = () => (why ? this.#opt.token(why) : this.#opt.token());
+    const token = await getToken(source, Math.max(this.#deadline - this.#clock.now(), 0) / 2, this.#clock);
+    if (typeof token !== "string") throw new KithError("token", "upload needs a user token, not an invite");
+    let user = userOf(token);
+    try {
+      user ??= (await this.#http("me", token)).user;
+    } catch (error) {
+      if (why || /** @type {{code?: string}} */ (error).code !== "unauthorized") throw error;
+      return this.#signIn({ refused: true });
+    }
+    if (typeof user !== "string" || (this.#user !== UNKNOWN && user !== this.#user)) throw new KithError("token", "the token belongs to another user");
+    this.#user = user;
+    return (this.#token = token);
+  }
+
+  /** @param {Fix[]} added */
+  async #store(added) {
+    if (this.#user !== UNKNOWN) await this.#storage(this.#queues.claim(this.#user));
+    await this.#read();
+    const taken = new Set(this.#fixes.map((fix) => fix.seq));
+    let seq = Math.trunc(this.#clock.now() - SEQ_GAP - Math.random() * SEQ_SPREAD);
+    for (const fix of [...added].reverse()) {
+      while (taken.has(seq)) seq--;
+      fix.seq = seq--;
+    }
+    if (!(await this.#write(this.#queues.put(this.#user, { fixes: added }, this.#seq)))) this.#unstored = added;
+    this.#fixes = this.#fixes.concat(added);
+    const dropped = this.#fixes.splice(0, Math.max(this.#fixes.length - (this.#opt.buffer ?? 10_000), 0));
+    await this.#write(this.#queues.remove(this.#user, { fixes: dropped }, this.#seq));
+  }
+
+  async #read() {
+    const { fixes, seq, choices } = await this.#storage(this.#queues.read(this.#user));
+    const stored = new Set(fixes.map((fix) => fix.seq));
+    this.#fixes = fixes.concat(this.#unstored.filter((fix) => !stored.has(fix.seq)));
+    this.#seq = seq;
+    this.#choices = choices;
+  }
+
+  async #send() {
+    if (this.#token === undefined) await this.#signIn();
+    const asked = this.#clock.now();
+    const { now } = await this.#http("time", undefined);
+    if (!Number.isFinite(now)) throw new Error("its answer has no time");
+    this.#time.measure(now, asked, this.#clock.now());
+    await this.#read(); // a client may have sent or corrected some meanwhile
+    const uncorrected = this.#fixes.filter((fix) => fix.uncorrected);
+    const corrected = uncorrected.map((fix) => this.#time.correct(fix, this.#clock.now()));
+    this.#fixes = this.#fixes.filter((fix) => !fix.uncorrected).concat(corrected).sort((a, b) => a.ts - b.ts);
+    await this.#write(this.#queues.put(this.#user, { fixes: corrected }, this.#seq));
+    await this.#sendChoices();
+    while (this.#fixes.length > 0) await this.#sendFixes();
+  }
+
+  async #sendChoices() {
+    const done = new Set();
+    while (this.#choices.length > 0) {
+      const [entry] = this.#choices;
+      const { refused, ...answer } = await this.#post("me/choices", { choice: frameOf(entry, { now: this.#clock.now(), ahead: this.#time.ahead ?? 0 }) });
+      const error = refused && new KithError(refused.code, refused.message, { field: refused.field });
+      this.#result[error ? "refused" : "sent"].choices.push(answered(entry, error, answer));
+      done.add(entry.key);
+      this.#choices.shift();
+      await this.#write(this.#queues.remove(this.#user, { choices: [entry] }, this.#seq));
+      // A client may have cancelled an SOS meanwhile.
+      this.#choices = (await this.#storage(this.#queues.choices(this.#user))).filter(({ key }) => !done.has(key));
+    }
+  }
+
+  async #sendFixes() {
+    const fixes = this.#fixes.slice(0, MOST_IN_REQUEST);
+    const { refused } = await this.#post("fixes", { fixes, ...(fixes.length < this.#fixes.length && { more: true }) });
+    const refusals = refused?.length ?? 0;
+    this.#result.refused.fixes += refusals;
+    this.#result.sent.fixes += fixes.length - refusals;
+    this.#fixes.splice(0, fixes.length);
+    await this.#write(this.#queues.remove(this.#user, { fixes }, this.#seq));
+  }
+
+  /** @param {string} path @param {object} body */
+  #post(path, body) {
+    return this.#http(path, this.#token, { method: "POST", body: { device: this.#opt.device, ...body }, renew: () => this.#signIn({ refused: true }) });
+  }
+
+  /** @param {string} path @param {string | undefined} token @param {Parameters<typeof callAPI>[3]} [request] */
+  async #http(path, token, request) {
+    const { fetch = globalThis.fetch } = this.#opt;
+    const left = this.#deadline - this.#clock.now();
+    if (left <= 0) throw new KithError("timeout", "The upload reached its time limit.", { temporary: true });
+    const abort = new AbortController();
+    const answer = callAPI(fetch, apiURL(this.#url, path), token, { ...request, signal: abort.signal }).then((response) => response.json());
+    return within(answer, left, this.#clock, "the request").finally(() => abort.abort());
+  }
+
+  /** @template T @param {Promise<T>} use @returns {Promise<T>} */
+  #storage(use) {
+    return within(use, TIMES.storage, this.#clock, "the storage").catch((error) => Promise.reject(storageError(error)));
+  }
+
+  /** A storage that is full must not hold back an SOS. Resolves with whether the write succeeded. @param {Promise<void>} write */
+  async #write(write) {
+    try {
+      await this.#storage(write);
+      return true;
+    } catch (error) {
+      this.#result.error ??= /** @type {import("./kith.js").KithError} */ (error);
+      return false;
+    }
+  }
+}
