@@ -43,12 +43,12 @@ class Changes {
   /**
    * Takes the present changes, and returns a function that writes them, or undefined if there are none.
    * @param {(change: {put: Item[], remove: Id[]}) => Promise<void> | undefined} save
-   * @param {(item: Item) => boolean} [allowed]
+   * @param {{allowed?: (item: Item) => boolean, always?: boolean}} [options]
    */
-  batch(save, allowed = () => true) {
+  batch(save, { allowed = () => true, always = false } = {}) {
     const put = [...this.put].filter(([, item]) => allowed(item));
     const remove = [...this.remove];
-    if (put.length + remove.length === 0) return undefined;
+    if (put.length + remove.length === 0 && !always) return undefined;
     for (const [id] of put) this.stored.add(id);
     return async () => {
       await save({ put: put.map(([, item]) => item), remove });
@@ -74,6 +74,7 @@ export class Journal {
   /** Fixes that were reported while no such choice waited. @type {WeakSet<Fix>} */
   #unhindered = new WeakSet();
   #seq = 0;
+  #savedSeq = 0; // a fix that is acknowledged before it is written still raises the stored seq
   /** The last use of the storage; it never rejects. @type {Promise<unknown>} */
   #turn = Promise.resolve();
   #scheduled = false;
@@ -159,6 +160,7 @@ export class Journal {
     this.#fixes.stored = stored;
     this.#choices.stored = new Set(choices.map(({ key }) => key));
     this.#seq = Math.max(this.#seq, seq);
+    this.#savedSeq = seq;
     return { fixes: fixes.filter((fix) => !this.#fixes.remove.has(fix.seq)), seq, gone, choices: choices.filter(({ key }) => !this.#choices.remove.has(key)) };
   }
 
@@ -199,9 +201,15 @@ export class Journal {
   #batches() {
     const [storage, user, { device }] = [this.#storage, this.#user, this.#opt];
     if (storage === null || user === undefined) return [];
+    /** @param {{put: Fix[], remove: number[]}} change */
+    const save = async (change) => {
+      const seq = this.#seq;
+      await storage.save(user, device, { ...change, seq });
+      this.#savedSeq = seq;
+    };
     return [
       this.#choices.batch((change) => storage.saveChoices?.(user, device, change)),
-      this.#fixes.batch((change) => storage.save(user, device, { ...change, seq: this.#seq }), (fix) => this.#unkept.size === 0 || this.#unhindered.has(fix)),
+      this.#fixes.batch(save, { allowed: (fix) => this.#unkept.size === 0 || this.#unhindered.has(fix), always: this.#seq > this.#savedSeq }),
     ].filter((write) => write !== undefined);
   }
 

@@ -469,8 +469,8 @@ test("requests: answered by id, refused with the server's words, late, lost, too
   const shared = w.client.share({ mode: "area" });
   const [friend] = w.ws.take("friend");
   const [share] = w.ws.take("share");
-  assert.deepEqual(friend, { type: "friend", op: "request", user: "bob", id: friend.id });
-  assert.deepEqual(share, { type: "share", mode: "area", id: share.id });
+  assert.deepEqual(friend, { type: "friend", op: "request", user: "bob", id: friend.id, key: friend.key, awaited: true });
+  assert.deepEqual(share, { type: "share", mode: "area", id: share.id, key: friend.key.replace("#2", "#3"), awaited: true });
   w.ws.say({ type: "ok", id: share.id });
   w.ws.say({ type: "error", id: friend.id, code: "not_found", message: "There is no bob.", field: "user", temporary: false });
   await shared;

@@ -252,7 +252,7 @@ test("the newest acknowledged fix is told again after a reconnect, under the sam
   await w.comeBack();
   w.ws.say({ type: "ack", seq });
   w.ws.take("fix");
-  const newer = w.client.fix(BERLIN);
+  const [newer, takenAt] = [w.client.fix(BERLIN), w.clock.now()];
   await w.comeBack();
   assert.deepEqual(seqs(w.ws.take("fix")), [newer], "another one waits");
   w.ws.say({ type: "ack", seq: newer });
@@ -260,9 +260,7 @@ test("the newest acknowledged fix is told again after a reconnect, under the sam
   await w.comeBack({ session: 2 });
   assert.deepEqual(w.ws.take("fix"), [], "too old: the server would show nobody");
   w.client.still();
-  const [now] = w.ws.take("fix");
-  assert.deepEqual({ ...now, seq: 0 }, { type: "fix", ...BERLIN, seq: 0, ts: w.clock.now() }, "a server that has started anew does not know where");
-  assert.ok(now.seq > newer);
+  assert.deepEqual(w.ws.take("still"), [{ type: "still", ...BERLIN, ts: takenAt }], "a server that has started anew does not know where");
   w.client.still();
   assert.deepEqual(w.ws.take("still"), [{ type: "still" }]);
 });

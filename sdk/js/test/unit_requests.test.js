@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BERLIN, fakeClient, settle } from "./fakes.js";
+import { confirm } from "./queues.js";
 
 /** @typedef {import("../kith.js").KithClient} Client */
 
@@ -74,7 +75,7 @@ test("queued requests go out in order: after rooms are rejoined, before newer re
   w.client.on("state", ({ state }) => state === "open" && outcome(w.client.share({ mode: "area" })));
   await w.clock.pass(500);
   await w.welcome();
-  assert.deepEqual(sent(w).map(({ type, op, mode }) => op ?? mode ?? type), ["connect", "join", "none", "send", "area", "fix"]);
+  assert.deepEqual((await confirm(w)).map(({ type, op, mode }) => op ?? mode ?? type), ["join", "none", "send", "area", "fix"]);
 });
 
 test("a fix reported by a handler of the connection does not overtake a queued request to hide", async () => {
@@ -85,7 +86,7 @@ test("a fix reported by a handler of the connection does not overtake a queued r
   w.client.on("connected", () => w.client.fix(BERLIN));
   await w.clock.pass(500);
   await w.welcome();
-  assert.deepEqual(sent(w).map(({ type }) => type), ["connect", "share", "fix"]);
+  assert.deepEqual(sent(w).map(({ type }) => type), ["connect", "share"]);
 });
 
 test("a queued request survives a failed attempt, and a sent one is not repeated", async () => {

@@ -18,7 +18,7 @@ test("sos() resolves with the number of friends who are told", async () => {
   for (const [on, friends] of /** @type {const} */ ([[true, 3], [false, 0]])) {
     const answer = w.client.sos(on);
     const [{ id, ...frame }] = w.ws.take("sos");
-    assert.deepEqual(frame, { type: "sos", on });
+    assert.deepEqual(frame, { type: "sos", on, key: frame.key, awaited: true });
     w.ws.say({ type: "ok", id, friends });
     assert.equal(await answer, friends);
   }

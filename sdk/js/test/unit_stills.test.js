@@ -9,8 +9,8 @@ async function pass(w, ms) {
   const types = [];
   for (let left = ms; left > 0; left -= 10_000) {
     await w.clock.pass(Math.min(left, 10_000));
-    for (const { type, seq } of w.ws.sent.splice(0)) {
-      types.push(type);
+    for (const { type, seq, lat } of w.ws.sent.splice(0)) {
+      types.push(type === "still" && lat ? "still at" : type);
       if (type === "fix") w.ws.say({ type: "ack", seq });
     }
     w.ws.say({ type: "ok" });
@@ -32,7 +32,7 @@ test("V12: who reports once and stays is present: stills go out, ever more rarel
   assert.deepEqual(await pass(w, 10_000), ["still"]);
   await pass(w, 10 * MINUTE);
   await w.comeBack({ session: 2 });
-  assert.deepEqual(await pass(w, MINUTE), ["connect", "fix", "still"], "a server that has started anew does not know where");
+  assert.deepEqual(await pass(w, MINUTE), ["connect", "still at", "still"], "a server that has started anew does not know where");
   await w.client.close();
   await w.clock.pass(MINUTE);
   assert.deepEqual(w.ws.sent, []);
@@ -57,7 +57,7 @@ test("V12: a forgotten tab keeps its position for an hour, also if it reconnects
   w.page.document.visibilityState = "hidden";
   await pass(w, 30 * MINUTE);
   await w.comeBack({ session: 2 });
-  assert.equal((await pass(w, 29 * MINUTE)).filter((type) => type === "fix").length, 1);
+  assert.equal((await pass(w, 29 * MINUTE)).filter((type) => type === "still at").length, 1);
   await pass(w, 4 * MINUTE);
   assert.deepEqual(await pass(w, 60 * MINUTE), []);
   await w.comeBack({ session: 2 });
@@ -85,12 +85,12 @@ test("V8: a device that comes back to the same session does not tell an old plac
   assert.deepEqual(await pass(w, MINUTE), ["connect", "still", "still"]);
 });
 
-test("V12: a fix that came too late to show anybody where the device is makes the next word a fix", async () => {
+test("V12: a fix that came too late to show anybody where the device is is carried by the next still", async () => {
   const w = fakeClient();
   w.client.fix(BERLIN);
   await w.clock.pass(11 * MINUTE);
   await w.open();
-  assert.deepEqual(await pass(w, MINUTE), ["connect", "fix", "fix", "still"]);
+  assert.deepEqual(await pass(w, MINUTE), ["connect", "fix", "still at", "still"]);
 });
 
 test("paused stills resume with the next fix", async () => {

@@ -185,7 +185,7 @@ test("what a storage holds that is no fix is left out", async () => {
   assert.deepEqual(sent(w), [good]);
 });
 
-test("a storage that fails, hangs or is too slow is given up with one event, and the fixes go out", async () => {
+test("a storage that fails or hangs causes one event, and the fixes go out", async () => {
   const never = () => new Promise(() => {});
   const empty = async () => ({ fixes: [], seq: 0 });
   const fail = async () => { throw new Error("quota"); };
@@ -193,7 +193,7 @@ test("a storage that fails, hangs or is too slow is given up with one event, and
     [{ load: fail, save: fail }, /quota/],
     [{ load: never, save: fail }, /5000 ms/],
     [{ load: empty, save: fail }, /quota/],
-    [{ load: empty, save: never }, /too slow/],
+    [{ load: empty, save: never }, /5000 ms/],
   ]) {
     const w = await stored(storage, { buffer: 10 });
     await welcome(w);
@@ -203,7 +203,7 @@ test("a storage that fails, hangs or is too slow is given up with one event, and
     assert.deepEqual(w.take("error").map(({ code }) => code), ["storage"], `${message}`);
     assert.equal(sent(w).at(-1).seq, last);
     assert.equal(w.client.pending, 10);
-    await w.client.close();
+    await Promise.all([w.client.close(), w.clock.pass(5000)]);
   }
 });
 
