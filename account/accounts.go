@@ -153,7 +153,7 @@ func (a *Accounts) change(ctx context.Context, op store.Op, x, y store.User) err
 	}
 	out, err := a.Store.Do(ctx, stored, x.ID, y.ID, a.millis())
 	if err != nil {
-		return GatewayError(err)
+		return a.chosen(ctx, err)
 	}
 	return a.publish(ctx, &store.Change{Pair: &store.PairChange{Op: op, A: x.Ref(), B: y.Ref(), Outcome: out}})
 }
@@ -187,13 +187,13 @@ func (a *Accounts) setShare(ctx context.Context, user, friend presence.UserID, s
 	if friend == 0 {
 		u, err := a.Store.SetAll(ctx, user, mode, until, then)
 		if err != nil {
-			return GatewayError(err)
+			return a.chosen(ctx, err)
 		}
 		return a.publish(ctx, sharedWithAll(&u))
 	}
 	f, err := a.Store.SetShare(ctx, user, friend, mode, until, then)
 	if err != nil {
-		return GatewayError(err)
+		return a.chosen(ctx, err)
 	}
 	return a.publish(ctx, sharedWith(user, &f))
 }

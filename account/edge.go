@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/store"
 )
@@ -32,6 +33,14 @@ func GatewayError(err error) error {
 		}
 	}
 	return err
+}
+
+// chosen is GatewayError for a user's choice. A repeat succeeds once the first attempt has reached the actors.
+func (a *Accounts) chosen(ctx context.Context, err error) error {
+	if errors.Is(err, fence.ErrRepeated) {
+		return a.publish(ctx, &store.Change{})
+	}
+	return GatewayError(err)
 }
 
 // refusal reports whether err means that nothing was written.

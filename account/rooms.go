@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -48,6 +49,9 @@ func (r *Rooms) Call(ctx context.Context, user presence.UserID, conn presence.Co
 		return ports.RoomDone{}, fmt.Errorf("unknown room operation %.16q", c.Op)
 	}
 	done, err := do(r, ctx, &caller{user, conn}, c)
+	if errors.Is(err, fence.ErrRepeated) {
+		return done, r.chosen(ctx, err)
+	}
 	return done, roomError(err)
 }
 

@@ -21,8 +21,8 @@ func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presenc
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	m, err := s.Store.SetMeeting(ctx, user, until, name)
-	if err != nil {
-		return nil, GatewayError(err)
+	if err = s.chosen(ctx, err); err != nil {
+		return nil, err
 	}
 	return func() { s.begin(ctx, user, m) }, nil
 }

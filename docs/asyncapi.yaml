@@ -222,6 +222,7 @@ components:
           heading: {type: number, examples: [270]}
           battery: {type: number, minimum: 0, maximum: 1, examples: [0.87]}
           mock: {type: boolean, description: A program made this position up, examples: [false]}
+          more: {$ref: '#/components/schemas/more'}
     fixes:
       summary: Where I was while there was no network
       description: In any order. One `ack` for all that are accepted, an `error` for each that is not.
@@ -237,11 +238,13 @@ components:
             maxItems: 1000
             items: {$ref: '#/components/schemas/fix'}
             examples: [[{lat: 51.5, lng: -0.12, seq: 7}]]
+          more: {$ref: '#/components/schemas/more'}
     still:
       summary: I have not moved
       description: >-
         Keeps the user present without a position. Acknowledged if it has a seq. After a
-        `connected` with another `session` send a fix first: that session knows no position.
+        `connected` with another `session`, add the fields of the last fix, with its own `ts`: that session
+        knows no position. They are not stored in history.
       payload:
         type: object
         required: [type]
@@ -249,6 +252,11 @@ components:
           type: {const: still}
           id: {$ref: '#/components/schemas/id'}
           seq: {type: integer, minimum: 0, maximum: 9007199254740991, examples: [8]}
+          lat: {type: number, minimum: -90, maximum: 90, examples: [51.5]}
+          lng: {type: number, minimum: -180, maximum: 180, examples: [-0.12]}
+          ts: {type: integer, examples: [1799999990000]}
+          acc: {type: number, examples: [12]}
+          mock: {type: boolean, examples: [false]}
     radius:
       summary: How far I want to see
       description: Answered by `ok`, then by `friends`.
@@ -271,6 +279,9 @@ components:
         properties:
           type: {const: friend}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {enum: [request, accept, decline, remove, block, unblock], examples: [request]}
           user: {$ref: '#/components/schemas/user'}
     friendGreet:
@@ -286,6 +297,9 @@ components:
         properties:
           type: {const: friend}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {enum: [request, block], description: 'block holds for good, whatever id they have later', examples: [request]}
           stranger: {$ref: '#/components/schemas/stranger'}
     share:
@@ -297,6 +311,9 @@ components:
         properties:
           type: {const: share}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           user: {$ref: '#/components/schemas/user'}
           mode: {enum: [exact, area, none], examples: [area]}
           until: {type: integer, description: When it ends; absent = it does not, examples: [1900000000000]}
@@ -326,6 +343,9 @@ components:
         properties:
           type: {const: sos}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           'on': {type: boolean, examples: [true]}
     lead:
       summary: Make this the device whose position counts
@@ -362,6 +382,9 @@ components:
         properties:
           type: {const: strangers}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           on: {type: boolean, examples: [true]}
           for_s: {type: number, minimum: 1, maximum: 86400, default: 3600, description: Seconds, examples: [600]}
           name: {type: string, maxLength: 64, description: 'What strangers are to call me. Absent = as before; at first they are told none', examples: [Kim]}
@@ -391,6 +414,9 @@ components:
         properties:
           type: {const: room}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {const: join}
           room: {$ref: '#/components/schemas/room'}
           invite: {type: string, description: 'Needed in a private room and after a kick. A newcomer uses it in an open room too, so it must be valid', examples: [K3WJ5QTCHYI7DOZM2VBN6XARSE]}
@@ -405,6 +431,9 @@ components:
         properties:
           type: {const: room}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {const: leave}
           room: {$ref: '#/components/schemas/room'}
     roomPosition:
@@ -417,6 +446,9 @@ components:
         properties:
           type: {const: room}
           id: {$ref: '#/components/schemas/id'}
+          key: {$ref: '#/components/schemas/choiceKey'}
+          age_ms: {$ref: '#/components/schemas/choiceAge'}
+          awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {const: position}
           room: {$ref: '#/components/schemas/room'}
           on: {type: boolean, examples: [false]}
@@ -943,6 +975,30 @@ components:
           event: {const: closed}
           reason: {enum: [closed, ended, kicked]}
   schemas:
+    choiceKey:
+      type: string
+      minLength: 1
+      maxLength: 64
+      examples: ['k7Qp#3']
+      description: |
+        A repeat of the choice with this key changes nothing, for 30 days. Keys of the form CLIENT#NUMBER
+        also order the choices of one client.
+    choiceAge:
+      type: number
+      minimum: 0
+      examples: [23000]
+      description: |
+        Milliseconds since the user made the choice. It gets `conflict` if the user has since chosen otherwise, or
+        if it would reveal more than the current setting. A timed share that has ended meanwhile gets `ok`.
+        In both cases, friends are not told of the visits in the fixes that waited behind it.
+    choiceAwaited:
+      type: boolean
+      examples: [true]
+      description: The user still waits for the result, so the choice may reveal more despite `age_ms`
+    more:
+      type: boolean
+      examples: [false]
+      description: The device has newer fixes to send, so none of this message is shown as its position
     askedPing:
       type: number
       exclusiveMinimum: 0

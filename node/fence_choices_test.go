@@ -95,7 +95,7 @@ func TestLateSOS_StartsAfterAPauseUnlessItWasEnded(t *testing.T) {
 		ana.expect(200, "POST /v1/me/sos", `{"on":false}`)
 
 		pause(2 * time.Second)
-		require.Equal(t, 503, cancelled())
+		require.Equal(t, 409, cancelled())
 		require.False(t, tw.hasSOS("cy"))
 		ana.expect(200, "POST /v1/me/sos", `{"on":true}`)
 		ana.expect(503, "POST /v1/me/sos", `{"on":false}`)
@@ -144,7 +144,7 @@ func TestLateChoices_AreCarriedOutAfterAPause(t *testing.T) {
 		} {
 			require.Equal(t, "ok", ana.request(command)["type"], "%v", command)
 		}
-		require.Equal(t, "unavailable", ana.request(msg{"type": "share", "mode": "area"})["code"])
+		require.Equal(t, "conflict", ana.request(msg{"type": "share", "mode": "area"})["code"])
 		require.Equal(t, presence.None, tw.shareOf("ana"))
 	})
 }

@@ -80,6 +80,7 @@ type Batch struct {
 
 	Region Region
 	Power  Power
+	More   bool // the device has newer fixes to send, so none of these is its current position
 }
 
 // LastSeq is the highest Seq of the batch, the one that an ack names.

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"time"
 	"unicode"
@@ -70,9 +71,6 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 		}
 		f.Until = presence.Millis(min(until, MaxSeq))
 		return ok
-	case mSelf:
-		f.Self, ok = s.bool()
-		return ok
 	case mAckDelay:
 		ms, ok := s.float()
 		if ok = ok && ms >= 0 && ms <= float64(maxAckDelay.Milliseconds()); ok {
@@ -89,8 +87,14 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 			f.Ping = max(time.Duration(min(seconds, MaxPing.Seconds())*float64(time.Second)), 1)
 		}
 		return ok
-	case mOn:
-		f.On, ok = s.bool()
+	case mAge:
+		ms, ok := s.float()
+		if ok = ok && ms >= 0; ok {
+			f.Age = time.Duration(min(ms, float64(maxAge.Milliseconds()))) * time.Millisecond
+		}
+		return ok
+	case mOn, mSelf, mAwaited, mMore:
+		*f.flag(m), ok = s.bool()
 		return ok
 	case mFixes:
 		if !s.open('[') {
@@ -104,6 +108,18 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 	}
 	text, ok := s.text()
 	return ok && f.text(m, text)
+}
+
+func (f *Frame) flag(m member) *bool {
+	switch m {
+	case mSelf:
+		return &f.Self
+	case mAwaited:
+		return &f.Awaited
+	case mMore:
+		return &f.More
+	}
+	return &f.On
 }
 
 func (f *Frame) text(m member, text []byte) (ok bool) {
@@ -238,15 +254,16 @@ type need struct{ must, may member }
 
 var needs = [typeCount]need{
 	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mAckDelay | mView | mPing},
-	Fixes:     {must: mFixes},
+	Fix:       {may: mMore},
+	Fixes:     {must: mFixes, may: mMore},
 	Radius:    {must: mRadius},
-	Friend:    {must: mOp, may: mUser | mStranger},
-	Share:     {must: mMode, may: mUser | mUntil | mThen},
-	Strangers: {must: mOn, may: mFor | mName},
+	Friend:    {must: mOp, may: mUser | mStranger | mChoice},
+	Share:     {must: mMode, may: mUser | mUntil | mThen | mChoice},
+	Strangers: {must: mOn, may: mFor | mName | mChoice},
 	Room:      {must: mOp},
 	Token:     {must: mToken},
 	Far:       {must: mOn},
-	SOS:       {must: mOn},
+	SOS:       {must: mOn, may: mChoice},
 	View:      {must: mOn},
 }
 
@@ -271,7 +288,15 @@ func (f *Frame) check(s *scanner) *Error {
 		name := memberNames[missing&-missing].name
 		return NewError(BadField, name, name+" is missing.")
 	}
-	return f.checkType()
+	return cmp.Or(f.checkKey(n), f.checkType())
+}
+
+// checkKey checks the key of a frame that may be a choice.
+func (f *Frame) checkKey(n need) *Error {
+	if n.may&mChoice == mChoice && tooLongID([]byte(f.Call.Key)) {
+		return NewError(TooLarge, "key", "key has more than 64 characters.")
+	}
+	return nil
 }
 
 func (f *Frame) checkType() *Error {
@@ -346,6 +371,9 @@ var memberNames = map[member]struct{ name, must string }{
 	mRole:     {"role", "must be guest or member."},
 	mUses:     {"uses", "must be a whole number above 0."},
 	mKey:      {"key", "must be a non-empty string."},
+	mAge:      {"age_ms", "must be a number of milliseconds, at least 0."},
+	mAwaited:  {"awaited", "must be true or false."},
+	mMore:     {"more", "must be true or false."},
 	mStranger: {"stranger", "must be an id from the list of strangers."},
 }
 
@@ -358,6 +386,7 @@ func badMember(m member) *Error {
 type Report struct {
 	Device presence.DeviceID
 	Fixes  []Item
+	More   bool // the device has newer fixes to send
 }
 
 // members reads one object and what it holds, and nothing after it.
@@ -384,11 +413,13 @@ func DecodeReport(b []byte) (Report, *Error) {
 		return Report{}, badMember(mDevice)
 	case f.bad&mFixes != 0:
 		return Report{}, badMember(mFixes)
+	case f.bad&mMore != 0:
+		return Report{}, badMember(mMore)
 	case f.has&mFixes == 0:
 		return Report{}, NewError(BadField, "fixes", "fixes is missing.")
 	}
 	if f.has&mDevice == 0 {
 		f.Device = presence.DefaultDevice
 	}
-	return Report{Device: f.Device, Fixes: f.Fixes}, checkCount(len(f.Fixes))
+	return Report{Device: f.Device, Fixes: f.Fixes, More: f.More}, checkCount(len(f.Fixes))
 }

@@ -98,11 +98,20 @@ type Frame struct {
 	Background bool          // connect: the connection starts without views
 	Ping       time.Duration // connect: the silence that the client asks for before a ping; 0 = not given
 
+	// Of a choice, whose key is Call.Key:
+	Age     time.Duration // since the user made it
+	Awaited bool          // the user still waits for the result
+
+	More bool // fix, fixes: the device has newer fixes to send
+
 	has, bad member
 }
 
 // maxAckDelay bounds how long a client keeps a fix that is durable already.
 const maxAckDelay = 30 * time.Second
+
+// maxAge is the age at which all older choices are taken.
+const maxAge = 365 * 24 * time.Hour
 
 // MaxPing is the longest silence before a ping that a server grants.
 const MaxPing = 5 * time.Minute
@@ -140,7 +149,13 @@ const (
 	mAckDelay
 	mView
 	mPing
+	mAge
+	mAwaited
+	mMore
 )
+
+// mChoice is what every choice may have.
+const mChoice = mKey | mAge | mAwaited
 
 // memberOf maps names to members; 0 = unknown, or a member of a fix.
 func memberOf(name []byte) member {
@@ -199,6 +214,12 @@ func memberOf(name []byte) member {
 		return mView
 	case "ping_s":
 		return mPing
+	case "age_ms":
+		return mAge
+	case "awaited":
+		return mAwaited
+	case "more":
+		return mMore
 	case "self":
 		return mSelf
 	case "stranger":

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"unicode/utf8"
 
 	"github.com/kith-nearby/kith/geo"
@@ -91,9 +92,9 @@ func (c *RoomCall) text(m member, text []byte) (ok bool) {
 // roomNeeds is what each operation must and may have besides op.
 var roomNeeds = map[string]need{
 	"create":   {may: mRoom | mName | mOpen | mCapacity | mUntil},
-	"join":     {must: mRoom, may: mInvite | mName},
-	"leave":    {must: mRoom},
-	"position": {must: mRoom | mOn},
+	"join":     {must: mRoom, may: mInvite | mName | mChoice},
+	"leave":    {must: mRoom, may: mChoice},
+	"position": {must: mRoom | mOn, may: mChoice},
 	"send":     {must: mRoom, may: mText | mData},
 	"signal":   {must: mRoom | mTo | mData},
 	"invite":   {must: mRoom, may: mRole | mUntil | mUses},
@@ -124,7 +125,7 @@ func (f *Frame) checkRoom() *Error {
 	if f.has&n.may&mUntil != 0 && f.Until != 0 && f.Until < MinTime {
 		return NewError(BadTime, "until", "until is out of range; send Unix milliseconds.")
 	}
-	if err := f.Call.tooLong(f.Op); err != nil {
+	if err := cmp.Or(f.checkKey(n), f.Call.tooLong(f.Op)); err != nil {
 		return err
 	}
 	if err := f.Call.named(); err != nil {

@@ -18,9 +18,11 @@ func NewReport(b *presence.Batch) *actors.Report {
 			m.Future++
 		}
 	}
-	if len(b.Fixes) > 1 {
+	if len(b.Fixes) > 1 || b.More {
 		few := *b
-		few.Fixes = mayMove(b.Fixes)
+		if few.Fixes = nil; !b.More {
+			few.Fixes = mayMove(b.Fixes)
+		}
 		m.Batch, m.Whole, m.Late = &few, b, int32(len(b.Fixes)-len(few.Fixes))
 	}
 	return m

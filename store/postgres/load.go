@@ -41,7 +41,7 @@ var loadedTables = []string{
 	"user", "counter", "secret", "friendship", "request", "blocked", "kept", "barred", "place", "lookout", "meeting",
 	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device",
 	"device_key", "sign_in", "last_known", "dropped", "geofence", "crossing", "crossing_cursor", "sos", "alert_choice",
-	"place_offer", "alert_default", "push_subscription", "push_message", "old_history",
+	"place_offer", "alert_default", "push_subscription", "push_message", "old_history", "choice",
 }
 
 // loadChunk is the number of rows per COPY and per call of progress.

@@ -15,7 +15,6 @@ var dialect = sqlstore.Dialect{
 	RandomID:  "uuid_send(gen_random_uuid())",
 	JSONArray: "jsonb_array_elements(?1::jsonb)",
 	Among:     "= ANY (ARRAY(%s))",
-	Contains:  "position(%[2]s::bytea IN %[1]s) > 0",
 	Arrays:    true,
 
 	FriendLists: true,

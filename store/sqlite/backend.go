@@ -17,7 +17,6 @@ var dialect = sqlstore.Dialect{
 	RandomID:  "randomblob(16)",
 	JSONArray: "json_each(?1)",
 	Among:     "IN (%s)",
-	Contains:  "instr(%[1]s, %[2]s) > 0",
 }
 
 // backend implements sqlstore.Backend. The writer lock stands for every sqlstore.Lock.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/wire"
 )
@@ -16,6 +17,8 @@ var portErrors = []struct {
 	field    string
 	sentence string
 }{
+	{fence.ErrReplaced, wire.Conflict, "", "A later choice has replaced this one."},
+	{fence.ErrReveals, wire.Conflict, "", "This choice arrived late, and would reveal more than the current setting; choose again."},
 	{ports.ErrNotInRoom, wire.NotFound, "", "No such room, or you or the other person are not in it."},
 	{ports.ErrRoomTaken, wire.Conflict, "room", "A room with this id already exists; choose another id or omit it."},
 	{ports.ErrNoSeat, wire.TooMany, "", "The room is full."},

@@ -24,6 +24,7 @@ const (
 type ReportBody struct {
 	Device string    `json:"device,omitempty" maxLength:"64" default:"default" doc:"1 to 64 characters, without control characters"`
 	Fixes  []FixBody `json:"fixes" minItems:"1" maxItems:"1000" doc:"In any order"`
+	More   bool      `json:"more,omitempty" doc:"The device has newer fixes to send, so none of these is shown as its position"`
 }
 
 // FixBody is one fix of a report. Optional members may be null. A measurement
@@ -98,7 +99,7 @@ func (p *publicAPI) reportFixes(ctx context.Context, in *rawInput) (*struct{ Bod
 		refused = append(refused, bad)
 		out.Body.Refused = append(out.Body.Refused, RefusedBody{Index: i, Code: bad.Code.String(), Field: bad.Field, Message: bad.Message})
 	}
-	if err := p.record(ctx, &presence.Batch{Device: report.Device, Fixes: fixes}); err != nil {
+	if err := p.record(ctx, &presence.Batch{Device: report.Device, Fixes: fixes, More: report.More}); err != nil {
 		return nil, err
 	}
 	p.drop(ctx, report.Device, "fixes", refused...)

@@ -149,7 +149,7 @@ func NewPublicHandler(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, sockets 
 		Pages: p.cfg.Pages,
 		Hint:  openAPIPath,
 		Slots: func(r *http.Request) chan struct{} {
-			if r.URL.Path == healthPath || r.URL.Path == readyPath || isDocs(r.URL.Path) {
+			if r.URL.Path == healthPath || r.URL.Path == readyPath || r.URL.Path == timePath || isDocs(r.URL.Path) {
 				return nil // anybody may ask for these, and must not use up the slots of users
 			}
 			if key, _ := bearer(r, ""); auth.Scopes(key) != 0 {
@@ -196,6 +196,7 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerMe()
 	p.registerPlaces()
 	p.registerSOS()
+	p.registerChoices()
 	p.registerAlerts()
 	p.registerPush()
 	p.registerStrangers()

@@ -1,12 +1,14 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
@@ -14,8 +16,10 @@ import (
 
 // SOSChangeBody starts or ends an SOS.
 type SOSChangeBody struct {
-	On     *bool  `json:"on,omitempty" doc:"false ends the SOS; absent = true"`
-	Device string `json:"device,omitempty" doc:"The device whose fixes the SOS is to follow; absent = the one that leads"`
+	On     *bool   `json:"on,omitempty" doc:"false ends the SOS; absent = true"`
+	Device string  `json:"device,omitempty" doc:"The device whose fixes the SOS is to follow; absent = the one that leads"`
+	Key    string  `json:"key,omitempty" maxLength:"64" doc:"A repeat with the same key changes nothing, even after the SOS has ended"`
+	AgeMS  float64 `json:"age_ms,omitempty" minimum:"0" maximum:"31536000000" doc:"Milliseconds since the user made this choice"`
 }
 
 // SOSBody is the state of the caller's SOS.
@@ -49,13 +53,12 @@ func (p *publicAPI) registerSOS() {
 
 func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody }) (*struct{ Body SOSBody }, error) {
 	who, on := callerOf(ctx), in.Body == nil || in.Body.On == nil || *in.Body.On
-	var device presence.DeviceID
-	if in.Body != nil && in.Body.Device != "" {
-		var err error
-		if device, err = presence.ParseDeviceID(in.Body.Device); err != nil {
-			return nil, edge.BadField("device", "device: %v", err)
-		}
+	change := cmp.Or(in.Body, &SOSChangeBody{})
+	device, err := optionalDevice(change.Device)
+	if err != nil {
+		return nil, err
 	}
+	ctx = fence.WithChoice(ctx, fence.Choice{Key: change.Key, Age: time.Duration(change.AgeMS) * time.Millisecond})
 	if on {
 		if wait := who.most.SOS.Take(p.ports.Hub.At(p.cfg.Now()), edge.SOSStarts, 1); wait > 0 {
 			return nil, tooMany(wait)
@@ -75,7 +78,18 @@ func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody 
 	return &struct{ Body SOSBody }{body}, nil
 }
 
-// outliveClient returns the context for work on an SOS, which continues if the client disconnects.
+func optionalDevice(name string) (presence.DeviceID, error) {
+	if name == "" {
+		return "", nil
+	}
+	device, err := presence.ParseDeviceID(name)
+	if err != nil {
+		return "", edge.BadField("device", "device: %v", err)
+	}
+	return device, nil
+}
+
+// outliveClient returns the context for work on a protective choice, which continues if the client disconnects.
 func (p *publicAPI) outliveClient(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), p.cfg.Within)
 }

@@ -19,7 +19,7 @@ const sosHomeTimeout = 3 * time.Second
 
 // mayBeSOS reports whether a request is for a route that can start an SOS.
 func mayBeSOS(r *http.Request) bool {
-	return r.URL.Path == sosPath || strings.HasPrefix(r.URL.Path, "/in/")
+	return r.URL.Path == sosPath || r.URL.Path == choicesPath || strings.HasPrefix(r.URL.Path, "/in/")
 }
 
 // peekSOS returns the body of a request that starts or ends an SOS. It leaves r.Body unread.
@@ -36,8 +36,11 @@ func (p *publicAPI) peekSOS(w http.ResponseWriter, r *http.Request) (body []byte
 			return nil, false
 		}
 	}
-	if r.URL.Path == sosPath {
+	switch r.URL.Path {
+	case sosPath:
 		return body, true
+	case choicesPath:
+		return body, isSOSChoice(body)
 	}
 	report, err := apps.Decode(r.URL.RawQuery, body, p.millis())
 	return body, err == nil && report.SOS

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
-	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
@@ -41,29 +41,18 @@ func (c *Conn) command() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, hub.cfg.CallWithin)
 }
 
+// choice is command for a message that may be a choice.
+func (c *Conn) choice(f *wire.Frame) (context.Context, context.CancelFunc) {
+	ctx, cancel := c.command()
+	return edge.WithChoice(ctx, f, c.now()), cancel
+}
+
 // closedFor returns how long ago the connection stopped being alive, if it has.
 func (c *Conn) closedFor() (age time.Duration, closed bool) {
 	hub := c.sockets.hub
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return hub.clock() - (c.deadline - hub.cfg.CloseWithin), c.phase >= closing
-}
-
-// protective reports whether f may be a protective choice. If it is late, the store decides.
-func protective(f *wire.Frame) bool {
-	switch f.Type {
-	case wire.Share:
-		return f.Mode != presence.Exact || f.Until != 0
-	case wire.Friend:
-		return f.Op == string(ports.OpRemove) || f.Op == string(ports.OpBlock)
-	case wire.Room:
-		return f.Op == "leave" || f.Op == "position" && !f.On
-	case wire.Strangers:
-		return !f.On
-	case wire.SOS:
-		return f.On
-	}
-	return false
 }
 
 // bars reports whether a close code means that the client may do nothing more.
@@ -81,7 +70,7 @@ func (c *Conn) messageAfterClose(b []byte) {
 	if age, _ := c.closedFor(); barred || !c.attached || age > 2*hub.cfg.CallWithin || hub.cfg.Fence == nil || hub.ctx.Err() != nil {
 		return
 	}
-	if f := new(wire.Frame); wire.Decode(b, f) == nil && protective(f) && c.allowFrame(f) {
+	if f := new(wire.Frame); wire.Decode(b, f) == nil && edge.Protective(f) && c.allowFrame(f) {
 		c.mayBlock()
 		c.take(f)
 	}
@@ -91,7 +80,7 @@ func (c *Conn) messageAfterClose(b []byte) {
 func (c *Conn) refuseStale(f *wire.Frame) (refused bool) {
 	switch f.Type {
 	case wire.Connect, wire.Friend, wire.Share, wire.Room, wire.SOS, wire.Strangers:
-		refused = !protective(f) && !c.trusted()
+		refused = !edge.Protective(f) && !c.trusted()
 	}
 	switch {
 	case refused && c.attached:

@@ -373,8 +373,8 @@ func (c *Conn) takeRadius(f *wire.Frame) {
 }
 
 func (c *Conn) takeShare(f *wire.Frame) {
-	if f.Until != 0 && f.Until <= edge.Millis(c.now()) {
-		c.fail(f, wire.NewError(wire.BadTime, "until", "until is in the past."))
+	if bad := edge.CheckUntil(f, c.now()); bad != nil {
+		c.fail(f, bad)
 		return
 	}
 	c.call(f, func(ctx context.Context) error {
@@ -385,7 +385,7 @@ func (c *Conn) takeShare(f *wire.Frame) {
 // call makes one call to the accounts and answers with how it went. Meanwhile
 // nothing is read from the client.
 func (c *Conn) call(f *wire.Frame, do func(context.Context) error) {
-	ctx, cancel := c.command()
+	ctx, cancel := c.choice(f)
 	defer cancel()
 	if err := do(ctx); err != nil {
 		c.fail(f, edge.PortError(err))

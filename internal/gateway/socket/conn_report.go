@@ -25,7 +25,7 @@ func (c *Conn) takeFix(f *wire.Frame) {
 		c.fail(f, bad)
 		return
 	}
-	c.report(now, []presence.Fix{fix})
+	c.report(now, []presence.Fix{fix}, f.More)
 }
 
 // backlogWait is how long a connection is not read from, at most, until its user may report
@@ -73,7 +73,7 @@ func (c *Conn) takeFixes(f *wire.Frame) {
 		}
 		return 0
 	})
-	c.report(now, fixes)
+	c.report(now, fixes, f.More)
 }
 
 // refuseAll refuses every fix of a report for the same reason.
@@ -88,7 +88,7 @@ func (c *Conn) refuseAll(f *wire.Frame, why *wire.Error) {
 
 // report hands over fixes, in rising seq. The call waits while the node is
 // over its high-water mark.
-func (c *Conn) report(now time.Time, fixes []presence.Fix) {
+func (c *Conn) report(now time.Time, fixes []presence.Fix, more bool) {
 	c.mu.Lock()
 	c.acks.report(fixes[0].Seq, fixes[len(fixes)-1].Seq)
 	counted := !c.acks.lost
@@ -96,15 +96,30 @@ func (c *Conn) report(now time.Time, fixes []presence.Fix) {
 	if counted {
 		c.sockets.hub.metrics.waitingAcks.Inc()
 	}
-	b := &presence.Batch{User: c.user, Device: c.device, Fixes: fixes, Conn: c.id, Received: micros(now)}
+	b := &presence.Batch{User: c.user, Device: c.device, Fixes: fixes, Conn: c.id, Received: micros(now), More: more}
 	if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryReport(b) {
 		c.mayBlock()
 		c.sockets.ports.Live.Report(b)
 	}
 }
 
+// RestingLive is an optional extension of Live, for a still that repeats the device's last fix.
+type RestingLive interface {
+	// RestAt shows the user at the fix of b, however old it is. It stores nothing.
+	RestAt(b *presence.Batch)
+}
+
 func (c *Conn) takeStill(f *wire.Frame) {
-	if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryRest(c.user, c.id, c.device) {
+	if resting, ok := c.sockets.ports.Live.(RestingLive); ok && f.Fix.Has&(wire.FixLat|wire.FixLng) != 0 {
+		now := c.now()
+		fix, bad := wire.Checker{Now: edge.Millis(now)}.Fix(&f.Fix)
+		if bad != nil {
+			c.fail(f, bad)
+			return
+		}
+		c.mayBlock()
+		resting.RestAt(&presence.Batch{User: c.user, Device: c.device, Fixes: []presence.Fix{fix}, Conn: c.id, Received: micros(now), Rests: edge.Millis(now)})
+	} else if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryRest(c.user, c.id, c.device) {
 		c.mayBlock()
 		c.sockets.ports.Live.Rest(c.user, c.id, c.device)
 	}

@@ -22,7 +22,7 @@ func (c *Conn) takeRoom(f *wire.Frame) {
 	}
 	c.hold()
 	defer c.letGo()
-	ctx, cancel := c.command()
+	ctx, cancel := c.choice(f)
 	defer cancel()
 	done, err := rooms.Call(ctx, c.user, c.id, &ports.RoomCall{RoomCall: f.Call, Op: f.Op, Until: f.Until, On: f.On})
 	if err != nil {

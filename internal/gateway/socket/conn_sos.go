@@ -29,7 +29,7 @@ func (c *Conn) takeSOS(f *wire.Frame) {
 		c.fail(f, tooOften(f))
 		return
 	}
-	ctx, cancel := c.command()
+	ctx, cancel := c.choice(f)
 	defer cancel()
 	friends, reachable, err := ports.SetSOS(ctx, port, c.user, c.device, f.On)
 	if err != nil {

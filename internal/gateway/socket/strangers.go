@@ -34,7 +34,7 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	if f.On {
 		until = edge.Millis(c.now().Add(time.Duration(f.ForS * float64(time.Second))))
 	}
-	ctx, cancel := c.command()
+	ctx, cancel := c.choice(f)
 	defer cancel()
 	begin, err := strangers.Meet(ctx, c.user, until, f.Name)
 	if err != nil {
@@ -46,14 +46,10 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	begin()
 }
 
-// befriending is how often a user may send `friend` messages. A new user asks many friends
-// at once, and few later.
-var befriending = edge.Quota{PerS: 1. / 6, Burst: 100}
-
 // takeFriend does something about a user, or about a stranger.
 func (c *Conn) takeFriend(f *wire.Frame) {
 	p := &c.sockets.ports
-	if c.most.Friends.Take(c.sockets.hub.clock(), befriending, 1) > 0 {
+	if c.most.Friends.Take(c.sockets.hub.clock(), edge.Befriending, 1) > 0 {
 		c.fail(f, tooOften(f))
 		return
 	}

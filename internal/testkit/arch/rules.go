@@ -159,7 +159,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/fence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
 	{Path: "examples/convoy", Job: "an example of a program that adds actors; a module of its own", May: []string{"actors", "actors/host", "geo", "node", "node/config"}},

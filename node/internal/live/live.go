@@ -71,7 +71,7 @@ func (l Users) TryRest(user presence.UserID, conn presence.ConnID, device presen
 func (l Users) report(b *presence.Batch) {
 	l.Host.Start(actors.User(b.User), user.NewReport(b))
 	l.Record(b)
-	if b.Conn >= presence.FirstWaiter {
+	if b.Conn >= presence.FirstWaiter && !b.More {
 		l.Leave(b.User, true)
 		l.Track(b)
 	}
@@ -82,6 +82,15 @@ func (l Users) Rest(user presence.UserID, conn presence.ConnID, device presence.
 	to := actors.User(user)
 	l.admit(to)
 	l.Host.Send(to, &actors.Rest{Device: device, Conn: conn})
+}
+
+var _ socket.RestingLive = Users{}
+
+// RestAt implements socket.RestingLive.
+func (l Users) RestAt(b *presence.Batch) {
+	to := actors.User(b.User)
+	l.admit(to)
+	l.Host.Send(to, user.NewReport(b))
 }
 
 // SetRadius changes how far the user sees, in metres.

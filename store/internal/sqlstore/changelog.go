@@ -47,21 +47,16 @@ func (db *DB) logged(ctx context.Context, w Write, do func(context.Context, *log
 
 // queueEntry appends what the transaction has recorded to the log.
 func (l *loggedTx) queueEntry() error {
-	var entry []any
-	if len(l.chosen) > 0 {
-		entry = append(entry, choiceTimes{l.chosen})
+	if len(l.changes) == 0 {
+		return nil
 	}
 	var erased presence.UserID
 	for i := range l.changes {
-		entry = append(entry, &l.changes[i])
 		if e := l.changes[i].Erasure; e != nil {
 			erased = e.User.ID
 		}
 	}
-	if len(entry) == 0 {
-		return nil
-	}
-	body, err := cbor.Marshal(entry)
+	body, err := cbor.Marshal(l.changes)
 	if err == nil {
 		l.later("INSERT INTO change_log (body, erased) VALUES (?, nullif(?, 0))", body, int64(erased))
 	}
@@ -131,7 +126,10 @@ func scanEntry(rows *sql.Rows) (e store.LogEntry, err error) {
 func (db *DB) TrimChanges(ctx context.Context, age time.Duration) error {
 	_, err := db.trim(ctx, `number < coalesce((SELECT number FROM change_log WHERE at > `+db.dialect.NowMillis+` - ?1
 		ORDER BY number LIMIT 1), ?2)`, age.Milliseconds(), int64(math.MaxInt64))
-	return err
+	if err != nil {
+		return err
+	}
+	return db.trimChoices(ctx)
 }
 
 // TrimErasure trims the log up to the erasure of a user, and reports whether it removed anything.

@@ -53,7 +53,6 @@ type Dialect struct {
 	RandomID  string // 16 random bytes
 	JSONArray string // a table with the elements of the JSON array ?1 in the column value
 	Among     string // "is in the result of the query %s", evaluated by index lookups
-	Contains  string // "the bytes %[1]s contain the bytes %[2]s"
 	Arrays    bool   // it has PostgreSQL's arrays and unnest
 
 	FriendLists bool // it keeps a derived list of each user's friends

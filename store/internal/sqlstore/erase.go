@@ -96,6 +96,8 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 		"DELETE FROM crossing_cursor WHERE user = ?1",
 		"DELETE FROM sos WHERE user = ?1",
 		"DELETE FROM alert_choice WHERE user = ?1 OR friend = ?1",
+		"DELETE FROM choice WHERE user = ?1",
+		"DELETE FROM choice WHERE other = ?1",
 		"DELETE FROM lookout WHERE user = ?1",
 		"DELETE FROM meeting WHERE user = ?1",
 		"DELETE FROM user WHERE id = ?1",

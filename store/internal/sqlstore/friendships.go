@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -39,7 +40,7 @@ func (db *DB) Friend(ctx context.Context, id, friend presence.UserID) (f presenc
 
 // SetShare implements store.Friendships.
 func (db *DB) SetShare(ctx context.Context, id, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (presence.Friendship, error) {
-	ctx, update := chooseShare(ctx, shareTopic.of(id, friend), mode, until, then)
+	ctx, update := chooseShare(ctx, id, friend, mode, until, then)
 	f, _, err := db.updateShare(ctx, id, friend, update)
 	return f, err
 }
@@ -51,24 +52,32 @@ func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now p
 
 func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate) (f presence.Friendship, changed bool, err error) {
 	read := Statement{selectFriendship, []any{int64(id), int64(friend)}, friendshipFields(&f)}
-	err = db.submit(ctx, &member{users: []presence.UserID{id, friend}, reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) error {
+	var is newShare
+	err = db.submit(ctx, &member{users: []presence.UserID{id, friend}, reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
 		if f.Friend == 0 {
 			return store.ErrNotFound
 		}
-		mine, err := update(ctx, tx, f.Mine)
-		if changed = mine != f.Mine; err != nil || !changed {
-			return err
+		is, err = update(ctx, tx, f.Mine)
+		if changed = is.Share != f.Mine; err == nil && (changed || is.interrupted) {
+			tx.putShare(id, &f, is)
 		}
-		turn(tx, id, friend, f.Mine.Mode, mine.Mode)
-		f.Mine, f.Rev = mine, tx.nextRev()
-		tx.putFriendship(id, &f)
-		logChange(tx, store.Change{Share: &store.ShareChange{User: id, Friend: store.UserRef{ID: friend, Public: f.Public}, Share: mine, Rev: f.Rev}})
-		return nil
+		return err
 	}})
-	if err != nil {
+	if err = cmp.Or(err, is.refusal); err != nil {
 		return presence.Friendship{}, false, err
 	}
 	return f, changed, nil
+}
+
+// putShare stores how id shares in the friendship f, and updates f.
+func (l *loggedTx) putShare(id presence.UserID, f *presence.Friendship, is newShare) {
+	turn(l, id, f.Friend, f.Mine.Mode, is.Mode)
+	f.Mine, f.Rev = is.Share, l.nextRev()
+	if is.interrupted {
+		l.later("UPDATE friendship SET exact_rev = ? WHERE user = ? AND friend = ?", int64(f.Rev), int64(id), int64(f.Friend))
+	}
+	l.putFriendship(id, f)
+	logChange(l, store.Change{Share: &store.ShareChange{User: id, Friend: store.UserRef{ID: f.Friend, Public: f.Public}, Share: f.Mine, Rev: f.Rev}})
 }
 
 // putFriendship creates or updates both directions of a friendship of id. A member may not

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -222,7 +223,8 @@ func (l *loggedTx) runAlone(ctx context.Context, one ...*member) error {
 
 var refusals = []error{
 	store.ErrNotFound, store.ErrSelf, store.ErrBlocked, store.ErrTooMany,
-	store.ErrTaken, store.ErrForbidden, store.ErrInvite, store.ErrFull, store.ErrNoSeat, store.ErrSuspended, errStale,
+	store.ErrTaken, store.ErrForbidden, store.ErrInvite, store.ErrFull, store.ErrNoSeat, store.ErrSuspended,
+	fence.ErrRepeated, fence.ErrReplaced, fence.ErrReveals,
 }
 
 // attempt runs m. A refusal goes to m.err, and discards what m has queued and recorded.

@@ -2,8 +2,9 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
@@ -12,104 +13,153 @@ import (
 )
 
 // The fence refuses a late command because it might undo a later one. A protective choice, such
-// as a hide or an SOS, is refused only if there is a later one. The change log therefore records
+// as a hide or an SOS, is refused only if there is a later one. The table choice therefore records
 // when users' choices were made, including those that changed nothing.
 
-// errStale is how the store refuses a late command.
+// errStale is how the store refuses a command that the fence has stopped.
 var errStale = fmt.Errorf("%w: %w", store.ErrUnavailable, fence.ErrStale)
 
-// searchMargin widens the search of the log, whose times are those of the database's clock.
-const searchMargin = 30 * time.Second
+const (
+	choiceRetention = 30 * 24 * time.Hour // afterwards, a late protective choice wins
+	maxChoices      = 64                  // records per subject
+)
 
-// subject names something that a user decides. It is stored in the log, so its form must not change.
-type subject string
-
-// topic is a kind of subject.
+// topic is a kind of thing that a user decides. It is stored, so its values must not change.
 type topic string
 
-// The comments name the objects of a topic.
 const (
 	sosTopic       topic = "sos"
 	strangersTopic topic = "strangers"
-	shareTopic     topic = "share"    // a friend, or 0 for everyone
-	friendTopic    topic = "friend"   // another user
-	blockTopic     topic = "block"    // another user
-	stayTopic      topic = "stay"     // a room's public id
-	positionTopic  topic = "position" // a room's public id
+	shareTopic     topic = "share"
+	friendTopic    topic = "friend"
+	blockTopic     topic = "block"
+	stayTopic      topic = "stay"
+	positionTopic  topic = "position"
 )
 
-func (t topic) of(user presence.UserID, object ...any) subject {
-	return subject(fmt.Sprintf("%d %s %v", user, t, object))
-}
-
-// choiceTimes precedes the changes of a log entry. Readers take it for an empty store.Change.
-type choiceTimes struct {
-	Chosen map[subject]int64 // fence.Made, in Unix microseconds
-}
-
-// logChoice records that the command of caller, if any, decides about some subjects. The
-// transaction must not refuse the command afterwards.
-func logChoice(caller context.Context, tx Tx, about ...subject) {
-	l, logged := tx.(*loggedTx)
-	made, ok := fence.Made(caller)
-	if !logged || !ok {
-		return
-	}
-	if l.chosen == nil {
-		l.chosen = map[subject]int64{}
-	}
-	for _, s := range about {
-		l.chosen[s] = max(l.chosen[s], made.UnixMicro())
-	}
-}
-
-// choice is a command about one subject.
+// choice is a user's command about one subject: a topic, with another user or a room if it needs one.
 type choice struct {
 	caller     context.Context
-	about      subject
+	user       presence.UserID
+	topic      topic
+	other      presence.UserID
+	room       presence.RoomID
 	protective bool
+
+	late bool // set by admit: it must not reveal more than is stored
+}
+
+func (c *choice) subject() string { return fmt.Sprintf("%s %d %s", c.topic, c.other, c.room) }
+
+// made returns when the user chose, by this node's clock. ok is false unless a client has sent the command.
+func (c *choice) made() (micros int64, ok bool) {
+	made, ok := fence.Made(c.caller)
+	return made.Add(-fence.ChoiceOf(c.caller).Age).UnixMicro(), ok && !c.user.Guest()
 }
 
 // context returns the context for the transaction, which must call admit.
-func (c choice) context() context.Context {
+func (c *choice) context() context.Context {
 	if c.protective {
 		return fence.Exempt(c.caller)
 	}
 	return c.caller
 }
 
-// admit reports whether a protective choice is late, and refuses it if it has been replaced.
-// The log keeps choices for a few minutes; in doubt the protective one wins.
-func (c choice) admit(ctx context.Context, tx Tx) (late bool, err error) {
-	l, logged := tx.(*loggedTx)
-	if !logged || !c.protective || fence.Check(c.caller) == nil {
-		return false, nil
-	}
-	made, _ := fence.Made(c.caller)
-	last, within := l.chosen[c.about], max(time.Since(made.Round(0)), 0)+searchMargin
-	err = ScanAll(ctx, l, func(rows *sql.Rows) error {
-		var body []byte
-		var entry []choiceTimes
-		err := rows.Scan(&body)
-		if changeDecoder.Unmarshal(body, &entry) == nil && len(entry) > 0 {
-			last = max(last, entry[0].Chosen[c.about])
-		}
-		return err
-	}, `SELECT body FROM change_log WHERE number > coalesce((SELECT number FROM change_log
-		WHERE at < (SELECT `+l.db.dialect.NowMillis+` - ?1) ORDER BY number DESC LIMIT 1), 0) AND `+fmt.Sprintf(l.db.dialect.Contains, "body", "?2"),
-		within.Milliseconds(), []byte(c.about))
-	if err == nil && last > made.UnixMicro() {
-		err = errStale
-	}
-	return true, err
+// pastChoice is a row of the table choice.
+type pastChoice struct {
+	key              string
+	protective, late bool
+	made             int64
 }
 
-// decide is admit followed by logChoice, for a transaction that will not refuse the choice. A late
-// choice is not recorded: it only protects, and so contradicts no other late one.
-func (c choice) decide(ctx context.Context, tx Tx) error {
-	late, err := c.admit(ctx, tx)
-	if !late {
-		logChoice(c.caller, tx, c.about)
+// admit compares the choice with the recorded ones. It returns fence.ErrRepeated, fence.ErrReplaced
+// or fence.ErrReveals if the choice is to change nothing.
+func (c *choice) admit(ctx context.Context, tx Tx) error {
+	stated := fence.ChoiceOf(c.caller)
+	stale := c.protective && fence.Check(c.caller) != nil
+	c.late = stale || stated.Age > 0 && !stated.Awaited
+	made, recorded := c.made()
+	if !recorded || !stale && stated.Key == "" && stated.Age == 0 {
+		return nil
+	}
+	var all []pastChoice
+	if err := readAll(ctx, tx, collect(&all, func(p *pastChoice) []any { return []any{&p.key, &p.protective, &p.late, &p.made} },
+		"SELECT key, protective = 1, late = 1, made FROM choice WHERE user = ? AND subject = ?", int64(c.user), c.subject())); err != nil {
+		return err
+	}
+	var refusal error
+	for _, p := range all {
+		if stated.Key != "" && p.key == CleanText(stated.Key) && p.protective == c.protective {
+			return fence.ErrRepeated
+		}
+		later, known := laterKey(p.key, stated.Key)
+		if !known { // a command that has not waited is the latest, whatever the nodes' clocks say
+			later = (stale || stated.Age > 0) && p.made > made
+		}
+		if later && c.contradicts(p) {
+			refusal = fence.ErrReplaced
+		}
+		c.late = c.late || later && c.protective
+	}
+	if refusal == nil && c.late && !c.protective && c.topic != sosTopic && c.topic != shareTopic {
+		return fence.ErrReveals
+	}
+	return refusal
+}
+
+// contradicts reports whether p replaces c if it is later. A late share only protects, so it
+// does not replace another that does.
+func (c *choice) contradicts(p pastChoice) bool {
+	if c.topic == shareTopic {
+		return !p.late || !c.protective
+	}
+	return p.protective != c.protective
+}
+
+// laterKey orders two keys of the form CLIENT#NUMBER with the same client. Times cannot order
+// the choices of one client, because each is dated later by its delay in the network.
+func laterKey(a, b string) (later, known bool) {
+	clientA, numberA, _ := strings.Cut(a, "#")
+	clientB, numberB, _ := strings.Cut(b, "#")
+	m, errA := strconv.ParseUint(numberA, 10, 64)
+	n, errB := strconv.ParseUint(numberB, 10, 64)
+	return m > n, errA == nil && errB == nil && clientA == clientB
+}
+
+// record queues the record of an admitted choice. A late one without a key needs none: it only
+// protects, and cannot be recognized again.
+func (c *choice) record(tx Tx) {
+	l, logged := tx.(*loggedTx)
+	made, recorded := c.made()
+	key := CleanText(fence.ChoiceOf(c.caller).Key)
+	if !logged || !recorded || c.late && key == "" {
+		return
+	}
+	if key != "" {
+		l.later(`DELETE FROM choice WHERE user = ?1 AND subject = ?2 AND key <> '' AND (made, key) <= (SELECT made, key FROM choice
+			WHERE user = ?1 AND subject = ?2 AND key <> '' ORDER BY made DESC, key DESC LIMIT 1 OFFSET `+strconv.Itoa(maxChoices-1)+")", int64(c.user), c.subject())
+	}
+	l.later(`INSERT INTO choice (user, subject, key, protective, late, made, other) VALUES (?, ?, ?, ?, ?, ?, nullif(CAST(? AS BIGINT), 0))
+		ON CONFLICT (user, subject, key, protective) DO UPDATE SET made = `+greatest("choice.made", "excluded.made"),
+		int64(c.user), c.subject(), key, bit(c.protective), bit(c.late), made, int64(c.other))
+}
+
+// decide is admit followed by record.
+func (c *choice) decide(ctx context.Context, tx Tx) error {
+	err := c.admit(ctx, tx)
+	if err == nil {
+		c.record(tx)
 	}
 	return err
+}
+
+// trimChoices deletes the records that are older than choiceRetention.
+func (db *DB) trimChoices(ctx context.Context) error {
+	const old = "choice WHERE made < ?3"
+	before := time.Now().Add(-choiceRetention).UnixMicro()
+	found, err := lookUp(ctx, db, func(n *int) []any { return []any{n} }, "SELECT 1 FROM choice WHERE made < ? LIMIT 1", before)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	return db.inBatches(ctx, Write{Lock: Accounts, Background: true, Unsynced: true}, old, "made", "DELETE FROM "+old, before)
 }

@@ -29,7 +29,13 @@ func second(n int) presence.Millis {
 
 func (c *cleanup) commandAt(n int, late bool) context.Context {
 	made := func() time.Time { return epoch.Add(time.Duration(n) * time.Second) }
-	return fence.New(time.Second, made).Command(c.t.Context(), 0, func() bool { return late })
+	return fence.WithChoice(fence.New(time.Second, made).Command(c.t.Context(), 0, func() bool { return late }), fence.Choice{Read: made()})
+}
+
+// stated is a command that is read at second n, with a key and an age in seconds.
+func (c *cleanup) stated(n int, key string, age int, awaited bool) context.Context {
+	ctx := c.commandAt(n, false)
+	return fence.WithChoice(ctx, fence.Choice{Key: key, Age: time.Duration(age) * time.Second, Awaited: awaited, Read: fence.ChoiceOf(ctx).Read})
 }
 
 func errorOf[T any](_ T, err error) error { return err }
@@ -94,8 +100,11 @@ func TestLateChoice_IsDroppedOnlyForALaterOne(t *testing.T) {
 		for name, p := range protections {
 			u := c.chooser()
 			holds := func() bool { return c.count(fmt.Sprintf(p.holds, u.me)) == 1 }
+			if name == "leave" { // only a join that lets the user in is a choice
+				require.NoError(t, p.set(t.Context(), u, true))
+			}
 			require.NoError(t, p.set(c.commandAt(2, false), u, false), name)
-			require.ErrorIs(t, p.set(c.commandAt(1, true), u, true), store.ErrUnavailable, name)
+			require.ErrorIs(t, p.set(c.commandAt(1, true), u, true), fence.ErrReplaced, name)
 			require.False(t, holds(), "%s: the later choice counts although it changed nothing", name)
 
 			require.NoError(t, p.set(c.commandAt(9, false), c.chooser(), false), name)
@@ -148,7 +157,64 @@ func TestLateShare_NeverRevealsMore(t *testing.T) {
 			is, err := c.db.UserByID(t.Context(), u.me)
 			require.NoError(t, err)
 			require.Equal(t, row.want, is.All, "%+v", row)
-			require.Equal(t, row.want == row.was, refusal != nil, "%+v: %v", row, refusal)
+			require.Equal(t, row.want == row.was && row.late.Mode != none, refusal != nil, "%+v: %v", row, refusal)
 		}
+	})
+}
+
+func TestKeyedChoice_TakesEffectOnce(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		for name, p := range protections {
+			u := c.chooser()
+			holds := func() bool { return c.count(fmt.Sprintf(p.holds, u.me)) == 1 }
+			require.NoError(t, p.set(c.stated(10, "k", 5, false), u, true), name)
+			require.True(t, holds(), name)
+			if name == "remove" {
+				require.NoError(t, errorOf(c.db.Do(t.Context(), store.Befriend, u.me, u.friend, 1)))
+			}
+			require.NoError(t, p.set(c.commandAt(11, false), u, false), name)
+			if err := p.set(c.stated(12, "k", 0, false), u, true); name != "sos" {
+				require.ErrorIs(t, err, fence.ErrRepeated, name)
+			}
+			require.False(t, holds(), name)
+		}
+	})
+}
+
+// A command that was slow in the network seems to be later than it is.
+func TestKeyedChoices_OfOneClientAreOrderedByTheirNumbers(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		for name, p := range protections {
+			u := c.chooser()
+			holds := func() bool { return c.count(fmt.Sprintf(p.holds, u.me)) == 1 }
+			require.NoError(t, p.set(c.stated(10, "a#9", 0, true), u, false), name)
+			require.NoError(t, p.set(c.stated(11, "a#11", 5, false), u, true), name)
+			require.True(t, holds(), name)
+			require.ErrorIs(t, p.set(c.stated(12, "a#10", 0, true), u, false), fence.ErrReplaced, name)
+			require.ErrorIs(t, p.set(c.stated(13, "b#99", 9, true), u, false), fence.ErrReplaced, name)
+			if name != "sos" {
+				require.ErrorIs(t, p.set(c.stated(14, "", 1, false), u, false), fence.ErrReveals, name)
+			}
+			require.True(t, holds(), name)
+			require.NoError(t, p.set(c.stated(15, "b#100", 1, true), u, false), name)
+		}
+	})
+}
+
+func TestChoiceRecords_AreBounded(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		u, set := c.chooser(), protections["hide"].set
+		for n := range 70 {
+			require.NoError(t, set(c.stated(n/2, fmt.Sprint("k", n), 0, false), u, true))
+		}
+		require.Equal(t, 64, c.count("choice"))
+		require.NoError(t, protections["block"].set(c.stated(0, "old", 31*24*3600, false), u, true))
+		require.NoError(t, protections["remove"].set(c.stated(0, "new", 1, false), u, true))
+		require.NoError(t, c.db.(store.ChangeLog).TrimChanges(t.Context(), time.Hour))
+		require.Equal(t, 65, c.count("choice"))
+		require.NoError(t, errorOf(c.db.Erase(t.Context(), u.friend)))
+		require.Equal(t, 64, c.count("choice"))
+		require.NoError(t, errorOf(c.db.Erase(t.Context(), u.me)))
+		require.Zero(t, c.count("choice"))
 	})
 }

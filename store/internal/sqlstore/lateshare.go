@@ -3,35 +3,54 @@ package sqlstore
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// shareUpdate returns the share that replaces was.
-type shareUpdate func(ctx context.Context, tx Tx, was presence.Share) (presence.Share, error)
+// shareUpdate returns what becomes of a stored share.
+type shareUpdate func(ctx context.Context, tx Tx, was presence.Share) (newShare, error)
 
-// chooseShare returns the context and the update for a share that a user sets.
-func chooseShare(caller context.Context, about subject, mode presence.Mode, until presence.Millis, then *presence.Mode) (context.Context, shareUpdate) {
-	c := choice{caller: caller, about: about, protective: mode != presence.Exact || until != 0}
-	return c.context(), func(ctx context.Context, tx Tx, was presence.Share) (presence.Share, error) {
-		want := presence.NewShare(mode, until, then, was)
-		switch late, err := c.admit(ctx, tx); {
+// newShare is the result of a shareUpdate.
+type newShare struct {
+	presence.Share
+	// interrupted says that the user has restricted the share for a time that is over. Friends
+	// must then not learn of the visits in a backlog, as if the store had known in time.
+	interrupted bool
+	refusal     error // for the caller, after the commit
+}
+
+// chooseShare returns the context and the update for a share that a user sets. friend is 0 for everyone.
+func chooseShare(caller context.Context, user, friend presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (context.Context, shareUpdate) {
+	c := &choice{caller: caller, user: user, topic: shareTopic, other: friend, protective: mode != presence.Exact || until != 0}
+	return c.context(), func(ctx context.Context, tx Tx, was presence.Share) (newShare, error) {
+		is := newShare{Share: presence.NewShare(mode, until, then, was)}
+		now := presence.Millis(fence.ChoiceOf(caller).Read.UnixMilli())
+		expired := until != 0 && until <= now
+		switch err := c.admit(ctx, tx); {
+		case errors.Is(err, fence.ErrReplaced):
+			is.Share, is.refusal = was, err
 		case err != nil:
-			return was, err
-		case late:
-			made, _ := fence.Made(caller)
-			return narrow(was, want, presence.Millis(made.UnixMilli()))
+			return is, err
+		case expired:
+			is.Share, _ = narrow(was, presence.NewShare(is.Then, 0, nil, was), now)
+			c.late = true
+		case c.late:
+			is.Share, is.refusal = narrow(was, is.Share, now)
 		}
-		logChoice(caller, tx, about)
-		return want, nil
+		if is.refusal == nil {
+			c.record(tx)
+		}
+		is.interrupted = c.protective && is.Share == was && was.Mode == presence.Exact && (expired || is.refusal != nil)
+		return is, nil
 	}
 }
 
-// narrow returns a share that from now on reveals no more than was or want. It refuses a want
-// that is no protective choice.
-func narrow(was, want presence.Share, now presence.Millis) (presence.Share, error) {
-	was, want = was.From(now), want.From(now)
+// narrow returns a share that from now on reveals no more than was or want. If nothing of
+// want remains, it returns fence.ErrReveals; a hide of a user who is hidden already succeeds.
+func narrow(stored, want presence.Share, now presence.Millis) (presence.Share, error) {
+	was := stored.From(now)
 	a, b := cmp.Or(was.Until, want.Until, now), cmp.Or(want.Until, was.Until, now)
 	first, last := min(a, b), max(a, b)
 	phases := func(s presence.Share) [3]presence.Mode { return [...]presence.Mode{s.At(now), s.At(first), s.At(last)} }
@@ -42,8 +61,10 @@ func narrow(was, want presence.Share, now presence.Millis) (presence.Share, erro
 	switch {
 	case tight == phases(want):
 		return want, nil
+	case tight == phases(was) && want.Mode == presence.None:
+		return stored, nil
 	case tight == phases(was), want.Mode == presence.Exact && was.Mode != presence.Exact:
-		return was, errStale
+		return stored, fence.ErrReveals
 	}
 	s := presence.Share{Mode: tight[0], Until: first, Then: tight[2]}
 	if tight[1] != tight[2] { // a share has only two phases

@@ -1,10 +1,13 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -25,6 +28,7 @@ type pair struct {
 
 	open, related int // a's open requests to known users; a's friends and requests. Read for Request and Greet.
 	prospect      *prospect
+	refusal       error // for the caller, after the commit
 }
 
 // prospect is what a new friendship depends on.
@@ -109,8 +113,8 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
 	m := p.member(db, op, &out)
 	m.outbox = !op.ByOperator() && db.reportsFriendships()
-	if err := db.submit(p.choose(ctx, op, m), m); err != nil {
-		return store.Outcome{}, err
+	if err := db.submit(p.choose(ctx, op, m), m); err != nil || p.refusal != nil {
+		return store.Outcome{}, cmp.Or(err, p.refusal)
 	}
 	if !p.exists(op) { // an Unblock, which was carried out
 		return store.Outcome{}, store.ErrNotFound
@@ -118,35 +122,38 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 	return out, nil
 }
 
-// choose makes m a choice of a, and returns the context to submit it with. Only operations that
-// contradict a protective one are recorded, and none on a b who blocks a: the time of that write
-// would tell b from a user who does not exist (S5).
+// opTopics lists what each operation of a user decides.
+var opTopics = map[store.Op][]topic{
+	store.Remove: {friendTopic}, store.Block: {blockTopic}, store.Shun: {blockTopic}, store.Unblock: {blockTopic},
+	store.Request: {friendTopic, blockTopic}, store.Greet: {friendTopic, blockTopic}, store.Accept: {friendTopic, blockTopic},
+}
+
+// choose makes m a choice of a, and returns the context to submit it with. An operation on a b who
+// blocks a is not recorded: the time of that write would tell b from a user who does not exist (S5).
 func (p *pair) choose(caller context.Context, op store.Op, m *member) context.Context {
-	friend, block := friendTopic.of(p.a.ID, p.b.ID), blockTopic.of(p.a.ID, p.b.ID)
-	c := choice{caller: caller}
-	var contradicts []subject
-	switch op {
-	case store.Remove:
-		c.about, c.protective = friend, true
-	case store.Block, store.Shun:
-		c.about, c.protective = block, true
-	case store.Unblock:
-		contradicts = []subject{block}
-	case store.Request, store.Greet, store.Accept:
-		contradicts = []subject{friend, block}
-	}
+	first := choice{caller: caller, user: p.a.ID, other: p.b.ID, protective: op == store.Remove || op == store.Block || op == store.Shun}
 	do := m.do
 	m.do = func(ctx context.Context, tx *loggedTx) error {
-		if _, err := c.admit(ctx, tx); err != nil {
-			return err
+		choices := slices.Repeat([]choice{first}, len(opTopics[op]))
+		for i, t := range opTopics[op] {
+			choices[i].topic = t
+			switch err := choices[i].admit(ctx, tx); {
+			case errors.Is(err, fence.ErrReplaced) && first.protective && p.friends:
+				f := presence.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: p.mine, Theirs: p.theirs}
+				tx.putShare(p.a.ID, &f, newShare{Share: p.mine, interrupted: true})
+				p.refusal = err
+				return nil
+			case err != nil:
+				return err
+			}
 		}
 		err := do(ctx, tx)
-		if err == nil && p.exists(op) {
-			logChoice(caller, tx, contradicts...)
+		for i := 0; i < len(choices) && err == nil && p.exists(op); i++ {
+			choices[i].record(tx)
 		}
 		return err
 	}
-	return c.context()
+	return first.context()
 }
 
 // member returns op as a part of a group. It reads the same rows for a user who does not

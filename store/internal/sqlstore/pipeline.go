@@ -25,8 +25,7 @@ type loggedTx struct {
 	Tx
 	db      *DB
 	changes []store.Change
-	chosen  map[subject]int64 // see choiceTimes
-	pending []Statement       // sent by flush
+	pending []Statement // sent by flush
 
 	// While a wave runs:
 	rev               uint64 // the counter

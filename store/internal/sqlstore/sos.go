@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -64,28 +65,32 @@ func (a *audience) modeTo(f *friend, now presence.Millis) presence.Mode {
 func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.AlertRules) (friends int, err error) {
 	call := *o
 	call.Kind, o = presence.SOSAlert, &call
-	c := choice{caller: ctx, about: sosTopic.of(o.User), protective: o.On}
+	c := choice{caller: ctx, user: o.User, topic: sosTopic, protective: o.On}
 	err = db.alerting(c.context(), rules, []*presence.Observation{o}, func(tx *alertTx) error {
-		if err := c.decide(tx.ctx, tx.loggedTx); err != nil {
-			return err
-		}
 		a, err := tx.audience(o)
 		if err != nil {
 			return err
 		}
 		friends = len(a.ids(func(f *friend) bool { return !a.restricted[f.Friend].suspended && a.modeTo(f, tx.Now) != presence.None }))
+		switch err := c.decide(tx.ctx, tx.loggedTx); {
+		case errors.Is(err, fence.ErrRepeated):
+			return nil
+		case err != nil:
+			return err
+		}
+		pressed := tx.Now - presence.Millis(fence.ChoiceOf(ctx).Age.Milliseconds())
 		was, err := tx.readSOS(o.User)
 		switch on := err == nil; {
 		case !on && !errors.Is(err, store.ErrNotFound):
 			return err
-		case on && o.On && tx.Now-max(was.since, was.pressed) < presence.SOSRepeat:
+		case on && o.On && pressed-max(was.since, was.pressed) < presence.SOSRepeat:
 			return tx.spreadSOS(&a, o, was, false)
 		case on && o.On:
 			err = tx.spreadSOS(&a, o, was, true)
 		case on:
 			err = tx.endSOS(&a, o.User, was)
 		case o.On:
-			err = tx.spreadSOS(&a, o, sosRow{since: tx.Now}, false)
+			err = tx.spreadSOS(&a, o, sosRow{since: max(pressed, 1)}, false)
 		default:
 			return nil
 		}

@@ -70,8 +70,11 @@ func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID
 	}
 	err = db.inRoom(ctx, where, arg, now, func(r *roomTx) error {
 		_, err := r.stay(user)
-		if errors.Is(err, store.ErrNotFound) {
-			err = r.letIn(user, invite, now)
+		if errors.Is(err, store.ErrNotFound) { // a member's join is no choice: clients send it by themselves
+			c := choice{caller: ctx, user: user, topic: stayTopic, room: r.room.ID}
+			if err = c.decide(r.ctx, r.tx); err == nil {
+				err = r.letIn(user, invite, now)
+			}
 		}
 		if err != nil {
 			return err
@@ -79,7 +82,6 @@ func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID
 		if s, err = r.come(user); err != nil {
 			return err
 		}
-		logChoice(ctx, r.tx, stayTopic.of(user, r.room.ID))
 		err = r.whole(now)
 		room = r.room
 		return err
@@ -148,13 +150,13 @@ func (r *roomTx) inherit(now presence.Millis) error {
 
 // Leave implements store.Stays.
 func (db *DB) Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (room presence.Room, err error) {
-	c := choice{caller: ctx, about: stayTopic.of(user, id), protective: true}
+	c := choice{caller: ctx, user: user, topic: stayTopic, room: id, protective: true}
 	err = db.inRoom(c.context(), "public = ?1", string(id), now, func(r *roomTx) error {
-		was, err := r.stay(user)
-		if err != nil {
+		if err := c.decide(r.ctx, r.tx); err != nil {
 			return err
 		}
-		if err := c.decide(r.ctx, r.tx); err != nil {
+		was, err := r.stay(user)
+		if err != nil {
 			return err
 		}
 		logChange(r.tx, store.Change{Departure: &store.Departure{Room: was.Room, User: user, Visit: was.Visit}})
@@ -246,7 +248,7 @@ func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, 
 
 // HideIn implements store.Stays.
 func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.UserID, hidden bool, now presence.Millis) (key presence.RoomKey, err error) {
-	c := choice{caller: ctx, about: positionTopic.of(user, id), protective: hidden}
+	c := choice{caller: ctx, user: user, topic: positionTopic, room: id, protective: hidden}
 	err = db.inRoom(c.context(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if _, err := r.stay(user); err != nil {
 			return err

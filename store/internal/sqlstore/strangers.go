@@ -119,7 +119,7 @@ func (db *DB) Secret(ctx context.Context, name string, fresh []byte) (secret []b
 func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence.Millis, name *string) (m presence.Meeting, err error) {
 	var text string
 	set(&text, name)
-	c := choice{caller: ctx, about: strangersTopic.of(id), protective: until == 0}
+	c := choice{caller: ctx, user: id, topic: strangersTopic, protective: until == 0}
 	err = db.change(c.context(), func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, id); err != nil {
 			return err

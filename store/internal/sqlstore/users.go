@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -91,7 +92,7 @@ func ensure(ctx context.Context, tx Tx, public presence.PublicID, now presence.M
 
 // SetAll implements store.Users.
 func (db *DB) SetAll(ctx context.Context, id presence.UserID, mode presence.Mode, until presence.Millis, then *presence.Mode) (store.User, error) {
-	ctx, update := chooseShare(ctx, shareTopic.of(id, 0), mode, until, then)
+	ctx, update := chooseShare(ctx, id, 0, mode, until, then)
 	u, _, err := db.updateAll(ctx, id, update)
 	return u, err
 }
@@ -102,24 +103,26 @@ func (db *DB) ExpireAll(ctx context.Context, id presence.UserID, now presence.Mi
 }
 
 func expireAt(now presence.Millis) shareUpdate {
-	return func(_ context.Context, _ Tx, was presence.Share) (presence.Share, error) {
+	return func(_ context.Context, _ Tx, was presence.Share) (newShare, error) {
 		if was.Until == 0 || was.Until > now {
-			return was, nil
+			return newShare{Share: was}, nil
 		}
-		return presence.NewShare(was.Then, 0, nil, was), nil
+		return newShare{Share: presence.NewShare(was.Then, 0, nil, was)}, nil
 	}
 }
 
 func (db *DB) updateAll(ctx context.Context, id presence.UserID, update shareUpdate) (u store.User, changed bool, err error) {
 	read := Statement{selectUser + "id = ?", []any{int64(id)}, userFields(&u)}
 	var oldNodes bool
+	var is newShare
 	reads := []Statement{read, {Query: "SELECT " + db.dialect.OldNodes(), Into: []any{&oldNodes}}}
-	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: reads, do: func(ctx context.Context, tx *loggedTx) error {
+	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: reads, do: func(ctx context.Context, tx *loggedTx) (err error) {
 		if u.ID == 0 {
 			return store.ErrNotFound
 		}
-		all, err := update(ctx, tx, u.All)
-		if changed = all != u.All; err != nil || !changed {
+		is, err = update(ctx, tx, u.All)
+		all := is.Share
+		if changed = all != u.All; err != nil || !changed && !is.interrupted {
 			return err
 		}
 		if oldNodes { // they read only the friendships
@@ -128,12 +131,12 @@ func (db *DB) updateAll(ctx context.Context, id presence.UserID, update shareUpd
 		turnAll(tx, id, u.All.Mode, all.Mode)
 		u.All, u.AllRev = all, tx.nextRev()
 		tx.later(`UPDATE user SET mode = ?, until = ?, then_mode = ?, rev = ?, area_rev = CASE WHEN mode = 1 THEN ?4 ELSE area_rev END,
-			exact_rev = CASE WHEN mode <> 0 OR until <> 0 THEN ?4 ELSE exact_rev END WHERE id = ?`,
-			all.Mode, int64(all.Until), all.Then, int64(u.AllRev), int64(id))
+			exact_rev = CASE WHEN mode <> 0 OR until <> 0 OR ?6 = 1 THEN ?4 ELSE exact_rev END WHERE id = ?5`,
+			all.Mode, int64(all.Until), all.Then, int64(u.AllRev), int64(id), bit(is.interrupted))
 		logChange(tx, store.Change{Share: &store.ShareChange{User: id, Share: all, Rev: u.AllRev}})
 		return nil
 	}})
-	if err != nil {
+	if err = cmp.Or(err, is.refusal); err != nil {
 		return store.User{}, false, err
 	}
 	return u, changed, nil
