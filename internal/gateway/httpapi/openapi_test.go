@@ -69,7 +69,7 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 					require.Contains(t, doc.Components.SecuritySchemes, scheme)
 				}
 			}
-			require.Equal(t, path == healthPath || path == readyPath || path == intakePath || strings.HasPrefix(path, signInPath), len(op.Security) == 0, path)
+			require.Equal(t, path == healthPath || path == readyPath || path == timePath || path == intakePath || strings.HasPrefix(path, signInPath), len(op.Security) == 0, path)
 			var inPath []string
 			for _, p := range op.Parameters {
 				if p.In == "path" {

@@ -506,7 +506,7 @@ func TestGW11_FewCanBeTriedAsFriends(t *testing.T) {
 	s := newStage(t, func(c *SocketConfig) { c.FixesPerS, c.FrameBurst = 1000, 1000 })
 	s.freeze()
 	c := s.connected("alice")
-	for range befriending.Burst {
+	for range edge.Befriending.Burst {
 		c.send(`{"type":"friend","op":"block","user":"bob"}`)
 		require.Equal(t, "ok", c.read()["type"])
 	}
