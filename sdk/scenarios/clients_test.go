@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,8 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -23,20 +26,40 @@ type order struct {
 	URL      string  `json:"url"`
 	TokenURL string  `json:"token_url"` // answers a GET with a token; ?refused=true after one was refused
 	PingS    float64 `json:"ping_s,omitempty"`
+	Device   string  `json:"device,omitempty"` // "" = phone
+	Dir      string  `json:"dir,omitempty"`    // for durable storage; Go has none
+	Fast     bool    `json:"fast,omitempty"`   // shortens the SDK's waits, where it has options for that
 }
 
-// command is answered by a state, also if it is empty.
+// command is answered by a state, also if it is empty. Its fields are applied in order.
 type command struct {
-	Fixes      int     `json:"fixes,omitempty"` // so many, the last at Lat
-	Lat        float64 `json:"lat,omitempty"`
-	Background *bool   `json:"background,omitempty"`
+	Background *bool          `json:"background,omitempty"`
+	Call       map[string]any `json:"call,omitempty"`  // a socket message; for_ms stands for until. Its result is not awaited
+	Fixes      int            `json:"fixes,omitempty"` // so many, the last at Lat
+	Lat        float64        `json:"lat,omitempty"`
+	TS         int64          `json:"ts,omitempty"` // of the last fix; 0 = the device's now
+	Still      bool           `json:"still,omitempty"`
+	Reopen     bool           `json:"reopen,omitempty"` // close, then start at once; not in Go
+	Upload     *upload        `json:"upload,omitempty"` // not in Go
+	SignOut    bool           `json:"sign_out,omitempty"`
+}
+
+// upload is a background upload with one new fix for each latitude.
+type upload struct {
+	Lats []float64 `json:"lats"`
+	URL  string    `json:"url"`
 }
 
 type state struct {
 	Connections int                `json:"connections"`
 	Pending     int                `json:"pending"`
 	Stopped     bool               `json:"stopped"`
-	View        map[string]float64 `json:"view"` // latitudes by user
+	View        map[string]float64 `json:"view"`    // latitudes by user
+	Choices     int                `json:"choices"` // waiting
+	Results     []string           `json:"results"` // of each call: "" while pending, "ok", or the error code
+	Refused     []string           `json:"refused"` // codes of refused choices
+	Unsent      int                `json:"unsent"`  // choices returned by signing out
+	Open        bool               `json:"open"`
 }
 
 type client func(command) state
@@ -57,39 +80,170 @@ var drivers = map[string]func(*testing.T) driver{
 	},
 }
 
+// goDriver drives the Go SDK in this process.
+type goDriver struct {
+	*kith.Client
+	t       *testing.T
+	timeout time.Duration // of a call
+	running sync.WaitGroup
+
+	mu    sync.Mutex
+	state state // the fields that the Client does not keep
+}
+
 func startGo(t *testing.T, o order) client {
-	c := kith.New(kith.Options{URL: o.URL, Device: "phone", Ping: time.Duration(o.PingS * float64(time.Second)), Token: func(ctx context.Context) (string, error) {
-		response, err := http.Get(fmt.Sprint(o.TokenURL, "?refused=", kith.TokenRefused(ctx)))
-		if err != nil {
-			return "", err
-		}
-		defer response.Body.Close()
-		if response.StatusCode != http.StatusOK {
-			return "", errors.New(response.Status)
-		}
-		token, err := io.ReadAll(response.Body)
-		return string(token), err
-	}})
-	running, stopped := context.WithCancel(context.Background())
-	go func() {
-		defer stopped()
-		_ = c.Run(t.Context())
-	}()
-	t.Cleanup(func() { <-running.Done() })
-	return func(cmd command) state {
-		for i := range cmd.Fixes {
-			_, err := c.Fix(kith.Fix{Lat: cmd.Lat, Lng: 13.4123456, TS: time.Now().UnixMilli() - int64(cmd.Fixes-i), Accuracy: new(12.5)})
-			require.NoError(t, err)
-		}
-		if cmd.Background != nil {
-			require.NoError(t, c.SetBackground(t.Context(), *cmd.Background))
-		}
-		s := state{Connections: int(c.Stats().Connections), Pending: c.Stats().Pending, Stopped: running.Err() != nil, View: map[string]float64{}}
-		for f := range c.All() {
-			s.View[f.User] = f.Lat
-		}
-		return s
+	d := &goDriver{t: t, timeout: 20 * time.Second}
+	if o.Fast {
+		d.timeout = 8 * time.Second
 	}
+	d.Client = kith.New(kith.Options{
+		URL: o.URL, Device: cmp.Or(o.Device, "phone"), Ping: time.Duration(o.PingS * float64(time.Second)), Token: o.token,
+		OnConnected: func(kith.Connected) { d.update(func(s *state) { s.Open = true }) },
+		OnClosed:    func(error) { d.update(func(s *state) { s.Open = false }) },
+		OnChoice: func(c kith.Choice) {
+			if c.State == "refused" {
+				d.update(func(s *state) { s.Refused = append(s.Refused, codeOf(c.Err)) })
+			}
+		},
+	})
+	d.running.Go(func() {
+		_ = d.Run(t.Context())
+		d.update(func(s *state) { s.Open, s.Stopped = false, true })
+	})
+	t.Cleanup(d.running.Wait)
+	return d.apply
+}
+
+func (o order) token(ctx context.Context) (string, error) {
+	response, err := http.Get(fmt.Sprint(o.TokenURL, "?refused=", kith.TokenRefused(ctx)))
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return "", errors.New(response.Status)
+	}
+	token, err := io.ReadAll(response.Body)
+	return string(token), err
+}
+
+func (d *goDriver) update(change func(*state)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	change(&d.state)
+}
+
+func (d *goDriver) apply(cmd command) (now state) {
+	if cmd.Background != nil {
+		require.NoError(d.t, d.SetBackground(d.t.Context(), *cmd.Background))
+	}
+	if cmd.Call != nil {
+		d.startCall(cmd.Call)
+	}
+	last := cmp.Or(cmd.TS, time.Now().UnixMilli())
+	for i := range cmd.Fixes {
+		_, err := d.Fix(kith.Fix{Lat: cmd.Lat, Lng: 13.4123456, TS: last - int64(cmd.Fixes-1-i), Accuracy: new(12.5)})
+		require.NoError(d.t, err)
+	}
+	if cmd.Still {
+		d.Still()
+	}
+	if cmd.SignOut {
+		unsent := d.SignOut(d.t.Context())
+		d.update(func(s *state) { s.Unsent = len(unsent) })
+	}
+	d.update(func(s *state) {
+		now = *s
+		now.Results, now.Refused = slices.Clone(s.Results), slices.Clone(s.Refused)
+	})
+	stats := d.Stats()
+	now.Connections, now.Pending, now.Choices, now.View = int(stats.Connections), stats.Pending, len(d.Choices()), map[string]float64{}
+	for f := range d.All() {
+		now.View[f.User] = f.Lat
+	}
+	return now
+}
+
+// watched is a context that reports when a call starts to wait on it.
+type watched struct {
+	context.Context
+	waits func()
+}
+
+func (w watched) Done() <-chan struct{} {
+	w.waits()
+	return w.Context.Done()
+}
+
+// startCall returns once the call has ended or waits for its answer.
+func (d *goDriver) startCall(message map[string]any) {
+	var m call
+	text, err := json.Marshal(message)
+	require.NoError(d.t, errors.Join(err, json.Unmarshal(text, &m), json.Unmarshal(text, &m.fields)))
+	if delete(m.fields, "for_ms"); m.ForMS != 0 {
+		m.Until = time.Now().UnixMilli() + m.ForMS
+		m.fields["until"] = m.Until
+	}
+	var i int
+	d.update(func(s *state) { i, s.Results = len(s.Results), append(s.Results, "") })
+	registered, done := context.WithCancel(context.Background())
+	d.running.Go(func() {
+		defer done()
+		ctx, cancel := context.WithTimeout(d.t.Context(), d.timeout)
+		defer cancel()
+		code := codeOf(m.make(watched{ctx, done}, d.Client))
+		d.update(func(s *state) { s.Results[i] = code })
+	})
+	<-registered.Done()
+}
+
+// call is command.Call.
+type call struct {
+	kith.Share
+	Type, Op, User, Stranger, Name string
+	On                             bool
+	ForMS                          int64   `json:"for_ms"`
+	ForS                           float64 `json:"for_s"`
+	fields                         map[string]any
+}
+
+func (m *call) make(ctx context.Context, c *kith.Client) (err error) {
+	switch {
+	case m.Type == "share":
+		err = c.SetShare(ctx, m.User, m.Share)
+	case m.Type == "friend" && m.Stranger == "":
+		err = c.Friend(ctx, m.Op, m.User)
+	case m.Type == "friend" && m.Op == "block":
+		err = c.BlockStranger(ctx, m.Stranger)
+	case m.Type == "friend":
+		err = c.GreetStranger(ctx, m.Stranger)
+	case m.Type == "sos":
+		_, err = c.SetSOS(ctx, m.On)
+	case m.Type == "strangers" && m.On:
+		err = c.MeetStrangers(ctx, time.Duration(m.ForS*float64(time.Second)), m.Name)
+	case m.Type == "strangers":
+		err = c.LeaveStrangers(ctx)
+	case m.Type == "room":
+		_, err = c.Room(ctx, m.Op, m.fields)
+	default:
+		err = fmt.Errorf("the driver has no call %q", m.Type)
+	}
+	return err
+}
+
+func codeOf(err error) string {
+	if refusal, ok := errors.AsType[*kith.ServerError](err); ok {
+		return refusal.Code
+	}
+	for cause, code := range map[error]string{
+		nil: "ok", kith.ErrNotConnected: "not_connected", kith.ErrTooMany: "too_many", kith.ErrCancelled: "cancelled",
+		kith.ErrSignedOut: "signed_out", context.DeadlineExceeded: "timeout",
+	} {
+		if errors.Is(err, cause) {
+			return code
+		}
+	}
+	return err.Error()
 }
 
 // startProgram drives a program that reads the order and then commands as lines of JSON, and

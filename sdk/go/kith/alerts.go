@@ -29,7 +29,8 @@ type SOS struct {
 }
 
 // SetSOS starts or ends this user's SOS, and returns the number of friends who are told.
-// Starting it again notifies them again. It is not queued: after ErrNotConnected, call it again.
+// Starting it again notifies them again. A start is a protective [Choice], which
+// another start joins and an end cancels. After ErrNotConnected, repeat an end.
 func (c *Client) SetSOS(ctx context.Context, on bool) (friends int, err error) {
 	ok, err := c.ask(ctx, map[string]any{"type": "sos", "on": on})
 	if err != nil {

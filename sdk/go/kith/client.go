@@ -62,6 +62,10 @@ type Options struct {
 	OnNotice    func(Notice)
 	OnError     func(*ServerError)
 	OnClosed    func(err error) // each time that a connection ended or none came about
+
+	// OnChoice reports each change of Choices. Its calls are made one at a time and in order, but
+	// also by the method that caused the change, so they can overlap those of the other handlers.
+	OnChoice func(Choice)
 }
 
 // Stats counts what a Client has done.
@@ -80,6 +84,9 @@ type Client struct {
 	pauses pauses
 	pace   *rate.Limiter // of frames with fixes
 
+	running     chan struct{} // full during Run, which owns the next field
+	abandonedAt time.Time     // of the last connection whose connect got no answer
+
 	mu        sync.Mutex
 	pending   pending
 	view      map[string]Friend
@@ -87,20 +94,34 @@ type Client struct {
 	share     Share // with everyone, as the server said last
 	seq       uint64
 	ahead     int64     // ms that the server's clock is ahead of the device's, as it was found at connects
+	reading   reading   // of the last fix that left no doubt
+	calledAt  []int64   // when each pending fix was passed in, by the device; only until ahead is known
+	ends      []int64   // of shares, as the server gave them; at most mostEnds
 	still     bool      // to be sent
+	remind    bool      // a still is to be sent if the session does not know the position
+	reminded  bool      // this connection has sent a still with the position
 	saidAt    time.Time // of the last Fix or Still
-	sureAt    int64     // of the last one that the program made, unix ms by the device
+	sureAt    int64     // when the program last knew the position, unix ms by the device
+	toldAt    int64     // when the session last learnt it, likewise
 	session   uint64    // of the connection, or of the last one
 	toldIn    uint64    // the session that knows where the device is; 0 = none
 	stale     int64     // ms; an older fix tells the server nothing of that
 	token     string
+	subject   string // of the first token
 	user      string // whose fixes are pending; "" until the first connection
 	connected bool
 	stats     Stats
 	rooms     map[string]*Room
 	calls     map[string]func(answer) // commands that wait for their answer
 	callID    uint64
-	commands  [][]byte
+	commands  []queued
+
+	outbox    outbox
+	instance  string // starts the keys of choices; "" until the first
+	choices   uint64 // the number of the last
+	signedOut bool
+	stop      context.CancelFunc      // ends Run; nil if it is not running
+	drop      context.CancelCauseFunc // ends the connection
 
 	far        map[string]FarFriend
 	watchesFar bool
@@ -112,8 +133,8 @@ type Client struct {
 
 	sos map[string]SOS // the active calls, by user
 
-	wake  chan struct{} // there is something to send
-	empty chan struct{} // closed and replaced whenever pending may have become empty
+	wake    chan struct{} // there is something to send
+	changed chan struct{} // closed and replaced whenever pending or the outbox may have become empty
 }
 
 // Limits of what a Client keeps and sends.
@@ -151,11 +172,12 @@ func New(opt Options) *Client {
 		pending: pending{most: opt.Buffer},
 		view:    map[string]Friend{},
 		// Seq rises per device over restarts of the program too.
-		seq:   uint64(opt.Now().UnixMilli()),
-		rooms: map[string]*Room{},
-		calls: map[string]func(answer){},
-		wake:  make(chan struct{}, 1),
-		empty: make(chan struct{}),
+		seq:     uint64(opt.Now().UnixMilli()),
+		rooms:   map[string]*Room{},
+		calls:   map[string]func(answer){},
+		wake:    make(chan struct{}, 1),
+		changed: make(chan struct{}),
+		running: make(chan struct{}, 1),
 	}
 }
 
@@ -170,10 +192,10 @@ var ErrStop = errors.New("kith: stopped by the token function")
 // that wait are not theirs, so nothing was sent.
 var ErrUser = errors.New("kith: the token belongs to another user; create a separate Client for that user")
 
-// Fix queues one position report and returns its Seq. TS is by the device's clock, and
-// is corrected if that is wrong; 0, or one that is many years off, becomes now. An
+// Fix queues one position report and returns its Seq. TS is by the device's clock, which is
+// corrected if it is wrong, or by a satellite's; 0, or one that is many years off, becomes now. An
 // optional measurement that is NaN or infinite is not known, and left out. The Seq is 0 for
-// a fix that is not sent; see SetBackground.
+// a fix that is not sent; see SetBackground and SignOut.
 func (c *Client) Fix(f Fix) (uint64, error) {
 	if !finite(f.Lat) || !finite(f.Lng) {
 		return 0, ErrFix
@@ -185,36 +207,40 @@ func (c *Client) Fix(f Fix) (uint64, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.skips(f) {
-		c.sureAt = c.now()
+	if c.signedOut {
 		return 0, nil
 	}
-	seq := c.report(f)
-	c.assure()
-	c.fixedAt = c.saidAt
-	c.nudge()
-	return seq, nil
-}
-
-// report queues a fix and returns its Seq. The caller holds c.mu.
-func (c *Client) report(f Fix) uint64 {
-	f.TS = takenAt(f.TS, c.now()) + c.ahead
+	now := c.now()
+	ts := c.date(f.TS, now)
+	if c.clocked() { // otherwise setClock dates it
+		f.TS = ts
+		c.vouch(ts - c.ahead)
+	}
+	if c.skips(f, ts-c.ahead) {
+		return 0, nil
+	}
 	c.seq++
 	f.Seq = c.seq
 	c.pending.add(f)
-	return f.Seq
+	if !c.clocked() {
+		c.calledAt = append(c.calledAt[len(c.calledAt)+1-c.pending.len():], now)
+	}
+	c.saidAt = time.Now()
+	c.fixedAt = c.saidAt
+	c.nudge()
+	return f.Seq, nil
 }
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 // Still says that the device has not moved, as the Client does by itself unless
-// Options.NoStills is set. Without a connection it says nothing later: only the newest
-// word counts. In another Session than before, send a Fix first: the server may not know
-// where the device is.
+// Options.NoStills is set. If the server does not know where the device is, it is told the
+// newest fix, however old. With NoStills it is not: in another Session than before, send a Fix first.
 func (c *Client) Still() {
 	c.mu.Lock()
-	c.still = c.connected
-	c.assure()
+	if !c.signedOut {
+		c.still, c.saidAt, c.sureAt = c.connected, time.Now(), c.now()
+	}
 	c.mu.Unlock()
 	c.nudge()
 }
@@ -270,7 +296,7 @@ func (c *Client) Stats() Stats {
 func (c *Client) Flush(ctx context.Context) error {
 	for {
 		c.mu.Lock()
-		left, changed := c.pending.len(), c.empty
+		left, changed := c.pending.len(), c.changed
 		c.mu.Unlock()
 		if left == 0 {
 			return nil
@@ -283,10 +309,38 @@ func (c *Client) Flush(ctx context.Context) error {
 	}
 }
 
-// Run connects, and connects again, until ctx ends (nil) or the server closes
-// for good (ClosedError), or a token is another user's (ErrUser). Errors of Options.Token are
+// Run connects, and connects again, until ctx ends (nil), the server closes for good (ClosedError),
+// a token is another user's (ErrUser), or SignOut is called (ErrSignedOut). Errors of Options.Token are
 // retried, except ErrStop, and one that is no network error before there ever was a token.
-func (c *Client) Run(ctx context.Context) error {
+// Run may be called again; it then waits for the previous call to return.
+func (c *Client) Run(ctx context.Context) (err error) {
+	select {
+	case c.running <- struct{}{}:
+		defer func() { <-c.running }()
+	case <-ctx.Done():
+		return nil
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if c.setStop(stop) {
+		err = c.reconnect(ctx)
+	}
+	if !c.setStop(nil) {
+		return ErrSignedOut
+	}
+	return err
+}
+
+// setStop tells SignOut how to end Run, and reports false after SignOut.
+func (c *Client) setStop(stop context.CancelFunc) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stop = stop
+	c.wakeWaiters()
+	return !c.signedOut
+}
+
+func (c *Client) reconnect(ctx context.Context) error {
 	refused := context.WithValue(ctx, refusedKey{}, true)
 	for asking := ctx; ; {
 		began := time.Now()
@@ -301,6 +355,8 @@ func (c *Client) Run(ctx context.Context) error {
 		switch {
 		case errors.Is(err, errToken) && c.givesUp(err), errors.Is(err, ErrUser):
 			return err
+		case what == never && closed.Code == codeReplaced && time.Since(c.abandonedAt) < 2*dialTimeout:
+			c.abandonedAt = time.Time{} // that connect may have arrived after the one that followed it
 		case what == never:
 			return closed
 		case what == newToken && closed.Code == codeExpired && c.opt.Guest == nil:
@@ -327,7 +383,7 @@ func (c *Client) givesUp(err error) bool {
 
 // fresher reports whether a token other than the refused one may be had.
 func (c *Client) fresher(ctx context.Context) bool {
-	token, err := c.opt.Token(ctx)
+	token, err := c.fetchToken(ctx)
 	if err != nil {
 		return !c.givesUp(err)
 	}

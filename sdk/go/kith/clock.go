@@ -1,22 +1,61 @@
 package kith
 
-const (
-	seconds = 100_000_000_000             // what is below is in seconds by mistake, and the server says so
-	slack   = 5_000                       // ms by which two good clocks may differ
-	leap    = 12 * 3600 * 1000            // ms; a fix so far in the future would soon be refused
-	absurd  = 15 * 365 * 24 * 3600 * 1000 // ms; a GPS receiver whose count of weeks ran over is 19 years off
+import (
+	"slices"
+	"strconv"
 )
 
-// takenAt is when a fix was taken, by the device's clock: as given, unless that is
-// 0, many years off, or still to come. Times are unix milliseconds.
-func takenAt(given, now int64) int64 {
+const (
+	seconds  = 100_000_000_000             // what is below is in seconds by mistake, and the server says so
+	slack    = 5_000                       // ms by which two good clocks may differ
+	freshFor = 60_000                      // ms for which a fix counts as just taken
+	leap     = 12 * 3600 * 1000            // ms; a fix so far in the future would soon be refused
+	absurd   = 15 * 365 * 24 * 3600 * 1000 // ms; a GPS receiver whose count of weeks ran over is 19 years off
+)
+
+// reading says which clock a fix's time comes from.
+type reading uint8
+
+const (
+	unknownClock reading = iota
+	deviceClock
+	satelliteClock // which agrees with the server's
+)
+
+// date returns when a fix was taken by the server's clock, from the time that the program gave
+// when the device's clock showed called. Times are unix milliseconds. The caller holds c.mu.
+func (c *Client) date(given, called int64) int64 {
+	now := called + c.ahead
+	device, satellite := called-given, now-given // the fix's age under each reading
+	possible := func(age int64) bool { return -absurd < age && age < absurd }
 	switch {
-	case given > 0 && now-absurd < given && given < now+absurd:
-		return min(given, now)
+	case given > 0 && (possible(device) || possible(satellite)):
 	case given > 0 && given < seconds:
 		return given
+	default:
+		return now
 	}
-	return now
+	fresh := func(age int64) bool { return -slack <= age && age <= freshFor }
+	switch {
+	case fresh(device) && !fresh(satellite):
+		c.reading = deviceClock
+	case fresh(satellite) && !fresh(device):
+		c.reading = satelliteClock
+	}
+	age := min(device, satellite)
+	switch c.reading {
+	case deviceClock:
+		age = device
+	case satelliteClock:
+		age = satellite
+	}
+	if age < -slack {
+		age = max(device, satellite)
+	}
+	if age >= absurd {
+		return now
+	}
+	return now - max(age, 0)
 }
 
 // aheadBy is how far the server's clock is ahead of the device's, in ms, if the server
@@ -33,16 +72,53 @@ func aheadBy(now, asked, answered, before int64) int64 {
 
 func (c *Client) now() int64 { return c.opt.Now().UnixMilli() }
 
+// clocked reports whether the server's clock is known. The caller holds c.mu.
+func (c *Client) clocked() bool { return c.stats.Connections > 0 }
+
 // setClock takes in what the server's clock showed. The first time nothing has gone
-// out yet, and what waits has the device's time; later a fix keeps the one it has.
-func (c *Client) setClock(now, asked int64, first bool) {
+// out yet, and what waits has the time that was given; later a fix keeps the one it has.
+func (c *Client) setClock(now, asked int64) {
 	answered := c.now()
-	c.ahead = aheadBy(now, asked, answered, c.ahead)
-	if !first {
-		return
+	ahead := aheadBy(now, asked, answered, c.ahead)
+	p := &c.pending
+	if ahead != c.ahead { // a fix from the future would remain the newest
+		p.newest.TS = min(p.newest.TS, now)
 	}
-	for i := range c.pending.fixes {
-		f := &c.pending.fixes[i]
-		f.TS = min(f.TS, answered) + c.ahead
+	c.ahead = ahead
+	for i, called := range c.calledAt {
+		f := &p.fixes[i]
+		f.TS = min(c.date(f.TS, called), answered+ahead)
+		c.vouch(f.TS - ahead)
 	}
+	c.calledAt = nil
+}
+
+// mostEnds is how many ends of shares are remembered.
+const mostEnds = 64
+
+// noteEnd remembers when the server said that a share ends. The caller holds c.mu.
+func (c *Client) noteEnd(s *Share) {
+	if s != nil && s.Until != 0 && !slices.Contains(c.ends, s.Until) {
+		c.ends = append(c.ends[max(0, len(c.ends)+1-mostEnds):], s.Until)
+	}
+}
+
+// fromServer reports whether the program passes back an end that the server gave, which
+// needs no conversion. The caller holds c.mu.
+func (c *Client) fromServer(until int64) bool {
+	for _, r := range c.rooms {
+		if r.Until == until {
+			return true
+		}
+	}
+	return until == c.share.Until || slices.Contains(c.ends, until)
+}
+
+// millis returns a time of any numeric type as an integer, and 0 for other values.
+func millis(v any) int64 {
+	ms, err := strconv.ParseFloat(string(encode(v)), 64)
+	if err != nil || ms < 0 || ms > 1<<53 {
+		return 0
+	}
+	return int64(ms)
 }

@@ -21,6 +21,7 @@ const (
 const (
 	codeUnauthorized = 4001
 	codeExpired      = 4002
+	codeReplaced     = 4003
 	codeLate         = 4004
 	codeFlooded      = 4005
 )

@@ -51,7 +51,7 @@ func socketClient() *http.Client {
 // connection is one life of the socket. worked says that the server answered the
 // connect. asking is the context for Options.Token.
 func (c *Client) connection(ctx, asking context.Context) (worked bool, err error) {
-	token, err := c.opt.Token(asking)
+	token, err := c.fetchToken(asking)
 	if err != nil {
 		return false, fmt.Errorf("%w: %w", errToken, err)
 	}
@@ -80,6 +80,9 @@ func (c *Client) connection(ctx, asking context.Context) (worked bool, err error
 	}
 	err = s.run(ctx)
 	c.hangUp()
+	if _, closed := judge(err); !s.worked && closed == nil {
+		c.abandonedAt = time.Now()
+	}
 	return s.worked, err
 }
 
@@ -87,11 +90,9 @@ func (c *Client) connection(ctx, asking context.Context) (worked bool, err error
 func (c *Client) hangUp() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.connected, c.still, c.commands = false, false, nil
-	for id, then := range c.calls {
-		delete(c.calls, id)
-		then(answer{err: ErrNotConnected})
-	}
+	c.connected, c.still, c.reminded, c.drop = false, false, false, nil
+	c.failCalls(ErrNotConnected)
+	c.outbox.hangUp()
 	c.pending.rewind()
 }
 
@@ -106,14 +107,17 @@ type socket struct {
 	asked    int64         // unix ms by the device, when the connect went out
 	every    time.Duration // how often the server wants a word; 0 = the program sees to that
 	v        uint64
-	urgent   chan []byte   // pongs and tokens
-	ready    chan struct{} // closed by the first `connected`
+	urgent   chan []byte             // pongs and tokens
+	ready    chan struct{}           // closed by the first `connected`
+	drop     context.CancelCauseFunc // ends the connection without a goodbye
 }
 
 // run ends when the connection does. The end of ctx says goodbye first: a read
 // under ctx would cut the line instead.
 func (s *socket) run(ctx context.Context) error {
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	life, drop := context.WithCancelCause(context.WithoutCancel(ctx))
+	s.drop = drop
+	end := func() { drop(nil) }
 	defer context.AfterFunc(ctx, func() { // a write may block the goodbye
 		select {
 		case <-time.After(writeTimeout):
@@ -131,6 +135,9 @@ func (s *socket) run(ctx context.Context) error {
 	err := s.read(life)
 	end()
 	wg.Wait()
+	if cause := context.Cause(life); errors.Is(cause, errNoAnswer) {
+		return cause
+	}
 	return err
 }
 
@@ -226,10 +233,11 @@ func (c *Client) repeat() {
 func (c *Client) takeFrame(maxFrame int) (text []byte, wait time.Duration, later bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.commands) > 0 {
-		text := c.commands[0]
-		c.commands = c.commands[1:]
+	if text := c.takeCommand(); text != nil {
 		return text, 0, false
+	}
+	if len(c.outbox.waiting) > 0 {
+		return c.takeChoice(), 0, false
 	}
 	if c.pending.unsent() {
 		turn := c.pace.Reserve()
@@ -238,9 +246,8 @@ func (c *Client) takeFrame(maxFrame int) (text []byte, wait time.Duration, later
 		}
 		turn.Cancel()
 	}
-	if c.still {
-		c.still = false
-		return encode(map[string]any{"type": "still"}), 0, false
+	if text := c.takeStill(); text != nil {
+		return text, 0, false
 	}
 	return nil, wait, len(c.pending.later) > 0
 }
@@ -292,7 +299,7 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 	case "ping":
 		s.onPing(ctx)
 	case "expiring":
-		s.onExpiring(ctx)
+		return s.onExpiring(ctx)
 	case "drain":
 		return decode(text, func(d drain) { s.client.pauses.suggest(d.RetryAfterMS) })
 	case "request":

@@ -10,6 +10,9 @@
 // is told to the handlers of Options; View and All say who is near at any time, and
 // Sharing who sees the user. Call SetBackground while nobody looks at the map.
 //
+// A protective [Choice], such as a hide or an SOS, is kept in memory until the server answers it,
+// even if its call fails; the error then matches [ErrWaiting]. Call SignOut when the user signs out.
+//
 // Positions are WGS84 degrees, distances and accuracies metres, speeds m/s,
 // angles degrees, times unix milliseconds.
 //
@@ -24,4 +27,8 @@
 //	    others lead to a reconnect, with full jitter between them. A server's
 //	    retry_after_ms is obeyed once.
 //	L5  Run owns every goroutine and ends them before it returns.
+//	L6  Protective choices are sent one at a time, in the order of all calls. While
+//	    one waits, no fix and no still is sent.
+//	L7  Only fixes that the program reported are sent, and only with a token of the
+//	    first token's user.
 package kith

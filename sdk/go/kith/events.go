@@ -21,14 +21,17 @@ func (s *socket) onConnected(text []byte) error {
 		c.mu.Unlock()
 		return ErrUser
 	}
-	c.setClock(m.Now, s.asked, c.user == "")
+	c.setClock(m.Now, s.asked)
+	c.remind = c.user != "" && c.vouches()
 	c.user = m.User
 	c.connected, c.session, c.stale = true, m.Session, int64(m.Config.StaleS*1000)
-	c.share = m.Share
+	c.share, c.drop = m.Share, s.drop
+	c.noteEnd(&m.Share)
+	c.awaitAnswer()
 	c.strangers = nil // the server tells at once if there are any
 	c.sos = nil       // likewise
 	if c.background != c.helloBackground {
-		_, _ = c.command(viewFrame(c.background), func(answer) {}) // it is the first, so there is room
+		_, _ = c.enqueue(queued{}, viewFrame(c.background), func(answer) {}) // it is the first, so there is room
 	}
 	c.rejoin(&m)
 	c.stats.Connections++
@@ -90,16 +93,16 @@ func (s *socket) onFriends(text []byte) error {
 func (s *socket) onMe(text []byte) error {
 	return decode(text, func(m Me) {
 		c := s.client
-		if m.Share != nil {
-			c.mu.Lock()
+		c.mu.Lock()
+		if c.noteEnd(m.Share); m.Share != nil {
 			c.share = *m.Share
-			c.mu.Unlock()
 		}
 		for _, friend := range m.Friends {
-			if friend.Removed {
-				c.dropSOS(friend.User)
+			if c.noteEnd(friend.Share); friend.Removed {
+				delete(c.sos, friend.User)
 			}
 		}
+		c.mu.Unlock()
 		if c.opt.OnMe != nil {
 			c.opt.OnMe(m)
 		}
@@ -110,12 +113,12 @@ func (s *socket) onAck(text []byte) error {
 	return decode(text, func(m Ack) {
 		c := s.client
 		c.settle(func(c *Client) {
-			before := len(c.pending.fixes)
+			before, known := len(c.pending.fixes), c.pending.newest.Seq
 			c.pending.acked(m.Seq)
 			if n := before - len(c.pending.fixes); n > 0 {
 				c.stats.Acked += uint64(n)
-				if c.pending.newest.TS > c.now()+c.ahead-c.stale {
-					c.toldIn = c.session
+				if taken := c.pending.newest.TS - c.ahead; c.pending.newest.Seq != known && taken > c.now()-c.stale {
+					c.toldIn, c.toldAt = c.session, max(c.toldAt, taken)
 				}
 			}
 		})
@@ -163,20 +166,32 @@ func (c *Client) settle(change func(*Client)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(c)
-	close(c.empty)
-	c.empty = make(chan struct{})
+	c.wakeWaiters()
+	if c.still || c.remind { // it may have waited for this
+		c.nudge()
+	}
+}
+
+// wakeWaiters makes Flush and SignOut look again. The caller holds c.mu.
+func (c *Client) wakeWaiters() {
+	close(c.changed)
+	c.changed = make(chan struct{})
 }
 
 // onExpiring sends a fresh token, if there is one; without it the server closes.
-func (s *socket) onExpiring(ctx context.Context) {
-	token, err := s.client.opt.Token(ctx)
-	if err != nil {
-		return
+func (s *socket) onExpiring(ctx context.Context) error {
+	token, err := s.client.fetchToken(ctx)
+	switch {
+	case errors.Is(err, ErrUser):
+		return err
+	case err != nil:
+		return nil
 	}
 	s.client.mu.Lock()
 	s.client.token = token
 	s.client.mu.Unlock()
 	s.put(ctx, encode(map[string]any{"type": "token", "token": token}))
+	return nil
 }
 
 func (s *socket) onNotice(text []byte, op string) error {

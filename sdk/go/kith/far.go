@@ -57,7 +57,7 @@ type farOffer struct {
 func (c *Client) resumeFar(offered bool) {
 	c.mu.Lock()
 	if c.watchesFar && offered {
-		c.commands = append(c.commands, encode(map[string]any{"type": "far", "on": true}))
+		c.commands = append(c.commands, queued{text: encode(map[string]any{"type": "far", "on": true})})
 	}
 	outdated := !offered && len(c.far) > 0
 	c.mu.Unlock()

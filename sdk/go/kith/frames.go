@@ -8,7 +8,7 @@ type Fix struct {
 	Lat      float64  `json:"lat"` // degrees
 	Lng      float64  `json:"lng"`
 	Seq      uint64   `json:"seq"` // set by the Client
-	TS       int64    `json:"ts"`  // unix milliseconds by the device's clock; 0 = now
+	TS       int64    `json:"ts"`  // unix milliseconds by the device's clock or a satellite's; 0 = now
 	Accuracy *float64 `json:"acc,omitempty"`
 	Altitude *float64 `json:"alt,omitempty"`
 	Speed    *float64 `json:"speed,omitempty"`

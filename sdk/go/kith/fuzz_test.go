@@ -3,6 +3,7 @@ package kith
 import (
 	"context"
 	"testing"
+	"unicode/utf8"
 )
 
 // FuzzFrame feeds the client what a server might say. It may refuse a frame and
@@ -37,6 +38,17 @@ func FuzzFrame(f *testing.F) {
 		}
 		if n := c.Stats().Pending; n > 1 {
 			t.Fatalf("%d fixes are pending, and one was made", n)
+		}
+	})
+}
+
+func FuzzSubjectOf(f *testing.F) {
+	f.Add("alice")
+	f.Add(tokenOf(7, false))
+	f.Fuzz(func(t *testing.T, text string) {
+		subjectOf(text)
+		if got := subjectOf(tokenOf(text, false)); got != text && utf8.ValidString(text) {
+			t.Fatalf("the subject %q is read as %q", text, got)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package kith
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 )
@@ -50,8 +51,10 @@ func (p *pending) acked(seq uint64) {
 	if found {
 		n++
 	}
-	if n > 0 {
-		p.newest = p.fixes[n-1]
+	for i := range n {
+		if p.newest.Seq == 0 || p.fixes[i].TS >= p.newest.TS {
+			p.newest = p.fixes[i]
+		}
 	}
 	p.fixes = slices.Delete(p.fixes, 0, n)
 	p.sent, p.before = max(p.sent-n, 0), max(p.before-n, 0)
@@ -113,7 +116,8 @@ func (p *pending) next(maxFrame int) []byte {
 		return encode(struct {
 			Type string `json:"type"`
 			Fix
-		}{"fix", todo[0]})
+			More bool `json:"more,omitempty"`
+		}{"fix", todo[0], p.more(1)})
 	}
 	var list []json.RawMessage
 	size := envelope
@@ -129,7 +133,16 @@ func (p *pending) next(maxFrame int) []byte {
 	return encode(struct {
 		Type  string            `json:"type"`
 		Fixes []json.RawMessage `json:"fixes"`
-	}{"fixes", list})
+		More  bool              `json:"more,omitempty"`
+	}{"fixes", list, p.more(len(list))})
+}
+
+// more reports whether the n fixes that were sent last lack the newest one.
+func (p *pending) more(n int) bool {
+	newest := slices.MaxFunc(p.fixes[p.sent-n:p.sent], func(a, b Fix) int { return cmp.Compare(a.TS, b.TS) }).TS
+	newer := func(f Fix) bool { return f.TS > newest }
+	return slices.ContainsFunc(p.fixes[p.sent:], func(f Fix) bool { return f.TS >= newest }) ||
+		slices.ContainsFunc(p.fixes[:p.sent-n], newer) || slices.ContainsFunc(p.later, newer)
 }
 
 // encode never fails: the frames hold no value that JSON has none for, since

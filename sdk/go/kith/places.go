@@ -72,7 +72,20 @@ func (c *Client) call(ctx context.Context, method string, body, result any, path
 	if c.opt.Token == nil {
 		return errors.New("kith: this call needs Options.Token")
 	}
-	token, err := c.opt.Token(ctx)
+	err := c.callOnce(ctx, method, body, result, path)
+	if refusal, ok := errors.AsType[*ServerError](err); ok && refusal.Code == "unauthorized" {
+		return c.callOnce(context.WithValue(ctx, refusedKey{}, true), method, body, result, path)
+	}
+	return err
+}
+
+func (c *Client) callOnce(ctx context.Context, method string, body, result any, path []string) error {
+	token, err := c.fetchToken(ctx)
+	c.mu.Lock()
+	if c.signedOut {
+		err = ErrSignedOut
+	}
+	c.mu.Unlock()
 	if err != nil {
 		return err
 	}

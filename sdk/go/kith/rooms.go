@@ -93,7 +93,7 @@ type RoomAnswer struct {
 
 // Room carries out an operation on a room (create, join, leave, position, send, signal,
 // invite, revoke, pin, kick, close), with its fields as docs/asyncapi.yaml has them, and waits for
-// the answer.
+// the answer. until is by the device's clock. leave and position off are protective choices; see [Choice].
 func (c *Client) Room(ctx context.Context, op string, fields map[string]any) (RoomAnswer, error) {
 	frame := maps.Clone(fields)
 	if frame == nil {
@@ -104,11 +104,6 @@ func (c *Client) Room(ctx context.Context, op string, fields map[string]any) (Ro
 	ok, err := c.ask(ctx, frame)
 	if err != nil {
 		return a, err
-	}
-	if room, _ := fields["room"].(string); op == "leave" {
-		c.mu.Lock()
-		delete(c.rooms, room)
-		c.mu.Unlock()
 	}
 	return a, decode(ok, func(got RoomAnswer) { a = got })
 }
@@ -171,10 +166,10 @@ func (c *Client) rejoin(m *Connected) {
 // joinAgain asks for a room's state. Who is in it no more learns that from the answer. The
 // caller holds c.mu.
 func (c *Client) joinAgain(r *Room) {
-	if r.joining {
+	if r.joining || c.outbox.leaves(r.Room) {
 		return
 	}
-	_, err := c.command(map[string]any{"type": "room", "op": "join", "room": r.Room}, func(a answer) {
+	_, err := c.enqueue(queued{}, map[string]any{"type": "room", "op": "join", "room": r.Room}, func(a answer) {
 		if a.err == nil || a.err == ErrNotConnected {
 			return
 		}

@@ -2,25 +2,42 @@ package kith
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/rest"
 )
 
-// stillFor is for how long after the last Fix or Still, in ms, the Client says by itself
-// that the device has not moved. The server, too, lets a silent device stay no longer.
+// stillFor is for how long after the last fix was taken or Still was called, in ms, the Client says by
+// itself that the device has not moved. The server, too, lets a silent device stay no longer.
 const stillFor = 3_600_000
 
-// assure notes that the program has said where the device is, or that it has not moved.
-// The caller holds c.mu.
-func (c *Client) assure() { c.saidAt, c.sureAt = time.Now(), c.now() }
+// vouch notes that the device was at its position at a time of its own clock. The caller holds c.mu.
+func (c *Client) vouch(at int64) {
+	if at > c.sureAt || c.sureAt > c.now() { // the clock may have been set back
+		c.sureAt = at
+	}
+}
 
-// skips reports whether a fix is left out, as a still says the same. The caller holds c.mu.
-func (c *Client) skips(f Fix) bool {
+// vouches reports whether the Client may still say that the device has not moved. The caller holds c.mu.
+func (c *Client) vouches() bool {
+	passed := c.now() - c.sureAt // less than 0 if the clock was set back
+	return c.sureAt != 0 && -stillFor < passed && passed < stillFor
+}
+
+// located reports whether the session has a position that is not stale. The caller holds c.mu.
+func (c *Client) located() bool {
+	return (c.toldIn == c.session || c.reminded) && (c.stale == 0 || c.now()-c.toldAt < c.stale)
+}
+
+// skips reports whether a fix that was taken at a time of the device's clock is left out, as a
+// still says the same. The caller holds c.mu.
+func (c *Client) skips(f Fix, taken int64) bool {
 	_, inDistress := c.sos[c.user]
-	allowed := c.background && !c.opt.NoStills && c.connected && c.toldIn == c.session && !inDistress
+	inDistress = inDistress || slices.ContainsFunc(c.outbox.waiting, (*choice).isSOS)
+	allowed := c.background && !c.opt.NoStills && c.connected && c.located() && !inDistress
 	measured := rest.Fix{Lat: f.Lat, Lng: f.Lng, Accuracy: orNaN(f.Accuracy), Speed: orNaN(f.Speed), Battery: orNaN(f.Battery)}
-	return c.filter.Skip(measured, takenAt(f.TS, c.now()), allowed)
+	return c.filter.Skip(measured, taken, allowed)
 }
 
 func orNaN(v *float64) float64 {
@@ -31,28 +48,52 @@ func orNaN(v *float64) float64 {
 }
 
 // rest says that the device has not moved if that is due within early, and returns when to look
-// again. every is the server's fix interval. Where a server that has started anew does not know
-// the position, it is told that.
+// again, and whether a frame will be sent at once. every is the server's fix interval.
 func (c *Client) rest(every, early time.Duration) (next time.Duration, said bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := &c.pending
-	known := p.len() > 0 || c.toldIn == c.session
-	interval := every
-	if known {
+	located, interval := c.located(), every
+	if located {
 		interval = rest.Interval(c.saidAt.Sub(c.fixedAt), every, time.Duration(c.stale)*time.Millisecond)
 	}
 	if left := interval - time.Since(c.saidAt); left > early {
 		return min(left, every), false // a fix may shorten the interval
 	}
 	c.saidAt = time.Now()
-	passed := c.now() - c.sureAt // less than 0 if the clock was set back
-	switch {
-	case passed >= stillFor || passed <= -stillFor:
-	case known:
-		c.still, said = true, true
-	case p.newest.Seq != 0:
-		c.report(Fix{Lat: p.newest.Lat, Lng: p.newest.Lng, Accuracy: p.newest.Accuracy, Mock: p.newest.Mock})
+	if !c.vouches() || !located && c.pending.newest.Seq == 0 {
+		return every, false
 	}
-	return every, said
+	c.still = true
+	return every, len(c.outbox.waiting) == 0 && (located || c.pending.len() == 0)
+}
+
+// takeStill returns the still that is due, or nil. If the session does not know the position, it
+// carries the newest fix. The caller holds c.mu.
+func (c *Client) takeStill() []byte {
+	if !c.still && !c.remind {
+		return nil
+	}
+	located := c.opt.NoStills || c.located()
+	if !located && c.pending.len() > 0 {
+		return nil // the acknowledgement decides
+	}
+	still, f := c.still, &c.pending.newest
+	c.still, c.remind = false, false
+	frame := map[string]any{"type": "still"}
+	switch {
+	case !located && f.Seq != 0:
+		c.reminded, c.toldAt = true, c.now()
+		frame["lat"], frame["lng"], frame["ts"] = f.Lat, f.Lng, f.TS
+		if f.Accuracy != nil {
+			frame["acc"] = *f.Accuracy
+		}
+		if f.Mock {
+			frame["mock"] = true
+		}
+	case !still:
+		return nil
+	case located:
+		c.toldAt = c.now()
+	}
+	return encode(frame)
 }

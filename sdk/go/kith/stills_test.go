@@ -104,7 +104,7 @@ func TestV12_WhoStaysStaysInSight(t *testing.T) {
 
 		cut()
 		time.Sleep(80 * time.Second)
-		require.Equal(t, []string{"fix"}, take(), "the new session does not know where")
+		require.Equal(t, []string{"still", "still"}, take(), "the new session does not know where")
 
 		time.Sleep(time.Hour)
 		take()
@@ -121,7 +121,7 @@ func TestV12_AFixThatCameTooLateIsNoPlace(t *testing.T) {
 		c, take, _ := said(t, Options{})
 		fix(t, c, Fix{TS: c.now() - 11*60_000})
 		time.Sleep(65 * time.Second)
-		require.Equal(t, []string{"fix", "fix", "still"}, take())
+		require.Equal(t, []string{"fix", "still", "still"}, take())
 	})
 }
 
