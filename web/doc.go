@@ -22,4 +22,6 @@
 //	W7  The page shows the position that the server has. It reports only what the
 //	    browser has just measured, or, marked as mock, what the person sets by hand.
 //	W8  All its URLs are relative, so a proxy may serve it under a path prefix.
+//	W9  The page says that the user is hidden, or that an SOS is on, only once the
+//	    server has. Until then it shows the choice as waiting, also after a reload.
 package web

@@ -159,6 +159,21 @@ func TestPush_TheServiceWorkerShowsNotifications(t *testing.T) {
 	tb.until("has forgotten Alice's subscription", `!("kith.push" in localStorage)`)
 	tb.notifies()
 	turnOn()
+
+	// C17: the browser revokes the permission by itself.
+	b.setNotifications(proxy.URL, cdpbrowser.PermissionSettingPrompt)
+	tb.run(phone, chromedp.Reload())
+	tb.has("#push-lost [role=alert]", "Notifications are off")
+	tb.has("#push-lost", "home screen")
+	changed(http.MethodDelete)
+	tb.review("notifications-lost")
+	eval[bool](tb, `Boolean(Notification.requestPermission = async () => (Object.defineProperty(Notification, "permission", { value: "granted" }), "granted"))`)
+	tb.click("#push-lost .primary")
+	changed(http.MethodPut)
+	tb.lacks("#push-lost")
+	tb.click("#tab-me")
+	tb.has("#push-state", "On for every SOS")
+
 	tb.button("Switch user")
 	changed(http.MethodDelete)
 	tb.until("has forgotten Carol's subscription", `!("kith.push" in localStorage)`)

@@ -10,6 +10,7 @@ import { Alerts } from "./notifications.js";
 import { isVague } from "./precision.js";
 import { EndFriendship, Sharing, ending, whatGhostsLeave } from "./sharing.js";
 import { groups } from "./standing.js";
+import { Unconfirmed } from "./unconfirmed.js";
 
 /** Rows shown at once of each group; there is a button for more. */
 const page = 50;
@@ -81,7 +82,8 @@ function Row({ live, user, is, away, open, onSelect, sub, end, children }) {
   return html`<li ref=${useRevealed(open)} class="row ${open ? "open" : ""} ${live.isFresh(user) ? "fresh" : ""}" data-user=${user} data-is=${is}>
     <button class="row-head" aria-expanded=${open} onClick=${() => onSelect(open ? "" : user)}>
       <${Avatar} live=${live} user=${user} away=${away} />
-      <span class="who"><span class="name">${live.nameOf(user)}</span>${visit && html`<span class="sub visit">${visit}</span>`}<span class="sub">${sub}</span></span>${end}
+      <span class="who"><span class="name">${live.nameOf(user)}</span>${visit && html`<span class="sub visit">${visit}</span>`}<span class="sub">${sub}</span>
+        <${Unconfirmed} live=${live} about=${(message) => message.user === user} /></span>${end}
     </button>
     ${open && html`<div class="row-body">${children}<${Sharing} live=${live} user=${user} /><${Alerts} live=${live} user=${user} /><${EndFriendship} live=${live} user=${user} /></div>`}
   </li>`;
@@ -130,7 +132,8 @@ function Some({ live, title, users, children }) {
   return html`<section><h2 class="section">${title}</h2>
     <ul class="rows" aria-label=${title}>
       ${[...users].map((user) => html`<li class="row asked" key=${user} data-user=${user}>
-        <${Avatar} live=${live} user=${user} away=${true} /><span class="who"><span class="name">${live.nameOf(user)}</span></span>${children(user, live.nameOf(user))}</li>`)}
+        <${Avatar} live=${live} user=${user} away=${true} /><span class="who"><span class="name">${live.nameOf(user)}</span>
+          <${Unconfirmed} live=${live} about=${(message) => message.user === user} /></span>${children(user, live.nameOf(user))}</li>`)}
     </ul></section>`;
 }
 

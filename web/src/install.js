@@ -12,9 +12,19 @@ function install() {
   offer = null;
 }
 
+const isInstalled = () => matchMedia("(display-mode: standalone)").matches;
+const how = "choose “Add to Home Screen” in the browser’s menu. On an iPhone it is under Share.";
+
 export function Install() {
-  if (matchMedia("(display-mode: standalone)").matches) return null;
+  if (isInstalled()) return null;
   return html`<h2 class="section">Home screen</h2>
     ${offer ? html`<div class="buttons"><button onClick=${install}>Add to home screen</button></div>`
-      : html`<p class="hint">To open Kith like an app, choose “Add to Home Screen” in the browser’s menu. On an iPhone it is under Share.</p>`}`;
+      : html`<p class="hint">To open Kith like an app, ${how}</p>`}`;
+}
+
+/** Chrome revokes the permission of a site whose notifications are ignored, unless it is installed. */
+export function InstallAdvice() {
+  if (isInstalled()) return null;
+  return html`<p class="sub">Browsers may turn off a site’s notifications unless it is on your home screen.${!offer && ` To add Kith, ${how}`}</p>
+    ${offer && html`<div class="buttons"><button onClick=${install}>Add to home screen</button></div>`}`;
 }

@@ -2,6 +2,7 @@
 // gone and why, what is mine, and how the connection itself is.
 import { KithClient } from "../../sdk/js/kith.js";
 import { call } from "./api.js";
+import { Choices } from "./choices.js";
 import { personas, remember } from "./identity.js";
 import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
@@ -38,7 +39,8 @@ export class Live {
     this.gone = new Map(); // user → {user, reason, at}
     this.fresh = new Map(); // user → when they came near, for a moment
     this.places = new Places((user) => this.near.get(user) ?? this.far.get(user), (user) => this.onFar({ full: false, entered: [], updated: [], gone: [{ user, reason: "replaced" }] }));
-    this.chosen = new Map(); // user or "" → the mode that was chosen and is on its way to the server
+    this.chosen = new Map(); // user or "" → the share of a call that is still pending
+    this.choices = new Choices(this);
     this.before = new Map(); // user or "" → the mode before the one that holds
     this.radius = 0;
     this.resizing = false;
@@ -54,7 +56,7 @@ export class Live {
       if (!document.hidden) this.lookAgain();
     };
     document.addEventListener("visibilitychange", this.onVisibility);
-    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set() };
+    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set() };
     this.visits = new Visits(this);
     this.open();
   }
@@ -64,7 +66,8 @@ export class Live {
       url: socketURL(),
       self: true,
       token: () => this.freshToken(),
-      name: this.me.user || "guest",
+      user: this.me.user || undefined, // the client cannot read it from a browser key
+      name: this.me.guest ? "guest" : this.me.user, // a new guest has no ID yet
       people: !this.me.guest,
       ...(this.radius ? { radius_m: this.radius } : {}),
     });
@@ -74,6 +77,8 @@ export class Live {
       client.on("connected", (c) => this.onConnected(c)),
       client.on("self", (position) => this.emit("self", position)),
       client.on("pending", (n) => this.set({ pending: n })),
+      client.on("choices", () => this.choices.onChange()),
+      client.on("choice", (outcome) => (this.choices.onOutcome(outcome), this.emit("choice", outcome))),
       client.on("error", (e) => this.onError(e)),
       client.on("request", (r) => this.onRequest(r.user)),
       client.on("friend", (f) => this.onFriend(f)),
@@ -99,10 +104,17 @@ export class Live {
       if (this.me.kept) keep(this.me.user, token);
       else remember(token);
     }
+    if (this.choices.waiting.length > 0) return this.client.start(); // a new client would lack those that could not be stored
     const gone = this.located.map(({ user }) => ({ user, reason: "replaced" }));
     this.hangUp();
     this.open();
     this.onView({ full: true, entered: [], updated: [], gone }); // the new view is empty
+  }
+
+  /** The client for a protective choice. It reconnects first if another tab has taken the connection. @returns {KithClient} */
+  awake() {
+    if (this.link.state === "closed") this.reopen();
+    return this.client;
   }
 
   /** Ends the connection; open begins another. */
@@ -224,7 +236,7 @@ export class Live {
 
   onConnected(c) {
     welcome(this.me, c);
-    this.set({ node: c.node, settings: c.config, clockAhead: c.now - Date.now(), radius: c.config.radius_m, readAt: Date.now() });
+    this.set({ node: c.node, settings: c.config, clockAhead: this.client.serverTime() - Date.now(), radius: c.config.radius_m, readAt: Date.now() });
     this.watchFar();
     this.emit("connected", c);
   }
@@ -310,17 +322,16 @@ export class Live {
   /** One friend operation. Says what came of it; true if it was done. */
   async friend(op, user) {
     const name = this.nameOf(user);
-    const ended = this.mine.asked?.has(user) ? `Friend request to ${name} cancelled.` : `${name} is no longer your friend.`;
+    // Choices announces a removal or a block, which may be confirmed long after this call.
     const done = { request: `Friend request sent to ${name}.`, accept: `${name} is now your friend.`, decline: `Friend request from ${name} declined.`,
-      remove: ended, block: `${name} is blocked.`, unblock: `${name} is unblocked.` }[op];
+      unblock: `${name} is unblocked.` }[op];
     try {
-      await this.client.friend(op, user);
+      await this.awake().friend(op, user);
     } catch (e) {
-      this.emit("say", e.message);
+      this.choices.report(e);
       return false;
     }
-    if (op === "remove" || op === "block") this.gone.delete(user);
-    this.emit("say", done);
+    if (done) this.emit("say", done);
     this.emit("change");
     return true;
   }
@@ -341,30 +352,40 @@ export class Live {
     return user ? this.mine.friends?.get(user)?.share : this.mine.share;
   }
 
+  /** What the user last asked for, confirmed or not. Only controls show this. */
+  wanted(user) {
+    return this.chosen.get(user) ?? this.choices.shares(user).at(-1) ?? this.shareWith(user);
+  }
+
   /**
-   * Shares so from now on; until in the server's unix ms, 0 = no end; then = the mode
-   * after it. The server's `me` message says what came of it.
+   * Shares so from now on; until by this device's clock or as the server gave it, 0 = no end;
+   * then = the mode after it. The server's `me` message says what came of it.
    */
   async share(user, mode, until = 0, then = undefined) {
-    this.chosen.set(user, mode);
-    const was = this.shareWith(user);
+    const was = this.wanted(user);
     if (was && !was.until && was.mode !== mode) this.before.set(user, was.mode);
+    const share = { ...(user ? { user } : {}), mode, ...(until ? { until, then } : {}) };
+    this.chosen.set(user, share);
+    const client = this.awake();
     let off;
-    const told = new Promise((resolve) => (off = this.client.on("me", resolve)));
+    const told = new Promise((resolve) => (off = client.on("me", resolve)));
     try {
-      await this.client.share({ ...(user ? { user } : {}), mode, ...(until ? { until, then } : {}) });
-      if (user && mode === "none") this.emit("say", `Your location is hidden from ${this.nameOf(user)}.`, { user });
+      await client.share(share);
       await Promise.race([told, new Promise((wake) => setTimeout(wake, tellMs))]); // until then the old one would be drawn
     } catch (e) {
-      this.emit("say", e.message);
+      this.choices.report(e);
     }
     off();
-    if (this.chosen.get(user) === mode) this.chosen.delete(user);
+    if (this.chosen.get(user) === share) this.chosen.delete(user);
     this.emit("change");
   }
 
   /** Makes me a ghost, or seen again as before: the server knows what I shared, for all devices. */
   hide(on) {
-    return this.share("", on ? "none" : this.mine.share.then === "area" ? "area" : "exact");
+    if (on) return this.share("", "none");
+    // While the hide waits, the server's share is still an earlier one.
+    const { share } = this.mine;
+    const before = [share, ...this.choices.shares("")].findLast(({ mode }) => mode !== "none")?.mode ?? share.then;
+    return this.share("", before === "area" ? "area" : "exact");
   }
 }

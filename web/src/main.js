@@ -31,6 +31,7 @@ import { Strangers, StrangersBar } from "./strangers.js";
 import { Tabs } from "./tabs.js";
 import { Toasts } from "./toasts.js";
 import { Track } from "./track.js";
+import { ChoiceBanners } from "./unconfirmed.js";
 import { unread } from "./unread.js";
 import { ByHand, WhereAmI } from "./where.js";
 import { Brand, IsThisYou, NoRoom, Who } from "./who.js";
@@ -128,6 +129,7 @@ function Page({ town, offered, onSwitch, invited }) {
       <div class="map" id="map" ref=${element} role="region" aria-label="Map"></div>
       ${map && html`<${Edges} live=${live} map=${map} onSelect=${select} />`}
       <div class="notices">${map && html`<${SOSBanners} live=${live} map=${map} sos=${sos} onShow=${showSOS} />`}
+        <${ChoiceBanners} live=${live} />
         ${map?.tilesFail && html`<div class="banner" id="no-tiles" role="status"><p>The street map could not be loaded. Positions are still up to date.</p></div>`}
         <${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}
         ${nowhere && askWhere && tab !== "track" && tab !== "places" && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${connectApp} />`}
@@ -210,6 +212,12 @@ function App({ offered, first, door }) {
     forgetGuest();
     setInvited(null);
   };
+  /** Ends the client for good. Resolves with a sentence about the choices that this discards, or "". */
+  const discard = async ({ live, pin }) => {
+    pin.shut();
+    const { choices } = await live.client.signOut();
+    return choices.length > 0 ? `The server did not confirm ${live.choices.describe(choices.map(({ message }) => message))}.` : "";
+  };
   // A revoked browser or a removed guest must not keep the last positions on screen.
   useEffect(() => {
     if (!town) return;
@@ -218,6 +226,7 @@ function App({ offered, first, door }) {
       if (live.link.code !== 4001 || !(live.me.guest || isKey(live.me.token))) return;
       off();
       forgetPush(live.me.user).catch(() => {});
+      discard(town).then((lost) => lost && setNotice((notice) => notice && `${notice} ${lost}`));
       reset();
       if (live.me.guest) setNoRoom(live.roomEnd || (live.me.user ? "You are no longer in the room." : "This link is no longer valid."));
       else setNotice("This browser has been signed out.");
@@ -252,12 +261,29 @@ function App({ offered, first, door }) {
     setInvite(null);
     if (!town) be(before.current);
   };
-  if (invite !== null) return html`<${SignIn} key=${invite} invite=${invite} before=${before.current} onDone=${be} onCancel=${decline} />`;
+  const signedIn = (me) => {
+    if (town && town.live.me.user !== me.user) discard(town);
+    be(me);
+  };
+  if (invite !== null) return html`<${SignIn} key=${invite} invite=${invite} before=${before.current} onDone=${signedIn} onCancel=${decline} />`;
   if (asked) return html`<${IsThisYou} user=${userOf(asked)} before=${before.current} onYes=${() => be(person(asked, offered))} onNo=${decline} />`;
   if (!town && invited && !signIn) return html`<${Door} invited=${invited} onBecome=${be} onSignIn=${() => setSignIn(true)} />`;
   if (noRoom && !invited) return html`<${NoRoom} reason=${noRoom} />`;
   if (!town) return html`<${Who} offered=${offered} broken=${broken} notice=${notice} onBecome=${be} />`;
-  const leave = () => unsubscribe(town.live).catch(() => {}).then(() => signOut(town.live.me.token)).then(reset, (e) => town.live.emit("say", `You are still signed in. ${messageOf(e)}`));
+  const leave = async () => {
+    const { live } = town;
+    await unsubscribe(live).catch(() => {});
+    try {
+      await signOut(live.me.token); // first, because a user who stays signed in must keep the waiting choices
+    } catch (e) {
+      return live.emit("say", `You are still signed in. ${messageOf(e)}`);
+    }
+    live.emit("say", "Signing out…");
+    const lost = await discard(town);
+    if (before.current && before.current !== live.me) return; // a link has signed another user in meanwhile
+    reset();
+    setNotice(lost);
+  };
   return html`<${Page} key=${town.key} town=${town} offered=${offered} onSwitch=${leave} invited=${invited} />`;
 }
 

@@ -1,5 +1,6 @@
 // The tab about me: who I am, who sees me, where I am, and behind "Details" the connection.
 import { useState } from "preact/hooks";
+import { isShare } from "./choices.js";
 import { Confirm } from "./controls.js";
 import { Avatar, rule } from "./friends.js";
 import { ago, duration, metres } from "./geo.js";
@@ -9,6 +10,7 @@ import { closeText, linkText } from "./link.js";
 import { Notifications } from "./notifications.js";
 import { isKey } from "./session.js";
 import { Sharing, whatGhostsLeave } from "./sharing.js";
+import { Unconfirmed } from "./unconfirmed.js";
 
 const least = 500;
 const most = 50_000;
@@ -18,14 +20,18 @@ const toStep = (m) => Math.round((Math.log(m / least) / Math.log(most / least)) 
 const toMetres = (step) => Number((least * (most / least) ** (step / steps)).toPrecision(2));
 
 export function Me({ live, pin, map, offered, licences, onSwitch, devices, push }) {
-  const open = live.link.state === "open";
-  const ghost = live.chosen.has("") ? live.chosen.get("") === "none" : live.ghost;
+  const ghost = live.wanted("")?.mode === "none";
+  const unsent = live.choices.describe(live.choices.waiting.map(({ message }) => message));
+  const leave = live.me.kept ? "Sign out" : "Switch user";
+  const warning = [unsent && `The server has not confirmed ${unsent}. Signing out now discards that.`,
+    isKey(live.me.token) && "You will need a new invite link to sign in here again."].filter(Boolean).join(" ");
   return html`
     ${!live.me.guest && html`<${Shown} live=${live} />
     <h2 class="section">Who can see you</h2>
     <p class="hint">${rule(live)}</p>
-    <label class="switch"><span class="who"><span class="name">Ghost mode</span><span class="sub">Hides your location. You cannot see your friends while it is on. ${whatGhostsLeave()}</span></span>
-      <input type="checkbox" role="switch" id="ghost" disabled=${!open} checked=${ghost} onChange=${(e) => live.hide(e.currentTarget.checked)} /><span class="track" aria-hidden="true"></span></label>
+    <label class="switch"><span class="who"><span class="name">Ghost mode</span><span class="sub">Hides your location. You cannot see your friends while it is on. ${whatGhostsLeave()}</span>
+      <${Unconfirmed} live=${live} about=${(message) => isShare(message, "")} /></span>
+      <input type="checkbox" role="switch" id="ghost" disabled=${ghost && !live.mine.share} checked=${ghost} onChange=${(e) => live.hide(e.currentTarget.checked)} /><span class="track" aria-hidden="true"></span></label>
     <${Sharing} live=${live} user="" />`}
     <h2 class="section">Your location</h2>
     ${pin.server && html`<p class="hint" id="source">${source(pin, live)}</p>`}
@@ -40,8 +46,7 @@ export function Me({ live, pin, map, offered, licences, onSwitch, devices, push 
     <h2 class="section">${offered.length > 1 ? "Demo users" : "This browser"}</h2>
     <div class="buttons">
       ${offered.length > 1 && html`<${Another} live=${live} offered=${offered} />`}
-      ${isKey(live.me.token) ? html`<${Confirm} label="Sign out" question="You will need a new invite link to sign in here again." onConfirm=${onSwitch} />`
-        : html`<button onClick=${onSwitch}>${live.me.kept ? "Sign out" : "Switch user"}</button>`}
+      ${warning ? html`<${Confirm} label=${leave} question=${warning} onConfirm=${onSwitch} />` : html`<button onClick=${onSwitch}>${leave}</button>`}
     </div>
     <${Details} live=${live} licences=${licences} />`;
 }

@@ -3,19 +3,24 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { config } from "./config.js";
 import { useRequest } from "./controls.js";
 import { html } from "./html.js";
-import { isSubscribed, obstacle, resumePush, subscribe, unsubscribe } from "./push.js";
+import { InstallAdvice } from "./install.js";
+import { isAllowed, isLost, isSubscribed, obstacle, resumePush, subscribe, unsubscribe } from "./push.js";
 import { load, save } from "./saved.js";
 
 /** @import { FieldEvent, Live } from "./types.js" */
 /** @typedef {Record<string, boolean>} Choice */
 
 const alerts = { near: "Comes near", places: "Arrives at or leaves a place", silent: "Is silent for an hour", battery: "Has a low battery" };
+const lostText = "Notifications are off, so you will not be told of an SOS while Kith is closed.";
 
 /** Renews the subscription once the server has accepted the user, and tracks changes to it. @param {Live} live */
 export function usePush(live) {
   const request = useRequest();
   const accepted = live.settings !== null && !live.me.guest;
-  useEffect(() => void (accepted && request.run(() => resumePush(live))), [accepted]);
+  const resume = () => void (accepted && request.run(() => resumePush(live)));
+  useEffect(resume, [accepted]);
+  // The permission can be revoked, or granted again, while the page is open.
+  useEffect(() => void (isLost(live.me.user) && !request.busy && resume()), [isAllowed()]);
   return request;
 }
 
@@ -23,7 +28,8 @@ export function usePush(live) {
 export function Notifications({ live, push: { busy, error, run } }) {
   const [on, blocked] = [isSubscribed(live.me.user), obstacle()];
   const toggle = () => busy || run(() => (on ? unsubscribe(live) : subscribe(live)));
-  const state = blocked || (busy ? "Please wait…" : on ? "On for every SOS. Choose other alerts below, or on a friend’s card." : "Get an SOS and other alerts while Kith is closed.");
+  const state = blocked || (busy ? "Please wait…" : on ? "On for every SOS. Choose other alerts below, or on a friend’s card."
+    : isLost(live.me.user) ? lostText : "Get an SOS and other alerts while Kith is closed.");
   return html`<h2 class="section">Notifications</h2>
     <label class="switch"><span class="who"><span class="name">Notify this device</span><span class="sub" id="push-state">${state}</span></span>
       <input type="checkbox" role="switch" id="push" disabled=${blocked !== ""} aria-busy=${busy} checked=${on} onChange=${toggle} /><span class="track" aria-hidden="true"></span></label>
@@ -35,8 +41,10 @@ export function Notifications({ live, push: { busy, error, run } }) {
 const askedEntry = "kith.push-asked";
 
 /** Asks once in each browser that stays signed in. @param {{live: Live, push: ReturnType<typeof usePush>}} props */
-export function NotificationsPrompt({ live, push: { busy, error, run } }) {
+export function NotificationsPrompt({ live, push }) {
+  const { busy, error, run } = push;
   const { user, kept } = live.me;
+  if (config.push && isLost(user)) return html`<${Lost} live=${live} push=${push} />`;
   if (!config.push || !kept || load(askedEntry) === user || isSubscribed(user)) return null;
   const blocked = obstacle();
   const accept = () => run(async () => {
@@ -51,6 +59,24 @@ export function NotificationsPrompt({ live, push: { busy, error, run } }) {
     ${(blocked || error) && html`<p class="sub" role="alert">${blocked || error}</p>`}
     <div class="buttons">${!blocked && html`<button class="primary" disabled=${busy} onClick=${accept}>Turn on notifications</button>`}
       <button class="plain" onClick=${() => run(async () => save(askedEntry, user))}>Not now</button></div></div>`;
+}
+
+/** The browser has revoked the permission, or dropped the subscription. @param {{live: Live, push: ReturnType<typeof usePush>}} props */
+function Lost({ live, push: { busy, error, run } }) {
+  const blocked = obstacle();
+  /** The card disappears, so the focus moves to the list. @param {(live: Live) => Promise<void>} action @param {string} result */
+  const choose = (action, result) => busy || run(async () => {
+    await action(live);
+    save(askedEntry, live.me.user);
+    document.getElementById("tab-panel")?.focus();
+    live.emit("say", `Notifications are ${result}. You can change them under Me.`);
+  });
+  return html`<div class="card stack" id="push-lost">
+    <p role="alert"><b>${lostText}</b></p>
+    ${(blocked || error) && html`<p class="sub" role="alert">${blocked || error}</p>`}
+    <div class="buttons">${!blocked && html`<button class="primary" aria-busy=${busy} onClick=${() => choose(subscribe, "on")}>Turn on again</button>`}
+      <button class="plain" onClick=${() => choose(unsubscribe, "off")}>Leave off</button></div>
+    <${InstallAdvice} /></div>`;
 }
 
 /** The choice for one friend, or with user "" for all. @param {{live: Live, user: string}} props */

@@ -5,7 +5,7 @@ import { load, save } from "./saved.js";
 
 /** @import { Live } from "./types.js" */
 
-/** Holds {user, key, id} while notifications are on. */
+/** Holds {user, key, id} while notifications are on, and {user, key, lost} after the browser has turned them off. */
 const entry = "kith.push";
 /** A slow server must not delay signing out for longer than this. */
 const deleteMs = 3000;
@@ -21,8 +21,13 @@ export function obstacle() {
   return Notification.permission === "denied" ? "Notifications are blocked. Allow them in the browser’s settings for this site." : "";
 }
 
+export const isAllowed = () => !obstacle() && Notification.permission === "granted";
+
 /** @param {string} user */
-export const isSubscribed = (user) => load(entry)?.user === user && !obstacle() && Notification.permission === "granted";
+export const isSubscribed = (user) => load(entry)?.user === user && !load(entry).lost && isAllowed();
+
+/** Whether notifications are off although the user turned them on. @param {string} user */
+export const isLost = (user) => load(entry)?.user === user && !isSubscribed(user);
 
 /** Turns notifications on, or renews the server's copy of the subscription. @param {Live} live */
 export async function subscribe(live) {
@@ -53,16 +58,30 @@ export async function subscribe(live) {
 export async function unsubscribe(live) {
   const { user, id } = load(entry) ?? {};
   if (user !== live.me.user) return;
-  // If this fails, the server drops the subscription when the push service reports it gone.
-  await live.call("DELETE", `me/push/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(deleteMs) }).catch(() => {});
+  await deleteOnServer(live, id);
   await forgetPush(user);
 }
 
-/** Renews the user's subscription, or cancels that of another user. @param {Live} live */
+/** If this fails, the server drops the subscription when the push service reports it gone. @param {Live} live @param {string} [id] */
+async function deleteOnServer(live, id) {
+  if (id) await live.call("DELETE", `me/push/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(deleteMs) }).catch(() => {});
+}
+
+/** Renews the user's subscription or notes its loss, and cancels that of another user. @param {Live} live */
 export async function resumePush(live) {
-  const owner = load(entry)?.user;
-  if (isSubscribed(live.me.user)) await subscribe(live);
-  else if (owner && owner !== live.me.user) await forgetPush(owner);
+  const { user, key, id } = load(entry) ?? {};
+  if (!user) return;
+  if (user !== live.me.user) return forgetPush(user);
+  const lose = () => {
+    save(entry, { user, key, lost: true });
+    return deleteOnServer(live, id); // otherwise an SOS would count this user as reachable
+  };
+  if (!isAllowed()) return lose();
+  const existed = await (await registered())?.pushManager.getSubscription();
+  await subscribe(live).catch(async (error) => {
+    if (!existed || error.status === 400) await lose();
+    throw error;
+  });
 }
 
 /** Turns notifications off without the server, for a user who is no longer signed in. @param {string} user */
@@ -73,9 +92,14 @@ export async function forgetPush(user) {
   save(entry, null);
 }
 
-async function cancel() {
+async function registered() {
   const registration = await navigator.serviceWorker?.getRegistration(base());
-  if (registration?.scope !== base()) return; // under a path prefix, it can be another application's
+  return registration?.scope === base() ? registration : undefined; // under a path prefix, it can be another application's
+}
+
+async function cancel() {
+  const registration = await registered();
+  if (!registration) return;
   await (await registration.pushManager.getSubscription())?.unsubscribe();
   for (const notification of await registration.getNotifications()) notification.close();
 }

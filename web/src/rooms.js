@@ -11,6 +11,7 @@ import { roomTitle } from "./guest.js";
 import { html } from "./html.js";
 import { isVague } from "./precision.js";
 import { RoomMap, flagsOf } from "./roommap.js";
+import { Unconfirmed } from "./unconfirmed.js";
 import { unread } from "./unread.js";
 import "./rooms.css";
 
@@ -38,9 +39,9 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
   useEffect(() => void (selected && setChat(false)), [selected]);
   const ask = async (op, fields) => {
     try {
-      return await live.client.room(op, fields);
+      return await live.awake().room(op, fields);
     } catch (e) {
-      live.emit("say", e.message);
+      live.choices.report(e);
       return null;
     } finally {
       redraw((n) => n + 1);
@@ -66,7 +67,8 @@ export function Rooms({ live, pin, map, invited, selected, onSelect }) {
     ${!chatting && rooms.size > 1 && html`<div class="buttons">${[...rooms.values()].map((r) => html`<button key=${r.room} aria-pressed=${r === room} onClick=${() => choose(r.room)}>${r.name || r.room}${waiting(r)}</button>`)}</div>`}
     ${room ? html`<div class="room-head inset">
       <div class="who"><h2 class="name" id="room-name">${room.name || room.room} · <span class="count">${room.peers.size}</span></h2>
-        <span class="sub" id="room-until">Ends ${timeText(room.until, live.now())}</span></div>
+        <span class="sub" id="room-until">Ends ${timeText(room.until - live.clockAhead, Date.now())}</span>
+        <${Unconfirmed} live=${live} about=${(message) => message.room === room.room} /></div>
       <div class="buttons"><button id="room-people" aria-pressed=${!chat} onClick=${() => setChat(false)}>People</button>
         <button id="room-chat" aria-pressed=${chat} onClick=${() => setChat(true)}>Chat${waiting(room)}</button></div></div>
       <${chat ? Chat : Room} key=${room.room} live=${live} pin=${pin} room=${room} ask=${ask} selected=${selected} onSelect=${onSelect} />`
@@ -125,7 +127,7 @@ function Enter({ live, enter }) {
   const [lifetime, setLifetime] = useState(24 * hourMs);
   const form = (op, field) => (e) => {
     e.preventDefault();
-    enter(op, { [field]: name.trim(), ...(op === "create" && { open: false, until: Math.round(live.now()) + lifetime }) });
+    enter(op, { [field]: name.trim(), ...(op === "create" && { open: false, until: Date.now() + lifetime }) });
     setName("");
   };
   return html`<form class="field" id="new-room" onSubmit=${form("create", "name")}>

@@ -1,6 +1,7 @@
 // What one friend, or everyone, may see of me, until when, and what then; and the end of
 // a friendship.
 import { useState } from "preact/hooks";
+import { isShare } from "./choices.js";
 import { config } from "./config.js";
 import { html } from "./html.js";
 
@@ -34,27 +35,31 @@ export function whatGhostsLeave() {
 export function Sharing({ live, user }) {
   const share = live.shareWith(user);
   if (!share) return html`<p class="hint">Loading sharing settings…</p>`;
-  const { mode, until = 0, then = "none" } = share;
+  const wanted = live.wanted(user);
+  const { mode, then = "none" } = wanted;
+  // An end that the server gave is by its clock. While offline, it can pass without a message.
+  const end = wanted.until === share.until ? share.until - live.clockAhead : wanted.until;
+  const until = end > Date.now() ? wanted.until : 0;
   const before = live.before.get(user) ?? (mode === "none" && !until ? share.then ?? "exact" : "none");
-  const chosen = live.chosen.get(user) ?? mode;
+  const waits = live.choices.overdue.some((message) => isShare(message, user));
   const all = live.shareWith("")?.mode;
-  const less = user && modes.findIndex(([m]) => m === all) > modes.findIndex(([m]) => m === mode);
+  const less = user && modes.findIndex(([m]) => m === all) > modes.findIndex(([m]) => m === share.mode);
   // For a while is a change from how it was, and it will be so again.
-  const last = (ms) => live.share(user, mode, ms ? live.now() + ms : 0, ms ? (before === mode ? "none" : before) : undefined);
+  const last = (ms) => live.share(user, mode, ms ? Date.now() + ms : 0, ms ? (before === mode ? "none" : before) : undefined);
   return html`
-    <fieldset class="sharing">
+    <fieldset class="sharing ${waits ? "waits" : ""}">
       <legend>${user ? `Sharing with ${live.nameOf(user)}` : "Maximum precision for everyone"}</legend>
       <div class="segments">
         ${modes.map(([m, label, what]) => html`<label key=${m} class="segment" title=${what}>
-          <input type="radio" name=${`share-${user}`} value=${m} checked=${chosen === m} onChange=${() => live.share(user, m, until, until ? then : undefined)} /><span>${label}</span></label>`)}
+          <input type="radio" name=${`share-${user}`} value=${m} checked=${mode === m} onChange=${() => live.share(user, m, until, until ? then : undefined)} /><span>${label}</span></label>`)}
       </div>
       <div class="until">
-        <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${clock(until - live.clockAhead)}</option>`}
+        <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${clock(end)}</option>`}
           ${ends.map(([ms, label]) => html`<option key=${ms} value=${ms}>${label}</option>`)}</select>
         ${until > 0 && html`<select class="and-then" aria-label="Setting afterwards" value=${then} onChange=${(e) => live.share(user, mode, until, e.currentTarget.value)}>
           ${modes.map(([m, label]) => html`<option key=${m} value=${m}>Then ${label.toLowerCase()}${m === before && m !== mode ? ", as before" : ""}</option>`)}</select>`}
       </div>
-      <p class="sub">${ending(live, share)} ${less && (all === "none" ? "Currently hidden, because ghost mode is on." : `Currently limited to ${label(all)} by your setting for everyone.`)}</p>
+      <p class="sub">${waits && html`<span class="unconfirmed">Waiting. Last confirmed: ${label(share.mode)}.</span> `}${ending(live, share)} ${less && (all === "none" ? "Currently hidden, because ghost mode is on." : `Currently limited to ${label(all)} by your setting for everyone.`)}</p>
     </fieldset>`;
 }
 

@@ -27,70 +27,76 @@ export function titleOf(live) {
   return [senders.length > 0 && `SOS: ${senders.join(", ")}`, live?.me.name, "Kith"].filter(Boolean).join(" · ");
 }
 
-/** Starts and ends the user's own SOS. @param {Live} live @param {import("./pin.js").Pin} pin */
+/** Starts the user's own SOS. @param {Live} live @param {import("./pin.js").Pin} pin */
 export function useSOS(live, pin) {
-  const { busy, error, run } = useRequest();
-  /** The state that was requested from this tab and is not yet confirmed. */
-  const [wanted, setWanted] = useState(/** @type {boolean | null} */ (null));
   const [told, setTold] = useState(/** @type {{friends: number, reachable?: number} | null} */ (null));
   const on = live.client.sosCalls.has(live.me.user);
-  useEffect(() => {
-    if (wanted === on) setWanted(null); // a request can succeed although its answer is lost
-    if (!on) setTold(null);
-  }, [on]);
+  useEffect(() => live.on("choice", (/** @type {{message: {type: string}, answer?: typeof told}} */ { message, answer }) => message.type === "sos" && setTold(answer ?? null)), []);
+  useEffect(() => void (on || setTold(null)), [on]);
   useEffect(() => setTold(null), [isAlone(live)]); // the server also tells friends with whom the user shares later
-  /** @param {boolean} start */
-  const send = (start) => run(async () => {
-    setWanted(start);
-    if (live.link.state === "closed") live.reopen(); // another tab may have taken the connection
-    if (start && (pin.following || !pin.server || pin.stale) && !pin.byHand) pin.follow(); // the SOS does not wait for the fix
-    else if (start && pin.fix) pin.send();
-    setTold(start ? await live.client.sendSOS() : (await live.client.sos(false), null));
-    setWanted(null);
-  });
-  return { on, told, wanted, busy, error, send, dismiss: () => setWanted(null) };
+  const send = () => {
+    const client = live.awake();
+    if ((pin.following || !pin.server || pin.stale) && !pin.byHand) pin.follow(); // the SOS does not wait for the fix
+    else if (pin.fix) pin.send();
+    client.sendSOS().catch((/** @type {Error} */ error) => live.choices.report(error));
+  };
+  return { on, told, send };
 }
 
 /** @param {{live: Live, located: boolean, sos: Sender}} props */
 export function SOSButton({ live, located, sos }) {
   const effect = isAlone(live) ? "Nobody will be told, because you do not share your location with any friend."
     : `This alerts the friends you share with, at any distance, and stays on until you end it. ${located ? "They will see your location as precisely as you share it." : "This browser will try to find your location and share it."}`;
-  return html`<div id="sos"><${Confirm} label="SOS" action="Send SOS" question=${`${effect} ${disclaimer}`} onConfirm=${() => sos.send(true)} /></div>`;
+  return html`<div id="sos"><${Confirm} label="SOS" action="Send SOS" question=${`${effect} ${disclaimer}`} onConfirm=${sos.send} /></div>`;
 }
 
 /** @param {{live: Live, map: KithMap, sos: Sender, onShow: (at: Position) => void}} props */
 export function SOSBanners({ live, map, sos, onShow }) {
   const calls = [...live.client.sosCalls.values()].filter(({ user }) => user !== live.me.user);
   useOverlay(map, (middle) => calls.flatMap((call) => marker(call, live.nameOf(call.user), middle)), [live.client.sosCalls, live.mine.cards]);
-  return html`<div class="sos-list"><${Own} live=${live} sos=${sos} />
+  return html`<div class="sos-list"><${sos.on ? Own : Waiting} live=${live} sos=${sos} />
     ${calls.map((call) => html`<${Call} key=${call.user} live=${live} call=${call} onShow=${onShow} />`)}</div>`;
 }
 
 /** How much of the top of the map the banners cover, in pixels. */
 export const coveredBySOS = () => document.querySelector(".sos-list:not(:empty)")?.getBoundingClientRect().bottom ?? 0;
 
-/** @param {{live: Live, sos: Sender}} props */
-function Own({ live, sos: { on, told, wanted, busy, error, send, dismiss } }) {
-  /** The pressed button disappears, so the focus moves to the SOS button. @param {() => void} action */
-  const leaving = (action) => () => {
-    /** @type {HTMLElement | null} */ (document.querySelector("#sos button"))?.focus();
-    action();
+/** The pressed button disappears, so the focus moves to the SOS button. @param {() => void} action */
+const leaving = (action) => () => {
+  /** @type {HTMLElement | null} */ (document.querySelector("#sos button"))?.focus();
+  action();
+};
+
+/** @param {{type: string}} message */
+const isSOS = ({ type }) => type === "sos";
+
+/** An SOS that the server has not confirmed. @param {{live: Live}} props */
+function Waiting({ live }) {
+  if (!live.choices.waiting.some(({ message }) => isSOS(message))) return null;
+  const cancel = () => {
+    // If the SOS did arrive and this request fails, the banner shows it again after reconnecting.
+    live.awake().sos(false).catch(() => {});
+    live.emit("say", "Your SOS is no longer waiting to be sent.", { about: `sos ${live.me.user}` });
   };
-  const failed = wanted !== null && error;
-  if (!on && !wanted) return null;
-  if (!on) {
-    return html`<div class="banner sos unsent" id="my-sos">
-      <p role="alert">${failed ? html`<b>Your SOS failed.</b> Try again, or call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
-      ${failed && html`<p>${error}</p><div class="buttons"><button onClick=${leaving(() => send(true))}>Try again</button><button onClick=${leaving(dismiss)}>Dismiss</button></div>`}</div>`;
-  }
+  const overdue = live.choices.overdue.some(isSOS);
+  return html`<div class="banner sos unsent" id="my-sos">
+    <p role="alert">${overdue ? html`<b>Your SOS is waiting to be sent.</b> Call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
+    ${overdue && html`<p>Your friends may not know yet. Kith keeps trying while this page is open.</p>`}
+    <div class="buttons"><button onClick=${leaving(cancel)}>Cancel SOS</button></div></div>`;
+}
+
+/** @param {{live: Live, sos: Sender}} props */
+function Own({ live, sos: { told, send } }) {
+  const { busy, error, run } = useRequest();
   const seen = live.client.sosCalls.get(live.me.user)?.seen?.map((user) => live.nameOf(user));
   const audience = told?.friends === 0 || isAlone(live) ? "Nobody can see it, because you do not share your location with any friend."
     : seen ? `Seen by ${seen.join(", ")}.` : `${told ? reachText(told) : "Friends you share with can see it."} Nobody has seen it yet.`;
   return html`<div class="banner sos" id="my-sos">
     <p role="alert"><b>Your SOS is on.</b> ${audience} ${disclaimer}</p>
-    ${failed && !wanted && html`<p role="alert"><b>It could not be ended.</b> ${error}</p>`}
-    <div class="buttons"><button disabled=${busy} onClick=${leaving(() => send(false))}>End SOS</button>
-      <button disabled=${busy} onClick=${() => send(true)}>Send again</button></div></div>`;
+    ${live.choices.overdue.some(isSOS) && html`<p role="alert"><b>It is waiting to be sent again.</b> Call for help in another way.</p>`}
+    ${error && html`<p role="alert"><b>It could not be ended.</b> ${error}</p>`}
+    <div class="buttons"><button disabled=${busy} onClick=${leaving(() => run(() => live.awake().sos(false)))}>End SOS</button>
+      <button disabled=${busy} onClick=${send}>Send again</button></div></div>`;
 }
 
 /** @param {{friends: number, reachable?: number}} told */
@@ -103,7 +109,7 @@ function reachText({ friends, reachable = friends }) {
 /** Tells the sender once the banner is on screen. Who hides from the sender tells only by a tap. @param {Live} live @param {SOS} call */
 function useSeen(live, { user, since, pressed }) {
   const tell = () => live.client.markSOSSeen(user).catch(() => {});
-  const looks = !document.hidden && live.link.state === "open" && !live.ghost && (live.shareWith(user)?.mode ?? "none") !== "none";
+  const looks = !document.hidden && live.link.state === "open" && live.choices.waiting.length === 0 && !live.ghost && (live.shareWith(user)?.mode ?? "none") !== "none";
   useEffect(() => void (looks && tell()), [looks, since, pressed]);
   return tell;
 }

@@ -5,13 +5,18 @@ globalThis.document = { querySelector: () => null }; // the page has its setting
 const { Live } = await import("../src/live.js");
 
 /** How a client whose share is as given shares when its user hides, or is seen again. */
-const asks = (share, on) => Live.prototype.hide.call({ mine: { share }, share: (...asked) => asked }, on);
+const asks = (share, on, waiting = []) => Live.prototype.hide.call({ mine: { share }, choices: { shares: () => waiting }, share: (...asked) => asked }, on);
 
 // The server has what another device chose a moment ago; this one may not yet.
 test("a ghost leaves it to the server what was shared before", () => {
   assert.deepEqual(asks({ mode: "area" }, true), ["", "none"]);
   assert.deepEqual(asks({ mode: "none", then: "area" }, false), ["", "area"]);
   assert.deepEqual(asks({ mode: "none" }, false), ["", "exact"]);
+});
+
+test("undoing a hide that still waits reveals no more than before", () => {
+  assert.deepEqual(asks({ mode: "area" }, false, [{ mode: "none" }]), ["", "area"]);
+  assert.deepEqual(asks({ mode: "exact" }, false, [{ mode: "area" }, { mode: "none" }]), ["", "area"]);
 });
 
 test("what still arrives when the network has gone does not hide that", () => {

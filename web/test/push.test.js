@@ -29,7 +29,7 @@ const globals = {
 };
 for (const [name, value] of Object.entries(globals)) Object.defineProperty(globalThis, name, { value });
 const { APIError } = await import("../src/api.js");
-const { isSubscribed, resumePush, subscribe, unsubscribe } = await import("../src/push.js");
+const { isLost, isSubscribed, resumePush, subscribe, unsubscribe } = await import("../src/push.js");
 await import("../src/sw.js");
 
 /** @param {string} user @param {string} key the server's @returns {any} */
@@ -60,6 +60,17 @@ test("notifications are off once the server refuses the subscription, but not wh
     assert.equal(isSubscribed("alice"), status === 503);
   }
   assert.deepEqual(log.splice(0), ["subscribe", "subscribe", "unsubscribe"]);
+});
+
+test("C17: a subscription that is gone is replaced, or else reported as lost", async (t) => {
+  await effects(subscribe(live("alice", "key")));
+  t.mock.method(registration.pushManager, "getSubscription", async () => null);
+  const failing = t.mock.method(registration.pushManager, "subscribe", () => Promise.reject(new Error("no service")));
+  await assert.rejects(resumePush(live("alice", "key")), /no service/);
+  assert.deepEqual([isSubscribed("alice"), isLost("alice"), isLost("bob")], [false, true, false]);
+  failing.mock.restore();
+  await effects(resumePush(live("alice", "key")));
+  assert.deepEqual([isSubscribed("alice"), isLost("alice")], [true, false]);
 });
 
 test("the subscription of an application above the path prefix is left alone", async (t) => {
