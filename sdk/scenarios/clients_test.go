@@ -42,6 +42,7 @@ type command struct {
 	Reopen     bool           `json:"reopen,omitempty"` // close, then start at once; not in Go
 	Upload     *upload        `json:"upload,omitempty"` // not in Go
 	SignOut    bool           `json:"sign_out,omitempty"`
+	Kill       bool           `json:"-"` // SIGKILL instead of a command; not in Go
 }
 
 // upload is a background upload with one new fix for each latitude.
@@ -261,6 +262,11 @@ func startProgram(program func(context.Context) *exec.Cmd) driver {
 		commands, states := json.NewEncoder(in), json.NewDecoder(out)
 		require.NoError(t, commands.Encode(o))
 		return func(c command) (s state) {
+			if c.Kill {
+				require.NoError(t, cmd.Process.Kill())
+				_ = cmd.Wait()
+				return s
+			}
 			require.NoError(t, commands.Encode(c))
 			require.NoError(t, states.Decode(&s))
 			return s

@@ -26,6 +26,41 @@ type network func(connection, part int, up bool) verdict
 
 func perfect(int, int, bool) verdict { return verdict{} }
 
+// reception is the state of a radio.
+type reception int
+
+const (
+	online  reception = iota
+	offline           // connections end as soon as they are used
+	deaf              // answers are lost
+	mute              // everything is lost
+)
+
+// radio is a network that a test switches. A connection that has lost a part ends once the radio is online again.
+type radio struct {
+	mu      sync.Mutex
+	now     reception
+	damaged map[int]bool
+}
+
+func newRadio(now reception) *radio { return &radio{now: now, damaged: map[int]bool{}} }
+
+func (r *radio) set(now reception) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.now = now
+}
+
+func (r *radio) network(connection, _ int, up bool) verdict {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.now == mute || r.now == deaf && !up {
+		r.damaged[connection] = true
+		return verdict{lose: true}
+	}
+	return verdict{cut: r.now == offline || r.damaged[connection]}
+}
+
 // proxy forwards to target through a network, and serves it under the path /kith/. It returns its address.
 func proxy(t *testing.T, target string, decide network) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -1,10 +1,8 @@
 package scenarios
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -17,7 +15,6 @@ import (
 
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
-	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -110,25 +107,28 @@ var scenarios = map[string]func(*run){
 // The scenarios mostly wait, so all run at once, regardless of -parallel.
 func TestScenarios(t *testing.T) {
 	servers.Integration(t)
-	cfg := nodetest.Config(t)
-	n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
-	require.NoError(t, err)
-	defer func() { require.NoError(t, n.Close(context.Background())) }()
+	shared := startServer(t, 0)
 	var all sync.WaitGroup
 	var users atomic.Int64
 	for language, prepare := range drivers {
 		all.Go(func() {
 			t.Run(language, func(t *testing.T) {
 				driver := prepare(t)
+				list := []map[string]func(*run){scenarios, choiceScenarios, timeScenarios, storageScenarios, seededScenarios()}
+				if language == "Go" {
+					list[3] = map[string]func(*run){"the seeded schedule fails without an outbox": withoutOutbox}
+				}
 				var each sync.WaitGroup
-				for name, scenario := range scenarios {
-					each.Go(func() {
-						t.Run(name, func(t *testing.T) {
-							r := &run{t: t, cfg: &cfg, url: n.PublicURL(), driver: driver, user: fmt.Sprint("user", users.Add(1))}
-							r.operator(http.MethodPut, "/v1/users/"+r.user)
-							scenario(r)
+				for _, group := range list {
+					for name, scenario := range group {
+						each.Go(func() {
+							t.Run(name, func(t *testing.T) {
+								r := &run{t: t, server: shared, driver: driver, durable: language != "Go", user: fmt.Sprint("user", users.Add(1))}
+								r.operator(http.MethodPut, "/v1/users/"+r.user)
+								scenario(r)
+							})
 						})
-					})
+					}
 				}
 				each.Wait()
 			})
@@ -139,19 +139,21 @@ func TestScenarios(t *testing.T) {
 
 // run is one scenario with one client.
 type run struct {
-	t      *testing.T
-	cfg    *config.Config
-	url    string
-	driver driver
-	user   string
-	pingS  float64
-	token  func(refused bool) string // "" = the service fails; nil = a token for an hour
+	*server
+	t       *testing.T
+	driver  driver
+	durable bool // the SDK has storage
+	user    string
+	pingS   float64
+	dir     string // see order
+	fast    bool
+	token   func(refused bool) string // "" = the service fails; nil = a token for an hour
 }
 
 func (r *run) issue(user string, age, ttl time.Duration) string {
 	auth, err := node.NewAuth(r.cfg)
 	require.NoError(r.t, err)
-	token, err := auth.Issue(presence.PublicID(user), ttl, time.Now().Add(-age))
+	token, err := auth.Issue(presence.PublicID(user), ttl, r.now().Add(-age))
 	require.NoError(r.t, err)
 	return token
 }
@@ -169,13 +171,15 @@ func (r *run) start(through network) client {
 	}))
 	r.t.Cleanup(tokens.Close)
 	address := proxy(r.t, strings.TrimPrefix(r.url, "http://"), through)
-	return r.driver(r.t, order{URL: "http://" + address + "/kith/", TokenURL: tokens.URL, PingS: r.pingS})
+	return r.driver(r.t, order{URL: "http://" + address + "/kith/", TokenURL: tokens.URL, PingS: r.pingS, Dir: r.dir, Fast: r.fast})
 }
 
-func (r *run) operator(method, path string) string {
-	request, err := http.NewRequestWithContext(r.t.Context(), method, r.url+path, nil)
+func (r *run) operator(method, path string) string { return r.request(nodetest.Key, method, path, "") }
+
+func (r *run) request(token, method, path, send string) string {
+	request, err := http.NewRequestWithContext(r.t.Context(), method, r.url+path, strings.NewReader(send))
 	require.NoError(r.t, err)
-	request.Header.Set("Authorization", "Bearer "+nodetest.Key)
+	request.Header.Set("Authorization", "Bearer "+token)
 	response, err := http.DefaultClient.Do(request)
 	require.NoError(r.t, err)
 	defer response.Body.Close()

@@ -1,0 +1,157 @@
+package scenarios
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"log/slog"
+	"math"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/nodetest"
+)
+
+type message = map[string]any
+
+// server is a node on SQLite.
+type server struct {
+	cfg *config.Config
+	url string
+	now func() time.Time
+	db  *sql.DB
+}
+
+// startServer starts a node whose clock is ahead of the clients' by so much.
+func startServer(t *testing.T, ahead time.Duration) *server {
+	s := &server{cfg: new(nodetest.Config(t)), now: func() time.Time { return time.Now().Add(ahead) }}
+	s.cfg.Gateway.ConnectsPerS, s.cfg.Gateway.IPConnectsPerS = 10_000, 10_000
+	n, err := node.Open(t.Context(), *s.cfg, node.Options{Log: slog.New(slog.DiscardHandler), Now: s.now})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, n.Close(context.Background())) })
+	s.url = n.PublicURL()
+	s.db, err = sql.Open("sqlite", "file:"+filepath.Join(s.cfg.Node.Data, "kith.db")+"?_busy_timeout=60000&_txlock=immediate")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = s.db.Close() })
+	return s
+}
+
+// ownServer moves the run to a node of its own.
+func (r *run) ownServer(ahead time.Duration) {
+	r.server = startServer(r.t, ahead)
+	r.operator(http.MethodPut, "/v1/users/"+r.user)
+}
+
+// stored returns the number that a query selects about the user u.
+func (r *run) stored(expression string) (n int64) {
+	require.NoError(r.t, r.db.QueryRow("SELECT coalesce(("+expression+"), 0) FROM user u WHERE public = ?", r.user).Scan(&n))
+	return n
+}
+
+// sosSince is 0 unless the user's SOS is on.
+func (r *run) sosSince() int64 { return r.stored("SELECT since FROM sos WHERE user = u.id") }
+
+type storedFix struct {
+	Lat float64
+	TS  int64
+}
+
+func (r *run) history() []storedFix {
+	var page struct{ Fixes []storedFix }
+	require.NoError(r.t, json.Unmarshal([]byte(r.operator(http.MethodGet, "/v1/users/"+r.user+"/history?limit=1000")), &page))
+	return page.Fixes
+}
+
+// sighting is an exact position that a witness was sent.
+type sighting struct {
+	lat float64
+	at  time.Time
+}
+
+// witness is a plain socket with a perfect network. It records every position that it is sent.
+type witness struct {
+	t       *testing.T
+	ws      *websocket.Conn
+	answers chan message
+
+	mu   sync.Mutex
+	seen []sighting
+}
+
+// friend connects a new friend of the user, at 52.5 degrees.
+func (r *run) friend(name string) *witness {
+	name = r.user + "-" + name
+	r.operator(http.MethodPut, "/v1/users/"+name)
+	r.operator(http.MethodPut, "/v1/users/"+r.user+"/friends/"+name)
+	w := r.witness(name)
+	w.ask(message{"type": "fix", "seq": 1, "lat": 52.5, "lng": 13.4123456})
+	return w
+}
+
+func (r *run) witness(user string) *witness {
+	ws, _, err := websocket.Dial(r.t.Context(), r.url+"/v1/ws", nil)
+	require.NoError(r.t, err)
+	w := &witness{t: r.t, ws: ws, answers: make(chan message, 1)}
+	var reading sync.WaitGroup
+	r.t.Cleanup(reading.Wait)
+	reading.Go(w.read)
+	w.ask(message{"type": "connect", "token": r.issue(user, 0, time.Hour), "device": "tablet"})
+	return w
+}
+
+func (w *witness) read() {
+	defer close(w.answers)
+	for ctx := w.t.Context(); ; {
+		var m message
+		if wsjson.Read(ctx, w.ws, &m) != nil {
+			return
+		}
+		switch m["type"] {
+		case "ping":
+			_ = wsjson.Write(ctx, w.ws, message{"type": "pong"})
+		case "connected", "ack", "ok", "error":
+			w.answers <- m
+		}
+		near, _ := m["near"].([]any)
+		for _, item := range append(near, m) {
+			if lat, ok := item.(message)["lat"].(float64); ok && item.(message)["precision"] != "area" {
+				w.mu.Lock()
+				w.seen = append(w.seen, sighting{lat, time.Now()})
+				w.mu.Unlock()
+			}
+		}
+	}
+}
+
+// ask sends a message until it succeeds.
+func (w *witness) ask(m message) {
+	for ; ; <-time.After(time.Second) {
+		require.NoError(w.t, wsjson.Write(w.t.Context(), w.ws, m))
+		answer, open := <-w.answers
+		require.True(w.t, open, "the connection has ended")
+		if answer["temporary"] != true {
+			require.NotEqual(w.t, "error", answer["type"], "%v: %v", m, answer)
+			return
+		}
+	}
+}
+
+func (w *witness) sightings() []sighting {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.seen)
+}
+
+func (w *witness) saw(lat float64) bool {
+	return slices.ContainsFunc(w.sightings(), func(s sighting) bool { return math.Abs(s.lat-lat) < 1e-7 })
+}
