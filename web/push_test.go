@@ -160,9 +160,10 @@ func TestPush_TheServiceWorkerShowsNotifications(t *testing.T) {
 	tb.notifies()
 	turnOn()
 
-	// C17: the browser revokes the permission by itself.
+	// C17: the browser revokes the permission while the page is closed.
+	tb.run(chromedp.Navigate("about:blank"))
 	b.setNotifications(proxy.URL, cdpbrowser.PermissionSettingPrompt)
-	tb.run(phone, chromedp.Reload())
+	tb.run(phone, chromedp.Navigate(proxy.URL+"/kith/"))
 	tb.has("#push-lost [role=alert]", "Notifications are off")
 	tb.has("#push-lost", "home screen")
 	changed(http.MethodDelete)

@@ -242,7 +242,8 @@ export class Live {
   }
 
   onError(e) {
-    if (!e.temporary && e.code !== "unauthorized") this.emit("say", e.message);
+    if (e.code === "storage") this.emit("say", "This browser’s storage is not working.", { more: "Your location may be delayed. Keep this page open while a choice is waiting" });
+    else if (!e.temporary && e.code !== "unauthorized") this.emit("say", e.message);
   }
 
   // No message tells of a new friend whether they are online.
