@@ -58,13 +58,16 @@ export async function subscribe(live) {
 export async function unsubscribe(live) {
   const { user, id } = load(entry) ?? {};
   if (user !== live.me.user) return;
-  await deleteOnServer(live, id);
+  await deleteOnServer(live, id, AbortSignal.timeout(deleteMs));
   await forgetPush(user);
 }
 
-/** If this fails, the server drops the subscription when the push service reports it gone. @param {Live} live @param {string} [id] */
-async function deleteOnServer(live, id) {
-  if (id) await live.call("DELETE", `me/push/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(deleteMs) }).catch(() => {});
+/**
+ * If this fails, the server drops the subscription when the push service reports it gone.
+ * @param {Live} live @param {string} [id] @param {AbortSignal} [signal]
+ */
+async function deleteOnServer(live, id, signal) {
+  if (id) await live.call("DELETE", `me/push/${encodeURIComponent(id)}`, { signal }).catch(() => {});
 }
 
 /** Renews the user's subscription or notes its loss, and cancels that of another user. @param {Live} live */
