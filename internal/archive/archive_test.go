@@ -159,12 +159,12 @@ func TestFlippedBits(t *testing.T) {
 func TestOwnerIsReplacedOnlyByItsReader(t *testing.T) {
 	t.Parallel()
 	s, _ := open(t)
-	require.NoError(t, s.WriteOwner(t.Context(), []byte("first"), ""))
-	require.ErrorIs(t, s.WriteOwner(t.Context(), []byte("late"), ""), ErrChanged)
-	_, version, err := s.ReadOwner(t.Context())
+	require.NoError(t, s.WriteOwner(t.Context(), "", []byte("first"), ""))
+	require.ErrorIs(t, s.WriteOwner(t.Context(), "", []byte("late"), ""), ErrChanged)
+	_, version, err := s.ReadOwner(t.Context(), "")
 	require.NoError(t, err)
-	require.NoError(t, s.WriteOwner(t.Context(), []byte("second"), version))
-	require.ErrorIs(t, s.WriteOwner(t.Context(), []byte("late"), version), ErrChanged)
+	require.NoError(t, s.WriteOwner(t.Context(), "", []byte("second"), version))
+	require.ErrorIs(t, s.WriteOwner(t.Context(), "", []byte("late"), version), ErrChanged)
 }
 
 func TestRemoveDeletesAnUnfinishedUpload(t *testing.T) {

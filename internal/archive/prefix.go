@@ -14,17 +14,18 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-const (
-	ownerKey = "_owner"
-	maxOwner = 64 << 10
-)
+const maxOwner = 64 << 10
+
+// ownerKey names the record of the prefix's owner, or with a day its renewals on that day.
+func ownerKey(day string) string { return strings.TrimSuffix("_owner-"+day, "-") }
 
 // ErrChanged is returned by WriteOwner if another process has written first.
 var ErrChanged error = &failure{text: "another process is changing the owner of the archive"}
 
-// ReadOwner returns the record of the prefix's owner, and its version.
-func (s *Store) ReadOwner(ctx context.Context) (record []byte, version string, err error) {
-	err = s.request(ctx, s.timeout, ownerKey, func(ctx context.Context, name string) error {
+// ReadOwner returns the record of the prefix's owner, or with a day its last renewal on that
+// day, and the object's version. The record is nil if there is none.
+func (s *Store) ReadOwner(ctx context.Context, day string) (record []byte, version string, err error) {
+	read := func(ctx context.Context, name string) error {
 		body, info, _, err := s.client.GetObject(ctx, s.bucket, name, minio.GetObjectOptions{})
 		if err != nil {
 			return err
@@ -33,17 +34,48 @@ func (s *Store) ReadOwner(ctx context.Context) (record []byte, version string, e
 		version = info.ETag
 		record, err = io.ReadAll(io.LimitReader(body, maxOwner))
 		return err
-	})
+	}
+	key := ownerKey(day)
+	// A missing key answers 403 without s3:ListBucket, and on some stores if that is limited to a prefix.
+	if err = s.request(ctx, s.timeout, key, read); errors.Is(err, ErrDenied) {
+		var listed bool
+		if listed, err = s.lists(ctx, key); listed { // it may have been created meanwhile
+			err = s.request(ctx, s.timeout, key, read)
+		} else if errors.Is(err, ErrDenied) {
+			err = nil
+		}
+	}
+	if errors.Is(err, ErrMissing) {
+		err = nil
+	}
 	return record, version, err
 }
 
-// WriteOwner replaces a version of the record; "" = there is none. That is atomic only on
-// stores with conditional writes.
-func (s *Store) WriteOwner(ctx context.Context, record []byte, version string) error {
+// lists reports whether a listing has the key.
+func (s *Store) lists(ctx context.Context, key string) (found bool, err error) {
+	err = s.request(ctx, s.timeout, key, func(ctx context.Context, name string) error {
+		for o := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: name, Recursive: true}) {
+			if found = o.Key == name; found || o.Err != nil {
+				return o.Err
+			}
+		}
+		return ctx.Err() // a cancelled listing just ends
+	})
+	return found, err
+}
+
+// RemoveOwner deletes the renewals of a day.
+func (s *Store) RemoveOwner(ctx context.Context, day string) error {
+	return s.Remove(ctx, ownerKey(day))
+}
+
+// WriteOwner replaces a version of what ReadOwner returns; "" = there is none. That is atomic
+// only on stores with conditional writes.
+func (s *Store) WriteOwner(ctx context.Context, day string, record []byte, version string) error {
 	var status int
 	put := func(o minio.PutObjectOptions) error {
 		o.DisableContentSha256 = true
-		return s.request(ctx, partTimeouts*s.timeout, ownerKey, func(ctx context.Context, name string) error {
+		return s.request(ctx, partTimeouts*s.timeout, ownerKey(day), func(ctx context.Context, name string) error {
 			_, err := s.client.PutObject(ctx, s.bucket, name, bytes.NewReader(record), int64(len(record)), "", checksum(record), o)
 			status = minio.ToErrorResponse(err).StatusCode
 			return err
@@ -61,7 +93,7 @@ func (s *Store) WriteOwner(ctx context.Context, record []byte, version string) e
 	case status != http.StatusPreconditionFailed && status != http.StatusNotImplemented && status != http.StatusBadRequest:
 		return err
 	}
-	if _, current, _ := s.ReadOwner(ctx); current != version {
+	if _, current, _ := s.ReadOwner(ctx, day); current != version {
 		return ErrChanged
 	}
 	return put(minio.PutObjectOptions{}) // the condition holds, so the store cannot evaluate it
@@ -111,4 +143,19 @@ func (s *Store) Versioning(ctx context.Context) (status string, err error) {
 		return err
 	})
 	return status, err
+}
+
+// MaySoftDelete reports whether earlier answers came from Google Cloud Storage, whose buckets
+// keep deleted objects by default. The S3 API cannot show whether a bucket does.
+func (s *Store) MaySoftDelete() bool { return s.google.Load() }
+
+// recognizer notes which service answers, since the endpoint may be a proxy or a private name.
+type recognizer struct{ s *Store }
+
+func (r recognizer) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := r.s.transport.RoundTrip(request)
+	if err == nil && response.Header.Get("X-Guploader-Uploadid")+response.Header.Get("X-Goog-Generation") != "" {
+		r.s.google.Store(true)
+	}
+	return response, err
 }

@@ -16,6 +16,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -45,6 +46,7 @@ type Store struct {
 	timeout        time.Duration
 	partSize       int // of a multipart upload, which holds one part in memory
 	reads          chan struct{}
+	google         atomic.Bool // Google Cloud Storage has answered
 }
 
 // Open prepares a client for s3://BUCKET/PREFIX without contacting the server. getenv
@@ -64,7 +66,7 @@ func Open(address string, getenv func(string) string, timeout time.Duration) (*S
 	}
 	s.client, err = minio.NewCore(endpoint.Host, &minio.Options{
 		Creds:  findCredentials(getenv, &http.Client{Transport: s.transport, Timeout: timeout / 2}),
-		Secure: endpoint.Scheme == "https", Transport: s.transport,
+		Secure: endpoint.Scheme == "https", Transport: recognizer{s},
 		Region: cmp.Or(getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION")), MaxRetries: 3,
 	})
 	if err != nil {

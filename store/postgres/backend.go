@@ -28,6 +28,7 @@ const (
 	moveKey   = -1 // held while rows move between tiers or are deleted; packers share it
 	dayKey    = -3 // taken after moveKey to create a partition
 	appendKey = -2 // only ever shared: it marks a running append
+	storeKey  = -4 // held alone, to replace the record of the store that owns the tables
 )
 
 const (

@@ -17,4 +17,5 @@
 //	G9  A pg_dump that succeeds has every fix that was acknowledged before it began, or its object's key.
 //	G10 Only the database that owns an archive changes its objects.
 //	G11 In every snapshot, a user's friend list with its pending changes equals the table friendship.
+//	G12 Only the store that owns a separate history database reads or changes its history.
 package postgres

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"math"
@@ -43,6 +44,9 @@ type history struct {
 	stalled      time.Duration // how long an append may wait for its client before awaitAppends ends it
 	renewal      time.Duration // the age at which the archive's owner record is written again
 	takeover     time.Duration // the age at which it passes to another server at the same URL
+
+	renewing sync.Mutex // held by renewStore
+	followed string     // the start of the store's server when that last owned a separate history database
 }
 
 func newHistory(db *DB) (h *history, err error) {
@@ -60,7 +64,7 @@ func newHistory(db *DB) (h *history, err error) {
 		if h.server, err = newDB(o.URL, db.o); err != nil {
 			return nil, fmt.Errorf("history.url: %w", err)
 		}
-		h.pool = h.server.pool
+		h.pool, h.server.id = h.server.pool, packsMark+renewerMark+rand.Text()[:10]
 		h.server.workers.Go(h.server.evictLoop)
 	}
 	return h, nil

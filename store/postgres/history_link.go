@@ -18,10 +18,17 @@ var (
 const dropHistory = `DROP TABLE history_state, history_fresh, history_packing, history_pack, history_day, history_displaced, history_erased,
 	history_bucket, history_deletion, history_upload, history_garbage, history_version`
 
+// lastHistoryUser is the highest user id that history has seen, as a column of history_state.
+const lastHistoryUser = `greatest(last_user, (SELECT max("user") FROM history_fresh), (SELECT max("user") FROM history_erased))`
+
 // prepare creates or upgrades the history tables, and links them to the store.
 func (h *history) prepare(ctx context.Context) error {
 	if h.server != h.main {
 		if err := h.server.findSchema(ctx); err != nil {
+			return err
+		}
+		h.server.barred.Store(nil) // an earlier attempt may have had to wait
+		if err := h.checkStore(ctx); err != nil {
 			return err
 		}
 		if err := h.vacateMain(ctx); err != nil {
@@ -45,8 +52,7 @@ func (h *history) prepare(ctx context.Context) error {
 		}
 		var owner string
 		if err == nil {
-			err = conn.QueryRowContext(ctx, `SELECT id::text, store::text, greatest(last_user, (SELECT max("user") FROM history_fresh),
-				(SELECT max("user") FROM history_erased)) FROM history_state`).Scan(&id, &owner, &lastUser)
+			err = conn.QueryRowContext(ctx, "SELECT id::text, store::text, "+lastHistoryUser+" FROM history_state").Scan(&id, &owner, &lastUser)
 		}
 		switch {
 		case err != nil:
@@ -62,6 +68,11 @@ func (h *history) prepare(ctx context.Context) error {
 	}
 	if err := h.link(ctx, id, tables == "", lastUser); err != nil {
 		return err
+	}
+	if h.server != h.main {
+		if err := h.renewStore(ctx); err != nil {
+			return err
+		}
 	}
 	_, _, err := h.readPhase(ctx, 0)
 	return err

@@ -46,7 +46,10 @@ const (
 // ownership compares the archive's record with this database.
 type ownership struct {
 	record  *owner // nil = there is none
-	version string // of the record
+	version string // of the object _owner
+
+	day            string // of the last renewal in _owner; "" = there is none
+	renewalVersion string // of the object that has the later renewals of that day
 
 	self         owner
 	copied       bool       // another database wrote the catalog
@@ -60,17 +63,7 @@ func (h *history) readOwnership(ctx context.Context) (*ownership, error) {
 	}
 	o := &ownership{}
 	// The record is read first, so that it is never newer than its owner's state.
-	text, version, err := h.archive.ReadOwner(ctx)
-	if errors.Is(err, archive.ErrDenied) { // without s3:ListBucket, that is the answer for a missing key
-		if _, listErr := h.archive.List(ctx); errors.Is(listErr, archive.ErrDenied) {
-			err = archive.ErrMissing
-		}
-	}
-	switch {
-	case err == nil:
-		o.record, o.version = &owner{}, version
-		_ = json.Unmarshal(text, o.record) // a damaged record matches no database
-	case !errors.Is(err, archive.ErrMissing):
+	if err := o.readRecord(ctx, h.archive); err != nil {
 		return nil, err
 	}
 	var hosts []string
@@ -79,7 +72,7 @@ func (h *history) readOwnership(ctx context.Context) (*ownership, error) {
 	}
 	slices.Sort(hosts)
 	o.self.URL = strings.Join(hosts, ",") + "/" + h.server.config.Database
-	err = h.read(ctx, func(t *tx) error {
+	err := h.read(ctx, func(t *tx) error {
 		t.scan(`SELECT identity, concat_ws(':', host(inet_server_addr()), current_setting('port')), renewed, (origin <> identity) IS TRUE,
 			dumped, now(), pg_postmaster_start_time() FROM history_state, `+identitySQL+` identity`, nil,
 			&o.self.Identity, &o.self.Server, &o.self.Renewed, &o.copied, &o.dumped, &o.now, &o.started)
@@ -87,6 +80,32 @@ func (h *history) readOwnership(ctx context.Context) (*ownership, error) {
 	})
 	o.self.Started = o.started.UTC().Format(time.RFC3339Nano)
 	return o, err
+}
+
+// readRecord reads _owner, and then its latest renewal.
+func (o *ownership) readRecord(ctx context.Context, from *archive.Store) error {
+	text, version, err := from.ReadOwner(ctx, "")
+	if err != nil || text == nil {
+		return err
+	}
+	o.record, o.version = &owner{}, version
+	_ = json.Unmarshal(text, o.record) // a damaged record matches no database
+	o.day = o.record.day()
+	if text, o.renewalVersion, err = from.ReadOwner(ctx, o.day); err != nil {
+		return err
+	}
+	var later owner // it may be a previous owner's
+	if json.Unmarshal(text, &later) == nil && later.sameRun(o.record) && later.Renewed > o.record.Renewed {
+		o.record = &later
+	}
+	return nil
+}
+
+func (r *owner) day() string { return time.UnixMilli(r.Renewed).UTC().Format(time.DateOnly) }
+
+// sameRun reports whether two records are of one database, with no restart between them.
+func (r *owner) sameRun(other *owner) bool {
+	return r.Identity == other.Identity && r.Started == other.Started
 }
 
 func (o *ownership) age() time.Duration { return o.now.Sub(time.UnixMilli(o.record.Renewed)) }
@@ -115,9 +134,13 @@ func (h *history) checkOwner(ctx context.Context, o *ownership) error {
 
 // checkClaim decides on an archive without an owner, such as one of an earlier release.
 func (h *history) checkClaim(ctx context.Context, o *ownership) error {
+	catalogued, err := h.countObjects(ctx) // before the listing, which must then have some
+	if err != nil {
+		return err
+	}
 	objects, err := h.archive.List(ctx)
 	if err == nil && len(objects) == 0 {
-		return nil
+		return emptyPrefix(catalogued)
 	}
 	if err != nil && !errors.Is(err, archive.ErrDenied) {
 		return err
@@ -153,7 +176,25 @@ func (h *history) checkClaim(ctx context.Context, o *ownership) error {
 	return nil
 }
 
-// writeOwner makes this database the owner.
+func (h *history) countObjects(ctx context.Context) (n int, err error) {
+	err = h.read(ctx, func(t *tx) error {
+		t.scan("SELECT count(key) FROM history_bucket", nil, &n)
+		return nil
+	})
+	return n, err
+}
+
+// emptyPrefix refuses a prefix without objects if the catalog has some. Deletions would miss the real ones.
+func emptyPrefix(catalogued int) error {
+	if catalogued == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: the prefix has none of the objects in the catalog (%d); correct history.archive_url, or copy them there; "+
+		"if they are lost, run kith history adopt and kith history verify --forget", ErrNotOwner, catalogued)
+}
+
+// writeOwner makes this database the owner. Some stores limit the versions of an object, so _owner is
+// written only once a day and when the server changes. Other renewals go to an object for that day.
 func (h *history) writeOwner(ctx context.Context, o *ownership) error {
 	next := o.self
 	next.Renewed = o.now.UnixMilli()
@@ -168,7 +209,14 @@ func (h *history) writeOwner(ctx context.Context, o *ownership) error {
 		return err
 	}
 	text, _ := json.Marshal(next) // cannot fail
-	return h.archive.WriteOwner(ctx, text, o.version)
+	if next.day() == o.day && next.sameRun(o.record) {
+		return h.archive.WriteOwner(ctx, o.day, text, o.renewalVersion)
+	}
+	err := h.archive.WriteOwner(ctx, "", text, o.version)
+	if err == nil && next.day() != o.day && o.renewalVersion != "" {
+		_ = h.archive.RemoveOwner(ctx, o.day) // nothing reads it again
+	}
+	return err
 }
 
 // updateOwner calls update with the current ownership, and again if another process changes that meanwhile.

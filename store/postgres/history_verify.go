@@ -47,6 +47,7 @@ func (db *DB) VerifyArchive(ctx context.Context, progress func(checked, objects 
 
 // InspectArchive is VerifyArchive for a database that is not open, and that it does not upgrade.
 // address is that of the history tables. It reads at most sample objects, and fewer if ctx ends.
+// Without archiveURL it only counts the objects in the catalog.
 func InspectArchive(ctx context.Context, address, archiveURL string, sample int) (r ArchiveReport, err error) {
 	db, err := newDB(address, Options{Timeout: 5 * time.Second, History: HistoryOptions{ArchiveURL: archiveURL}})
 	if err != nil {
@@ -63,16 +64,29 @@ func InspectArchive(ctx context.Context, address, archiveURL string, sample int)
 	if err != nil {
 		return r, err
 	}
-	if version < ownerVersion {
-		if _, _, err := db.history.archive.ReadOwner(ctx); err == nil {
-			r.NotOwner = notOwner("it belongs to another database")
-		}
-		return r, nil
+	if archiveURL == "" || version < ownerVersion {
+		return db.history.inspectCatalog(ctx, version > 0)
 	}
 	if r, err = db.history.verify(ctx, sample, func(int, int) {}); ctx.Err() != nil && r.Objects > 0 {
 		return r, nil
 	}
 	return r, err
+}
+
+// inspectCatalog is what can be checked without an archive, or with tables that have no owner yet.
+func (h *history) inspectCatalog(ctx context.Context, exists bool) (r ArchiveReport, err error) {
+	if exists {
+		r.Objects, err = h.countObjects(ctx)
+	}
+	if err != nil || h.archive == nil {
+		return r, err
+	}
+	if record, _, _ := h.archive.ReadOwner(ctx, ""); record != nil {
+		r.NotOwner = notOwner("it belongs to another database")
+	} else if listed, err := h.archive.List(ctx); err == nil && len(listed) == 0 {
+		r.NotOwner = emptyPrefix(r.Objects)
+	}
+	return r, nil
 }
 
 // catalogEntry locates an object in history_bucket.

@@ -48,6 +48,8 @@ type DB struct {
 	historyPool *pool    // for queries and background work, if the server has the other tables too
 	appendPool  *pool
 
+	barred atomic.Pointer[foreignStore] // why only control may be used; nil = no restriction
+
 	hosts          []*host
 	current        atomic.Pointer[host] // the last that was found writable
 	acceptReadOnly bool                 // only for Inspect
@@ -84,6 +86,7 @@ func Open(ctx context.Context, address string, o Options) (*DB, error) {
 	}
 	db.workers.Go(db.eraseLoop)
 	db.workers.Go(db.listLoop)
+	db.workers.Go(db.history.renewLoop)
 	return db, nil
 }
 

@@ -29,6 +29,9 @@ func (db *DB) use(caller context.Context, pool *pool, do func(context.Context, *
 	if db.life.Err() != nil {
 		return errClosed
 	}
+	if err := db.barred.Load(); err != nil && pool != db.control {
+		return err
+	}
 	ctx, cancel := context.WithCancelCause(db.life)
 	defer cancel(nil)
 	s := &session{

@@ -13,7 +13,7 @@ import (
 type historyCommand struct {
 	Compact compactCommand `cmd:"" help:"Pack and archive history on PostgreSQL now."`
 	Verify  verifyCommand  `cmd:"" help:"Compare the catalog of the archive with the bucket."`
-	Adopt   adoptCommand   `cmd:"" help:"Make this database the owner of the archive."`
+	Adopt   adoptCommand   `cmd:"" help:"Make this database the owner of its history."`
 }
 
 type compactCommand struct{ source }

@@ -10,22 +10,19 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // withArchive calls do with the database and the URL of its archive, if there is one.
-func withArchive(c *console, s *source, do func(ctx context.Context, db *postgres.DB, url string) error) error {
-	cfg, _, err := s.load(c, nil)
-	if err != nil {
-		return err
-	}
+func withArchive(c *console, cfg *config.Config, do func(ctx context.Context, db *postgres.DB, url string) error) error {
 	if cfg.History.ArchiveURL == "" {
 		fmt.Fprintln(c.out, "nothing to do: history.archive_url is not set")
 		return nil
 	}
 	// Signals keep their default action, which also ends a prompt. No step needs cleaning up.
 	ctx := context.Background()
-	db, err := node.OpenDatabase(ctx, &cfg, quietLogger())
+	db, err := node.OpenDatabase(ctx, cfg, quietLogger())
 	if err != nil {
 		return err
 	}
@@ -37,20 +34,35 @@ type adoptCommand struct{ source }
 
 // Help shows examples.
 func (adoptCommand) Help() string {
-	return `Only the database that owns the prefix in history.archive_url changes its objects. Run this
-command after restoring or moving the database. The previous owner stops archiving. Running
-nodes continue within a minute, and apply their retention and deletions to the archive.
+	return `Only the store that owns the database in history.url can use it, and only the database that
+owns the prefix in history.archive_url changes its objects. Run this command after restoring
+or moving a database. It adopts whichever of the two is set.
 
-Never run it on a copy, such as a staging database, that names the prefix of the original.
+For history.url, stop the nodes of the previous store first; the command waits up to 30 s to
+confirm that. The archive's previous owner stops archiving. Running nodes continue within a
+minute, and apply their retention and deletions.
+
+Never run it on a copy, such as a staging database, that names the history or the prefix of
+the original. The second example adopts a copy of history, and leaves the archive.
 
 Examples:
 
-  kith history adopt --config kith.yaml`
+  kith history adopt --config kith.yaml
+  kith history adopt --config kith.yaml --set history.archive_url=`
 }
 
 // Run adopts.
 func (cmd *adoptCommand) Run(c *console) error {
-	return withArchive(c, &cmd.source, func(ctx context.Context, db *postgres.DB, url string) error {
+	cfg, _, err := cmd.load(c, nil)
+	if err != nil {
+		return err
+	}
+	if cfg.History.URL != "" {
+		if err := adoptHistory(c, &cfg); err != nil || cfg.History.ArchiveURL == "" {
+			return err
+		}
+	}
+	return withArchive(c, &cfg, func(ctx context.Context, db *postgres.DB, url string) error {
 		previous, err := db.AdoptArchive(ctx)
 		if err != nil {
 			return fmt.Errorf("adopt the archive: %w", err)
@@ -61,6 +73,18 @@ func (cmd *adoptCommand) Run(c *console) error {
 		}
 		return nil
 	})
+}
+
+func adoptHistory(c *console, cfg *config.Config) error {
+	previous, err := postgres.AdoptHistory(context.Background(), cfg.Store.URL, cfg.History.URL)
+	if err != nil {
+		return fmt.Errorf("adopt the database at history.url: %w", err)
+	}
+	fmt.Fprintln(c.out, "this store owns the database at history.url")
+	if previous != "" {
+		fmt.Fprintf(c.out, "the previous store was at %s\n", previous)
+	}
+	return nil
 }
 
 type verifyCommand struct {
@@ -89,7 +113,11 @@ func (cmd *verifyCommand) Run(c *console) error {
 	if cmd.Yes && !cmd.Forget {
 		return usageError{errors.New("--yes needs --forget")}
 	}
-	return withArchive(c, &cmd.source, func(ctx context.Context, db *postgres.DB, _ string) error {
+	cfg, _, err := cmd.load(c, nil)
+	if err != nil {
+		return err
+	}
+	return withArchive(c, &cfg, func(ctx context.Context, db *postgres.DB, _ string) error {
 		var shown time.Time
 		r, err := db.VerifyArchive(ctx, func(checked, objects int) {
 			if c.now().Sub(shown) >= 2*time.Second {

@@ -88,3 +88,41 @@ func TestDoctorWarnsOfOldVersions(t *testing.T) {
 		sh(0, "kith doctor", "warn.*archive: .*"+warning)
 	}
 }
+
+const archiveOneDay = "echo ann,bob | kith import friends -; printf 'ts,lat,lng\\n2025-01-01T12:00:00Z,47.1,9.5\\n' > track.csv;" +
+	"kith import history ann track.csv; kith history compact"
+
+func TestO12_DoctorFindsAWrongArchiveURL(t *testing.T) {
+	t.Parallel()
+	bucket := s3test.New(t)
+	sh := archiveShell(t, pgtest.URL(t), bucket, "KITH_STORE_RETENTION=0")
+	sh(0, archiveOneDay, "archived 1")
+	sh(1, "kith doctor --set history.archive_url="+bucket.URL+"-typo", "FAULT.*has none of the .*correct history.archive_url")
+	sh(1, "kith doctor --set history.archive_url=", "FAULT.*history.archive_url is not set")
+}
+
+func TestO16_DoctorWarnsOfSoftDelete(t *testing.T) {
+	t.Parallel()
+	bucket := s3test.New(t)
+	sh := archiveShell(t, pgtest.URL(t), bucket)
+	sh(0, "kith doctor > out; ! grep 'soft delete' out")
+	bucket.Inject(func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		w.Header().Set("X-GUploader-UploadID", "1")
+		store.ServeHTTP(w, r)
+	})
+	sh(0, "kith doctor", "warn.*archive: .*soft delete.*--clear-soft-delete")
+}
+
+func TestO10_StoreIsMovedWithoutItsHistory(t *testing.T) {
+	t.Parallel()
+	address, moved, history := pgtest.Database(t, "template0"), pgtest.Database(t, "template0"), pgtest.URL(t)
+	sh := archiveShell(t, address, s3test.New(t), "KITH_STORE_RETENTION=0", "KITH_HISTORY_URL="+history, "MOVED="+moved)
+	const onCopy = `export KITH_STORE_URL="$MOVED"; `
+	sh(0, archiveOneDay+`; kith doctor; pg_dump "$KITH_STORE_URL" | psql -q "$MOVED"`, "archived 1")
+	sh(1, onCopy+"kith doctor", "history.url: this history belongs to another store.*kith history adopt")
+	sh(1, onCopy+"kith history compact", "belongs to another store")
+	// The command would wait until the last renewal is 30 s old.
+	pgtest.Exec(t, history, `UPDATE history_displaced SET device = jsonb_set(device::jsonb, '{renewed}', '1')::text WHERE "user" = 0`)
+	sh(0, onCopy+"kith history adopt --set history.archive_url=; kith doctor; kith history verify", "the previous store was at", "checked 1 object; problems: 0")
+	sh(1, "kith doctor", "belongs to another store")
+}

@@ -135,12 +135,12 @@ func (p *Prefix) Delete(key string) {
 	require.NoError(p.t, p.client.RemoveObject(context.Background(), servers.Bucket, p.prefix+"/"+key, minio.RemoveObjectOptions{}))
 }
 
-// Keys lists the objects in order, without the record of the owner, and then the unfinished uploads.
+// Keys lists the objects in order, without the records of the owner, and then the unfinished uploads.
 func (p *Prefix) Keys() (keys []string) {
 	p.t.Helper()
 	for o := range p.client.ListObjects(context.Background(), servers.Bucket, minio.ListObjectsOptions{Prefix: p.prefix + "/", Recursive: true}) {
 		require.NoError(p.t, o.Err)
-		if !strings.HasSuffix(o.Key, "/") && o.Key != p.prefix+"/_owner" {
+		if !strings.HasSuffix(o.Key, "/") && !strings.HasPrefix(o.Key, p.prefix+"/_owner") {
 			keys = append(keys, strings.TrimPrefix(o.Key, p.prefix+"/"))
 		}
 	}

@@ -3,27 +3,37 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/archive"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // historyFindings checks the history server and the archive, where they are configured.
 func historyFindings(ctx context.Context, cfg *config.History, storeURL string) (all []Finding) {
 	if cfg.URL != "" {
-		all = historyServerFindings(ctx, cfg.URL)
+		if all = historyServerFindings(ctx, storeURL, cfg.URL); slices.ContainsFunc(all, func(f Finding) bool { return f.Level == Fatal }) {
+			return all // a store that is refused must not read the archive either
+		}
 	}
+	database := cmp.Or(cfg.URL, storeURL)
 	if cfg.ArchiveURL != "" {
-		all = append(all, archiveFindings(ctx, cmp.Or(cfg.URL, storeURL), cfg.ArchiveURL)...)
+		return append(all, archiveFindings(ctx, database, cfg.ArchiveURL)...)
+	}
+	if r, _ := postgres.InspectArchive(ctx, database, "", 0); r.Objects > 0 { // other findings report a database that fails
+		all = append(all, Finding{Faulty, "archive: part of history is archived, but history.archive_url is not set", "set it, or queries of those days fail and erasures miss them"})
 	}
 	return all
 }
 
-func historyServerFindings(ctx context.Context, address string) []Finding {
+func historyServerFindings(ctx context.Context, storeURL, address string) []Finding {
+	refusal := postgres.InspectHistory(ctx, storeURL, address) // first, or it could take the next connection for a node's
 	f, err := postgres.Inspect(ctx, address)
 	if err != nil {
 		return []Finding{fatal(fmt.Errorf("history.url: %w", err))}
@@ -38,6 +48,13 @@ func historyServerFindings(ctx context.Context, address string) []Finding {
 	check(!f.MayCreate, Fatal, "this role may not create tables", "make it the owner of the database or schema")
 	check(!f.Durable, Unwise, "a crash can lose acknowledged fixes", "turn on fsync and synchronous_commit")
 	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can lose fixes and archive objects", "set synchronous_standby_names")
+	if refusal != nil && !f.ReadOnly {
+		finding := fatal(fmt.Errorf("history.url: %w", refusal))
+		if errors.Is(refusal, store.ErrUnavailable) { // a node would wait
+			finding.Level = Faulty
+		}
+		all = append(all, finding)
+	}
 	return all
 }
 
@@ -69,8 +86,9 @@ func archiveFindings(ctx context.Context, database, address string) (all []Findi
 	check(r.NotOwner != nil, Faulty, fmt.Sprint(r.NotOwner), "")
 	if len(r.Problems) > 0 {
 		p := r.Problems[0]
-		check(true, Faulty, fmt.Sprintf("objects that differ from the catalog: at least %d; %s is %s", len(r.Problems), p.Key, p.Kind), "run kith history verify")
+		check(true, Faulty, fmt.Sprintf("objects that differ from the catalog: at least %d; %s is %s", len(r.Problems), p.Key, p.Kind), "check history.archive_url, and run kith history verify")
 	}
+	check(r.Objects > 0 && r.Checked == 0 && within.Err() != nil, Unwise, "there was no time to compare the bucket with the catalog", "run kith history verify")
 	check(r.Failing > 0, Faulty, fmt.Sprint("objects that cannot be written or deleted: ", r.Failing), "run kith history compact to see why")
 	check(r.Unlisted != nil, Unwise, fmt.Sprint("the prefix cannot be listed: ", r.Unlisted), "allow s3:ListBucket")
 
@@ -79,5 +97,7 @@ func archiveFindings(ctx context.Context, database, address string) (all []Findi
 	check(versioning == "Enabled", Unwise, "the bucket keeps old versions, in which erased positions remain", expire)
 	check(versioning == "Suspended", Unwise, "versioning is suspended, but erased positions remain in the versions from before", expire)
 	check(err != nil, Unwise, fmt.Sprint("versioning cannot be read, so erased positions may remain in old versions: ", err), "allow s3:GetBucketVersioning, or check it yourself")
+	check(s.MaySoftDelete(), Unwise, "Google Cloud Storage keeps erased positions, by default for 7 days, unless soft delete is off, which Kith cannot see",
+		"turn it off with gcloud storage buckets update gs://BUCKET --clear-soft-delete")
 	return all
 }
