@@ -50,6 +50,9 @@ type intent struct {
 	until  time.Time // if not zero, it is exact from then on
 }
 
+// intents are in the order of their times.
+type intents []intent
+
 // report is what the phone's app has passed to the SDK.
 type report struct {
 	from, to time.Time
@@ -68,7 +71,7 @@ type schedule struct {
 	stalls   sync.WaitGroup
 	log      []string
 	faults   []string
-	intents  []intent
+	intents  intents
 	reports  []report
 	fixes    int
 	unsent   bool   // the last report has had no chance to be sent
@@ -116,7 +119,7 @@ func (s *schedule) note(what ...any) { s.log = append(s.log, fmt.Sprint(what...)
 
 func (s *schedule) report() {
 	n := 1
-	if s.air.now == offline && !s.hadBurst && s.hides("bob", time.Now()) {
+	if s.air.now == offline && !s.hadBurst && s.intents.hides("bob", time.Now()) {
 		n, s.hadBurst = 800, true // more than a frame holds
 	}
 	s.note("report ", len(s.reports))
@@ -237,7 +240,7 @@ func (s *schedule) check() {
 		"":    "u.mode",
 		"bob": "SELECT mode FROM friendship WHERE user = u.id AND friend = (SELECT id FROM user WHERE public = u.public || '-bob')",
 	} {
-		if stored := s.stored(mode); stored < s.intended(viewer, time.Now()) {
+		if stored := s.stored(mode); stored < s.intents.intended(viewer, time.Now()) {
 			s.faults = append(s.faults, fmt.Sprintf("step %d: the share with %q has the mode %d", len(s.log), viewer, stored))
 		}
 	}
@@ -252,8 +255,8 @@ func (s *schedule) check() {
 }
 
 // intended returns the mode that the person has chosen for a time.
-func (s *schedule) intended(viewer string, at time.Time) int64 {
-	for _, i := range slices.Backward(s.intents) {
+func (all intents) intended(viewer string, at time.Time) int64 {
+	for _, i := range slices.Backward(all) {
 		switch {
 		case i.viewer != viewer || i.at.After(at):
 		case i.until.IsZero() || at.Before(i.until):
@@ -265,23 +268,31 @@ func (s *schedule) intended(viewer string, at time.Time) int64 {
 	return 0
 }
 
-func (s *schedule) hides(viewer string, at time.Time) bool {
-	return s.intended("", at)+s.intended(viewer, at) > 0
+func (all intents) hides(viewer string, at time.Time) bool {
+	return all.intended("", at)+all.intended(viewer, at) > 0
 }
 
 // showsWithin reports whether the person did not hide from a viewer at some moment of an interval.
-func (s *schedule) showsWithin(viewer string, from, to time.Time) bool {
+func (all intents) showsWithin(viewer string, from, to time.Time) bool {
 	moments := []time.Time{from}
-	for _, i := range s.intents {
+	for _, i := range all {
 		moments = append(moments, i.at, i.until)
 	}
-	return slices.ContainsFunc(moments, func(at time.Time) bool { return !at.Before(from) && !at.After(to) && !s.hides(viewer, at) })
+	return slices.ContainsFunc(moments, func(at time.Time) bool { return !at.Before(from) && !at.After(to) && !all.hides(viewer, at) })
 }
 
 // judge allows a fix of a time of hiding only as the current position afterwards.
 func (s *schedule) judge(viewer string, seen sighting) {
 	n := int(math.Round((seen.lat - firstLat) / latStep))
-	if r := s.reports[n]; !s.showsWithin(viewer, r.from, r.to) && (r.buried || !s.showsWithin(viewer, r.from, seen.at)) {
+	r := s.reports[n]
+	// A restriction that follows the report may still be waiting on the phone when the tablet ends an earlier one.
+	known := slices.DeleteFunc(slices.Clone(s.intents), func(i intent) bool { return i.at.After(r.to) && i.mode != 0 && i.until.IsZero() })
+	for i, later := range known {
+		if later.at.After(r.to) && !later.until.IsZero() { // only its end counts
+			known[i] = intent{at: later.until, viewer: later.viewer}
+		}
+	}
+	if !s.intents.showsWithin(viewer, r.from, r.to) && (r.buried || !known.showsWithin(viewer, r.from, seen.at)) {
 		s.faults = append(s.faults, fmt.Sprintf("report %d was shown to %s", n, viewer))
 	}
 }
