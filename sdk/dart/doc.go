@@ -12,4 +12,8 @@
 //	D6  A connection whose server has vanished is replaced, and a quiet one is kept.
 //	D7  No frame makes the client throw.
 //	D8  Positions appear neither in errors nor in the result of toString.
+//	D9  A protective choice is kept until the server answers it, and no fix or still is sent
+//	    while one waits.
+//	D10 Clients and uploads that share a queue file lose nothing of each other's, and send a
+//	    fix with the same ts and seq.
 package dart

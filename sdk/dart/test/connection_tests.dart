@@ -140,7 +140,7 @@ final Map<String, WorldTest> connectionTests = {
     client
       ..report(Fix(1, 2))
       ..start();
-    final hidden = outcome(client.share(ShareMode.none));
+    final hidden = outcome(client.share(ShareMode.exact));
     final rest = [for (var i = 0; i < 64; i++) outcome(client.takeLead())];
     same(await rest.last, 'too_many');
     await w.accept();

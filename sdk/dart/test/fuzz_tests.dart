@@ -180,7 +180,7 @@ final Map<String, WorldTest> fuzzTests = {
       final intact = latin1.decode(bytes).split('\n').toSet();
       final expected = [
         for (var i = 1; i <= 8; i++)
-          if (intact.containsAll([lines.first, lines[i]])) i + 0.125,
+          if (intact.containsAll([lines.first, lines[i + 1]])) i + 0.125,
       ];
       w.create(stored: 'ålice').report(Fix(9, 0));
       w.create(stored: 'ålice');

@@ -6,18 +6,37 @@ import 'dart:io';
 import 'connection_tests.dart';
 import 'fuzz_tests.dart';
 import 'node_tests.dart';
+import 'outbox_tests.dart';
 import 'queue_tests.dart';
+import 'readme_tests.dart';
+import 'recovery_tests.dart';
 import 'socket_tests.dart';
 import 'state_tests.dart';
+import 'upload_tests.dart';
 import 'world.dart';
 
 Future<void> main(List<String> arguments) async {
+  // A test of upload_tests.dart runs this program again, as a second process that writes to its file.
+  if (arguments case [final path]) {
+    stdout.writeln('started');
+    return storeFixes(path, 0);
+  }
   final tests = switch (arguments) {
     [final url, final tokens] => nodeTests.map((name, test) => MapEntry(name, () => Town(url, tokens).run(test))),
     _ => {
-      for (final MapEntry(:key, :value) in {...connectionTests, ...queueTests, ...stateTests, ...fuzzTests}.entries)
+      for (final MapEntry(:key, :value) in {
+        ...connectionTests,
+        ...queueTests,
+        ...recoveryTests,
+        ...outboxTests,
+        ...uploadTests,
+        ...readmeTests,
+        ...stateTests,
+        ...fuzzTests,
+      }.entries)
         key: () => World.run(value),
       ...socketTests,
+      ...isolateTests,
     },
   };
   for (final MapEntry(key: name, value: test) in tests.entries) {

@@ -119,7 +119,7 @@ final Map<String, WorldTest> queueTests = {
     await w.pass(250);
     same(w.socket.fixes.length, 10100);
   },
-  'a new session is told the position': (w) async {
+  'C7 a new session is told the position': (w) async {
     w.create().report(Fix(1, 0, speed: 2));
     await w.accept();
     final first = w.socket.fixes.single;
@@ -131,9 +131,9 @@ final Map<String, WorldTest> queueTests = {
     await w.idle(700);
     await w.hangUp();
     await w.accept(session: 3);
-    same(w.socket.fixes, <Json>[]);
-    w.client.still();
-    same(['lat', 'ts', 'speed'].map((key) => w.socket.fixes.single[key]), [1.0, w.serverNow, null]);
+    same(w.socket.frames.skip(1), [
+      {'type': 'still', 'ts': first['ts'], 'lat': 1.0, 'lng': 0.0},
+    ]);
   },
   'stills become rarer, answer pings, and end after an hour unless the app is visible': (w) async {
     final client = w.create()..report(Fix(1, 0));

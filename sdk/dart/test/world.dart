@@ -25,6 +25,10 @@ final class FakeSocket {
 
   Iterable<Json> of(String type) => frames.where((frame) => frame['type'] == type);
 
+  /// The types of the frames after `connect`.
+  Iterable<Object?> get types => frames.skip(1).map((frame) => frame['type']);
+  Iterable<Object?> get lats => fixes.map((fix) => fix['lat']);
+
   List<Json> get fixes => [
     for (final frame in frames)
       if (frame['type'] == 'fix') frame else ...?(frame['fixes'] as List<Object?>?)?.cast(),
@@ -51,6 +55,10 @@ final class World extends Environment {
   final sockets = <FakeSocket>[];
   final events = <KithEvent>[];
   final calls = <String>[];
+  final bodies = <Json>[], tokens = <String>[];
+
+  /// Runs before each HTTP response.
+  void Function()? onCall;
   final responses = <(int, String)>[];
   final _timers = <_Timer>[];
   final directory = Directory.systemTemp.createTempSync('kith');
@@ -81,6 +89,7 @@ final class World extends Environment {
   int get serverNow => 1800000000000 + _elapsed;
   FakeSocket get socket => sockets.last;
   File get file => File('${directory.path}/kith/queue');
+  DateTime get deviceTime => DateTime.fromMillisecondsSinceEpoch(now());
   Iterable<String> get failures => events.whereType<Failed>().map((event) => event.error.code);
   T last<T>() => events.whereType<T>().last;
 
@@ -100,6 +109,9 @@ final class World extends Environment {
   @override
   Future<(int, String)> call(String method, Uri url, String token, String? body, Duration timeout) async {
     calls.add('$method $url');
+    tokens.add(token);
+    if (body != null) bodies.add(jsonDecode(body) as Json);
+    onCall?.call();
     return responses.isEmpty ? throw const SocketException('unreachable') : responses.removeAt(0);
   }
 

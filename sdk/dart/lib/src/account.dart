@@ -26,6 +26,7 @@ final class _Account {
   /// Applies a `connected`, `me` or `people` frame.
   void apply(_Json frame) {
     if (frame['share'] != null) sharing = _share(frame.get('share'));
+    _noteEnds([frame, ...frame.list<_Json>('friends')]);
     _setProfile(_session.user!, {
       'name': profiles[_session.user]?.name,
       'color': profiles[_session.user]?.color,
@@ -52,9 +53,13 @@ final class _Account {
     Iterable<_Json> rows(String key) => pages.expand((page) => page.list(key));
     Set<String> users(String key) => rows(key).map(_userOf).toSet();
     _setProfiles(['friends', 'requests', 'asked', 'blocked'].expand(rows));
+    _noteEnds(rows('friends'));
     final friends = {for (final row in rows('friends')) _userOf(row): _contact(row)};
     return (friends: friends, requests: users('requests'), asked: users('asked'), blocked: users('blocked'));
   }
+
+  void _noteEnds(Iterable<_Json> rows) =>
+      rows.forEach((row) => _session.clock.noteServerTime(row.get<_Json?>('share')?.maybeTime('until')));
 
   void _setProfiles(Iterable<_Json> rows) => rows.forEach((row) => _setProfile(_userOf(row), row));
 

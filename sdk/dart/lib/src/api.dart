@@ -8,7 +8,39 @@ Uri _socketUrl(Uri url) {
   return url.removeFragment().replace(scheme: scheme, path: path.endsWith('/') ? '${path}v1/ws' : path);
 }
 
-/// HTTP calls below `/v1/me`, with the token of the session's connection.
+/// Returns the address of [path] below `/v1`, given that of the WebSocket.
+Uri _httpUrl(Uri socket, List<String> path, {String? cursor}) => socket.replace(
+  scheme: socket.scheme.replaceFirst('ws', 'http'),
+  pathSegments: [...socket.pathSegments.take(socket.pathSegments.length - 1), ...path],
+  queryParameters: cursor == null ? null : {...socket.queryParameters, 'cursor': cursor},
+);
+
+/// A status and a body.
+typedef _Response = (int, String);
+
+Future<_Response> _callHttp(Environment env, String method, Uri url, String token, String? body, Duration timeout) =>
+    env
+        .call(method, url, token, body, timeout)
+        .onError<Object>((error, _) => throw error is TimeoutException ? _timedOut : _interrupted(error));
+
+_Json _bodyOf(_Response response) => switch (response) {
+  (>= 200 && < 300, final body) => body.isEmpty ? {} : _parseObject(body),
+  _ => throw _problem(response),
+};
+
+KithException _problem(_Response response) {
+  final (status, answer) = response;
+  final temporary = status >= 500 || status == 429;
+  try {
+    final json = _parseObject(answer);
+    return KithException(json.get('code'), json.get('detail'), temporary: temporary, field: json.get('field'));
+  } on KithException {
+    return KithException('internal', 'The server answered $status.', temporary: temporary);
+  }
+}
+
+/// HTTP calls below `/v1/me`, with the token of the session's connection. After a 401, a call is repeated once with a
+/// new token.
 final class _Api {
   _Api(this._session);
 
@@ -20,30 +52,17 @@ final class _Api {
     if (path.any(const {'', '.', '..'}.contains)) throw const KithException('bad_field', 'An id is invalid.');
     final text = body == null ? null : _encodeObject(body);
     await _session.opened();
-    final (socket, token) = (_session.url, _session.token);
+    final (url, token) = (_httpUrl(_session.url, ['me', ...path], cursor: cursor), _session.token);
     if (token == null) throw _notSent;
     if (_pending >= _maxRequests) throw _tooMany;
-    final url = socket.replace(
-      scheme: socket.scheme.replaceFirst('ws', 'http'),
-      pathSegments: [...socket.pathSegments.take(socket.pathSegments.length - 1), 'me', ...path],
-      queryParameters: cursor == null ? null : {...socket.queryParameters, 'cursor': cursor},
-    );
+    Future<_Response> send(String token) => _callHttp(_session.env, method, url, token, text, _session.waits.answer);
     _pending++;
-    final (status, answer) = await _session.env
-        .call(method, url, token, text, _requestTimeout)
-        .onError<Object>((error, _) => throw error is TimeoutException ? _timedOut : _interrupted(error))
-        .whenComplete(() => _pending--);
-    if (status >= 200 && status < 300) return answer.isEmpty ? {} : _parseObject(answer);
-    throw _problem(status, answer);
-  }
-
-  static KithException _problem(int status, String answer) {
-    final temporary = status >= 500 || status == 429;
     try {
-      final json = _parseObject(answer);
-      return KithException(json.get('code'), json.get('detail'), temporary: temporary, field: json.get('field'));
-    } on KithException {
-      return KithException('internal', 'The server answered $status.', temporary: temporary);
+      final response = await send(token);
+      final fresh = response.$1 == 401 ? await _session.replaceToken(token) : null;
+      return _bodyOf(fresh == null ? response : await send(fresh));
+    } finally {
+      _pending--;
     }
   }
 }

@@ -9,12 +9,13 @@ bool _isFinal(int code) => switch (code) {
 
 /// Chooses the delay before the next connection: full jitter, with a limit that doubles from 500 ms to 20 s.
 final class _Backoff {
-  _Backoff(this._random);
+  _Backoff(this._random, this._waits);
 
   /// A connection that lasts this many milliseconds ends a series of failures.
   static const int stable = 60000;
 
   final double Function() _random;
+  final Waits _waits;
   int _failures = 0;
   int? _suggested;
 
@@ -32,7 +33,7 @@ final class _Backoff {
     final chosen = _suggested ?? (atOnce ? 0 : null);
     _suggested = null;
     imposed = chosen != null;
-    final limit = min(500 << min(_failures++, 10), 20000);
+    final limit = min(_waits.firstRetryMs << min(_failures++, 10), _waits.longestRetryMs);
     return chosen ?? (_random() * limit).round();
   }
 }

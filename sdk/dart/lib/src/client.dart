@@ -4,7 +4,8 @@ enum FriendAction { request, accept, decline, remove, block, unblock }
 
 /// One device of one user. It reconnects automatically, and resends fixes until they are acknowledged.
 ///
-/// Requests wait up to 20 s for a connection, and fail with a [KithException].
+/// Requests wait up to 20 s for a connection, and fail with a [KithException]. A protective choice, such as a hide
+/// or an SOS, stays in [choices] after its call has failed, and is sent before any fix.
 final class KithClient {
   /// Give either [token] or, for a room's guest, [invite]. The README describes the options.
   KithClient({
@@ -27,23 +28,27 @@ final class KithClient {
     _settings = {'ping_s': ping.inMilliseconds / 1000, 'ack_delay_ms': ackDelay.inMilliseconds};
     _session = _Session(environment, _socketUrl(url), token, invite, queue?.user, this);
     _session.radius = _checkRadius(radius);
-    // The microtask lets the caller subscribe before a failure to open the file is reported.
-    final journal = _Journal(queue, (error) => scheduleMicrotask(() => _events.add(Failed(error))));
-    _reporter = _Reporter(_session, _FixQueue(capacity, journal, device), stills: stills);
+    _store = _Store(queue, device, _session.clock, capacity, _onStorageFailure, takeOver: true)..fixes.trim();
+    _store.onChange = () => scheduleMicrotask(_onStoreChanged);
+    _reporter = _Reporter(_session, _store, stills: stills);
   }
 
   // ignore: close_sinks, because a closed client can be started again.
   final _events = StreamController<KithEvent>.broadcast();
   late final _Json _settings;
   late final _Session _session;
+  late final _Store _store;
   late final _Reporter _reporter;
+  late final _Outbox _outbox = _Outbox(_session, _store.choices, _onChoiceSettled, _sendReady);
   late final _account = _Account(_session);
   late final _api = _Api(_session);
   late final _near = _View(_events.add, far: false), _far = _View(_events.add, far: true);
   Strangers _strangers = Strangers._(const {}, const []);
-  bool _background = false, _connectedInBackground = false, _watchingFar = false;
+  bool _background = false, _connectedInBackground = false, _watchingFar = false, _visible = false;
+  Timer? _storageRetry;
+  Future<List<Choice>>? _signOut;
 
-  late final Rooms rooms = Rooms._(_session);
+  late final Rooms rooms = Rooms._(_session, _outbox);
 
   /// All events, as a broadcast stream. Events without a listener are discarded.
   Stream<KithEvent> get events => _events.stream;
@@ -51,9 +56,18 @@ final class KithClient {
   /// The events of one type.
   Stream<T> on<T extends KithEvent>() => events.where((event) => event is T).cast();
 
+  /// Changes of [choices], and the outcome of each choice, as a broadcast stream.
+  Stream<ChoiceEvent> get choiceEvents => _outbox.events.stream;
+
+  /// The protective choices that the server has not answered, oldest first.
+  List<Choice> get choices => _store.choices.waiting;
+
+  /// The current time by the server's clock, or by the device's before the first connection.
+  DateTime get serverTime => DateTime.fromMillisecondsSinceEpoch(_session.clock.serverNow, isUtc: true);
+
   KithState get state => _session.state;
   String? get user => _session.user;
-  String get device => _reporter.queue.device;
+  String get device => _store.device;
   Strangers get strangers => _strangers;
 
   /// The friends within the radius, by user. The map is replaced after each change.
@@ -77,27 +91,37 @@ final class KithClient {
   /// The number of fixes dropped from a full queue.
   int get dropped => _reporter.queue.dropped;
 
-  /// Whether fixes are being written to the queue file.
-  bool get durable => _reporter.queue.durable;
+  /// Whether fixes and choices are being written to the queue file.
+  bool get durable => _store.durable;
 
   /// Connects, and stays connected until [close] or a final close code.
-  void start() => _session.start();
+  void start() {
+    _session.start();
+    _scheduleStorageRetry();
+  }
 
-  /// Disconnects and fails all pending requests. Unacknowledged fixes stay queued.
-  void close() => _session.stop(1000, 'Closed by the application.');
+  /// Disconnects and fails all pending requests. Unacknowledged fixes and waiting choices stay queued.
+  void close() => _session.close('Closed by the application.');
 
-  /// Queues a position, even while offline. Returns its sequence number, or null if [setBackground] omits it.
-  int? report(Fix fix) => _reporter.report(fix, mayOmit: _background && !sosCalls.containsKey(user));
+  /// Ends the client for good, deletes its stored fixes and choices, and returns the choices that were not confirmed.
+  /// If it is connected, waiting choices first get up to 10 s.
+  Future<List<Choice>> signOut() => _signOut ??= _endForGood();
+
+  /// Queues a position, even while offline. Returns its sequence number, or null if [setBackground] omits it or the
+  /// user has signed out.
+  int? report(Fix fix) =>
+      _session.signedOut ? null : _reporter.report(fix, mayOmit: _background && !sosCalls.containsKey(user));
 
   /// Reports that the device has not moved. Nothing is sent while disconnected.
-  void still() => _reporter.still();
+  void still() => _session.signedOut ? null : _reporter.still();
 
   /// Stops automatic stills until the next [report] or [still], so that the position goes stale.
-  void pauseStills() => _reporter.stills?.pause();
+  void pauseStills() => _reporter.pauseStills();
 
   /// Says whether no map is visible. In the background no positions arrive, and fixes at rest are omitted.
   void setBackground(bool on) {
-    _reporter.stills?.visible = !on;
+    _visible = !on;
+    _reporter.stills?.visible = _visible;
     if (on == _background) return;
     _background = on;
     if (_session.isOpen) _sendView();
@@ -112,6 +136,7 @@ final class KithClient {
 
   /// Starts or stops the far view, for this and later connections. The server must have `presence.far`.
   Future<void> watchFar(bool on) async {
+    if (_session.signedOut) throw _signedOut;
     _watchingFar = on;
     if (!on) _far.clear();
     if (_session.isOpen) await _persist('far', () => _session.ask({'type': 'far', 'on': _watchingFar}));
@@ -154,7 +179,13 @@ final class KithClient {
     return (friends: ok.get<int>('friends'), reachable: ok.get<int?>('reachable'));
   }
 
-  Future<void> endSos() async => _session.request({'type': 'sos', 'on': false});
+  /// Ends the user's SOS, and cancels one that still waits.
+  Future<void> endSos() async {
+    if (!_session.signedOut) _store.update(_outbox.cancelSos);
+    final ended = _session.request({'type': 'sos', 'on': false});
+    _sendReady();
+    await ended;
+  }
 
   /// Tells a friend that the user has seen their SOS.
   Future<void> markSosSeen(String user) async => _api.call('PUT', ['sos', 'seen', user]);
@@ -182,6 +213,61 @@ final class KithClient {
 
   static double? _checkRadius(double? metres) =>
       metres == null || metres.isFinite ? metres : throw ArgumentError('radius must be finite');
+
+  Future<List<Choice>> _endForGood() async {
+    _session.signedOut = true;
+    pauseStills();
+    if (_session.isOpen && _store.choices.all.isNotEmpty) await _outbox.drain();
+    _outbox.failCalls(_signedOut);
+    _session.close('The user has signed out.');
+    final unsent = _store.update(() {
+      final waiting = choices;
+      _store.erase();
+      return waiting;
+    });
+    _onStoreChanged();
+    return unsent;
+  }
+
+  // Requests that are ready go first, then choices, then fixes.
+  void _sendReady() {
+    _session.requests.sendReady();
+    _outbox.send();
+    _reporter.flush();
+  }
+
+  void _onChoiceSettled(_Json message, {required bool confirmed}) {
+    if (message case {'op': 'leave', 'room': final String room}) rooms._onLeaveSettled(room, confirmed: confirmed);
+  }
+
+  void _discard(int seq, int order) {
+    const reason = KithException('cancelled', 'The choice was made before any user was known. Make it again.');
+    _outbox.cancel((entry) => entry.order <= order, reason);
+    _store.fixes.dropUpTo(seq);
+    _onStoreChanged();
+  }
+
+  void _onStoreChanged() {
+    _events.add(PendingChanged());
+    _sendReady();
+  }
+
+  // The microtask lets the caller of the constructor subscribe first.
+  void _onStorageFailure(KithException error) => scheduleMicrotask(() {
+    _events.add(Failed(error));
+    _scheduleStorageRetry();
+  });
+
+  void _retryStorage() {
+    if (_store.failing) _store.sync();
+    _scheduleStorageRetry();
+  }
+
+  // A client that is not running has no timer. It tries again with each fix or choice.
+  void _scheduleStorageRetry() {
+    _storageRetry?.cancel();
+    if (_store.failing && _session.running) _storageRetry = Timer(const Duration(seconds: 1), _retryStorage);
+  }
 
   _Json _connectFields() {
     _connectedInBackground = _background;
@@ -214,8 +300,8 @@ final class KithClient {
     if (!_session.config!.far) _far.clear();
     if (_session.config!.far && _watchingFar) _session.report(watchFar(true));
     rooms._onConnected();
-    _session.requests.release();
-    _reporter.flush();
+    _session.requests.released = true;
+    _sendReady();
   }
 
   void _onFrame(_Json frame) {
@@ -227,6 +313,7 @@ final class KithClient {
       case 'error' when frame['seq'] != null:
         _reporter.onRefusal(frame.get('seq'), temporary: frame.flag('temporary'));
       case 'ping':
+        _store.sync();
         _reporter.onPing();
       case 'friends':
         _near.apply(frame);
@@ -238,6 +325,7 @@ final class KithClient {
         _account.apply(frame);
       case 'strangers':
         _strangers = Strangers._(frame, _strangers.near);
+        _session.clock.noteServerTime(_strangers.until);
         _events.add(StrangersChanged());
       case 'sos':
         _account.setCall(_userOf(frame), frame.get<bool>('on') ? Sos._(frame) : null);

@@ -9,6 +9,14 @@ const int lost = 1006;
 /// A WebSocket. Frames can be sent once it is open.
 typedef Transport = ({void Function(String text) send, void Function() close});
 
+/// How long a request waits for a connection and for its answer, and the limits of the delay before reconnecting.
+typedef Waits = ({Duration connection, Duration answer, int firstRetryMs, int longestRetryMs});
+
+/// An [Environment] that changes the client's waits.
+abstract interface class CustomWaits {
+  Waits get waits;
+}
+
 /// The clock, randomness and the network. Tests replace them.
 class Environment {
   const Environment();
@@ -49,13 +57,13 @@ class Environment {
     return (send: (text) => socket?.add(text), close: close);
   }
 
-  /// Makes an HTTP request with a JSON [body], and returns the status and the response.
+  /// Makes an HTTP request with a JSON [body], and returns the status and the response. An empty [token] is not sent.
   Future<(int, String)> call(String method, Uri url, String token, String? body, Duration timeout) {
     final http = HttpClient();
     Future<(int, String)> exchange() async {
       final request = await http.openUrl(method, url);
       request.followRedirects = false;
-      request.headers.set(HttpHeaders.authorizationHeader, 'Bearer $token');
+      if (token.isNotEmpty) request.headers.set(HttpHeaders.authorizationHeader, 'Bearer $token');
       if (body != null) request.headers.contentType = ContentType.json;
       final bytes = utf8.encode(body ?? '');
       request.contentLength = bytes.length;

@@ -1,6 +1,6 @@
 part of '../kith_client.dart';
 
-/// A position report. [time] is by the device's clock, and null means now. Angles are in degrees, distances in metres,
+/// A position report. [time] is device or satellite time, or null for now. Angles are in degrees, distances in metres,
 /// [speed] in m/s and [battery] from 0 to 1. Measurements that are null or not finite are omitted.
 final class Fix {
   /// Throws an [ArgumentError] unless [lat] and [lng] are finite.
@@ -22,11 +22,11 @@ final class Fix {
   final double? accuracy, altitude, speed, heading, battery;
   final bool mock;
 
-  // As given, unless that is in the future or so old that the receiver's date must be wrong. Seconds passed as
+  // Null if there is none, or it is so far off that the receiver's date must be wrong. Seconds passed as
   // milliseconds stay as they are, so that the server reports the mistake.
-  int _takenAt(int now) {
-    final ts = time?.millisecondsSinceEpoch ?? now;
-    return (ts <= now && now - ts < 15 * 365 * Duration.millisecondsPerDay) || (ts > 0 && ts < 1e11) ? ts : now;
+  int? _givenTime(int now) {
+    final ts = time?.millisecondsSinceEpoch;
+    return ts != null && (now - ts < 15 * 365 * Duration.millisecondsPerDay || (ts > 0 && ts < 1e11)) ? ts : null;
   }
 
   _Json get _fields {
@@ -46,8 +46,33 @@ final class Fix {
 /// A fix in the queue. History identifies it by [seq] and [ts], so neither changes once it may have been stored. It is
 /// sent only after [ts] has been [corrected] to the server's clock.
 final class _Queued {
-  _Queued(this.fields, this.seq, this.ts, {required this.corrected});
+  _Queued.of(Fix fix, _Clock clock) : fields = fix._fields, seq = 0, ts = clock.now(), corrected = false {
+    if (fix._givenTime(ts) case final given?) {
+      _reportedAt = ts;
+      ts = given;
+    }
+    if (clock.ahead != null) correct(clock);
+  }
+
+  _Queued.restore(_Json record)
+    : fields = record.get('fix'),
+      seq = record.get('seq'),
+      ts = record.get('ts'),
+      corrected = record.flag('corrected'),
+      _reportedAt = record.get('at');
+
   final _Json fields;
   int seq, ts;
   bool corrected;
+  int? _reportedAt; // by the device's clock; null if ts is known to be device time
+
+  _Json get json => {'seq': seq, 'ts': ts, ...fields};
+  _Json get record => {'seq': seq, 'ts': ts, 'corrected': corrected, if (!corrected) 'at': ?_reportedAt, 'fix': fields};
+
+  void correct(_Clock clock) {
+    final reportedAt = _reportedAt;
+    final taken = reportedAt == null ? ts : reportedAt - clock.age(ts, reportedAt);
+    ts = min(taken, clock.now()) + clock.ahead!;
+    corrected = true;
+  }
 }

@@ -1,94 +1,157 @@
 part of '../kith_client.dart';
 
-/// The file in which a client keeps unacknowledged fixes across restarts. Only one client may use it at a time.
-/// `user` is the `sub` of the tokens, so that fixes can be stored before a token is obtained.
+/// The file that keeps unacknowledged fixes and waiting choices across restarts. A client and [upload] can share it.
+/// `user` is the `sub` of the tokens, so that both can be stored before a token is obtained.
 typedef QueueFile = ({String path, String user});
 
-/// What an earlier run left: its device name, its last sequence number, and its fixes in order.
-typedef _Stored = ({String? device, int seq, List<_Queued> fixes});
-
-/// Reads and writes a [QueueFile]: a header line and then a line for each change, each with a checksum.
-///
-/// Appends are synchronous, so they survive the process, but are not flushed to disk. A rewrite is flushed and
-/// replaces the file atomically. After the first failure the file is left alone.
-final class _Journal {
-  _Journal(this._file, this._onFailure);
-
-  QueueFile? _file;
-  final void Function(KithException) _onFailure;
-  int _headerBytes = 0;
-  int appended = 0; // lines since the file was last rewritten or cleared
-
-  bool get working => _file != null;
-
-  /// Skips damaged lines, such as one that a crash has cut short, and all lines of another user's file.
-  _Stored read() {
-    var lines = const <String>[];
-    _guard((file) => lines = file.existsSync() ? latin1.decode(file.readAsBytesSync()).split('\n') : lines);
-    final fixes = <int, _Queued>{};
-    String? device;
-    var seq = 0;
-    for (final line in lines) {
+/// What a queue file holds. Without a [header], the file is missing or its owner is unknown.
+final class _Contents {
+  /// Skips damaged lines, such as one that a crash has cut short.
+  _Contents.parse(String text) {
+    for (final line in text.split('\n')) {
       try {
         if (!line.startsWith('${_checksum(line.codeUnits.skip(9))} ')) continue;
         final record = _parseObject(utf8.decode(line.codeUnits.sublist(9), allowMalformed: true));
-        if (record['user'] == _file?.user) device = record.get('device');
-        if (device == null) break;
-        seq = max(seq, record.get<int?>('seq') ?? 0);
-        if (record['fix'] != null) fixes[record.get('seq')] = _restore(record);
-        record.list<int>('remove').forEach(fixes.remove);
+        if (header == null && !record.containsKey('user')) break;
+        header ??= (user: record.get('user'), device: record.get('device'));
+        apply(record);
       } on KithException {
         continue;
       }
     }
-    return (device: device, seq: seq, fixes: fixes.values.toList()..sort((a, b) => a.seq.compareTo(b.seq)));
   }
 
-  void add(_Queued fix) => _append(_record(fix));
+  /// The user is null after a sign-out.
+  ({String? user, String? device})? header;
+  final fixes = <int, _Queued>{};
+  final choices = <String, _Command>{};
+  int seq = 0;
 
-  void remove(Iterable<_Queued> fixes) => _append({'remove': fixes.map((fix) => fix.seq).toList()});
+  /// Identifies the latest call of [KithClient.start].
+  String? started;
 
-  /// Deletes all positions. Unlike a rewrite, it does not wait for the disk.
-  void clear(int seq) => _guard((file) {
-    final open = file.openSync(mode: FileMode.writeOnlyAppend);
-    try {
-      open.truncateSync(_headerBytes);
-    } finally {
-      open.closeSync();
-    }
-    appended = 0;
-    _append({'seq': seq});
-  });
-
-  void rewrite(String device, int seq, Iterable<_Queued> fixes) => _guard((file) {
-    final header = _line({'user': _file?.user, 'device': device, 'seq': seq});
-    File('${file.path}.new')
-      ..createSync(recursive: true)
-      ..writeAsStringSync(header + fixes.map((fix) => _line(_record(fix))).join(), flush: true)
-      ..renameSync(file.path);
-    _headerBytes = utf8.encode(header).length;
-    appended = 0;
-  });
-
-  void _append(_Json record) => _guard((file) {
-    file.writeAsStringSync(_line(record), mode: FileMode.writeOnlyAppend);
-    appended++;
-  });
-
-  void _guard(void Function(File) action) {
-    try {
-      if (_file case final file?) action(File(file.path));
-    } on FileSystemException catch (error) {
-      _file = null;
-      _onFailure(KithException('storage', 'The queue file failed. Fixes are kept in memory only.', cause: error));
-    }
+  void apply(_Json record) {
+    seq = max(seq, record.get<int?>('seq') ?? 0);
+    started = record.get<String?>('started') ?? started;
+    if (record['fix'] != null) fixes[record.get('seq')] = _Queued.restore(record);
+    if (record['choice'] != null) choices[record.get('key')] = _Command.restore(record);
+    record.list<int>('remove').forEach(fixes.remove);
+    choices.remove(record['done']);
   }
 }
 
-_Json _record(_Queued fix) => {'seq': fix.seq, 'ts': fix.ts, 'corrected': fix.corrected, 'fix': fix.fields};
+/// Reads and writes a [QueueFile]: a header, a line with a random version, and then a line for each change. Each line
+/// has a checksum. Writers hold the [_Lock], and all methods can throw a [FileSystemException].
+///
+/// Appends are synchronous, so they survive the process. A rewrite is flushed and replaces the file atomically.
+final class _Journal {
+  _Journal(String path) : _file = File(path);
 
-_Queued _restore(_Json json) =>
-    _Queued(json.get('fix'), json.get('seq'), json.get('ts'), corrected: json.flag('corrected'));
+  final File _file;
+  String _start = ''; // the first two lines, in Latin-1; with the length, they show whether the file has changed
+  int _length = 0;
+
+  /// The file as it was last read or written.
+  _Contents contents = _Contents.parse('');
+
+  /// The number of lines in the file.
+  int lines = 0;
+
+  /// Whether lines can be appended.
+  bool intact = false;
+
+  /// Reads the file if somebody else has changed it, and returns whether they have.
+  bool read() {
+    if (_unchanged()) return false;
+    final text = _file.existsSync() ? latin1.decode(_file.readAsBytesSync()) : '';
+    _remember(text);
+    return true;
+  }
+
+  void append(List<_Json> records, {required bool flush}) {
+    final bytes = utf8.encode(records.map(_line).join());
+    _file.writeAsBytesSync(bytes, mode: FileMode.writeOnlyAppend, flush: flush);
+    _length += bytes.length;
+    lines += records.length;
+    records.forEach(contents.apply);
+  }
+
+  /// Deletes all positions and choices. Unlike a rewrite, it does not wait for the disk.
+  void clear(int seq) {
+    final header = _start.substring(0, _start.indexOf('\n') + 1), version = _version(seq);
+    _using(_file.openSync(mode: FileMode.writeOnlyAppend), (open) {
+      open
+        ..truncateSync(header.length)
+        ..setPositionSync(header.length)
+        ..writeStringSync(version);
+    });
+    _remember(header + version);
+  }
+
+  void rewrite(String user, String device, int seq, Iterable<_Json> records) {
+    final start = utf8.encode(_line({'user': user, 'device': device}) + _version(seq));
+    final (written, length) = (_Contents.parse(latin1.decode(start)), _writeNew(start, records));
+    records.forEach(written.apply);
+    contents = written;
+    _start = latin1.decode(start);
+    _length = length;
+    lines = 2 + records.length;
+    intact = true;
+  }
+
+  /// Leaves only the mark of a sign-out. It writes in place, which works on a full disk.
+  void erase() {
+    _ignoreFailure(File('${_file.path}.new').deleteSync);
+    _file.writeAsStringSync(_line({'user': null}), flush: true);
+  }
+
+  // The start is written first, so that a full disk is noticed before the records are encoded.
+  int _writeNew(List<int> start, Iterable<_Json> records) {
+    final next = File('${_file.path}.new');
+    try {
+      next.writeAsBytesSync(start);
+      final rest = utf8.encode(records.map(_line).join());
+      next
+        ..writeAsBytesSync(rest, mode: FileMode.writeOnlyAppend, flush: true)
+        ..renameSync(_file.path);
+      return start.length + rest.length;
+    } on FileSystemException {
+      _ignoreFailure(next.deleteSync);
+      rethrow;
+    }
+  }
+
+  String _version(int seq) => _line({'version': _randomName(), 'seq': seq, 'started': ?contents.started});
+
+  bool _unchanged() {
+    if (!_file.existsSync()) return _length == 0;
+    return _using(
+      _file.openSync(),
+      (open) => open.lengthSync() == _length && latin1.decode(open.readSync(_start.length)) == _start,
+    );
+  }
+
+  void _remember(String text) {
+    final parts = text.split('\n');
+    contents = _Contents.parse(text);
+    _start = parts.take(2).join('\n');
+    _length = text.length;
+    lines = parts.length - 1;
+    intact = contents.header != null && lines >= 2 && parts.last.isEmpty;
+  }
+}
+
+T _using<T>(RandomAccessFile file, T Function(RandomAccessFile) action) {
+  try {
+    return action(file);
+  } finally {
+    file.closeSync();
+  }
+}
+
+final _secure = Random.secure();
+
+String _randomName() => [for (var i = 0; i < 2; i++) _secure.nextInt(1 << 32).toRadixString(36)].join();
 
 String _line(_Json record) {
   final text = jsonEncode(record);

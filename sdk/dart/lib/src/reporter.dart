@@ -2,48 +2,69 @@ part of '../kith_client.dart';
 
 /// Sends the queue's fixes, and stills, on the session's connections.
 final class _Reporter {
-  _Reporter(this._session, this.queue, {required bool stills}) {
-    if (stills) this.stills = _Stills(_session.env.now, _sendStill);
+  _Reporter(this._session, this._store, {required bool stills}) {
+    if (stills) this.stills = _Stills(_clock.now, _sendStill);
   }
 
   final _Session _session;
-  final _FixQueue queue;
+  final _Store _store;
   final _pacer = _Pacer();
   final _filter = _RestFilter();
   _Stills? stills;
   int? _serverSession, _positionedIn; // the current session, and the one that has this device's position
+  _Queued? _undated; // the last fix that was reported before the server's clock was known
   bool _stillDue = false;
 
-  int get _now => _session.env.now();
-  int get _staleBefore => _now + (queue.ahead ?? 0) - _session.config!.staleAfter.inMilliseconds;
+  _FixQueue get queue => _store.fixes;
+  _Clock get _clock => _session.clock;
+  int get _staleBefore => _clock.serverNow - _session.config!.staleAfter.inMilliseconds;
+  bool get _maySend => _session.requests.released && _store.loaded && _store.choices.all.isEmpty;
 
   /// Returns the fix's sequence number, or null if the device is at rest and [mayOmit] it.
   int? report(Fix fix, {required bool mayOmit}) {
+    final queued = _Queued.of(fix, _clock);
+    final takenAt = min(queued.ts - (_clock.ahead ?? 0), _clock.now());
+    queued.corrected ? stills?.confirm(takenAt) : _undated = queued;
     final allowed = mayOmit && stills != null && _session.isOpen && _positionedIn == _serverSession;
-    if (_filter.skips(fix, fix._takenAt(_now), allowed: allowed)) {
-      stills?.confirm();
+    if (_filter.skips(fix, takenAt, allowed: allowed)) {
+      stills?.sendIfDue(Duration.zero);
       return null;
     }
     stills?.reported(fix: true);
-    return _enqueue(fix._fields, fix._takenAt(_now));
+    final seq = queue.add(queued);
+    _session.emit(PendingChanged());
+    flush();
+    _session.retryIfDue();
+    return seq;
   }
 
   void still() {
     _sendStill();
-    stills?.reported(fix: false);
+    stills
+      ?..confirm(_clock.now())
+      ..reported(fix: false);
   }
 
-  /// Prepares the queue for a new connection. Returns whether the server has no position and will get none.
+  void pauseStills() {
+    _undated = null;
+    stills?.pause();
+  }
+
+  /// Prepares the queue for a new connection. Returns whether the server has no position and will get no fix.
   bool onConnected(_Json frame) {
-    final (serverNow, session) = (frame.time('now').millisecondsSinceEpoch, frame.get<int>('session'));
-    // An offset is kept while it is within 5 s, so that a slow answer does not reorder fixes.
-    bool fits(int ahead) => serverNow > _session.askedAt + ahead - 5000 && serverNow < _now + ahead + 5000;
-    queue.ahead = [0, ?queue.ahead].where(fits).firstOrNull ?? serverNow - _now;
+    final session = frame.get<int>('session');
+    _clock.measure(frame.time('now').millisecondsSinceEpoch, _session.askedAt);
+    _store.update(queue.correct);
     queue.remind(_staleBefore);
-    queue.prepare(_now);
+    if (_undated case final fix?) {
+      if (!fix.corrected) fix.correct(_clock); // an upload has delivered it
+      stills?.confirm(fix.ts - _clock.ahead!);
+      _undated = null;
+    }
     stills?.use(_session.config);
     final isNew = session != _serverSession;
     _serverSession = session;
+    if (_positionedIn != session && queue.length == 0 && queue.newest != null) stills?.beat();
     return isNew && queue.length == 0;
   }
 
@@ -55,18 +76,15 @@ final class _Reporter {
 
   void onAck(int seq) {
     if (!queue.acknowledge(seq)) return;
-    if (queue.newest!.ts > _staleBefore) _positionedIn = _serverSession;
+    if ((queue.newest?.ts ?? 0) > _staleBefore) _positionedIn = _serverSession;
     _session.emit(PendingChanged());
   }
 
   void onRefusal(int seq, {required bool temporary}) {
-    if (!queue.refuse(seq, temporary: temporary)) return _session.end(lost, 'A resent fix was temporarily refused.');
+    if (!queue.refuse(seq, temporary: temporary)) return _resendUnchanged();
     _session.emit(PendingChanged());
     if (!temporary) return;
-    _session.connection?.after('repeat', 2000, () {
-      queue.prepare(_now);
-      flush();
-    });
+    _session.connection?.after('repeat', 2000, () => queue.requeue() ? flush() : _resendUnchanged());
   }
 
   /// A still that is due before the next ping answers this one, which saves waking the radio again.
@@ -77,35 +95,32 @@ final class _Reporter {
     if (connection.sent == before) connection.send('{"type":"pong"}');
   }
 
-  /// Sends what the rate limits allow. Queued requests go first, because one of them may hide the user.
+  /// Sends what the rate limits allow. Waiting choices go first, because one of them may hide the user.
   void flush() {
     final connection = _session.connection;
-    while (connection != null && _session.requests.released && (queue.hasUnsent || _stillDue)) {
-      const still = (text: '{"type":"still"}', count: 0);
-      final frame = queue.hasUnsent ? queue.frame(_session.config!.maxFrameBytes) : still;
-      final wait = _pacer.admit(frame.count, _now);
+    if (_maySend) queue.correct();
+    while (connection != null && _maySend && (queue.hasUnsent || _stillDue)) {
+      final frame = queue.hasUnsent ? queue.frame(_session.config!.maxFrameBytes) : (text: _still(), count: 0);
+      final wait = _pacer.admit(frame.count, _clock.now());
       if (wait > 0) return connection.after('flush', wait, flush);
       frame.count == 0 ? _stillDue = false : queue.markSent(frame.count);
       connection.send(frame.text);
     }
   }
 
-  int _enqueue(_Json fields, int ts) {
-    final seq = queue.add(fields, ts, _now);
-    _session.emit(PendingChanged());
-    flush();
-    _session.retryIfDue();
-    return seq;
-  }
+  void _resendUnchanged() => _session.end(lost, 'A resent fix was temporarily refused.');
 
-  // A still means nothing to a session without a position, so the last position is reported in its place.
   void _sendStill() {
     if (!_session.isOpen) return;
-    if (queue.newest?.fields case final last? when queue.length == 0 && _positionedIn != _serverSession) {
-      _enqueue({...last}..removeWhere((key, _) => !const {'lat', 'lng', 'acc', 'mock'}.contains(key)), _now);
-    } else {
-      _stillDue = true;
-      flush();
-    }
+    _store.sync(); // an upload may have delivered a later position
+    _stillDue = true;
+    flush();
+  }
+
+  // A bare still means nothing to a session without a position, so it carries the last fix, with that fix's time.
+  String _still() {
+    final last = queue.length == 0 && _positionedIn != _serverSession ? queue.newest?.json : null;
+    last?.removeWhere((key, _) => !const {'lat', 'lng', 'ts', 'acc', 'mock'}.contains(key));
+    return jsonEncode({'type': 'still', ...?last});
   }
 }

@@ -1,10 +1,16 @@
 part of '../kith_client.dart';
 
-const _requestTimeout = Duration(seconds: 10);
+const Waits _usualWaits = (
+  connection: Duration(seconds: 20),
+  answer: Duration(seconds: 10),
+  firstRetryMs: 500,
+  longestRetryMs: 20000,
+);
 const _maxRequests = 64;
 
 final class _Request {
-  _Request(this.send, this.timer);
+  _Request(this.order, this.send, this.timer);
+  final int order;
   final answer = Completer<_Json>();
   void Function(String id)? send; // null once sent
   Timer timer;
@@ -12,26 +18,31 @@ final class _Request {
 
 /// The requests that wait for a connection or for an answer.
 final class _Requests {
-  final _pending = <String, _Request>{};
-  int _lastId = 0;
+  _Requests(this._waits, this._isBehindChoice);
 
-  /// Whether requests are sent at once, instead of being queued until [release].
+  final Waits _waits;
+  final bool Function(int order) _isBehindChoice;
+  final _pending = <String, _Request>{};
+
+  /// Rises with each request and choice.
+  int order = 0;
+
+  /// Whether there is a connection on which queued requests can be sent.
   bool released = false;
 
   /// Adds a request, which [send] transmits with the given id. An [urgent] one overtakes the queue and has a higher
   /// limit, so that a full queue cannot prevent token renewal or rejoining rooms.
   Future<_Json> add(void Function(String id) send, {bool urgent = false}) {
     if (_pending.length >= (urgent ? 2 : 1) * _maxRequests) return Future.error(_tooMany);
-    final id = '${++_lastId}';
-    final request = _pending[id] = _Request(send, Timer(const Duration(seconds: 20), () => fail(id, _notSent)));
-    if (urgent || released) _send(id, request);
+    final id = '${++order}';
+    final request = _pending[id] = _Request(order, send, Timer(_waits.connection, () => fail(id, _notSent)));
+    urgent ? _send(id, request) : sendReady();
     return request.answer.future;
   }
 
-  /// Sends the queued requests in order.
-  void release() {
-    released = true;
-    Map.of(_pending).forEach(_send);
+  /// Sends the queued requests in order, except those that were made after a choice that still waits.
+  void sendReady() {
+    if (released) Map.of(_pending).forEach((id, request) => _isBehindChoice(request.order) ? null : _send(id, request));
   }
 
   /// Fails the requests that were sent on a connection that has ended, and with [all] the queued ones too.
@@ -54,7 +65,7 @@ final class _Requests {
     if (send == null) return;
     request.send = null;
     request.timer.cancel();
-    request.timer = Timer(_requestTimeout, () => fail(id, _timedOut));
+    request.timer = Timer(_waits.answer, () => fail(id, _timedOut));
     try {
       send(id);
     } on KithException catch (error) {

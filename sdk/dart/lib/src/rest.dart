@@ -35,7 +35,7 @@ final class _RestFilter {
   }
 }
 
-/// Schedules `still` frames, which keep a stationary user visible for an hour after the application's last report.
+/// Schedules `still` frames, which keep a stationary user visible for an hour after the position was last known to hold.
 final class _Stills {
   _Stills(this._now, this._send);
 
@@ -52,21 +52,19 @@ final class _Stills {
   /// Starts with the settings of a new connection, or stops with null.
   void use(ServerConfig? config) {
     _config = config;
-    reported(fix: true, confirmed: false);
+    reported(fix: true);
   }
 
   /// Notes that a [fix] or a still was sent.
-  void reported({required bool fix, bool confirmed = true}) {
+  void reported({required bool fix}) {
     _sentAt = _now();
-    if (confirmed) _confirmedAt = _sentAt;
     if (fix) _fixedAt = _sentAt;
     _schedule();
   }
 
-  /// Notes a fix that was omitted because it repeats the position.
-  void confirm() {
-    _confirmedAt = _now();
-    sendIfDue(Duration.zero);
+  /// Notes that the position held at [time], by the device's clock.
+  void confirm(int time) {
+    _confirmedAt = min(max(time, _confirmedAt ?? time), _now());
     _schedule();
   }
 
@@ -76,7 +74,7 @@ final class _Stills {
   }
 
   void sendIfDue(Duration within) {
-    if (_dueIn() case final ms? when ms <= within.inMilliseconds) _beat();
+    if (_dueIn() case final ms? when ms <= within.inMilliseconds) beat();
   }
 
   // The interval grows with the rest, up to a limit at which two stills in a row can be lost.
@@ -91,12 +89,14 @@ final class _Stills {
 
   void _schedule() {
     _timer?.cancel();
-    if (_dueIn() case final ms?) _timer = Timer(Duration(milliseconds: ms), _beat);
+    if (_dueIn() case final ms?) _timer = Timer(Duration(milliseconds: ms), beat);
   }
 
-  void _beat() {
+  /// Sends a still now, unless the position is too old to vouch for.
+  void beat() {
     if (_dueIn() == null) return;
     _send();
-    reported(fix: false, confirmed: visible);
+    if (visible) _confirmedAt = _now();
+    reported(fix: false);
   }
 }

@@ -58,8 +58,9 @@ final class Room {
 
 /// The user's rooms, and the operations on them.
 final class Rooms {
-  Rooms._(this._session);
+  Rooms._(this._session, this._outbox);
   final _Session _session;
+  final _Outbox _outbox;
   final _rooms = <String, Room>{};
   final _rejoining = <String>{};
 
@@ -74,7 +75,7 @@ final class Rooms {
 
   Future<void> join(String room, {String? invite, String? name}) async =>
       _op('join', room, {'invite': ?invite, 'name': ?name});
-  Future<void> leave(String room) => _op('leave', room).then((_) => _remove(room, 'left'));
+  Future<void> leave(String room) async => _op('leave', room);
   Future<void> kick(String room, String user) async => _op('kick', room, {'user': user});
   Future<void> close(String room) async => _op('close', room);
   Future<void> showPosition(String room, bool on) async => _op('position', room, {'on': on});
@@ -105,11 +106,17 @@ final class Rooms {
     _rooms.keys.forEach(_rejoin);
   }
 
+  // This happens even if the call has failed in the meantime.
+  void _onLeaveSettled(String id, {required bool confirmed}) {
+    if (confirmed) return _remove(id, 'left');
+    if (_rooms.containsKey(id)) _rejoin(id);
+  }
+
   void _onFrame(_Json frame) {
     final (id, event) = (frame.get<String>('room'), frame['event']);
     switch (event) {
       case 'state':
-        _rooms[id] = Room._(frame);
+        _session.clock.noteServerTime((_rooms[id] = Room._(frame)).until);
         _rejoining.remove(id);
         _session.emit(RoomChanged(id));
       case 'closed' || 'left' when event == 'closed' || frame['user'] == _session.user:
@@ -131,7 +138,7 @@ final class Rooms {
 
   // After a temporary failure, the next connection or gap asks again.
   void _rejoin(String id) {
-    if (!_rejoining.add(id)) return;
+    if (_outbox.isLeaving(id) || !_rejoining.add(id)) return;
     final Future<void> join = _session.ask({'type': 'room', 'op': 'join', 'room': id});
     unawaited(join.onError<KithException>((e, _) => e.temporary ? _rejoining.remove(id) : _remove(id, e.code)));
   }

@@ -17,8 +17,15 @@ final class _Session {
   final TokenSource? _source;
   final Invite? _invite;
   final KithClient _client;
-  final requests = _Requests();
-  late final _backoff = _Backoff(env.random);
+  late final Waits waits = switch (env) {
+    CustomWaits(:final waits) => waits,
+    _ => _usualWaits,
+  };
+  late final clock = _Clock(env.now);
+  late final requests = _Requests(waits, (order) => _client._store.choices.all.any((entry) => entry.order < order));
+  late final _backoff = _Backoff(env.random, waits);
+  final _name = _randomName(); // in the keys of choices
+  final _abandonedAt = <int>[]; // the latest eight connections that the server may still see
 
   KithState state = KithState.idle;
   _Connection? connection;
@@ -29,24 +36,39 @@ final class _Session {
   String? _guestToken, _expired;
   double? _askedRadius;
   int _attempt = 0; // rises with each disconnect, so that late results are recognized
-  int? _connectedAt, _abandonedAt;
+  int? _connectedAt;
+  Future<String?>? _replacing;
+  bool signedOut = false;
+
+  // What was queued up to here may be another user's, because no token had named one.
+  ({int seq, int order})? _unowned;
   Timer? _retry;
   int _retryAt = 0;
 
   bool get isOpen => state == KithState.open;
-  bool get _running => state != KithState.idle && state != KithState.closed;
+  bool get running => state != KithState.idle && state != KithState.closed;
 
   void emit(KithEvent event) => _client._events.add(event);
 
   void start() {
-    if (_running) return;
+    if (running || signedOut) return;
+    if (state == KithState.closed) _markUnowned();
+    _client._store.noteStart();
     _expired = null;
     unawaited(_connect());
   }
 
   void stop(int code, String reason) {
+    _client._outbox.failCalls();
     _disconnect(forGood: true);
     if (state != KithState.closed) _enter(StateChanged(KithState.closed, code: code, reason: reason));
+    _client._retryStorage();
+  }
+
+  /// Stops at the app's request.
+  void close(String reason) {
+    if (connection != null) _noteAbandoned();
+    stop(1000, reason);
   }
 
   /// Probes an open connection, or shortens a delay that the server did not impose.
@@ -60,20 +82,41 @@ final class _Session {
     if (state == KithState.waiting && env.now() >= _retryAt) unawaited(_connect());
   }
 
-  /// Sends a request of the application, which waits for a connection.
-  Future<_Json> request(_Json frame) => _running ? requests.add((id) => _send(frame, id)) : Future.error(_notSent);
+  /// Sends a request of the application, which waits for a connection and for earlier choices.
+  Future<_Json> request(_Json message) {
+    if (signedOut) return Future.error(_signedOut);
+    final order = ++requests.order;
+    final command = _Command(message, _isChoice(message) ? '$_name#$order' : null, clock, order);
+    if (_isProtective(message)) return _client._outbox.add(command);
+    if (!running) return Future.error(_notSent);
+    var atOnce = true;
+    final answer = requests.add((id) => _send(command.encode(clock, atOnce: atOnce, awaited: true), id));
+    atOnce = false;
+    return answer;
+  }
 
   /// Sends a request on the current connection, ahead of queued ones.
   Future<_Json> ask(_Json frame) =>
       isOpen ? requests.add((id) => _send(frame, id), urgent: true) : Future.error(_notSent);
 
   /// Waits for a connection, within the limits of a request.
-  Future<void> opened() => _running ? requests.add((id) => requests.complete(id, {})) : Future.error(_notSent);
+  Future<void> opened() {
+    if (signedOut || !running) return Future.error(signedOut ? _signedOut : _notSent);
+    return requests.add((id) => requests.complete(id, {}));
+  }
+
+  /// Returns a token to use instead of the [refused] one, or null if there is none. Concurrent calls share it.
+  Future<String?> replaceToken(String refused) async {
+    if (_source == null || !running) return null;
+    if (token != refused && _subject(token) == user) return token;
+    return _replacing ??= _replaceToken(_source).whenComplete(() => _replacing = null);
+  }
 
   /// Reports the failure of [work] as an event.
   void report(Future<void> work) => unawaited(work.onError<KithException>((error, _) => emit(Failed(error))));
 
   Future<void> setRadius(double metres) async {
+    if (signedOut) throw _signedOut;
     if (isOpen) await ask({'type': 'radius', 'radius_m': metres});
     radius = metres;
   }
@@ -82,21 +125,31 @@ final class _Session {
   void end(int code, String reason, {bool abandoned = false}) {
     final now = env.now();
     final lasted = _connectedAt == null ? 0 : (now - _connectedAt!).abs() + 1;
-    // An abandoned connection can reach the server late, and replace its successor.
-    final byItself = code == 4003 && _abandonedAt != null && now - _abandonedAt! < _Backoff.stable;
-    if (abandoned || byItself) _abandonedAt = abandoned ? now : null;
-    if (_isFinal(code) && !byItself) return stop(code, reason);
+    if (abandoned) _noteAbandoned();
+    if (_isFinal(code) && !(code == 4003 && _replacedByItself())) return stop(code, reason);
     if (code == 4002) _expired = token;
     _disconnect(forGood: false);
     _wait(_backoff.next(lasted, code), code, reason);
   }
 
+  void _noteAbandoned() {
+    _abandonedAt.add(env.now());
+    if (_abandonedAt.length > 8) _abandonedAt.removeAt(0);
+  }
+
+  // Each abandoned connection can reach the server late, and replace its successor. A client that the app has started
+  // in another isolate replaces this one too, but must not take the connection from a visible map.
+  bool _replacedByItself() {
+    _abandonedAt.removeWhere((at) => env.now() - at >= _Backoff.stable);
+    if (_abandonedAt.isEmpty) return _client._store.takeOtherStart() && _client._visible;
+    _abandonedAt.removeAt(0);
+    return true;
+  }
+
   void _send(_Json frame, String id) {
     final text = _encodeObject({...frame, 'id': id});
     // The server would close the connection with a final code.
-    if (utf8.encode(text).length > config!.maxFrameBytes) {
-      throw const KithException('too_large', "The request exceeds the server's frame size.");
-    }
+    if (utf8.encode(text).length > config!.maxFrameBytes) throw _tooLarge;
     connection?.send(text);
   }
 
@@ -106,6 +159,8 @@ final class _Session {
     _enter(StateChanged(KithState.connecting));
     try {
       final fresh = await _freshToken();
+      // The token that was requested before a close still names the owner of what was queued then.
+      if (attempt == 1 && attempt != _attempt) user ??= _subject(fresh);
       if (attempt != _attempt) return;
       if (fresh != null && fresh == _expired) return end(4002, 'The token function returned an expired token again.');
       // Merely connecting would replace the other user's own connection.
@@ -114,6 +169,7 @@ final class _Session {
       connection = _Connection(env, url, onOpen: _sendConnect, onFrame: _onFrame, onEnd: end);
     } on KithException catch (error) {
       if (attempt != _attempt) return;
+      if (error.cause == _emptyToken) _markUnowned();
       emit(Failed(error));
       end(lost, error.message);
     }
@@ -123,15 +179,28 @@ final class _Session {
   Future<String?> _freshToken() async {
     final source = _source;
     if (source == null) return _guestToken == _expired ? null : _guestToken;
-    try {
-      final token = await Future.sync(() => source(_expired != null)).timeout(const Duration(seconds: 15));
-      return token.isNotEmpty ? token : throw StateError('the token is empty');
-    } catch (error) {
-      throw KithException('token', 'The token function failed.', temporary: true, cause: error);
-    }
+    return _callTokenSource(source, _expired != null, _tokenTimeout);
   }
 
-  bool _adopt(String? other) => other == null || (user ??= other) == other;
+  Future<String?> _replaceToken(TokenSource source) async {
+    final fresh = await _callTokenSource(source, true, _tokenTimeout);
+    if (!running || !_adopt(_subject(fresh))) return null;
+    final accepted = ask({'type': 'token', 'token': fresh});
+    // Only the server can tell whose an opaque token is.
+    _subject(fresh) == null ? await accepted : accepted.ignore();
+    return token = fresh;
+  }
+
+  void _markUnowned() {
+    if (user == null && _source != null) _unowned = (seq: _client._store.fixes.seq, order: requests.order);
+  }
+
+  bool _adopt(String? other) {
+    if (other == null || user != null) return other == null || other == user;
+    user = other;
+    if (_unowned case (:final seq, :final order)) _client._discard(seq, order);
+    return true;
+  }
 
   void _sendConnect() {
     askedAt = env.now();
@@ -220,6 +289,18 @@ final class _Session {
   void _enter(StateChanged change) {
     state = change.state;
     emit(change);
+  }
+}
+
+const _tokenTimeout = Duration(seconds: 15);
+final _emptyToken = StateError('the token is empty');
+
+Future<String> _callTokenSource(TokenSource source, bool refused, Duration timeout) async {
+  try {
+    final token = await Future.sync(() => source(refused)).timeout(timeout);
+    return token.isNotEmpty ? token : throw _emptyToken;
+  } catch (error) {
+    throw KithException('token', 'The token function failed.', temporary: true, cause: error);
   }
 }
 
