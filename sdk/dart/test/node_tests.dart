@@ -1,5 +1,6 @@
 // The features of the client against a real node, which has presence.far and fast settings for strangers.
 
+import 'dart:io';
 import 'dart:math';
 
 import 'package:kith_client/kith_client.dart';
@@ -32,6 +33,19 @@ final class Town {
 
   Future<KithClient> user(String name) =>
       _start(KithClient(url: Uri.parse(_url), token: (_) => fetch('$_tokens?user=$name$_suffix')));
+
+  /// Makes [choose] on a second device of [user] while that is offline, and then uploads from there with a fix.
+  Future<UploadResult> uploadAs(String user, void Function(KithClient) choose, Fix fix) async {
+    final directory = Directory.systemTemp.createTempSync('kith');
+    final (url, queue) = (Uri.parse(_url), (path: '${directory.path}/queue', user: user));
+    Future<String> token(bool _) => fetch('$_tokens?user=$user');
+    try {
+      choose(KithClient(url: url, token: token, queue: queue));
+      return await upload(url: url, token: token, queue: queue, fixes: [fix], timeLimit: const Duration(minutes: 2));
+    } finally {
+      directory.deleteSync(recursive: true);
+    }
+  }
 
   Future<KithClient> guest(String code) => _start(KithClient(url: Uri.parse(_url), invite: (code: code, name: 'Sam')));
 
@@ -89,6 +103,16 @@ final Map<String, Future<void> Function(Town)> nodeTests = {
     await until('bob is hidden', () => alice.near.isEmpty);
     await alice.friend(FriendAction.block, bob.user!);
     same((await alice.contacts()).blocked, [bob.user]);
+  },
+  'upload': (town) async {
+    final (alice, bob) = await town.friends();
+    void choose(KithClient offline) => offline
+      ..share(ShareMode.area).ignore()
+      ..friend(FriendAction.block, '').ignore();
+    final result = await town.uploadAs(bob.user!, choose, Fix(52.502, 13.4));
+    same(result.settled.map((one) => one.outcome.name), ['confirmed', 'refused']);
+    same((result.sent, result.pending, result.error), (1, 0, null));
+    await until('an area is shown', () => alice.near[bob.user]?.precision == ShareMode.area);
   },
   'rooms': (town) async {
     final (alice, bob) = (await town.user('alice'), await town.user('bob'));

@@ -6,10 +6,11 @@ final _isolate = _randomName();
 /// The fixes and choices of one user, in memory and in a [QueueFile] that other isolates and processes may share.
 final class _Store {
   /// Restores what is in the file. Without a [device], it keeps the stored name or makes up one. With `takeOver`, it
-  /// replaces another user's file.
+  /// compacts the file, and replaces that of another user.
   _Store(this._file, String? device, this._clock, this._capacity, this._onFailure, {required bool takeOver})
     : _device = device,
-      _takeOver = takeOver {
+      _takeOver = takeOver,
+      _outdated = takeOver {
     if (_file case final file?) {
       _journal = _Journal(file.path);
       _Lock.sweep(file.path);
@@ -28,7 +29,8 @@ final class _Store {
   _Journal? _journal; // null if there is no file, or it is no longer this user's
   ({String? user})? _formerOwner; // whose file may be replaced
   String? _device, _started;
-  bool _read = false, _outdated = true, _updating = false, _failing = false;
+  bool _outdated; // whether the file must be rewritten
+  bool _read = false, _updating = false, _failing = false;
 
   /// Called after the file has brought changes, or could be read for the first time.
   void Function()? onChange;
