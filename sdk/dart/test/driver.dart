@@ -51,7 +51,8 @@ Future<QueueFile?> _queueFile(Json order) async {
   } on Exception {
     if (!remembered.existsSync()) return null;
   }
-  return (path: '$dir/queue', user: remembered.readAsStringSync());
+  final user = remembered.readAsStringSync();
+  return (path: '$dir/${Uri.encodeComponent(user)}.queue', user: user);
 }
 
 Future<void> _uploadInIsolate(Json order, Json command, QueueFile queue, String device) => Isolate.run(() async {
