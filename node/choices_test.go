@@ -186,3 +186,31 @@ func TestStill_WithAPositionShowsItWithItsAgeAndStoresNothing(t *testing.T) {
 		require.Equal(t, "bad_coordinate", ana.request(msg{"type": "still", "lat": 91, "lng": 0})["code"])
 	})
 }
+
+func TestChoices_AnSOSShowsNoEarlierFixOfAHide(t *testing.T) {
+	for name, target := range map[string]msg{"everyone": {}, "one friend": {"user": "ben"}} {
+		for order, calls := range map[string][]string{"hide first": {"none", "sos"}, "SOS first": {"sos", "none"}} {
+			t.Run(name+", "+order, func(t *testing.T) {
+				onOneNode(t, func(t *testing.T, tw *town) {
+					tw.start().befriend("ana", "ben")
+					ana, ben := tw.user("ana").at(100), tw.user("ben")
+					for _, call := range append(calls, "", "wait", "", "", "exact") {
+						switch tw.wait(time.Second); call {
+						case "":
+							ana.at(200 + float64(ana.calls))
+						case "wait":
+							tw.wait(time.Minute)
+						case "sos":
+							ana.request(msg{"type": "sos", "on": true})
+						default:
+							target["type"], target["mode"] = "share", call
+							ana.request(target)
+						}
+					}
+					shown := ben.await("sos", func(m msg) bool { return m["lat"] != nil && m["lat"].(float64) > latNorth(150) })
+					require.InDelta(t, latNorth(200+float64(ana.calls-2)), shown["lat"], 1e-6, "the last fix")
+				})
+			})
+		}
+	}
+}

@@ -12,6 +12,7 @@ type Watchlist struct {
 	Fences []Fence
 	Near   []NearWatch // in order of Friend
 	SOS    bool
+	Hides  bool // during the SOS, a share with one friend is not exact for good
 
 	Widened ShareRev // of the last new friendship or share that may have become exact
 

@@ -78,6 +78,7 @@ func (t *turn) watch(list *presence.Watchlist) {
 	}
 	next := &alerts{Watchlist: *list.Clone()}
 	if was != nil {
+		next.Hides = next.Hides || next.SOS && was.Hides // the list may have been read before a share changed
 		if len(next.Fences) > 0 {
 			next.Stop = was.Stop
 		}
@@ -149,8 +150,10 @@ func (t *turn) finishAlerts(m actors.Message) {
 		from = m.From
 	case *actors.Hello:
 		from = m.Told.From
-	case *actors.ShareChanged, *actors.FriendChanged:
-		a.Widened = t.shareRev()
+	case *actors.ShareChanged:
+		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friend != 0
+	case *actors.FriendChanged:
+		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friends && m.Friendship.Mine != (presence.Share{})
 	}
 	if a.SOS {
 		t.updateSOS(a)

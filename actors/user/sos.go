@@ -2,7 +2,7 @@ package user
 
 import "github.com/kith-nearby/kith/presence"
 
-// sosEvery is the least time between two positions of an SOS.
+// sosEvery is the least time between two positions of an SOS whose sender hides from nobody.
 const sosEvery = presence.Millis(10_000)
 
 func (s *State) sosOn() bool {
@@ -39,8 +39,9 @@ func (t *turn) updateSOS(a *alerts) {
 	if fix == nil || t.located && !t.ready {
 		return
 	}
-	switch moved := fix != a.fix; {
-	case cell != a.cell, moved && t.now >= a.sosAt:
+	// A wider share reveals the stored position, which must then be the current one.
+	switch moved, hides := fix != a.fix, a.Hides || t.all != presence.Exact; {
+	case cell != a.cell, moved && (hides || t.now >= a.sosAt):
 		a.fix, a.cell, a.sosAt = fix, cell, t.now+sosEvery
 		t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: fix, Cell: cell})
 	case moved:

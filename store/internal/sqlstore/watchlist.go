@@ -33,10 +33,13 @@ func (w *watchlistRead) rest(user presence.UserID) []Query {
 	}
 }
 
-func (w *watchlistRead) addFriend(f *friend) { w.widened = max(w.widened, f.exactSince()) }
+func (w *watchlistRead) addFriend(f *friend) {
+	w.widened = max(w.widened, f.exactSince())
+	w.Hides = w.Hides || f.Mine.Mode != presence.Exact || f.Mine.Until != 0
+}
 
 func (w *watchlistRead) result() *presence.Watchlist {
-	w.Widened = presence.ShareRev(w.widened)
+	w.Widened, w.Hides = presence.ShareRev(w.widened), w.Hides && w.SOS
 	return &w.Watchlist
 }
 
