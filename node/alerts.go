@@ -34,7 +34,7 @@ func (n *Node) openAlerts(context.Context) (closer, error) {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends
 	}
 	stop := func() {}
-	if n.pushPort() != nil {
+	if n.notifies() {
 		stop = n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts))
 	}
 	return n.flushing(stop, func(context.Context) error {

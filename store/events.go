@@ -25,6 +25,7 @@ const (
 	SOSEvents
 	FriendshipStarts
 	FriendshipEnds
+	NotificationEvents
 )
 
 // MaxFriendshipEvents is how many friendship events wait for a webhook before a new one
@@ -57,6 +58,9 @@ type Event struct {
 	// Friendship is FriendshipStarts or FriendshipEnds if User has started or ended a friendship
 	// with Friend. N then rises with gaps, and the ids in Of are in ascending order.
 	Friendship AlertEvents
+	// Notification is set for a notification to User, with only Alert, UserName and Withheld.
+	// Of.User is whom it is about, Of.Friend the recipient, and Of.At when it was queued.
+	Notification *PushMessage
 }
 
 // Near lists the friends who are near a user by what webhooks were told.
@@ -78,6 +82,7 @@ type Events interface {
 	Publish(ctx context.Context, all []*presence.Transition, most int) (events int, err error)
 	// Waiting returns the events of a webhook that are due first, and how many wait in
 	// all. Of each pair it has the first; the next one comes when that is settled.
+	// Up to limit notifications of an SOS precede the others, in addition to their limit.
 	Waiting(ctx context.Context, webhook, limit int) (events []Event, all int, err error)
 	// Settle removes the events of a webhook that are over, and notes Tries and Due of
 	// those that were refused.

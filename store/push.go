@@ -68,7 +68,8 @@ type PushClaim struct {
 
 // PushTests lets users try their notifications.
 type PushTests interface {
-	// QueuePushTest queues a presence.TestAlert for each of the user's subscriptions.
+	// QueuePushTest queues a presence.TestAlert for each of the user's subscriptions, and for
+	// the webhooks that want notifications.
 	QueuePushTest(ctx context.Context, user presence.UserID, now presence.Millis) error
 }
 

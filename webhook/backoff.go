@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -107,6 +108,10 @@ func (b *backoff) succeeded(now time.Time) {
 // event's random id, so that the time of that failure can be recovered from Due.
 func retryDelay(e *store.Event) time.Duration {
 	delay := Retries[min(e.Tries, len(Retries))-1]
+	if e.Notification != nil {
+		_, maxRetry := notify.Limits(isSOS(e.Notification))
+		delay = min(delay, maxRetry)
+	}
 	thousandths := time.Duration(crc32.ChecksumIEEE([]byte(e.Message)) % 1000)
 	return delay + (delay / jitterShare * thousandths / 1000).Truncate(time.Millisecond)
 }

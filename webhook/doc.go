@@ -10,12 +10,14 @@
 // lost.
 //
 // Arrivals, departures and SOS calls share that queue; store.Alerts adds them. The store
-// adds friendship events in the transaction that changes the friendship.
+// adds friendship events in the transaction that changes the friendship, and
+// notifications wherever it queues a Web Push message.
 //
 // Invariants:
 //
 //	W1  An event is sent until it was taken (answered with 2xx), or was refused more often
-//	    than Retries has pauses. It keeps its id and its body.
+//	    than Retries has pauses. It keeps its id and its body. A notification is instead
+//	    sent until it is taken, expires or is withheld, with the user's current name.
 //	W2  Of one pair and endpoint only the first event that waits is sent. Other pairs do
 //	    not wait for it.
 //	W3  At rest, who applies events of rising n has the views that GET /v1/nearby shows.
@@ -23,7 +25,8 @@
 //	W5  No request goes to an address that is not public, unless the endpoint is Private,
 //	    whatever its name resolves to; no redirect is followed. Behind Endpoint.Proxy
 //	    this holds only as far as local DNS agrees with the proxy's.
-//	W6  Memory: MaxQueued transitions, and a round of events (maxRound) for each endpoint.
+//	W6  Memory: MaxQueued transitions, and a round of events (maxRound, and as many
+//	    notifications of an SOS) for each endpoint.
 //	W7  No event, log, error or metric has a position. Neither has one a secret, or a URL.
 //	W8  429, 410 and Retry-After pause the whole endpoint, and use up no retry.
 //	W9  In a cluster, a process checks only its own users and the views that no running

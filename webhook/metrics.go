@@ -36,8 +36,12 @@ func newMetrics() *metrics {
 }
 
 // addEndpoint starts the series of an endpoint at 0.
-func (m *metrics) addEndpoint(label string) {
-	for _, outcome := range []string{"taken", "refused", "given_up"} {
+func (m *metrics) addEndpoint(label string, notifications bool) {
+	outcomes := []string{"taken", "refused", "given_up"}
+	if notifications {
+		outcomes = append(outcomes, "expired", "withheld")
+	}
+	for _, outcome := range outcomes {
 		m.events.WithLabelValues(label, outcome)
 	}
 	m.setState(label, 0, &backoff{})

@@ -24,8 +24,11 @@ import (
 	"github.com/kith-nearby/kith/wire"
 )
 
-// body is the event in JSON, the same each time.
+// body is the event in JSON, the same each time but for a notification's user_name.
 func body(e *store.Event) []byte {
+	if e.Notification != nil {
+		return notificationBody(e)
+	}
 	if e.Alert != nil {
 		return alertBody(e)
 	}
@@ -54,7 +57,7 @@ func isoTime(at presence.Millis) string {
 
 var alertTypes = map[store.AlertEvents]string{
 	store.ArrivalEvents: wire.PlaceArrived, store.DepartureEvents: wire.PlaceLeft, store.SOSEvents: wire.UserSOS,
-	store.FriendshipStarts: wire.FriendshipStarted, store.FriendshipEnds: wire.FriendshipEnded,
+	store.FriendshipStarts: wire.FriendshipStarted, store.FriendshipEnds: wire.FriendshipEnded, store.NotificationEvents: wire.Notification,
 }
 
 func alertBody(e *store.Event) []byte {

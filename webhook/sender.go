@@ -66,22 +66,32 @@ type sender struct {
 	working sync.WaitGroup
 
 	// Of the sender's goroutine.
-	sent     map[pair]struct{} // whose event is under way, or not settled yet
-	running  int
-	workers  int
-	started  int // requests of the last round
-	over     []store.Event
-	refused  []store.Event
-	failures int       // in a row
-	last     time.Time // when an event was sent last
-	back     time.Time // when the receiver was back last: what was refused before is due
-	backoff  backoff
-	warned   time.Time // when throttling was last logged
+	sent      map[sequence]struct{} // whose event is under way, or not settled yet
+	running   int
+	workers   int
+	started   int // requests of the last round
+	discarded int // notifications, likewise
+	over      []store.Event
+	refused   []store.Event
+	failures  int       // in a row
+	last      time.Time // when an event was sent last
+	back      time.Time // when the receiver was back last: what was refused before is due
+	backoff   backoff
+	warned    time.Time // when throttling was last logged
 }
 
 type pair struct{ user, friend presence.UserID }
 
-func pairOf(e *store.Event) pair { return pair{e.Of.User, e.Of.Friend} }
+// sequence names the events that are sent in order.
+type sequence struct {
+	pair
+	notification, sos bool
+}
+
+func sequenceOf(e *store.Event) sequence {
+	m := e.Notification
+	return sequence{pair{e.Of.User, e.Of.Friend}, m != nil, m != nil && isSOS(m)}
+}
 
 type result struct {
 	store.Event
@@ -127,7 +137,7 @@ func (s *sender) run(ctx context.Context) {
 			s.note(&r)
 		} else {
 			s.running--
-			delete(s.sent, pairOf(&r.Event))
+			delete(s.sent, sequenceOf(&r.Event))
 		}
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -149,13 +159,14 @@ func (s *sender) free() int {
 func (s *sender) healthy() bool { return s.failures == 0 && s.backoff.window == Slots }
 
 // round records the outcome of finished requests and sends what is due. It returns when to
-// do so again at the latest; 0 if the endpoint keeps up and more events wait.
+// do so again at the latest; 0 if the endpoint keeps up and more events wait, or some were discarded.
 func (s *sender) round(ctx context.Context) time.Duration {
 	limit := max(s.free(), awaySlots)
 	if s.healthy() {
 		limit = min(max(Slots, 2*s.started), maxRound)
 	}
-	s.started = 0
+	limit = max(limit, min(2*s.discarded, maxRound))
+	s.started, s.discarded = 0, 0
 	if s.settle(ctx) != nil {
 		return storePause
 	}
@@ -168,11 +179,12 @@ func (s *sender) round(ctx context.Context) time.Duration {
 		return storePause
 	}
 	s.metrics.setState(s.label(), all, &s.backoff)
-	if wait := s.backoff.until.Sub(s.now()); wait > 0 {
-		return wait
+	s.discarded = s.discard(events)
+	next := s.backoff.until.Sub(s.now())
+	if next <= 0 {
+		next = s.dispatch(ctx, events)
 	}
-	next := s.dispatch(ctx, events)
-	if s.healthy() && s.started >= Slots && len(events) == limit {
+	if s.discarded > 0 || s.healthy() && s.started >= Slots && len(events) >= limit {
 		return 0
 	}
 	return next
@@ -188,7 +200,7 @@ func (s *sender) dispatch(ctx context.Context, events []store.Event) time.Durati
 	atOnce := 1 + len(events)/int(gather/time.Millisecond) // in each millisecond, so that nobody else waits for a processor
 	for i := range events {
 		e := &events[i]
-		if _, sent := s.sent[pairOf(e)]; sent {
+		if _, sent := s.sent[sequenceOf(e)]; sent {
 			continue
 		}
 		if wait := s.due(e).Sub(now); wait > 0 {
@@ -199,7 +211,7 @@ func (s *sender) dispatch(ctx context.Context, events []store.Event) time.Durati
 			break
 		}
 		s.last = now
-		s.sent[pairOf(e)] = struct{}{}
+		s.sent[sequenceOf(e)] = struct{}{}
 		s.running++
 		s.start(ctx, e)
 		if s.started++; s.started%atOnce == 0 && s.started < Slots {
@@ -344,7 +356,7 @@ func (s *sender) settle(ctx context.Context) error {
 	}
 	for _, all := range [][]store.Event{s.over, s.refused} {
 		for i := range all {
-			delete(s.sent, pairOf(&all[i]))
+			delete(s.sent, sequenceOf(&all[i]))
 		}
 	}
 	s.over, s.refused = s.over[:0], s.refused[:0]

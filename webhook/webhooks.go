@@ -142,9 +142,9 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 func (w *Webhooks) sender(ctx context.Context, place int) (*sender, error) {
 	s := &sender{
 		place: place, to: w.c.Endpoints[place], store: w.store, now: w.c.Now, log: w.c.Log, metrics: w.metrics, backoff: backoff{window: Slots},
-		woken: make(chan struct{}, 1), results: make(chan result, Slots), sent: map[pair]struct{}{}, poll: idle,
+		woken: make(chan struct{}, 1), results: make(chan result, Slots), sent: map[sequence]struct{}{}, poll: idle,
 	}
-	if w.c.Cluster != nil {
+	if w.c.Cluster != nil || s.to.wants(wire.Notification) { // notifications also come from timers, and expire
 		s.poll = pollEvery
 	}
 	if err := CheckURL(s.to.URL, s.to.Private); err != nil {
@@ -167,7 +167,7 @@ func (w *Webhooks) sender(ctx context.Context, place int) (*sender, error) {
 	if w.c.Transport != nil {
 		s.client.Transport = w.c.Transport
 	}
-	w.metrics.addEndpoint(s.label())
+	w.metrics.addEndpoint(s.label(), s.to.wants(wire.Notification))
 	return s, s.to.lookUp(ctx, w.c.dns)
 }
 

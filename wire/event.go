@@ -13,10 +13,12 @@ const (
 
 	FriendshipStarted = "friendship.started"
 	FriendshipEnded   = "friendship.ended"
+
+	Notification = "notification"
 )
 
 // Events lists the types of events.
-var Events = []string{FriendNear, FriendGone, PlaceArrived, PlaceLeft, UserSOS, FriendshipStarted, FriendshipEnded}
+var Events = []string{FriendNear, FriendGone, PlaceArrived, PlaceLeft, UserSOS, FriendshipStarted, FriendshipEnded, Notification}
 
 // Event is what a webhook is sent: the form that Standard Webhooks 1.0 advises.
 type Event struct {

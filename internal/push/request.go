@@ -15,7 +15,7 @@ import (
 
 	webpush "github.com/SherClockHolmes/webpush-go"
 
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/webhook"
 )
@@ -28,32 +28,9 @@ const (
 	maxReason   = 200  // characters
 )
 
-// payload is the JSON that the page's service worker reads.
-type payload struct {
-	Type     string            `json:"type"`
-	User     presence.PublicID `json:"user"`
-	UserName string            `json:"user_name,omitempty"`
-	TS       presence.Millis   `json:"ts"`
-	On       *bool             `json:"on,omitempty"`
-	Place    presence.PlaceID  `json:"place,omitempty"`
-	Name     *string           `json:"name,omitempty"`
-	Event    string            `json:"event,omitempty"`
-}
-
 // encodePayload returns a new slice, since the library appends its padding in place.
 func encodePayload(m *store.PushMessage) []byte {
-	a := m.Alert
-	p := payload{Type: a.Kind.String(), User: a.User, UserName: m.UserName, TS: a.TS}
-	if a.Kind == presence.SOSAlert {
-		p.On = &a.On
-	}
-	if a.Kind == presence.PlaceAlert {
-		p.Place, p.Name, p.Event = a.Place, &a.Name, "left"
-		if a.On {
-			p.Event = "arrived"
-		}
-	}
-	text, _ := json.Marshal(p) // cannot fail on integers and strings
+	text, _ := json.Marshal(notify.Payload(m.Alert, m.UserName)) // cannot fail on integers and strings
 	return text
 }
 

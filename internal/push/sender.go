@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -43,10 +44,12 @@ type queue struct {
 	maxRetry time.Duration
 }
 
-var (
-	sosQueue      = queue{sos: true, lifetime: 24 * time.Hour, maxRetry: time.Minute}
-	ordinaryQueue = queue{lifetime: time.Hour, maxRetry: 5 * time.Minute}
-)
+var sosQueue, ordinaryQueue = newQueue(true), newQueue(false)
+
+func newQueue(sos bool) queue {
+	lifetime, maxRetry := notify.Limits(sos)
+	return queue{sos, lifetime, maxRetry}
+}
 
 // retryDelay doubles with each try. Jitter spreads the retries after an outage.
 func (q queue) retryDelay(tries int) time.Duration {

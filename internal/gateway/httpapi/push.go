@@ -53,7 +53,11 @@ func (p *publicAPI) registerPush() {
 	huma.Register(p.api, op, p.subscribe)
 	huma.Register(p.api, call("unsubscribe", http.MethodDelete, "/v1/me/push/{id}", "Delete a push subscription"), p.unsubscribe)
 	tests, ok := p.ports.Push.(ports.PushTests)
+	if p.ports.PushTests != nil {
+		tests, ok = p.ports.PushTests, true
+	}
 	op = p.userOperation("test-push", http.MethodPost, "/v1/me/push/test", "Send a test notification to my browsers", ok, noPush)
+	op.Description = "Webhooks that list notification get it too; with one, push.private_key is not needed."
 	huma.Register(p.api, op, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
 		return p.noContent(tests.SendTest(ctx, callerOf(ctx).id), "no such user")
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/wire"
 )
 
@@ -32,6 +33,10 @@ func (p *publicAPI) registerWebhooks() {
 	friendship.OperationID, friendship.Summary = "friendship", "A user started or ended a friendship"
 	friendship.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[wire.FriendshipEvent](p.api)}}}
 	p.api.OpenAPI().Webhooks["friendship"] = &huma.PathItem{Post: &friendship}
+	notification := alert
+	notification.OperationID, notification.Summary = "notification", "A user is to be notified, as by Web Push"
+	notification.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[notify.NotificationEvent](p.api)}}}
+	p.api.OpenAPI().Webhooks["notification"] = &huma.PathItem{Post: &notification}
 	op := p.operatorCall("resync-webhooks", http.MethodPost, "/v1/webhooks/resync", "Resend the current state to all webhooks")
 	op.Description = "Resends the last event of each pair of friends with its original n. Use it after a receiver has lost data."
 	huma.Register(p.api, op, func(ctx context.Context, _ *struct{}) (*struct{}, error) {

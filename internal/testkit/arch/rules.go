@@ -118,16 +118,16 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/fence", "internal/rawio", "internal/stack", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/fence", "internal/notify", "internal/rawio", "internal/stack", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
-		May: []string{"store", "presence", "wire", "internal/task"}, Test: []string{"store/sqlite"},
+		May: []string{"store", "presence", "wire", "internal/notify", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions, and sends their messages",
-		May:  []string{"account", "internal/gateway/ports", "internal/task", "internal/throttle", "presence", "store", "webhook"},
+		May:  []string{"account", "internal/gateway/ports", "internal/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
 		Test: []string{"store/sqlite", "store/postgres"},
 	},
 	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
@@ -152,6 +152,7 @@ var Folders = []Folder{
 	{Path: "configs", Job: "example configuration, dashboard, unit file"},
 	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/rest"}, Test: []string{"node", "node/config", "presence"}},
 	{Path: "sdk/scenarios", Job: "tests that run every client through the faults of a mobile network", Test: []string{"node", "node/config", "node/nodetest", "presence", "internal/task", "sdk/go/kith"}},
+	{Path: "internal/notify", Job: "the payload and lifetime of a notification", May: []string{"presence"}},
 	{Path: "internal/rest", Job: "how rarely a device at rest reports"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",

@@ -92,13 +92,6 @@ func (tx *alertTx) tell(a *presence.Alert, to []presence.UserID) {
 	}
 }
 
-func (tx *alertTx) push(a *presence.Alert, about presence.UserID, to []presence.UserID) error {
-	if !tx.Push {
-		return nil
-	}
-	return tx.db.enqueuePush(tx.ctx, tx, to, about, a, tx.Now)
-}
-
 // publish queues an alert for the webhooks that want it. In a full queue, it replaces the
 // user's waiting alerts of its kind.
 func (tx *alertTx) publish(a *presence.Alert, user presence.UserID, n uint64) error {
@@ -140,7 +133,7 @@ func (tx *alertTx) approach(o *presence.Observation) error {
 	if err != nil || presence.Tighter(friend.All.At(tx.Now), f.Theirs.At(tx.Now)) == presence.None {
 		return err
 	}
-	return tx.push(&presence.Alert{Kind: presence.NearAlert, User: friend.Public, On: true, TS: o.TS}, o.Friend, []presence.UserID{o.User})
+	return tx.notify(&presence.Alert{Kind: presence.NearAlert, User: friend.Public, On: true, TS: o.TS}, o.Friend, []presence.UserID{o.User})
 }
 
 // battery tells each friend who wants to know once that the battery is low, until it has recovered.
@@ -162,5 +155,5 @@ func (tx *alertTx) battery(o *presence.Observation) error {
 		WHERE friend = ?2 AND battery = 1 AND is_low = 0 AND user IN (SELECT id FROM batch) RETURNING user`, rows.json(), int64(o.User))); err != nil {
 		return err
 	}
-	return tx.push(&presence.Alert{Kind: presence.BatteryAlert, User: a.public, On: true, TS: o.TS}, o.User, to)
+	return tx.notify(&presence.Alert{Kind: presence.BatteryAlert, User: a.public, On: true, TS: o.TS}, o.User, to)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -66,26 +67,34 @@ func (db *DB) DueSilences(ctx context.Context, now presence.Millis, limit int) (
 
 // SettleSilences implements store.AlertChoices. Two overlapping leaders notify only once.
 func (db *DB) SettleSilences(ctx context.Context, all []store.Silence, now presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
-		var rows batch
+	var rows batch
+	for i := range all {
+		s := &all[i]
+		rows.add(int64(s.Viewer.ID), int64(s.Friend.Friend), int64(s.Seen), int64(s.Alerted), int64(s.Due))
+	}
+	settle := Statement{Args: []any{rows.json()}, Query: db.withBatch("a", "b", "s", "n", "d") + `UPDATE alert_choice SET seen = s, alerted = ` + greatest("alerted", "n") + `, due = d
+		FROM batch WHERE user = a AND friend = b AND silent = 1 AND user ` + db.among("SELECT a FROM batch")}
+	if !slices.ContainsFunc(all, func(s store.Silence) bool { return s.Notify }) { // most checks need not lock the webhooks' queues
+		return db.change(ctx, settle.run)
+	}
+	return db.notifying(ctx, now, func(tx *alertTx) error {
 		for i := range all {
-			s := &all[i]
-			viewer, friend := s.Viewer.ID, s.Friend.Friend
-			if rows.add(int64(viewer), int64(friend), int64(s.Seen), int64(s.Alerted), int64(s.Due)); !s.Notify {
-				continue
-			}
-			err := tx.QueryRowContext(ctx, "SELECT 1 FROM alert_choice WHERE user = ? AND friend = ? AND silent = 1 AND alerted < ?",
-				int64(viewer), int64(friend), int64(s.Alerted)).Scan(new(int))
-			if err == nil {
-				alert := &presence.Alert{Kind: presence.SilentAlert, User: s.Friend.Public, On: true, TS: s.Seen}
-				err = db.enqueuePush(ctx, tx, []presence.UserID{viewer}, friend, alert, now)
-			}
-			if err != nil && !errors.Is(err, sql.ErrNoRows) {
+			if err := tx.reportSilence(&all[i]); err != nil && !errors.Is(err, sql.ErrNoRows) {
 				return err
 			}
 		}
-		_, err := tx.ExecContext(ctx, db.withBatch("a", "b", "s", "n", "d")+`UPDATE alert_choice SET seen = s, alerted = `+greatest("alerted", "n")+`, due = d
-			FROM batch WHERE user = a AND friend = b AND silent = 1 AND user `+db.among("SELECT a FROM batch"), rows.json())
-		return err
+		return settle.run(tx.ctx, tx)
 	})
+}
+
+func (tx *alertTx) reportSilence(s *store.Silence) error {
+	if !s.Notify {
+		return nil
+	}
+	viewer, friend := s.Viewer.ID, s.Friend.Friend
+	if err := tx.QueryRowContext(tx.ctx, "SELECT 1 FROM alert_choice WHERE user = ? AND friend = ? AND silent = 1 AND alerted < ?",
+		int64(viewer), int64(friend), int64(s.Alerted)).Scan(new(int)); err != nil {
+		return err
+	}
+	return tx.notify(&presence.Alert{Kind: presence.SilentAlert, User: s.Friend.Public, On: true, TS: s.Seen}, friend, []presence.UserID{viewer})
 }

@@ -13,26 +13,38 @@ import (
 
 // Waiting implements store.Events.
 func (db *DB) Waiting(ctx context.Context, webhook, limit int) (events []store.Event, all int, err error) {
-	id, friendships, err := db.queues(webhook)
+	ids, err := db.queues(webhook)
 	if err != nil {
 		return nil, 0, err
 	}
-	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		if events, all, err = waitingIn(ctx, tx, id, limit); err != nil || friendships == 0 {
-			return err
+	var of [queuesPerWebhook][]store.Event
+	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) (err error) {
+		all = 0
+		for queue := 0; queue < len(ids) && err == nil; queue++ {
+			var n int
+			of[queue], n, err = waitingIn(ctx, tx, queue, ids[queue], limit)
+			all += n
 		}
-		more, n, err := waitingIn(ctx, tx, friendships, limit)
-		events, all = append(events, more...), all+n
-		slices.SortStableFunc(events, func(a, b store.Event) int { return cmp.Compare(a.Due, b.Due) })
-		events = events[:min(len(events), limit)]
 		return err
 	})
-	return events, all, err
+	if err != nil {
+		return nil, 0, err
+	}
+	events = slices.Concat(of[:sosQueue]...)
+	slices.SortStableFunc(events, func(a, b store.Event) int { return cmp.Compare(a.Due, b.Due) })
+	return slices.Insert(events[:min(len(events), limit)], 0, of[sosQueue]...), all, nil
 }
 
-func waitingIn(ctx context.Context, tx Tx, queue int64, limit int) (events []store.Event, all int, err error) {
-	if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(waiting), 0) FROM webhook WHERE id = ?", queue).Scan(&all); err != nil || all == 0 {
+func waitingIn(ctx context.Context, tx Tx, queue int, id int64, limit int) (events []store.Event, all int, err error) {
+	if id == 0 {
+		return nil, 0, nil
+	}
+	if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(waiting), 0) FROM webhook WHERE id = ?", id).Scan(&all); err != nil || all == 0 {
 		return nil, 0, err
+	}
+	if queueKinds[queue].events == store.NotificationEvents {
+		events, err = dueNotifications(ctx, tx, id, limit)
+		return events, all, err
 	}
 	err = ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		var e store.Event
@@ -49,14 +61,14 @@ func waitingIn(ctx context.Context, tx Tx, queue int64, limit int) (events []sto
 		events = append(events, e)
 		return err
 	}, `SELECT id, message, user, friend, user_name, friend_name, n, near, distance, at, tries, due, body
-		FROM event WHERE webhook = ? AND due IS NOT NULL ORDER BY due, id LIMIT ?`, queue, limit)
+		FROM event WHERE webhook = ? AND due IS NOT NULL ORDER BY due, id LIMIT ?`, id, limit)
 	return events, all, err
 }
 
 // Settle implements store.Events. It does not wait for the disk: after a loss of power
 // a webhook may get again what it has taken.
 func (db *DB) Settle(ctx context.Context, webhook int, over, refused []store.Event) error {
-	id, friendships, err := db.queues(webhook)
+	ids, err := db.queues(webhook)
 	if err != nil {
 		return err
 	}
@@ -76,9 +88,11 @@ func (db *DB) Settle(ctx context.Context, webhook int, over, refused []store.Eve
 	if len(done) > 0 {
 		with, arg := db.withRows(done, "id", "user", "friend")
 		release := with + "UPDATE event SET due = at WHERE due IS NULL AND id " + db.among("SELECT "+firstEvent+" FROM batch")
-		all = append(all, Statement{Args: []any{arg}, Query: with + "DELETE FROM event WHERE " + listed}, Statement{Args: []any{arg, id}, Query: release})
-		if slices.ContainsFunc(over, func(e store.Event) bool { return e.Friendship != 0 }) {
-			all = append(all, Statement{Args: []any{arg, friendships}, Query: release})
+		all = append(all, Statement{Args: []any{arg}, Query: with + "DELETE FROM event WHERE " + listed})
+		for _, id := range ids {
+			if id != 0 {
+				all = append(all, Statement{Args: []any{arg, id}, Query: release})
+			}
 		}
 	}
 	return db.backend.Write(ctx, Write{Lock: Outbox, Background: true, Unsynced: true}, func(ctx context.Context, tx Tx) error {
@@ -124,6 +138,9 @@ func (db *DB) partForever(ctx context.Context, tx Tx, id presence.UserID) error 
 	}
 	to, err := subscribers(ctx, tx)
 	if err != nil {
+		return err
+	}
+	if err := db.eraseNotifications(ctx, tx, to, id); err != nil {
 		return err
 	}
 	now := db.dialect.NowMillis

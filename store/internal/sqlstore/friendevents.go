@@ -9,39 +9,15 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// A webhook's friendship events are queued under a second row of the table webhook. A node of
-// a release without these events never reads that row, so it cannot send them as another type.
-//
-// In such an event, user and friend are the pair's ids in ascending order, so that the pair has one
+// In a friendship event, user and friend are the pair's ids in ascending order, so that the pair has one
 // sequence whoever acts. user_name made the change, n is its Rev, and body is one of these names.
 var friendshipBodies = map[store.AlertEvents]string{store.FriendshipStarts: "started", store.FriendshipEnds: "ended"}
-
-const (
-	friendshipEvents = store.FriendshipStarts | store.FriendshipEnds
-	friendshipSuffix = "/friendships" // of the second row's name
-
-	queuesPerWebhook = 2 // in DB.webhooks, where 0 stands for an absent second row
-)
-
-// queuesOf returns the rows of each webhook. The second has no name if it is not needed.
-func queuesOf(all []store.Webhook) []store.Webhook {
-	rows := make([]store.Webhook, 0, queuesPerWebhook*len(all))
-	for _, w := range all {
-		var second store.Webhook
-		if wanted := w.Alerts & friendshipEvents; wanted != 0 {
-			second = store.Webhook{Name: w.Name + friendshipSuffix, Alerts: wanted}
-		}
-		w.Alerts &^= friendshipEvents
-		rows = append(rows, w, second)
-	}
-	return rows
-}
 
 // reportsFriendships reports whether a webhook of this process wants friendship events.
 func (db *DB) reportsFriendships() bool {
 	if ids := db.webhooks.Load(); ids != nil {
 		for queues := range slices.Chunk(*ids, queuesPerWebhook) {
-			if queues[1] != 0 {
+			if queues[friendshipQueue] != 0 {
 				return true
 			}
 		}

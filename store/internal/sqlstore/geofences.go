@@ -146,7 +146,7 @@ func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
 			return err
 		}
 	}
-	return tx.push(alert, o.User, slices.DeleteFunc(a.wantsPlaces, func(id presence.UserID) bool {
+	return tx.notify(alert, o.User, slices.DeleteFunc(a.wantsPlaces, func(id presence.UserID) bool {
 		_, witness := slices.BinarySearch(to, id)
 		return !witness
 	}))

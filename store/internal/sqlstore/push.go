@@ -11,9 +11,6 @@ import (
 
 // enqueuePush queues an alert about a user for all browsers of the viewers. tx holds the Accounts lock.
 func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis) error {
-	if len(viewers) == 0 {
-		return nil
-	}
 	var ids batch
 	for _, id := range viewers {
 		ids.add(int64(id))
@@ -39,12 +36,12 @@ func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID,
 
 // QueuePushTest implements store.PushTests.
 func (db *DB) QueuePushTest(ctx context.Context, user presence.UserID, now presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
-		u, err := byID(ctx, tx, user)
+	return db.notifying(ctx, now, func(tx *alertTx) error {
+		u, err := byID(tx.ctx, tx, user)
 		if err != nil {
 			return err
 		}
-		return db.enqueuePush(ctx, tx, []presence.UserID{user}, user, &presence.Alert{Kind: presence.TestAlert, User: u.Public, TS: now}, now)
+		return tx.notify(&presence.Alert{Kind: presence.TestAlert, User: u.Public, TS: now}, user, []presence.UserID{user})
 	})
 }
 
@@ -60,7 +57,7 @@ func (db *DB) DuePush(ctx context.Context, q store.PushQuery) (due []store.PushM
 	return due, err
 }
 
-const selectDuePush = `WITH head AS (
+var selectDuePush = `WITH head AS (
 		SELECT m.id, row_number() OVER (PARTITION BY s.service ORDER BY m.tries, m.id) AS turn
 		FROM push_queue q JOIN push_message m ON m.id = q.head JOIN push_subscription s ON s.id = m.subscription
 		WHERE q.sos = ?1 AND m.due <= ?2)
@@ -68,9 +65,7 @@ const selectDuePush = `WITH head AS (
 	WHERE head.turn <= ?3 ORDER BY m.tries, head.turn, m.id LIMIT ?4`
 
 // pushColumns describes the message m for the subscription s.
-const pushColumns = `m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth,
-	coalesce((SELECT name FROM user WHERE id = m.about), ''),
-	m.about <> s.user AND NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = s.user AND f.friend = m.about AND u.suspended = 0)`
+var pushColumns = "m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth, " + deliveryColumns("m.about", "s.user")
 
 // scanPush runs a query for pushColumns.
 func scanPush(ctx context.Context, q Queryer, query string, args ...any) (all []store.PushMessage, err error) {
@@ -81,8 +76,7 @@ func scanPush(ctx context.Context, q Queryer, query string, args ...any) (all []
 			&m.To.Endpoint, &m.To.P256DH, &m.To.Auth, &m.UserName, &m.Withheld); err != nil {
 			return err
 		}
-		alert, err := decodeAlert(body)
-		m.Alert, m.Withheld = alert, m.Withheld || err != nil // one damaged row must not stop all queues
+		setAlert(&m, body)
 		all = append(all, m)
 		return nil
 	}, query, args...)

@@ -174,7 +174,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		int64(o.User), int64(is.since), is.fix, is.cell, is.viewers, int64(is.pressed), is.seenBy); err != nil {
 		return err
 	}
-	return tx.push(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
+	return tx.notify(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
 }
 
 // tellSOS sends alert to some friends of the sender.
@@ -213,7 +213,7 @@ func (tx *alertTx) endSOS(a *audience, user presence.UserID, was sosRow) error {
 		return knew || a.modeTo(f, tx.Now) != presence.None
 	})
 	tx.tell(alert, append(to, user))
-	return tx.push(alert, user, to)
+	return tx.notify(alert, user, to)
 }
 
 // ActiveSOS implements store.Alerts.

@@ -90,12 +90,12 @@ func (db *DB) RemindOfSOS(ctx context.Context, now presence.Millis) error {
 	if err != nil || len(due) == 0 {
 		return err
 	}
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.notifying(ctx, now, func(tx *alertTx) error {
 		for _, r := range due {
 			r.alert.Kind, r.alert.On = presence.ReminderAlert, true
-			err := tx.QueryRowContext(ctx, "UPDATE sos SET reminded = ?2 WHERE user = ?3 AND "+overdue+" RETURNING 1", before, int64(now), int64(r.id)).Scan(new(int))
+			err := tx.QueryRowContext(tx.ctx, "UPDATE sos SET reminded = ?2 WHERE user = ?3 AND "+overdue+" RETURNING 1", before, int64(now), int64(r.id)).Scan(new(int))
 			if err == nil {
-				err = db.enqueuePush(ctx, tx, []presence.UserID{r.id}, r.id, &r.alert, now)
+				err = tx.notify(&r.alert, r.id, []presence.UserID{r.id})
 			}
 			if err != nil && !errors.Is(err, sql.ErrNoRows) {
 				return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 
@@ -30,15 +29,6 @@ func subscribers(ctx context.Context, q Queryer) (all []subscriber, err error) {
 	return all, err
 }
 
-// queues returns the rows of the webhook at an index of this process's list; see queuesOf.
-func (db *DB) queues(index int) (main, friendships int64, err error) {
-	ids := db.webhooks.Load()
-	if ids == nil || index < 0 || index >= len(*ids)/queuesPerWebhook {
-		return 0, 0, fmt.Errorf("store: unknown webhook number %d", index)
-	}
-	return (*ids)[queuesPerWebhook*index], (*ids)[queuesPerWebhook*index+1], nil
-}
-
 // Subscribe implements store.Events.
 func (db *DB) Subscribe(ctx context.Context, all []store.Webhook, now presence.Millis) error {
 	if err := db.RenewWebhooks(ctx, all, now); err != nil {
@@ -61,7 +51,7 @@ func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presen
 	ids := make([]int64, len(all))
 	return db.backend.Write(ctx, Write{Lock: Outbox, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
 		for i, w := range all {
-			if i%queuesPerWebhook != 0 && w.Name == "" {
+			if i%queuesPerWebhook != mainQueue && w.Name == "" {
 				continue
 			}
 			if err := tx.QueryRowContext(ctx, `INSERT INTO webhook (name, near, gone, listed, resync_at, alerts) VALUES (?1, ?2, ?3, ?4, ?4, ?5)

@@ -96,6 +96,9 @@ func (db *DB) PublishFrom(ctx context.Context, home store.Home, all []*presence.
 			return err
 		}
 		for _, w := range to {
+			if !w.Near && !w.Gone { // a full queue would lose its other events of the pair
+				continue
+			}
 			n, err := db.enqueue(ctx, tx, &w, made, w.waiting >= most)
 			if err != nil {
 				return err

@@ -1,0 +1,3 @@
+// Package notify defines what a notification carries and how long it is tried, for both of its
+// channels: Web Push and the webhook event "notification". The store selects the recipients.
+package notify

@@ -1,0 +1,55 @@
+package notify
+
+import (
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// NotificationPayload is the JSON of a notification. Its name is that of its OpenAPI schema.
+type NotificationPayload struct {
+	Type     string            `json:"type" enum:"sos,place,near,silent,battery,sos_reminder,test"`
+	User     presence.PublicID `json:"user" example:"bob" doc:"Whom it is about"`
+	UserName string            `json:"user_name,omitempty" example:"Bob" doc:"That user's name at the time of sending"`
+	TS       presence.Millis   `json:"ts" doc:"When it happened, in Unix milliseconds"`
+	On       *bool             `json:"on,omitempty" doc:"Whether the SOS has begun or ended; only in sos"`
+	Place    presence.PlaceID  `json:"place,omitempty" doc:"The id of the place; only in place"`
+	Name     *string           `json:"name,omitempty" doc:"The name of the place; only in place"`
+	Event    string            `json:"event,omitempty" enum:"arrived,left" doc:"Only in place"`
+}
+
+// NotificationEvent is the body of the webhook request.
+type NotificationEvent struct {
+	Type      string           `json:"type" enum:"notification"`
+	Timestamp string           `json:"timestamp" format:"date-time" example:"2026-12-18T19:04:05.678Z" doc:"When it was queued, in UTC"`
+	Data      NotificationData `json:"data"`
+}
+
+// NotificationData is the content of a NotificationEvent.
+type NotificationData struct {
+	User         presence.PublicID   `json:"user" example:"ann" doc:"The recipient"`
+	Notification NotificationPayload `json:"notification"`
+}
+
+// Payload describes an alert. userName is the name of the alert's user.
+func Payload(a *presence.Alert, userName string) NotificationPayload {
+	p := NotificationPayload{Type: a.Kind.String(), User: a.User, UserName: userName, TS: a.TS}
+	if a.Kind == presence.SOSAlert {
+		p.On = &a.On
+	}
+	if a.Kind == presence.PlaceAlert {
+		p.Place, p.Name, p.Event = a.Place, &a.Name, "left"
+		if a.On {
+			p.Event = "arrived"
+		}
+	}
+	return p
+}
+
+// Limits returns how long a notification is tried, and the longest delay before a retry.
+func Limits(sos bool) (lifetime, maxRetry time.Duration) {
+	if sos {
+		return 24 * time.Hour, time.Minute
+	}
+	return time.Hour, 5 * time.Minute
+}
