@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/presence"
@@ -129,7 +130,7 @@ func sos(ts presence.Millis) presence.Alert {
 func (f *fixture) receives(b *pushtest.Browser, times ...presence.Millis) {
 	f.t.Helper()
 	for _, want := range times {
-		var p payload
+		var p notify.NotificationPayload
 		require.NoError(f.t, json.Unmarshal([]byte(b.Next().Payload), &p))
 		require.Equal(f.t, want, p.TS)
 	}
