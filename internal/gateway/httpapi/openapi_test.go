@@ -91,7 +91,7 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 		"PUT /v1/me/places/{id}", "GET /v1/me/places", "DELETE /v1/me/places/{id}", "GET /v1/visits", "POST /v1/me/sos",
 		"GET /v1/me/alerts", "PUT /v1/me/alerts/{user}", "GET /v1/me/push", "PUT /v1/me/push", "DELETE /v1/me/push/{id}",
 		"PUT /v1/me/places/{id}/offers/{user}", "DELETE /v1/me/places/{id}/offers/{user}", "POST /v1/me/offers/{id}/accept", "DELETE /v1/me/offers/{id}",
-		"PUT /v1/me/sos/seen/{user}", "PUT /v1/me/alerts", "POST /v1/me/push/test",
+		"PUT /v1/me/sos/seen/{user}", "PUT /v1/me/alerts", "POST /v1/me/push/test", "POST /v1/me/choices", "GET /v1/time",
 		"POST /v1/signin/preview", "POST /v1/signin/redeem", "POST /v1/signin/resume", "POST /v1/signin/end",
 	}, described)
 	for _, ref := range regexp.MustCompile(`"#/components/schemas/(\w+)"`).FindAllSubmatch(raw, -1) {
