@@ -12,7 +12,8 @@ const FORBIDDEN = ["SecurityError", "InvalidStateError"];
  * last seq of each user and device.
  */
 export function indexedDBStorage(name = "kith", indexedDB = globalThis.indexedDB) {
-  const transact = connect(name, indexedDB);
+  const index = choiceIndex(name);
+  const transact = connect(name, indexedDB, index.empty);
   return {
     async load(user, device) {
       const [rows, seq] = await transact("readonly", (fixes, seqs) => [fixes.index("owner").getAll([user, device]), seqs.get([user, device])]);
@@ -32,11 +33,37 @@ export function indexedDBStorage(name = "kith", indexedDB = globalThis.indexedDB
       return (rows ?? []).map((row) => row.choice);
     },
     async saveChoices(user, device, { put, remove }) {
+      const id = (key) => JSON.stringify([user, device, key]);
       await transact("readwrite", (store) => {
+        index.update(put.filter(({ message }) => message).map(({ key }) => id(key)), []);
         for (const key of remove) store.delete([user, device, CHOICES, key]);
         for (const choice of put) store.put({ owner: [user, device, CHOICES], choice }, [user, device, CHOICES, choice.key]);
       });
+      index.update([], remove.map(id));
     },
+  };
+}
+
+/**
+ * Lists the stored choices in localStorage. A database that cannot be opened holds back all fixes,
+ * unless this list shows that no choice waits in it.
+ */
+function choiceIndex(name) {
+  const entry = `kith.choices.${name}`;
+  const attempt = (use) => {
+    try {
+      return globalThis.document && use(globalThis.localStorage); // that of Node.js is for all programs
+    } catch {
+      return undefined;
+    }
+  };
+  return {
+    empty: () => attempt((local) => local.getItem(entry) === null) === true,
+    update: (put, remove) => attempt((local) => {
+      const ids = [...new Set([...JSON.parse(local.getItem(entry) ?? "[]"), ...put])].filter((id) => !remove.includes(id));
+      if (ids.length > 0) local.setItem(entry, JSON.stringify(ids));
+      else local.removeItem(entry);
+    }),
   };
 }
 
@@ -44,7 +71,7 @@ export function indexedDBStorage(name = "kith", indexedDB = globalThis.indexedDB
  * Returns a function that runs one transaction, and resolves with the results of the requests
  * that its callback returns. After a failure the database is opened again.
  */
-function connect(name, indexedDB) {
+function connect(name, indexedDB, hasNoChoices) {
   let opening = null;
   let opened = false;
   return async (mode, use) => {
@@ -63,7 +90,7 @@ function connect(name, indexedDB) {
       if (opening === attempt) opening = null;
       attempt.then((db) => db.close(), () => {});
       // Where the browser forbids IndexedDB, no choice can be waiting in it.
-      if (mode === "readonly" && !opened && FORBIDDEN.includes(error?.name)) return [];
+      if (mode === "readonly" && !opened && (FORBIDDEN.includes(error?.name) || hasNoChoices())) return [];
       throw error;
     }
   };

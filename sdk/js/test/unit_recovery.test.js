@@ -120,6 +120,29 @@ test("C11: a browser that forbids IndexedDB still reports", async () => {
   assert.equal(fixesIn(sent(w)).length, 1);
 });
 
+test("C11: a database that cannot be opened holds fixes back only if a choice waits in it", async (t) => {
+  const items = new Map();
+  const localStorage = { getItem: (/** @type {string} */ key) => items.get(key) ?? null, setItem: items.set.bind(items), removeItem: items.delete.bind(items) };
+  for (const [name, value] of Object.entries({ document: {}, localStorage })) {
+    const before = Object.getOwnPropertyDescriptor(globalThis, name);
+    Object.defineProperty(globalThis, name, { value, configurable: true });
+    t.after(() => (before ? Object.defineProperty(globalThis, name, before) : Reflect.deleteProperty(globalThis, name)));
+  }
+  const open = () => {
+    throw new DOMException("damaged", "UnknownError");
+  };
+  const fixesSent = async () => {
+    const w = await online({ storage: indexedDBStorage("kith", /** @type {any} */ ({ open })) });
+    report(w, 1);
+    return fixesIn(sent(w)).length;
+  };
+  const working = indexedDBStorage("kith", new IDBFactory());
+  await working.saveChoices("alice", "phone", { put: [{ key: "k", message: { type: "share", mode: "none" } }], remove: [] });
+  assert.equal(await fixesSent(), 0);
+  await working.saveChoices("alice", "phone", { put: [], remove: ["k"] });
+  assert.equal(await fixesSent(), 1);
+});
+
 test("C11: what is reported without a token is stored, and only the same user gets it", async () => {
   /** @type {[string | undefined, string, number][]} */
   const cases = [["alice", "alice", 5], [undefined, "alice", 5], ["alice", "bob", 0], ["signed out", "bob", 0]];
