@@ -106,7 +106,7 @@ func (db *DB) connect(ctx context.Context, h *host) (driver.Conn, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	config, wasPooled := *h.config, h.pooled.Load()
+	config, wasPooled := h.withFreshCredentials(), h.pooled.Load()
 	if wasPooled { // unnamed statements only
 		config.DefaultQueryExecMode, config.DescriptionCacheCapacity = pgx.QueryExecModeCacheDescribe, 512
 	}

@@ -56,3 +56,19 @@ func parseURL(address string) (config *pgx.ConnConfig, connections int, err erro
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 5*time.Second)
 	return config, connections, err
 }
+
+// withFreshCredentials returns the host's configuration with the password file and the certificates
+// as they are now, so that they can be rotated without a restart. If they cannot be read, those from startup apply.
+func (h *host) withFreshCredentials() pgx.ConnConfig {
+	config := *h.config
+	fresh, err := pgx.ParseConfig(config.ConnString())
+	if err != nil {
+		return config
+	}
+	for _, f := range splitHosts(fresh) {
+		if f.address == h.address {
+			config.Password, config.TLSConfig, config.Fallbacks = cmp.Or(fresh.Password, config.Password), f.config.TLSConfig, f.config.Fallbacks
+		}
+	}
+	return config
+}
