@@ -258,7 +258,9 @@ func (s *sender) awaitSlot(expired <-chan time.Time) bool {
 func (s *sender) due(e *store.Event) time.Time {
 	due := time.UnixMilli(int64(e.Due))
 	switch probe := s.last.Add(awayProbe); {
-	case e.Tries > 0 && due.Add(-retryDelay(e)).Before(s.back):
+	case e.Tries == 0: // due is by the clock of the node that queued it, which may be ahead
+		return time.Time{}
+	case due.Add(-retryDelay(e)).Before(s.back):
 		return s.back
 	case s.away() && probe.Before(due):
 		return probe

@@ -145,6 +145,9 @@ func (s *sender) round(ctx context.Context) error {
 	if err := s.settle(within); err != nil {
 		return err
 	}
+	if err := s.readClock(within); err != nil {
+		return err
+	}
 	claim := s.claim(s.now())
 	if claim.Now-s.extended >= presence.Millis(extendEvery.Milliseconds()) {
 		if err := s.extend(within, claim.Until); err != nil {

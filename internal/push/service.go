@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -58,6 +59,7 @@ type Service struct {
 	publicKey string // "" = push is off
 	results   *prometheus.CounterVec
 	warnings  throttle.Lines[string]
+	reading   atomic.Pointer[clockReading] // nil = the store has no clock, or it has not been read
 	stop      func()
 }
 
@@ -132,8 +134,6 @@ func checkEndpoint(endpoint string, private bool) (host string, err error) {
 	}
 	return strings.ToLower(u.Host), nil
 }
-
-func (s *Service) now() presence.Millis { return presence.Millis(s.cfg.Now().UnixMilli()) }
 
 // warn logs each message at most once per second.
 func (s *Service) warn(message string, args ...any) {
