@@ -14,6 +14,7 @@ node:
 
 auth:
   hs256_secret: ""            # signs user tokens; at least 32 bytes: openssl rand -hex 32
+  next_secret: ""             # also accepted, in the first round of a rotation
   old_secrets: []             # previous secrets, whose tokens remain valid
   audience: ""                # required aud claim of tokens; "" = not checked
   issuer: ""                  # required iss claim; "" = not checked

@@ -21,7 +21,7 @@ func newAuth(cfg *config.Config, log *slog.Logger) (*edge.Auth, error) {
 		return nil, err
 	}
 	auth, err := edge.NewAuth(edge.AuthConfig{
-		HS256Secret: cfg.Auth.HS256Secret.Reveal(), OldSecrets: reveal(cfg.Auth.OldSecrets), APIKeys: reveal(cfg.Auth.APIKeys),
+		HS256Secret: cfg.Auth.HS256Secret.Reveal(), OldSecrets: reveal(append([]config.Secret{cfg.Auth.NextSecret}, cfg.Auth.OldSecrets...)), APIKeys: reveal(cfg.Auth.APIKeys),
 		Audience: cfg.Auth.Audience, Issuer: cfg.Auth.Issuer, JWKSURL: cfg.Auth.JWKSURL, Log: log,
 	})
 	if err != nil {
@@ -42,10 +42,12 @@ func (n *Node) userStored(user presence.PublicID) bool {
 	return !errors.Is(err, store.ErrNotFound)
 }
 
-func reveal(secrets []config.Secret) []string {
-	all := make([]string, len(secrets))
-	for i, s := range secrets {
-		all[i] = s.Reveal()
+// reveal leaves out secrets that are not set.
+func reveal(secrets []config.Secret) (all []string) {
+	for _, s := range secrets {
+		if s != "" {
+			all = append(all, s.Reveal())
+		}
 	}
 	return all
 }

@@ -57,6 +57,8 @@ type Node struct {
 type Auth struct {
 	// HS256Secret signs user tokens; at least 32 bytes (RFC 7518, 3.2).
 	HS256Secret Secret `koanf:"hs256_secret"`
+	// NextSecret is accepted, but signs nothing, while nodes restart for a rotation; "" = none.
+	NextSecret Secret `koanf:"next_secret"`
 	// OldSecrets are earlier secrets, whose tokens are still taken.
 	OldSecrets []Secret `koanf:"old_secrets"`
 	// Audience must be in the aud of user tokens, and Issuer their iss; "" = not checked.

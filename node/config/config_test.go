@@ -194,6 +194,10 @@ func TestG2_Validate(t *testing.T) {
 		{"any free port twice", func(c *Config) { c.Node.Listen, c.Node.Admin = "127.0.0.1:0", "127.0.0.1:0" }, nil},
 		{"no secret", func(c *Config) { c.Auth.HS256Secret = "" }, []string{"auth.hs256_secret: is empty, so tokens cannot be verified; set KITH_AUTH_HS256_SECRET"}},
 		{"short secret and key", func(c *Config) { c.Auth.HS256Secret, c.Auth.APIKeys = "short", []Secret{"k"} }, []string{"auth.hs256_secret: is too short (5 bytes)", "auth.api_keys: entry 1 is too short"}},
+		{"short next secret", func(c *Config) { c.Auth.NextSecret = "short" }, []string{"auth.next_secret: is too short (5 bytes)"}},
+		{"next secret as a key", func(c *Config) {
+			c.Auth.NextSecret, c.Auth.APIKeys = Secret(good+"2"), []Secret{Secret(good + "2")}
+		}, []string{"equals auth.next_secret"}},
 		{"one secret for all", func(c *Config) { c.Auth.APIKeys = []Secret{Secret(good), Secret(good)} }, []string{"entry 2 is a duplicate", "equals auth.hs256_secret"}},
 		{"cluster", func(c *Config) {
 			c.Cluster.Join, c.Cluster.Secret, c.Auth.JWKSURL = []string{"a:1"}, "x", "https://k"

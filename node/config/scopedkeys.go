@@ -20,7 +20,7 @@ type ScopedKey struct {
 func (a *Auth) validateScopedKeys(fs *Faults) {
 	known := edge.AllScopes.Names()
 	advice := "use one or more of " + strings.Join(known, ", ")
-	taken := append(slices.Concat(a.APIKeys, a.OldSecrets), a.HS256Secret)
+	taken := append(slices.Concat(a.APIKeys, a.OldSecrets), a.HS256Secret, a.NextSecret)
 	for i, k := range a.ScopedKeys {
 		fault := func(wrong, do string) { fs.add("auth.scoped_keys", fmt.Sprintf("entry %d: %s", i+1, wrong), do) }
 		if len(k.Key) < edge.MinAPIKey {

@@ -97,6 +97,9 @@ func (a *Auth) validate(fs *Faults) {
 		fs.add("auth.hs256_secret", fmt.Sprintf("is too short (%d bytes)", n),
 			fmt.Sprintf("use at least %d bytes: openssl rand -hex 32", edge.MinSecret))
 	}
+	if n := len(a.NextSecret); n > 0 && n < edge.MinSecret {
+		fs.add("auth.next_secret", fmt.Sprintf("is too short (%d bytes)", n), fmt.Sprintf("use at least %d bytes: openssl rand -hex 32", edge.MinSecret))
+	}
 	for i, old := range a.OldSecrets {
 		if len(old) < edge.MinSecret {
 			fs.add("auth.old_secrets", fmt.Sprintf("entry %d is too short (%d bytes)", i+1, len(old)), "remove it; tokens signed with it will be refused")
@@ -121,6 +124,9 @@ func (a *Auth) validate(fs *Faults) {
 	}
 	if a.HS256Secret != "" && seen[a.HS256Secret] {
 		fs.add("auth.api_keys", "a key equals auth.hs256_secret, so its holder could sign in as any user", "use different values")
+	}
+	if a.NextSecret != "" && seen[a.NextSecret] {
+		fs.add("auth.api_keys", "a key equals auth.next_secret, so its holder could sign in as any user", "use different values")
 	}
 	a.validateScopedKeys(fs)
 }
