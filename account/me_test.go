@@ -243,7 +243,7 @@ func TestAccounts_MeShowsOnlyWhoShares(t *testing.T) {
 	report()
 	r.leaving.by(r.ids["bob"], now+5)
 	require.Empty(t, r.leaving.take(now))
-	require.NoError(t, r.note(ctx, now, r.leaving.take(now+5)...))
+	require.NoError(t, r.Flush(ctx))
 	online = false
 	now += 1_000_000
 	is(presence.Offline, heard, "offline since")

@@ -2,6 +2,7 @@ package account
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"math"
@@ -9,14 +10,19 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/internal/backlog"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
 const (
-	maxLeaving  = 1 << 18 // users whose last report is still to be written
-	seenBatch   = 1000    // reports, or ends of shares, written at a time
-	lookForEnds = time.Second
+	maxLeaving    = 1 << 18 // users whose last report is still to be written
+	seenBatch     = 1000    // reports, or ends of shares, written at a time
+	lookForEnds   = time.Second
+	collectWithin = 10 * time.Second
 )
 
 // leaving remembers for which users to write when they last reported, and when: once
@@ -25,18 +31,24 @@ const (
 type leaving struct {
 	mu  sync.Mutex
 	due map[presence.UserID]presence.Millis
+
+	open sync.Once
+	seen *backlog.Writer[store.Sighting] // see Accounts.sightings
 }
 
 // by has the user's last report written at at. The first time that is said counts.
-func (l *leaving) by(user presence.UserID, at presence.Millis) {
+// It reports whether there was room.
+func (l *leaving) by(user presence.UserID, at presence.Millis) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.due == nil {
 		l.due = make(map[presence.UserID]presence.Millis)
 	}
-	if _, known := l.due[user]; !known && len(l.due) < maxLeaving {
-		l.due[user] = at
+	_, known := l.due[user]
+	if !known && len(l.due) < maxLeaving {
+		l.due[user], known = at, true
 	}
+	return known
 }
 
 // take returns whose time has come, and forgets them.
@@ -52,26 +64,44 @@ func (l *leaving) take(now presence.Millis) (users []presence.UserID) {
 	return users
 }
 
-// note writes when users last reported, if they are present, but not later than most.
-func (a *Accounts) note(ctx context.Context, most presence.Millis, users ...presence.UserID) error {
-	for some := range slices.Chunk(users, seenBatch) {
+// sightings returns the queue of last reports, which outlast their actors there.
+func (a *Accounts) sightings() *backlog.Writer[store.Sighting] {
+	a.leaving.open.Do(func() {
+		a.leaving.seen = backlog.New(backlog.Config[store.Sighting]{
+			Name: "last_seen", Limit: maxLeaving, Batch: seenBatch, Pause: 100 * time.Millisecond,
+			Key:   func(s store.Sighting) any { return s.User },
+			Write: func(ctx context.Context, some []store.Sighting) error { return a.Store.Seen(ctx, some) },
+		})
+	})
+	return a.leaving.seen
+}
+
+// collect queues the last reports of those who leave by a time. If actors do not answer,
+// it asks them again at the next call.
+func (a *Accounts) collect(ctx context.Context, by presence.Millis) (failed error) {
+	for some := range slices.Chunk(a.leaving.take(by), seenBatch) {
 		states, _, err := a.inspectAll(ctx, some)
-		if err != nil {
-			return err
-		}
-		all := make([]store.Sighting, len(some))
-		for i, user := range some {
-			all[i] = store.Sighting{User: user, At: min(states[user].Heard, most)}
-		}
-		all = slices.DeleteFunc(all, func(s store.Sighting) bool { return s.At == 0 })
-		if len(all) == 0 {
-			continue
-		}
-		if err := a.Store.Seen(ctx, all); err != nil {
-			return GatewayError(err)
+		for _, user := range some {
+			if heard := states[user].Heard; heard != 0 {
+				a.sightings().Add(store.Sighting{User: user, At: min(heard, a.millis())})
+			} else if err != nil {
+				a.Leaves(user, 0)
+				failed = err
+			}
 		}
 	}
-	return nil
+	return failed
+}
+
+// note writes at once when a user last reported, but not later than most. It includes a queued
+// report, which after a change of a share would count as made under the new one.
+func (a *Accounts) note(ctx context.Context, most presence.Millis, user presence.UserID) error {
+	queued, _ := a.sightings().Find(user)
+	states, _, err := a.inspectAll(ctx, []presence.UserID{user})
+	if at := min(max(states[user].Heard, queued.At), most); at != 0 {
+		err = GatewayError(a.Store.Seen(ctx, []store.Sighting{{User: user, At: at}}))
+	}
+	return err
 }
 
 // endShares sets shares whose end has come to what follows, and tells the devices of
@@ -129,32 +159,33 @@ func (a *Accounts) expireShare(ctx context.Context, db store.ShareExpiry, e stor
 // Leaves says that the user may have reported for the last time, and has an actor that
 // knows when for at least wait.
 func (a *Accounts) Leaves(user presence.UserID, wait time.Duration) {
-	a.leaving.by(user, a.millis()+presence.Millis(wait.Milliseconds()))
+	if !a.leaving.by(user, a.millis()+presence.Millis(wait.Milliseconds())) {
+		a.sightings().Dropped.Inc()
+	}
 }
+
+// Metrics counts the last reports that were dropped.
+func (a *Accounts) Metrics() prometheus.Collector { return a.sightings().Dropped }
 
 // Flush writes the last reports of all who are leaving.
 func (a *Accounts) Flush(ctx context.Context) error {
-	return a.note(ctx, a.millis(), a.leaving.take(math.MaxInt64)...)
+	return errors.Join(a.collect(ctx, math.MaxInt64), GatewayError(a.sightings().Flush(ctx)))
 }
 
 // Keep writes last reports, and ends shares whose end has come, until ctx ends.
 func (a *Accounts) Keep(ctx context.Context, log *slog.Logger) {
-	tick := time.NewTicker(lookForEnds)
-	defer tick.Stop()
-	for failing := false; ; {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	// Actors are asked in a goroutine that never waits for the database, since they stop soon.
+	defer task.Start(ctx, a.sightings().Job(log), task.Every(lookForEnds, func(ctx context.Context) {
+		within, cancel := context.WithTimeout(ctx, collectWithin)
+		defer cancel()
+		_ = a.collect(within, a.millis()) // retried
+	}))()
+	for failing := false; task.Pause(ctx, lookForEnds); {
 		within, cancel := writing(ctx)
 		err := a.endShares(within)
-		if err == nil {
-			err = a.note(within, a.millis(), a.leaving.take(a.millis())...)
-		}
 		cancel()
 		if err != nil && !failing {
-			log.Warn("cannot store expired shares and last-seen times; retrying", "err", err)
+			log.Warn("cannot store expired shares; retrying", "err", err)
 		}
 		failing = err != nil
 	}

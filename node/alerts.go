@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/internal/alerts"
 	"github.com/kith-nearby/kith/node/internal/live"
 	"github.com/kith-nearby/kith/store"
@@ -24,7 +23,8 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 			_ = n.common.changes.Sync(ctx) // otherwise a later poll delivers it
 		},
 	}, n.metrics)
-	return n.flushing(task.Start(context.Background(), n.alerts.Run), n.warning("some alerts were not stored", n.alerts.Flush)), nil
+	q := n.alerts.Queue
+	return n.writing(q.Dropped, q.Flush, q.Job(n.log)), nil
 }
 
 func (n *Node) openAlerts(context.Context) (closer, error) {

@@ -137,7 +137,7 @@ func TestFence_ASessionThatWasTakenOverWritesNothing(t *testing.T) {
 	require.EqualValues(t, presence.Moved, ben.closed())
 	eventually(t, func() bool { return tw.lastKnownOf("ben", "ana") > latNorth(49) }, "nobody took ben")
 	eventually(t, func() bool { return tw.node.host.Users() == 2 })
-	require.NoError(t, tw.node.lastKnown.Flush(t.Context()))
+	require.NoError(t, tw.node.lastKnown.Queue.Flush(t.Context()))
 	require.Less(t, tw.lastKnownOf("ana", "ben"), latNorth(110))
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/internal/live"
+	"github.com/kith-nearby/kith/node/internal/status"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/web"
 )
@@ -23,7 +24,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	if n.cfg.Presence.Far {
 		far = live.Far{Host: n.host}
 	}
-	needs := socket.SocketPorts{Keys: n.keys, Far: far, Live: actorsOf, Accounts: n.accounts, Readiness: n.ready, Strangers: n.strangersPort(), Router: n.router, Rooms: n.rooms, SOS: n.alerts}
+	needs := socket.SocketPorts{Keys: n.keys, Far: far, Live: actorsOf, Accounts: n.accounts, Readiness: status.Admission{Of: n.ready}, Strangers: n.strangersPort(), Router: n.router, Rooms: n.rooms, SOS: n.alerts}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
 	c := httpapi.DefaultHTTPConfig()
 	c.Origins, c.Now, c.Pages = n.origins(), n.now, n.pages()

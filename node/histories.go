@@ -47,15 +47,3 @@ func (h histories) DeleteDeviceHistory(ctx context.Context, user presence.Public
 	}
 	return account.GatewayError(err)
 }
-
-// appender returns the destination of fixes.
-func (n *Node) appender() store.Appender {
-	if n.cfg.History.Stored() {
-		return n.store
-	}
-	return discard{}
-}
-
-type discard struct{}
-
-func (discard) Append(context.Context, []*presence.Batch) error { return nil }

@@ -36,7 +36,7 @@ func (n *Node) newHostSetup() *hostSetup {
 	rooms.Silence = n.roomSilence()
 	rooms.Absence = 2 * n.cfg.Presence.OfflineGrace // all clients of a dead node reconnect at once
 	services, counsel := new(host.Services), loader.Counsel{Store: n.store, Now: n.now}
-	host.HandleCast(services, n.leads.Save)
+	host.HandleCast(services, func(l *presence.Lead) { n.leads.Add(l) })
 	host.HandleCall(services, counsel.ResumeStays)
 	return &hostSetup{
 		users: users, rooms: rooms,

@@ -58,7 +58,7 @@ func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	n, way := m.n, m.n.app.Courier()
 	way.Now, way.Log, way.Wait = n.now, n.log, min(way.Wait, m.readTick())
 	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
-		Store: n.store, Users: n.users.Load, Ready: m.ready, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
+		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
 	})
 	return func(ctx context.Context) error {
 		if !n.killed.Load() {
@@ -116,9 +116,9 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	}, routing.Ports{
 		Host: n.host, Store: n.store, Cache: m.cache, Directory: m.homes, Changes: m.others.Changes.Load(), Peers: m.others.Peers,
 		Members: m.others, Sockets: n.hub, Ready: m.ready, Here: n.views.Here, Elsewhere: n.views.Elsewhere,
-		Alerts: n.alerts.Recorder, DatabaseUp: n.ready.StoreUp,
+		Alerts: n.alerts.Recorder, Health: n.ready,
 	}, n.metrics)
-	n.router = m.router
+	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown
 	return stopping(m.router.Close), nil
 }
 

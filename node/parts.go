@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -93,14 +94,15 @@ func (n *Node) flushing(stop func(), flush closer) closer {
 	}
 }
 
-// warning returns a closer that logs the error of flush instead of returning it.
-func (n *Node) warning(message string, flush closer) closer {
-	return func(ctx context.Context) error {
+// writing runs the jobs of a part with a queue of background writes, and flushes it at the end.
+func (n *Node) writing(dropped prometheus.Collector, flush closer, jobs ...func(context.Context)) closer {
+	n.metrics.MustRegister(dropped)
+	return n.flushing(task.Start(context.Background(), jobs...), func(ctx context.Context) error {
 		if err := flush(ctx); err != nil {
-			n.log.Warn(message, "err", err)
+			n.log.Warn("some background writes were not stored", "err", err)
 		}
 		return nil
-	}
+	})
 }
 
 func (n *Node) bind(l *listener, addr string) part {
@@ -176,7 +178,7 @@ func (n *Node) openWriter(context.Context) (closer, error) {
 	c.Logger = n.log
 	n.history = len(n.ends)
 	var err error
-	if n.writer, err = store.NewWriter(n.mode.wireHistory(n.appender()), n.hub, c, n.metrics); err != nil {
+	if n.writer, err = store.NewWriter(n.mode.wireHistory(n.ready.Work.History.Observe(database.Appender(&n.cfg, n.store))), n.hub, c, n.metrics); err != nil {
 		return nil, err
 	}
 	return n.writer.Close, nil

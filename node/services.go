@@ -19,8 +19,7 @@ import (
 
 func (n *Node) openLeads(context.Context) (closer, error) {
 	n.leads = leads.NewWriter(n.store)
-	stop := task.Start(context.Background(), n.leads.Run)
-	return n.flushing(stop, n.warning("some changes of the leading device were not stored", n.leads.Flush)), nil
+	return n.writing(n.leads.Dropped, n.leads.Flush, n.leads.Job(n.log)), nil
 }
 
 func (n *Node) openLastKnown(context.Context) (closer, error) {
@@ -29,7 +28,8 @@ func (n *Node) openLastKnown(context.Context) (closer, error) {
 		keep = n.cfg.Presence.LastKnown
 	}
 	n.lastKnown = lastknown.New(n.store, keep, n.now, n.log)
-	return n.flushing(n.lastKnown.Start(), n.warning("some last known positions were not stored", n.lastKnown.Flush)), nil
+	q := n.lastKnown.Queue
+	return n.writing(q.Dropped, q.Flush, q.Job(n.log), n.lastKnown.Expire), nil
 }
 
 // openAccounts builds the services around the actors as a single node needs them, lets the mode
@@ -56,8 +56,7 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 		return nil, err
 	}
 	n.auth = n.auth.WithStoredUsers(n.userStored)
-	stop := task.Start(context.Background(), func(ctx context.Context) { n.accounts.Keep(ctx, n.log) })
-	return n.flushing(stop, n.accounts.Flush), nil
+	return n.writing(n.accounts.Metrics(), n.accounts.Flush, func(ctx context.Context) { n.accounts.Keep(ctx, n.log) }), nil
 }
 
 // openChanges applies the change log to this node's actors and sockets. It precedes the parts
@@ -77,7 +76,7 @@ func (n *Node) openFence(context.Context) (closer, error) {
 }
 
 func (n *Node) openTrackers(context.Context) (closer, error) {
-	return n.flushing(n.trackers.Start(), n.trackers.Flush), nil
+	return n.writing(n.trackers.Queue.Dropped, n.trackers.Flush, n.trackers.Queue.Job(n.log), n.trackers.Run), nil
 }
 
 func (n *Node) openAudit(context.Context) (closer, error) {
@@ -92,7 +91,7 @@ func (n *Node) inspector() views.Inspector { return views.Inspector{Views: n.vie
 func (n *Node) openStats(context.Context) (closer, error) {
 	n.stats = admin.StartStats(admin.StatsConfig{
 		Instance: func() string { return n.Instance().String() }, Version: n.opt.Version, Ready: n.ready, Users: n.inspector(), Queues: views.Queues(), Now: n.now,
-		Every: n.opt.statsEvery,
+		Every: n.opt.statsEvery, Problem: n.ready.Problem,
 	}, n.metrics, n.log)
 	return stopping(n.stats.Close), nil
 }

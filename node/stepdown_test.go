@@ -18,8 +18,9 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// databasePath is one node's connection to PostgreSQL.
-type databasePath struct{ stalled, refused atomic.Bool }
+// databasePath is one node's connection to PostgreSQL. While it is narrow, a connection
+// hangs from the first answer that would need a full packet.
+type databasePath struct{ stalled, refused, narrow atomic.Bool }
 
 func (p *databasePath) to(t *testing.T, address string) string {
 	u, err := url.Parse(address)
@@ -33,7 +34,14 @@ func (p *databasePath) to(t *testing.T, address string) string {
 		defer far.Close()
 		go func() {
 			defer node.Close()
-			_, _ = io.Copy(node, far)
+			for part := make([]byte, 16<<10); ; {
+				n, err := far.Read(part)
+				if err != nil || n > 1400 && p.narrow.Load() {
+					_, _ = io.Copy(io.Discard, far)
+					return
+				}
+				_, _ = node.Write(part[:n])
+			}
 		}()
 		for part := make([]byte, 16<<10); ; {
 			n, err := node.Read(part)

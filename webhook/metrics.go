@@ -9,6 +9,7 @@ type metrics struct {
 	paused      *prometheus.GaugeVec
 	delay       prometheus.Histogram
 	transitions *prometheus.CounterVec
+	dropped     prometheus.Counter // of the queue
 }
 
 func newMetrics() *metrics {
@@ -61,7 +62,7 @@ func (m *metrics) setState(label string, waiting int, b *backoff) {
 }
 
 func (m *metrics) all() []prometheus.Collector {
-	return []prometheus.Collector{m.events, m.waiting, m.paused, m.delay, m.transitions}
+	return []prometheus.Collector{m.events, m.waiting, m.paused, m.delay, m.transitions, m.dropped}
 }
 
 // Describe implements prometheus.Collector.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/backlog"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/wire"
@@ -51,7 +52,7 @@ const (
 	MaxWaiting = 1_000_000
 
 	group     = 250                   // transitions that are written at a time
-	groupWait = 50 * time.Millisecond // how long one waits for others at most
+	groupWait = 50 * time.Millisecond // between such writes
 )
 
 // Webhooks takes transitions and has them sent.
@@ -68,18 +69,16 @@ type Webhooks struct {
 	homes    Homes
 	sweeping atomic.Bool // this process holds the lease
 
-	woken   chan struct{} // there is something in queue
-	shaken  chan struct{} // see Shaken
-	resync  chan struct{} // see Resync
-	stop    context.CancelFunc
-	tasks   sync.WaitGroup
-	written chan struct{} // closed when nothing more will be recorded
+	queue *backlog.Writer[*presence.Transition]
+	lost  atomic.Bool // a transition was dropped
+
+	shaken chan struct{} // see Shaken
+	resync chan struct{} // see Resync
+	stop   context.CancelFunc
+	tasks  sync.WaitGroup
 
 	mu     sync.Mutex
-	queue  []*presence.Transition
 	sought []presence.UserID // see Sought
-	lost   bool
-	closed bool
 }
 
 // Open starts sending. It fails if an endpoint cannot be one. With no endpoints nothing
@@ -93,7 +92,7 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 	}
 	w := &Webhooks{
 		c: c, store: st, users: users, metrics: newMetrics(), group: group,
-		woken: make(chan struct{}, 1), shaken: make(chan struct{}, 1), resync: make(chan struct{}, 1), written: make(chan struct{}),
+		shaken: make(chan struct{}, 1), resync: make(chan struct{}, 1),
 	}
 	if c.queue == 0 {
 		w.c.queue = MaxQueued
@@ -104,6 +103,7 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 	if c.Cluster != nil {
 		w.joinCluster()
 	}
+	w.openQueue()
 	rows := make([]store.Webhook, len(c.Endpoints))
 	for i := range c.Endpoints {
 		s, err := w.sender(ctx, i)
@@ -122,13 +122,12 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 		w.tasks.Go(func() { w.renew(running, rows) })
 	}
 	if len(w.senders) == 0 {
-		close(w.written)
 		return w, nil
 	}
 	for _, s := range w.senders {
 		w.tasks.Go(func() { w.lead(running, "webhook-"+s.to.name()[:12], s.run) })
 	}
-	w.tasks.Go(func() { w.record(running) })
+	w.tasks.Go(func() { w.queue.Job(w.c.Log)(running) })
 	if c.Cluster == nil {
 		w.tasks.Go(func() { w.keep(running) })
 		return w, nil
@@ -179,13 +178,8 @@ func (w *Webhooks) Metrics() prometheus.Collector { return w.metrics }
 
 // Close writes what is queued, while ctx lets it, and ends all requests.
 func (w *Webhooks) Close(ctx context.Context) {
-	w.mu.Lock()
-	w.closed = true
-	w.mu.Unlock()
-	wake(w.woken)
-	select {
-	case <-w.written:
-	case <-ctx.Done():
+	if err := w.queue.Flush(ctx); err != nil {
+		w.c.Log.Warn("webhooks: some transitions were not stored", "err", err)
 	}
 	w.stop()
 	w.tasks.Wait()

@@ -346,10 +346,7 @@ func TestW6_WhatFindsNoRoomIsPublishedAgain(t *testing.T) {
 			p := pair{presence.UserID(1 + i%10), presence.UserID(11 + i%2)}
 			s.set(p.user, p.friend, !s.near[p])
 		}
-		s.w.mu.Lock()
-		queued := len(s.w.queue)
-		s.w.mu.Unlock()
-		require.LessOrEqual(t, queued, 20)
+		require.LessOrEqual(t, s.w.queue.Len(), 20)
 		time.Sleep(time.Minute)
 		db.is.Store(false)
 		time.Sleep(2 * time.Minute)

@@ -46,10 +46,11 @@ type Follower struct {
 	logger  *slog.Logger
 	metrics *metrics
 
-	position store.LogPosition // owned by the goroutine that follows
-	applied  atomic.Int64      // position.Number, for other goroutines
-	applying sync.Mutex        // held while an entry is applied
-	current  atomic.Int64      // when the last complete read began, in Unix nanoseconds
+	position store.LogPosition         // owned by the goroutine that follows
+	applied  atomic.Int64              // position.Number, for other goroutines
+	applying sync.Mutex                // held while an entry is applied
+	current  atomic.Pointer[time.Time] // when the last complete read began
+	failing  atomic.Bool               // the last read
 	wake     chan struct{}
 
 	mu          sync.Mutex
@@ -69,8 +70,8 @@ func Open(ctx context.Context, log store.ChangeLog, logger *slog.Logger) (*Follo
 	}
 	f := &Follower{log: log, logger: logger, position: position, wake: make(chan struct{}, 1)}
 	f.applied.Store(position.Number)
-	f.current.Store(time.Now().UnixNano())
-	f.metrics = newMetrics(func() time.Duration { return time.Since(time.Unix(0, f.current.Load())) })
+	f.current.Store(new(time.Now()))
+	f.metrics = newMetrics(func() time.Duration { return time.Since(*f.current.Load()) })
 	f.life, f.cancel = context.WithCancel(context.Background())
 	f.workers.Go(f.follow)
 	f.workers.Go(f.trim)
@@ -85,6 +86,11 @@ func (f *Follower) Close() {
 
 // Applied returns the number of the last entry that all subscribers have had.
 func (f *Follower) Applied() int64 { return f.applied.Load() }
+
+// Lag returns the time since the follower was at the end of the log, and whether its last read failed.
+func (f *Follower) Lag() (lag time.Duration, failing bool) {
+	return time.Since(*f.current.Load()), f.failing.Load()
+}
 
 // Subscribe adds a subscriber until cancel is called. It gets every entry after the one that
 // Applied names on return. A call that is in progress at cancel still finishes.
@@ -144,8 +150,10 @@ func (f *Follower) follow() {
 			synced, f.synced = f.synced, nil
 			f.mu.Unlock()
 		}
-		began, failing := time.Now(), wake == nil
-		if err := f.catchUp(timeout); err != nil {
+		began := time.Now()
+		err := f.catchUp(timeout)
+		failing := f.failing.Swap(err != nil)
+		if err != nil {
 			if !failing && f.life.Err() == nil {
 				f.logger.Warn("cannot read the change log; account changes are delayed on this node", "err", err)
 			}
@@ -156,7 +164,7 @@ func (f *Follower) follow() {
 			f.logger.Info("the change log can be read again")
 		}
 		timeout, wake = minTimeout, f.wake
-		f.current.Store(began.UnixNano())
+		f.current.Store(&began)
 		if synced != nil {
 			close(synced)
 			synced = nil

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"text/tabwriter"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node"
@@ -23,8 +26,9 @@ func (doctorCommand) Help() string {
 	return `Checks the configuration, the identity provider's keys, the limit on open files,
 the data directory, the database, each Redis (version, role, eviction,
 persistence, memory, clock, latency), the servers of the location feed, and whether the
-running nodes of a cluster would admit this one. It writes only scratch keys in Redis, and
-deletes them. It exits with 1 on an error, but not on a warning.
+running nodes of a cluster would admit this one. It asks running nodes for their faults.
+It writes only scratch keys in Redis, and deletes them.
+It exits with 1 on an error, but not on a warning.
 
 Examples:
 
@@ -72,6 +76,7 @@ func (cmd *doctorCommand) Run(c *console) error {
 			return serverFindings("redis.cache_urls", entries, servers(), "the location cache uses redis.url")
 		}},
 		{"cluster", func() []node.Finding { _, found := stored(); return found }},
+		{"node.admin", func() []node.Finding { return runningFindings(ctx, &cfg) }},
 		{"feed", func() []node.Finding { return feedFindings(ctx, &cfg) }},
 	} {
 		for _, f := range part.look() {
@@ -88,6 +93,17 @@ func (cmd *doctorCommand) Run(c *console) error {
 		return fmt.Errorf("found %s; see above", plural(faults, "problem"))
 	}
 	return nil
+}
+
+// runningFindings asks a single node, if it runs, for the faults that only it can see.
+// The nodes of a cluster are asked at their link ports.
+func runningFindings(ctx context.Context, cfg *config.Config) []node.Finding {
+	var stats admin.StatsBody
+	if cfg.Cluster.Enabled() || strings.HasSuffix(cfg.Node.Admin, ":0") ||
+		portAt("", cfg.Node.Admin).call(ctx, http.MethodGet, "/v1/stats", &stats, http.StatusOK) != nil || stats.Node.Problem == "" {
+		return nil
+	}
+	return []node.Finding{{Level: node.Faulty, What: "node " + stats.Node.Instance + ": " + stats.Node.Problem}}
 }
 
 // keySetFindings fetches the identity provider's keys as a node does.

@@ -35,6 +35,20 @@ func TestFindings_OfFiles(t *testing.T) {
 	require.Empty(t, left, "looking leaves nothing behind")
 }
 
+// noAdmin keeps kith doctor from asking a node that happens to run on this machine.
+const noAdmin = "KITH_NODE_ADMIN=127.0.0.1:0"
+
+func TestDoctor_AsksTheRunningNode(t *testing.T) {
+	running := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"node":{"instance":"n1@7","problem":"it is paused"}}`)
+	}))
+	defer running.Close()
+	var out strings.Builder
+	env := []string{"KITH_AUTH_HS256_SECRET=" + strings.Repeat("s", 32), "KITH_NODE_DATA=" + t.TempDir(), "KITH_NODE_ADMIN=" + running.Listener.Addr().String()}
+	require.Equal(t, exitFailed, run([]string{"doctor"}, &console{out: &out, err: &out, env: env, now: time.Now}))
+	require.Regexp(t, "FAULT +node.admin +node n1@7: it is paused", out.String())
+}
+
 func TestDoctor(t *testing.T) {
 	server, cache := miniredis.RunT(t), miniredis.RunT(t)
 	gone := miniredis.RunT(t)
@@ -42,7 +56,7 @@ func TestDoctor(t *testing.T) {
 	gone.Close()
 	doctor := func(args ...string) (string, string, int) {
 		var out, err strings.Builder
-		env := []string{"KITH_AUTH_HS256_SECRET=" + strings.Repeat("s", 32), "KITH_NODE_DATA=" + t.TempDir()}
+		env := []string{"KITH_AUTH_HS256_SECRET=" + strings.Repeat("s", 32), "KITH_NODE_DATA=" + t.TempDir(), noAdmin}
 		code := run(append([]string{"doctor"}, args...), &console{out: &out, err: &err, env: env, now: time.Now})
 		return out.String(), err.String(), code
 	}
@@ -88,7 +102,7 @@ func TestDoctor_FetchesTheKeySet(t *testing.T) {
 			fmt.Fprint(w, body)
 		}))
 		var out strings.Builder
-		env := []string{"KITH_AUTH_JWKS_URL=" + provider.URL + "?key=geheim", "KITH_AUTH_AUDIENCE=kith", "KITH_AUTH_ISSUER=provider", "KITH_NODE_DATA=" + t.TempDir()}
+		env := []string{"KITH_AUTH_JWKS_URL=" + provider.URL + "?key=geheim", "KITH_AUTH_AUDIENCE=kith", "KITH_AUTH_ISSUER=provider", "KITH_NODE_DATA=" + t.TempDir(), noAdmin}
 		code := run([]string{"doctor"}, &console{out: &out, err: &out, env: env, now: time.Now})
 		provider.Close()
 		require.Regexp(t, want, out.String())

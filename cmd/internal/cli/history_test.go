@@ -23,7 +23,7 @@ func archiveShell(t *testing.T, address string, bucket *s3test.Prefix, variables
 	dir := t.TempDir()
 	env := slices.Concat(bucket.Variables, variables, []string{
 		"PATH=" + pgtest.Tools(t) + ":" + os.Getenv("PATH"), "KITH_STORE_URL=" + address, "KITH_HISTORY_ARCHIVE_URL=" + bucket.URL,
-		"KITH_AUTH_HS256_SECRET=" + nodetest.Secret,
+		"KITH_AUTH_HS256_SECRET=" + nodetest.Secret, noAdmin,
 	})
 	return func(code int, script string, want ...string) {
 		t.Helper()

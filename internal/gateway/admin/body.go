@@ -39,6 +39,7 @@ type NodeStats struct {
 	Go       string          `json:"go"`
 	Started  presence.Millis `json:"started"`
 	UptimeS  float64         `json:"uptime_s"`
+	Problem  string          `json:"problem,omitempty"` // what keeps it from working, and what to do
 }
 
 // LiveStats is the live path.
@@ -155,9 +156,13 @@ func (s *Stats) node(now reading) NodeStats {
 	if state == "" {
 		state = "serving"
 	}
+	var problem string
+	if s.cfg.Problem != nil {
+		problem = s.cfg.Problem()
+	}
 	return NodeStats{
 		Instance: s.cfg.Instance(), State: state, Version: s.cfg.Version, Go: runtime.Version(),
-		Started: edge.Millis(s.began), UptimeS: rounded(now.at.Sub(s.began).Seconds()),
+		Started: edge.Millis(s.began), UptimeS: rounded(now.at.Sub(s.began).Seconds()), Problem: problem,
 	}
 }
 

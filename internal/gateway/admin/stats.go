@@ -21,6 +21,7 @@ type StatsConfig struct {
 	Instance func() string
 	Version  string
 	Ready    ports.Readiness
+	Problem  func() string // see NodeStats; may be nil
 	Users    ports.Inspector
 	Queues   []Queue // what is shown as queues, in this order
 

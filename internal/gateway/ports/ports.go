@@ -168,7 +168,8 @@ type Histories interface {
 
 // Readiness says why the node should get no new clients.
 type Readiness interface {
-	// NotReady returns "", or "starting", "draining", Fenced, "store_down" or StoreFull.
+	// NotReady returns "", or "starting", "draining", Fenced, "store_down", StoreFull,
+	// "changes_delayed", "paused" or "history_stalled".
 	NotReady() string
 }
 

@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/changelog", "internal/fence", "internal/push", "internal/spread", "internal/task", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/fence", "internal/push", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -123,7 +123,7 @@ var Folders = []Folder{
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
-		May: []string{"store", "presence", "wire", "internal/notify", "internal/task"}, Test: []string{"store/sqlite"},
+		May: []string{"store", "presence", "wire", "internal/backlog", "internal/notify", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions, and sends their messages",
@@ -160,7 +160,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/fence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/backlog", "internal/fence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
 	{Path: "examples/convoy", Job: "an example of a program that adds actors; a module of its own", May: []string{"actors", "actors/host", "geo", "node", "node/config"}},
@@ -180,6 +180,7 @@ var Folders = []Folder{
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
+	{Path: "internal/backlog", Job: "bounded queues of background writes", May: []string{"internal/task"}},
 	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},

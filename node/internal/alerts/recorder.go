@@ -4,14 +4,13 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/backlog"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -19,8 +18,7 @@ import (
 const (
 	maxQueued = 1 << 16
 	// batchSize is small because the transaction holds up account changes.
-	batchSize  = 16
-	retryPause = time.Second
+	batchSize = 16
 )
 
 // Config is how a Recorder makes alerts.
@@ -36,19 +34,18 @@ type Config struct {
 // Recorder writes the observations of users' actors to the store, in order. Beyond maxQueued
 // it drops them.
 type Recorder struct {
-	c       Config
-	wake    chan struct{}
-	counter *prometheus.CounterVec
+	Queue *backlog.Writer[*presence.Observation]
 
-	mu    sync.Mutex
-	queue []*presence.Observation
+	c       Config
+	counter *prometheus.CounterVec
 }
 
-// NewRecorder returns a Recorder that writes while Run runs.
+// NewRecorder returns a Recorder that writes while the job of its Queue runs.
 func NewRecorder(c Config, reg prometheus.Registerer) *Recorder {
-	r := &Recorder{c: c, wake: make(chan struct{}, 1), counter: prometheus.NewCounterVec(prometheus.CounterOpts{
+	r := &Recorder{c: c, counter: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "kith_alert_observations_total", Help: "Arrivals, departures and other changes that may cause an alert, by result: stored or dropped.",
 	}, []string{"result"})}
+	r.Queue = backlog.New(backlog.Config[*presence.Observation]{Name: "alerts", Limit: maxQueued, Batch: batchSize, Write: r.write, Stored: c.Stored})
 	r.counter.WithLabelValues("stored")
 	r.counter.WithLabelValues("dropped")
 	reg.MustRegister(r.counter)
@@ -105,74 +102,34 @@ func (r *Recorder) rules() store.AlertRules {
 
 // add never blocks.
 func (r *Recorder) add(o *presence.Observation) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.queue) >= maxQueued {
+	if !r.Queue.Add(o) {
 		r.counter.WithLabelValues("dropped").Inc()
-		return
 	}
-	r.queue = append(r.queue, o)
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
-}
-
-// Run writes observations until ctx ends.
-func (r *Recorder) Run(ctx context.Context) {
-	for {
-		select {
-		case <-r.wake:
-		case <-ctx.Done():
-			return
-		}
-		for tries := 0; ; tries++ {
-			err := r.Flush(ctx)
-			if err == nil {
-				break
-			}
-			if tries == 0 && ctx.Err() == nil {
-				r.c.Log.Warn("cannot store alerts; retrying", "err", err)
-			}
-			if !task.Pause(ctx, retryPause) {
-				return
-			}
-		}
-		r.c.Stored(ctx)
-	}
-}
-
-// Flush writes what is queued now. Only Run may call it while Run runs.
-func (r *Recorder) Flush(ctx context.Context) error {
-	return r.write(ctx, r.Unrecorded(0), r.Forget)
 }
 
 // Record writes the observations of another node.
 func (r *Recorder) Record(ctx context.Context, all []*presence.Observation) error {
-	err := r.write(ctx, all, func([]*presence.Observation) {})
-	if err == nil {
-		r.c.Stored(ctx)
-	}
-	return err
-}
-
-func (r *Recorder) write(ctx context.Context, all []*presence.Observation, written func([]*presence.Observation)) error {
 	for some := range slices.Chunk(all, batchSize) {
-		if err := r.c.Store.Observe(ctx, some, r.rules()); err != nil {
+		if err := r.write(ctx, some); err != nil {
 			return err
 		}
-		r.counter.WithLabelValues("stored").Add(float64(len(some)))
-		written(some)
 	}
+	r.c.Stored(ctx)
 	return nil
+}
+
+func (r *Recorder) write(ctx context.Context, some []*presence.Observation) error {
+	err := r.c.Store.Observe(ctx, some, r.rules())
+	if err == nil {
+		r.counter.WithLabelValues("stored").Add(float64(len(some)))
+	}
+	return err
 }
 
 // Unrecorded returns the queued observations of a user, or with 0 of everybody. The caller
 // must not modify the result.
 func (r *Recorder) Unrecorded(user presence.UserID) (some []*presence.Observation) {
-	r.mu.Lock()
-	all := r.queue
-	r.mu.Unlock()
+	all := r.Queue.Waiting()
 	if user == 0 {
 		return all
 	}
@@ -185,15 +142,4 @@ func (r *Recorder) Unrecorded(user presence.UserID) (some []*presence.Observatio
 }
 
 // Forget removes stored observations from the queue.
-func (r *Recorder) Forget(stored []*presence.Observation) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if n := len(stored); n <= len(r.queue) && slices.Equal(r.queue[:n], stored) {
-		r.queue = r.queue[n:]
-	} else {
-		r.queue = slices.DeleteFunc(slices.Clone(r.queue), func(o *presence.Observation) bool { return slices.Contains(stored, o) })
-	}
-	if len(r.queue) == 0 {
-		r.queue = nil
-	}
-}
+func (r *Recorder) Forget(stored []*presence.Observation) { r.Queue.Forget(stored) }

@@ -133,6 +133,8 @@ func peerFinding(ctx context.Context, c *cluster.Config, self *membership.Identi
 	switch err := self.Mismatch(&other); {
 	case err != nil:
 		return fatal(err)
+	case other.Problem != "":
+		return Finding{Level: Faulty, What: who + ": " + other.Problem}
 	case self.OtherPushKey(&other):
 		return Finding{Faulty, who + " differs in push.private_key, so some notifications are not sent", "set the same key on all nodes"}
 	case other.Skew.Abs() >= membership.MaxSkew:

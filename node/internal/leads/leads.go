@@ -4,12 +4,10 @@ package leads
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/backlog"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -18,85 +16,33 @@ const (
 	maxQueuedLeads = 1 << 16
 	leadBatch      = 1000
 	leadPause      = 100 * time.Millisecond // between writes, so that they come in groups
-	leadRetry      = time.Second
-	loadedAnchors  = 4    // devices of a user whose anchor is looked up in history
-	leadRows       = 1000 // of history, per lookup
+	loadedAnchors  = 4                      // devices of a user whose anchor is looked up in history
+	leadRows       = 1000                   // of history, per lookup
 )
 
 // Writer stores the newest record of each user's leading device in the background.
 // Beyond maxQueuedLeads, records are dropped; the user's actor saves again periodically.
-type Writer struct {
-	store store.Leads
-	wake  chan struct{}
+type Writer = backlog.Writer[*presence.Lead]
 
-	mu     sync.Mutex
-	queued map[presence.UserID]*presence.Lead
-}
-
-// NewWriter returns a Writer that stores nothing until Run is called.
+// NewWriter returns a Writer that stores records in db.
 func NewWriter(db store.Leads) *Writer {
-	return &Writer{store: db, wake: make(chan struct{}, 1), queued: map[presence.UserID]*presence.Lead{}}
+	return backlog.New(backlog.Config[*presence.Lead]{
+		Name: "leads", Limit: maxQueuedLeads, Batch: leadBatch, Pause: leadPause,
+		Key:   func(l *presence.Lead) any { return l.User },
+		Write: func(ctx context.Context, some []*presence.Lead) error { return save(ctx, db, some) },
+	})
 }
 
-// Save queues a record. It never blocks.
-func (w *Writer) Save(l *presence.Lead) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.queued[l.User] != nil || len(w.queued) < maxQueuedLeads {
-		w.queued[l.User] = l
-	}
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
-}
-
-// Run writes queued records until ctx ends.
-func (w *Writer) Run(ctx context.Context) {
-	var retry <-chan time.Time
-	for {
-		select {
-		case <-w.wake:
-		case <-retry:
-		case <-ctx.Done():
-			return
-		}
-		pause := leadPause
-		if w.Flush(ctx) != nil {
-			pause, retry = leadRetry, time.After(leadRetry)
-		}
-		if !task.Pause(ctx, pause) {
-			return
-		}
-	}
-}
-
-// Flush writes the queue. Records stay in it until they are stored.
-func (w *Writer) Flush(ctx context.Context) error {
-	w.mu.Lock()
-	all := slices.Collect(maps.Values(w.queued))
-	w.mu.Unlock()
-	for some := range slices.Chunk(all, leadBatch) {
-		rows := make([]store.Lead, len(some))
-		for i, l := range some {
-			state, err := json.Marshal(l.Devices)
-			if err != nil {
-				return err
-			}
-			rows[i] = store.Lead{User: l.User, Saved: l.Saved, State: string(state)}
-		}
-		if err := w.store.SaveLeads(ctx, rows); err != nil {
+func save(ctx context.Context, db store.Leads, some []*presence.Lead) error {
+	rows := make([]store.Lead, len(some))
+	for i, l := range some {
+		state, err := json.Marshal(l.Devices)
+		if err != nil {
 			return err
 		}
-		w.mu.Lock()
-		for _, l := range some {
-			if w.queued[l.User] == l {
-				delete(w.queued, l.User)
-			}
-		}
-		w.mu.Unlock()
+		rows[i] = store.Lead{User: l.User, Saved: l.Saved, State: string(state)}
 	}
-	return nil
+	return db.SaveLeads(ctx, rows)
 }
 
 // Load decodes the record of a user's devices and, if there are several, reads their fixes.

@@ -29,6 +29,7 @@ type Identity struct {
 	Database string            // the random id stored in its database
 	Settings map[string]string // by configuration key; must be equal on all nodes
 	PushKey  string            // see PushKey; "" = an earlier release
+	Problem  string            // what keeps it from working, and what to do; "" = nothing
 	Now      time.Time
 	Skew     time.Duration `json:"-"` // by how much its clock is at least ahead (or behind) of the caller's
 }
@@ -110,7 +111,7 @@ func clockSkew(sent, theirs, received time.Time) time.Duration {
 // answerIdentity answers identityCall.
 func (o *Others) answerIdentity(context.Context, struct{}) (Identity, error) {
 	self := o.self
-	self.Now, self.Members = o.ports.Now(), 1
+	self.Now, self.Members, self.Problem = o.ports.Now(), 1, o.ports.Problem()
 	for _, m := range o.Members.View().Others {
 		if m.Here() {
 			self.Members++

@@ -42,6 +42,7 @@ type Ports struct {
 	Store   store.Database
 	Users   func() *host.Host   // nil until there is one
 	Ready   func() bool         // the node takes new clients
+	Problem func() string       // see Identity
 	Changed func(*cluster.View) // gets each new view; must not block
 	Now     func() time.Time
 	Log     *slog.Logger

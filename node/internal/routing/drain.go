@@ -126,7 +126,7 @@ func (r *Router) evacuate(ctx context.Context, p *pacer, deadline time.Time) (er
 
 func (r *Router) adopt(ctx context.Context, q adoptRequest) (struct{}, error) {
 	if r.yielding() {
-		return struct{}{}, errors.New("the node takes no users")
+		return struct{}{}, errYielding
 	}
 	return struct{}{}, spread.Do(len(q.Users), adopters, func(i int) error {
 		u, err := r.Store.UserByID(ctx, q.Users[i])

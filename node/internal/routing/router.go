@@ -48,6 +48,7 @@ type Ports struct {
 	Members   Members
 	Sockets   Sockets
 	Alerts    Alerts
+	Health    Health
 
 	// Here returns the session of a user's actor on this node; 0 = there is none.
 	Here func(context.Context, presence.UserID) (presence.Session, error)
@@ -55,8 +56,6 @@ type Ports struct {
 	Elsewhere func(context.Context, []presence.UserID) (found map[presence.UserID]Home, complete bool)
 	// Ready reports whether this node accepts clients.
 	Ready func() bool
-	// DatabaseUp reports whether the database answered the last ping.
-	DatabaseUp func() bool
 }
 
 // Home is where a session runs.
@@ -106,7 +105,7 @@ type Router struct {
 	released atomic.Int64 // users handed over to other nodes
 	orphans  chan orphan
 
-	steppedDown atomic.Bool // see watchDatabase
+	steppedDown atomic.Bool // see watchHealth
 
 	mu       sync.Mutex
 	claiming map[presence.UserID]chan struct{} // one per claim in progress; closed at its end
@@ -136,9 +135,10 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 	adoptCall.Handle(p.Peers, r.adopt)
 	loadCall.Handle(p.Peers, r.load)
 	databaseCall.Handle(p.Peers, r.answerDatabase)
+	sparedCall.Handle(p.Peers, r.answerSpared)
 	recordCall.Handle(p.Peers, r.record)
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "kith_stepped_down", Help: "1 while this node has passed its users on because it alone cannot reach the database.",
+		Name: "kith_stepped_down", Help: "1 while this node has passed its users on because it has a fault that another node has not.",
 	}, func() float64 {
 		if r.steppedDown.Load() {
 			return 1
@@ -149,7 +149,7 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 	ctx, r.stop = context.WithCancel(context.Background())
 	r.work.Go(func() { r.renew(ctx) })
 	r.work.Go(func() { r.rescue(ctx) })
-	r.work.Go(func() { r.watchDatabase(ctx) })
+	r.work.Go(func() { r.watchHealth(ctx) })
 	if cfg.Rebalance {
 		r.work.Go(func() { r.rebalance(ctx) })
 	}

@@ -3,6 +3,7 @@ package routing
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 const (
 	// databaseCall succeeds if the node reaches the database now, and takes users.
 	databaseCall peer.Call[struct{}, struct{}] = "database"
+	// sparedCall succeeds if the node takes users, and does not have the caller's fault; see Health.Spared.
+	sparedCall peer.Call[string, bool] = "spared"
 	// recordCall stores observations, in CBOR, that the caller has not stored.
 	recordCall peer.Call[[]byte, struct{}] = "record"
 )
@@ -27,10 +30,12 @@ const (
 	confirmations = 3
 	// stepDownWithin keeps an SOS from waiting long for the friends on this node.
 	stepDownWithin = 8 * time.Second
-	stepDownReason = "The server has lost its database."
+	stepDownReason = "The server has a fault."
 
 	recordBatch = 256 // observations per recordCall
 )
+
+var errYielding = errors.New("the node takes no users")
 
 // Alerts is the queue of observations that this node has yet to store.
 type Alerts interface {
@@ -42,28 +47,47 @@ type Alerts interface {
 	Record(context.Context, []*presence.Observation) error
 }
 
+// Health is what a node knows of its own faults.
+type Health interface {
+	// StoreUp reports whether the database answered the last ping.
+	StoreUp() bool
+	// Fault names the worst fault that pings do not show, or returns "".
+	Fault() string
+	// Spared returns nil if this node does not have another's fault. proven is for that node's Persists.
+	Spared(ctx context.Context, fault string) (proven bool, err error)
+	// Persists reports whether this node still has the fault.
+	Persists(ctx context.Context, fault string, proven bool) bool
+}
+
+// SteppedDown reports whether this node has passed its users on because of a fault.
+func (r *Router) SteppedDown() bool { return r.steppedDown.Load() }
+
 // yielding reports whether this node gives its users to others, and takes none.
 func (r *Router) yielding() bool { return r.draining.Load() || r.steppedDown.Load() }
 
-// watchDatabase moves all users away while other nodes reach the database and this one does
-// not, until ctx ends. Here they would miss every alert, and could change no setting.
-func (r *Router) watchDatabase(ctx context.Context) {
+// watchHealth moves all users away while this node has a fault that another has not, until ctx
+// ends. Here they would miss alerts, or could change no setting, or have no fix acknowledged.
+func (r *Router) watchHealth(ctx context.Context) {
 	for alone, well := 0, 0; task.Pause(ctx, checkEvery); {
+		up, fault := r.Health.StoreUp(), r.Health.Fault()
 		switch {
 		case r.draining.Load():
 			return
-		case r.DatabaseUp():
+		case up && (fault == "" || r.SteppedDown() && r.Fallback(0) == 0): // a faulty node is better than none
 			if alone, well = 0, well+1; well >= confirmations && r.stepDown(false) {
-				r.cfg.Log.Info("the database answers again; this node takes users")
+				r.cfg.Log.Info("this node takes users again")
 			}
-		case !r.aloneWithoutDatabase(ctx):
+		case up && !r.aloneWith(ctx, fault), !up && !r.aloneWithoutDatabase(ctx):
 			alone, well = 0, 0
 		default:
 			if alone, well = alone+1, 0; alone < confirmations {
 				continue
 			}
+			if !up {
+				fault = "store_down"
+			}
 			if r.stepDown(true) {
-				r.cfg.Log.Warn("other nodes reach the database, and this one does not; moving its users to them", "users", r.Host.Users())
+				r.cfg.Log.Warn("this node has a fault that others have not; moving its users to them", "fault", fault, "users", r.Host.Users())
 			}
 			within, cancel := context.WithTimeout(ctx, stepDownWithin)
 			_ = r.moveAll(within, r.Sockets.SendAway, stepDownReason) // the next check moves who is left
@@ -94,10 +118,25 @@ func (r *Router) aloneWithoutDatabase(ctx context.Context) bool {
 }
 
 func (r *Router) answerDatabase(ctx context.Context, _ struct{}) (struct{}, error) {
-	if r.draining.Load() {
-		return struct{}{}, errors.New("the node is draining")
+	if r.yielding() {
+		return struct{}{}, errYielding
 	}
 	return struct{}{}, r.Store.Ping(ctx)
+}
+
+// aloneWith is aloneWithoutDatabase for the other faults.
+func (r *Router) aloneWith(ctx context.Context, fault string) bool {
+	others, _ := sparedCall.AskAll(ctx, r.Peers, fault)
+	trying, cancel := context.WithTimeout(ctx, peer.Timeout)
+	defer cancel()
+	return len(others) > 0 && r.Health.Persists(trying, fault, slices.Contains(slices.Collect(maps.Values(others)), true))
+}
+
+func (r *Router) answerSpared(ctx context.Context, fault string) (proven bool, err error) {
+	if r.yielding() {
+		return false, errYielding
+	}
+	return r.Health.Spared(ctx, fault)
 }
 
 // passAlerts has another node store the queued observations of a user, or with 0 of everybody.

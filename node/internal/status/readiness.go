@@ -36,10 +36,13 @@ const (
 )
 
 // Readiness implements ports.Readiness. While the node serves, one goroutine pings the
-// database, so the answer does not depend on how often anyone asks.
+// database and examines the node's work, so the answer does not depend on how often anyone asks.
 type Readiness struct {
 	phase atomic.Int32
 	Ping  func(context.Context) error
+	Work  Work
+	// SteppedDown reports that the node has passed its users on; nil = a single node.
+	SteppedDown func() bool
 	// Fenced reports that Redis has not heard this node for too long; nil = there is
 	// no Redis, or the node is in a cluster, where a Redis outage must not remove every
 	// node from the load balancer.
@@ -55,6 +58,7 @@ type Readiness struct {
 	mu       sync.Mutex
 	down     string        // why the store cannot be used, or ""
 	nextPing chan struct{} // closed when a ping that has not begun yet has ended
+	evidence [len(faults)]evidence
 }
 
 // Set enters a phase. A node enters serving once.
@@ -73,7 +77,16 @@ func (r *Readiness) Set(p phase) {
 }
 
 // NotReady says why the node should get no new clients, or "".
-func (r *Readiness) NotReady() string {
+func (r *Readiness) NotReady() string { return r.notReady(true) }
+
+// Admission is the readiness that decides about sockets. A node with a fault admits clients until
+// it steps down, since they have nowhere better to go.
+type Admission struct{ Of *Readiness }
+
+// NotReady implements ports.Readiness.
+func (a Admission) NotReady() string { return a.Of.notReady(false) }
+
+func (r *Readiness) notReady(probe bool) string {
 	switch phase(r.phase.Load()) {
 	case starting:
 		return "starting"
@@ -84,6 +97,9 @@ func (r *Readiness) NotReady() string {
 		return "starting"
 	}
 	if why := r.currentStoreState(); why != "" { // first: a fenced node still takes users
+		return why
+	}
+	if why := r.reported(); why != "" && (probe || r.SteppedDown != nil && r.SteppedDown()) {
 		return why
 	}
 	if r.Fenced != nil && r.Fenced() {
@@ -156,6 +172,7 @@ func (r *Readiness) check(ctx context.Context) {
 	default:
 		r.down = storeDown
 	}
+	r.examine()
 }
 
 // Gauge exports the result of the last ping.

@@ -45,7 +45,7 @@ func (s *pingedStore) ping(ctx context.Context) error {
 func withReadiness(t *testing.T, test func(*testing.T, *Readiness, *pingedStore)) {
 	synctest.Test(t, func(t *testing.T) {
 		db := &pingedStore{}
-		r := &Readiness{Ping: db.ping}
+		r := &Readiness{Ping: db.ping, Work: Work{Changes: new(follower)}}
 		defer r.Wait()
 		defer r.Set(Draining)
 		require.Equal(t, "starting", r.NotReady())

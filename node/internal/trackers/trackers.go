@@ -4,14 +4,13 @@ package trackers
 import (
 	"context"
 	"log/slog"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/backlog"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/internal/database"
@@ -32,7 +31,8 @@ const (
 // It implements ports.Phones. It reads the store, so it is right after a restart and on
 // any node that becomes the user's home.
 type Trackers struct {
-	NoHistory bool // fixes are not stored, so the newest in history is not the device's last
+	Queue     *backlog.Writer[store.Tracker] // each user's last report
+	NoHistory bool                           // fixes are not stored, so the newest in history is not the device's last
 
 	store store.Store
 	*dropLog
@@ -42,16 +42,17 @@ type Trackers struct {
 	now     func() time.Time
 	log     *slog.Logger
 	stopped chan []presence.UserID
-
-	mu   sync.Mutex
-	news map[presence.UserID]store.Tracker
 }
 
 // New returns the trackers of a single node.
 func New(db database.DB, h *host.Host, stale time.Duration, now func() time.Time, log *slog.Logger) *Trackers {
 	return &Trackers{
 		store: db, dropLog: newDropLog(db), host: h, stale: stale, now: now, log: log, homes: alone{},
-		stopped: make(chan []presence.UserID, 1), news: map[presence.UserID]store.Tracker{},
+		stopped: make(chan []presence.UserID, 1),
+		Queue: backlog.New(backlog.Config[store.Tracker]{
+			Name: "trackers", Limit: maxTracked, Batch: trackedBatch, Pause: time.Second,
+			Key: func(t store.Tracker) any { return t.User }, Write: db.SaveTrackers,
+		}),
 	}
 }
 
@@ -71,15 +72,16 @@ func (alone) watch(ctx context.Context, t *Trackers) {
 	}
 }
 
-// Start shows again who was here before a restart, and keeps who is here now.
-func (t *Trackers) Start() (stop func()) {
-	return task.Start(context.Background(), func(ctx context.Context) { t.homes.watch(ctx, t) }, t.keep)
+// Run shows again who was here before a restart, and writes dropped points, until ctx ends.
+func (t *Trackers) Run(ctx context.Context) {
+	defer task.Start(ctx, func(ctx context.Context) { t.homes.watch(ctx, t) })()
+	task.Every(time.Second, t.flush)(ctx)
 }
 
 // Flush writes what is pending.
 func (t *Trackers) Flush(ctx context.Context) error {
 	t.flush(ctx)
-	return t.write(ctx)
+	return t.Queue.Flush(ctx)
 }
 
 // Note takes what a device has reported over HTTP. Beyond maxTracked it is left out.
@@ -91,35 +93,12 @@ func (t *Trackers) Note(b *presence.Batch) {
 	for i := range b.Fixes {
 		ts = max(ts, b.Fixes[i].TS)
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if _, known := t.news[b.User]; known || len(t.news) < maxTracked {
-		t.news[b.User] = store.Tracker{User: b.User, Device: b.Device, TS: ts, Heard: presence.Millis(b.Received / 1000), Rests: b.Rests, Every: b.Every}
-	}
-}
-
-// keep writes each second what is new. What cannot be written is left out: the next
-// message of the device brings it again.
-func (t *Trackers) keep(ctx context.Context) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			_ = t.write(ctx)
-			t.flush(ctx)
-		case <-ctx.Done():
-			return
-		}
-	}
+	t.Queue.Add(store.Tracker{User: b.User, Device: b.Device, TS: ts, Heard: presence.Millis(b.Received / 1000), Rests: b.Rests, Every: b.Every})
 }
 
 // previous returns the last report of a user over HTTP, or the zero value.
 func (t *Trackers) previous(ctx context.Context, user presence.UserID) (store.Tracker, error) {
-	t.mu.Lock()
-	last, known := t.news[user]
-	t.mu.Unlock()
-	if known {
+	if last, known := t.Queue.Find(user); known {
 		return last, nil
 	}
 	all, err := t.store.Trackers(ctx, 0, user-1, 1)
@@ -127,29 +106,6 @@ func (t *Trackers) previous(ctx context.Context, user presence.UserID) (store.Tr
 		return store.Tracker{}, err
 	}
 	return all[0], nil
-}
-
-func (t *Trackers) write(ctx context.Context) error {
-	t.mu.Lock()
-	all := slices.Collect(maps.Values(t.news))
-	t.mu.Unlock()
-	defer t.forget(all) // until then, previous would find older rows in the store
-	for some := range slices.Chunk(all, trackedBatch) {
-		if err := t.store.SaveTrackers(ctx, some); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (t *Trackers) forget(all []store.Tracker) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, one := range all {
-		if t.news[one.User] == one {
-			delete(t.news, one.User)
-		}
-	}
 }
 
 // restore passes the trackers that are not stale yet to do, in batches.
