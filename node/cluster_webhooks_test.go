@@ -30,7 +30,7 @@ func TestCommon_WebhooksReportTheUsersOfAKilledNodeGone(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		b := newBackend(tw)
 		b.hooks(&tw.cfg)
-		common, err := openCommon(t.Context(), &tw.cfg, tw.opt.Log, tw.opt.Now, tw.opt.transport)
+		common, err := openCommon(t.Context(), &tw.cfg, tw.opt.Log, tw.opt.Now, tw.opt.transport, nil)
 		require.NoError(t, err)
 		t.Cleanup(func() { assert.NoError(t, common.Close()) })
 		tw.opt.Common = common

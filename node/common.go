@@ -15,7 +15,9 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/audit"
 	"github.com/kith-nearby/kith/node/internal/database"
+	"github.com/kith-nearby/kith/node/internal/doctor"
 	"github.com/kith-nearby/kith/node/internal/jobs"
+	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/status"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -39,14 +41,14 @@ type Common struct {
 
 // OpenCommon opens the store of a configuration. now may be nil.
 func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() time.Time) (*Common, error) {
-	return openCommon(ctx, cfg, log, now, nil)
+	return openCommon(ctx, cfg, log, now, nil, nil)
 }
 
-func openCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() time.Time, transport http.RoundTripper) (*Common, error) {
+func openCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() time.Time, transport http.RoundTripper, admit func(context.Context) error) (*Common, error) {
 	if now == nil {
 		now = time.Now
 	}
-	db, err := database.Await(ctx, cfg, log)
+	db, err := database.Await(ctx, cfg, log, admit)
 	if err != nil {
 		return nil, err
 	}
@@ -115,11 +117,10 @@ func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 }
 
 // openCommon takes what the nodes have in common, or opens it for this node alone.
-func (n *Node) openCommon(ctx context.Context) (closer, error) {
-	var err error
-	n.common = n.opt.Common
-	if n.common == nil {
-		if n.common, err = openCommon(ctx, &n.cfg, n.log, n.now, n.opt.transport); err != nil {
+func (n *Node) openCommon(ctx context.Context) (_ closer, err error) {
+	if n.common = n.opt.Common; n.common == nil {
+		c := doctor.Candidate{Config: &n.cfg, Cluster: (*membership.Override)(n.opt.Cluster), OwnListener: n.opt.Listen != nil, Now: n.now, Log: n.log}
+		if n.common, err = openCommon(ctx, &n.cfg, n.log, n.now, n.opt.transport, c.Check); err != nil {
 			return nil, err
 		}
 	}

@@ -18,4 +18,6 @@
 //	G10 Only the database that owns an archive changes its objects.
 //	G11 In every snapshot, a user's friend list with its pending changes equals the table friendship.
 //	G12 Only the store that owns a separate history database reads or changes its history.
+//	G13 A migration that cannot get a lock within 1.5 s releases all others, and tries again.
+//	G14 Open migrates neither schema if it refuses one of them, or their pairing.
 package postgres

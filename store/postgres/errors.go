@@ -29,6 +29,9 @@ var (
 const (
 	codeReadOnly = "25006"
 	codeLimit    = "53300"
+
+	codeLockTimeout = "55P03"
+	codeDeadlock    = "40P01"
 )
 
 var errReadOnly = &serverError{codeReadOnly, "the server is read-only"}
@@ -137,7 +140,7 @@ func advice(err error) string {
 		return "; remove or correct that parameter in the URL"
 	case atLimit(err):
 		return "; raise the connection limit, or lower pool_max_conns on the other nodes"
-	case hasCode(err, "42501") && strings.Contains(err.Error(), "pg_logical_emit_message"):
+	case hasCode(err, "42501") && (strings.Contains(err.Error(), "pg_logical_emit_message") || strings.Contains(err.Error(), "pg_control_system")):
 		return "; grant this role EXECUTE on it"
 	case hasCode(err, "42501"):
 		return "; make this role the owner of the database or schema"

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"strings"
 )
 
 // A store and its history tables record each other's ids. With the wrong pair, a user
@@ -48,7 +49,7 @@ func (h *history) prepare(ctx context.Context) error {
 		if err == nil && had <= 0 {
 			_, err = conn.ExecContext(ctx, "INSERT INTO history_state (store) VALUES ($1)", storeID)
 		} else if err == nil && had < ownerVersion {
-			_, err = conn.ExecContext(ctx, noteOrigin)
+			err = recordOrigin(ctx, conn)
 		}
 		var owner string
 		if err == nil {
@@ -66,6 +67,9 @@ func (h *history) prepare(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+	if err := h.server.buildIndexes(ctx, historySchema); err != nil {
+		return err
+	}
 	if err := h.link(ctx, id, tables == "", lastUser); err != nil {
 		return err
 	}
@@ -75,6 +79,21 @@ func (h *history) prepare(ctx context.Context) error {
 		}
 	}
 	_, _, err := h.readPhase(ctx, 0)
+	return err
+}
+
+// recordOrigin runs noteOrigin. Only the archive needs the server's identity, so a role that may
+// not read it records none.
+func recordOrigin(ctx context.Context, conn *sql.Conn) error {
+	var allowed bool
+	if err := conn.QueryRowContext(ctx, "SELECT has_function_privilege('pg_control_system()', 'EXECUTE')").Scan(&allowed); err != nil {
+		return err
+	}
+	statement := noteOrigin
+	if !allowed {
+		statement = strings.Replace(statement, identitySQL, "NULL", 1)
+	}
+	_, err := conn.ExecContext(ctx, statement)
 	return err
 }
 

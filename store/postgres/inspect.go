@@ -4,7 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"io/fs"
+
+	"github.com/kith-nearby/kith/store"
 )
 
 // Facts describes a server and the store on it.
@@ -23,6 +24,8 @@ type Facts struct {
 	Schema, NewestSchema int               // 0 = no tables yet
 	ID                   []byte            // the secret "database"; nil = none yet
 	Leases               map[string]string // holders of unexpired leases, by name
+
+	Store, History store.SchemaStatus // of the tables at this address
 }
 
 const serverFacts = `SELECT current_setting('server_version_num')::integer / 10000,
@@ -45,17 +48,13 @@ func Inspect(ctx context.Context, address string) (Facts, error) {
 }
 
 func inspect(ctx context.Context, address string, acceptReadOnly bool) (Facts, error) {
-	files, err := fs.Glob(migrations, storeSchema.files)
-	if err != nil {
-		return Facts{}, err
-	}
 	db, err := newDB(address, Options{})
 	if err != nil {
 		return Facts{}, err
 	}
 	defer func() { _ = db.Close() }()
 	db.acceptReadOnly = acceptReadOnly
-	f := Facts{Connections: db.pool.size + db.control.size + db.historyPool.size + db.appendPool.size, NewestSchema: len(files), Leases: map[string]string{}}
+	f := Facts{Connections: db.pool.size + db.control.size + db.historyPool.size + db.appendPool.size, Leases: map[string]string{}}
 	if err = db.findSchema(ctx); err == nil {
 		err = db.use(ctx, db.control, func(ctx context.Context, s *session) error {
 			f.Name, f.Pooled = db.Name(), s.pooled
@@ -87,13 +86,16 @@ func (f *Facts) read(ctx context.Context, conn *sql.Conn) error {
 	if err != nil {
 		return err
 	}
-	version, err := storeSchema.version(ctx, conn)
-	if f.Schema = max(version, 0); err != nil || f.Schema > f.NewestSchema {
+	if f.History, err = historySchema.status(ctx, conn); err != nil {
+		return err
+	}
+	f.Store, err = storeSchema.status(ctx, conn)
+	if f.Schema, f.NewestSchema = f.Store.Version, f.Store.Newest; err != nil || f.Store.Refusal != nil {
 		return err
 	}
 	if f.Schema == 0 {
 		if err := checkVacant(ctx, conn); err != nil {
-			if version, _ = storeSchema.version(ctx, conn); version <= 0 { // else a node has just migrated
+			if version, _ := storeSchema.version(ctx, conn); version <= 0 { // else a node has just migrated
 				return err
 			}
 		}

@@ -25,9 +25,14 @@ type Options struct {
 	// Logger receives failures of background work. Default: none.
 	Logger *slog.Logger
 	// Wait makes Open retry until the server accepts writes, ctx ends or an error is permanent.
+	// It also lets a migration wait for its locks without a limit.
 	Wait bool
 	// History says where history is stored.
 	History HistoryOptions
+	// BeforeMigration is called before existing tables are migrated. Its error ends Open with nothing changed.
+	BeforeMigration func(context.Context) error
+
+	values context.Context // of the call of Open, for migration.WithFuture; nil = none
 }
 
 // relational lets DB embed the shared store without exporting a field.
@@ -66,15 +71,20 @@ type DB struct {
 var _ store.Database = (*DB)(nil)
 
 // Open connects to a postgres:// or postgresql:// URL and creates or upgrades the tables.
+// It accepts the tables of a newer release if they permit this one.
 // The URL may list several hosts, of which the writable one is used, and may name a
 // transaction pooler. Besides libpq's parameters, it may have pool_max_conns (default 16).
 func Open(ctx context.Context, address string, o Options) (*DB, error) {
+	o.values = context.WithoutCancel(ctx)
 	db, err := newDB(address, o)
 	if err != nil {
 		return nil, err
 	}
 	db.workers.Go(db.evictLoop)
 	if db.history, err = newHistory(db); err == nil {
+		err = db.admit(ctx)
+	}
+	if err == nil {
 		err = db.await(ctx, db.prepare)
 	}
 	if err == nil {
@@ -104,7 +114,7 @@ func newDB(address string, o Options) (*DB, error) {
 	forReads := (connections + 4) / 8
 	db.pool, db.control = db.newPool(connections, connections-forReads), db.newPool(controlConnections, 1)
 	db.historyPool, db.appendPool = db.newPool(max(2, connections/4), max(1, connections/8)), db.newPool(appendConnections, appendConnections)
-	db.life, db.cancel = context.WithCancel(context.Background())
+	db.life, db.cancel = context.WithCancel(cmp.Or(o.values, context.Background()))
 	return db, nil
 }
 
@@ -130,12 +140,10 @@ func (db *DB) await(ctx context.Context, prepare func(context.Context) error) er
 }
 
 func (db *DB) prepare(ctx context.Context) error {
-	if db.schema == 0 {
-		if err := db.findSchema(ctx); err != nil {
-			return err
-		}
+	if err := db.migrate(ctx, db.migrateStore); err != nil {
+		return err
 	}
-	if err := db.migrate(ctx, db.migrateStore); err != nil || !db.o.Wait {
+	if err := db.buildIndexes(ctx, storeSchema); err != nil || !db.o.Wait {
 		return err
 	}
 	if err := db.Sync(ctx); err != nil {

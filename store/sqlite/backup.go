@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -75,15 +76,8 @@ func verifyCopy(ctx context.Context, path string) error {
 	if _, err := db.ExecContext(ctx, "SELECT 1 FROM user, friendship, goose_db_version LIMIT 0"); err != nil {
 		return errors.New("not a Kith database; name a file written by kith backup")
 	}
-	p, err := migrator(db)
-	if err != nil {
-		return err
-	}
-	have, newest, err := p.GetVersions(ctx)
-	if err == nil && have > newest {
-		return ErrNewer
-	}
-	return err
+	status, err := schemaStatus(ctx, db)
+	return cmp.Or(err, status.Refusal)
 }
 
 func syncPath(path string, flag int) error {

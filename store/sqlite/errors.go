@@ -9,6 +9,7 @@ import (
 	driver "modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
+	"github.com/kith-nearby/kith/internal/migration"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -16,7 +17,7 @@ import (
 var (
 	ErrLocked = errors.New("another process uses this database: stop it, or set store.url to another file")
 	ErrNotDB  = errors.New("this file is not an SQLite database: set store.url to another file, or move this one away")
-	ErrNewer  = errors.New("this database was written by a newer version of Kith: use that version")
+	ErrNewer  = migration.ErrNewer
 	ErrFull   = errors.New("the disk is full: free some space, or set store.url to a file on another disk")
 	ErrAccess = errors.New("the file cannot be opened for writing: check that its folder exists and that this user may write there")
 )

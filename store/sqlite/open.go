@@ -37,6 +37,9 @@ type Options struct {
 	RecentRows int
 	// Logger hears of failures of background work. Default: nobody.
 	Logger *slog.Logger
+	// BeforeMigration is called before existing tables are migrated, while the database is
+	// locked. Its error ends Open with nothing changed.
+	BeforeMigration func(context.Context) error
 
 	packRows  int // rows in a pack
 	stepRows  int // rows written under one hold of the writer lock
@@ -175,7 +178,7 @@ func (db *DB) open(ctx, background context.Context) (err error) {
 	if db.write, db.read, err = connect(ctx, db.path, db.o); err != nil {
 		return err
 	}
-	if err := migrate(ctx, db.write); err != nil {
+	if err := migrate(ctx, db.write, db.o); err != nil {
 		return err
 	}
 	if db.conn, err = db.write.Conn(ctx); err != nil {

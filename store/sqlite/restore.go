@@ -115,6 +115,9 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 		if report, err = compareAll(ctx, pool, partial, database, backup, o); err != nil {
 			return report, err
 		}
+		if report.Gap == nil {
+			report.Gap = unknownRestrictions(ctx, report.Sources)
+		}
 		if err := clearAlerts(ctx, pool); err != nil {
 			return report, err
 		}
@@ -134,15 +137,17 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 	return report, err
 }
 
-func (r Restriction) isLockout() bool { return r.Kind == usersSuspended || r.Kind == usersDisconnected }
-
-func downgrade(ctx context.Context, pool *sql.DB, version int64) error {
-	p, err := migrator(pool)
-	if err == nil {
-		_, err = p.DownTo(ctx, version)
+// unknownRestrictions returns an error if a source has tables or columns that this program cannot compare.
+func unknownRestrictions(ctx context.Context, sources []string) error {
+	for _, path := range sources {
+		if status, err := Inspect(ctx, path); err == nil && status.Version > status.Newest {
+			return errors.New("a newer release has migrated the replaced database, and only that release can apply the kinds of restrictions that it added")
+		}
 	}
-	return err
+	return nil
 }
+
+func (r Restriction) isLockout() bool { return r.Kind == usersSuspended || r.Kind == usersDisconnected }
 
 // compareAll decides how each database relates to the backup before it changes the copy.
 func compareAll(ctx context.Context, pool *sql.DB, partial, database string, backup lineage, o RestoreOptions) (report RestoreReport, err error) {

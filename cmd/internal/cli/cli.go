@@ -60,6 +60,7 @@ type commands struct {
 	History historyCommand `cmd:"" group:"Data" help:"Maintain stored history."`
 	Backup  backupCommand  `cmd:"" group:"Data" help:"Back up the SQLite database, even while the node is running."`
 	Restore restoreCommand `cmd:"" group:"Data" help:"Replace the SQLite database with a backup."`
+	Migrate migrateCommand `cmd:"" group:"Data" help:"Upgrade the database's tables without starting a node."`
 	Move    moveCommand    `cmd:"" group:"Data" help:"Copy a stopped node's SQLite database to PostgreSQL."`
 
 	Replay replayCommand `cmd:"" group:"Testing" help:"Replay recorded positions over WebSockets."`

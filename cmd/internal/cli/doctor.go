@@ -116,7 +116,8 @@ func keySetFindings(ctx context.Context, url string) []node.Finding {
 // storeFindings checks the database, and the cluster that shares it.
 func storeFindings(ctx context.Context, cfg *config.Config) (database, cluster []node.Finding) {
 	if !cfg.Store.Postgres() {
-		return databaseFindings(node.DatabaseFile(cfg)), nil
+		file := node.DatabaseFile(cfg)
+		return append(databaseFindings(file), sqliteVersionFindings(ctx, file)...), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, doctorLooks)
 	defer cancel()

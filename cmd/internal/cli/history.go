@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/store/postgres"
 )
 
@@ -43,7 +42,7 @@ func (cmd *compactCommand) Run(c *console) error {
 	}
 	ctx, stop := untilSignal(context.Background())
 	defer stop()
-	opened, err := node.OpenDatabase(ctx, &cfg, quietLogger())
+	opened, err := openDatabase(ctx, &cfg, toWrite)
 	if err != nil {
 		return err
 	}

@@ -9,20 +9,19 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/store/postgres"
 )
 
 // withArchive calls do with the database and the URL of its archive, if there is one.
-func withArchive(c *console, cfg *config.Config, do func(ctx context.Context, db *postgres.DB, url string) error) error {
+func withArchive(c *console, cfg *config.Config, purpose access, do func(ctx context.Context, db *postgres.DB, url string) error) error {
 	if cfg.History.ArchiveURL == "" {
 		fmt.Fprintln(c.out, "nothing to do: history.archive_url is not set")
 		return nil
 	}
 	// Signals keep their default action, which also ends a prompt. No step needs cleaning up.
 	ctx := context.Background()
-	db, err := node.OpenDatabase(ctx, cfg, quietLogger())
+	db, err := openDatabase(ctx, cfg, purpose)
 	if err != nil {
 		return err
 	}
@@ -62,7 +61,7 @@ func (cmd *adoptCommand) Run(c *console) error {
 			return err
 		}
 	}
-	return withArchive(c, &cfg, func(ctx context.Context, db *postgres.DB, url string) error {
+	return withArchive(c, &cfg, toWrite, func(ctx context.Context, db *postgres.DB, url string) error {
 		previous, err := db.AdoptArchive(ctx)
 		if err != nil {
 			return fmt.Errorf("adopt the archive: %w", err)
@@ -117,7 +116,7 @@ func (cmd *verifyCommand) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	return withArchive(c, &cfg, func(ctx context.Context, db *postgres.DB, _ string) error {
+	return withArchive(c, &cfg, toRead, func(ctx context.Context, db *postgres.DB, _ string) error {
 		var shown time.Time
 		r, err := db.VerifyArchive(ctx, func(checked, objects int) {
 			if c.now().Sub(shown) >= 2*time.Second {

@@ -153,7 +153,7 @@ func openForImport(ctx context.Context, c *console, cfg *config.Config) (importS
 			name += " (new)"
 		}
 	}
-	opened, err := node.OpenDatabase(ctx, cfg, quietLogger())
+	opened, err := openDatabase(ctx, cfg, toWrite)
 	if err != nil {
 		return nil, err
 	}

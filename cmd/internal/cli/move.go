@@ -1,14 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/store/postgres"
 	"github.com/kith-nearby/kith/store/sqlite"
 )
@@ -56,13 +59,54 @@ func (cmd *moveCommand) Run(c *console) error {
 	return err
 }
 
+// errMovedCopy ends the opening of a source whose copy has been moved.
+var errMovedCopy = errors.New("a copy was moved")
+
 func (cmd *moveCommand) move(ctx context.Context, c *console, file string) error {
-	from, err := sqlite.Open(ctx, file, sqlite.Options{})
+	from, err := sqlite.Open(ctx, file, sqlite.Options{BeforeMigration: func(ctx context.Context) error {
+		return cmp.Or(cmd.moveCopy(ctx, c, file), errMovedCopy)
+	}})
+	if errors.Is(err, errMovedCopy) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer from.Close()
+	if status, err := sqlite.Inspect(ctx, file); err != nil {
+		return err
+	} else if status.Version > status.Newest {
+		return fmt.Errorf("a newer release has migrated %s, and this one would not copy all of it: move it with that release", file)
+	}
+	return cmd.fill(ctx, c, file, from)
+}
+
+// moveCopy migrates and moves a copy of a locked database, so that its release can still use the original.
+func (cmd *moveCommand) moveCopy(ctx context.Context, c *console, file string) (err error) {
+	dir := file + ".moving"
+	if err := os.RemoveAll(dir); err != nil { // left by a move that was killed
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	fmt.Fprintln(c.err, "the database is of an earlier release; migrating a temporary copy")
+	copied := filepath.Join(dir, "kith.db")
+	if err := sqlite.Backup(ctx, file, copied); err != nil {
+		return fmt.Errorf("%w; after kith migrate, no copy is needed", err)
+	}
+	from, err := sqlite.Open(ctx, copied, sqlite.Options{})
 	if err != nil {
 		return err
 	}
 	defer from.Close()
-	to, err := postgres.Open(ctx, cmd.To, postgres.Options{})
+	return cmd.fill(ctx, c, file, from)
+}
+
+func (cmd *moveCommand) fill(ctx context.Context, c *console, file string, from *sqlite.DB) error {
+	to, err := postgres.Open(ctx, cmd.To, postgres.Options{BeforeMigration: func(ctx context.Context) error {
+		return checkAccess(ctx, &config.Config{Store: config.Store{URL: cmd.To}}, toWrite)
+	}})
 	if err != nil {
 		return err
 	}

@@ -1,13 +1,8 @@
 package cli
 
 import (
-	"bytes"
-	"compress/gzip"
-	"io"
 	"os"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,27 +13,17 @@ import (
 func TestMoveOfReleasedDatabases(t *testing.T) {
 	for _, format := range []string{"sqlite-2", "sqlite-12"} {
 		cfg, target := nodetest.Config(t), nodetest.Postgres(t)
-		kith := func(code int, want string, args ...string) {
-			t.Helper()
-			var out nodetest.Buffer
-			got := run(append(args, "--set", "node.data="+cfg.Node.Data), &console{in: strings.NewReader("new1,new2\n"), out: &out, err: &out, now: time.Now})
-			require.Contains(t, out.String(), want)
-			require.Equal(t, code, got)
-		}
+		kith := commandWith(t, "KITH_NODE_DATA="+cfg.Node.Data)
 		kith(exitFailed, "no database to move", "move", "--to", target)
 
-		packed, err := os.ReadFile("../../../internal/testkit/compat/testdata/" + format + ".db.gz")
-		require.NoError(t, err)
-		r, err := gzip.NewReader(bytes.NewReader(packed))
-		require.NoError(t, err)
-		content, err := io.ReadAll(r)
-		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(node.DatabaseFile(&cfg), content, 0o600))
+		require.NoError(t, os.WriteFile(node.DatabaseFile(&cfg), releasedData(t, format+".db"), 0o600))
 
 		kith(exitUsage, "invalid PostgreSQL URL", "move", "--to", "kith.db")
 		kith(exitUsage, "must name the SQLite database", "move", "--to", target, "--set", "store.url="+target)
 		kith(exitOK, "copied and verified: users 5,", "move", "--to", target)
 		kith(exitOK, "already moved", "move", "--to", target)
+		kith(exitOK, "migrations pending", "migrate", "--dry-run")
+		require.NoDirExists(t, node.DatabaseFile(&cfg)+".moving")
 		kith(exitOK, "2 users created", "import", "friends", "-", "--set", "store.url="+target)
 		kith(exitFailed, "use an empty database", "move", "--to", target)
 

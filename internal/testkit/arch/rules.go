@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/changelog", "internal/fence", "internal/push", "internal/spread", "internal/task", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/changelog", "internal/fence", "internal/migration", "internal/push", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -97,11 +97,11 @@ var Folders = []Folder{
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"store", "store/internal/...", "presence", "geo"}, Test: []string{"store/storetest"},
+		May: []string{"internal/migration", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/task", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/migration", "internal/task", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
@@ -180,6 +180,7 @@ var Folders = []Folder{
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
+	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"store"}},
 	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},

@@ -6,20 +6,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 )
 
 // TestFault_RollingUpgrade replaces the nodes of a past release one at a time, under load.
 // The first new node migrates the schema. Old nodes must keep working after that, but none
-// is restarted: a binary refuses a schema that is newer than its own.
+// is restarted: releases up to 0.5 refuse a schema that is newer than their own.
 func TestFault_RollingUpgrade(t *testing.T) {
 	t.Parallel()
 	for _, r := range releases {
@@ -80,6 +84,41 @@ func (r release) upgrade(t *testing.T) {
 	check(t, last)
 	c.verify()
 	assert.NoError(t, c.takeFalseEvents())
+}
+
+// TestFault_RollingUpgradeBesideADump starts the first new node while pg_dump holds its locks.
+// The migrations from 0.4 need exclusive locks, so that node has to wait for the dump.
+func TestFault_RollingUpgradeBesideADump(t *testing.T) {
+	t.Parallel()
+	for _, commit := range []string{"41e4a2b", "5602c1a"} {
+		t.Run(commit, func(t *testing.T) {
+			old, err := releaseBinary(t.Context(), commit)
+			require.NoError(t, err)
+			c := start(t, Options{Binary: old})
+			c.opt.Binary = currentBinary(t)
+			first := c.Nodes[0]
+			first.Signal(syscall.SIGTERM)
+			require.Eventually(t, first.Exited, patience, 20*time.Millisecond)
+
+			finishDump := pgtest.HoldDump(t, c.primaryURL)
+			started := make(chan error, 1)
+			go func() { started <- first.Start(t.Context()) }()
+			for round := 0; round < 40 || len(started) == 0; round++ {
+				if round == 30 {
+					finishDump()
+				}
+				n, user := c.Nodes[1+round%2], fmt.Sprint("user", round)
+				require.NoError(t, call(t.Context(), http.MethodPut, "http://"+n.Public+"/v1/users/"+user, c.APIKey, nil, nil))
+				d := c.connect(t, n, user, "")
+				ctx, cancel := context.WithTimeout(t.Context(), httpClient.Timeout)
+				_, err := d.SetSOS(ctx, true)
+				assert.NoError(t, errors.Join(err, d.Share(ctx, "", "none", 0)), "round %d", round)
+				cancel()
+				time.Sleep(200 * time.Millisecond)
+			}
+			require.NoError(t, <-started)
+		})
+	}
 }
 
 // wrongLists counts the users of couples whose friend list differs from the table.

@@ -50,9 +50,11 @@ func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	outdated := f.Schema < f.NewestSchema
 	check(f.Version < 15, Unwise, "this version is not tested", "upgrade to 15 or later")
 	check(f.ReadOnly, Faulty, "the server is read-only", "connect to the primary")
-	check(f.Schema > f.NewestSchema, Fatal, "a newer version of Kith wrote the tables", "use that version")
 	check(outdated && !f.MayCreate, Fatal, "this role may not create tables", "make it the owner of the database or schema")
-	check(outdated && f.MayCreate, Fine, "the tables will be created or upgraded at startup", "")
+	check(f.Schema == 0 && f.MayCreate, Fine, "the tables will be created at startup", "")
+	if all = append(all, schemaFindings(f.Store)...); cfg.History.URL == "" {
+		all = append(all, schemaFindings(f.History)...)
+	}
 	check(!f.Durable, Unwise, "a crash can lose acknowledged fixes and reuse user ids", "turn on fsync and synchronous_commit")
 	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can reuse user ids", "set synchronous_standby_names")
 	check(!f.Pooled && f.Connections > f.MaxConnections, Unwise, "one node can exhaust max_connections or the role's connection limit", "raise it, or lower pool_max_conns in store.url")

@@ -55,7 +55,7 @@ func historyServerFindings(ctx context.Context, storeURL, address string) []Find
 		}
 		all = append(all, finding)
 	}
-	return all
+	return append(all, schemaFindings(f.History)...)
 }
 
 // archiveSample is the number of objects that are read.

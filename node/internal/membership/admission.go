@@ -10,6 +10,7 @@ import (
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -34,7 +35,7 @@ type conflict struct {
 // the node registers, so a refused node does not disturb them. The checks repeat until stop
 // is called, because nodes may start at the same moment or be unreachable at first.
 func (o *Others) Admit(ctx context.Context, fail func(error)) (stop func(), err error) {
-	if err := o.checkPeers(ctx); err != nil {
+	if err := o.checkPeers(ctx, o.contact); err != nil {
 		return nil, fmt.Errorf("cannot join the cluster: %w", err)
 	}
 	return task.Start(context.Background(),
@@ -42,11 +43,21 @@ func (o *Others) Admit(ctx context.Context, fail func(error)) (stop func(), err 
 		task.Every(databaseLeaseTTL/4, func(ctx context.Context) { o.contact(ctx) })), nil
 }
 
+// CheckPeers is the first check of Admit, for a node that has not opened its database and has no
+// links. database is the id stored in that database, and contact the holder of ContactLease.
+func CheckPeers(ctx context.Context, cfg *config.Config, c *cluster.Config, place *liveness.Place, database []byte, contact string, p Ports) error {
+	o := &Others{cfg: *c, config: cfg, place: place, ports: p, self: newIdentity(cfg, database)}
+	if err := o.checkPeers(ctx, func(context.Context) string { return contact }); err != nil {
+		return fmt.Errorf("cannot join the cluster: %w", err)
+	}
+	return nil
+}
+
 // recheck stops a node that conflicts with an older one and has never had a peer. Any
 // other node only logs the conflict.
 func (o *Others) recheck(ctx context.Context, fail func(error)) {
 	var c conflict
-	if !errors.As(o.checkPeers(ctx), &c) || ctx.Err() != nil {
+	if !errors.As(o.checkPeers(ctx, o.contact), &c) || ctx.Err() != nil {
 		return
 	}
 	v := o.Members.View()
@@ -59,12 +70,12 @@ func (o *Others) recheck(ctx context.Context, fail func(error)) {
 }
 
 // checkPeers compares this node with those in the registry, and with the database's contact.
-func (o *Others) checkPeers(ctx context.Context) error {
+func (o *Others) checkPeers(ctx context.Context, contact func(context.Context) string) error {
 	rows, _ := o.place.Living(ctx) // without Redis, the contact is still checked
 	if err := spread.Do(len(rows), liveness.Probers, func(i int) error { return o.checkRow(ctx, &rows[i]) }); err != nil {
 		return err
 	}
-	link := o.contact(ctx)
+	link := contact(ctx)
 	if link == "" {
 		return nil
 	}
@@ -115,7 +126,7 @@ func NotClustered(row *registry.Row) error {
 // checkLink compares this node with the one at a link address, and returns its identity.
 // A node that does not answer is no conflict: it may have just crashed.
 func (o *Others) checkLink(ctx context.Context, link string, listed presence.Instance) (Identity, error) {
-	if link == o.Links.Address() && (listed.Name == "" || listed.Name == o.self.Name) {
+	if o.Links != nil && link == o.Links.Address() && (listed.Name == "" || listed.Name == o.self.Name) {
 		return Identity{}, nil
 	}
 	other, err := Identify(ctx, &o.cfg, link, o.ports.Now)

@@ -30,6 +30,22 @@ func DatabaseInUse(holder string) error {
 	return fmt.Errorf("the database at store.url is in use by %s; nodes that share a database need the same cluster.secret, redis.url and redis.stage", holder)
 }
 
+// AwaitVacancy fails as Acquire would, but only reads the lease's holder. ours is the holder
+// that the node would share with others, or "".
+func AwaitVacancy(ctx context.Context, ours string, holder func() (string, error)) error {
+	for giveUp := time.Now().Add(databaseLeaseTTL); ; task.Pause(ctx, 500*time.Millisecond) {
+		last := time.Now().After(giveUp)
+		switch current, err := holder(); {
+		case err != nil:
+			return fmt.Errorf("store.url: %w", err)
+		case current == "" || current == ours:
+			return nil
+		case last:
+			return DatabaseInUse(current)
+		}
+	}
+}
+
 // Reservation is a node's claim on DatabaseLease.
 type Reservation struct {
 	leases store.Leases

@@ -2,6 +2,7 @@ package membership
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -31,6 +32,10 @@ type Identity struct {
 	PushKey  string            // see PushKey; "" = an earlier release
 	Now      time.Time
 	Skew     time.Duration `json:"-"` // by how much its clock is at least ahead (or behind) of the caller's
+}
+
+func newIdentity(cfg *config.Config, database []byte) Identity {
+	return Identity{Name: cfg.Node.Name, Process: rand.Text(), Database: hex.EncodeToString(database), Settings: SharedSettings(cfg), PushKey: PushKey(cfg)}
 }
 
 const identityCall peer.Call[struct{}, Identity] = "identity"

@@ -5,7 +5,6 @@ package membership
 import (
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"fmt"
 	"log/slog"
 	"net"
@@ -93,7 +92,7 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 	if err != nil {
 		return nil, fmt.Errorf("store.url: %w", err)
 	}
-	o.self = Identity{Name: cfg.Node.Name, Process: rand.Text(), Database: hex.EncodeToString(database), Settings: SharedSettings(cfg), PushKey: PushKey(cfg)}
+	o.self = newIdentity(cfg, database)
 	c, err := ClusterConfig(ctx, cfg, explicit)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,5 @@
 -- +goose Up
+-- Oldest release: 0.6
 
 -- The columns are described in the SQLite migration of the same name. The foreign keys also
 -- cover erasures by nodes that predate the table.

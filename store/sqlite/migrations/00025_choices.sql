@@ -1,4 +1,5 @@
 -- +goose Up
+-- Oldest release: 0.6
 
 -- When users made their choices, so that a late or repeated one does not undo a later one.
 CREATE TABLE choice (
