@@ -146,6 +146,8 @@ func advice(err error) string {
 		return "; make this role the owner of the database or schema"
 	case hasCode(err, "42P07"):
 		return "; give Kith a database of its own, or a schema with ?search_path=NAME"
+	case hasCode(err, "42P01", "42703"):
+		return "; a table or column is missing: restore a complete backup"
 	case hasCode(err, codeReadOnly):
 		return "; connect to the primary server"
 	case errors.Is(err, errSearchPath):

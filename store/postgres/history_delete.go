@@ -127,6 +127,9 @@ func (db *DB) EraseHistory(ctx context.Context, id presence.UserID) error {
 	if err := h.delete(ctx, span{id, math.MinInt64, math.MaxInt64}); err != nil {
 		return err
 	}
+	if err := h.eraseAdded(ctx, id); err != nil {
+		return err
+	}
 	return backend{db}.Write(ctx, sqlstore.Write{Lock: sqlstore.OneRow}, func(ctx context.Context, s sqlstore.Tx) error {
 		_, err := s.ExecContext(ctx, "DELETE FROM erasing WHERE user = ?", id)
 		return err

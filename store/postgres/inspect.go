@@ -26,6 +26,7 @@ type Facts struct {
 	Leases               map[string]string // holders of unexpired leases, by name
 
 	Store, History store.SchemaStatus // of the tables at this address
+	Defects        []string           // how their objects differ from what Open needs, each with its remedy
 }
 
 const serverFacts = `SELECT current_setting('server_version_num')::integer / 10000,
@@ -86,6 +87,11 @@ func (f *Facts) read(ctx context.Context, conn *sql.Conn) error {
 	if err != nil {
 		return err
 	}
+	e, err := examine(ctx, conn)
+	if err != nil {
+		return err
+	}
+	f.Defects = e.findings()
 	if f.History, err = historySchema.status(ctx, conn); err != nil {
 		return err
 	}

@@ -35,14 +35,15 @@ var (
 	ErrInUse    = errors.New("a node is connected to the target: stop it first")
 )
 
-// loadedTables omits lease and erasing, which describe work in progress, and push_queue, which a
-// trigger fills. event precedes webhook, or its trigger would count the waiting events a second time.
-var loadedTables = []string{
-	"user", "counter", "secret", "friendship", "request", "blocked", "kept", "barred", "place", "lookout", "meeting",
-	"room", "stay", "invite", "guest", "kicked", "spot", "told", "event", "webhook", "tracker", "tracker_id", "lead_device",
-	"device_key", "sign_in", "last_known", "dropped", "geofence", "crossing", "crossing_cursor", "sos", "alert_choice",
-	"place_offer", "alert_default", "push_subscription", "push_message", "old_history", "choice",
-}
+// loadedTables lists the tables that Load fills, in order.
+var loadedTables = func() (all []string) {
+	for _, t := range sqlstore.TablesIn(sqlstore.InBoth) {
+		if !t.Local {
+			all = append(all, t.Name)
+		}
+	}
+	return append(all, "old_history")
+}()
 
 // loadChunk is the number of rows per COPY and per call of progress.
 const loadChunk = 10_000

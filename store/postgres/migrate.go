@@ -94,7 +94,7 @@ func (db *DB) migrate(ctx context.Context, do func(context.Context, *sql.Conn) e
 func (db *DB) migrateStore(ctx context.Context, conn *sql.Conn) error {
 	status, err := storeSchema.status(ctx, conn)
 	if err == nil && status.Outdated() { // running writers would lock the tables in another order
-		_, err = conn.ExecContext(ctx, db.lockSQL(exclusive, eraseKey)+";"+db.lockSQL(exclusive, outboxKey)+";"+db.lockSQL(exclusive, accountsKey))
+		_, err = conn.ExecContext(ctx, strings.Join(db.excludeWriters(), ";"))
 	}
 	if err == nil {
 		_, err = storeSchema.apply(ctx, conn, db.o.Logger)
@@ -179,6 +179,9 @@ func (s schema) run(ctx context.Context, conn database.DBTxConn, log *slog.Logge
 	files := s.series(ctx).Files
 	indexes := deferredIndexes(files)
 	for version := have + 1; version <= len(files); version++ {
+		if err := s.raiseVersionIDs(ctx, conn, version); err != nil {
+			return err
+		}
 		switch {
 		case version == 0:
 			err = versions.CreateVersionTable(ctx, conn)

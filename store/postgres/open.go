@@ -90,6 +90,9 @@ func Open(ctx context.Context, address string, o Options) (*DB, error) {
 	if err == nil {
 		err = db.history.server.await(ctx, db.history.prepare)
 	}
+	if err == nil {
+		err = db.checkSchemas(ctx)
+	}
 	if err != nil {
 		_ = db.Close()
 		return nil, err

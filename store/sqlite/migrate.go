@@ -46,17 +46,21 @@ func Inspect(ctx context.Context, path string) (store.SchemaStatus, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return series.Status(0, 0), nil
 	}
-	q := url.Values{"mode": {"ro"}, "_busy_timeout": {"5000"}}
-	if !hasLog(path) {
-		q.Set("immutable", "1") // or SQLite leaves -wal and -shm files behind
-	}
-	db, err := sql.Open("sqlite", fileURL(path, q))
+	db, err := openReadOnly(path)
 	if err != nil {
 		return store.SchemaStatus{}, err
 	}
 	defer db.Close()
 	status, err := schemaStatus(ctx, db)
 	return status, opening(path, err)
+}
+
+func openReadOnly(path string) (*sql.DB, error) {
+	q := url.Values{"mode": {"ro"}, "_busy_timeout": {"5000"}}
+	if !hasLog(path) {
+		q.Set("immutable", "1") // or SQLite leaves -wal and -shm files behind
+	}
+	return sql.Open("sqlite", fileURL(path, q))
 }
 
 func schemaStatus(ctx context.Context, db *sql.DB) (store.SchemaStatus, error) {

@@ -185,6 +185,9 @@ func (db *DB) open(ctx, background context.Context) (err error) {
 		return err
 	}
 	db.synchronous = db.o.Synchronous
+	if err := db.checkSchema(ctx); err != nil {
+		return err
+	}
 	if err := db.checkpoints.start(background, db); err != nil {
 		return err
 	}

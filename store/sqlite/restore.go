@@ -118,7 +118,7 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 		if report.Gap == nil {
 			report.Gap = unknownRestrictions(ctx, report.Sources)
 		}
-		if err := clearAlerts(ctx, pool); err != nil {
+		if err := clearOutdated(ctx, pool); err != nil {
 			return report, err
 		}
 		if holdsLockouts || !slices.ContainsFunc(report.Applied, Restriction.isLockout) {

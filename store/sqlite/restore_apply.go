@@ -169,24 +169,20 @@ func (r *reapplier) userSteps() []step {
 	}}
 }
 
-// clearAlerts removes from the copy the alerts, which are out of date, and the push subscriptions,
-// which may have ended since. Unlike a step, it needs no database to compare the backup with.
-func clearAlerts(ctx context.Context, pool *sql.DB) error {
-	for table, statement := range map[string]string{
-		"push_subscription": "DELETE FROM push_subscription", // a trigger deletes the messages
-		"sos":               "DELETE FROM sos",
-		"place_offer":       "DELETE FROM place_offer",
-		"crossing":          "DELETE FROM crossing",
-		"crossing_cursor":   "DELETE FROM crossing_cursor",
-		"geofence":          "UPDATE geofence SET side = 0",
-	} {
+// clearOutdated removes from the copy what is out of date in any backup. Unlike a step, it needs no
+// database to compare the backup with.
+func clearOutdated(ctx context.Context, pool *sql.DB) error {
+	for _, t := range sqlstore.Tables {
+		if t.Restored == "" {
+			continue
+		}
 		var exists bool
-		err := pool.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM pragma_table_info(?))", table).Scan(&exists)
+		err := pool.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM pragma_table_info(?))", t.Name).Scan(&exists)
 		if err == nil && exists {
-			_, err = pool.ExecContext(ctx, statement)
+			_, err = pool.ExecContext(ctx, t.Restored)
 		}
 		if err != nil {
-			return fmt.Errorf("clear %s: %w", table, err)
+			return fmt.Errorf("clear %s: %w", t.Name, err)
 		}
 	}
 	return nil

@@ -13,24 +13,15 @@ import (
 )
 
 // comparedColumns lists what a restore reads from the replaced database.
-var comparedColumns = map[string]string{
-	"user":       "id public created mode until then_mode name suspended not_before",
-	"friendship": "user friend mode until then_mode",
-	"kept":       "user friend mode until then_mode",
-	"blocked":    "user other stranger",
-	"barred":     "former user mode until then_mode stranger",
-	"request":    "asker asked",
-	"device_key": "hash",
-	"sign_in":    "hash",
-	"geofence":   "user id",
-	"meeting":    "user until",
-	"room":       "id public created open until",
-	"stay":       "room user role hidden here",
-	"guest":      "id public",
-	"invite":     "secret uses",
-	"kicked":     "room former",
-	"spot":       "room key",
-}
+var comparedColumns = func() map[string]string {
+	all := map[string]string{}
+	for _, t := range sqlstore.Tables {
+		if t.Compared != "" {
+			all[t.Name] = t.Compared
+		}
+	}
+	return all
+}()
 
 func oldColumns(ctx context.Context, conn *sql.Conn, table string) (columns []string, err error) {
 	err = sqlstore.ScanAll(ctx, conn, func(rows *sql.Rows) error {

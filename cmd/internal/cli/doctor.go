@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"slices"
 	"sync"
 	"text/tabwriter"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 type doctorCommand struct{ settings }
@@ -133,11 +135,20 @@ func keySetFindings(ctx context.Context, url string) []node.Finding {
 func storeFindings(ctx context.Context, cfg *config.Config) (database, cluster []node.Finding) {
 	if !cfg.Store.Postgres() {
 		file := node.DatabaseFile(cfg)
-		return append(databaseFindings(file), sqliteVersionFindings(ctx, file)...), nil
+		return slices.Concat(databaseFindings(file), sqliteVersionFindings(ctx, file), sqliteDefectFindings(ctx, file)), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, doctorLooks)
 	defer cancel()
 	return node.LookAtPostgres(ctx, cfg)
+}
+
+// sqliteDefectFindings checks the tables, indexes and triggers. Other checks report a file that cannot be read.
+func sqliteDefectFindings(ctx context.Context, file string) (all []node.Finding) {
+	defects, _ := sqlite.Defects(ctx, file)
+	for _, defect := range defects {
+		all = append(all, node.Finding{Level: node.Faulty, What: defect})
+	}
+	return all
 }
 
 func plural(n int, what string) string {

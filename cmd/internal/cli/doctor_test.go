@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"database/sql"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -14,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 func TestFindings_OfFiles(t *testing.T) {
@@ -80,6 +83,31 @@ func TestDoctor(t *testing.T) {
 	_, fault, code = doctor("--set", "redis.url=http://x")
 	require.Equal(t, exitUsage, code)
 	require.Contains(t, fault, "redis.url: is not a valid Redis URL")
+}
+
+func TestDoctor_ReportsADamagedSchema(t *testing.T) {
+	for driver, damage := range map[string]string{"sqlite": "DROP TRIGGER push_key_deleted", "pgx": "DROP TRIGGER push_key_deleted ON device_key"} {
+		t.Run(driver, func(t *testing.T) {
+			dir := t.TempDir()
+			address, env := filepath.Join(dir, "kith.db"), []string{"KITH_AUTH_HS256_SECRET=" + strings.Repeat("s", 32), "KITH_NODE_DATA=" + dir}
+			if driver == "pgx" {
+				address = nodetest.Postgres(t)
+				env = append(env, "KITH_STORE_URL="+address)
+			}
+			kith := func(want int, args ...string) string {
+				var out strings.Builder
+				require.Equal(t, want, run(args, &console{in: strings.NewReader("ann,bob"), out: &out, err: &out, env: env, now: time.Now}), &out)
+				return out.String()
+			}
+			kith(exitOK, "import", "friends", "-")
+			kith(exitOK, "doctor")
+			raw, err := sql.Open(driver, address)
+			require.NoError(t, err)
+			_, err = raw.ExecContext(t.Context(), damage)
+			require.NoError(t, errors.Join(err, raw.Close()))
+			require.Regexp(t, `FAULT +store.url +trigger push_key_deleted of device_key is missing`, kith(exitFailed, "doctor"))
+		})
+	}
 }
 
 func TestDoctor_FetchesTheKeySet(t *testing.T) {

@@ -25,6 +25,7 @@ import (
 type Options struct {
 	Host    string // IP address to listen on; "" = loopback
 	Durable bool   // PostgreSQL flushes commits to disk
+	Logical bool   // PostgreSQL can publish changes for logical replication
 	// Template is the data directory of a stopped PostgreSQL server. If it is set, Postgres
 	// starts on a copy of it.
 	Template string
@@ -121,6 +122,9 @@ func startPostgres(ctx context.Context, dir string, o Options, tool string, args
 	server := exec.Command(postgres, "-D", data, "-h", o.host(), "-p", port.Of(address),
 		"-c", "unix_socket_directories=", "-c", "fsync="+strconv.FormatBool(o.Durable), "-c", "max_connections=400",
 		"-c", "dynamic_shared_memory_type=mmap") // a killed server leaves nothing in /dev/shm
+	if o.Logical {
+		server.Args = append(server.Args, "-c", "wal_level=logical")
+	}
 	server.SysProcAttr = as
 	p, err := Launch(server, dir)
 	if err != nil {

@@ -58,6 +58,7 @@ func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	check(!f.Durable, Unwise, "a crash can lose acknowledged fixes and reuse user ids", "turn on fsync and synchronous_commit")
 	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can reuse user ids", "set synchronous_standby_names")
 	check(!f.Pooled && f.Connections > f.MaxConnections, Unwise, "one node can exhaust max_connections or the role's connection limit", "raise it, or lower pool_max_conns in store.url")
+	all = append(all, defectFindings("", f.Defects)...)
 	switch holder := f.Leases[membership.DatabaseLease]; {
 	case holder == "":
 	case cfg.Cluster.Enabled() && holder == membership.ClusterHolder(cfg.Redis.Stage),

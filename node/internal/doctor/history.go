@@ -55,6 +55,7 @@ func historyServerFindings(ctx context.Context, storeURL, address string) []Find
 		}
 		all = append(all, finding)
 	}
+	all = append(all, defectFindings("history: ", f.Defects)...)
 	return append(all, schemaFindings(f.History)...)
 }
 

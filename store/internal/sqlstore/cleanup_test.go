@@ -18,6 +18,9 @@ import (
 // garbage is the number of rows to clean up: more than two batches.
 const garbage = 2500
 
+// recentRows makes SQLite pack its history early.
+const recentRows = 16
+
 // cleanup is a store and a direct connection to its database.
 type cleanup struct {
 	t  *testing.T
@@ -40,7 +43,7 @@ func onBoth(t *testing.T, run func(*testing.T, *cleanup)) {
 				address = pgtest.URL(t)
 				c.db, err = postgres.Open(t.Context(), address, postgres.Options{})
 			} else {
-				c.db, err = sqlite.Open(t.Context(), address, sqlite.Options{Synchronous: "NORMAL"})
+				c.db, err = sqlite.Open(t.Context(), address, sqlite.Options{Synchronous: "NORMAL", RecentRows: recentRows})
 				address = "file:" + address + "?_pragma=busy_timeout(30000)"
 			}
 			require.NoError(t, err)

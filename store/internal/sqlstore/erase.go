@@ -70,38 +70,7 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 	if err := revokeKeys(ctx, tx, id, ""); err != nil {
 		return e, err
 	}
-	if err := erasePush(ctx, tx, id); err != nil {
-		return e, err
-	}
-	for _, q := range [...]string{
-		"DELETE FROM friendship WHERE (user, friend) IN (SELECT friend, user FROM friendship WHERE user = ?1)",
-		"DELETE FROM friendship WHERE user = ?1",
-		"DELETE FROM kept WHERE user = ?1",
-		"DELETE FROM kept WHERE (user, friend) IN (SELECT user, friend FROM kept WHERE friend = ?1)",
-		"DELETE FROM request WHERE asker = ?1",
-		"DELETE FROM request WHERE asked = ?1",
-		"DELETE FROM blocked WHERE user = ?1",
-		"DELETE FROM blocked WHERE (user, other) IN (SELECT user, other FROM blocked WHERE other = ?1)",
-		"DELETE FROM barred WHERE user = ?1",
-		"DELETE FROM place WHERE user = ?1",
-		"DELETE FROM tracker WHERE user = ?1",
-		"DELETE FROM dropped WHERE user = ?1",
-		"DELETE FROM lead_device WHERE user = ?1",
-		"DELETE FROM tracker_id WHERE user = ?1 OR friend = ?1",
-		"DELETE FROM last_known WHERE user = ?1",
-		"DELETE FROM place_offer WHERE user = ?1 OR sender = ?1",
-		"DELETE FROM alert_default WHERE user = ?1",
-		"DELETE FROM geofence WHERE user = ?1",
-		"DELETE FROM crossing WHERE user = ?1",
-		"DELETE FROM crossing_cursor WHERE user = ?1",
-		"DELETE FROM sos WHERE user = ?1",
-		"DELETE FROM alert_choice WHERE user = ?1 OR friend = ?1",
-		"DELETE FROM choice WHERE user = ?1",
-		"DELETE FROM choice WHERE other = ?1",
-		"DELETE FROM lookout WHERE user = ?1",
-		"DELETE FROM meeting WHERE user = ?1",
-		"DELETE FROM user WHERE id = ?1",
-	} {
+	for _, q := range erasures {
 		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {
 			return e, err
 		}

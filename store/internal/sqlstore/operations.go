@@ -328,9 +328,9 @@ func (p *pair) end() store.Outcome {
 	p.tx.keep(p.a.ID, p.b.ID, p.mine)
 	p.tx.keep(p.b.ID, p.a.ID, p.theirs)
 	p.friends = false
-	p.tx.later("DELETE FROM friendship WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.ids()...)
-	p.tx.later("DELETE FROM place_offer WHERE user = ?1 AND sender = ?2 OR user = ?2 AND sender = ?1", p.ids()...)
-	p.tx.later("DELETE FROM alert_choice WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.ids()...)
+	for _, t := range unfriended {
+		p.tx.later("DELETE FROM "+t.name+" WHERE "+t.a+" = ?1 AND "+t.b+" = ?2 OR "+t.a+" = ?2 AND "+t.b+" = ?1", p.ids()...)
+	}
 	rev := p.tx.nextRev()
 	return store.Outcome{Ended: true, A: endedWith(p.b, rev), B: endedWith(p.a, rev)}
 }

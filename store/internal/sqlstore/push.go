@@ -131,16 +131,3 @@ type storedAlert struct {
 	Place presence.PlaceID `json:",omitempty"`
 	Name  string           `json:",omitempty"`
 }
-
-// erasePush deletes a user's subscriptions, and the notifications for and about the user.
-func erasePush(ctx context.Context, tx Tx, id presence.UserID) error {
-	for _, q := range [...]string{
-		"DELETE FROM push_message WHERE about = ?1",
-		deletePushSubscriptions,
-	} {
-		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {
-			return err
-		}
-	}
-	return nil
-}

@@ -101,10 +101,10 @@ func (r *replacer) remove(friends map[presence.PublicID]*presence.Friendship) {
 		return
 	}
 	list, listed := ids.json(), " "+r.tx.db.among("SELECT id FROM batch")
-	for _, t := range [...]struct{ table, other string }{{"friendship", "friend"}, {"place_offer", "sender"}, {"alert_choice", "friend"}} {
-		from := r.tx.db.withBatch("id") + "DELETE FROM " + t.table + " WHERE "
-		r.tx.later(from+"user = ?2 AND "+t.other+listed, list, int64(r.user.ID))
-		r.tx.later(from+t.other+" = ?2 AND user"+listed, list, int64(r.user.ID))
+	for _, t := range unfriended {
+		from := r.tx.db.withBatch("id") + "DELETE FROM " + t.name + " WHERE "
+		r.tx.later(from+t.a+" = ?2 AND "+t.b+listed, list, int64(r.user.ID))
+		r.tx.later(from+t.b+" = ?2 AND "+t.a+listed, list, int64(r.user.ID))
 	}
 }
 

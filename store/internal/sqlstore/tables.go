@@ -1,0 +1,184 @@
+package sqlstore
+
+import (
+	"slices"
+	"strings"
+)
+
+// Place says which databases have a table.
+type Place int
+
+// The places.
+const (
+	InBoth Place = iota
+	InSQLite
+	InPostgres
+	InHistory // of PostgreSQL, which may be on a server of its own
+)
+
+// Table declares a table, and what erasing, unfriending, restoring and moving do to it.
+// Lists of columns are separated by spaces.
+type Table struct {
+	Name string
+	In   Place
+
+	// Users are the columns with a user's number. Erasure deletes the rows that have the user in
+	// any of them, so each must lead an index.
+	Users string
+	// Mirrored means that each row has a twin with the two Users swapped. The second needs no index.
+	Mirrored bool
+	// ErasedBy names what deletes those rows, if a plain DELETE does not.
+	ErasedBy string
+	// Mentions are the columns in which a user's number outlasts erasure; see docs/privacy.md.
+	Mentions string
+	// Unfriend deletes a row when the friendship of its two Users ends.
+	Unfriend bool
+
+	// Compared are the columns that kith restore reads from the database that it replaces.
+	Compared string
+	// Restored is the statement that kith restore runs on the copy of a backup.
+	Restored string
+	// Local means that kith move does not copy the table, although both databases have it.
+	Local bool
+	// Derive recomputes what triggers maintain in the table. It must quote "user".
+	Derive string
+}
+
+// Tables declares all tables. kith move copies them in this order, and erasure takes the
+// reverse, so a table follows those that it refers to.
+var Tables = []Table{
+	{Name: "user", Users: "id", Compared: "id public created mode until then_mode name suspended not_before"},
+	{Name: "counter"},
+	{Name: "secret"},
+	{Name: "lease", Local: true},
+	{Name: "erasing", Users: "user", ErasedBy: "EraseHistory", Local: true},
+	{Name: "change_log", Mentions: "body erased", Local: true},
+
+	{Name: "friendship", Users: "user friend", Mirrored: true, Unfriend: true, Compared: "user friend mode until then_mode"},
+	{Name: "request", Users: "asker asked", Compared: "asker asked"},
+	{Name: "blocked", Users: "user other", Compared: "user other stranger"},
+	{Name: "kept", Users: "user friend", Compared: "user friend mode until then_mode"},
+	{Name: "barred", Users: "user", Compared: "former user mode until then_mode stranger"},
+	{Name: "choice", Users: "user other"},
+	{Name: "place", Users: "user"},
+	{Name: "lookout", Users: "user"},
+	{Name: "meeting", Users: "user", Compared: "user until"},
+	{Name: "last_known", Users: "user", Mentions: "viewer"},
+
+	{Name: "room", Users: "owner", ErasedBy: "leaveRooms", Compared: "id public created open until"},
+	{Name: "stay", Users: "user", ErasedBy: "leaveRooms", Compared: "room user role hidden here"},
+	{Name: "invite", Compared: "secret uses"},
+	{Name: "guest", Compared: "id public"},
+	{Name: "kicked", Compared: "room former"},
+	{Name: "spot", Compared: "room key"},
+
+	{Name: "told", Users: "user friend", ErasedBy: "partForever"},
+	// event precedes webhook, or its trigger would count the moved events a second time.
+	{Name: "event", Mentions: "user friend"},
+	{
+		Name: "webhook", Mentions: "resync_user resync_friend",
+		Derive: "UPDATE webhook SET waiting = (SELECT count(*) FROM event WHERE event.webhook = webhook.id)",
+	},
+
+	{Name: "tracker", Users: "user"},
+	{Name: "tracker_id", Users: "user friend"},
+	{Name: "lead_device", Users: "user"},
+	{Name: "dropped", Users: "user"},
+	{Name: "device_key", Users: "user", ErasedBy: "revokeKeys", Compared: "hash"},
+	{Name: "sign_in", Users: "user", ErasedBy: "revokeKeys", Compared: "hash"},
+
+	// The alerts of a backup are out of date, and its push subscriptions may have ended.
+	{Name: "geofence", Users: "user", Compared: "user id", Restored: "UPDATE geofence SET side = 0"},
+	{Name: "crossing", Users: "user", Mentions: "viewers", Restored: "DELETE FROM crossing"},
+	{Name: "crossing_cursor", Users: "user", Restored: "DELETE FROM crossing_cursor"},
+	{Name: "sos", Users: "user", Mentions: "viewers seen_by", Restored: "DELETE FROM sos"},
+	{Name: "alert_choice", Users: "user friend", Unfriend: true},
+	{Name: "alert_default", Users: "user"},
+	{Name: "place_offer", Users: "user sender", Unfriend: true, Restored: "DELETE FROM place_offer"},
+	{
+		Name: "push_subscription", Users: "user", Restored: "DELETE FROM push_subscription",
+		Derive: `DELETE FROM push_subscription WHERE device <> '' AND NOT EXISTS
+			(SELECT 1 FROM device_key k WHERE k."user" = push_subscription."user" AND k.device = push_subscription.device)`,
+	},
+	{
+		Name: "push_message", Users: "about",
+		Derive: "DELETE FROM push_message WHERE NOT EXISTS (SELECT 1 FROM push_subscription s WHERE s.id = push_message.subscription)",
+	},
+	{
+		Name: "push_queue", Local: true,
+		Derive: `DELETE FROM push_queue; INSERT INTO push_queue (subscription, sos, service, head, tries, due)
+			SELECT m.subscription, m.sos, s.service, m.id, m.tries, m.due FROM push_message m JOIN push_subscription s ON s.id = m.subscription
+			WHERE m.id IN (SELECT min(id) FROM push_message GROUP BY subscription, sos)`,
+	},
+
+	{Name: "goose_db_version", In: InSQLite},
+	{Name: "log", In: InSQLite, ErasedBy: "EraseHistory"},
+	{Name: "run", In: InSQLite},
+	{Name: "pack", In: InSQLite, ErasedBy: "EraseHistory", Mentions: "first_user last_user"},
+	{Name: "mark", In: InSQLite},
+	{Name: "displaced", In: InSQLite, Users: "user", ErasedBy: "EraseHistory"},
+
+	{Name: "kith_version", In: InPostgres},
+	{Name: "store_history", In: InPostgres, Mentions: "next_user"},
+	{Name: "old_history", In: InPostgres, Users: "user", ErasedBy: "EraseHistory"},
+	{
+		// The stale lists are deleted first, in batches.
+		Name: "friend_list", In: InPostgres, Users: "user", ErasedBy: "a foreign key",
+		Derive: `INSERT INTO counter (name, value) SELECT 'unlisted', max(id) FROM "user" HAVING max(id) IS NOT NULL
+			ON CONFLICT (name) DO UPDATE SET value = excluded.value`,
+	},
+	{Name: "friend_pending", In: InPostgres, Users: "user friend", ErasedBy: "listLoop"},
+	{
+		Name: "sos_friend", In: InPostgres, Users: "user caller", ErasedBy: "a trigger and a foreign key",
+		Derive: `DELETE FROM sos_friend; INSERT INTO sos_friend SELECT f.friend, s."user" FROM sos s JOIN friendship f ON f."user" = s."user"`,
+	},
+
+	{Name: "history_version", In: InHistory},
+	{Name: "history_state", In: InHistory, Mentions: "last_user"},
+	{Name: "history_fresh", In: InHistory, Users: "user", ErasedBy: "EraseHistory"},
+	{Name: "history_packing", In: InHistory, Mentions: "next_user"},
+	{Name: "history_pack", In: InHistory, Users: "user", ErasedBy: "EraseHistory"},
+	{Name: "history_day", In: InHistory},
+	{Name: "history_displaced", In: InHistory, Users: "user", ErasedBy: "EraseHistory"},
+	{Name: "history_erased", In: InHistory, Mentions: "user"},
+	{Name: "history_bucket", In: InHistory, Mentions: "users"},
+	{Name: "history_deletion", In: InHistory, Mentions: "user"},
+	{Name: "history_upload", In: InHistory},
+	{Name: "history_garbage", In: InHistory},
+}
+
+// TablesIn returns the tables of some places, in order.
+func TablesIn(places ...Place) []Table {
+	return slices.DeleteFunc(slices.Clone(Tables), func(t Table) bool { return !slices.Contains(places, t.In) })
+}
+
+// erasures are the statements that delete the rows of user ?1.
+var erasures = func() (all []string) {
+	for _, t := range slices.Backward(TablesIn(InBoth)) {
+		if t.ErasedBy != "" {
+			continue
+		}
+		from, columns := "DELETE FROM "+t.Name+" WHERE ", strings.Fields(t.Users)
+		if t.Mirrored {
+			a, b := columns[0], columns[1]
+			all = append(all, from+"("+a+", "+b+") IN (SELECT "+b+", "+a+" FROM "+t.Name+" WHERE "+a+" = ?1)")
+			columns = columns[:1]
+		}
+		for _, column := range columns {
+			all = append(all, from+column+" = ?1")
+		}
+	}
+	return all
+}()
+
+// pairTable is a table whose rows end with the friendship of the users in the columns a and b.
+type pairTable struct{ name, a, b string }
+
+var unfriended = func() (all []pairTable) {
+	for _, t := range Tables {
+		if a, b, _ := strings.Cut(t.Users, " "); t.Unfriend {
+			all = append(all, pairTable{t.Name, a, b})
+		}
+	}
+	return all
+}()
