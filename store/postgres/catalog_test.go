@@ -329,6 +329,18 @@ func TestO6_FunctionsAreBoundToTheirSchema(t *testing.T) {
 	d.requireDerived("ALTER SCHEMA")
 }
 
+func TestARoleThatOwnsNothingStillOpens(t *testing.T) {
+	t.Parallel()
+	address, limited := pgtest.URL(t), pgtest.Role(t)
+	d := newDamaged(t, address)
+	schema, role := d.list("SELECT current_schema()::text")[0], must(url.Parse(limited)).User.Username()
+	d.exec(fmt.Sprintf(`GRANT USAGE ON SCHEMA %s TO %s; GRANT ALL ON ALL TABLES IN SCHEMA %[1]s TO %[2]s;
+		GRANT USAGE ON history_revision TO %[2]s; ALTER FUNCTION note_sos RESET search_path`, schema, role))
+	defer d.exec("DROP SCHEMA " + schema + " CASCADE; CREATE SCHEMA " + schema) // or the role cannot be dropped
+	d.address = limited + "&search_path=" + schema
+	require.NoError(t, d.open())
+}
+
 // A running node must also forget what it has read from stale lists.
 func TestRepairBesideADumpAndARunningNode(t *testing.T) {
 	t.Parallel()

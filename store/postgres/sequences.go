@@ -78,7 +78,14 @@ func (e *examination) lagging(ctx context.Context, conn *sql.Conn, exact bool) (
 	}, "SELECT name, stored FROM (VALUES "+strings.Join(rows, ", ")+") s (name, stored, issued) WHERE stored > issued")
 }
 
+// checkSequences skips those that this role may not read. Inserting rows does not need that right.
 func (e *examination) checkSequences(ctx context.Context, conn *sql.Conn) error {
+	var readable string
+	if err := conn.QueryRowContext(ctx, `SELECT coalesce(string_agg(relname, ' '), '') FROM pg_sequence JOIN pg_class ON oid = seqrelid
+		WHERE relnamespace = `+currentSchema+` AND has_sequence_privilege(seqrelid, 'SELECT')`).Scan(&readable); err != nil {
+		return err
+	}
+	e.sequences = slices.DeleteFunc(e.sequences, func(s catalog.Object) bool { return !slices.Contains(strings.Fields(readable), s.Name) })
 	found, err := e.lagging(ctx, conn, false)
 	e.noteLagging(found)
 	return err
