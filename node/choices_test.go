@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 	"testing"
@@ -203,8 +204,9 @@ func TestChoices_AnSOSShowsNoEarlierFixOfAHide(t *testing.T) {
 						case "sos":
 							ana.request(msg{"type": "sos", "on": true})
 						default:
-							target["type"], target["mode"] = "share", call
-							ana.request(target)
+							share := msg{"type": "share", "mode": call}
+							maps.Copy(share, target)
+							ana.request(share)
 						}
 					}
 					shown := ben.await("sos", func(m msg) bool { return m["lat"] != nil && m["lat"].(float64) > latNorth(150) })

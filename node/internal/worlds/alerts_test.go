@@ -442,6 +442,26 @@ func TestAlerts_Attack_SilenceDoesNotRevealHiding(t *testing.T) {
 	})
 }
 
+func TestAlerts_SOSMovesEvery10Seconds(t *testing.T) {
+	t.Parallel()
+	onBothStores(t, func(t *testing.T, db lastDB) {
+		w := newAlertWorld(t, db, 1, 2)
+		bob, ann := w.people[0], w.people[1]
+		ann.fix(500)
+		at := bob.fix(0.123)
+		w.RunFor(time.Second)
+		require.Equal(t, 1, w.sos(bob, true))
+		clear(w.frames)
+		for i := range 30 {
+			w.RunFor(time.Second)
+			at = bob.fix(0.123 + float64(i)/1000)
+		}
+		w.RunFor(10 * time.Second)
+		require.Len(t, w.frames[ann.id], 4)
+		require.Equal(t, at, w.frames[ann.id][3].At)
+	})
+}
+
 func TestAlerts_SOSFollowsTheShares(t *testing.T) {
 	t.Parallel()
 	onBothStores(t, func(t *testing.T, db lastDB) {
@@ -483,8 +503,8 @@ func TestAlerts_SOSFollowsTheShares(t *testing.T) {
 			at = bob.fix(0.123 + float64(i)/1000)
 		}
 		w.RunFor(10 * time.Second)
-		require.Len(t, w.frames[exact.id], 4, "one every 10 s")
-		require.Equal(t, at, w.frames[exact.id][3].At)
+		require.Len(t, w.frames[exact.id], 30, "every fix, because a wider share must find the current one")
+		require.Equal(t, at, w.frames[exact.id][29].At)
 		require.Empty(t, w.heard(area), "single fixes would reveal more than the cell")
 		require.Empty(t, w.pushed())
 
