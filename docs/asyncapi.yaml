@@ -248,6 +248,7 @@ components:
       payload:
         type: object
         required: [type]
+        dependencies: {lat: [lng], lng: [lat]}
         properties:
           type: {const: still}
           id: {$ref: '#/components/schemas/id'}

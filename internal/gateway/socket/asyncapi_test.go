@@ -19,13 +19,14 @@ import (
 )
 
 type asyncSchema struct {
-	Ref        string `yaml:"$ref"`
-	Const      any    `yaml:"const"`
-	Enum       []string
-	Required   []string
-	Properties map[string]asyncSchema
-	Items      *asyncSchema
-	Examples   []any
+	Dependencies map[string][]string // only of pairs that require each other
+	Ref          string              `yaml:"$ref"`
+	Const        any                 `yaml:"const"`
+	Enum         []string
+	Required     []string
+	Properties   map[string]asyncSchema
+	Items        *asyncSchema
+	Examples     []any
 }
 
 type asyncRef struct {
@@ -105,6 +106,9 @@ func decodes(t *testing.T, message map[string]any) (wire.Frame, *wire.Error) {
 	if bad == nil && f.Type == wire.Fix {
 		_, bad = wire.Checker{Now: edgetest.TrackerNow, SeqRequired: true}.Fix(&f.Fix)
 	}
+	if bad == nil && f.Type == wire.Still && f.Fix.Has&(wire.FixLat|wire.FixLng) != 0 {
+		_, bad = wire.Checker{Now: edgetest.TrackerNow}.Fix(&f.Fix)
+	}
 	return f, bad
 }
 
@@ -122,7 +126,7 @@ func TestHT8_AsyncAPIClientMessagesAreWhatTheWireReads(t *testing.T) {
 			less := maps.Clone(sample)
 			delete(less, member)
 			_, bad := decodes(t, less)
-			require.Equal(t, slices.Contains(s.Required, member), bad != nil, "%s without %s", name, member)
+			require.Equal(t, slices.Contains(s.Required, member) || s.Dependencies[member] != nil, bad != nil, "%s without %s", name, member)
 			if name == "pong" || member == "data" { // any JSON
 				continue
 			}
