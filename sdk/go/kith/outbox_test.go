@@ -81,7 +81,7 @@ func TestL6_ATemporaryErrorIsRetriedAndAFinalOneReported(t *testing.T) {
 			f.refuse(m, true)
 			time.Sleep(pause*time.Second - 1)
 			require.Empty(t, f.take())
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			m = f.one()
 			require.Equal(t, key, m["key"])
 		}
