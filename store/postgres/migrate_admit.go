@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/kith-nearby/kith/internal/migration"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -26,10 +27,8 @@ func (db *DB) admit(ctx context.Context) error {
 			return err
 		}
 	}
-	if db.o.BeforeMigration != nil {
-		if err := db.o.BeforeMigration(ctx); err != nil {
-			return err
-		}
+	if err := migration.Admit(ctx); err != nil {
+		return err
 	}
 	return h.server.await(ctx, func(ctx context.Context) error { return h.checkPair(ctx, main, history) })
 }

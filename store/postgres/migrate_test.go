@@ -177,7 +177,9 @@ func TestG14_RefusalLeavesBothSchemasAsTheyAre(t *testing.T) {
 	refused(at(pgtest.URL(t)), "in another database")
 	refused(Options{}, "in another database")
 	refused(at(pgtest.Role(t, "NOLOGIN")), "check the user and password")
-	refused(Options{History: at(history).History, BeforeMigration: func(context.Context) error { return errors.New("not admitted") }}, "not admitted")
+	ctx = migration.WithAdmission(ctx, func(context.Context) error { return errors.New("not admitted") })
+	refused(at(history), "not admitted")
+	ctx = t.Context()
 	require.NoError(t, must(Open(future(ctx, historySchema, 901), address, at(history))).Close())
 	refused(at(history), "use Kith 9.1")
 }

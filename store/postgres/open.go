@@ -29,8 +29,6 @@ type Options struct {
 	Wait bool
 	// History says where history is stored.
 	History HistoryOptions
-	// BeforeMigration is called before existing tables are migrated. Its error ends Open with nothing changed.
-	BeforeMigration func(context.Context) error
 
 	values context.Context // of the call of Open, for migration.WithFuture; nil = none
 }

@@ -101,8 +101,8 @@ func migrate(ctx context.Context, db *sql.DB, o Options) error {
 	case status.Version > status.Newest:
 		o.Logger.Info("a newer release has migrated the database, and permits this one", "schema", status.Version, "known", status.Newest)
 		return nil
-	case status.Outdated() && o.BeforeMigration != nil:
-		if err := o.BeforeMigration(ctx); err != nil {
+	case status.Outdated():
+		if err := migration.Admit(ctx); err != nil {
 			return err
 		}
 	}

@@ -51,16 +51,18 @@ func TestNewerSchemaNamesTheReleaseThatItNeeds(t *testing.T) {
 	}
 }
 
-func TestBeforeMigrationCanRefuse(t *testing.T) {
+func TestAdmissionCanRefuseAMigration(t *testing.T) {
 	t.Parallel()
-	ctx, path, refusal := t.Context(), emptyFile(t, "kith.db"), errors.New("not admitted")
-	o := Options{BeforeMigration: func(context.Context) error { return refusal }}
-	require.NoError(t, openAt(t, path, o).Close(), "nothing is pending")
+	path, refusal := emptyFile(t, "kith.db"), errors.New("not admitted")
+	ctx := migration.WithAdmission(t.Context(), func(context.Context) error { return refusal })
+	db, err := Open(ctx, path, Options{})
+	require.NoError(t, err, "nothing is pending")
+	require.NoError(t, db.Close())
 	file, err := sql.Open("sqlite", path)
 	require.NoError(t, err)
 	require.NoError(t, errors.Join(downgrade(ctx, file, 23), file.Close()))
 
-	_, err = Open(ctx, path, o)
+	_, err = Open(ctx, path, Options{})
 	require.ErrorIs(t, err, refusal)
 	status, err := Inspect(ctx, path)
 	require.NoError(t, err)

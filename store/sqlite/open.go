@@ -37,9 +37,6 @@ type Options struct {
 	RecentRows int
 	// Logger hears of failures of background work. Default: nobody.
 	Logger *slog.Logger
-	// BeforeMigration is called before existing tables are migrated, while the database is
-	// locked. Its error ends Open with nothing changed.
-	BeforeMigration func(context.Context) error
 
 	packRows  int // rows in a pack
 	stepRows  int // rows written under one hold of the writer lock

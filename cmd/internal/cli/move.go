@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/migration"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/store/postgres"
@@ -63,9 +64,9 @@ func (cmd *moveCommand) Run(c *console) error {
 var errMovedCopy = errors.New("a copy was moved")
 
 func (cmd *moveCommand) move(ctx context.Context, c *console, file string) error {
-	from, err := sqlite.Open(ctx, file, sqlite.Options{BeforeMigration: func(ctx context.Context) error {
+	from, err := sqlite.Open(migration.WithAdmission(ctx, func(ctx context.Context) error {
 		return cmp.Or(cmd.moveCopy(ctx, c, file), errMovedCopy)
-	}})
+	}), file, sqlite.Options{})
 	if errors.Is(err, errMovedCopy) {
 		return nil
 	} else if err != nil {
@@ -104,9 +105,9 @@ func (cmd *moveCommand) moveCopy(ctx context.Context, c *console, file string) (
 }
 
 func (cmd *moveCommand) fill(ctx context.Context, c *console, file string, from *sqlite.DB) error {
-	to, err := postgres.Open(ctx, cmd.To, postgres.Options{BeforeMigration: func(ctx context.Context) error {
+	to, err := postgres.Open(migration.WithAdmission(ctx, func(ctx context.Context) error {
 		return checkAccess(ctx, &config.Config{Store: config.Store{URL: cmd.To}}, toWrite)
-	}})
+	}), cmd.To, postgres.Options{})
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/migration"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/postgres"
@@ -58,7 +59,7 @@ func Open(ctx context.Context, cfg *config.Config, log *slog.Logger) (DB, error)
 // Await is Open for a node. It waits for a PostgreSQL server that is down or starting.
 // Before it migrates existing tables, it calls admit, unless that is nil.
 func Await(ctx context.Context, cfg *config.Config, log *slog.Logger, admit func(context.Context) error) (DB, error) {
-	return open(ctx, cfg, postgres.Options{Logger: log, Wait: true, BeforeMigration: admit})
+	return open(migration.WithAdmission(ctx, admit), cfg, postgres.Options{Logger: log, Wait: true})
 }
 
 func open(ctx context.Context, cfg *config.Config, o postgres.Options) (DB, error) {
@@ -72,7 +73,7 @@ func open(ctx context.Context, cfg *config.Config, o postgres.Options) (DB, erro
 		log.Info("database", "postgres", db.Name())
 		return db, nil
 	}
-	db, err := openSQLite(ctx, cfg, sqlite.Options{Logger: log, BeforeMigration: o.BeforeMigration})
+	db, err := OpenSQLite(ctx, cfg, log)
 	if err != nil {
 		return nil, err
 	}
@@ -82,10 +83,6 @@ func open(ctx context.Context, cfg *config.Config, o postgres.Options) (DB, erro
 // OpenSQLite opens the SQLite database of the configuration, makes its directory, and says
 // which file it is: a wrong folder would otherwise look like an empty node.
 func OpenSQLite(ctx context.Context, cfg *config.Config, log *slog.Logger) (*sqlite.DB, error) {
-	return openSQLite(ctx, cfg, sqlite.Options{Logger: log})
-}
-
-func openSQLite(ctx context.Context, cfg *config.Config, options sqlite.Options) (*sqlite.DB, error) {
 	if cfg.Store.Postgres() {
 		return nil, errors.New("store.url names PostgreSQL, not an SQLite file")
 	}
@@ -93,12 +90,12 @@ func openSQLite(ctx context.Context, cfg *config.Config, options sqlite.Options)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("create the data directory: %w; set node.data to a directory that this user can write to", err)
 	}
-	st, err := sqlite.Open(ctx, path, options)
+	st, err := sqlite.Open(ctx, path, sqlite.Options{Logger: log})
 	if err != nil {
 		return nil, err
 	}
 	o := st.Opened()
-	options.Logger.Info("database", "file", o.File, "users", o.Users, "new", o.New)
+	log.Info("database", "file", o.File, "users", o.Users, "new", o.New)
 	return st, nil
 }
 
