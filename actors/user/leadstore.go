@@ -159,6 +159,11 @@ func (t *turn) reinstate(was *presence.LeadDevice, e evidence, untold bool) {
 	if d.anchor.known() && (fix == nil || fix.TS < d.anchor.ts) {
 		fix = d.anchorFix()
 	}
+	if t.moreDevices != nil {
+		if own, ok := t.moreDevices.newest[d.id]; ok && (fix == nil || own.TS > fix.TS) { // reported while the record was read
+			fix = &own
+		}
+	}
 	e.together = fix != nil && geo.Distance(fix.At, t.at) <= together
 	switch {
 	case d.is(leading), fix == nil && !t.sosOn(), t.yields(d, t.leader(), e):
