@@ -33,9 +33,13 @@ func (s *Service) readClock(ctx context.Context) error {
 	return err
 }
 
-func (s *Service) now() presence.Millis {
+// now is the node's time, which dates messages and measures their lifetime.
+func (s *Service) now() presence.Millis { return presence.Millis(s.cfg.Now().UnixMilli()) }
+
+// storeTime is the time of claims and retries.
+func (s *Service) storeTime() presence.Millis {
 	if last := s.reading.Load(); last != nil {
 		return last.shown + presence.Millis(time.Since(last.at).Milliseconds())
 	}
-	return presence.Millis(s.cfg.Now().UnixMilli())
+	return s.now()
 }

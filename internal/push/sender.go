@@ -148,7 +148,7 @@ func (s *sender) round(ctx context.Context) error {
 	if err := s.readClock(within); err != nil {
 		return err
 	}
-	claim := s.claim(s.now())
+	claim := s.claim(s.storeTime())
 	if claim.Now-s.extended >= presence.Millis(extendEvery.Milliseconds()) {
 		if err := s.extend(within, claim.Until); err != nil {
 			return err
@@ -202,7 +202,7 @@ func (s *sender) try(ctx context.Context, m *store.PushMessage) attempt {
 	r, retryAfter := s.send(ctx, m, left)
 	a := attempt{message: m, result: r}
 	if r == retried {
-		a.retryAt = min(s.now()+presence.Millis(max(retryAfter, s.retryDelay(m.Tries)).Milliseconds()), expires)
+		a.retryAt = s.storeTime() + min(presence.Millis(max(retryAfter, s.retryDelay(m.Tries)).Milliseconds()), expires-s.now())
 	}
 	return a
 }
