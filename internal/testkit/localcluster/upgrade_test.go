@@ -110,6 +110,7 @@ func TestFault_RollingUpgradeBesideADump(t *testing.T) {
 				n, user := c.Nodes[1+round%2], fmt.Sprint("user", round)
 				require.NoError(t, call(t.Context(), http.MethodPut, "http://"+n.Public+"/v1/users/"+user, c.APIKey, nil, nil))
 				d := c.connect(t, n, user, "")
+				require.Eventually(t, func() bool { return d.Stats().Connections > 0 }, httpClient.Timeout, 10*time.Millisecond)
 				ctx, cancel := context.WithTimeout(t.Context(), httpClient.Timeout)
 				_, err := d.SetSOS(ctx, true)
 				assert.NoError(t, errors.Join(err, d.Share(ctx, "", "none", 0)), "round %d", round)
