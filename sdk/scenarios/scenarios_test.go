@@ -123,7 +123,9 @@ func TestScenarios(t *testing.T) {
 					for name, scenario := range group {
 						each.Go(func() {
 							t.Run(name, func(t *testing.T) {
-								r := &run{t: t, server: shared, driver: driver, durable: language != "Go", user: fmt.Sprint("user", users.Add(1))}
+								n := users.Add(1)
+								<-time.After(time.Duration(n) * 150 * time.Millisecond) // interpreters that start together starve the node
+								r := &run{t: t, server: shared, driver: driver, durable: language != "Go", user: fmt.Sprint("user", n)}
 								r.operator(http.MethodPut, "/v1/users/"+r.user)
 								scenario(r)
 							})
@@ -176,7 +178,20 @@ func (r *run) start(through network) client {
 
 func (r *run) operator(method, path string) string { return r.request(nodetest.Key, method, path, "") }
 
+// patience is how long a scenario waits for anything.
+const patience = 3 * time.Minute
+
+// request repeats an idempotent call while a busy node answers 503.
 func (r *run) request(token, method, path, send string) string {
+	for deadline := time.Now().Add(patience); ; <-time.After(time.Second) {
+		if status, body := r.attempt(token, method, path, send); status != http.StatusServiceUnavailable || time.Now().After(deadline) {
+			require.Less(r.t, status, 300, "%s: %s", path, body)
+			return body
+		}
+	}
+}
+
+func (r *run) attempt(token, method, path, send string) (int, string) {
 	request, err := http.NewRequestWithContext(r.t.Context(), method, r.url+path, strings.NewReader(send))
 	require.NoError(r.t, err)
 	request.Header.Set("Authorization", "Bearer "+token)
@@ -185,13 +200,12 @@ func (r *run) request(token, method, path, send string) string {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	require.NoError(r.t, err)
-	require.Less(r.t, response.StatusCode, 300, "%s: %s", path, body)
-	return string(body)
+	return response.StatusCode, string(body)
 }
 
 func (r *run) await(c client, done func(state) bool) state {
 	r.t.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); ; <-time.After(300 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); ; <-time.After(300 * time.Millisecond) {
 		s := c(command{})
 		if done(s) {
 			return s

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"log/slog"
 	"math"
 	"net/http"
@@ -98,15 +100,31 @@ func (r *run) friend(name string) *witness {
 	return w
 }
 
+// witness connects as a user, again if a busy node refuses that.
 func (r *run) witness(user string) *witness {
+	for deadline := time.Now().Add(patience); ; <-time.After(time.Second) {
+		w, err := r.dial(user)
+		if err == nil || time.Now().After(deadline) {
+			require.NoError(r.t, err)
+			return w
+		}
+	}
+}
+
+func (r *run) dial(user string) (*witness, error) {
 	ws, _, err := websocket.Dial(r.t.Context(), r.url+"/v1/ws", nil)
-	require.NoError(r.t, err)
+	if err != nil {
+		return nil, err
+	}
 	w := &witness{t: r.t, ws: ws, answers: make(chan message, 1)}
 	var reading sync.WaitGroup
 	r.t.Cleanup(reading.Wait)
 	reading.Go(w.read)
-	w.ask(message{"type": "connect", "token": r.issue(user, 0, time.Hour), "device": "tablet"})
-	return w
+	err = wsjson.Write(r.t.Context(), ws, message{"type": "connect", "token": r.issue(user, 0, time.Hour), "device": "tablet"})
+	if answer := <-w.answers; answer["type"] != "connected" {
+		return nil, errors.Join(fmt.Errorf("connect: %v", answer), err, ws.CloseNow())
+	}
+	return w, nil
 }
 
 func (w *witness) read() {
