@@ -227,16 +227,6 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 			h.leads("phone", 33_000)
 			h.published()
 		},
-		"not after a restart, and the leader's fix is newer than its record": func(h *household) {
-			h.restart()
-			now := presence.Millis(h.world.Now.UnixMilli())
-			for i, device := range []presence.DeviceID{"tablet", "phone"} { // before the record has been read
-				fix := presence.Fix{At: geo.Offset(h.home, []float64{300, 33_060}[i], 0), TS: now, Accuracy: 30}
-				h.world.Start(h.at("bob"), &actors.Report{Batch: &presence.Batch{Device: device, Fixes: []presence.Fix{fix}, Rests: now}})
-			}
-			h.pass(15 * time.Second)
-			h.leads("phone", 33_060)
-		},
 		"a device that moved during a restart": func(h *household) {
 			h.restart()
 			h.report("tablet", 900, travelling)
@@ -253,6 +243,18 @@ func TestU17_WhoTakesTheLead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { run(apart(t)) })
 	}
+}
+
+func TestU17_TheLeadersFixIsNewerThanItsRecord(t *testing.T) {
+	h := apart(t)
+	h.restart()
+	now := presence.Millis(h.world.Now.UnixMilli())
+	for i, device := range []presence.DeviceID{"tablet", "phone"} { // before the record has been read
+		fix := presence.Fix{At: geo.Offset(h.home, []float64{300, 33_060}[i], 0), TS: now, Accuracy: 30}
+		h.world.Start(h.at("bob"), &actors.Report{Batch: &presence.Batch{Device: device, Fixes: []presence.Fix{fix}, Rests: now}})
+	}
+	h.pass(15 * time.Second)
+	h.leads("phone", 33_060)
 }
 
 func TestU17_ChangeOfLeaderAtOnePlaceCausesNoEvent(t *testing.T) {
