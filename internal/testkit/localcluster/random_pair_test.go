@@ -167,7 +167,9 @@ func (p *pair) befriend(ctx context.Context, via int) error {
 // so that the abandoned command would undo a confirmed one.
 func (p *pair) choose(t *testing.T, ctx context.Context) {
 	for on := true; ctx.Err() == nil; on = !on {
-		if p.attempt(t.Context(), on) != nil {
+		if began := time.Now(); p.attempt(t.Context(), on) != nil {
+			// The server orders two devices' choices only to within their network delays.
+			task.Pause(t.Context(), giveUpAfter-time.Since(began))
 			on = !on
 			assert.NoError(t, retry(t.Context(), patience, func() error { return p.attempt(t.Context(), on) }), p.subject)
 			task.Pause(ctx, 6*time.Second)
