@@ -181,3 +181,22 @@ func TestLateChoices_AreReadFromASocketThatIsClosing(t *testing.T) {
 		require.Equal(t, presence.Exact, tw.shareOf("cy"), "a suspended user changes nothing")
 	})
 }
+
+// The node reads a socket's next frame only after the stalled command, and so after the other device's hide.
+func TestLateShare_DoesNotUndoAnotherDevicesHideAfterAStall(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start().befriend("ana", "ben")
+		tablet, phone := tw.as("ana", anyNode).connect("tablet"), tw.as("ana", anyNode).connect("phone")
+		tw.stall(func() {
+			tablet.send(msg{"type": "share", "mode": "exact", "id": "stalled"})
+			tw.wait(100 * time.Millisecond)
+			tablet.send(msg{"type": "share", "mode": "exact", "id": "unread"})
+			tw.wait(1500 * time.Millisecond)
+			phone.send(msg{"type": "share", "mode": "none", "id": "hide"})
+			tw.wait(100 * time.Millisecond)
+		})
+		require.Equal(t, "ok", phone.await("ok error", func(m msg) bool { return m["id"] == "hide" })["type"])
+		require.Equal(t, presence.None, tw.shareOf("ana"))
+		require.Equal(t, "ok", tablet.request(msg{"type": "share", "mode": "exact"})["type"], "a new choice")
+	})
+}

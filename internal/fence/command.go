@@ -59,6 +59,12 @@ func Made(ctx context.Context) (made time.Time, ok bool) {
 	return c.made, true
 }
 
+// Waited reports whether the command of ctx is old enough for its user to have chosen again.
+func Waited(ctx context.Context) bool {
+	c, ok := ctx.Value(commandKey{}).(*command)
+	return ok && c.fence.now().Sub(c.made) > time.Second
+}
+
 // Backdate notes that the command of ctx is by now at least age old.
 func Backdate(ctx context.Context, age time.Duration) context.Context {
 	c, ok := ctx.Value(commandKey{}).(*command)

@@ -55,6 +55,7 @@ type Conn struct {
 	// Of the reading goroutine.
 	flood    edge.Flood
 	most     *edge.Allowance // of the user; nil until attached
+	stall    *stall          // of the last choice; nil = it was quick
 	user     presence.UserID
 	public   presence.PublicID
 	device   presence.DeviceID

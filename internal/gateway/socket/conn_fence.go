@@ -41,10 +41,28 @@ func (c *Conn) command() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, hub.cfg.CallWithin)
 }
 
-// choice is command for a message that may be a choice.
+// stall is a time, by the hub's clock, in which slow commands kept a connection from being read.
+type stall struct{ began, ended time.Duration }
+
+// choice is command for a message that may be a choice. One that reveals more and is read just
+// after a stall is dated from its start, so that it cannot undo what another device chose meanwhile.
 func (c *Conn) choice(f *wire.Frame) (context.Context, context.CancelFunc) {
 	ctx, cancel := c.command()
-	return edge.WithChoice(ctx, f, c.now()), cancel
+	hub := c.sockets.hub
+	s := stall{began: hub.clock()}
+	if last := c.stall; last != nil && s.began-last.ended < abandonAfter && !edge.Protective(f) {
+		ctx, s = fence.Backdate(ctx, s.began-last.began), *last
+	}
+	read := hub.clock()
+	return edge.WithChoice(ctx, f, c.now()), func() {
+		cancel()
+		if now := hub.clock(); now-read > abandonAfter {
+			s.ended = now
+		}
+		if c.stall = nil; s.ended != 0 {
+			c.stall = new(s)
+		}
+	}
 }
 
 // closedFor returns how long ago the connection stopped being alive, if it has.

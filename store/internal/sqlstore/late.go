@@ -79,7 +79,8 @@ func (c *choice) admit(ctx context.Context, tx Tx) error {
 	stale := c.protective && fence.Check(c.caller) != nil
 	c.late = stale || stated.Age > 0 && !stated.Awaited
 	made, recorded := c.made()
-	if !recorded || !stale && stated.Key == "" && stated.Age == 0 {
+	waited := !c.protective && fence.Waited(c.caller)
+	if !recorded || !stale && !waited && stated.Key == "" && stated.Age == 0 {
 		return nil
 	}
 	var all []pastChoice
@@ -94,7 +95,7 @@ func (c *choice) admit(ctx context.Context, tx Tx) error {
 		}
 		later, known := laterKey(p.key, stated.Key)
 		if !known { // a command that has not waited is the latest, whatever the nodes' clocks say
-			later = (stale || stated.Age > 0) && p.made > made
+			later = (stale || stated.Age > 0 || waited && p.protective) && p.made > made
 		}
 		if later && c.contradicts(p) {
 			refusal = fence.ErrReplaced
