@@ -60,7 +60,7 @@ func TestO4_ChoicesTakeEffectAfterTheDatabaseHasMoved(t *testing.T) {
 	}
 }
 
-// requireChoicesTakeEffect needs four friends, of whom ann has a history. One of the others is on each node.
+// requireChoicesTakeEffect needs four friends. ann has a history, and each node has one of the other three.
 func requireChoicesTakeEffect(t *testing.T, tw *town) {
 	friends := []string{"bob", "cyd", "dan"}
 	var sockets []*rawClient

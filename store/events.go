@@ -59,7 +59,7 @@ type Event struct {
 	// with Friend. N then rises with gaps, and the ids in Of are in ascending order.
 	Friendship AlertEvents
 	// Notification is set for a notification to User, with only Alert, UserName and Withheld.
-	// Of.User is whom it is about, Of.Friend the recipient, and Of.At when it was queued.
+	// Of.User is the alert's subject, Of.Friend the recipient, and Of.At the time of queueing.
 	Notification *PushMessage
 }
 

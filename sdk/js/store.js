@@ -1,5 +1,5 @@
 // @ts-check
-// A client's use of its storage: for whom it writes, when it reads, and what it deletes at a sign-out.
+// Reads and writes a client's storage under the current user, and deletes that user's items at a sign-out.
 
 import { within } from "./clock.js";
 import { Journal } from "./journal.js";

@@ -52,7 +52,7 @@ type lockAttempt struct {
 	blocker blocker // the last that it saw; read it after stop
 }
 
-// begin limits the transaction's waits for locks, and starts to watch whom it waits for.
+// begin limits the transaction's waits for locks, and starts to record the blocking session.
 func (a *lockAttempt) begin(ctx context.Context, conn *sql.Conn) error {
 	var pid int
 	if err := conn.QueryRowContext(ctx, "SELECT pg_backend_pid() WHERE set_config('lock_timeout', $1, true) <> ''",

@@ -28,7 +28,7 @@ type fake struct {
 	dead    atomic.Int64 // the number of a connection that loses all frames
 	conns   atomic.Int64
 	peer    atomic.Pointer[peer] // of the last connection
-	user    atomic.Value         // whom tokens are issued for
+	user    atomic.Value         // the subject of issued tokens
 	frames  chan frame
 }
 

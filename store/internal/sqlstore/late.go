@@ -94,7 +94,7 @@ func (c *choice) admit(ctx context.Context, tx Tx) error {
 			return fence.ErrRepeated
 		}
 		later, known := laterKey(p.key, stated.Key)
-		if !known { // a command that has not waited is the latest, whatever the nodes' clocks say
+		if !known { // a command that has not waited is the latest, even if the nodes' clocks differ
 			later = (stale || stated.Age > 0 || waited && p.protective) && p.made > made
 		}
 		if later && c.contradicts(p) {

@@ -10,7 +10,7 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// In a webhook's notification event, user is whom it is about and friend is the recipient, so
+// In a webhook's notification event, user is the alert's subject and friend is the recipient, so
 // each pair has one sequence in each of the two queues. Names are read when the event is sent.
 
 // maxNotifications is how many events a queue holds before each pair keeps only its first and its newest.

@@ -22,7 +22,7 @@ final class _Clock {
   }
 
   /// Returns how old a fix with the time [given] was when the app reported it. That time is either the device's or
-  /// a satellite's, which is true whatever the device's clock says.
+  /// a satellite's, which does not depend on the device's clock.
   int age(int given, int reportedAt) {
     final (device, satellite) = (reportedAt - given, reportedAt + (ahead ?? 0) - given);
     bool fresh(int age) => age >= -5000 && age <= 60000;
