@@ -287,12 +287,9 @@ func TestO4_AMigrationCanBeRecordedAfterAMove(t *testing.T) {
 
 func TestO5_DeletionHidesArchivedFixesAfterAMove(t *testing.T) {
 	t.Parallel()
-	ctx, bucket := t.Context(), s3test.New(t)
+	ctx := t.Context()
 	for name, o := range map[string]Options{"one server": patient, "two": {Timeout: patient.Timeout, History: HistoryOptions{URL: pgtest.URL(t)}}} {
-		address := pgtest.URL(t)
-		if o.History.URL != "" {
-			bucket = s3test.New(t)
-		}
+		address, bucket := pgtest.URL(t), s3test.New(t)
 		w := newWalkers(t, withArchive(open(t, address, o), bucket, o.Timeout), 1)
 		w.add(10)
 		require.NoError(t, compact(ctx, w.db))
