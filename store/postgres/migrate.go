@@ -51,10 +51,10 @@ const identifyRows = `DO $$ DECLARE name regclass; BEGIN
 	END LOOP;
 END $$`
 
-// ownTable is the table or index $1 in the store's own schema, or NULL. An unqualified name
-// would also find one in a later schema of search_path.
+// ownTable is the table or index $1 in the store's own schema, or NULL. It does not use to_regclass,
+// whose cache misses a table that was created while the transaction waited for an advisory lock.
 const (
-	ownTable = "to_regclass(format('%I.%I', current_schema(), $1::text))"
+	ownTable = "(SELECT oid FROM pg_class WHERE relname = $1::text::name AND relnamespace = " + currentSchema + ")"
 	hasTable = ownTable + " IS NOT NULL"
 )
 

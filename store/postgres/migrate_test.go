@@ -93,6 +93,21 @@ func TestIndexesOnEarlierTablesAreDeferred(t *testing.T) {
 	require.NotContains(t, names, "push_message_due")
 }
 
+// A node waits for the migration lock inside a transaction, while another node creates the tables.
+func TestVersionIsCurrentAfterAWaitInATransaction(t *testing.T) {
+	t.Parallel()
+	ctx, address := t.Context(), pgtest.URL(t)
+	db := must(sql.Open("pgx", address))
+	defer db.Close()
+	tx := must(db.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelReadCommitted}))
+	defer func() { _ = tx.Rollback() }()
+	for range 10 { // until the server has cached the plan and all catalog entries
+		require.Equal(t, -1, must(storeSchema.version(ctx, tx)))
+	}
+	pgtest.Exec(t, address, "CREATE TABLE kith_version AS SELECT 1 AS version_id")
+	require.Equal(t, 1, must(storeSchema.version(ctx, tx)))
+}
+
 func TestO1_MigrationReleasesItsLocksBesideADump(t *testing.T) {
 	t.Parallel()
 	ctx, address := t.Context(), pgtest.Database(t, "template0")
