@@ -1,23 +1,16 @@
 package node
 
 import (
-	crand "crypto/rand"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/cell"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/actors/instance"
-	"github.com/kith-nearby/kith/actors/ledger"
-	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/actors/room"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"
-	"github.com/kith-nearby/kith/registry"
 )
 
 const maxRestarts = 5
@@ -25,15 +18,6 @@ const maxRestarts = 5
 // onDemand is the policy of actors that their senders start again. One that keeps crashing
 // is stopped alone.
 var onDemand = host.Policy{Restart: host.Temporary, MaxRestarts: maxRestarts, Window: time.Minute, Cooldown: 30 * time.Second}
-
-// essential is the policy of actors without which the node must not run. The window is long
-// because a restarted reaper may wait minutes before it reaches the faulty step again.
-func essential(escalate func(error)) host.Policy {
-	return host.Policy{
-		Restart: host.Permanent, Backoff: 100 * time.Millisecond, MaxBackoff: time.Second,
-		MaxRestarts: maxRestarts, Window: 15 * time.Minute, Escalate: escalate,
-	}
-}
 
 // kinds lists the kinds of actor that this node runs.
 func (n *Node) kinds(s *hostSetup, newUser host.Factory) []host.Spec {
@@ -60,30 +44,4 @@ func (n *Node) strangerKinds(placer host.Placer) []host.Spec {
 		Kind: actors.MirrorKind, Policy: onDemand,
 		New: func(uint64, time.Time) actors.Core { return cell.NewMirror(n.strangers) },
 	}}
-}
-
-func (n *Node) registryKinds(place *liveness.Place, newLedger func(*registry.Config) *ledger.State) []host.Spec {
-	c := reaper.Default()
-	c.Config = n.cfg.Liveness.Durations()
-	self := instance.Default() // liveness.Place adds its addresses
-	self.Config, self.Name = c.Config, n.cfg.Node.Name
-	ledger := essential(n.fail)
-	ledger.Init = func(actors.Core) actors.Message { return &actors.Stood{Standing: *place.Standing.Load()} }
-	return []host.Spec{{
-		Kind: actors.InstanceKind, Policy: essential(n.fail),
-		New: func(uint64, time.Time) actors.Core { return instance.New(&self, chance()) },
-	}, {
-		Kind: actors.ReaperKind, Policy: essential(n.fail),
-		New: func(uint64, time.Time) actors.Core { return reaper.New(&c, chance()) },
-	}, {
-		Kind: actors.LedgerKind, Policy: ledger,
-		New: func(uint64, time.Time) actors.Core { return newLedger(&c.Config) },
-	}}
-}
-
-// chance returns an unpredictable random source, for boot ids and tokens.
-func chance() *rand.Rand {
-	var seed [32]byte
-	_, _ = crand.Read(seed[:]) // never fails
-	return rand.New(rand.NewChaCha8(seed))
 }

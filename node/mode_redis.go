@@ -123,7 +123,7 @@ func (m *redisMode) wireHost(s *hostSetup) { m.wireRegistry(s, ledger.New) }
 func (m *redisMode) wireRegistry(s *hostSetup, newLedger func(*registry.Config) *ledger.State) {
 	s.users.Cached, s.rooms.Listed = true, true
 	s.ports.Locator, s.ports.Cacher, s.ports.Commander, s.ports.Stander = m.homes, m.homes, m.place, m.place
-	s.kinds = append(s.kinds, m.n.registryKinds(m.place, newLedger)...)
+	s.kinds = append(s.kinds, m.place.Kinds(m.n.cfg.Node.Name, m.n.cfg.Liveness.Durations(), newLedger, m.n.fail)...)
 }
 
 func (m *redisMode) wireServices(o status.Overview) ports.Cluster { return m.observe(o) }
