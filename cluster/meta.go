@@ -20,11 +20,16 @@ type meta struct {
 	Public   string        `json:"p,omitempty"`
 	Draining bool          `json:"d,omitempty"`
 	Log      bool          `json:"c,omitempty"` // it follows the change log
+	Level    uint8         `json:"v,omitempty"` // see level
 	Kinds    kindSet       `json:"a,omitzero"`
 	// Leaving comes before a goodbye: memberlist does not say whether a node that has
 	// gone said goodbye or died.
 	Leaving bool `json:"x,omitempty"`
 }
+
+// level rises with each release that has features which nodes of earlier releases would mishandle.
+// Release 0.5 sends none.
+const level = 1
 
 func (m *meta) encode(limit int) []byte {
 	b, err := json.Marshal(m)
@@ -64,5 +69,8 @@ func decodeMeta(b []byte) (Member, bool, error) {
 	if err != nil {
 		return Member{}, false, err
 	}
-	return Member{Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Link: m.Link, Public: m.Public, Legacy: !m.Log, kinds: m.Kinds}, m.Leaving, nil
+	return Member{
+		Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Link: m.Link, Public: m.Public,
+		Legacy: !m.Log, Outdated: m.Level < level, kinds: m.Kinds,
+	}, m.Leaving, nil
 }

@@ -92,7 +92,7 @@ func TestM3_each_death_is_told_once(t *testing.T) {
 }
 
 func TestMeta(t *testing.T) {
-	own := meta{Instance: "n1#17", Boot: "0123456789abcdef", Link: "10.0.0.1:7947", Public: "https://a.example", Draining: true, Log: true}
+	own := meta{Instance: "n1#17", Boot: "0123456789abcdef", Link: "10.0.0.1:7947", Public: "https://a.example", Draining: true, Log: true, Level: level}
 	got, leaving, err := decodeMeta(own.encode(512))
 	require.NoError(t, err)
 	require.False(t, leaving)
@@ -102,6 +102,7 @@ func TestMeta(t *testing.T) {
 	got, _, err = decodeMeta([]byte(`{"i":"n1#17"}`))
 	require.NoError(t, err)
 	require.True(t, got.Legacy)
+	require.True(t, got.Outdated)
 	own.Public = fmt.Sprintf("https://%0500d", 1)
 	got, _, err = decodeMeta(own.encode(512))
 	require.NoError(t, err)

@@ -19,6 +19,7 @@ type Member struct {
 	Link     string // HOST:PORT of its link; "" = none
 	Public   string // http(s)://…, where clients reach it
 	Legacy   bool   // its release predates the change log
+	Outdated bool   // its release lacks features of this one, which must wait for its upgrade
 
 	kinds kindSet // of another node
 }

@@ -29,6 +29,7 @@ var portErrors = []struct {
 	{ports.ErrNoOwner, wire.BadField, "owner", "owner must be the id of a user."},
 	{ports.ErrNoRooms, wire.Unavailable, "", "Rooms are disabled on this server."},
 	{ports.ErrNoStrangers, wire.Unavailable, "", "Meeting strangers is disabled on this server."},
+	{ports.ErrUpgrading, wire.Unavailable, "", "This feature is unavailable until all nodes of the cluster are upgraded; try again later."},
 	{ports.ErrNotFound, wire.NotFound, "", "No such user or request."},
 	{ports.ErrConflict, wire.Conflict, "", ""},
 	{ports.ErrTooMany, wire.TooMany, "", "The limit has been reached; remove some first."},

@@ -310,6 +310,9 @@ type Strangers interface {
 	Greet(ctx context.Context, user presence.UserID, op FriendOp, stranger presence.StrangerID) error
 }
 
+// ErrUpgrading refuses a feature that a node of an earlier release would mishandle.
+var ErrUpgrading = errors.New("a node of an earlier release is still running")
+
 // ErrNoStrangers says that this node does not serve strangers.
 var ErrNoStrangers = errors.New("meeting strangers is disabled")
 

@@ -17,6 +17,11 @@ import (
 // View returns the members that gossip shows.
 func (o *Others) View() *cluster.View { return o.Members.View() }
 
+// Upgrading reports whether a node of an earlier release is a member.
+func (o *Others) Upgrading() bool {
+	return slices.ContainsFunc(o.View().Others, func(m cluster.Member) bool { return m.Here() && m.Outdated })
+}
+
 // Find returns the node of an instance that the location cache names. there: its users
 // may be online. sure: that is known; an instance later than all that gossip shows has
 // just begun.

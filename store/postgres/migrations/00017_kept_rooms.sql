@@ -1,0 +1,4 @@
+-- +goose Up
+-- Oldest release: 0.6
+
+SELECT 1;

@@ -1,0 +1,7 @@
+-- +goose Up
+-- Oldest release: 0.6
+
+SELECT 1;
+
+-- +goose Down
+SELECT 1;
