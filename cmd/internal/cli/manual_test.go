@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,8 +15,9 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write docs/commands.md anew")
 
 const commandsIntro = "# Commands\n\n" +
-	"This page is generated from `kith COMMAND --help`, which adds notes and more examples. The exit code is 0 for success,\n" +
-	"1 for a failure, and 2 for an invalid command line or configuration. [Common flags](#common-flags) are described at the end.\n" +
+	"This page is generated from `kith COMMAND --help`, which explains each flag and has more examples. The exit code is 0 for success,\n" +
+	"1 for a failure, and 2 for an invalid command line or configuration. Commands that read the [configuration](configuration.md) also take\n" +
+	"`--config=FILE` and `--set=KEY=VALUE`.\n" +
 	"The commands `invite`, `user`, `device` and `export` call a running node with the first of `auth.api_keys`.\n"
 
 // TestManual_DescribesEveryCommand compares docs/commands.md with the help texts.
@@ -34,56 +34,40 @@ func TestManual_DescribesEveryCommand(t *testing.T) {
 	require.Equal(t, page, string(stored), "run make golden")
 }
 
-// commandsPage omits the notes of the help texts, whose topics have pages of their own.
+// commandsPage has the synopsis, purpose and first example of each command.
 func commandsPage(leaves []*kong.Node) string {
-	uses := map[string]int{}
-	for _, command := range leaves {
-		for _, f := range command.Flags {
-			uses[flagLine(f)]++
-		}
-	}
 	var page strings.Builder
-	var common []string
 	for _, command := range leaves {
-		var usage, items strings.Builder
+		var usage strings.Builder
 		for _, argument := range command.Positional {
 			usage.WriteString(" " + argument.Summary())
-			fmt.Fprintf(&items, "- `%s` %s\n", argument.Summary(), argument.Help)
 		}
 		for _, f := range command.Flags {
-			switch line := flagLine(f); {
-			case f.Hidden:
-			case uses[line] == 1:
-				items.WriteString(line)
-			default:
-				if !slices.Contains(common, line) {
-					common = append(common, line)
-				}
-				if !strings.Contains(f.Name, ".") {
-					usage.WriteString(" [--" + f.Name + "]")
-				} else if !strings.Contains(usage.String(), keyFlags) {
-					usage.WriteString(keyFlags)
-				}
+			switch {
+			case f.Hidden || f.Name == "config" || f.Name == "set":
+			case !strings.Contains(f.Name, "."):
+				usage.WriteString(" [--" + f.Name + "]")
+			case !strings.Contains(usage.String(), keyFlags):
+				usage.WriteString(keyFlags)
 			}
 		}
-		text := command.Help
+		fmt.Fprintf(&page, "\n## %s\n\n", command.FullPath())
+		if usage.Len() > 0 {
+			fmt.Fprintf(&page, "    %s%s\n\n", command.FullPath(), &usage)
+		}
+		page.WriteString(command.Help)
 		if example := firstExample.FindStringSubmatch(command.Detail); example != nil && example[1] != command.FullPath() {
-			text += " Example: `" + example[1] + "`"
+			page.WriteString(" Example: `" + example[1] + "`")
 		}
-		if items.Len() > 0 {
-			text += "\n\n" + strings.TrimSuffix(items.String(), "\n")
-		}
-		fmt.Fprintf(&page, "\n## %s\n\n    %[1]s%s\n\n%s\n", command.FullPath(), &usage, text)
+		page.WriteString("\n")
 	}
-	return commandsIntro + page.String() + "\n## Common flags\n\n" + strings.Join(common, "")
+	return commandsIntro + page.String()
 }
 
 var firstExample = regexp.MustCompile(`(?m)^  (kith .*?)(?: --config kith.yaml)?$`)
 
 // keyFlags stands for the flags that are named after configuration keys.
 const keyFlags = " [--SECTION.KEY]"
-
-func flagLine(f *kong.Flag) string { return fmt.Sprintf("- `%s` %s\n", f.String(), f.Help) }
 
 func TestHelp_GroupsEveryCommand(t *testing.T) {
 	var out strings.Builder
