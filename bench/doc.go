@@ -14,4 +14,15 @@
 //	    collection.
 //	B5  Latency counts from the moment at which a fix was to be sent, whether or
 //	    not the sender was late.
+//
+// Environment variables:
+//
+//	KITH_BENCH_RELEASE     An earlier binary, as a baseline for Login and ClusterLogin.
+//	KITH_BENCH_CENTRIFUGO  Centrifugo's binary, which make bench-rivals builds in bin/.
+//	                       Without it, make bench skips Centrifugo.
+//	TMPDIR                 The location of the databases, and so the disk that is measured.
+//
+// make bench-doc rewrites the tables of "Nodes and components" in docs/benchmarks.md, and gnuplot
+// scripts/plots.gp redraws the plots. Update the other figures and the README by hand. To compare
+// two commits, run make bench-save on the first and make benchdiff on the second.
 package bench

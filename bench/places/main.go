@@ -1,5 +1,11 @@
 // Command places scores the rules for arrivals and departures on simulated days of people and
-// their phones. docs/benchmarks.md describes the model.
+// their phones.
+//
+// People commute and run errands, with stays of five minutes to eight hours, and a road that passes a place.
+// Places have a radius of 150 m. Accuracy is 5 to 15 m outdoors, and 30 to 100 m indoors with correlated errors.
+// One fix in 200 is 300 to 1,000 m off and claims 30 m, and one in 100 is a cell fix. The network fails about
+// three times a day, for 2 to 30 minutes. A third of the people have a tablet at home, which the baselines are
+// spared. phone.go has the apps' intervals and distance filters.
 //
 //	go run ./bench/places -days 2100 -app OwnTracks
 package main
