@@ -3,7 +3,6 @@ package presence
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"encoding/base64"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -24,7 +23,7 @@ type Strangers struct {
 	Most      int        // how many people one viewer is shown
 	Feed      bool       // cells publish their people to the location feed
 
-	key cipher.Block
+	key, idKey cipher.Block
 }
 
 // StrangerKeySize is the length of the key behind every StrangerID, in bytes.
@@ -39,7 +38,7 @@ func NewStrangers(radius float64, tick, rotate time.Duration, minPeople, most in
 	}
 	return &Strangers{
 		Cells: StrangerCells(radius), Radius: radius, Tick: Millis(tick.Milliseconds()), Rotate: Millis(rotate.Milliseconds()),
-		MinPeople: minPeople, Most: most, key: block,
+		MinPeople: minPeople, Most: most, key: block, idKey: idCipher(key),
 	}, nil
 }
 
@@ -121,26 +120,6 @@ func LatelyAt(ago Millis) (l Lately) {
 	return l
 }
 
-// StrangerID is by what one viewer knows a stranger for some time. Nobody can tell
-// whose it is, nor whether two of them are of the same person.
-type StrangerID [12]byte
-
-// strangerPrefix begins every StrangerID as clients see it, and no PublicID.
-const strangerPrefix = "s~"
-
-func (id StrangerID) String() string {
-	return strangerPrefix + base64.RawURLEncoding.EncodeToString(id[:])
-}
-
-// ParseStrangerID returns the StrangerID that String gives s for.
-func ParseStrangerID(s string) (id StrangerID, ok bool) {
-	if len(s) != len(strangerPrefix)+16 || s[:len(strangerPrefix)] != strangerPrefix {
-		return id, false
-	}
-	n, err := base64.RawURLEncoding.Strict().Decode(id[:], []byte(s[len(strangerPrefix):]))
-	return id, err == nil && n == len(id)
-}
-
 // Epoch is the number of the time in which ids and places are as at a tick.
 func (s *Strangers) Epoch(tick int64) int64 { return int64(s.TickTime(tick) / s.Rotate) }
 
@@ -151,16 +130,6 @@ func (s *Strangers) hash(viewer, other UserID, tick int64) (h [aes.BlockSize]byt
 	s.key.Encrypt(h[:], h[:])
 	return h
 }
-
-// ID is by what viewer knows other at a tick.
-func (s *Strangers) ID(viewer, other UserID, tick int64) StrangerID {
-	h := s.hash(viewer, other, tick)
-	return StrangerID(h[:len(StrangerID{})])
-}
-
-// FeedID is the id of user on the location feed at a tick. The feed counts as a viewer of
-// its own, so the id matches none that a client sees.
-func (s *Strangers) FeedID(user UserID, tick int64) StrangerID { return s.ID(MaxUserID, user, tick) }
 
 // Place orders people at a tick, in a way that says nothing about them. Each viewer
 // sees those whose places follow the own one, so that of a crowd everybody is seen by

@@ -1,7 +1,6 @@
 package socket
 
 import (
-	"context"
 	"math"
 	"time"
 
@@ -44,28 +43,6 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	id := f.ID
 	c.answer(func(b []byte) []byte { return wire.AppendDone(b, id, &wire.Done{Until: until}) }) // before the list that follows from it
 	begin()
-}
-
-// takeFriend does something about a user, or about a stranger.
-func (c *Conn) takeFriend(f *wire.Frame) {
-	p := &c.sockets.ports
-	if c.most.Friends.Take(c.sockets.hub.clock(), edge.Befriending, 1) > 0 {
-		c.fail(f, tooOften(f))
-		return
-	}
-	if f.User != "" {
-		c.call(f, func(ctx context.Context) error {
-			return p.Accounts.Friend(ctx, c.user, ports.FriendOp(f.Op), f.User)
-		})
-		return
-	}
-	if p.Strangers == nil {
-		c.fail(f, edge.PortError(ports.ErrNoStrangers))
-		return
-	}
-	c.call(f, func(ctx context.Context) error {
-		return p.Strangers.Greet(ctx, c.user, ports.FriendOp(f.Op), f.Stranger)
-	})
 }
 
 // lookout is what a client knows of strangers.
