@@ -73,8 +73,11 @@ func (s *Strangers) Appears(user UserID, now Millis) Millis {
 
 // Meeting is that a user sees strangers, and is seen by them, for a time.
 type Meeting struct {
-	Until Millis
-	Name  string // what strangers are to call the user; "" = nothing
+	Until  Millis
+	Name   string // what strangers are to call the user; "" = nothing
+	Card   string // a JSON object that is shown with the name; "" = none
+	Pool   string // only users of the same pool see each other; "" = the public
+	Linger bool   // the user stays listed while offline
 }
 
 // Bucket says how far a stranger's cell is from the viewer's.

@@ -140,8 +140,8 @@ func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence
 // Meeting implements store.Strangers.
 func (db *DB) Meeting(ctx context.Context, id presence.UserID) (m presence.Meeting, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error { return rows.Scan(&m.Until, &m.Name) },
-			"SELECT until, name FROM meeting WHERE user = ?", int64(id))
+		return ScanAll(ctx, tx, func(rows *sql.Rows) error { return rows.Scan(&m.Until, &m.Name, &m.Card, &m.Pool, &m.Linger) },
+			"SELECT abs(until), name, card, pool, linger FROM meeting WHERE user = ?", int64(id))
 	})
 	return m, err
 }

@@ -1,7 +1,12 @@
 -- +goose Up
 -- Oldest release: 0.6
 
-SELECT 1;
+-- An opt-in with a pool has a negative until, which release 0.5 reads as no opt-in.
+ALTER TABLE meeting ADD COLUMN card TEXT NOT NULL DEFAULT '';
+ALTER TABLE meeting ADD COLUMN pool TEXT NOT NULL DEFAULT '';
+ALTER TABLE meeting ADD COLUMN linger INTEGER NOT NULL DEFAULT 0;
 
 -- +goose Down
-SELECT 1;
+ALTER TABLE meeting DROP COLUMN linger;
+ALTER TABLE meeting DROP COLUMN pool;
+ALTER TABLE meeting DROP COLUMN card;
