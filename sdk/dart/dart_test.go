@@ -9,13 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/nodetest"
-	"github.com/kith-nearby/kith/presence"
 )
 
 func needDart(t *testing.T) *servers.Dart {
@@ -27,17 +25,11 @@ func needDart(t *testing.T) *servers.Dart {
 func startNode(t *testing.T) (url string, token func(user string) string) {
 	cfg := nodetest.Config(t)
 	cfg.Presence.Far = true
-	cfg.Strangers.Tick, cfg.Strangers.MinPeople = time.Second, 2
+	cfg.Strangers.Tick, cfg.Strangers.MinPeople, cfg.Strangers.Most = time.Second, 2, 2
 	n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close(context.Background())) })
-	auth, err := node.NewAuth(&cfg)
-	require.NoError(t, err)
-	return n.PublicURL(), func(user string) string {
-		token, err := auth.Issue(presence.PublicID(user), time.Hour, time.Now())
-		assert.NoError(t, err)
-		return token
-	}
+	return n.PublicURL(), func(user string) string { return nodetest.PoolToken(user, "fair") }
 }
 
 // The steps share one copy of the package and one compilation.

@@ -1,15 +1,17 @@
 // The methods of KithClient that only send a command and return its answer.
 
-/** @import { Offer, Place, Share } from "./kith.js" */
+/** @import { Offer, OptIn, Place, Share, StrangerBlock, StrangersPage } from "./kith.js" */
 /**
  * @typedef {object} Transport
  * @property {(message: object) => Promise<{friends: number, reachable?: number}>} request sends a frame, and resolves with its `ok`
- * @property {(method: string, path: string[], body?: object) => Promise<Response>} call makes a request below /v1/me
+ * @property {(method: string, path: string[] | string, body?: object, ordered?: boolean) => Promise<Response>} call makes an HTTP
+ *   request. The path is segments below /v1/me, or an encoded string below /v1. An `ordered` request waits for the earlier choices.
  */
 
 export class Commands {
   #request;
   #call;
+  #leftStrangers = false; // leaveStrangers() was called after the last meetStrangers()
 
   /** @param {Transport} transport */
   constructor({ request, call }) {
@@ -27,16 +29,50 @@ export class Commands {
     await this.#request({ type: "friend", op, user });
   }
 
-  /** Shows strangers nearby to the user, and the user to them, for a time. @param {{for_s?: number, name?: string}} [options] */
-  async meetStrangers({ for_s, name } = {}) {
-    await this.#request({ type: "strangers", on: true, for_s, name });
+  /** Shows strangers nearby to the user, and the user to them, for a time. @param {OptIn} [options] */
+  async meetStrangers({ for_s, name, card, linger, pool } = {}) {
+    this.#leftStrangers = false;
+    if ([card, linger, pool].every((field) => field === undefined)) return void (await this.#request({ type: "strangers", on: true, for_s, name }));
+    try {
+      // On the socket, a 0.5 node would ignore these fields, and list a pool's member in public.
+      await this.#call("PUT", ["strangers"], { for_s, name, card, linger, pool }, true);
+    } finally {
+      // An opt-out on the socket may have overtaken the request. The outbox reports the outcome.
+      if (this.#leftStrangers) this.leaveStrangers().catch(() => {});
+    }
   }
 
   async leaveStrangers() {
+    this.#leftStrangers = true;
     await this.#request({ type: "strangers", on: false });
   }
 
-  /** Asks a stranger to be friends, or blocks them for good. @param {"request" | "block"} op @param {string} id */
+  /** @param {string} [cursor] @returns {Promise<StrangersPage>} */
+  async listStrangers(cursor) {
+    return (await this.#call("GET", cursor ? `strangers?cursor=${encodeURIComponent(cursor)}` : "strangers")).json();
+  }
+
+  /** @param {string} id @param {string} [text] */
+  async greetStranger(id, text) {
+    await this.#call("POST", `strangers/${encodeURIComponent(id)}/greet`, { text }, true);
+  }
+
+  /** @param {string} id @param {string} reason */
+  async reportStranger(id, reason) {
+    await this.#call("POST", `strangers/${encodeURIComponent(id)}/report`, { reason }, true);
+  }
+
+  /** @returns {Promise<StrangerBlock[]>} */
+  async strangerBlocks() {
+    return (await (await this.#call("GET", ["strangers", "blocks"], undefined, true)).json()).blocks;
+  }
+
+  /** @param {string} id */
+  async unblockStranger(id) {
+    await this.#call("DELETE", ["strangers", "blocks", id], undefined, true);
+  }
+
+  /** Asks a stranger to be friends, or blocks them. @param {"request" | "block"} op @param {string} id */
   async stranger(op, id) {
     await this.#request({ type: "friend", op, stranger: id });
   }

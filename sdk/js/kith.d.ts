@@ -1,3 +1,7 @@
+import type { OptIn, StrangerBlock, Strangers, StrangersPage } from "./discovery.js";
+
+export * from "./discovery.js";
+
 /** The type of a global where the environment declares it, as the DOM library does. */
 type Global<Name extends string, Otherwise> = typeof globalThis extends Record<Name, infer T> ? T : Otherwise;
 
@@ -226,32 +230,6 @@ export interface Invite {
   name?: string;
 }
 
-/** Somebody near who is no friend. Where they are is known to about a kilometre. */
-export interface Stranger {
-  /** For about a day, and for this user alone. */
-  id: string;
-  /** Absent = they have not said one. */
-  name?: string;
-  /** Kilometres. */
-  bucket: "<1" | "1-2" | "2-5" | "5-8";
-  /** Within what time they last reported. */
-  seen: "10m" | "1h" | "today";
-}
-
-/** A snapshot: a change makes a new one. */
-export interface Strangers {
-  /** Whether the user meets strangers now. */
-  readonly on: boolean;
-  /** The nearest first. */
-  readonly near: readonly Stranger[];
-  /** Of a square kilometre with fewer people nobody is shown. */
-  readonly min_people?: number;
-  /** Unix milliseconds of the next change. */
-  readonly next?: number;
-  /** Unix milliseconds when it ends by itself. */
-  readonly until?: number;
-}
-
 /** A friend, or the user, has arrived at one of their own places or left it. */
 export interface PlaceEvent {
   user: string;
@@ -325,6 +303,8 @@ export interface Connected {
     max_frame_bytes: number;
     /** Users can meet strangers here. Absent = they cannot. */
     strangers?: true;
+    /** The side of the cells between which distances to strangers are measured, in metres. */
+    cell_m?: number;
     /** Friends are visible at any distance. Absent = only within the radius. */
     far?: true;
   };
@@ -370,8 +350,8 @@ export interface Events {
   sosCalls: ReadonlyMap<string, SOS>;
   ack: { seq: number; next_s?: number };
   error: KithError;
-  /** stranger: they have met the user as a stranger. */
-  request: { user: string; stranger?: true };
+  /** stranger: it is a greeting, with the sender's alias as `name`. */
+  request: { user: string; stranger?: true; name?: string; text?: string };
   friend: { user: string; op: "accepted" | "removed" };
   room: RoomEvent;
   drain: { retry_after_ms: number; reason: string };
@@ -562,11 +542,20 @@ export class KithClient {
   setCard(card: Card): Promise<void>;
   friend(op: "request" | "accept" | "decline" | "remove" | "block" | "unblock", user: string): Promise<void>;
   /** Shows strangers nearby to the user, and the user to them, for a time (absent = an hour), by a name. */
-  meetStrangers(how?: { for_s?: number; name?: string }): Promise<void>;
+  meetStrangers(how?: OptIn): Promise<void>;
   /** Ends that, on all devices of the user. */
   leaveStrangers(): Promise<void>;
-  /** Asks a stranger to be friends, who sees this user's id then, or blocks them for good. */
+  /** Asks a stranger to be friends, who sees this user's id then, or blocks them. A block also takes the `user` of a greeting. */
   stranger(op: "request" | "block", id: string): Promise<void>;
+  /** Reads the first page of the list, or within a pool the page that an earlier `more` names. */
+  listStrangers(cursor?: string): Promise<StrangersPage>;
+  /** stranger("request", id) with a text of up to 280 characters. Success does not mean that it was delivered. */
+  greetStranger(id: string, text?: string): Promise<void>;
+  /** Blocks a stranger, or the `user` of a greeting, and reports them to the operator. A failed call is not repeated. */
+  reportStranger(id: string, reason: string): Promise<void>;
+  strangerBlocks(): Promise<StrangerBlock[]>;
+  /** Lifts a block by its id in strangerBlocks(), at most five a day. */
+  unblockStranger(id: string): Promise<void>;
   /** How one friend (absent = everyone) sees this user. */
   share(share: Share & { user?: string }): Promise<void>;
   /** Starts or ends the user's SOS. Resolves with the number of friends who are told, which can be 0. */

@@ -1,7 +1,7 @@
 // The JavaScript client of Kith. README.md says how to use it, docs/clients.md
 // which rules it follows.
 
-import { meURL, socketURL, userOf } from "./address.js";
+import { apiURL, meURL, socketURL, userOf } from "./address.js";
 import { CLOCK, within } from "./clock.js";
 import { Commands } from "./commands.js";
 import { identify } from "./device.js";
@@ -83,7 +83,7 @@ export class KithClient extends Commands {
   #timers;
 
   constructor(options) {
-    super({ request: (message) => this.#request(message), call: (method, path, body) => this.#call(method, path, body) });
+    super({ request: (message) => this.#request(message), call: (...args) => this.#call(...args) });
     const { url, token, radius_m, ack_delay_ms, ping_s = 300, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
     const { fetch = (...args) => globalThis.fetch(...args) } = options;
     if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
@@ -515,11 +515,11 @@ export class KithClient extends Commands {
     }
   }
 
-  /** A call below /v1/me, once there is a connection. */
-  async #call(method, path, body) {
+  /** An HTTP request, once there is a connection; see Transport in commands.js. */
+  async #call(method, path, body, ordered = false) {
     if (this.#signOut) throw signedOut();
-    if (this.#state !== "open") await this.#requests.connection();
-    return this.#http(meURL(this.#opt.url, path), { method, body });
+    if (ordered || this.#state !== "open") await this.#requests.connection(ordered);
+    return this.#http((Array.isArray(path) ? meURL : apiURL)(this.#opt.url, path), { method, body });
   }
 
   async #http(url, request) {

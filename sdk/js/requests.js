@@ -69,9 +69,9 @@ export class Requests {
     return this.#add(send, this.#released && (!ordered || this.#lastID < this.#upTo), ordered);
   }
 
-  /** Waits for a connection, within the same limits as a request. */
-  connection() {
-    return this.queue((id) => this.settle(id, undefined), false);
+  /** Waits for a connection, within the same limits as a request. @param {boolean} [ordered] Also for the earlier choices. */
+  connection(ordered = false) {
+    return this.queue((id) => this.settle(id, undefined), ordered);
   }
 
   /** The client is started: requests may be queued. */

@@ -148,7 +148,7 @@ var Folders = []Folder{
 	{Path: "internal/rendezvous", Job: "the hash that assigns keys to cache and feed servers"},
 	{Path: "web", Job: "the map page and the operator's page, embedded"},
 	{Path: "sdk/js", Job: "the JavaScript client; its tests run from Go"},
-	{Path: "sdk/dart", Job: "the Dart client; its tests run from Go", Test: []string{"node", "node/nodetest", "presence"}},
+	{Path: "sdk/dart", Job: "the Dart client; its tests run from Go", Test: []string{"node", "node/nodetest"}},
 	{Path: "docs", Job: "the manual; embeds the protocol document that a node serves"},
 	{Path: "configs", Job: "example configuration, dashboard, unit file"},
 	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/rest"}, Test: []string{"node", "node/config", "presence"}},

@@ -165,6 +165,38 @@ final Map<String, Future<void> Function(Town)> nodeTests = {
     await kim.leaveStrangers();
     await until('the list has ended', () => kim.strangers.next == null && kim.strangers.near.isEmpty);
   },
+  'strangers in a pool': (town) async {
+    final [kim, lee, ...] = await Future.wait(
+      ['Kim', 'Lee', 'Max', 'Ned'].map((name) async {
+        final client = (await town.user(name))..report(Fix(41.4, 2.2));
+        await client.meetStrangers(name: name, card: {'text': name}, linger: true, pool: 'fair');
+        return client;
+      }),
+    );
+    final ids = <Object?, String>{}; // by the card's text
+    for (final watch = Stopwatch()..start(); ids.length < 3;) {
+      check(watch.elapsed.inMinutes < 2, 'all are on two pages');
+      await Future<void>.delayed(const Duration(milliseconds: 500));
+      final first = await kim.listStrangers();
+      for (final page in [first, if (first.more != null) await kim.listStrangers(cursor: first.more)]) {
+        ids.addAll({for (final one in page.near) page.cardOf(one.id)!['text']: one.id});
+      }
+    }
+    await until('the socket has the list', () => kim.strangers.near.isNotEmpty);
+    final own = kim.strangers;
+    same(
+      [own.status, own.cellSize, own.name, own.card, own.linger, own.pool],
+      ['ok', 1000.0, 'Kim', '{text: Kim}', true, 'fair'],
+    );
+    await kim.greetStranger(ids['Lee']!, text: 'Hello');
+    final greeting = await town.event<FriendRequested>(lee);
+    same((greeting.name, greeting.text), ('Kim', 'Hello'));
+    await lee.reportStranger(greeting.user, 'spam');
+    final [block] = await lee.strangerBlocks();
+    same(block.name, 'Kim');
+    await lee.unblockStranger(block.id);
+    same((await lee.strangerBlocks()).length, 0);
+  },
   'places': (town) async {
     final (alice, bob) = await town.friends();
     await alice.putPlace('school', 'School', 52.52, 13.4);

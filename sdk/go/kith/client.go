@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -29,7 +30,7 @@ type Options struct {
 	Radius float64                                   // metres; 0 = the server's default
 	Buffer int                                       // fixes kept without an acknowledgement; 0 = 10 000
 	PerS   float64                                   // frames with fixes sent a second, for long; 0 = 4, below the server's default. More fixes share a frame
-	HTTP   *http.Client                              // for the handshake and for places; nil = the default one
+	HTTP   *http.Client                              // for the handshake and HTTP calls; nil = the default one
 	Now    func() time.Time                          // the device's clock; nil = time.Now
 
 	// AckDelay lets the server hold an acknowledgement for up to this long (at most 30 s), to
@@ -132,6 +133,8 @@ type Client struct {
 	filter          rest.Filter
 
 	sos map[string]SOS // the active calls, by user
+
+	leftStrangers atomic.Bool // LeaveStrangers was called after the last opt-in
 
 	wake    chan struct{} // there is something to send
 	changed chan struct{} // closed and replaced whenever pending or the outbox may have become empty

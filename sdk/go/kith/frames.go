@@ -110,7 +110,9 @@ type Notice struct {
 	User string `json:"user"`
 	Op   string `json:"op"` // requested, accepted, removed
 	// Stranger: who requests has met the user as a stranger.
-	Stranger bool `json:"stranger"`
+	Stranger bool   `json:"stranger"`
+	Name     string `json:"name"` // of a stranger: the alias
+	Text     string `json:"text"` // of a stranger: the greeting
 }
 
 // Ack says that every fix of this device up to and including Seq is kept, or was

@@ -92,6 +92,28 @@ func (c *Client) awaitChoice(ctx context.Context, got chan answer) ([]byte, erro
 	return a.ok, a.err
 }
 
+// awaitEarlierChoices lets an HTTP request follow the choices that were made before it.
+func (c *Client) awaitEarlierChoices(ctx context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for n := c.choices; c.outbox.holds(n); {
+		if !c.connected {
+			return ErrNotConnected
+		}
+		changed := c.changed
+		c.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+		c.mu.Lock()
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func kept(err error) error { return fmt.Errorf("%w; %w", err, ErrWaiting) }
 
 // awaitAnswer starts the time within which the first choice must be answered. It includes the

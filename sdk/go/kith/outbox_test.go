@@ -240,3 +240,26 @@ func TestC10_SignOutWithoutAConnectionDoesNotWait(t *testing.T) {
 		require.Equal(t, now, in(0))
 	})
 }
+
+func TestAnOptInByHTTPKeepsItsPlaceAmongOptOuts(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, f *fake) {
+		ctx := context.WithValue(t.Context(), refusedKey{}, true) // the fake accepts only renewed tokens
+		meet := func() error { return f.MeetStrangersAs(ctx, 0, Listing{Pool: "fair"}) }
+		leave := func() error { return f.LeaveStrangers(ctx) }
+		require.ErrorIs(t, leave(), ErrWaiting)
+		require.ErrorIs(t, meet(), ErrNotConnected)
+		f.mute.Store(true)
+		f.run(t.Context())
+		off := f.one()
+
+		met := async(meet)
+		async(leave)
+		require.Empty(t, f.take())
+		f.mute.Store(false)
+		f.confirm(off)
+		require.NoError(t, <-met)
+		sent := f.take()
+		require.Len(t, sent, 3, "the PUT and the second opt-out in either order, and the opt-out again")
+		require.Equal(t, false, sent[2]["on"])
+	})
+}

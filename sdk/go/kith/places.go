@@ -69,17 +69,28 @@ func (c *Client) DeclineOffer(ctx context.Context, id string) error {
 
 // call makes a request below /v1/me. It needs no connection. A refusal is a *ServerError.
 func (c *Client) call(ctx context.Context, method string, body, result any, path ...string) error {
+	below := "me"
+	for _, segment := range path {
+		below += "/" + escape(segment)
+	}
+	return c.callAt(ctx, method, below, body, result)
+}
+
+func escape(segment string) string { return strings.ReplaceAll(url.PathEscape(segment), ".", "%2E") }
+
+// callAt is like call, for an encoded path and query below /v1.
+func (c *Client) callAt(ctx context.Context, method, below string, body, result any) error {
 	if c.opt.Token == nil {
 		return errors.New("kith: this call needs Options.Token")
 	}
-	err := c.callOnce(ctx, method, body, result, path)
+	err := c.callOnce(ctx, method, below, body, result)
 	if refusal, ok := errors.AsType[*ServerError](err); ok && refusal.Code == "unauthorized" {
-		return c.callOnce(context.WithValue(ctx, refusedKey{}, true), method, body, result, path)
+		return c.callOnce(context.WithValue(ctx, refusedKey{}, true), method, below, body, result)
 	}
 	return err
 }
 
-func (c *Client) callOnce(ctx context.Context, method string, body, result any, path []string) error {
+func (c *Client) callOnce(ctx context.Context, method, below string, body, result any) error {
 	token, err := c.fetchToken(ctx)
 	c.mu.Lock()
 	if c.signedOut {
@@ -94,10 +105,7 @@ func (c *Client) callOnce(ctx context.Context, method string, body, result any, 
 		return err
 	}
 	u.Scheme, u.RawQuery = strings.Replace(u.Scheme, "ws", "http", 1), ""
-	address := strings.TrimSuffix(u.String(), "ws") + "me"
-	for _, segment := range path {
-		address += "/" + strings.ReplaceAll(url.PathEscape(segment), ".", "%2E")
-	}
+	address := strings.TrimSuffix(u.String(), "ws") + below
 	var content []byte
 	if body != nil {
 		if content, err = json.Marshal(body); err != nil {

@@ -4,28 +4,62 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net/http"
+	"net/url"
 	"slices"
+	"strings"
 	"time"
 )
 
-// Stranger is somebody near who is no friend. Where they are is known to about a
-// kilometre and not better.
+// Stranger is somebody nearby who is not a friend. Their position is known only to a cell.
 type Stranger struct {
-	ID     string `json:"id"`     // for about a day, and for this user alone
-	Name   string `json:"name"`   // "" = they have not said
-	Bucket string `json:"bucket"` // km: <1, 1-2, 2-5, 5-8
-	Seen   string `json:"seen"`   // 10m, 1h, today
+	ID     string       `json:"id"`     // for this user alone; it changes about daily, and is accepted for 48 hours
+	Name   string       `json:"name"`   // the alias; "" = none
+	Bucket string       `json:"bucket"` // km: <1, 1-2, 2-5, 5-8; with cells of 4,000 m <5, 5-8
+	Seen   string       `json:"seen"`   // 10m, 1h, today
+	Card   StrangerCard `json:"card,omitempty"`
 }
 
-// Strangers is a change of who is shown of them.
+// StrangerCard is the text of a JSON object of up to 512 bytes; "" = none. Its owner wrote it, so do not trust it.
+type StrangerCard string
+
+// MarshalJSON returns the object itself.
+func (c StrangerCard) MarshalJSON() ([]byte, error) { return []byte(cmp.Or(c, "{}")), nil }
+
+// UnmarshalJSON keeps the text of the object.
+func (c *StrangerCard) UnmarshalJSON(text []byte) error {
+	*c = StrangerCard(text)
+	return nil
+}
+
+// Listing is how a user appears to strangers.
+type Listing struct {
+	Name   string       `json:"name"` // the alias; "" = none
+	Card   StrangerCard `json:"card"`
+	Linger bool         `json:"linger"` // the user stays listed at their last cell while offline
+	Pool   string       `json:"pool"`   // only its members see each other; the token's kith_pools must list it; "" = none
+}
+
+// Strangers is a change of who is shown of them, or a page of the list.
 type Strangers struct {
 	V         uint64     `json:"v"`
 	Full      bool       `json:"full"`
 	Near      []Stranger `json:"near"`
 	Gone      []string   `json:"gone"`
-	MinPeople int        `json:"min_people"` // of a square kilometre with fewer people nobody is shown
+	MinPeople int        `json:"min_people"` // a cell with fewer people shows nobody
 	Next      int64      `json:"next"`       // unix milliseconds of the next change; 0 = the user does not meet strangers
 	Until     int64      `json:"until"`      // unix milliseconds when it ends by itself
+	Status    string     `json:"status"`     // ok, or why the user is not listed: off, no_fix, rough, hidden, limit; "" from a 0.5 server
+	CellM     float64    `json:"cell_m"`     // the side of a cell, in metres; 0 from a 0.5 server
+	More      string     `json:"more"`       // only from ListStrangers: the cursor of the next page
+	Listing              // the user's own
+}
+
+// StrangerBlock is a block of a stranger.
+type StrangerBlock struct {
+	ID      string `json:"id"`      // of the block, not of the person
+	Name    string `json:"name"`    // the alias at the time of the block
+	Created int64  `json:"created"` // unix milliseconds
 }
 
 // MeetStrangers lets strangers near this user see the user, and shows them to the user,
@@ -36,11 +70,27 @@ func (c *Client) MeetStrangers(ctx context.Context, length time.Duration, name s
 	if length != 0 {
 		frame["for_s"] = length.Seconds()
 	}
+	c.leftStrangers.Store(false)
 	return c.do(ctx, frame)
+}
+
+// MeetStrangersAs is like MeetStrangers, and replaces the user's whole listing. It uses HTTP, because on
+// the socket a 0.5 node would ignore the pool. It follows the waiting choices, and needs a connection only for those.
+func (c *Client) MeetStrangersAs(ctx context.Context, length time.Duration, as Listing) error {
+	c.leftStrangers.Store(false)
+	err := c.callInOrder(ctx, http.MethodPut, "me/strangers", struct {
+		ForS float64 `json:"for_s,omitempty"`
+		Listing
+	}{length.Seconds(), as}, nil)
+	if c.leftStrangers.Load() { // the opt-out may have overtaken the request
+		_ = c.LeaveStrangers(ctx) // the outbox keeps it, and reports the outcome
+	}
+	return err
 }
 
 // LeaveStrangers ends what MeetStrangers began, on all devices of the user.
 func (c *Client) LeaveStrangers(ctx context.Context) error {
+	c.leftStrangers.Store(true)
 	return c.do(ctx, map[string]any{"type": "strangers", "on": false})
 }
 
@@ -50,9 +100,46 @@ func (c *Client) GreetStranger(ctx context.Context, id string) error {
 	return c.do(ctx, map[string]any{"type": "friend", "op": "request", "stranger": id})
 }
 
-// BlockStranger keeps a stranger and this user from ever seeing each other again.
+// GreetStrangerWith is like GreetStranger, with a text of up to 280 characters. Success does not mean that it was delivered.
+func (c *Client) GreetStrangerWith(ctx context.Context, id, text string) error {
+	return c.callInOrder(ctx, http.MethodPost, "strangers/"+escape(id)+"/greet", map[string]string{"text": text}, nil)
+}
+
+// BlockStranger hides a stranger, or the User of a greeting, and this user from each other. It is a protective [Choice].
 func (c *Client) BlockStranger(ctx context.Context, id string) error {
 	return c.do(ctx, map[string]any{"type": "friend", "op": "block", "stranger": id})
+}
+
+// ReportStranger blocks like BlockStranger, and reports the person to the operator. A failed call is not repeated.
+func (c *Client) ReportStranger(ctx context.Context, id, reason string) error {
+	return c.callInOrder(ctx, http.MethodPost, "strangers/"+escape(id)+"/report", map[string]string{"reason": reason}, nil)
+}
+
+// StrangerBlocks lists the blocks of BlockStranger and ReportStranger.
+func (c *Client) StrangerBlocks(ctx context.Context) ([]StrangerBlock, error) {
+	var all struct {
+		Blocks []StrangerBlock `json:"blocks"`
+	}
+	err := c.callInOrder(ctx, http.MethodGet, "me/strangers/blocks", nil, &all)
+	return all.Blocks, err
+}
+
+// UnblockStranger lifts a block by its ID in StrangerBlocks, at most five a day.
+func (c *Client) UnblockStranger(ctx context.Context, block string) error {
+	return c.callInOrder(ctx, http.MethodDelete, "me/strangers/blocks/"+escape(block), nil, nil)
+}
+
+// ListStrangers reads the first page of the list (cursor ""), or within a pool the page that an earlier More names.
+func (c *Client) ListStrangers(ctx context.Context, cursor string) (page Strangers, err error) {
+	err = c.callAt(ctx, http.MethodGet, "strangers?cursor="+url.QueryEscape(cursor), nil, &page)
+	return page, err
+}
+
+func (c *Client) callInOrder(ctx context.Context, method, below string, body, result any) error {
+	if err := c.awaitEarlierChoices(ctx); err != nil {
+		return err
+	}
+	return c.callAt(ctx, method, below, body, result)
 }
 
 // Strangers returns who is near, the nearest first.
@@ -66,7 +153,7 @@ func (c *Client) Strangers() []Stranger {
 
 // far is where a bucket begins, which is its order: "<1" is before "1-2".
 func far(s Stranger) string {
-	if s.Bucket == "<1" {
+	if strings.HasPrefix(s.Bucket, "<") {
 		return ""
 	}
 	return s.Bucket

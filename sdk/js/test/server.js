@@ -34,9 +34,9 @@ export async function until(what, fn, patience = PATIENCE) {
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** A user token that holds for so many seconds. */
-export function token(user, seconds = 3600) {
+export function token(user, seconds = 3600, claims = {}) {
   const part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
-  const text = `${part({ alg: "HS256", typ: "JWT" })}.${part({ sub: user, exp: Math.floor(Date.now() / 1000) + seconds })}`;
+  const text = `${part({ alg: "HS256", typ: "JWT" })}.${part({ sub: user, exp: Math.floor(Date.now() / 1000) + seconds, ...claims })}`;
   return `${text}.${createHmac("sha256", SECRET).update(text).digest("base64url")}`;
 }
 

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Strangers } from "../strangers.js";
+import { settle } from "./fakes.js";
+import { confirm, follow, offline } from "./queues.js";
 
 const frame = (more) => ({ full: false, near: [], gone: [], min_people: 3, next: 1, until: 2, ...more });
 const one = (id, bucket, name) => ({ id, bucket, name, seen: "10m" });
@@ -26,4 +28,20 @@ test("a new connection begins without strangers", () => {
   strangers.apply(frame({ full: true, near: [one("s~a", "<1")] }));
   strangers.forget();
   assert.deepEqual([strangers.now.on, strangers.now.near.length], [false, 0]);
+});
+
+test("an opt-in by HTTP follows a waiting opt-out, and a later opt-out is repeated after it", async () => {
+  const answers = [];
+  const w = await offline({ fetch: () => new Promise((resolve) => answers.push(resolve)) });
+  follow(w.client.leaveStrangers());
+  const met = follow(w.client.meetStrangers({ pool: "fair" }));
+  await w.welcome();
+  assert.equal(answers.length, 0);
+  assert.deepEqual([(await confirm(w)).map(({ on }) => on), answers.length], [[false], 1]);
+
+  follow(w.client.leaveStrangers());
+  assert.equal((await confirm(w)).length, 1, "an opt-out does not wait for HTTP");
+  answers[0]({ ok: true });
+  await settle();
+  assert.deepEqual([met.code, (await confirm(w)).map(({ on }) => on)], ["ok", [false]]);
 });

@@ -39,20 +39,20 @@ KithException _problem(_Response response) {
   }
 }
 
-/// HTTP calls below `/v1/me`, with the token of the session's connection. After a 401, a call is repeated once with a
-/// new token.
+/// HTTP calls below `/v1/me` or another root, with the token of the session's connection. They wait for earlier choices.
+/// After a 401, a call is repeated once with a new token.
 final class _Api {
   _Api(this._session);
 
   final _Session _session;
   int _pending = 0;
 
-  Future<_Json> call(String method, List<String> path, {_Json? body, String? cursor}) async {
+  Future<_Json> call(String method, List<String> path, {_Json? body, String? cursor, String root = 'me'}) async {
     // Uri resolves dot segments, which would turn the deletion of a place into that of the user.
     if (path.any(const {'', '.', '..'}.contains)) throw const KithException('bad_field', 'An id is invalid.');
     final text = body == null ? null : _encodeObject(body);
     await _session.opened();
-    final (url, token) = (_httpUrl(_session.url, ['me', ...path], cursor: cursor), _session.token);
+    final (url, token) = (_httpUrl(_session.url, [root, ...path], cursor: cursor), _session.token);
     if (token == null) throw _notSent;
     if (_pending >= _maxRequests) throw _tooMany;
     Future<_Response> send(String token) => _callHttp(_session.env, method, url, token, text, _session.waits.answer);

@@ -43,7 +43,8 @@ final class KithClient {
   late final _account = _Account(_session);
   late final _api = _Api(_session);
   late final _near = _View(_events.add, far: false), _far = _View(_events.add, far: true);
-  Strangers _strangers = Strangers._(const {}, const []);
+  Strangers _strangers = Strangers._(const {'status': 'off'}, null);
+  bool _leftStrangers = false; // leaveStrangers was called after the last meetStrangers
   bool _background = false, _connectedInBackground = false, _watchingFar = false, _visible = false;
   Timer? _storageRetry;
   Future<List<Choice>>? _signOut;
@@ -160,17 +161,56 @@ final class KithClient {
     await _session.request({'type': 'share', 'mode': mode.name, 'user': ?user, ...end});
   }
 
-  /// Opts in to seeing strangers and being seen by them, by default for an hour.
-  Future<void> meetStrangers({Duration? duration, String? name}) async =>
-      _session.request({'type': 'strangers', 'on': true, 'for_s': ?duration?.inSeconds, 'name': ?name});
+  /// Opts in to seeing strangers and being seen by them, by default for an hour. [card] is shown in the user's entry,
+  /// [linger] keeps the user listed while offline, and only members of the same [pool] see each other (`''` leaves it).
+  /// During an opt-in, these three keep their values if omitted.
+  Future<void> meetStrangers({
+    Duration? duration,
+    String? name,
+    Map<String, Object?>? card,
+    bool? linger,
+    String? pool,
+  }) async {
+    final basic = {'for_s': ?duration?.inSeconds, 'name': ?name};
+    final extra = {'card': ?card, 'linger': ?linger, 'pool': ?pool};
+    _leftStrangers = false;
+    try {
+      // On the socket, a 0.5 node would ignore the extra fields, and list a pool's member in public.
+      await (extra.isEmpty
+          ? _session.request({'type': 'strangers', 'on': true, ...basic})
+          : _api.call('PUT', ['strangers'], body: {...basic, ...extra}));
+    } finally {
+      // An opt-out on the socket may have overtaken the HTTP request. The outbox reports the outcome.
+      if (extra.isNotEmpty && _leftStrangers) leaveStrangers().ignore();
+    }
+  }
 
-  Future<void> leaveStrangers() async => _session.request({'type': 'strangers', 'on': false});
+  Future<void> leaveStrangers() async {
+    _leftStrangers = true;
+    await _session.request({'type': 'strangers', 'on': false});
+  }
 
-  /// Sends a stranger a friend request, which reveals the user's id.
-  Future<void> greetStranger(String id) async => _session.request({'type': 'friend', 'op': 'request', 'stranger': id});
+  /// Reads the first page of the list, or within a pool the page that an earlier [Strangers.more] names.
+  Future<Strangers> listStrangers({String? cursor}) async =>
+      Strangers._(await _api.call('GET', [], root: 'strangers', cursor: cursor), null);
 
-  /// Blocks a stranger permanently.
+  /// Sends a stranger a friend request, which reveals the user's id, with a [text] of up to 280 characters.
+  Future<void> greetStranger(String id, {String? text}) async => text == null
+      ? _session.request({'type': 'friend', 'op': 'request', 'stranger': id})
+      : _api.call('POST', [id, 'greet'], root: 'strangers', body: {'text': text});
+
+  /// Blocks a stranger, or the user of a greeting.
   Future<void> blockStranger(String id) async => _session.request({'type': 'friend', 'op': 'block', 'stranger': id});
+
+  /// Blocks like [blockStranger], and reports the person to the operator. A failed call is not repeated.
+  Future<void> reportStranger(String id, String reason) async =>
+      _api.call('POST', [id, 'report'], root: 'strangers', body: {'reason': reason});
+
+  Future<List<StrangerBlock>> strangerBlocks() async =>
+      (await _api.call('GET', ['strangers', 'blocks'])).objects('blocks', StrangerBlock._);
+
+  /// Lifts a block by its id in [strangerBlocks], at most five a day.
+  Future<void> unblockStranger(String block) async => _api.call('DELETE', ['strangers', 'blocks', block]);
 
   /// Starts or repeats the user's SOS. Returns how many friends receive it, which can be 0, and how many of those are
   /// connected or have notifications.
@@ -295,7 +335,8 @@ final class KithClient {
     _near.version = -1;
     if (_reporter.onConnected(frame)) _near.clear();
     _account.onConnected(frame);
-    if (_strangers.next != null) _onFrame({'type': 'strangers', 'full': true}); // the server repeats an opt-in
+    // The server repeats an opt-in.
+    if (_strangers.next != null) _onFrame({'type': 'strangers', 'full': true, 'status': 'off'});
     if (_background != _connectedInBackground) _sendView();
     if (!_session.config!.far) _far.clear();
     if (_session.config!.far && _watchingFar) _session.report(watchFar(true));
@@ -324,13 +365,14 @@ final class KithClient {
       case 'me' || 'people':
         _account.apply(frame);
       case 'strangers':
-        _strangers = Strangers._(frame, _strangers.near);
+        _strangers = Strangers._(frame, _strangers);
         _session.clock.noteServerTime(_strangers.until);
         _events.add(StrangersChanged());
       case 'sos':
         _account.setCall(_userOf(frame), frame.get<bool>('on') ? Sos._(frame) : null);
       case 'request':
-        _events.add(FriendRequested(frame.get('user'), stranger: frame.flag('stranger')));
+        final (name, text) = (frame.get<String?>('name'), frame.get<String?>('text'));
+        _events.add(FriendRequested(frame.get('user'), stranger: frame.flag('stranger'), name: name, text: text));
       case 'friend' when frame['op'] == 'accepted' || frame['op'] == 'removed':
         if (frame['op'] == 'removed') _account.setCall(_userOf(frame));
         _events.add(FriendshipChanged(frame.get('user'), friends: frame['op'] == 'accepted'));

@@ -1,33 +1,67 @@
 part of '../kith_client.dart';
 
-/// Somebody nearby who is not a friend. The id is valid for about a day, and for this user only. `bucket` is the
-/// distance in kilometres (`<1`, `1-2`, `2-5`, `5-8`), and `seen` the age of the last report (`10m`, `1h`, `today`).
+/// Somebody nearby who is not a friend. The id is for this user only, and is accepted for 48 hours. `bucket` is the
+/// distance in kilometres (`<1`, `1-2`, `2-5`, `5-8`; with large cells `<5`, `5-8`), and `seen` the age of the last
+/// report (`10m`, `1h`, `today`).
 typedef Stranger = ({String id, String? name, String bucket, String seen});
 
 /// The strangers nearby, nearest first. The list is updated at [next], and the opt-in ends at [until]; both are null
-/// unless the user has opted in. A square kilometre with fewer than [minPeople] shows nobody.
+/// unless the user has opted in. A cell with fewer than [minPeople] shows nobody.
 final class Strangers {
-  Strangers._(_Json frame, List<Stranger> before)
-    : near = _merge(frame, frame.flag('full') ? const [] : before),
+  Strangers._(_Json frame, Strangers? before)
+    : _rows = _merge(frame, frame.flag('full') ? null : before),
       minPeople = frame.get('min_people'),
       next = frame.maybeTime('next'),
-      until = frame.maybeTime('until');
-  final List<Stranger> near;
+      until = frame.maybeTime('until'),
+      status = frame.get('status'),
+      cellSize = frame.maybeNumber('cell_m'),
+      more = frame.get('more'),
+      name = frame.get('name'),
+      card = frame.get('card'),
+      linger = frame.flag('linger'),
+      pool = frame.get('pool');
+  final Map<String, (Stranger, _Json?)> _rows;
   final int? minPeople;
   final DateTime? next, until;
 
-  static List<Stranger> _merge(_Json frame, List<Stranger> before) {
-    final byId = {for (final one in before) one.id: one};
-    frame.list<String>('gone').forEach(byId.remove);
+  /// `ok`, or why the user is not listed: `off`, `no_fix`, `rough`, `hidden` or `limit`. Null from a 0.5 server.
+  final String? status;
+
+  /// The side of a cell, in metres.
+  final double? cellSize;
+
+  /// The cursor of the next page. Only [KithClient.listStrangers] gives it, within a pool.
+  final String? more;
+
+  /// The user's own opt-in.
+  final String? name, pool;
+  final Map<String, Object?>? card;
+  final bool linger;
+
+  late final List<Stranger> near = List.unmodifiable(
+    _rows.values.map((row) => row.$1).toList()..sort((a, b) => _rank(a).compareTo(_rank(b))),
+  );
+
+  /// The card of an entry of [near]. The stranger wrote it, so check its types.
+  Map<String, Object?>? cardOf(String id) => _rows[id]?.$2;
+
+  static String _rank(Stranger one) => '${one.bucket.replaceFirst('<', '0')} ${one.id}';
+
+  static Map<String, (Stranger, _Json?)> _merge(_Json frame, Strangers? before) {
+    final rows = {...?before?._rows};
+    frame.list<String>('gone').forEach(rows.remove);
     for (final row in frame.list<_Json>('near')) {
-      byId[row.get('id')] = (
-        id: row.get('id'),
-        name: row.get('name'),
-        bucket: row.get('bucket'),
-        seen: row.get('seen'),
-      );
+      final Stranger one = (id: row.get('id'), name: row.get('name'), bucket: row.get('bucket'), seen: row.get('seen'));
+      rows[one.id] = (one, row.get('card'));
     }
-    String rank(Stranger one) => '${one.bucket.replaceFirst('<', '0')} ${one.id}';
-    return List.unmodifiable(byId.values.toList()..sort((a, b) => rank(a).compareTo(rank(b))));
+    return rows;
   }
+}
+
+/// A block of a stranger. [id] identifies the block, not the person, and [name] is their alias at that time.
+final class StrangerBlock {
+  StrangerBlock._(_Json json) : id = json.get('id'), name = json.get('name'), created = json.time('created');
+  final String id;
+  final String? name;
+  final DateTime created;
 }

@@ -1,0 +1,61 @@
+// The types for strangers. kith.d.ts exports them.
+
+/** How the user appears to strangers. During an opt-in, an omitted `card`, `linger` or `pool` keeps its value. */
+export interface OptIn {
+  /** Seconds, up to a day; absent = an hour. */
+  for_s?: number;
+  /** The alias. */
+  name?: string;
+  /** A JSON object of up to 512 bytes, shown in the user's entry. */
+  card?: Record<string, unknown>;
+  /** Keeps the user listed at their last cell while offline. */
+  linger?: boolean;
+  /** Only its members see each other. The token's `kith_pools` must list it; "" leaves it. */
+  pool?: string;
+}
+
+/** Somebody nearby who is not a friend. Their position is known only to a cell. */
+export interface Stranger {
+  /** For this user alone. It changes about daily, and is accepted for 48 hours. */
+  id: string;
+  /** The alias, if any. */
+  name?: string;
+  /** Written by the stranger: check its types, and do not treat it as markup. */
+  card?: Record<string, unknown>;
+  /** Kilometres. With cells of 4,000 m, only "<5" and "5-8" occur. */
+  bucket: "<1" | "1-2" | "2-5" | "<5" | "5-8";
+  /** Within what time they last reported. */
+  seen: "10m" | "1h" | "today";
+}
+
+/** A snapshot: a change makes a new one. `name`, `card`, `linger` and `pool` are the user's own. */
+export interface Strangers extends Readonly<Omit<OptIn, "for_s">> {
+  /** Whether the user has opted in. */
+  readonly on: boolean;
+  /** "ok", or why the user is not listed. A 0.5 server does not send it. */
+  readonly status?: "ok" | "off" | "no_fix" | "rough" | "hidden" | "limit";
+  /** The nearest first. */
+  readonly near: readonly Stranger[];
+  /** A cell with fewer people shows nobody. */
+  readonly min_people?: number;
+  /** The side of a cell, in metres. */
+  readonly cell_m?: number;
+  /** Unix milliseconds of the next change. */
+  readonly next?: number;
+  /** Unix milliseconds when it ends by itself. */
+  readonly until?: number;
+}
+
+export interface StrangersPage extends Omit<Strangers, "on"> {
+  /** The cursor of the next page. Only within a pool, and absent on the last page. */
+  readonly more?: string;
+}
+
+export interface StrangerBlock {
+  /** Identifies the block, not the person. */
+  id: string;
+  /** The alias at the time of the block. */
+  name?: string;
+  /** Unix milliseconds. */
+  created: number;
+}

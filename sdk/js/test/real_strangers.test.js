@@ -1,0 +1,40 @@
+// Strangers against a real node.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { BERLIN } from "./fakes.js";
+import { Server, next, token, until } from "./server.js";
+
+test("members of a pool page through each other's cards, greet, block and report", async (t) => {
+  const server = await Server.start(t, "strangers.tick=1s", "strangers.most=2", "node.max_pause=1m");
+  const [kim, lee] = await Promise.all(["kim", "lee", "max", "ned"].map(async (user) => {
+    /** @type {import("../kith.js").KithClient} */
+    const client = server.client(t, user, { token: () => token(user, 3600, { kith_pools: ["fair"] }) });
+    await until("the opt-in", () => client.meetStrangers({ name: `${user}!`, card: { text: user }, linger: true, pool: "fair" }).then(() => true));
+    await until("the status says why", () => client.strangers.status === "no_fix");
+    client.fix(BERLIN);
+    return client;
+  }));
+  await assert.rejects(kim.meetStrangers({ pool: "other" }), { code: "forbidden" });
+  /** @type {Record<string, string>} */
+  const ids = await until("all are on two pages", async () => {
+    const first = await kim.listStrangers();
+    const near = first.more ? [...first.near, ...(await kim.listStrangers(first.more)).near] : [];
+    const byCard = Object.fromEntries(near.map(({ id, card }) => [card?.text, id]));
+    return Object.keys(byCard).length === 3 && byCard;
+  });
+  await until("the socket has cards", () => kim.strangers.near[0]?.card);
+  const { status, cell_m, name, card, linger, pool } = kim.strangers;
+  assert.deepEqual([status, cell_m, name, card, linger, pool], ["ok", 1000, "kim!", { text: "kim" }, true, "fair"]);
+
+  const greeted = next(lee, "request");
+  await kim.greetStranger(ids.lee, "Hello");
+  assert.deepEqual(await greeted, { type: "request", user: "kim", stranger: true, name: "kim!", text: "Hello" });
+  await lee.reportStranger("kim", "spam");
+  assert.deepEqual((await lee.strangerBlocks()).map(({ name }) => name), ["kim!"]);
+
+  const [, [block]] = await Promise.all([kim.stranger("block", ids.max), kim.strangerBlocks()]);
+  assert.equal(block.name, "max!");
+  await kim.unblockStranger(block.id);
+  assert.deepEqual(await kim.strangerBlocks(), []);
+});

@@ -1,0 +1,80 @@
+package scenarios
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/sdk/go/kith"
+)
+
+// The other SDKs have the same test among their own.
+func TestGo_StrangersInAPool(t *testing.T) {
+	servers.Integration(t)
+	t.Parallel()
+	cfg := nodetest.Config(t)
+	cfg.Strangers.Tick, cfg.Strangers.Most = time.Second, 2
+	n, err := node.Open(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, n.Close(context.Background())) }()
+	ctx, stop := context.WithTimeout(t.Context(), 3*time.Minute)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	eventually := func(done func() bool) { require.Eventually(t, done, 2*time.Minute, 300*time.Millisecond) }
+
+	clients := map[string]*kith.Client{}
+	var notice atomic.Value
+	for _, user := range []string{"kim", "lee", "max", "ned"} {
+		c := kith.New(kith.Options{
+			URL: "ws" + strings.TrimPrefix(n.PublicURL(), "http"), OnNotice: func(n kith.Notice) { notice.Store(n) },
+			Token: func(context.Context) (string, error) { return nodetest.PoolToken(user, "fair"), nil },
+		})
+		running.Go(func() { _ = c.Run(ctx) })
+		_, err := c.Fix(kith.Fix{Lat: 52.5, Lng: 13.4})
+		require.NoError(t, errors.Join(err, c.Flush(ctx)))
+		listing := kith.Listing{Name: user + "!", Card: kith.StrangerCard(`{"text":"` + user + `"}`), Linger: true, Pool: "fair"}
+		eventually(func() bool { return c.MeetStrangersAs(ctx, time.Hour, listing) == nil })
+		clients[user] = c
+	}
+	kim, lee := clients["kim"], clients["lee"]
+
+	var first kith.Strangers
+	found := map[string]kith.Stranger{}
+	eventually(func() bool {
+		first, _ = kim.ListStrangers(ctx, "")
+		second, _ := kim.ListStrangers(ctx, first.More)
+		clear(found)
+		for _, s := range append(second.Near, first.Near...) {
+			found[s.Name] = s
+		}
+		return first.More != "" && len(found) == 3
+	})
+	require.Equal(t, "ok", first.Status)
+	require.Equal(t, kith.Listing{Name: "kim!", Card: `{"text":"kim"}`, Linger: true, Pool: "fair"}, first.Listing)
+	require.EqualValues(t, `{"text":"lee"}`, found["lee!"].Card)
+
+	require.NoError(t, kim.GreetStrangerWith(ctx, found["lee!"].ID, "Hello"))
+	eventually(func() bool {
+		return notice.Load() == kith.Notice{User: "kim", Op: "requested", Stranger: true, Name: "kim!", Text: "Hello"}
+	})
+	require.NoError(t, lee.ReportStranger(ctx, "kim", "spam"))
+	blocks, err := lee.StrangerBlocks(ctx)
+	require.NoError(t, err)
+	require.Len(t, blocks, 1)
+	require.Equal(t, "kim!", blocks[0].Name)
+	require.NoError(t, lee.UnblockStranger(ctx, blocks[0].ID))
+	blocks, err = lee.StrangerBlocks(ctx)
+	require.NoError(t, err)
+	require.Empty(t, blocks)
+}
