@@ -30,6 +30,9 @@ type wire struct {
 	once   sync.Once
 }
 
+// requestKey marks the context of an HTTP request, whose connection must not be taken for the socket's.
+type requestKey struct{}
+
 // client is an HTTP client for this line alone, with small buffers.
 func (l *line) client() *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: l.dial, DisableKeepAlives: true, ReadBufferSize: 1 << 10, WriteBufferSize: 1 << 10}}
@@ -54,7 +57,9 @@ func (l *line) dial(ctx context.Context, network, addr string) (net.Conn, error)
 		_ = conn.Close()
 		return nil, errNoNetwork
 	}
-	l.current = w
+	if ctx.Value(requestKey{}) == nil {
+		l.current = w
+	}
 	return w, nil
 }
 

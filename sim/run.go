@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
 // Config is what a run needs. Default has a value for all but URL, Token and
@@ -38,6 +40,8 @@ type Config struct {
 	// Strangers says who meets strangers, and by what name; nil = nobody. The oracle knows
 	// only those by name who are called by their id.
 	Strangers func(user string) (name string, meets bool)
+	// StrangerCard returns the card of a person who meets strangers; nil = nobody has one.
+	StrangerCard func(user string) kith.StrangerCard
 
 	// Judge lets the oracle check what is received.
 	Judge     bool

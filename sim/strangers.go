@@ -17,24 +17,34 @@ func (p *person) meet(ctx context.Context) {
 	}
 	again := time.NewTicker(time.Second)
 	defer again.Stop()
-	err := kith.ErrNotConnected
-	for errors.Is(err, kith.ErrNotConnected) {
+	for {
 		select {
 		case <-again.C:
-			err = p.client.MeetStrangers(ctx, 24*time.Hour, name)
 		case <-ctx.Done():
 			return
 		}
-	}
-	var refused *kith.ServerError
-	if errors.As(err, &refused) {
-		p.sim.tally.count(p.sim.tally.errors, refused.Code)
+		err := p.optIn(ctx, name)
+		refused, answered := errors.AsType[*kith.ServerError](err)
+		if answered {
+			p.sim.tally.count(p.sim.tally.errors, refused.Code)
+		}
+		if err == nil || answered && !refused.Temporary {
+			return
+		}
 	}
 }
 
+func (p *person) optIn(ctx context.Context, name string) error {
+	const length = 24 * time.Hour
+	if card := p.sim.cfg.StrangerCard; card != nil {
+		return p.client.MeetStrangersAs(context.WithValue(ctx, requestKey{}, true), length, kith.Listing{Name: name, Card: card(p.name())})
+	}
+	return p.client.MeetStrangers(ctx, length, name)
+}
+
 // kilometres are where each bucket begins and ends. awry is how far a distance may be
-// outside: each of the two is up to 900 m from the middle of the cell that counts.
-var kilometres = map[string][2]float64{"<1": {0, 1}, "1-2": {1, 2}, "2-5": {2, 5}, "5-8": {5, 8}}
+// outside: each of the two is up to 900 m from the middle of the 1 km cell that counts.
+var kilometres = map[string][2]float64{"<1": {0, 1}, "1-2": {1, 2}, "2-5": {2, 5}, "<5": {0, 5}, "5-8": {5, 8}}
 
 const awry = 1.8
 
@@ -47,7 +57,7 @@ func (p *person) onStrangers(m kith.Strangers) {
 		return
 	}
 	o, now := p.sim.oracle, p.sim.now()
-	people := o.people.People
+	people, slack := o.people.People, awry*max(m.CellM/1000, 1)
 	for _, s := range m.Near {
 		other, known := o.index[s.Name]
 		if !known {
@@ -63,7 +73,7 @@ func (p *person) onStrangers(m kith.Strangers) {
 		}
 		a, b := spotAt(people[p.number].Lat, people[p.number].Lng).vector(), spotAt(people[other].Lat, people[other].Lng).vector()
 		far, bucket := metres(&a, &b)/1000, kilometres[s.Bucket]
-		if far < bucket[0]-awry || far > bucket[1]+awry {
+		if far < bucket[0]-slack || far > bucket[1]+slack {
 			o.fault(wrong, "is wrongly shown as "+s.Bucket+" km away", p.number, s.Name, now)
 		}
 	}

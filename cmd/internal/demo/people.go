@@ -186,7 +186,7 @@ func (t *Town) Live(ctx context.Context, n Server, seed uint64) error {
 	cfg.URL, cfg.People, cfg.Seed = n.SocketURL(), t.people, seed
 	cfg.Token = func(user string) (string, error) { return t.auth.Issue(presence.PublicID(user), devTTL, time.Now()) }
 	cfg.Interval, cfg.Joins, cfg.Dropouts, cfg.Judge = devInterval, 200, 1, false
-	cfg.Strangers = devStrangers
+	cfg.Strangers, cfg.StrangerCard = devStrangers, devCard
 	cfg.Streets, cfg.Pace, cfg.Flaws = t.streets, devPace, sim.Flaws{}
 	var err error
 	if cfg.Mix, err = sim.ParseMix("still=25,walk=60,drive=15"); err != nil {
@@ -198,14 +198,4 @@ func (t *Town) Live(ctx context.Context, n Server, seed uint64) error {
 	}
 	r := s.Run(ctx)
 	return errors.Join(r.Lost...)
-}
-
-// devStrangers has all simulated people meet strangers, by their first names: with fewer
-// there would be many square kilometres in which too few are to be shown.
-func devStrangers(user string) (name string, meets bool) {
-	name = strings.Trim(user, "-0123456789")
-	if name != "" {
-		name = strings.ToUpper(name[:1]) + name[1:]
-	}
-	return name, true
 }
