@@ -195,9 +195,9 @@ func (n *node) report(user string, fixes ...fix) {
 }
 
 // token signs a user token (RFC 7519, HS256).
-func token(user string, ttl time.Duration) string {
+func token(user string, ttl time.Duration, pools ...string) string {
 	part := base64.RawURLEncoding.EncodeToString
-	claims, _ := json.Marshal(map[string]any{"sub": user, "exp": time.Now().Add(ttl).Unix()})
+	claims, _ := json.Marshal(map[string]any{"sub": user, "exp": time.Now().Add(ttl).Unix(), "kith_pools": append([]string{}, pools...)})
 	text := part([]byte(`{"alg":"HS256","typ":"JWT"}`)) + "." + part(claims)
 	mac := hmac.New(sha256.New, []byte(secret))
 	_, _ = mac.Write([]byte(text)) // a hash takes everything

@@ -75,6 +75,7 @@ func TestPhone_SaysWhoCanSeeTheUser(t *testing.T) {
 	tb.has("#rule", "within 8.0 km, or up to 50 km")
 	tb.has(`.row[data-user="bob"]`, "")
 	require.False(t, eval[bool](tb, standing("bob", "far")))
+	tb.click("#tab-discover")
 	tb.submit("#strangers-name", "Al")
 	tb.has("#self", "strangers can see")
 	tb.onScreen("#strangers-on button")

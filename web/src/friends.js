@@ -24,13 +24,13 @@ export function Avatar({ live, user, card, self, away, small }) {
 export function People({ live, pin, selected, onSelect, onShowAll }) {
   useEffect(() => live.lookAgain(), [live, selected]);
   const { near, far, elsewhere, offline, hidden, ghost } = groups(live);
-  const { friends, requests, asked, blocked } = live.mine;
+  const { friends, asked, blocked } = live.mine;
   const unplaced = pin.server === null || pin.stale;
   const rows = { live, selected, onSelect };
   const showAll = html`<div class="buttons"><button id="show-all" onClick=${onShowAll}>Show everyone on the map</button></div>`;
   return html`
     <${Ghost} live=${live} />
-    <${Requests} live=${live} users=${requests} />
+    <${Requests} live=${live} users=${live.discovery.otherRequests} />
     ${pin.at && !live.ghost && html`<${Group} id="near" title="Nearby" people=${near} ...${rows}
       none=${friends?.size === 0 ? "No friends yet. Add one below." : far.length > 0 ? "" : `No friends within ${metres(live.radius || 0)}. They appear here when they are nearby.`} />`}
     <${Group} id="far" title=${pin.server === null ? "Friends" : "Farther away"} people=${far} ...${rows} />

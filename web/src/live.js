@@ -3,6 +3,7 @@
 import { KithClient } from "../../sdk/js/kith.js";
 import { call } from "./api.js";
 import { Choices } from "./choices.js";
+import { Discovery } from "./discovery.js";
 import { personas, remember } from "./identity.js";
 import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
@@ -57,6 +58,7 @@ export class Live {
     };
     document.addEventListener("visibilitychange", this.onVisibility);
     this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set() };
+    this.discovery = new Discovery(this);
     this.visits = new Visits(this);
     this.open();
   }
@@ -80,7 +82,7 @@ export class Live {
       client.on("choices", () => this.choices.onChange()),
       client.on("choice", (outcome) => (this.choices.onOutcome(outcome), this.emit("choice", outcome))),
       client.on("error", (e) => this.onError(e)),
-      client.on("request", (r) => this.onRequest(r.user)),
+      client.on("request", (r) => this.discovery.onRequest(r) || this.onRequest(r.user)),
       client.on("friend", (f) => this.onFriend(f)),
       client.on("me", (me) => this.onMe(me)),
       client.on("strangers", () => this.emit("change")),
@@ -321,8 +323,7 @@ export class Live {
   }
 
   /** One friend operation. Says what came of it; true if it was done. */
-  async friend(op, user) {
-    const name = this.nameOf(user);
+  async friend(op, user, name = this.nameOf(user)) {
     // Choices announces a removal or a block, which may be confirmed long after this call.
     const done = { request: `Friend request sent to ${name}.`, accept: `${name} is now your friend.`, decline: `Friend request from ${name} declined.`,
       unblock: `${name} is unblocked.` }[op];

@@ -17,6 +17,7 @@ import { MyPlaces, reveal, usePlaces } from "./myplaces.js";
 import { Nodes } from "./nodes.js";
 import { NotificationsPrompt, usePush } from "./notifications.js";
 import { Offers } from "./offers.js";
+import { StrangersBar } from "./optin.js";
 import { paced } from "./paced.js";
 import { Pin } from "./pin.js";
 import { forgetPush, unsubscribe } from "./push.js";
@@ -27,7 +28,7 @@ import { drawSheet, next } from "./sheet.js";
 import { SignIn } from "./signin.js";
 import { SOSBanners, SOSButton, coveredBySOS, titleOf, useSOS } from "./sos.js";
 import { seenBy } from "./standing.js";
-import { Strangers, StrangersBar } from "./strangers.js";
+import { Discover } from "./strangers.js";
 import { Tabs } from "./tabs.js";
 import { Toasts } from "./toasts.js";
 import { Track } from "./track.js";
@@ -98,7 +99,8 @@ function Page({ town, offered, onSwitch, invited }) {
   const openTab = (id) => {
     if (selected && id === "rooms" && tab !== id) select(""); // or the room would open at this person's card
     setTab(id);
-    if (id === "track" || sheet === "low") setSheet("half");
+    if (id === "discover") setSheet("tall"); // strangers are not on the map
+    else if (id === "track" || tab === "discover" || sheet === "low") setSheet("half");
   };
   useEffect(() => void (invited && setTab("rooms")), [invited]);
   useEffect(() => {
@@ -122,7 +124,7 @@ function Page({ town, offered, onSwitch, invited }) {
   const nowhere = (pin.server === null || (pin.stale && !pin.following)) && !pin.byHand;
   const findMe = pin.at ? "Centre on my location" : "Share my location";
   // A guest has only the room.
-  const tabs = [!live.me.guest && ["people", "People", live.mine.requests?.size], ["rooms", "Rooms", messages], !live.me.guest && ["places", "Places", places.offers.length], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
+  const tabs = [!live.me.guest && ["people", "People", live.discovery.otherRequests.length], !live.me.guest && live.settings?.strangers && ["discover", "Discover", live.discovery.greetings.length], ["rooms", "Rooms", messages], !live.me.guest && ["places", "Places", places.offers.length], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
   return html`
     <a class="skip" href="#panel">Skip to the list</a>
     <main class="page sheet-${sheet}" ref=${page}>
@@ -151,8 +153,8 @@ function Page({ town, offered, onSwitch, invited }) {
           ${tab === "people" && html`<${NotificationsPrompt} live=${live} push=${push} />`}
           ${(tab === "people" || (tab === "places" && !places.draft)) && html`<${Offers} live=${live} offers=${places.offers} onChange=${places.read} onShow=${showOffer} />`}
           ${tab === "people" && html`<${People} live=${live} pin=${pin} selected=${selected} onSelect=${select} onShowAll=${showAll} />
-            <${Strangers} live=${live} />
             ${offered.length > 1 && html`<div class="card try"><p><b>Try both sides.</b> Stay signed in as ${live.self.name} here, and open another user in a second tab.</p><${Another} live=${live} offered=${offered} /></div>`}`}
+          ${tab === "discover" && html`<${Discover} live=${live} pin=${pin} />`}
           ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${live.me.guest ? null : invited} selected=${selected} onSelect=${select} />`}
           ${tab === "places" && map && html`<${MyPlaces} live=${live} map=${map} pin=${pin} places=${places} onShowMap=${() => setSheet("half")} />`}
           ${tab === "track" && map && html`<${Track} live=${live} map=${map} />`}

@@ -1,57 +1,144 @@
-// People near me who are no friends: only if I let them see me too, and none of us
-// exactly.
-import { useState } from "preact/hooks";
-import { Avatar } from "./friends.js";
+// The Discover tab: greetings, the user's own listing, the people nearby, and the blocks.
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useRequest } from "./controls.js";
+import { aliasOf, byDistance, cardOf, reasonFor } from "./discovery.js";
 import { html } from "./html.js";
-import { Unconfirmed } from "./unconfirmed.js";
+import { OptInForm, OwnListing } from "./optin.js";
+import { Greeting, StrangerRow } from "./stranger.js";
+import "./strangers.css";
 
-const far = { "<1": "less than 1 km away", "1-2": "1 to 2 km away", "2-5": "2 to 5 km away", "5-8": "5 to 8 km away" };
-const seen = { "10m": "", "1h": ", last seen over 10 minutes ago", today: ", last seen over an hour ago" };
+/** @import { KithClient, Stranger } from "../../sdk/js/kith.js" */
+/** @import { Pin } from "./pin.js" */
+/** @import { Live } from "./types.js" */
 
-const clock = (ms) => new Date(ms).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
+/** Rows shown at first in each group, so that the farther groups stay within reach. */
+const firstRows = 15;
+const moreRows = 50;
 
-/** Nothing where the node serves no strangers. */
-export function Strangers({ live }) {
-  const { on, near, min_people, next } = live.client.strangers;
-  const [asked, setAsked] = useState(() => new Set());
-  if (!live.settings?.strangers) return null;
-  const say = (what) => what.catch((e) => live.choices.report(e));
-  const greet = (id) => say(live.client.stranger("request", id).then(() => setAsked(new Set([...asked, id]))));
-  return html`<section id="strangers" aria-labelledby="strangers-title">
-    <h2 class="section" id="strangers-title">Strangers nearby${near.length > 0 && html` <span class="count">${near.length}</span>`}</h2>
-    ${!on && html`<${Join} onJoin=${(name) => say(live.client.meetStrangers({ name }))} />`}
-    ${on && html`
-      <ul class="rows" aria-label="Strangers nearby">
-        ${near.map(({ id, name, bucket, seen: when }) => html`<li class="row asked" key=${id}>
-          <${Avatar} user=${id} card=${{ name: name || "?" }} />
-          <span class="who"><span class="name">${name || "Anonymous"}</span><span class="sub">${far[bucket]}${seen[when]}</span>
-            <${Unconfirmed} live=${live} about=${({ stranger }) => stranger === id} /></span>
-          <button class="plain" disabled=${asked.has(id)} onClick=${() => greet(id)}>${asked.has(id) ? "Request sent" : "Add friend"}<span class="hidden"> ${name}</span></button>
-          <button class="plain" onClick=${() => say(live.awake().stranger("block", id))}>Block<span class="hidden"> ${name}</span></button></li>`)}
-      </ul>
-      <p class="hint">${near.length === 0 && `No one to show yet. People appear when at least ${min_people} are in an area. `}Next update at ${clock(next - live.clockAhead)}.</p>`}
+/** @param {{live: Live, pin: Pin}} props */
+export function Discover({ live, pin }) {
+  const { strangers } = live.client;
+  const [editing, setEditing] = useState(false);
+  const form = !strangers.on || editing;
+  const close = () => {
+    setEditing(false);
+    document.getElementById("tab-panel")?.focus(); // the pressed button disappears
+  };
+  return html`<div class="discover" id="strangers">
+    ${live.discovery.greetings.map((greeting) => html`<${Greeting} key=${greeting.user} live=${live} greeting=${greeting} />`)}
+    ${form ? html`<${OptInForm} key=${strangers.on} live=${live} onClose=${close} />` : html`<${OwnListing} live=${live} onEdit=${() => setEditing(true)} />`}
+    ${!form && (reasonFor(live) ? html`<${NotListed} live=${live} pin=${pin} />` : html`<${Nearby} key=${strangers.pool} live=${live} />`)}
+    <${Blocks} live=${live} />
+    <${Undo} live=${live} />
+  </div>`;
+}
+
+/** @param {{live: Live, pin: Pin}} props */
+function NotListed({ live, pin }) {
+  const [error, setError] = useState("");
+  const { status, cause, advice } = reasonFor(live) ?? {};
+  return html`<div class="card" id="strangers-empty">
+    <p><b>You are not listed, because ${cause}.</b> ${advice}</p>
+    ${status === "no_fix" && !pin.following && html`<div class="buttons"><button class="primary" onClick=${async () => setError(await pin.use())}>Use my location</button></div>`}
+    ${status === "hidden" && live.ghost && html`<div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Turn off ghost mode</button></div>`}
+    <p class="wrong" role="alert">${error}</p>
+  </div>`;
+}
+
+/**
+ * A pool's pages after the first, which the socket does not deliver. They are read again with each update of the list.
+ * @param {KithClient} client
+ */
+function usePages(client) {
+  const none = { near: /** @type {Stranger[]} */ ([]), more: /** @type {string | undefined} */ (undefined), count: 0 };
+  const [pages, setPages] = useState(none);
+  const reads = useRef({ started: 0, shown: 0, wanted: 1 }).current;
+  const request = useRequest();
+  /** @param {typeof none} from */
+  const read = (from) => request.run(async () => {
+    const number = ++reads.started;
+    let result = none; // after an error, so that outdated people do not stay
+    try {
+      let { near, more, count } = from;
+      do {
+        const page = await client.listStrangers(more);
+        if (count++ > 0) near = [...near, ...page.near];
+        more = page.more;
+      } while (more && count < reads.wanted);
+      result = { near, more, count };
+    } finally {
+      if (number > reads.shown) setPages(result);
+      reads.shown = Math.max(reads.shown, number);
+    }
+  });
+  useEffect(() => void (client.strangers.pool && read(none)), [client.strangers]);
+  const next = () => {
+    reads.wanted = pages.count + 1;
+    read(reads.shown < reads.started ? none : pages);
+  };
+  return { ...pages, error: request.error, next };
+}
+
+/** @param {{live: Live}} props */
+function Nearby({ live }) {
+  const { near, min_people, next = 0, pool } = live.client.strangers;
+  const [search, setSearch] = useState("");
+  const [open, setOpen] = useState("");
+  const pages = usePages(live.client);
+  const all = [...new Map([...pages.near, ...near].map((one) => [one.id, one])).values()].filter(({ id }) => !live.discovery.blocked.has(id));
+  const words = search.toLowerCase().split(/\s+/);
+  const found = all.filter((one) => {
+    const { text, tags } = cardOf(one);
+    const said = [aliasOf(one), text, ...tags].join(" ").toLowerCase();
+    return words.every((word) => said.includes(word));
+  });
+  const update = `The list is next updated at ${live.discovery.clock(next)}.`;
+  if (all.length === 0 && !pages.more) {
+    return html`<div class="card" id="strangers-empty"><p><b>No one to show yet.</b> To protect everyone’s location, people appear only
+      where at least ${min_people} ${pool ? "members of this group" : "people"} have turned on Discover in the same square. Friends are not listed here.</p>
+      <p class="sub">${update}</p></div>`;
+  }
+  return html`
+    <div class="field search"><input id="strangers-search" inputmode="search" aria-label="Search aliases and cards" placeholder="Search aliases and cards" autocomplete="off"
+      value=${search} onInput=${(/** @type {import("./types.js").FieldEvent} */ e) => setSearch(e.currentTarget.value)} /></div>
+    <p class="hint" role="status">${found.length === 0 && `No one ${pages.more ? "loaded so far " : ""}matches your search.`}</p>
+    ${byDistance(found).map(([title, people]) => html`<${Group} key=${title} live=${live} title=${title} people=${people} open=${open} onOpen=${setOpen} />`)}
+    ${pages.more && html`<button class="plain wide" id="strangers-more" onClick=${pages.next}>Load more people</button>`}
+    <p class="hint">${pages.error && `Some people could not be loaded. ${pages.error} `}${update}</p>`;
+}
+
+/** @param {{live: Live, title: string, people: Stranger[], open: string, onOpen: (id: string) => void}} props */
+function Group({ live, title, people, open, onOpen }) {
+  const [most, setMost] = useState(firstRows);
+  const shown = people.filter(({ id }, i) => i < most || id === open);
+  return html`<section aria-label=${title}>
+    <h2 class="section">${title} · <span class="count">${people.length}</span></h2>
+    <ul class="rows">${shown.map((one) => html`<${StrangerRow} key=${one.id} live=${live} stranger=${one} open=${one.id === open} onOpen=${onOpen} />`)}</ul>
+    ${people.length > shown.length && html`<button class="plain wide" onClick=${() => setMost(most + moreRows)}>Show more<span class="hidden"> people ${title}</span></button>`}
   </section>`;
 }
 
-/** Stays above every tab while strangers can see the user. */
-export function StrangersBar({ live }) {
-  const { on, until } = live.client.strangers;
-  if (!on) return null;
-  const stop = () => live.awake().leaveStrangers().catch((e) => live.choices.report(e));
-  return html`<div class="bar" id="strangers-on"><span class="who">${live.ghost ? "Meeting strangers is on" : "Strangers nearby can see you"} until ${clock(until - live.clockAhead)}
-    <${Unconfirmed} live=${live} about=${({ type }) => type === "strangers"} /></span>
-    <button class="plain" onClick=${stop}>Stop<span class="hidden"> meeting strangers</span></button></div>`;
+/** @param {{live: Live}} props */
+function Blocks({ live }) {
+  const { discovery } = live;
+  useEffect(() => void discovery.readBlocks(), [live.wasOpen]);
+  if (discovery.blocks.length === 0) return null;
+  return html`<details class="details" id="strangers-blocks"><summary>Blocked · ${discovery.blocks.length}</summary>
+    <p class="sub">You and these people cannot see or greet each other. You can unblock five a day.</p>
+    <ul class="rows">${discovery.blocks.map((block) => html`<li class="asked" key=${block.id}>
+      <span class="who"><bdi class="name">${aliasOf(block)}</bdi><span class="sub">${new Date(block.created).toLocaleString([], { dateStyle: "medium", timeStyle: "short" })}</span></span>
+      <button class="plain" onClick=${() => discovery.unblock(block)}>Unblock<span class="hidden"> ${aliasOf(block)}</span></button></li>`)}</ul>
+  </details>`;
 }
 
-function Join({ onJoin }) {
-  const [name, setName] = useState("");
-  const submit = (e) => {
-    e.preventDefault();
-    onJoin(name.trim());
-  };
-  return html`<form class="field" onSubmit=${submit}>
-    <label for="strangers-name">For one hour, you and other people nearby who opt in can see each other’s approximate distance. Choose a name to show them.</label>
-    <div class="inline"><input id="strangers-name" maxlength="64" autocomplete="off" value=${name} onInput=${(e) => setName(e.currentTarget.value)} />
-    <button class="primary">Start</button></div>
-  </form>`;
+/** @param {{live: Live}} props */
+function Undo({ live: { discovery } }) {
+  const block = discovery.lastBlock;
+  const button = useRef(/** @type {HTMLElement | null} */ (null));
+  // The row that had the focus is gone.
+  useLayoutEffect(() => void (document.activeElement === document.body && button.current?.focus()), [block]);
+  useEffect(() => () => discovery.dismissUndo(), []);
+  return block && html`<div class="undo" id="strangers-undo"><span class="who"><span><bdi>${aliasOf(block)}</bdi> is blocked.</span></span>
+    <button class="plain" ref=${button} onClick=${() => discovery.unblock(block)}>Undo</button>
+    <button class="plain" aria-label="Dismiss" onClick=${() => discovery.dismissUndo()}>×</button></div>`;
 }

@@ -3,6 +3,7 @@ import { html } from "./html.js";
 
 const icons = {
   people: html`<circle cx="9" cy="8" r="3.5" /><path d="M2.5 20c0-4 3-6.5 6.5-6.5s6.5 2.5 6.5 6.5M16 4.8a3.3 3.3 0 0 1 0 6.4M18 14.2c2.2.8 3.5 2.9 3.5 5.8" />`,
+  discover: html`<circle cx="12" cy="12" r="9" /><path d="M15.8 8.2l-2.2 5.4-5.4 2.2 2.2-5.4z" />`,
   rooms: html`<path d="M4 5h16v11H11l-4.5 4v-4H4z" />`,
   places: html`<path d="M12 21.5c4.7-4.5 7-8.4 7-11.7a7 7 0 0 0-14 0c0 3.3 2.3 7.2 7 11.7z" /><circle cx="12" cy="9.8" r="2.3" />`,
   track: html`<circle cx="5" cy="19" r="2" /><circle cx="19" cy="5" r="2" /><path d="M7 19h8.5a3.5 3.5 0 0 0 0-7h-7a3.5 3.5 0 0 1 0-7H17" />`,

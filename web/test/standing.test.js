@@ -71,6 +71,8 @@ test("I read who sees me, also who is no friend", () => {
   assert.equal(seenBy(live, pin), "Friends and 2 rooms can see only your area");
   live.client.strangers = { on: true };
   assert.match(seenBy(live, pin), /strangers can see that you are nearby/);
+  live.client.strangers = { on: true, status: "rough" };
+  assert.doesNotMatch(seenBy(live, pin), /strangers/);
   live.mine.share = none;
   assert.equal(seenBy(live, pin), "Your location is hidden");
 });

@@ -1,0 +1,149 @@
+// What the page knows about strangers besides the SDK's list: greetings, blocks, and why the user is not listed.
+
+/** @import { Events, Stranger, StrangerBlock } from "../../sdk/js/kith.js" */
+/** @import { Live } from "./types.js" */
+/** @typedef {Events["request"]} Request */
+
+const distances = { "<1": "Within 1 km", "1-2": "1 to 2 km", "2-5": "2 to 5 km", "<5": "Within 5 km", "5-8": "5 to 8 km" };
+
+/** The cause and the advice for each status. @type {Record<string, string[]>} */
+const reasons = {
+  no_fix: ["you have no recent location", "Share your location to see people nearby. They learn only a rough distance."],
+  rough: ["your location is too imprecise", "Allow precise location for this site in your device’s settings, or go outdoors."],
+  hidden: ["your location is hidden", "You cannot see strangers while they cannot see you."],
+  limit: ["you have been in too many areas today", "This limit protects people from being located. It resets within a day."],
+};
+
+/** Why a user who has opted in is not listed, if so. @param {Live} live */
+export function reasonFor(live) {
+  const status = live.ghost ? "hidden" : (live.client.strangers.status ?? "ok");
+  if (status === "ok") return undefined;
+  const [cause, advice] = reasons[status] ?? ["the server cannot list you now", ""];
+  return { status, cause, advice };
+}
+
+/** @param {{name?: string}} person */
+export const aliasOf = ({ name }) => name || "Anonymous";
+
+/** The parts of a card that the page shows. Any app may have written it. @param {{card?: Record<string, unknown>}} person */
+export function cardOf({ card }) {
+  const { text, tags } = card ?? {};
+  return { text: typeof text === "string" ? text : "", tags: Array.isArray(tags) ? tags.filter((tag) => typeof tag === "string" && tag) : [] };
+}
+
+/** Groups with their titles, nearest first. @param {Stranger[]} people @returns {[string, Stranger[]][]} */
+export function byDistance(people) {
+  return Object.entries(distances).flatMap(([bucket, title]) => {
+    const group = people.filter((one) => one.bucket === bucket);
+    return group.length > 0 ? [[title, group]] : [];
+  });
+}
+
+export class Discovery {
+  /** The ids that the user has greeted or blocked on this page. @type {Set<string>} */
+  greeted = new Set();
+  /** @type {Set<string>} */
+  blocked = new Set();
+  /** Newest first. @type {StrangerBlock[]} */
+  blocks = [];
+  /** The block that Undo lifts. @type {StrangerBlock | undefined} */
+  lastBlock;
+  /** The greetings that this connection has delivered, by user. @type {Map<string, Request>} */
+  #received = new Map();
+  /** The last person whom the user chose to block. @type {{id: string, name?: string} | undefined} */
+  #blocking;
+  #reads = 0;
+  #live;
+
+  /** @param {Live} live */
+  constructor(live) {
+    this.#live = live;
+    live.on("connected", () => this.#received.clear()); // the server repeats those without an answer
+    live.on("choice", (/** @type {Events["choice"]} */ { state, message: { op, stranger } }) => {
+      if (state === "confirmed" && op === "block" && typeof stranger === "string") void this.#onBlocked(stranger);
+    });
+  }
+
+  /** The unanswered greetings. */
+  get greetings() {
+    return [...(this.#live.mine.requests ?? [])].flatMap((user) => this.#received.get(user) ?? []);
+  }
+
+  /** The unanswered friend requests that are not greetings. */
+  get otherRequests() {
+    return [...(this.#live.mine.requests ?? [])].filter((user) => !this.#received.has(user));
+  }
+
+  /** Returns whether the request is a greeting. @param {Request} request */
+  onRequest(request) {
+    const live = this.#live;
+    this.#received.delete(request.user);
+    if (!request.stranger || !live.settings?.strangers) return false;
+    this.#received.set(request.user, request);
+    live.emit("say", `${aliasOf(request)} sent you a greeting.`, { more: "Answer it in Discover" });
+    return true;
+  }
+
+  /** The time of day of a server's time, with "tomorrow" where that applies. @param {number} ms */
+  clock(ms) {
+    const at = new Date(ms - this.#live.clockAhead);
+    const time = at.toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
+    return at.setHours(0, 0, 0, 0) > Date.now() ? `${time} tomorrow` : time;
+  }
+
+  /** @param {string} id A stranger's id, or the user of a greeting. @param {string} [name] */
+  block(id, name) {
+    this.#blocking = { id, name };
+    this.#live.awake().stranger("block", id).catch((error) => this.#live.choices.report(error));
+  }
+
+  /** @param {string} id @param {string} reason */
+  async report(id, reason) {
+    await this.#live.awake().reportStranger(id, reason);
+    this.#live.emit("say", "Your report is sent, and the person is blocked.");
+    await this.#onBlocked(id);
+  }
+
+  /** @param {StrangerBlock} block */
+  async unblock(block) {
+    const live = this.#live;
+    try {
+      await live.awake().unblockStranger(block.id);
+    } catch (error) {
+      return live.choices.report(/** @type {Error} */ (error));
+    }
+    this.blocked.clear(); // a block does not name its stranger's id
+    this.dismissUndo();
+    live.emit("say", `${aliasOf(block)} is unblocked.`, { more: "They can reappear at the next update" });
+    await this.readBlocks();
+  }
+
+  dismissUndo() {
+    this.lastBlock = undefined;
+    this.#live.emit("change");
+  }
+
+  /** Reads the blocks, and returns them. After an error it returns none, and keeps the old list. */
+  async readBlocks() {
+    const number = ++this.#reads;
+    const blocks = await this.#live.client.strangerBlocks().catch(() => undefined);
+    blocks?.sort((a, b) => b.created - a.created);
+    if (blocks && number === this.#reads) this.blocks = blocks;
+    this.#live.emit("change");
+    return blocks ?? [];
+  }
+
+  // The answer to a block does not name it, so Undo takes the new entry with that alias.
+  /** @param {string} id */
+  async #onBlocked(id) {
+    const known = new Set(this.blocks.map((block) => block.id));
+    this.blocked.add(id);
+    this.dismissUndo();
+    const blocks = await this.readBlocks();
+    const person = this.#blocking;
+    if (person?.id !== id) return;
+    this.lastBlock = blocks.find((block) => !known.has(block.id) && aliasOf(block) === aliasOf(person));
+    this.#live.emit("say", `${aliasOf(person)} is blocked.`, { quiet: Boolean(this.lastBlock) });
+    this.#live.emit("change");
+  }
+}

@@ -1,0 +1,139 @@
+package web
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
+)
+
+// imageTag would make the browser request another host, which fails the test.
+const imageTag = `<img src=//x.test/a>`
+
+// discover opens the page on a phone, at the Discover tab.
+func (b *browser) discover(bearer string) *tab {
+	b.t.Helper()
+	tb := b.follows(b.origin, bearer, phone)
+	tb.click("#is-this-you :last-child")
+	tb.click("#tab-discover")
+	return tb
+}
+
+// rows waits for a number of listed strangers.
+func (tb *tab) rows(n int) {
+	tb.t.Helper()
+	tb.until(fmt.Sprint("lists ", n), fmt.Sprint(`document.querySelectorAll(".stranger").length === `, n))
+}
+
+func TestDiscover_TwoPeopleLeaveReturnAndBecomeFriends(t *testing.T) {
+	t.Parallel()
+	n := serve(t, "strangers.tick=1s", "strangers.min_people=2")
+	b := openBrowser(t, n.url)
+	optIn := func(user, alias string) {
+		n.call(http.MethodPut, "/v1/users/"+user, apiKey, map[string]string{"name": "Real " + user})
+		tb := b.discover(token(user, time.Hour))
+		tb.has("#strangers-terms", "1 × 1 km")
+		tb.has("#strangers-terms", "you stay listed")
+		tb.fill("#strangers-name", alias)
+		tb.fill("#strangers-text", strings.Repeat("山", 200))
+		tb.press(kb.Enter, 1)
+		tb.has("#strangers-form .wrong", "Your card is too long")
+		tb.fill("#strangers-text", "Chess? "+imageTag)
+		tb.review("discover-form")
+		tb.submit("#strangers-tags", "chess, "+imageTag)
+
+		// S8: the page gives the reason, and does not claim that anyone sees the user.
+		tb.has("#strangers-empty", "you have no recent location")
+		require.NotContains(t, eval[string](tb, `document.body.textContent`), "can see you")
+		tb.review("discover-no-fix")
+		n.report(user, fix{Lat: homeLat, Lng: homeLng, Seq: 1})
+		tb.has("#strangers-on", "Strangers nearby can see you until")
+		if user == "ann" {
+			tb.has("#strangers-empty", "at least 2 people")
+		} else {
+			tb.rows(1)
+		}
+		require.NoError(t, chromedp.Cancel(tb.ctx))
+	}
+	optIn("ann", "Owl"+imageTag)
+	optIn("ben", "Fox")
+
+	ann := b.discover(token("ann", time.Hour))
+	ann.has("#strangers-own", "Owl"+imageTag)
+	ann.has(".stranger .about", "Chess? "+imageTag)
+	ann.has(".stranger .tags", imageTag)
+	ann.tabTo(".stranger .row-head")
+	ann.press(kb.Enter, 1)
+	ann.submit("#greeting", "Hello "+imageTag)
+	ann.has(".stranger", "Greeting sent")
+
+	ben := b.discover(token("ben", time.Hour))
+	ben.has(".greeting .name", "Owl"+imageTag)
+	ben.has(".greeting .about", "Hello "+imageTag)
+	ben.has(".greeting .block-stranger", "Block") // S6
+	require.NotContains(t, eval[string](ben, `document.body.textContent`), "Real ann")
+	ben.review("discover-greeting")
+	ben.button("Accept")
+	for other, tb := range map[string]*tab{"ann": ben, "ben": ann} {
+		tb.click("#tab-people")
+		tb.has(`.row[data-user="`+other+`"][data-is]`, "Real "+other)
+	}
+}
+
+func TestS9_DiscoverGroupsSearchesPagesAndUndoes(t *testing.T) {
+	t.Parallel()
+	moderator := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(moderator.Close)
+	n := serve(t, "strangers.tick=2s", "strangers.most=4",
+		fmt.Sprintf(`webhooks=[{url: %q, secret: whsec_%s, events: [stranger.reported], private: true}]`, moderator.URL, strings.Repeat("a2l0", 10)))
+	for i, alias := range []string{"Owl", "Fox", "Hare", "Lynx", "Wren", strings.Repeat("W", 64)} {
+		user := fmt.Sprint("user", i)
+		card := map[string]any{"text": strings.Repeat("Looking for company on a walk. ", 1+i), "tags": []any{"walks", fmt.Sprint("talk", i), 7}, "image": "http://x.test/a"}
+		n.report(user, fix{Lat: homeLat + float64(i/3)*0.0095, Lng: homeLng, Seq: 1})
+		n.call(http.MethodPut, "/v1/me/strangers", token(user, time.Hour, "fair"), map[string]any{"name": alias, "card": card, "linger": true, "pool": "fair"})
+	}
+	n.report("ann", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
+	tb := openBrowser(t, n.url).discover(token("ann", time.Hour, "fair"))
+	tb.has("#strangers-pool", "Only fair")
+	tb.choose("#strangers-pool", "fair")
+	tb.submit("#strangers-name", "Heron")
+	tb.has("#strangers-own", "members of “fair”")
+	tb.rows(4)
+	tb.click("#strangers-more")
+	tb.rows(6)
+	tb.has(`[aria-label="Within 1 km"] .count`, "3")
+	tb.has(`[aria-label="1 to 2 km"] .count`, "3")
+	tb.onScreen(".stranger")
+	tb.review("discover-list")
+
+	find := func(words, alias string) {
+		tb.fill("#strangers-search", words)
+		tb.rows(1)
+		tb.has(".stranger .name", alias)
+		tb.click(".stranger .row-head")
+	}
+	find("TALK1 company", "Fox")
+	tb.review("discover-open")
+	tb.click(".block-stranger")
+	tb.has("#strangers-undo", "Fox is blocked")
+	tb.rows(0)
+	tb.onScreen("#strangers-undo button")
+	tb.review("discover-undo")
+	tb.button("Undo")
+	tb.rows(1)
+
+	find("wren", "Wren")
+	tb.button("Report")
+	tb.review("discover-report")
+	tb.submit("#report-reason", "spam")
+	tb.rows(0)
+	tb.has("#strangers-blocks", "Blocked · 1")
+	tb.button("Unblock Wren")
+	tb.until("has no blocks", `!document.querySelector("#strangers-blocks")`)
+}
