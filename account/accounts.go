@@ -189,6 +189,9 @@ func (a *Accounts) setShare(ctx context.Context, user, friend presence.UserID, s
 	defer cancel()
 	_ = a.note(ctx, seen, user) // without it friends know of an earlier time, which is no reason not to hide
 	if friend == 0 {
+		if db, ok := a.Store.(store.Listings); ok && mode != presence.None {
+			_ = db.Unhide(ctx, user, a.millis()) // without it, a cell that starts may list the user before the tick
+		}
 		u, err := a.Store.SetAll(ctx, user, mode, until, then)
 		if err != nil {
 			return a.chosen(ctx, err)

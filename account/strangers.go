@@ -2,9 +2,12 @@ package account
 
 import (
 	"context"
+	"errors"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 // Strangers implements ports.Strangers.
@@ -15,14 +18,45 @@ type Strangers struct {
 
 // Meet implements ports.Strangers.
 func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error) {
+	return s.OptIn(ctx, user, presence.MeetingChange{Until: until, Name: name}, "")
+}
+
+// OptIn implements ports.StrangerLists.
+func (s Strangers) OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	m, err := s.Store.SetMeeting(ctx, user, until, name)
+	var m presence.Meeting
+	db, listings := s.Store.(store.Listings)
+	switch now, limited := s.millis(), s.upgrading() || !listings; {
+	case limited && extended(c):
+		return nil, ports.ErrUpgrading
+	case !listings:
+		m, err = s.Store.SetMeeting(ctx, user, c.Until, c.Name)
+	default:
+		m, err = db.OptIn(ctx, user, store.OptIn{MeetingChange: c, Now: now, Tick: s.Rules.ThisTick(now), Check: func(m presence.Meeting) error {
+			if !pools.Admit(m.Pool) {
+				return presence.ErrPool
+			}
+			return nil
+		}})
+	}
+	if errors.Is(err, presence.ErrPool) {
+		return nil, presence.ErrPool
+	}
 	if err = s.chosen(ctx, err); err != nil {
 		return nil, err
 	}
 	return func() { s.begin(ctx, user, m) }, nil
 }
+
+// extended reports whether c asks for something that release 0.5 ignores.
+func extended(c presence.MeetingChange) bool {
+	m := c.On(presence.Meeting{}, 0)
+	return m.Pool != "" || m.Card != "" || m.Linger
+}
+
+// Side implements ports.StrangerLists.
+func (s Strangers) Side() int { return s.Rules.Side() }
 
 // begin tells the user's actor what was decided last: of two connections that decide at the
 // same time, the one that was first in the store may come here last.
@@ -40,8 +74,30 @@ func (s Strangers) begin(ctx context.Context, user presence.UserID, m presence.M
 // Around implements ports.Strangers.
 func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error) {
 	state, _, err := s.Inspect(ctx, user, false)
-	if err != nil || state.Strangers == nil {
-		return &presence.Lookout{MinPeople: s.Rules.MinPeople}, err
+	if err != nil || state.Strangers != nil {
+		return state.Strangers, err
 	}
-	return state.Strangers, nil
+	return s.storedLookout(ctx, user)
+}
+
+// storedLookout describes the opt-in of a user who has no list.
+func (s Strangers) storedLookout(ctx context.Context, user presence.UserID) (*presence.Lookout, error) {
+	l, now := &presence.Lookout{MinPeople: s.Rules.MinPeople, Side: s.Rules.Side()}, s.millis()
+	m, err := s.Store.Meeting(ctx, user)
+	if err != nil || m.Until <= now {
+		return l, GatewayError(err)
+	}
+	u, err := s.Store.UserByID(ctx, user)
+	var listed bool
+	if db, ok := s.Store.(store.Listings); ok && err == nil && m.Linger {
+		listed, err = db.HasListing(ctx, user)
+	}
+	l.On, l.Own, l.Until, l.Next = true, m, m.Until, s.Rules.Looks(user, now)
+	switch {
+	case u.All.At(now) == presence.None:
+		l.Status = presence.StrangersHidden
+	case !listed:
+		l.Status = presence.StrangersNoFix
+	}
+	return l, GatewayError(err)
 }

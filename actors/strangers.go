@@ -36,9 +36,61 @@ type Appear struct {
 	At      geo.Point // the centre of the told cell: nothing finer leaves a user's actor
 	Name    string
 	Seen    presence.Lately
+	Card    string `cbor:",omitempty"`
+
+	// Guarded replaces User, At, Name, Seen and Card for a user whom release 0.5 would list in
+	// public or in the wrong grid. That release ignores the field.
+	Guarded *Attendee `cbor:",omitempty"`
+	Side    int       `cbor:",omitempty"` // of Guarded's privacy cell, metres
 }
 
-func (a *Appear) String() string { return fmt.Sprintf("appear user=%d", a.User) }
+// NewAppear returns the announcement of a user in a privacy cell with a side in metres.
+func NewAppear(session presence.Session, side int, who Attendee) *Appear {
+	if who.Pool != "" || side != presence.FineSide {
+		return &Appear{Session: session, Guarded: &who, Side: side}
+	}
+	return &Appear{Session: session, User: who.User, At: who.At, Name: who.Name, Seen: who.Seen, Card: who.Card}
+}
+
+// Attendee returns the arguments of NewAppear.
+func (a *Appear) Attendee() (who Attendee, side int) {
+	if a.Guarded != nil {
+		return *a.Guarded, a.Side
+	}
+	return Attendee{User: a.User, At: a.At, Name: a.Name, Seen: a.Seen, Card: a.Card}, presence.FineSide
+}
+
+func (a *Appear) String() string {
+	who, _ := a.Attendee()
+	return fmt.Sprintf("appear user=%d", who.User)
+}
+
+// Attendee is a user in a privacy cell.
+type Attendee struct {
+	User             presence.UserID
+	At               geo.Point // the centre
+	Name, Card, Pool string
+	Seen             presence.Lately
+}
+
+// ReadListed is a cell's Call for the people that the store lists in it at a tick. The
+// result is a *Listed.
+type ReadListed struct {
+	Cell   geo.Cell
+	Tick   int64
+	Online bool // include those who do not linger, and were online at the tick
+}
+
+// Format prints r without the cell, whatever the verb.
+func (r *ReadListed) Format(f fmt.State, _ rune) {
+	_, _ = fmt.Fprintf(f, "read-listed tick=%d", r.Tick)
+}
+
+// Listed is the result of ReadListed.
+type Listed struct {
+	People []Attendee
+	Mixed  bool // the nodes differ in the size of privacy cells, so nobody may be shown
+}
 
 // Disappear says that a user has left a cell. It counts at the next tick.
 type Disappear struct {
@@ -52,6 +104,7 @@ type LookAround struct {
 	silent
 	User presence.UserID
 	From geo.Point
+	Pool string
 }
 
 func (l *LookAround) String() string { return fmt.Sprintf("look-around user=%d", l.User) }
@@ -60,8 +113,9 @@ func (l *LookAround) String() string { return fmt.Sprintf("look-around user=%d",
 type Surroundings struct {
 	silent
 	From   geo.Point
-	Tick   int64 // of which this is
-	Crowds []Surrounding
+	Pool   string
+	Tick   int64         // of which this is
+	Crowds []Surrounding // the one at From first, then by Bucket
 }
 
 func (s *Surroundings) String() string { return fmt.Sprintf("surroundings crowds=%d", len(s.Crowds)) }
@@ -72,11 +126,12 @@ type Surrounding struct {
 	Bucket presence.Bucket
 }
 
-// Crowd is the people in one cell of presence.AreaGrid at a tick. It is never changed.
+// Crowd is the people in one privacy cell and pool at a tick. It is never changed.
 type Crowd struct {
 	At     geo.Point // the centre
 	Since  int64     // the first tick at which it was so
 	People []Passer  // in order of Place; none = there was somebody, who has left
+	Pool   string    `cbor:",omitempty"`
 }
 
 func (c *Crowd) String() string { return fmt.Sprintf("crowd people=%d", len(c.People)) }
@@ -87,6 +142,7 @@ type Passer struct {
 	User  presence.UserID `cbor:"2,keyasint"`
 	Name  string          `cbor:"3,keyasint,omitempty"`
 	Seen  presence.Lately `cbor:"4,keyasint,omitempty"`
+	Card  string          `cbor:"5,keyasint,omitempty"`
 }
 
 // ShowCrowd asks a geohash cell for the Crowds that are not as they were at tick Since of
@@ -98,6 +154,7 @@ type ShowCrowd struct {
 	Life  presence.Millis
 	Since int64
 	Asked int64 // the tick at which it is asked
+	Side  int   // of the mirror's privacy cells, metres; 0 = it is of release 0.5
 }
 
 // Asker is the address of the mirror that asks.
@@ -118,6 +175,7 @@ type CrowdShown struct {
 	Asked  int64 // what the question said
 	Full   bool  // Crowds are all, and not only the changed ones
 	Crowds []*Crowd
+	Side   int // as in ShowCrowd
 }
 
 func (c *CrowdShown) String() string { return fmt.Sprintf("crowd-shown crowds=%d", len(c.Crowds)) }
@@ -145,6 +203,8 @@ func (p *Permitting) Format(f fmt.State, _ rune) {
 type Permitted struct {
 	silent
 	From  geo.Point         // the cell from which the user may look
+	Pool  string            // at which the user may look
+	Limit bool              // the user's own cell would be one too many today
 	None  bool              // there is none yet
 	Apart []presence.UserID // who are no strangers to the user, or are not to be shown: in order
 	Err   error

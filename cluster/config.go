@@ -34,6 +34,8 @@ type Config struct {
 	Seeds []string
 	// Settings describes what all nodes must agree on. Gossip ignores nodes with another value.
 	Settings string
+	// CellM is strangers.cell_m, in which nodes may differ during a rolling change; 0 = the default.
+	CellM int
 	// Kinds are the numbers of the kinds of actor that other nodes may place here; see NewKindRing.
 	Kinds []uint8
 

@@ -21,6 +21,7 @@ type meta struct {
 	Draining bool          `json:"d,omitempty"`
 	Log      bool          `json:"c,omitempty"` // it follows the change log
 	Level    uint8         `json:"v,omitempty"` // see level
+	CellM    int           `json:"s,omitempty"`
 	Kinds    kindSet       `json:"a,omitzero"`
 	// Leaving comes before a goodbye: memberlist does not say whether a node that has
 	// gone said goodbye or died.
@@ -71,6 +72,6 @@ func decodeMeta(b []byte) (Member, bool, error) {
 	}
 	return Member{
 		Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Link: m.Link, Public: m.Public,
-		Legacy: !m.Log, Outdated: m.Level < level, kinds: m.Kinds,
+		Legacy: !m.Log, Outdated: m.Level < level, CellM: m.CellM, kinds: m.Kinds,
 	}, m.Leaving, nil
 }

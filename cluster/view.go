@@ -20,6 +20,7 @@ type Member struct {
 	Public   string // http(s)://…, where clients reach it
 	Legacy   bool   // its release predates the change log
 	Outdated bool   // its release lacks features of this one, which must wait for its upgrade
+	CellM    int    // see Config
 
 	kinds kindSet // of another node
 }

@@ -49,7 +49,8 @@ presence:
 
 strangers:                    # people who are not friends, if both opt in; see docs/privacy.md
   enabled: true               # allow users to opt in
-  radius_m: 2000              # maximum distance between their 1 km cells
+  cell_m: 1000                # size of a cell: 1000, or 4000 for sparse areas
+  radius_m: 2000              # maximum distance between their cells; 2000 means 6000 with cell_m 4000
   tick: 5m                    # how often the lists are updated
   rotate: 24h                 # how often a stranger's id changes
   min_people: 3               # people appear when at least this many are in a 1 km cell

@@ -389,6 +389,9 @@ components:
           on: {type: boolean, examples: [true]}
           for_s: {type: number, minimum: 1, maximum: 86400, default: 3600, description: Seconds, examples: [600]}
           name: {type: string, maxLength: 64, description: 'What strangers are to call me. Absent = as before; at first they are told none', examples: [Kim]}
+          card: {type: object, description: 'Up to 512 bytes that strangers see with the name. {} removes it; absent = as before during an opt-in', examples: [{text: Hello}]}
+          linger: {type: boolean, description: 'Stay listed at the last cell while offline. Absent = as before during an opt-in', examples: [false]}
+          pool: {type: string, maxLength: 64, description: "Only its members see each other; the token's kith_pools must list it. Absent = as before during an opt-in. An empty string leaves the pool, and drops the name and card unless they are given", examples: ['']}
     roomCreate:
       name: room
       summary: Open a room
@@ -667,7 +670,7 @@ components:
         empty, and has neither next nor until.
       payload:
         type: object
-        required: [type, v, full, near, gone, min_people]
+        required: [type, v, full, near, gone, min_people, status]
         properties:
           type: {const: strangers}
           v: {type: integer, description: Rises by 1 within a connection}
@@ -677,6 +680,14 @@ components:
           min_people: {type: integer, description: Of a square kilometre with fewer people nobody is shown}
           next: {type: integer, description: When it changes next}
           until: {type: integer, description: When it ends by itself}
+          status:
+            enum: [ok, 'off', no_fix, rough, hidden, limit]
+            description: 'My own state: listed, not opted in, without a position, with too inaccurate a position, hiding from everyone, or past the daily limit of cells'
+          cell_m: {type: integer, description: 'The side of a cell in metres; absent = 1000'}
+          name: {type: string, description: My own name for strangers}
+          card: {type: object, description: My own card}
+          pool: {type: string, description: My pool}
+          linger: {type: boolean, description: I stay listed while offline}
     ack:
       summary: Fixes are durable
       payload:
@@ -1034,7 +1045,8 @@ components:
       properties:
         id: {$ref: '#/components/schemas/stranger'}
         name: {type: string, maxLength: 64, description: Absent = they have not said one}
-        bucket: {enum: ['<1', 1-2, 2-5, 5-8], description: Kilometres between my square kilometre and theirs}
+        card: {type: object, description: Their card. Treat its content as untrusted text}
+        bucket: {enum: ['<1', 1-2, 2-5, '<5', 5-8], description: 'Kilometres between my cell and theirs; with 4 km cells, <5 or 5-8'}
         seen: {enum: [10m, 1h, today], description: Within what time they last reported}
     fix:
       type: object
@@ -1052,6 +1064,7 @@ components:
         max_frame_bytes: {type: integer}
         far: {const: true, description: Absent = friends are visible only within the radius}
         strangers: {const: true, description: Absent = this node does not serve `strangers`}
+        cell_m: {type: integer, description: 'The side of a cell for strangers, in metres; absent = 1000'}
     name: {type: string, maxLength: 64, description: Absent = none; show the id}
     color: {type: string, pattern: '^#[0-9a-f]{6}$', description: Absent = none; choose one}
     card:

@@ -41,7 +41,7 @@ type Options struct {
 	Ring             []string     // feed.ring
 	Etcd             []string     // feed.etcd
 	Stage            string       // redis.stage; "" = dev
-	StrangersRadiusM float64      // strangers.radius_m, which sets the size of cells; 0 = 2000
+	StrangersRadiusM float64      // strangers.radius_m, which sets the size of cells; 0 = 2000. With cell_m 4000, pass 6000 for that default
 	Log              *slog.Logger // receives outages, never positions; nil = discard
 }
 

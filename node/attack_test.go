@@ -179,7 +179,7 @@ func TestAttack_P7_Teleport(t *testing.T) {
 			g.tick()
 			require.Contains(t, g.names("spy"), "a"+strconv.Itoa(i))
 		}
-		last := g.names("spy")
+		last := map[string]string{} // the last answer is of people who are now out of range
 		g.surely(map[string]geo.Point{"spy": homes[4]})
 		g.tick()
 		require.Equal(t, last, g.names("spy"), "one cell too many")

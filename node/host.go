@@ -47,7 +47,7 @@ func (n *Node) newHostSetup() *hostSetup {
 	}
 }
 
-func (n *Node) openHost(ctx context.Context) (_ closer, err error) {
+func (n *Node) openHost(context.Context) (_ closer, err error) {
 	s := n.newHostSetup()
 	n.mode.wireHost(s)
 	if err := s.users.Validate(); err != nil {
@@ -61,9 +61,7 @@ func (n *Node) openHost(ctx context.Context) (_ closer, err error) {
 		}
 		return s.newUser(&s.users, presence.UserID(id), now)
 	}
-	if err := n.openStrangers(ctx); err != nil {
-		return nil, err
-	}
+	n.listings.Connect(s.ports.Services)
 	s.users.Strangers, s.users.Published = n.strangers, n.common.webhooks.Any()
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)

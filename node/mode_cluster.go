@@ -82,6 +82,7 @@ func (m *clusterMode) wireHost(s *hostSetup) {
 	m.wireRegistry(s, func(c *registry.Config) *ledger.State { return ledger.NewShared(c, m.others.NodeOf) })
 	s.users.RoomsShared, s.users.Routed, s.rooms.Shared = true, true, true
 	s.cells, s.ports.Loader, s.ports.Remote = &m.others.Cells, m.others.Timed(s.ports.Loader), m.others.Courier
+	m.n.listings.Members = m.others
 	s.ports.Fencer = routing.Fencer{Fence: m.n.fence, Store: m.n.store}
 	host.HandleCall(s.ports.Services, m.homes.Forward)
 	host.HandleCast(s.ports.Services, m.homes.Park)

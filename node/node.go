@@ -34,6 +34,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/node/internal/lastknown"
 	"github.com/kith-nearby/kith/node/internal/leads"
+	"github.com/kith-nearby/kith/node/internal/listings"
 	"github.com/kith-nearby/kith/node/internal/status"
 	"github.com/kith-nearby/kith/node/internal/trackers"
 	"github.com/kith-nearby/kith/node/internal/views"
@@ -115,6 +116,7 @@ type Node struct {
 	overview  ports.Cluster
 	router    ports.Router // nil = there are no other nodes
 	rooms     *account.Rooms
+	listings  *listings.Service
 	strangers *presence.Strangers  // nil = this node does not serve them
 	feed      *publisher.Publisher // nil = the feed is off
 	app       *app.App

@@ -34,6 +34,7 @@ func (n *Node) parts() []part {
 		n.openWriter,
 		n.bounded("the leading devices", n.openLeads),
 		n.bounded("the last known positions", n.openLastKnown),
+		n.bounded("the cells of strangers", n.openListings),
 		n.bounded("the alerts", n.openRecorder),
 		n.bounded("the actors", n.openHost),
 		n.openAccounts,

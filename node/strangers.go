@@ -6,8 +6,19 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/node/internal/listings"
 	"github.com/kith-nearby/kith/presence"
 )
+
+// openListings starts the writer of the cells in which strangers are listed.
+func (n *Node) openListings(ctx context.Context) (closer, error) {
+	if err := n.openStrangers(ctx); err != nil {
+		return nil, err
+	}
+	n.listings = listings.New(n.store, n.strangers, n.now, n.log)
+	q := n.listings.Queue
+	return n.writing(q.Dropped, q.Flush, q.Job(n.log), n.listings.Sweep), nil
+}
 
 // openStrangers makes the rules by which users meet strangers. The key is in the store,
 // so all nodes of a cluster give a stranger the same id.
@@ -21,7 +32,9 @@ func (n *Node) openStrangers(ctx context.Context) (err error) {
 	if key, err = n.store.Secret(ctx, "strangers", key); err != nil {
 		return err
 	}
-	n.strangers, err = presence.NewStrangers(c.RadiusM, c.Tick, c.Rotate, c.MinPeople, c.Most, key)
+	if n.strangers, err = presence.NewStrangers(c.Radius(), c.Tick, c.Rotate, c.MinPeople, c.Most, key); err == nil {
+		n.strangers.Wide = c.Wide()
+	}
 	return err
 }
 

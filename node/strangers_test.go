@@ -121,7 +121,7 @@ func TestStrangers_RefusesWhatIsWrong(t *testing.T) {
 			require.Equal(t, [2]string{c[1], c[2]}, [2]string{answer.Code, answer.Field}, c[0])
 		}
 		_, raw := g.sees("ann")
-		require.JSONEq(t, `{"near":[],"min_people":3}`, raw)
+		require.JSONEq(t, `{"near":[],"min_people":3,"status":"off"}`, raw)
 
 		off := newGround(tw.another(), func(c *config.Config) { c.Strangers.Enabled = false })
 		require.Equal(t, "unavailable", off.user("ann").request(msg{"type": "strangers", "on": true})["code"])

@@ -16,12 +16,14 @@ import (
 // keyed hashes, and of nothing else.
 type Strangers struct {
 	Cells     *geo.Cells // where they meet
-	Radius    float64    // how far cells of AreaGrid may be apart, metres
+	Radius    float64    // how far privacy cells may be apart, metres
 	Tick      Millis     // how often what is shown changes
 	Rotate    Millis     // how long somebody has the same StrangerID
 	MinPeople int        // of a cell with fewer people nobody is shown
 	Most      int        // how many people one viewer is shown
 	Feed      bool       // cells publish their people to the location feed
+	Wide      bool       // privacy cells have WideSide, not FineSide
+	Stored    bool       // the host serves Listing, Looking and actors.ReadListed
 
 	key, idKey cipher.Block
 }
@@ -45,6 +47,44 @@ func NewStrangers(radius float64, tick, rotate time.Duration, minPeople, most in
 // StrangerCells returns the geohash cells in which strangers meet, for a radius in metres.
 func StrangerCells(radius float64) *geo.Cells { return geo.NewCells(radius + apartStep) }
 
+// The sides that privacy cells can have, in metres.
+const (
+	FineSide = 1000
+	WideSide = 4000
+)
+
+var wideGrid = geo.NewGrid(WideSide)
+
+// Side is the side of a privacy cell, in metres.
+func (s *Strangers) Side() int {
+	if s.Wide {
+		return WideSide
+	}
+	return FineSide
+}
+
+// Snap returns the centre of p's privacy cell. A wide cell consists of whole cells of AreaGrid,
+// so it inherits their protection against noise, and the two together reveal no more than the smaller.
+func (s *Strangers) Snap(p geo.Point) geo.Point {
+	if p = AreaGrid.Snap(p); s.Wide {
+		return wideGrid.Snap(p)
+	}
+	return p
+}
+
+// Accuracy is that of the least accurate fix that decides a privacy cell, in metres.
+func (s *Strangers) Accuracy() float32 {
+	if s.Wide {
+		return 3000
+	}
+	return CoarseAccuracy
+}
+
+// Covers reports whether centre is that of a wide cell in which a coarse fix may have been taken.
+func (s *Strangers) Covers(centre, at geo.Point, accuracy float32) bool {
+	return wideGrid.Snap(centre) == centre && wideGrid.Beyond(centre, at) <= float64(accuracy)
+}
+
 // AreaTick is how often the told cell of a user may change who meets strangers.
 func (s *Strangers) AreaTick() Millis { return min(AreaTick, s.Tick) }
 
@@ -57,6 +97,12 @@ func (s *Strangers) TickAt(now Millis) int64 { return int64((now - s.Collecting(
 
 // TickTime is from when on the cells of tick n are shown.
 func (s *Strangers) TickTime(n int64) Millis { return Millis(n)*s.Tick + s.Collecting() }
+
+// ThisTick is the start of the tick that is shown at now.
+func (s *Strangers) ThisTick(now Millis) Millis { return s.TickTime(s.TickAt(now)) }
+
+// NextTick is the start of the first tick after now.
+func (s *Strangers) NextTick(now Millis) Millis { return s.ThisTick(now) + s.Tick }
 
 // Looks is when a user is next shown what has changed: soon after the next tick, each
 // user at another moment.
@@ -71,15 +117,6 @@ func (s *Strangers) Appears(user UserID, now Millis) Millis {
 	return now - (now-phase)%s.Tick + s.Tick
 }
 
-// Meeting is that a user sees strangers, and is seen by them, for a time.
-type Meeting struct {
-	Until  Millis
-	Name   string // what strangers are to call the user; "" = nothing
-	Card   string // a JSON object that is shown with the name; "" = none
-	Pool   string // only users of the same pool see each other; "" = the public
-	Linger bool   // the user stays listed while offline
-}
-
 // Bucket says how far a stranger's cell is from the viewer's.
 type Bucket uint8
 
@@ -87,18 +124,24 @@ type Bucket uint8
 var buckets = [...]struct {
 	last float64
 	name string
-}{{990, "<1"}, {2000, "1-2"}, {5000, "2-5"}, {math.Inf(1), "5-8"}}
+}{{990, "<1"}, {2000, "1-2"}, {5000, "2-5"}, {math.Inf(1), "5-8"}, {4990, "<5"}, {math.Inf(1), "5-8"}}
+
+// firstWideBucket begins the buckets of wide cells.
+const firstWideBucket = 4
 
 func (b Bucket) String() string { return buckets[b].name }
 
 // apartStep is how exactly the distance of two cells counts, in metres.
 const apartStep = 10
 
-// Apart is the bucket of two cells of AreaGrid, by their centres, and whether people in
+// Apart is the bucket of two privacy cells, by their centres, and whether people in
 // the one are shown to people in the other. The grid's rows and columns are some metres
 // more than a kilometre apart, which is not to count.
 func (s *Strangers) Apart(a, b geo.Point) (bucket Bucket, near bool) {
 	metres := math.Floor(geo.Distance(a, b)/apartStep) * apartStep
+	if s.Wide {
+		bucket = firstWideBucket
+	}
 	for metres > buckets[bucket].last {
 		bucket++
 	}
@@ -135,7 +178,7 @@ func (s *Strangers) hash(viewer, other UserID, tick int64) (h [aes.BlockSize]byt
 }
 
 // Place orders people at a tick, in a way that says nothing about them. Each viewer
-// sees those whose places follow the own one, so that of a crowd everybody is seen by
+// sees those whose places are next to the own one, so that of a crowd everybody is seen by
 // as many as others are.
 func (s *Strangers) Place(user UserID, tick int64) uint64 {
 	h := s.hash(0, user, tick)
@@ -147,6 +190,7 @@ type Stranger struct {
 	ID     StrangerID
 	User   UserID // for the server alone
 	Name   string // what they want to be called; "" = they have not said
+	Card   string // see Meeting
 	Bucket Bucket
 	Seen   Lately
 }
@@ -159,6 +203,17 @@ type Lookout struct {
 	MinPeople int
 	Next      Millis // when it may change
 	Until     Millis // when the user leaves
+
+	Status StrangerStatus
+	Side   int     // of privacy cells, metres
+	Own    Meeting // the user's opt-in
+	Pages  Pages   // the whole list of a pool that has more people than Near; else nil
+}
+
+// Pages is a list of strangers in parts. It is safe for concurrent use.
+type Pages interface {
+	// Page returns the part with a number, from 0, and whether another follows.
+	Page(n int) (near []Stranger, more bool)
 }
 
 // Format prints l without anybody in it, whatever the verb.

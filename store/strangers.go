@@ -35,3 +35,51 @@ type Strangers interface {
 	// Secret returns the secret called name: fresh, if there was none.
 	Secret(ctx context.Context, name string, fresh []byte) ([]byte, error)
 }
+
+// OptIn is a change of a user's Meeting.
+type OptIn struct {
+	presence.MeetingChange
+	Now, Tick presence.Millis // Tick is the start of the current tick
+	// Check may refuse the Meeting that would result; nil = none is refused.
+	Check func(presence.Meeting) error
+}
+
+// Listed is a user as a tick shows them.
+type Listed struct {
+	User             presence.UserID
+	At               geo.Point // the centre of the privacy cell
+	Heard            presence.Millis
+	Name, Card, Pool string
+	Linger           bool
+}
+
+// Vantage is from where a user may look at strangers during a tick.
+type Vantage struct {
+	From  geo.Point
+	Pool  string
+	OK    bool // false = from nowhere
+	Limit bool // the user's own cell would be one too many today
+}
+
+// MaxListings is the most records that one call of SaveListings takes.
+const MaxListings = 64
+
+// Listings stores where the users who meet strangers are listed, so that a cell can show a tick
+// without having heard from them. A tick is named by its start.
+type Listings interface {
+	// OptIn is SetMeeting with all fields. Opting out deletes the user's listings.
+	OptIn(ctx context.Context, id presence.UserID, o OptIn) (presence.Meeting, error)
+	// SaveListings ignores the records of users who have opted out.
+	SaveListings(ctx context.Context, listings []presence.Listing, looks []presence.Looking) error
+	// Listed returns the users who linger in a geohash cell, as they were at a tick. It omits those
+	// who have since hidden, opted out or been suspended. online adds those who were online there.
+	Listed(ctx context.Context, cell geo.Cell, tick presence.Millis, online bool) ([]Listed, error)
+	// HasListing reports whether a cell is stored for the user.
+	HasListing(ctx context.Context, id presence.UserID) (bool, error)
+	// LookAt is LookFrom with one cell and one pool per tick: those of the user's first look.
+	LookAt(ctx context.Context, l Look, tick presence.Millis) (Vantage, error)
+	// Unhide precedes a wider share with everyone. It keeps a hidden user unlisted until the next tick.
+	Unhide(ctx context.Context, id presence.UserID, now presence.Millis) error
+	// SweepListings deletes the listings of expired opt-ins, and what no tick from previousTick on needs.
+	SweepListings(ctx context.Context, previousTick, now presence.Millis) error
+}

@@ -96,6 +96,14 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 	case mOn, mSelf, mAwaited, mMore:
 		*f.flag(m), ok = s.bool()
 		return ok
+	case mLinger:
+		linger, ok := s.bool()
+		f.Linger = &linger
+		return ok
+	case mCard:
+		card, ok := s.raw()
+		f.Card = new(string(card))
+		return ok && card[0] == '{'
 	case mFixes:
 		if !s.open('[') {
 			s.skip()
@@ -154,6 +162,9 @@ func (f *Frame) text(m member, text []byte) (ok bool) {
 	case mStranger:
 		f.Stranger, ok = presence.ParseStrangerID(string(text))
 		return ok
+	case mPool:
+		f.Pool = new(string(text))
+		return len(text) == 0 || presence.ValidPool(*f.Pool)
 	case mOp:
 		f.Op = oneOf(text, friendOps)
 		if f.Op == "" {
@@ -259,7 +270,7 @@ var needs = [typeCount]need{
 	Radius:    {must: mRadius},
 	Friend:    {must: mOp, may: mUser | mStranger | mChoice},
 	Share:     {must: mMode, may: mUser | mUntil | mThen | mChoice},
-	Strangers: {must: mOn, may: mFor | mName | mChoice},
+	Strangers: {must: mOn, may: mFor | mName | mCard | mPool | mLinger | mChoice},
 	Room:      {must: mOp},
 	Token:     {must: mToken},
 	Far:       {must: mOn},
@@ -374,6 +385,9 @@ var memberNames = map[member]struct{ name, must string }{
 	mAge:      {"age_ms", "must be a number of milliseconds, at least 0."},
 	mAwaited:  {"awaited", "must be true or false."},
 	mMore:     {"more", "must be true or false."},
+	mCard:     {"card", "must be a JSON object, nested at most 64 deep."},
+	mPool:     {"pool", "must be a single line of at most 64 characters."},
+	mLinger:   {"linger", "must be true or false."},
 	mStranger: {"stranger", "must be an id from the list of strangers."},
 }
 

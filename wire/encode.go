@@ -18,6 +18,7 @@ type Settings struct {
 	MaxFrameBytes int
 	Strangers     bool // whether users can meet strangers here
 	Far           bool // whether friends are visible at any distance
+	CellM         int  // the side of privacy cells for strangers; 0 = 1000
 }
 
 // Connected answers connect.
@@ -63,6 +64,7 @@ func AppendConnected(b []byte, c *Connected) []byte {
 	}
 	if c.Settings.Strangers {
 		b = append(b, `,"strangers":true`...)
+		b = appendSide(b, c.Settings.CellM)
 	}
 	return append(b, `}}`...)
 }

@@ -92,6 +92,9 @@ type Frame struct {
 	ForS     float64           // strangers; NaN = not given
 	Call     RoomCall          // room; of connect Invite and Name
 	Name     *string           // strangers; nil = not given
+	Card     *string           // strangers: as JSON; nil = not given
+	Pool     *string           // strangers; nil = not given
+	Linger   *bool             // strangers; nil = not given
 	// Stranger is whom a friend frame is about that has no User.
 	Stranger presence.StrangerID
 
@@ -117,7 +120,7 @@ const maxAge = 365 * 24 * time.Hour
 const MaxPing = 5 * time.Minute
 
 // member is a member that a frame may have.
-type member uint32
+type member uint64
 
 const (
 	mType member = 1 << iota
@@ -152,6 +155,9 @@ const (
 	mAge
 	mAwaited
 	mMore
+	mCard
+	mPool
+	mLinger
 )
 
 // mChoice is what every choice may have.
@@ -224,6 +230,12 @@ func memberOf(name []byte) member {
 		return mSelf
 	case "stranger":
 		return mStranger
+	case "card":
+		return mCard
+	case "pool":
+		return mPool
+	case "linger":
+		return mLinger
 	}
 	return 0
 }

@@ -1,6 +1,9 @@
 package wire
 
 import (
+	"bytes"
+	"encoding/json"
+	"math"
 	"strconv"
 
 	"github.com/kith-nearby/kith/presence"
@@ -23,8 +26,18 @@ func (f *Frame) checkFriend() *Error {
 	return nil
 }
 
-// checkStrangers takes the name as names are.
+// checkStrangers normalizes the name and the card.
 func (f *Frame) checkStrangers() *Error {
+	if f.Card != nil {
+		var card bytes.Buffer
+		_ = json.Compact(&card, []byte(*f.Card)) // the scanner has checked it
+		if card.Len() > presence.MaxStrangerCard {
+			return NewError(TooLarge, "card", "card has more than 512 bytes as JSON; shorten it.")
+		}
+		if *f.Card = card.String(); *f.Card == "{}" {
+			*f.Card = ""
+		}
+	}
 	f.Name = nil
 	if f.has&mName == 0 {
 		return nil
@@ -35,6 +48,24 @@ func (f *Frame) checkStrangers() *Error {
 	}
 	f.Name = &name
 	return nil
+}
+
+// The default and the longest duration of an opt-in, in seconds.
+const defaultOptIn, longestOptIn = 3600, 86_400
+
+// MeetingChange returns what a strangers frame asks for at now.
+func (f *Frame) MeetingChange(now presence.Millis) (presence.MeetingChange, *Error) {
+	c, seconds := presence.MeetingChange{Name: f.Name}, f.ForS
+	if math.IsNaN(seconds) {
+		seconds = defaultOptIn
+	}
+	if seconds < 1 || seconds > longestOptIn {
+		return c, NewError(BadField, "for_s", "for_s must be from 1 to 86400 seconds.")
+	}
+	if f.On {
+		c.Until, c.Card, c.Pool, c.Linger = now+presence.Millis(seconds*1000), f.Card, f.Pool, f.Linger
+	}
+	return c, nil
 }
 
 // AppendStrangers appends a `strangers` frame: what changes to make it what l says.
@@ -57,16 +88,58 @@ func AppendStrangers(b []byte, v uint64, full bool, l *presence.Lookout, near []
 
 // AppendLookout appends the same as the body of an answer over HTTP.
 func AppendLookout(b []byte, l *presence.Lookout) []byte {
-	b = appendAround(append(b, `{"near":`...), l.Near)
+	return AppendLookoutPage(b, l, 0)
+}
+
+// AppendLookoutPage is AppendLookout for page n of a pool's list. `more` is the next page's number.
+func AppendLookoutPage(b []byte, l *presence.Lookout, n int) []byte {
+	near, more := l.Near, l.Pages != nil
+	if n > 0 {
+		if near = nil; more {
+			near, more = l.Pages.Page(n)
+		}
+	}
+	b = appendAround(append(b, `{"near":`...), near)
+	if more {
+		b = appendPlain(b, `,"more":"`, strconv.Itoa(n+1))
+	}
 	return append(appendLookout(b, l), '}')
 }
 
 // appendLookout appends what l says besides who is there.
 func appendLookout(b []byte, l *presence.Lookout) []byte {
 	b = strconv.AppendInt(append(b, `,"min_people":`...), int64(l.MinPeople), 10)
-	if l.On {
-		b = strconv.AppendInt(append(b, `,"next":`...), int64(l.Next), 10)
-		b = strconv.AppendInt(append(b, `,"until":`...), int64(l.Until), 10)
+	b = appendSide(b, l.Side)
+	if !l.On {
+		return append(b, `,"status":"off"`...)
+	}
+	b = appendPlain(b, `,"status":"`, l.Status.String())
+	b = strconv.AppendInt(append(b, `,"next":`...), int64(l.Next), 10)
+	b = strconv.AppendInt(append(b, `,"until":`...), int64(l.Until), 10)
+	b = appendAlias(b, l.Own.Name, l.Own.Card)
+	if l.Own.Pool != "" {
+		b = appendString(append(b, `,"pool":`...), l.Own.Pool)
+	}
+	if l.Own.Linger {
+		b = append(b, `,"linger":true`...)
+	}
+	return b
+}
+
+// appendSide appends cell_m, unless it has the default.
+func appendSide(b []byte, side int) []byte {
+	if side > presence.FineSide {
+		b = strconv.AppendInt(append(b, `,"cell_m":`...), int64(side), 10)
+	}
+	return b
+}
+
+func appendAlias(b []byte, name, card string) []byte {
+	if name != "" {
+		b = appendString(append(b, `,"name":`...), name)
+	}
+	if card != "" {
+		b = append(append(b, `,"card":`...), card...)
 	}
 	return b
 }
@@ -79,9 +152,7 @@ func appendAround(b []byte, near []presence.Stranger) []byte {
 			b = append(b, ',')
 		}
 		b = appendPlain(b, `{"id":"`, s.ID.String())
-		if s.Name != "" {
-			b = appendString(append(b, `,"name":`...), s.Name)
-		}
+		b = appendAlias(b, s.Name, s.Card)
 		b = appendPlain(b, `,"bucket":"`, s.Bucket.String())
 		b = append(appendPlain(b, `,"seen":"`, s.Seen.String()), '}')
 	}

@@ -2,11 +2,13 @@
 // is there (State), and the actor of one node that knows the cells for all users of the
 // node (Mirror).
 //
-// How it works. Users who want to meet strangers say at each tick in which cell of
-// presence.AreaGrid they are. A geohash cell keeps them by these, and shows them as they
+// How it works. Users who want to meet strangers say at each tick in which privacy
+// cell they are. A geohash cell keeps them by these, and shows them as they
 // were when the tick had been collected: a Crowd for each, which is never changed. The
 // mirror asks once a tick for those that have changed, and gives all users who look from
 // one cell the same list of Crowds. Each user's actor picks from it whom to show.
+//
+// People who linger are in the store. A cell that somebody looks at reads them once per tick.
 //
 // In a cluster each cell runs at one node, and every node has a mirror.
 //
@@ -17,7 +19,7 @@
 //	C1  What a cell shows changes at ticks only, and is then what users had said until
 //	    the tick. Who has not said it again for a whole tick is not there.
 //	C2  Of what one user says the latest Session counts.
-//	C3  A cell ends when nobody is there, and whoever comes at that moment is not lost.
+//	C3  A cell ends when nobody is online there and nobody looks. An arrival at that moment is not lost.
 //	C4  At rest the mirror has every Crowd within the radius as the cells have it, also
 //	    after messages were lost, or a cell began anew.
 //	C5  A cell is asked once a tick, however many look. Cells and lists for which nobody
@@ -25,5 +27,9 @@
 //	C6  A list holds nobody from an earlier tick. A cell that does not answer is left out.
 //	C7  After LinksBroke, users of those nodes are shown at the next tick only if they
 //	    have announced themselves again.
-//	C8  With Feed, each tick publishes the Crowds of at least MinPeople once, by stranger id.
+//	C8  With Feed, each tick publishes the public Crowds of at least MinPeople online users
+//	    once, by stranger id.
+//	C9  Stored people are shown only at the tick for which they were read. A cell that begins
+//	    during a tick shows nothing that was chosen after the tick began.
+//	C10 Pools and wide cells reach no node that would mistake them for public or fine ones.
 package cell

@@ -5,16 +5,16 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// publish sends the people of a new tick to the location feed (C8).
+// publish sends the people who are online at a new tick to the location feed (C8).
 func (s *State) publish(out *actors.Outbox) {
-	for _, crowd := range s.crowds {
-		if len(crowd.People) < s.rules.MinPeople {
+	for sq, people := range s.group(s.online) {
+		if sq.pool != "" || len(people) < s.rules.MinPeople {
 			continue
 		}
-		for _, p := range crowd.People {
+		for _, p := range people {
 			out.Call(&presence.FeedPosition{
 				User: p.User, Name: s.rules.FeedID(p.User, s.tick).String(), Cell: s.id,
-				At: crowd.At, TS: s.rules.TickTime(s.tick), Precision: presence.Area, Seen: p.Seen,
+				At: sq.at, TS: s.rules.TickTime(s.tick), Precision: presence.Area, Seen: p.Seen,
 			})
 		}
 	}

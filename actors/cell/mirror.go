@@ -19,8 +19,8 @@ type Mirror struct {
 	rules *presence.Strangers
 	tick  int64
 	cells map[geo.Cell]*image
-	views map[geo.Point]*view // by the told cell from which users look
-	wakes time.Time           // when the timer is due; zero = it is not set
+	views map[square]*view // by the privacy cell and pool from which users look
+	wakes time.Time        // when the timer is due; zero = it is not set
 }
 
 // image is what is known of one geohash cell.
@@ -31,14 +31,15 @@ type image struct {
 	asked  int64           // the tick at which it was asked last
 	known  bool            // whether it has answered since
 	again  bool            // whether to ask once more at this tick, since the answer was late
-	crowds map[geo.Point]*actors.Crowd
+	crowds map[square]*actors.Crowd
 	waited []*view // which wait for its answer
 	missed []*view // which were shown without it at this tick
 }
 
-// view is what is to be seen from one cell of presence.AreaGrid.
+// view is what is to be seen from one privacy cell in one pool.
 type view struct {
 	from    geo.Point // its centre
+	pool    string
 	around  []geo.Cell
 	tick    int64                // the latest at which somebody asked
 	began   int64                // the tick at which the cells were asked for it
@@ -53,7 +54,7 @@ var _ actors.Core = (*Mirror)(nil)
 
 // NewMirror returns the Core of a node's mirror.
 func NewMirror(rules *presence.Strangers) *Mirror {
-	return &Mirror{rules: rules, tick: math.MinInt64, cells: map[geo.Cell]*image{}, views: map[geo.Point]*view{}}
+	return &Mirror{rules: rules, tick: math.MinInt64, cells: map[geo.Cell]*image{}, views: map[square]*view{}}
 }
 
 // Step handles one message.
@@ -97,10 +98,10 @@ func (s *Mirror) turn(tick int64, out *actors.Outbox) {
 }
 
 func (s *Mirror) onLookAround(now time.Time, m *actors.LookAround, out *actors.Outbox) {
-	v := s.views[m.From]
+	v := s.views[square{m.From, m.Pool}]
 	if v == nil {
-		v = &view{from: m.From, around: s.rules.Cells.Around(m.From)}
-		s.views[m.From] = v
+		v = &view{from: m.From, pool: m.Pool, around: s.rules.Cells.Around(m.From)}
+		s.views[square{m.From, m.Pool}] = v
 	}
 	v.tick = s.tick
 	if v.made != nil {
@@ -148,7 +149,12 @@ func (s *Mirror) ask(id geo.Cell, out *actors.Outbox) {
 		return
 	}
 	c.asked, c.known, c.again = s.tick, false, false
-	out.Send(actors.Cell(id), &actors.ShowCrowd{Cell: id, Life: c.life, Since: c.since, Asked: s.tick})
+	question := &actors.ShowCrowd{Cell: id, Life: c.life, Since: c.since, Asked: s.tick, Side: s.rules.Side()}
+	if s.rules.Stored { // people may linger in a cell that is not running
+		out.Start(actors.Cell(id), question)
+	} else {
+		out.Send(actors.Cell(id), question)
+	}
 }
 
 func (s *Mirror) onCrowdShown(m *actors.CrowdShown, out *actors.Outbox) {
@@ -166,11 +172,12 @@ func (s *Mirror) onCrowdShown(m *actors.CrowdShown, out *actors.Outbox) {
 		return
 	}
 	if m.Full || m.Life == 0 {
-		c.crowds = make(map[geo.Point]*actors.Crowd, len(m.Crowds))
+		c.crowds = make(map[square]*actors.Crowd, len(m.Crowds))
 	}
 	for _, crowd := range m.Crowds {
-		if c.crowds[crowd.At] = crowd; len(crowd.People) == 0 {
-			delete(c.crowds, crowd.At)
+		sq := square{crowd.At, crowd.Pool}
+		if c.crowds[sq] = crowd; len(crowd.People) == 0 || cmp.Or(m.Side, presence.FineSide) != s.rules.Side() {
+			delete(c.crowds, sq)
 		}
 	}
 	c.node, c.life, c.since = m.Node, m.Life, m.Tick
@@ -211,19 +218,25 @@ func (s *Mirror) answer(v *view, out *actors.Outbox) {
 
 // look lists the crowds within the radius, the nearest first.
 func (s *Mirror) look(v *view) *actors.Surroundings {
-	all := &actors.Surroundings{From: v.from, Tick: s.tick}
+	all := &actors.Surroundings{From: v.from, Pool: v.pool, Tick: s.tick}
 	for _, id := range v.around {
 		c := s.cells[id]
 		if c == nil || !c.known {
 			continue // its crowds are of an earlier tick
 		}
-		for at, crowd := range c.crowds {
-			if bucket, near := s.rules.Apart(v.from, at); near {
+		for sq, crowd := range c.crowds {
+			if sq.pool != v.pool {
+				continue
+			}
+			if bucket, near := s.rules.Apart(v.from, sq.at); near {
 				all.Crowds = append(all.Crowds, actors.Surrounding{Crowd: crowd, Bucket: bucket})
 			}
 		}
 	}
 	slices.SortFunc(all.Crowds, func(a, b actors.Surrounding) int { return cmp.Compare(a.Bucket, b.Bucket) })
+	if own := slices.IndexFunc(all.Crowds, func(c actors.Surrounding) bool { return c.At == v.from }); own > 0 {
+		all.Crowds[0], all.Crowds[own] = all.Crowds[own], all.Crowds[0]
+	}
 	return all
 }
 

@@ -96,7 +96,7 @@ func (t *turn) trackArea() {
 		at = t.extra.beforeJump
 	}
 	a.where.Fix(at, accuracy, t.now)
-	t.followWay()
+	t.followWay(t.at)
 	if a.shown != nil && t.strayed() {
 		t.tellArea(asked) // they must know how far it is now
 	}

@@ -15,7 +15,7 @@ func (s *State) current() bool {
 
 // carried returns what spares the next home all reads, or nil.
 func (t *turn) carried() *actors.Carried {
-	if !t.current() || t.vague {
+	if d := t.meets(); !t.current() || t.vague || d != nil && d.Pool != "" { // release 0.5 would drop the pool
 		return nil
 	}
 	c := &actors.Carried{

@@ -256,7 +256,7 @@ func (t *turn) signOff() {
 	t.partRooms(presence.WhyOffline)
 	t.delist()
 	t.publishEnd()
-	t.disappear()
+	t.leaveStrangers()
 	told := &actors.Told{Kind: actors.SignedOff}
 	t.address(told, met)
 	for i := range t.everyone() {

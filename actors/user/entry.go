@@ -30,9 +30,9 @@ func (s *State) public() presence.PublicID {
 }
 
 // announce makes sure that a user who does not say where they are is in the
-// location cache too.
+// location cache too, and is told of an opt-in to strangers.
 func (t *turn) announce() {
-	if !t.cfg.Cached || t.listed || t.located {
+	if t.located || (!t.cfg.Cached || t.listed) && (t.cfg.Strangers == nil || t.marked(listRead)) {
 		return
 	}
 	x := t.more()
@@ -73,7 +73,9 @@ func (t *turn) cache(first bool) {
 	e := &presence.Entry{User: t.public(), Session: t.session, Lasts: t.lasts(), First: first}
 	if p := t.position; p != nil && t.cachesPosition() {
 		e.At, e.TS, e.Accuracy, e.Located = p.At, p.TS, p.Accuracy, true
-		if t.all == presence.Area || t.meets() != nil {
+		if t.meets() != nil {
+			e.At, e.Accuracy = t.cfg.Strangers.Snap(p.At), presence.Unset()
+		} else if t.all == presence.Area {
 			e.At, e.Accuracy = presence.AreaGrid.Snap(p.At), presence.Unset()
 		}
 		if t.still {

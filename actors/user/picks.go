@@ -9,49 +9,86 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// pick returns the strangers whom the user is shown: the nearest first, and of too many
-// those whose places follow the user's own.
-func (t *turn) pick(m *actors.Surroundings) []presence.Stranger {
-	rules := t.cfg.Strangers
-	own := rules.Place(t.id, m.Tick)
-	var near []presence.Stranger
-	for i := 0; i < len(m.Crowds) && len(near) < rules.Most; {
-		bucket, room := m.Crowds[i].Bucket, rules.Most-len(near)
-		var some []*actors.Passer
-		for ; i < len(m.Crowds) && m.Crowds[i].Bucket == bucket; i++ {
-			some = t.choose(some, m.Crowds[i].Crowd, own, room)
-		}
-		slices.SortFunc(some, func(a, b *actors.Passer) int { return cmp.Compare(a.Place-own, b.Place-own) })
-		from := len(near)
-		for _, p := range some[:min(len(some), room)] {
-			near = append(near, presence.Stranger{ID: rules.ID(t.id, p.User, m.Tick), User: p.User, Name: p.Name, Bucket: bucket, Seen: p.Seen})
-		}
-		slices.SortFunc(near[from:], func(a, b presence.Stranger) int { return bytes.Compare(a.ID[:], b.ID[:]) })
-	}
-	return slices.Clone(near) // it is kept until the next tick, and has grown by doubling
+// outlook is everybody whom one viewer may see at a tick. It is never changed, and shares the
+// crowds with other viewers, so a pool's further pages take no memory.
+type outlook struct {
+	rules  *presence.Strangers
+	viewer presence.UserID
+	apart  []presence.UserID
+	around *actors.Surroundings
 }
 
-// choose adds to some the first of c after a place whom the user may see, at most so
-// many; none if there are too few in all.
-func (t *turn) choose(some []*actors.Passer, c *actors.Crowd, after uint64, most int) []*actors.Passer {
-	d := t.meets()
-	few := t.cfg.Strangers.MinPeople
-	if c.At == d.from {
-		few-- // the user is there too
+// picked is a person of an outlook.
+type picked struct {
+	*actors.Passer
+	bucket presence.Bucket
+}
+
+// Page implements presence.Pages.
+func (o *outlook) Page(n int) (near []presence.Stranger, more bool) {
+	size := o.pageSize()
+	all := o.first((n+1)*size + 1)
+	some := all[min(len(all), n*size):min(len(all), (n+1)*size)]
+	near = slices.Grow(near, len(some))
+	for _, p := range some {
+		id := o.rules.PoolID(o.viewer, p.User, o.around.Pool, o.around.Tick)
+		near = append(near, presence.Stranger{ID: id, User: p.User, Name: p.Name, Card: p.Card, Bucket: p.bucket, Seen: p.Seen})
 	}
-	if len(c.People) < few {
-		return some
-	}
-	enough := max(most, few)
-	first, _ := slices.BinarySearchFunc(c.People, after, func(p actors.Passer, after uint64) int { return cmp.Compare(p.Place, after) })
-	began := len(some)
-	for i := range c.People {
-		p := &c.People[(first+i)%len(c.People)]
-		if p.User == t.id || contains(d.apart, p.User) {
-			continue
+	slices.SortFunc(near, func(a, b presence.Stranger) int {
+		return cmp.Or(cmp.Compare(a.Bucket, b.Bucket), bytes.Compare(a.ID[:], b.ID[:]))
+	})
+	return near, len(all) > (n+1)*size
+}
+
+// pageSize is even if the viewer's own cell overflows a page, because an odd number of
+// neighbours cannot be mutual.
+func (o *outlook) pageSize() int {
+	most := o.rules.Most
+	if most%2 == 1 && most > 1 && len(o.around.Crowds) > 0 {
+		if c := o.around.Crowds[0].Crowd; c.At == o.around.From && len(o.choose(nil, o.around.Crowds[0], most+1)) > most {
+			return most - 1
 		}
-		if some = append(some, p); len(some)-began == enough {
-			break
+	}
+	return most
+}
+
+// first returns up to n people: those of the viewer's cell, and then the others by bucket. Within
+// a bucket, those whose places follow the viewer's come first, so everybody is seen about equally often.
+func (o *outlook) first(n int) (all []picked) {
+	own, crowds := o.rules.Place(o.viewer, o.around.Tick), o.around.Crowds
+	if len(crowds) > 0 && crowds[0].At == o.around.From {
+		all, crowds = o.choose(all, crowds[0], n), crowds[1:]
+	}
+	for len(crowds) > 0 && len(all) < n {
+		from := len(all)
+		for bucket := crowds[0].Bucket; len(crowds) > 0 && crowds[0].Bucket == bucket; crowds = crowds[1:] {
+			all = o.choose(all, crowds[0], n-from)
+		}
+		slices.SortFunc(all[from:], func(a, b picked) int { return cmp.Compare(a.Place-own, b.Place-own) })
+	}
+	return all[:min(len(all), n)]
+}
+
+// choose appends the first people of c whom the viewer may see, or none if there are too few.
+// In the viewer's own cell it takes them from both sides of the viewer's place in turn, which
+// makes the lists mutual.
+func (o *outlook) choose(some []picked, c actors.Surrounding, most int) []picked {
+	few := o.rules.MinPeople
+	within := c.At == o.around.From
+	if within {
+		few-- // the viewer is there too
+	}
+	own, size, began := o.rules.Place(o.viewer, o.around.Tick), len(c.People), len(some)
+	up, _ := slices.BinarySearchFunc(c.People, own, func(p actors.Passer, own uint64) int { return cmp.Compare(p.Place, own) })
+	for down := up + size - 1; up <= down && len(some)-began < max(most, few); {
+		var p *actors.Passer
+		if within && (len(some)-began)%2 == 1 {
+			p, down = &c.People[down%size], down-1
+		} else {
+			p, up = &c.People[up%size], up+1
+		}
+		if p.User != o.viewer && !contains(o.apart, p.User) {
+			some = append(some, picked{p, c.Bucket})
 		}
 	}
 	if len(some)-began < few {

@@ -183,6 +183,7 @@ func (t *turn) take(fix *presence.Fix, born presence.Micros) {
 	if fix.Coarse() {
 		t.out.Count(actors.FixCoarse, 1)
 		t.takeCoarse(first)
+		t.mingleCoarsely()
 		t.refresh()
 		return
 	}

@@ -7,7 +7,8 @@ import (
 )
 
 // Strangers are told of a user what `area` friends are: the told cell. They meet in the
-// actors of actors/cell, and picks.go has whom of them a user is shown. The store says
+// actors of actors/cell; listing.go lists a user, and picks.go selects the user's list.
+// The store says
 // from which cell a user may look, so that no new session gets more than an old one.
 
 // meeting is what a user keeps who meets strangers.
@@ -15,6 +16,7 @@ type meeting struct {
 	presence.Meeting
 	in      geo.Cell        // whose actor was told that the user is there; 0 = none
 	said    presence.Millis // when
+	cell    geo.Point       // the privacy cell that it was told
 	appears presence.Millis // when it is told next
 	looks   presence.Millis // when the user is next shown who is there; 0 = never was
 
@@ -22,6 +24,10 @@ type meeting struct {
 	lastAt  presence.Millis
 	since   presence.Millis // …and since when reports agree that they are about there
 	from    geo.Point       // the cell from which the user looks
+	pool    string          // at which the user looks; Meeting.Pool replaces it at a tick
+	looked  presence.Millis // the start of the tick of the last look
+	retried presence.Millis // the tick at which settleAmong last asked the store
+	limited bool            // the daily limit keeps the user from looking from their own cell
 	placed  bool            // from is known
 	asking  bool            // the store is being asked for from and apart
 	changed presence.Millis // when apart may have changed, if that is not read yet; 0 = it has not
@@ -77,9 +83,8 @@ func (t *turn) onSeeStrangers(m *actors.SeeStrangers) {
 		return
 	}
 	t.goMeeting(m.Meeting)
-	if !t.precise() {
+	if !t.mayMingle() && !t.precise() {
 		t.showStrangers(nil)
-		return
 	}
 	t.mingle()
 }
@@ -87,34 +92,46 @@ func (t *turn) onSeeStrangers(m *actors.SeeStrangers) {
 func (t *turn) goMeeting(m presence.Meeting) {
 	d := t.meets()
 	if d == nil {
-		d = &meeting{last: t.at, lastAt: t.now, since: t.now, changed: t.now, appears: t.cfg.Strangers.Appears(t.id, t.now)}
+		d = &meeting{cell: m.Lookout, last: t.standpoint(), lastAt: t.now, since: t.now, changed: t.now, appears: t.cfg.Strangers.Appears(t.id, t.now)}
 		t.more().meeting = d
 		t.wakeBy(d.appears)
+	}
+	if m.Pool != d.Pool {
+		d.changed = t.now
 	}
 	d.Meeting = m
 	t.wakeBy(d.Until)
 }
 
-// resumeMeeting goes on with what an earlier session began, or ends what the user has
-// turned off at another node, unless the user has decided since it was read.
-func (t *turn) resumeMeeting(m *actors.FriendsLoaded, met bool) {
-	switch on := m.Meeting.Until > t.now; {
+// resumeMeeting goes on with what an earlier session began, or follows what the user has chosen
+// at another node, unless the user has decided since it was read. again: it is not the first read.
+func (t *turn) resumeMeeting(m *actors.FriendsLoaded, met, again bool) {
+	switch on, d := m.Meeting.Until > t.now, t.meets(); {
 	case t.cfg.Strangers == nil || met:
-	case on && !t.ready && t.meets() == nil:
+	case on && d == nil && !t.ready:
 		t.goMeeting(m.Meeting)
-	case !on && t.ready && t.meets() != nil:
+	case on && d != nil && again && (d.Pool != m.Meeting.Pool || d.Linger != m.Meeting.Linger):
+		t.goMeeting(m.Meeting)
+		t.mingle()
+	case !on && d != nil && again:
 		t.partFromStrangers()
 	}
+	if d := t.meets(); d != nil && d.looks == 0 && !t.located {
+		t.mingle()
+	}
 }
+
+// mayMingle reports whether the user's settings are known.
+func (s *State) mayMingle() bool { return s.ready || !s.located && s.marked(listRead) }
 
 // mingle lets strangers see the user from the next tick on, and shows who is there.
 func (t *turn) mingle() {
 	d := t.meets()
-	if d == nil || !t.ready || !t.precise() {
+	if d == nil || !t.mayMingle() {
 		return
 	}
 	d.looks = 0
-	if t.areaShown() { // else the store writes first which cell that is
+	if !t.byArea() || t.areaShown() { // else the store writes first which cell that is
 		t.appear()
 	}
 }
@@ -126,39 +143,7 @@ func (t *turn) partFromStrangers() {
 		t.extra.meeting = nil
 		t.slim()
 	}
-	t.notifyAll(presence.Notice{Kind: presence.Looked, Lookout: &presence.Lookout{MinPeople: t.cfg.Strangers.MinPeople}})
-}
-
-// appear says in which cell the user is. It is called at each tick, and when the told
-// cell is made anew.
-func (t *turn) appear() {
-	d := t.meets()
-	if d == nil || t.vague || t.area == nil || t.area.shown == nil {
-		return
-	}
-	if t.all == presence.None {
-		t.disappear()
-	} else {
-		at := t.area.shown.At
-		if in := t.cfg.Strangers.Cells.At(at); in != d.in {
-			t.disappear()
-			d.in = in
-		}
-		d.said = t.now
-		t.out.Start(actors.Cell(d.in), &actors.Appear{
-			User: t.id, Session: t.session, At: at, Name: d.Name, Seen: presence.LatelyAt(t.now - t.heard),
-		})
-	}
-	if d.looks == 0 {
-		t.lookAround()
-	}
-}
-
-func (t *turn) disappear() {
-	if d := t.meets(); d != nil && d.in != 0 {
-		t.out.Send(actors.Cell(d.in), &actors.Disappear{User: t.id, Session: t.session})
-		d.in = 0
-	}
+	t.notifyAll(presence.Notice{Kind: presence.Looked, Lookout: &presence.Lookout{MinPeople: t.cfg.Strangers.MinPeople, Side: t.cfg.Strangers.Side()}})
 }
 
 // tickStrangers does what is due.
@@ -186,20 +171,22 @@ func (t *turn) lookAround() {
 	d := t.meets()
 	d.looks = t.cfg.Strangers.Looks(t.id, t.now)
 	t.wakeBy(d.looks)
-	if t.all == presence.None || t.vague || t.area == nil || t.area.shown == nil {
+	if t.strangerStatus() != presence.StrangersOK {
 		t.showStrangers(nil)
 		return
 	}
-	from, sure := t.area.shown.At, t.sure()
-	if d.placed && !sure {
+	from, sure, tick := d.cell, t.sure(), t.cfg.Strangers.ThisTick(t.now)
+	if d.placed && (!sure || d.looked == tick) {
 		from = d.from
 	}
 	switch {
 	case d.asking:
 	case d.placed && d.changed == 0 && from == d.from:
-		t.out.Start(actors.Mirror, &actors.LookAround{User: t.id, From: from})
+		if d.limited = d.limited && d.cell != from; t.cfg.Strangers.Stored && d.looked != tick {
+			t.out.Call(presence.Looking{User: t.id, Tick: tick, Pool: d.pool})
+		}
+		t.askMirror()
 	default:
-		tick := t.cfg.Strangers.TickTime(t.cfg.Strangers.TickAt(t.now))
 		if d.asking = true; d.changed < tick {
 			d.changed = 0
 		}
@@ -221,54 +208,102 @@ func (t *turn) onPermitted(m *actors.Permitted) {
 		t.wakeBy(d.looks)
 		return
 	}
-	d.from, d.placed, d.apart = m.From, !m.None, m.Apart
+	d.from, d.pool, d.placed, d.apart = m.From, m.Pool, !m.None, m.Apart
+	d.limited = m.Limit || d.limited && m.From != d.cell
 	if !d.placed {
 		t.showStrangers(nil)
 		return
 	}
-	t.out.Start(actors.Mirror, &actors.LookAround{User: t.id, From: d.from})
+	t.askMirror()
+}
+
+func (t *turn) askMirror() {
+	d := t.meets()
+	d.looked = t.cfg.Strangers.ThisTick(t.now)
+	t.out.Start(actors.Mirror, &actors.LookAround{User: t.id, From: d.from, Pool: d.pool})
 }
 
 // onSurroundings shows whom of the people around the user may see.
 func (t *turn) onSurroundings(m *actors.Surroundings) {
-	if d := t.meets(); d != nil && d.placed && m.From == d.from && t.all != presence.None {
-		t.showStrangers(t.pick(m))
+	d := t.meets()
+	if d == nil || !d.placed || m.From != d.from || m.Pool != d.pool || t.strangerStatus() != presence.StrangersOK {
+		return
 	}
+	if _, near := t.cfg.Strangers.Apart(d.from, d.cell); !near && (d.limited || t.sure()) {
+		t.showStrangers(nil) // the user has left these people behind
+		return
+	}
+	t.showStrangers(&outlook{rules: t.cfg.Strangers, viewer: t.id, apart: d.apart, around: m})
 }
 
-func (t *turn) showStrangers(near []presence.Stranger) {
+// showStrangers sends the first page of o, or an empty list for nil.
+func (t *turn) showStrangers(o *outlook) {
 	d, rules := t.meets(), t.cfg.Strangers
-	next := d.looks
-	if next == 0 {
-		next = rules.Looks(t.id, t.now)
+	l := &presence.Lookout{
+		On: true, MinPeople: rules.MinPeople, Next: d.looks, Until: d.Until, Status: t.strangerStatus(), Side: rules.Side(), Own: d.Meeting,
 	}
-	d.shown = &presence.Lookout{On: true, Near: near, MinPeople: rules.MinPeople, Next: next, Until: d.Until}
-	t.notifyAll(presence.Notice{Kind: presence.Looked, Lookout: d.shown})
+	if l.Next == 0 {
+		l.Next = rules.Looks(t.id, t.now)
+	}
+	if d.limited && l.Status == presence.StrangersOK {
+		l.Status = presence.StrangersLimit
+	}
+	if o != nil {
+		var more bool
+		if l.Near, more = o.Page(0); more && d.pool != "" {
+			l.Pages = o
+		}
+	}
+	d.shown = l
+	t.notifyAll(presence.Notice{Kind: presence.Looked, Lookout: l})
 }
 
 // followWay notes where the user is, and whether that is news which another report has
 // to confirm.
-func (t *turn) followWay() {
-	d := t.meets()
+func (t *turn) followWay(at geo.Point) {
+	d, rules := t.meets(), t.cfg.Strangers
 	if d == nil {
 		return
 	}
 	seconds := max(float64(t.now-d.lastAt)/1000, 1)
-	leapt := geo.Distance(d.last, t.at) > fastest*seconds+agree
-	left := d.placed && presence.AreaGrid.Beyond(d.from, d.last) == 0 && presence.AreaGrid.Beyond(d.from, t.at) > 0
+	leapt := geo.Distance(d.last, at) > fastest*seconds+agree
+	left := d.placed && rules.Snap(d.last) == d.from && rules.Snap(at) != d.from
 	if leapt || left {
 		d.since = t.now
 	}
-	d.last, d.lastAt = t.at, t.now
+	d.last, d.lastAt = at, t.now
+}
+
+// mingleCoarsely handles a coarse fix, which may decide a wide cell.
+func (t *turn) mingleCoarsely() {
+	if t.cfg.Strangers == nil || t.byArea() {
+		return
+	}
+	t.followWay(t.position.At)
+	if x := t.extra; !t.located && !t.marked(listRead) && (x == nil || x.syncing == nil && !x.unread) {
+		t.sync() // the user may have opted in
+	}
 }
 
 // sure reports whether more than one report says where the user is.
 func (t *turn) sure() bool { return t.heard-t.meets().since >= sureAfter }
 
-// settleAmong lets a user look as soon as it is sure where they are, who had looked from
-// elsewhere in the session before.
+// settleAmong follows a report. It tells the user at once if the status has changed. A user who
+// had looked from elsewhere in an earlier session may look as soon as the new cell is sure.
 func (t *turn) settleAmong() {
-	if d := t.meets(); d != nil && !d.placed && !d.asking && d.looks != 0 && t.sure() {
+	d := t.meets()
+	if d == nil || d.asking || d.looks == 0 || d.shown == nil {
+		return
+	}
+	told := d.shown.Status
+	if told == presence.StrangersLimit {
+		told = presence.StrangersOK
+	}
+	switch status := t.strangerStatus(); {
+	case status != told || status == presence.StrangersNoFix && t.byArea():
+		t.mingle()
+	case status == presence.StrangersOK && !d.placed && d.retried != t.cfg.Strangers.ThisTick(t.now) && t.sure():
+		d.retried = t.cfg.Strangers.ThisTick(t.now)
 		t.lookAround()
 	}
 }

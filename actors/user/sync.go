@@ -70,7 +70,7 @@ type waiting struct {
 // onResync repairs whatever may have been lost.
 func (t *turn) onResync() {
 	t.reviewRooms()
-	if t.located || t.listed || t.ready {
+	if t.located || t.listed || t.ready || t.meets() != nil {
 		t.sync()
 	}
 }
@@ -114,8 +114,9 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 		t.setAll(m.All.At(t.now))
 	}
 	t.mindArea(m)
+	again := t.marked(listRead)
 	t.marks |= listRead
-	t.resumeMeeting(m, x.syncing.met)
+	t.resumeMeeting(m, x.syncing.met, again)
 	t.enlist()
 	if !t.located && !t.ready && x.far == nil { // it was for the name, or for places
 		x.syncing = nil

@@ -135,8 +135,10 @@ type Presence struct {
 type Strangers struct {
 	// Enabled lets users turn it on for themselves.
 	Enabled bool `koanf:"enabled"`
-	// RadiusM is how far square kilometres may be apart whose people are shown to each
-	// other, metres; 1 000 to 8 000.
+	// CellM is the side of a privacy cell in metres: 1000, or 4000 for sparse areas; 0 = 1000.
+	CellM int `koanf:"cell_m"`
+	// RadiusM is how far cells may be apart whose people are shown to each other, metres;
+	// 1 000 to 8 000. See Radius.
 	RadiusM float64 `koanf:"radius_m"`
 	// Tick is how often what is shown changes. If it is less than 5m, what friends see
 	// changes as often who have `area`.
@@ -150,6 +152,20 @@ type Strangers struct {
 	Most int `koanf:"most"`
 	// CellsPerDay is from how many square kilometres one user may look in a day.
 	CellsPerDay int `koanf:"cells_per_day"`
+}
+
+const defaultStrangersRadius, wideStrangersRadius = 2000, 6000
+
+// Wide reports whether privacy cells have the larger size.
+func (s *Strangers) Wide() bool { return s.CellM == 4000 }
+
+// Radius is RadiusM, whose default means 6 000 with the larger cells. RadiusM itself must not
+// change with CellM: nodes that differ in it cannot form a cluster.
+func (s *Strangers) Radius() float64 {
+	if s.Wide() && s.RadiusM == defaultStrangersRadius {
+		return wideStrangersRadius
+	}
+	return s.RadiusM
 }
 
 // Store is where users and history are kept.
@@ -260,7 +276,7 @@ func Default() Config {
 			StaleAfter: 10 * time.Minute, OfflineGrace: 30 * time.Second, Mutual: true, MaxSpeedMPS: 100, JumpHold: time.Second,
 		},
 		Strangers: Strangers{
-			Enabled: true, RadiusM: 2000, Tick: 5 * time.Minute, Rotate: 24 * time.Hour, MinPeople: 3, Most: 100, CellsPerDay: 30,
+			Enabled: true, CellM: 1000, RadiusM: defaultStrangersRadius, Tick: 5 * time.Minute, Rotate: 24 * time.Hour, MinPeople: 3, Most: 100, CellsPerDay: 30,
 		},
 		Webhooks: []Webhook{},
 		Feed:     Feed{Ring: []string{}, Etcd: []string{}},

@@ -175,6 +175,9 @@ func (p *Presence) validate(fs *Faults) {
 }
 
 func (s *Strangers) validate(fs *Faults) {
+	if s.CellM != 0 && s.CellM != 1000 && !s.Wide() {
+		fs.add("strangers.cell_m", fmt.Sprintf("is %d", s.CellM), "use 1000 or 4000")
+	}
 	inRange(fs, "strangers.radius_m", s.RadiusM, 1000, 8000)
 	between(fs, "strangers.tick", s.Tick, 100*time.Millisecond, time.Hour)
 	between(fs, "strangers.rotate", s.Rotate, s.Tick, 31*24*time.Hour)

@@ -152,8 +152,9 @@ func (r *reapplier) userSteps() []step {
 			return errorOf(r.db.SetAll(r.ctx, d.user(0), s.Mode, s.Until, &s.Then))
 		},
 	}, {
-		"meetings with strangers ended", `SELECT m.user, o.until FROM main.meeting m JOIN same_user u ON u.id = m.user
-			JOIN old_meeting o ON o.user = u.old_id WHERE m.until > max(o.until, :now)`,
+		// An opt-in with a pool has a negative until. The pool may have changed, so it ends.
+		"meetings with strangers ended", `SELECT m.user, iif(min(m.until, o.until) < 0, 0, o.until) FROM main.meeting m JOIN same_user u ON u.id = m.user
+			JOIN old_meeting o ON o.user = u.old_id WHERE abs(m.until) > max(o.until, :now)`,
 		r.exec("UPDATE meeting SET until = ?2 WHERE user = ?1"),
 	}, {
 		// A database without the table has never known a place, so it has deleted none.

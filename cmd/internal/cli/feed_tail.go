@@ -72,7 +72,7 @@ func (cmd *feedTailCommand) Run(c *console) error {
 	defer stop()
 	log := newLogger(c.err, cfg.Log)
 	s, err := feed.Open(ctx, feed.Options{
-		Ring: cfg.Feed.Ring, Etcd: cfg.Feed.Etcd, Stage: cfg.Redis.Stage, StrangersRadiusM: cfg.Strangers.RadiusM, Log: log,
+		Ring: cfg.Feed.Ring, Etcd: cfg.Feed.Etcd, Stage: cfg.Redis.Stage, StrangersRadiusM: cfg.Strangers.Radius(), Log: log,
 	})
 	if err != nil {
 		return err

@@ -41,8 +41,9 @@ var (
 // Claims is what a valid user token says.
 type Claims struct {
 	User    presence.PublicID
-	Expires time.Time // the token's exp, without leeway
-	Issued  time.Time // its iat; zero = it has none
+	Expires time.Time      // the token's exp, without leeway
+	Issued  time.Time      // its iat; zero = it has none
+	Pools   presence.Pools // its kith_pools
 }
 
 // AuthConfig says who may come in.
@@ -145,7 +146,17 @@ func (a *Auth) parseUser(s string) (presence.PublicID, error) {
 // although RFC 7519 asks for a string.
 type userClaims struct {
 	jwt.RegisteredClaims
-	Sub json.RawMessage `json:"sub"`
+	Sub   json.RawMessage `json:"sub"`
+	Pools json.RawMessage `json:"kith_pools"`
+}
+
+// pools accepts a string or an array of strings, like aud. Any other value admits to no pool.
+func (c *userClaims) pools() presence.Pools {
+	var names jwt.ClaimStrings
+	if c.Pools == nil || json.Unmarshal(c.Pools, &names) != nil {
+		return ""
+	}
+	return presence.NewPools(names)
 }
 
 // subject returns "" if sub is neither a string nor a non-negative integer.
@@ -204,7 +215,7 @@ func (a *Auth) User(token string, now time.Time) (Claims, error) {
 	if err != nil {
 		return Claims{}, refused("the token's sub is not a user id: %v", err)
 	}
-	claims := Claims{User: user, Expires: rc.ExpiresAt.Time}
+	claims := Claims{User: user, Expires: rc.ExpiresAt.Time, Pools: rc.pools()}
 	if rc.IssuedAt != nil {
 		claims.Issued = rc.IssuedAt.Time
 	}

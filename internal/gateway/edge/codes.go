@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
 
@@ -29,6 +30,7 @@ var portErrors = []struct {
 	{ports.ErrNoOwner, wire.BadField, "owner", "owner must be the id of a user."},
 	{ports.ErrNoRooms, wire.Unavailable, "", "Rooms are disabled on this server."},
 	{ports.ErrNoStrangers, wire.Unavailable, "", "Meeting strangers is disabled on this server."},
+	{presence.ErrPool, wire.Forbidden, "pool", "The token's claim kith_pools does not list this pool; get a token that does, or leave the pool with an empty pool."},
 	{ports.ErrUpgrading, wire.Unavailable, "", "This feature is unavailable until all nodes of the cluster are upgraded; try again later."},
 	{ports.ErrNotFound, wire.NotFound, "", "No such user or request."},
 	{ports.ErrConflict, wire.Conflict, "", ""},

@@ -22,7 +22,7 @@ type caller struct {
 	public presence.PublicID
 	most   *edge.Allowance
 	key    *presence.DeviceKey // nil = a JWT
-	claims edge.Claims         // zero if another node has checked them
+	claims edge.Claims         // only Pools if another node has checked them
 	access presence.Access
 
 	checked time.Time // when this node began to authenticate the caller

@@ -31,6 +31,7 @@ type voucher struct {
 	Key      *presence.DeviceKey `json:",omitempty"`
 	Lockouts uint64              `json:",omitempty"` // see presence.Access
 	Checked  int64               // unix ms, before the database was read
+	Pools    presence.Pools      `json:",omitempty"`
 }
 
 // vouching is a home to which requests are sent with a voucher.
@@ -44,7 +45,7 @@ func (v vouching) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	c := v.caller
-	text, _ := json.Marshal(voucher{c.id, c.public, c.key, c.access.Lockouts, c.checked.UnixMilli()}) // cannot fail on these types
+	text, _ := json.Marshal(voucher{c.id, c.public, c.key, c.access.Lockouts, c.checked.UnixMilli(), c.claims.Pools}) // cannot fail on these types
 	out := *r
 	out.Header = r.Header.Clone()
 	out.Header.Set(voucherHeader, voucherScheme+base64.StdEncoding.EncodeToString(text))
@@ -68,7 +69,7 @@ func vouchedCaller(r *http.Request, now time.Time) *caller {
 	if !ok || now.Sub(time.UnixMilli(v.Checked)).Abs() > voucherLasts {
 		return nil
 	}
-	return &caller{id: v.User, public: v.Public, key: v.Key, access: presence.Access{Lockouts: v.Lockouts}}
+	return &caller{id: v.User, public: v.Public, key: v.Key, claims: edge.Claims{Pools: v.Pools}, access: presence.Access{Lockouts: v.Lockouts}}
 }
 
 // backdated dates a forwarded command by its arrival at the entry node. A partition can delay it

@@ -310,6 +310,25 @@ type Strangers interface {
 	Greet(ctx context.Context, user presence.UserID, op FriendOp, stranger presence.StrangerID) error
 }
 
+// StrangerLists extends Strangers with pools, cards and lingering.
+type StrangerLists interface {
+	// OptIn is Meet with all fields. It returns presence.ErrPool unless pools admit the pool that results.
+	OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error)
+	// Side is the side of a privacy cell, in metres.
+	Side() int
+}
+
+// OptIn calls s.OptIn, or Meet if s has only that. s may be nil.
+func OptIn(ctx context.Context, s Strangers, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
+	if lists, ok := s.(StrangerLists); ok {
+		return lists.OptIn(ctx, user, c, pools)
+	}
+	if s == nil || c.Card != nil || c.Pool != nil || c.Linger != nil {
+		return nil, ErrNoStrangers
+	}
+	return s.Meet(ctx, user, c.Until, c.Name)
+}
+
 // ErrUpgrading refuses a feature that a node of an earlier release would mishandle.
 var ErrUpgrading = errors.New("a node of an earlier release is still running")
 

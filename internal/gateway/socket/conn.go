@@ -82,13 +82,14 @@ type Conn struct {
 	hadSOS    bool               // the client has been told of an SOS
 	barred    bool               // some reason to close it has ended the client's rights
 	viewing   viewing
-	pending   *pending  // what waits to be written; nil if nothing does
-	entry     *entrance // while entering
-	held      *held     // news of rooms that waits for an answer; nil = none has to
-	version   uint64    // v of the last friends frame
-	met       []uint64  // who was shown to the client: hashes of their ids, in order
-	nameless  []unmet   // was shown, without a name as these could not be read
-	lookout   *lookout  // nil = the client was told nothing of strangers
+	pending   *pending        // what waits to be written; nil if nothing does
+	entry     *entrance       // while entering
+	held      *held           // news of rooms that waits for an answer; nil = none has to
+	version   uint64          // v of the last friends frame
+	met       []uint64        // who was shown to the client: hashes of their ids, in order
+	nameless  []unmet         // was shown, without a name as these could not be read
+	lookout   *lookout        // nil = the client was told nothing of strangers
+	pools     *presence.Pools // of the token; nil = none
 	acks      acks
 	ackDelay  time.Duration // how long the client lets an ack wait for another frame
 	ackBy     time.Duration // clock: when the ack that waits is due; 0 = none waits

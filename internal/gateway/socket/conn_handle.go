@@ -310,6 +310,7 @@ func (c *Conn) welcome(w *presence.Welcome) {
 			RadiusM: float64(w.Radius), ExitRadiusM: float64(w.ExitRadius),
 			FixS: hub.cfg.FixInterval.Seconds(), StaleS: hub.cfg.StaleAfter.Seconds(), PingS: c.pingEvery().Seconds(),
 			MaxFrameBytes: hub.cfg.MaxFrameBytes, Strangers: c.sockets.ports.Strangers != nil, Far: c.sockets.ports.Far != nil,
+			CellM: c.strangerSide(),
 		},
 	}
 	c.phase = open
@@ -420,11 +421,14 @@ func (c *Conn) takeToken(f *wire.Frame) {
 	c.ok(f)
 }
 
-// expireWith sets the end of the connection's token. After a renewal, `expiring` waits for half
+// expireWith sets the end and the pools of the connection's token. After a renewal, `expiring` waits for half
 // of the token's time, or a client with short or cached tokens would renew without a pause.
 // The caller holds c.mu.
 func (c *Conn) expireWith(claims edge.Claims, renewed bool) {
 	hub := c.sockets.hub
+	if c.pools = nil; claims.Pools != "" {
+		c.pools = new(claims.Pools)
+	}
 	if c.expires, c.warnAt = c.endOf(claims), 0; c.expires == 0 {
 		return
 	}

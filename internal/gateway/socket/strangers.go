@@ -1,48 +1,42 @@
 package socket
 
 import (
-	"math"
-	"time"
-
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
 
-// For how long a user may meet strangers without saying so again.
-const (
-	strangersFor     = time.Hour
-	strangersForMost = 24 * time.Hour
-)
-
 func (c *Conn) takeStrangers(f *wire.Frame) {
-	strangers := c.sockets.ports.Strangers
-	if strangers == nil {
-		c.fail(f, edge.PortError(ports.ErrNoStrangers))
+	change, bad := f.MeetingChange(edge.Millis(c.now()))
+	if bad != nil {
+		c.fail(f, bad)
 		return
-	}
-	if math.IsNaN(f.ForS) {
-		f.ForS = strangersFor.Seconds()
-	}
-	if f.ForS < 1 || f.ForS > strangersForMost.Seconds() {
-		c.fail(f, wire.NewError(wire.BadField, "for_s", "for_s must be from 1 to 86400 seconds."))
-		return
-	}
-	until := presence.Millis(0)
-	if f.On {
-		until = edge.Millis(c.now().Add(time.Duration(f.ForS * float64(time.Second))))
 	}
 	ctx, cancel := c.choice(f)
 	defer cancel()
-	begin, err := strangers.Meet(ctx, c.user, until, f.Name)
+	c.mu.Lock()
+	var pools presence.Pools
+	if c.pools != nil {
+		pools = *c.pools
+	}
+	c.mu.Unlock()
+	begin, err := ports.OptIn(ctx, c.sockets.ports.Strangers, c.user, change, pools)
 	if err != nil {
 		c.fail(f, edge.PortError(err))
 		return
 	}
 	id := f.ID
-	c.answer(func(b []byte) []byte { return wire.AppendDone(b, id, &wire.Done{Until: until}) }) // before the list that follows from it
+	c.answer(func(b []byte) []byte { return wire.AppendDone(b, id, &wire.Done{Until: change.Until}) }) // before the list that follows from it
 	begin()
+}
+
+// strangerSide is the side of privacy cells in metres, or 0 if it is not known.
+func (c *Conn) strangerSide() int {
+	if lists, ok := c.sockets.ports.Strangers.(ports.StrangerLists); ok {
+		return lists.Side()
+	}
+	return 0
 }
 
 // lookout is what a client knows of strangers.

@@ -35,6 +35,7 @@ type DB interface {
 	store.FriendSync
 	store.InviteRevoker
 	store.LastKnown
+	store.Listings
 	store.Logins
 	store.WatchlistLogins
 	store.PlaceOffers

@@ -103,10 +103,17 @@ func (l Loader) Remember(ctx context.Context, id presence.UserID, r *actors.Reme
 // Permit says from where a user may look at strangers, and who is none to them.
 func (l Loader) Permit(ctx context.Context, id presence.UserID, p *actors.Permitting) *actors.Permitted {
 	day := int(l.Now().Unix() / 86_400)
-	from, ok, err := l.Store.LookFrom(ctx, store.Look{User: id, From: p.From, Sure: p.Sure, Day: day, Most: l.CellsPerDay})
+	look := store.Look{User: id, From: p.From, Sure: p.Sure, Day: day, Most: l.CellsPerDay}
+	var v store.Vantage
+	var err error
+	if db, ok := l.Store.(store.Listings); ok {
+		v, err = db.LookAt(ctx, look, p.Tick)
+	} else {
+		v.From, v.OK, err = l.Store.LookFrom(ctx, look)
+	}
 	if err != nil {
 		return &actors.Permitted{Err: err}
 	}
 	apart, err := l.Store.Apart(ctx, id, p.Tick)
-	return &actors.Permitted{From: from, None: !ok, Apart: apart, Err: err}
+	return &actors.Permitted{From: v.From, Pool: v.Pool, Limit: v.Limit, None: !v.OK, Apart: apart, Err: err}
 }

@@ -20,6 +20,9 @@ import (
 func ClusterConfig(ctx context.Context, cfg *config.Config, explicit *Override) (c cluster.Config, err error) {
 	c = cluster.Default()
 	c.Stage, c.Node = cfg.Redis.Stage, cfg.Node.Name
+	if cfg.Strangers.Wide() {
+		c.CellM = cfg.Strangers.CellM
+	}
 	c.Forget = max(c.Forget, 2*cfg.Presence.StaleAfter)
 	for _, old := range cfg.Cluster.OldSecrets {
 		c.OldSecrets = append(c.OldSecrets, []byte(old.Reveal()))

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -17,8 +18,8 @@ func (db *DB) Friends(ctx context.Context, id presence.UserID) (store.Reading, e
 // selectLogin is one statement, so the user, the revision and the friends (%s) are of one state
 // without a transaction.
 const selectLogin = `SELECT ` + userColumns + `, (SELECT value FROM counter WHERE counter.name = 'rev'),
-	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), coalesce(meets_until, 0), coalesce(meets_as, ''), alerts_rev <> 0, %s
-	FROM user LEFT JOIN (SELECT until AS meets_until, name AS meets_as FROM meeting WHERE user = ?1) m ON true WHERE id = ?1`
+	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), alerts_rev <> 0, ` + selectMeeting + `, %s
+	FROM user LEFT JOIN (SELECT ` + meetingColumns + ` FROM meeting WHERE user = ?1) m ON true WHERE id = ?1`
 
 var (
 	selectStoredLogin    = fmt.Sprintf(selectLogin, storedFriends)
@@ -55,7 +56,7 @@ func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store
 // login fills in w unless it is nil. The query must then end with watchColumns.
 func (db *DB) login(ctx context.Context, id presence.UserID, query string, w *watchlistRead) (l store.Login, err error) {
 	var list string
-	fields := append(userFields(&l.User), &l.AsOf, &l.Lead, &l.Meeting.Until, &l.Meeting.Name, &l.HasWatchlist, &list)
+	fields := slices.Concat(userFields(&l.User), []any{&l.AsOf, &l.Lead, &l.HasWatchlist}, meetingFields(&l.Meeting), []any{&list})
 	queries := []Query{
 		{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
 		collect(&l.Places, placeFields, selectPlaces, int64(id)),

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
+	"math"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -16,6 +17,9 @@ type lookouts struct {
 	ownDay  int       // of the cell that is asked for; 0 = there is none
 	today   int       // how many there are of today
 }
+
+// exhausted reports whether the cell that is asked for would be one too many today.
+func (o *lookouts) exhausted(l *store.Look) bool { return o.ownDay != l.Day && o.today >= l.Most }
 
 func readLookouts(ctx context.Context, q Queryer, l *store.Look) (o lookouts, err error) {
 	return o, ScanAll(ctx, q, func(rows *sql.Rows) error {
@@ -61,7 +65,7 @@ func (db *DB) LookFrom(ctx context.Context, l store.Look) (from geo.Point, ok bo
 		switch {
 		case o.lastDay != 0 && o.last != l.From && !l.Sure:
 			return nil
-		case o.ownDay != l.Day && o.today >= l.Most:
+		case o.exhausted(&l):
 			from, ok = o.last, true
 			return nil
 		}
@@ -115,33 +119,109 @@ func (db *DB) Secret(ctx context.Context, name string, fresh []byte) (secret []b
 	return secret, err
 }
 
-// SetMeeting implements store.Strangers.
-func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence.Millis, name *string) (m presence.Meeting, err error) {
-	var text string
-	set(&text, name)
-	c := choice{caller: ctx, user: id, topic: strangersTopic, protective: until == 0}
-	err = db.change(c.context(), func(ctx context.Context, tx Tx) error {
-		if _, err := byID(ctx, tx, id); err != nil {
-			return err
-		}
-		if err := c.decide(ctx, tx); err != nil {
-			return err
-		}
-		if until == 0 {
-			logChange(tx, store.Change{StrangersOff: id})
-		}
-		return tx.QueryRowContext(ctx, `INSERT INTO meeting (user, until, name) VALUES (?1, ?2, ?3)
-			ON CONFLICT (user) DO UPDATE SET until = ?2, name = CASE WHEN ?4 = 1 THEN ?3 ELSE meeting.name END
-			RETURNING until, name`, int64(id), int64(until), text, name != nil).Scan(&m.Until, &m.Name)
-	})
+// meetingColumns are read from the table meeting into meetingFields.
+const meetingColumns = `abs(until) AS meets_until, name AS meets_as, card AS meets_card, pool AS meets_pool, linger <> 0 AS lingers,
+	(SELECT lat FROM lookout WHERE user = ?1 AND last = 1) AS lookout_lat, (SELECT lng FROM lookout WHERE user = ?1 AND last = 1) AS lookout_lng`
+
+// selectMeeting returns one row, with zeros if the user has never opted in.
+const selectMeeting = `coalesce(meets_until, 0), coalesce(meets_as, ''), coalesce(meets_card, ''), coalesce(meets_pool, ''), coalesce(lingers, false),
+	coalesce(lookout_lat, 0), coalesce(lookout_lng, 0)`
+
+func meetingFields(m *presence.Meeting) []any {
+	return []any{&m.Until, &m.Name, &m.Card, &m.Pool, &m.Linger, &m.Lookout.Lat, &m.Lookout.Lng}
+}
+
+// meetingRow is a row of the table meeting.
+type meetingRow struct {
+	presence.Meeting
+	was            presence.Meeting // the name, card and pool before chosen
+	chosen, looked presence.Millis
+	lookedPool     string
+}
+
+// at returns the name, card and pool that a tick shows.
+func (m *meetingRow) at(tick presence.Millis) presence.Meeting {
+	if m.chosen > tick {
+		return m.was
+	}
+	return m.Meeting
+}
+
+func readMeeting(ctx context.Context, q Queryer, id presence.UserID) (m meetingRow, err error) {
+	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
+		return rows.Scan(append(meetingFields(&m.Meeting), &m.was.Name, &m.was.Card, &m.was.Pool, &m.chosen, &m.looked, &m.lookedPool)...)
+	}, "SELECT "+selectMeeting+", was_name, was_card, was_pool, chosen, looked, looked_pool FROM (SELECT "+meetingColumns+
+		", was_name, was_card, was_pool, chosen, looked, looked_pool FROM meeting WHERE user = ?1) m", int64(id))
 	return m, err
 }
 
 // Meeting implements store.Strangers.
 func (db *DB) Meeting(ctx context.Context, id presence.UserID) (m presence.Meeting, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error { return rows.Scan(&m.Until, &m.Name, &m.Card, &m.Pool, &m.Linger) },
-			"SELECT abs(until), name, card, pool, linger FROM meeting WHERE user = ?", int64(id))
+		row, err := readMeeting(ctx, tx, id)
+		m = row.Meeting
+		return err
 	})
 	return m, err
+}
+
+// SetMeeting implements store.Strangers.
+func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence.Millis, name *string) (presence.Meeting, error) {
+	if name != nil {
+		name = new(CleanText(*name))
+	}
+	return db.OptIn(ctx, id, store.OptIn{MeetingChange: presence.MeetingChange{Until: until, Name: name}})
+}
+
+// OptIn implements store.Listings.
+func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m presence.Meeting, err error) {
+	c := choice{caller: ctx, user: id, topic: strangersTopic, protective: o.Until == 0}
+	err = db.change(c.context(), func(ctx context.Context, tx Tx) error {
+		if _, err := byID(ctx, tx, id); err != nil {
+			return err
+		}
+		before, err := readMeeting(ctx, tx, id)
+		if err != nil {
+			return err
+		}
+		if m = o.On(before.Meeting, o.Now); o.Check != nil {
+			if err := o.Check(m); err != nil {
+				return err
+			}
+		}
+		if err := c.decide(ctx, tx); err != nil {
+			return err
+		}
+		if o.Until == 0 || before.Until > o.Now && (m.Pool != before.Pool || m.Linger != before.Linger) {
+			logChange(tx, store.Change{StrangersOff: id}) // an actor on another node reads the opt-in again
+		}
+		return saveMeeting(ctx, tx, id, &before, m, &o)
+	})
+	return m, err
+}
+
+func saveMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, m presence.Meeting, o *store.OptIn) error {
+	shown, keepFrom := before.at(o.Tick), presence.Millis(0)
+	switch renewed := before.Until > o.Now && m.Until != 0; {
+	case !renewed:
+		if before.Until > o.Tick && before.looked < o.Tick { // the record of this tick's look may still be queued
+			before.looked, before.lookedPool = o.Tick, shown.Pool
+		}
+		shown, keepFrom = m, math.MaxInt64
+	case before.Linger && !m.Linger:
+		keepFrom = o.Tick
+	}
+	until := m.Until
+	if m.Pool != "" {
+		until = -until // release 0.5 would list the user in public
+	}
+	_, err := tx.ExecContext(ctx, `INSERT INTO meeting (user, until, name, card, pool, linger, chosen, was_name, was_card, was_pool, looked, looked_pool)
+		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
+		ON CONFLICT (user) DO UPDATE SET until = ?2, name = ?3, card = ?4, pool = ?5, linger = ?6, chosen = ?7, was_name = ?8, was_card = ?9, was_pool = ?10,
+			looked_pool = CASE WHEN meeting.looked < ?11 THEN ?12 ELSE meeting.looked_pool END, looked = `+greatest("meeting.looked", "?11"),
+		int64(id), int64(until), m.Name, m.Card, m.Pool, bit(m.Linger), int64(o.Now), shown.Name, shown.Card, shown.Pool, int64(before.looked), before.lookedPool)
+	if err == nil && keepFrom != 0 {
+		_, err = tx.ExecContext(ctx, "DELETE FROM listing WHERE user = ? AND since < ?", int64(id), int64(keepFrom))
+	}
+	return err
 }

@@ -63,6 +63,7 @@ var Tables = []Table{
 	{Name: "place", Users: "user"},
 	{Name: "lookout", Users: "user"},
 	{Name: "meeting", Users: "user", Compared: "user until"},
+	{Name: "listing", Users: "user", Restored: "DELETE FROM listing"},
 	{Name: "last_known", Users: "user", Mentions: "viewer"},
 
 	{Name: "room", Users: "owner", ErasedBy: "leaveRooms", Compared: "id public created open until"},

@@ -58,7 +58,7 @@ func qualified(table, columns string) (all []string) {
 // erasedBy06 lists the user columns that release 0.6 knows. Never add to it: that release can run
 // on a later schema, and reaches other columns only through the catalog.
 const erasedBy06 = `user.id erasing.user friendship.user friendship.friend request.asker request.asked blocked.user blocked.other
-	kept.user kept.friend barred.user choice.user choice.other place.user lookout.user meeting.user last_known.user room.owner stay.user told.user told.friend
+	kept.user kept.friend barred.user choice.user choice.other place.user lookout.user meeting.user listing.user last_known.user room.owner stay.user told.user told.friend
 	tracker.user tracker_id.user tracker_id.friend lead_device.user dropped.user device_key.user sign_in.user geofence.user crossing.user
 	crossing_cursor.user sos.user alert_choice.user alert_choice.friend alert_default.user place_offer.user place_offer.sender
 	push_subscription.user push_message.about displaced.user old_history.user friend_pending.user friend_pending.friend
@@ -130,6 +130,7 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 	INSERT INTO kept VALUES (:v, 2, 1, 0, 0), (2, :v, 1, 0, 0); INSERT INTO barred (former, "user") VALUES ('a', :v);
 	INSERT INTO choice VALUES (:v, 'share', 'victim', 1, 0, 9999999999999999, NULL), (1, 'share :v', '', 1, 0, 9999999999999999, :v);
 	INSERT INTO place VALUES (:v, 0, 0, 0, 0, 0, 0, 0); INSERT INTO lookout VALUES (:v, 0, 0, 0, 0); INSERT INTO meeting (user, until, name) VALUES (:v, 1, 'victim');
+	INSERT INTO listing VALUES (:v, 0, 1, 0, 0, 0);
 	INSERT INTO last_known VALUES (:v, 0, 0, 0, 0, 0, 0, 'victim'), (1, :v, 0, 0, 0, 0, 0, '');
 	INSERT INTO room (id, public, name, owner, open, capacity, created, until, rev) VALUES (1, 'a', '', :v, 0, 9, 1, 9999999999999, 1), (2, 'b', '', 1, 0, 9, 1, 9999999999999, 1);
 	INSERT INTO stay VALUES (1, :v, 1, 0, 1, 1, 1), (1, 1, 1, 0, 1, 1, 1), (2, :v, 1, 0, 1, 1, 1), (2, 1, 1, 0, 1, 1, 1);

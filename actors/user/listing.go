@@ -1,0 +1,118 @@
+package user
+
+import (
+	mathbits "math/bits"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// A user is listed among strangers in two ways. The cell's actor gets an announcement at each
+// tick. The store gets the same privacy cell, for people who linger and for cells that restart.
+
+// byArea reports whether the cell for strangers follows from the one that `area` friends see. It
+// does not if the user has only coarse fixes, or one that rules out the last precise one.
+func (s *State) byArea() bool { return s.precise() && s.standpoint() == s.at }
+
+// strangerCell returns the user's privacy cell, or the reason why there is none.
+func (t *turn) strangerCell() (geo.Point, presence.StrangerStatus) {
+	rules, d, p := t.cfg.Strangers, t.meets(), t.position
+	switch {
+	case p == nil || t.byArea() && (t.area == nil || t.area.shown == nil):
+		return geo.Point{}, presence.StrangersNoFix
+	case t.byArea():
+		return rules.Snap(t.area.shown.At), presence.StrangersOK
+	case p.Accuracy > rules.Accuracy():
+		return geo.Point{}, presence.StrangersRough
+	case rules.Covers(d.cell, p.At, p.Accuracy): // or the noise of coarse fixes would reveal an edge
+		return d.cell, presence.StrangersOK
+	}
+	return rules.Snap(p.At), presence.StrangersOK
+}
+
+// strangerStatus says whether the user is listed.
+func (t *turn) strangerStatus() presence.StrangerStatus {
+	if t.all == presence.None {
+		return presence.StrangersHidden
+	}
+	_, status := t.strangerCell()
+	return status
+}
+
+// appear announces the user's cell for the next tick. It is called at each tick, and when the
+// cell or a setting may have changed.
+func (t *turn) appear() {
+	d, rules := t.meets(), t.cfg.Strangers
+	if d == nil || !t.mayMingle() {
+		return
+	}
+	switch at, status := t.strangerCell(); {
+	case status == presence.StrangersNoFix: // a stored cell stays
+	case status == presence.StrangersRough:
+		t.disappear()
+		t.storeListing(presence.Listing{})
+	case t.all == presence.None:
+		t.disappear()
+		t.storeListing(presence.Listing{At: at, Hidden: true})
+	default:
+		if in := rules.Cells.At(at); in != d.in {
+			t.disappear()
+			d.in = in
+		}
+		d.cell, d.said = at, t.now
+		t.out.Start(actors.Cell(d.in), actors.NewAppear(t.session, rules.Side(), actors.Attendee{
+			User: t.id, At: at, Name: d.Name, Card: d.Card, Pool: d.Pool, Seen: presence.LatelyAt(rules.NextTick(t.now) - t.heard),
+		}))
+		t.storeListing(presence.Listing{Cell: d.in, At: at, Heard: t.heard})
+	}
+	if d.looks == 0 {
+		t.lookAround()
+	}
+}
+
+func (t *turn) disappear() {
+	if d := t.meets(); d != nil && d.in != 0 {
+		t.out.Send(actors.Cell(d.in), &actors.Disappear{User: t.id, Session: t.session})
+		d.in = 0
+	}
+}
+
+// storeListing has the store apply l from the next tick on.
+func (t *turn) storeListing(l presence.Listing) {
+	if rules := t.cfg.Strangers; rules.Stored {
+		l.User, l.Since = t.id, rules.NextTick(t.now)
+		t.out.Call(l)
+	}
+}
+
+// leaveStrangers ends the listing with the session, or stores the last cell of a user who lingers.
+func (t *turn) leaveStrangers() {
+	t.disappear()
+	d := t.meets()
+	if d == nil || !t.mayMingle() {
+		return
+	}
+	at, status := t.strangerCell()
+	switch {
+	case status == presence.StrangersNoFix:
+	case !d.Linger || status != presence.StrangersOK:
+		t.storeListing(presence.Listing{})
+	default:
+		if t.byArea() && t.area.next != 0 {
+			at = t.cfg.Strangers.Snap(t.lastArea())
+		}
+		t.storeListing(presence.Listing{Cell: t.cfg.Strangers.Cells.At(at), At: at, Heard: t.heard, Hidden: t.all == presence.None})
+	}
+}
+
+// lastArea decides the cell of the reports since the last tick, for a session that ends before the next.
+func (t *turn) lastArea() geo.Point {
+	a := t.area
+	cell, changed := a.where.Next(t.now)
+	for changed |= a.unsaved; changed != 0; changed &= changed - 1 {
+		i := mathbits.TrailingZeros16(changed)
+		t.out.Remember(&actors.Remembering{Index: i, Place: a.where.Places[i]})
+	}
+	return cell
+}

@@ -1,0 +1,114 @@
+// Package listings connects the actors of users and cells to the stored privacy cells of people
+// who meet strangers.
+package listings
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/backlog"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// maxQueued bounds the writes that wait. The actor of an online user repeats them at the next tick.
+const maxQueued = 1 << 18
+
+// record is a listing or a look; the other is zero.
+type record struct {
+	listing presence.Listing
+	look    presence.Looking
+}
+
+// Members tells how the other nodes of a cluster differ from this one.
+type Members interface {
+	Upgrading() bool  // one is of an earlier release
+	MixedCells() bool // one has another strangers.cell_m
+}
+
+// Service writes listings in the background, reads them for cells, and deletes outdated ones.
+type Service struct {
+	Queue   *backlog.Writer[record]
+	Members Members // nil = a single node
+
+	db    store.Listings
+	rules *presence.Strangers // nil = strangers are disabled
+	now   func() time.Time
+	log   *slog.Logger
+}
+
+// New returns a Service, which writes while Queue's job runs.
+func New(db store.Listings, rules *presence.Strangers, now func() time.Time, log *slog.Logger) *Service {
+	s := &Service{db: db, rules: rules, now: now, log: log}
+	s.Queue = backlog.New(backlog.Config[record]{
+		Name: "listings", Limit: maxQueued, Batch: store.MaxListings, Write: s.write,
+		Key: func(r record) any { return [2]presence.UserID{r.listing.User, r.look.User} },
+	})
+	return s
+}
+
+// Connect registers the requests of actors.
+func (s *Service) Connect(services *host.Services) {
+	if s.rules == nil {
+		return
+	}
+	s.rules.Stored = true
+	host.HandleCast(services, func(l presence.Listing) { s.Queue.Add(record{listing: l}) })
+	host.HandleCast(services, func(l presence.Looking) { s.Queue.Add(record{look: l}) })
+	host.HandleCall(services, s.read)
+}
+
+func (s *Service) write(ctx context.Context, some []record) error {
+	var listings []presence.Listing
+	var looks []presence.Looking
+	for _, r := range some {
+		if r.look.User != 0 {
+			looks = append(looks, r.look)
+		} else {
+			listings = append(listings, r.listing)
+		}
+	}
+	return s.db.SaveListings(ctx, listings, looks)
+}
+
+func (s *Service) read(ctx context.Context, r *actors.ReadListed) (*actors.Listed, error) {
+	if s.Members != nil && s.Members.MixedCells() {
+		return &actors.Listed{Mixed: true}, nil
+	}
+	tick := s.rules.TickTime(r.Tick)
+	rows, err := s.db.Listed(ctx, r.Cell, tick, r.Online)
+	// A session on an earlier release does not update the cell of a user who lingers.
+	outdated := s.Members != nil && s.Members.Upgrading()
+	listed := &actors.Listed{People: make([]actors.Attendee, 0, len(rows))}
+	for _, p := range rows {
+		if p.Linger && outdated || s.rules.Snap(p.At) != p.At { // the latter was stored with another cell_m
+			continue
+		}
+		listed.People = append(listed.People, actors.Attendee{
+			User: p.User, At: p.At, Name: p.Name, Card: p.Card, Pool: p.Pool, Seen: presence.LatelyAt(tick - p.Heard),
+		})
+	}
+	return listed, err
+}
+
+// Sweep deletes what expired opt-ins have left, once a minute or once a tick, until ctx ends.
+func (s *Service) Sweep(ctx context.Context) {
+	every := time.Minute
+	if s.rules != nil {
+		every = max(time.Second, min(every, time.Duration(s.rules.Tick)*time.Millisecond))
+	}
+	for task.Pause(ctx, every) {
+		now := presence.Millis(s.now().UnixMilli())
+		previous := now
+		if s.rules != nil {
+			previous = s.rules.TickTime(s.rules.TickAt(now) - 1)
+		}
+		if err := s.db.SweepListings(ctx, previous, now); err != nil && ctx.Err() == nil {
+			s.log.Warn("strangers: could not delete the cells of expired opt-ins; will retry", "err", err)
+		}
+	}
+}
