@@ -77,19 +77,18 @@ func (s Strangers) Around(ctx context.Context, user presence.UserID) (*presence.
 	if err != nil || state.Strangers != nil {
 		return state.Strangers, err
 	}
-	return s.storedLookout(ctx, user)
+	return s.storedLookout(ctx, user, state.Heard != 0)
 }
 
-// storedLookout describes the opt-in of a user who has no list.
-func (s Strangers) storedLookout(ctx context.Context, user presence.UserID) (*presence.Lookout, error) {
+// storedLookout describes the opt-in of a user who is offline, or whose first list is under way.
+func (s Strangers) storedLookout(ctx context.Context, user presence.UserID, listed bool) (*presence.Lookout, error) {
 	l, now := &presence.Lookout{MinPeople: s.Rules.MinPeople, Side: s.Rules.Side()}, s.millis()
 	m, err := s.Store.Meeting(ctx, user)
 	if err != nil || m.Until <= now {
 		return l, GatewayError(err)
 	}
 	u, err := s.Store.UserByID(ctx, user)
-	var listed bool
-	if db, ok := s.Store.(store.Listings); ok && err == nil && m.Linger {
+	if db, ok := s.Store.(store.Listings); ok && err == nil && m.Linger && !listed {
 		listed, err = db.HasListing(ctx, user)
 	}
 	l.On, l.Own, l.Until, l.Next = true, m, m.Until, s.Rules.Looks(user, now)

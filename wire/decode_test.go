@@ -213,6 +213,7 @@ func FuzzDecode(f *testing.F) {
 		`{"type":"room","op":"invite","room":"r","role":"member","uses":3}`, `{"type":"connect","invite":"i","name":"Sam"}`,
 		`{"type":"room","op":"send","room":"r","data":` + strings.Repeat("[", 65) + strings.Repeat("]", 65) + `}`,
 		`{"type":"sos","id":"s","on":true}`, `{"on":false,"type":"sos"}`, `{"type":"sos","on":"true"}`,
+		`{"type":"strangers","on":true,"linger":true,"pool":"fair","card":{ "text":"<b>","tags":[{}]}}`, `{"type":"strangers","on":true,"card":`,
 	} {
 		f.Add([]byte(in))
 	}

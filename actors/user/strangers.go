@@ -127,11 +127,11 @@ func (s *State) mayMingle() bool { return s.ready || !s.located && s.marked(list
 // mingle lets strangers see the user from the next tick on, and shows who is there.
 func (t *turn) mingle() {
 	d := t.meets()
-	if d == nil || !t.mayMingle() {
+	if d == nil {
 		return
 	}
 	d.looks = 0
-	if !t.byArea() || t.areaShown() { // else the store writes first which cell that is
+	if t.mayMingle() && (!t.byArea() || t.areaShown()) { // else the end of a read or write goes on
 		t.appear()
 	}
 }
@@ -292,17 +292,17 @@ func (t *turn) sure() bool { return t.heard-t.meets().since >= sureAfter }
 // had looked from elsewhere in an earlier session may look as soon as the new cell is sure.
 func (t *turn) settleAmong() {
 	d := t.meets()
-	if d == nil || d.asking || d.looks == 0 || d.shown == nil {
+	if d == nil || d.looks == 0 {
 		return
 	}
-	told := d.shown.Status
-	if told == presence.StrangersLimit {
-		told = presence.StrangersOK
+	told := presence.StrangersOK
+	if d.shown != nil && d.shown.Status != presence.StrangersLimit {
+		told = d.shown.Status
 	}
 	switch status := t.strangerStatus(); {
 	case status != told || status == presence.StrangersNoFix && t.byArea():
 		t.mingle()
-	case status == presence.StrangersOK && !d.placed && d.retried != t.cfg.Strangers.ThisTick(t.now) && t.sure():
+	case status == presence.StrangersOK && !d.placed && !d.asking && d.retried != t.cfg.Strangers.ThisTick(t.now) && t.sure():
 		d.retried = t.cfg.Strangers.ThisTick(t.now)
 		t.lookAround()
 	}

@@ -180,6 +180,21 @@ func TestRestore_AppliesRestrictionsOfUsers(t *testing.T) {
 	require.Equal(t, "1", s.list("SELECT sum(rows) FROM log"), "only Ann's history is left")
 }
 
+func TestRestore_DeletesTheCellsOfPeopleWhoLinger(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann", "bob")
+	for _, id := range []presence.UserID{s.id("ann"), s.id("bob")} {
+		s.ok(s.OptIn(s.ctx, id, store.OptIn{MeetingChange: presence.MeetingChange{Until: restoreTime + 1, Linger: new(true)}}))
+		s.ok(s.SaveListings(s.ctx, []presence.Listing{{User: id, Cell: 1}}, nil))
+	}
+	backup := s.backup()
+	s.ok(s.OptIn(s.ctx, s.id("bob"), store.OptIn{MeetingChange: presence.MeetingChange{Until: restoreTime + 1, Pool: new("fair")}}))
+	require.Equal(t, "2", s.list("SELECT count(*) FROM listing"))
+	s.restore(backup)
+	require.Equal(t, "0", s.list("SELECT count(*) FROM listing"))
+	require.Equal(t, "ann", s.list("SELECT public FROM meeting m JOIN user ON id = user WHERE m.until <> 0"), "Bob does not return to the public")
+}
+
 func TestRestore_AppliesRestrictionsOfRooms(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "ann", "bob", "cat", "dan")

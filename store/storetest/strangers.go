@@ -17,6 +17,7 @@ var strangerTests = []test{
 	{"HidingOutlastsTheFriendship", testHiddenFromFormerFriend},
 	{"ALookIsFromFewCells", testLookFrom},
 	{"AMeetingIsKept", testMeeting},
+	{"ListingsFollowTheTicks", testListings},
 	{"ASecretStays", testSecret},
 }
 

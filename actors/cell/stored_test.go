@@ -1,0 +1,106 @@
+package cell_test
+
+import (
+	"errors"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/cell"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// storedCell is a cell with a store, and the test's answers to its reads.
+type storedCell struct {
+	*cell.State
+	rules *presence.Strangers
+	at    geo.Point
+	read  actors.Result
+	feed  int
+}
+
+func newStoredCell(t *testing.T) *storedCell {
+	rules, err := presence.NewStrangers(2000, time.Minute, time.Hour, 1, 50, make([]byte, presence.StrangerKeySize))
+	require.NoError(t, err)
+	rules.Stored, rules.Feed = true, true
+	at := presence.AreaGrid.Snap(geo.Point{Lat: 375e6, Lng: 127e7})
+	return &storedCell{State: cell.New(rules, rules.Cells.At(at), time.UnixMilli(int64(rules.TickTime(100)))), rules: rules, at: at}
+}
+
+// step handles a message at a tick, and returns the users that a mirror is then sent.
+func (c *storedCell) step(tick int64, m actors.Message) (users []presence.UserID) {
+	var out actors.Outbox
+	now := time.UnixMilli(int64(c.rules.TickTime(tick)))
+	c.Step(now, m, &out)
+	for i := 0; i < len(out.Effects); i++ {
+		switch request := out.Effects[i].Value.(type) {
+		case *actors.ReadListed:
+			c.Step(now, &actors.Result{Request: request, Value: c.read.Value, Err: c.read.Err}, &out)
+		case *presence.FeedPosition:
+			c.feed++
+		}
+		if shown, ok := out.Effects[i].Message.(*actors.CrowdShown); ok {
+			for _, crowd := range shown.Crowds {
+				for _, p := range crowd.People {
+					users = append(users, p.User)
+				}
+			}
+		}
+	}
+	return users
+}
+
+func (c *storedCell) show(tick int64, side int) []presence.UserID {
+	return c.step(tick, &actors.ShowCrowd{Asked: tick, Side: side})
+}
+
+func TestC9_StoredPeopleAreConfirmedAtEachTick(t *testing.T) {
+	c := newStoredCell(t)
+	c.read.Value = &actors.Listed{People: []actors.Attendee{{User: 1, At: c.at}, {User: 2, At: c.at}}}
+	c.step(100, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}))
+	require.ElementsMatch(t, []presence.UserID{1, 2}, c.show(101, presence.FineSide))
+	c.read.Err = errors.New("the database is down")
+	require.Equal(t, []presence.UserID{2}, c.show(102, presence.FineSide))
+	c.step(102, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}))
+	c.read = actors.Result{Value: &actors.Listed{Mixed: true}}
+	require.Empty(t, c.show(103, presence.FineSide))
+}
+
+func TestC10_PoolsReachNoEarlierReleaseAndNoFeed(t *testing.T) {
+	c := newStoredCell(t)
+	c.read.Value = &actors.Listed{}
+	member := actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 1, At: c.at, Name: "Kim", Pool: "fair"})
+	require.Equal(t, &actors.Appear{Session: 1, Guarded: member.Guarded, Side: presence.FineSide}, member, "release 0.5 reads the other fields")
+	c.step(100, member)
+	c.step(100, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}))
+	c.step(100, actors.NewAppear(1, presence.WideSide, actors.Attendee{User: 3, At: c.at}))
+	require.ElementsMatch(t, []presence.UserID{1, 2}, c.show(101, presence.FineSide))
+	require.Equal(t, []presence.UserID{2}, c.show(101, 0))
+	require.Empty(t, c.show(101, presence.WideSide))
+	require.Equal(t, 1, c.feed)
+}
+
+func TestCell_APersonWhoLingersTakesLessThanAKilobyte(t *testing.T) {
+	const people = 20_000
+	heap := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	c, before := newStoredCell(t), heap()
+	listed := &actors.Listed{}
+	for i := range people {
+		listed.People = append(listed.People, actors.Attendee{User: presence.UserID(i + 1), At: c.at, Name: strings.Repeat("é", 64)})
+	}
+	c.read.Value = listed
+	require.Len(t, c.show(100, presence.FineSide), people)
+	c.read.Value = nil
+	require.Less(t, (heap()-before)/people, int64(1000))
+	runtime.KeepAlive(c)
+}
