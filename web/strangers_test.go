@@ -91,7 +91,7 @@ func TestS9_DiscoverGroupsSearchesPagesAndUndoes(t *testing.T) {
 	moderator := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(moderator.Close)
 	n := serve(t, "strangers.tick=2s", "strangers.most=4",
-		fmt.Sprintf(`webhooks=[{url: %q, secret: whsec_%s, events: [stranger.reported], private: true}]`, moderator.URL, strings.Repeat("a2l0", 10)))
+		fmt.Sprintf(`webhooks=[{"url": %q, "secret": "whsec_%s", "events": ["stranger.reported"], "private": true}]`, moderator.URL, strings.Repeat("a2l0", 10)))
 	for i, alias := range []string{"Owl", "Fox", "Hare", "Lynx", "Wren", strings.Repeat("W", 64)} {
 		user := fmt.Sprint("user", i)
 		card := map[string]any{"text": strings.Repeat("Looking for company on a walk. ", 1+i), "tags": []any{"walks", fmt.Sprint("talk", i), 7}, "image": "http://x.test/a"}

@@ -32,13 +32,13 @@ export interface Stranger {
 export interface Strangers extends Readonly<Omit<OptIn, "for_s">> {
   /** Whether the user has opted in. */
   readonly on: boolean;
-  /** "ok", or why the user is not listed. A 0.5 server does not send it. */
+  /** "ok", or why the user sees nobody. With "limit", or "no_fix" and `linger`, others may still see the user. A 0.5 server does not send it. */
   readonly status?: "ok" | "off" | "no_fix" | "rough" | "hidden" | "limit";
   /** The nearest first. */
   readonly near: readonly Stranger[];
   /** A cell with fewer people shows nobody. */
   readonly min_people?: number;
-  /** The side of a cell, in metres. */
+  /** The side of a cell, in metres; absent = 1000. */
   readonly cell_m?: number;
   /** Unix milliseconds of the next change. */
   readonly next?: number;

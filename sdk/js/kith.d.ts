@@ -303,7 +303,7 @@ export interface Connected {
     max_frame_bytes: number;
     /** Users can meet strangers here. Absent = they cannot. */
     strangers?: true;
-    /** The side of the cells between which distances to strangers are measured, in metres. */
+    /** The side of the cells between which distances to strangers are measured, in metres; absent = 1000. */
     cell_m?: number;
     /** Friends are visible at any distance. Absent = only within the radius. */
     far?: true;

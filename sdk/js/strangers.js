@@ -13,7 +13,7 @@ export class Strangers {
     this.#changed = changed;
   }
 
-  apply({ full, near, gone, min_people, next, until, status, cell_m, name, card, linger, pool }) {
+  apply({ full, near, gone, min_people, next, until, status, cell_m = 1000, name, card, linger, pool }) {
     const all = new Map(full ? [] : this.now.near.map((s) => [s.id, s]));
     for (const id of gone) all.delete(id);
     for (const s of near) all.set(s.id, s);

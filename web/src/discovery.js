@@ -1,4 +1,4 @@
-// What the page knows about strangers besides the SDK's list: greetings, blocks, and why the user is not listed.
+// What the page knows about strangers besides the SDK's list: greetings, blocks, and why the list is empty.
 
 /** @import { Events, Stranger, StrangerBlock } from "../../sdk/js/kith.js" */
 /** @import { Live } from "./types.js" */
@@ -11,15 +11,20 @@ const reasons = {
   no_fix: ["you have no recent location", "Share your location to see people nearby. They learn only a rough distance."],
   rough: ["your location is too imprecise", "Allow precise location for this site in your device’s settings, or go outdoors."],
   hidden: ["your location is hidden", "You cannot see strangers while they cannot see you."],
-  limit: ["you have been in too many areas today", "This limit protects people from being located. It resets within a day."],
+  limit: ["you have been in too many areas today", "This limit protects people from being located, and resets within a day."],
 };
 
-/** Why a user who has opted in is not listed, if so. @param {Live} live */
+/**
+ * Why the list of a user who has opted in is empty or outdated, if the cause is their own. `listed` says whether
+ * others see the user: the daily limit restricts only looking, and a lingering listing outlasts the last position.
+ * @param {Live} live
+ */
 export function reasonFor(live) {
-  const status = live.ghost ? "hidden" : (live.client.strangers.status ?? "ok");
-  if (status === "ok") return undefined;
-  const [cause, advice] = reasons[status] ?? ["the server cannot list you now", ""];
-  return { status, cause, advice };
+  const { status: given = "ok", linger } = live.client.strangers;
+  const status = live.ghost ? "hidden" : given;
+  const [cause, advice] = status === "ok" ? [] : (reasons[status] ?? ["the server cannot list you now"]);
+  const listed = status === "ok" || status === "limit" ? "yes" : status === "no_fix" && linger ? "maybe" : "no";
+  return { status, cause, advice, listed };
 }
 
 /** @param {{name?: string}} person */

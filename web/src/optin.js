@@ -16,7 +16,8 @@ const cardBytes = 512;
 function poolsOf(token) {
   try {
     const payload = atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/"));
-    return JSON.parse(new TextDecoder().decode(Uint8Array.from(payload, (c) => c.charCodeAt(0)))).kith_pools.map(String);
+    const claims = JSON.parse(new TextDecoder().decode(Uint8Array.from(payload, (c) => c.charCodeAt(0))));
+    return [claims.kith_pools].flat().filter((pool) => typeof pool === "string");
   } catch {
     return [];
   }
@@ -24,7 +25,7 @@ function poolsOf(token) {
 
 /** Who learns what, and until when. @param {Live} live @param {{pool?: string, linger?: boolean, until: number}} optIn */
 function disclosure(live, { pool, linger, until }) {
-  const km = (live.client.strangers.cell_m ?? live.settings?.cell_m ?? 1000) / 1000;
+  const km = (live.settings?.cell_m ?? 1000) / 1000;
   return `Until ${live.discovery.clock(until)}, ${pool ? `nearby members of “${pool}”` : "people nearby"} who use Discover can see your alias, your card and your rough distance.
     That reveals a square of about ${km} × ${km} km, never your exact location.
     ${linger ? "If you close this page, you stay listed in your last square." : "You are listed only while you are online or a device reports your location."}`;
@@ -35,8 +36,9 @@ export function StrangersBar({ live }) {
   const { on, until = 0 } = live.client.strangers;
   if (!on) return null;
   const stop = () => live.awake().leaveStrangers().catch((e) => live.choices.report(e));
-  const [end, reason] = [live.discovery.clock(until), reasonFor(live)];
-  return html`<div class="bar" id="strangers-on"><span class="who">${reason ? `Discover is on until ${end}, but ${reason.cause}` : `Strangers nearby can see you until ${end}`}
+  const [end, { listed, cause }] = [live.discovery.clock(until), reasonFor(live)];
+  const state = { yes: `Strangers nearby can see you until ${end}`, maybe: `Discover is on until ${end}. Any earlier listing stays in your last square` }[listed];
+  return html`<div class="bar" id="strangers-on"><span class="who">${state ?? `Discover is on until ${end}, but you are not listed: ${cause}`}
     <${Unconfirmed} live=${live} about=${(/** @type {Message} */ { type }) => type === "strangers"} /></span>
     <button class="plain" onClick=${stop}>Stop<span class="hidden"> meeting strangers</span></button></div>`;
 }
@@ -46,7 +48,7 @@ export function OwnListing({ live, onEdit }) {
   const { strangers } = live.client;
   return html`<section class="card own" id="strangers-own" aria-label="Your listing">
     <div class="entry"><${Entry} person=${strangers} note="you" /><button class="plain" onClick=${onEdit}>Edit<span class="hidden"> your listing</span></button></div>
-    ${!reasonFor(live) && html`<p class="sub">${disclosure(live, { until: 0, ...strangers })}</p>`}
+    ${reasonFor(live).listed === "yes" && html`<p class="sub">${disclosure(live, { until: 0, ...strangers })}</p>`}
   </section>`;
 }
 

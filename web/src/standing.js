@@ -77,7 +77,7 @@ export function seenBy(live, pin, keepsLast = false) {
   const { rooms, user } = live.client;
   const shown = [...rooms.values()].filter((room) => Number.isFinite(room.peers.get(user)?.lat)).length;
   const who = ["Friends", "Friends and your room"][shown] ?? `Friends and ${shown} rooms`;
-  const strangers = live.client.strangers?.on && !reasonFor(live) ? "; strangers can see that you are nearby" : "";
+  const strangers = live.client.strangers?.on && reasonFor(live).listed === "yes" ? "; strangers can see that you are nearby" : "";
   return `${who} can see ${share.mode === "area" ? "only your area" : "your location"}${strangers}`;
 }
 

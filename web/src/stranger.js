@@ -105,7 +105,7 @@ function Report({ live, id, alias, onClose }) {
   return html`<dialog ref=${dialog} aria-label=${`Report ${alias}`} onClose=${onClose}><form onSubmit=${submit}>
     <p><b>Report <bdi>${alias}</bdi>?</b> This blocks them, and tells the operator of this service who you both are and what they wrote.</p>
     <div class="field"><label for="report-reason">What happened?</label>
-      <input id="report-reason" required maxlength="280" autocomplete="off" value=${reason} onInput=${(/** @type {FieldEvent} */ e) => setReason(e.currentTarget.value)} /></div>
+      <input id="report-reason" required maxlength="500" autocomplete="off" value=${reason} onInput=${(/** @type {FieldEvent} */ e) => setReason(e.currentTarget.value)} /></div>
     <p class="wrong" role="alert">${error}</p>
     <div class="buttons"><button type="button" onClick=${close}>Cancel</button><button class="danger" disabled=${busy}>Report and block</button></div>
   </form></dialog>`;

@@ -20,6 +20,7 @@ export function Discover({ live, pin }) {
   const { strangers } = live.client;
   const [editing, setEditing] = useState(false);
   const form = !strangers.on || editing;
+  const ok = reasonFor(live).status === "ok";
   const close = () => {
     setEditing(false);
     document.getElementById("tab-panel")?.focus(); // the pressed button disappears
@@ -27,18 +28,20 @@ export function Discover({ live, pin }) {
   return html`<div class="discover" id="strangers">
     ${live.discovery.greetings.map((greeting) => html`<${Greeting} key=${greeting.user} live=${live} greeting=${greeting} />`)}
     ${form ? html`<${OptInForm} key=${strangers.on} live=${live} onClose=${close} />` : html`<${OwnListing} live=${live} onEdit=${() => setEditing(true)} />`}
-    ${!form && (reasonFor(live) ? html`<${NotListed} live=${live} pin=${pin} />` : html`<${Nearby} key=${strangers.pool} live=${live} />`)}
+    ${!form && !ok && html`<${Reason} live=${live} pin=${pin} />`}
+    ${!form && (ok || (strangers.near.length > 0 && !live.ghost)) && html`<${Nearby} key=${strangers.pool} live=${live} />`}
     <${Blocks} live=${live} />
     <${Undo} live=${live} />
   </div>`;
 }
 
 /** @param {{live: Live, pin: Pin}} props */
-function NotListed({ live, pin }) {
+function Reason({ live, pin }) {
   const [error, setError] = useState("");
-  const { status, cause, advice } = reasonFor(live) ?? {};
+  const { status, cause, advice } = reasonFor(live);
+  const outdated = status === "limit" && live.client.strangers.near.length > 0;
   return html`<div class="card" id="strangers-empty">
-    <p><b>You are not listed, because ${cause}.</b> ${advice}</p>
+    <p><b>${outdated ? "Distances are from an earlier place" : "No one is shown"}, because ${cause}.</b> ${advice}</p>
     ${status === "no_fix" && !pin.following && html`<div class="buttons"><button class="primary" onClick=${async () => setError(await pin.use())}>Use my location</button></div>`}
     ${status === "hidden" && live.ghost && html`<div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Turn off ghost mode</button></div>`}
     <p class="wrong" role="alert">${error}</p>

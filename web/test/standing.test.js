@@ -73,6 +73,8 @@ test("I read who sees me, also who is no friend", () => {
   assert.match(seenBy(live, pin), /strangers can see that you are nearby/);
   live.client.strangers = { on: true, status: "rough" };
   assert.doesNotMatch(seenBy(live, pin), /strangers/);
+  live.client.strangers = { on: true, status: "limit" };
+  assert.match(seenBy(live, pin), /strangers can see/, "the limit restricts only looking");
   live.mine.share = none;
   assert.equal(seenBy(live, pin), "Your location is hidden");
 });

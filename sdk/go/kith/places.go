@@ -106,13 +106,15 @@ func (c *Client) callOnce(ctx context.Context, method, below string, body, resul
 	}
 	u.Scheme, u.RawQuery = strings.Replace(u.Scheme, "ws", "http", 1), ""
 	address := strings.TrimSuffix(u.String(), "ws") + below
-	var content []byte
+	var content bytes.Buffer
 	if body != nil {
-		if content, err = json.Marshal(body); err != nil {
+		encoder := json.NewEncoder(&content)
+		encoder.SetEscapeHTML(false) // escapes would count towards the size of a card
+		if err := encoder.Encode(body); err != nil {
 			return err
 		}
 	}
-	request, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(content))
+	request, err := http.NewRequestWithContext(ctx, method, address, &content)
 	if err != nil {
 		return err
 	}

@@ -49,8 +49,8 @@ type Strangers struct {
 	MinPeople int        `json:"min_people"` // a cell with fewer people shows nobody
 	Next      int64      `json:"next"`       // unix milliseconds of the next change; 0 = the user does not meet strangers
 	Until     int64      `json:"until"`      // unix milliseconds when it ends by itself
-	Status    string     `json:"status"`     // ok, or why the user is not listed: off, no_fix, rough, hidden, limit; "" from a 0.5 server
-	CellM     float64    `json:"cell_m"`     // the side of a cell, in metres; 0 from a 0.5 server
+	Status    string     `json:"status"`     // ok, or why the user sees nobody: off, no_fix, rough, hidden, limit; "" from a 0.5 server
+	CellM     float64    `json:"cell_m"`     // the side of a cell, in metres; 0 = 1000
 	More      string     `json:"more"`       // only from ListStrangers: the cursor of the next page
 	Listing              // the user's own
 }

@@ -14,7 +14,7 @@ final class Strangers {
       next = frame.maybeTime('next'),
       until = frame.maybeTime('until'),
       status = frame.get('status'),
-      cellSize = frame.maybeNumber('cell_m'),
+      cellSize = frame.maybeNumber('cell_m') ?? 1000,
       more = frame.get('more'),
       name = frame.get('name'),
       card = frame.get('card'),
@@ -24,11 +24,12 @@ final class Strangers {
   final int? minPeople;
   final DateTime? next, until;
 
-  /// `ok`, or why the user is not listed: `off`, `no_fix`, `rough`, `hidden` or `limit`. Null from a 0.5 server.
+  /// `ok`, or why the user sees nobody: `off`, `no_fix`, `rough`, `hidden` or `limit`. With `limit`, or `no_fix` and
+  /// [linger], others may still see the user. Null from a 0.5 server.
   final String? status;
 
   /// The side of a cell, in metres.
-  final double? cellSize;
+  final double cellSize;
 
   /// The cursor of the next page. Only [KithClient.listStrangers] gives it, within a pool.
   final String? more;
