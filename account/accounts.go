@@ -120,7 +120,7 @@ func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op ports.Fr
 
 // permits refuses the operations by which a client makes a friendship, if only the backend may.
 func (a *Accounts) permits(do store.Op) error {
-	if a.NoClientFriends && (do == store.Request || do == store.Accept || do == store.Greet) {
+	if a.NoClientFriends && (do == store.Request || do == store.Accept) {
 		return ports.ErrBackendFriends
 	}
 	return nil
@@ -222,6 +222,9 @@ func (a *Accounts) Requests(ctx context.Context, user presence.UserID) ([]presen
 	notices := make([]presence.Notice, len(all))
 	for i, asker := range all {
 		notices[i] = presence.Notice{Kind: presence.Requested, User: asker.User, Stranger: asker.Stranger}
+		if asker.Stranger {
+			notices[i].Greeting = &asker.Greeting
+		}
 	}
 	return notices, GatewayError(err)
 }

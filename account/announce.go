@@ -104,19 +104,19 @@ func meChanged(me *presence.Me) actors.Message {
 	return &actors.Noticed{Notice: presence.Notice{Kind: presence.Changed, Me: me}}
 }
 
-// relation tells a user's devices that another user moved from one list to another,
-// such as from requests to friends. share is how the user shares with a friend.
-func (all *announcement) relation(user presence.UserID, other presence.PublicID, was, is presence.Relation, share presence.Share) {
+// relation tells a user's devices that another user moved from the list was to that of a row,
+// such as from requests to friends.
+func (all *announcement) relation(user presence.UserID, was presence.Relation, is presence.Row) {
 	me := &presence.Me{}
 	if was != presence.Unrelated {
-		me.Rows = append(me.Rows, presence.Row{User: other, List: was, Removed: true})
+		me.Rows = append(me.Rows, presence.Row{User: is.User, List: was, Removed: true})
 	}
-	switch is {
+	switch is.List {
 	case presence.Unrelated:
 	case presence.Friends:
-		me.Rows = append(me.Rows, presence.Row{User: other, List: is, Share: share})
+		me.Rows = append(me.Rows, presence.Row{User: is.User, List: is.List, Share: is.Share})
 	default:
-		me.Rows = append(me.Rows, presence.Row{User: other, List: is})
+		me.Rows = append(me.Rows, presence.Row{User: is.User, List: is.List, Greeting: is.Greeting})
 	}
 	if len(me.Rows) > 0 {
 		all.user(user, meChanged(me))
@@ -125,8 +125,12 @@ func (all *announcement) relation(user presence.UserID, other presence.PublicID,
 
 func (all *announcement) pair(c *store.PairChange) {
 	out, x, y := &c.Outcome, c.A, c.B
-	all.relation(x.ID, y.Public, out.Was, out.Is, out.A.Mine)
-	all.relation(y.ID, x.Public, out.BackWas, out.BackIs, out.B.Mine)
+	greeting := c.Greeting
+	if greeting == nil && c.Op == store.Greet { // through release 0.5
+		greeting = new(presence.Greeting)
+	}
+	all.relation(x.ID, out.Was, presence.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Greeting: c.Greeter})
+	all.relation(y.ID, out.BackWas, presence.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Greeting: greeting})
 	block := c.Op == store.Block || c.Op == store.Shun
 	if block || c.Op == store.Unblock {
 		all.user(y.ID, &actors.Estranged{})
@@ -153,7 +157,7 @@ func (all *announcement) notice(c *store.PairChange, requests *lately, now time.
 	n := presence.Notice{User: c.A.Public}
 	switch out := &c.Outcome; {
 	case out.Requested && requests.first(c.A.ID, c.B.ID, now):
-		n.Kind, n.Stranger = presence.Requested, c.Op == store.Greet
+		n.Kind, n.Stranger, n.Greeting = presence.Requested, c.Op == store.Greet, c.Greeting
 	case out.Became && c.Op != store.Befriend:
 		n.Kind = presence.Accepted
 	case out.Ended && c.Op == store.Remove:
@@ -194,7 +198,7 @@ func (all *announcement) erasure(c *store.Erasure) {
 	}
 	for _, friend := range e.Friends {
 		all.user(friend, ended)
-		all.relation(friend, u.Public, presence.Friends, presence.Unrelated, presence.Share{})
+		all.relation(friend, presence.Friends, presence.Row{User: u.Public})
 	}
 	*all = append(*all, actors.Delivery{To: actors.AllRooms, Message: &actors.Forget{User: u.Public}})
 	for i := range e.Rooms {
@@ -205,7 +209,7 @@ func (all *announcement) erasure(c *store.Erasure) {
 		}
 	}
 	for _, other := range e.Others {
-		all.relation(other.User, u.Public, other.List, presence.Unrelated, presence.Share{})
+		all.relation(other.User, other.List, presence.Row{User: u.Public})
 	}
 }
 

@@ -289,9 +289,9 @@ components:
       name: friend
       summary: Something about a stranger
       description: |
-        Of somebody whom the last `strangers` messages have shown. Answered by `ok`. A
+        A `request` is a greeting; see `POST /v1/strangers/{id}/greet`. Answered by `ok`. A
         friendship that begins so shares `area` both ways until each of the two changes it.
-        With `auth.client_friends: false`, `request` gets `forbidden`.
+        With `auth.client_friends: false`, a greeting causes only the webhook `stranger.greeted`.
       payload:
         type: object
         required: [type, op, stranger]
@@ -302,7 +302,11 @@ components:
           age_ms: {$ref: '#/components/schemas/choiceAge'}
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {enum: [request, block], description: 'block holds for good, whatever id they have later', examples: [request]}
-          stranger: {$ref: '#/components/schemas/stranger'}
+          stranger:
+            description: An id that I was shown within 48 hours, or the user of a greeting that I received
+            anyOf: [{$ref: '#/components/schemas/stranger'}, {$ref: '#/components/schemas/user'}]
+            examples: [s~k3VvQ0m1x2Yb7RtA]
+          text: {type: string, maxLength: 280, description: The text of a greeting, examples: [Hello]}
     share:
       summary: How precisely I let somebody see me
       description: Without user it is for everyone. Answered by `ok`.
@@ -734,7 +738,9 @@ components:
         properties:
           type: {const: request}
           user: {$ref: '#/components/schemas/user'}
-          stranger: {const: true, description: They were shown you as a stranger}
+          stranger: {const: true, description: They were shown you as a stranger. No `people` entry names them until you are friends}
+          name: {type: string, description: The stranger's alias}
+          text: {type: string, description: The text of the greeting}
     friendChanged:
       name: friend
       summary: A friendship began or ended
@@ -1094,6 +1100,9 @@ components:
       required: [user]
       properties:
         user: {$ref: '#/components/schemas/user'}
+        stranger: {const: true, description: I know them only by a greeting}
+        name: {type: string, description: The stranger's alias}
+        text: {type: string, description: The text of the greeting; only in requests}
         removed: {const: true, description: No longer in this list}
     near:
       type: object

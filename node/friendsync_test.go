@@ -32,7 +32,6 @@ func TestClientFriends_OffRefusesOnlyWhatMakesFriends(t *testing.T) {
 		alice := tw.user("alice")
 		for _, answer := range []msg{
 			alice.friend("accept", "dave"), alice.friend("request", "dave"), alice.friend("request", "nobody"),
-			alice.request(msg{"type": "friend", "op": "request", "stranger": "s~" + strings.Repeat("a", 16)}),
 		} {
 			require.Equal(t, "forbidden", answer["code"], answer)
 			require.Contains(t, answer["message"], "backend")

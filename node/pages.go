@@ -2,8 +2,11 @@ package node
 
 import (
 	"net/http"
+	"slices"
 
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/web"
+	"github.com/kith-nearby/kith/wire"
 )
 
 // PersonasPath is where the map page of kith dev asks for its people to try.
@@ -18,6 +21,7 @@ func (n *Node) pages() http.Handler {
 			Dev: n.opt.Personas != nil, Nodes: n.opt.Personas != nil && n.opt.Cluster != nil,
 			RadiusM: n.cfg.Presence.RadiusM, MaxRadiusM: n.cfg.Presence.MaxRadiusM,
 			LastKnown: n.cfg.Presence.LastKnown, Push: n.pushPort() != nil,
+			Reports: slices.ContainsFunc(n.cfg.Webhooks, func(w config.Webhook) bool { return slices.Contains(w.Events, wire.StrangerReported) }),
 		})
 	}
 	if n.opt.Personas == nil {

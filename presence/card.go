@@ -20,6 +20,8 @@ type Card struct {
 type Person struct {
 	User PublicID
 	Card Card
+	// Greeting is set if the viewer knows the user only by a greeting. Card then has the alias.
+	Greeting *Greeting
 }
 
 // CardChange changes a Card; nil = stays as it is.

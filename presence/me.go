@@ -24,6 +24,8 @@ type Row struct {
 	List    Relation
 	Removed bool
 	Share   Share // of Friends: how the user shares with them
+	// Greeting is set if the user knows them only by a greeting, and must not be shown their Card.
+	Greeting *Greeting `cbor:",omitempty"`
 }
 
 // Me is what has changed of a user's own settings and people. It is sent to

@@ -161,6 +161,8 @@ type Notice struct {
 	Lookout  *Lookout // of Looked, which has no User
 	Stranger bool     // of Requested: they met as strangers
 	Alert    *Alert   // of Alerted: a PlaceAlert or an SOSAlert about User
+
+	Greeting *Greeting `cbor:",omitempty"` // of Requested by a stranger; may be nil
 }
 
 // NoticeKind says which.

@@ -79,6 +79,9 @@ type PairChange struct {
 	Op      Op
 	A, B    UserRef
 	Outcome Outcome
+
+	Greeting *presence.Greeting `cbor:",omitempty"` // of Greet
+	Greeter  *presence.Greeting `cbor:",omitempty"` // set if A knows B only by the alias of a greeting
 }
 
 // ShareChange is how User now shares with Friend, or with everyone if Friend is zero.

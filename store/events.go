@@ -26,6 +26,8 @@ const (
 	FriendshipStarts
 	FriendshipEnds
 	NotificationEvents
+	GreetingEvents
+	ReportEvents
 )
 
 // MaxFriendshipEvents is how many friendship events wait for a webhook before a new one
@@ -61,6 +63,8 @@ type Event struct {
 	// Notification is set for a notification to User, with only Alert, UserName and Withheld.
 	// Of.User is the alert's subject, Of.Friend the recipient, and Of.At the time of queueing.
 	Notification *PushMessage
+	// Stranger is set if Friend has greeted or reported User. N is then 0.
+	Stranger *StrangerEvent
 }
 
 // Near lists the friends who are near a user by what webhooks were told.

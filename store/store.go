@@ -144,7 +144,8 @@ func (op Op) ByOperator() bool { return op == Befriend || op == Separate }
 // Asker is somebody who asked to be a user's friend.
 type Asker struct {
 	User     presence.PublicID
-	Stranger bool // they do not know whom they asked (Greet)
+	Stranger bool              // they do not know whom they asked (Greet)
+	Greeting presence.Greeting // if Stranger
 }
 
 // Outcome says what an operation changed.

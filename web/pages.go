@@ -36,6 +36,8 @@ type Options struct {
 	// LastKnown is how long friends keep a last position; Push says that notifications are configured.
 	LastKnown time.Duration
 	Push      bool
+	// Reports says that a webhook receives reports of strangers.
+	Reports bool
 }
 
 // Validate says what is wrong with o, if anything.
@@ -83,6 +85,7 @@ type pageConfig struct {
 	MaxRadius float64    `json:"maxRadius,omitempty"`
 	LastKnown float64    `json:"lastKnown,omitempty"` // seconds
 	Push      bool       `json:"push,omitempty"`
+	Reports   bool       `json:"reports,omitempty"`
 	Tiles     *pageTiles `json:"tiles,omitempty"`
 }
 
@@ -97,7 +100,7 @@ func Pages(o Options) http.Handler {
 	if o.Validate() != nil {
 		o.TilesURL = ""
 	}
-	cfg := pageConfig{Dev: o.Dev, Nodes: o.Nodes, PublicURL: o.PublicURL, Radius: o.RadiusM, MaxRadius: o.MaxRadiusM, LastKnown: o.LastKnown.Seconds(), Push: o.Push}
+	cfg := pageConfig{Dev: o.Dev, Nodes: o.Nodes, PublicURL: o.PublicURL, Radius: o.RadiusM, MaxRadius: o.MaxRadiusM, LastKnown: o.LastKnown.Seconds(), Push: o.Push, Reports: o.Reports}
 	if o.TilesURL != "" {
 		cfg.Tiles = &pageTiles{URL: o.TilesURL, Attribution: o.TilesAttribution}
 	}

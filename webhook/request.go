@@ -29,6 +29,9 @@ func body(e *store.Event) []byte {
 	if e.Notification != nil {
 		return notificationBody(e)
 	}
+	if e.Stranger != nil {
+		return strangerBody(e)
+	}
 	if e.Alert != nil {
 		return alertBody(e)
 	}
@@ -58,6 +61,7 @@ func isoTime(at presence.Millis) string {
 var alertTypes = map[store.AlertEvents]string{
 	store.ArrivalEvents: wire.PlaceArrived, store.DepartureEvents: wire.PlaceLeft, store.SOSEvents: wire.UserSOS,
 	store.FriendshipStarts: wire.FriendshipStarted, store.FriendshipEnds: wire.FriendshipEnded, store.NotificationEvents: wire.Notification,
+	store.GreetingEvents: wire.StrangerGreeted, store.ReportEvents: wire.StrangerReported,
 }
 
 func alertBody(e *store.Event) []byte {
@@ -70,6 +74,18 @@ func alertBody(e *store.Event) []byte {
 		b.Data.On = &a.On
 	}
 	text, _ := json.Marshal(b) // cannot fail: text and numbers
+	return text
+}
+
+func strangerBody(e *store.Event) []byte {
+	s, at := e.Stranger, isoTime(e.Of.At)
+	var b any = wire.GreetingEvent{Type: wire.StrangerGreeted, Timestamp: at, Data: wire.GreetingData{User: e.User, From: e.Friend, Text: s.Text}}
+	if s.Kind == store.ReportEvents {
+		b = wire.ReportEvent{Type: wire.StrangerReported, Timestamp: at, Data: wire.ReportData{
+			User: e.User, By: e.Friend, Reason: s.Reason, Name: s.Name, Card: []byte(s.Card), Text: s.Text,
+		}}
+	}
+	text, _ := json.Marshal(b) // cannot fail: a stored card is valid JSON
 	return text
 }
 

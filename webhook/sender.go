@@ -85,12 +85,12 @@ type pair struct{ user, friend presence.UserID }
 // sequence names the events that are sent in order.
 type sequence struct {
 	pair
-	notification, sos bool
+	notification, sos, stranger bool
 }
 
 func sequenceOf(e *store.Event) sequence {
 	m := e.Notification
-	return sequence{pair{e.Of.User, e.Of.Friend}, m != nil, m != nil && isSOS(m)}
+	return sequence{pair{e.Of.User, e.Of.Friend}, m != nil, m != nil && isSOS(m), e.Stranger != nil}
 }
 
 type result struct {

@@ -143,7 +143,8 @@ func (w *Webhooks) sender(ctx context.Context, place int) (*sender, error) {
 		place: place, to: w.c.Endpoints[place], store: w.store, now: w.c.Now, log: w.c.Log, metrics: w.metrics, backoff: backoff{window: Slots},
 		woken: make(chan struct{}, 1), results: make(chan result, Slots), sent: map[sequence]struct{}{}, poll: idle,
 	}
-	if w.c.Cluster != nil || s.to.wants(wire.Notification) { // notifications also come from timers, and expire
+	// Notifications also come from timers, and expire. Greetings and reports may log no change.
+	if w.c.Cluster != nil || s.to.alerts()&(store.NotificationEvents|store.GreetingEvents|store.ReportEvents) != 0 {
 		s.poll = pollEvery
 	}
 	if err := CheckURL(s.to.URL, s.to.Private); err != nil {

@@ -90,7 +90,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 	case mAge:
 		ms, ok := s.float()
 		if ok = ok && ms >= 0; ok {
-			f.Age = time.Duration(min(ms, float64(maxAge.Milliseconds()))) * time.Millisecond
+			f.Age = time.Duration(min(ms, float64(MaxAge.Milliseconds()))) * time.Millisecond
 		}
 		return ok
 	case mOn, mSelf, mAwaited, mMore:
@@ -160,8 +160,7 @@ func (f *Frame) text(m member, text []byte) (ok bool) {
 		f.Then = &then
 		return ok
 	case mStranger:
-		f.Stranger, ok = presence.ParseStrangerID(string(text))
-		return ok
+		return f.SetStranger(string(text))
 	case mPool:
 		f.Pool = new(string(text))
 		return len(text) == 0 || presence.ValidPool(*f.Pool)

@@ -108,7 +108,7 @@ func AppendNotice(b []byte, n presence.Notice) []byte {
 	case presence.Requested:
 		b = appendPlain(b, `{"type":"request","user":"`, string(n.User))
 		if n.Stranger {
-			b = append(b, `,"stranger":true`...)
+			b = appendGreeting(b, n.Greeting)
 		}
 		return append(b, '}')
 	case presence.Accepted:

@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"encoding/json"
+
+	"github.com/kith-nearby/kith/presence"
+)
 
 // The types of events.
 const (
@@ -15,10 +19,13 @@ const (
 	FriendshipEnded   = "friendship.ended"
 
 	Notification = "notification"
+
+	StrangerGreeted  = "stranger.greeted"
+	StrangerReported = "stranger.reported"
 )
 
 // Events lists the types of events.
-var Events = []string{FriendNear, FriendGone, PlaceArrived, PlaceLeft, UserSOS, FriendshipStarted, FriendshipEnded, Notification}
+var Events = []string{FriendNear, FriendGone, PlaceArrived, PlaceLeft, UserSOS, FriendshipStarted, FriendshipEnded, Notification, StrangerGreeted, StrangerReported}
 
 // Event is what a webhook is sent: the form that Standard Webhooks 1.0 advises.
 type Event struct {
@@ -63,4 +70,35 @@ type FriendshipData struct {
 	User   presence.PublicID `json:"user" example:"ann" doc:"The user who made the change"`
 	Friend presence.PublicID `json:"friend" example:"bob" doc:"The other user"`
 	N      uint64            `json:"n" doc:"Rises, with gaps, with each friendship event of the two, whichever of them is user"`
+}
+
+// GreetingEvent is sent to a webhook when a user greets a stranger.
+type GreetingEvent struct {
+	Type      string       `json:"type" enum:"stranger.greeted"`
+	Timestamp string       `json:"timestamp" format:"date-time" example:"2026-12-18T19:04:05.678Z" doc:"When it happened, in UTC"`
+	Data      GreetingData `json:"data"`
+}
+
+// GreetingData is the content of a GreetingEvent.
+type GreetingData struct {
+	User presence.PublicID `json:"user" example:"ann" doc:"The recipient"`
+	From presence.PublicID `json:"from" example:"bob" doc:"The sender"`
+	Text string            `json:"text"`
+}
+
+// ReportEvent is sent to a webhook when a user reports a stranger.
+type ReportEvent struct {
+	Type      string     `json:"type" enum:"stranger.reported"`
+	Timestamp string     `json:"timestamp" format:"date-time" example:"2026-12-18T19:04:05.678Z" doc:"When it happened, in UTC"`
+	Data      ReportData `json:"data"`
+}
+
+// ReportData is the content of a ReportEvent.
+type ReportData struct {
+	User   presence.PublicID `json:"user" example:"bob" doc:"The reported account"`
+	By     presence.PublicID `json:"by" example:"ann" doc:"The reporter"`
+	Reason string            `json:"reason"`
+	Name   string            `json:"name" doc:"The reported user's alias"`
+	Card   json.RawMessage   `json:"card,omitempty" doc:"The reported user's current card"`
+	Text   string            `json:"text,omitempty" doc:"The text of the reported greeting"`
 }

@@ -97,6 +97,7 @@ type Frame struct {
 	Linger   *bool             // strangers; nil = not given
 	// Stranger is whom a friend frame is about that has no User.
 	Stranger presence.StrangerID
+	Greeter  presence.PublicID // replaces Stranger: the user of a greeting
 
 	Background bool          // connect: the connection starts without views
 	Ping       time.Duration // connect: the silence that the client asks for before a ping; 0 = not given
@@ -113,8 +114,8 @@ type Frame struct {
 // maxAckDelay bounds how long a client keeps a fix that is durable already.
 const maxAckDelay = 30 * time.Second
 
-// maxAge is the age at which all older choices are taken.
-const maxAge = 365 * 24 * time.Hour
+// MaxAge is the age at which all older choices are taken.
+const MaxAge = 365 * 24 * time.Hour
 
 // MaxPing is the longest silence before a ping that a server grants.
 const MaxPing = 5 * time.Minute

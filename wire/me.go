@@ -79,6 +79,8 @@ func appendRow(b []byte, r *presence.Row) []byte {
 		b = append(b, `,"removed":true`...)
 	case r.List == presence.Friends:
 		b = appendShare(b, r.Share)
+	case r.Greeting != nil:
+		b = appendGreeting(b, r.Greeting)
 	}
 	return append(b, '}')
 }

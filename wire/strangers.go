@@ -22,8 +22,10 @@ func (f *Frame) checkFriend() *Error {
 		return NewError(BadField, "stranger", "Specify a user or a stranger, not both.")
 	case f.Op != "request" && f.Op != "block":
 		return NewError(BadField, "op", "For a stranger, op must be request or block.")
+	case f.bad&mText != 0:
+		return badMember(mText)
 	}
-	return nil
+	return CheckText("text", f.Call.Text, MaxGreeting)
 }
 
 // checkStrangers normalizes the name and the card.

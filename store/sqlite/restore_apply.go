@@ -220,6 +220,20 @@ func (r *reapplier) pairSteps() []step {
 			UNION ALL SELECT u.id, former, stranger FROM old_barred b JOIN same_user u ON u.old_id = b.user WHERE mode IS NULL`,
 		r.block,
 	}, {
+		"", "SELECT u.id, b.former, b.id, b.name, b.created, b.named FROM old_stranger_block b JOIN same_user u ON u.old_id = b.user",
+		func(d difference) error {
+			other, _, err := r.other(d[1])
+			if err != nil {
+				return err
+			}
+			return r.exec(`INSERT INTO stranger_block (user, former, id, name, created, named, other) VALUES (?, ?, ?, ?, ?, ?, ?)
+				ON CONFLICT (user, id) DO UPDATE SET named = max(named, excluded.named)`)(append(d, int64(other)))
+		},
+	}, {
+		"", `SELECT a.id, b.id, g.quiet FROM old_greeting g JOIN same_user a ON a.old_id = g.asker JOIN same_user b ON b.old_id = g.asked WHERE g.quiet > :now`,
+		r.exec(`INSERT INTO greeting (asker, asked, quiet, expires) VALUES (?1, ?2, ?3, ?3)
+			ON CONFLICT (asker, asked) DO UPDATE SET quiet = max(quiet, ?3), expires = max(expires, ?3)`),
+	}, {
 		"friend requests withdrawn or declined", `SELECT q.id FROM main.request q JOIN same_user a ON a.id = q.asker JOIN same_user b ON b.id = q.asked
 			WHERE q.id <= :request AND NOT EXISTS (SELECT 1 FROM old_request WHERE asker = a.old_id AND asked = b.old_id)
 			AND NOT EXISTS (SELECT 1 FROM old_friendship WHERE user = a.old_id AND friend = b.old_id)`,

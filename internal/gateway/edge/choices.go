@@ -36,6 +36,11 @@ func WithChoice(ctx context.Context, f *wire.Frame, now time.Time) context.Conte
 	return fence.WithChoice(ctx, fence.Choice{Key: f.Call.Key, Age: f.Age, Awaited: f.Awaited, Read: now})
 }
 
+// StrangerCall returns the call for a `friend` frame without a user.
+func StrangerCall(f *wire.Frame) ports.StrangerCall {
+	return ports.StrangerCall{Op: ports.FriendOp(f.Op), ID: f.Stranger, Greeter: f.Greeter, Text: f.Call.Text}
+}
+
 // transit is how much later than its age says a choice may have been made, since the age excludes
 // its time in the network.
 const transit = 30 * time.Second

@@ -124,7 +124,7 @@ func (p *publicAPI) applyChoice(ctx context.Context, device presence.DeviceID, f
 	case p.ports.Strangers == nil:
 		err = ports.ErrNoStrangers
 	case f.Type == wire.Friend:
-		err = p.ports.Strangers.Greet(ctx, user, op, f.Stranger)
+		err = ports.CallStranger(ctx, p.ports.Strangers, user, edge.StrangerCall(f))
 	default:
 		var begin func()
 		if begin, err = p.ports.Strangers.Meet(ctx, user, 0, nil); err == nil {

@@ -37,6 +37,8 @@ type MyFriendBody struct {
 type PersonBody struct {
 	User presence.PublicID `json:"user" example:"carol"`
 	CardBody
+	Stranger bool   `json:"stranger,omitempty" doc:"I know them only by a greeting, so name is their alias"`
+	Text     string `json:"text,omitempty" doc:"The text of the greeting; only in requests"`
 }
 
 // MyDeviceBody is a device of the caller.
@@ -115,6 +117,9 @@ func persons(all []presence.Person) []PersonBody {
 	out := make([]PersonBody, len(all))
 	for i, p := range all {
 		out[i] = PersonBody{User: p.User, CardBody: CardBody(p.Card)}
+		if p.Greeting != nil {
+			out[i].Stranger, out[i].Text = true, p.Greeting.Text
+		}
 	}
 	return out
 }

@@ -201,6 +201,7 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerAlerts()
 	p.registerPush()
 	p.registerStrangers()
+	p.registerGreetings()
 	p.registerRooms()
 	p.registerHistory()
 	p.registerHistories()

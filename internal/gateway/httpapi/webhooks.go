@@ -37,6 +37,13 @@ func (p *publicAPI) registerWebhooks() {
 	notification.OperationID, notification.Summary = "notification", "A user is to be notified, as by Web Push"
 	notification.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[notify.NotificationEvent](p.api)}}}
 	p.api.OpenAPI().Webhooks["notification"] = &huma.PathItem{Post: &notification}
+	greeting, report := alert, alert
+	greeting.OperationID, greeting.Summary = "greeting", "A user greeted a stranger"
+	greeting.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[wire.GreetingEvent](p.api)}}}
+	p.api.OpenAPI().Webhooks["greeting"] = &huma.PathItem{Post: &greeting}
+	report.OperationID, report.Summary = "stranger-report", "A user reported a stranger"
+	report.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"application/json": {Schema: schemaFor[wire.ReportEvent](p.api)}}}
+	p.api.OpenAPI().Webhooks["stranger-report"] = &huma.PathItem{Post: &report}
 	op := p.operatorCall("resync-webhooks", http.MethodPost, "/v1/webhooks/resync", "Resend the current state to all webhooks")
 	op.Description = "Resends the last event of each pair of friends with its original n. Use it after a receiver has lost data."
 	huma.Register(p.api, op, func(ctx context.Context, _ *struct{}) (*struct{}, error) {

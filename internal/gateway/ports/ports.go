@@ -305,8 +305,8 @@ type Strangers interface {
 	Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error)
 	// Around returns what the user is shown.
 	Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error)
-	// Greet asks a stranger whom the user is shown to be friends, or blocks them
-	// (OpRequest, OpBlock); ErrNotFound if the user is not shown that stranger.
+	// Greet sends a stranger a friend request, or blocks them (OpRequest, OpBlock). It returns
+	// ErrNotFound if the id is not valid for the user. See also Greetings.
 	Greet(ctx context.Context, user presence.UserID, op FriendOp, stranger presence.StrangerID) error
 }
 

@@ -161,7 +161,7 @@ func serverFrames() map[string][2][]byte {
 	ann := presence.Card{Name: "Ann", Color: "#3b62c4"}
 	var rows []presence.Row
 	for _, list := range []presence.Relation{presence.Friends, presence.Asking, presence.Asked, presence.Blocked} {
-		rows = append(rows, presence.Row{User: "bob", List: list, Share: hour}, presence.Row{User: "eve", List: list, Removed: true})
+		rows = append(rows, presence.Row{User: "bob", List: list, Share: hour, Greeting: &presence.Greeting{Name: "Fox", Text: "Hello"}}, presence.Row{User: "eve", List: list, Removed: true})
 	}
 	frames := roomFrames(near(0.5, true)[0].Position)
 	// No single ok has all members, so two are joined.
@@ -183,7 +183,7 @@ func serverFrames() map[string][2][]byte {
 		"ack":           both(wire.AppendAck(nil, 7, 30)),
 		"ok":            {everyOK, wire.AppendOK(nil, "")},
 		"error":         {wire.AppendError(nil, full), wire.AppendError(nil, wire.NewError(wire.Internal, "", ""))},
-		"request":       {wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob", Stranger: true}), wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob"})},
+		"request":       {wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob", Stranger: true, Greeting: &presence.Greeting{Name: "Fox", Text: "Hello"}}), wire.AppendNotice(nil, presence.Notice{Kind: presence.Requested, User: "bob"})},
 		"friendChanged": both(wire.AppendNotice(nil, presence.Notice{Kind: presence.Removed, User: "bob"})),
 		"place":         both(wire.AppendAlert(nil, &presence.Alert{Kind: presence.PlaceAlert, User: "bob"})),
 		"sosChanged": {

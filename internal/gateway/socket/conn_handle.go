@@ -357,7 +357,9 @@ func (c *Conn) catchUp(told ports.Self) {
 	}
 	for _, n := range waiting[:min(len(waiting), mostRequests)] {
 		c.enqueue(func(p *pending) {
-			c.meet(p, n.User)
+			if !n.Stranger {
+				c.meet(p, n.User)
+			}
 			c.event(p, func(b []byte) []byte { return wire.AppendNotice(b, n) })
 		})
 	}

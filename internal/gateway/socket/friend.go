@@ -26,6 +26,6 @@ func (c *Conn) takeFriend(f *wire.Frame) {
 		return
 	}
 	c.call(f, func(ctx context.Context) error {
-		return p.Strangers.Greet(ctx, c.user, ports.FriendOp(f.Op), f.Stranger)
+		return ports.CallStranger(ctx, p.Strangers, c.user, edge.StrangerCall(f))
 	})
 }

@@ -256,7 +256,9 @@ func (c *Conn) notify(n presence.Notice) {
 		c.meet(c.waiting(), n.Alert.User)
 		c.post(func(b []byte) []byte { return wire.AppendAlert(b, n.Alert) })
 	default:
-		c.meet(c.waiting(), n.User)
+		if !n.Stranger {
+			c.meet(c.waiting(), n.User)
+		}
 		c.post(func(b []byte) []byte { return wire.AppendNotice(b, n) })
 	}
 }

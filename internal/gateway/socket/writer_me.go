@@ -68,7 +68,7 @@ func (c *Conn) tellMe(m *presence.Me) {
 	p := c.waiting()
 	p.news.apply(m)
 	for i := range m.Rows {
-		if !m.Rows[i].Removed {
+		if !m.Rows[i].Removed && m.Rows[i].Greeting == nil {
 			c.meet(p, m.Rows[i].User)
 		}
 	}

@@ -48,6 +48,7 @@ func unbar(ctx context.Context, tx Tx, u store.User) error {
 	}
 	for _, q := range [...]string{
 		"INSERT INTO kept SELECT user, ?1, mode, until, then_mode FROM barred WHERE former = ?2 AND mode IS NOT NULL",
+		"UPDATE stranger_block SET other = ?1 WHERE former = ?2",
 		"DELETE FROM barred WHERE former = ?2",
 	} {
 		if _, err := tx.ExecContext(ctx, q, int64(u.ID), former(u.Public)); err != nil {

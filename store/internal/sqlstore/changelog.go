@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"encoding/hex"
+	"errors"
 	"math"
 	"time"
 
@@ -129,7 +130,7 @@ func (db *DB) TrimChanges(ctx context.Context, age time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return db.trimChoices(ctx)
+	return errors.Join(db.trimChoices(ctx), db.trimGreetings(ctx))
 }
 
 // TrimErasure trims the log up to the erasure of a user, and reports whether it removed anything.

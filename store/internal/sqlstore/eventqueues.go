@@ -2,15 +2,17 @@ package sqlstore
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kith-nearby/kith/store"
 )
 
-// A webhook has up to four queues, each under a row of the table webhook. A node of a release
+// A webhook has up to five queues, each under a row of the table webhook. A node of a release
 // without a queue's events never reads its row, so it cannot send them as another type.
 const (
 	mainQueue = iota
 	friendshipQueue
+	strangerQueue
 	notificationQueue
 	sosQueue // notifications of an SOS, which wait for no others
 
@@ -23,6 +25,7 @@ var queueKinds = [queuesPerWebhook]struct {
 	events store.AlertEvents
 }{
 	friendshipQueue:   {"/friendships", store.FriendshipStarts | store.FriendshipEnds},
+	strangerQueue:     {"/strangers", store.GreetingEvents | store.ReportEvents},
 	notificationQueue: {"/notifications", store.NotificationEvents},
 	sosQueue:          {"/sos", store.NotificationEvents},
 }
@@ -41,6 +44,18 @@ func queuesOf(all []store.Webhook) []store.Webhook {
 		}
 	}
 	return rows
+}
+
+// hasQueue reports whether a webhook of this process wants the events of a queue.
+func (db *DB) hasQueue(queue int) bool {
+	if ids := db.webhooks.Load(); ids != nil {
+		for queues := range slices.Chunk(*ids, queuesPerWebhook) {
+			if queues[queue] != 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // queues returns the row ids of the webhook at an index of this process's list. 0 stands for an absent row.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"encoding/hex"
+	"encoding/json"
 	"slices"
 
 	"github.com/kith-nearby/kith/presence"
@@ -52,7 +53,9 @@ func waitingIn(ctx context.Context, tx Tx, queue int, id int64, limit int) (even
 		var body string
 		t := &e.Of
 		err := rows.Scan(&e.Number, &message, &t.User, &t.Friend, &e.User, &e.Friend, &e.N, &t.Near, &t.Distance, &t.At, &e.Tries, &e.Due, &body)
-		if err == nil && body != "" {
+		if err == nil && queue == strangerQueue {
+			err = json.Unmarshal([]byte(body), &e.Stranger)
+		} else if err == nil && body != "" {
 			if e.Friendship = friendshipEventOf(body); e.Friendship == 0 {
 				e.Alert, err = decodeAlert(body)
 			}

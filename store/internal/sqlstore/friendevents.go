@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
-	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -12,18 +11,6 @@ import (
 // In a friendship event, user and friend are the pair's ids in ascending order, so that the pair has one
 // sequence whoever acts. user_name made the change, n is its Rev, and body is one of these names.
 var friendshipBodies = map[store.AlertEvents]string{store.FriendshipStarts: "started", store.FriendshipEnds: "ended"}
-
-// reportsFriendships reports whether a webhook of this process wants friendship events.
-func (db *DB) reportsFriendships() bool {
-	if ids := db.webhooks.Load(); ids != nil {
-		for queues := range slices.Chunk(*ids, queuesPerWebhook) {
-			if queues[friendshipQueue] != 0 {
-				return true
-			}
-		}
-	}
-	return false
-}
 
 // friendshipEventOf returns the kind of an event's body, or 0 for an alert or a transition.
 func friendshipEventOf(body string) store.AlertEvents {
@@ -69,7 +56,7 @@ func (db *DB) EraseSelf(ctx context.Context, id presence.UserID, now presence.Mi
 
 // publishErasure queues the end of the friendships of a user whom the transaction has just erased.
 func (l *loggedTx) publishErasure(ctx context.Context, now presence.Millis) error {
-	if !l.db.reportsFriendships() {
+	if !l.db.hasQueue(friendshipQueue) {
 		return nil
 	}
 	e := l.changes[len(l.changes)-1].Erasure

@@ -30,6 +30,7 @@ type topic string
 const (
 	sosTopic       topic = "sos"
 	strangersTopic topic = "strangers"
+	strangerTopic  topic = "stranger" // in place of a room, it has the hash of an id
 	shareTopic     topic = "share"
 	friendTopic    topic = "friend"
 	blockTopic     topic = "block"

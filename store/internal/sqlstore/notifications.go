@@ -108,11 +108,11 @@ func dueNotifications(ctx context.Context, tx Tx, queue int64, limit int) (event
 	return events, err
 }
 
-// eraseNotifications deletes the webhooks' notifications for and about a user. No index starts
-// with the recipient, so those for the user are found through the first event of each pair.
+// eraseNotifications deletes the webhooks' notifications, greetings and reports that involve a user. No
+// index starts with the recipient, so those for the user are found through the first event of each pair.
 func (db *DB) eraseNotifications(ctx context.Context, tx Tx, webhooks []subscriber, id presence.UserID) error {
 	for _, w := range webhooks {
-		if w.Alerts&store.NotificationEvents == 0 {
+		if w.Alerts&(store.NotificationEvents|queueKinds[strangerQueue].events) == 0 {
 			continue
 		}
 		for _, pairs := range [...]string{

@@ -28,7 +28,10 @@ type pair struct {
 
 	open, related int // a's open requests to known users; a's friends and requests. Read for Request and Greet.
 	prospect      *prospect
-	refusal       error // for the caller, after the commit
+	known         acquaintance       // read for Request, Block, Shun and Unblock
+	greeting      *presence.Greeting // of Greet
+	change        store.Change       // what was logged
+	refusal       error              // for the caller, after the commit
 }
 
 // prospect is what a new friendship depends on.
@@ -112,7 +115,7 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 	}
 	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
 	m := p.member(db, op, &out)
-	m.outbox = !op.ByOperator() && db.reportsFriendships()
+	m.outbox = !op.ByOperator() && db.hasQueue(friendshipQueue)
 	if err := db.submit(p.choose(ctx, op, m), m); err != nil || p.refusal != nil {
 		return store.Outcome{}, cmp.Or(err, p.refusal)
 	}
@@ -166,11 +169,14 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 	case store.Accept, store.Befriend:
 		m.reads = append(m.reads, p.readProspect(db, op == store.Befriend))
 	}
+	if op == store.Request || op == store.Block || op == store.Shun || op == store.Unblock {
+		m.reads = append(m.reads, p.readAcquaintance())
+	}
 	m.do = func(ctx context.Context, tx *loggedTx) (err error) {
 		p.ctx, p.tx = ctx, tx
 		queued := len(tx.pending)
 		if *out, err = p.apply(op); err == nil && (out.Became || len(tx.pending) > queued) {
-			logChange(tx, store.Change{Pair: &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: *out}})
+			p.log(op, *out)
 			if m.outbox {
 				p.publish(out)
 			}
@@ -178,6 +184,14 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 		return err
 	}
 	return m
+}
+
+func (p *pair) log(op store.Op, out store.Outcome) {
+	p.change.Pair = &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: out, Greeting: p.greeting}
+	if p.known.greeted {
+		p.change.Pair.Greeter = &presence.Greeting{Name: p.known.alias}
+	}
+	logChange(p.tx, p.change)
 }
 
 func (p *pair) apply(op store.Op) (out store.Outcome, err error) {
@@ -225,18 +239,20 @@ func (p *pair) do(op store.Op) (out store.Outcome, err error) {
 		if p.wasAsked == 0 {
 			return out, store.ErrNotFound
 		}
-		p.unask(&p.wasAsked, p.b, p.a)
+		p.decline()
 	case store.Remove, store.Separate:
 		if p.friends {
 			return p.end(), nil
 		}
 		p.unask(&p.asked, p.a, p.b)
 	case store.Block:
+		p.setNamed(true)
 		return p.block(knowing), nil
 	case store.Shun:
+		p.setNamed(true)
 		return p.block(blindly), nil
 	case store.Unblock:
-		p.unblock(&p.blocks, p.a, p.b)
+		p.unblockNamed()
 	case store.Befriend:
 		return p.befriend(p.asked)
 	default:
@@ -291,6 +307,7 @@ func (p *pair) befriend(asked way) (store.Outcome, error) {
 	}
 	if max(asked, p.wasAsked) >= blindly {
 		mine, theirs = atMostArea(mine), atMostArea(theirs)
+		p.tx.later("UPDATE greeting SET state = 2 WHERE state = 1 AND (asker = ?1 AND asked = ?2 OR asker = ?2 AND asked = ?1)", p.ids()...)
 	}
 	p.unask(&p.asked, p.a, p.b)
 	p.unask(&p.wasAsked, p.b, p.a)
@@ -343,6 +360,11 @@ func (p *pair) block(as way) (out store.Outcome) {
 		return out
 	case p.blocks != 0:
 		return out
+	}
+	if p.wasAsked >= blindly && !p.known.greeted && as == knowing { // a greeting through release 0.5
+		p.known.greeted = true
+		p.tx.later("INSERT INTO greeting (asker, asked, state, expires) VALUES (?2, ?1, 1, ?3) ON CONFLICT (asker, asked) DO UPDATE SET state = 1",
+			p.ids(int64(p.now+greetingRetention))...)
 	}
 	since := p.now
 	if p.friends {

@@ -11,18 +11,29 @@ import (
 
 // People implements store.Circles.
 func (db *DB) People(ctx context.Context, id presence.UserID, after presence.PublicID, limit int) (p store.People, err error) {
-	persons := func(to *[]presence.Person, from string) Query {
-		return collect(to, func(p *presence.Person) []any { return []any{&p.User, &p.Card.Name, &p.Card.Color} },
-			"SELECT u.public, u.name, u.color FROM "+from+" LIMIT ?", int64(id), store.MaxFriends)
+	// A user for whom greeted is true appears under the alias of a greeting.
+	persons := func(to *[]presence.Person, from, greeted, text, where string) Query {
+		return Query{"SELECT u.public, u.name, u.color, " + greeted + ", coalesce(g.name, ''), coalesce(" + text + ", '') FROM " + from +
+			" LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1 AND g.state = 1 WHERE " + where + " LIMIT ?2", []any{int64(id), store.MaxFriends}, func(row Row) error {
+			var one presence.Person
+			var g presence.Greeting
+			var greeted bool
+			err := row.Scan(&one.User, &one.Card.Name, &one.Card.Color, &greeted, &g.Name, &g.Text)
+			if greeted {
+				one.Card, one.Greeting = presence.Card{Name: g.Name}, &g
+			}
+			*to = append(*to, one)
+			return err
+		}}
 	}
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		var all []friend
 		if err := readAll(ctx, tx,
 			Query{selectUser + "id = ?", []any{int64(id)}, func(row Row) error { return row.Scan(userFields(&p.User)...) }},
 			db.readFriends(id, &all),
-			persons(&p.Requests, "request r JOIN user u ON u.id = r.asker WHERE r.asked = ? ORDER BY r.id"),
-			persons(&p.Asked, "request r JOIN user u ON u.id = r.asked WHERE r.asker = ? AND r.stranger <> 1 ORDER BY r.id"),
-			persons(&p.Blocked, "blocked b JOIN user u ON u.id = b.other WHERE b.user = ? AND b.stranger = 0 ORDER BY b.other"),
+			persons(&p.Requests, "request r JOIN user u ON u.id = r.asker", "r.stranger <> 0", "g.text", "r.asked = ?1 ORDER BY r.id"),
+			persons(&p.Asked, "request r JOIN user u ON u.id = r.asked", "g.asker IS NOT NULL", "NULL", "r.asker = ?1 AND r.stranger <> 1 ORDER BY r.id"),
+			persons(&p.Blocked, "blocked b JOIN user u ON u.id = b.other", "g.asker IS NOT NULL", "NULL", "b.user = ?1 AND b.stranger = 0 ORDER BY b.other"),
 		); err != nil {
 			return err
 		}

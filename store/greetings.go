@@ -1,0 +1,70 @@
+package store
+
+import (
+	"context"
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Limits on what a user does to strangers.
+const (
+	GreetingsPerDay = 20 // different ids in 24 hours
+	LiftsPerDay     = 5  // blocks lifted in 24 hours
+
+	// GreetingRetention is how long a decline stops greetings, and how long an answered
+	// greeting can be reported.
+	GreetingRetention = 30 * 24 * time.Hour
+)
+
+// Encounter names a stranger for one user.
+type Encounter struct {
+	User, Other presence.UserID // Other may have been erased
+	// ID is how User knows Other: a stranger id, or the public id of a received greeting.
+	// Limits and lists go by ID, or they would reveal that two ids belong to one person.
+	ID  string
+	Now presence.Millis
+}
+
+// Delivery says what a greeting may cause.
+type Delivery uint8
+
+// The deliveries.
+const (
+	DeliverNothing Delivery = iota // it only counts against the limit
+	DeliverEvent                   // a webhook event, at most one a day for each pair
+	DeliverRequest                 // a friend request and a webhook event
+)
+
+// StrangerEvent is the content of a greeting or a report for webhooks. It is stored as JSON.
+type StrangerEvent struct {
+	Kind   AlertEvents // GreetingEvents or ReportEvents
+	Text   string      `json:",omitempty"` // of the greeting
+	Reason string      `json:",omitempty"`
+	Name   string      `json:",omitempty"` // the reported user's alias
+	Card   string      `json:",omitempty"` // the reported user's card
+}
+
+// StrangerBlock is an entry of a user's list of blocked strangers.
+type StrangerBlock struct {
+	ID      string
+	Name    string // the alias at the time of the block
+	Created presence.Millis
+}
+
+// Greetings keeps what users do to strangers. No result that a user may see depends on the
+// stranger. A returned Change is empty if there is nothing to announce.
+type Greetings interface {
+	// Greet counts a greeting, or returns ErrTooMany. It delivers nothing if either user blocks
+	// the other, or if Other has declined lately, hides from User or is suspended.
+	Greet(ctx context.Context, e Encounter, g presence.Greeting, d Delivery) (Change, error)
+	// Greeted returns the greeting that a user has received from another, or ErrNotFound.
+	Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, presence.Greeting, error)
+	// BlockStranger blocks Other, and lists the block under name. It queues report, unless that is nil.
+	BlockStranger(ctx context.Context, e Encounter, name string, report *StrangerEvent) (Change, error)
+	// StrangerBlocks returns the newest MaxFriends entries of a user's list, newest first.
+	StrangerBlocks(ctx context.Context, id presence.UserID) ([]StrangerBlock, error)
+	// LiftBlock removes an entry. The block ends unless the user has also blocked that person by
+	// another id. Errors: ErrNotFound, ErrTooMany.
+	LiftBlock(ctx context.Context, id presence.UserID, block string, now presence.Millis) (Change, error)
+}

@@ -1,0 +1,145 @@
+package sqlstore
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+const (
+	dayMillis         = presence.Millis(24 * time.Hour / time.Millisecond)
+	greetingRetention = presence.Millis(store.GreetingRetention / time.Millisecond)
+)
+
+// handleOf returns the stored form of an id by which a user knows a stranger.
+func handleOf(id string) string {
+	sum := sha256.Sum256([]byte(id))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
+// strangerChoice is a choice about one id. It is not ordered with choices about the person,
+// because a refusal would reveal whom the id belongs to.
+func strangerChoice(caller context.Context, user presence.UserID, handle string, protective bool) choice {
+	return choice{caller: caller, user: user, topic: strangerTopic, room: presence.RoomID(handle), protective: protective}
+}
+
+func pairOf(e store.Encounter) *pair {
+	return &pair{now: e.Now, a: store.UserRef{ID: e.User}, b: store.UserRef{ID: e.Other}}
+}
+
+// spend counts a greeting, or a lifted block if greeted is "", against a's daily limit.
+func (p *pair) spend(greeted string) {
+	p.tx.later("INSERT INTO stranger_quota (user, greeted, expires) VALUES (?, ?, ?)", int64(p.a.ID), greeted, int64(p.now+dayMillis))
+}
+
+// selectGreetable returns how many ids ?1 has greeted within a day, whether ?4 is among them,
+// and whether ?2 takes no greetings from ?1 at the time ?3.
+var selectGreetable = `SELECT count(*), count(CASE WHEN greeted = ?4 THEN 1 END) > 0,
+	NOT EXISTS (SELECT 1 FROM user WHERE id = ?2 AND suspended = 0 AND ` + modeAt + ` <> ?5)
+	OR EXISTS (SELECT 1 FROM kept WHERE user = ?2 AND friend = ?1 AND ` + modeAt + ` = ?5)
+	OR EXISTS (SELECT 1 FROM greeting WHERE asker = ?1 AND asked = ?2 AND quiet > ?3)
+	OR EXISTS (SELECT 1 FROM stranger_block WHERE user = ?1 AND other = ?2)
+	OR EXISTS (SELECT 1 FROM stranger_block WHERE user = ?2 AND other = ?1)
+	FROM stranger_quota WHERE user = ?1 AND greeted <> '' AND expires > ?3`
+
+// modeAt is presence.Share.At for the time ?3.
+const modeAt = "CASE WHEN until <> 0 AND until <= ?3 THEN then_mode ELSE mode END"
+
+// Greet implements store.Greetings.
+func (db *DB) Greet(ctx context.Context, e store.Encounter, g presence.Greeting, d store.Delivery) (change store.Change, err error) {
+	var used int
+	var counted, closed bool
+	p, handle := pairOf(e), handleOf(e.ID)
+	p.greeting = &presence.Greeting{Name: CleanText(g.Name), Text: CleanText(g.Text)}
+	c := strangerChoice(ctx, e.User, handle, false)
+	m := p.member(db, store.Greet, new(store.Outcome))
+	m.reads = append(m.reads, Statement{selectGreetable, p.ids(int64(e.Now), handle, presence.None), []any{&used, &counted, &closed}})
+	m.outbox = db.hasQueue(friendshipQueue) || db.hasQueue(strangerQueue)
+	request := m.do
+	m.do = func(ctx context.Context, tx *loggedTx) error {
+		if p.tx = tx; p.a.Public == "" {
+			return store.ErrNotFound
+		}
+		if err := c.decide(ctx, tx); err != nil {
+			return err
+		}
+		if !counted {
+			if used >= store.GreetingsPerDay {
+				return store.ErrTooMany
+			}
+			p.spend(handle)
+		}
+		if d == store.DeliverNothing || closed || p.friends || p.asked+p.blocks+p.blocked != 0 {
+			return nil
+		}
+		quiet := e.Now + dayMillis
+		if d == store.DeliverRequest {
+			if err := request(ctx, tx); errors.Is(err, store.ErrTooMany) {
+				return nil // the refusal would reveal that the greeting was welcome
+			} else if err != nil {
+				return err
+			}
+			quiet = 0
+		}
+		p.keepGreeting(quiet)
+		if m.outbox {
+			p.publishStranger(&store.StrangerEvent{Kind: store.GreetingEvents, Text: g.Text})
+		}
+		return nil
+	}
+	err = db.submit(ctx, m)
+	return p.change, err
+}
+
+// keepGreeting stores a's greeting. Further ones are dropped until the time quiet.
+func (p *pair) keepGreeting(quiet presence.Millis) {
+	p.tx.later(`INSERT INTO greeting (asker, asked, state, name, text, quiet, expires) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+		ON CONFLICT (asker, asked) DO UPDATE SET state = ?3, name = ?4, text = ?5, quiet = ?6, expires = ?7`,
+		p.ids(1+bit(p.friends), p.greeting.Name, p.greeting.Text, int64(quiet), int64(p.now+greetingRetention))...)
+}
+
+// decline deletes b's request, and stops b's greetings for a time.
+func (p *pair) decline() {
+	p.tx.later(`INSERT INTO greeting (asker, asked, state, quiet, expires) VALUES (?2, ?1, ?3, ?4, ?4)
+		ON CONFLICT (asker, asked) DO UPDATE SET quiet = ?4, expires = ?4`, p.ids(bit(p.wasAsked >= blindly), int64(p.now+greetingRetention))...)
+	p.unask(&p.wasAsked, p.b, p.a)
+}
+
+// Greeted implements store.Greetings. A greeting through a node of release 0.5 has only a request.
+func (db *DB) Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, presence.Greeting, error) {
+	type received struct {
+		from presence.UserID
+		presence.Greeting
+	}
+	r, err := lookUpOne(ctx, db, func(r *received) []any { return []any{&r.from, &r.Name, &r.Text} },
+		`SELECT u.id, coalesce(g.name, ''), coalesce(g.text, '') FROM user u LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1
+		WHERE u.public = ?2 AND (g.state <> 0 OR EXISTS (SELECT 1 FROM request WHERE asker = u.id AND asked = ?1 AND stranger <> 0)
+			OR EXISTS (SELECT 1 FROM stranger_block WHERE user = ?1 AND id = ?3))`, int64(id), string(from), handleOf(string(from)))
+	return r.from, r.Greeting, err
+}
+
+// trimGreetings deletes what has expired. A greeting stays while a request or a block shows its alias.
+func (db *DB) trimGreetings(ctx context.Context) error {
+	for _, old := range [...]string{
+		"stranger_quota WHERE expires < ?3",
+		`greeting WHERE expires < ?3 AND (state <> 1
+			OR NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = greeting.asker AND r.asked = greeting.asked)
+			AND NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = greeting.asked AND r.asked = greeting.asker)
+			AND NOT EXISTS (SELECT 1 FROM blocked b WHERE b.user = greeting.asked AND b.other = greeting.asker AND b.stranger = 0))`,
+	} {
+		now := time.Now().UnixMilli()
+		found, err := lookUp(ctx, db, func(n *int) []any { return []any{n} }, "SELECT 1 FROM "+old+" LIMIT ?1 OFFSET ?2", 1, 0, now)
+		if err == nil && len(found) > 0 {
+			err = db.inBatches(ctx, Write{Lock: Accounts, Background: true, Unsynced: true}, old, "expires", "DELETE FROM "+old, now)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+package sqlstore
+
+import (
+	"context"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// A block of a stranger has a row in blocked, which enforces it, and an entry in stranger_block,
+// which the user sees. Calls by public id never change what the user sees of the entries, and
+// the two stay apart as strangers while there is one.
+
+// acquaintance is what a knows of b as a stranger.
+type acquaintance struct {
+	entries int  // of b in a's list of blocked strangers
+	named   bool // a has also blocked b's public id
+	greeted bool // b has greeted a, who must not learn b's name yet
+	alias   string
+}
+
+func (p *pair) readAcquaintance() Statement {
+	k := &p.known
+	return Statement{`SELECT count(*), coalesce(max(named), 0) = 1,
+		EXISTS (SELECT 1 FROM greeting WHERE asker = ?2 AND asked = ?1 AND state = 1),
+		coalesce((SELECT name FROM greeting WHERE asker = ?2 AND asked = ?1), '')
+		FROM stranger_block WHERE user = ?1 AND other = ?2`, p.ids(), []any{&k.entries, &k.named, &k.greeted, &k.alias}}
+}
+
+// setNamed records whether a's block of b is to outlast the entries.
+func (p *pair) setNamed(named bool) {
+	if p.known.entries > 0 && p.known.named != named {
+		p.tx.later("UPDATE stranger_block SET named = ?3 WHERE user = ?1 AND other = ?2", p.ids(bit(named))...)
+	}
+}
+
+// unblockNamed ends a's block of b's public id. A block of b as a stranger stays.
+func (p *pair) unblockNamed() {
+	p.setNamed(false)
+	if p.known.entries == 0 {
+		p.unblock(&p.blocks, p.a, p.b)
+	} else if p.blocks == knowing {
+		p.blocks = blindly
+		p.tx.later("UPDATE blocked SET stranger = 1 WHERE user = ? AND other = ?", p.ids()...)
+	}
+}
+
+// BlockStranger implements store.Greetings.
+func (db *DB) BlockStranger(ctx context.Context, e store.Encounter, name string, report *store.StrangerEvent) (store.Change, error) {
+	p, handle := pairOf(e), handleOf(e.ID)
+	c := strangerChoice(ctx, e.User, handle, true)
+	m := p.member(db, store.Shun, new(store.Outcome))
+	m.outbox = db.hasQueue(friendshipQueue) || report != nil && db.hasQueue(strangerQueue)
+	shun := m.do
+	m.do = func(ctx context.Context, tx *loggedTx) error {
+		if p.tx = tx; p.a.Public == "" {
+			return store.ErrNotFound
+		}
+		if e.ID == string(p.b.Public) { // the user knows whom, so a later acceptance replaces the block
+			person := choice{caller: c.caller, user: e.User, other: e.Other, topic: blockTopic, protective: true}
+			if err := person.decide(ctx, tx); err != nil {
+				return err
+			}
+		}
+		if err := c.decide(ctx, tx); err != nil {
+			return err
+		}
+		named := p.blocks == knowing || p.blocks != 0 && (p.known.entries == 0 || p.known.named)
+		p.setNamed(named)
+		tx.later("INSERT INTO stranger_block (user, other, id, former, name, created, named) VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+			p.ids(handle, former(p.b.Public), name, int64(e.Now), bit(named))...)
+		if p.b.Public == "" {
+			return nil
+		}
+		if report != nil && m.outbox {
+			p.publishStranger(report)
+		}
+		p.known = acquaintance{} // this is no block by public id
+		return shun(ctx, tx)
+	}
+	err := db.submit(c.context(), m)
+	return p.change, err
+}
+
+// StrangerBlocks implements store.Greetings.
+func (db *DB) StrangerBlocks(ctx context.Context, id presence.UserID) (all []store.StrangerBlock, err error) {
+	err = db.readBatch(ctx, collect(&all, func(b *store.StrangerBlock) []any { return []any{&b.ID, &b.Name, &b.Created} },
+		"SELECT id, name, created FROM stranger_block WHERE user = ? ORDER BY created DESC, id LIMIT ?", int64(id), store.MaxFriends))
+	return all, err
+}
+
+// LiftBlock implements store.Greetings.
+func (db *DB) LiftBlock(ctx context.Context, id presence.UserID, block string, now presence.Millis) (store.Change, error) {
+	block = CleanText(block)
+	other, err := lookUpOne(ctx, db, func(id *presence.UserID) []any { return []any{id} },
+		"SELECT other FROM stranger_block WHERE user = ? AND id = ?", int64(id), block)
+	if err != nil {
+		return store.Change{}, err
+	}
+	var used int
+	var hash []byte
+	p := pairOf(store.Encounter{User: id, Other: other, Now: now})
+	c := strangerChoice(ctx, id, block, false)
+	reads := []Statement{p.read(), p.readAcquaintance(), {
+		`SELECT former, (SELECT count(*) FROM stranger_quota WHERE user = ?1 AND greeted = '' AND expires > ?4)
+		FROM stranger_block WHERE user = ?1 AND other = ?2 AND id = ?3`, p.ids(block, int64(now)), []any{&hash, &used},
+	}}
+	err = db.submit(ctx, &member{users: []presence.UserID{id, other}, reads: reads, do: func(ctx context.Context, tx *loggedTx) error {
+		switch p.tx = tx; {
+		case hash == nil:
+			return store.ErrNotFound
+		case used >= store.LiftsPerDay:
+			return store.ErrTooMany
+		}
+		p.spend("")
+		tx.later("DELETE FROM stranger_block WHERE user = ? AND id = ?", int64(id), block)
+		if p.known.entries == 1 && !p.known.named && p.blocks != knowing {
+			p.unblock(&p.blocks, p.a, p.b)
+			tx.later("DELETE FROM barred WHERE former = ? AND user = ? AND mode IS NULL AND stranger = 1", hash, int64(id))
+		}
+		if p.b.Public != "" {
+			p.log(store.Unblock, store.Outcome{})
+		}
+		return c.decide(ctx, tx)
+	}})
+	return p.change, err
+}
