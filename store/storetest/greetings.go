@@ -205,7 +205,6 @@ func testLiftBlock(t *testing.T, s strangers) {
 	entries := []string{s.shun(a, twice, "1"), s.shun(a, named, "2"), s.shun(a, namedFirst, "3"), s.shun(a, erased, "4"), s.shun(a, twice, "5")}
 	s.do(t, store.Block, a.ID, named.ID)
 	s.shun(named, a, "back") // takes named off a's other list
-	s.do(t, store.Unblock, named.ID, a.ID)
 	succeeds(t)(s.Erase(ctx, erased.ID))
 	_, err := s.LiftBlock(ctx, twice.ID, entries[0], now)
 	require.ErrorIs(t, err, store.ErrNotFound, "another user's entry")
