@@ -1,9 +1,10 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
+	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -11,12 +12,15 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
+// searchedPages bounds the search for a stranger in the list of a pool.
+const searchedPages = 50
+
 // target is the stranger whom a call names.
 type target struct {
 	store.Encounter
 	inPool   func(pool string) bool // whether the user met the stranger there
-	alias    *string                // as the user is shown it; nil = the stranger has left the list
-	greeting string                 // the text that the user has received
+	shown    *presence.Stranger     // nil = the stranger has left the user's list
+	greeting *presence.Greeting     // set if the call names the sender of this greeting
 }
 
 // Greet implements ports.Strangers.
@@ -55,7 +59,7 @@ func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c por
 	if c.Op == ports.OpRequest {
 		change, err = db.Greet(ctx, t.Encounter, presence.Greeting{Name: t.nameIn(mine), Text: c.Text}, s.delivery(t, theirs))
 	} else {
-		change, err = t.block(ctx, db, theirs, c)
+		change, err = s.block(ctx, db, t, theirs, c)
 	}
 	return s.announce(ctx, &change, err, ports.ErrGreetingLimit)
 }
@@ -65,7 +69,7 @@ func (t *target) findGreeter(ctx context.Context, db store.Greetings, greeter pr
 	if errors.Is(err, store.ErrNotFound) {
 		return ports.ErrNoSuchStranger
 	}
-	t.Other, t.ID, t.alias, t.greeting = other, string(greeter), &g.Name, g.Text
+	t.Other, t.ID, t.greeting = other, string(greeter), &g
 	return GatewayError(err)
 }
 
@@ -73,30 +77,44 @@ func (t *target) findGreeter(ctx context.Context, db store.Greetings, greeter pr
 func (s Strangers) findStranger(ctx context.Context, t *target, c ports.StrangerCall) error {
 	t.ID = c.ID.String()
 	other, valid := s.Rules.Resolve(t.User, c.ID, t.Now)
-	if valid {
-		t.Other, t.inPool = other, func(pool string) bool { return s.Rules.ShownIn(t.User, c.ID, pool) }
-	} else if age := fence.ChoiceOf(ctx).Age; age > 0 && c.Op != ports.OpRequest {
-		// A late block counts if its id was valid then, but does not show today's alias.
-		if t.Other, valid = s.Rules.Resolve(t.User, c.ID, t.Now-presence.Millis(age.Milliseconds())); valid {
-			t.alias = new("")
-		}
+	if age := fence.ChoiceOf(ctx).Age; !valid && c.Op != ports.OpRequest { // a late block counts if its id was valid then
+		other, valid = s.Rules.Resolve(t.User, c.ID, t.Now-presence.Millis(age.Milliseconds()))
 	}
-	l, err := s.Around(ctx, t.User)
-	if err == nil {
-		tick := s.Rules.TickAt(t.Now)
-		if i := slices.IndexFunc(l.Near, func(n presence.Stranger) bool {
-			return n.ID == c.ID || !valid && s.Rules.HashedID(t.User, n.User, tick) == c.ID
-		}); i >= 0 {
-			t.Other, t.alias, valid = l.Near[i].User, &l.Near[i].Name, true
-		}
+	var err error
+	if !valid || c.Op != ports.OpRequest {
+		t.shown, err = s.shownAs(ctx, t.User, c.ID)
 	}
 	switch {
-	case valid && t.Other != t.User:
-		return nil
-	case err != nil:
-		return err
+	case valid && other != t.User:
+		t.Other, t.inPool = other, func(pool string) bool { return s.Rules.ShownIn(t.User, c.ID, pool) }
+	case t.shown != nil:
+		t.Other = t.shown.User
+	default:
+		return cmp.Or(err, ports.ErrNoSuchStranger)
 	}
-	return ports.ErrNoSuchStranger
+	return nil
+}
+
+// shownAs returns the entry with an id in the user's current list, or nil.
+func (s Strangers) shownAs(ctx context.Context, user presence.UserID, id presence.StrangerID) (*presence.Stranger, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // a block must not fail with the user's actor
+	defer cancel()
+	l, err := s.Around(ctx, user)
+	if err != nil {
+		return nil, err
+	}
+	tick := s.Rules.TickAt(s.millis())
+	for near, more, page := l.Near, l.Pages != nil, 1; ; page++ {
+		for i := range near {
+			if near[i].ID == id || s.Rules.HashedID(user, near[i].User, tick) == id {
+				return &near[i], nil
+			}
+		}
+		if !more || page == searchedPages {
+			return nil, nil
+		}
+		near, more = l.Pages.Page(page)
+	}
 }
 
 // nameIn returns the alias of m, unless it was chosen for another pool.
@@ -117,14 +135,24 @@ func (s Strangers) delivery(t *target, theirs presence.Meeting) store.Delivery {
 	return store.DeliverRequest
 }
 
-func (t *target) block(ctx context.Context, db store.Greetings, theirs presence.Meeting, c ports.StrangerCall) (store.Change, error) {
-	alias := t.nameIn(theirs)
-	if t.alias != nil {
-		alias = *t.alias
+// block lists the stranger under an alias that the user has seen. A newer one would let the
+// user find somebody who has changed it to get away.
+func (s Strangers) block(ctx context.Context, db store.Greetings, t *target, theirs presence.Meeting, c ports.StrangerCall) (_ store.Change, err error) {
+	var alias string
+	report := &store.StrangerEvent{Kind: store.ReportEvents, Reason: c.Text, Name: theirs.Name, Card: theirs.Card}
+	switch {
+	case t.greeting != nil:
+		alias, report.Name, report.Text = t.greeting.Name, t.greeting.Name, t.greeting.Text
+	case t.shown != nil:
+		alias, report.Name, report.Card = t.shown.Name, t.shown.Name, t.shown.Card
+	case t.inPool(""): // a pool's alias ends with the opt-in, so it would reveal an opt-out
+		oldest := t.Now - presence.Millis((presence.StrangerIDLife + fence.ChoiceOf(ctx).Age).Milliseconds()) - s.Rules.Rotate - 3*s.Rules.Tick
+		if alias, err = db.AliasSince(ctx, t.Other, oldest); err != nil {
+			return store.Change{}, err
+		}
 	}
-	var report *store.StrangerEvent
-	if c.Op == ports.OpReport {
-		report = &store.StrangerEvent{Kind: store.ReportEvents, Reason: c.Text, Text: t.greeting, Name: alias, Card: theirs.Card}
+	if c.Op != ports.OpReport {
+		report = nil
 	}
 	return db.BlockStranger(ctx, t.Encounter, alias, report)
 }

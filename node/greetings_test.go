@@ -141,7 +141,6 @@ func TestGreetings_S5_AnIDWorksFor48Hours(t *testing.T) {
 		q.post(404, "ann", "block", "cy", nil)
 		q.post(404, "ann", "greet", "cy", age)
 		q.post(204, "ann", "block", "cy", age)
-		require.Empty(t, q.blocks("ann")[0].Name)
 		require.Equal(t, "not_found", q.user("cy").friend("request", "ann")["code"])
 	})
 }
@@ -190,14 +189,18 @@ func TestGreetings_TheSenderLearnsNothing(t *testing.T) {
 		for _, to := range others[:4] {
 			require.Empty(t, q.requests(to), to)
 		}
+		q.user("bob").request(msg{"type": "strangers", "on": true, "name": "a new alias"})
 		q.post(204, "ann", "block", "pooled", nil)
-		require.Empty(t, q.blocks("ann")[0].Name, "the alias of another pool")
-		q.quiesce()
-		require.NotContains(t, q.names("ann"), "bob")
+		q.tick()
+		require.Empty(t, q.names("ann"))
 		for _, to := range others {
 			q.post(204, "ann", "block", to, nil)
 		}
-		require.Len(t, q.blocks("ann"), 6)
+		var names []string
+		for _, b := range q.blocks("ann") {
+			names = append(names, b.Name)
+		}
+		require.ElementsMatch(t, []string{"", "", "off", "hidden", "blocker", ""}, names)
 		lists := func(me string) string { return me[:strings.Index(me, `"devices"`)] }
 		require.Equal(t, lists(before), lists(q.ask("ann", http.MethodGet, "/v1/me", nil)))
 	})
@@ -229,6 +232,23 @@ func TestGreetings_BlocksAreChoicesAndCanBeLifted(t *testing.T) {
 		}
 		lift(429)
 		ann.expect(404, "DELETE /v1/me/strangers/blocks/%00none", nil)
+	})
+}
+
+func TestGreetings_AReportHasTheEntryThatWasShownOnAnyPage(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		q := newSquare(tw, "ann bob cy dee", func(c *config.Config) { c.Strangers.Most = 2 })
+		for _, user := range strings.Fields("ann bob cy dee") {
+			q.holder(q.poolToken(user, "club"), anyNode).expect(200, "PUT /v1/me/strangers", msg{"pool": "club", "name": user, "card": msg{"text": user}})
+		}
+		q.tick()
+		q.tick()
+		more := decodeAs[struct{ More string }](t, q.ask("ann", http.MethodGet, "/v1/strangers", nil)).More
+		last := decodeAs[struct{ Near []one }](t, q.ask("ann", http.MethodGet, "/v1/strangers?cursor="+more, nil)).Near[0]
+		q.ask(last.Name, http.MethodDelete, "/v1/me/strangers", nil)
+		q.as("ann", anyNode).expect(204, "POST /v1/strangers/"+last.ID+"/report", nil)
+		q.caused(fmt.Sprintf(`stranger.reported {"user":%q,"by":"ann","reason":"","name":%[1]q,"card":{"text":%[1]q}}`, last.Name))
+		require.Equal(t, last.Name, q.blocks("ann")[0].Name)
 	})
 }
 

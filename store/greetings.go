@@ -62,6 +62,8 @@ type Greetings interface {
 	Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, presence.Greeting, error)
 	// BlockStranger blocks Other, and lists the block under name. It queues report, unless that is nil.
 	BlockStranger(ctx context.Context, e Encounter, name string, report *StrangerEvent) (Change, error)
+	// AliasSince returns a user's alias outside pools, or "" if it has changed since a time.
+	AliasSince(ctx context.Context, id presence.UserID, since presence.Millis) (string, error)
 	// StrangerBlocks returns the newest MaxFriends entries of a user's list, newest first.
 	StrangerBlocks(ctx context.Context, id presence.UserID) ([]StrangerBlock, error)
 	// LiftBlock removes an entry. The block ends unless the user has also blocked that person by

@@ -99,6 +99,6 @@ type ReportData struct {
 	By     presence.PublicID `json:"by" example:"ann" doc:"The reporter"`
 	Reason string            `json:"reason"`
 	Name   string            `json:"name" doc:"The reported user's alias"`
-	Card   json.RawMessage   `json:"card,omitempty" doc:"The reported user's current card"`
+	Card   json.RawMessage   `json:"card,omitempty" doc:"The reported user's card"`
 	Text   string            `json:"text,omitempty" doc:"The text of the reported greeting"`
 }

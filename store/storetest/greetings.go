@@ -26,7 +26,7 @@ type strangers struct {
 func testGreetings(t *testing.T, s *fixture, db store.Database) {
 	for name, run := range map[string]func(*testing.T, strangers){
 		"Alias": testGreetingAlias, "Dropped": testDroppedGreetings, "Limit": testGreetingLimit, "Events": testStrangerEvents,
-		"List": testStrangerBlockList, "Lift": testLiftBlock, "Retention": testGreetingRetention,
+		"List": testStrangerBlockList, "Lift": testLiftBlock, "AliasSince": testAliasSince, "Retention": testGreetingRetention,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, strangers{s, db.(store.Greetings), t}) })
 	}
@@ -197,6 +197,17 @@ func testStrangerBlockList(t *testing.T, s strangers) {
 	succeeds(t)(s.LiftBlock(ctx, a.ID, entry, now))
 	require.False(t, s.apart(a, b))
 	require.Empty(t, s.list(a))
+}
+
+func testAliasSince(t *testing.T, s strangers) {
+	ctx, id := t.Context(), s.user(t).ID
+	returns(t, "")(s.AliasSince(ctx, id, now))
+	for i, name := range []string{"old", "new", "new"} {
+		o := store.OptIn{MeetingChange: presence.MeetingChange{Until: now + oneDay, Name: &name}, Now: now + presence.Millis(i)}
+		succeeds(t)(s.Store.(store.Listings).OptIn(ctx, id, o))
+	}
+	returns(t, "")(s.AliasSince(ctx, id, now+1))
+	returns(t, "new")(s.AliasSince(ctx, id, now+2))
 }
 
 func testLiftBlock(t *testing.T, s strangers) {

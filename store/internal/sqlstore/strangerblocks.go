@@ -82,6 +82,12 @@ func (db *DB) BlockStranger(ctx context.Context, e store.Encounter, name string,
 	return p.change, err
 }
 
+// AliasSince implements store.Greetings.
+func (db *DB) AliasSince(ctx context.Context, id presence.UserID, since presence.Millis) (string, error) {
+	return lookUpOne(ctx, db, func(name *string) []any { return []any{name} },
+		"SELECT coalesce((SELECT name FROM meeting WHERE user = ? AND pool = '' AND renamed < ?), '')", int64(id), int64(since))
+}
+
 // StrangerBlocks implements store.Greetings.
 func (db *DB) StrangerBlocks(ctx context.Context, id presence.UserID) (all []store.StrangerBlock, err error) {
 	err = db.readBatch(ctx, collect(&all, func(b *store.StrangerBlock) []any { return []any{&b.ID, &b.Name, &b.Created} },

@@ -219,6 +219,7 @@ func saveMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meeting
 	_, err := tx.ExecContext(ctx, `INSERT INTO meeting (user, until, name, card, pool, linger, chosen, was_name, was_card, was_pool, looked, looked_pool)
 		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
 		ON CONFLICT (user) DO UPDATE SET until = ?2, name = ?3, card = ?4, pool = ?5, linger = ?6, chosen = ?7, was_name = ?8, was_card = ?9, was_pool = ?10,
+			renamed = CASE WHEN meeting.name <> ?3 THEN ?7 ELSE meeting.renamed END,
 			looked_pool = CASE WHEN meeting.looked < ?11 THEN ?12 ELSE meeting.looked_pool END, looked = `+greatest("meeting.looked", "?11"),
 		int64(id), int64(until), m.Name, m.Card, m.Pool, bit(m.Linger), int64(o.Now), shown.Name, shown.Card, shown.Pool, int64(before.looked), before.lookedPool)
 	if err == nil && keepFrom != 0 {

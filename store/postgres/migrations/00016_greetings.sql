@@ -36,3 +36,5 @@ CREATE TABLE stranger_quota (
 );
 CREATE INDEX stranger_quota_user ON stranger_quota ("user");
 CREATE INDEX stranger_quota_expires ON stranger_quota (expires);
+
+ALTER TABLE meeting ADD COLUMN renamed bigint NOT NULL DEFAULT 0;

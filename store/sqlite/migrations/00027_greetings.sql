@@ -38,7 +38,11 @@ CREATE TABLE stranger_quota (
 CREATE INDEX stranger_quota_user ON stranger_quota (user);
 CREATE INDEX stranger_quota_expires ON stranger_quota (expires);
 
+-- When the user last changed their alias.
+ALTER TABLE meeting ADD COLUMN renamed INTEGER NOT NULL DEFAULT 0;
+
 -- +goose Down
+ALTER TABLE meeting DROP COLUMN renamed;
 DROP TABLE stranger_quota;
 DROP TABLE stranger_block;
 DROP TABLE greeting;
