@@ -10,9 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -239,7 +241,10 @@ func TestGreetings_AReportHasTheEntryThatWasShownOnAnyPage(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		q := newSquare(tw, "ann bob cy dee", func(c *config.Config) { c.Strangers.Most = 2 })
 		for _, user := range strings.Fields("ann bob cy dee") {
-			q.holder(q.poolToken(user, "club"), anyNode).expect(200, "PUT /v1/me/strangers", msg{"pool": "club", "name": user, "card": msg{"text": user}})
+			token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{"sub": user, "exp": dawn.Add(time.Hour).Unix(), "kith_pools": []string{"club"}}).
+				SignedString([]byte(nodetest.Secret))
+			require.NoError(t, err)
+			q.holder(token, anyNode).expect(200, "PUT /v1/me/strangers", msg{"pool": "club", "name": user, "card": msg{"text": user}})
 		}
 		q.tick()
 		q.tick()

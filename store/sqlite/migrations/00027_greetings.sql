@@ -25,7 +25,7 @@ CREATE TABLE stranger_block (
     created INTEGER NOT NULL,
     named   INTEGER NOT NULL, -- the user has also blocked the stranger's public id
     PRIMARY KEY (user, id)
-) STRICT, WITHOUT ROWID;
+) WITHOUT ROWID;
 CREATE INDEX stranger_block_other ON stranger_block (other, user);
 CREATE INDEX stranger_block_former ON stranger_block (former);
 
