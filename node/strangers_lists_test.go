@@ -27,7 +27,8 @@ type plaza struct {
 }
 
 func newPlaza(tw *town, changes ...func(*config.Config)) *plaza {
-	p := &plaza{ground: newGround(tw, changes...), centre: presence.AreaGrid.Snap(point(tw.t, 37.5, 127))}
+	tw.now.from, tw.cfg.Presence.StaleAfter = dawn, 24*time.Hour
+	p := &plaza{ground: &ground{town: tw.start(changes...)}, centre: presence.AreaGrid.Snap(point(tw.t, 37.5, 127))}
 	p.tick()
 	return p
 }
@@ -217,7 +218,7 @@ func TestS7_TheOptInIsKnownWhileOffline(t *testing.T) {
 		require.Equal(t, []any{"no_fix", "ann", "fair", true}, []any{page.Status, page.Name, page.Pool, page.Linger})
 		require.Equal(t, p.now.now().Add(24*time.Hour).UnixMilli(), page.Until)
 		s := p.user("ann")
-		p.later(time.Second)
+		p.later(2 * time.Second)
 		s.until(`"status":"no_fix"`)
 		p.reports(s, p.centre, 10)
 		require.Equal(t, "ok", p.page("ann", "").Status)

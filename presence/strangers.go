@@ -207,7 +207,7 @@ type Lookout struct {
 	Status StrangerStatus
 	Side   int     // of privacy cells, metres
 	Own    Meeting // the user's opt-in
-	Pages  Pages   // the whole list of a pool that has more people than Near; else nil
+	Pages  Pages   `cbor:"-"` // the whole list of a pool that has more people than Near; else nil
 }
 
 // Pages is a list of strangers in parts. It is safe for concurrent use.

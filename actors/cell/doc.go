@@ -19,7 +19,8 @@
 //	C1  What a cell shows changes at ticks only, and is then what users had said until
 //	    the tick. Who has not said it again for a whole tick is not there.
 //	C2  Of what one user says the latest Session counts.
-//	C3  A cell ends when nobody is online there and nobody looks. An arrival at that moment is not lost.
+//	C3  A cell ends when it is empty, or has only stored people and nobody looks. An arrival at
+//	    that moment is not lost.
 //	C4  At rest the mirror has every Crowd within the radius as the cells have it, also
 //	    after messages were lost, or a cell began anew.
 //	C5  A cell is asked once a tick, however many look. Cells and lists for which nobody

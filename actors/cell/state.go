@@ -26,6 +26,7 @@ type State struct {
 
 	people map[presence.UserID]occupant // who are online
 	crowds map[square]*actors.Crowd     // as shown; also those that have just emptied
+	shown  int                          // people in them
 
 	// Until the crowds of a tick are made:
 	pending bool
@@ -81,7 +82,7 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	default:
 		out.Count(actors.Unhandled, 1)
 	}
-	if len(s.people) == 0 && !s.watched() {
+	if len(s.people) == 0 && (!s.watched() || !s.pending && s.shown == 0) {
 		out.Stop()
 		return
 	}
@@ -198,7 +199,7 @@ func (s *State) show(people []actors.Attendee, out *actors.Outbox) {
 	for _, m := range s.waiting {
 		s.answer(m, out)
 	}
-	s.pending, s.online, s.read, s.waiting = false, nil, nil, nil
+	s.shown, s.pending, s.online, s.read, s.waiting = len(people), false, nil, nil, nil
 }
 
 // group sorts people into squares, each in order of Place.

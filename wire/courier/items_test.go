@@ -32,6 +32,7 @@ var stays = map[string]string{
 	"Position.FewViewers": "the receiver encodes for itself",
 	"RoomNews.Encoded":    "the receiver encodes for itself",
 	"Down.KindName":       "the watcher's host fills it in",
+	"Lookout.Pages":       "the user's home serves the pages",
 	"Erased.Ask":          "a question finds its answer only on the node where it was asked",
 	"Quit.Ask":            "a question finds its answer only on the node where it was asked",
 }

@@ -76,6 +76,7 @@ var enumerations = lastValues(
 	presence.Blocked,
 	presence.Bucket(3),
 	presence.Lately(2),
+	presence.StrangersLimit,
 	presence.OwnerRole,
 	presence.RoomMoved,
 	presence.WhyEnded,

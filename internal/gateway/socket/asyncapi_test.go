@@ -127,7 +127,7 @@ func TestHT8_AsyncAPIClientMessagesAreWhatTheWireReads(t *testing.T) {
 			delete(less, member)
 			_, bad := decodes(t, less)
 			require.Equal(t, slices.Contains(s.Required, member) || s.Dependencies[member] != nil, bad != nil, "%s without %s", name, member)
-			if name == "pong" || member == "data" { // any JSON
+			if name == "pong" || member == "data" || member == "card" { // any JSON, or any object
 				continue
 			}
 			wrong := maps.Clone(sample)
@@ -157,7 +157,8 @@ func serverFrames() map[string][2][]byte {
 	full := wire.NewError(wire.BadField, "lat", "")
 	full.ID, full.Seq, full.HasSeq = "q1", 7, true
 	hour := presence.Share{Mode: presence.Exact, Until: 1_799_999_990_000, Then: presence.None}
-	lookout := &presence.Lookout{On: true, Near: []presence.Stranger{{Name: "Kim"}, {}}, MinPeople: 3, Next: 1, Until: 2}
+	lookout := &presence.Lookout{On: true, Near: []presence.Stranger{{Name: "Kim", Card: `{"text":"Hi"}`}, {}}, MinPeople: 3, Next: 1, Until: 2}
+	lookout.Side, lookout.Own = 4000, presence.Meeting{Name: "Ann", Card: `{"text":"Hi"}`, Pool: "fair", Linger: true}
 	ann := presence.Card{Name: "Ann", Color: "#3b62c4"}
 	var rows []presence.Row
 	for _, list := range []presence.Relation{presence.Friends, presence.Asking, presence.Asked, presence.Blocked} {
@@ -168,7 +169,7 @@ func serverFrames() map[string][2][]byte {
 	done, told := wire.AppendDone(nil, "q1", &wire.Done{Until: 1, Room: "r", N: 1, Invite: "i", URL: "u"}), wire.AppendSOSReach(nil, "", 3, 2)
 	everyOK := slices.Concat(done[:len(done)-1], told[len(`{"type":"ok"`):])
 	maps.Copy(frames, map[string][2][]byte{
-		"connected": {wire.AppendConnected(nil, &wire.Connected{ID: "q1", User: "ann", Node: "n1", Share: hour, Card: ann, Room: "r", Token: "t", Settings: wire.Settings{Strangers: true, Far: true}}), wire.AppendConnected(nil, &wire.Connected{User: "ann"})},
+		"connected": {wire.AppendConnected(nil, &wire.Connected{ID: "q1", User: "ann", Node: "n1", Share: hour, Card: ann, Room: "r", Token: "t", Settings: wire.Settings{Strangers: true, Far: true, CellM: 4000}}), wire.AppendConnected(nil, &wire.Connected{User: "ann"})},
 		"friends":   {wire.AppendFriends(nil, 1, true, near(0.5, true), gone), wire.AppendFriends(nil, 1, false, near(u, false), gone)},
 		"me":        {wire.AppendMe(nil, &presence.Me{Share: &hour, Card: presence.CardChange{Name: &ann.Name, Color: &ann.Color}, Rows: rows}), wire.AppendMe(nil, &presence.Me{})},
 		"people":    both(wire.AppendPeople(nil, []presence.Person{{User: "ann", Card: ann}, {User: "bob"}})),
