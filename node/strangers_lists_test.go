@@ -1,6 +1,9 @@
 package node
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -10,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
@@ -34,10 +36,12 @@ func newPlaza(tw *town, changes ...func(*config.Config)) *plaza {
 }
 
 func (p *plaza) ticketed(user string) *caller {
-	token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
-		"sub": user, "exp": p.now.now().Add(100 * time.Hour).Unix(), "kith_pools": []string{"fair", "club"},
-	}).SignedString([]byte(nodetest.Secret))
-	require.NoError(p.t, err)
+	encode := base64.RawURLEncoding.EncodeToString
+	claims := fmt.Appendf(nil, `{"sub":%q,"exp":%d,"kith_pools":["fair","club"]}`, user, p.now.now().Add(100*time.Hour).Unix())
+	token := encode([]byte(`{"alg":"HS256"}`)) + "." + encode(claims)
+	mac := hmac.New(sha256.New, []byte(nodetest.Secret))
+	mac.Write([]byte(token))
+	token += "." + encode(mac.Sum(nil))
 	return p.holder(token, anyNode)
 }
 
