@@ -17,7 +17,11 @@ func (n *Node) openListings(ctx context.Context) (closer, error) {
 	}
 	n.listings = listings.New(n.store, n.strangers, n.now, n.log)
 	q := n.listings.Queue
-	return n.writing(q.Dropped, q.Flush, q.Job(n.log), n.listings.Sweep), nil
+	sweep := func(ctx context.Context) {
+		defer n.common.election.Lead("listings", n.listings.Sweep)()
+		<-ctx.Done()
+	}
+	return n.writing(q.Dropped, q.Flush, q.Job(n.log), sweep), nil
 }
 
 // openStrangers makes the rules by which users meet strangers. The key is in the store,

@@ -180,8 +180,16 @@ func (s *Strangers) hash(viewer, other UserID, tick int64) (h [aes.BlockSize]byt
 // Place orders people at a tick, in a way that says nothing about them. Each viewer
 // sees those whose places are next to the own one, so that of a crowd everybody is seen by
 // as many as others are.
-func (s *Strangers) Place(user UserID, tick int64) uint64 {
-	h := s.hash(0, user, tick)
+func (s *Strangers) Place(user UserID, tick int64) uint64 { return s.PoolPlace(user, "", tick) }
+
+// PoolPlace is Place within a pool. Each pool has its own order, or page boundaries would match
+// a person across pools.
+func (s *Strangers) PoolPlace(user UserID, pool string, tick int64) uint64 {
+	var order UserID
+	if pool != "" {
+		order = MaxUserID - UserID(s.poolTag(pool))
+	}
+	h := s.hash(order, user, tick)
 	return binary.BigEndian.Uint64(h[:])
 }
 

@@ -208,7 +208,7 @@ func (s *State) group(people []actors.Attendee) map[square][]actors.Passer {
 	for i := range people {
 		p := &people[i]
 		sq := square{p.At, p.Pool}
-		squares[sq] = append(squares[sq], actors.Passer{Place: s.rules.Place(p.User, s.tick), User: p.User, Name: p.Name, Card: p.Card, Seen: p.Seen})
+		squares[sq] = append(squares[sq], actors.Passer{Place: s.rules.PoolPlace(p.User, p.Pool, s.tick), User: p.User, Name: p.Name, Card: p.Card, Seen: p.Seen})
 	}
 	for _, crowd := range squares {
 		slices.SortFunc(crowd, func(a, b actors.Passer) int { return cmp.Compare(a.Place, b.Place) })

@@ -9,7 +9,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// outlook is everybody whom one viewer may see at a tick. It is never changed, and shares the
+// outlook is the people that one viewer may see at a tick. It is never changed, and shares the
 // crowds with other viewers, so a pool's further pages take no memory.
 type outlook struct {
 	rules  *presence.Strangers
@@ -55,7 +55,7 @@ func (o *outlook) pageSize() int {
 // first returns up to n people: those of the viewer's cell, and then the others by bucket. Within
 // a bucket, those whose places follow the viewer's come first, so everybody is seen about equally often.
 func (o *outlook) first(n int) (all []picked) {
-	own, crowds := o.rules.Place(o.viewer, o.around.Tick), o.around.Crowds
+	own, crowds := o.rules.PoolPlace(o.viewer, o.around.Pool, o.around.Tick), o.around.Crowds
 	if len(crowds) > 0 && crowds[0].At == o.around.From {
 		all, crowds = o.choose(all, crowds[0], n), crowds[1:]
 	}
@@ -69,7 +69,7 @@ func (o *outlook) first(n int) (all []picked) {
 	return all[:min(len(all), n)]
 }
 
-// choose appends the first people of c whom the viewer may see, or none if there are too few.
+// choose appends the first people of c that the viewer may see, or none if there are too few.
 // In the viewer's own cell it takes them from both sides of the viewer's place in turn, which
 // makes the lists mutual.
 func (o *outlook) choose(some []picked, c actors.Surrounding, most int) []picked {
@@ -78,7 +78,7 @@ func (o *outlook) choose(some []picked, c actors.Surrounding, most int) []picked
 	if within {
 		few-- // the viewer is there too
 	}
-	own, size, began := o.rules.Place(o.viewer, o.around.Tick), len(c.People), len(some)
+	own, size, began := o.rules.PoolPlace(o.viewer, o.around.Pool, o.around.Tick), len(c.People), len(some)
 	up, _ := slices.BinarySearchFunc(c.People, own, func(p actors.Passer, own uint64) int { return cmp.Compare(p.Place, own) })
 	for down := up + size - 1; up <= down && len(some)-began < max(most, few); {
 		var p *actors.Passer

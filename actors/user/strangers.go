@@ -6,10 +6,9 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Strangers are told of a user what `area` friends are: the told cell. They meet in the
-// actors of actors/cell; listing.go lists a user, and picks.go selects the user's list.
-// The store says
-// from which cell a user may look, so that no new session gets more than an old one.
+// Strangers meet in the actors of actors/cell, and learn only a user's privacy cell. listing.go
+// lists a user there, and picks.go selects the user's list. The store decides from which cell a
+// user may look, so that a new session gets no more than an old one.
 
 // meeting is what a user keeps who meets strangers.
 type meeting struct {

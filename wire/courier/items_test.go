@@ -104,7 +104,7 @@ func last(t *testing.T, of reflect.Type) (greatest uint64) {
 	case reflect.TypeFor[presence.Lately]():
 		return uint64(presence.LatelyAt(math.MaxInt64 - 1))
 	case reflect.TypeFor[presence.Bucket]():
-		farthest, _ := new(presence.Strangers).Apart(geo.Point{}, geo.Point{Lat: 8e8})
+		farthest, _ := (&presence.Strangers{Wide: true}).Apart(geo.Point{}, geo.Point{Lat: 8e8})
 		return uint64(farthest)
 	}
 	pkg := packageOf(t, of)

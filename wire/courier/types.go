@@ -74,7 +74,7 @@ var enumerations = lastValues(
 	presence.Offered,
 	presence.TestAlert,
 	presence.Blocked,
-	presence.Bucket(3),
+	presence.Bucket(5),
 	presence.Lately(2),
 	presence.StrangersLimit,
 	presence.OwnerRole,
