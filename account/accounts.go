@@ -120,7 +120,7 @@ func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op ports.Fr
 
 // permits refuses the operations by which a client makes a friendship, if only the backend may.
 func (a *Accounts) permits(do store.Op) error {
-	if a.NoClientFriends && (do == store.Request || do == store.Accept || do == store.Greet) {
+	if a.NoClientFriends && (do == store.Request || do == store.Accept) {
 		return ports.ErrBackendFriends
 	}
 	return nil
@@ -189,6 +189,9 @@ func (a *Accounts) setShare(ctx context.Context, user, friend presence.UserID, s
 	defer cancel()
 	_ = a.note(ctx, seen, user) // without it friends know of an earlier time, which is no reason not to hide
 	if friend == 0 {
+		if db, ok := a.Store.(store.Listings); ok && mode != presence.None {
+			_ = db.Unhide(ctx, user, a.millis()) // without it, a cell that starts may list the user before the tick
+		}
 		u, err := a.Store.SetAll(ctx, user, mode, until, then)
 		if err != nil {
 			return a.chosen(ctx, err)
@@ -219,6 +222,9 @@ func (a *Accounts) Requests(ctx context.Context, user presence.UserID) ([]presen
 	notices := make([]presence.Notice, len(all))
 	for i, asker := range all {
 		notices[i] = presence.Notice{Kind: presence.Requested, User: asker.User, Stranger: asker.Stranger}
+		if asker.Stranger {
+			notices[i].Greeting = &asker.Greeting
+		}
 	}
 	return notices, GatewayError(err)
 }

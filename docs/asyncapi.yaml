@@ -289,9 +289,9 @@ components:
       name: friend
       summary: Something about a stranger
       description: |
-        Of somebody whom the last `strangers` messages have shown. Answered by `ok`. A
+        A `request` is a greeting; see `POST /v1/strangers/{id}/greet`. Answered by `ok`. A
         friendship that begins so shares `area` both ways until each of the two changes it.
-        With `auth.client_friends: false`, `request` gets `forbidden`.
+        With `auth.client_friends: false`, a greeting causes only the webhook `stranger.greeted`.
       payload:
         type: object
         required: [type, op, stranger]
@@ -302,7 +302,11 @@ components:
           age_ms: {$ref: '#/components/schemas/choiceAge'}
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {enum: [request, block], description: 'block holds for good, whatever id they have later', examples: [request]}
-          stranger: {$ref: '#/components/schemas/stranger'}
+          stranger:
+            description: An id that I was shown within 48 hours, or the user of a greeting that I received
+            anyOf: [{$ref: '#/components/schemas/stranger'}, {$ref: '#/components/schemas/user'}]
+            examples: [s~k3VvQ0m1x2Yb7RtA]
+          text: {type: string, maxLength: 280, description: The text of a greeting, examples: [Hello]}
     share:
       summary: How precisely I let somebody see me
       description: Without user it is for everyone. Answered by `ok`.
@@ -389,6 +393,9 @@ components:
           on: {type: boolean, examples: [true]}
           for_s: {type: number, minimum: 1, maximum: 86400, default: 3600, description: Seconds, examples: [600]}
           name: {type: string, maxLength: 64, description: 'What strangers are to call me. Absent = as before; at first they are told none', examples: [Kim]}
+          card: {type: object, description: 'Up to 512 bytes that strangers see with the name. {} removes it; absent = as before during an opt-in', examples: [{text: Hello}]}
+          linger: {type: boolean, description: 'Stay listed at the last cell while offline. Absent = as before during an opt-in', examples: [false]}
+          pool: {type: string, maxLength: 64, description: "Only its members see each other; the token's kith_pools must list it. Absent = as before during an opt-in. An empty string leaves the pool, and drops the name and card unless they are given", examples: ['']}
     roomCreate:
       name: room
       summary: Open a room
@@ -667,7 +674,7 @@ components:
         empty, and has neither next nor until.
       payload:
         type: object
-        required: [type, v, full, near, gone, min_people]
+        required: [type, v, full, near, gone, min_people, status]
         properties:
           type: {const: strangers}
           v: {type: integer, description: Rises by 1 within a connection}
@@ -677,6 +684,14 @@ components:
           min_people: {type: integer, description: Of a square kilometre with fewer people nobody is shown}
           next: {type: integer, description: When it changes next}
           until: {type: integer, description: When it ends by itself}
+          status:
+            enum: [ok, 'off', no_fix, rough, hidden, limit]
+            description: 'My own state: listed, not opted in, without a position, with too inaccurate a position, hiding from everyone, or past the daily limit of cells'
+          cell_m: {type: integer, description: 'The side of a cell in metres; absent = 1000'}
+          name: {type: string, description: My own name for strangers}
+          card: {type: object, description: My own card}
+          pool: {type: string, description: My pool}
+          linger: {type: boolean, description: I stay listed while offline}
     ack:
       summary: Fixes are durable
       payload:
@@ -723,7 +738,9 @@ components:
         properties:
           type: {const: request}
           user: {$ref: '#/components/schemas/user'}
-          stranger: {const: true, description: They were shown you as a stranger}
+          stranger: {const: true, description: They were shown you as a stranger. No `people` entry names them until you are friends}
+          name: {type: string, description: The stranger's alias}
+          text: {type: string, description: The text of the greeting}
     friendChanged:
       name: friend
       summary: A friendship began or ended
@@ -1034,7 +1051,8 @@ components:
       properties:
         id: {$ref: '#/components/schemas/stranger'}
         name: {type: string, maxLength: 64, description: Absent = they have not said one}
-        bucket: {enum: ['<1', 1-2, 2-5, 5-8], description: Kilometres between my square kilometre and theirs}
+        card: {type: object, description: Their card. Treat its content as untrusted text}
+        bucket: {enum: ['<1', 1-2, 2-5, '<5', 5-8], description: 'Kilometres between my cell and theirs; with 4 km cells, <5 or 5-8'}
         seen: {enum: [10m, 1h, today], description: Within what time they last reported}
     fix:
       type: object
@@ -1052,6 +1070,7 @@ components:
         max_frame_bytes: {type: integer}
         far: {const: true, description: Absent = friends are visible only within the radius}
         strangers: {const: true, description: Absent = this node does not serve `strangers`}
+        cell_m: {type: integer, description: 'The side of a cell for strangers, in metres; absent = 1000'}
     name: {type: string, maxLength: 64, description: Absent = none; show the id}
     color: {type: string, pattern: '^#[0-9a-f]{6}$', description: Absent = none; choose one}
     card:
@@ -1081,6 +1100,9 @@ components:
       required: [user]
       properties:
         user: {$ref: '#/components/schemas/user'}
+        stranger: {const: true, description: I know them only by a greeting}
+        name: {type: string, description: The stranger's alias}
+        text: {type: string, description: The text of the greeting; only in requests}
         removed: {const: true, description: No longer in this list}
     near:
       type: object

@@ -92,8 +92,12 @@ type Frame struct {
 	ForS     float64           // strangers; NaN = not given
 	Call     RoomCall          // room; of connect Invite and Name
 	Name     *string           // strangers; nil = not given
+	Card     *string           // strangers: as JSON; nil = not given
+	Pool     *string           // strangers; nil = not given
+	Linger   *bool             // strangers; nil = not given
 	// Stranger is whom a friend frame is about that has no User.
 	Stranger presence.StrangerID
+	Greeter  presence.PublicID // replaces Stranger: the user of a greeting
 
 	Background bool          // connect: the connection starts without views
 	Ping       time.Duration // connect: the silence that the client asks for before a ping; 0 = not given
@@ -110,14 +114,14 @@ type Frame struct {
 // maxAckDelay bounds how long a client keeps a fix that is durable already.
 const maxAckDelay = 30 * time.Second
 
-// maxAge is the age at which all older choices are taken.
-const maxAge = 365 * 24 * time.Hour
+// MaxAge is the age at which all older choices are taken.
+const MaxAge = 365 * 24 * time.Hour
 
 // MaxPing is the longest silence before a ping that a server grants.
 const MaxPing = 5 * time.Minute
 
 // member is a member that a frame may have.
-type member uint32
+type member uint64
 
 const (
 	mType member = 1 << iota
@@ -152,6 +156,9 @@ const (
 	mAge
 	mAwaited
 	mMore
+	mCard
+	mPool
+	mLinger
 )
 
 // mChoice is what every choice may have.
@@ -224,6 +231,12 @@ func memberOf(name []byte) member {
 		return mSelf
 	case "stranger":
 		return mStranger
+	case "card":
+		return mCard
+	case "pool":
+		return mPool
+	case "linger":
+		return mLinger
 	}
 	return 0
 }

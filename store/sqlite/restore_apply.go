@@ -152,8 +152,9 @@ func (r *reapplier) userSteps() []step {
 			return errorOf(r.db.SetAll(r.ctx, d.user(0), s.Mode, s.Until, &s.Then))
 		},
 	}, {
-		"meetings with strangers ended", `SELECT m.user, o.until FROM main.meeting m JOIN same_user u ON u.id = m.user
-			JOIN old_meeting o ON o.user = u.old_id WHERE m.until > max(o.until, :now)`,
+		// An opt-in with a pool has a negative until. The pool may have changed, so it ends.
+		"meetings with strangers ended", `SELECT m.user, iif(min(m.until, o.until) < 0, 0, o.until) FROM main.meeting m JOIN same_user u ON u.id = m.user
+			JOIN old_meeting o ON o.user = u.old_id WHERE abs(m.until) > max(o.until, :now)`,
 		r.exec("UPDATE meeting SET until = ?2 WHERE user = ?1"),
 	}, {
 		// A database without the table has never known a place, so it has deleted none.
@@ -218,6 +219,20 @@ func (r *reapplier) pairSteps() []step {
 		"blocks", `SELECT u.id, o.public, b.stranger FROM old_blocked b JOIN same_user u ON u.old_id = b.user JOIN old_user o ON o.id = b.other
 			UNION ALL SELECT u.id, former, stranger FROM old_barred b JOIN same_user u ON u.old_id = b.user WHERE mode IS NULL`,
 		r.block,
+	}, {
+		"", "SELECT u.id, b.former, b.id, b.name, b.created, b.named FROM old_stranger_block b JOIN same_user u ON u.old_id = b.user",
+		func(d difference) error {
+			other, _, err := r.other(d[1])
+			if err != nil {
+				return err
+			}
+			return r.exec(`INSERT INTO stranger_block (user, former, id, name, created, named, other) VALUES (?, ?, ?, ?, ?, ?, ?)
+				ON CONFLICT (user, id) DO UPDATE SET named = max(named, excluded.named)`)(append(d, int64(other)))
+		},
+	}, {
+		"", `SELECT a.id, b.id, g.quiet FROM old_greeting g JOIN same_user a ON a.old_id = g.asker JOIN same_user b ON b.old_id = g.asked WHERE g.quiet > :now`,
+		r.exec(`INSERT INTO greeting (asker, asked, quiet, expires) VALUES (?1, ?2, ?3, ?3)
+			ON CONFLICT (asker, asked) DO UPDATE SET quiet = max(quiet, ?3), expires = max(expires, ?3)`),
 	}, {
 		"friend requests withdrawn or declined", `SELECT q.id FROM main.request q JOIN same_user a ON a.id = q.asker JOIN same_user b ON b.id = q.asked
 			WHERE q.id <= :request AND NOT EXISTS (SELECT 1 FROM old_request WHERE asker = a.old_id AND asked = b.old_id)

@@ -32,6 +32,7 @@ var stays = map[string]string{
 	"Position.FewViewers": "the receiver encodes for itself",
 	"RoomNews.Encoded":    "the receiver encodes for itself",
 	"Down.KindName":       "the watcher's host fills it in",
+	"Lookout.Pages":       "the user's home serves the pages",
 	"Erased.Ask":          "a question finds its answer only on the node where it was asked",
 	"Quit.Ask":            "a question finds its answer only on the node where it was asked",
 }
@@ -103,7 +104,7 @@ func last(t *testing.T, of reflect.Type) (greatest uint64) {
 	case reflect.TypeFor[presence.Lately]():
 		return uint64(presence.LatelyAt(math.MaxInt64 - 1))
 	case reflect.TypeFor[presence.Bucket]():
-		farthest, _ := new(presence.Strangers).Apart(geo.Point{}, geo.Point{Lat: 8e8})
+		farthest, _ := (&presence.Strangers{Wide: true}).Apart(geo.Point{}, geo.Point{Lat: 8e8})
 		return uint64(farthest)
 	}
 	pkg := packageOf(t, of)

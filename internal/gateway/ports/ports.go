@@ -305,9 +305,28 @@ type Strangers interface {
 	Meet(ctx context.Context, user presence.UserID, until presence.Millis, name *string) (begin func(), err error)
 	// Around returns what the user is shown.
 	Around(ctx context.Context, user presence.UserID) (*presence.Lookout, error)
-	// Greet asks a stranger whom the user is shown to be friends, or blocks them
-	// (OpRequest, OpBlock); ErrNotFound if the user is not shown that stranger.
+	// Greet sends a stranger a friend request, or blocks them (OpRequest, OpBlock). It returns
+	// ErrNotFound if the id is not valid for the user. See also Greetings.
 	Greet(ctx context.Context, user presence.UserID, op FriendOp, stranger presence.StrangerID) error
+}
+
+// StrangerLists extends Strangers with pools, cards and lingering.
+type StrangerLists interface {
+	// OptIn is Meet with all fields. It returns presence.ErrPool unless pools admit the pool that results.
+	OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error)
+	// Side is the side of a privacy cell, in metres.
+	Side() int
+}
+
+// OptIn calls s.OptIn, or Meet if s has only that. s may be nil.
+func OptIn(ctx context.Context, s Strangers, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
+	if lists, ok := s.(StrangerLists); ok {
+		return lists.OptIn(ctx, user, c, pools)
+	}
+	if s == nil || c.Card != nil || c.Pool != nil || c.Linger != nil {
+		return nil, ErrNoStrangers
+	}
+	return s.Meet(ctx, user, c.Until, c.Name)
 }
 
 // ErrUpgrading refuses a feature that a node of an earlier release would mishandle.

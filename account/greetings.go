@@ -1,0 +1,195 @@
+package account
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// searchedPages bounds the search for a stranger in the list of a pool.
+const searchedPages = 50
+
+// target is the stranger whom a call names.
+type target struct {
+	store.Encounter
+	inPool   func(pool string) bool // whether the user met the stranger there
+	shown    *presence.Stranger     // nil = the stranger has left the user's list
+	greeting *presence.Greeting     // set if the call names the sender of this greeting
+}
+
+// Greet implements ports.Strangers.
+func (s Strangers) Greet(ctx context.Context, user presence.UserID, op ports.FriendOp, id presence.StrangerID) error {
+	return s.CallStranger(ctx, user, ports.StrangerCall{Op: op, ID: id})
+}
+
+// CallStranger implements ports.Greetings. Its result does not depend on anything that the
+// stranger has done, including erasure.
+func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c ports.StrangerCall) error {
+	db, ok := s.Store.(store.Greetings)
+	if !ok {
+		return ports.ErrNoStrangers
+	}
+	ctx, cancel := writing(ctx)
+	defer cancel()
+	mine, err := s.Store.Meeting(ctx, user)
+	if err != nil {
+		return GatewayError(err)
+	}
+	t := &target{Encounter: store.Encounter{User: user, Now: s.millis()}, inPool: func(pool string) bool { return pool == mine.Pool }}
+	if c.Greeter != "" {
+		err = t.findGreeter(ctx, db, c.Greeter)
+	} else {
+		err = s.findStranger(ctx, t, c)
+	}
+	if err != nil {
+		return err
+	}
+	theirs, err := s.Store.Meeting(ctx, t.Other)
+	if err != nil {
+		return GatewayError(err)
+	}
+	defer s.ordered(user, t.Other)()
+	var change store.Change
+	if c.Op == ports.OpRequest {
+		change, err = db.Greet(ctx, t.Encounter, presence.Greeting{Name: t.nameIn(mine), Text: c.Text}, s.delivery(t, theirs))
+	} else {
+		change, err = s.block(ctx, db, t, theirs, c)
+	}
+	return s.announce(ctx, &change, err, ports.ErrGreetingLimit)
+}
+
+func (t *target) findGreeter(ctx context.Context, db store.Greetings, greeter presence.PublicID) error {
+	other, g, err := db.Greeted(ctx, t.User, greeter)
+	if errors.Is(err, store.ErrNotFound) {
+		return ports.ErrNoSuchStranger
+	}
+	t.Other, t.ID, t.greeting = other, string(greeter), &g
+	return GatewayError(err)
+}
+
+// findStranger resolves a stranger id. An id of release 0.5 is found only in the current list.
+func (s Strangers) findStranger(ctx context.Context, t *target, c ports.StrangerCall) error {
+	t.ID = c.ID.String()
+	other, valid := s.Rules.Resolve(t.User, c.ID, t.Now)
+	if age := fence.ChoiceOf(ctx).Age; !valid && c.Op != ports.OpRequest { // a late block counts if its id was valid then
+		other, valid = s.Rules.Resolve(t.User, c.ID, t.Now-presence.Millis(age.Milliseconds()))
+	}
+	var err error
+	if !valid || c.Op != ports.OpRequest {
+		t.shown, err = s.shownAs(ctx, t.User, c.ID)
+	}
+	switch {
+	case valid && other != t.User:
+		t.Other, t.inPool = other, func(pool string) bool { return s.Rules.ShownIn(t.User, c.ID, pool) }
+	case t.shown != nil:
+		t.Other = t.shown.User
+	default:
+		return cmp.Or(err, ports.ErrNoSuchStranger)
+	}
+	return nil
+}
+
+// shownAs returns the entry with an id in the user's current list, or nil.
+func (s Strangers) shownAs(ctx context.Context, user presence.UserID, id presence.StrangerID) (*presence.Stranger, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // a block must not fail with the user's actor
+	defer cancel()
+	l, err := s.Around(ctx, user)
+	if err != nil {
+		return nil, err
+	}
+	tick := s.Rules.TickAt(s.millis())
+	for near, more, page := l.Near, l.Pages != nil, 1; ; page++ {
+		for i := range near {
+			if near[i].ID == id || s.Rules.HashedID(user, near[i].User, tick) == id {
+				return &near[i], nil
+			}
+		}
+		if !more || page == searchedPages {
+			return nil, nil
+		}
+		near, more = l.Pages.Page(page)
+	}
+}
+
+// nameIn returns the alias of m, unless it was chosen for another pool.
+func (t *target) nameIn(m presence.Meeting) string {
+	if t.inPool(m.Pool) {
+		return m.Name
+	}
+	return ""
+}
+
+func (s Strangers) delivery(t *target, theirs presence.Meeting) store.Delivery {
+	switch {
+	case theirs.Until <= t.Now || !t.inPool(theirs.Pool):
+		return store.DeliverNothing
+	case s.NoClientFriends:
+		return store.DeliverEvent
+	}
+	return store.DeliverRequest
+}
+
+// block lists the stranger under an alias that the user has seen. A newer one would let the
+// user find somebody who has changed it to get away.
+func (s Strangers) block(ctx context.Context, db store.Greetings, t *target, theirs presence.Meeting, c ports.StrangerCall) (_ store.Change, err error) {
+	var alias string
+	report := &store.StrangerEvent{Kind: store.ReportEvents, Reason: c.Text, Name: theirs.Name, Card: theirs.Card}
+	switch {
+	case t.greeting != nil:
+		alias, report.Name, report.Text = t.greeting.Name, t.greeting.Name, t.greeting.Text
+	case t.shown != nil:
+		alias, report.Name, report.Card = t.shown.Name, t.shown.Name, t.shown.Card
+	case t.inPool(""): // a pool's alias ends with the opt-in, so it would reveal an opt-out
+		oldest := t.Now - presence.Millis((presence.StrangerIDLife + fence.ChoiceOf(ctx).Age).Milliseconds()) - s.Rules.Rotate - 3*s.Rules.Tick
+		if alias, err = db.AliasSince(ctx, t.Other, oldest); err != nil {
+			return store.Change{}, err
+		}
+	}
+	if c.Op != ports.OpReport {
+		report = nil
+	}
+	return db.BlockStranger(ctx, t.Encounter, alias, report)
+}
+
+// announce publishes the result of a write. limit replaces store.ErrTooMany.
+func (s Strangers) announce(ctx context.Context, change *store.Change, err, limit error) error {
+	switch {
+	case errors.Is(err, store.ErrTooMany):
+		return limit
+	case err != nil:
+		return s.chosen(ctx, err)
+	}
+	return s.publish(ctx, change)
+}
+
+// StrangerBlocks implements ports.Greetings.
+func (s Strangers) StrangerBlocks(ctx context.Context, user presence.UserID) ([]ports.StrangerBlock, error) {
+	db, ok := s.Store.(store.Greetings)
+	if !ok {
+		return nil, ports.ErrNoStrangers
+	}
+	all, err := db.StrangerBlocks(ctx, user)
+	blocks := make([]ports.StrangerBlock, len(all))
+	for i, b := range all {
+		blocks[i] = ports.StrangerBlock(b)
+	}
+	return blocks, GatewayError(err)
+}
+
+// LiftBlock implements ports.Greetings.
+func (s Strangers) LiftBlock(ctx context.Context, user presence.UserID, id string) error {
+	db, ok := s.Store.(store.Greetings)
+	if !ok {
+		return ports.ErrNoStrangers
+	}
+	ctx, cancel := writing(ctx)
+	defer cancel()
+	change, err := db.LiftBlock(ctx, user, id, s.millis())
+	return s.announce(ctx, &change, err, ports.ErrLiftLimit)
+}
