@@ -37,6 +37,8 @@ func (r *Rooms) PutRoom(ctx context.Context, by presence.UserID, id presence.Roo
 		created, err = true, r.createFor(ctx, owner, id, p, now)
 	case err == nil && p.Owner != "" && was.Owner != p.Owner:
 		err = store.ErrTaken
+	case err == nil && (p.Keep != nil && *p.Keep != was.Keep && !r.upgrading() || p.Kind != nil && *p.Kind != was.Kind):
+		err = ports.ErrRoomFixed
 	case err == nil:
 		err = r.change(ctx, by, id, p, now)
 	}
@@ -56,7 +58,9 @@ func (r *Rooms) createFor(ctx context.Context, owner presence.UserID, id presenc
 	replace(&n.Open, p.Open)
 	replace(&n.Capacity, p.Capacity)
 	replace(&n.Until, p.Until)
-	if err := complete(&n, now); err != nil {
+	replace(&n.Keep, p.Keep)
+	replace(&n.Kind, p.Kind)
+	if err := r.complete(&n, now); err != nil {
 		return err
 	}
 	ctx, cancel := writing(ctx)

@@ -90,8 +90,8 @@ func (r *Rooms) create(ctx context.Context, by *caller, c *ports.RoomCall) (done
 		return done, store.ErrForbidden
 	}
 	now := r.millis()
-	n := store.NewRoom{ID: c.Room, Name: c.Name, Owner: by.user, Open: c.Open, Capacity: c.Capacity, Until: c.Until, Here: true}
-	if err := complete(&n, now); err != nil {
+	n := store.NewRoom{ID: c.Room, Name: c.Name, Owner: by.user, Open: c.Open, Capacity: c.Capacity, Until: c.Until, Here: true, Keep: c.Keep}
+	if err := r.complete(&n, now); err != nil {
 		return done, err
 	}
 	ctx, end := r.begin(ctx, by.user)
@@ -104,7 +104,13 @@ func (r *Rooms) create(ctx context.Context, by *caller, c *ports.RoomCall) (done
 }
 
 // complete fills in what was not said of a new room.
-func complete(n *store.NewRoom, now presence.Millis) error {
+func (r *Rooms) complete(n *store.NewRoom, now presence.Millis) error {
+	if r.upgrading() { // a node of 0.5 would serve the room without storing anything
+		if n.Kind != "" {
+			return ports.ErrUpgrading
+		}
+		n.Keep = false
+	}
 	if n.ID == "" {
 		n.ID = presence.RoomID(strings.ToLower(rand.Text()))
 	}

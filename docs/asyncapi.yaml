@@ -403,6 +403,7 @@ components:
           room: {type: string, pattern: '^[A-Za-z0-9._~@-]{1,64}$', description: Absent = one that nobody can guess, examples: [ride]}
           name: {type: string, maxLength: 64, examples: [Sunday ride]}
           open: {type: boolean, default: true, description: Who knows the id may join, examples: [true]}
+          keep: {type: boolean, default: false, description: "Store the last 100 messages and each member's last position until the room ends", examples: [true]}
           capacity: {type: integer, minimum: 2, maximum: 1000, default: 100, description: How many may be there at a time, examples: [20]}
           until: {type: integer, description: 'When it ends; absent = in 24 hours, at most 30 days ahead', examples: [1900000000000]}
     roomJoin:
@@ -855,6 +856,8 @@ components:
           role: {enum: [owner, member, guest], description: My own}
           until: {type: integer}
           capacity: {type: integer}
+          keep: {const: true, description: Messages and members' last positions are stored}
+          kind: {type: string, description: Of the application's actor in the room}
           peers: {type: array, description: 'Who is there, with oneself', items: {$ref: '#/components/schemas/roomPeer'}}
           pins: {type: array, items: {$ref: '#/components/schemas/pin'}}
           messages: {type: array, description: 'The last 100, 256 KiB at most, oldest first', items: {$ref: '#/components/schemas/message'}}

@@ -63,6 +63,10 @@ type Room struct {
 	Until    Millis
 	Spots    []Spot // in order of Key
 	Rev      uint64 // rises with every change of the room
+
+	// Set at creation only.
+	Keep bool   `cbor:",omitempty"` // the last messages and the members' last positions are stored
+	Kind string `cbor:",omitempty"` // of the application's actor that runs in the room; "" = none
 }
 
 // Spot is a point that belongs to a room, such as where to meet. Clients call it a pin.
@@ -208,4 +212,6 @@ type RoomView struct {
 	Peers    []RoomPeer // with oneself, in the order in which they came
 	Spots    []Spot
 	Messages []*RoomMessage // the last ones, oldest first
+	Keep     bool           `cbor:",omitempty"`
+	Kind     string         `cbor:",omitempty"`
 }

@@ -31,6 +31,8 @@ type NewRoom struct {
 	Capacity int
 	Until    presence.Millis
 	Here     bool // the owner is in it from the beginning
+	Keep     bool // see presence.Room
+	Kind     string
 }
 
 // RoomChange is what becomes of a room; nil = stays.

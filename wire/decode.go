@@ -103,7 +103,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 		}
 		f.Fixes = readItems(s, f.Fixes)
 		return true
-	case mOpen, mCapacity, mUses, mData:
+	case mOpen, mKeep, mCapacity, mUses, mData:
 		return f.Call.value(s, m)
 	}
 	text, ok := s.text()
@@ -363,6 +363,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mRoom:     {"room", "must be the id of a room: " + presence.ErrRoomID.Error() + "."},
 	mName:     {"name", "must be a string."},
 	mOpen:     {"open", "must be true or false."},
+	mKeep:     {"keep", "must be true or false."},
 	mCapacity: {"capacity", "must be a whole number from 2 to 1000."},
 	mInvite:   {"invite", "must be a non-empty string."},
 	mText:     {"text", "must be a string."},

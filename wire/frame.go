@@ -117,7 +117,7 @@ const maxAge = 365 * 24 * time.Hour
 const MaxPing = 5 * time.Minute
 
 // member is a member that a frame may have.
-type member uint32
+type member uint64
 
 const (
 	mType member = 1 << iota
@@ -136,6 +136,7 @@ const (
 	mRoom
 	mName
 	mOpen
+	mKeep
 	mCapacity
 	mInvite
 	mText
@@ -192,6 +193,8 @@ func memberOf(name []byte) member {
 		return mName
 	case "open":
 		return mOpen
+	case "keep":
+		return mKeep
 	case "capacity":
 		return mCapacity
 	case "invite":

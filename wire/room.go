@@ -23,6 +23,7 @@ type RoomCall struct {
 	Room     presence.RoomID
 	Name     string
 	Open     bool
+	Keep     bool
 	Capacity int    // 0 = not given
 	Invite   string // its secret
 	Text     string
@@ -39,6 +40,8 @@ func (c *RoomCall) value(s *scanner, m member) (ok bool) {
 	switch m {
 	case mOpen:
 		c.Open, ok = s.bool()
+	case mKeep:
+		c.Keep, ok = s.bool()
 	case mCapacity:
 		var n uint64
 		n, ok = s.whole()
@@ -91,11 +94,11 @@ func (c *RoomCall) text(m member, text []byte) (ok bool) {
 
 // roomNeeds is what each operation must and may have besides op.
 var roomNeeds = map[string]need{
-	"create":   {may: mRoom | mName | mOpen | mCapacity | mUntil},
+	"create":   {may: mRoom | mName | mOpen | mKeep | mCapacity | mUntil},
 	"join":     {must: mRoom, may: mInvite | mName | mChoice},
 	"leave":    {must: mRoom, may: mChoice},
 	"position": {must: mRoom | mOn, may: mChoice},
-	"send":     {must: mRoom, may: mText | mData},
+	"send":     {must: mRoom, may: mText | mData | mKey},
 	"signal":   {must: mRoom | mTo | mData},
 	"invite":   {must: mRoom, may: mRole | mUntil | mUses},
 	"revoke":   {must: mRoom},

@@ -100,6 +100,12 @@ func appendRoomView(b []byte, s *presence.RoomView) []byte {
 	b = appendPlain(b, `,"role":"`, s.Role.String())
 	b = appendUint(b, `,"until":`, uint64(s.Until))
 	b = appendUint(b, `,"capacity":`, uint64(s.Capacity))
+	if s.Keep {
+		b = append(b, `,"keep":true`...)
+	}
+	if s.Kind != "" {
+		b = appendString(append(b, `,"kind":`...), s.Kind)
+	}
 	b = append(b, `,"peers":[`...)
 	for i := range s.Peers {
 		if i > 0 {

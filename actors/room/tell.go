@@ -94,7 +94,7 @@ func (t *turn) sees(viewer, p *peer) *presence.Position {
 func (t *turn) tellState(p *peer, conn presence.ConnID) {
 	view := &presence.RoomView{
 		Name: t.room.Name, Role: t.role(p), Until: t.room.Until, Capacity: t.room.Capacity, N: t.n,
-		Spots: t.room.Spots, Messages: slices.Clone(t.messages),
+		Spots: t.room.Spots, Messages: slices.Clone(t.messages), Keep: t.room.Keep, Kind: t.room.Kind,
 	}
 	for _, o := range t.peers {
 		if !o.entering {

@@ -21,6 +21,7 @@ var portErrors = []struct {
 	{fence.ErrReveals, wire.Conflict, "", "This choice arrived late, and would reveal more than the current setting; choose again."},
 	{ports.ErrNotInRoom, wire.NotFound, "", "No such room, or you or the other person are not in it."},
 	{ports.ErrRoomTaken, wire.Conflict, "room", "A room with this id already exists; choose another id or omit it."},
+	{ports.ErrRoomFixed, wire.Conflict, "", "keep and kind are set when a room is created; omit them, or create another room."},
 	{ports.ErrNoSeat, wire.TooMany, "", "The room is full."},
 	{ports.ErrRoomFull, wire.TooMany, "", "The room has reached its limit of 20 pins or 100 invites."},
 	{ports.ErrInvite, wire.Unauthorized, "invite", "The invite has expired, is used up or is for another room; ask for a new one."},

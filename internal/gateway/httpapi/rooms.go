@@ -24,6 +24,8 @@ type RoomBody struct {
 	Until    presence.Millis   `json:"until" doc:"When the room ends, in Unix milliseconds"`
 	Peers    int               `json:"peers" doc:"Number of people present"`
 	Pins     []PinBody         `json:"pins" doc:"The room's pins, such as a meeting point"`
+	Keep     bool              `json:"keep,omitempty" doc:"Whether the room stores its last messages and its members' last positions"`
+	Kind     string            `json:"kind,omitempty" doc:"The kind of the room's actor"`
 }
 
 // PinBody is a point that belongs to a room.
@@ -41,6 +43,8 @@ type RoomPutBody struct {
 	Open     *bool            `json:"open,omitempty" doc:"Whether anyone who knows the id may join; true by default for a new room"`
 	Capacity *int             `json:"capacity,omitempty" doc:"2 to 1,000; 100 by default"`
 	Until    *presence.Millis `json:"until,omitempty" doc:"When the room ends, in Unix milliseconds: at most 30 days ahead; by default in 24 hours"`
+	Keep     *bool            `json:"keep,omitempty" doc:"Store the last 100 messages and each member's last position until the room ends. Only at creation; ignored while a cluster is being upgraded from 0.5"`
+	Kind     *string          `json:"kind,omitempty" doc:"A kind of room actor that the embedding program has registered. Only at creation, and with an API key"`
 }
 
 // InviteBody is an invite to be made.
@@ -155,7 +159,10 @@ func (b *RoomPutBody) room(by presence.UserID) (put ports.RoomPut, err error) {
 	if b == nil {
 		return put, nil
 	}
-	put = ports.RoomPut{Open: b.Open, Capacity: b.Capacity, Until: b.Until}
+	put = ports.RoomPut{Open: b.Open, Capacity: b.Capacity, Until: b.Until, Keep: b.Keep, Kind: b.Kind}
+	if b.Kind != nil && by != 0 {
+		return put, edge.BadField("kind", "kind requires an API key")
+	}
 	if b.Name != nil {
 		name, bad := wire.RoomName(*b.Name)
 		if bad != nil {
@@ -183,6 +190,7 @@ func roomBody(r *ports.RoomInfo, by presence.UserID) RoomBody {
 	b := RoomBody{
 		Room: r.Room.ID, Name: r.Room.Name, Owner: r.Owner, Open: r.Room.Open, Capacity: r.Room.Capacity,
 		Created: r.Room.Created, Until: r.Room.Until, Peers: r.Peers, Pins: make([]PinBody, len(r.Room.Spots)),
+		Keep: r.Room.Keep, Kind: r.Room.Kind,
 	}
 	if by != 0 {
 		b.Role = r.Role.String()

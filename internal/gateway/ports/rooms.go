@@ -14,6 +14,7 @@ var (
 	ErrNotInRoom = errors.New("not in such a room")
 	ErrRoomTaken = errors.New("a room with this id already exists")
 	ErrRoomFull  = errors.New("the room cannot hold more")
+	ErrRoomFixed = errors.New("keep and kind cannot be changed")
 	ErrNoSeat    = fmt.Errorf("%w people", ErrRoomFull)
 	ErrInvite    = errors.New("the invite is invalid")
 	ErrTooOften  = errors.New("too often")
@@ -73,6 +74,8 @@ type RoomPut struct {
 	Open     *bool
 	Capacity *int
 	Until    *presence.Millis
+	Keep     *bool   // at creation only
+	Kind     *string // at creation and by the operator only
 }
 
 // RoomInvite is an invite to be made.

@@ -17,13 +17,13 @@ type roomTx struct {
 }
 
 const (
-	roomColumns = "id, public, name, owner, open <> 0, capacity, created, until, rev"
+	roomColumns = "id, public, name, owner, open <> 0, capacity, created, until, rev, keep <> 0, kind"
 	selectRoom  = "SELECT " + roomColumns + " FROM room WHERE "
 	selectSpots = "SELECT key, name, lat, lng FROM spot WHERE room = ? ORDER BY key"
 )
 
 func roomFields(m *presence.Room) []any {
-	return []any{&m.Key, &m.ID, &m.Name, &m.Owner, &m.Open, &m.Capacity, &m.Created, &m.Until, &m.Rev}
+	return []any{&m.Key, &m.ID, &m.Name, &m.Owner, &m.Open, &m.Capacity, &m.Created, &m.Until, &m.Rev, &m.Keep, &m.Kind}
 }
 
 func spotFields(s *presence.Spot) []any { return []any{&s.Key, &s.Name, &s.At.Lat, &s.At.Lng} }
@@ -137,8 +137,8 @@ func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Mill
 		if err != nil {
 			return err
 		}
-		if err := r.exec("INSERT INTO room (public, name, owner, open, capacity, created, until, rev) VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
-			string(n.ID), n.Name, int64(n.Owner), n.Open, n.Capacity, int64(now), int64(n.Until), int64(rev)); err != nil {
+		if err := r.exec("INSERT INTO room (public, name, owner, open, capacity, created, until, rev, keep, kind) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			string(n.ID), n.Name, int64(n.Owner), n.Open, n.Capacity, int64(now), int64(n.Until), int64(rev), n.Keep, n.Kind); err != nil {
 			return err
 		}
 		if err := r.load("public = ?1", string(n.ID), now); err != nil {
@@ -302,7 +302,7 @@ func (db *DB) ServeRoom(ctx context.Context, key presence.RoomKey, now presence.
 	return room, tenure, err
 }
 
-const selectLooks = `SELECT r.id, r.public, r.name, r.owner, r.open, r.capacity, r.created, r.until, r.rev,
+const selectLooks = `SELECT r.id, r.public, r.name, r.owner, r.open, r.capacity, r.created, r.until, r.rev, r.keep <> 0, r.kind,
 	coalesce((SELECT public FROM user WHERE id = r.owner), ''),
 	CASE WHEN r.owner = ?1 THEN 2 ELSE coalesce((SELECT role FROM stay WHERE room = r.id AND user = ?1), 1) END,
 	(SELECT count(*) FROM stay WHERE room = r.id AND here = 1)
@@ -319,7 +319,7 @@ func selectLook(by presence.UserID) string {
 }
 
 func scanLook(scan func(...any) error) (l store.RoomLook, err error) {
-	err = scan(&l.Key, &l.ID, &l.Name, &l.Room.Owner, &l.Open, &l.Capacity, &l.Created, &l.Until, &l.Rev, &l.Owner, &l.Role, &l.Peers)
+	err = scan(append(roomFields(&l.Room), &l.Owner, &l.Role, &l.Peers)...)
 	return l, err
 }
 
