@@ -289,9 +289,21 @@ func (r *Rooms) Guest(ctx context.Context, invite, token, name string) (g ports.
 
 // Attached implements ports.Rooms.
 func (r *Rooms) Attached(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
+	return r.enter(ctx, user, conn, r.Store.Back)
+}
+
+// Resume is like Attached, and also enters the rooms from which the user is absent.
+func (r *Rooms) Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
+	if attendance, ok := r.Store.(store.Attendance); ok {
+		return r.enter(ctx, user, conn, attendance.Resume)
+	}
+	return r.Attached(ctx, user, conn)
+}
+
+func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn presence.ConnID, stays func(context.Context, presence.UserID, presence.Millis) ([]presence.Stay, error)) error {
 	ctx, end := r.begin(ctx, user)
 	defer end()
-	all, err := r.Store.Back(ctx, user, r.millis())
+	all, err := stays(ctx, user, r.millis())
 	for _, stay := range all {
 		r.tellCaller(user, &actors.Join{Stay: stay, Conn: conn})
 	}

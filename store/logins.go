@@ -33,7 +33,7 @@ type WatchlistLogins interface {
 type Arrival struct {
 	User    User
 	Asked   bool // friend requests wait for an answer
-	InRooms bool // present in a room, which may have ended
+	InRooms bool // belongs to a room, which may have ended
 	SOS     bool // the user or a friend has one that is on
 }
 

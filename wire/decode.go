@@ -93,7 +93,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 			f.Age = time.Duration(min(ms, float64(maxAge.Milliseconds()))) * time.Millisecond
 		}
 		return ok
-	case mOn, mSelf, mAwaited, mMore:
+	case mOn, mSelf, mRooms, mAwaited, mMore:
 		*f.flag(m), ok = s.bool()
 		return ok
 	case mFixes:
@@ -114,6 +114,8 @@ func (f *Frame) flag(m member) *bool {
 	switch m {
 	case mSelf:
 		return &f.Self
+	case mRooms:
+		return &f.Rooms
 	case mAwaited:
 		return &f.Awaited
 	case mMore:
@@ -253,7 +255,7 @@ func readItems(s *scanner, items []Item) []Item {
 type need struct{ must, may member }
 
 var needs = [typeCount]need{
-	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mAckDelay | mView | mPing},
+	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mRooms | mAckDelay | mView | mPing},
 	Fix:       {may: mMore},
 	Fixes:     {must: mFixes, may: mMore},
 	Radius:    {must: mRadius},
@@ -355,6 +357,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mUntil:    {"until", "must be a time in Unix milliseconds."},
 	mThen:     {"then", "must be exact, area or none."},
 	mSelf:     {"self", "must be true or false."},
+	mRooms:    {"rooms", "must be true or false."},
 	mAckDelay: {"ack_delay_ms", "must be a number of milliseconds from 0 to 30000."},
 	mView:     {"view", "must be true or false."},
 	mPing:     {"ping_s", "must be a number of seconds above 0."},

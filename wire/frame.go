@@ -80,6 +80,7 @@ type Frame struct {
 	Device   presence.DeviceID // connect
 	RadiusM  float64           // connect, radius: metres; NaN = not given (connect only)
 	Self     bool              // connect: send `self` frames
+	Rooms    bool              // connect: enter all rooms that the user belongs to
 	AckDelay time.Duration     // connect: how long an ack may wait for another frame
 	Fix      RawFix            // fix; still (Seq only)
 	Fixes    []Item            // fixes
@@ -147,6 +148,7 @@ const (
 	mKey
 	mStranger
 	mSelf
+	mRooms
 	mAckDelay
 	mView
 	mPing
@@ -223,6 +225,8 @@ func memberOf(name []byte) member {
 		return mAwaited
 	case "more":
 		return mMore
+	case "rooms":
+		return mRooms
 	case "self":
 		return mSelf
 	case "stranger":

@@ -208,7 +208,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 		c.catchUp(self)
 	}
 	if inRooms {
-		c.joinRooms()
+		c.joinRooms(f.Rooms)
 	}
 }
 

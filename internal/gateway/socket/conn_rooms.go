@@ -96,19 +96,29 @@ func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
 	c.mu.Unlock()
 	c.attachLive(f, radius)
 	<-ready
-	c.joinRooms()
+	c.joinRooms(false)
 }
 
-// joinRooms has the client told of the rooms that its user is in. If that fails the client
-// can still join them.
-func (c *Conn) joinRooms() {
+// roomResumer is an optional extension of ports.Rooms.
+type roomResumer interface {
+	// Resume is like Attached, and also enters the rooms from which the user is absent.
+	Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error
+}
+
+// joinRooms has the client told of the rooms that its user is present in, or with all, of
+// those that the user belongs to. If that fails the client can still join them.
+func (c *Conn) joinRooms(all bool) {
 	hub, rooms := c.sockets.hub, c.sockets.ports.Rooms
 	if rooms == nil || !c.alive() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
-	_ = rooms.Attached(ctx, c.user, c.id)
+	enter := rooms.Attached
+	if resumer, ok := rooms.(roomResumer); ok && all {
+		enter = resumer.Resume
+	}
+	_ = enter(ctx, c.user, c.id)
 }
 
 // mayGuest reports whether guests may send messages of this type: they are in one room,

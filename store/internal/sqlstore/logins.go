@@ -80,7 +80,7 @@ func (db *DB) login(ctx context.Context, id presence.UserID, query string, w *wa
 // Arrival implements store.Arrivals.
 func (db *DB) Arrival(ctx context.Context, id presence.UserID) (store.Arrival, error) {
 	return lookUpOne(ctx, db, func(a *store.Arrival) []any { return append(userFields(&a.User), &a.Asked, &a.InRooms, &a.SOS) },
-		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = ?1), EXISTS (SELECT 1 FROM stay WHERE user = ?1 AND here = 1),
+		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = ?1), EXISTS (SELECT 1 FROM stay WHERE user = ?1),
 			EXISTS (SELECT 1 FROM sos WHERE user = ?1) OR EXISTS (SELECT 1 FROM sos_friend WHERE user = ?1)
 		FROM user WHERE id = ?1`, int64(id))
 }
