@@ -181,12 +181,7 @@ export interface RoomMessage {
   data?: unknown;
 }
 
-export interface Pin {
-  key: string;
-  lat: number;
-  lng: number;
-  name?: string;
-}
+export interface Pin { key: string; lat: number; lng: number; name?: string }
 
 /** A room that the user is in. A snapshot: a change makes a new one. */
 export interface Room {
@@ -199,6 +194,14 @@ export interface Room {
   readonly capacity: number;
   /** With the user. */
   readonly peers: ReadonlyMap<string, Peer>;
+  /** Members and guests who are offline. With `keep`, members have their last position and its `ts`. */
+  readonly absent: ReadonlyMap<string, Peer>;
+  /** Whether the server stores the messages and members' last positions until the room ends. */
+  readonly keep: boolean;
+  /** The kind of the room's actor, if it has one. */
+  readonly kind?: string;
+  /** Whether the user's position is off here. A change on another device shows after the next `state`. */
+  readonly hidden: boolean;
   readonly pins: readonly Pin[];
   /** The last ones, oldest first. */
   readonly messages: readonly RoomMessage[];
@@ -212,12 +215,7 @@ export interface RoomEvent {
 }
 
 /** What the answer to an operation says. */
-export interface RoomAnswer {
-  room?: string;
-  n?: number;
-  invite?: string;
-  url?: string;
-}
+export interface RoomAnswer { room?: string; n?: number; invite?: string; url?: string }
 
 /** Instead of a token: comes into a room as a guest, without an account. */
 export interface Invite {
@@ -516,7 +514,7 @@ export class KithClient {
   readonly far: View<Far, FarGone>;
   /** How the user shares and is shown, who their people are, and how others are shown. */
   readonly me: Me;
-  /** The rooms that the user is in, by id. After a new connection they are joined again. */
+  /** The rooms that the user is in, by id. Each connection enters them all again, also in a new process. */
   readonly rooms: ReadonlyMap<string, Room>;
   /** Who is near and no friend. */
   readonly strangers: Strangers;

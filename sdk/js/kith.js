@@ -269,8 +269,7 @@ export class KithClient extends Commands {
 
   /** One operation on a room. Resolves with what the answer says: room, n, invite, url. */
   async room(op, fields = {}) {
-    const { type, id, ...said } = await this.#request({ ...fields, type: "room", op });
-    return said;
+    return this.#rooms.call({ ...fields, type: "room", op }, (frame) => this.#request(frame), this.#state === "open");
   }
 
   /** With the option `people`: reads them anew, for what no message tells, as who has come online. */
@@ -326,7 +325,7 @@ export class KithClient extends Commands {
     this.#radius = radius_m;
     this.#askedAt = this.#clock.now();
     const who = typeof this.#token === "string" ? { token: this.#token } : this.#token;
-    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined });
+    this.#socket.send({ type: "connect", ...who, device, radius_m, ack_delay_ms, ping_s, view, self: self || undefined, rooms: true });
   }
 
   // An older server answers unknown_type, and keeps sending views.
@@ -476,8 +475,7 @@ export class KithClient extends Commands {
   }
 
   #onChoice(event) {
-    const { type, op, room } = event.message;
-    if (type === "room" && op === "leave") this.#rooms[event.state === "confirmed" ? "leave" : "refresh"](room);
+    if (event.message.type === "room") this.#rooms.settled(event.message, event.state === "confirmed");
     this.#emit("choice", event);
   }
 

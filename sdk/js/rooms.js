@@ -1,6 +1,17 @@
 // The rooms that the user is in.
 
+import { randomName } from "./device.js";
+
 const GONE = ["left", "closed"];
+const UNANSWERED = ["not_connected", "timeout"];
+
+const byUser = (peers) => new Map(peers.map((peer) => [peer.user, peer]));
+
+function without(peers, user) {
+  const rest = new Map(peers);
+  rest.delete(user);
+  return rest;
+}
 
 /** What `room` becomes by a message; undefined = a message is missing before it. */
 function changed(room, message, me) {
@@ -10,11 +21,13 @@ function changed(room, message, me) {
   switch (event) {
     case "peer":
       after.peers = new Map(room.peers).set(message.peer.user, message.peer);
+      after.absent = without(room.absent, message.peer.user);
       if (message.peer.user === me) after.role = message.peer.role;
       break;
     case "left":
-      after.peers = new Map(room.peers);
-      after.peers.delete(message.user);
+      after.peers = without(room.peers, message.user);
+      after.absent = without(room.absent, message.user);
+      if (message.absent) after.absent.set(message.user, message.absent);
       break;
     case "positions":
       after.peers = new Map(room.peers);
@@ -61,14 +74,25 @@ export class Rooms {
     for (const room of this.#all.keys()) this.#again(room);
   }
 
-  /** Asks for a room again, if the user is in it. */
-  refresh(room) {
-    if (this.#all.has(room)) this.#again(room);
+  /** Takes the outcome of a choice about a room. */
+  settled({ op, room, on }, confirmed) {
+    const before = this.#all.get(room);
+    if (before === undefined) return;
+    if (op === "position" && confirmed) this.#all.set(room, { ...before, hidden: !on });
+    else if (op === "leave" && confirmed) this.#all.delete(room);
+    else if (op === "leave") this.#again(room);
   }
 
-  /** The user has left. */
-  leave(room) {
-    this.#all.delete(room);
+  /**
+   * Makes a request of the application. Only a room with `keep` recognizes a key after a restart,
+   * so only there is a message repeated, once, when its answer is lost.
+   */
+  async call(frame, request, isOpen) {
+    if (frame.op === "send") frame.key ??= randomName() + randomName();
+    const repeatable = frame.op === "send" && isOpen && this.#all.get(frame.room)?.keep;
+    const { type, id, ...answer } = await request(frame).catch((error) => (repeatable && UNANSWERED.includes(error.code) ? request(frame) : Promise.reject(error)));
+    if (frame.op === "position" && frame.on) this.settled(frame, true); // hiding is reported by the outbox
+    return answer;
   }
 
   apply(message) {
@@ -77,15 +101,17 @@ export class Rooms {
     const before = this.#all.get(room);
     if (event === "state") {
       this.#joining.delete(room);
-      this.#all.set(room, { ...rest, peers: new Map(rest.peers.map((peer) => [peer.user, peer])) });
+      this.#all.set(room, { keep: false, hidden: false, ...rest, peers: byUser(rest.peers), absent: byUser(rest.absent ?? []) });
     } else if (GONE.includes(event) && (event === "closed" || message.user === this.#me())) {
       this.#all.delete(room);
     } else if (before !== undefined && event !== "moved" && !this.#joining.has(room)) {
       const after = changed(before, message, this.#me());
       if (after === undefined) return void this.#again(room);
       this.#all.set(room, after);
-    }
+    } else if (before !== undefined && event === "message") return; // the awaited state has it
     this.#tell(message);
+    if (event !== "state" || before === undefined) return;
+    for (const missed of rest.messages) if (missed.n > before.n) this.#tell({ type, room, event: "message", ...missed });
   }
 
   // Who is no longer in the room learns it from the answer.

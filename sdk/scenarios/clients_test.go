@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -61,6 +62,9 @@ type state struct {
 	Refused     []string           `json:"refused"` // codes of refused choices
 	Unsent      int                `json:"unsent"`  // choices returned by signing out
 	Open        bool               `json:"open"`
+
+	Rooms map[string]roomState `json:"rooms"`
+	Heard []string             `json:"heard"` // the text of each message event
 }
 
 type client func(command) state
@@ -101,6 +105,11 @@ func startGo(t *testing.T, o order) client {
 		URL: o.URL, Device: cmp.Or(o.Device, "phone"), Ping: time.Duration(o.PingS * float64(time.Second)), Token: o.token,
 		OnConnected: func(kith.Connected) { d.update(func(s *state) { s.Open = true }) },
 		OnClosed:    func(error) { d.update(func(s *state) { s.Open = false }) },
+		OnRoom: func(e kith.RoomEvent) {
+			if e.Event == "message" {
+				d.update(func(s *state) { s.Heard = append(s.Heard, e.Text) })
+			}
+		},
 		OnChoice: func(c kith.Choice) {
 			if c.State == "refused" {
 				d.update(func(s *state) { s.Refused = append(s.Refused, codeOf(c.Err)) })
@@ -161,6 +170,14 @@ func (d *goDriver) apply(cmd command) (now state) {
 	now.Connections, now.Pending, now.Choices, now.View = int(stats.Connections), stats.Pending, len(d.Choices()), map[string]float64{}
 	for f := range d.All() {
 		now.View[f.User] = f.Lat
+	}
+	now.Rooms = map[string]roomState{}
+	for id, room := range d.Rooms() {
+		absent := map[string]storedFix{}
+		for user, p := range room.Absent {
+			absent[user] = storedFix{*cmp.Or(p.Lat, new(0.0)), p.TS}
+		}
+		now.Rooms[id] = roomState{room.Keep, slices.Collect(maps.Keys(room.Peers)), absent}
 	}
 	return now
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,9 +36,12 @@ type server struct {
 }
 
 // startServer starts a node whose clock is ahead of the clients' by so much.
-func startServer(t *testing.T, ahead time.Duration) *server {
+func startServer(t *testing.T, ahead time.Duration, adjust ...func(*config.Config)) *server {
 	s := &server{cfg: new(nodetest.Config(t)), now: func() time.Time { return time.Now().Add(ahead) }}
 	s.cfg.Gateway.ConnectsPerS, s.cfg.Gateway.IPConnectsPerS = 10_000, 10_000
+	for _, change := range adjust {
+		change(s.cfg)
+	}
 	n, err := node.Open(t.Context(), *s.cfg, node.Options{Log: slog.New(slog.DiscardHandler), Now: s.now})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close(context.Background())) })
@@ -49,8 +53,8 @@ func startServer(t *testing.T, ahead time.Duration) *server {
 }
 
 // ownServer moves the run to a node of its own.
-func (r *run) ownServer(ahead time.Duration) {
-	r.server = startServer(r.t, ahead)
+func (r *run) ownServer(ahead time.Duration, adjust ...func(*config.Config)) {
+	r.server = startServer(r.t, ahead, adjust...)
 	r.operator(http.MethodPut, "/v1/users/"+r.user)
 }
 
@@ -85,6 +89,8 @@ type witness struct {
 	t       *testing.T
 	ws      *websocket.Conn
 	answers chan message
+
+	messages atomic.Int64 // received in rooms
 
 	mu   sync.Mutex
 	seen []sighting
@@ -139,6 +145,10 @@ func (w *witness) read() {
 			_ = wsjson.Write(ctx, w.ws, message{"type": "pong"})
 		case "connected", "ack", "ok", "error":
 			w.answers <- m
+		case "room":
+			if m["event"] == "message" {
+				w.messages.Add(1)
+			}
 		}
 		near, _ := m["near"].([]any)
 		for _, item := range append(near, m) {

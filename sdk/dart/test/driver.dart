@@ -78,6 +78,7 @@ final class _Driver {
         environment: _order['fast'] == true ? _Fast() : const Environment(),
       ) {
     client.on<Connected>().listen((_) => _connections++);
+    client.on<RoomMessageReceived>().listen((event) => _heard.add(event.message.text));
     client.choiceEvents.listen((event) {
       if (event case ChoiceSettled(outcome: ChoiceOutcome.refused, :final error?)) _refused.add(error.code);
     });
@@ -88,6 +89,7 @@ final class _Driver {
   final QueueFile? _queue;
   final KithClient client;
   final _results = <String>[], _refused = <String>[];
+  final _heard = <String?>[];
   int _connections = 0, _unsent = 0;
 
   Json get state => {
@@ -100,6 +102,18 @@ final class _Driver {
     'refused': _refused,
     'unsent': _unsent,
     'open': client.state == KithState.open,
+    'heard': _heard,
+    'rooms': {
+      for (final MapEntry(key: id, value: room) in client.rooms.joined.entries)
+        id: {
+          'keep': room.keep,
+          'peers': [...room.peers.keys],
+          'absent': {
+            for (final MapEntry(key: user, value: (:location, name: _, role: _)) in room.absent.entries)
+              user: {'lat': location?.lat, 'ts': location?.time.millisecondsSinceEpoch},
+          },
+        },
+    },
   };
 
   Future<void> run(Json command) async {
@@ -136,7 +150,13 @@ final class _Driver {
       ('friend', final String op, _) => client.friend(FriendAction.values.byName(op), user!),
       ('sos', _, _) => on ? client.startSos() : client.endSos(),
       ('strangers', _, _) => on ? client.meetStrangers() : client.leaveStrangers(),
-      ('room', 'create', _) => client.rooms.create(id: room, open: message['open'] as bool?, until: until),
+      ('room', 'create', _) => client.rooms.create(
+        id: room,
+        open: message['open'] as bool?,
+        until: until,
+        keep: message['keep'] as bool?,
+      ),
+      ('room', 'send', _) => client.rooms.send(room!, text: message['text'] as String?),
       ('room', 'join', _) => client.rooms.join(room!, invite: message['invite'] as String?),
       ('room', 'leave', _) => client.rooms.leave(room!),
       ('room', 'position', _) => client.rooms.showPosition(room!, on),

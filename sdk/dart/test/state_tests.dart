@@ -79,6 +79,32 @@ final Map<String, WorldTest> stateTests = {
     await w.refuse('not_found', {'id': w.socket.of('room').single['id']});
     same((rooms.joined.length, w.last<RoomClosed>().reason), (0, 'not_found'));
   },
+  'R3 people move between the peers and the absent': (w) async {
+    final rooms = w.create().rooms;
+    const bob = {'user': 'bob'}, eve = {'user': 'eve'};
+    await w.accept();
+    await w.say({
+      ...roomState,
+      'absent': [eve],
+    });
+    await w.say(room('left', {'v': 6, ...bob, 'absent': bob}));
+    same(rooms.joined['r']?.absent.keys, ['eve', 'bob']);
+    await w.say(room('left', {'v': 7, ...eve}));
+    await w.say(room('peer', {'v': 8, 'peer': bob}));
+    same(rooms.joined['r']?.absent.length, 0);
+  },
+  'R4 messages around a gap are events once and in order': (w) async {
+    Json message(int n) => {'n': n, 'user': 'bob', 'ts': 1};
+    Json state(int n, List<int> kept) => {...roomState, 'n': n, 'messages': kept.map(message).toList()};
+    w.create();
+    await w.accept();
+    await w.say(state(1, [1]));
+    await w.say(room('message', message(3)));
+    await w.say(state(9, [1, 2, 3]));
+    await w.say(state(9, [3]));
+    await w.say(room('message', message(10)));
+    same(w.events.whereType<RoomMessageReceived>().map((event) => event.message.n), [2, 3, 10]);
+  },
   'calls for help end with the friendship, and are cleared with strangers by a new connection': (w) async {
     final client = w.create();
     await w.accept();

@@ -3,7 +3,9 @@ package kith
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -67,6 +69,9 @@ type RoomEvent struct {
 	Pins     []Pin         `json:"pins"`
 	Messages []RoomMessage `json:"messages"`
 	Reason   string        `json:"reason"`
+	Keep     bool          `json:"keep"`
+	Kind     string        `json:"kind"`
+	Absent   []Peer        `json:"-"` // of state; of left, the peer if they stay in the room as absent
 }
 
 // Room is a room that the user is in.
@@ -78,6 +83,10 @@ type Room struct {
 	Peers      map[string]Peer // by user, with the user
 	Pins       []Pin
 	Messages   []RoomMessage // the last ones, oldest first
+
+	Keep   bool            // messages and members' last positions are stored until the room ends
+	Kind   string          // of the room's actor; "" = it has none
+	Absent map[string]Peer // members and guests who are offline; with Keep, members have their last position
 
 	v, n    uint64
 	joining bool // its state was asked for
@@ -94,22 +103,66 @@ type RoomAnswer struct {
 // Room carries out an operation on a room (create, join, leave, position, send, signal,
 // invite, revoke, pin, kick, close), with its fields as docs/asyncapi.yaml has them, and waits for
 // the answer. until is by the device's clock. leave and position off are protective choices; see [Choice].
+//
+// A send without a key gets a random one. A room with Keep stores a message once for each key. There, if the
+// connection ends before the answer, Room waits up to 20 s for the next one and repeats the message once.
 func (c *Client) Room(ctx context.Context, op string, fields map[string]any) (RoomAnswer, error) {
 	frame := maps.Clone(fields)
 	if frame == nil {
 		frame = map[string]any{}
 	}
 	frame["type"], frame["op"] = "room", op
+	ask := c.ask
+	if op == "send" {
+		ask = c.sendToRoom
+	}
 	var a RoomAnswer
-	ok, err := c.ask(ctx, frame)
+	ok, err := ask(ctx, frame)
 	if err != nil {
 		return a, err
 	}
 	return a, decode(ok, func(got RoomAnswer) { a = got })
 }
 
-// Rooms returns the rooms that the user is in, by id. They are joined again on a new
-// connection.
+// resendWithin is how long a message whose answer was lost waits for the next connection.
+const resendWithin = 20 * time.Second
+
+func (c *Client) sendToRoom(ctx context.Context, frame map[string]any) ([]byte, error) {
+	if frame["key"] == nil {
+		frame["key"] = rand.Text()
+	}
+	id, _ := frame["room"].(string)
+	c.mu.Lock()
+	repeatable := c.connected && c.rooms[id] != nil && c.rooms[id].Keep
+	c.mu.Unlock()
+	ok, err := c.ask(ctx, frame)
+	if repeatable && errors.Is(err, ErrNotConnected) && c.reconnected(ctx) {
+		return c.ask(ctx, frame)
+	}
+	return ok, err
+}
+
+// reconnected waits for a connection, and reports whether there is one.
+func (c *Client) reconnected(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, resendWithin)
+	defer cancel()
+	for {
+		c.mu.Lock()
+		connected, stopped, changed := c.connected, c.stop == nil, c.changed
+		c.mu.Unlock()
+		if connected || stopped {
+			return connected
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// Rooms returns the rooms that the user is in, by id. Each connection enters them all
+// again, also in a new process.
 func (c *Client) Rooms() map[string]Room {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -119,7 +172,7 @@ func (c *Client) Rooms() map[string]Room {
 			continue // its state has not come
 		}
 		one := *r
-		one.Peers, one.Messages = maps.Clone(r.Peers), slices.Clone(r.Messages)
+		one.Peers, one.Absent, one.Messages = maps.Clone(r.Peers), maps.Clone(r.Absent), slices.Clone(r.Messages)
 		all[id] = one
 	}
 	return all
@@ -127,7 +180,7 @@ func (c *Client) Rooms() map[string]Room {
 
 // hello is the connect frame.
 func (c *Client) hello(token string) map[string]any {
-	hello := map[string]any{"type": "connect", "device": c.opt.Device, "ping_s": cmp.Or(max(c.opt.Ping, 0), longestPing).Seconds()}
+	hello := map[string]any{"type": "connect", "device": c.opt.Device, "rooms": true, "ping_s": cmp.Or(max(c.opt.Ping, 0), longestPing).Seconds()}
 	if c.opt.AckDelay > 0 {
 		hello["ack_delay_ms"] = min(c.opt.AckDelay, 30*time.Second).Milliseconds()
 	}
@@ -161,6 +214,7 @@ func (c *Client) rejoin(m *Connected) {
 		r.joining = false
 		c.joinAgain(r)
 	}
+	c.wakeWaiters()
 }
 
 // joinAgain asks for a room's state. Who is in it no more learns that from the answer. The
@@ -181,44 +235,76 @@ func (c *Client) joinAgain(r *Room) {
 	r.joining = err == nil
 }
 
+// roomFrame is a RoomEvent as it arrives.
+type roomFrame struct {
+	RoomEvent
+	Absent peerList `json:"absent"`
+}
+
+// peerList is decoded from an array, as in state, or from one object, as in left.
+type peerList []Peer
+
+func (l *peerList) UnmarshalJSON(text []byte) error {
+	if text[0] != '{' {
+		return json.Unmarshal(text, (*[]Peer)(l))
+	}
+	*l = make(peerList, 1)
+	return json.Unmarshal(text, &(*l)[0])
+}
+
 func (s *socket) onRoom(text []byte) error {
-	return decode(text, func(m RoomEvent) {
-		if m.Event == "message" {
+	return decode(text, func(f roomFrame) {
+		m := f.RoomEvent
+		if m.Absent = f.Absent; m.Event == "message" {
 			m.RoomMessage.Name = m.Name // the outer field hides it from the decoder
 		}
 		c := s.client
 		c.mu.Lock()
-		c.inRoom(&m)
+		missed, report := c.inRoom(&m)
 		c.mu.Unlock()
 		c.nudge()
-		if c.opt.OnRoom != nil {
-			c.opt.OnRoom(m)
+		if c.opt.OnRoom == nil || !report {
+			return
+		}
+		c.opt.OnRoom(m)
+		for _, said := range missed {
+			c.opt.OnRoom(RoomEvent{Room: m.Room, Event: "message", RoomMessage: said, Name: said.Name})
 		}
 	})
 }
 
-// inRoom applies an event. The caller holds c.mu.
-func (c *Client) inRoom(m *RoomEvent) {
+// inRoom applies an event. A message that arrives out of order is not to be reported: it is
+// among the missed ones of the next state. The caller holds c.mu.
+func (c *Client) inRoom(m *RoomEvent) (missed []RoomMessage, report bool) {
 	r := c.rooms[m.Room]
 	switch {
 	case m.Event == "state":
-		r = &Room{
-			Room: m.Room, Name: m.Name, Role: m.Role, Until: m.Until, Capacity: m.Capacity,
-			Peers: map[string]Peer{}, Pins: m.Pins, Messages: m.Messages, v: m.V, n: m.N,
+		if r != nil {
+			missed = slices.DeleteFunc(slices.Clone(m.Messages), func(said RoomMessage) bool { return said.N <= r.n })
 		}
-		for _, p := range m.Peers {
-			r.Peers[p.User] = p
+		c.rooms[m.Room] = &Room{
+			Room: m.Room, Name: m.Name, Role: m.Role, Until: m.Until, Capacity: m.Capacity, Keep: m.Keep, Kind: m.Kind,
+			Peers: byUser(m.Peers), Absent: byUser(m.Absent), Pins: m.Pins, Messages: m.Messages, v: m.V, n: m.N,
 		}
-		c.rooms[m.Room] = r
 	case r == nil:
 	case m.Event == "closed" || m.Event == "left" && m.User == c.user:
 		delete(c.rooms, m.Room)
-	case r.joining, m.Event == "moved": // the state that comes has it
-	case m.V != 0 && m.V != r.v+1 || m.Event == "message" && m.N != r.n+1:
+	case m.Event == "moved": // a state follows
+	case r.joining, m.V != 0 && m.V != r.v+1, m.Event == "message" && m.N != r.n+1:
 		c.joinAgain(r)
+		return nil, m.Event != "message"
 	default:
 		r.apply(m, c.user)
 	}
+	return missed, true
+}
+
+func byUser(peers []Peer) map[string]Peer {
+	all := make(map[string]Peer, len(peers))
+	for _, p := range peers {
+		all[p.User] = p
+	}
+	return all
 }
 
 // lastMessages is how many messages of a room are kept, as the server does.
@@ -230,12 +316,15 @@ func (r *Room) apply(m *RoomEvent, me string) {
 	case "peer":
 		if m.Peer != nil {
 			r.Peers[m.Peer.User] = *m.Peer
+			delete(r.Absent, m.Peer.User)
 			if m.Peer.User == me {
 				r.Role = m.Peer.Role
 			}
 		}
 	case "left":
 		delete(r.Peers, m.User)
+		delete(r.Absent, m.User)
+		maps.Copy(r.Absent, byUser(m.Absent))
 	case "positions":
 		for _, at := range m.Peers {
 			if p, ok := r.Peers[at.User]; ok {

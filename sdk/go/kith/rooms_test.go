@@ -1,6 +1,8 @@
 package kith
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,4 +18,56 @@ func TestMovedRoomAndGuestNames(t *testing.T) {
 	hear(`{"room":"r","event":"state","v":4294967297,"n":4294967296,"name":"Ride"}`)
 	hear(`{"room":"r","event":"message","n":4294967297,"user":"guest~a","name":"Sam","text":"hi"}`)
 	require.Equal(t, []RoomMessage{{N: 1<<32 + 1, User: "guest~a", Name: "Sam", Text: "hi"}}, c.Rooms()["r"].Messages)
+}
+
+func TestR3_PeopleMoveBetweenPeersAndAbsent(t *testing.T) {
+	c := New(Options{})
+	absentAfter := func(frame string) []string {
+		require.NoError(t, (&socket{client: c}).onRoom([]byte(frame)))
+		return slices.Sorted(maps.Keys(c.Rooms()["r"].Absent))
+	}
+	require.Equal(t, []string{"eve"}, absentAfter(`{"room":"r","event":"state","v":1,"peers":[{"user":"bob"}],"absent":[{"user":"eve"}]}`))
+	require.Equal(t, []string{"bob", "eve"}, absentAfter(`{"room":"r","event":"left","v":2,"user":"bob","absent":{"user":"bob"}}`))
+	require.Equal(t, []string{"bob"}, absentAfter(`{"room":"r","event":"left","v":3,"user":"eve"}`))
+	require.Empty(t, absentAfter(`{"room":"r","event":"peer","v":4,"peer":{"user":"bob"}}`))
+}
+
+func TestR4_MessagesAroundAGapAreEventsOnceAndInOrder(t *testing.T) {
+	var heard []uint64
+	s := &socket{client: New(Options{OnRoom: func(e RoomEvent) {
+		if e.Event == "message" {
+			heard = append(heard, e.N)
+		}
+	}})}
+	for _, event := range []string{
+		`"state","n":1,"messages":[{"n":1}]`, `"message","n":3`, `"state","n":9,"messages":[{"n":1},{"n":2},{"n":3}]`,
+		`"state","n":9,"messages":[{"n":3}]`, `"message","n":10`,
+	} {
+		require.NoError(t, s.onRoom([]byte(`{"room":"r","event":`+event+`}`)))
+	}
+	require.Equal(t, []uint64{2, 3, 10}, heard)
+}
+
+func TestR4_OnlyAKeptRoomGetsAnUnansweredMessageAgain(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, f *fake) {
+		f.run(t.Context())
+		f.say(`{"type":"room","room":"kept","event":"state","keep":true}`)
+		f.say(`{"type":"room","room":"plain","event":"state"}`)
+		send := func(room string) <-chan error {
+			return async(func() error {
+				_, err := f.Room(t.Context(), "send", frame{"room": room, "text": "hi"})
+				return err
+			})
+		}
+		f.mute.Store(true)
+		kept, plain := send("kept"), send("plain")
+		key := f.take()[0]["key"]
+		f.disconnect()
+		require.ErrorIs(t, <-plain, ErrNotConnected)
+		f.mute.Store(false)
+		f.reconnect(0)
+		require.NoError(t, <-kept)
+		require.NotEmpty(t, key)
+		require.Equal(t, []any{nil, nil, key}, column(f.take(), "key"), "two joins, then the message")
+	})
 }

@@ -31,6 +31,8 @@ let running;
 /** @type {import("../kith.js").UploadOptions} */
 let shared;
 const seen = { connections: 0, unsent: 0, results: /** @type {string[]} */ ([]), refused: /** @type {string[]} */ ([]) };
+/** @type {unknown[]} */
+const heard = [];
 
 /** @param {Order} order */
 function start({ url, token_url, ping_s, device, dir, fast }) {
@@ -44,6 +46,7 @@ function start({ url, token_url, ping_s, device, dir, fast }) {
   const client = new KithClient({ ...shared, ping_s, WebSocket, times: fast ? FAST : {} });
   client.on("connected", () => seen.connections++);
   client.on("choice", ({ error }) => error && seen.refused.push(error.code));
+  client.on("room", ({ event, text }) => event === "message" && heard.push(text));
   client.start();
   return client;
 }
@@ -91,8 +94,9 @@ async function obey(client, command) {
   if (command.sign_out) seen.unsent = (await client.signOut()).choices.length;
   await setImmediate(); // the storage is synchronous, so every write is over by then
   const view = Object.fromEntries([...client.view].map(([user, friend]) => [user, friend.lat]));
+  const rooms = Object.fromEntries([...client.rooms].map(([id, { keep, peers, absent }]) => [id, { keep, peers: [...peers.keys()], absent: Object.fromEntries(absent) }]));
   const { pending, state, choices } = client;
-  process.stdout.write(`${JSON.stringify({ ...seen, pending, stopped: state === "closed", open: state === "open", choices: choices.length, view })}\n`);
+  process.stdout.write(`${JSON.stringify({ ...seen, pending, stopped: state === "closed", open: state === "open", choices: choices.length, view, rooms, heard })}\n`);
 }
 
 for await (const line of createInterface({ input: process.stdin })) {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Rooms } from "../rooms.js";
+import { fakeClient, settle } from "./fakes.js";
 
 /** Rooms of ann, with what they asked for and what they told. */
 function stage(join = () => new Promise(() => {})) {
@@ -76,4 +77,66 @@ test("a room that moves goes on from its new state, and a message keeps its name
   say("message", { n: 1, user: "guest~1", name: "Sam", text: "hi" });
   assert.deepEqual([asked, told], [[], ["state", "moved", "state", "message"]]);
   assert.equal(room().messages[0].name, "Sam");
+});
+
+test("R3: people move between the peers and the absent", () => {
+  const { say, room } = stage();
+  const lists = () => [room().peers, room().absent].map((list) => [...list.keys()].join());
+  say("left", { v: 8, user: "bob", reason: "offline", absent: { user: "bob", role: "owner", lat: 5, lng: 6, ts: 7 } });
+  assert.deepEqual([lists(), room().absent.get("bob").ts], [["ann", "bob"], 7]);
+  say("peer", { v: 9, peer: { user: "bob", role: "owner" } });
+  assert.deepEqual(lists(), ["ann,bob", ""]);
+  say("state", { v: 9, n: 3, peers: [], absent: [{ user: "eve" }, { user: "sam" }], messages: [] });
+  say("left", { v: 10, user: "eve", reason: "kicked" });
+  assert.deepEqual(lists(), ["", "sam"]);
+});
+
+/** A connected client in the room r, whose last message was the first. */
+async function inRoom(more) {
+  const w = fakeClient();
+  const say = (event, rest) => w.ws.say({ type: "room", room: "r", event, ...rest });
+  const state = (n, numbers) => say("state", { v: 1, n, peers: [], pins: [], messages: numbers.map((n) => ({ n })), ...more });
+  await w.open();
+  state(1, [1]);
+  return { w, say, state };
+}
+
+test("R4: messages around a gap and a move are events once and in order", async () => {
+  const { w, say, state } = await inRoom();
+  const heard = [];
+  w.client.on("room", ({ event, n }) => event === "message" && heard.push(n));
+  for (const n of [3, 4]) say("message", { n });
+  state(4, [1, 2, 3, 4]);
+  state(2 ** 32, [1, 2, 3, 4, 5]);
+  state(2 ** 32, [1, 2, 3, 4, 5]);
+  say("message", { n: 2 ** 32 + 1 });
+  assert.deepEqual(heard, [2, 3, 4, 5, 2 ** 32 + 1]);
+});
+
+test("R4: only a room with keep gets an unanswered message again, once and with the same key", async () => {
+  for (const keep of [false, true]) {
+    const { w } = await inRoom({ keep });
+    const failed = assert.rejects(w.client.room("send", { room: "r", text: "hi" }), { code: "not_connected" });
+    const keys = [];
+    for (let i = 0; i < 3; i++) {
+      await settle();
+      keys.push(...w.ws.take("room").filter(({ op }) => op === "send").map(({ key }) => key));
+      await w.comeBack();
+    }
+    await failed;
+    assert.ok(keys[0]);
+    assert.deepEqual(keys, keep ? [keys[0], keys[0]] : [keys[0]]);
+  }
+});
+
+test("a room's position is hidden or shown once the server confirms it", async () => {
+  const { w } = await inRoom();
+  for (const on of [false, true]) {
+    const done = w.client.room("position", { room: "r", on });
+    await settle();
+    assert.equal(w.client.rooms.get("r").hidden, on);
+    w.ws.say({ type: "ok", id: w.ws.take("room")[0].id });
+    await done;
+    assert.equal(w.client.rooms.get("r").hidden, !on);
+  }
 });

@@ -271,7 +271,7 @@ final class KithClient {
 
   _Json _connectFields() {
     _connectedInBackground = _background;
-    return {..._settings, 'device': device, if (_background) 'view': false};
+    return {..._settings, 'device': device, 'rooms': true, if (_background) 'view': false};
   }
 
   // A visible map must not freeze for long, but a probe would wait behind a backlog on a slow uplink.

@@ -6,8 +6,11 @@ final class Room {
     : name = json.get('name'),
       until = json.time('until'),
       capacity = json.get('capacity'),
+      keep = json.flag('keep'),
+      kind = json.get('kind'),
       _role = _roleIn(json),
       _peers = Map.fromEntries(json.objects('peers', _peer)),
+      _absent = Map.fromEntries(json.objects('absent', _peer)),
       _pins = json.objects('pins', Pin._),
       _messages = [...json.objects('messages', RoomMessage._)],
       _v = json.get('v'),
@@ -15,7 +18,13 @@ final class Room {
   final String name;
   final DateTime until;
   final int capacity;
-  final Map<String, Peer> _peers;
+
+  /// Whether the server stores the messages and each member's last position until the room ends.
+  final bool keep;
+
+  /// The kind of the room's actor, if it has one.
+  final String? kind;
+  final Map<String, Peer> _peers, _absent;
   final List<RoomMessage> _messages;
   RoomRole _role;
   List<Pin> _pins;
@@ -26,6 +35,9 @@ final class Room {
 
   /// Everybody in the room by user, including the user.
   Map<String, Peer> get peers => UnmodifiableMapView(_peers);
+
+  /// The members and guests who are offline. With [keep], members have their last location.
+  Map<String, Peer> get absent => UnmodifiableMapView(_absent);
 
   /// The last 100 messages, oldest first.
   List<RoomMessage> get messages => UnmodifiableListView(_messages);
@@ -39,9 +51,12 @@ final class Room {
     switch (frame['event']) {
       case 'peer':
         _peers.addEntries([_peer(frame.get('peer'))]);
+        _absent.remove(_userOf(frame.get('peer')));
         _role = _peers[me]?.role ?? _role;
       case 'left':
         _peers.remove(_userOf(frame));
+        _absent.remove(_userOf(frame));
+        if (frame.get<_Json?>('absent') case final entry?) _absent.addEntries([_peer(entry)]);
       case 'positions':
         for (final to in frame.list<_Json>('peers').where((to) => _peers.containsKey(to['user']))) {
           _peers.update(_userOf(to), (peer) => (name: peer.name, role: peer.role, location: _locationIn(to)));
@@ -64,13 +79,13 @@ final class Rooms {
   final _rooms = <String, Room>{};
   final _rejoining = <String>{};
 
-  /// The rooms by id. They are joined again after a reconnect.
+  /// The rooms by id. Each connection enters them all again, also in a new process.
   Map<String, Room> get joined => UnmodifiableMapView(_rooms);
 
-  /// Creates and enters a room, and returns its id. Unless it is [open], joining needs an invite.
-  Future<String> create({String? id, String? name, bool? open, int? capacity, DateTime? until}) async {
+  /// Creates and enters a room, and returns its id. Unless it is [open], joining needs an invite. See [Room.keep].
+  Future<String> create({String? id, String? name, bool? open, int? capacity, DateTime? until, bool? keep}) async {
     final fields = {'name': ?name, 'open': ?open, 'capacity': ?capacity, 'until': ?until?.millisecondsSinceEpoch};
-    return (await _op('create', id, fields)).get<String>('room');
+    return (await _op('create', id, {...fields, 'keep': ?keep})).get<String>('room');
   }
 
   Future<void> join(String room, {String? invite, String? name}) async =>
@@ -81,8 +96,19 @@ final class Rooms {
   Future<void> showPosition(String room, bool on) async => _op('position', room, {'on': on});
 
   /// Sends [text], JSON [data] or both to everybody, and returns the message's number.
-  Future<int> send(String room, {String? text, Object? data}) =>
-      _op('send', room, {'text': ?text, 'data': ?data}).then((ok) => ok.get<int>('n'));
+  ///
+  /// A room with [Room.keep] stores a message once for each [key], which is random by default. There, a message whose
+  /// answer is lost is repeated once. Pass the same key if the app repeats a failed call.
+  Future<int> send(String room, {String? text, Object? data, String? key}) {
+    final fields = {'text': ?text, 'data': ?data, 'key': key ?? _randomName()};
+    final repeatable = _session.isOpen && (_rooms[room]?.keep ?? false);
+    bool unanswered(KithException error) => repeatable && const {'not_connected', 'timeout'}.contains(error.code);
+    return _op(
+      'send',
+      room,
+      fields,
+    ).onError<KithException>((_, _) => _op('send', room, fields), test: unanswered).then((ok) => ok.get<int>('n'));
+  }
 
   /// Sends JSON [data] to one peer.
   Future<void> signal(String room, String to, Object data) async => _op('signal', room, {'to': to, 'data': data});
@@ -116,9 +142,7 @@ final class Rooms {
     final (id, event) = (frame.get<String>('room'), frame['event']);
     switch (event) {
       case 'state':
-        _session.clock.noteServerTime((_rooms[id] = Room._(frame)).until);
-        _rejoining.remove(id);
-        _session.emit(RoomChanged(id));
+        _onState(id, Room._(frame));
       case 'closed' || 'left' when event == 'closed' || frame['user'] == _session.user:
         _remove(id, frame.get('reason'));
       case 'signal':
@@ -126,8 +150,21 @@ final class Rooms {
       case 'ending':
         _session.emit(RoomEnding(id));
       case 'peer' || 'left' || 'positions' || 'pins' || 'message' when _rooms.containsKey(id):
-        if (!_rejoining.contains(id) && !_rooms[id]!._apply(frame, _session.user)) _rejoin(id);
-        _session.emit(event == 'message' ? RoomMessageReceived(id, RoomMessage._(frame)) : RoomChanged(id));
+        final applied = !_rejoining.contains(id) && _rooms[id]!._apply(frame, _session.user);
+        if (!applied) _rejoin(id);
+        if (event != 'message') return _session.emit(RoomChanged(id));
+        if (applied) _session.emit(RoomMessageReceived(id, RoomMessage._(frame))); // otherwise the state has it
+    }
+  }
+
+  void _onState(String id, Room room) {
+    final seen = _rooms[id]?._n ?? room._n;
+    _rooms[id] = room;
+    _rejoining.remove(id);
+    _session.clock.noteServerTime(room.until);
+    _session.emit(RoomChanged(id));
+    for (final missed in room._messages.where((message) => message.n > seen)) {
+      _session.emit(RoomMessageReceived(id, missed));
     }
   }
 
