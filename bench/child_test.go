@@ -28,6 +28,8 @@ func roles() map[string]role {
 		"load":   playLoad,
 		"relay":  playRelay,
 		"rooms":  playRooms,
+
+		"embedder": playEmbedder,
 	}
 }
 
