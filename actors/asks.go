@@ -16,4 +16,13 @@ type Response struct {
 	Ask     Ask
 	Value   any
 	Failure uint8 // the host's number for an error; 0 = none
+	Kind    Kind  // of the actor that was asked; it chooses the link's queue, and does not cross
 }
+
+// The failures that a link reports.
+const (
+	FailedBusy   uint8 = 3
+	FailedClosed uint8 = 4
+	FailedType   uint8 = 6
+	FailedSize   uint8 = 7
+)

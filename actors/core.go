@@ -178,6 +178,7 @@ func (k EffectKind) String() string { return effectNames[k] }
 // EffectKind.
 type Effect struct {
 	Kind    EffectKind
+	Tracked bool // of Send and Start; Ask holds the argument of Outbox.Track
 	Code    presence.CloseCode
 	Notice  presence.Notice
 	To      Address
@@ -213,7 +214,7 @@ func (o *Outbox) Reset() {
 	for i := range o.Effects {
 		switch e := &o.Effects[i]; e.Kind {
 		case Send:
-			e.To, e.Message = Address{}, nil
+			e.To, e.Message, e.Tracked, e.Ask = Address{}, nil, false, 0
 		case Reply:
 			e.Kind, e.Ask, e.Value = 0, 0, nil
 		case Push:

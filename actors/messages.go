@@ -60,6 +60,7 @@ import (
 //	Watch          host                      host  in order; a loss ends the monitor
 //	Question       host                      host  in order; a loss fails the Ask
 //	Response       host                      host  answer to Question
+//	Undelivered    host                      any   at most once per Track
 //	Result         a service                 any   answer to Call
 //	Tick           the host's wheel          any   once per Timer
 //	Resync         cache, change log, node   user  idempotent

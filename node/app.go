@@ -45,11 +45,12 @@ type Position struct {
 }
 
 // Start sends m to an actor of Options.Kinds, and starts the actor if necessary. It does not
-// block, and delivery is at most once. An error means that the address or the type of m is wrong.
-func (n *Node) Start(to actors.Address, m actors.Message) error { return n.post(n.host.Start, to, m) }
+// block, and delivery is at most once. An error means that m was not sent: its address or type is
+// wrong, or see host.Host.Post.
+func (n *Node) Start(to actors.Address, m actors.Message) error { return n.post(to, m, true) }
 
 // Send is like Start, but m is dropped and logged if the actor is not running.
-func (n *Node) Send(to actors.Address, m actors.Message) error { return n.post(n.host.Send, to, m) }
+func (n *Node) Send(to actors.Address, m actors.Message) error { return n.post(to, m, false) }
 
 // Ask is like Send, and waits for the actor to call out.Reply(out.Asker, answer). It can also
 // fail with the errors of host.Host.Ask, such as host.ErrNoActor.
@@ -60,12 +61,11 @@ func (n *Node) Ask(ctx context.Context, to actors.Address, m actors.Message) (an
 	return n.host.Ask(ctx, to, func(actors.Ask) actors.Message { return m })
 }
 
-func (n *Node) post(send func(actors.Address, actors.Message), to actors.Address, m actors.Message) error {
-	err := n.app.Check(to, m)
-	if err == nil {
-		send(to, m)
+func (n *Node) post(to actors.Address, m actors.Message, start bool) error {
+	if err := n.app.Check(to, m); err != nil {
+		return err
 	}
-	return err
+	return n.host.Post(actors.Delivery{To: to, Message: m, Start: start})
 }
 
 // checkApp is the first part, so that wrong options fail before anything else opens.
@@ -80,6 +80,7 @@ func (n *Node) checkApp(context.Context) (_ closer, err error) {
 		}, n.metrics, n.log)
 	}
 	n.app, err = app.New(kinds, n.opt.Messages)
+	n.app.Fence(n.fence.Lapse)
 	return nothing, err
 }
 

@@ -83,7 +83,9 @@ func (n *Node) openHost(ctx context.Context) (_ closer, err error) {
 	return func(ctx context.Context) error {
 		n.common.residents.Leave(n.host)
 		n.common.webhooks.Shaken() // users who were here may come back at another node
-		if !n.killed.Load() {
+		if n.killed.Load() {
+			n.host.CancelCalls()
+		} else {
 			n.lastKnown.Collect(ctx, n.host)
 		}
 		return n.host.Close(ctx)

@@ -35,7 +35,7 @@ func (n *Node) parts() []part {
 		n.bounded("the leading devices", n.openLeads),
 		n.bounded("the last known positions", n.openLastKnown),
 		n.bounded("the alerts", n.openRecorder),
-		n.bounded("the actors", n.openHost),
+		n.within(2, "the actors", n.openHost), // more time, for an application's Calls
 		n.openAccounts,
 		n.openChanges,
 		n.openFence,
@@ -49,20 +49,23 @@ func (n *Node) parts() []part {
 		n.bounded("the registry entry", n.mode.openInstance),
 		n.openHandlers,
 		n.openApp,
+		n.bounded("forwarding to moved actors", func(context.Context) (closer, error) { return n.flushing(func() {}, n.app.Linger), nil }),
 		n.bounded("the position hook", n.openHook),
 	})
 }
 
 // bounded limits the end of a part to its share of the time that is left. After that
 // the next part ends, and what this one holds in Redis expires by itself.
-func (n *Node) bounded(what string, open part) part {
+func (n *Node) bounded(what string, open part) part { return n.within(task.EndShare, what, open) }
+
+func (n *Node) within(share int, what string, open part) part {
 	return func(ctx context.Context) (closer, error) {
 		end, err := open(ctx)
 		if err != nil {
 			return nil, err
 		}
 		return func(ctx context.Context) error {
-			within, cancel := task.Share(ctx, task.EndShare)
+			within, cancel := task.Share(ctx, share)
 			defer cancel()
 			err := end(within)
 			if errors.Is(err, context.DeadlineExceeded) {

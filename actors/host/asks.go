@@ -1,15 +1,15 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"math/rand/v2"
-	"slices"
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
 )
 
-// Errors of Ask and Admit.
+// Errors of Ask, Post and Admit, and of actors.Undelivered.
 var (
 	ErrNoActor = errors.New("no such actor on this node")
 	ErrStopped = errors.New("the actor stopped before it answered")
@@ -18,12 +18,16 @@ var (
 	// ErrNoConnection means that the actor's node died, or that the link lost messages. The
 	// actor may have received the question.
 	ErrNoConnection = errors.New("no connection to the actor's node")
+	// ErrMessageType and ErrTooLarge mean that a message, or the answer to it, cannot cross nodes.
+	ErrMessageType = errors.New("a node cannot encode or decode the value; register its type on both nodes")
+	ErrTooLarge    = errors.New("a value between nodes exceeds 16 MiB; send it in parts")
 )
 
 // asks holds the questions that wait for an answer: this node's, and those that other nodes
 // have put to its actors.
 type asks struct {
-	limit   int
+	cfg     *Config
+	builtin *[256]bool
 	respond func(*question, reply) // called without the lock
 	spare   sync.Pool              // questions whose reply was received
 
@@ -31,7 +35,8 @@ type asks struct {
 	closed bool
 	last   actors.Ask // starts at random, so that the numbers of different nodes do not meet
 	open   map[actors.Ask]*question
-	at     map[actors.Address][]actors.Ask // those that their actor has in hand
+	at     map[actors.Address][]*question // those that their actor has in hand
+	counts [256]int                       // of open, by share
 }
 
 type question struct {
@@ -39,7 +44,7 @@ type question struct {
 	reply chan reply  // room for one; nil if another node asks
 	asker actors.Node // that node
 	at    actors.Address
-	taken bool // at knows of it
+	place int // in asks.at, plus one; 0 = the actor does not have it
 }
 
 type reply struct {
@@ -47,10 +52,10 @@ type reply struct {
 	err    error
 }
 
-func newAsks(limit int, respond func(*question, reply)) *asks {
+func newAsks(h *Host) *asks {
 	return &asks{
-		limit: limit, respond: respond, last: actors.Ask(rand.Uint64() >> 1),
-		open: map[actors.Ask]*question{}, at: map[actors.Address][]actors.Ask{},
+		cfg: &h.cfg, builtin: &h.builtin, respond: h.respond, last: actors.Ask(rand.Uint64() >> 1),
+		open: map[actors.Ask]*question{}, at: map[actors.Address][]*question{},
 	}
 }
 
@@ -59,24 +64,34 @@ func (a *asks) newQuestion(to actors.Address) *question {
 	if !ok {
 		q = &question{reply: make(chan reply, 1)}
 	}
-	q.at, q.taken = to, false
+	q.at, q.place = to, 0
 	return q
 }
 
-func (a *asks) pending() int {
+// share returns the count that questions to a kind add to, and its bound. The built-in kinds have one together.
+func (a *asks) share(kind actors.Kind) (count *int, limit int) {
+	if a.builtin[kind] {
+		return &a.counts[actors.UserKind], a.cfg.Asks
+	}
+	return &a.counts[kind], cmp.Or(a.cfg.AppAsks, a.cfg.Asks)
+}
+
+func (a *asks) pending(kind actors.Kind) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.open)
+	count, _ := a.share(kind)
+	return *count
 }
 
 // add opens q, and numbers it unless another node has.
 func (a *asks) add(q *question) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	count, limit := a.share(q.at.Kind)
 	switch {
 	case a.closed:
 		return ErrClosed
-	case len(a.open) >= a.limit:
+	case *count >= limit:
 		return ErrBusy
 	case q.reply != nil:
 		a.last++
@@ -85,6 +100,7 @@ func (a *asks) add(q *question) error {
 		return ErrBusy
 	}
 	a.open[q.ask] = q
+	*count++
 	return nil
 }
 
@@ -92,9 +108,9 @@ func (a *asks) add(q *question) error {
 func (a *asks) handed(ask actors.Ask) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if q := a.open[ask]; q != nil {
-		q.taken = true
-		a.at[q.at] = append(a.at[q.at], ask)
+	if q := a.open[ask]; q != nil && q.place == 0 {
+		a.at[q.at] = append(a.at[q.at], q)
+		q.place = len(a.at[q.at])
 	}
 }
 
@@ -110,18 +126,18 @@ func (a *asks) withdraw(ask actors.Ask) *question {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	q := a.open[ask]
+	if q == nil {
+		return nil
+	}
 	delete(a.open, ask)
-	if q == nil || !q.taken {
+	count, _ := a.share(q.at.Kind)
+	if *count--; q.place == 0 {
 		return q
 	}
 	rest := a.at[q.at]
-	for i, other := range rest {
-		if other == ask {
-			rest[i] = rest[len(rest)-1]
-			rest = rest[:len(rest)-1]
-			break
-		}
-	}
+	last := rest[len(rest)-1]
+	rest[q.place-1], last.place = last, q.place
+	rest[len(rest)-1], rest = nil, rest[:len(rest)-1]
 	if len(rest) == 0 {
 		delete(a.at, q.at)
 	} else {
@@ -133,7 +149,10 @@ func (a *asks) withdraw(ask actors.Ask) *question {
 // stopped fails what the actor had in hand.
 func (a *asks) stopped(who actors.Address) {
 	a.mu.Lock()
-	held := slices.Clone(a.at[who])
+	var held []actors.Ask
+	for _, q := range a.at[who] {
+		held = append(held, q.ask)
+	}
 	a.mu.Unlock()
 	for _, ask := range held {
 		a.settle(ask, reply{err: ErrStopped})

@@ -7,7 +7,17 @@ import (
 )
 
 // failures numbers the errors of a Response. Nodes of different versions use it, so it only grows.
-var failures = []error{nil, ErrNoActor, ErrStopped, ErrBusy, ErrClosed, ErrNoConnection}
+var failures = []error{
+	1: ErrNoActor, 2: ErrStopped, actors.FailedBusy: ErrBusy, actors.FailedClosed: ErrClosed, 5: ErrNoConnection,
+	actors.FailedType: ErrMessageType, actors.FailedSize: ErrTooLarge,
+}
+
+func errorOf(failure uint8) error {
+	if int(failure) >= len(failures) { // of a later version
+		return ErrStopped
+	}
+	return failures[failure]
+}
 
 // askAway sends a question to an actor on another node, or with a nil m withdraws it.
 func (h *Host) askAway(to actors.Address, ask actors.Ask, m actors.Message) {
@@ -36,21 +46,13 @@ func (h *Host) onQuestion(to actors.Address, q *actors.Question) {
 	}
 }
 
-func (h *Host) onResponse(r *actors.Response) {
-	err := ErrStopped // for a failure that this version does not know
-	if int(r.Failure) < len(failures) {
-		err = failures[r.Failure]
-	}
-	h.asks.settle(r.Ask, reply{r.Value, err})
-}
-
 // respond passes the outcome of a question to its asker, here or on another node.
 func (h *Host) respond(q *question, r reply) {
 	if q.reply != nil {
 		q.reply <- r
 		return
 	}
-	response := &actors.Response{Ask: q.ask, Value: r.answer, Failure: uint8(slices.Index(failures, r.err))}
+	response := &actors.Response{Ask: q.ask, Kind: q.at.Kind, Value: r.answer, Failure: uint8(slices.Index(failures, r.err))}
 	h.sendAway([]actors.Delivery{{To: actors.Address{Node: q.asker}, Message: response}})
 }
 

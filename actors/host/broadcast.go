@@ -5,7 +5,7 @@ import "github.com/kith-nearby/kith/actors"
 // SendAll sends m to all actors of a kind on this node. For users, Everyone spreads the work.
 func (h *Host) SendAll(kind actors.Kind, m actors.Message) {
 	for _, o := range h.kinds[kind].lones() {
-		h.accept(o.Address, m, false)
+		_ = h.accept(o.Address, m, false)
 	}
 	for _, s := range h.shardsOf(kind) {
 		if h.closing.Load() {

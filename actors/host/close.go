@@ -10,8 +10,8 @@ import (
 )
 
 // Close takes no more from outside, cancels what is asked of others (commands, the
-// Loader, the Locator), lets what is queued be finished, and ends all actors,
-// workers and timers. With ctx over it stops waiting and drops the rest; the error
+// Loader, the Locator), finishes the queued messages and an application's Calls, and ends
+// all actors, workers and timers. With ctx over it stops waiting and drops the rest; the error
 // then is that of ctx. Actors get no farewell. A second Close waits for the first.
 func (h *Host) Close(ctx context.Context) error {
 	h.closeOnce.Do(func() {
@@ -25,15 +25,23 @@ func (h *Host) Close(ctx context.Context) error {
 	return h.closeErr
 }
 
+// CancelCalls cancels the Calls of an application's actors and accepts no more, so that Close
+// does not wait for them.
+func (h *Host) CancelCalls() { h.pool.stop(&h.pool.app) }
+
 func (h *Host) shutDown(ctx context.Context) error {
 	for _, k := range h.registered {
 		h.Unsupervise(k.Kind)
+		h.retryDetours(k, true)
 	}
-	h.pool.stop()
+	h.pool.stop(&h.pool.builtin)
 	if h.cfg.CloseWait > 0 {
 		defer time.AfterFunc(h.cfg.CloseWait, func() { h.muted.Store(true) }).Stop()
 	}
 	err := h.Quiesce(ctx)
+	if n := h.pool.stop(&h.pool.app); n > 0 && err != nil {
+		h.log.Warn("the host closed before all calls had finished; allow Close more time", "calls", n)
+	}
 	h.pulse.close()
 	h.hurry.Store(err != nil)
 	h.lones.quit()

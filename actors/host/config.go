@@ -40,10 +40,12 @@ type Config struct {
 	// CommandTimeout ends one command. Whoever carries it out has shorter deadlines
 	// of its own; this is for one that hangs all the same.
 	CommandTimeout time.Duration
-	// Asks is how many questions may wait for an answer.
+	// Asks is how many questions to the built-in actors may wait for an answer.
 	Asks int
-	// CloseWait is how long after Close an application's actors may still send. Later messages
-	// are dropped, so that actors in an endless exchange come to rest. 0 = no limit.
+	// AppAsks is the same for each of an application's kinds. 0 = Asks.
+	AppAsks int
+	// CloseWait is how long after Close an application's actors may still send and Call. Later
+	// effects are dropped, so that actors in an endless exchange come to rest. 0 = no limit.
 	CloseWait time.Duration
 	// Tick is the grain of timers: a timer fires up to one Tick late, never early.
 	Tick time.Duration
@@ -66,6 +68,7 @@ func Default() Config {
 		CommandQueue:   4_096,
 		CommandTimeout: 10 * time.Second,
 		Asks:           4_096,
+		AppAsks:        16_384,
 		CloseWait:      2 * time.Second,
 		Tick:           10 * time.Millisecond,
 	}
@@ -96,6 +99,7 @@ func (c *Config) Validate() error {
 	} {
 		check(size.value > 0, "%s is at least 1, not %d", size.name, size.value)
 	}
+	check(c.AppAsks >= 0, "app_asks is 0 or more, not %d", c.AppAsks)
 	check(c.AdmitWait > 0, "admit_wait is positive, not %v", c.AdmitWait)
 	check(c.LoadTimeout > 0, "load_timeout is positive, not %v", c.LoadTimeout)
 	check(c.LocateTimeout > 0, "locate_timeout is positive, not %v", c.LocateTimeout)

@@ -15,12 +15,13 @@ type control struct {
 	do          func()     // run by the receiver; the Core does not notice
 }
 
-func (d delivery) system() bool {
+// exempt reports whether d enters a full mailbox: the host or the receiver itself has asked for it.
+func (d delivery) exempt() bool {
 	c, ok := d.msg.(*control)
-	return ok && c.system
+	return ok && (c.system || c.incarnation != 0)
 }
 
-// message returns what d brings to the Core.
+// message returns d without its control.
 func (d delivery) message() actors.Message {
 	if c, ok := d.msg.(*control); ok {
 		return c.Message
@@ -28,10 +29,10 @@ func (d delivery) message() actors.Message {
 	return d.msg
 }
 
-// starting wraps m so that it starts its actor, if start is set.
+// starting wraps m if it starts its actor, or is tracked.
 func starting(m actors.Message, start bool) actors.Message {
-	if start {
-		return &control{Message: m, start: true}
+	if _, tracked := m.(*actors.Tracked); start || tracked {
+		return &control{Message: m, start: start}
 	}
 	return m
 }

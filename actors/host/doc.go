@@ -28,14 +28,15 @@
 //
 //	H1  Only a starting message or its supervisor starts an actor. What reaches no actor is
 //	    dropped and counted. Messages between actors of a node are dropped for
-//	    no other reason, except at a lone actor's full mailbox, counted too. A
-//	    loss is logged with the message's type and the reason, at most once a second.
+//	    no other reason, except at a full mailbox, counted too; the users' shards
+//	    have no bound. A loss is logged with the message's type and the reason, at most
+//	    once a second.
 //	H2  The effects of a Step are applied in order; those of a Step that
 //	    panicked are discarded.
 //	H3  No two Steps of a Core run at once, and none after its Stop or panic.
 //	H4  Messages of one sender to one receiver arrive in order, also while the
 //	    receiver stops and starts again. Those from the first starting message
-//	    on reach the new life.
+//	    on reach the new life. A forwarded message (H19) can be overtaken.
 //	H5  A wheel gives back each timer once, at its tick or at the first look
 //	    after it, never before, earliest first.
 //	H6  An actor has at most one timer. Its Tick comes at or after its time,
@@ -47,7 +48,7 @@
 //	    Nothing is kept of it, on either node. A lost link ends it with ErrNoConnection.
 //	H9  The answer to LoadFriends, LoadFriend, Locate, Do and Call reaches only the life
 //	    of the actor that asked. A full queue is answered with an error. A host that
-//	    closes gives none.
+//	    closes answers only an application's Calls.
 //	H10 Locate finds who had an actor when it was asked. Of two users who ask for
 //	    each other as soon as they start, at least one finds the other. The Locator
 //	    is asked for those who have none. If it fails, or has not answered within
@@ -56,9 +57,9 @@
 //	    at most 80 bytes for each user, beside the Core.
 //	H12 Over the high-water mark Admit waits, until low water, AdmitWait, its
 //	    context or Close. Send and Start never block.
-//	H13 Close finishes what is queued, asks nobody outside meanwhile, ends every
-//	    goroutine, and may be called again. Send, Start, Ask and Admit after it do
-//	    no harm.
+//	H13 Close finishes what is queued and an application's Calls, asks nobody else outside
+//	    meanwhile, ends every goroutine, and may be called again. Send, Start, Ask and
+//	    Admit after it do no harm.
 //	H14 Every actors.Counter is a metric.
 //	H15 Everyone reaches every user who was there when it was called, spread over
 //	    its pace, and nobody who came later.
@@ -69,9 +70,14 @@
 //	H18 What Cores send to actors at other nodes leaves in order, starting
 //	    messages included: once a turn from a shard, once a Step from a lone actor.
 //	H19 What is sent to a kind with a Placer goes to the node that it names, except as
-//	    Host.Send says. What comes from another node is never forwarded.
+//	    Host.Send says. Only a starting message that a Mover refuses is forwarded, at most
+//	    four times.
 //	H20 An actor is restarted as its Policy says. Past the restart limit it is stopped
 //	    and the failure is escalated once; other actors are unaffected.
 //	H21 A Monitor is answered by exactly one Down when its target ends, unless it was
 //	    cancelled, the watcher has ended or the host closes. A full mailbox does not lose it.
+//	H22 An application's kinds have their own mailboxes, bounds on Asks and workers for Calls.
+//	    Deliver never waits for them.
+//	H23 A tracked message that a host or a link refuses is answered by one Undelivered, to
+//	    the life that sent it, also at a full mailbox.
 package host

@@ -38,22 +38,26 @@ func (h *Host) lose(kind actors.Kind, what any, why dropReason) {
 	h.log.Warn("message dropped", "type", fmt.Sprintf("%T", what), "kind", h.kindName(kind), "reason", reason, "more", skipped)
 }
 
-// dropControl counts an undelivered message. A pending Ask fails with the reason.
-// A Tick of an actor that has ended is no loss.
-func (h *Host) dropControl(kind actors.Kind, c *control, why dropReason) {
+// dropControl disposes of a message that found no actor. A starting one may follow its actor
+// to another node. A Tick of an actor that has ended is no loss.
+func (h *Host) dropControl(to actors.Address, c *control, why dropReason) {
 	if w, ok := c.Message.(*watch); ok && !w.Cancel {
 		h.sendSignals(down(w.Watcher, w.target, w.Ref, actors.NoActor))
 	}
-	if c.Message == nil || c.alarm != 0 || c.system {
-		return
+	switch k := h.kinds[to.Kind]; {
+	case c.Message == nil || c.alarm != 0 || c.system:
+	case c.start && why != boxFull && k.refuses(to.ID):
+		h.forward(k, to.ID, c.Message)
+	case c.incarnation != 0 && why == noActor:
+		h.fail(to, c, staleFor)
+	default:
+		h.fail(to, c, why)
 	}
-	if c.incarnation != 0 && why == noActor {
-		why = staleFor
-	}
-	h.lose(kind, c.Message, why)
-	if c.ask == 0 {
-		return
-	}
+}
+
+// fail counts an undelivered message, and tells its asker or its tracking sender why.
+func (h *Host) fail(to actors.Address, c *control, why dropReason) {
+	h.lose(to.Kind, untracked(c.Message), why)
 	err := ErrNoActor
 	switch why {
 	case boxFull:
@@ -61,7 +65,9 @@ func (h *Host) dropControl(kind actors.Kind, c *control, why dropReason) {
 	case afterStop:
 		err = ErrClosed
 	}
-	h.asks.settle(c.ask, reply{err: err})
+	if h.bounce(to, c.Message, err); c.ask != 0 {
+		h.asks.settle(c.ask, reply{err: err})
+	}
 }
 
 // unheard is a message that is answered also where the actor is not there.
@@ -76,7 +82,7 @@ func (h *Host) dropDelivery(kind actors.Kind, d delivery, why dropReason) {
 		return
 	}
 	if c, ok := d.msg.(*control); ok {
-		h.dropControl(kind, c, why)
+		h.dropControl(actors.Address{Kind: kind, ID: d.id}, c, why)
 	} else if d.msg != nil {
 		h.lose(kind, d.msg, why)
 	}

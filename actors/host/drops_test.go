@@ -14,12 +14,17 @@ import (
 	"github.com/kith-nearby/kith/actors"
 )
 
+func openWithLog(t *testing.T, ports Ports, specs ...Spec) (*Host, *bytes.Buffer) {
+	text := new(bytes.Buffer)
+	h, err := Open(testConfig(), ports, specs, nil, slog.New(slog.NewTextHandler(text, nil)))
+	require.NoError(t, err)
+	return h, text
+}
+
 // openLogged returns a host and a function that takes its new log lines.
 func openLogged(t *testing.T, specs ...Spec) (*Host, func() []string) {
-	var text bytes.Buffer
 	ports := &fakePorts{}
-	h, err := Open(testConfig(), Ports{Clients: ports, Loader: ports}, specs, nil, slog.New(slog.NewTextHandler(&text, nil)))
-	require.NoError(t, err)
+	h, text := openWithLog(t, Ports{Clients: ports, Loader: ports}, specs...)
 	t.Cleanup(func() { closeHost(t, h) })
 	return h, func() (lines []string) {
 		synctest.Wait()
@@ -62,7 +67,7 @@ func TestH1_LossesAreLogged(t *testing.T) {
 func TestH1_FullMailboxIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, logged := openLogged(t, Spec{Kind: toyKind, Name: "toy", Mailbox: 1, New: scripted(nil)})
-		h.Start(toyAddress(1), effects(func(*actors.Outbox) { <-t.Context().Done() }))
+		h.Start(toyAddress(1), block(t))
 		h.Send(toyAddress(1), resync)
 		require.Equal(t, []string{"type=*actors.Resync kind=toy reason=mailbox_full more=0"}, logged())
 	})

@@ -182,7 +182,7 @@ func TestH8_AsksAreBounded(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		require.Equal(t, 3, h.asks.pending())
+		require.Equal(t, 3, h.asks.pending(actors.UserKind))
 		closeHost(t, h)
 		all.Wait()
 		busy, ended := 0, 0
@@ -296,7 +296,7 @@ func TestH13_CloseInTheMiddle(t *testing.T) {
 	h.pool.workers.Wait()
 	after := handled.Load()
 	require.Zero(t, h.Users()+h.Count(toyKind)+h.timers())
-	require.Zero(t, h.asks.pending())
+	require.Empty(t, h.asks.open)
 	require.NoError(t, h.Quiesce(t.Context()), "nothing is left uncounted")
 	require.Equal(t, after, handled.Load())
 }

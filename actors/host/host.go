@@ -39,6 +39,7 @@ type Host struct {
 
 	effects                  [256]func(origin, *actors.Effect) // by kind, see connectPorts
 	loads, locates, commands limits
+	calls                    limits // of an application's actors
 
 	shards    []*shard // of all kinds
 	shardPIDs []*actor.PID
@@ -93,12 +94,13 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 		closed:  make(chan struct{}),
 	}
 	h.faults.name = h.name
-	h.asks = newAsks(cfg.Asks, h.respond)
+	h.asks = newAsks(h)
 	// Refs start at random, so that a Down for an earlier process matches no monitor.
 	h.monitors = monitors{lastRef: rand.Uint64(), targets: edges{}, watchers: edges{}}
 	h.lones = &lones{h: h}
 	h.pool = newPool(h)
 	h.loads = limits{"load", cfg.LoadWorkers, cfg.LoadQueue, cfg.LoadTimeout}
+	h.calls = limits{"call", cfg.LoadWorkers, cfg.LoadQueue, cfg.LoadTimeout}
 	h.locates = limits{"locate", cfg.LoadWorkers, cfg.LoadQueue, cfg.LocateTimeout}
 	h.commands = limits{"command", cfg.Commands, cfg.CommandQueue, cfg.CommandTimeout}
 	h.connectPorts()
@@ -133,37 +135,44 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 //
 // An address without a node goes where Spec.Placer says, unless a Dedicated actor with that
 // address runs here: the results of Addresses stay reachable after their owner changes.
-func (h *Host) Send(to actors.Address, m actors.Message) { h.accept(h.find(to), m, false) }
+func (h *Host) Send(to actors.Address, m actors.Message) { _ = h.accept(h.find(to), m, false) }
 
 // Start delivers m to an actor, which is started if there is none, on the node that
 // Spec.Placer names. Otherwise it is as Send.
-func (h *Host) Start(to actors.Address, m actors.Message) { h.accept(h.place(to), m, true) }
+func (h *Host) Start(to actors.Address, m actors.Message) { _ = h.accept(h.place(to), m, true) }
 
-// accept takes a message from outside the host.
-func (h *Host) accept(to actors.Address, m actors.Message, start bool) {
-	d := delivery{to.ID, starting(m, start)}
+// accept takes a message from outside the host. Its errors are those of Post.
+func (h *Host) accept(to actors.Address, m actors.Message, start bool) error {
 	if h.closing.Load() {
-		h.lose(to.Kind, d.message(), afterStop)
-		return
+		h.fail(to, &control{Message: delivery{msg: m}.message()}, afterStop)
+		return ErrClosed
 	}
-	h.send(to, d, start)
+	return h.sendWith(nil, to, delivery{to.ID, starting(m, start)}, start)
 }
 
-// Deliver takes a message from another node. It waits as Admit does, and then delivers
-// the message in any case.
+// Deliver takes a message from another node. For a built-in actor it waits as Admit does, and
+// then delivers the message in any case. It never waits for an application's actor.
 func (h *Host) Deliver(d actors.Delivery) {
-	_ = h.Admit(context.Background(), d.To)
+	if h.builtin[d.To.Kind] {
+		_ = h.Admit(context.Background(), d.To)
+	} else if k := h.kinds[d.To.Kind]; d.Start && k.refuses(d.To.ID) {
+		h.forward(k, d.To.ID, d.Message)
+		return
+	}
 	switch m := d.Message.(type) {
 	case *actors.Question:
 		h.onQuestion(d.To, m)
 		return
 	case *actors.Response:
-		h.onResponse(m)
+		h.asks.settle(m.Ask, reply{m.Value, errorOf(m.Failure)})
+		return
+	case *actors.Bounce:
+		h.onBounce(d.To, m)
 		return
 	case *actors.Watch, *actors.Down:
 		d = signal(d.To, d.Message)
 	}
-	h.accept(d.To, d.Message, d.Start)
+	_ = h.accept(d.To, d.Message, d.Start)
 }
 
 // Admit returns at once unless too much waits at the actor's mailbox; then it
@@ -203,7 +212,7 @@ func (h *Host) Overloaded(to actors.Address) bool {
 
 func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 	if s := h.shardFor(to); s != nil {
-		return &s.box, s.kind.Mailbox
+		return &s.box, s.kind.high
 	}
 	if o := h.lones.find(to); o != nil {
 		return &o.box, o.box.limit / 2
@@ -213,7 +222,8 @@ func (h *Host) box(to actors.Address) (box *mailbox, high int) {
 
 // Ask sends the message that question makes, as Send does, and returns what the actor replies.
 // ErrNoActor if there is none, ErrStopped if it ends without having answered,
-// ErrBusy if too many questions are open, ErrNoConnection, ErrClosed, or the error of ctx.
+// ErrBusy if too many questions are open or a queue is full, ErrMessageType, ErrTooLarge,
+// ErrNoConnection, ErrClosed, or the error of ctx.
 //
 // If ctx cannot end and the mailbox of an application's actor is idle, the caller's goroutine
 // runs its turn.
@@ -235,7 +245,7 @@ func (h *Host) Ask(ctx context.Context, to actors.Address, question func(actors.
 		h.send(to, delivery{to.ID, &control{Message: m, ask: q.ask}}, false)
 	default:
 		var b baton
-		if h.sendWith(&b, to, delivery{to.ID, &control{Message: m, ask: q.ask}}, false); b.next != nil {
+		if _ = h.sendWith(&b, to, delivery{to.ID, &control{Message: m, ask: q.ask}}, false); b.next != nil {
 			b.next.runOnce()
 		}
 	}
@@ -311,18 +321,27 @@ func mix(x uint64) uint64 {
 }
 
 // send posts d to the actor's mailbox. start: make the actor if there is none.
-func (h *Host) send(to actors.Address, d delivery, start bool) { h.sendWith(nil, to, d, start) }
+func (h *Host) send(to actors.Address, d delivery, start bool) { _ = h.sendWith(nil, to, d, start) }
 
-// sendWith is send with a baton, which may be nil.
-func (h *Host) sendWith(b *baton, to actors.Address, d delivery, start bool) {
+// sendWith is send with a baton, which may be nil. Its errors are those of Post.
+func (h *Host) sendWith(b *baton, to actors.Address, d delivery, start bool) error {
 	if to.Node != 0 {
 		h.sendAway([]actors.Delivery{{To: to, Message: d.message(), Start: start}})
-		return
+		return nil
 	}
-	if s := h.shardFor(to); s == nil {
-		h.sendLone(b, to, d, start)
-	} else if s.box.postWith(b, d, true) == closed {
+	s := h.shardFor(to)
+	if s == nil {
+		return h.sendLone(b, to, d, start)
+	}
+	switch s.box.postWith(b, d, d.exempt()) {
+	case refused:
+		h.dropDelivery(to.Kind, d, boxFull)
+		return ErrBusy
+	case closed:
 		h.dropDelivery(to.Kind, d, afterStop)
+		return ErrClosed
+	default:
+		return nil
 	}
 }
 
@@ -347,37 +366,37 @@ func (h *Host) place(to actors.Address) actors.Address {
 func (h *Host) sendAway(all []actors.Delivery) {
 	if h.ports.Remote == nil {
 		for _, d := range all {
-			h.lose(d.To.Kind, d.Message, noPort)
+			h.fail(d.To, &control{Message: d.Message}, noPort)
 		}
 		return
 	}
 	h.ports.Remote.Send(all)
 }
 
-func (h *Host) sendLone(b *baton, to actors.Address, d delivery, start bool) {
+func (h *Host) sendLone(b *baton, to actors.Address, d delivery, start bool) error {
 	k := h.kinds[to.Kind]
 	if k.broadcasts(to.ID) {
 		h.SendAll(to.Kind, d.msg)
-		return
+		return nil
 	}
 	if k == nil {
 		h.dropDelivery(to.Kind, d, noActor)
-		return
+		return nil
 	}
 	for {
 		o, added := h.lones.find(to), false
 		if o == nil && start {
 			if o, added = h.lones.findOrAdd(to); o == nil {
 				h.dropDelivery(to.Kind, d, afterStop)
-				return
+				return ErrClosed
 			}
 		}
 		if o == nil {
 			h.dropDelivery(to.Kind, d, noActor)
-			return
+			return nil
 		}
 		got := o.box.postWith(b, d, false)
-		if got == refused && d.system() {
+		if got == refused && d.exempt() {
 			got = o.box.post(d, true)
 		}
 		if added {
@@ -385,10 +404,10 @@ func (h *Host) sendLone(b *baton, to actors.Address, d delivery, start bool) {
 		}
 		switch got {
 		case accepted:
-			return
+			return nil
 		case refused:
 			h.dropDelivery(to.Kind, d, boxFull)
-			return
+			return ErrBusy
 		case closed: // it has just gone; its place is free, or taken by the next
 		}
 	}

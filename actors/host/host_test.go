@@ -347,7 +347,7 @@ func TestH8_Ask(t *testing.T) {
 		defer cancel()
 		_, err = h.Ask(ctx, to, silent)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.Zero(t, h.asks.pending(), "nothing waits for an answer any more")
+		require.Empty(t, h.asks.open, "nothing waits for an answer any more")
 
 		for name, end := range map[string]actors.Message{
 			"stop":  stop(),
@@ -363,7 +363,7 @@ func TestH8_Ask(t *testing.T) {
 			h.Send(to, end)
 			require.ErrorIs(t, <-failed, ErrStopped, name)
 		}
-		require.Zero(t, h.asks.pending())
+		require.Empty(t, h.asks.open)
 		require.Empty(t, h.asks.at)
 	})
 }

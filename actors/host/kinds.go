@@ -28,8 +28,9 @@ type Spec struct {
 	Name      string      // in metrics and logs; "" = Kind.String()
 	New       Factory
 	Placement Placement
-	// Mailbox bounds a mailbox, in messages. A dedicated one drops the excess; a shard
-	// makes Admit wait instead. 0 = Config.Mailbox or Config.HighWater.
+	// Mailbox bounds a mailbox, in messages. The excess is refused, and Admit waits from half
+	// of it. 0 = Config.Mailbox, or for a shard 1,048,576, with Admit at Config.HighWater.
+	// The users' shards refuse nothing: Admit waits from the bound itself.
 	Mailbox int
 	Policy  Policy
 
@@ -70,12 +71,18 @@ func specsOf(factories map[actors.Kind]Factory, cells Placer) (specs []Spec) {
 // kind is a registered Spec and its running actors.
 type kind struct {
 	Spec
-	shards     []*shard                 // nil unless Sharded
-	stripes    [lonesStripes]loneStripe // dedicated actors, by id
-	running    atomic.Int64             // dedicated actors
-	tally      tally                    // of dedicated mailboxes
-	supervisor supervisor
+	shards      []*shard                 // nil unless Sharded
+	stripes     [lonesStripes]loneStripe // dedicated actors, by id
+	running     atomic.Int64             // dedicated actors
+	tally       tally                    // of dedicated mailboxes
+	supervisor  supervisor
+	high, limit int   // of a shard: where Admit waits, and where it refuses; 0 = never
+	mover       Mover // the Placer, if it is one
+	detours     detours
 }
+
+// shardMailbox leaves room for bursts, since many actors share a shard.
+const shardMailbox = 1 << 20
 
 // register adds the kinds to a host that has not started yet.
 func (h *Host) register(specs []Spec) error {
@@ -109,12 +116,15 @@ func (h *Host) addKind(spec Spec) *kind {
 	k.supervisor = supervisor{h: h, kind: k, children: map[uint64]*child{}}
 	k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.Mailbox)
 	if k.Placement == Sharded {
-		k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.HighWater)
+		if k.high = cmp.Or(spec.Mailbox, h.cfg.HighWater); !h.builtin[k.Kind] {
+			k.high, k.limit = cmp.Or(spec.Mailbox/2, h.cfg.HighWater), cmp.Or(spec.Mailbox, shardMailbox)
+		}
 		for n := range h.cfg.Shards {
 			k.shards = append(k.shards, newShard(h, k, n))
 		}
 		h.shards = append(h.shards, k.shards...)
 	}
+	k.mover, _ = k.Placer.(Mover)
 	h.kinds[k.Kind], h.placers[k.Kind] = k, k.Placer
 	return k
 }

@@ -77,19 +77,18 @@ func (o *lone) deliver(now time.Time, d delivery, out *actors.Outbox) {
 		return
 	case c == nil:
 	case o.core == nil:
-		if o.core, m = o.h.spawn(o.h.kinds[o.Kind], o.ID, now, c); o.core == nil {
-			o.done = true
+		if m = o.start(now, c, out); o.done {
 			return
 		}
 	case c.alarm != 0 && c.alarm != o.set: // replaced while its Tick was on its way
 		return
 	case c.incarnation != 0 && c.incarnation != o.incarnation:
-		o.h.dropControl(o.Kind, c, staleFor)
+		o.h.dropControl(o.Address, c, staleFor)
 		return
 	case c.system && o.h.intercept(o.Address, c.Message):
 		return
 	default:
-		m, out.Asker = c.Message, c.ask
+		m, out.Asker = untracked(c.Message), c.ask
 	}
 	o.run(now, m, out)
 	out.Reset()
@@ -97,6 +96,22 @@ func (o *lone) deliver(now time.Time, d delivery, out *actors.Outbox) {
 		o.h.asks.handed(out.Asker)
 		out.Asker = 0
 	}
+}
+
+// start makes the Core, and returns its next message unless the actor is done.
+func (o *lone) start(now time.Time, c *control, out *actors.Outbox) actors.Message {
+	core, first, pending := o.h.spawn(o.h.kinds[o.Kind], o.ID, now, c)
+	if o.core, o.done = core, core == nil; o.done || !pending {
+		return first
+	}
+	last := o.last
+	o.last = false
+	o.run(now, first, out)
+	out.Reset()
+	if o.last = last; o.done {
+		o.h.dropControl(o.Address, c, noFactory)
+	}
+	return untracked(c.Message)
 }
 
 // run is one Step and its effects.
@@ -125,19 +140,22 @@ func (o *lone) apply(out *actors.Outbox) (stop bool) {
 			if o.h.mutes(o.Kind, e) {
 				continue
 			}
-			to, start := o.h.place(e.To), e.Kind == actors.Start
+			to, m, start := o.h.place(e.To), e.Message, e.Kind == actors.Start
+			if e.Tracked {
+				m = track(o.origin, e)
+			}
 			if to.Node == 0 {
 				var b *baton
 				if o.last && k == len(out.Effects)-1 {
 					b = &o.box.baton
 				}
-				o.h.sendWith(b, to, delivery{to.ID, starting(e.Message, start)}, start)
+				_ = o.h.sendWith(b, to, delivery{to.ID, starting(m, start)}, start)
 				continue
 			}
 			if remote == nil {
 				remote = make([]actors.Delivery, 0, len(out.Effects)-k)
 			}
-			remote = append(remote, actors.Delivery{To: to, Message: e.Message, Start: start})
+			remote = append(remote, actors.Delivery{To: to, Message: m, Start: start})
 		case actors.Monitor, actors.Demonitor:
 			if d, ok := o.h.monitor(o.Address, e); ok && d.To.Node == 0 {
 				o.h.sendSignals(d)
@@ -178,7 +196,7 @@ func (o *lone) gone(revive bool) {
 		o.h.sendSignals(o.h.exited(k, o.ID, o.core, o.why)...)
 		o.core = nil
 	}
-	next, dropped, left := o.h.lones.replace(o, revive)
+	next, dropped, left := o.h.lones.replace(o, revive && !k.refuses(o.ID))
 	why := noActor
 	if o.h.closing.Load() {
 		why = afterStop

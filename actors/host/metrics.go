@@ -16,7 +16,7 @@ type dropReason uint8
 const (
 	noActor   dropReason = iota // there is none of that address here
 	staleFor                    // an answer to a former life of the actor
-	boxFull                     // the mailbox of an actor outside the shards is full
+	boxFull                     // the mailbox is full
 	afterStop                   // the host is closed
 	noFactory                   // the actor could not be started
 	noPort                      // an effect for a part that this node does not have
@@ -144,7 +144,7 @@ func (m *metrics) watch(h *Host) {
 		_, waiting := h.pool.count(&h.commands)
 		return float64(waiting)
 	})
-	m.gauge("asks_pending", "Requests to actors that are waiting for a response.", "", "", func() float64 { return float64(h.asks.pending()) })
+	m.gauge("asks_pending", "Requests to built-in actors that are waiting for a response.", "", "", func() float64 { return float64(h.asks.pending(actors.UserKind)) })
 	m.gauge("timers", "Active timers.", "", "", func() float64 { return float64(h.timers()) })
 }
 

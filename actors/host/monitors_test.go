@@ -127,7 +127,7 @@ func TestH21_FullMailboxKeepsDown(t *testing.T) {
 		for range 5 {
 			h.Send(toyAddress(1), effects(func(*actors.Outbox) { <-gate.Done() }))
 		}
-		require.Equal(t, map[Placement]int{Dedicated: 2, Sharded: 5}[spec.Placement], h.kinds[toyKind].queued())
+		require.Equal(t, 2, h.kinds[toyKind].queued())
 		h.Send(toyAddress(2), crash())
 		h.after(0)
 		release()

@@ -15,13 +15,26 @@ import (
 type pool struct {
 	h       *Host
 	tally   tally
-	context context.Context
-	cancel  context.CancelFunc
 	workers sync.WaitGroup
 
-	mu     sync.Mutex
-	closed bool
-	lanes  map[laneKey]*lane // at most one per service and kind
+	mu    sync.Mutex
+	lanes map[laneKey]*lane // at most one per service and kind
+	// The requests of built-in actors end when the host begins to close; an application's finish.
+	builtin, app clients
+}
+
+// clients is the state that the lanes of some actors share.
+type clients struct {
+	context context.Context
+	cancel  context.CancelFunc
+	closed  bool // guarded by pool.mu
+}
+
+func (p *pool) clientsOf(of *limits) *clients {
+	if of == &p.h.calls {
+		return &p.app
+	}
+	return &p.builtin
 }
 
 // limits are those of each lane of a class of services.
@@ -55,17 +68,18 @@ var (
 
 func newPool(h *Host) *pool {
 	p := &pool{h: h, lanes: map[laneKey]*lane{}}
-	p.context, p.cancel = context.WithCancel(context.Background())
+	p.builtin.context, p.builtin.cancel = context.WithCancel(context.Background())
+	p.app.context, p.app.cancel = context.WithCancel(context.Background())
 	return p
 }
 
 // submit runs j now or in its turn, or answers at once that the lane is full and returns
-// false. Once the host closes, j gets no answer.
+// false. Once the host takes no more, j gets no answer.
 func (p *pool) submit(key laneKey, j job) bool {
 	p.tally.posted.Add(1)
 	err := p.enter(key, j)
 	if errors.Is(err, ErrClosed) {
-		p.forget(1)
+		p.refuse(key, j)
 	} else if err != nil {
 		p.finish(j, j.fail(err))
 		return false
@@ -82,7 +96,7 @@ func (p *pool) enter(key laneKey, j job) error {
 		p.lanes[key] = l
 	}
 	switch {
-	case p.closed:
+	case p.clientsOf(key.limits).closed || key.limits == &p.h.calls && p.h.muted.Load():
 		return ErrClosed
 	case l.busy < key.workers:
 		l.busy++
@@ -122,7 +136,7 @@ func (p *pool) run(of *limits, j job) (answer actors.Message) {
 			answer = j.fail(errNoAnswer)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(p.context, of.timeout)
+	ctx, cancel := context.WithTimeout(p.clientsOf(of).context, of.timeout)
 	defer cancel()
 	return j.run(ctx)
 }
@@ -134,6 +148,17 @@ func (p *pool) finish(j job, answer actors.Message) {
 	p.h.idle.signal()
 }
 
+// refuse counts a job that comes too late, and logs it if it is an application's.
+func (p *pool) refuse(key laneKey, j job) {
+	if key.limits != &p.h.calls {
+		p.forget(1)
+		return
+	}
+	p.h.lose(j.from.Kind, j.fail(ErrClosed).(*actors.Result).Request, afterStop)
+	p.tally.done.Add(1)
+	p.h.idle.signal()
+}
+
 // forget counts jobs that will not run.
 func (p *pool) forget(n int) {
 	p.h.drop(afterStop, n)
@@ -141,18 +166,22 @@ func (p *pool) forget(n int) {
 	p.h.idle.signal()
 }
 
-// stop cancels the running jobs, drops the waiting ones, and accepts no more.
-func (p *pool) stop() {
+// stop cancels the running jobs of c, drops the waiting ones, and accepts no more. It returns
+// the number of both.
+func (p *pool) stop(c *clients) (unfinished int) {
 	p.mu.Lock()
-	p.closed = true
+	c.closed = true
 	dropped := 0
-	for _, l := range p.lanes {
-		dropped += len(l.waiting)
-		l.waiting = nil
+	for key, l := range p.lanes {
+		if p.clientsOf(key.limits) == c {
+			dropped, unfinished = dropped+len(l.waiting), unfinished+len(l.waiting)+l.busy
+			l.waiting = nil
+		}
 	}
 	p.mu.Unlock()
 	p.forget(dropped)
-	p.cancel()
+	c.cancel()
+	return unfinished
 }
 
 // count returns the running and the waiting jobs of a class of services.

@@ -30,7 +30,7 @@ type service struct {
 
 // HandleCall registers a handler that may block until ctx ends. It runs on up to Config.LoadWorkers
 // workers of its own, in no particular order. The caller receives one *actors.Result, also
-// if the handler panics or the queue is full. It panics if R already has a handler.
+// if the handler panics or the queue is full. Host.Close waits for it. It panics if R already has a handler.
 func HandleCall[R, V any](s *Services, handle func(ctx context.Context, request R) (V, error)) {
 	s.add(reflect.TypeFor[R](), service{call: func(ctx context.Context, r any) (any, error) { return handle(ctx, r.(R)) }})
 }
@@ -75,7 +75,11 @@ func (h *Host) call(from origin, request any) {
 	case s.cast != nil:
 		s.cast(request)
 	case s.call != nil:
-		h.submit(laneKey{&h.loads, s.request}, job{from, func(ctx context.Context) actors.Message {
+		of := &h.loads
+		if !h.builtin[from.Kind] {
+			of = &h.calls
+		}
+		h.submit(laneKey{of, s.request}, job{from, func(ctx context.Context) actors.Message {
 			value, err := s.call(ctx, request)
 			return &actors.Result{Request: request, Value: value, Err: err}
 		}, func(err error) actors.Message { return &actors.Result{Request: request, Err: err} }})

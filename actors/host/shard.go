@@ -66,7 +66,7 @@ func newShard(h *Host, k *kind, number int) *shard {
 	s.out.Self.Kind, s.out.LastID = k.Kind, firstID()
 	s.out.Shared = new(actors.Shared)
 	s.box.tally = new(tally)
-	s.box.low = k.Mailbox / 2
+	s.box.limit, s.box.low = k.limit, k.high/2
 	s.due.Store(never)
 	return s
 }
@@ -234,31 +234,40 @@ func (s *shard) control(id uint64, c *control) {
 	}
 	switch {
 	case r == nil:
-		s.h.dropControl(s.kind.Kind, c, noActor)
+		s.h.dropControl(s.kind.address(id), c, noActor)
 		return
 	case c.incarnation != 0 && c.incarnation != r.incarnation:
-		s.h.dropControl(s.kind.Kind, c, staleFor)
+		s.h.dropControl(s.kind.address(id), c, staleFor)
 		return
 	case c.system && s.h.intercept(s.kind.address(id), c.Message):
 		return
 	}
 	s.out.Asker = c.ask
-	s.step(i, r, c.Message)
+	s.step(i, r, untracked(c.Message))
 }
 
 func (s *shard) start(id uint64, c *control) {
 	if s.directory.full() {
-		s.h.dropControl(s.kind.Kind, c, noFactory)
+		s.h.dropControl(s.kind.address(id), c, noFactory)
 		return
 	}
-	if core, first := s.h.spawn(s.kind, id, s.clock.now, c); core != nil {
-		s.running.Add(1)
-		if !s.warmers {
-			_, s.warmers = core.(Warmer)
-		}
-		i, r := s.directory.add(id, core)
-		s.step(i, r, first)
+	core, first, pending := s.h.spawn(s.kind, id, s.clock.now, c)
+	if core == nil {
+		return
 	}
+	s.running.Add(1)
+	if !s.warmers {
+		_, s.warmers = core.(Warmer)
+	}
+	i, r := s.directory.add(id, core)
+	if s.step(i, r, first); !pending {
+		return
+	}
+	if i, r = s.directory.find(id); r == nil {
+		s.h.dropControl(s.kind.address(id), c, noFactory)
+		return
+	}
+	s.step(i, r, untracked(c.Message))
 }
 
 func (s *shard) step(i uint32, r *record, m actors.Message) {
@@ -293,9 +302,14 @@ func (s *shard) apply(i uint32, r *record) (stop bool) {
 	for k := range s.out.Effects {
 		switch e := &s.out.Effects[k]; e.Kind {
 		case actors.Send, actors.Start:
-			if !s.h.mutes(s.kind.Kind, e) {
-				s.send(s.h.place(e.To), e.Message, e.Kind == actors.Start)
+			if s.h.mutes(s.kind.Kind, e) {
+				continue
 			}
+			m := e.Message
+			if e.Tracked {
+				m = track(origin{s.kind.address(r.id), r.incarnation}, e)
+			}
+			s.send(s.h.place(e.To), m, e.Kind == actors.Start)
 		case actors.Monitor, actors.Demonitor:
 			if d, ok := s.h.monitor(s.kind.address(r.id), e); ok {
 				s.send(d.To, d.Message, false)
@@ -318,11 +332,14 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 	}
 	m = starting(m, start)
 	other := s.h.shardFor(to)
-	switch other {
-	case nil:
-		s.h.sendLone(nil, to, delivery{to.ID, m}, start)
+	switch {
+	case other == nil:
+		_ = s.h.sendLone(nil, to, delivery{to.ID, m}, start)
 		return
-	case s:
+	case other.kind.limit > 0 && s.fills(other) && !(delivery{to.ID, m}).exempt():
+		s.h.dropDelivery(to.Kind, delivery{to.ID, m}, boxFull)
+		return
+	case other == s:
 		s.local.push(delivery{to.ID, m})
 		return
 	}
@@ -340,6 +357,17 @@ func (s *shard) send(to actors.Address, m actors.Message, start bool) {
 			runtime.Gosched()
 		}
 	}
+}
+
+// fills reports whether other's mailbox is full, with what this turn has not handed over yet.
+func (s *shard) fills(other *shard) bool {
+	n := int(other.box.depth.Load())
+	if other == s {
+		n += s.local.len() - s.reported
+	} else if c := s.away[other.place]; c != nil {
+		n += c.n
+	}
+	return n >= other.kind.limit
 }
 
 // flush hands what is meant for another shard over to it. b may be nil.
@@ -384,9 +412,6 @@ func (s *shard) remove(i uint32, why actors.ExitReason) {
 	r := *s.directory.at(i)
 	s.directory.remove(i)
 	s.running.Add(-1)
-	if core, ok := r.core.(actors.Releaser); ok {
-		core.Release()
-	}
 	for _, d := range s.h.exited(s.kind, r.id, r.core, why) {
 		s.send(d.To, d.Message, false)
 	}
@@ -398,6 +423,9 @@ func (s *shard) end() {
 	s.h.dropAll(s.kind.Kind, left, afterStop)
 	s.h.drop(afterStop, s.local.len())
 	s.box.settle(len(left), -s.reported)
+	if !s.h.builtin[s.kind.Kind] {
+		s.each(func(_ uint32, r *record) { release(r.core) })
+	}
 	s.directory, s.wheel, s.local, s.rounds = directory{}, Wheel{}, backlog{}, nil
 	clear(s.ahead[:])
 	s.out.Shared = nil

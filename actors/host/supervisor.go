@@ -28,12 +28,13 @@ var ErrCrashLoop = errors.New("restart limit exceeded")
 // limits nothing. Durations are real time, whatever Config.Now says.
 type Policy struct {
 	Restart Restart
-	// Init returns the first message after a restart by the supervisor. previous is the
+	// Init returns the first message after a restart. previous is the
 	// Core that ended, or nil if the constructor panicked. nil = actors.Begin.
 	Init func(previous actors.Core) actors.Message
 
 	// Backoff delays a restart. It doubles with each failure in Window, up to MaxBackoff
-	// (0 = it stays constant). A starting message does not wait, and cancels the restart.
+	// (0 = it stays constant). A starting message restarts the actor at once, and follows
+	// the message of Init; for the built-in kinds it replaces that message.
 	Backoff, MaxBackoff time.Duration
 
 	// An actor that fails more than MaxRestarts times in Window is stopped: even starting
@@ -198,18 +199,18 @@ func (s *supervisor) refuses(id uint64) bool {
 
 // admit decides whether an actor may start, and returns the Core that it replaces. A
 // scheduled restart is obsolete if a message has started the actor since its failure.
-func (s *supervisor) admit(id uint64, scheduled bool) (previous actors.Core, ok bool) {
+func (s *supervisor) admit(id uint64, scheduled bool) (previous actors.Core, restarted, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.children[id]
 	switch {
 	case c == nil || !c.down:
-		return nil, !scheduled
+		return nil, false, !scheduled
 	case c.stopped:
-		return nil, false
+		return nil, false, false
 	}
 	previous, c.previous, c.down = c.previous, nil, false
 	s.schedule(id, c, s.kind.Policy.Window)
 	s.h.metrics.restarts.WithLabelValues(s.kind.Name).Inc()
-	return previous, true
+	return previous, true, true
 }

@@ -162,6 +162,7 @@ func TestH20_PendingRestartIsCancelled(t *testing.T) {
 		h := openToys(t, spec, Ports{})
 		h.Start(toyAddress(1), crash())
 		h.Start(toyAddress(1), stop())
+		require.Equal(t, []actors.Message{&actors.Result{Value: uint64(1)}}, h.after(0))
 		h.Start(toyAddress(2), crash())
 		require.Equal(t, []actors.Message{&actors.Result{Value: uint64(2)}}, h.after(time.Hour))
 		h.Send(toyAddress(2), crash())

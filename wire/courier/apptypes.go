@@ -20,12 +20,16 @@ import (
 //	              the name; the value as CBOR
 //	questionType  8 bytes: the Ask; 1: zero; 1: item type of the message, 0 for none; the message
 //	responseType  8 bytes: the Ask; 1: the failure; 1: item type of the value, 0 for none; the value
+//	trackedType   8 bytes: the Ref; 1: the hops; 1: the sender's kind; 8: its id; 4: its incarnation;
+//	              1: item type of the message; the message
 const (
 	namedType = 62 + iota
 	questionType
 	responseType
+	trackedType
 
-	askHeader = 10
+	askHeader     = 10
+	trackedHeader = askHeader + 13
 )
 
 // packed is a message that has been encoded already.
@@ -80,13 +84,15 @@ func newAppTypes(listed map[string]any, placed []actors.Kind) (*appTypes, error)
 	return a, nil
 }
 
-// content returns what a Question or a Response carries, and any other message itself.
+// content returns what a Question, a Response or a Tracked carries, and any other message itself.
 func content(m actors.Message) any {
 	switch m := m.(type) {
 	case *actors.Question:
 		return m.Message
 	case *actors.Response:
 		return m.Value
+	case *actors.Tracked:
+		return m.Message
 	}
 	return m
 }
@@ -101,7 +107,15 @@ func (a *appTypes) pack(m actors.Message, to presence.Node, now presence.Micros)
 	case *actors.Response:
 		p.number, p.body = responseType, append(binary.LittleEndian.AppendUint64(p.body, uint64(m.Ask)), m.Failure)
 		p.body, ok = a.appendContent(p.body, m.Value, to, now)
+	case *actors.Tracked:
+		p.number, p.body = trackedType, append(binary.LittleEndian.AppendUint64(p.body, m.Ref), m.Hops, byte(m.From.Kind))
+		p.body = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(p.body, m.From.ID), m.Incarnation)
+		p.body, ok = a.appendContent(p.body, m.Message, to, now)
 	default:
+		if p.number = typeOf(m); p.number != 0 {
+			p.body, ok = appendMessage(p.body, now, m)
+			break
+		}
 		p.number = namedType
 		p.body, ok = a.appendNamed(p.body, m, to)
 	}
@@ -131,25 +145,44 @@ func (a *appTypes) appendNamed(b []byte, v any, to presence.Node) (_ []byte, ok 
 	return append(append(append(b, byte(to), byte(len(t.name))), t.name...), body...), err == nil
 }
 
+// readHeader decodes a Question, a Response or a Tracked without its content. b continues with
+// the content's item type. The result is nil for other items, and for one that is too short.
+func readHeader(b []byte, number byte, from presence.Node) (_ actors.Message, rest []byte) {
+	le := binary.LittleEndian
+	switch {
+	case number == questionType && len(b) >= askHeader:
+		return &actors.Question{Ask: actors.Ask(le.Uint64(b)), Node: from}, b[askHeader-1:]
+	case number == responseType && len(b) >= askHeader:
+		return &actors.Response{Ask: actors.Ask(le.Uint64(b)), Failure: b[8]}, b[askHeader-1:]
+	case number == trackedType && len(b) >= trackedHeader:
+		sender := actors.Address{Kind: actors.Kind(b[9]), Node: from, ID: le.Uint64(b[10:])}
+		return &actors.Tracked{Ref: le.Uint64(b), Hops: b[8], From: sender, Incarnation: le.Uint32(b[18:])}, b[trackedHeader-1:]
+	}
+	return nil, b
+}
+
 // unpack decodes what pack made. The name is for the log.
 func (a *appTypes) unpack(b []byte, number byte, from presence.Node, now presence.Micros) (_ actors.Message, name string, _ outcome) {
-	item, header := number, b
-	if item != namedType {
-		if len(b) < askHeader {
-			return nil, "", badItem
-		}
-		number, b = b[askHeader-1], b[askHeader:]
+	header, b := readHeader(b, number, from)
+	if header != nil {
+		number, b = b[0], b[1:]
+	} else if number != namedType {
+		return nil, "", badItem
 	}
 	v, name, result := a.readContent(b, number, from, now)
-	m, isMessage := v.(actors.Message)
-	switch {
-	case result != delivered:
+	if result != delivered {
 		return nil, name, result
-	case item == responseType:
-		return &actors.Response{Ask: actors.Ask(binary.LittleEndian.Uint64(header)), Failure: header[8], Value: v}, name, delivered
-	case item == questionType && (isMessage || v == nil):
-		return &actors.Question{Ask: actors.Ask(binary.LittleEndian.Uint64(header)), Node: from, Message: m}, name, delivered
-	case !isMessage:
+	}
+	m, valid := v.(actors.Message)
+	switch header := header.(type) {
+	case *actors.Response:
+		header.Value, m, valid = v, header, true
+	case *actors.Question:
+		header.Message, m, valid = m, header, valid || v == nil
+	case *actors.Tracked:
+		header.Message, m = m, header
+	}
+	if !valid {
 		return nil, name, badItem
 	}
 	return m, name, delivered

@@ -2,6 +2,7 @@ package courier
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"slices"
 	"strings"
@@ -59,6 +60,7 @@ func appSamples() []actors.Message {
 		&actors.Question{Node: 1, Ask: 3},
 		&actors.Response{Ask: 3, Value: 42},
 		&actors.Response{Ask: 3, Failure: 2},
+		&actors.Tracked{Message: secret, From: actors.Address{Kind: 100, Node: 1, ID: 4}, Incarnation: 5, Ref: 6, Hops: 7},
 	}
 }
 
@@ -90,7 +92,7 @@ func TestC10_addresses_are_renumbered(t *testing.T) {
 	})
 }
 
-func TestC10_a_rejected_message_is_a_logged_loss(t *testing.T) {
+func TestR9_C10_a_rejected_message_is_logged_and_no_loss(t *testing.T) {
 	type changedNote struct {
 		actors.Msg
 		Words int
@@ -110,8 +112,12 @@ func TestC10_a_rejected_message_is_a_logged_loss(t *testing.T) {
 			sender, sendersLog := appLoop(t, testTypes)
 			receiver, receiversLog := appLoop(t, c.receiver)
 			got := receiver.unpack(sender.pack(toApp(c.m, c.m, c.m, &actors.Resync{})...))
+			got = slices.DeleteFunc(got, func(d actors.Delivery) bool {
+				r, ok := d.Message.(*actors.Response)
+				return ok && r.Failure == actors.FailedType
+			})
 			require.Equal(t, toApp(&actors.Resync{}), got, want)
-			require.Positive(t, sender.losses+receiver.losses, want)
+			require.Zero(t, sender.losses+receiver.losses, want)
 			log := sendersLog.String() + receiversLog.String()
 			require.Equal(t, 1, strings.Count(log, want), log)
 			require.NotContains(t, log, "secret")
@@ -119,15 +125,38 @@ func TestC10_a_rejected_message_is_a_logged_loss(t *testing.T) {
 	}
 }
 
-func TestC10_rejections_resync_once_a_second(t *testing.T) {
-	withLoop(t, func(t *testing.T, l *loop) {
-		for range 250 {
-			l.courier.Send(deliveries(1, &actors.Attach{}, 1))
-			time.Sleep(10 * time.Millisecond)
+func TestC11_the_lanes_take_turns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, link, got := newCourier(t, 1<<18)
+		large := signalOf(10<<20, 1)
+		large.To = actors.Address{Kind: 100, Node: 1}
+		for range 1 + appBytes/(10<<20) + 1 { // the pump holds the first
+			require.Zero(t, c.Offer(large))
+			synctest.Wait()
+			large.Message = &actors.News{News: large.Message.(*actors.News).News}
 		}
-		time.Sleep(time.Minute)
+		require.Equal(t, actors.FailedBusy, c.Offer(large))
+		c.Send(deliveries(1, says(7, 1), 1))
+		time.Sleep(time.Second)
+		c.Receive(1, <-link.batches)
+		c.Receive(1, <-link.batches)
+		require.Len(t, *got, 1, "a position waits for one fragment")
+		close(link.ended)
+		c.Close(context.Background())
+	})
+}
+
+func TestC5_an_application_message_for_many_crosses_once(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, link, _ := newCourier(t, 100)
+		one := actors.Delivery{To: actors.Address{Kind: 100, Node: 1}, Message: &actors.Resync{}}
+		c.Offer(one)
 		synctest.Wait()
-		require.Equal(t, 4, l.losses, "the last report follows the last rejection")
+		c.Send(slices.Repeat([]actors.Delivery{one}, 10))
+		<-link.batches
+		<-link.batches
+		c.Close(context.Background())
+		require.EqualValues(t, 2, c.Traffic(1).Sent)
 	})
 }
 
@@ -159,7 +188,7 @@ func FuzzAppTypes(f *testing.F) {
 		f.Add(p.number-namedType, p.body)
 	}
 	f.Fuzz(func(t *testing.T, number byte, b []byte) {
-		m, _, result := types.unpack(b, namedType+number%3, 1, now)
+		m, _, result := types.unpack(b, namedType+number%4, 1, now)
 		require.Equal(t, result == delivered, m != nil)
 		if m != nil {
 			require.NotNil(t, types.pack(m, 1, now), "an accepted message can be sent on")

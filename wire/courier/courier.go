@@ -35,7 +35,7 @@ const (
 // Config says how long messages wait, and how many.
 type Config struct {
 	Wait time.Duration // between two batches for one node; what is sent meanwhile shares the next
-	Most int           // deliveries that wait for one node at most; if thinning them out does not halve them, all are dropped
+	Most int           // deliveries that wait for one node at most; if thinning them out does not halve them, all are dropped. An application may queue a quarter as many
 	Now  func() time.Time
 	Log  *slog.Logger // for dropped messages; nil = none
 
@@ -47,6 +47,9 @@ type Config struct {
 	// Placed lists the kinds that have a Placer. In a value of Types, an actors.Address of such
 	// a kind arrives without a node. Any other must be of the sending or the receiving node.
 	Placed []actors.Kind
+	// Outdated reports whether a node runs release 0.5, which gets the message of an
+	// actors.Tracked alone. nil = none does.
+	Outdated func(presence.Node) bool
 }
 
 // Default is 1 ms, and 50 to 100 MB for a node that takes nothing.
@@ -55,8 +58,9 @@ func Default() Config { return Config{Wait: time.Millisecond, Most: 1 << 18, Now
 // Courier carries actors' messages between nodes.
 type Courier struct {
 	cfg     Config
-	handler func() handler // makes the handler for one other node
-	listing bool           // whether lists of recipients are remembered
+	handler func() handler        // makes the handler for one other node
+	deliver func(actors.Delivery) // nil = refusals are only logged
+	listing bool                  // whether lists of recipients are remembered
 	link    Link
 	types   *appTypes
 	metrics *metrics
@@ -68,19 +72,28 @@ type Courier struct {
 	nodes  [1 << 8]*node // by presence.Node; nil = nothing was ever sent or received
 }
 
-// node is the state of the traffic with one other node.
-type node struct {
+// lane is a queue for one other node, with a pump of its own.
+type lane struct {
 	waiting outbox
 	sending int           // deliveries that the pump holds
 	lost    bool          // something was dropped, and the link does not know
 	pumping bool          // the pump runs, from the first message until Close
 	work    chan struct{} // there is something for the pump
 	full    chan struct{} // there is no need to wait for more
+}
 
-	pause    *time.Timer // runs after a report of a rejected message
-	rejected bool        // another was rejected during the pause
+func newLane() lane { return lane{work: make(chan struct{}, 1), full: make(chan struct{}, 1)} }
 
-	lists      sentLists   // belongs to the pump
+// node is the state of the traffic with one other node.
+type node struct {
+	lane      // for the built-in actors
+	app  lane // for an application's
+
+	// These locks are channels, which serve the two pumps in the order of their arrival.
+	turn      chan struct{} // for one batch
+	splitting chan struct{} // for the fragments of one item, since the receiver joins one at a time
+
+	lists      sentLists   // belongs to the pump of the built-in actors
 	staleLists atomic.Bool // the other node may have missed one of them
 
 	sent, received atomic.Int64 // items
@@ -90,15 +103,15 @@ type node struct {
 }
 
 // Open returns a courier without a link. deliver takes what comes from other nodes; while
-// it waits, the sending node waits too. reg may be nil. The link must report to both
-// Receive and Resync.
+// it waits, the sending node waits too. Send also calls it, with the failures of Asks and of
+// tracked messages. reg may be nil. The link must report to both Receive and Resync.
 func Open(cfg Config, deliver func(actors.Delivery), reg prometheus.Registerer) (*Courier, error) {
 	each := func(e envelope, ids []uint64) {
 		for _, id := range ids {
 			deliver(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
 		}
 	}
-	return open(&Courier{cfg: cfg, handler: func() handler { return each }, listing: true}, reg)
+	return open(&Courier{cfg: cfg, handler: func() handler { return each }, deliver: deliver, listing: true}, reg)
 }
 
 // New is like Open for a courier that receives only messages to users, and needs no
@@ -121,25 +134,43 @@ func (c *Courier) Use(l Link) { c.link = l }
 // it once a turn: a message for several actors crosses once for each node, if it comes
 // for one after the other.
 func (c *Courier) Send(all []actors.Delivery) {
+	var recent encodings
+	for all = c.queueBuiltin(all); len(all) > 0; all = c.queueBuiltin(all[1:]) {
+		if failure := c.offer(all[0], &recent); failure != 0 {
+			c.refuse(all[0], failure)
+		}
+	}
+}
+
+// queueBuiltin takes messages of the table for built-in actors, and returns all from the first other one.
+func (c *Courier) queueBuiltin(all []actors.Delivery) (rest []actors.Delivery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range all {
-		d := &all[i]
-		if c.closed {
+		switch d := &all[i]; {
+		case d.To.Kind >= actors.FirstAppKind || typeOf(d.Message) == 0:
+			return all[i:]
+		case c.closed:
 			c.metrics.drop(homely, 1)
-			continue
-		}
-		n := c.nodeLocked(d.To.Node)
-		n.waiting.add(d.To.ID, envelope{message: d.Message, kind: d.To.Kind, start: d.Start})
-		if n.waiting.crowded(c.cfg.Most) {
-			c.relieve(d.To.Node, n)
-		}
-		c.pumpLocked(d.To.Node, n)
-		// Waiting gathers positions, but would add to every step of an application's exchange.
-		if len(n.waiting.parcels) == fullAt || typeOf(d.Message) == 0 {
-			n.hurry()
+		default:
+			c.queueLocked(d.To, envelope{message: d.Message, kind: d.To.Kind, start: d.Start})
 		}
 	}
+	return nil
+}
+
+// queueLocked adds a message to the lane of the built-in actors.
+func (c *Courier) queueLocked(to actors.Address, e envelope) *lane {
+	n := c.nodeLocked(to.Node)
+	n.waiting.add(to.ID, e)
+	if n.waiting.crowded(c.cfg.Most) {
+		c.relieve(to.Node, n)
+	}
+	c.pumpLocked(to.Node, n, &n.lane)
+	if len(n.waiting.parcels) == fullAt {
+		n.hurry()
+	}
+	return &n.lane
 }
 
 func (c *Courier) node(number presence.Node) *node {
@@ -150,10 +181,12 @@ func (c *Courier) node(number presence.Node) *node {
 
 func (c *Courier) nodeLocked(number presence.Node) *node {
 	if c.nodes[number] == nil {
-		n := &node{work: make(chan struct{}, 1), full: make(chan struct{}, 1), reader: reader{from: number, take: c.handler(), types: c.types}}
-		n.reader.reject = func(why dropReason, name string, loss bool) {
-			if c.logDrop(number, why, name); loss {
-				c.reportRejection(number, n)
+		n := &node{lane: newLane(), app: newLane(), turn: make(chan struct{}, 1), splitting: make(chan struct{}, 1)}
+		n.reader = reader{from: number, take: c.handler(), types: c.types}
+		n.reader.reject = func(why dropReason, name string) { c.logDrop(number, why, name) }
+		n.reader.refuse = func(e envelope, ids []uint64) {
+			for _, id := range ids {
+				c.refuse(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message}, actors.FailedType)
 			}
 		}
 		c.nodes[number] = n
@@ -161,13 +194,13 @@ func (c *Courier) nodeLocked(number presence.Node) *node {
 	return c.nodes[number]
 }
 
-// pumpLocked wakes the pump of a node, or starts it.
-func (c *Courier) pumpLocked(to presence.Node, n *node) {
-	if !n.pumping && !c.closed {
-		n.pumping = true
-		c.pumps.Go(func() { c.pump(to, n) })
+// pumpLocked wakes the pump of a lane, or starts it.
+func (c *Courier) pumpLocked(to presence.Node, n *node, l *lane) {
+	if !l.pumping && !c.closed {
+		l.pumping = true
+		c.pumps.Go(func() { c.pump(to, n, l) })
 	}
-	signal(n.work)
+	signal(l.work)
 }
 
 // reportLoss has the pump tell the link that a message to or from a node was dropped.
@@ -175,10 +208,10 @@ func (c *Courier) reportLoss(with presence.Node, n *node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n.lost = true
-	c.pumpLocked(with, n)
+	c.pumpLocked(with, n, &n.lane)
 }
 
-func (n *node) hurry() { signal(n.full) }
+func (l *lane) hurry() { signal(l.full) }
 
 func signal(c chan<- struct{}) {
 	select {
@@ -190,15 +223,20 @@ func signal(c chan<- struct{}) {
 // relieve makes room for a node that is slow.
 func (c *Courier) relieve(to presence.Node, n *node) {
 	c.metrics.drop(outdated, n.waiting.thin())
-	if waits := len(n.waiting.ids); waits > c.cfg.Most/2 {
-		c.metrics.drop(tooMany, waits)
-		c.logDrop(to, tooMany, severalTypes)
-		n.waiting, n.lost = outbox{}, true
+	if len(n.waiting.ids) > c.cfg.Most/2 {
+		c.abandon(to, n, &n.lane)
 	}
 }
 
-// pump hands what waits for a node to the link, until the courier is closed.
-func (c *Courier) pump(to presence.Node, n *node) {
+// abandon drops all that waits in a lane, as a loss on the link. It needs c.mu.
+func (c *Courier) abandon(to presence.Node, n *node, l *lane) {
+	c.metrics.drop(tooMany, len(l.waiting.ids))
+	c.logDrop(to, tooMany, severalTypes)
+	l.waiting, l.lost = outbox{}, true
+}
+
+// pump hands what waits in a lane to the link, until the courier is closed.
+func (c *Courier) pump(to presence.Node, n *node, l *lane) {
 	var (
 		load  outbox
 		batch []byte
@@ -207,40 +245,40 @@ func (c *Courier) pump(to presence.Node, n *node) {
 	)
 	defer timer.Stop()
 	for closed := false; !closed; {
-		<-n.work
-		n.gather(timer, time.Until(next))
+		<-l.work
+		l.gather(timer, time.Until(next))
 		c.mu.Lock()
-		load, n.waiting = n.waiting, load
-		lost := n.lost
-		n.lost, n.sending, closed = false, len(load.ids), c.closed
-		drain(n.work)
-		drain(n.full)
+		load, l.waiting = l.waiting, load
+		lost := l.lost
+		l.lost, l.sending, closed = false, len(load.ids), c.closed
+		drain(l.work)
+		drain(l.full)
 		c.mu.Unlock()
 		next = time.Now().Add(c.cfg.Wait)
 		if lost {
 			c.link.Lost(to)
-			_ = c.link.Send(to, nil) // so that the other node hears of it
+			_ = c.sendBatch(to, n, nil) // so that the other node hears of it
 		}
-		batch = c.carry(to, n, &load, batch)
+		batch = c.carry(to, n, l, &load, batch)
 		load.reset()
 		c.mu.Lock()
-		n.sending = 0
+		l.sending = 0
 		c.mu.Unlock()
 	}
 }
 
 // gather lets more messages join a batch: for the given time, or else until the shards that
 // are ready to run have had their turn.
-func (n *node) gather(timer *time.Timer, wait time.Duration) {
+func (l *lane) gather(timer *time.Timer, wait time.Duration) {
 	switch {
-	case len(n.full) > 0:
+	case len(l.full) > 0:
 	case wait <= 0:
 		runtime.Gosched()
 	default:
 		timer.Reset(wait)
 		select {
 		case <-timer.C:
-		case <-n.full:
+		case <-l.full:
 			timer.Stop()
 		}
 	}
@@ -254,18 +292,14 @@ func drain(c <-chan struct{}) {
 }
 
 // carry sends a load in batches. b is memory for them, which comes back.
-func (c *Courier) carry(to presence.Node, n *node, load *outbox, b []byte) []byte {
+func (c *Courier) carry(to presence.Node, n *node, l *lane, load *outbox, b []byte) []byte {
 	b = b[:0]
 	ids, items, now := load.ids, 0, c.now()
 	for _, p := range load.parcels {
 		recipients := ids[:p.n]
 		ids = ids[p.n:]
-		e, ok := c.pack(to, n, p, now)
-		if !ok {
-			continue
-		}
 		before := len(b)
-		b = appendItem(b, now, e, recipients, c.listsOf(n))
+		b = appendItem(b, now, p.envelope, recipients, c.listsOf(n, l))
 		if len(b) == before {
 			c.metrics.drop(tooLarge, 1)
 			c.logDrop(to, tooLarge, fmt.Sprintf("%T", content(p.message)))
@@ -288,25 +322,11 @@ func (c *Courier) carry(to presence.Node, n *node, load *outbox, b []byte) []byt
 	return b
 }
 
-// pack encodes a message that is not in the table, or reports that it cannot cross.
-func (c *Courier) pack(to presence.Node, n *node, p parcel, now presence.Micros) (_ envelope, ok bool) {
-	if typeOf(p.message) != 0 {
-		return p.envelope, true
-	}
-	m := c.types.pack(p.message, to, now)
-	if m == nil {
-		c.metrics.drop(homely, p.n)
-		c.logDrop(to, homely, fmt.Sprintf("%T", content(p.message)))
-		c.reportRejection(to, n)
-	}
-	return envelope{m, p.kind, p.start}, m != nil
-}
-
 func (c *Courier) now() presence.Micros { return presence.Micros(c.cfg.Now().UnixMicro()) }
 
 // listsOf returns the lists that the next item for a node may use, or nil.
-func (c *Courier) listsOf(n *node) *sentLists {
-	if !c.listing {
+func (c *Courier) listsOf(n *node, l *lane) *sentLists {
+	if !c.listing || l == &n.app {
 		return nil
 	}
 	if n.staleLists.Load() {
@@ -321,13 +341,15 @@ func (c *Courier) listsOf(n *node) *sentLists {
 func (c *Courier) transmit(to presence.Node, n *node, b []byte, items int) {
 	var err error
 	if len(b) <= batchSize {
-		err = c.link.Send(to, b)
+		err = c.sendBatch(to, n, b)
 	} else {
+		n.splitting <- struct{}{}
 		for fragment := range fragments(b) {
-			if err = c.link.Send(to, fragment); err != nil {
+			if err = c.sendBatch(to, n, fragment); err != nil {
 				break
 			}
 		}
+		<-n.splitting
 	}
 	if err != nil {
 		c.metrics.drop(broken, items)
@@ -335,6 +357,12 @@ func (c *Courier) transmit(to presence.Node, n *node, b []byte, items int) {
 		return
 	}
 	n.sent.Add(int64(items))
+}
+
+func (c *Courier) sendBatch(to presence.Node, n *node, b []byte) error {
+	n.turn <- struct{}{}
+	defer func() { <-n.turn }()
+	return c.link.Send(to, b)
 }
 
 // Receive takes a batch that came over the link.
@@ -363,10 +391,9 @@ func (c *Courier) Close(ctx context.Context) {
 	c.closed = true
 	for _, n := range c.nodes {
 		if n != nil {
-			n.hurry()
-			signal(n.work)
-			if n.pause != nil {
-				n.pause.Stop()
+			for _, l := range []*lane{&n.lane, &n.app} {
+				l.hurry()
+				signal(l.work)
 			}
 		}
 	}

@@ -15,11 +15,16 @@
 //	C5  A message for several actors at one node crosses once. A long list of
 //	    recipients that repeats crosses once too.
 //	C6  What waits for a node has a bound. Beyond it all is dropped, and both nodes
-//	    resync.
+//	    resync. An application's messages have their own queue, see C11.
 //	C7  A batch has at most 256 KiB. A message waits until the last batch is 1 ms old,
 //	    unless it is an application's message or part of an Ask.
-//	C8  A message of up to 16 MiB arrives whole or not at all. If not, both nodes resync.
+//	C8  A message of up to 16 MiB arrives whole or not at all. If a part is lost, both
+//	    nodes resync.
 //	C9  Every presence.Node in a received message of the table is the sender's node.
 //	C10 An application's message crosses if both nodes list its type in Config.Types. If not,
-//	    it is logged without its contents, and both nodes resync, at most once a second.
+//	    or if it is too large, it fails alone: it is logged without its contents, and its asker
+//	    or its tracking sender is told why.
+//	C11 The queue for an application's actors takes turns with that for the built-in ones, batch
+//	    by batch. When it is full it refuses new messages as in C10, except those that end a
+//	    monitor or an Ask.
 package courier

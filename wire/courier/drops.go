@@ -1,10 +1,6 @@
 package courier
 
-import (
-	"time"
-
-	"github.com/kith-nearby/kith/presence"
-)
+import "github.com/kith-nearby/kith/presence"
 
 // dropped is the subject of a log line.
 type dropped struct {
@@ -38,31 +34,4 @@ func (c *Courier) logDrop(with presence.Node, why dropReason, name string) {
 		attrs = append(attrs, "detail", dropAdvice[why])
 	}
 	c.cfg.Log.Warn("message between nodes dropped", attrs...)
-}
-
-// rejectionPause separates the reports of rejected messages. Each report makes both nodes
-// resync, and during a deploy every message of a new type is rejected.
-const rejectionPause = time.Second
-
-// reportRejection is reportLoss, now or at the end of the pause.
-func (c *Courier) reportRejection(with presence.Node, n *node) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if n.rejected = true; n.pause == nil {
-		c.flushRejections(with, n)
-	}
-}
-
-// flushRejections needs c.mu.
-func (c *Courier) flushRejections(with presence.Node, n *node) {
-	if n.pause = nil; !n.rejected || c.closed {
-		return
-	}
-	n.rejected, n.lost = false, true
-	c.pumpLocked(with, n)
-	n.pause = time.AfterFunc(rejectionPause, func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.flushRejections(with, n)
-	})
 }

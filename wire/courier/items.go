@@ -124,8 +124,9 @@ func forUsers(take func([]presence.UserID, actors.Message)) handler {
 type reader struct {
 	from    presence.Node
 	take    handler
-	types   *appTypes                                    // nil = only the types of the table are known
-	reject  func(why dropReason, name string, loss bool) // told of each item that is left out; may be nil
+	types   *appTypes                         // nil = only the types of the table are known
+	reject  func(why dropReason, name string) // told of each item that is left out; may be nil
+	refuse  handler                           // gets the header of such an item, see readHeader; may be nil
 	lists   receivedLists
 	partial assembly
 	ids     []uint64 // reused for each item
@@ -187,21 +188,21 @@ func (r *reader) item(b []byte, now presence.Micros) (result outcome) {
 	}
 	m, result := r.message(b, number, now)
 	if result != delivered {
+		if header, _ := readHeader(b, number, r.from); header != nil && r.refuse != nil {
+			r.refuse(envelope{message: header, kind: kind}, ids)
+		}
 		return result
 	}
 	r.take(envelope{message: m, kind: kind, start: flags&startFlag != 0}, ids)
 	return delivered
 }
 
-// message decodes the message of an item.
-//
-// Only an application's message counts as a loss. The built-in actors answer a loss by sending
-// their state again, which would repeat an item that this version cannot read.
+// message decodes the message of an item. A failure is no loss on the link: the built-in actors
+// answer a loss by sending their state again, which would repeat the item.
 func (r *reader) message(b []byte, number byte, now presence.Micros) (m actors.Message, result outcome) {
 	var name string
-	app := r.types != nil && number >= namedType && number <= responseType
 	switch {
-	case app:
+	case r.types != nil && number >= namedType && number <= trackedType:
 		m, name, result = r.types.unpack(b, number, r.from, now)
 	case messageTypes[number] == nil:
 		name, result = fmt.Sprint("number ", number), unknownItem
@@ -212,9 +213,9 @@ func (r *reader) message(b []byte, number byte, now presence.Micros) (m actors.M
 		}
 	}
 	if result == unknownItem && r.reject != nil {
-		r.reject(unknown, name, app)
+		r.reject(unknown, name)
 	} else if result == badItem && r.reject != nil {
-		r.reject(bad, name, app)
+		r.reject(bad, name)
 	}
 	return m, result
 }

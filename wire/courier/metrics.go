@@ -46,7 +46,7 @@ func (c *Courier) Traffic(with presence.Node) Traffic {
 	if n == nil {
 		return Traffic{}
 	}
-	return Traffic{Queued: int64(len(n.waiting.ids) + n.sending), Sent: n.sent.Load(), Received: n.received.Load()}
+	return Traffic{Queued: int64(len(n.waiting.ids) + n.sending + len(n.app.waiting.ids) + n.app.sending), Sent: n.sent.Load(), Received: n.received.Load()}
 }
 
 // total returns a function that sums one count over all nodes.

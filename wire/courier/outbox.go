@@ -23,6 +23,7 @@ type outbox struct {
 	parcels []parcel
 	ids     []uint64
 	thinned int // length of ids after the last thin
+	bytes   int // of the messages; only the application's lane counts them
 }
 
 // add appends a message for one actor. The same message for several, one after the

@@ -55,7 +55,8 @@ var messageTypes = [256]actors.Message{
 	60: (*actors.Watch)(nil),
 	61: (*actors.Down)(nil),
 
-	// 62 to 64 are in apptypes.go.
+	// 62 to 65 are in apptypes.go.
+	66: (*actors.Bounce)(nil),
 }
 
 // The item types that are not encoded as CBOR.

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/wire/courier"
 )
 
@@ -22,6 +23,8 @@ type App struct {
 	types  map[string]any
 	listed map[reflect.Type]bool
 	moved  chan struct{} // the view has changed; room for one
+
+	pauses pauses
 }
 
 // New checks the kinds and the message types, and reports all faults. A single node checks the
@@ -40,7 +43,7 @@ func New(kinds []Kind, types map[string]any) (*App, error) {
 			continue
 		}
 		if k.Scope != Local {
-			p := &placement{kind: k.Kind, singleton: k.Scope == Singleton}
+			p := &placement{kind: k.Kind, singleton: k.Scope == Singleton, pauses: &a.pauses}
 			a.placed, k.Spec = append(a.placed, p), p.apply(k.Spec)
 		}
 		a.specs = append(a.specs, k.Spec)
@@ -53,6 +56,9 @@ func New(kinds []Kind, types map[string]any) (*App, error) {
 	}
 	return a, errors.Join(faults...)
 }
+
+// Fence names the source of long pauses (A6). Call it before any actor starts.
+func (a *App) Fence(lapse func() time.Time) { a.pauses.lapse = lapse }
 
 // Specs returns the kinds for host.Open.
 func (a *App) Specs() []host.Spec { return a.specs }
@@ -98,6 +104,7 @@ func (a *App) Counts(h *host.Host) map[string]int {
 
 // Follow places the actors by a new view (A2). It does not block.
 func (a *App) Follow(v *cluster.View) {
+	a.pauses.view.Store(v)
 	for _, p := range a.placed {
 		p.ring.Store(cluster.NewKindRing(v, uint8(p.kind)))
 	}
@@ -119,20 +126,53 @@ func (a *App) Run(ctx context.Context, h *host.Host) {
 	tick := time.NewTicker(reviveEvery)
 	defer tick.Stop()
 	for {
+		if a.pauses.unsettled() {
+			a.checkOwners(h)
+			a.pauses.settle(ctx, h)
+		}
 		for _, p := range a.placed {
-			if p.singleton && !p.supervised.Load() && p.Owner(0) == 0 {
-				// Unlike Start, Deliver stays on this node if the owner changes meanwhile.
-				h.Deliver(actors.Delivery{To: actors.Address{Kind: p.kind}, Message: checkOwner{}, Start: true})
+			if p.singleton && !p.supervised.Load() && p.Owner(0) == 0 && !a.pauses.unsettled() {
+				h.Start(actors.Address{Kind: p.kind}, checkOwner{})
 			}
 		}
 		select {
 		case <-a.moved:
-			for _, p := range a.placed {
-				h.SendAll(p.kind, checkOwner{})
-			}
+			a.checkOwners(h)
 		case <-tick.C:
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+func (a *App) checkOwners(h *host.Host) {
+	for _, p := range a.placed {
+		h.SendAll(p.kind, checkOwner{})
+	}
+}
+
+// Linger ends after a second without a misplaced message. It counts polls, which a stall does not shorten.
+const (
+	lingerPoll  = 100 * time.Millisecond
+	lingerPolls = 10
+)
+
+// Linger keeps a draining node forwarding until the other nodes send to the new owners (A7).
+func (a *App) Linger(ctx context.Context) error {
+	for quiet := 0; quiet < lingerPolls && len(a.placed) > 0 && a.hasSuccessor(); quiet++ {
+		if !task.Pause(ctx, lingerPoll) {
+			return ctx.Err()
+		}
+		for _, p := range a.placed {
+			if p.refused.Swap(false) {
+				quiet = -1
+			}
+		}
+	}
+	return nil
+}
+
+func (a *App) hasSuccessor() bool {
+	v := a.pauses.view.Load()
+	return v != nil && slices.ContainsFunc(v.Others, func(m cluster.Member) bool { return m.Here() && !m.Draining })
 }

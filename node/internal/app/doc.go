@@ -7,4 +7,8 @@
 //	A3 The owner of a singleton starts it without a message, and again after it stops.
 //	A4 The hook gets what the location feed publishes on users' channels, and nothing else.
 //	A5 The hook cannot delay or crash a user's actor.
+//	A6 After a long pause of a node of a cluster, its hashed actors and singletons stop without
+//	   another Step. None starts there until the other members have answered the node again.
+//	A7 A Start that reaches a node which does not own its actor is forwarded. A draining node
+//	   stays until no more of them arrive.
 package app

@@ -17,6 +17,8 @@ type placement struct {
 	ring      atomic.Pointer[cluster.Ring] // nil = this node owns all
 	// supervised is set while the singleton runs here, or has crashed and awaits the supervisor.
 	supervised atomic.Bool
+	pauses     *pauses
+	refused    atomic.Bool // a message has come to the wrong node since Linger last looked
 }
 
 // Owner implements host.Placer.
@@ -31,6 +33,15 @@ func (p *placement) Owner(id uint64) presence.Node {
 	return ring.Owner(id)
 }
 
+// Refuses implements host.Mover.
+func (p *placement) Refuses(id uint64) bool {
+	refuses := p.Owner(id) != 0 || p.pauses.unsettled()
+	if refuses {
+		p.refused.Store(true)
+	}
+	return refuses
+}
+
 // apply returns a Spec whose actors run only where p places them (A1).
 func (p *placement) apply(spec host.Spec) host.Spec {
 	newCore, restart := spec.New, spec.Policy.Init
@@ -39,17 +50,17 @@ func (p *placement) apply(spec host.Spec) host.Spec {
 		if p.singleton && id != 0 {
 			return nil
 		}
-		ring := p.ring.Load() // before Owner, so that a change in between is noticed
-		owned := p.Owner(id) == 0
+		ring, lapse := p.ring.Load(), p.pauses.last() // before Refuses, so that a change in between is noticed
+		owned := !p.Refuses(id)
 		if p.supervised.Store(owned); !owned {
-			return nil // the host drops the message and logs it
+			return nil // the host forwards the message
 		}
 		core := newCore(id, now)
 		if core == nil {
 			p.supervised.Store(false)
 			return nil
 		}
-		return &placed{core: core, placement: p, ring: ring}
+		return &placed{core: core, placement: p, ring: ring, lapse: lapse}
 	}
 	if p.singleton {
 		// The supervisor would count each move of a Permanent actor as a failure, and restart
@@ -75,12 +86,25 @@ type placed struct {
 	core      actors.Core
 	placement *placement
 	ring      *cluster.Ring // by which this node was last found to be the owner
+	lapse     time.Time     // the last long pause before it started
 	begun     bool
+}
+
+// Release implements actors.Releaser.
+func (c *placed) Release() {
+	if r, ok := c.core.(actors.Releaser); ok {
+		r.Release()
+	}
 }
 
 // Step checks the owner after every message, because a full mailbox drops checkOwner.
 func (c *placed) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	p := c.placement
+	if p.pauses.last().After(c.lapse) { // A6
+		p.supervised.Store(false)
+		out.Stop()
+		return
+	}
 	if _, begins := m.(*actors.Begin); p.singleton && !c.begun && !begins {
 		c.core.Step(now, &actors.Begin{}, out)
 	}

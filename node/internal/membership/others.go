@@ -103,6 +103,10 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 		c.Kinds = append(c.Kinds, uint8(kind))
 	}
 	o.cfg = c
+	way.Outdated = func(node presence.Node) bool {
+		m := o.Members.View().Find(node)
+		return m != nil && m.Outdated
+	}
 	if o.Courier, err = courier.Open(way, o.deliver, p.Metrics); err != nil {
 		return nil, fmt.Errorf("messages to other nodes: %w", err)
 	}

@@ -1,0 +1,59 @@
+package host
+
+import (
+	"slices"
+
+	"github.com/kith-nearby/kith/actors"
+)
+
+// offerer is a Remote that can say at once that it refuses a message.
+type offerer interface {
+	Offer(d actors.Delivery) (failure uint8)
+}
+
+// Post is Send, or Start if d.Start is set, and returns the failures that are known at once:
+// ErrBusy for a full mailbox here or a full queue to another node, ErrMessageType, ErrTooLarge
+// or ErrClosed. A missing actor is no error.
+func (h *Host) Post(d actors.Delivery) error {
+	if d.Start {
+		d.To = h.place(d.To)
+	} else {
+		d.To = h.find(d.To)
+	}
+	if remote, ok := h.ports.Remote.(offerer); ok && d.To.Node != 0 && !h.closing.Load() {
+		return errorOf(remote.Offer(d))
+	}
+	return h.accept(d.To, d.Message, d.Start)
+}
+
+// track returns the message of a tracked Send or Start.
+func track(from origin, e *actors.Effect) actors.Message {
+	return &actors.Tracked{Message: e.Message, From: from.Address, Incarnation: from.incarnation, Ref: uint64(e.Ask)}
+}
+
+// untracked returns what a Core sees of m.
+func untracked(m actors.Message) actors.Message {
+	if t, ok := m.(*actors.Tracked); ok {
+		return t.Message
+	}
+	return m
+}
+
+// bounce tells the sender of m why it did not arrive, if m is tracked.
+func (h *Host) bounce(to actors.Address, m actors.Message, why error) {
+	t, ok := m.(*actors.Tracked)
+	if !ok {
+		return
+	}
+	switch d, ok := t.Bounce(to, uint8(slices.Index(failures, why))); {
+	case !ok:
+	case d.To.Node == 0:
+		h.onBounce(d.To, d.Message.(*actors.Bounce))
+	default:
+		h.sendAway([]actors.Delivery{d})
+	}
+}
+
+func (h *Host) onBounce(sender actors.Address, b *actors.Bounce) {
+	h.answer(origin{sender, b.Incarnation}, &actors.Undelivered{To: b.To, Ref: b.Ref, Err: errorOf(b.Failure)})
+}

@@ -1,0 +1,137 @@
+package courier
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// appBytes bounds the encoded messages that wait in one node's application lane.
+const appBytes = 64 << 20
+
+// Offer is Send for one message. It returns the failure of a message that it refuses, as in
+// actors.Response, instead of reporting it.
+func (c *Courier) Offer(d actors.Delivery) (failure uint8) { return c.offer(d, new(encodings)) }
+
+// encodings remembers the last message for a few nodes, so that one for many actors is encoded once (C5).
+type encodings [8]struct {
+	to      presence.Node
+	message actors.Message
+	packed  *packed
+}
+
+// offer encodes a message in the sender's goroutine, where a slow one delays nobody else, and queues it.
+func (c *Courier) offer(d actors.Delivery, recent *encodings) (failure uint8) {
+	m, to := d.Message, d.To.Node
+	if t, ok := m.(*actors.Tracked); ok && c.cfg.Outdated != nil && c.cfg.Outdated(to) {
+		m = t.Message
+	}
+	last := &recent[int(to)%len(recent)]
+	p := last.packed
+	if p == nil || last.to != to || last.message != m {
+		p = c.types.pack(m, to, c.now())
+	}
+	why := homely
+	switch {
+	case p == nil:
+		failure = actors.FailedType
+	case len(p.body) > maxItem-usualMessage:
+		why, failure = tooLarge, actors.FailedSize
+	default:
+		if reflect.TypeOf(m).Kind() == reflect.Pointer && len(p.body) < maxItem/2 { // with room for many recipients
+			last.to, last.message, last.packed = to, m, p
+		}
+		if failure = c.queuePacked(d, p); failure == actors.FailedBusy {
+			why = tooMany
+		}
+	}
+	if failure != 0 {
+		c.metrics.drop(why, 1)
+	}
+	if failure != 0 && failure != actors.FailedClosed {
+		c.logDrop(to, why, fmt.Sprintf("%T", content(m)))
+	}
+	return failure
+}
+
+func (c *Courier) queuePacked(d actors.Delivery, p *packed) (failure uint8) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return actors.FailedClosed
+	}
+	e := envelope{message: p, kind: d.To.Kind, start: d.Start}
+	if !ofApp(d) {
+		c.queueLocked(d.To, e).hurry()
+		return 0
+	}
+	n := c.nodeLocked(d.To.Node)
+	l, bound := &n.app, c.cfg.Most/4
+	waits := len(l.waiting.ids)
+	switch _, bounce := d.Message.(*actors.Bounce); {
+	case bounce && waits >= 2*bound:
+		return actors.FailedBusy
+	case bounce:
+	case !essential(d.Message) && (waits >= bound || l.waiting.bytes >= appBytes):
+		return actors.FailedBusy
+	case waits >= c.cfg.Most:
+		c.abandon(d.To.Node, n, l)
+	}
+	parcels := len(l.waiting.parcels)
+	if l.waiting.add(d.To.ID, e); len(l.waiting.parcels) > parcels {
+		l.waiting.bytes += len(p.body)
+	}
+	c.pumpLocked(d.To.Node, n, l)
+	l.hurry() // waiting gathers positions, but would add to every step of an exchange
+	return 0
+}
+
+// ofApp reports whether a delivery belongs to the application's lane.
+func ofApp(d actors.Delivery) bool {
+	switch m := d.Message.(type) {
+	case *actors.Question:
+		return d.To.Kind >= actors.FirstAppKind
+	case *actors.Response:
+		return max(d.To.Kind, m.Kind) >= actors.FirstAppKind
+	case *actors.Tracked:
+		d.Message = m.Message
+	}
+	return d.To.Kind >= actors.FirstAppKind || typeOf(d.Message) == 0
+}
+
+// essential reports whether refusing m would leave a monitor or an Ask open.
+func essential(m actors.Message) bool {
+	switch m.(type) {
+	case *actors.Watch, *actors.Down:
+		return true
+	case *actors.Question, *actors.Response:
+		return content(m) == nil
+	}
+	return false
+}
+
+// refuse tells the asker or the tracking sender of a message why it does not arrive. Either end
+// of the link calls it, with the addresses as it sees them.
+func (c *Courier) refuse(d actors.Delivery, failure uint8) {
+	var notice actors.Delivery
+	ok := true
+	switch m := d.Message.(type) {
+	case *actors.Question:
+		notice = actors.Delivery{To: actors.Address{Node: m.Node}, Message: &actors.Response{Ask: m.Ask, Kind: d.To.Kind, Failure: failure}}
+	case *actors.Response:
+		notice = actors.Delivery{To: d.To, Message: &actors.Response{Ask: m.Ask, Kind: m.Kind, Failure: failure}}
+	case *actors.Tracked:
+		notice, ok = m.Bounce(d.To, failure)
+	default:
+		return
+	}
+	switch {
+	case !ok:
+	case notice.To.Node != 0:
+		c.Offer(notice)
+	case c.deliver != nil:
+		c.deliver(notice)
+	}
+}
