@@ -60,6 +60,8 @@ import (
 //	Watch          host                      host  in order; a loss ends the monitor
 //	Question       host                      host  in order; a loss fails the Ask
 //	Response       host                      host  answer to Question
+//	Tracked        host                      host  as the message that it carries
+//	Bounce         host, link                host  at most once; answer to a Tracked that failed
 //	Undelivered    host                      any   at most once per Track
 //	Result         a service                 any   answer to Call
 //	Tick           the host's wheel          any   once per Timer

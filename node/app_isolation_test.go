@@ -164,9 +164,14 @@ func TestR12_APausedNodeReplacesItsSingleton(t *testing.T) {
 	var clock shifted
 	c.opt.pauseClock = clock.now
 	c.start()
-	awaitSeen(t, c.node, singleton, "begin ")
-	require.NoError(t, c.node.Send(singleton, errand{Do: "mark"}))
-	awaitSeen(t, c.node, singleton, "begin mark ")
+	require.EventuallyWithT(t, func(ct *assert.CollectT) { // the singleton may still be moving
+		require.NoError(ct, c.node.Send(singleton, errand{Do: "mark"}))
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		seen, err := c.node.Ask(ctx, singleton, errand{Do: "read"})
+		require.NoError(ct, err)
+		require.Contains(ct, seen, "mark")
+	}, patience, poll)
 	clock.by.Add(int64(2 * c.cfg.Node.MaxPause))
 	awaitSeen(t, c.node, singleton, "begin ")
 }

@@ -54,7 +54,8 @@ func (p *pauses) settle(ctx context.Context, h *host.Host) {
 		if !m.Here() {
 			continue
 		}
-		_, err := h.Ask(ctx, actors.Address{Node: m.Node}, func(actors.Ask) actors.Message { return &actors.Resync{} })
+		nobody := actors.Address{Kind: actors.UserKind, Node: m.Node}
+		_, err := h.Ask(ctx, nobody, func(actors.Ask) actors.Message { return &actors.Resync{} })
 		if !errors.Is(err, host.ErrNoActor) {
 			return
 		}
