@@ -154,6 +154,88 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	alice.review("room-ended")
 }
 
+func TestR1toR5_AWalkOutlastsItsPagesAndTheServer(t *testing.T) {
+	n := serve(t)
+	b := openBrowser(t, n.url)
+	b.grantLocation(n.url)
+	walk := func() *tab {
+		tb := b.signIn(n.url, "alice", phone, place(homeLat, homeLng, 2000))
+		tb.click("#tab-rooms")
+		return tb
+	}
+	alice := walk()
+	alice.button("Use my location")
+	alice.submit("#room-new", "<i>Home</i>")
+	alice.has("#room-stored", "stores its last 100 messages")
+	alice.click("#room-invite")
+	alice.has("#room-link", "#room=")
+	link := eval[string](alice, `document.querySelector("#room-link").href`)
+	const her = `#room-peers [data-user="alice"]`
+
+	guests := openBrowser(t, n.url)
+	sam := guests.open(link, phone)
+	sam.has(".who-card", "may store your messages")
+	sam.submit("#guest-name", "Sam")
+	sam.has(her, "± 2.0 km")
+	sam.click("#where .close")
+
+	alice.click("#tab-people")
+	alice.has("#rooms-on", "The room “<i>Home</i>” can see your location")
+	alice.onScreen("#rooms-on button")
+	alice.review("room-banner")
+	alice.click("#rooms-on button")
+	sam.has(her, "no location")
+	alice.until("has no banner", `!document.querySelector("#rooms-on")`)
+	alice.click("#tab-rooms")
+	alice.button("Show me")
+	sam.has(her, "± 2.0 km")
+	alice.onScreen("#room-peers li:nth-child(2) .row-head")
+	alice.review("room-people")
+	ends := eval[string](sam, `document.querySelector("#room-until").textContent`)
+	alice.choose("#room-extend-by", "86400000")
+	alice.click("#room-extend")
+	sam.until("sees the later end", `document.querySelector("#room-until").textContent !== `+quote(ends))
+	alice.click("#room-chat")
+	alice.submit("#room-text", "On my way")
+	alice.has("#room-said", "On my way")
+
+	alice.close()
+	sam.has(her, "last seen")
+	guests.whileDown(func() {
+		n.stop()
+		n.start()
+		sam.close()
+		sam = guests.open(link, phone)
+		sam.until("is the same guest", peopleOf("Sam (you)"))
+	})
+	sam.has(her, "last seen")
+	sam.until("has her on the map, with the age", `/ago/.test(document.querySelector('[data-pin="alice"]')?.ariaLabel)`)
+	sam.click("#where .close")
+	sam.review("room-absent")
+	sam.click("#room-chat")
+	sam.has("#room-said", "On my way")
+	sam.close()
+
+	alice = walk()
+	alice.has(`#room-peers [data-user^="guest"]`, "offline")
+	require.Equal(t, 2, eval[int](alice, `document.querySelectorAll("#room-peers li").length`))
+	alice.review("room-absent-guest")
+	alice.confirm("Remove Sam")
+	alice.until("has removed him", "!("+peopleOf("Sam")+")")
+	b.whileDown(func() {
+		alice.has(her, "km")
+		n.stop()
+		alice.button("Hide me")
+		alice.has(".room-head .unconfirmed", "Waiting: hiding your location in")
+		alice.review("room-hide-waits")
+	})
+}
+
+func (tb *tab) close() {
+	tb.t.Helper()
+	require.NoError(tb.t, chromedp.Cancel(tb.ctx))
+}
+
 func peopleOf(name string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll("#room-peers .name")].some((e) => e.textContent === %q)`, name)
 }

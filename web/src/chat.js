@@ -1,5 +1,6 @@
 // A room's messages. Only the list scrolls, so the input stays on screen.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { randomName } from "../../sdk/js/device.js";
 import { useRequest } from "./controls.js";
 import { timeText } from "./days.js";
 import { html } from "./html.js";
@@ -14,6 +15,7 @@ export function Chat({ live, room, ask }) {
   const [firstNew] = useState(() => unread(room, user)[0]);
   const { run, busy } = useRequest();
   const log = useRef(/** @type {HTMLElement | null} */ (null));
+  const draft = useRef({ text: "", key: "" }); // a failed message keeps its key, because the server may have stored it
   // The list is laid out from its end, where scrollTop is 0, so it follows new messages and resizes.
   useLayoutEffect(() => {
     if (!document.hidden && log.current?.clientHeight && log.current.scrollTop > -20) markRead(room, user);
@@ -22,8 +24,10 @@ export function Chat({ live, room, ask }) {
   const send = (event) => {
     event.preventDefault();
     if (busy || !text.trim()) return;
+    if (draft.current.text !== text.trim()) draft.current = { text: text.trim(), key: randomName() + randomName() };
     run(async () => {
-      if (!(await ask("send", { room: room.room, text: text.trim() }))) return;
+      if (!(await ask("send", { room: room.room, ...draft.current }))) return;
+      draft.current = { text: "", key: "" };
       setText((typed) => (typed.startsWith(text) ? typed.slice(text.length) : typed));
       log.current?.scrollTo(0, 0);
     });
@@ -32,7 +36,7 @@ export function Chat({ live, room, ask }) {
   return html`<div class="room-log" ref=${log} role="log" aria-label="Messages" tabindex="0">
       ${messages.length === 0 && html`<p class="sub">No messages yet.</p>`}
       <ol id="room-said">${messages.map((m) => html`<li key=${m.n} class=${m === firstNew ? "first-new" : ""}>
-        <p><b><bdi>${m.name || room.peers.get(m.user)?.name || live.nameOf(m.user)}</bdi></b> <bdi>${m.text}</bdi></p>
+        <p><b><bdi>${m.name || (room.peers.get(m.user) ?? room.absent.get(m.user))?.name || live.nameOf(m.user)}</bdi></b>${m.user.startsWith("#") && html` <span class="room-app">app</span>`} <bdi>${m.text}</bdi></p>
         <time class="sub" datetime=${new Date(m.ts).toISOString()}>${timeText(m.ts, live.now())}</time></li>`)}</ol>
     </div>
     <form class="inline inset" onSubmit=${send}><input id="room-text" aria-label="Message to the room" maxlength="1000" autocomplete="off" enterkeyhint="send" value=${text}

@@ -107,7 +107,7 @@ export class Choices {
       case "strangers":
         return "hiding from strangers";
       case "room":
-        return `leaving ${this.#live.client.rooms.get(room)?.name || "a room"}`;
+        return `${op === "position" ? "hiding your location in" : "leaving"} ${this.#live.client.rooms.get(room)?.name || "a room"}`;
       default:
         return "your SOS";
     }

@@ -1,9 +1,21 @@
 // A link to a room: /#room=ID&name=NAME&invite=SECRET. Who is somebody here joins as that person;
 // everybody else comes in as a guest, with a name and without an account. A limited invite has no ID.
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { html } from "./html.js";
+import { load, save } from "./saved.js";
 
 const key = "kith.guest";
+const savedKey = "kith.guests";
+const mostSaved = 20;
+
+/** The guests that this browser has been, oldest first: {invite, room, user, name, token}. */
+const savedGuests = () => [load(savedKey)].flat().filter((guest) => typeof guest?.token === "string");
+
+/** The guest who entered by this link or another one to its room, or null. link stays set until the server accepts the token. */
+export function returningGuest(link) {
+  const saved = savedGuests().findLast(({ invite, room }) => invite === link.invite || room === link.room);
+  return saved ? { guest: true, user: saved.user, name: saved.name, token: saved.token, at: null, link } : null;
+}
 
 /** The invite that the address has, {room, name, invite}, or null. It leaves the address bar at once. */
 export function takeInvite() {
@@ -26,19 +38,29 @@ export function guestBefore() {
 export const guestOf = (invite, name) => ({ guest: true, user: "", name: name || "Guest", token: { invite, name }, at: null });
 
 /** Takes in who the server says the guest is. */
-export function welcome(me, { user, token }) {
+export function welcome(me, { user, token, room }) {
   if (!me.guest) return;
-  Object.assign(me, { user, token });
+  if (me.token.invite) save(savedKey, [...savedGuests(), { invite: me.token.invite, room, user, name: me.name, token }].slice(-mostSaved));
+  Object.assign(me, { user, token, link: undefined });
   sessionStorage.setItem(key, JSON.stringify({ name: me.name, token, user }));
 }
 
-export const forgetGuest = () => sessionStorage.removeItem(key);
+/** Forgets this tab's guest. With their token, a link no longer brings them back either. */
+export function forgetGuest(token) {
+  sessionStorage.removeItem(key);
+  const others = savedGuests().filter((guest) => guest.token !== token);
+  save(savedKey, others.length > 0 ? others : null);
+}
 
 /** How an invite names its room. The id means nothing to the person invited. */
 export const roomTitle = ({ name }) => (name ? html`the room “<bdi>${name}</bdi>”` : "a room");
 
 export function Door({ invited, onBecome, onSignIn }) {
   const [name, setName] = useState("");
+  useLayoutEffect(() => {
+    const guest = returningGuest(invited);
+    if (guest) onBecome(guest);
+  }, [invited]);
   const enter = (e) => {
     e.preventDefault();
     onBecome(guestOf(invited.invite, name.trim()));
@@ -46,6 +68,7 @@ export function Door({ invited, onBecome, onSignIn }) {
   return html`<main class="who-page"><div class="who-card">
     <h1>You are invited to ${roomTitle(invited)}</h1>
     <p>Everyone in the room can see your location until you leave. You do not need an account.</p>
+    <p class="hint">Your location is not stored. The room may store your messages until it ends.</p>
     <form onSubmit=${enter} class="field">
       <label for="guest-name">Your name</label>
       <input id="guest-name" autocomplete="nickname" maxlength="64" required value=${name} onInput=${(e) => setName(e.currentTarget.value)} />

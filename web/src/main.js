@@ -20,6 +20,7 @@ import { Offers } from "./offers.js";
 import { paced } from "./paced.js";
 import { Pin } from "./pin.js";
 import { forgetPush, unsubscribe } from "./push.js";
+import { RoomsBar } from "./roomprivacy.js";
 import { Rooms } from "./rooms.js";
 import { Said } from "./said.js";
 import { isKey, resume, signOut, takeSignIn } from "./session.js";
@@ -147,6 +148,7 @@ function Page({ town, offered, onSwitch, invited }) {
         <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} /></header>
         ${config.nodes && html`<${Nodes} live=${live} />`}
         <${StrangersBar} live=${live} />
+        ${tab !== "rooms" && html`<${RoomsBar} live=${live} onOpen=${() => openTab("rooms")} />`}
         <div key=${tab} class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${tab}`} tabindex="0">
           ${tab === "people" && html`<${NotificationsPrompt} live=${live} push=${push} />`}
           ${(tab === "people" || (tab === "places" && !places.draft)) && html`<${Offers} live=${live} offers=${places.offers} onChange=${places.read} onShow=${showOffer} />`}
@@ -209,8 +211,8 @@ function App({ offered, first, door }) {
   const reset = () => {
     be(null);
     forget();
-    forgetGuest();
-    setInvited(null);
+    forgetGuest(town?.live.me.token);
+    setInvited(town?.live.me.link ?? null); // the link may still admit a new guest
   };
   /** Ends the client for good. Resolves with a sentence about the choices that this discards, or "". */
   const discard = async ({ live, pin }) => {

@@ -142,7 +142,7 @@ export class People {
   /** How a pin looks. Its name says if it is not an exact, current position. */
   lookOf(item, c) {
     const look = item.look ?? this.live.peerLook(item);
-    if (isOffline(item)) return { ...look, color: c.away, ink: "#ffffff", square: isArea(item), name: `${look.name} (offline)` };
+    if (isOffline(item)) return { ...look, color: c.away, ink: "#ffffff", square: isArea(item), name: `${look.name} (${item.age ?? "offline"})` };
     return isArea(item) ? { ...look, square: true, name: `${look.name} (area)` } : look;
   }
 
