@@ -66,3 +66,20 @@ test("T5: a room invite carries the room's name", async () => {
   location.hash = "#room=r1&invite=SECRET";
   assert.equal(takeInvite().name, "");
 });
+
+test("R3: a link brings back the guest who entered its room, until that guest is forgotten", async () => {
+  globalThis.localStorage = sessionStorage;
+  const { forgetGuest, guestOf, returningGuest, welcome } = await import("../src/guest.js");
+  const link = { room: "", invite: "LIMITED" };
+  assert.equal(returningGuest(link), null);
+  welcome(guestOf(link.invite, "Sam"), { user: "guest~1", token: "guest~T", room: "r1" });
+  forgetGuest(); // the tab only
+  assert.equal(returningGuest({ room: "r1", invite: "NEWER" }).user, "guest~1");
+  assert.equal(returningGuest({ room: "", invite: "OTHER" }), null);
+  const back = returningGuest(link);
+  assert.deepEqual([back.name, back.token, back.link], ["Sam", "guest~T", link]);
+  welcome(back, { user: "guest~1", token: "guest~T", room: "r1" });
+  assert.equal(back.link, undefined, "a later refusal is a removal, not a reason to ask for a name");
+  forgetGuest(back.token);
+  assert.equal(returningGuest(link), null);
+});
