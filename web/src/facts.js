@@ -17,7 +17,7 @@ export function Facts({ item, now }) {
   const offline = isOffline(item);
   const facts = Object.entries({
     "Last seen": offline && ts && timeText(ts, now),
-    Accuracy: isArea(item) ? "an area of about 1 km²" : acc && `± ${metres(acc)}`,
+    Accuracy: acc ? `± ${metres(acc)}` : isArea(item) && "an area of about 1 km²",
     Speed: !offline && speed !== undefined && `${Math.round(speed * 3.6)} km/h`,
     Battery: !offline && battery !== undefined && `${Math.round(battery * 100)}%`,
   }).filter(([, value]) => value);

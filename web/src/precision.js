@@ -15,7 +15,7 @@ const samePlace = 25;
 export const isArea = ({ precision }) => precision === "area";
 
 /** How far the person may be from the position, in metres. @param {Position} position */
-const uncertainty = (position) => (isArea(position) ? cellSide * Math.SQRT1_2 : position.acc ?? 0);
+const uncertainty = (position) => (isArea(position) ? cellSide * Math.SQRT1_2 : 0) + (position.acc ?? 0);
 
 /** Whether a position is an area or a coarse fix. @param {Position} position */
 export const isVague = (position) => uncertainty(position) >= vagueFrom;

@@ -10,7 +10,7 @@ import { ago, bearing, distance, metres } from "./geo.js";
 import { roomTitle } from "./guest.js";
 import { html } from "./html.js";
 import { isOffline } from "./places.js";
-import { isArea, isVague } from "./precision.js";
+import { isVague } from "./precision.js";
 import { Extend, hourMs, lifetimes } from "./roomextend.js";
 import { RoomMap, absentOf, flagsOf } from "./roommap.js";
 import { HideMe, Stored } from "./roomprivacy.js";
@@ -124,7 +124,7 @@ function Peer({ live, pin, peer, open, onSelect, children }) {
   const self = peer.user === live.client.user;
   const located = Number.isFinite(peer.lat);
   const offline = isOffline(peer);
-  const accuracy = located && isVague(peer) && (isArea(peer) ? "approximate" : `± ${metres(peer.acc)}`);
+  const accuracy = located && isVague(peer) && (peer.acc ? `± ${metres(peer.acc)}` : "approximate");
   const age = located ? peer.ts && `${offline ? "last seen " : ""}${ago(live.now() - peer.ts)}` : offline ? "offline" : "no location";
   const sub = [peer.role !== "member" && (peer.role ?? "place"), accuracy, age].filter(Boolean).join(" · ");
   return html`<li ref=${useRevealed(open)} class="row peer ${open && located ? "open" : ""}" data-user=${peer.user}>
