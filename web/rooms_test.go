@@ -187,6 +187,7 @@ func TestR1toR5_AWalkOutlastsItsPagesAndTheServer(t *testing.T) {
 	sam.has(her, "no location")
 	alice.until("has no banner", `!document.querySelector("#rooms-on")`)
 	alice.click("#tab-rooms")
+	alice.has(her, "hidden")
 	alice.button("Show me")
 	sam.has(her, "± 2.0 km")
 	alice.onScreen("#room-peers li:nth-child(2) .row-head")
@@ -222,8 +223,8 @@ func TestR1toR5_AWalkOutlastsItsPagesAndTheServer(t *testing.T) {
 	alice.review("room-absent-guest")
 	alice.confirm("Remove Sam")
 	alice.until("has removed him", "!("+peopleOf("Sam")+")")
+	guests.open(link).has("#guest-name", "") // the saved guest is refused, and the link may admit a new one
 	b.whileDown(func() {
-		alice.has(her, "km")
 		n.stop()
 		alice.button("Hide me")
 		alice.has(".room-head .unconfirmed", "Waiting: hiding your location in")

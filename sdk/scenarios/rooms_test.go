@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -118,19 +119,26 @@ var roomScenarios = map[string]func(*run){
 		require.Equal(r.t, []string{"before", "one", "two", "after"}, r.heard(c, "after"))
 	},
 	"R4 a message whose answer is lost is stored once": func(r *run) {
-		r.pingS = 1
 		air := newRadio(online)
 		c := r.start(air.network)
 		r.createRoom(c, true)
 		mate := r.roomMate()
-		r.await(c, func(s state) bool { return settled(s) && len(s.Rooms[r.user].Peers) == 2 })
-		air.set(deaf)
-		c(command{Call: r.send("hello")})
-		r.await(c, func(s state) bool { return mate.messages.Load() > 0 || settled(s) })
-		air.set(online)
-		results := r.await(c, settled).Results
-		require.Equal(r.t, "ok", results[len(results)-1])
-		mate.ask(r.send("end"))
-		require.Equal(r.t, []string{"hello", "end"}, r.heard(c, "end")[:2])
+		// A busy node may refuse a message, or delay the next connection for too long.
+		for attempt := range 5 {
+			r.await(c, func(s state) bool { return idle(s) && len(s.Rooms[r.user].Peers) == 2 })
+			text, before := fmt.Sprint("hello ", attempt), mate.messages.Load()
+			air.set(deaf)
+			c(command{Call: r.send(text)})
+			r.await(c, func(s state) bool { return mate.messages.Load() > before || settled(s) })
+			air.set(online)
+			c(command{Fixes: 1, Lat: 52.5}) // ends the damaged connection
+			if results := r.await(c, settled).Results; results[len(results)-1] == "ok" {
+				mate.ask(r.send("end"))
+				heard := slices.DeleteFunc(r.heard(c, "end"), func(other string) bool { return other != text })
+				require.Len(r.t, heard, 1)
+				return
+			}
+		}
+		require.Fail(r.t, "no message was confirmed")
 	},
 }

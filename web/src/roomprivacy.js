@@ -12,11 +12,13 @@ const seesMe = (live, room) => room.peers.get(live.me.user)?.lat !== undefined;
 const showPosition = (live, { room }, on) => live.awake().room("position", { room, on }).catch((e) => live.choices.report(e));
 
 /**
- * If the room lacks a position that the user shares, another device has turned it off.
- * @param {{live: Live, room: Room, sharing: boolean}} props
+ * Whether the user's position is off in a room. If the room lacks one that the user shares, another device has turned it off.
+ * @param {Live} live @param {Room} room @param {import("./pin.js").Pin} pin
  */
-export function HideMe({ live, room, sharing }) {
-  const hidden = !seesMe(live, room) && (room.hidden || sharing);
+export const isHidden = (live, room, pin) => !seesMe(live, room) && (room.hidden || (Boolean(pin.at) && !pin.stale && !live.ghost));
+
+/** @param {{live: Live, room: Room, hidden: boolean}} props */
+export function HideMe({ live, room, hidden }) {
   return html`<button class="plain" id="room-hide" onClick=${() => showPosition(live, room, hidden)}>${hidden ? "Show me" : "Hide me"}<span class="hidden"> in this room</span></button>`;
 }
 

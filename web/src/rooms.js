@@ -13,7 +13,7 @@ import { isOffline } from "./places.js";
 import { isVague } from "./precision.js";
 import { Extend, hourMs, lifetimes } from "./roomextend.js";
 import { RoomMap, absentOf, flagsOf } from "./roommap.js";
-import { HideMe, Stored } from "./roomprivacy.js";
+import { HideMe, Stored, isHidden } from "./roomprivacy.js";
 import { Unconfirmed } from "./unconfirmed.js";
 import { unread } from "./unread.js";
 import "./rooms.css";
@@ -92,12 +92,13 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
   // After a kick alone, the id in an old link would still admit other accounts to an open room.
   const kick = async (user) => (await act("kick", { user })) && revoke();
   const me = room.peers.get(live.client.user);
+  const hidden = isHidden(live, room, pin);
   const control = (peer) => {
-    if (peer === me) return html`<${HideMe} live=${live} room=${room} sharing=${Boolean(pin.at) && !pin.stale && !live.ghost} />`;
+    if (peer === me) return html`<${HideMe} live=${live} room=${room} hidden=${hidden} />`;
     const { name } = live.peerLook(peer);
     return owner && html`<${Confirm} label="Remove" subject=${name} question=${`${name} will be removed, and all links to the room will stop working.`} onConfirm=${() => kick(peer.user)} />`;
   };
-  const row = (peer) => html`<${Peer} key=${peer.user} live=${live} pin=${pin} peer=${peer} open=${peer.user === selected} onSelect=${onSelect}>${peer.role && control(peer)}<//>`;
+  const row = (peer) => html`<${Peer} key=${peer.user} live=${live} pin=${pin} peer=${peer} hidden=${peer === me && hidden} open=${peer.user === selected} onSelect=${onSelect}>${peer.role && control(peer)}<//>`;
   const people = [me, ...[...room.peers.values()].filter((peer) => peer !== me), ...absentOf(room)].filter(Boolean);
   return html`
     <ul class="rows" id="room-peers" aria-label="People in this room">${people.map(row)}</ul>
@@ -119,13 +120,13 @@ function Link({ link }) {
 }
 
 /** A person or a place in a room. */
-function Peer({ live, pin, peer, open, onSelect, children }) {
+function Peer({ live, pin, peer, hidden, open, onSelect, children }) {
   const card = peer.look ?? live.peerLook(peer);
   const self = peer.user === live.client.user;
   const located = Number.isFinite(peer.lat);
   const offline = isOffline(peer);
   const accuracy = located && isVague(peer) && (peer.acc ? `± ${metres(peer.acc)}` : "approximate");
-  const age = located ? peer.ts && `${offline ? "last seen " : ""}${ago(live.now() - peer.ts)}` : offline ? "offline" : "no location";
+  const age = located ? peer.ts && `${offline ? "last seen " : ""}${ago(live.now() - peer.ts)}` : offline ? "offline" : hidden ? "hidden" : "no location";
   const sub = [peer.role !== "member" && (peer.role ?? "place"), accuracy, age].filter(Boolean).join(" · ");
   return html`<li ref=${useRevealed(open)} class="row peer ${open && located ? "open" : ""}" data-user=${peer.user}>
     <button class="row-head" disabled=${!located} aria-expanded=${open && located} onClick=${() => onSelect(open ? "" : peer.user, peer)}>
