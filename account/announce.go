@@ -75,6 +75,12 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 		all.departure(c.Departure, asker)
 	case c.Hiding != nil:
 		all.user(c.Hiding.User, &actors.HideIn{Room: c.Hiding.Room, Hidden: c.Hiding.Hidden})
+	case c.Withdrawal != nil:
+		withdrawn := &actors.Withdrawn{User: c.Withdrawal.User, Rev: c.Withdrawal.Rev}
+		all.user(withdrawn.User, withdrawn)
+		for _, room := range c.Withdrawal.Rooms {
+			all.room(room, withdrawn)
+		}
 	case c.Watchlist != 0:
 		all.user(c.Watchlist, &actors.WatchlistChanged{})
 	case c.Offers != 0:
@@ -230,6 +236,7 @@ func (all *announcement) imported(pairs []store.ImportedPair) {
 func (all *announcement) departure(c *store.Departure, asker presence.ConnID) {
 	if !c.Kicked {
 		all.user(c.User, &actors.Quit{Room: c.Room, Why: presence.WhyLeft, Visit: c.Visit, Conn: asker})
+		all.room(c.Room, &actors.Withdrawn{User: c.User}) // an offline user has no actor to say so
 		return
 	}
 	all.user(c.User, &actors.Quit{Room: c.Room, Why: presence.WhyKicked, Visit: c.Visit})

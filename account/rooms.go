@@ -201,7 +201,7 @@ func (r *Rooms) position(ctx context.Context, by *caller, c *ports.RoomCall) (do
 
 func (r *Rooms) send(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
 	return r.ask(ctx, by, func(ask actors.Ask) actors.Message {
-		return &actors.Say{Ask: ask, User: by.user, Room: c.Room, Text: c.Text, Data: c.Data}
+		return &actors.Say{Ask: ask, User: by.user, Room: c.Room, Text: c.Text, Data: c.Data, Key: c.Key}
 	})
 }
 
@@ -308,6 +308,13 @@ func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn presence.C
 		r.tellCaller(user, &actors.Join{Stay: stay, Conn: conn})
 	}
 	return roomError(err)
+}
+
+// Peers returns the others whom a user sees in all rooms. It is called at the user's node.
+func (r *Rooms) Peers(ctx context.Context, user presence.UserID) ([]presence.RoomPeer, error) {
+	got, err := r.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.SeePeers{Ask: ask} })
+	peers, _ := got.([]presence.RoomPeer)
+	return peers, err
 }
 
 func hashed(secret string) *store.Secret {

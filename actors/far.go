@@ -47,5 +47,5 @@ type HeldPositions struct {
 	Friends []presence.UserID
 }
 
-// SaveLastKnown has a user save the last known position now, because the node is stopping.
+// SaveLastKnown has a user save the last known position, and that in kept rooms, now, because the node is stopping.
 type SaveLastKnown struct{ silent }

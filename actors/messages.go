@@ -78,6 +78,8 @@ import (
 //	Join           room service              user  once, ordered by Visit
 //	Quit           room service              user  once, ordered by Visit
 //	HideIn         room service              user  once
+//	Withdrawn      change log                user, room  once, in order; rooms also read the store
+//	SeePeers       room service              user  once, answered by Reply
 //	News           room                      user  in order; a lost one is detected by Seated
 //	Enter          user                      room  repeated, ordered by Visit; starts the actor
 //	Seated         room                      user  answer to Enter

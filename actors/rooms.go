@@ -43,6 +43,21 @@ type HideIn struct {
 	Hidden bool
 }
 
+// Withdrawn tells a user's actor, and each room concerned, that something has changed which decides
+// whether the user is listed among the absent, or who sees the stored position.
+type Withdrawn struct {
+	silent
+	User presence.UserID
+	Rev  uint64 // see presence.KeptPosition
+}
+
+// SeePeers asks a user's actor whom the user sees in rooms. Answered by a []presence.RoomPeer,
+// without the rooms that do not answer in time.
+type SeePeers struct {
+	silent
+	Ask Ask
+}
+
 // News is what a room tells a peer.
 type News struct {
 	silent
@@ -182,6 +197,7 @@ type Say struct {
 	Text string
 	Data []byte
 	Node presence.Node // of the sender
+	Key  string        `cbor:",omitempty"` // see presence.RoomMessage
 }
 
 // Nobody refuses the message if the room's actor is not running.
@@ -236,13 +252,14 @@ type Wish uint8
 
 // The wishes, each with the fields of RoomWish that it uses besides Room.
 const (
-	ServeRoom  Wish = iota // begin a tenure: what is the room?
-	ReadCurbs              // User, Visit: may they enter, and what lies between them and the others?
-	NoteAbsent             // Visits are over
-	ReadRoster             // what is the room now, and who is present?
+	ServeRoom    Wish = iota // begin a tenure: what is the room?
+	ReadCurbs                // User, Visit: may they enter, and what lies between them and the others?
+	NoteAbsent               // Visits are over
+	ReadRoster               // what is the room now, and who is present? Visits: whose stored positions are not needed
+	SaveMessages             // Tenure, Messages, Oldest: see store.KeptRooms
 )
 
-var wishNames = [...]string{ServeRoom: "serve", ReadCurbs: "curbs", NoteAbsent: "absent", ReadRoster: "roster"}
+var wishNames = [...]string{ServeRoom: "serve", ReadCurbs: "curbs", NoteAbsent: "absent", ReadRoster: "roster", SaveMessages: "messages"}
 
 // RoomWish is what a room wants of the store.
 type RoomWish struct {
@@ -250,6 +267,9 @@ type RoomWish struct {
 	User   presence.UserID
 	Visit  uint64
 	Visits map[presence.UserID]uint64
+
+	Tenure, Oldest uint64
+	Messages       []*presence.RoomMessage
 }
 
 func (w *RoomWish) String() string {
@@ -262,12 +282,14 @@ type Consulted struct {
 	Wish     *RoomWish
 	Gone     bool           // there is no such room (any more); nothing else is set
 	Room     *presence.Room // ServeRoom, ReadRoster
-	Tenure   uint64         // ServeRoom: later than all before; ReadRoster: the latest
+	Tenure   uint64         // ServeRoom: later than all before; ReadRoster, SaveMessages: the latest
 	Curbs    []presence.Curb
 	Stay     presence.Stay              // ReadCurbs: as stored, unless Visit is the current one
 	Outsider bool                       // ReadCurbs: the user does not belong to the room
 	Full     bool                       // ReadCurbs: the user was absent, and the seat has been taken
 	Present  map[presence.UserID]uint64 // ReadRoster, ReadCurbs: visits by user
+	Members  []presence.RoomMember      // ServeRoom, ReadRoster
+	Messages []*presence.RoomMessage    // ServeRoom
 	Err      error                      // the store did not answer
 }
 

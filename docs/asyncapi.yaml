@@ -458,7 +458,7 @@ components:
     roomSend:
       name: room
       summary: Write to everybody in a room
-      description: Text, data or both. Answered by `ok` with the message's `n`, then by the message.
+      description: Text, data or both. Answered by `ok` with the message's `n`, then by the message. With `keep`, the message is durable by then.
       payload:
         type: object
         required: [type, op, room]
@@ -466,6 +466,7 @@ components:
           type: {const: room}
           id: {$ref: '#/components/schemas/id'}
           op: {const: send}
+          key: {type: string, maxLength: 64, description: "A repeat gets the first `n` and adds no message, while the first is among the room's last messages", examples: [m7]}
           room: {$ref: '#/components/schemas/room'}
           text: {type: string, description: At most 4096 bytes, examples: [At the bridge]}
           data: {description: 'Any JSON, at most 16384 bytes, passed on byte for byte', examples: [{colour: red}]}
@@ -860,6 +861,8 @@ components:
           keep: {const: true, description: Messages and members' last positions are stored}
           kind: {type: string, description: Of the application's actor in the room}
           peers: {type: array, description: 'Who is there, with oneself', items: {$ref: '#/components/schemas/roomPeer'}}
+          absent: {type: array, description: "People who belong to the room but are offline; with `keep`, members have their last position. A change that no `peer` or `left` tells causes a new `state`", items: {$ref: '#/components/schemas/roomPeer'}}
+          hidden: {const: true, description: My position is turned off in this room}
           pins: {type: array, items: {$ref: '#/components/schemas/pin'}}
           messages: {type: array, description: 'The last 100, 256 KiB at most, oldest first', items: {$ref: '#/components/schemas/message'}}
     roomPeer:
@@ -878,7 +881,8 @@ components:
       name: room
       summary: Somebody is there no more
       description: |
-        `offline` only when they did not come back within the grace.
+        `offline` only when they did not come back within the grace; `absent` is then their entry in
+        that list, until a `peer` names them. The other reasons also remove a person who is absent.
       payload:
         type: object
         required: [type, room, event, v, user, reason]
@@ -889,6 +893,7 @@ components:
           v: {type: integer}
           user: {$ref: '#/components/schemas/peer'}
           reason: {enum: [left, offline, kicked]}
+          absent: {$ref: '#/components/schemas/roomPeer'}
     roomPositions:
       name: room
       summary: Where peers are now

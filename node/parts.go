@@ -34,6 +34,7 @@ func (n *Node) parts() []part {
 		n.openWriter,
 		n.bounded("the leading devices", n.openLeads),
 		n.bounded("the last known positions", n.openLastKnown),
+		n.bounded("the positions in rooms", n.openRoomPositions),
 		n.bounded("the alerts", n.openRecorder),
 		n.within(2, "the actors", n.openHost), // more time, for an application's Calls
 		n.openAccounts,

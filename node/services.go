@@ -32,6 +32,12 @@ func (n *Node) openLastKnown(context.Context) (closer, error) {
 	return n.writing(q.Dropped, q.Flush, q.Job(n.log), n.lastKnown.Expire), nil
 }
 
+func (n *Node) openRoomPositions(context.Context) (closer, error) {
+	q := lastknown.NewRoomQueue(n.store)
+	n.lastKnown.Rooms = q
+	return n.writing(q.Dropped, q.Flush, q.Job(n.log)), nil
+}
+
 // openAccounts builds the services around the actors as a single node needs them, lets the mode
 // extend them, and starts the first.
 func (n *Node) openAccounts(context.Context) (_ closer, err error) {

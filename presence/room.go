@@ -86,6 +86,28 @@ type Stay struct {
 	Hidden bool   // no position of theirs is shown in the room
 	Visit  uint64 // rises each time that somebody comes, over all rooms
 	Tenure uint64 // of the room when this was read; news of an earlier one is outdated
+	Keep   bool   `cbor:",omitempty"` // see Room
+}
+
+// Kept reports whether the room stores the last position of this person.
+func (s *Stay) Kept() bool { return s.Keep && s.Role == MemberRole && !s.User.Guest() }
+
+// KeptPosition is what a room with Keep was allowed to show of a member.
+type KeptPosition struct {
+	Room        RoomKey
+	User        UserID
+	Rev         uint64 // the user's actor knew of all withdrawals up to this revision
+	Taken       Millis // when it was shown
+	Exact, Area *Position
+}
+
+// RoomMember is somebody who belongs to a room, with the stored position as far as it may be shown.
+type RoomMember struct {
+	Stay
+	Here        bool
+	Exact, Area *Position
+	Curbs       map[UserID]Mode // the viewers who see less
+	Until       Millis          // when a share ends that this depends on; 0 = never
 }
 
 // Curb is a share that is less than `exact` between two people, or a block.
@@ -116,6 +138,9 @@ type RoomMessage struct {
 	TS   Millis
 	Text string
 	Data []byte // JSON, as it was sent; nil = none
+
+	Author UserID `cbor:"-"` // 0 = somebody without an account
+	Key    string `cbor:"-"` // by which a repeat is recognized; "" = none
 }
 
 // Size is about how many bytes it takes.
@@ -128,7 +153,7 @@ type RoomEvent uint8
 const (
 	RoomState    RoomEvent = iota // V, State
 	PeerCame                      // V, Peer: somebody new, or who has another role or name now
-	PeerLeft                      // V, User, Why
+	PeerLeft                      // V, User, Why; with WhyOffline, Peer is the entry among the absent
 	PeersMoved                    // Positions
 	RoomSaid                      // Message
 	RoomSignal                    // User, Data
@@ -212,6 +237,8 @@ type RoomView struct {
 	Peers    []RoomPeer // with oneself, in the order in which they came
 	Spots    []Spot
 	Messages []*RoomMessage // the last ones, oldest first
+	Absent   []RoomPeer     `cbor:",omitempty"` // belong to the room, but are offline
+	Hidden   bool           `cbor:",omitempty"` // the one who looks has turned their position off
 	Keep     bool           `cbor:",omitempty"`
 	Kind     string         `cbor:",omitempty"`
 }

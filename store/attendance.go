@@ -31,3 +31,21 @@ type Attendance interface {
 	// RenameGuest changes the name of a guest. An unknown guest is not an error.
 	RenameGuest(ctx context.Context, guest presence.UserID, name string) error
 }
+
+// KeptRooms holds what rooms show of people who are offline, and of earlier tenures.
+type KeptRooms interface {
+	// RoomMembers returns the people who belong to a room, in the order in which they first came.
+	// It omits the positions of peers. Of more than MaxListed people, it returns the latest visitors.
+	RoomMembers(ctx context.Context, key presence.RoomKey, peers map[presence.UserID]uint64, now presence.Millis) ([]presence.RoomMember, error)
+	// SaveRoomPositions ignores positions that were withdrawn or replaced, and those of people who
+	// have left. It takes at most one for each room and user.
+	SaveRoomPositions(ctx context.Context, all []*presence.KeptPosition) error
+	// RoomMessages returns the stored messages, oldest first.
+	RoomMessages(ctx context.Context, key presence.RoomKey) ([]*presence.RoomMessage, error)
+	// SaveRoomMessages adds messages and deletes those numbered below oldest, unless tenure is not
+	// the latest. It returns the latest tenure, and may be repeated. ErrNotFound.
+	SaveRoomMessages(ctx context.Context, key presence.RoomKey, tenure uint64, all []*presence.RoomMessage, oldest uint64) (uint64, error)
+}
+
+// MaxListed bounds the result of RoomMembers.
+const MaxListed = 2 * presence.MaxCapacity

@@ -58,6 +58,7 @@ type Change struct {
 	Enrolled   presence.UserID  `cbor:",omitempty"` // owns a new room without being present
 	Departure  *Departure       `cbor:",omitempty"`
 	Hiding     *Hiding          `cbor:",omitempty"`
+	Withdrawal *Withdrawal      `cbor:",omitempty"`
 
 	Watchlist presence.UserID `cbor:",omitempty"` // has changed
 	Alerted   *Alerted        `cbor:",omitempty"`
@@ -117,4 +118,11 @@ type Hiding struct {
 	Room   presence.RoomKey
 	User   presence.UserID
 	Hidden bool
+}
+
+// Withdrawal follows a change that may affect who sees the user's stored position in these rooms.
+type Withdrawal struct {
+	User  presence.UserID
+	Rooms []presence.RoomKey
+	Rev   uint64
 }

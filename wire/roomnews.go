@@ -35,6 +35,9 @@ func appendRoomNews(b []byte, n *presence.RoomNews) []byte {
 		b = appendUint(b, `,"v":`, n.V)
 		b = appendPlain(b, `,"user":"`, string(n.User))
 		b = appendPlain(b, `,"reason":"`, n.Why.String())
+		if n.Peer != nil {
+			b = AppendRoomPeer(append(b, `,"absent":`...), n.Peer)
+		}
 	case presence.PeersMoved:
 		return AppendRoomPositions(b, n.Positions)
 	case presence.RoomSaid:
@@ -106,20 +109,29 @@ func appendRoomView(b []byte, s *presence.RoomView) []byte {
 	if s.Kind != "" {
 		b = appendString(append(b, `,"kind":`...), s.Kind)
 	}
-	b = append(b, `,"peers":[`...)
-	for i := range s.Peers {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = AppendRoomPeer(b, &s.Peers[i])
+	if s.Hidden {
+		b = append(b, `,"hidden":true`...)
 	}
-	b = appendSpots(append(b, ']'), s.Spots)
+	b = appendPeers(b, `,"peers":[`, s.Peers)
+	b = appendPeers(b, `,"absent":[`, s.Absent)
+	b = appendSpots(b, s.Spots)
 	b = append(b, `,"messages":[`...)
 	for i, m := range s.Messages {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = append(appendMessage(append(b, '{'), m), '}')
+	}
+	return append(b, ']')
+}
+
+func appendPeers(b []byte, prefix string, all []presence.RoomPeer) []byte {
+	b = append(b, prefix...)
+	for i := range all {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = AppendRoomPeer(b, &all[i])
 	}
 	return append(b, ']')
 }

@@ -58,8 +58,8 @@ func (t *turn) onCurbs(m *actors.Consulted) {
 	}
 	changed := t.curb(p, m)
 	if p.entering {
-		t.place(p, p.shown)
-		t.enter(p)
+		p.admitted = true
+		t.tryEnter(p)
 		return
 	}
 	for _, pair := range changed {

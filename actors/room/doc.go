@@ -5,8 +5,8 @@
 // (Enter, Placed, Say, Signal, Part), and passes on what the room tells (News). What the
 // room is (name, owner, members, pins, end) stands in the store, and the room is told of
 // each change. Its first message makes it ask the store what it is (ServeRoom); until the
-// answer all others wait. That begins a tenure: positions and messages of the one before
-// are gone, and V and N go on at a later number.
+// answer all others wait. That begins a tenure: V and N go on at a later number,
+// and only a room with Keep has the messages and positions of the one before.
 //
 // Invariants:
 //
@@ -27,4 +27,8 @@
 //	    a Grant. It stops once it learns of a later tenure.
 //	R9  Any message to or from a room may be lost. Peers repeat Enter, silent ones expire,
 //	    and the room periodically compares itself with the store.
+//	R10 The absent are listed as the store has them. After a change that may withdraw a stored
+//	    position, nobody else is shown it until the store has been read again.
+//	R11 With Keep, a message is told and confirmed only once it is durable under the latest
+//	    tenure. A Key that is among the last messages adds none.
 package room

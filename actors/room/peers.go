@@ -27,6 +27,10 @@ type peer struct {
 	outsider      bool          // the store has once said that they do not belong to the room
 	hiddenSince   uint64        // a visit that the store has as hidden: earlier ones show nothing
 
+	arrived  uint64 // absentees.readings when they came
+	admitted bool   // while entering: the curbs are known
+	owed     bool   // their state lacks a doubtful position
+
 	messages, signals allowance
 }
 
@@ -41,6 +45,9 @@ func (t *turn) onEnter(m *actors.Enter) {
 		t.by[m.Stay.User] = p
 		t.peers = append(t.peers, p)
 		t.readCurbs(p)
+		if p.arrived = t.readings; t.room.Keep {
+			t.readMembers()
+		}
 		t.changedPeers()
 		return
 	case m.Stay.Visit < p.stay.Visit && p.missed < 2: // of two homes, the earlier one may be the survivor
@@ -92,8 +99,21 @@ func (t *turn) turnAway(p *peer, full bool) {
 	}
 }
 
+// tryEnter lets an admitted peer enter. With Keep, that needs a reading which says what they may
+// see of the absent.
+func (t *turn) tryEnter(p *peer) {
+	if !t.room.Keep || t.applied > p.arrived {
+		p.admitted = false
+		t.place(p, p.shown)
+		t.enter(p)
+	}
+}
+
 // enter makes somebody known to all.
 func (t *turn) enter(p *peer) {
+	if i := t.find(p.stay.User); i >= 0 {
+		t.away = slices.Delete(t.away, i, i+1)
+	}
 	p.told = p.shown
 	t.tellPeer(p) // the others, while p is still entering
 	p.entering = false
@@ -112,6 +132,10 @@ func (t *turn) enter(p *peer) {
 // onPart takes somebody out.
 func (t *turn) onPart(m *actors.Part) {
 	p := t.by[m.User]
+	if i := t.find(m.User); i >= 0 && m.Why != presence.WhyOffline && m.Visit >= t.away[i].Visit {
+		t.noteChange(m.User)
+		t.dropAbsent(i, m.Why)
+	}
 	switch {
 	case p == nil && m.Why == presence.WhyOffline:
 		t.endVisit(m.User, m.Visit)
@@ -123,9 +147,16 @@ func (t *turn) onPart(m *actors.Part) {
 	case m.Visit < p.stay.Visit:
 		return
 	}
+	offline := m.Why == presence.WhyOffline
+	if offline && !p.entering {
+		t.tellOffline(p)
+	}
 	t.remove(p)
+	if t.noteChange(m.User); offline && t.room.Keep {
+		t.readMembers()
+	}
 	left := &presence.RoomNews{Event: presence.PeerLeft, User: p.stay.Public, Why: m.Why}
-	if !p.entering {
+	if !offline && !p.entering {
 		t.v++
 		left.V = t.v
 		t.tellAll(left)

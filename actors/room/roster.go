@@ -36,7 +36,7 @@ func (t *turn) startChecks() {
 func (t *turn) read(what actors.Wish) {
 	if !t.reading {
 		t.reading, t.outdated = true, false
-		t.out.Consult(&actors.RoomWish{What: what})
+		t.out.Consult(&actors.RoomWish{What: what, Visits: t.beginReading()})
 	}
 }
 
@@ -73,6 +73,7 @@ func (t *turn) onRoster(m *actors.Consulted) bool {
 		return t.gone()
 	case m.Err != nil, t.outdated:
 		t.rereadIn = 0
+		t.membersFailed()
 		t.storeFailed()
 		return true
 	case m.Tenure != t.tenure:
@@ -83,11 +84,16 @@ func (t *turn) onRoster(m *actors.Consulted) bool {
 			t.readCurbs(p) // admits them again, or turns them away
 		}
 	}
+	reading := t.readings // resume may begin the next
 	if t.suspended {
 		t.resume()
 	}
 	t.onRoomChanged(&actors.RoomChanged{Room: m.Room})
+	t.onMembers(m.Members, reading)
 	t.endMissing(m.Present)
+	if t.reread {
+		t.readMembers()
+	}
 	return true
 }
 

@@ -63,31 +63,54 @@ func (t *turn) spend(p *peer, m actors.Message) bool {
 	return false
 }
 
-// onSay gives a message its number, keeps it, and tells everybody.
 func (t *turn) onSay(m *actors.Say) {
 	p := t.speaker(m.User, m.Node, m)
 	if p == nil {
 		return
 	}
-	t.n++
-	said := &presence.RoomMessage{N: t.n, User: p.stay.Public, TS: t.now, Text: m.Text, Data: m.Data}
+	said := &presence.RoomMessage{User: p.stay.Public, TS: t.now, Text: m.Text, Data: m.Data, Key: m.Key}
 	if m.User.Guest() {
 		said.Name = p.stay.Name
+	} else {
+		said.Author = m.User
 	}
-	t.messages = append(t.messages, said)
-	t.bytes += said.Size()
-	first := 0
-	for len(t.messages)-first > MaxMessages || t.bytes > MaxBytes {
-		t.bytes -= t.messages[first].Size()
-		first++
-	}
-	t.messages = slices.Delete(t.messages, 0, first)
-	t.tellAll(&presence.RoomNews{Event: presence.RoomSaid, Message: said})
-	t.answer(m.User, m.Node, m.Ask, actors.RoomAnswer{N: t.n})
+	t.post(said, m)
 }
 
-// onForget drops what somebody has written.
+// publish adds a numbered message to the last ones, and tells everybody.
+func (t *turn) publish(said *presence.RoomMessage) {
+	t.n, t.messages = said.N, append(t.messages, said)
+	first, bytes := firstKept(t.messages, t.bytes+said.Size())
+	t.messages, t.bytes = slices.Delete(t.messages, 0, first), bytes
+	t.tellAll(&presence.RoomNews{Event: presence.RoomSaid, Message: said})
+}
+
+// firstKept returns the index from which messages of this size are within the limits, and their size then.
+func firstKept(all []*presence.RoomMessage, bytes int) (first, left int) {
+	for ; len(all)-first > MaxMessages || bytes > MaxBytes; first++ {
+		bytes -= all[first].Size()
+	}
+	return first, bytes
+}
+
+func sizeOf(all []*presence.RoomMessage) (bytes int) {
+	for _, m := range all {
+		bytes += m.Size()
+	}
+	return bytes
+}
+
+// onForget drops an erased user's messages, and their entry among the absent.
 func (t *turn) onForget(m *actors.Forget) {
+	if i := slices.IndexFunc(t.away, func(a *presence.RoomMember) bool { return a.Public == m.User }); i >= 0 {
+		t.noteChange(t.away[i].User)
+		t.dropAbsent(i, presence.WhyLeft)
+	}
+	for _, said := range t.unsaved {
+		if said.User == m.User {
+			t.erased = append(t.erased, said)
+		}
+	}
 	t.messages = slices.DeleteFunc(t.messages, func(said *presence.RoomMessage) bool {
 		if said.User == m.User {
 			t.bytes -= said.Size()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,6 +35,7 @@ type script struct {
 	room      *presence.Room
 	core      *State
 	now, wake time.Time
+	saving    *actors.RoomWish // the latest SaveMessages
 	output    strings.Builder
 }
 
@@ -48,6 +50,8 @@ func (s *script) execute(line string) string {
 	s.now = end
 	switch c.Verb {
 	case "wait":
+	case "keep":
+		s.room.Keep = true
 	case "cluster":
 		s.cfg.Listed, s.cfg.Shared = true, true
 	default:
@@ -68,7 +72,11 @@ func (s *script) message(c actorstest.Command) actors.Message {
 	case "curbs-changed":
 		return &actors.CurbsChanged{User: user}
 	case "say":
-		return &actors.Say{Ask: 1, User: user, Node: node, Text: "hello"}
+		return &actors.Say{Ask: 1, User: user, Node: node, Text: "hello", Key: c.Args["key"]}
+	case "withdrawn":
+		return &actors.Withdrawn{User: user}
+	case "forget":
+		return &actors.Forget{User: presence.PublicID(fmt.Sprint("u", user))}
 	case "grant":
 		return &actors.Grant{Room: "r", Key: 1, Until: s.now.Add(time.Duration(c.Number("seconds")) * time.Second), Revoked: has(c, "revoked")}
 	}
@@ -77,7 +85,7 @@ func (s *script) message(c actorstest.Command) actors.Message {
 
 // consulted is an answer of the store.
 func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Message {
-	what, ok := map[string]actors.Wish{"served": actors.ServeRoom, "curbs": actors.ReadCurbs, "roster": actors.ReadRoster, "noted": actors.NoteAbsent}[c.Verb]
+	what, ok := map[string]actors.Wish{"served": actors.ServeRoom, "curbs": actors.ReadCurbs, "roster": actors.ReadRoster, "noted": actors.NoteAbsent, "saved": actors.SaveMessages}[c.Verb]
 	if !ok {
 		s.t.Fatalf("unknown command %q", c.Verb)
 	}
@@ -85,6 +93,13 @@ func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Me
 		Wish: &actors.RoomWish{What: what, User: user}, Room: s.room, Tenure: max(1, c.Number("tenure")),
 		Gone: has(c, "gone"), Outsider: has(c, "outsider"), Full: has(c, "full"),
 		Stay: presence.Stay{Hidden: has(c, "hidden"), Visit: c.Number("visit")},
+	}
+	if what == actors.SaveMessages {
+		m.Wish = s.saving
+	}
+	for _, id := range c.Numbers("absent") {
+		stay := presence.Stay{User: presence.UserID(id), Public: presence.PublicID(fmt.Sprint("u", id))}
+		m.Members = append(m.Members, presence.RoomMember{Stay: stay, Exact: position(c.Number("at"))})
 	}
 	if has(c, "failed") {
 		m.Err = errors.New("the store is down")
@@ -119,6 +134,9 @@ func (s *script) step(m actors.Message) {
 	var out actors.Outbox
 	s.core.Step(s.now, m, &out)
 	for _, e := range out.Effects {
+		if w, ok := e.Value.(*actors.RoomWish); ok && w.What == actors.SaveMessages {
+			s.saving = w
+		}
 		switch news, isNews := e.Message.(*actors.News); {
 		case e.Kind == actors.Timer:
 			s.wake = e.At
@@ -147,7 +165,7 @@ func positionsIn(n *presence.RoomNews) (text string) {
 		add(n.Peer.User, n.Peer.Position)
 	}
 	if n.State != nil {
-		for _, p := range n.State.Peers {
+		for _, p := range slices.Concat(n.State.Peers, n.State.Absent) {
 			add(p.User, p.Position)
 		}
 	}

@@ -48,6 +48,10 @@ func (t *turn) retry() {
 		return
 	}
 	t.noteAbsent()
+	t.saveMessages()
+	if t.reread {
+		t.readMembers()
+	}
 	for _, p := range t.peers {
 		if p.again && !p.reading {
 			t.readCurbs(p)
@@ -70,6 +74,8 @@ func (t *turn) onConsulted(m *actors.Consulted) bool {
 		t.onCurbs(m)
 	case actors.ReadRoster:
 		return t.onRoster(m)
+	case actors.SaveMessages:
+		return t.onMessagesSaved(m)
 	case actors.NoteAbsent:
 		t.noting = false
 		if m.Err != nil {
@@ -104,7 +110,8 @@ func (t *turn) onServed(m *actors.Consulted) bool {
 	t.room, t.id, t.tenure = m.Room, m.Room.ID, m.Tenure
 	t.startChecks()
 	t.v = (m.Tenure - 1) << tenureBits
-	t.n = t.v
+	t.n, t.messages, t.bytes = t.v, m.Messages, sizeOf(m.Messages)
+	t.onMembers(m.Members, t.readings)
 	t.changedPeers()
 	for len(t.waiting) > 0 {
 		m := t.waiting[0]
@@ -129,6 +136,7 @@ func (t *turn) gone() bool {
 func (t *turn) refuseAll(why actors.Refusal) {
 	refuse := func(m actors.Message) bool { return t.refuse(m, why) }
 	t.waiting = slices.DeleteFunc(t.waiting, refuse)
+	t.refuseAskers(why)
 	for _, p := range t.peers {
 		p.held = slices.DeleteFunc(p.held, refuse)
 	}
@@ -198,7 +206,7 @@ func (t *turn) onRoomChanged(m *actors.RoomChanged) {
 		t.v++
 		t.tellAll(&presence.RoomNews{Event: presence.SpotsChanged, V: t.v, Spots: is.Spots})
 	}
-	if is.Name != was.Name || is.Capacity != was.Capacity || is.Until != was.Until {
+	if is.Owner != was.Owner && t.find(is.Owner) >= 0 || is.Name != was.Name || is.Capacity != was.Capacity || is.Until != was.Until {
 		for _, p := range t.peers {
 			if !p.entering { // its curbs are not known yet
 				t.tellState(p, 0)

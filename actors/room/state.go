@@ -21,6 +21,8 @@ type State struct {
 	curbReads uint64 // how many have begun
 	ownership
 	roster
+	absentees
+	journal
 
 	peers    []*peer // in the order in which they came
 	by       map[presence.UserID]*peer
@@ -92,6 +94,8 @@ func (t *turn) handle(m actors.Message) bool {
 		t.onPart(m)
 	case *actors.CurbsChanged:
 		t.onCurbsChanged(m)
+	case *actors.Withdrawn:
+		t.onWithdrawn(m)
 	case *actors.Forget:
 		t.onForget(m)
 	case *actors.RoomChanged:
@@ -126,6 +130,7 @@ func (t *turn) onTick() bool {
 	if t.room != nil {
 		t.warn()
 		t.tellMoves()
+		t.expireAbsent()
 		t.check()
 	}
 	return true
@@ -138,13 +143,13 @@ func (t *turn) rearm() {
 		t.emptyAt = 0
 	case t.emptyAt == 0:
 		linger := t.cfg.Linger
-		if len(t.messages) > 0 {
+		if len(t.messages) > 0 && !t.room.Keep {
 			linger = t.cfg.LingerWritten
 		}
 		t.emptyAt = t.now + millis(linger)
 	}
 	next := presence.Millis(math.MaxInt64)
-	for _, at := range [...]presence.Millis{t.retryAt, t.moveAt, t.emptyAt, t.rollAt, t.checkAt, t.endsSoonAt(), t.endsAt()} {
+	for _, at := range [...]presence.Millis{t.retryAt, t.moveAt, t.emptyAt, t.rollAt, t.checkAt, t.expiresAt, t.endsSoonAt(), t.endsAt()} {
 		if at != 0 {
 			next = min(next, at)
 		}

@@ -95,6 +95,7 @@ func (t *turn) tellState(p *peer, conn presence.ConnID) {
 	view := &presence.RoomView{
 		Name: t.room.Name, Role: t.role(p), Until: t.room.Until, Capacity: t.room.Capacity, N: t.n,
 		Spots: t.room.Spots, Messages: slices.Clone(t.messages), Keep: t.room.Keep, Kind: t.room.Kind,
+		Absent: t.absentFor(p, conn), Hidden: p.stay.Hidden,
 	}
 	for _, o := range t.peers {
 		if !o.entering {

@@ -1,6 +1,7 @@
 package user
 
 import (
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -59,4 +60,34 @@ func (t *turn) coarseArea(shown *presence.Position) *presence.Position {
 		return nil
 	}
 	return p.AsArea()
+}
+
+// coarseCell is the area that a room shows of a user who has only coarse fixes. Like any area,
+// it changes only at ticks.
+type coarseCell struct {
+	shown, of *presence.Position
+	next      presence.Millis // 0 = shown is up to date
+}
+
+// shownCoarse is shownIn for a user who has only coarse fixes.
+func (t *turn) shownCoarse(c *coarseCell) (shown actors.Shown) {
+	if !t.marked(listRead) { // without Far, such a fix does not make the user read the shares
+		if x := t.extra; x.syncing == nil && !x.unread {
+			t.sync()
+		}
+		return shown
+	}
+	switch {
+	case t.all == presence.None:
+		return shown
+	case c.shown == nil || c.next != 0 && t.now >= c.next:
+		*c = coarseCell{shown: t.position.AsArea(), of: t.position}
+	case c.of != t.position && c.next == 0:
+		c.next = t.tickAfter(t.now)
+	}
+	t.wakeBy(c.next)
+	if shown.Area = c.shown; t.all == presence.Exact {
+		shown.Exact = t.position
+	}
+	return shown
 }

@@ -244,6 +244,7 @@ func (t *turn) onDetach(m *actors.Detach) {
 	default:
 		t.quitAfter(t.now + millis(t.cfg.Grace))
 		t.endRadiusLater()
+		t.keepNow(0)
 	}
 }
 

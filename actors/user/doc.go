@@ -77,8 +77,9 @@
 //	U22 A session that is handed over with its friends continues without a read, and
 //	    neither its view nor what `area` friends are shown changes.
 //	U23 With Far: a user who has only coarse fixes is in friends' far lists at any
-//	    distance, and has all friends in their own. Near views, rooms, strangers and the
-//	    feed treat the user as without a position. An area states a coarse accuracy.
+//	    distance, and has all friends in their own. Near views, strangers and the feed
+//	    treat the user as without a position. An area states a coarse accuracy. Rooms show
+//	    such fixes with or without Far.
 //	U24 With LastKnown: a friend who is neither in the view nor has a live pin stays in
 //	    the far list with the last position that the viewer was allowed to see during
 //	    this friendship. Nothing that the friend reports while hiding changes it.

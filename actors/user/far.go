@@ -45,7 +45,8 @@ func (t *turn) stepFar(m actors.Message) bool {
 		if p := t.pinOf(m.From); p != nil {
 			p.confirmedUntil = t.now + subscriptionLease
 		}
-	case *actors.SaveLastKnown: // see keepLastKnown
+	case *actors.SaveLastKnown: // see also keepLastKnown
+		t.keepNow(0)
 	case *actors.Result:
 		request, ok := m.Request.(*actors.ReadLastKnown)
 		if ok {

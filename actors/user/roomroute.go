@@ -59,7 +59,7 @@ func (t *turn) enterRoom(in *inRoom, m actors.Enter) {
 	case in.left:
 		t.out.Send(in.address(), in.part)
 	default:
-		in.shown = t.shownIn(&in.stay)
+		in.shown = t.shownIn(in)
 		m.Stay, m.Shown, m.Seq, m.Reviews = in.stay, in.shown, in.seq, in.reviews
 		t.out.Start(in.address(), &m)
 		if !in.monitored && t.cfg.RoomCheck > 0 {

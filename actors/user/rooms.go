@@ -11,9 +11,13 @@ import (
 type roomState struct {
 	rooms    []inRoom        // at most presence.MaxRooms, which the store enforces
 	resumeAt presence.Millis // when to ask the store for them again; 0 = not needed
+	resuming int32           // ResumeStays calls under way
+	query    *peerQuery
 }
 
-func (r *roomState) empty() bool { return len(r.rooms) == 0 && r.resumeAt == 0 }
+func (r *roomState) empty() bool {
+	return len(r.rooms) == 0 && r.resumeAt == 0 && r.resuming == 0 && r.query == nil
+}
 
 // inRoom is a room that the user is in, and what it was told last.
 type inRoom struct {
@@ -22,7 +26,9 @@ type inRoom struct {
 	told  []presence.ConnID // which connections have its state: only these are told the rest
 	left  bool              // the user is there no more, and the room has not heard of it
 	part  *actors.Part      // repeated while left
+	cell  coarseCell
 	route
+	keeping
 }
 
 // inRooms is the part of Step that is about rooms.
@@ -36,6 +42,10 @@ func (t *turn) inRooms(m actors.Message) {
 		t.onQuit(m)
 	case *actors.HideIn:
 		t.onHideIn(m)
+	case *actors.Withdrawn:
+		t.keepNow(m.Rev)
+	case *actors.SeePeers:
+		t.onSeePeers(m)
 	case *actors.Greet:
 		t.onGreet(m)
 	case *actors.Say:
@@ -130,6 +140,7 @@ func (t *turn) trackInRooms() {
 
 func (t *turn) resumeRooms() {
 	if t.marked(tracked) && t.cfg.RoomCheck > 0 {
+		t.more().resuming++
 		t.out.Call(actors.ResumeStays{User: t.id})
 	}
 }
@@ -138,6 +149,10 @@ func (t *turn) onResumed(m *actors.Result) {
 	if _, ok := m.Request.(actors.ResumeStays); !ok {
 		t.out.Count(actors.Unhandled, 1)
 		return
+	}
+	defer t.slim()
+	if x := t.more(); x.resuming > 0 {
+		x.resuming--
 	}
 	if m.Err != nil {
 		t.more().resumeAt = t.now + millis(t.cfg.RoomCheck)
@@ -248,6 +263,7 @@ func (t *turn) onLastNews(in *inRoom, m *actors.News) {
 // onRoomState passes on a state. That of a new tenure goes to every connection, after
 // `moved` for those that had the previous one.
 func (t *turn) onRoomState(in *inRoom, m *actors.News) {
+	t.extra.query.take(in, m.News.State)
 	moved := m.Tenure != in.tenure
 	everyone := moved || m.Conn == 0
 	in.tenure, in.stay.Tenure = m.Tenure, m.Tenure
@@ -276,16 +292,24 @@ func (t *turn) tellRooms() {
 	}
 	for i := range t.extra.rooms {
 		in := &t.extra.rooms[i]
-		if shown := t.shownIn(&in.stay); shown != in.shown && !in.left && in.known {
+		shown := t.shownIn(in)
+		t.keepPosition(in, shown)
+		if shown != in.shown && !in.left && in.known {
 			in.shown = shown
 			t.out.Send(in.address(), &actors.Placed{User: t.id, Room: in.stay.Room, Visit: in.stay.Visit, Shown: shown, Reviews: in.reviews})
 		}
 	}
+	if t.extra.query != nil {
+		t.advanceQuery()
+	}
 }
 
 // shownIn is what a room may show of the user: no more than everybody may see (U16).
-func (t *turn) shownIn(stay *presence.Stay) (shown actors.Shown) {
-	if stay.Hidden || !t.ready || !t.precise() || t.all == presence.None {
+func (t *turn) shownIn(in *inRoom) (shown actors.Shown) {
+	if !in.stay.Hidden && t.position != nil && !t.precise() {
+		return t.shownCoarse(&in.cell)
+	}
+	if in.stay.Hidden || !t.ready || !t.precise() || t.all == presence.None {
 		return shown
 	}
 	if t.all == presence.Exact {
@@ -314,8 +338,13 @@ func (t *turn) partRooms(why presence.Why) {
 	if t.extra == nil {
 		return
 	}
+	t.keepNow(0)
 	for i := range t.extra.rooms {
-		stay, to := &t.extra.rooms[i].stay, t.extra.rooms[i].address()
+		in := &t.extra.rooms[i]
+		stay, to := &in.stay, in.address()
+		if why == presence.WhyOffline && stay.Kept() {
+			t.keepPosition(in, t.shownIn(in))
+		}
 		t.out.Send(to, &actors.Part{User: t.id, Room: stay.Room, Visit: stay.Visit, Why: why})
 		if why == presence.WhyLeft { // for good: after the last that they wrote
 			t.out.Send(to, &actors.Forget{User: stay.Public})

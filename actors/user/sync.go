@@ -70,7 +70,7 @@ type waiting struct {
 // onResync repairs whatever may have been lost.
 func (t *turn) onResync() {
 	t.reviewRooms()
-	if t.located || t.listed || t.ready {
+	if t.located || t.listed || t.ready || t.marked(listRead) {
 		t.sync()
 	}
 }
@@ -107,6 +107,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	x.failures = 0
 	x.syncing.loaded = m
 	t.learn(m.AsOf)
+	t.keepNow(m.AsOf) // a Withdrawn may have been lost
 	t.setName(m.Self)
 	if m.AllRev >= t.allRev {
 		t.allRev = m.AllRev

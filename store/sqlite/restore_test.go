@@ -216,6 +216,19 @@ func TestRestore_AppliesRestrictionsOfRooms(t *testing.T) {
 	}...)
 }
 
+func TestRestore_DeletesPositionsInRooms(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann")
+	room, stay, err := s.CreateRoom(s.ctx, store.NewRoom{ID: "r", Owner: s.id("ann"), Capacity: 2, Until: s.clock + presence.LongestRoom, Keep: true}, s.clock)
+	require.NoError(t, err)
+	s.ok(s.SaveRoomPositions(s.ctx, []*presence.KeptPosition{{Room: room.Key, User: stay.User, Rev: stay.Visit, Exact: new(presence.Position)}}))
+	s.ok(s.SaveRoomMessages(s.ctx, room.Key, 0, []*presence.RoomMessage{{N: 1, Text: "hello"}}, 0))
+	const stored = "SELECT 'position' FROM room_position UNION ALL SELECT 'message' FROM room_message"
+	require.Contains(t, s.list(stored), "position")
+	s.restore(s.backup())
+	require.Equal(t, "message", s.list(stored))
+}
+
 func TestRestore_LiftsNoRestriction(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

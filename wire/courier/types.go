@@ -50,6 +50,7 @@ var messageTypes = [256]actors.Message{
 	44: (*actors.Seated)(nil),
 	45: (*actors.Answered)(nil),
 	46: (*actors.StaysChanged)(nil),
+	49: (*actors.Withdrawn)(nil),
 
 	// Monitors.
 	60: (*actors.Watch)(nil),

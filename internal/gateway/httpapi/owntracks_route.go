@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -18,7 +20,7 @@ func (p *publicAPI) registerOwnTracks() {
 	huma.Register(p.api, huma.Operation{
 		OperationID: "owntracks", Method: http.MethodPost, Path: "/owntracks", Tags: []string{"owntracks"},
 		Summary: "Report from OwnTracks in HTTP mode",
-		Description: "Accepts a location or transition message and returns the locations and cards of nearby friends, or of all friends if presence.far is on. " +
+		Description: "Accepts a location or transition message and returns the locations and cards of nearby friends, or of all friends if presence.far is on, and of the people in the user's rooms. " +
 			"Friends' arrivals and departures are added as transition messages, once for each device, except for the Android app. " +
 			"A resent message is stored once. Other message types get 200 and []. So does an invalid location, which would otherwise block " +
 			"the app's queue; it is counted in the device list. A body that is not an OwnTracks message gets 422. " +
@@ -81,13 +83,52 @@ func (p *publicAPI) trackerFriends(ctx context.Context, device presence.DeviceID
 	if err != nil {
 		return nil, p.fail(err)
 	}
+	near, guests := p.withRoomPeers(ctx, near)
 	cards, err := p.trackerCards(ctx, near)
 	if err != nil {
 		return nil, edge.Unavailable("the position was stored, but the friends could not be loaded; retry the request")
+	}
+	for _, g := range guests { // guests have no stored tid, but their ids are random
+		near = append(near, presence.Near{Position: g.Position})
+		cards[g.User] = trackerCard{Type: "card", TID: strings.TrimPrefix(string(g.User), presence.GuestPrefix), Name: cmp.Or(g.Name, string(g.User))}
 	}
 	var transitions []presence.PlaceTransition
 	if withTransitions {
 		transitions = p.takeTransitions(ctx, device)
 	}
 	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards, transitions...)}, nil
+}
+
+// RoomPeers finds the people whom a user sees in rooms.
+type RoomPeers interface {
+	// Peers returns those who have a position, once for each room.
+	Peers(ctx context.Context, user presence.UserID) ([]presence.RoomPeer, error)
+}
+
+// withRoomPeers adds the users in the caller's rooms to near, each with the newest position, and
+// returns the guests. After a failure the app keeps their markers until its next report.
+func (p *publicAPI) withRoomPeers(ctx context.Context, near []presence.Near) (_ []presence.Near, guests []presence.RoomPeer) {
+	if p.ports.RoomPeers == nil {
+		return near, nil
+	}
+	peers, _ := p.ports.RoomPeers.Peers(ctx, callerOf(ctx).id)
+	if len(peers) == 0 {
+		return near, nil
+	}
+	near = slices.Clone(near)
+	index := make(map[presence.PublicID]int, len(near))
+	for i, n := range near {
+		index[n.Position.User] = i
+	}
+	for _, peer := range peers {
+		switch i, listed := index[peer.User]; {
+		case peer.User.Guest():
+			guests = append(guests, peer)
+		case !listed:
+			index[peer.User], near = len(near), append(near, presence.Near{Position: peer.Position})
+		case peer.Position.TS > near[i].Position.TS:
+			near[i].Position = peer.Position
+		}
+	}
+	return near, guests
 }

@@ -96,6 +96,7 @@ type HTTPPorts struct {
 	Phones  ports.Phones  // nil = repeated fixes are no heartbeats, and dropped points are not listed
 
 	TrackerIDs TrackerIDs // nil = a tid depends on who else is near
+	RoomPeers  RoomPeers  // nil = OwnTracks shows only friends
 	Users      UserLister // nil = GET /v1/histories is unavailable
 
 	Administration ports.Administration // nil = its calls are unavailable

@@ -213,10 +213,12 @@ func roomFrames(at *presence.Position) map[string][2][]byte {
 	spots := []presence.Spot{{Key: "k", Name: "n"}, {Key: "l"}}
 	full, bare := &presence.RoomMessage{N: 1, User: "bob", Name: "Bob", Text: "t", Data: []byte("{}")}, &presence.RoomMessage{N: 2, User: "bob"}
 	view := &presence.RoomView{Peers: []presence.RoomPeer{guest, bob}, Spots: spots, Messages: []*presence.RoomMessage{full, bare}}
+	kept := *view
+	kept.Absent, kept.Keep, kept.Hidden, kept.Kind = view.Peers, true, true, "trip"
 	return map[string][2][]byte{
-		"roomState":     both(&presence.RoomNews{Event: presence.RoomState, State: view}),
+		"roomState":     {frame(&presence.RoomNews{Event: presence.RoomState, State: &kept}), frame(&presence.RoomNews{Event: presence.RoomState, State: view})},
 		"roomPeer":      {frame(&presence.RoomNews{Event: presence.PeerCame, Peer: &guest}), frame(&presence.RoomNews{Event: presence.PeerCame, Peer: &bob})},
-		"roomLeft":      both(&presence.RoomNews{Event: presence.PeerLeft, User: "bob"}),
+		"roomLeft":      {frame(&presence.RoomNews{Event: presence.PeerLeft, User: "bob", Peer: &guest}), frame(&presence.RoomNews{Event: presence.PeerLeft, User: "bob"})},
 		"roomPositions": both(&presence.RoomNews{Event: presence.PeersMoved, Positions: []presence.RoomPosition{{User: "ann", Position: at}, {User: "bob"}}}),
 		"roomMessage":   {frame(&presence.RoomNews{Event: presence.RoomSaid, Message: full}), frame(&presence.RoomNews{Event: presence.RoomSaid, Message: bare})},
 		"roomSignalled": both(&presence.RoomNews{Event: presence.RoomSignal, User: "bob", Data: []byte("{}")}),

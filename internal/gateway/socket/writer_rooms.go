@@ -49,7 +49,7 @@ func (r *roomNews) apply(n *presence.RoomNews) {
 func sizeOf(n *presence.RoomNews) int {
 	size := 256 + len(n.Data) + 160*len(n.Positions)
 	if n.State != nil {
-		size += 64*len(n.State.Peers) + 8*len(n.State.Messages)
+		size += 64*(len(n.State.Peers)+len(n.State.Absent)) + 8*len(n.State.Messages)
 	}
 	if n.Message != nil {
 		size += n.Message.Size()
@@ -175,6 +175,9 @@ func (c *Conn) meetPeers(p *pending, n *presence.RoomNews) {
 	case presence.RoomState:
 		for i := range n.State.Peers {
 			meet(n.State.Peers[i].User)
+		}
+		for i := range n.State.Absent {
+			meet(n.State.Absent[i].User)
 		}
 		for _, m := range n.State.Messages { // perhaps of somebody who has left
 			meet(m.User)

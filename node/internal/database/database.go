@@ -34,6 +34,7 @@ type DB interface {
 	store.FriendPlaces
 	store.FriendSync
 	store.InviteRevoker
+	store.KeptRooms
 	store.LastKnown
 	store.Logins
 	store.WatchlistLogins

@@ -18,14 +18,16 @@ import (
 const (
 	maxQueuedPositions = 1 << 17
 	positionBatch      = 500
-	positionPause      = 20 * time.Millisecond // between writes, so that they come in groups
-	positionExpiry     = 10 * time.Minute      // between deletions, at most
+	positionPause      = 20 * time.Millisecond  // between writes, so that they come in groups
+	roomPause          = 250 * time.Millisecond // longer, because these writes delay changes of accounts
+	positionExpiry     = 10 * time.Minute       // between deletions, at most
 )
 
 // Positions writes, reads and expires last known positions. Beyond maxQueuedPositions,
 // updates are dropped, and friends keep an older position.
 type Positions struct {
 	Queue *backlog.Writer[*presence.LastKnown]
+	Rooms *backlog.Writer[*presence.KeptPosition] // from NewRoomQueue
 
 	store store.LastKnown
 	keep  time.Duration // 0 = off; what is stored is deleted
@@ -45,14 +47,20 @@ func New(db store.LastKnown, keep time.Duration, now func() time.Time, log *slog
 func (k *Positions) Connect(services *host.Services, users *user.Config) {
 	users.LastKnown = k.keep
 	host.HandleCast(services, func(update *presence.LastKnown) { k.Queue.Add(update) })
+	host.HandleCast(services, func(update *presence.KeptPosition) { k.Rooms.Add(update) })
 	host.HandleCall(services, k.read)
 }
 
-// Collect asks all users for their unsaved positions, before the actors stop.
+// NewRoomQueue returns the queue for members' last positions in kept rooms.
+func NewRoomQueue(db store.KeptRooms) *backlog.Writer[*presence.KeptPosition] {
+	return backlog.New(backlog.Config[*presence.KeptPosition]{
+		Name: "room_positions", Limit: maxQueuedPositions, Batch: positionBatch, Pause: roomPause, Write: db.SaveRoomPositions,
+		Key: func(p *presence.KeptPosition) any { return [2]uint64{uint64(p.Room), uint64(p.User)} },
+	})
+}
+
+// Collect asks all users for their unsaved positions, also those in rooms, before the actors stop.
 func (k *Positions) Collect(ctx context.Context, h *host.Host) {
-	if k.keep == 0 {
-		return
-	}
 	all, _ := h.Sample(ctx, 1<<30) // on failure, friends keep an older position
 	for _, id := range all {
 		h.Send(actors.User(id), &actors.SaveLastKnown{})

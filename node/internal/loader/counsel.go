@@ -12,8 +12,12 @@ import (
 
 // Counsel implements host.Counsel over the store.
 type Counsel struct {
-	Store store.Database
+	Store interface {
+		store.Database
+		store.KeptRooms
+	}
 	Now   func() time.Time
+	Flush func(context.Context) error // writes this node's queued positions of kept rooms
 }
 
 // Consult does what a room wishes.
@@ -24,12 +28,19 @@ func (c Counsel) Consult(ctx context.Context, key presence.RoomKey, w *actors.Ro
 		var room presence.Room
 		room, answer.Tenure, answer.Err = c.Store.ServeRoom(ctx, key, now)
 		answer.Room = &room
+		if answer.Err == nil && room.Keep {
+			answer.Messages, answer.Err = c.Store.RoomMessages(ctx, key)
+		}
+		c.readMembers(ctx, now, answer)
 	case actors.ReadCurbs:
 		c.admit(ctx, key, now, answer)
 	case actors.ReadRoster:
 		var r store.Roster
 		r, answer.Err = c.Store.Roster(ctx, key, now)
 		answer.Room, answer.Tenure, answer.Present = &r.Room, r.Tenure, r.Present
+		c.readMembers(ctx, now, answer)
+	case actors.SaveMessages:
+		answer.Tenure, answer.Err = c.Store.SaveRoomMessages(ctx, key, w.Tenure, w.Messages, w.Oldest)
 	case actors.NoteAbsent:
 		answer.Err = c.Store.Absent(ctx, key, w.Visits)
 	}
@@ -37,6 +48,17 @@ func (c Counsel) Consult(ctx context.Context, key presence.RoomKey, w *actors.Ro
 		return &actors.Consulted{Wish: w, Gone: true}
 	}
 	return answer
+}
+
+// readMembers completes an answer that has the room.
+func (c Counsel) readMembers(ctx context.Context, now presence.Millis, a *actors.Consulted) {
+	if a.Err != nil {
+		return
+	}
+	if a.Room.Keep {
+		_ = c.Flush(ctx) // on failure, the room shows older positions
+	}
+	a.Members, a.Err = c.Store.RoomMembers(ctx, a.Room.Key, a.Wish.Visits, now)
 }
 
 // admit checks a peer against the store, since a kick can overtake a Join, and reads the

@@ -59,8 +59,14 @@ func (db *DB) SimilarUsers(ctx context.Context, ids []presence.PublicID) (map[pr
 // Suspend implements store.Administration.
 func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout, err error) {
 	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
-		l, err = lockOut(ctx, tx, "suspended = 1", int64(id))
-		return err
+		if l, err = lockOut(ctx, tx, "suspended = 1", int64(id)); err != nil {
+			return err
+		}
+		rev, err := nextRev(ctx, tx)
+		if err != nil {
+			return err
+		}
+		return withdrawal{user: id, rev: rev, forGood: true}.apply(ctx, tx)
 	})
 	return l, err
 }

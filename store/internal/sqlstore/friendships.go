@@ -58,10 +58,12 @@ func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, updat
 			return store.ErrNotFound
 		}
 		is, err = update(ctx, tx, f.Mine)
-		if changed = is.Share != f.Mine; err == nil && (changed || is.interrupted) {
-			tx.putShare(id, &f, is)
+		if changed = is.Share != f.Mine; err != nil || !changed && !is.interrupted {
+			return err
 		}
-		return err
+		was := f.Mine
+		tx.putShare(id, &f, is)
+		return withdrawal{user: id, viewer: friend, rev: f.Rev, forGood: is.lifts(was)}.apply(ctx, tx)
 	}})
 	if err = cmp.Or(err, is.refusal); err != nil {
 		return presence.Friendship{}, false, err

@@ -168,12 +168,13 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 	}
 	m.do = func(ctx context.Context, tx *loggedTx) (err error) {
 		p.ctx, p.tx = ctx, tx
-		queued := len(tx.pending)
+		queued, hidden := len(tx.pending), p.hidden()
 		if *out, err = p.apply(op); err == nil && (out.Became || len(tx.pending) > queued) {
 			logChange(tx, store.Change{Pair: &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: *out}})
 			if m.outbox {
 				p.publish(out)
 			}
+			err = p.withdraw(hidden, out)
 		}
 		return err
 	}

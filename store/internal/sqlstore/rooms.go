@@ -173,7 +173,7 @@ func (r *roomTx) free(id presence.RoomID, now presence.Millis) error {
 	return r.remove(key)
 }
 
-// remove deletes all that belongs to a room.
+// remove deletes all that belongs to a room. Foreign keys delete its messages and positions.
 func (r *roomTx) remove(key int64) error {
 	for _, q := range [...]string{
 		"DELETE FROM stay WHERE room = ?", "DELETE FROM invite WHERE room = ?", "DELETE FROM guest WHERE room = ?",

@@ -9,17 +9,23 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-const selectStay = `SELECT s.room, r.public, s.user, s.role, s.hidden, s.visit, r.tenure,
-	coalesce(u.public, g.public, ''), coalesce(u.name, g.name, '')
-	FROM stay s JOIN room r ON r.id = s.room LEFT JOIN user u ON u.id = s.user LEFT JOIN guest g ON g.id = s.user - ` + firstGuest + ` WHERE `
+const (
+	stayColumns = `s.room, r.public, s.user, s.role, s.hidden, s.visit, r.tenure, r.keep <> 0, coalesce(u.public, g.public, ''), coalesce(u.name, g.name, '')`
+	fromStays   = " FROM stay s JOIN room r ON r.id = s.room LEFT JOIN user u ON u.id = s.user LEFT JOIN guest g ON g.id = s.user - " + firstGuest
+	selectStay  = "SELECT " + stayColumns + fromStays + " WHERE "
+)
 
 // firstGuest is presence.FirstGuest, which is added to a row's number in guest.
 const firstGuest = "1099511627776"
 
 var _ = [1]struct{}{}[presence.FirstGuest-1099511627776]
 
+func stayFields(s *presence.Stay) []any {
+	return []any{&s.Room, &s.ID, &s.User, &s.Role, &s.Hidden, &s.Visit, &s.Tenure, &s.Keep, &s.Public, &s.Name}
+}
+
 func scanStay(scan func(...any) error) (s presence.Stay, err error) {
-	err = scan(&s.Room, &s.ID, &s.User, &s.Role, &s.Hidden, &s.Visit, &s.Tenure, &s.Public, &s.Name)
+	err = scan(stayFields(&s)...)
 	return s, err
 }
 
@@ -250,7 +256,8 @@ func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, 
 func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.UserID, hidden bool, now presence.Millis) (key presence.RoomKey, err error) {
 	c := choice{caller: ctx, user: user, topic: positionTopic, room: id, protective: hidden}
 	err = db.inRoom(c.context(), "public = ?1", string(id), now, func(r *roomTx) error {
-		if _, err := r.stay(user); err != nil {
+		was, err := r.stay(user)
+		if err != nil {
 			return err
 		}
 		if err := c.decide(r.ctx, r.tx); err != nil {
@@ -258,7 +265,14 @@ func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.User
 		}
 		key = r.room.Key
 		logChange(r.tx, store.Change{Hiding: &store.Hiding{Room: key, User: user, Hidden: hidden}})
-		return r.exec("UPDATE stay SET hidden = ? WHERE room = ? AND user = ?", hidden, r.key(), int64(user))
+		if err := r.exec("UPDATE stay SET hidden = ? WHERE room = ? AND user = ?", hidden, r.key(), int64(user)); err != nil || !r.room.Keep || hidden == was.Hidden {
+			return err
+		}
+		rev, err := nextRev(r.ctx, r.tx)
+		if err != nil {
+			return err
+		}
+		return withdrawal{user: user, room: key, rev: rev, forGood: true}.apply(r.ctx, r.tx)
 	})
 	return key, err
 }

@@ -71,6 +71,8 @@ var Tables = []Table{
 	{Name: "guest", Compared: "id public"},
 	{Name: "kicked", Compared: "room former"},
 	{Name: "spot", Compared: "room key"},
+	{Name: "room_message", Users: "user"},
+	{Name: "room_position", Users: "user", Mentions: "viewer", Restored: "DELETE FROM room_position"},
 
 	{Name: "told", Users: "user friend", ErasedBy: "partForever"},
 	// event precedes webhook, or its trigger would count the moved events a second time.

@@ -129,12 +129,13 @@ func (db *DB) updateAll(ctx context.Context, id presence.UserID, update shareUpd
 			turn(tx, id, 0, u.All.Mode, all.Mode)
 		}
 		turnAll(tx, id, u.All.Mode, all.Mode)
+		was := u.All
 		u.All, u.AllRev = all, tx.nextRev()
 		tx.later(`UPDATE user SET mode = ?, until = ?, then_mode = ?, rev = ?, area_rev = CASE WHEN mode = 1 THEN ?4 ELSE area_rev END,
 			exact_rev = CASE WHEN mode <> 0 OR until <> 0 OR ?6 = 1 THEN ?4 ELSE exact_rev END WHERE id = ?5`,
 			all.Mode, int64(all.Until), all.Then, int64(u.AllRev), int64(id), bit(is.interrupted))
 		logChange(tx, store.Change{Share: &store.ShareChange{User: id, Share: all, Rev: u.AllRev}})
-		return nil
+		return withdrawal{user: id, rev: u.AllRev, forGood: all.Mode == presence.None || is.lifts(was)}.apply(ctx, tx)
 	}})
 	if err = cmp.Or(err, is.refusal); err != nil {
 		return store.User{}, false, err

@@ -1,0 +1,183 @@
+package sqlstore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// Reads apply the current shares, blocks and suspension to a stored position, also those that a
+// node of an earlier release has written. A withdrawal keeps the position from returning when they
+// are lifted, or by a late write.
+
+// withdrawal is a change of who may see a user's stored positions.
+type withdrawal struct {
+	user, viewer presence.UserID  // viewer 0 = everybody
+	room         presence.RoomKey // 0 = all
+	rev          uint64
+	forGood      bool // the viewer never sees a position from before rev
+}
+
+// apply logs w for the user's actor and rooms. It writes at once, so a member must not refuse afterwards.
+func (w withdrawal) apply(ctx context.Context, tx Tx) error {
+	var rooms []presence.RoomKey
+	if err := readAll(ctx, tx, collect(&rooms, func(key *presence.RoomKey) []any { return []any{key} },
+		"SELECT s.room FROM stay s JOIN room r ON r.id = s.room WHERE s.user = ? AND r.keep = 1", int64(w.user))); err != nil {
+		return err
+	}
+	rooms = slices.DeleteFunc(rooms, func(key presence.RoomKey) bool { return w.room != 0 && key != w.room })
+	if len(rooms) == 0 || w.user.Guest() {
+		return nil
+	}
+	logChange(tx, store.Change{Withdrawal: &store.Withdrawal{User: w.user, Rooms: rooms, Rev: w.rev}})
+	if !w.forGood {
+		return nil
+	}
+	for _, key := range rooms {
+		if _, err := tx.ExecContext(ctx, `INSERT INTO room_position (room, user, viewer, rev, taken, fix, cell) VALUES (?, ?, ?, ?, 0, '', '')
+			ON CONFLICT (user, room, viewer) DO UPDATE SET rev = excluded.rev, taken = 0, fix = '', cell = ''`,
+			int64(key), int64(w.user), int64(w.viewer), int64(w.rev)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lifts reports whether is shows more than was did at some time.
+func (is newShare) lifts(was presence.Share) bool {
+	return is.interrupted || is.Mode < presence.Tighter(was.Mode, was.At(was.Until))
+}
+
+// hidden reports whether blocks hide a from b in rooms, and b from a; see selectCurbs.
+func (p *pair) hidden() [2]bool {
+	return [2]bool{p.blocks != 0 || p.blocked == knowing, p.blocked != 0 || p.blocks == knowing}
+}
+
+// withdraw follows an operation on the pair. before is what hidden returned before it.
+func (p *pair) withdraw(before [2]bool, out *store.Outcome) error {
+	users, shares := [2]presence.UserID{p.a.ID, p.b.ID}, [2]presence.Share{out.A.Mine, out.B.Mine}
+	for i, hidden := range p.hidden() {
+		if hidden == before[i] && (!out.Became || shares[i] == presence.Share{}) {
+			continue
+		}
+		w := withdrawal{user: users[i], viewer: users[1-i], rev: p.tx.nextRev(), forGood: before[i] && !hidden}
+		if err := w.apply(p.ctx, p.tx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SaveRoomPositions implements store.KeptRooms.
+func (db *DB) SaveRoomPositions(ctx context.Context, all []*presence.KeptPosition) error {
+	var rows batch
+	for _, p := range all {
+		rows.add(int64(p.Room), int64(p.User), p.Rev, int64(p.Taken), encodeFix(p.Exact), encodeFix(p.Area))
+	}
+	return db.backend.Write(ctx, Write{Lock: Accounts, Background: true}, func(ctx context.Context, tx Tx) error {
+		_, err := tx.ExecContext(ctx, db.withBatch("r", "u", "v", "t", "f TEXT", "c TEXT")+`
+			INSERT INTO room_position (room, user, viewer, rev, taken, fix, cell) SELECT r, u, 0, v, t, f, c FROM batch
+			WHERE (SELECT since <= v AND hidden = 0 FROM stay WHERE room = r AND user = u) AND (SELECT suspended = 0 FROM user WHERE id = u)
+			ON CONFLICT (user, room, viewer) DO UPDATE SET rev = excluded.rev, taken = excluded.taken, fix = excluded.fix, cell = excluded.cell
+			WHERE (excluded.rev, excluded.taken) >= (room_position.rev, room_position.taken)`, rows.json())
+		return err
+	})
+}
+
+// memberRow is a stay with its stored position, and its user's share with everyone.
+type memberRow struct {
+	presence.RoomMember
+	since     uint64
+	taken     presence.Millis
+	fix, cell string
+	all       presence.Share
+}
+
+func (m *memberRow) fields() []any {
+	return append(stayFields(&m.Stay), &m.Here, &m.since, &m.taken, &m.fix, &m.cell, &m.all.Mode, &m.all.Until, &m.all.Then)
+}
+
+const selectMembers = "SELECT " + stayColumns + `, s.here <> 0, s.since, coalesce(p.taken, 0), coalesce(p.fix, ''), coalesce(p.cell, ''),
+	coalesce(u.mode, 0), coalesce(u.until, 0), coalesce(u.then_mode, 0)` + fromStays + `
+	LEFT JOIN room_position p ON p.user = s.user AND p.room = s.room AND p.viewer = 0 AND s.hidden = 0 AND u.suspended = 0
+	WHERE s.room = ? ORDER BY s.here DESC, s.role DESC, s.visit DESC LIMIT ?`
+
+// allowed returns the most that a share allows of the stored position, and notes when the share ends.
+func (m *memberRow) allowed(share presence.Share, now presence.Millis) presence.Mode {
+	if share.Until > now {
+		m.Until = min(cmp.Or(m.Until, share.Until), share.Until)
+	}
+	return presence.Tighter(share.At(m.taken), share.At(now))
+}
+
+// decode fills in what everybody may see, and reports whether there is anything.
+func (m *memberRow) decode(now presence.Millis) bool {
+	if m.fix == "" && m.cell == "" {
+		return false
+	}
+	mode := m.allowed(m.all, now)
+	if mode == presence.None {
+		return false
+	}
+	exact := decodeFix(m.fix, m.Public)
+	if m.Area = decodeFix(m.cell, m.Public); m.Area == nil && exact != nil {
+		m.Area = exact.AsArea()
+	}
+	if mode == presence.Exact {
+		m.Exact = exact
+	}
+	m.Curbs = map[presence.UserID]presence.Mode{}
+	return true
+}
+
+// selectKeptCurbs is selectCurbs from the users in batch to everybody in the room ?2, with withdrawals.
+func (db *DB) selectKeptCurbs() string {
+	listed := db.among("SELECT id FROM batch")
+	return db.withBatch("id") + `SELECT * FROM (
+		SELECT user, friend, mode, until, then_mode FROM friendship WHERE user ` + listed + ` AND (mode <> 0 OR until <> 0)
+		UNION ALL SELECT user, friend, mode, until, then_mode FROM kept WHERE user ` + listed + `
+		UNION ALL SELECT user, other, ?3, 0, 0 FROM blocked WHERE user ` + listed + `
+		UNION ALL SELECT other, user, ?3, 0, 0 FROM blocked WHERE other ` + listed + ` AND stranger = 0
+		UNION ALL SELECT user, viewer, ?3, 0, 0 FROM room_position w WHERE user ` + listed + ` AND room = ?2
+			AND rev > (SELECT rev FROM room_position WHERE user = w.user AND room = ?2 AND viewer = 0)
+		) c WHERE EXISTS (SELECT 1 FROM stay WHERE room = ?2 AND user = c.friend)`
+}
+
+// RoomMembers implements store.KeptRooms.
+func (db *DB) RoomMembers(ctx context.Context, key presence.RoomKey, peers map[presence.UserID]uint64, now presence.Millis) ([]presence.RoomMember, error) {
+	var rows []memberRow
+	err := db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
+		if err := readAll(ctx, tx, collect(&rows, (*memberRow).fields, selectMembers, int64(key), store.MaxListed)); err != nil {
+			return err
+		}
+		slices.SortFunc(rows, func(a, b memberRow) int { return cmp.Compare(a.since, b.since) })
+		var ids batch
+		shown := map[presence.UserID]*memberRow{}
+		for i := range rows {
+			if m := &rows[i]; peers[m.User] == 0 && m.decode(now) {
+				shown[m.User] = m
+				ids.add(int64(m.User))
+			}
+		}
+		if len(ids) == 0 {
+			return nil
+		}
+		return readAll(ctx, tx, Query{db.selectKeptCurbs(), []any{ids.json(), int64(key), int64(presence.None)}, func(row Row) error {
+			var c presence.Curb
+			if err := row.Scan(&c.From, &c.To, &c.Share.Mode, &c.Share.Until, &c.Share.Then); err != nil {
+				return err
+			}
+			m := shown[c.From]
+			m.Curbs[c.To] = presence.Tighter(m.Curbs[c.To], m.allowed(c.Share, now))
+			return nil
+		}})
+	})
+	all := make([]presence.RoomMember, len(rows))
+	for i := range rows {
+		all[i] = rows[i].RoomMember
+	}
+	return all, err
+}
