@@ -219,7 +219,7 @@ func TestRestore_AppliesRestrictionsOfRooms(t *testing.T) {
 func TestRestore_DeletesPositionsInRooms(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "ann")
-	room, stay, err := s.CreateRoom(s.ctx, store.NewRoom{ID: "r", Owner: s.id("ann"), Capacity: 2, Until: s.clock + presence.LongestRoom, Keep: true}, s.clock)
+	room, stay, err := s.CreateRoom(s.ctx, store.NewRoom{ID: "r", Owner: s.id("ann"), Capacity: 2, Until: restoreTime + 9, Keep: true}, restoreTime)
 	require.NoError(t, err)
 	s.ok(s.SaveRoomPositions(s.ctx, []*presence.KeptPosition{{Room: room.Key, User: stay.User, Rev: stay.Visit, Exact: new(presence.Position)}}))
 	s.ok(s.SaveRoomMessages(s.ctx, room.Key, 0, []*presence.RoomMessage{{N: 1, Text: "hello"}}, 0))

@@ -63,7 +63,10 @@ func (p *pair) withdraw(before [2]bool, out *store.Outcome) error {
 		if hidden == before[i] && (!out.Became || shares[i] == presence.Share{}) {
 			continue
 		}
-		w := withdrawal{user: users[i], viewer: users[1-i], rev: p.tx.nextRev(), forGood: before[i] && !hidden}
+		w := withdrawal{user: users[i], viewer: users[1-i], rev: out.A.Rev, forGood: before[i] && !hidden}
+		if w.rev == 0 {
+			w.rev = p.tx.nextRev()
+		}
 		if err := w.apply(p.ctx, p.tx); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	stayColumns = `s.room, r.public, s.user, s.role, s.hidden, s.visit, r.tenure, r.keep <> 0, coalesce(u.public, g.public, ''), coalesce(u.name, g.name, '')`
+	stayColumns = `s.room, r.public, s.user, s.role, s.hidden <> 0, s.visit, r.tenure, r.keep <> 0, coalesce(u.public, g.public, ''), coalesce(u.name, g.name, '')`
 	fromStays   = " FROM stay s JOIN room r ON r.id = s.room LEFT JOIN user u ON u.id = s.user LEFT JOIN guest g ON g.id = s.user - " + firstGuest
 	selectStay  = "SELECT " + stayColumns + fromStays + " WHERE "
 )
