@@ -16,7 +16,7 @@ CREATE TABLE room_message (
     data   bytea,
     PRIMARY KEY (room, n)
 );
-CREATE INDEX room_message_user ON room_message ("user") WHERE "user" IS NOT NULL;
+CREATE INDEX room_message_user ON room_message ("user");
 
 CREATE TABLE room_position (
     room   bigint NOT NULL,

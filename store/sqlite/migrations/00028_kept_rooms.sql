@@ -19,7 +19,7 @@ CREATE TABLE room_message (
     data   BLOB,
     PRIMARY KEY (room, n)
 ) STRICT;
-CREATE INDEX room_message_user ON room_message (user) WHERE user IS NOT NULL;
+CREATE INDEX room_message_user ON room_message (user);
 
 -- The row of viewer 0 has a member's last position. A row without one withdraws the positions
 -- of a lower rev from its viewer, or with 0 from everybody.
