@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -45,14 +46,16 @@ func (r *run) roomMate() *witness {
 func (r *run) formerGuest() (saved struct{ User, Token string }) {
 	var link struct{ Invite string }
 	require.NoError(r.t, json.Unmarshal([]byte(r.request(r.issue(r.user, 0, time.Hour), http.MethodPost, "/v1/rooms/"+r.user+"/invites", "{}")), &link))
-	ws, _, err := websocket.Dial(r.t.Context(), r.url+"/v1/ws", nil)
+	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	defer cancel()
+	ws, _, err := websocket.Dial(ctx, r.url+"/v1/ws", nil)
 	require.NoError(r.t, err)
 	defer ws.CloseNow()
-	require.NoError(r.t, wsjson.Write(r.t.Context(), ws, message{"type": "connect", "invite": link.Invite, "name": "Sam"}))
-	require.NoError(r.t, wsjson.Read(r.t.Context(), ws, &saved))
+	require.NoError(r.t, wsjson.Write(ctx, ws, message{"type": "connect", "invite": link.Invite, "name": "Sam"}))
+	require.NoError(r.t, wsjson.Read(ctx, ws, &saved))
 	require.NotEmpty(r.t, saved.Token)
 	for m := (message{}); m["event"] != "state"; {
-		require.NoError(r.t, wsjson.Read(r.t.Context(), ws, &m))
+		require.NoError(r.t, wsjson.Read(ctx, ws, &m))
 	}
 	return saved
 }

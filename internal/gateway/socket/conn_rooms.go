@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -105,20 +106,45 @@ type roomResumer interface {
 	Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error
 }
 
-// joinRooms has the client told of the rooms that its user is present in, or with all, of
-// those that the user belongs to. If that fails the client can still join them.
+// resumePauses are the waits before each further attempt to enter a user's rooms.
+var resumePauses = [...]time.Duration{time.Second, 3 * time.Second, 9 * time.Second}
+
+// joinRooms has the client told of the rooms that its user is present in; if that fails the
+// client can still join them. With all, it enters those that the user belongs to, and retries
+// on one goroutine per connection, because a new process does not know their ids.
 func (c *Conn) joinRooms(all bool) {
 	hub, rooms := c.sockets.hub, c.sockets.ports.Rooms
-	if rooms == nil || !c.alive() {
+	if rooms == nil {
 		return
 	}
+	resumer, ok := rooms.(roomResumer)
+	if !ok || !all {
+		c.enterRooms(rooms.Attached)
+		return
+	}
+	if c.enterRooms(resumer.Resume) {
+		return
+	}
+	hub.work.Go(func() {
+		for _, pause := range resumePauses {
+			select {
+			case <-hub.ctx.Done():
+				return
+			case <-time.After(pause):
+			}
+			if c.enterRooms(resumer.Resume) {
+				return
+			}
+		}
+	})
+}
+
+// enterRooms reports whether it has succeeded, or the connection has ended.
+func (c *Conn) enterRooms(enter func(context.Context, presence.UserID, presence.ConnID) error) bool {
+	hub := c.sockets.hub
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
-	enter := rooms.Attached
-	if resumer, ok := rooms.(roomResumer); ok && all {
-		enter = resumer.Resume
-	}
-	_ = enter(ctx, c.user, c.id)
+	return !c.alive() || enter(ctx, c.user, c.id) == nil
 }
 
 // mayGuest reports whether guests may send messages of this type: they are in one room,
