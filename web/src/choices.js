@@ -90,7 +90,7 @@ export class Choices {
       live.emit("say", op === "block" ? `${name} is blocked.` : this.#withdrawn.has(user) ? `Friend request to ${name} cancelled.` : `${name} is no longer your friend.`);
     } else if (user && mode === "none" && !until) {
       live.emit("say", `Your location is hidden from ${live.nameOf(user)}.`, { user });
-    } else if (isOverdue(choice)) {
+    } else if (isOverdue(choice) || op === "position") {
       live.emit("say", `The server has confirmed ${this.#name(choice.message)}.`);
     }
   }

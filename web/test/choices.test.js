@@ -27,6 +27,12 @@ test("only a choice that is not confirmed at once is shown as waiting, and then 
   assert.deepEqual(said, ["The server has confirmed leaving Hike."]);
 });
 
+test("R5: hiding in a room is announced when it is confirmed", () => {
+  const { choices, choice, said } = waitingFor({ type: "room", op: "position", room: "r" });
+  choices.onOutcome({ ...choice, state: "confirmed" });
+  assert.deepEqual(said, ["The server has confirmed hiding your location in Hike."]);
+});
+
 test("the error of a call is shown unless its choice waits or is listed as refused", () => {
   const { choices, choice, said } = waitingFor({ type: "strangers" });
   const error = new Error("refused");
