@@ -847,7 +847,7 @@ components:
         later number, which stands here.
       payload:
         type: object
-        required: [type, room, event, v, n, name, role, until, capacity, peers, pins, messages]
+        required: [type, room, event, v, n, name, role, until, capacity, peers, absent, pins, messages]
         properties:
           type: {const: room}
           room: {type: string}
