@@ -24,20 +24,26 @@ type peerQuery struct {
 }
 
 func (t *turn) onSeePeers(m *actors.SeePeers) {
-	x := t.extra
-	if x == nil || len(x.rooms) == 0 && x.resuming == 0 || x.query != nil && len(x.query.asks) >= MaxConns {
+	if t.extra == nil || t.extra.roomState.empty() {
 		t.out.Reply(m.Ask, []presence.RoomPeer(nil))
 		return
 	}
-	if x.query == nil {
-		x.query = &peerQuery{by: t.now + peersWithin}
+	switch c := t.roomCalls(); {
+	case c.query == nil:
+		c.query = &peerQuery{asks: []actors.Ask{m.Ask}, by: t.now + peersWithin}
+	case len(c.query.asks) < MaxConns:
+		c.query.asks = append(c.query.asks, m.Ask)
+	default:
+		t.out.Reply(m.Ask, []presence.RoomPeer(nil))
 	}
-	x.query.asks = append(x.query.asks, m.Ask)
 }
 
 // advanceQuery asks the rooms that have not been asked, and answers when none is left.
-func (t *turn) advanceQuery() {
-	x, q := t.extra, t.extra.query
+func (t *turn) advanceQuery(c *roomCalls) {
+	x, q := t.extra, c.query
+	if q == nil {
+		return
+	}
 	for i := range x.rooms {
 		if in := &x.rooms[i]; in.known && !in.left && !slices.Contains(q.asked, in.stay.Room) {
 			q.asked, q.pending = append(q.asked, in.stay.Room), append(q.pending, in.stay.Room)
@@ -45,20 +51,19 @@ func (t *turn) advanceQuery() {
 		}
 	}
 	waits := func(in inRoom) bool { return !in.left && (!in.known || slices.Contains(q.pending, in.stay.Room)) }
-	if t.now < q.by && (x.resuming > 0 || slices.ContainsFunc(x.rooms, waits)) {
+	if t.now < q.by && (c.resuming > 0 || slices.ContainsFunc(x.rooms, waits)) {
 		t.wakeBy(q.by)
 		return
 	}
 	for _, ask := range q.asks {
 		t.out.Reply(ask, q.peers)
 	}
-	x.query = nil
-	t.slim()
+	c.query = nil
 }
 
-// take adds the others who have a position in a state. q may be nil.
+// take adds the others who have a position in a state.
 func (q *peerQuery) take(in *inRoom, state *presence.RoomView) {
-	if q == nil || !slices.Contains(q.pending, in.stay.Room) {
+	if !slices.Contains(q.pending, in.stay.Room) {
 		return
 	}
 	q.pending = slices.DeleteFunc(q.pending, func(key presence.RoomKey) bool { return key == in.stay.Room })

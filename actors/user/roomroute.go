@@ -194,11 +194,13 @@ func (t *turn) checkRooms() {
 	if x == nil {
 		return
 	}
-	if x.resumeAt != 0 && t.now >= x.resumeAt {
-		x.resumeAt = 0
-		t.resumeRooms()
+	if c := x.calls; c != nil {
+		if c.resumeAt != 0 && t.now >= c.resumeAt {
+			c.resumeAt = 0
+			t.resumeRooms()
+		}
+		t.wakeBy(c.resumeAt)
 	}
-	t.wakeBy(x.resumeAt)
 	for i := len(x.rooms) - 1; i >= 0; i-- {
 		switch in := &x.rooms[i]; {
 		case in.checkAt == 0 || t.now < in.checkAt:

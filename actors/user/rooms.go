@@ -9,14 +9,26 @@ import (
 
 // roomState is the rooms that the user is in.
 type roomState struct {
-	rooms    []inRoom        // at most presence.MaxRooms, which the store enforces
-	resumeAt presence.Millis // when to ask the store for them again; 0 = not needed
-	resuming int32           // ResumeStays calls under way
+	rooms []inRoom   // at most presence.MaxRooms, which the store enforces
+	calls *roomCalls // nil = none
+}
+
+func (r *roomState) empty() bool { return len(r.rooms) == 0 && r.calls == nil }
+
+// roomCalls is what is under way for a device that reports over HTTP.
+type roomCalls struct {
+	resumeAt presence.Millis // when to ask the store for the rooms again; 0 = not needed
+	resuming int             // ResumeStays calls
 	query    *peerQuery
 }
 
-func (r *roomState) empty() bool {
-	return len(r.rooms) == 0 && r.resumeAt == 0 && r.resuming == 0 && r.query == nil
+// roomCalls returns calls, and allocates it if necessary. tellRooms frees it.
+func (s *State) roomCalls() *roomCalls {
+	x := s.more()
+	if x.calls == nil {
+		x.calls = new(roomCalls)
+	}
+	return x.calls
 }
 
 // inRoom is a room that the user is in, and what it was told last.
@@ -140,7 +152,7 @@ func (t *turn) trackInRooms() {
 
 func (t *turn) resumeRooms() {
 	if t.marked(tracked) && t.cfg.RoomCheck > 0 {
-		t.more().resuming++
+		t.roomCalls().resuming++
 		t.out.Call(actors.ResumeStays{User: t.id})
 	}
 }
@@ -150,13 +162,11 @@ func (t *turn) onResumed(m *actors.Result) {
 		t.out.Count(actors.Unhandled, 1)
 		return
 	}
-	defer t.slim()
-	if x := t.more(); x.resuming > 0 {
-		x.resuming--
-	}
+	c := t.roomCalls()
+	c.resuming = max(c.resuming-1, 0)
 	if m.Err != nil {
-		t.more().resumeAt = t.now + millis(t.cfg.RoomCheck)
-		t.wakeBy(t.extra.resumeAt)
+		c.resumeAt = t.now + millis(t.cfg.RoomCheck)
+		t.wakeBy(c.resumeAt)
 		return
 	}
 	for _, stay := range m.Value.([]presence.Stay) {
@@ -263,7 +273,9 @@ func (t *turn) onLastNews(in *inRoom, m *actors.News) {
 // onRoomState passes on a state. That of a new tenure goes to every connection, after
 // `moved` for those that had the previous one.
 func (t *turn) onRoomState(in *inRoom, m *actors.News) {
-	t.extra.query.take(in, m.News.State)
+	if c := t.extra.calls; c != nil && c.query != nil {
+		c.query.take(in, m.News.State)
+	}
 	moved := m.Tenure != in.tenure
 	everyone := moved || m.Conn == 0
 	in.tenure, in.stay.Tenure = m.Tenure, m.Tenure
@@ -299,8 +311,11 @@ func (t *turn) tellRooms() {
 			t.out.Send(in.address(), &actors.Placed{User: t.id, Room: in.stay.Room, Visit: in.stay.Visit, Shown: shown, Reviews: in.reviews})
 		}
 	}
-	if t.extra.query != nil {
-		t.advanceQuery()
+	if c := t.extra.calls; c != nil {
+		if t.advanceQuery(c); *c == (roomCalls{}) {
+			t.extra.calls = nil
+			t.slim()
+		}
 	}
 }
 
