@@ -120,6 +120,9 @@ func (r *Rooms) ListRooms(ctx context.Context, by presence.UserID, cursor string
 
 // CloseRoom implements ports.RoomKeeper.
 func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.RoomID) error {
+	if r.Actors != nil {
+		r.Actors.BeforeClose(ctx, id, by)
+	}
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	key, err := r.Store.CloseRoom(ctx, id, by, r.millis())

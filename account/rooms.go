@@ -27,6 +27,11 @@ type Rooms struct {
 	// TellHere is Tell for this node only, which messages that name a connection need.
 	// nil = Tell.
 	TellHere func(to actors.Address, m actors.Message)
+	// Actors are those that an embedding program runs in rooms. nil = there are none.
+	Actors interface {
+		Kind(name string) (actors.Kind, bool)
+		BeforeClose(ctx context.Context, id presence.RoomID, by presence.UserID)
+	}
 }
 
 // roomOps is what a user may do in a room, by its name in docs/asyncapi.yaml.
@@ -111,6 +116,9 @@ func (r *Rooms) complete(n *store.NewRoom, now presence.Millis) error {
 		}
 		n.Keep = false
 	}
+	if n.Kind != "" && !r.hasKind(n.Kind) {
+		return ports.ErrRoomKind
+	}
 	if n.ID == "" {
 		n.ID = presence.RoomID(strings.ToLower(rand.Text()))
 	}
@@ -121,6 +129,13 @@ func (r *Rooms) complete(n *store.NewRoom, now presence.Millis) error {
 		n.Until = now + presence.RoomLasts
 	}
 	return mayLast(n.Until, now)
+}
+
+func (r *Rooms) hasKind(name string) (ok bool) {
+	if r.Actors != nil {
+		_, ok = r.Actors.Kind(name)
+	}
+	return ok
 }
 
 func mayLast(until, now presence.Millis) error {

@@ -99,6 +99,8 @@ import (
 //	Signal         room service, user        user, room  once, answered by Reply
 //	Consulted      store                     room  answer to Consult
 //	Roll           room                      ledger  at most once, in full each time
+//	RoomBegan      room                      app   first, once per life of the actor
+//	RoomEvent      room                      app   in order; a loss restarts the actor
 //	Inspect        gateway, admin            any   once, answered by Reply
 type Message interface {
 	// IgnoreDeadLetterLogging keeps the message out of protoactor's dead letter

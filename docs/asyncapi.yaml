@@ -1143,8 +1143,8 @@ components:
       examples: [ride]
     peer:
       type: string
-      description: Somebody in a room, a user or a guest
-      pattern: '^[A-Za-z0-9._~@|+:=''-]{1,128}$'
+      description: Somebody in a room, a user or a guest. The room's actor sends as its kind with a leading number sign.
+      pattern: '^#?[A-Za-z0-9._~@|+:=''-]{1,128}$'
       examples: [bob, 'guest~k3wj5qtchyi7']
     roomPeer:
       type: object

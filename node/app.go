@@ -27,6 +27,10 @@ const (
 	// A Singleton has ID 0 and runs on one of the nodes that have the kind. That node starts it
 	// with *actors.Begin, and again after it stops.
 	Singleton = Scope(app.Singleton)
+	// A Room actor runs in each room that was created with the kind's name, on the node that
+	// owns the room, and has saved state and a deadline; see docs/room-actors.md. Its room
+	// restarts it, so of its Policy only the restart limit applies.
+	Room = Scope(app.Room)
 )
 
 // Kind is a kind of actor that a program adds to its node. Spec needs Kind, Name and New, and
@@ -61,6 +65,14 @@ func (n *Node) Ask(ctx context.Context, to actors.Address, m actors.Message) (an
 	return n.host.Ask(ctx, to, func(actors.Ask) actors.Message { return m })
 }
 
+// AskRoom is Ask for the actor of a room, which it finds or starts on any node. This node must
+// have the room's kind, and Options.Messages the type of m. It waits up to a minute for an owner,
+// and fails with actors.ErrNoRoom if there is no such room. After host.ErrStopped,
+// host.ErrNoConnection or the end of ctx, the actor may have handled m.
+func (n *Node) AskRoom(ctx context.Context, room presence.RoomID, m actors.Message) (answer any, err error) {
+	return n.app.Rooms.Ask(ctx, room, m)
+}
+
 func (n *Node) post(to actors.Address, m actors.Message, start bool) error {
 	if err := n.app.Check(to, m); err != nil {
 		return err
@@ -85,7 +97,7 @@ func (n *Node) checkApp(context.Context) (_ closer, err error) {
 }
 
 func (n *Node) openApp(context.Context) (closer, error) {
-	return stopping(task.Start(context.Background(), func(ctx context.Context) { n.app.Run(ctx, n.host) })), nil
+	return stopping(task.Start(context.Background(), func(ctx context.Context) { n.app.Run(ctx, n.host) }, n.app.Rooms.Run)), nil
 }
 
 func (n *Node) openHook(context.Context) (closer, error) {

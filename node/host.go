@@ -68,6 +68,8 @@ func (n *Node) openHost(ctx context.Context) (_ closer, err error) {
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)
 	n.alerts.Connect(s.ports.Services)
+	n.app.Rooms.Connect(s.ports.Services, n.store, n.users.Load, n.now, n.log)
+	s.rooms.Kinds = &n.app.Rooms
 	s.users.Notifies = n.pushPort() != nil
 	if err := app.AddServices(s.ports.Services, n.opt.Services); err != nil {
 		return nil, err

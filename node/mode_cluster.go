@@ -98,7 +98,7 @@ func (m *clusterMode) wireServices(o status.Overview) ports.Cluster {
 	n, router := m.n, func() *routing.Router { return m.router }
 	n.views.Join(m.others.Peers, router)
 	n.trackers.Join(trackers.Cluster{Others: m.others, Views: n.views, Router: router})
-	n.accounts.Upgrading = m.others.Upgrading
+	n.accounts.Upgrading, n.app.Rooms.Owner = m.others.Upgrading, m.others.RoomOwner
 	n.changes.Others = changes.Cluster{Others: m.others, Cache: m.cache, Router: router}
 	n.auditor = &audit.Member{Host: n.host, Others: m.others, Webhooks: n.common.webhooks, Residents: n.common.residents, Grace: n.cfg.Presence.OfflineGrace}
 	m.overview = status.ClusterOverview{RedisOverview: m.observe(o), Others: m.others}

@@ -109,7 +109,7 @@ func (n *Node) roomSilence() time.Duration {
 
 // openRooms starts the room service and its background jobs.
 func (n *Node) openRooms(ctx context.Context) (closer, error) {
-	n.rooms = &account.Rooms{Accounts: n.accounts, Ask: n.host.Ask, Page: n.PublicURL}
+	n.rooms = &account.Rooms{Accounts: n.accounts, Ask: n.host.Ask, Page: n.PublicURL, Actors: &n.app.Rooms}
 	job, err := n.mode.roomJob(ctx)
 	if err != nil {
 		return nil, err

@@ -214,6 +214,7 @@ func (t *turn) dropAbsent(i int, why presence.Why) {
 	if i >= 0 {
 		t.v++
 		t.tellAll(&presence.RoomNews{Event: presence.PeerLeft, V: t.v, User: t.away[i].Public, Why: why})
+		t.appLeft(&t.away[i].Stay, why, true)
 		t.away = slices.Delete(t.away, i, i+1)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/kith-nearby/kith/actors"
 )
 
 // Config is how rooms behave on this node. It is shared by all of them and never changes
@@ -32,6 +34,10 @@ type Config struct {
 	// once per 4 KiB. Signals have a separate allowance, derived from these.
 	PerS  float64
 	Burst int
+	// Kinds returns the number of an application's kind of room actor. nil = there are none.
+	Kinds interface {
+		Kind(name string) (actors.Kind, bool)
+	}
 }
 
 // Default returns what suits people on their phones.

@@ -57,6 +57,7 @@ func (t *turn) onCurbs(m *actors.Consulted) {
 		p.hiddenSince = m.Stay.Visit
 	}
 	changed := t.curb(p, m)
+	t.noteLimits(p, m.Curbs)
 	if p.entering {
 		p.admitted = true
 		t.tryEnter(p)

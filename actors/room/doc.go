@@ -31,4 +31,6 @@
 //	    position, nobody else is shown it until the store has been read again.
 //	R11 With Keep, a message is told and confirmed only once it is durable under the latest
 //	    tenure. A Key that is among the last messages adds none.
+//	R12 The actor of a room's kind gets a position only as precisely as every member may see it.
+//	    See internal/roomactor for the rest of its contract.
 package room

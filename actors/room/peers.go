@@ -117,6 +117,7 @@ func (t *turn) enter(p *peer) {
 	p.told = p.shown
 	t.tellPeer(p) // the others, while p is still entering
 	p.entering = false
+	t.tellApp(actors.RoomEvent{Type: actors.PeerJoined, User: p.stay.Public, Role: t.role(p)})
 	t.tellState(p, 0)
 	if t.warned {
 		t.tell(p, t.endsSoon(), 0)
@@ -152,6 +153,7 @@ func (t *turn) onPart(m *actors.Part) {
 		t.tellOffline(p)
 	}
 	t.remove(p)
+	t.appLeft(&p.stay, m.Why, !p.entering)
 	if t.noteChange(m.User); offline && t.room.Keep {
 		t.readMembers()
 	}

@@ -91,6 +91,7 @@ func (t *turn) onRoster(m *actors.Consulted) bool {
 	t.onRoomChanged(&actors.RoomChanged{Room: m.Room})
 	t.onMembers(m.Members, reading)
 	t.endMissing(m.Present)
+	t.reviewLimits()
 	if t.reread {
 		t.readMembers()
 	}

@@ -83,6 +83,7 @@ func (t *turn) publish(said *presence.RoomMessage) {
 	first, bytes := firstKept(t.messages, t.bytes+said.Size())
 	t.messages, t.bytes = slices.Delete(t.messages, 0, first), bytes
 	t.tellAll(&presence.RoomNews{Event: presence.RoomSaid, Message: said})
+	t.appSaid(said)
 }
 
 // firstKept returns the index from which messages of this size are within the limits, and their size then.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/roomactor"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -16,7 +17,7 @@ const tenureBits = 32
 // whether m has to wait.
 func (t *turn) awaitRoom(m actors.Message) bool {
 	switch m := m.(type) {
-	case *actors.Consulted, *actors.Tick, *actors.CloseRoom, *actors.Grant, *actors.Down:
+	case *actors.Consulted, *actors.Tick, *actors.CloseRoom, *actors.Grant, *actors.Down, *roomactor.Wake:
 		return false
 	case *actors.Enter:
 		t.requestGrant(m.Stay.ID)
@@ -109,6 +110,7 @@ func (t *turn) onServed(m *actors.Consulted) bool {
 	}
 	t.room, t.id, t.tenure = m.Room, m.Room.ID, m.Tenure
 	t.startChecks()
+	t.openApp()
 	t.v = (m.Tenure - 1) << tenureBits
 	t.n, t.messages, t.bytes = t.v, m.Messages, sizeOf(m.Messages)
 	t.onMembers(m.Members, t.readings)
@@ -156,6 +158,10 @@ func (t *turn) refuse(m actors.Message, why actors.Refusal) bool {
 }
 
 func (t *turn) answer(user presence.UserID, node presence.Node, ask actors.Ask, a actors.RoomAnswer) {
+	if user == 0 && t.app != nil { // see appTurn.Post
+		t.app.Posted(t.clock, a.Refusal, t.out)
+		return
+	}
 	if node == 0 {
 		t.out.Reply(ask, a)
 		return

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/roomactor"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -23,6 +24,8 @@ type State struct {
 	roster
 	absentees
 	journal
+	app      *application // nil = the room has no kind, or this node lacks it
+	yielding bool         // see onWake
 
 	peers    []*peer // in the order in which they came
 	by       map[presence.UserID]*peer
@@ -57,6 +60,10 @@ type turn struct {
 // Step handles one message.
 func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	t := turn{State: s, now: presence.Millis(now.UnixMilli()), clock: now, out: out}
+	if s.yielding {
+		t.yield(m)
+		return
+	}
 	if !t.granted() && s.room != nil {
 		t.suspend()
 	}
@@ -64,7 +71,10 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		t.rearm()
 		return
 	}
-	if t.handle(m) {
+	if s.app != nil && s.app.Handle(now, m, out) || t.handle(m) {
+		if s.app != nil {
+			t.driveApp()
+		}
 		t.rearm()
 	}
 }
@@ -108,6 +118,8 @@ func (t *turn) handle(m actors.Message) bool {
 		return t.onTick()
 	case *actors.Inspect:
 		t.onInspect(m)
+	case *roomactor.Wake:
+		return t.onWake(m)
 	default:
 		t.out.Count(actors.Unhandled, 1)
 	}
@@ -139,7 +151,7 @@ func (t *turn) onTick() bool {
 // rearm asks for a Tick when the next thing is due.
 func (t *turn) rearm() {
 	switch {
-	case len(t.peers) > 0 || len(t.waiting) > 0:
+	case len(t.peers) > 0 || len(t.waiting) > 0 || t.app != nil && t.app.Busy(t.now):
 		t.emptyAt = 0
 	case t.emptyAt == 0:
 		linger := t.cfg.Linger
@@ -149,7 +161,7 @@ func (t *turn) rearm() {
 		t.emptyAt = t.now + millis(linger)
 	}
 	next := presence.Millis(math.MaxInt64)
-	for _, at := range [...]presence.Millis{t.retryAt, t.moveAt, t.emptyAt, t.rollAt, t.checkAt, t.expiresAt, t.endsSoonAt(), t.endsAt()} {
+	for _, at := range [...]presence.Millis{t.retryAt, t.moveAt, t.emptyAt, t.rollAt, t.checkAt, t.expiresAt, t.endsSoonAt(), t.endsAt(), t.appAt()} {
 		if at != 0 {
 			next = min(next, at)
 		}
@@ -197,11 +209,17 @@ func (t *turn) end(why presence.Why) bool {
 		}
 	}
 	t.refuseAll(actors.NotThere)
+	if t.app != nil && !t.suspended {
+		t.app.End(t.clock, why, t.out)
+	}
 	return t.stop()
 }
 
 // stop ends the actor, which serves the room no more.
 func (t *turn) stop() bool {
+	if t.app != nil {
+		t.app.Revoke()
+	}
 	if t.cfg.Listed && t.id != "" {
 		t.out.Send(actors.Ledger, &actors.Roll{Room: t.id, Key: t.key})
 	}

@@ -22,6 +22,7 @@ var portErrors = []struct {
 	{ports.ErrNotInRoom, wire.NotFound, "", "No such room, or you or the other person are not in it."},
 	{ports.ErrRoomTaken, wire.Conflict, "room", "A room with this id already exists; choose another id or omit it."},
 	{ports.ErrRoomFixed, wire.Conflict, "", "keep and kind are set when a room is created; omit them, or create another room."},
+	{ports.ErrRoomKind, wire.BadField, "kind", "This node has no such kind; register it in node.Options.Kinds with the scope node.Room, or omit kind."},
 	{ports.ErrNoSeat, wire.TooMany, "", "The room is full."},
 	{ports.ErrRoomFull, wire.TooMany, "", "The room has reached its limit of 20 pins or 100 invites."},
 	{ports.ErrInvite, wire.Unauthorized, "invite", "The invite has expired, is used up or is for another room; ask for a new one."},

@@ -15,6 +15,7 @@ var (
 	ErrRoomTaken = errors.New("a room with this id already exists")
 	ErrRoomFull  = errors.New("the room cannot hold more")
 	ErrRoomFixed = errors.New("keep and kind cannot be changed")
+	ErrRoomKind  = errors.New("no such kind of room")
 	ErrNoSeat    = fmt.Errorf("%w people", ErrRoomFull)
 	ErrInvite    = errors.New("the invite is invalid")
 	ErrTooOften  = errors.New("too often")

@@ -47,7 +47,11 @@ var Folders = []Folder{
 	},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
-		May: []string{"actors", "presence", "geo", "registry"}, Test: []string{"actors/actorstest"},
+		May: []string{"actors", "presence", "geo", "registry", "internal/roomactor"}, Test: []string{"actors/actorstest"},
+	},
+	{
+		Path: "internal/roomactor", Job: "connects a room with the actor that an application runs in it",
+		May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "actors/cell", Job: "one geohash cell: occupants, subscribers, deltas",
@@ -68,7 +72,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
-		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "presence", "registry", "geo"},
+		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "internal/roomactor", "presence", "registry", "geo"},
 	},
 	{
 		Path: "actors/actorstest/stage", Job: "a cluster of instances and reapers with a model Redis and model gossip, and its faults; for tests",
@@ -163,8 +167,12 @@ var Folders = []Folder{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "internal/backlog", "internal/fence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
 	},
-	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/stack", "internal/throttle"}, parts...)},
+	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{Path: "examples/convoy", Job: "an example of a program that adds actors; a module of its own", May: []string{"actors", "actors/host", "geo", "node", "node/config"}},
+	{
+		Path: "examples/trip", Job: "an example of a room actor; a module of its own",
+		May: []string{"actors", "actors/host", "geo", "node", "node/config", "presence"}, Test: []string{"actors/actorstest"},
+	},
 	{Path: "node/internal/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith"}},
 	{
@@ -196,6 +204,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"node", "node/nodetest", "node/config", "presence", "store/postgres"}},
+	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "node", "node/config", "presence"}},
 	{
 		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
 		May: []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/task", "internal/testkit/port", "internal/testkit/servers"},
@@ -302,7 +311,7 @@ var Modules = []ModuleRule{
 }
 
 // pure are the packages whose code decides and does nothing else.
-var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger"}
+var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/roomactor"}
 
 // coreImports are packages that no Core imports.
 var coreImports = map[string]string{

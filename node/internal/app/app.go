@@ -12,12 +12,15 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/roomactor"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/wire/courier"
 )
 
 // App holds the kinds and message types of the program.
 type App struct {
+	Rooms Rooms
+
 	specs  []host.Spec
 	placed []*placement
 	types  map[string]any
@@ -31,6 +34,7 @@ type App struct {
 // types too, so that a program does not begin to fail when it joins a cluster.
 func New(kinds []Kind, types map[string]any) (*App, error) {
 	a := &App{types: maps.Clone(types), listed: map[reflect.Type]bool{}, moved: make(chan struct{}, 1)}
+	a.Rooms = Rooms{kinds: map[string]actors.Kind{}, listed: a.listed, inquiries: make(chan struct{}, maxInquiries)}
 	var faults []error
 	for i, k := range kinds {
 		k.setDefaults()
@@ -42,7 +46,9 @@ func New(kinds []Kind, types map[string]any) (*App, error) {
 			faults = append(faults, fmt.Errorf("node.Options.Kinds[%d] %q: %w", i, k.Name, err))
 			continue
 		}
-		if k.Scope != Local {
+		if k.Scope == Room {
+			k.Spec = a.Rooms.add(k.Spec)
+		} else if k.Scope != Local {
 			p := &placement{kind: k.Kind, singleton: k.Scope == Singleton, pauses: &a.pauses}
 			a.placed, k.Spec = append(a.placed, p), p.apply(k.Spec)
 		}
@@ -66,7 +72,8 @@ func (a *App) Specs() []host.Spec { return a.specs }
 // Courier returns the settings of a courier that carries the program's messages.
 func (a *App) Courier() courier.Config {
 	c := courier.Default()
-	c.Types = a.types
+	c.Types = map[string]any{"kith:wake": &roomactor.Wake{}, "kith:failure": roomactor.Failure{}}
+	maps.Copy(c.Types, a.types)
 	for _, p := range a.placed {
 		c.Placed = append(c.Placed, p.kind)
 	}
@@ -83,6 +90,8 @@ func (a *App) Check(to actors.Address, m actors.Message) error {
 	name := a.specs[i].Name
 	p, _ := a.specs[i].Placer.(*placement)
 	switch {
+	case a.Rooms.kinds[name] != 0:
+		return fmt.Errorf("kind %s runs in rooms; use AskRoom", name)
 	case m == nil:
 		return fmt.Errorf("the message to kind %s is nil", name)
 	case p != nil && p.singleton && to.ID != 0:

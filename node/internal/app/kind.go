@@ -19,6 +19,7 @@ const (
 	Local Scope = iota
 	Hashed
 	Singleton
+	Room
 )
 
 // Kind is a kind of actor that the program adds.
@@ -48,8 +49,10 @@ func (k *Kind) validate() error {
 		return fmt.Errorf("number %d is reserved; number kinds from actors.FirstAppKind (%d)", k.Kind, actors.FirstAppKind)
 	case k.New == nil:
 		return errors.New("set New to the constructor of its Core")
-	case k.Scope > Singleton:
-		return errors.New("set Scope to Local, Hashed or Singleton")
+	case k.Scope > Room:
+		return errors.New("set Scope to Local, Hashed, Singleton or Room")
+	case k.Scope == Room && k.Placement != host.Dedicated:
+		return errors.New("a room actor has a mailbox of its own; set Placement to Dedicated")
 	case k.Placer != nil:
 		return errors.New("the node places actors; set Scope instead of Placer")
 	case k.Broadcast && k.Scope != Local:

@@ -42,6 +42,7 @@ type DB interface {
 	store.Push
 	store.PushClaims
 	store.PushTests
+	store.RoomActors
 	store.SOSCalls
 	store.SessionReader
 	store.StoredViews

@@ -108,3 +108,13 @@ func (o *Others) NodeOf(i presence.Instance) (presence.Node, bool) {
 	}
 	return 0, false
 }
+
+// RoomOwner returns the other running node to which a room is pinned, or 0 if there is none.
+func (o *Others) RoomOwner(ctx context.Context, id presence.RoomID) (presence.Node, error) {
+	reply, err := o.place.Do(ctx, registry.ReadRoom{Room: id, Stale: presence.Millis(o.place.Stale.Milliseconds())})
+	row, _ := reply.(registry.RoomRow)
+	if node, ok := o.NodeOf(row.Owner); ok && !row.Hidden {
+		return node, err
+	}
+	return 0, err
+}

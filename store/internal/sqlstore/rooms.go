@@ -148,6 +148,9 @@ func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Mill
 			r.key(), int64(n.Owner), presence.MemberRole, n.Here, int64(rev)); err != nil {
 			return err
 		}
+		if err := r.addActor(); err != nil {
+			return err
+		}
 		if !n.Here {
 			logChange(tx, store.Change{Enrolled: n.Owner})
 		}
@@ -176,6 +179,7 @@ func (r *roomTx) free(id presence.RoomID, now presence.Millis) error {
 // remove deletes all that belongs to a room. Foreign keys delete its messages and positions.
 func (r *roomTx) remove(key int64) error {
 	for _, q := range [...]string{
+		"DELETE FROM room_actor WHERE room = ?", "DELETE FROM room_former WHERE room = ?", "DELETE FROM room_erased WHERE room = ?",
 		"DELETE FROM stay WHERE room = ?", "DELETE FROM invite WHERE room = ?", "DELETE FROM guest WHERE room = ?",
 		"DELETE FROM kicked WHERE room = ?", "DELETE FROM spot WHERE room = ?", "DELETE FROM room WHERE id = ?",
 	} {

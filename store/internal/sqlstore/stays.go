@@ -184,8 +184,8 @@ func (r *roomTx) takeOut(user presence.UserID, now presence.Millis) error {
 	if user.Guest() {
 		return r.exec("DELETE FROM guest WHERE id = ?", int64(user-presence.FirstGuest))
 	}
-	if user != r.room.Owner {
-		return nil
+	if err := r.noteFormer(user); err != nil || user != r.room.Owner {
+		return err
 	}
 	return r.inherit(now)
 }
@@ -221,7 +221,7 @@ func leaveRooms(ctx context.Context, tx Tx, user presence.UserID) (rooms []prese
 		}
 		rooms = append(rooms, r.room)
 	}
-	return rooms, nil
+	return rooms, noteErased(ctx, tx, user)
 }
 
 // Kick implements store.Stays.

@@ -67,6 +67,9 @@ var Tables = []Table{
 
 	{Name: "room", Users: "owner", ErasedBy: "leaveRooms", Compared: "id public created open until"},
 	{Name: "stay", Users: "user", ErasedBy: "leaveRooms", Compared: "room user role hidden here"},
+	{Name: "room_actor"},
+	{Name: "room_former", Users: "user"},
+	{Name: "room_erased"},
 	{Name: "invite", Compared: "secret uses"},
 	{Name: "guest", Compared: "id public"},
 	{Name: "kicked", Compared: "room former"},

@@ -137,6 +137,7 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 	INSERT INTO kicked VALUES (2, 'a'); INSERT INTO spot VALUES (2, 'a', 0, 0, '');
 	INSERT INTO room_message VALUES (2, 1, :v, 'victim', '', 1, NULL, NULL, NULL);
 	INSERT INTO room_position VALUES (2, :v, 0, 1, 1, 'victim', ''), (2, 1, :v, 1, 0, '', '');
+	INSERT INTO room_actor VALUES (2, 0, 0, 'a'); INSERT INTO room_former VALUES (:v, 2); INSERT INTO room_erased VALUES (2, 'a');
 	INSERT INTO told ("user", friend, n, near, distance, at) VALUES (:v, 1, 1, 1, 0, 1), (1, :v, 1, 1, 0, 1);
 	UPDATE webhook SET resync_user = :v, resync_friend = :v;
 	INSERT INTO event (webhook, "user", friend, user_name, friend_name, message, n, near, distance, at, body)
@@ -242,6 +243,7 @@ func TestTables_ErasureLeavesOnlyWhatThePrivacyPageLists(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, c.db.EraseHistory(t.Context(), victim))
 		named := []string{"event.friend_name", "event.user_name"} // the final friend.gone
+		named = append(named, "room_erased.public")               // until the room's actor has been told
 		if c.postgres {
 			named = append(named, "change_log.body")
 			require.Eventually(t, func() bool { return c.count("friend_pending") == 0 }, time.Minute, 10*time.Millisecond)

@@ -1,0 +1,178 @@
+package room
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/roomactor"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// yieldFor is how long a room whose kind this node lacks leaves its pin to the other nodes.
+const yieldFor = 3 * time.Second
+
+// application is the room's side of the actor of its kind.
+type application struct {
+	*roomactor.Driver
+	sender presence.PublicID // begins with "#", which no user's id has
+	// limits has each peer's curbs toward all members. Those who are offline count too, since
+	// they can read later what the actor has sent.
+	limits map[presence.UserID][]presence.Curb
+}
+
+// openApp prepares the actor of a room that has a kind.
+func (t *turn) openApp() {
+	if t.room.Kind == "" || t.cfg.Kinds == nil {
+		return
+	}
+	if kind, ok := t.cfg.Kinds.Kind(t.room.Kind); ok {
+		t.app = &application{roomactor.NewDriver(t.room, t.tenure, kind), presence.PublicID("#" + t.room.Kind), map[presence.UserID][]presence.Curb{}}
+	}
+}
+
+// driveApp lets the actor catch up with a Step of the room.
+func (t *turn) driveApp() {
+	if t.suspended {
+		t.app.Suspend(t.clock, t.out)
+		return
+	}
+	t.app.Drive(t.clock, t.until, &appTurn{*t}, t.out) // a copy, or every room's turn would escape
+}
+
+// appAt is when driveApp is due next, or 0.
+func (t *turn) appAt() presence.Millis {
+	if t.app == nil {
+		return 0
+	}
+	return t.app.Next(t.now)
+}
+
+func (t *turn) tellApp(e actors.RoomEvent) {
+	if t.app != nil {
+		t.app.Tell(e)
+	}
+}
+
+func (t *turn) appSaid(said *presence.RoomMessage) {
+	if t.app != nil && said.User != t.app.sender {
+		t.app.Tell(actors.RoomEvent{Type: actors.PeerSaid, User: said.User, Text: said.Text, Data: said.Data})
+	}
+}
+
+// appLeft handles a departure, which may also lift limits. known: the peer had entered.
+func (t *turn) appLeft(stay *presence.Stay, why presence.Why, known bool) {
+	if t.app == nil {
+		return
+	}
+	if known {
+		t.app.Tell(actors.RoomEvent{Type: actors.PeerLeft, User: stay.Public, Why: why})
+	}
+	if t.by[stay.User] == nil {
+		delete(t.app.limits, stay.User)
+	}
+	if why != presence.WhyOffline {
+		t.reviewLimits()
+	}
+}
+
+// reviewLimits reads again the curbs toward members who are not online, and may have left.
+func (t *turn) reviewLimits() {
+	if t.app == nil {
+		return
+	}
+	for _, p := range t.peers {
+		if slices.ContainsFunc(t.app.limits[p.stay.User], func(c presence.Curb) bool { return t.by[c.To] == nil }) {
+			t.readCurbs(p)
+		}
+	}
+}
+
+// noteLimits takes in a reading of the curbs of p. Only a peer's own reading sets its limits, so
+// that concurrent readings cannot undo each other.
+func (t *turn) noteLimits(p *peer, curbs []presence.Curb) {
+	if t.app == nil {
+		return
+	}
+	var own []presence.Curb
+	for _, c := range curbs {
+		if o := t.by[c.From]; o == p {
+			own = append(own, c)
+		} else if o != nil && !slices.Contains(t.app.limits[c.From], c) {
+			t.readCurbs(o)
+		}
+	}
+	t.app.limits[p.stay.User] = own
+}
+
+// onWake handles a Wake while the room has no Driver, and reports whether the room goes on.
+func (t *turn) onWake(m *roomactor.Wake) bool {
+	if t.out.Asker != 0 {
+		t.out.Reply(t.out.Asker, false)
+	}
+	if t.room == nil {
+		t.requestGrant(m.Room)
+		t.retry()
+		return true
+	}
+	if !t.cfg.Shared {
+		return true
+	}
+	// The sender has the kind, and this node does not. The peers are not told yet, or the first
+	// of them would pin the room here again.
+	t.refuseAll(actors.NotNow)
+	t.out.Send(actors.Ledger, &actors.Roll{Room: t.id, Key: t.key})
+	t.yielding = true
+	t.out.Timer(t.clock.Add(yieldFor))
+	return false
+}
+
+// yield is the Step of a room that has given up its pin.
+func (t *turn) yield(m actors.Message) {
+	if _, ok := m.(*roomactor.Wake); ok && t.out.Asker != 0 {
+		t.out.Reply(t.out.Asker, false)
+	}
+	t.refuse(m, actors.NotNow)
+	if _, ok := m.(*actors.Tick); ok {
+		t.vacate()
+	}
+}
+
+// appTurn implements roomactor.Room.
+type appTurn struct{ turn }
+
+// Positions applies the tightest of all curbs to what the peers were told (R12).
+func (t *appTurn) Positions(visit func(presence.PublicID, *presence.Position)) {
+	tightest := map[presence.UserID]presence.Mode{}
+	for _, p := range t.peers {
+		for user, share := range p.curbs {
+			tightest[user] = max(tightest[user], share.At(t.now))
+		}
+	}
+	for _, p := range t.peers {
+		mode := tightest[p.stay.User]
+		for _, c := range t.app.limits[p.stay.User] {
+			mode = max(mode, c.Share.At(t.now))
+		}
+		if !p.entering {
+			visit(p.stay.Public, t.seen(p.told, presence.Share{Mode: mode}))
+		}
+	}
+}
+
+func (t *appTurn) CheckTenure() { t.read(actors.ReadRoster) }
+
+func (t *appTurn) Post(s actors.RoomSend) {
+	if s.To == "" {
+		said := &presence.RoomMessage{User: t.app.sender, Name: t.room.Kind, TS: t.now, Text: s.Text, Data: s.Data, Key: s.Key}
+		t.post(said, &actors.Say{}) // without a user, so that the answer goes to the Driver
+		return
+	}
+	i := slices.IndexFunc(t.peers, func(p *peer) bool { return p.stay.Public == s.To && !p.entering })
+	if i < 0 {
+		t.app.Posted(t.clock, actors.NotThere, t.out)
+		return
+	}
+	t.tell(t.peers[i], &presence.RoomNews{Event: presence.RoomSignal, User: t.app.sender, Data: s.Data}, 0)
+	t.app.Posted(t.clock, actors.NotRefused, t.out)
+}

@@ -1,0 +1,230 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/roomactor"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+const (
+	dueEvery = time.Second // how often each node looks for rooms whose actor must run
+	duePage  = 500
+	dueLimit = 10 * time.Second // of one page
+	// wakeBeforeEnd is how long before its end a room is started, so that its actor sees the end.
+	wakeBeforeEnd = 5 * time.Second
+
+	startWithin      = time.Minute // outlasts the takeover from a dead owner
+	startBeforeClose = 2 * time.Second
+	firstPause       = 2 * time.Millisecond
+	lastPause        = 250 * time.Millisecond
+
+	// maxInquiries bounds the concurrent lookups and questions to rooms, which share the
+	// database and the host's open questions with users.
+	maxInquiries   = 32
+	inquiryTimeout = time.Second
+)
+
+// RoomStore is what room actors need of the store.
+type RoomStore interface {
+	store.RoomActors
+	store.RoomLooks
+}
+
+// Rooms starts and finds the actors of the kinds with the scope Room.
+type Rooms struct {
+	// Owner returns the other node that owns a room, or 0. nil = there are no other nodes.
+	Owner func(context.Context, presence.RoomID) (presence.Node, error)
+
+	store RoomStore
+	host  func() *host.Host
+	now   func() time.Time
+	log   *slog.Logger
+
+	kinds     map[string]actors.Kind
+	listed    map[reflect.Type]bool
+	inquiries chan struct{}
+}
+
+// add returns a Spec whose actors are run, and restarted, by their rooms.
+func (r *Rooms) add(spec host.Spec) host.Spec {
+	r.kinds[spec.Name] = spec.Kind
+	newCore := spec.New
+	spec.Policy.Restart, spec.Policy.Init = host.Temporary, nil
+	spec.New = func(id uint64, now time.Time) actors.Core {
+		if core := newCore(id, now); core != nil {
+			return roomactor.Wrap(core)
+		}
+		return nil
+	}
+	return spec
+}
+
+// Kind returns the number of a kind with the scope Room.
+func (r *Rooms) Kind(name string) (actors.Kind, bool) {
+	kind, ok := r.kinds[name]
+	return kind, ok
+}
+
+// Connect provides the node's parts, and registers the handlers for the rooms' requests to the store.
+func (r *Rooms) Connect(s *host.Services, db RoomStore, h func() *host.Host, now func() time.Time, log *slog.Logger) {
+	r.store, r.host, r.now, r.log = db, h, now, log
+	host.HandleCall(s, func(ctx context.Context, l roomactor.Load) (roomactor.Saved, error) {
+		a, err := r.store.LoadRoomActor(ctx, l.Room, l.Tenure)
+		return roomactor.Saved(a), tenureError(err)
+	})
+	host.HandleCall(s, func(ctx context.Context, s roomactor.Save) (any, error) {
+		return nil, tenureError(r.store.SaveRoomActor(ctx, s.Room, s.Tenure, s.Seq, store.RoomActor(s.Saved)))
+	})
+	host.HandleCall(s, func(ctx context.Context, f roomactor.Forget) (any, error) {
+		return nil, r.store.ForgetErased(ctx, f.Room, f.User)
+	})
+}
+
+func tenureError(err error) error {
+	if errors.Is(err, store.ErrNotFound) {
+		return roomactor.ErrTenure
+	}
+	return err
+}
+
+// Run wakes the rooms that are due, until ctx ends. It needs no lease: the room's pin decides
+// between nodes that wake it together, and no deadline waits for a leader that is dead,
+// draining or lacks the kind.
+func (r *Rooms) Run(ctx context.Context) {
+	for failing := false; len(r.kinds) > 0 && task.Pause(ctx, dueEvery); {
+		next, err := r.wakeDue(ctx, 0)
+		for next != 0 && err == nil {
+			next, err = r.wakeDue(ctx, next)
+		}
+		if err != nil && !failing && ctx.Err() == nil {
+			r.log.Warn("cannot wake the room actors that are due; retrying", "err", err)
+		}
+		failing = err != nil
+	}
+}
+
+// wakeDue handles one page, and returns where the next begins or 0.
+func (r *Rooms) wakeDue(ctx context.Context, after presence.RoomKey) (presence.RoomKey, error) {
+	ctx, cancel := context.WithTimeout(ctx, dueLimit)
+	defer cancel()
+	now := presence.Millis(r.now().UnixMilli())
+	page, err := r.store.DueRooms(ctx, now, now+presence.Millis(wakeBeforeEnd.Milliseconds()), after, duePage)
+	if err != nil {
+		return 0, err
+	}
+	for _, due := range page {
+		if _, ok := r.kinds[due.Kind]; !ok {
+			continue
+		}
+		if _, err := r.wake(ctx, due.Key, &roomactor.Wake{Room: due.ID, Erased: due.Erased}); err != nil {
+			return 0, err
+		}
+	}
+	if len(page) < duePage {
+		return 0, nil
+	}
+	return page[duePage-1].Key, nil
+}
+
+// wake sends m to a room's owner, or starts the room here if there is none.
+func (r *Rooms) wake(ctx context.Context, key presence.RoomKey, m *roomactor.Wake) (room actors.Address, err error) {
+	if room = actors.Room(key); r.Owner != nil {
+		room.Node, err = r.Owner(ctx, m.Room)
+	}
+	switch {
+	case err != nil:
+	case room.Node != 0:
+		r.host().Send(room, m)
+	default:
+		r.host().Start(room, m)
+	}
+	return room, err
+}
+
+// errNoKind is not retried.
+var errNoKind = errors.New("the room has no kind that node.Options.Kinds lists with the scope Room")
+
+// inquire wakes a room that by is in, and returns the address of its actor if that runs.
+func (r *Rooms) inquire(ctx context.Context, id presence.RoomID, by presence.UserID) (actors.Address, error) {
+	select {
+	case r.inquiries <- struct{}{}:
+		defer func() { <-r.inquiries }()
+	case <-ctx.Done():
+		return actors.Address{}, ctx.Err()
+	}
+	look, err := r.store.LookAtRoom(ctx, id, by, presence.Millis(r.now().UnixMilli()))
+	if err != nil {
+		return actors.Address{}, err
+	}
+	kind, ok := r.kinds[look.Kind]
+	if !ok {
+		return actors.Address{}, errNoKind
+	}
+	ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
+	defer cancel()
+	m := &roomactor.Wake{Room: id}
+	room, err := r.wake(ctx, look.Key, m)
+	if err != nil {
+		return actors.Address{}, err
+	}
+	running, err := r.host().Ask(ctx, room, func(actors.Ask) actors.Message { return m })
+	if err == nil && running != true {
+		err = host.ErrNoActor
+	}
+	return actors.Address{Kind: kind, Node: room.Node, ID: room.ID}, err
+}
+
+// start waits until a room's actor runs.
+func (r *Rooms) start(ctx context.Context, id presence.RoomID, by presence.UserID, within time.Duration) (actors.Address, error) {
+	bounded, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+		actor, err := r.inquire(bounded, id, by)
+		switch {
+		case err == nil, errors.Is(err, store.ErrNotFound), errors.Is(err, errNoKind), errors.Is(err, host.ErrClosed):
+			return actor, err
+		case !task.Pause(bounded, pause):
+			return actor, errors.Join(fmt.Errorf("the room's actor did not start; try again later: %w", err), ctx.Err())
+		}
+	}
+}
+
+// Ask implements node.Node.AskRoom. It repeats only a question that the actor has not seen.
+func (r *Rooms) Ask(ctx context.Context, id presence.RoomID, m actors.Message) (any, error) {
+	if !r.listed[reflect.TypeOf(m)] {
+		return nil, fmt.Errorf("messages to room actors may cross nodes; add %T to node.Options.Messages", m)
+	}
+	for end := time.Now().Add(startWithin); ; task.Pause(ctx, firstPause) {
+		actor, err := r.start(ctx, id, store.Operator, time.Until(end))
+		if errors.Is(err, store.ErrNotFound) {
+			return nil, actors.ErrNoRoom
+		} else if err != nil {
+			return nil, err
+		}
+		answer, err := r.host().Ask(ctx, actor, func(actors.Ask) actors.Message { return m })
+		switch failure, failed := answer.(roomactor.Failure); {
+		case failed && failure != roomactor.Failure{}:
+			return nil, failure
+		case !failed && !errors.Is(err, host.ErrNoActor):
+			return answer, err
+		}
+	}
+}
+
+// BeforeClose starts the actor of a room that by is about to close, so that it sees the end.
+// The room is closed even if that fails.
+func (r *Rooms) BeforeClose(ctx context.Context, id presence.RoomID, by presence.UserID) {
+	if len(r.kinds) > 0 {
+		_, _ = r.start(ctx, id, by, startBeforeClose)
+	}
+}
