@@ -83,6 +83,8 @@ lint: ## check format, and run vet and staticcheck
 	$(GO) tool staticcheck -tags faults ./...
 	$(GO) -C examples/convoy vet .
 	$(GO) tool staticcheck examples/convoy/*.go
+	$(GO) -C examples/trip vet .
+	$(GO) tool staticcheck examples/trip/*.go
 
 web: ## build the pages from web/src into web/dist, which is committed
 	cd web && npm ci --no-progress && npm run build

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+const (
+	fiveMinutes = 1500 // metres, at a bicycle's 5 m/s
+	atTheDoor   = 50   // metres
+)
+
+// plan tells a trip's actor who must be where by when. The answer is true once it is saved.
+type plan struct {
+	actors.Msg
+	Courier  presence.PublicID
+	Lat, Lng float64
+	Due      time.Time // zero once the alarm is raised
+}
+
+// trip is the actor of one room. All of it is saved.
+type trip struct {
+	Plan plan // zero = none, or the courier has arrived
+	Near bool
+}
+
+func newTrip(uint64, time.Time) actors.Core { return &trip{} }
+
+func (t *trip) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
+	switch m := m.(type) {
+	case *actors.RoomBegan:
+		_ = json.Unmarshal(m.State, t) // empty in a new room
+	case plan:
+		*t = trip{Plan: m}
+		t.save(out)
+		out.Reply(out.Asker, true) // waits for the save
+	case *actors.RoomEvent:
+		t.onEvent(m, out)
+	}
+}
+
+func (t *trip) onEvent(e *actors.RoomEvent, out *actors.Outbox) {
+	switch courier := e.User == t.Plan.Courier; {
+	case e.Type == actors.PeerMoved && courier:
+		t.onMove(e.Position, out)
+	case e.Type == actors.PeerErased && courier:
+		*t = trip{}
+		t.save(out)
+	case e.Type == actors.DeadlinePassed:
+		t.announce("The courier is late.", out)
+		t.Plan.Due = time.Time{}
+		t.save(out)
+	}
+}
+
+func (t *trip) onMove(p *presence.Position, out *actors.Outbox) {
+	door, _ := geo.FromDegrees(t.Plan.Lat, t.Plan.Lng)
+	switch metres := geo.Distance(p.At, door); {
+	case metres <= atTheDoor && p.Precision == presence.Exact: // an area is 1 km wide
+		t.announce("The courier has arrived.", out)
+		*t = trip{}
+		t.save(out)
+	case metres <= fiveMinutes && !t.Near:
+		t.announce("The courier is five minutes away.", out)
+		t.Near = true
+		t.save(out)
+	}
+}
+
+// announce precedes the save that records it, so a crash between the two repeats the message
+// instead of losing it. The key lets the room drop the repetition.
+func (t *trip) announce(text string, out *actors.Outbox) {
+	out.Call(actors.RoomSend{Text: text, Key: text + t.Plan.Due.UTC().Format(time.RFC3339)})
+}
+
+func (t *trip) save(out *actors.Outbox) {
+	state, _ := json.Marshal(t)
+	out.Call(actors.RoomSave{State: state, Wake: t.Plan.Due})
+}
