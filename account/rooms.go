@@ -27,6 +27,11 @@ type Rooms struct {
 	// TellHere is Tell for this node only, which messages that name a connection need.
 	// nil = Tell.
 	TellHere func(to actors.Address, m actors.Message)
+	// Actors are those that an embedding program runs in rooms. nil = there are none.
+	Actors interface {
+		Kind(name string) (actors.Kind, bool)
+		BeforeClose(ctx context.Context, id presence.RoomID, by presence.UserID)
+	}
 }
 
 // roomOps is what a user may do in a room, by its name in docs/asyncapi.yaml.
@@ -90,8 +95,8 @@ func (r *Rooms) create(ctx context.Context, by *caller, c *ports.RoomCall) (done
 		return done, store.ErrForbidden
 	}
 	now := r.millis()
-	n := store.NewRoom{ID: c.Room, Name: c.Name, Owner: by.user, Open: c.Open, Capacity: c.Capacity, Until: c.Until, Here: true}
-	if err := complete(&n, now); err != nil {
+	n := store.NewRoom{ID: c.Room, Name: c.Name, Owner: by.user, Open: c.Open, Capacity: c.Capacity, Until: c.Until, Here: true, Keep: c.Keep}
+	if err := r.complete(&n, now); err != nil {
 		return done, err
 	}
 	ctx, end := r.begin(ctx, by.user)
@@ -104,7 +109,16 @@ func (r *Rooms) create(ctx context.Context, by *caller, c *ports.RoomCall) (done
 }
 
 // complete fills in what was not said of a new room.
-func complete(n *store.NewRoom, now presence.Millis) error {
+func (r *Rooms) complete(n *store.NewRoom, now presence.Millis) error {
+	if r.upgrading() { // a node of 0.5 would serve the room without storing anything
+		if n.Kind != "" {
+			return ports.ErrUpgrading
+		}
+		n.Keep = false
+	}
+	if n.Kind != "" && !r.hasKind(n.Kind) {
+		return ports.ErrRoomKind
+	}
 	if n.ID == "" {
 		n.ID = presence.RoomID(strings.ToLower(rand.Text()))
 	}
@@ -115,6 +129,13 @@ func complete(n *store.NewRoom, now presence.Millis) error {
 		n.Until = now + presence.RoomLasts
 	}
 	return mayLast(n.Until, now)
+}
+
+func (r *Rooms) hasKind(name string) (ok bool) {
+	if r.Actors != nil {
+		_, ok = r.Actors.Kind(name)
+	}
+	return ok
 }
 
 func mayLast(until, now presence.Millis) error {
@@ -195,7 +216,7 @@ func (r *Rooms) position(ctx context.Context, by *caller, c *ports.RoomCall) (do
 
 func (r *Rooms) send(ctx context.Context, by *caller, c *ports.RoomCall) (ports.RoomDone, error) {
 	return r.ask(ctx, by, func(ask actors.Ask) actors.Message {
-		return &actors.Say{Ask: ask, User: by.user, Room: c.Room, Text: c.Text, Data: c.Data}
+		return &actors.Say{Ask: ask, User: by.user, Room: c.Room, Text: c.Text, Data: c.Data, Key: c.Key}
 	})
 }
 
@@ -283,13 +304,32 @@ func (r *Rooms) Guest(ctx context.Context, invite, token, name string) (g ports.
 
 // Attached implements ports.Rooms.
 func (r *Rooms) Attached(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
+	return r.enter(ctx, user, conn, r.Store.Back)
+}
+
+// Resume is like Attached, and also enters the rooms from which the user is absent.
+func (r *Rooms) Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error {
+	if attendance, ok := r.Store.(store.Attendance); ok {
+		return r.enter(ctx, user, conn, attendance.Resume)
+	}
+	return r.Attached(ctx, user, conn)
+}
+
+func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn presence.ConnID, stays func(context.Context, presence.UserID, presence.Millis) ([]presence.Stay, error)) error {
 	ctx, end := r.begin(ctx, user)
 	defer end()
-	all, err := r.Store.Back(ctx, user, r.millis())
+	all, err := stays(ctx, user, r.millis())
 	for _, stay := range all {
 		r.tellCaller(user, &actors.Join{Stay: stay, Conn: conn})
 	}
 	return roomError(err)
+}
+
+// Peers returns the others whom a user sees in all rooms. It is called at the user's node.
+func (r *Rooms) Peers(ctx context.Context, user presence.UserID) ([]presence.RoomPeer, error) {
+	got, err := r.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.SeePeers{Ask: ask} })
+	peers, _ := got.([]presence.RoomPeer)
+	return peers, err
 }
 
 func hashed(secret string) *store.Secret {

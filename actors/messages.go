@@ -60,6 +60,9 @@ import (
 //	Watch          host                      host  in order; a loss ends the monitor
 //	Question       host                      host  in order; a loss fails the Ask
 //	Response       host                      host  answer to Question
+//	Tracked        host                      host  as the message that it carries
+//	Bounce         host, link                host  at most once; answer to a Tracked that failed
+//	Undelivered    host                      any   at most once per Track
 //	Result         a service                 any   answer to Call
 //	Tick           the host's wheel          any   once per Timer
 //	Resync         cache, change log, node   user  idempotent
@@ -75,6 +78,8 @@ import (
 //	Join           room service              user  once, ordered by Visit
 //	Quit           room service              user  once, ordered by Visit
 //	HideIn         room service              user  once
+//	Withdrawn      change log                user, room  once, in order; rooms also read the store
+//	SeePeers       room service              user  once, answered by Reply
 //	News           room                      user  in order; a lost one is detected by Seated
 //	Enter          user                      room  repeated, ordered by Visit; starts the actor
 //	Seated         room                      user  answer to Enter
@@ -94,6 +99,8 @@ import (
 //	Signal         room service, user        user, room  once, answered by Reply
 //	Consulted      store                     room  answer to Consult
 //	Roll           room                      ledger  at most once, in full each time
+//	RoomBegan      room                      app   first, once per life of the actor
+//	RoomEvent      room                      app   in order; a loss restarts the actor
 //	Inspect        gateway, admin            any   once, answered by Reply
 type Message interface {
 	// IgnoreDeadLetterLogging keeps the message out of protoactor's dead letter

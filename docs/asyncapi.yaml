@@ -179,6 +179,7 @@ components:
           device: {type: string, minLength: 1, maxLength: 64, default: default, description: 'No control characters; the same user and device twice closes the older', examples: [phone]}
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
+          rooms: {type: boolean, default: false, description: 'Enter all rooms that the user belongs to, even after the offline grace; a `state` of each follows', examples: [true]}
           ack_delay_ms: {$ref: '#/components/schemas/ackDelay'}
           ping_s: {$ref: '#/components/schemas/askedPing'}
           view: {type: boolean, default: true, examples: [false], description: 'With false, the connection starts in the background; see `view`'}
@@ -410,6 +411,7 @@ components:
           room: {type: string, pattern: '^[A-Za-z0-9._~@-]{1,64}$', description: Absent = one that nobody can guess, examples: [ride]}
           name: {type: string, maxLength: 64, examples: [Sunday ride]}
           open: {type: boolean, default: true, description: Who knows the id may join, examples: [true]}
+          keep: {type: boolean, default: false, description: "Store the last 100 messages and each member's last position until the room ends", examples: [true]}
           capacity: {type: integer, minimum: 2, maximum: 1000, default: 100, description: How many may be there at a time, examples: [20]}
           until: {type: integer, description: 'When it ends; absent = in 24 hours, at most 30 days ahead', examples: [1900000000000]}
     roomJoin:
@@ -463,7 +465,7 @@ components:
     roomSend:
       name: room
       summary: Write to everybody in a room
-      description: Text, data or both. Answered by `ok` with the message's `n`, then by the message.
+      description: Text, data or both. Answered by `ok` with the message's `n`, then by the message. With `keep`, the message is durable by then.
       payload:
         type: object
         required: [type, op, room]
@@ -471,6 +473,7 @@ components:
           type: {const: room}
           id: {$ref: '#/components/schemas/id'}
           op: {const: send}
+          key: {type: string, maxLength: 64, description: "A repeat gets the first `n` and adds no message, while the first is among the room's last messages", examples: [m7]}
           room: {$ref: '#/components/schemas/room'}
           text: {type: string, description: At most 4096 bytes, examples: [At the bridge]}
           data: {description: 'Any JSON, at most 16384 bytes, passed on byte for byte', examples: [{colour: red}]}
@@ -861,7 +864,7 @@ components:
         later number, which stands here.
       payload:
         type: object
-        required: [type, room, event, v, n, name, role, until, capacity, peers, pins, messages]
+        required: [type, room, event, v, n, name, role, until, capacity, peers, absent, pins, messages]
         properties:
           type: {const: room}
           room: {type: string}
@@ -872,7 +875,11 @@ components:
           role: {enum: [owner, member, guest], description: My own}
           until: {type: integer}
           capacity: {type: integer}
+          keep: {const: true, description: Messages and members' last positions are stored}
+          kind: {type: string, description: Of the application's actor in the room}
           peers: {type: array, description: 'Who is there, with oneself', items: {$ref: '#/components/schemas/roomPeer'}}
+          absent: {type: array, description: "People who belong to the room but are offline; with `keep`, members have their last position. A change that no `peer` or `left` tells causes a new `state`", items: {$ref: '#/components/schemas/roomPeer'}}
+          hidden: {const: true, description: My position is turned off in this room}
           pins: {type: array, items: {$ref: '#/components/schemas/pin'}}
           messages: {type: array, description: 'The last 100, 256 KiB at most, oldest first', items: {$ref: '#/components/schemas/message'}}
     roomPeer:
@@ -891,7 +898,8 @@ components:
       name: room
       summary: Somebody is there no more
       description: |
-        `offline` only when they did not come back within the grace.
+        `offline` only when they did not come back within the grace; `absent` is then their entry in
+        that list, until a `peer` names them. The other reasons also remove a person who is absent.
       payload:
         type: object
         required: [type, room, event, v, user, reason]
@@ -902,6 +910,7 @@ components:
           v: {type: integer}
           user: {$ref: '#/components/schemas/peer'}
           reason: {enum: [left, offline, kicked]}
+          absent: {$ref: '#/components/schemas/roomPeer'}
     roomPositions:
       name: room
       summary: Where peers are now
@@ -1156,8 +1165,8 @@ components:
       examples: [ride]
     peer:
       type: string
-      description: Somebody in a room, a user or a guest
-      pattern: '^[A-Za-z0-9._~@|+:=''-]{1,128}$'
+      description: Somebody in a room, a user or a guest. The room's actor sends as its kind with a leading number sign.
+      pattern: '^#?[A-Za-z0-9._~@|+:=''-]{1,128}$'
       examples: [bob, 'guest~k3wj5qtchyi7']
     roomPeer:
       type: object

@@ -27,6 +27,10 @@ const (
 	// A Singleton has ID 0 and runs on one of the nodes that have the kind. That node starts it
 	// with *actors.Begin, and again after it stops.
 	Singleton = Scope(app.Singleton)
+	// A Room actor runs in each room that was created with the kind's name, on the node that
+	// owns the room, and has saved state and a deadline; see docs/room-actors.md. Its room
+	// restarts it, so of its Policy only the restart limit applies.
+	Room = Scope(app.Room)
 )
 
 // Kind is a kind of actor that a program adds to its node. Spec needs Kind, Name and New, and
@@ -45,11 +49,12 @@ type Position struct {
 }
 
 // Start sends m to an actor of Options.Kinds, and starts the actor if necessary. It does not
-// block, and delivery is at most once. An error means that the address or the type of m is wrong.
-func (n *Node) Start(to actors.Address, m actors.Message) error { return n.post(n.host.Start, to, m) }
+// block, and delivery is at most once. An error means that m was not sent: its address or type is
+// wrong, or see host.Host.Post.
+func (n *Node) Start(to actors.Address, m actors.Message) error { return n.post(to, m, true) }
 
 // Send is like Start, but m is dropped and logged if the actor is not running.
-func (n *Node) Send(to actors.Address, m actors.Message) error { return n.post(n.host.Send, to, m) }
+func (n *Node) Send(to actors.Address, m actors.Message) error { return n.post(to, m, false) }
 
 // Ask is like Send, and waits for the actor to call out.Reply(out.Asker, answer). It can also
 // fail with the errors of host.Host.Ask, such as host.ErrNoActor.
@@ -60,12 +65,19 @@ func (n *Node) Ask(ctx context.Context, to actors.Address, m actors.Message) (an
 	return n.host.Ask(ctx, to, func(actors.Ask) actors.Message { return m })
 }
 
-func (n *Node) post(send func(actors.Address, actors.Message), to actors.Address, m actors.Message) error {
-	err := n.app.Check(to, m)
-	if err == nil {
-		send(to, m)
+// AskRoom is Ask for the actor of a room, which it finds or starts on any node. This node must
+// have the room's kind, and Options.Messages the type of m. It waits up to a minute for an owner,
+// and fails with actors.ErrNoRoom if there is no such room. After host.ErrStopped,
+// host.ErrNoConnection or the end of ctx, the actor may have handled m.
+func (n *Node) AskRoom(ctx context.Context, room presence.RoomID, m actors.Message) (answer any, err error) {
+	return n.app.Rooms.Ask(ctx, room, m)
+}
+
+func (n *Node) post(to actors.Address, m actors.Message, start bool) error {
+	if err := n.app.Check(to, m); err != nil {
+		return err
 	}
-	return err
+	return n.host.Post(actors.Delivery{To: to, Message: m, Start: start})
 }
 
 // checkApp is the first part, so that wrong options fail before anything else opens.
@@ -80,11 +92,12 @@ func (n *Node) checkApp(context.Context) (_ closer, err error) {
 		}, n.metrics, n.log)
 	}
 	n.app, err = app.New(kinds, n.opt.Messages)
+	n.app.Fence(n.fence.Lapse)
 	return nothing, err
 }
 
 func (n *Node) openApp(context.Context) (closer, error) {
-	return stopping(task.Start(context.Background(), func(ctx context.Context) { n.app.Run(ctx, n.host) })), nil
+	return stopping(task.Start(context.Background(), func(ctx context.Context) { n.app.Run(ctx, n.host) }, n.app.Rooms.Run)), nil
 }
 
 func (n *Node) openHook(context.Context) (closer, error) {

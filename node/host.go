@@ -35,7 +35,7 @@ func (n *Node) newHostSetup() *hostSetup {
 	rooms := room.Default()
 	rooms.Silence = n.roomSilence()
 	rooms.Absence = 2 * n.cfg.Presence.OfflineGrace // all clients of a dead node reconnect at once
-	services, counsel := new(host.Services), loader.Counsel{Store: n.store, Now: n.now}
+	services, counsel := new(host.Services), loader.Counsel{Store: n.store, Now: n.now, Flush: n.lastKnown.Rooms.Flush}
 	host.HandleCast(services, func(l *presence.Lead) { n.leads.Add(l) })
 	host.HandleCall(services, counsel.ResumeStays)
 	return &hostSetup{
@@ -66,6 +66,8 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)
 	n.alerts.Connect(s.ports.Services)
+	n.app.Rooms.Connect(s.ports.Services, n.store, n.users.Load, n.now, n.log)
+	s.rooms.Kinds = &n.app.Rooms
 	s.users.Notifies = n.pushPort() != nil
 	if err := app.AddServices(s.ports.Services, n.opt.Services); err != nil {
 		return nil, err
@@ -81,7 +83,9 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 	return func(ctx context.Context) error {
 		n.common.residents.Leave(n.host)
 		n.common.webhooks.Shaken() // users who were here may come back at another node
-		if !n.killed.Load() {
+		if n.killed.Load() {
+			n.host.CancelCalls()
+		} else {
 			n.lastKnown.Collect(ctx, n.host)
 		}
 		return n.host.Close(ctx)

@@ -32,6 +32,12 @@ func (n *Node) openLastKnown(context.Context) (closer, error) {
 	return n.writing(q.Dropped, q.Flush, q.Job(n.log), n.lastKnown.Expire), nil
 }
 
+func (n *Node) openRoomPositions(context.Context) (closer, error) {
+	q := lastknown.NewRoomQueue(n.store)
+	n.lastKnown.Rooms = q
+	return n.writing(q.Dropped, q.Flush, q.Job(n.log)), nil
+}
+
 // openAccounts builds the services around the actors as a single node needs them, lets the mode
 // extend them, and starts the first.
 func (n *Node) openAccounts(context.Context) (_ closer, err error) {
@@ -103,7 +109,7 @@ func (n *Node) roomSilence() time.Duration {
 
 // openRooms starts the room service and its background jobs.
 func (n *Node) openRooms(ctx context.Context) (closer, error) {
-	n.rooms = &account.Rooms{Accounts: n.accounts, Ask: n.host.Ask, Page: n.PublicURL}
+	n.rooms = &account.Rooms{Accounts: n.accounts, Ask: n.host.Ask, Page: n.PublicURL, Actors: &n.app.Rooms}
 	job, err := n.mode.roomJob(ctx)
 	if err != nil {
 		return nil, err

@@ -93,7 +93,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 			f.Age = time.Duration(min(ms, float64(MaxAge.Milliseconds()))) * time.Millisecond
 		}
 		return ok
-	case mOn, mSelf, mAwaited, mMore:
+	case mOn, mSelf, mRooms, mAwaited, mMore:
 		*f.flag(m), ok = s.bool()
 		return ok
 	case mLinger:
@@ -111,7 +111,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 		}
 		f.Fixes = readItems(s, f.Fixes)
 		return true
-	case mOpen, mCapacity, mUses, mData:
+	case mOpen, mKeep, mCapacity, mUses, mData:
 		return f.Call.value(s, m)
 	}
 	text, ok := s.text()
@@ -122,6 +122,8 @@ func (f *Frame) flag(m member) *bool {
 	switch m {
 	case mSelf:
 		return &f.Self
+	case mRooms:
+		return &f.Rooms
 	case mAwaited:
 		return &f.Awaited
 	case mMore:
@@ -263,7 +265,7 @@ func readItems(s *scanner, items []Item) []Item {
 type need struct{ must, may member }
 
 var needs = [typeCount]need{
-	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mAckDelay | mView | mPing},
+	Connect:   {may: mToken | mInvite | mName | mDevice | mRadius | mSelf | mRooms | mAckDelay | mView | mPing},
 	Fix:       {may: mMore},
 	Fixes:     {must: mFixes, may: mMore},
 	Radius:    {must: mRadius},
@@ -365,6 +367,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mUntil:    {"until", "must be a time in Unix milliseconds."},
 	mThen:     {"then", "must be exact, area or none."},
 	mSelf:     {"self", "must be true or false."},
+	mRooms:    {"rooms", "must be true or false."},
 	mAckDelay: {"ack_delay_ms", "must be a number of milliseconds from 0 to 30000."},
 	mView:     {"view", "must be true or false."},
 	mPing:     {"ping_s", "must be a number of seconds above 0."},
@@ -373,6 +376,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mRoom:     {"room", "must be the id of a room: " + presence.ErrRoomID.Error() + "."},
 	mName:     {"name", "must be a string."},
 	mOpen:     {"open", "must be true or false."},
+	mKeep:     {"keep", "must be true or false."},
 	mCapacity: {"capacity", "must be a whole number from 2 to 1000."},
 	mInvite:   {"invite", "must be a non-empty string."},
 	mText:     {"text", "must be a string."},

@@ -57,9 +57,10 @@ func (t *turn) onCurbs(m *actors.Consulted) {
 		p.hiddenSince = m.Stay.Visit
 	}
 	changed := t.curb(p, m)
+	t.noteLimits(p, m.Curbs)
 	if p.entering {
-		t.place(p, p.shown)
-		t.enter(p)
+		p.admitted = true
+		t.tryEnter(p)
 		return
 	}
 	for _, pair := range changed {

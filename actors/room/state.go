@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/roomactor"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,6 +22,10 @@ type State struct {
 	curbReads uint64 // how many have begun
 	ownership
 	roster
+	absentees
+	journal
+	app      *application // nil = the room has no kind, or this node lacks it
+	yielding bool         // see onWake
 
 	peers    []*peer // in the order in which they came
 	by       map[presence.UserID]*peer
@@ -55,6 +60,10 @@ type turn struct {
 // Step handles one message.
 func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	t := turn{State: s, now: presence.Millis(now.UnixMilli()), clock: now, out: out}
+	if s.yielding {
+		t.yield(m)
+		return
+	}
 	if !t.granted() && s.room != nil {
 		t.suspend()
 	}
@@ -62,7 +71,10 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		t.rearm()
 		return
 	}
-	if t.handle(m) {
+	if s.app != nil && s.app.Handle(now, m, out) || t.handle(m) {
+		if s.app != nil {
+			t.driveApp()
+		}
 		t.rearm()
 	}
 }
@@ -92,6 +104,8 @@ func (t *turn) handle(m actors.Message) bool {
 		t.onPart(m)
 	case *actors.CurbsChanged:
 		t.onCurbsChanged(m)
+	case *actors.Withdrawn:
+		t.onWithdrawn(m)
 	case *actors.Forget:
 		t.onForget(m)
 	case *actors.RoomChanged:
@@ -104,6 +118,8 @@ func (t *turn) handle(m actors.Message) bool {
 		return t.onTick()
 	case *actors.Inspect:
 		t.onInspect(m)
+	case *roomactor.Wake:
+		return t.onWake(m)
 	default:
 		t.out.Count(actors.Unhandled, 1)
 	}
@@ -126,6 +142,7 @@ func (t *turn) onTick() bool {
 	if t.room != nil {
 		t.warn()
 		t.tellMoves()
+		t.expireAbsent()
 		t.check()
 	}
 	return true
@@ -134,17 +151,17 @@ func (t *turn) onTick() bool {
 // rearm asks for a Tick when the next thing is due.
 func (t *turn) rearm() {
 	switch {
-	case len(t.peers) > 0 || len(t.waiting) > 0:
+	case len(t.peers) > 0 || len(t.waiting) > 0 || t.app != nil && t.app.Busy(t.now):
 		t.emptyAt = 0
 	case t.emptyAt == 0:
 		linger := t.cfg.Linger
-		if len(t.messages) > 0 {
+		if len(t.messages) > 0 && !t.room.Keep {
 			linger = t.cfg.LingerWritten
 		}
 		t.emptyAt = t.now + millis(linger)
 	}
 	next := presence.Millis(math.MaxInt64)
-	for _, at := range [...]presence.Millis{t.retryAt, t.moveAt, t.emptyAt, t.rollAt, t.checkAt, t.endsSoonAt(), t.endsAt()} {
+	for _, at := range [...]presence.Millis{t.retryAt, t.moveAt, t.emptyAt, t.rollAt, t.checkAt, t.expiresAt, t.endsSoonAt(), t.endsAt(), t.appAt()} {
 		if at != 0 {
 			next = min(next, at)
 		}
@@ -192,11 +209,17 @@ func (t *turn) end(why presence.Why) bool {
 		}
 	}
 	t.refuseAll(actors.NotThere)
+	if t.app != nil && !t.suspended {
+		t.app.End(t.clock, why, t.out)
+	}
 	return t.stop()
 }
 
 // stop ends the actor, which serves the room no more.
 func (t *turn) stop() bool {
+	if t.app != nil {
+		t.app.Revoke()
+	}
 	if t.cfg.Listed && t.id != "" {
 		t.out.Send(actors.Ledger, &actors.Roll{Room: t.id, Key: t.key})
 	}

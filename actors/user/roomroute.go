@@ -59,7 +59,7 @@ func (t *turn) enterRoom(in *inRoom, m actors.Enter) {
 	case in.left:
 		t.out.Send(in.address(), in.part)
 	default:
-		in.shown = t.shownIn(&in.stay)
+		in.shown = t.shownIn(in)
 		m.Stay, m.Shown, m.Seq, m.Reviews = in.stay, in.shown, in.seq, in.reviews
 		t.out.Start(in.address(), &m)
 		if !in.monitored && t.cfg.RoomCheck > 0 {
@@ -194,11 +194,13 @@ func (t *turn) checkRooms() {
 	if x == nil {
 		return
 	}
-	if x.resumeAt != 0 && t.now >= x.resumeAt {
-		x.resumeAt = 0
-		t.resumeRooms()
+	if c := x.calls; c != nil {
+		if c.resumeAt != 0 && t.now >= c.resumeAt {
+			c.resumeAt = 0
+			t.resumeRooms()
+		}
+		t.wakeBy(c.resumeAt)
 	}
-	t.wakeBy(x.resumeAt)
 	for i := len(x.rooms) - 1; i >= 0; i-- {
 		switch in := &x.rooms[i]; {
 		case in.checkAt == 0 || t.now < in.checkAt:

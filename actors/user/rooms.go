@@ -9,11 +9,27 @@ import (
 
 // roomState is the rooms that the user is in.
 type roomState struct {
-	rooms    []inRoom        // at most presence.MaxRooms, which the store enforces
-	resumeAt presence.Millis // when to ask the store for them again; 0 = not needed
+	rooms []inRoom   // at most presence.MaxRooms, which the store enforces
+	calls *roomCalls // nil = none
 }
 
-func (r *roomState) empty() bool { return len(r.rooms) == 0 && r.resumeAt == 0 }
+func (r *roomState) empty() bool { return len(r.rooms) == 0 && r.calls == nil }
+
+// roomCalls is what is under way for a device that reports over HTTP.
+type roomCalls struct {
+	resumeAt presence.Millis // when to ask the store for the rooms again; 0 = not needed
+	resuming int             // ResumeStays calls
+	query    *peerQuery
+}
+
+// roomCalls returns calls, and allocates it if necessary. tellRooms frees it.
+func (s *State) roomCalls() *roomCalls {
+	x := s.more()
+	if x.calls == nil {
+		x.calls = new(roomCalls)
+	}
+	return x.calls
+}
 
 // inRoom is a room that the user is in, and what it was told last.
 type inRoom struct {
@@ -22,7 +38,9 @@ type inRoom struct {
 	told  []presence.ConnID // which connections have its state: only these are told the rest
 	left  bool              // the user is there no more, and the room has not heard of it
 	part  *actors.Part      // repeated while left
+	cell  coarseCell
 	route
+	keeping
 }
 
 // inRooms is the part of Step that is about rooms.
@@ -36,6 +54,10 @@ func (t *turn) inRooms(m actors.Message) {
 		t.onQuit(m)
 	case *actors.HideIn:
 		t.onHideIn(m)
+	case *actors.Withdrawn:
+		t.keepNow(m.Rev)
+	case *actors.SeePeers:
+		t.onSeePeers(m)
 	case *actors.Greet:
 		t.onGreet(m)
 	case *actors.Say:
@@ -130,6 +152,7 @@ func (t *turn) trackInRooms() {
 
 func (t *turn) resumeRooms() {
 	if t.marked(tracked) && t.cfg.RoomCheck > 0 {
+		t.roomCalls().resuming++
 		t.out.Call(actors.ResumeStays{User: t.id})
 	}
 }
@@ -139,9 +162,11 @@ func (t *turn) onResumed(m *actors.Result) {
 		t.out.Count(actors.Unhandled, 1)
 		return
 	}
+	c := t.roomCalls()
+	c.resuming = max(c.resuming-1, 0)
 	if m.Err != nil {
-		t.more().resumeAt = t.now + millis(t.cfg.RoomCheck)
-		t.wakeBy(t.extra.resumeAt)
+		c.resumeAt = t.now + millis(t.cfg.RoomCheck)
+		t.wakeBy(c.resumeAt)
 		return
 	}
 	for _, stay := range m.Value.([]presence.Stay) {
@@ -248,6 +273,9 @@ func (t *turn) onLastNews(in *inRoom, m *actors.News) {
 // onRoomState passes on a state. That of a new tenure goes to every connection, after
 // `moved` for those that had the previous one.
 func (t *turn) onRoomState(in *inRoom, m *actors.News) {
+	if c := t.extra.calls; c != nil && c.query != nil {
+		c.query.take(in, m.News.State)
+	}
 	moved := m.Tenure != in.tenure
 	everyone := moved || m.Conn == 0
 	in.tenure, in.stay.Tenure = m.Tenure, m.Tenure
@@ -276,16 +304,27 @@ func (t *turn) tellRooms() {
 	}
 	for i := range t.extra.rooms {
 		in := &t.extra.rooms[i]
-		if shown := t.shownIn(&in.stay); shown != in.shown && !in.left && in.known {
+		shown := t.shownIn(in)
+		t.keepPosition(in, shown)
+		if shown != in.shown && !in.left && in.known {
 			in.shown = shown
 			t.out.Send(in.address(), &actors.Placed{User: t.id, Room: in.stay.Room, Visit: in.stay.Visit, Shown: shown, Reviews: in.reviews})
+		}
+	}
+	if c := t.extra.calls; c != nil {
+		if t.advanceQuery(c); *c == (roomCalls{}) {
+			t.extra.calls = nil
+			t.slim()
 		}
 	}
 }
 
 // shownIn is what a room may show of the user: no more than everybody may see (U16).
-func (t *turn) shownIn(stay *presence.Stay) (shown actors.Shown) {
-	if stay.Hidden || !t.ready || !t.precise() || t.all == presence.None {
+func (t *turn) shownIn(in *inRoom) (shown actors.Shown) {
+	if !in.stay.Hidden && t.position != nil && !t.precise() {
+		return t.shownCoarse(&in.cell)
+	}
+	if in.stay.Hidden || !t.ready || !t.precise() || t.all == presence.None {
 		return shown
 	}
 	if t.all == presence.Exact {
@@ -314,8 +353,13 @@ func (t *turn) partRooms(why presence.Why) {
 	if t.extra == nil {
 		return
 	}
+	t.keepNow(0)
 	for i := range t.extra.rooms {
-		stay, to := &t.extra.rooms[i].stay, t.extra.rooms[i].address()
+		in := &t.extra.rooms[i]
+		stay, to := &in.stay, in.address()
+		if why == presence.WhyOffline && stay.Kept() {
+			t.keepPosition(in, t.shownIn(in))
+		}
 		t.out.Send(to, &actors.Part{User: t.id, Room: stay.Room, Visit: stay.Visit, Why: why})
 		if why == presence.WhyLeft { // for good: after the last that they wrote
 			t.out.Send(to, &actors.Forget{User: stay.Public})

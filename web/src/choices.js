@@ -90,7 +90,7 @@ export class Choices {
       live.emit("say", op === "block" ? `${name} is blocked.` : this.#withdrawn.has(user) ? `Friend request to ${name} cancelled.` : `${name} is no longer your friend.`);
     } else if (user && mode === "none" && !until) {
       live.emit("say", `Your location is hidden from ${live.nameOf(user)}.`, { user });
-    } else if (isOverdue(choice)) {
+    } else if (isOverdue(choice) || op === "position") {
       live.emit("say", `The server has confirmed ${this.#name(choice.message)}.`);
     }
   }
@@ -107,7 +107,7 @@ export class Choices {
       case "strangers":
         return "hiding from strangers";
       case "room":
-        return `leaving ${this.#live.client.rooms.get(room)?.name || "a room"}`;
+        return `${op === "position" ? "hiding your location in" : "leaving"} ${this.#live.client.rooms.get(room)?.name || "a room"}`;
       default:
         return "your SOS";
     }

@@ -50,12 +50,14 @@ var messageTypes = [256]actors.Message{
 	44: (*actors.Seated)(nil),
 	45: (*actors.Answered)(nil),
 	46: (*actors.StaysChanged)(nil),
+	49: (*actors.Withdrawn)(nil),
 
 	// Monitors.
 	60: (*actors.Watch)(nil),
 	61: (*actors.Down)(nil),
 
-	// 62 to 64 are in apptypes.go.
+	// 62 to 65 are in apptypes.go.
+	66: (*actors.Bounce)(nil),
 }
 
 // The item types that are not encoded as CBOR.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -96,19 +97,54 @@ func (c *Conn) connectGuest(f *wire.Frame, raw []byte, radius float32) {
 	c.mu.Unlock()
 	c.attachLive(f, radius)
 	<-ready
-	c.joinRooms()
+	c.joinRooms(false)
 }
 
-// joinRooms has the client told of the rooms that its user is in. If that fails the client
-// can still join them.
-func (c *Conn) joinRooms() {
+// roomResumer is an optional extension of ports.Rooms.
+type roomResumer interface {
+	// Resume is like Attached, and also enters the rooms from which the user is absent.
+	Resume(ctx context.Context, user presence.UserID, conn presence.ConnID) error
+}
+
+// resumePauses are the waits before each further attempt to enter a user's rooms.
+var resumePauses = [...]time.Duration{time.Second, 3 * time.Second, 9 * time.Second}
+
+// joinRooms has the client told of the rooms that its user is present in; if that fails the
+// client can still join them. With all, it enters those that the user belongs to, and retries
+// on one goroutine per connection, because a new process does not know their ids.
+func (c *Conn) joinRooms(all bool) {
 	hub, rooms := c.sockets.hub, c.sockets.ports.Rooms
-	if rooms == nil || !c.alive() {
+	if rooms == nil {
 		return
 	}
+	resumer, ok := rooms.(roomResumer)
+	if !ok || !all {
+		c.enterRooms(rooms.Attached)
+		return
+	}
+	if c.enterRooms(resumer.Resume) {
+		return
+	}
+	hub.work.Go(func() {
+		for _, pause := range resumePauses {
+			select {
+			case <-hub.ctx.Done():
+				return
+			case <-time.After(pause):
+			}
+			if c.enterRooms(resumer.Resume) {
+				return
+			}
+		}
+	})
+}
+
+// enterRooms reports whether it has succeeded, or the connection has ended.
+func (c *Conn) enterRooms(enter func(context.Context, presence.UserID, presence.ConnID) error) bool {
+	hub := c.sockets.hub
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
-	_ = rooms.Attached(ctx, c.user, c.id)
+	return !c.alive() || enter(ctx, c.user, c.id) == nil
 }
 
 // mayGuest reports whether guests may send messages of this type: they are in one room,

@@ -12,22 +12,29 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/roomactor"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/wire/courier"
 )
 
 // App holds the kinds and message types of the program.
 type App struct {
+	Rooms Rooms
+
 	specs  []host.Spec
 	placed []*placement
 	types  map[string]any
 	listed map[reflect.Type]bool
 	moved  chan struct{} // the view has changed; room for one
+
+	pauses pauses
 }
 
 // New checks the kinds and the message types, and reports all faults. A single node checks the
 // types too, so that a program does not begin to fail when it joins a cluster.
 func New(kinds []Kind, types map[string]any) (*App, error) {
 	a := &App{types: maps.Clone(types), listed: map[reflect.Type]bool{}, moved: make(chan struct{}, 1)}
+	a.Rooms = Rooms{kinds: map[string]actors.Kind{}, listed: a.listed, inquiries: make(chan struct{}, maxInquiries)}
 	var faults []error
 	for i, k := range kinds {
 		k.setDefaults()
@@ -39,8 +46,10 @@ func New(kinds []Kind, types map[string]any) (*App, error) {
 			faults = append(faults, fmt.Errorf("node.Options.Kinds[%d] %q: %w", i, k.Name, err))
 			continue
 		}
-		if k.Scope != Local {
-			p := &placement{kind: k.Kind, singleton: k.Scope == Singleton}
+		if k.Scope == Room {
+			k.Spec = a.Rooms.add(k.Spec)
+		} else if k.Scope != Local {
+			p := &placement{kind: k.Kind, singleton: k.Scope == Singleton, pauses: &a.pauses}
 			a.placed, k.Spec = append(a.placed, p), p.apply(k.Spec)
 		}
 		a.specs = append(a.specs, k.Spec)
@@ -54,13 +63,17 @@ func New(kinds []Kind, types map[string]any) (*App, error) {
 	return a, errors.Join(faults...)
 }
 
+// Fence names the source of long pauses (A6). Call it before any actor starts.
+func (a *App) Fence(lapse func() time.Time) { a.pauses.lapse = lapse }
+
 // Specs returns the kinds for host.Open.
 func (a *App) Specs() []host.Spec { return a.specs }
 
 // Courier returns the settings of a courier that carries the program's messages.
 func (a *App) Courier() courier.Config {
 	c := courier.Default()
-	c.Types = a.types
+	c.Types = map[string]any{"kith:wake": &roomactor.Wake{}, "kith:failure": roomactor.Failure{}}
+	maps.Copy(c.Types, a.types)
 	for _, p := range a.placed {
 		c.Placed = append(c.Placed, p.kind)
 	}
@@ -77,6 +90,8 @@ func (a *App) Check(to actors.Address, m actors.Message) error {
 	name := a.specs[i].Name
 	p, _ := a.specs[i].Placer.(*placement)
 	switch {
+	case a.Rooms.kinds[name] != 0:
+		return fmt.Errorf("kind %s runs in rooms; use AskRoom", name)
 	case m == nil:
 		return fmt.Errorf("the message to kind %s is nil", name)
 	case p != nil && p.singleton && to.ID != 0:
@@ -98,6 +113,7 @@ func (a *App) Counts(h *host.Host) map[string]int {
 
 // Follow places the actors by a new view (A2). It does not block.
 func (a *App) Follow(v *cluster.View) {
+	a.pauses.view.Store(v)
 	for _, p := range a.placed {
 		p.ring.Store(cluster.NewKindRing(v, uint8(p.kind)))
 	}
@@ -119,20 +135,53 @@ func (a *App) Run(ctx context.Context, h *host.Host) {
 	tick := time.NewTicker(reviveEvery)
 	defer tick.Stop()
 	for {
+		if a.pauses.unsettled() {
+			a.checkOwners(h)
+			a.pauses.settle(ctx, h)
+		}
 		for _, p := range a.placed {
-			if p.singleton && !p.supervised.Load() && p.Owner(0) == 0 {
-				// Unlike Start, Deliver stays on this node if the owner changes meanwhile.
-				h.Deliver(actors.Delivery{To: actors.Address{Kind: p.kind}, Message: checkOwner{}, Start: true})
+			if p.singleton && !p.supervised.Load() && p.Owner(0) == 0 && !a.pauses.unsettled() {
+				h.Start(actors.Address{Kind: p.kind}, checkOwner{})
 			}
 		}
 		select {
 		case <-a.moved:
-			for _, p := range a.placed {
-				h.SendAll(p.kind, checkOwner{})
-			}
+			a.checkOwners(h)
 		case <-tick.C:
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+func (a *App) checkOwners(h *host.Host) {
+	for _, p := range a.placed {
+		h.SendAll(p.kind, checkOwner{})
+	}
+}
+
+// Linger ends after a second without a misplaced message. It counts polls, which a stall does not shorten.
+const (
+	lingerPoll  = 100 * time.Millisecond
+	lingerPolls = 10
+)
+
+// Linger keeps a draining node forwarding until the other nodes send to the new owners (A7).
+func (a *App) Linger(ctx context.Context) error {
+	for quiet := 0; quiet < lingerPolls && len(a.placed) > 0 && a.hasSuccessor(); quiet++ {
+		if !task.Pause(ctx, lingerPoll) {
+			return ctx.Err()
+		}
+		for _, p := range a.placed {
+			if p.refused.Swap(false) {
+				quiet = -1
+			}
+		}
+	}
+	return nil
+}
+
+func (a *App) hasSuccessor() bool {
+	v := a.pauses.view.Load()
+	return v != nil && slices.ContainsFunc(v.Others, func(m cluster.Member) bool { return m.Here() && !m.Draining })
 }

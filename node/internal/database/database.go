@@ -34,6 +34,7 @@ type DB interface {
 	store.FriendPlaces
 	store.FriendSync
 	store.InviteRevoker
+	store.KeptRooms
 	store.LastKnown
 	store.Listings
 	store.Logins
@@ -42,6 +43,7 @@ type DB interface {
 	store.Push
 	store.PushClaims
 	store.PushTests
+	store.RoomActors
 	store.SOSCalls
 	store.SessionReader
 	store.StoredViews

@@ -71,10 +71,15 @@ var Tables = []Table{
 
 	{Name: "room", Users: "owner", ErasedBy: "leaveRooms", Compared: "id public created open until"},
 	{Name: "stay", Users: "user", ErasedBy: "leaveRooms", Compared: "room user role hidden here"},
+	{Name: "room_actor"},
+	{Name: "room_former", Users: "user"},
+	{Name: "room_erased"},
 	{Name: "invite", Compared: "secret uses"},
 	{Name: "guest", Compared: "id public"},
 	{Name: "kicked", Compared: "room former"},
 	{Name: "spot", Compared: "room key"},
+	{Name: "room_message", Users: "user"},
+	{Name: "room_position", Users: "user", Mentions: "viewer", Restored: "DELETE FROM room_position"},
 
 	{Name: "told", Users: "user friend", ErasedBy: "partForever"},
 	// event precedes webhook, or its trigger would count the moved events a second time.
