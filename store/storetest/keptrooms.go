@@ -91,6 +91,16 @@ func testKeptPositions(t *testing.T, s *fixture) {
 		block(ann, bob),
 		block(bob, ann),
 		func(on bool) {
+			strangers := s.Store.(store.Greetings)
+			if on {
+				must(strangers.BlockStranger(ctx, store.Encounter{User: ann, Other: bob, ID: "s~bob", Now: now}, "", nil))
+				return
+			}
+			blocks, err := strangers.StrangerBlocks(ctx, ann)
+			require.NoError(t, err)
+			must(strangers.LiftBlock(ctx, ann, blocks[0].ID, now))
+		},
+		func(on bool) {
 			if on {
 				must(admin.Suspend(ctx, ann))
 			} else {

@@ -112,22 +112,27 @@ func (db *DB) LiftBlock(ctx context.Context, id presence.UserID, block string, n
 		FROM stranger_block WHERE user = ?1 AND other = ?2 AND id = ?3`, p.ids(block, int64(now)), []any{&hash, &used},
 	}}
 	err = db.submit(ctx, &member{users: []presence.UserID{id, other}, reads: reads, do: func(ctx context.Context, tx *loggedTx) error {
-		switch p.tx = tx; {
+		switch p.ctx, p.tx = ctx, tx; {
 		case hash == nil:
 			return store.ErrNotFound
 		case used >= store.LiftsPerDay:
 			return store.ErrTooMany
 		}
+		if err := c.decide(ctx, tx); err != nil {
+			return err
+		}
+		hidden := p.hidden()
 		p.spend("")
 		tx.later("DELETE FROM stranger_block WHERE user = ? AND id = ?", int64(id), block)
 		if p.known.entries == 1 && !p.known.named && p.blocks != knowing {
 			p.unblock(&p.blocks, p.a, p.b)
 			tx.later("DELETE FROM barred WHERE former = ? AND user = ? AND mode IS NULL AND stranger = 1", hash, int64(id))
 		}
-		if p.b.Public != "" {
-			p.log(store.Unblock, store.Outcome{})
+		if p.b.Public == "" {
+			return nil
 		}
-		return c.decide(ctx, tx)
+		p.log(store.Unblock, store.Outcome{})
+		return p.withdraw(hidden, &store.Outcome{})
 	}})
 	return p.change, err
 }
