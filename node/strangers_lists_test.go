@@ -213,6 +213,27 @@ func TestS3_ARestartShowsTheSameTickAgain(t *testing.T) {
 	})
 }
 
+func TestS3_ListsReturnAfterAnOutageAcrossATick(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		p := newPlaza(tw)
+		meet := func() {
+			for _, user := range []string{"a", "b", "viewer"} {
+				p.opens(user, p.centre, 10)
+			}
+		}
+		for _, user := range []string{"a", "b", "viewer"} {
+			p.choose(user, nil)
+		}
+		meet()
+		p.tick()
+		p.close()
+		p.now.by.Add(int64(p.cfg.Strangers.Tick))
+		p.open()
+		meet()
+		p.lists("viewer", "a b")
+	})
+}
+
 func TestS7_TheOptInIsKnownWhileOffline(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		p := newPlaza(tw)

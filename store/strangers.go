@@ -72,8 +72,9 @@ type Listings interface {
 	// SaveListings ignores the records of users who have opted out.
 	SaveListings(ctx context.Context, listings []presence.Listing, looks []presence.Looking) error
 	// Listed returns the users who linger in a geohash cell, as they were at a tick. It omits those
-	// who have since hidden, opted out or been suspended. online adds those who were online there.
-	Listed(ctx context.Context, cell geo.Cell, tick presence.Millis, online bool) ([]Listed, error)
+	// who have since hidden, opted out or been suspended. Unless online is 0, it adds the other users
+	// whose last listing is there and began at that time or later.
+	Listed(ctx context.Context, cell geo.Cell, tick, online presence.Millis) ([]Listed, error)
 	// HasListing reports whether a cell is stored for the user.
 	HasListing(ctx context.Context, id presence.UserID) (bool, error)
 	// LookAt is LookFrom with one cell and one pool per tick: those of the user's first look.

@@ -21,7 +21,11 @@ func testListings(t *testing.T, s *fixture) {
 		succeeds(t)(db.OptIn(ctx, id, store.OptIn{MeetingChange: c, Now: when + 1, Tick: when}))
 	}
 	listed := func(cell geo.Cell, when presence.Millis, online bool) (names string) {
-		all, err := db.Listed(ctx, cell, when, online)
+		var since presence.Millis
+		if online {
+			since = when
+		}
+		all, err := db.Listed(ctx, cell, when, since)
 		require.NoError(t, err)
 		for _, l := range all {
 			names += l.Name + l.Pool

@@ -80,7 +80,11 @@ func (s *Service) read(ctx context.Context, r *actors.ReadListed) (*actors.Liste
 		return &actors.Listed{Mixed: true}, nil
 	}
 	tick := s.rules.TickTime(r.Tick)
-	rows, err := s.db.Listed(ctx, r.Cell, tick, r.Online)
+	var online presence.Millis
+	if r.Online { // like a running cell, it tolerates one missed announcement, which a restart can cause
+		online = s.rules.TickTime(r.Tick - 1)
+	}
+	rows, err := s.db.Listed(ctx, r.Cell, tick, online)
 	// A session on an earlier release does not update the cell of a user who lingers.
 	outdated := s.Members != nil && s.Members.Upgrading()
 	listed := &actors.Listed{People: make([]actors.Attendee, 0, len(rows))}

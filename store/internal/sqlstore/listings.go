@@ -23,18 +23,18 @@ func atTick(column string) string {
 var selectListed = `SELECT l.user, l.lat, l.lng, l.heard, ` + atTick("name") + ", " + atTick("card") + ", " + atTick("pool") + `, m.linger <> 0
 	FROM listing l JOIN meeting m ON m.user = l.user JOIN user u ON u.id = l.user
 	WHERE l.cell = ?1 AND l.since = (SELECT max(since) FROM listing WHERE user = l.user AND since <= ?2)
-	AND (m.linger <> 0 OR ?3 = 1 AND l.since = ?2)
+	AND (m.linger <> 0 OR ?3 <> 0 AND l.since >= ?3)
 	AND abs(m.until) > ?2
 	AND u.suspended = 0
 	AND m.unhidden <= ?2
 	AND NOT ` + hiddenAt("?2")
 
 // Listed implements store.Listings.
-func (db *DB) Listed(ctx context.Context, cell geo.Cell, tick presence.Millis, online bool) (all []store.Listed, err error) {
+func (db *DB) Listed(ctx context.Context, cell geo.Cell, tick, online presence.Millis) (all []store.Listed, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		return readAll(ctx, tx, collect(&all, func(l *store.Listed) []any {
 			return []any{&l.User, &l.At.Lat, &l.At.Lng, &l.Heard, &l.Name, &l.Card, &l.Pool, &l.Linger}
-		}, selectListed, int64(cell), int64(tick), bit(online)))
+		}, selectListed, int64(cell), int64(tick), int64(online)))
 	})
 	return all, err
 }

@@ -19,7 +19,7 @@ ALTER TABLE meeting ADD COLUMN looked_pool TEXT NOT NULL DEFAULT '';
 CREATE INDEX meeting_details ON meeting (user) WHERE linger <> 0 OR chosen <> 0 OR looked <> 0;
 
 -- The privacy cell in which a user is listed from the tick that starts at since. Without linger,
--- a row applies to that tick only.
+-- a row applies to that tick and the next.
 CREATE TABLE listing (
     user  INTEGER NOT NULL,
     since INTEGER NOT NULL,
