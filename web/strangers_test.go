@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -19,7 +20,8 @@ const imageTag = `<img src=//x.test/a>`
 // discover opens the page on a phone, at the Discover tab.
 func (b *browser) discover(bearer string) *tab {
 	b.t.Helper()
-	tb := b.follows(b.origin, bearer, phone)
+	b.grantLocation(b.origin)
+	tb := b.follows(b.origin, bearer, phone, place(homeLat, homeLng, 10))
 	tb.click("#is-this-you :last-child")
 	tb.click("#tab-discover")
 	return tb
@@ -38,7 +40,7 @@ func TestDiscover_TwoPeopleLeaveReturnAndBecomeFriends(t *testing.T) {
 	optIn := func(user, alias string) {
 		n.call(http.MethodPut, "/v1/users/"+user, apiKey, map[string]string{"name": "Real " + user})
 		tb := b.discover(token(user, time.Hour))
-		tb.has("#strangers-terms", "1 × 1 km")
+		tb.has("#strangers-terms", "1\u00a0×\u00a01\u00a0km")
 		tb.has("#strangers-terms", "you stay listed")
 		tb.fill("#strangers-name", alias)
 		tb.fill("#strangers-text", strings.Repeat("山", 200))
@@ -50,22 +52,27 @@ func TestDiscover_TwoPeopleLeaveReturnAndBecomeFriends(t *testing.T) {
 
 		// S8: the page gives the reason, and does not claim that anyone sees the user.
 		tb.has("#strangers-empty", "you have no recent location")
-		require.NotContains(t, eval[string](tb, `document.body.textContent`), "can see you")
+		require.NotContains(t, eval[string](tb, `document.querySelector("#panel").textContent + document.querySelector("#self").textContent`), "can see")
 		tb.review("discover-no-fix")
-		n.report(user, fix{Lat: homeLat, Lng: homeLng, Seq: 1})
+		tb.click("#strangers-empty button")
 		tb.has("#strangers-on", "Strangers nearby can see you until")
 		if user == "ann" {
 			tb.has("#strangers-empty", "at least 2 people")
 		} else {
-			tb.rows(1)
+			tb.rows(1) // ann is offline
 		}
 		require.NoError(t, chromedp.Cancel(tb.ctx))
+		for began := time.Now(); !bytes.Contains(n.call(http.MethodPost, "/v1/presence", apiKey, map[string]any{"users": []string{user}}), []byte(`"offline"`)); {
+			require.Less(t, time.Since(began), patience, "%s stays online", user)
+			<-time.After(10 * poll)
+		}
 	}
 	optIn("ann", "Owl"+imageTag)
 	optIn("ben", "Fox")
 
 	ann := b.discover(token("ann", time.Hour))
 	ann.has("#strangers-own", "Owl"+imageTag)
+	ann.until("is located again", `(document.querySelector("#strangers-empty button")?.click(), document.querySelector(".stranger"))`)
 	ann.has(".stranger .about", "Chess? "+imageTag)
 	ann.has(".stranger .tags", imageTag)
 	ann.tabTo(".stranger .row-head")

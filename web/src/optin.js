@@ -27,7 +27,7 @@ function poolsOf(token) {
 function disclosure(live, { pool, linger, until }) {
   const km = (live.settings?.cell_m ?? 1000) / 1000;
   return `Until ${live.discovery.clock(until)}, ${pool ? `nearby members of “${pool}”` : "people nearby"} who use Discover can see your alias, your card and your rough distance.
-    That reveals a square of about ${km} × ${km} km, never your exact location.
+    That reveals a square of about ${km}\u00a0×\u00a0${km}\u00a0km, never your exact location.
     ${linger ? "If you close this page, you stay listed in your last square." : "You are listed only while you are online or a device reports your location."}`;
 }
 

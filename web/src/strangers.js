@@ -88,7 +88,9 @@ function Nearby({ live }) {
   const [search, setSearch] = useState("");
   const [open, setOpen] = useState("");
   const pages = usePages(live.client);
-  const all = [...new Map([...pages.near, ...near].map((one) => [one.id, one])).values()].filter(({ id }) => !live.discovery.blocked.has(id));
+  const first = new Set(near.map(({ id }) => id));
+  const later = new Map(pages.near.filter(({ id }) => !first.has(id)).map((one) => [one.id, one])); // pages can span an update
+  const all = [...near, ...later.values()].filter(({ id }) => !live.discovery.blocked.has(id));
   const words = search.toLowerCase().split(/\s+/);
   const found = all.filter((one) => {
     const { text, tags } = cardOf(one);
