@@ -136,6 +136,8 @@ func TestS9_DiscoverGroupsSearchesPagesAndUndoes(t *testing.T) {
 	tb.rows(1)
 
 	find("wren", "Wren")
+	n.call(http.MethodDelete, "/v1/me/strangers", token("user4", time.Hour), nil)
+	tb.has(".stranger", "no longer listed")
 	tb.button("Report")
 	tb.review("discover-report")
 	tb.submit("#report-reason", "spam")

@@ -25,13 +25,13 @@ export function Entry({ person, note, children }) {
       ${tags.length > 0 && html`<span class="tags">${tags.map((tag) => html`<bdi>${tag}</bdi>`)}</span>`}${children}</span>`;
 }
 
-/** @param {{live: Live, stranger: Stranger, open: boolean, onOpen: (id: string) => void}} props */
+/** @param {{live: Live, stranger: Stranger & {left?: boolean}, open: boolean, onOpen: (stranger?: Stranger) => void}} props */
 export function StrangerRow({ live, stranger, open, onOpen }) {
-  const { id, name, seen } = stranger;
+  const { id, name, seen, left } = stranger;
   const greeted = live.discovery.greeted.has(id);
   return html`<li ref=${useRevealed(open)} class="row stranger ${open ? "open" : ""}">
-    <button class="row-head" aria-expanded=${open} onClick=${() => onOpen(open ? "" : id)}>
-      <${Entry} person=${stranger} note=${greeted ? "greeted" : ages[seen]}><${Waiting} live=${live} id=${id} /><//></button>
+    <button class="row-head" aria-expanded=${open} onClick=${() => onOpen(open ? undefined : stranger)}>
+      <${Entry} person=${stranger} note=${left ? "no longer listed" : greeted ? "greeted" : ages[seen]}><${Waiting} live=${live} id=${id} /><//></button>
     ${open && html`<div class="row-body">
       ${!greeted && html`<${GreetForm} live=${live} stranger=${stranger} />`}
       <p role="status">${greeted && "Greeting sent. If they accept, they appear under People."}</p>

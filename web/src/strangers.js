@@ -86,11 +86,15 @@ function usePages(client) {
 function Nearby({ live }) {
   const { near, min_people, next = 0, pool } = live.client.strangers;
   const [search, setSearch] = useState("");
-  const [open, setOpen] = useState("");
+  const [open, setOpen] = useState(/** @type {Stranger | undefined} */ (undefined));
+  const { blocked } = live.discovery;
+  useEffect(() => void (open && blocked.has(open.id) && setOpen(undefined)));
   const pages = usePages(live.client);
   const first = new Set(near.map(({ id }) => id));
   const later = new Map(pages.near.filter(({ id }) => !first.has(id)).map((one) => [one.id, one])); // pages can span an update
-  const all = [...near, ...later.values()].filter(({ id }) => !live.discovery.blocked.has(id));
+  // An open row stays, so that a person cannot escape a block or a report by leaving.
+  const left = open && !first.has(open.id) && !later.has(open.id) ? [{ ...open, left: true }] : [];
+  const all = [...near, ...later.values(), ...left].filter(({ id }) => !blocked.has(id));
   const words = search.toLowerCase().split(/\s+/);
   const found = all.filter((one) => {
     const { text, tags } = cardOf(one);
@@ -107,12 +111,12 @@ function Nearby({ live }) {
     <div class="field search"><input id="strangers-search" inputmode="search" aria-label="Search aliases and cards" placeholder="Search aliases and cards" autocomplete="off"
       value=${search} onInput=${(/** @type {import("./types.js").FieldEvent} */ e) => setSearch(e.currentTarget.value)} /></div>
     <p class="hint" role="status">${found.length === 0 && `No one ${pages.more ? "loaded so far " : ""}matches your search.`}</p>
-    ${byDistance(found).map(([title, people]) => html`<${Group} key=${title} live=${live} title=${title} people=${people} open=${open} onOpen=${setOpen} />`)}
+    ${byDistance(found).map(([title, people]) => html`<${Group} key=${title} live=${live} title=${title} people=${people} open=${open?.id} onOpen=${setOpen} />`)}
     ${pages.more && html`<button class="plain wide" id="strangers-more" onClick=${pages.next}>Load more people</button>`}
     <p class="hint">${pages.error && `Some people could not be loaded. ${pages.error} `}${update}</p>`;
 }
 
-/** @param {{live: Live, title: string, people: Stranger[], open: string, onOpen: (id: string) => void}} props */
+/** @param {{live: Live, title: string, people: Stranger[], open?: string, onOpen: (stranger?: Stranger) => void}} props */
 function Group({ live, title, people, open, onOpen }) {
   const [most, setMost] = useState(firstRows);
   const shown = people.filter(({ id }, i) => i < most || id === open);
