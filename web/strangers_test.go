@@ -143,6 +143,6 @@ func TestS9_DiscoverGroupsSearchesPagesAndUndoes(t *testing.T) {
 	tb.submit("#report-reason", "spam")
 	tb.rows(0)
 	tb.has("#strangers-blocks", "Blocked · 1")
-	tb.button("Unblock Wren")
+	tb.button("Unblock")
 	tb.until("has no blocks", `!document.querySelector("#strangers-blocks")`)
 }

@@ -104,6 +104,7 @@ export class Discovery {
 
   /** @param {string} id @param {string} reason */
   async report(id, reason) {
+    this.#blocking = undefined;
     await this.#live.awake().reportStranger(id, reason);
     this.#live.emit("say", "Your report is sent, and the person is blocked.");
     await this.#onBlocked(id);
@@ -132,22 +133,21 @@ export class Discovery {
   async readBlocks() {
     const number = ++this.#reads;
     const blocks = await this.#live.client.strangerBlocks().catch(() => undefined);
-    blocks?.sort((a, b) => b.created - a.created);
     if (blocks && number === this.#reads) this.blocks = blocks;
     this.#live.emit("change");
     return blocks ?? [];
   }
 
-  // The answer to a block does not name it, so Undo takes the new entry with that alias.
+  // The answer to a block does not name it, so Undo takes the newest entry. It lacks the alias if the person had left.
   /** @param {string} id */
   async #onBlocked(id) {
     const known = new Set(this.blocks.map((block) => block.id));
     this.blocked.add(id);
     this.dismissUndo();
-    const blocks = await this.readBlocks();
+    const [newest] = await this.readBlocks();
     const person = this.#blocking;
     if (person?.id !== id) return;
-    this.lastBlock = blocks.find((block) => !known.has(block.id) && aliasOf(block) === aliasOf(person));
+    this.lastBlock = newest && !known.has(newest.id) ? { ...newest, name: person.name } : undefined;
     this.#live.emit("say", `${aliasOf(person)} is blocked.`, { quiet: Boolean(this.lastBlock) });
     this.#live.emit("change");
   }
