@@ -223,10 +223,14 @@ func TestAttack_P2_TheBest(t *testing.T) {
 	if attacking() {
 		hunted, spies = places, 90
 	}
-	for _, place := range hunted {
+	for i, place := range hunted {
+		run := onOneNode
+		if i == 0 { // the latitude makes no difference to a cluster
+			run = onOneNodeOrMore
+		}
 		// The name is in the log, as that of the database's folder: it must not look like a position.
 		t.Run(fmt.Sprintf("%.0f,%.0f", place[0], place[1]), func(t *testing.T) {
-			onOneNodeOrMore(t, func(t *testing.T, tw *town) {
+			run(t, func(t *testing.T, tw *town) {
 				var said nodetest.Buffer
 				tw.said = &said
 				g := newGround(tw, func(c *config.Config) {
@@ -241,8 +245,8 @@ func TestAttack_P2_TheBest(t *testing.T) {
 						mean += e / float64(len(errors))
 					}
 					t.Logf("%-15s mean %.0f m, one in twenty under %.0f m", name, mean, errors[len(errors)/20])
-					require.Greater(t, mean, 363.0, name)
-					require.Greater(t, errors[len(errors)/20], 100.0, name)
+					require.Greater(t, mean, 363.0, "%s: %s", breach, name)
+					require.Greater(t, errors[len(errors)/20], 100.0, "%s: %s", breach, name)
 				}
 				h.requireNoOrder(t)
 				g.requireNoPlaces(h, middle, &said)
@@ -271,7 +275,7 @@ func (h *hunt) requireNoOrder(t *testing.T) {
 	}
 	require.GreaterOrEqual(t, lists, 50)
 	t.Logf("order and distance correlate by %.3f in %d lists", sum/float64(lists), lists)
-	require.Less(t, math.Abs(sum/float64(lists)), .2)
+	require.Less(t, math.Abs(sum/float64(lists)), .2, breach)
 }
 
 // spearman is the correlation of the order of values with their size.

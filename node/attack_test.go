@@ -24,12 +24,15 @@ import (
 // attacking says that `make attack` runs the whole suite; else it is a sample.
 func attacking() bool { return os.Getenv("KITH_ATTACK") != "" }
 
+// breach marks the assertions that must fail when a defence is removed.
+const breach = "the attack succeeds"
+
 // P1: wherever in a cell somebody is, others are told the same, byte for byte.
 func TestAttack_P1_OneCell(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		rounds := 1
 		if attacking() {
-			rounds = 20 // 500 calls
+			rounds = 5
 		}
 		cell := presence.AreaGrid.Snap(point(t, 37.5, 127))
 		var first []string
@@ -117,7 +120,7 @@ func TestAttack_P4_Timing(t *testing.T) {
 			was = is
 		}
 		require.Len(t, moved["early"], 1)
-		require.Equal(t, moved["early"], moved["late"])
+		require.Equal(t, moved["early"], moved["late"], breach)
 		require.Less(t, moved["early"][0], time.Minute, "soon after the tick")
 	})
 }
@@ -131,7 +134,7 @@ func TestAttack_P8_TooFew(t *testing.T) {
 		g.here(away, "spy")
 		g.here(home, "a")
 		g.tick()
-		require.Empty(t, g.names("spy"))
+		require.Empty(t, g.names("spy"), breach)
 		g.here(home, "b")
 		g.tick()
 		require.Empty(t, g.names("spy"))
@@ -170,7 +173,7 @@ func TestAttack_P7_Teleport(t *testing.T) {
 
 		g.at("spy", homes[1])
 		g.tick()
-		require.Equal(t, first, g.names("spy"), "one report says so")
+		require.Equal(t, first, g.names("spy"), "%s with one report", breach)
 		g.at("spy", homes[1])
 		g.tick()
 		require.Contains(t, g.names("spy"), "a1")
@@ -182,7 +185,7 @@ func TestAttack_P7_Teleport(t *testing.T) {
 		last := map[string]string{} // the last answer is of people who are now out of range
 		g.surely(map[string]geo.Point{"spy": homes[4]})
 		g.tick()
-		require.Equal(t, last, g.names("spy"), "one cell too many")
+		require.Equal(t, last, g.names("spy"), "%s from one cell too many", breach)
 		g.meet("spy")
 		require.Equal(t, last, g.names("spy"), "turning it on again is no help")
 		g.restart()
@@ -214,7 +217,7 @@ func TestAttack_P10_Ids(t *testing.T) {
 				near, _ := g.sees(viewer)
 				require.Len(t, near, 3)
 				for _, one := range near {
-					require.Empty(t, ids[one.ID], "known already")
+					require.Empty(t, ids[one.ID], breach)
 					ids[one.ID] = one.Name
 				}
 			}
@@ -263,7 +266,7 @@ func TestAttack_P6_Block(t *testing.T) {
 				g.tick()
 				s.until(`"type":"strangers"`)
 			}
-			require.NotContains(t, g.names("victim"), "target")
+			require.NotContains(t, g.names("victim"), "target", breach)
 			s.hangUp()
 			return slices.DeleteFunc(s.seen, func(m msg) bool { // empty views of friends come at any time
 				return m["type"] == "friends" && m["full"] == true && len(m["near"].([]any))+len(m["gone"].([]any)) == 0

@@ -1,9 +1,6 @@
 package node
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/base64"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/node/config"
-	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -239,19 +235,11 @@ func TestGreetings_BlocksAreChoicesAndCanBeLifted(t *testing.T) {
 	})
 }
 
-// clubToken admits a user to the pool "club". A token of nodetest.PoolToken has expired by dawn.
-func clubToken(user string) string {
-	part, mac := base64.RawURLEncoding.EncodeToString, hmac.New(sha256.New, []byte(nodetest.Secret))
-	text := part([]byte(`{"alg":"HS256"}`)) + "." + part(fmt.Appendf(nil, `{"sub":%q,"exp":%d,"kith_pools":["club"]}`, user, dawn.Add(time.Hour).Unix()))
-	_, _ = io.WriteString(mac, text)
-	return text + "." + part(mac.Sum(nil))
-}
-
 func TestGreetings_AReportHasTheEntryThatWasShownOnAnyPage(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		q := newSquare(tw, "ann bob cy dee", func(c *config.Config) { c.Strangers.Most = 2 })
 		for _, user := range strings.Fields("ann bob cy dee") {
-			q.holder(clubToken(user), anyNode).expect(200, "PUT /v1/me/strangers", msg{"pool": "club", "name": user, "card": msg{"text": user}})
+			q.inPools(user, "club").expect(200, "PUT /v1/me/strangers", msg{"pool": "club", "name": user, "card": msg{"text": user}})
 		}
 		q.tick()
 		q.tick()

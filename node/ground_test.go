@@ -43,6 +43,9 @@ func (g *ground) tick() {
 	now := presence.Millis(g.now.now().UnixMilli())
 	next := rules.TickTime(rules.TickAt(now) + 1)
 	g.later(time.Duration(next-now-1) * time.Millisecond) // by now all have said where they are
+	for _, n := range g.nodes() {
+		require.NoError(g.t, n.listings.Queue.Flush(g.t.Context()))
+	}
 	g.later(time.Duration(rules.Tick/8) * time.Millisecond)
 }
 

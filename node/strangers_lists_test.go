@@ -1,9 +1,6 @@
 package node
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -35,15 +32,7 @@ func newPlaza(tw *town, changes ...func(*config.Config)) *plaza {
 	return p
 }
 
-func (p *plaza) ticketed(user string) *caller {
-	encode := base64.RawURLEncoding.EncodeToString
-	claims := fmt.Appendf(nil, `{"sub":%q,"exp":%d,"kith_pools":["fair","club"]}`, user, p.now.now().Add(100*time.Hour).Unix())
-	token := encode([]byte(`{"alg":"HS256"}`)) + "." + encode(claims)
-	mac := hmac.New(sha256.New, []byte(nodetest.Secret))
-	mac.Write([]byte(token))
-	token += "." + encode(mac.Sum(nil))
-	return p.holder(token, anyNode)
-}
+func (p *plaza) ticketed(user string) *caller { return p.inPools(user, "fair", "club") }
 
 // choose opts in under the user's name.
 func (p *plaza) choose(user string, fields msg) {
