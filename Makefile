@@ -29,7 +29,7 @@ COMMIT := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
 VERSION :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-textbook bench-actors bench-rivals bench-hour bench-database bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-textbook bench-actors bench-rivals bench-hour bench-database bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -101,6 +101,10 @@ bench: ## run the benchmarks (20 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='
 
 bench-places: ## score arrivals and departures on simulated days of people and their phones (5 minutes); DAYS=7000 SEED=4
 	@$(GO) run ./bench/places $(if $(DAYS),-days $(DAYS)) $(if $(SEED),-seed $(SEED))
+
+bench-strangers: ## report whether people find each other in a town and at a conference, in virtual time (1 to 2 minutes)
+	@sh scripts/machine.sh
+	@KITH_BENCH_STRANGERS=1 $(GO) -C node test -count 1 -run '^TestBenchStrangers$$' -timeout 0
 
 bench-textbook: export GOMEMLIMIT ?= 15000MiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
