@@ -10,10 +10,11 @@ if (!lng) {
 const WebSocket = globalThis.WebSocket ?? (await import("ws")).WebSocket; // built in since Node.js 22
 const client = new KithClient({ url, token: () => token, WebSocket });
 client.on("state", ({ state, reason }) => reason && console.error(`${state}: ${reason}`));
-client.on("strangers", ({ on, near, min_people, next = 0 }) => {
+client.on("strangers", ({ on, status, near, min_people, next = 0 }) => {
   for (const stranger of near) console.log(`${name} sees ${stranger.name ?? "someone"}, ${stranger.bucket} km away`);
   if (!on || near.length > 0) return;
   // An empty list is normal at first, so tell the user why.
+  if (status && status !== "ok") return console.log(`${name} sees nobody yet. Status: ${status}.`);
   const at = new Date(next).toLocaleTimeString();
   console.log(`${name} sees nobody yet. People appear when at least ${min_people} are in an area. Next update: ${at}.`);
 });
