@@ -371,6 +371,8 @@ func TestR13_DeadlinesSurviveADeploy(t *testing.T) {
 	ann.look("r0")
 	tw.opt.Kinds = kinds
 	tw.open(1, 2)
+	insist(tw.slots[1], "r0", order{Send: &actors.RoomSend{Text: "from another node"}})
+	ann.await("room", func(m msg) bool { return strings.Contains(fmt.Sprint(m), "#witness") })
 	for i := range rooms {
 		room := fmt.Sprint("r", i)
 		require.Zero(t, j.count(room+" deadline"))

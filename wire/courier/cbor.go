@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"reflect"
+	"strings"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -100,7 +101,7 @@ func (a *arrival) acceptValue(p any) bool {
 	case *geo.Point:
 		return p.Valid()
 	case *presence.PublicID:
-		_, err := presence.ParseExistingID(string(*p))
+		_, err := presence.ParseExistingID(strings.TrimPrefix(string(*p), "#")) // marks a room's actor
 		return *p == "" || err == nil
 	case *presence.Position:
 		return p.Lasts >= 0 && p.Lasts <= presence.LongestLasts

@@ -59,7 +59,7 @@ func (t *trip) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		_ = json.Unmarshal(m.State, t)
 		t.note(out, now, "began", len(t.Records))
 	case record:
-		if len(t.Records) == 0 {
+		if t.Due.IsZero() && t.Alarms == 0 {
 			t.Due = now.Add(alarmEvery)
 		}
 		t.Records = append(t.Records, entry{t.began.Tenure, m.N})
