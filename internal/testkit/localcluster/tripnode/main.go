@@ -60,7 +60,7 @@ func (t *trip) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		t.note(out, now, "began", len(t.Records))
 	case record:
 		if t.Due.IsZero() && t.Alarms == 0 {
-			t.Due = now.Add(alarmEvery)
+			t.Due = now.Add(alarmEvery + time.Duration(out.Self.ID%15)*time.Second) // so that every fault meets some
 		}
 		t.Records = append(t.Records, entry{t.began.Tenure, m.N})
 		state := t.save(out)
