@@ -59,8 +59,8 @@ func (t *trip) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		_ = json.Unmarshal(m.State, t)
 		t.note(out, now, "began", len(t.Records))
 	case record:
-		if len(t.Records) == 0 {
-			t.Due = now.Add(alarmEvery)
+		if t.Due.IsZero() && t.Alarms == 0 {
+			t.Due = now.Add(alarmEvery + time.Duration(out.Self.ID%15)*time.Second) // so that every fault meets some
 		}
 		t.Records = append(t.Records, entry{t.began.Tenure, m.N})
 		state := t.save(out)
