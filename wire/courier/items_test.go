@@ -33,6 +33,8 @@ var stays = map[string]string{
 	"RoomNews.Encoded":    "the receiver encodes for itself",
 	"Down.KindName":       "the watcher's host fills it in",
 	"Lookout.Pages":       "the user's home serves the pages",
+	"RoomMessage.Author":  "only the room and the store use it",
+	"RoomMessage.Key":     "only the room and the store use it",
 	"Erased.Ask":          "a question finds its answer only on the node where it was asked",
 	"Quit.Ask":            "a question finds its answer only on the node where it was asked",
 }

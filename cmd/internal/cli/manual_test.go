@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -15,7 +14,7 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write docs/commands.md anew")
 
 const commandsIntro = "# Commands\n\n" +
-	"This page is generated from `kith COMMAND --help`, which explains each flag and has more examples. The exit code is 0 for success,\n" +
+	"This page is generated from `kith COMMAND --help`, which explains each flag and has examples. The exit code is 0 for success,\n" +
 	"1 for a failure, and 2 for an invalid command line or configuration. Commands that read the [configuration](configuration.md) also take\n" +
 	"`--config=FILE` and `--set=KEY=VALUE`.\n" +
 	"The commands `invite`, `user`, `device` and `export` call a running node with the first of `auth.api_keys`.\n"
@@ -34,7 +33,7 @@ func TestManual_DescribesEveryCommand(t *testing.T) {
 	require.Equal(t, page, string(stored), "run make golden")
 }
 
-// commandsPage has the synopsis, purpose and first example of each command.
+// commandsPage has the synopsis and purpose of each command.
 func commandsPage(leaves []*kong.Node) string {
 	var page strings.Builder
 	for _, command := range leaves {
@@ -55,16 +54,10 @@ func commandsPage(leaves []*kong.Node) string {
 		if usage.Len() > 0 {
 			fmt.Fprintf(&page, "    %s%s\n\n", command.FullPath(), &usage)
 		}
-		page.WriteString(command.Help)
-		if example := firstExample.FindStringSubmatch(command.Detail); example != nil && example[1] != command.FullPath() {
-			page.WriteString(" Example: `" + example[1] + "`")
-		}
-		page.WriteString("\n")
+		page.WriteString(command.Help + "\n")
 	}
 	return commandsIntro + page.String()
 }
-
-var firstExample = regexp.MustCompile(`(?m)^  (kith .*?)(?: --config kith.yaml)?$`)
 
 // keyFlags stands for the flags that are named after configuration keys.
 const keyFlags = " [--SECTION.KEY]"
