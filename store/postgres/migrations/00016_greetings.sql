@@ -34,6 +34,7 @@ CREATE TABLE stranger_quota (
     greeted text COLLATE "C" NOT NULL,
     expires bigint NOT NULL
 );
+ALTER TABLE stranger_quota REPLICA IDENTITY FULL; -- it has no primary key
 CREATE INDEX stranger_quota_user ON stranger_quota ("user");
 CREATE INDEX stranger_quota_expires ON stranger_quota (expires);
 
