@@ -15,7 +15,7 @@ import (
 // searchedPages bounds the search for a stranger in the list of a pool.
 const searchedPages = 50
 
-// target is the stranger whom a call names.
+// target is the stranger that a call names.
 type target struct {
 	store.Encounter
 	inPool   func(pool string) bool // whether the user met the stranger there

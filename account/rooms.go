@@ -325,7 +325,7 @@ func (r *Rooms) enter(ctx context.Context, user presence.UserID, conn presence.C
 	return roomError(err)
 }
 
-// Peers returns the others whom a user sees in all rooms. It is called at the user's node.
+// Peers returns the other people that a user sees in all rooms. It is called at the user's node.
 func (r *Rooms) Peers(ctx context.Context, user presence.UserID) ([]presence.RoomPeer, error) {
 	got, err := r.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.SeePeers{Ask: ask} })
 	peers, _ := got.([]presence.RoomPeer)

@@ -51,7 +51,7 @@ type Withdrawn struct {
 	Rev  uint64 // see presence.KeptPosition
 }
 
-// SeePeers asks a user's actor whom the user sees in rooms. Answered by a []presence.RoomPeer,
+// SeePeers asks a user's actor for the peers of the user's rooms. Answered by a []presence.RoomPeer,
 // without the rooms that do not answer in time.
 type SeePeers struct {
 	silent

@@ -38,7 +38,7 @@ type Appear struct {
 	Seen    presence.Lately
 	Card    string `cbor:",omitempty"`
 
-	// Guarded replaces User, At, Name, Seen and Card for a user whom release 0.5 would list in
+	// Guarded replaces User, At, Name, Seen and Card for a user that release 0.5 would list in
 	// public or in the wrong grid. That release ignores the field.
 	Guarded *Attendee `cbor:",omitempty"`
 	Side    int       `cbor:",omitempty"` // of Guarded's privacy cell, metres
@@ -81,7 +81,7 @@ type ReadListed struct {
 	Online bool // include those who do not linger, and were online at the tick
 }
 
-// Format prints r without the cell, whatever the verb.
+// Format omits the cell for every verb.
 func (r *ReadListed) Format(f fmt.State, _ rune) {
 	_, _ = fmt.Fprintf(f, "read-listed tick=%d", r.Tick)
 }

@@ -85,7 +85,7 @@ func TestAttack_Limit_IsSharedByPools(t *testing.T) {
 	})
 }
 
-// A cursor shows nobody whom the caller's own pages do not show, however it was obtained.
+// A cursor from any source shows only people on the caller's own pages.
 func TestAttack_Cursor_GrantsNothing(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, tw *town) {
 		g := newGround(tw, func(c *config.Config) { c.Strangers.Most = 2 })

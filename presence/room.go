@@ -101,7 +101,7 @@ type KeptPosition struct {
 	Exact, Area *Position
 }
 
-// RoomMember is somebody who belongs to a room, with the stored position as far as it may be shown.
+// RoomMember is a member or guest of a room, with the stored position as far as it may be shown.
 type RoomMember struct {
 	Stay
 	Here        bool

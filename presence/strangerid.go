@@ -60,7 +60,7 @@ func (s *Strangers) HashedID(viewer, other UserID, tick int64) StrangerID {
 	return StrangerID(h[:len(StrangerID{})])
 }
 
-// Resolve returns the user whom viewer knows by id, unless the id has expired. The caller
+// Resolve returns the user that viewer knows by id, unless the id has expired. The caller
 // must check that the user exists.
 func (s *Strangers) Resolve(viewer UserID, id StrangerID, now Millis) (other UserID, ok bool) {
 	id = s.permute(viewer, id, idRounds-1, -1)

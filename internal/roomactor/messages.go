@@ -16,7 +16,7 @@ import (
 type Wake struct {
 	actors.Msg
 	Room   presence.RoomID
-	Erased presence.PublicID // of whom the actor must be told; "" = nobody
+	Erased presence.PublicID // a user whose erasure the actor must handle; "" = none
 }
 
 // Failure replaces the answer to a question. It crosses nodes. The zero value means that the

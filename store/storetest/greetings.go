@@ -136,7 +136,7 @@ func testGreetingLimit(t *testing.T, s strangers) {
 		_, err := s.Greet(t.Context(), store.Encounter{User: a.ID, Other: b.ID, ID: fmt.Sprint(id), Now: at}, hello, store.Delivery(id%3))
 		return err
 	}
-	for id := range 20 { // whatever becomes of them, and although they are one person's
+	for id := range 20 { // delivered or not, and although they are one person's
 		require.NoError(t, greet(id, now))
 		require.NoError(t, greet(id, now))
 	}

@@ -99,9 +99,9 @@ func (p *publicAPI) trackerFriends(ctx context.Context, device presence.DeviceID
 	return &rawOutput{ContentType: "application/json", Body: trackerAnswer(near, cards, transitions...)}, nil
 }
 
-// RoomPeers finds the people whom a user sees in rooms.
+// RoomPeers finds the people that a user sees in rooms.
 type RoomPeers interface {
-	// Peers returns those who have a position, once for each room.
+	// Peers returns the people with a position, once for each room.
 	Peers(ctx context.Context, user presence.UserID) ([]presence.RoomPeer, error)
 }
 

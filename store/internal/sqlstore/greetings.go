@@ -23,7 +23,7 @@ func handleOf(id string) string {
 }
 
 // strangerChoice is a choice about one id. It is not ordered with choices about the person,
-// because a refusal would reveal whom the id belongs to.
+// because a refusal would reveal the owner of the id.
 func strangerChoice(caller context.Context, user presence.UserID, handle string, protective bool) choice {
 	return choice{caller: caller, user: user, topic: strangerTopic, room: presence.RoomID(handle), protective: protective}
 }

@@ -11,7 +11,7 @@ import (
 
 // People implements store.Circles.
 func (db *DB) People(ctx context.Context, id presence.UserID, after presence.PublicID, limit int) (p store.People, err error) {
-	// A user for whom greeted is true appears under the alias of a greeting.
+	// If greeted is true, the user appears under the alias of a greeting.
 	persons := func(to *[]presence.Person, from, greeted, text, where string) Query {
 		return Query{"SELECT u.public, u.name, u.color, " + greeted + ", coalesce(g.name, ''), coalesce(" + text + ", '') FROM " + from +
 			" LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1 AND g.state = 1 WHERE " + where + " LIMIT ?2", []any{int64(id), store.MaxFriends}, func(row Row) error {

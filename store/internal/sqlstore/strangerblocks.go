@@ -56,7 +56,7 @@ func (db *DB) BlockStranger(ctx context.Context, e store.Encounter, name string,
 		if p.tx = tx; p.a.Public == "" {
 			return store.ErrNotFound
 		}
-		if e.ID == string(p.b.Public) { // the user knows whom, so a later acceptance replaces the block
+		if e.ID == string(p.b.Public) { // the user knows the person, so a later acceptance replaces the block
 			person := choice{caller: c.caller, user: e.User, other: e.Other, topic: blockTopic, protective: true}
 			if err := person.decide(ctx, tx); err != nil {
 				return err
