@@ -69,10 +69,11 @@ export class Queues {
   /**
    * Gives a user the items of UNKNOWN, or deletes them if they may be somebody else's.
    * @param {string} user
-   * @param {{fixes: Set<number>, choices: Set<string>}} [own] What the caller stored itself. It stores these fixes again.
+   * @param {{fixes: Set<number>, choices: Set<string>}} [own] What the caller stored itself.
+   * @returns {Promise<Omit<Contents, "choices">>} The caller's own fixes. It stores them again, then removes them from UNKNOWN.
    */
   async claim(user, own) {
-    if (!keepsChoices(this.#storage)) return;
+    if (!keepsChoices(this.#storage)) return { fixes: [], seq: 0 };
     const last = await this.lastUser();
     const found = await this.read(UNKNOWN);
     const same = last === undefined || last === user;
@@ -82,9 +83,10 @@ export class Queues {
       const { fixes, seq } = await this.read(user);
       await this.put(user, { choices, fixes: beside(fixes, others) }, seq);
     }
-    await this.remove(UNKNOWN, found, found.seq);
+    await this.remove(UNKNOWN, { ...found, fixes: found.fixes.filter((fix) => !own?.fixes.has(fix.seq)) }, found.seq);
     // A full storage must stay readable. The next claim tries again.
     if (last !== user) await this.setLastUser(user).catch(() => {});
+    return { fixes: found.fixes.filter((fix) => own?.fixes.has(fix.seq)), seq: found.seq };
   }
 
   /** @param {string} user */

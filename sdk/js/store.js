@@ -136,13 +136,15 @@ export class Store {
   /** @param {string} user */
   async #read(user) {
     const first = !this.#loaded;
-    await this.#queues?.claim(user, first ? this.journal.written : undefined);
+    const own = await this.#queues?.claim(user, first ? this.journal.written : undefined);
     const contents = (await this.#queues?.read(user)) ?? { fixes: [], seq: 0, choices: [] };
     if (this.#erased) return;
     if (first) this.journal.resetFixes();
     this.#loaded = true;
     this.#opt.loaded(this.journal.reconcile(contents), first);
     this.journal.writeFor(user);
+    // Queued behind the write for the user, so that a page closed in between loses no fix.
+    if (own?.fixes.length) this.journal.exclusive(async () => this.#queues?.remove(UNKNOWN, own, own.seq)).catch((error) => this.#opt.failed(storageError(error)));
   }
 
   /** @param {unknown} error */

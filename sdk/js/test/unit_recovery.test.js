@@ -183,6 +183,26 @@ test("C11: a client that is closed before its token arrives stores its fixes onc
   }
 });
 
+test("fixes stored before the token arrives are in the storage after every write that moves them", async () => {
+  const inner = testStorage();
+  const stored = [];
+  const save = async (...args) => {
+    await inner.save(...args);
+    stored.push((await count(inner)) + (await count(inner, "")));
+  };
+  let give = (token) => void token;
+  const w = await offline({ storage: { ...inner, save }, token: () => new Promise((resolve) => (give = resolve)) });
+  report(w, 5);
+  await settle();
+  assert.equal(await count(inner, ""), 5);
+  stored.length = 0;
+  give(jwt("alice"));
+  await settle();
+  await w.client.close();
+  assert.equal(Math.min(...stored), 5);
+  assert.deepEqual([await count(inner), await count(inner, "")], [5, 0]);
+});
+
 test("a storage of 0.5 gets the fixes behind a choice only once that has left", async () => {
   const { load, save } = testStorage();
   const storage = { load, save };
