@@ -144,7 +144,7 @@ func (op Op) ByOperator() bool { return op == Befriend || op == Separate }
 // Asker is somebody who asked to be a user's friend.
 type Asker struct {
 	User     presence.PublicID
-	Stranger bool              // they do not know whom they asked (Greet)
+	Stranger bool              // the request is a greeting, so its sender does not know the recipient's account
 	Greeting presence.Greeting // if Stranger
 }
 
