@@ -41,16 +41,17 @@ type Host struct {
 	loads, locates, commands limits
 	calls                    limits // of an application's actors
 
-	shards    []*shard // of all kinds
-	shardPIDs []*actor.PID
-	lones     *lones
-	pool      *pool
-	asks      *asks
-	pulse     *pulse
-	alarms    alarms
-	faults    faults
-	losses    throttle.Lines[loss]
-	idle      idle
+	shards     []*shard // of all kinds
+	shardPIDs  []*actor.PID
+	dispatcher dispatcher
+	lones      *lones
+	pool       *pool
+	asks       *asks
+	pulse      *pulse
+	alarms     alarms
+	faults     faults
+	losses     throttle.Lines[loss]
+	idle       idle
 
 	closing   atomic.Bool   // nothing more from outside
 	muted     atomic.Bool   // Config.CloseWait has passed
@@ -118,7 +119,8 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 		}
 	}
 	h.system = newSystem(log)
-	h.nursery = newNursery(h.system.Root, newDispatcher(2*cfg.Shards, h.down))
+	h.dispatcher = newDispatcher(2*cfg.Shards, h.down)
+	h.nursery = newNursery(h.system.Root, h.dispatcher)
 	for n, s := range h.shards {
 		pid, err := h.nursery.start(fmt.Sprintf("shard:%d", n), s, &s.box)
 		if err != nil {

@@ -75,6 +75,7 @@ type kind struct {
 	stripes     [lonesStripes]loneStripe // dedicated actors, by id
 	running     atomic.Int64             // dedicated actors
 	tally       tally                    // of dedicated mailboxes
+	queue       runQueue                 // of an application's dedicated mailboxes
 	supervisor  supervisor
 	high, limit int   // of a shard: where Admit waits, and where it refuses; 0 = never
 	mover       Mover // the Placer, if it is one
@@ -112,7 +113,7 @@ func (h *Host) register(specs []Spec) error {
 }
 
 func (h *Host) addKind(spec Spec) *kind {
-	k := &kind{Spec: spec}
+	k := &kind{Spec: spec, queue: runQueue{dispatcher: &h.dispatcher}}
 	k.supervisor = supervisor{h: h, kind: k, children: map[uint64]*child{}}
 	k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.Mailbox)
 	if k.Placement == Sharded {

@@ -9,7 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 )
 
-// lone is an actor that is a protoactor actor by itself: a room, a cell. All but
+// lone is an actor with a mailbox of its own, such as a room or a cell. All but
 // box belongs to its turn.
 type lone struct {
 	origin
@@ -31,15 +31,22 @@ var outboxes = sync.Pool{New: func() any { return &actors.Outbox{LastID: firstID
 func (o *lone) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *chunk:
-		o.turn(c, m)
+		if o.turn(m); o.done {
+			c.Stop(c.Self())
+		}
 	case *actor.Stopped:
-		o.gone(true)
-		o.box.tally.done.Add(1)
-		o.h.idle.signal()
+		o.stopped()
 	}
 }
 
-func (o *lone) turn(c actor.Context, work *chunk) {
+// stopped follows the turn that left the actor done.
+func (o *lone) stopped() {
+	o.gone(true)
+	o.box.tally.done.Add(1)
+	o.h.idle.signal()
+}
+
+func (o *lone) turn(work *chunk) {
 	var now stepClock
 	now.reset(&o.h.clock)
 	out := outboxes.Get().(*actors.Outbox)
@@ -54,7 +61,6 @@ func (o *lone) turn(c actor.Context, work *chunk) {
 	if o.done {
 		o.box.hold(work.items[handled:work.n])
 		o.box.tally.posted.Add(1) // Quiesce waits for gone, which may send Down
-		c.Stop(c.Self())
 	}
 	work.free()
 	o.box.baton.effort = int32(handled)
