@@ -222,12 +222,13 @@ type lones struct {
 	running sync.WaitGroup
 }
 
-const lonesStripes = 16
+const lonesStripes = 64
 
 type loneStripe struct {
 	mu   sync.RWMutex
 	all  map[uint64]*lone
-	last uint32 // incarnation
+	last uint32   // incarnation
+	_    [28]byte // a cache line for each stripe
 }
 
 func (l *lones) stripe(a actors.Address) *loneStripe {

@@ -191,6 +191,9 @@ func (s *supervisor) expire(id uint64, c *child) bool {
 
 // refuses reports whether an actor is stopped for exceeding MaxRestarts.
 func (s *supervisor) refuses(id uint64) bool {
+	if s.kind.Policy.Window == 0 { // no failure is recorded
+		return false
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.children[id]
@@ -200,6 +203,9 @@ func (s *supervisor) refuses(id uint64) bool {
 // admit decides whether an actor may start, and returns the Core that it replaces. A
 // scheduled restart is obsolete if a message has started the actor since its failure.
 func (s *supervisor) admit(id uint64, scheduled bool) (previous actors.Core, restarted, ok bool) {
+	if s.kind.Policy.Window == 0 { // no failure is recorded
+		return nil, false, !scheduled
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.children[id]
