@@ -60,7 +60,7 @@ func startPollers(conns *registry[*Conn], work *sync.WaitGroup, tick time.Durati
 	all := make(pollers, min((runtime.GOMAXPROCS(0)+1)/2, maxPollers))
 	for i := range all {
 		p := &poller{conns: conns, work: work}
-		if err := p.open(tick); err != nil {
+		if err := p.open(tick, newLoadMeter(len(all))); err != nil {
 			all[:i].stop()
 			return nil, fmt.Errorf("create an epoll instance: %w", err)
 		}
@@ -70,13 +70,13 @@ func startPollers(conns *registry[*Conn], work *sync.WaitGroup, tick time.Durati
 	return all, nil
 }
 
-func (p *poller) open(tick time.Duration) error {
+func (p *poller) open(tick time.Duration, load loadMeter) error {
 	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return err
 	}
 	if p.epoll = fd; tick > 0 {
-		if p.pacer, fd, err = newReadPacer(fd, tick); err != nil {
+		if p.pacer, fd, err = newReadPacer(fd, tick, load); err != nil {
 			return err
 		}
 	}
