@@ -16,8 +16,7 @@ var topics = []struct {
 	names *regexp.Regexp
 }{
 	{"Fixes on one node", regexp.MustCompile(`^(CPU of a node|fixes end to end|fix to)`)},
-	{"Memory per user", regexp.MustCompile(`^(process memory|heap of a user)`)},
-	{"Connecting", regexp.MustCompile(`login|full view`)},
+	{"Connections", regexp.MustCompile(`^process memory|login|full view`)},
 	{"Clusters", regexp.MustCompile(`nodes|node to node|proxied`)},
 	{"History, import and export", regexp.MustCompile(`history|archive|export|imported`)},
 	{"Location cache and feed", regexp.MustCompile(`location cache|feed`)},
@@ -35,6 +34,8 @@ var omitted = regexp.MustCompile(strings.Join([]string{
 	`^archive: size|cache, p99|^feed: (channels|most|a frozen)|for 5 s$`,
 }, "|"))
 
+var thousands = regexp.MustCompile(`\d( \d{3})+\b`)
+
 // byTopic is the table for the manual, which states the present: it has no goals and no
 // comparisons with earlier releases.
 func (t *table) byTopic(machine string) string {
@@ -44,13 +45,14 @@ func (t *table) byTopic(machine string) string {
 		if omitted.MatchString(f.Name) {
 			continue
 		}
-		peer := "–"
+		baseline := "| |"
 		if f.Peer != "" && f.Peer != "previous release" {
-			peer = f.Peer + ": " + quantity(f.Than, f.Unit)
+			baseline = fmt.Sprintf("%s| %s |", quantity(f.Than, ""), f.Peer)
 		}
 		for i, topic := range topics {
 			if topic.names.MatchString(f.Name) {
-				rows[i] += fmt.Sprintf("| %s | %s | %s |\n", f.Name, quantity(f.Value, f.Unit), peer)
+				row := fmt.Sprintf("| %s (%s) | %s| %s\n", f.Name, f.Unit, quantity(f.Value, ""), baseline)
+				rows[i] += thousands.ReplaceAllStringFunc(row, strings.NewReplacer(" ", ",").Replace)
 				break
 			}
 		}
@@ -59,7 +61,7 @@ func (t *table) byTopic(machine string) string {
 	b.WriteString(machine + "\n")
 	for i, topic := range topics {
 		if rows[i] != "" {
-			fmt.Fprintf(&b, "\n### %s\n\n| Measurement | Kith | Baseline |\n|---|--:|---|\n%s", topic.title, rows[i])
+			fmt.Fprintf(&b, "\n### %s\n\n| Measurement | Kith | Baseline | Compared with |\n|---|--:|--:|---|\n%s", topic.title, rows[i])
 		}
 	}
 	return b.String()
@@ -68,12 +70,12 @@ func (t *table) byTopic(machine string) string {
 func TestTable_for_the_manual_is_grouped_and_has_no_goals_or_releases(t *testing.T) {
 	var results table
 	results.add(figure{Name: "something new", Unit: "ns", Value: 1.5})
-	results.add(figure{Name: "CPU of a login", Unit: "µs", Value: 700, Peer: "previous release", Than: 2100, Ratio: 3})
+	results.add(figure{Name: "CPU of a login", Unit: "µs", Value: 1700, Peer: "previous release", Than: 2100, Ratio: 3})
 	results.add(figure{Name: "fix to push", Unit: "ms", Value: 2, Peer: "relay", Than: 1, Ratio: 0.5, Goal: "≥ 0.5"})
 	results.add(figure{Name: "frame: decode-fix", Unit: "ns", Value: 300})
-	const head = "\n\n| Measurement | Kith | Baseline |\n|---|--:|---|\n"
+	const head = "\n\n| Measurement | Kith | Baseline | Compared with |\n|---|--:|--:|---|\n"
 	require.Equal(t, "a machine\n"+
-		"\n### Fixes on one node"+head+"| fix to push | 2.00 ms | relay: 1.00 ms |\n"+
-		"\n### Connecting"+head+"| CPU of a login | 700 µs | – |\n"+
-		"\n### Other"+head+"| something new | 1.50 ns | – |\n", results.byTopic("a machine"))
+		"\n### Fixes on one node"+head+"| fix to push (ms) | 2.00 | 1.00 | relay |\n"+
+		"\n### Connections"+head+"| CPU of a login (µs) | 1,700 | | |\n"+
+		"\n### Other"+head+"| something new (ns) | 1.50 | | |\n", results.byTopic("a machine"))
 }
