@@ -69,11 +69,10 @@ func (d *Directory) Cache(user presence.UserID, e *presence.Entry) { d.Entries.P
 // Uncache implements host.Cacher.
 func (d *Directory) Uncache(user presence.UserID, e *presence.Entry) { d.Entries.Drop(user, d.ours(e)) }
 
-// ours returns e with this instance as the user's home.
+// ours sets this instance as the user's home. The actor keeps no reference to e.
 func (d *Directory) ours(e *presence.Entry) *presence.Entry {
-	mine := *e
-	mine.Node = d.Entries.Node()
-	return &mine
+	e.Node = d.Entries.Node()
+	return e
 }
 
 // Locate implements host.Locator. It is asked about users without an actor here. An
