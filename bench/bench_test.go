@@ -67,7 +67,7 @@ func TestTable(t *testing.T) {
 	after, err := os.ReadFile(page)
 	require.NoError(t, err)
 	require.Contains(t, string(after), "above\n<!-- table -->\nmachine: ")
-	require.Contains(t, string(after), "20 000 rows/s")
+	require.Contains(t, string(after), "(rows/s) | 20,000 |")
 	require.Contains(t, string(after), "<!-- /table -->\nbelow\n")
 	require.NotContains(t, string(after), "old")
 }
