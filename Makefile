@@ -108,7 +108,7 @@ bench-strangers: ## report whether people find each other in a town and at a con
 	@sh scripts/machine.sh
 	@KITH_BENCH_STRANGERS=1 $(GO) -C node test -count 1 -run '^TestBenchStrangers$$' -timeout 0
 
-bench-textbook: export GOMEMLIMIT ?= 15000MiB
+bench-textbook: export GOMEMLIMIT ?= 17500MiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))

@@ -7,9 +7,10 @@
 // one protoactor actor that owns some of a kind's Cores for life. Its mailbox
 // carries (user, message) pairs in chunks; what its Cores send to each other goes
 // through a queue of its own, and what they send to other shards leaves as chunks
-// at the end of a turn. Dedicated actors are one protoactor actor each
-// (lone). Both have the same mailbox, which protoactor's own would not do for:
-// those can be reached before they can run, never shrink, and one of them spins.
+// at the end of a turn. Dedicated actors have a mailbox each (lone). A built-in one is a
+// protoactor actor; those of an application run from a queue of their kind (runQueue).
+// All use the same mailbox, because protoactor's own can be reached before they can
+// run and never shrink, and one of them spins.
 //
 //	Send, Start, Ask ──► mailbox ──► shard.turn ──► Core.Step ──► effects
 //	   (any goroutine)      ▲             │ ▲                      │
