@@ -16,6 +16,9 @@ type backlog struct {
 
 func (b *backlog) full() bool { return b.bytes >= window }
 
+// pending reports whether the stream has not taken all frames.
+func (b *backlog) pending() bool { return b.written < len(b.frames) }
+
 func (b *backlog) add(f encoded) {
 	b.frames = append(b.frames, f)
 	b.bytes += f.cost()
@@ -23,7 +26,7 @@ func (b *backlog) add(f encoded) {
 
 // next returns the first frame that the stream has not taken, or nil.
 func (b *backlog) next() encoded {
-	if b.written == len(b.frames) {
+	if !b.pending() {
 		return nil
 	}
 	b.written++

@@ -45,9 +45,8 @@ type Config struct {
 	// Forget is how long the number of a node that has gone means that node still. It
 	// must be longer than anybody remembers a friend there.
 	Forget time.Duration
-	// Keepalive is how long a stream may be silent before its other end is asked for a
-	// sign of life. The end that dials asks every 10 s at most: gRPC lets it ask no more
-	// often.
+	// Keepalive is how often each end of a stream sends a sign of life. A stream ends after
+	// a silence of Keepalive plus 30 Probes, and at least twice Keepalive.
 	Keepalive time.Duration
 	// Retry is how long a node waits at most before it dials another one again.
 	Retry time.Duration
@@ -89,7 +88,7 @@ func (c *Config) Validate() error {
 	return errors.Join(faults...)
 }
 
-// stallTimeout is how long a keepalive may stay unanswered. It is longer than gossip takes
+// stallTimeout is how long a keepalive may be overdue. It is longer than gossip takes
 // to declare a death in the largest cluster, so that a stall ends no stream to a live node.
 func (c *Config) stallTimeout() time.Duration { return max(c.Keepalive, 5*suspicion*c.Probe) }
 

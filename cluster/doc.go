@@ -35,4 +35,8 @@
 //	    the batches that have not arrived.
 //	L8  With a release that does not acknowledge, nothing is resent, and batches that were
 //	    under way on a broken stream are lost.
+//	L9  A stream ends if the other node's hello takes 5 s, or if that node falls silent; see
+//	    Config.Keepalive. A node whose Receive waits is not silent.
+//	L10 Enqueue and Flush never wait.
+//	L11 A Turn that blocks delays later batches by at most 10 ms.
 package cluster

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 
-	"google.golang.org/grpc/mem"
-
 	"github.com/kith-nearby/kith/registry"
 )
 
@@ -15,49 +13,40 @@ import (
 type frame struct {
 	number uint64
 	batch  []byte
-	memory mem.Buffer // what came in; freed by who read it
 }
 
-func (f *frame) free() {
-	if f.memory != nil {
-		f.memory.Free()
-	}
-	*f = frame{}
-}
+const (
+	lengthSize = 4
+	numberSize = 8
+	maxFrame   = numberSize + MaxBatch
+)
 
-const numberSize = 8
-
-// encoded is a frame to be sent. It is immutable once it is in a backlog.
+// encoded is a frame to be sent, after 4 bytes of its length, little-endian. It is immutable once
+// it is in a backlog.
 type encoded []byte
 
 func encode(number uint64, batch []byte) encoded {
-	return append(binary.LittleEndian.AppendUint64(make([]byte, 0, numberSize+len(batch)), number), batch...)
+	size := numberSize + len(batch)
+	e := binary.LittleEndian.AppendUint32(make([]byte, 0, lengthSize+size), uint32(size))
+	return append(binary.LittleEndian.AppendUint64(e, number), batch...)
 }
 
-func (e encoded) number() uint64 { return binary.LittleEndian.Uint64(e) }
+func (e encoded) number() uint64 { return binary.LittleEndian.Uint64(e[lengthSize:]) }
 
-func (e encoded) cost() int { return len(e) - numberSize + frameOverhead }
+func (e encoded) setNumber(number uint64) { binary.LittleEndian.PutUint64(e[lengthSize:], number) }
 
-var errFrame = errors.New("cluster: frame is shorter than 8 bytes")
+func (e encoded) batch() []byte { return e[lengthSize+numberSize:] }
 
-// codec gives gRPC the bytes as they are.
-type codec struct{}
+func (e encoded) cost() int { return len(e.batch()) + frameOverhead }
 
-func (codec) Name() string { return "kith" }
+var errFrame = errors.New("cluster: frame is shorter than 8 bytes, or its batch exceeds 1 MiB")
 
-func (codec) Marshal(v any) (mem.BufferSlice, error) {
-	return mem.BufferSlice{mem.SliceBuffer(v.(encoded))}, nil
-}
-
-func (codec) Unmarshal(data mem.BufferSlice, v any) error {
-	f := v.(*frame)
-	if data.Len() < numberSize {
-		return errFrame
+// decode reads a frame that is given without its length. The result refers to b.
+func decode(b []byte) (frame, error) {
+	if len(b) < numberSize {
+		return frame{}, errFrame
 	}
-	f.memory = data.MaterializeToBuffer(mem.DefaultBufferPool())
-	b := f.memory.ReadOnlyData()
-	f.number, f.batch = binary.LittleEndian.Uint64(b), b[numberSize:]
-	return nil
+	return frame{number: binary.LittleEndian.Uint64(b), batch: b[numberSize:]}, nil
 }
 
 // hello is the first frame of each end, as JSON: who speaks, whom it takes the other
@@ -89,7 +78,7 @@ func readHello(f *frame) (h hello, err error) {
 	return h, nil
 }
 
-// ackFrame acknowledges all batches with numbers below expect.
+// ackFrame acknowledges all batches with numbers below expect. It also serves as a keepalive.
 func ackFrame(expect uint64) encoded { return encode(0, binary.LittleEndian.AppendUint64(nil, expect)) }
 
 var errAck = errors.New("cluster: malformed acknowledgement")

@@ -30,6 +30,25 @@ type Receiver interface {
 	Resync(with presence.Node)
 }
 
+// InlineReceiver is a Receiver that lets the link's reader do the work that a batch causes, which
+// saves waking a thread. Streams uses it for small batches while it has nothing else to read.
+type InlineReceiver interface {
+	Receiver
+	// ReceiveInline is Receive, but may leave work to the caller. nil = none.
+	ReceiveInline(from presence.Node, batch []byte) Turn
+}
+
+// Turn is the work that a batch has left. The link calls either Run or Schedule, once.
+type Turn interface {
+	// MayBlock reports whether Run can take long. If it then does, another goroutine goes on
+	// reading, and Kill does not wait for it.
+	MayBlock() bool
+	// Run does the work on the caller's goroutine.
+	Run()
+	// Schedule leaves the work to another goroutine.
+	Schedule()
+}
+
 // MaxBatch is the size of the largest batch that is carried, in bytes.
 const MaxBatch = 1 << 20
 

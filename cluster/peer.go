@@ -2,11 +2,11 @@ package cluster
 
 import (
 	"context"
-	"encoding/binary"
+	"errors"
+	"fmt"
 	"math/rand/v2"
 	"sync"
-
-	"google.golang.org/grpc"
+	"time"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -34,13 +34,18 @@ type peer struct {
 	closing bool    // Send takes no more, and the stream ends once all is written
 }
 
-// stream is the state of one gRPC stream. peer.mu guards ack.
+// stream is the state of one connection's exchange of frames.
 type stream struct {
 	pipe
-	end   func() // ends it after what was written; only the writer calls it
-	abort func() // ends it at once
-	acks  bool   // the other node sends and understands acknowledgements
-	ack   uint64 // to be sent; 0 = none is due
+	direct *direct // the pipe, if it is one
+	end    func()  // ends it after what was written; only the writer calls it
+	abort  func()  // ends it at once; may be called again
+	acks   bool    // the other node sends and understands acknowledgements
+
+	// peer.mu guards these.
+	ack       uint64 // to be sent; 0 = none is due
+	writing   bool   // the writer or a Flush is using the pipe
+	unflushed bool   // a Flush has left part of its frame to the writer
 }
 
 // process owns the connections of Dial. Unlike a stream, they survive when either end
@@ -50,10 +55,10 @@ type process struct {
 	cancel context.CancelFunc
 }
 
-// pipe is either end of a gRPC stream.
+// pipe is either end of a transport. It has one reader and one writer at a time.
 type pipe interface {
-	SendMsg(m any) error
-	RecvMsg(m any) error
+	send(f encoded) error
+	receive() (frame, error) // valid until the next call
 }
 
 func newPeer(s *Streams, m *Member) *peer {
@@ -76,20 +81,14 @@ func (p *peer) update(change func()) {
 }
 
 // dial keeps a stream to the node, until it is no member any more.
-func (p *peer) dial(address string) {
-	conn, err := grpc.NewClient("passthrough:///"+address, p.s.dial...)
-	if err != nil {
-		p.s.cfg.log().Error("a node has an address that cannot be dialled", "instance", p.life.String(), "err", err)
-		return
-	}
-	defer conn.Close()
+func (p *peer) dial() {
 	wait, log := p.s.cfg.Retry/16, p.s.cfg.log()
 	for failures := 0; p.ctx.Err() == nil && !p.s.over(); {
-		met, err := p.call(conn)
+		met, err := p.call()
 		if met {
 			failures, wait = 0, p.s.cfg.Retry/16
 		} else if failures++; failures == patience {
-			log.Warn("cannot connect to a node; its users and this node's users cannot see each other", "instance", p.life.String(), "address", address, "err", err)
+			log.Warn("cannot connect to a node; its users and this node's users cannot see each other", "instance", p.life.String(), "address", p.address, "err", err)
 		}
 		pause(p.ctx, wait)
 		wait = min(2*wait, p.s.cfg.Retry)
@@ -100,31 +99,82 @@ func (p *peer) dial(address string) {
 // ones do when two nodes start, until each knows the other.
 const patience = 6
 
+// helloTimeout is how long the exchange of hellos may take.
+const helloTimeout = 5 * time.Second
+
+// connect begins a stream on the best transport that the other node has.
+func (p *peer) connect() (*stream, error) {
+	secure, err := dial(p.ctx, p.s.keys, p.address, directProtocol, grpcProtocol)
+	if err != nil {
+		return nil, err
+	}
+	if secure.ConnectionState().NegotiatedProtocol == grpcProtocol {
+		return p.s.dialGRPC(p.ctx, own(p.s.port.ctx, secure))
+	}
+	return p.s.newDirect(secure), nil
+}
+
 // call is one stream, from its beginning to its end. met: there was one.
-func (p *peer) call(conn *grpc.ClientConn) (met bool, err error) {
-	ctx, cancel := context.WithCancel(p.ctx)
-	defer cancel()
-	pipe, err := conn.NewStream(ctx, &description, "/"+service+"/"+method)
+func (p *peer) call() (met bool, err error) {
+	s, err := p.connect()
 	if err != nil {
 		return false, err
 	}
+	defer s.abort()
+	defer context.AfterFunc(p.ctx, s.abort)()
+	deadline := time.AfterFunc(helloTimeout, s.abort)
+	defer deadline.Stop()
 	p.turn.Lock()
 	defer p.turn.Unlock()
 	mine := p.hello()
-	if err := pipe.SendMsg(mine.frame()); err != nil {
+	if err := s.send(mine.frame()); err != nil {
 		return false, err
 	}
-	var f frame
-	if err := pipe.RecvMsg(&f); err != nil {
-		return false, err
+	h, err := s.receiveHello()
+	if err != nil {
+		return false, fmt.Errorf("no hello from the other node, which may not know this one yet: %w", err)
 	}
-	h, err := readHello(&f)
-	f.free()
-	if err != nil || h.From != p.life || h.To != p.self {
+	if h.From != p.life || h.To != p.self {
 		return false, errHello
 	}
-	p.run(&stream{pipe: pipe, end: func() { _ = pipe.CloseSend() }, abort: cancel}, &mine, &h)
+	deadline.Stop()
+	p.run(s, &mine, &h)
 	return true, nil
+}
+
+var errUnexpected = errors.New("cluster: the calling node is not known yet, or it called the wrong node")
+
+// accept serves a stream that another node began. The caller aborts it afterwards.
+func (s *Streams) accept(in *stream) error {
+	deadline := time.AfterFunc(helloTimeout, in.abort)
+	defer deadline.Stop()
+	h, err := in.receiveHello()
+	if err != nil {
+		return err
+	}
+	p := s.expected(&h)
+	if p == nil {
+		return errUnexpected
+	}
+	defer context.AfterFunc(p.ctx, in.abort)()
+	p.finish() // the node has begun anew, so the stream before has ended
+	p.turn.Lock()
+	defer p.turn.Unlock()
+	mine := p.hello()
+	if err := in.send(mine.frame()); err != nil {
+		return err
+	}
+	deadline.Stop()
+	p.run(in, &mine, &h)
+	return nil
+}
+
+func (s *stream) receiveHello() (hello, error) {
+	f, err := s.receive()
+	if err != nil {
+		return hello{}, err
+	}
+	return readHello(&f)
 }
 
 func (p *peer) hello() hello {
@@ -164,70 +214,23 @@ func (p *peer) run(s *stream, mine, other *hello) {
 	writer.Wait()
 }
 
-// read delivers batches and takes acknowledgements. It never writes: if both nodes' readers
-// waited for flow control, neither would go on.
+// read starts the reader, and sends keepalives until the stream ends.
 func (p *peer) read(s *stream) error {
-	var f frame
-	defer f.free()
-	for unacknowledged := 0; ; f.free() {
-		if err := s.RecvMsg(&f); err != nil {
+	r := &reader{p: p, s: s, ended: make(chan error, 1)}
+	go r.read()
+	if s.direct == nil { // gRPC has its own keepalives
+		return <-r.ended
+	}
+	keepalive := time.NewTicker(p.s.cfg.Keepalive)
+	defer keepalive.Stop()
+	for {
+		select {
+		case err := <-r.ended:
 			return err
-		}
-		if f.number == 0 {
-			expect, err := readAck(&f)
-			if err != nil {
-				return err
-			}
-			p.update(func() { p.backlog.trim(expect) })
-			continue
-		}
-		p.s.metrics.in.add(len(f.batch))
-		p.mu.Lock()
-		lost := p.count.In(f.number)
-		p.mu.Unlock()
-		if len(f.batch) > 0 {
-			p.s.receiver.Receive(p.node, f.batch)
-		}
-		if lost {
-			p.s.resync(p.node)
-		}
-		if unacknowledged += len(f.batch) + frameOverhead; s.acks && unacknowledged >= ackEvery {
-			unacknowledged = 0
-			p.update(func() { s.ack = p.count.Expect })
+		case <-keepalive.C:
+			p.acknowledge(s)
 		}
 	}
-}
-
-// write sends acknowledgements and the backlog. After an error the reader still delivers
-// what has arrived, and then finds that the stream has ended.
-func (p *peer) write(s *stream) {
-	for f := p.next(s); f != nil; f = p.next(s) {
-		if s.SendMsg(f) != nil {
-			return
-		}
-	}
-	s.end()
-}
-
-// next waits for a frame to write. It returns nil when the stream should end.
-func (p *peer) next(s *stream) encoded {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for ; p.stream == s; p.changed.Wait() {
-		if ack := s.ack; ack != 0 {
-			s.ack = 0
-			return ackFrame(ack)
-		}
-		f := p.backlog.next()
-		if f != nil && !s.acks {
-			p.backlog.trim(f.number() + 1)
-			p.changed.Broadcast()
-		}
-		if f != nil || p.closing {
-			return f
-		}
-	}
-	return nil
 }
 
 // close ends the stream once all has been sent, and waits for that.
@@ -245,22 +248,4 @@ func (p *peer) finish() {
 	if s != nil {
 		s.abort()
 	}
-}
-
-// send adds a batch to the backlog. It waits while that is full or there is no stream, so
-// that the caller can replace outdated messages meanwhile.
-func (p *peer) send(batch []byte) error {
-	f := encode(0, batch)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for ; !p.closing && p.ctx.Err() == nil; p.changed.Wait() {
-		if p.stream != nil && !p.backlog.full() {
-			binary.LittleEndian.PutUint64(f, p.count.Out())
-			p.backlog.add(f)
-			p.changed.Broadcast()
-			p.s.metrics.out.add(len(batch))
-			return nil
-		}
-	}
-	return ErrGone
 }

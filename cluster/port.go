@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -8,13 +9,11 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/kith-nearby/kith/internal/rawio"
 )
 
-// The link port carries two protocols, which are negotiated in the TLS handshake (ALPN).
+// The protocols of the link port, which are negotiated in the TLS handshake (ALPN).
 const (
-	streamProtocol = "kith-link/1" // gRPC streams of batches
+	directProtocol = "kith-link/2" // a stream of batches
 	connProtocol   = "kith-conn/1" // connections of Dial and Listener
 )
 
@@ -23,12 +22,14 @@ const (
 	maxHandshakes    = 1024 // in progress; further connections wait in the kernel's backlog
 )
 
-// port authenticates incoming connections and hands each to the listener of its protocol.
+// port authenticates incoming connections and hands each to the handler of its protocol.
 type port struct {
-	ctx            context.Context // canceling it closes the port and all its connections
-	tcp            net.Listener
-	tls            *tls.Config
-	streams, conns *inlet
+	ctx   context.Context // canceling it closes the port and all its connections
+	tcp   net.Listener
+	tls   *tls.Config
+	conns *inlet
+	// protocols is complete before serve. Each handler takes over the connection, and returns by the end of ctx.
+	protocols map[string]func(ctx context.Context, secure *tls.Conn)
 }
 
 func newPort(ctx context.Context, tcp net.Listener, all []keys) *port {
@@ -36,9 +37,10 @@ func newPort(ctx context.Context, tcp net.Listener, all []keys) *port {
 		i := slices.IndexFunc(all, func(k keys) bool { return k.id == hello.ServerName })
 		return all[max(i, 0)].link, nil // with an unknown secret, the dialer gets ErrSecret
 	}
+	conns := newInlet(ctx, tcp.Addr())
 	return &port{
 		ctx: ctx, tcp: tcp, tls: &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: choose},
-		streams: newInlet(ctx, tcp.Addr()), conns: newInlet(ctx, tcp.Addr()),
+		conns: conns, protocols: map[string]func(context.Context, *tls.Conn){connProtocol: conns.offer},
 	}
 }
 
@@ -67,27 +69,16 @@ func (p *port) serve() {
 func (p *port) admit(raw net.Conn) {
 	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
 	defer cancel()
-	secure := tls.Server(rawio.Wrap(raw), p.tls)
+	secure := tls.Server(newSocket(raw), p.tls)
 	if secure.HandshakeContext(ctx) != nil {
 		_ = raw.Close()
 		return
 	}
-	to := p.conns
-	if secure.ConnectionState().NegotiatedProtocol == streamProtocol {
-		to = p.streams
-	}
-	conn := own(p.ctx, secure)
-	select {
-	case to.conns <- conn:
-		return
-	case <-to.ctx.Done():
-	case <-ctx.Done():
-	}
-	_ = conn.Close()
+	p.protocols[cmp.Or(secure.ConnectionState().NegotiatedProtocol, connProtocol)](ctx, secure)
 }
 
 // dial connects to a link port with the first secret that the other node knows.
-func dial(ctx context.Context, all []keys, address, protocol string) (*tls.Conn, error) {
+func dial(ctx context.Context, all []keys, address string, protocols ...string) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	for _, k := range all {
@@ -96,8 +87,8 @@ func dial(ctx context.Context, all []keys, address, protocol string) (*tls.Conn,
 			return nil, err
 		}
 		config := k.link.Clone()
-		config.NextProtos = []string{protocol}
-		secure := tls.Client(rawio.Wrap(raw), config)
+		config.NextProtos = protocols
+		secure := tls.Client(newSocket(raw), config)
 		if err = secure.HandshakeContext(ctx); err == nil {
 			return secure, nil
 		}
@@ -130,7 +121,7 @@ type ownedConn struct {
 }
 
 func own(owner context.Context, secure *tls.Conn) net.Conn {
-	raw := secure.NetConn()
+	raw := secure.NetConn().(*socket).Conn
 	return &ownedConn{Conn: secure, raw: raw, disown: context.AfterFunc(owner, func() { _ = raw.Close() })}
 }
 
@@ -146,6 +137,7 @@ func (c *ownedConn) Close() error {
 
 // inlet is the net.Listener of one protocol.
 type inlet struct {
+	owner  context.Context // of its connections
 	ctx    context.Context
 	cancel context.CancelFunc
 	addr   net.Addr
@@ -153,9 +145,21 @@ type inlet struct {
 }
 
 func newInlet(ctx context.Context, addr net.Addr) *inlet {
-	l := &inlet{addr: addr, conns: make(chan net.Conn)}
+	l := &inlet{owner: ctx, addr: addr, conns: make(chan net.Conn)}
 	l.ctx, l.cancel = context.WithCancel(ctx)
 	return l
+}
+
+// offer passes a connection to Accept, or closes it when ctx or the listener ends.
+func (l *inlet) offer(ctx context.Context, secure *tls.Conn) {
+	conn := own(l.owner, secure)
+	select {
+	case l.conns <- conn:
+		return
+	case <-l.ctx.Done():
+	case <-ctx.Done():
+	}
+	_ = conn.Close()
 }
 
 func (l *inlet) Accept() (net.Conn, error) {

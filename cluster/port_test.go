@@ -62,7 +62,7 @@ func TestL6_IdleConnectionsDoNotDelayClose(t *testing.T) {
 	plain, err := net.Dial("tcp", s.Address())
 	require.NoError(t, err)
 	defer plain.Close()
-	secure, err := dial(t.Context(), s.keys, s.Address(), streamProtocol)
+	secure, err := dial(t.Context(), s.keys, s.Address(), grpcProtocol)
 	require.NoError(t, err)
 	defer secure.Close()
 	_, err = secure.Read(make([]byte, 1)) // gRPC has the connection

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -15,8 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/mem"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -42,8 +38,8 @@ func (l lossy) Write(b []byte) (int, error) {
 }
 
 // meetThroughRelay is like meet, and returns when both nodes have had their first resync.
-func meetThroughRelay(t *testing.T, ea, eb *ear) (a, b *Streams, r *relay) {
-	a, b, r = open(t, secret, ea), open(t, secret, eb), &relay{}
+func meetThroughRelay(t *testing.T, ea, eb *ear, changes ...func(*Config)) (a, b *Streams, r *relay) {
+	a, b, r = open(t, secret, ea, changes...), open(t, secret, eb, changes...), &relay{}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	target := b.address
@@ -178,78 +174,4 @@ func TestL2_a_stream_resumes_only_if_both_ends_remember(t *testing.T) {
 		p := &peer{session: ends[0].Session, knows: ends[0].Knows, count: ends[0].Count}
 		require.True(t, p.meet(ends[0], ends[1]))
 	}
-}
-
-// oldStream dials b as a node that does not acknowledge.
-func oldStream(t *testing.T, a, b *Streams, count Count) (grpc.ClientStream, *grpc.ClientConn) {
-	conn, err := grpc.NewClient("passthrough:///"+b.Address(), a.dial...)
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = conn.Close() })
-	stream, err := conn.NewStream(t.Context(), &description, "/"+service+"/"+method, grpc.WaitForReady(true))
-	require.NoError(t, err)
-	text, err := json.Marshal(map[string]any{"From": member("a", 1).Life, "To": member("b", 1).Life, "Count": count})
-	require.NoError(t, err)
-	require.NoError(t, stream.SendMsg(encode(0, text)))
-	require.NoError(t, stream.RecvMsg(&frame{}))
-	return stream, conn
-}
-
-func TestL8_a_node_without_acknowledgements_gets_no_resend(t *testing.T) {
-	var eb ear
-	a, b := open(t, secret, &ear{}), open(t, secret, &eb)
-	old := alive("a", 1, 2)
-	old.Link = a.Address()
-	b.Follow(&View{Self: alive("b", 1, 0), Others: []Member{old}})
-	count := NewCount()
-	count.Expect = 1
-	stream, conn := oldStream(t, a, b, NewCount())
-	exchange := func() {
-		require.NoError(t, stream.SendMsg(encode(count.Out(), make([]byte, MaxBatch))))
-		require.NoError(t, b.Send(2, make([]byte, MaxBatch)))
-		var f frame
-		require.NoError(t, stream.RecvMsg(&f))
-		require.False(t, count.In(f.number), "frame %d", f.number)
-	}
-	reconnect := func() {
-		soon(t, "all arrive", func() bool { got, _ := eb.heard(); return len(got) == int(count.Next-1) })
-		require.NoError(t, conn.Close())
-		stream, conn = oldStream(t, a, b, count)
-	}
-	for range 3 {
-		exchange()
-	}
-	reconnect()
-	exchange()
-	_, resyncs := eb.heard()
-	require.Equal(t, 1, resyncs, "nothing was under way")
-
-	require.NoError(t, b.Send(2, []byte("never read")))
-	reconnect()
-	count.Expect++
-	exchange()
-	soon(t, "the loss is reported", eb.synced(2))
-}
-
-func FuzzFrame(f *testing.F) {
-	f.Add([]byte((&hello{From: member("a", 1).Life, Count: NewCount(), Session: 1}).frame()))
-	f.Add([]byte(ackFrame(7)))
-	f.Add([]byte(encode(3, []byte("batch"))))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		var in frame
-		if (codec{}).Unmarshal(mem.BufferSlice{mem.SliceBuffer(b)}, &in) != nil {
-			require.Less(t, len(b), numberSize)
-			return
-		}
-		defer in.free()
-		require.Equal(t, encoded(b), encode(in.number, in.batch))
-		if expect, err := readAck(&in); err == nil {
-			require.Equal(t, encoded(b), ackFrame(expect))
-		}
-		if h, err := readHello(&in); err == nil {
-			again, err := readHello(&frame{batch: h.frame()[numberSize:]})
-			require.NoError(t, err)
-			require.Equal(t, h, again)
-			require.Zero(t, binary.LittleEndian.Uint64(b))
-		}
-	})
 }

@@ -2,19 +2,14 @@ package cluster
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"sync"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/keepalive"
-	"google.golang.org/grpc/status"
-
+	"github.com/kith-nearby/kith/internal/rawio"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )
@@ -22,14 +17,7 @@ import (
 // window is how much a node sends before the other one has taken any of it, in bytes.
 const window = 1 << 20
 
-const (
-	service = "kith.Link"
-	method  = "Batches"
-)
-
-var description = grpc.StreamDesc{StreamName: method, ServerStreams: true, ClientStreams: true}
-
-// Streams is a Link of one gRPC stream for each pair of nodes. Of two, the one whose
+// Streams is a Link of one stream for each pair of nodes. Of two, the one whose
 // name sorts first dials.
 type Streams struct {
 	cfg      Config
@@ -38,9 +26,9 @@ type Streams struct {
 	keys     []keys
 	port     *port
 	cut      context.CancelFunc // closes every connection
-	server   *grpc.Server
+	grpc     grpcServer
 	address  string
-	dial     []grpc.DialOption
+	watchdog watchdog
 	work     sync.WaitGroup
 
 	mu    sync.Mutex
@@ -69,38 +57,19 @@ func OpenStreams(cfg Config, r Receiver) (*Streams, error) {
 	s := &Streams{cfg: cfg, receiver: r, metrics: metrics, address: address, peers: map[presence.Node]*peer{}}
 	ctx, cut := context.WithCancel(context.Background())
 	s.keys, s.port, s.cut = keys, newPort(ctx, l, keys), cut
-	s.dial = []grpc.DialOption{
-		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithContextDialer(s.dialStream), // which adds TLS
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec{}), grpc.MaxCallRecvMsgSize(MaxBatch+8)),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: cfg.Keepalive, Timeout: cfg.stallTimeout()}),
-		grpc.WithConnectParams(grpc.ConnectParams{
-			Backoff:           backoff.Config{BaseDelay: cfg.Retry / 16, Multiplier: 2, Jitter: 0.3, MaxDelay: cfg.Retry},
-			MinConnectTimeout: max(cfg.Retry, time.Second),
-		}),
-		grpc.WithStaticStreamWindowSize(window), grpc.WithStaticConnWindowSize(window),
-		grpc.WithNoProxy(), grpc.WithDisableServiceConfig(),
-	}
-	s.server = grpc.NewServer(
-		grpc.ForceServerCodecV2(codec{}), grpc.MaxRecvMsgSize(MaxBatch+8), grpc.MaxConcurrentStreams(4),
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: cfg.Keepalive, Timeout: cfg.stallTimeout()}),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}),
-		grpc.StaticStreamWindowSize(window), grpc.StaticConnWindowSize(window),
-		grpc.WaitForHandlers(true),
-	)
-	taking := description
-	taking.Handler = func(_ any, stream grpc.ServerStream) error { return s.accept(stream) }
-	s.server.RegisterService(&grpc.ServiceDesc{ServiceName: service, Streams: []grpc.StreamDesc{taking}}, nil)
-	s.work.Go(func() { _ = s.server.Serve(s.port.streams) })
+	s.watchdog = watchdog{sleep: rawio.Sleep, work: &s.work, watched: map[*reader]time.Time{}}
+	s.port.protocols[directProtocol] = s.acceptDirect
+	s.grpc = s.serveGRPC()
 	s.work.Go(s.port.serve)
 	return s, nil
 }
 
-func (s *Streams) dialStream(ctx context.Context, address string) (net.Conn, error) {
-	secure, err := dial(ctx, s.keys, address, streamProtocol)
-	if err != nil {
-		return nil, err
-	}
-	return own(s.port.ctx, secure), nil
+func (s *Streams) acceptDirect(_ context.Context, secure *tls.Conn) {
+	in := s.newDirect(secure)
+	s.work.Go(func() {
+		defer in.abort()
+		_ = s.accept(in) // the dialer logs repeated failures
+	})
 }
 
 // Listener accepts the connections that other nodes open with Dial. Kill and Close close
@@ -161,7 +130,7 @@ func (s *Streams) Follow(v *View) {
 		}
 		s.peers[m.Node] = p
 		if before(p.self, p.life) {
-			s.work.Go(func() { p.dial(m.Link) })
+			s.work.Go(p.dial)
 		}
 	}
 }
@@ -201,6 +170,21 @@ func (s *Streams) Send(to presence.Node, batch []byte) error {
 	return p.send(batch)
 }
 
+// Enqueue is like Send, but never waits, and takes the batch only if the stream is idle. If it
+// does, the caller must call Flush.
+func (s *Streams) Enqueue(to presence.Node, batch []byte) bool {
+	p := s.peer(to)
+	return p != nil && len(batch) <= MaxBatch && p.enqueue(batch)
+}
+
+// Flush writes the batch of Enqueue on the caller's goroutine, as far as the kernel takes it at
+// once. It never waits.
+func (s *Streams) Flush(to presence.Node) {
+	if p := s.peer(to); p != nil {
+		p.flush()
+	}
+}
+
 // Lost implements Link.
 func (s *Streams) Lost(to presence.Node) {
 	if p := s.peer(to); p != nil {
@@ -214,41 +198,6 @@ func (s *Streams) Lost(to presence.Node) {
 func (s *Streams) resync(with presence.Node) {
 	s.metrics.resyncs.Inc()
 	s.receiver.Resync(with)
-}
-
-// accept serves a stream that another node began.
-func (s *Streams) accept(pipe grpc.ServerStream) error {
-	var f frame
-	if err := pipe.RecvMsg(&f); err != nil {
-		return err
-	}
-	h, err := readHello(&f)
-	f.free()
-	if err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
-	}
-	p := s.expected(&h)
-	if p == nil {
-		return status.Error(codes.FailedPrecondition, "cluster: the calling node is not known yet, or it called the wrong node")
-	}
-	p.finish() // the node has begun anew, so the stream before has ended
-	p.turn.Lock()
-	over, done := make(chan struct{}), make(chan struct{})
-	finish := sync.OnceFunc(func() { close(over) })
-	s.work.Go(func() { // ends with the stream, which ends when accept returns
-		defer close(done)
-		defer p.turn.Unlock()
-		mine := p.hello()
-		if pipe.SendMsg(mine.frame()) == nil {
-			p.run(&stream{pipe: pipe, end: finish, abort: finish}, &mine, &h)
-		}
-	})
-	select {
-	case <-done:
-	case <-over:
-	case <-p.ctx.Done():
-	}
-	return nil
 }
 
 // expected is the peer that says hello, if it means this life of this node.
@@ -274,7 +223,7 @@ func (s *Streams) Close(ctx context.Context) {
 			all.Go(p.close)
 		}
 		all.Wait()
-		s.server.GracefulStop() // streams that others began end here before all has gone out
+		s.grpc.GracefulStop() // streams that others began end here before all has gone out
 	}()
 	select {
 	case <-done:
@@ -302,7 +251,7 @@ func (s *Streams) Kill() {
 	}
 	_ = s.port.tcp.Close()
 	s.cut()
-	s.server.Stop()
+	s.grpc.Stop()
 	s.work.Wait()
 }
 

@@ -51,11 +51,21 @@ func testConfig(secret string) Config {
 
 const secret = "a secret of all nodes"
 
-func open(t *testing.T, secret string, e *ear) *Streams {
+// accepted replaces the protocols that the nodes of open accept, unless it is nil.
+var accepted []string
+
+func open(t *testing.T, secret string, r Receiver, changes ...func(*Config)) *Streams {
 	t.Helper()
-	s, err := OpenStreams(testConfig(secret), e)
+	cfg := testConfig(secret)
+	for _, change := range changes {
+		change(&cfg)
+	}
+	s, err := OpenStreams(cfg, r)
 	require.NoError(t, err)
 	t.Cleanup(s.Kill)
+	if accepted != nil {
+		s.keys[0].link.NextProtos = accepted
+	}
 	return s
 }
 

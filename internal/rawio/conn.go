@@ -75,14 +75,23 @@ func (c *conn) Read(b []byte) (int, error) {
 	return c.in.n, nil
 }
 
+// TryWrite returns how many bytes of b the kernel took at once. It is 0 after an error, and for a
+// connection that Wrap has not wrapped.
+func TryWrite(to net.Conn, b []byte) int {
+	c, ok := to.(*conn)
+	if !ok || len(b) == 0 {
+		return 0
+	}
+	c.out.b, c.out.n = b, 0
+	_ = c.raw.Write(c.out.try)
+	c.out.b = nil
+	return c.out.n
+}
+
 // Write leaves what the kernel does not take at once, and all errors, to the ordinary path.
 func (c *conn) Write(b []byte) (int, error) {
-	c.out.b, c.out.n = b, 0
-	if len(b) > 0 {
-		_ = c.raw.Write(c.out.try)
-	}
-	sent := c.out.n
-	if c.out.b = nil; sent == len(b) {
+	sent := TryWrite(c, b)
+	if sent == len(b) {
 		return sent, nil
 	}
 	n, err := c.Conn.Write(b[sent:])

@@ -1,0 +1,95 @@
+package cluster
+
+import "time"
+
+const (
+	// inlineBatch is the size of the largest batch whose work the reader does itself. For a
+	// larger one, reading in parallel with the work gains more than the wake-up costs.
+	inlineBatch = 2 << 10
+	// After a turn that took longer than slowTurn, the reader runs none for restFactor times as
+	// long. Batches that have queued up meanwhile therefore wait for only one slow turn.
+	slowTurn    = 250 * time.Microsecond
+	restFactor  = 16
+	longestRest = time.Second
+)
+
+// reader delivers the batches of a stream and takes its acknowledgements. It never writes: if both
+// nodes' readers waited for flow control, neither would go on. One goroutine at a time owns it.
+type reader struct {
+	p              *peer
+	s              *stream
+	ended          chan error // room for one
+	unacknowledged int
+	restUntil      time.Time
+}
+
+// read runs until the stream ends, or until the watchdog has passed r to another goroutine.
+func (r *reader) read() {
+	for {
+		turn, err := r.next()
+		if err != nil {
+			r.ended <- err
+			return
+		}
+		if turn != nil && !r.run(turn) {
+			return
+		}
+	}
+}
+
+// next handles one frame, and returns the work that it has left, if any.
+func (r *reader) next() (Turn, error) {
+	p := r.p
+	f, err := r.s.receive()
+	if err != nil {
+		return nil, err
+	}
+	if f.number == 0 {
+		expect, err := readAck(&f)
+		if err == nil {
+			p.acknowledged(expect)
+		}
+		return nil, err
+	}
+	p.s.metrics.in.add(len(f.batch))
+	p.mu.Lock()
+	lost := p.count.In(f.number)
+	p.mu.Unlock()
+	var turn Turn
+	switch inline, ok := p.s.receiver.(InlineReceiver); {
+	case len(f.batch) == 0:
+	case ok && r.s.direct != nil && r.s.direct.caughtUp() && !lost && len(f.batch) <= inlineBatch:
+		turn = inline.ReceiveInline(p.node, f.batch)
+	default:
+		p.s.receiver.Receive(p.node, f.batch)
+	}
+	if lost {
+		p.s.resync(p.node)
+	}
+	if r.unacknowledged += len(f.batch) + frameOverhead; r.s.acks && r.unacknowledged >= ackEvery {
+		r.unacknowledged = 0
+		p.acknowledge(r.s)
+	}
+	return turn, nil
+}
+
+// run runs or schedules a turn, and reports whether this goroutine still owns r.
+func (r *reader) run(turn Turn) (owner bool) {
+	dog, began, guarded := &r.p.s.watchdog, time.Now(), turn.MayBlock()
+	if began.Before(r.restUntil) || guarded && !dog.watch(r, began) {
+		turn.Schedule()
+		return true
+	}
+	turn.Run()
+	if guarded && !dog.release(r, began) {
+		return false
+	}
+	if took := time.Since(began); took > slowTurn {
+		r.rest(took)
+	}
+	return true
+}
+
+func (r *reader) rest(took time.Duration) {
+	r.restUntil = time.Now().Add(min(restFactor*took, longestRest))
+}

@@ -1,0 +1,65 @@
+package cluster
+
+import (
+	"net"
+	"sync"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/rawio"
+)
+
+// socket is the connection beneath TLS. For a direct stream it collects TLS records until flush,
+// because a tls.Conn cannot resume a write that would have blocked. For the handshake and for
+// other protocols it passes everything through.
+type socket struct {
+	net.Conn
+	silence time.Duration // how long Read waits; 0 = this is not a direct stream
+	fresh   bool          // set by Read; belongs to the reader
+
+	mu  sync.Mutex // TLS also writes from within Read, to send an alert
+	out []byte     // at most one frame and an alert
+}
+
+func newSocket(tcp net.Conn) *socket { return &socket{Conn: rawio.Wrap(tcp)} }
+
+// Read starts the deadline anew, so the time that the reader spends delivering does not count as silence.
+func (s *socket) Read(b []byte) (int, error) {
+	if s.silence > 0 {
+		s.fresh = true
+		_ = s.SetReadDeadline(time.Now().Add(s.silence)) // after Close, Read fails too
+	}
+	return s.Conn.Read(b)
+}
+
+func (s *socket) Write(b []byte) (int, error) {
+	if s.silence == 0 {
+		return s.Conn.Write(b)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.out = append(s.out, b...)
+	return len(b), nil
+}
+
+// flush writes what has been collected.
+func (s *socket) flush() error {
+	n, err := s.Conn.Write(s.collected())
+	s.discard(n)
+	return err
+}
+
+// tryFlush writes what the kernel takes at once, and reports whether that was all.
+func (s *socket) tryFlush() bool { return s.discard(rawio.TryWrite(s.Conn, s.collected())) == 0 }
+
+func (s *socket) collected() []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.out
+}
+
+func (s *socket) discard(n int) (left int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.out = s.out[:copy(s.out, s.out[n:])]
+	return len(s.out)
+}
