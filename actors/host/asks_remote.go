@@ -30,7 +30,7 @@ func (h *Host) askAway(to actors.Address, ask actors.Ask, m actors.Message) {
 
 // onQuestion handles a question from another node. It keeps the asker's number, which the
 // message may contain.
-func (h *Host) onQuestion(to actors.Address, q *actors.Question) {
+func (h *Host) onQuestion(b *baton, to actors.Address, q *actors.Question) {
 	if q.Message == nil {
 		h.asks.withdraw(q.Ask)
 		return
@@ -42,7 +42,7 @@ func (h *Host) onQuestion(to actors.Address, q *actors.Question) {
 	case h.kinds[to.Kind].broadcasts(to.ID):
 		h.asks.settle(q.Ask, reply{err: ErrNoActor})
 	default:
-		h.send(to, delivery{to.ID, &control{Message: q.Message, ask: q.Ask}}, false)
+		_ = h.sendWith(b, to, delivery{to.ID, &control{Message: q.Message, ask: q.Ask}}, false)
 	}
 }
 

@@ -80,4 +80,5 @@
 //	    Deliver never waits for them.
 //	H23 A tracked message that a host or a link refuses is answered by one Undelivered, to
 //	    the life that sent it, also at a full mailbox.
+//	H24 A Turn runs at most one turn of one mailbox, and holds none while it waits.
 package host

@@ -143,25 +143,33 @@ func (h *Host) Start(to actors.Address, m actors.Message) { _ = h.accept(h.place
 
 // accept takes a message from outside the host. Its errors are those of Post.
 func (h *Host) accept(to actors.Address, m actors.Message, start bool) error {
+	return h.acceptWith(nil, to, m, start)
+}
+
+func (h *Host) acceptWith(b *baton, to actors.Address, m actors.Message, start bool) error {
 	if h.closing.Load() {
 		h.fail(to, &control{Message: delivery{msg: m}.message()}, afterStop)
 		return ErrClosed
 	}
-	return h.sendWith(nil, to, delivery{to.ID, starting(m, start)}, start)
+	return h.sendWith(b, to, delivery{to.ID, starting(m, start)}, start)
 }
 
 // Deliver takes a message from another node. For a built-in actor it waits as Admit does, and
 // then delivers the message in any case. It never waits for an application's actor.
-func (h *Host) Deliver(d actors.Delivery) {
-	if h.builtin[d.To.Kind] {
+func (h *Host) Deliver(d actors.Delivery) { h.deliver(nil, d) }
+
+// deliver is Deliver with a baton, which may be nil.
+func (h *Host) deliver(b *baton, d actors.Delivery) {
+	if builtin := h.builtin[d.To.Kind]; builtin && h.Overloaded(d.To) {
+		b.release().schedule() // it may hold the mailbox that has to drain
 		_ = h.Admit(context.Background(), d.To)
-	} else if k := h.kinds[d.To.Kind]; d.Start && k.refuses(d.To.ID) {
+	} else if k := h.kinds[d.To.Kind]; !builtin && d.Start && k.refuses(d.To.ID) {
 		h.forward(k, d.To.ID, d.Message)
 		return
 	}
 	switch m := d.Message.(type) {
 	case *actors.Question:
-		h.onQuestion(d.To, m)
+		h.onQuestion(b, d.To, m)
 		return
 	case *actors.Response:
 		h.asks.settle(m.Ask, reply{m.Value, errorOf(m.Failure)})
@@ -172,7 +180,7 @@ func (h *Host) Deliver(d actors.Delivery) {
 	case *actors.Watch, *actors.Down:
 		d = signal(d.To, d.Message)
 	}
-	_ = h.accept(d.To, d.Message, d.Start)
+	_ = h.acceptWith(b, d.To, d.Message, d.Start)
 }
 
 // Admit returns at once unless too much waits at the actor's mailbox; then it

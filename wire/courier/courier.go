@@ -58,24 +58,30 @@ func Default() Config { return Config{Wait: time.Millisecond, Most: 1 << 18, Now
 // Courier carries actors' messages between nodes.
 type Courier struct {
 	cfg     Config
-	handler func() handler        // makes the handler for one other node
+	handler func(*node) handler   // makes the handler for one other node
 	deliver func(actors.Delivery) // nil = refusals are only logged
 	listing bool                  // whether lists of recipients are remembered
 	link    Link
+	inline  inlineLink // link, if it is one
 	types   *appTypes
 	metrics *metrics
 	drops   throttle.Lines[dropped]
 	pumps   sync.WaitGroup
 
-	mu     sync.Mutex
-	closed bool
-	nodes  [1 << 8]*node // by presence.Node; nil = nothing was ever sent or received
+	mu      sync.Mutex
+	closed  bool
+	scratch []byte        // for the batches that senders write
+	nodes   [1 << 8]*node // by presence.Node; nil = nothing was ever sent or received
 }
 
 // lane is a queue for one other node, with a pump of its own.
 type lane struct {
 	waiting outbox
 	sending int           // deliveries that the pump holds
+	busy    bool          // the pump is sending
+	last    int           // deliveries of the last load
+	next    time.Time     // the earliest time of the next batch
+	heard   int64         // node.batches when a sender last wrote a batch
 	lost    bool          // something was dropped, and the link does not know
 	pumping bool          // the pump runs, from the first message until Close
 	work    chan struct{} // there is something for the pump
@@ -97,27 +103,30 @@ type node struct {
 	staleLists atomic.Bool // the other node may have missed one of them
 
 	sent, received atomic.Int64 // items
+	batches        atomic.Int64 // received
 
 	reading sync.Mutex
 	reader  reader
+	deliver func(actors.Delivery) // for the batch that is being read
 }
 
 // Open returns a courier without a link. deliver takes what comes from other nodes; while
 // it waits, the sending node waits too. Send also calls it, with the failures of Asks and of
 // tracked messages. reg may be nil. The link must report to both Receive and Resync.
 func Open(cfg Config, deliver func(actors.Delivery), reg prometheus.Registerer) (*Courier, error) {
-	each := func(e envelope, ids []uint64) {
-		for _, id := range ids {
-			deliver(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
-		}
+	return open(&Courier{cfg: cfg, handler: func(n *node) handler { return n.deliverEach }, deliver: deliver, listing: true}, reg)
+}
+
+func (n *node) deliverEach(e envelope, ids []uint64) {
+	for _, id := range ids {
+		n.deliver(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
 	}
-	return open(&Courier{cfg: cfg, handler: func() handler { return each }, deliver: deliver, listing: true}, reg)
 }
 
 // New is like Open for a courier that receives only messages to users, and needs no
 // Resync. users is valid until deliver returns, m for good.
 func New(cfg Config, deliver func(users []presence.UserID, m actors.Message), reg prometheus.Registerer) (*Courier, error) {
-	return open(&Courier{cfg: cfg, handler: func() handler { return forUsers(deliver) }}, reg)
+	return open(&Courier{cfg: cfg, handler: func(*node) handler { return forUsers(deliver) }}, reg)
 }
 
 func open(c *Courier, reg prometheus.Registerer) (_ *Courier, err error) {
@@ -128,18 +137,22 @@ func open(c *Courier, reg prometheus.Registerer) (_ *Courier, err error) {
 }
 
 // Use gives the courier its link, before the first Send.
-func (c *Courier) Use(l Link) { c.link = l }
+func (c *Courier) Use(l Link) {
+	c.link = l
+	c.inline, _ = l.(inlineLink)
+}
 
 // Send takes messages for actors at other nodes, in order. It never waits. A shard calls
 // it once a turn: a message for several actors crosses once for each node, if it comes
 // for one after the other.
 func (c *Courier) Send(all []actors.Delivery) {
 	var recent encodings
-	for all = c.queueBuiltin(all); len(all) > 0; all = c.queueBuiltin(all[1:]) {
-		if failure := c.offer(all[0], &recent); failure != 0 {
-			c.refuse(all[0], failure)
+	for rest := c.queueBuiltin(all); len(rest) > 0; rest = c.queueBuiltin(rest[1:]) {
+		if failure := c.offer(rest[0], &recent); failure != 0 {
+			c.refuse(rest[0], failure)
 		}
 	}
+	c.dispatch(all...)
 }
 
 // queueBuiltin takes messages of the table for built-in actors, and returns all from the first other one.
@@ -166,7 +179,7 @@ func (c *Courier) queueLocked(to actors.Address, e envelope) *lane {
 	if n.waiting.crowded(c.cfg.Most) {
 		c.relieve(to.Node, n)
 	}
-	c.pumpLocked(to.Node, n, &n.lane)
+	c.queuedLocked(to.Node, n, &n.lane)
 	if len(n.waiting.parcels) == fullAt {
 		n.hurry()
 	}
@@ -182,7 +195,7 @@ func (c *Courier) node(number presence.Node) *node {
 func (c *Courier) nodeLocked(number presence.Node) *node {
 	if c.nodes[number] == nil {
 		n := &node{lane: newLane(), app: newLane(), turn: make(chan struct{}, 1), splitting: make(chan struct{}, 1)}
-		n.reader = reader{from: number, take: c.handler(), types: c.types}
+		n.reader = reader{from: number, take: c.handler(n), types: c.types}
 		n.reader.reject = func(why dropReason, name string) { c.logDrop(number, why, name) }
 		n.reader.refuse = func(e envelope, ids []uint64) {
 			for _, id := range ids {
@@ -196,11 +209,15 @@ func (c *Courier) nodeLocked(number presence.Node) *node {
 
 // pumpLocked wakes the pump of a lane, or starts it.
 func (c *Courier) pumpLocked(to presence.Node, n *node, l *lane) {
+	c.startPumpLocked(to, n, l)
+	signal(l.work)
+}
+
+func (c *Courier) startPumpLocked(to presence.Node, n *node, l *lane) {
 	if !l.pumping && !c.closed {
 		l.pumping = true
 		c.pumps.Go(func() { c.pump(to, n, l) })
 	}
-	signal(l.work)
 }
 
 // reportLoss has the pump tell the link that a message to or from a node was dropped.
@@ -233,6 +250,7 @@ func (c *Courier) abandon(to presence.Node, n *node, l *lane) {
 	c.metrics.drop(tooMany, len(l.waiting.ids))
 	c.logDrop(to, tooMany, severalTypes)
 	l.waiting, l.lost = outbox{}, true
+	c.pumpLocked(to, n, l)
 }
 
 // pump hands what waits in a lane to the link, until the courier is closed.
@@ -240,21 +258,23 @@ func (c *Courier) pump(to presence.Node, n *node, l *lane) {
 	var (
 		load  outbox
 		batch []byte
-		next  time.Time // the earliest time of the next batch
 		timer = time.NewTimer(c.cfg.Wait)
 	)
 	defer timer.Stop()
 	for closed := false; !closed; {
 		<-l.work
+		c.mu.Lock()
+		next := l.next
+		c.mu.Unlock()
 		l.gather(timer, time.Until(next))
 		c.mu.Lock()
 		load, l.waiting = l.waiting, load
 		lost := l.lost
 		l.lost, l.sending, closed = false, len(load.ids), c.closed
+		l.busy, l.last, l.next = true, len(load.ids), time.Now().Add(c.cfg.Wait)
 		drain(l.work)
 		drain(l.full)
 		c.mu.Unlock()
-		next = time.Now().Add(c.cfg.Wait)
 		if lost {
 			c.link.Lost(to)
 			_ = c.sendBatch(to, n, nil) // so that the other node hears of it
@@ -262,7 +282,7 @@ func (c *Courier) pump(to presence.Node, n *node, l *lane) {
 		batch = c.carry(to, n, l, &load, batch)
 		load.reset()
 		c.mu.Lock()
-		l.sending = 0
+		l.sending, l.busy = 0, false
 		c.mu.Unlock()
 	}
 }
@@ -366,10 +386,15 @@ func (c *Courier) sendBatch(to presence.Node, n *node, b []byte) error {
 }
 
 // Receive takes a batch that came over the link.
-func (c *Courier) Receive(from presence.Node, batch []byte) {
+func (c *Courier) Receive(from presence.Node, batch []byte) { c.ReceiveWith(from, batch, c.deliver) }
+
+// ReceiveWith is Receive with another function in place of the one that was passed to Open.
+func (c *Courier) ReceiveWith(from presence.Node, batch []byte, deliver func(actors.Delivery)) {
 	n := c.node(from)
 	n.reading.Lock()
 	defer n.reading.Unlock()
+	n.deliver = deliver
+	n.batches.Add(1) // first, since an actor may answer before read returns
 	found, orphans := n.reader.read(batch, c.now())
 	n.received.Add(int64(found.Items))
 	c.metrics.drop(unknown, found.Unknown)

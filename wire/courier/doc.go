@@ -27,4 +27,6 @@
 //	C11 The queue for an application's actors takes turns with that for the built-in ones, batch
 //	    by batch. When it is full it refuses new messages as in C10, except those that end a
 //	    monitor or an Ask.
+//	C12 A sender writes a few messages itself if the link is idle, and never waits for it. A
+//	    burst is batched, and order is kept either way.
 package courier

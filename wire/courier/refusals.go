@@ -13,7 +13,10 @@ const appBytes = 64 << 20
 
 // Offer is Send for one message. It returns the failure of a message that it refuses, as in
 // actors.Response, instead of reporting it.
-func (c *Courier) Offer(d actors.Delivery) (failure uint8) { return c.offer(d, new(encodings)) }
+func (c *Courier) Offer(d actors.Delivery) (failure uint8) {
+	defer c.dispatch(d)
+	return c.offer(d, new(encodings))
+}
 
 // encodings remembers the last message for a few nodes, so that one for many actors is encoded once (C5).
 type encodings [8]struct {
@@ -83,7 +86,7 @@ func (c *Courier) queuePacked(d actors.Delivery, p *packed) (failure uint8) {
 	if l.waiting.add(d.To.ID, e); len(l.waiting.parcels) > parcels {
 		l.waiting.bytes += len(p.body)
 	}
-	c.pumpLocked(d.To.Node, n, l)
+	c.queuedLocked(d.To.Node, n, l)
 	l.hurry() // waiting gathers positions, but would add to every step of an exchange
 	return 0
 }

@@ -178,6 +178,18 @@ func (o *Others) Kill() {
 // Receive implements cluster.Receiver.
 func (o *Others) Receive(from presence.Node, batch []byte) { o.Courier.Receive(from, batch) }
 
+// ReceiveInline implements cluster.InlineReceiver.
+func (o *Others) ReceiveInline(from presence.Node, batch []byte) cluster.Turn {
+	h := o.ports.Users()
+	if h == nil {
+		o.Receive(from, batch)
+		return nil
+	}
+	turn := h.NewTurn()
+	o.Courier.ReceiveWith(from, batch, turn.Deliver)
+	return turn
+}
+
 // deliver hands what came over a link to the actors here. While they have too much to do,
 // the other node waits.
 func (o *Others) deliver(d actors.Delivery) {
