@@ -29,6 +29,7 @@ type route struct {
 	tenure   uint64            // of the state that the clients have
 	received uint64            // News of that tenure, to compare with Seated.Sent
 	asked    []presence.ConnID // connections that wait for the state
+	askAt    presence.Millis   // the earliest time to ask again for a state that has not arrived
 }
 
 // question is a Say or a Signal.
@@ -158,7 +159,15 @@ func (t *turn) onSeated(m *actors.Seated) {
 	}
 	in.since = 0
 	behind := m.Tenure != in.tenure || m.Sent != in.received || len(in.asked) > 0
-	if behind && m.Seq == in.seq { // otherwise the answer to a later Enter follows
+	switch {
+	case !behind:
+		in.askAt = 0
+	case m.Seq != in.seq: // the answer to a later Enter follows
+	case t.now < in.askAt: // a state that cannot cross the link must not cause a busy loop
+		t.checkRoomAfter(in, roomRetry)
+		return
+	default:
+		in.askAt = t.now + millis(roomRetry)
 		t.enterRoom(in, actors.Enter{Behind: true})
 		return
 	}
