@@ -47,13 +47,6 @@ func (d *direct) trySend(f encoded) bool {
 
 func (d *direct) receive() (frame, error) { return d.frames.next() }
 
-// caughtUp reports whether the reader has had to go to the socket since the last call. If not,
-// batches arrive faster than it handles them.
-func (d *direct) caughtUp() (fresh bool) {
-	fresh, d.socket.fresh = d.socket.fresh, false
-	return fresh
-}
-
 // frameReader splits a byte stream into frames.
 type frameReader struct {
 	from   *bufio.Reader

@@ -221,23 +221,28 @@ func TestL11_turns_delay_later_batches_by_at_most_10ms(t *testing.T) {
 			count := NewCount()
 			send := func(batch string, n int) {
 				for range n {
-					require.NoError(t, other.send(encode(count.Out(), []byte(batch))))
+					_, err := other.direct.secure.Write(encode(count.Out(), []byte(batch)))
+					require.NoError(t, err)
 				}
+				require.NoError(t, other.send(nil)) // all arrive together
 				synctest.Wait()
 			}
 			send("slow", 1)
 			require.Zero(t, w.inlined.Load(), "a rare turn is not worth the watchdog")
 			for round := range 5 {
 				time.Sleep(time.Second)
-				send("quick", 2*busyTurns)
+				for range mostSkips / 4 {
+					send("quick", 1)
+				}
 				time.Sleep(time.Duration(round) * 700 * time.Microsecond)
 				began, inlined := time.Now(), w.inlined.Load()
-				send("slow", 100)
+				send("slow", 1000)
+				time.Sleep(time.Until(began.Add(10 * time.Millisecond)))
+				got, _ := w.heard()
+				require.Equal(t, int(count.Next-1), len(got), "steps of %v", took)
 				require.LessOrEqual(t, time.Since(began), 10*time.Millisecond)
 				require.Greater(t, w.inlined.Load(), inlined)
 			}
-			got, _ := w.heard()
-			require.Len(t, got, int(count.Next-1))
 		})
 	}
 }

@@ -6,11 +6,9 @@ const (
 	// inlineBatch is the size of the largest batch whose work the reader does itself. For a
 	// larger one, reading in parallel with the work gains more than the wake-up costs.
 	inlineBatch = 2 << 10
-	// After a turn that took longer than slowTurn, the reader runs none for restFactor times as
-	// long. Batches that have queued up meanwhile therefore wait for only one slow turn.
-	slowTurn    = 250 * time.Microsecond
-	restFactor  = 16
-	longestRest = time.Second
+	// After a slow turn the reader skips some chances to run one, and more if slow turns recur.
+	slowTurn               = time.Millisecond
+	fewestSkips, mostSkips = 8, 1024
 )
 
 // reader delivers the batches of a stream and takes its acknowledgements. It never writes: if both
@@ -20,7 +18,7 @@ type reader struct {
 	s              *stream
 	ended          chan error // room for one
 	unacknowledged int
-	restUntil      time.Time
+	skips, backoff int // chances still to skip, and how many the last slow turn cost
 }
 
 // read runs until the stream ends, or until the watchdog has passed r to another goroutine.
@@ -58,7 +56,7 @@ func (r *reader) next() (Turn, error) {
 	var turn Turn
 	switch inline, ok := p.s.receiver.(InlineReceiver); {
 	case len(f.batch) == 0:
-	case ok && r.s.direct != nil && r.s.direct.caughtUp() && !lost && len(f.batch) <= inlineBatch:
+	case ok && r.idle() && !lost && len(f.batch) <= inlineBatch:
 		turn = inline.ReceiveInline(p.node, f.batch)
 	default:
 		p.s.receiver.Receive(p.node, f.batch)
@@ -73,10 +71,23 @@ func (r *reader) next() (Turn, error) {
 	return turn, nil
 }
 
+// idle reports whether the present batch is a chance to run a turn. A batch waits for at most two
+// turns of which one is slow, since there is no chance while older data is unread.
+func (r *reader) idle() bool {
+	if r.s.direct == nil || !r.s.direct.socket.caughtUp() {
+		return false
+	}
+	if r.skips > 0 {
+		r.skips--
+		return false
+	}
+	return true
+}
+
 // run runs or schedules a turn, and reports whether this goroutine still owns r.
 func (r *reader) run(turn Turn) (owner bool) {
 	dog, began, guarded := &r.p.s.watchdog, time.Now(), turn.MayBlock()
-	if began.Before(r.restUntil) || guarded && !dog.watch(r, began) {
+	if guarded && !dog.watch(r, began) {
 		turn.Schedule()
 		return true
 	}
@@ -84,12 +95,13 @@ func (r *reader) run(turn Turn) (owner bool) {
 	if guarded && !dog.release(r, began) {
 		return false
 	}
-	if took := time.Since(began); took > slowTurn {
-		r.rest(took)
+	if r.backoff = max(r.backoff-1, 0); time.Since(began) >= slowTurn {
+		r.backOff()
 	}
 	return true
 }
 
-func (r *reader) rest(took time.Duration) {
-	r.restUntil = time.Now().Add(min(restFactor*took, longestRest))
+func (r *reader) backOff() {
+	r.backoff = min(2*r.backoff+fewestSkips, mostSkips)
+	r.skips = r.backoff
 }

@@ -14,7 +14,10 @@ import (
 type socket struct {
 	net.Conn
 	silence time.Duration // how long Read waits; 0 = this is not a direct stream
-	fresh   bool          // set by Read; belongs to the reader
+
+	// These belong to the reader.
+	behind bool // the last Read filled its buffer, so the kernel may have more
+	fresh  bool // see caughtUp
 
 	mu  sync.Mutex // TLS also writes from within Read, to send an alert
 	out []byte     // at most one frame and an alert
@@ -24,11 +27,19 @@ func newSocket(tcp net.Conn) *socket { return &socket{Conn: rawio.Wrap(tcp)} }
 
 // Read starts the deadline anew, so the time that the reader spends delivering does not count as silence.
 func (s *socket) Read(b []byte) (int, error) {
-	if s.silence > 0 {
-		s.fresh = true
-		_ = s.SetReadDeadline(time.Now().Add(s.silence)) // after Close, Read fails too
+	if s.silence == 0 {
+		return s.Conn.Read(b)
 	}
-	return s.Conn.Read(b)
+	_ = s.SetReadDeadline(time.Now().Add(s.silence)) // after Close, Read fails too
+	n, err := s.Conn.Read(b)
+	s.fresh, s.behind = !s.behind, n == len(b)
+	return n, err
+}
+
+// caughtUp is true once after each Read, unless the Read before that one left data in the kernel.
+func (s *socket) caughtUp() (fresh bool) {
+	fresh, s.fresh = s.fresh, false
+	return fresh
 }
 
 func (s *socket) Write(b []byte) (int, error) {

@@ -7,10 +7,9 @@ import (
 )
 
 const (
-	// A reader is replaced at the first check after its turn has lasted stuckTurn, so a turn
+	// A reader is replaced at the first check after its turn has lasted slowTurn, so a turn
 	// that blocks delays its link by at most the sum of both.
 	watchEvery = 3 * time.Millisecond
-	stuckTurn  = time.Millisecond
 	// The watchdog starts after busyTurns turns within watchEvery. For fewer, waking it would
 	// cost more than scheduling them does.
 	busyTurns = 8
@@ -69,9 +68,9 @@ func (w *watchdog) check() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for r, began := range w.watched {
-		if took := time.Since(began); took >= stuckTurn {
+		if time.Since(began) >= slowTurn {
 			delete(w.watched, r)
-			r.rest(took)
+			r.backOff()
 			go r.read()
 		}
 	}
