@@ -177,7 +177,7 @@ func TestL10_enqueue_and_flush_never_wait(t *testing.T) {
 	eb.expect(t, 1, append(want, "2 last")...)
 }
 
-// worker is an InlineReceiver whose work for a batch is to call step.
+// worker is an inlineReceiver whose work for a batch is to call step.
 type worker struct {
 	ear
 	step    func(batch string)

@@ -30,15 +30,16 @@ type Receiver interface {
 	Resync(with presence.Node)
 }
 
-// InlineReceiver is a Receiver that lets the link's reader do the work that a batch causes, which
+// inlineReceiver is a Receiver that lets the link's reader do the work that a batch causes, which
 // saves waking a thread. Streams uses it for small batches while it has nothing else to read.
-type InlineReceiver interface {
+type inlineReceiver interface {
 	Receiver
 	// ReceiveInline is Receive, but may leave work to the caller. nil = none.
 	ReceiveInline(from presence.Node, batch []byte) Turn
 }
 
-// Turn is the work that a batch has left. The link calls either Run or Schedule, once.
+// Turn is the work that a batch has left. A Receiver may return one from an optional method
+// ReceiveInline(from presence.Node, batch []byte) Turn. The link calls either Run or Schedule, once.
 type Turn interface {
 	// MayBlock reports whether Run can take long. If it then does, another goroutine goes on
 	// reading, and Kill does not wait for it.

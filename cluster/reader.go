@@ -54,7 +54,7 @@ func (r *reader) next() (Turn, error) {
 	lost := p.count.In(f.number)
 	p.mu.Unlock()
 	var turn Turn
-	switch inline, ok := p.s.receiver.(InlineReceiver); {
+	switch inline, ok := p.s.receiver.(inlineReceiver); {
 	case len(f.batch) == 0:
 	case ok && r.idle() && !lost && len(f.batch) <= inlineBatch:
 		turn = inline.ReceiveInline(p.node, f.batch)

@@ -31,7 +31,7 @@ func (t *Turn) MayBlock() bool {
 	case t.to.Kind == actors.UserKind && h.ports.Fencer != nil:
 		return h.ports.Fencer.Lapse().After(h.shardFor(t.to).lapse)
 	}
-	return !h.builtin[t.to.Kind]
+	return !h.builtin[t.to.Kind] || t.to.Kind == actors.RoomKind // a room may run an application's actor
 }
 
 // Run runs one turn of the mailbox. Other goroutines do whatever follows from it.

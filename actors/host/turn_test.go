@@ -84,3 +84,15 @@ func TestH24_ATurnMayBlockAfterAPause(t *testing.T) {
 		}
 	})
 }
+
+func TestH24_ARoomsTurnMayBlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHost(t, testConfig(), &fakePorts{}, map[actors.Kind]Factory{actors.RoomKind: scripted(nil)})
+		h.Start(actors.Room(1), nothing())
+		synctest.Wait()
+		turn := h.NewTurn()
+		turn.Deliver(actors.Delivery{To: actors.Room(1), Message: nothing()})
+		defer turn.Run()
+		require.True(t, turn.MayBlock(), "a room runs an application's actor")
+	})
+}

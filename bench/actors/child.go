@@ -8,9 +8,6 @@ import (
 	"runtime"
 	"strconv"
 	"time"
-
-	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/presence"
 )
 
 // childArgument is followed by the contender, the workload, n, two ports and a secret.
@@ -36,13 +33,6 @@ type networked interface {
 type endpoint struct {
 	server             bool
 	own, other, secret string
-}
-
-// ReceiveInline implements cluster.InlineReceiver, as a node does.
-func (k *kith) ReceiveInline(from presence.Node, batch []byte) cluster.Turn {
-	turn := k.NewTurn()
-	k.courier.ReceiveWith(from, batch, turn.Deliver)
-	return turn
 }
 
 // child is the Go side of process.

@@ -226,6 +226,13 @@ func (k *kith) idle(n int) int {
 // Receive implements cluster.Receiver.
 func (k *kith) Receive(from presence.Node, batch []byte) { k.courier.Receive(from, batch) }
 
+// ReceiveInline leaves an idle actor to the link, as a node does.
+func (k *kith) ReceiveInline(from presence.Node, batch []byte) cluster.Turn {
+	turn := k.NewTurn()
+	k.courier.ReceiveWith(from, batch, turn.Deliver)
+	return turn
+}
+
 // Resync implements cluster.Receiver.
 func (k *kith) Resync(with presence.Node) { k.courier.Resync(with) }
 

@@ -178,7 +178,7 @@ func (o *Others) Kill() {
 // Receive implements cluster.Receiver.
 func (o *Others) Receive(from presence.Node, batch []byte) { o.Courier.Receive(from, batch) }
 
-// ReceiveInline implements cluster.InlineReceiver.
+// ReceiveInline is Receive, but leaves an idle actor to the link; see cluster.Turn.
 func (o *Others) ReceiveInline(from presence.Node, batch []byte) cluster.Turn {
 	h := o.ports.Users()
 	if h == nil {
