@@ -117,7 +117,14 @@ func Open(cfg Config, deliver func(actors.Delivery), reg prometheus.Registerer) 
 	return open(&Courier{cfg: cfg, handler: func(n *node) handler { return n.deliverEach }, deliver: deliver, listing: true}, reg)
 }
 
+// fewViewers is the number of recipients up to which encoding a position for each of them costs
+// less than allocating memory for its encoding.
+const fewViewers = 4
+
 func (n *node) deliverEach(e envelope, ids []uint64) {
+	if told, ok := e.message.(*actors.Told); ok && told.Position != nil {
+		told.Position.FewViewers = len(ids) <= fewViewers
+	}
 	for _, id := range ids {
 		n.deliver(actors.Delivery{To: actors.Address{Kind: e.kind, ID: id}, Message: e.message, Start: e.start})
 	}
