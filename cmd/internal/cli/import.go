@@ -11,6 +11,7 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 
+	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -23,7 +24,7 @@ type importCommand struct {
 }
 
 type importFriendsCommand struct {
-	File string `arg:"" placeholder:"FILE.csv" help:"CSV file with one pair of user ids per line and an optional header; - reads standard input."`
+	File string `arg:"" placeholder:"FILE.csv" help:"CSV file with one pair of user ids per line and an optional header, plain or compressed with gzip; - reads standard input."`
 	pairFormat
 	source
 }
@@ -31,7 +32,7 @@ type importFriendsCommand struct {
 // Help shows examples.
 func (importFriendsCommand) Help() string {
 	return `The whole file is checked first: if a line is invalid, nothing is imported. Importing
-again changes nothing. A row may have at most 1 MiB, and piped input 256 MiB.
+again changes nothing. A row may have at most 1 MiB, and piped input 256 MiB, uncompressed.
 
 With SQLite, stop the node first. With PostgreSQL nodes may run, and users who are online
 see imported friends at once.
@@ -107,15 +108,17 @@ type checkedFile struct {
 func (cmd *importFriendsCommand) check(c *console, in io.Reader, size int64) (checkedFile, error) {
 	var piped bytes.Buffer
 	file := checkedFile{text: &piped, reserved: map[presence.PublicID]bool{}}
-	read := &counter{Reader: io.TeeReader(io.LimitReader(in, maxPiped+1), &piped)}
+	read := &counter{Reader: io.TeeReader(io.LimitReader(table.Decompress(in), maxPiped+1), &piped)}
+	var text io.Reader = read
 	if regular, ok := in.(io.ReaderAt); ok && size > 0 {
-		read.Reader, file.text = io.NewSectionReader(regular, 0, size), io.NewSectionReader(regular, 0, size)
+		read.Reader = io.NewSectionReader(regular, 0, size)
+		text, file.text = table.Decompress(read), table.Decompress(io.NewSectionReader(regular, 0, size))
 	}
 	update, finish := showProgress(c, "checking", size)
 	defer finish()
 	var fault error
 	notes := notesTo(c.err)
-	for pair, err := range cmd.pairs(read, notes) {
+	for pair, err := range cmd.pairs(text, notes) {
 		fault = err
 		for _, user := range []presence.PublicID{pair.A, pair.B} {
 			if user.Reserved() {

@@ -16,7 +16,7 @@ import (
 
 type importHistoryCommand struct {
 	User   string `arg:"" placeholder:"USER" help:"The user whose history this is; created if missing."`
-	File   string `arg:"" placeholder:"FILE" help:"GPX, GeoJSON, CSV, or an export of Google, OwnTracks or Overland; or a folder or ZIP archive of such files. - reads standard input."`
+	File   string `arg:"" placeholder:"FILE" help:"GPX, GeoJSON, CSV, or an export of Google, OwnTracks or Overland; or a folder or ZIP archive of such files. Files may be compressed with gzip. - reads standard input."`
 	Device string `placeholder:"NAME" help:"Store positions that name no device under import:NAME, so that they can be deleted separately."`
 	trackFlags
 	source
@@ -30,7 +30,8 @@ do not move the user, and friends do not see them. Importing again adds nothing.
 prints the API call that deletes the imported fixes.
 
 The input may have 8 GiB, uncompressed, and 100,000 files; a file 100 levels of nesting; a
-JSON feature or segment 16 MiB; a CSV row or XML tag 1 MiB.
+JSON feature or segment 16 MiB; a CSV row or XML tag 1 MiB. A gzip file may expand to
+32 MiB, or to 200 times its size.
 
 With SQLite, stop the node first. With PostgreSQL nodes may run.
 
@@ -39,6 +40,7 @@ Examples:
   kith import history anna walk.gpx
   kith import history anna Timeline.json --config kith.yaml
   kith import history ben trip.csv --tz Europe/Berlin
+  kith import history carl log.csv.gz --columns time=when,lat=y,lng=x,speed_kmh=v
   kith import history dora recorder --only dora --device old-phone`
 }
 
@@ -152,7 +154,7 @@ func checkHistory(c *console, in *trackfile.Input, now presence.Millis, retentio
 			"to keep them, raise store.retention or set it to 0, and import again\n", retention, expired, s.Fixes)
 	}
 	if s.Fixes == 0 {
-		return errors.New("the file has no positions with times; use a recorded GPX track, GeoJSON with time properties, CSV, or an export of Google, OwnTracks or Overland")
+		return errors.New("the file has no positions with times; use a recorded GPX track, GeoJSON, CSV, or an export of Google, OwnTracks or Overland; " + columnsAdvice(&s))
 	}
 	return nil
 }

@@ -36,7 +36,8 @@ Examples:
 
   kith replay bus.csv --speed 600 --config kith.yaml
   kith replay bus.csv --speed 600 --max-gap 1m --config kith.yaml
-  kith replay bus.csv --speed 600 --outliers --radius 1000 --config kith.yaml`
+  kith replay bus.csv --speed 600 --outliers --radius 1000 --config kith.yaml
+  kith replay log.csv.gz --columns user=bus,time=when,lat=y,lng=x --speed 600 --config kith.yaml`
 }
 
 // Run replays.

@@ -82,9 +82,9 @@ func readRecording(c *console, name string, format trackFormat, notes *fileNotes
 	case err != nil:
 		return nil, err
 	case skipped != "" && (s.Fixes == 0 || s.NoTime.Count+s.NoUser.Count+s.Short.Count > s.Fixes): // the layout is probably misread
-		return nil, fmt.Errorf("most rows are incomplete (%s); complete or remove them", skipped)
+		return nil, fmt.Errorf("most rows are incomplete (%s); complete or remove them, or pass --columns if a column has another name", skipped)
 	case s.Fixes == 0:
-		return nil, errors.New("the file contains no positions")
+		return nil, errors.New("the file contains no positions; " + columnsAdvice(&s))
 	case skipped != "":
 		notes.add("skipped %s", skipped)
 	}

@@ -43,9 +43,15 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"code":   exitCode,
 			"enough": longEnough,
+			"gzip":   compressFile,
 			"ready":  waitReady,
 		},
 	})
+}
+
+// compressFile writes FILE.gz: gzip FILE
+func compressFile(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]+".gz"), []byte(gzipped(ts.ReadFile(args[0]))), 0o600))
 }
 
 // exitCode runs a command that must end with a code: code 2 kith …

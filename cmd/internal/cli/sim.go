@@ -12,6 +12,7 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 
+	"github.com/kith-nearby/kith/cmd/internal/table"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -164,7 +165,7 @@ func readGraph(c *console, format *pairFormat, path string) ([][2]string, error)
 	}
 	defer in.Close()
 	all := [][2]string{}
-	for pair, err := range format.pairs(in, notesTo(c.err)) {
+	for pair, err := range format.pairs(table.Decompress(in), notesTo(c.err)) {
 		if err != nil {
 			return nil, fmt.Errorf("read %s: %w", path, err)
 		}

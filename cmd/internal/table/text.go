@@ -18,17 +18,22 @@ import (
 var otherFormats = []struct{ prefix, advice string }{
 	{"PK\x03\x04", "a workbook (xlsx, ods) or a ZIP archive; save the sheet as CSV"},
 	{"\xd0\xcf\x11\xe0", "an Excel workbook; save the sheet as CSV"},
-	{"\x1f\x8b", "compressed with gzip; decompress it first"},
+	{gzipSignature, "compressed twice; decompress it first"},
+	{"BZh91AY&SY", "compressed with bzip2; decompress it first, or use gzip"},
+	{"\xfd7zXZ\x00", "compressed with xz; decompress it first, or use gzip"},
+	{"\x28\xb5\x2f\xfd", "compressed with zstd; decompress it first, or use gzip"},
 	{"<", "XML, GPX or HTML; convert it to CSV"},
 	{"{", "JSON; convert it to CSV"},
 	{"[{", "JSON; convert it to CSV"},
 	{"[\n", "JSON; convert it to CSV"},
 }
 
+const tarOffset, tarSignature = 257, "ustar"
+
 // decode refuses other formats, and converts UTF-16 and UTF-32 to UTF-8.
 func decode(r io.Reader) (io.Reader, error) {
 	in := bufio.NewReaderSize(r, 64<<10)
-	start, err := in.Peek(4)
+	start, err := in.Peek(tarOffset + len(tarSignature))
 	if err != nil && err != io.EOF {
 		return nil, err
 	}
@@ -37,6 +42,9 @@ func decode(r io.Reader) (io.Reader, error) {
 		if begins(f.prefix) {
 			return nil, errors.New("the file is " + f.advice)
 		}
+	}
+	if len(start) > tarOffset && start[tarOffset-1] == 0 && string(start[tarOffset:]) == tarSignature {
+		return nil, errors.New("the file is a tar archive; extract it first")
 	}
 	return Transcode(in), nil
 }

@@ -2,6 +2,7 @@ package trackfile
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"strings"
 	"time"
@@ -67,11 +68,11 @@ var spellings = [fields]struct {
 	groups []string
 	units  units
 }{
-	fLat:      {[]string{"lat", "latitude", "gpslat gpslatitude locationlat"}, units{"deg": 1, "degrees": 1, "n": 1, "degn": 1, "ns": 1, "e7": e7}},
-	fLng:      {[]string{"lng", "lon long longitude", "gpslon gpslongitude locationlong"}, units{"deg": 1, "degrees": 1, "e": 1, "dege": 1, "ew": 1, "e7": e7}},
+	fLat:      {[]string{"lat", "latitude", "gpslat gpslatitude locationlat doublelatitude"}, units{"deg": 1, "degrees": 1, "n": 1, "degn": 1, "ns": 1, "e7": e7}},
+	fLng:      {[]string{"lng", "lon long longitude", "gpslon gpslongitude locationlong doublelongitude"}, units{"deg": 1, "degrees": 1, "e": 1, "dege": 1, "ew": 1, "e7": e7}},
 	fTS:       {[]string{"tunix:s", "ts tst timestampms unixtime epoch"}, timeUnits},
 	fStamp:    {[]string{"timestamp datetime"}, timeUnits},
-	fTime:     {[]string{"time", "recordedat isotst", "t"}, timeUnits},
+	fTime:     {[]string{"time", "recordedat trackedat isotst", "t"}, timeUnits},
 	fDate:     {[]string{"date"}, nil},
 	fZone:     {[]string{"utcoffset tzoffset timezoneoffset", "timezone tz"}, nil},
 	fSent:     {[]string{"sent"}, nil},
@@ -81,9 +82,9 @@ var spellings = [fields]struct {
 	fVehicle:  {[]string{"vehicle", "vehicleid"}, nil},
 	fID:       {[]string{"id"}, nil},
 	fAccuracy: {[]string{"acc accuracy", "horizontalaccuracy hacc"}, lengths},
-	fAltitude: {[]string{"alt altitude ele elevation", "height"}, lengths},
-	fSpeed:    {[]string{"speed spd groundspeed velocity vel:kmh"}, speeds},
-	fHeading:  {[]string{"heading bearing", "course cog", "dir direction"}, units{"deg": 1, "degrees": 1}},
+	fAltitude: {[]string{"alt altitude ele elevation", "height doublealtitude"}, lengths},
+	fSpeed:    {[]string{"speed spd groundspeed velocity vel:kmh doublespeed"}, speeds},
+	fHeading:  {[]string{"heading bearing", "course cog doublebearing", "dir direction"}, units{"deg": 1, "degrees": 1}},
 	fBattery:  {[]string{"battery batterylevel batt:pct batproc:pct"}, units{"percent": percent, "percentage": percent, "pct": percent}},
 	fMock:     {[]string{"mock"}, nil},
 	fOutlier:  {[]string{"outlier"}, nil},
@@ -242,6 +243,24 @@ func (l *layout) drop(fields ...int) {
 	}
 }
 
+// useDateAlone reads the date column as the time if there is no other. It fails if the time of day
+// seems to be in a column that was not recognized. values are those of the first point.
+func (l *layout) useDateAlone(titles []string, values table.Row) error {
+	if !l.has(fDate) || l.has(fTS) || l.has(fStamp) || l.has(fTime) {
+		return nil
+	}
+	if !strings.Contains(values.Field(l.of[fDate].at), ":") {
+		for i, title := range titles {
+			if title != "" && !l.reads(i) && clockText.MatchString(values.Field(i)) {
+				return fmt.Errorf("the column %s seems to hold the time of day; pass --columns time=NAME or --ignore NAME with its name", printable(title))
+			}
+		}
+	}
+	l.of[fTime] = l.of[fDate]
+	l.drop(fDate)
+	return nil
+}
+
 // reads reports whether a field is taken from a column.
 func (l *layout) reads(at int) bool {
 	for f := range l.of {
@@ -259,22 +278,9 @@ func (l *layout) point(row table.Row) (p point) {
 	return p
 }
 
-// visible replaces the titles of Options.Ignore with "".
-func (r *reader) visible(titles []string) []string {
-	kept := make([]string, len(titles))
-	for i, title := range titles {
-		kept[i] = title
-		for _, ignored := range r.Ignore {
-			if table.Name(ignored) == table.Name(title) {
-				kept[i] = ""
-			}
-		}
-	}
-	return kept
-}
-
 // explain records the titles that a layout does not read, and the zones that override Options.Zone.
 func (r *reader) explain(l *layout, titles []string) {
+	r.noteMapped(titles)
 	for i, title := range titles {
 		if title != "" && !l.reads(i) {
 			r.Ignored.add(printable(title))

@@ -63,6 +63,9 @@ var loggers = map[string]string{
 	"time,lat,lng,Battery (%),Battery (V)\n1709287200,-34.6,-58.4,1,3.7":                                                                              " battery=0.01",
 	"time,lat,lng,battery\n1709287200,-34.6,-58.4,1\n1709287100,-34.6,-58.4,2":                                                                        " battery=0.01",
 	"time,lat,lng,battery\n1709287200,-34.6,-58.4,1\n1709287100,-34.6,-58.4,0.99":                                                                     " battery=1",
+	"timestamp,double_latitude,double_longitude,double_bearing,double_speed,double_altitude\n1709287200000,-34.6,-58.4,9,10,25":                       " alt=25 speed=10 heading=9",
+	"tracked_at,latitude,longitude\n2024-03-01 10:00:00+00:00,-34.6,-58.4":                                                                            "",
+	`[{"timestamp":1709287200,"double_latitude":-34.6,"double_longitude":-58.4}]`:                                                                     "",
 
 	`{"geometry":{"type":"Point","coordinates":[-58.4,-34.6]},"properties":{"time_utc":"2024-03-01 10:00","speed_mph":10}}`: " speed=4.47",
 }

@@ -14,7 +14,10 @@ import (
 
 func (l *layout) hasTime() bool { return l.has(fTS) || l.has(fStamp) || l.has(fTime) || l.has(fDate) }
 
-func isHeader(titles []string) bool {
+func (r *reader) isHeader(titles []string) bool {
+	if len(r.Columns) > 0 {
+		titles = r.visible(titles)
+	}
 	if !slices.ContainsFunc(titles, func(title string) bool {
 		c, ok := byName[table.Name(title)]
 		return ok && c.field <= fLng
@@ -23,6 +26,15 @@ func isHeader(titles []string) bool {
 	}
 	l := layoutOf(titles)
 	return l.has(fLat) && l.has(fLng) || l.hasTime()
+}
+
+// mayBeHeader reports whether a row has enough names for a time and a position, and no number.
+func mayBeHeader(row table.Row) bool {
+	titles := row.Values()
+	return len(titles) >= 3 && !slices.ContainsFunc(titles, func(title string) bool {
+		_, err := angle(title)
+		return err == nil
+	})
 }
 
 // formulaGuard matches the apostrophes with which the CSV export keeps a device name from
@@ -40,14 +52,18 @@ type csvReader struct {
 }
 
 func (r *reader) readCSV(text io.Reader) error {
-	in, err := table.Open(text, table.Options{Separator: r.Separator, Skip: r.Skip, IsHeader: isHeader, Comments: !r.Replay})
+	in, err := table.Open(text, table.Options{Separator: r.Separator, Skip: r.Skip, IsHeader: r.isHeader, Comments: !r.Replay})
 	switch {
 	case err != nil:
 		return notATrack{err}
 	case len(in.Sample) == 0:
 		return notATrack{errors.New("the file is empty")}
-	case in.Header < 0 && !r.Replay:
-		return notATrack{errors.New("the file is not GPX, a known kind of JSON, an OwnTracks recording, or CSV with a header such as time,lat,lng")}
+	case in.Header < 0:
+		in.Header = slices.IndexFunc(in.Sample, mayBeHeader) // to say which columns it lacks
+	}
+	if in.Header < 0 && !r.Replay {
+		return notATrack{errors.New("the file is not GPX, a known kind of JSON, an OwnTracks recording, or CSV with a header such as time,lat,lng; " +
+			"add a header, or pass --columns time=NAME,lat=NAME,lng=NAME if it has other names")}
 	}
 	c := csvReader{reader: r, in: in, header: in.Sample[max(in.Header, 0)], below: in.Sample[max(in.Header, 0)+1:]}
 	if err := c.interpretHeader(); err != nil {
@@ -114,8 +130,8 @@ func (c *csvReader) interpretHeader() error {
 			return fmt.Errorf("the header has the column %s twice; remove or rename one", name)
 		}
 	}
-	if !l.has(fTS) && !l.has(fStamp) && !l.has(fTime) {
-		if err := c.useDateAlone(titles); err != nil {
+	if len(c.below) > 0 {
+		if err := l.useDateAlone(titles, c.below[0]); err != nil {
 			return err
 		}
 	}
@@ -221,6 +237,9 @@ func (c *csvReader) isKey(at int) bool {
 }
 
 func (c *csvReader) checkRequired() error {
+	if c.noteMapped(c.header.Fields); c.file.name == "" && len(c.unmapped) > 0 { // in a folder, another file may have it
+		return c.checkMapped()
+	}
 	var missing []error
 	need := func(present bool, names string) {
 		if !present {
@@ -228,28 +247,12 @@ func (c *csvReader) checkRequired() error {
 		}
 	}
 	l := c.columns
-	need(!c.Everyone || l.has(fUser) || l.export, "id, user or vehicle; pass --user if the file is one person's track")
-	need(l.hasTime(), "time, ts or t_unix; add or rename one")
-	need(l.has(fLat), "lat; add or rename one")
-	need(l.has(fLng), "lng or lon; add or rename one")
+	need(!c.Everyone || l.has(fUser) || l.export, "id, user or vehicle; pass --user if the file is one person's track, or --columns user=NAME")
+	need(l.hasTime(), "time, ts or t_unix; pass --columns time=NAME if it has another name")
+	need(l.has(fLat), "lat; pass --columns lat=NAME if it has another name")
+	need(l.has(fLng), "lng or lon; pass --columns lng=NAME if it has another name")
 	if len(missing) > 0 || c.in.Header < 0 {
 		return notATrack{cmp.Or(errors.Join(missing...), errors.New("the file has no header"))}
 	}
-	return nil
-}
-
-// useDateAlone reads the date column as the time, unless the time of day seems to be in a
-// column that was not recognized.
-func (c *csvReader) useDateAlone(titles []string) error {
-	l := c.columns
-	if len(c.below) > 0 && !strings.Contains(c.below[0].Field(l.of[fDate].at), ":") {
-		for i, title := range titles {
-			if title != "" && !l.reads(i) && clockText.MatchString(c.below[0].Field(i)) {
-				return fmt.Errorf("the column %s seems to hold the time of day; rename it to time, or pass --ignore with its name", printable(title))
-			}
-		}
-	}
-	l.of[fTime] = l.of[fDate]
-	l.drop(fDate)
 	return nil
 }

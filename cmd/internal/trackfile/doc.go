@@ -1,5 +1,5 @@
 // Package trackfile reads recorded positions for kith import history and kith replay: GPX,
-// GeoJSON, CSV and the exports of Google, OwnTracks and Overland, also in folders and ZIP archives.
+// GeoJSON, CSV and the exports of Google, OwnTracks and Overland, also with gzip and in folders and ZIP archives.
 //
 // Invariants:
 //

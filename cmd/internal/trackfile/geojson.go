@@ -10,6 +10,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/kith-nearby/kith/cmd/internal/table"
+	"github.com/kith-nearby/kith/internal/gateway/apps"
 )
 
 // feature is a GeoJSON feature (RFC 7946), which has no standard place for times.
@@ -19,9 +22,24 @@ type feature struct {
 		Coordinates jsontext.Value `json:"coordinates"`
 	} `json:"geometry"`
 	Properties properties `json:"properties"`
+
+	inBatch bool // it is in an array called locations, as Overland sends them
+}
+
+// overlandEvent reports whether f is one of the records that live intake drops. Other programs
+// may mean something else by the same properties.
+func (f *feature) overlandEvent() bool {
+	p := f.Properties
+	overland := f.inBatch || p["battery_state"] != nil || p["arrival_date"] != nil
+	return overland && apps.OverlandEvent(p)
 }
 
 func (f *feature) addTo(r *reader) error {
+	if f.overlandEvent() {
+		r.points++
+		r.count(&r.Events)
+		return nil
+	}
 	if f.Geometry == nil {
 		return r.add(point{})
 	}
@@ -45,12 +63,21 @@ func (r *reader) pointOf(m properties) (*layout, point) {
 	key := strings.Join(names, "\x00")
 	l := r.layouts[key]
 	if l == nil {
-		l = layoutOf(r.visible(names))
+		titles, values := r.visible(names), table.Row{}
+		for _, name := range names {
+			values.Fields = append(values.Fields, textOf(m[name]))
+		}
+		l = layoutOf(titles)
 		if !l.has(fUser) {
 			l.of[fUser] = l.of[fVehicle]
 		}
-		if l.drop(fVehicle, fID); !l.has(fTS) && !l.has(fStamp) && !l.has(fTime) {
-			l.drop(fDate) // a saved place has a date too
+		l.drop(fVehicle, fID)
+		if m["google_maps_url"] != nil { // Google's saved places and reviews are dated, but are not visits
+			l.drop(fDate)
+		}
+		if err := l.useDateAlone(titles, values); err != nil {
+			r.note("%v", err)
+			l.drop(fDate)
 		}
 		r.explain(l, names)
 		if len(r.layouts) == maxLayouts {

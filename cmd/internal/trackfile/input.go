@@ -110,7 +110,7 @@ func (in *Input) openStream(stream io.Reader) error {
 	return nil
 }
 
-// Len returns the bytes that Read reads, or -1 for a stream that has not been read yet.
+// Len returns the bytes that Read reads before gzip is decompressed, or -1 for a stream that has not been read yet.
 func (in *Input) Len() int64 {
 	if in.size < 0 && in.spool.size > 0 {
 		return in.spool.size
@@ -131,7 +131,7 @@ func (in *Input) wanted(name string, regular bool) bool {
 	if strings.HasPrefix(path.Base(name), ".") { // as macOS adds them
 		return false
 	}
-	if regular && slices.Contains(extensions, strings.ToLower(path.Ext(name))) {
+	if regular && slices.Contains(extensions, path.Ext(strings.TrimSuffix(strings.ToLower(name), ".gz"))) {
 		return true
 	}
 	in.others.add(withoutControls(name))
@@ -140,7 +140,7 @@ func (in *Input) wanted(name string, regular bool) bool {
 
 func (in *Input) checkListed(what string) error {
 	if len(in.files) == 0 {
-		return fmt.Errorf("%s has no file that ends in %s", what, strings.Join(extensions, ", "))
+		return fmt.Errorf("%s has no file that ends in %s, with or without .gz", what, strings.Join(extensions, ", "))
 	}
 	return nil
 }

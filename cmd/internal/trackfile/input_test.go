@@ -3,9 +3,13 @@ package trackfile
 import (
 	"archive/zip"
 	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -33,6 +37,14 @@ func zipOf(t testing.TB, files map[string]string, raw ...*zip.FileHeader) []byte
 	return out.Bytes()
 }
 
+func gzipped(t testing.TB, text string) string {
+	var out strings.Builder
+	w := gzip.NewWriter(&out)
+	_, err := io.WriteString(w, text)
+	require.NoError(t, errors.Join(err, w.Close()))
+	return out.String()
+}
+
 func TestFoldersAndArchives(t *testing.T) {
 	const row = "time,lat,lng,battery\n1709287200,1,2,"
 	recorder := map[string]string{"rec/ann/phone/2024-03.rec": recording, "rec/ann/tab/2024-03.rec": recording, "rec/bob/phone/2024-03.rec": recording}
@@ -47,6 +59,11 @@ func TestFoldersAndArchives(t *testing.T) {
 			skipped: "^Settings.json: it has no positions, list.json: .*, index.html: not a type of file that is read$",
 		},
 		{files: recorder, only: "ann", want: "import:phone" + measured + "\nimport:tab" + measured, skipped: "^$"},
+		{
+			files: map[string]string{"a.csv.GZ": gzipped(t, row), "a.fit.gz": "", "rec/ann/phone/2024-03.rec.gz": gzipped(t, recording)},
+			want:  "import" + atTen + "\nimport:phone" + measured, skipped: "^a.fit.gz: not a type",
+		},
+		{files: map[string]string{"a.csv": row, "b.csv.gz": gzipped(t, row)[:20]}, fault: "b.csv.gz: the gzip file is cut off"},
 		{files: recorder, fault: "rec/bob/phone/2024-03.rec: line 1: the input has several people"},
 		{files: map[string]string{"a.csv": row, "b.json": `{"locations":[`}, fault: "b.json: item 1 of locations: the JSON is malformed"},
 		{files: map[string]string{"a.jpg": ""}, fault: "has no file that ends in .csv"},
@@ -67,6 +84,19 @@ func TestFoldersAndArchives(t *testing.T) {
 			require.Regexp(t, c.skipped, s.Files.String())
 		}
 	}
+}
+
+func TestLimitsApplyToDecompressedData(t *testing.T) {
+	for text, want := range map[string]string{strings.Repeat("x", 2<<20): "1 MiB", strings.Repeat("[", 200): "100 levels"} {
+		_, _, err := readAll(strings.NewReader(gzipped(t, text)))
+		require.ErrorContains(t, err, want)
+	}
+	text := "time,lat,lng" + strings.Repeat("\n", 2000)
+	in, err := Open("-", strings.NewReader(gzipped(t, text)), Options{})
+	require.NoError(t, err)
+	defer in.Close()
+	nearlyFull := &source{meter: meter{progress: ignoreProgress}, size: MaxSize - 1000}
+	require.Equal(t, errSize, new(reader).readFile(in.files[0], nearlyFull))
 }
 
 func TestLimitsOfArchives(t *testing.T) {

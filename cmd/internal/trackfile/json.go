@@ -6,10 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/kith-nearby/kith/cmd/internal/table"
 )
 
 // lenient also keeps the decoder from remembering the names of an object.
@@ -22,7 +26,7 @@ type record interface{ addTo(*reader) error }
 // recordTypes are the top-level arrays that are read.
 var recordTypes = map[string]func() record{
 	"features":         func() record { return new(feature) },
-	"locations":        func() record { return new(element) },
+	"locations":        func() record { return &element{inBatch: true} },
 	"timelineEdits":    func() record { return new(edit) },
 	"data":             func() record { return new(message) },
 	"fixes":            func() record { return new(message) },
@@ -33,7 +37,10 @@ var recordTypes = map[string]func() record{
 
 // element belongs to an array that several programs write: the locations of Google, Overland
 // and OwnTracks, or a file that is one array.
-type element struct{ message }
+type element struct {
+	message
+	inBatch bool // see feature
+}
 
 func (e *element) addTo(r *reader) error {
 	var all struct {
@@ -51,10 +58,10 @@ func (e *element) addTo(r *reader) error {
 	case all.LatitudeE7 != "" || all.LatE7 != "":
 		return all.addTo(r)
 	case all.Geometry != nil || all.Properties != nil:
-		rec = new(feature)
-	case all.StartTime != "" || all.Path != nil:
+		rec = &feature{inBatch: e.inBatch}
+	case all.Path != nil, all.StartTime != "" && !r.isMessage(e.members()):
 		rec = new(segment)
-	case cmp.Or(all.Timestamp, all.TimestampMs) != "" && !e.members().isMessage():
+	case cmp.Or(all.Timestamp, all.TimestampMs) != "" && !r.isMessage(e.members()):
 		return r.add(point{})
 	default:
 		return e.message.addTo(r)
@@ -80,7 +87,7 @@ func (m *message) UnmarshalJSONFrom(in *jsontext.Decoder) (err error) {
 }
 
 func (m *message) addTo(r *reader) error {
-	if all := m.members(); all["_type"] != nil || m.from == (owner{}) && all.isMessage() {
+	if all := m.members(); all["_type"] != nil || m.from == (owner{}) && r.isMessage(all) {
 		return r.addMessage(all, m.from)
 	}
 	return nil
@@ -91,8 +98,14 @@ func (m *message) members() (all properties) {
 	return all
 }
 
-func (m properties) isMessage() bool {
-	return m["_type"] != nil || m["lat"] != nil || m["latitude"] != nil
+func (r *reader) isMessage(m properties) bool {
+	if m["_type"] != nil || m["lat"] != nil || m["latitude"] != nil {
+		return true
+	}
+	return slices.ContainsFunc(r.visible(slices.Collect(maps.Keys(m))), func(title string) bool {
+		c, ok := byName[table.Name(title)]
+		return ok && c.field == fLat
+	})
 }
 
 type jsonReader struct {
@@ -171,7 +184,7 @@ func (j *jsonReader) object() error {
 	var err error
 	if single.Geometry != nil {
 		err = single.addTo(j.reader)
-	} else if scalars.isMessage() {
+	} else if j.isMessage(scalars) {
 		err = j.addMessage(scalars, owner{})
 	}
 	if err != nil {

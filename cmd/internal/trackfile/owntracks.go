@@ -21,7 +21,7 @@ var (
 	// subtopic and a message, which need not be JSON.
 	recordingStart = regexp.MustCompile(`^\d{4}-\d\d-\d\dT[\d:]{8}Z[ \t](?:(?s:.*)\n\S+[ \t])?[ \t]*\S+[ \t]+\{`)
 	// recorderPath is where the Recorder keeps the file: rec/USER/DEVICE/2026-01.rec.
-	recorderPath = regexp.MustCompile(`(?:^|/)(rec/)?([^/]+)/([^/]*[^/\d][^/]*)/\d{4}-\d\d\.rec$`)
+	recorderPath = regexp.MustCompile(`(?:^|/)(rec/)?([^/]+)/([^/]*[^/\d][^/]*)/\d{4}-\d\d\.rec(?:\.gz)?$`)
 )
 
 // owner is the person and the device that the surroundings of a message name.

@@ -175,7 +175,7 @@ func (r *reader) quantity(l *layout, p *point, field int) (float64, error) {
 		return r.file.battery.level(v), nil
 	case field == fSpeed && factor == 0 && !l.export && !r.assumedSpeed:
 		r.assumedSpeed = true
-		r.note("reading %s as metres per second; for another unit, name the column speed_kmh, speed_mph or speed_knots", printable(c.title))
+		r.note("reading %s as metres per second; for another unit, pass --columns speed_kmh=NAME, speed_mph=NAME or speed_knots=NAME", printable(c.title))
 	}
 	return v * cmp.Or(factor, 1), nil
 }

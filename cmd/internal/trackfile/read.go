@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"time"
 
 	"golang.org/x/text/encoding/unicode"
@@ -30,7 +31,8 @@ type Options struct {
 	Only     string          // read only the points of this person
 	Device   string          // of points that name none
 	Ignore   []string        // columns and properties that are not read
-	Outliers bool            // include points that are marked as outliers
+	Columns  []Mapping
+	Outliers bool // include points that are marked as outliers
 
 	Separator rune // of a table; 0 = detect
 	Skip      int  // lines at its top
@@ -54,6 +56,7 @@ type reader struct {
 	line, points int // in that file
 	native       *layout
 	layouts      map[string]*layout // of JSON objects, by their names
+	unmapped     []Mapping          // those of Columns that have not occurred
 	assumedSpeed bool
 	zoneName     string // the last value of a zone column
 	rowZone      *time.Location
@@ -65,8 +68,8 @@ type reader struct {
 // The first call checks the input. Battery levels are final only in later calls, because their
 // unit can depend on the end of a file.
 func (in *Input) Read(progress func(done int64), each func(Row) error) (Summary, error) {
-	r := &reader{Options: in.opt, each: each, native: nativeLayout(), layouts: map[string]*layout{}}
-	src := &source{progress: progress}
+	r := &reader{Options: in.opt, each: each, native: nativeLayout(), layouts: map[string]*layout{}, unmapped: slices.Clone(in.opt.Columns)}
+	src := &source{meter: meter{progress: progress}}
 	for _, f := range in.files {
 		err := r.readFile(f, src)
 		_, other := errors.AsType[notATrack](err)
@@ -94,7 +97,7 @@ func (in *Input) Read(progress func(done int64), each func(Row) error) (Summary,
 		}
 		return r.Summary, fmt.Errorf("the input has no positions of the person in --only; it has %s", r.People)
 	}
-	return r.Summary, nil
+	return r.Summary, r.checkMapped()
 }
 
 // notATrack is the error for a file of another kind. In a folder or archive, such a file is skipped.
@@ -107,49 +110,54 @@ func (r *reader) readFile(f *file, src *source) error {
 		return err
 	}
 	defer content.Close()
-	src.Reader = content
+	src.Reader = table.Decompress(io.TeeReader(content, &src.meter))
 	if err = r.read(bufio.NewReaderSize(src, bufferSize)); src.err != nil {
 		return src.err
 	}
 	return err
 }
 
-// source remembers a failure to read, so that it is not reported as a syntax error.
+// source is the content of one file after another. It remembers a failure to read, so that it is
+// not reported as a syntax error.
 type source struct {
 	io.Reader
-	err      error
-	done     int64
-	progress func(int64)
+	meter meter
+	size  int64 // of all files so far, decompressed
+	err   error
 }
 
 func (s *source) Read(p []byte) (int, error) {
 	n, err := s.Reader.Read(p)
+	if s.size += int64(n); s.size > MaxSize {
+		n, err = 0, errSize
+	}
 	if err != nil && err != io.EOF {
 		s.err = err
 	}
-	s.done += int64(n)
-	s.progress(s.done)
 	return n, err
 }
 
-// otherFormats are the signatures of files that are likely to be tried.
-var otherFormats = []struct{ prefix, advice string }{
-	{"\x1f\x8b", "compressed with gzip; decompress it first"},
-	{"PAR1", "Parquet; export the user's history as CSV instead, with GET /v1/users/USER/history?format=csv"},
+// meter reports the number of bytes that are written to it.
+type meter struct {
+	done     int64
+	progress func(int64)
+}
+
+func (m *meter) Write(p []byte) (int, error) {
+	m.done += int64(len(p))
+	m.progress(m.done)
+	return len(p), nil
 }
 
 // jsonStart does not match a title in square brackets.
 var jsonStart = regexp.MustCompile(`^(?:\{|\[(?:\s*[\[\]{"]|[\s\d.]*\]?\s*$))`)
 
 func (r *reader) read(raw *bufio.Reader) error {
-	start, _ := raw.Peek(4) // source keeps the error
-	for _, f := range otherFormats {
-		if bytes.HasPrefix(start, []byte(f.prefix)) {
-			return notATrack{errors.New("the file is " + f.advice)}
-		}
+	if start, _ := raw.Peek(4); string(start) == "PAR1" { // source keeps the error
+		return notATrack{errors.New("the file is Parquet; export the user's history as CSV instead, with GET /v1/users/USER/history?format=csv")}
 	}
 	in := bufio.NewReaderSize(table.Transcode(raw), bufferSize)
-	start, _ = in.Peek(bufferSize)
+	start, _ := in.Peek(bufferSize)
 	text := bytes.TrimLeft(start, " \t\r\n\ufeff")
 	switch {
 	case bytes.HasPrefix(text, []byte("<")):

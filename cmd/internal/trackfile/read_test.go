@@ -101,7 +101,7 @@ func TestTF2_EveryFormatAndEncodingGivesTheSameRows(t *testing.T) {
 		require.NoError(t, err)
 		big, err := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String(text)
 		require.NoError(t, err)
-		for i, variant := range []string{text, "\ufeff" + text, "\n " + text, strings.ReplaceAll(text, "\n", "\r\n"), little, big, strings.ReplaceAll(text, "°", "\xb0")} {
+		for i, variant := range []string{text, "\ufeff" + text, "\n " + text, strings.ReplaceAll(text, "\n", "\r\n"), little, big, strings.ReplaceAll(text, "°", "\xb0"), gzipped(t, text), gzipped(t, little)} {
 			rows, _, err := readAll(iotest.HalfReader(strings.NewReader(variant)))
 			require.NoError(t, err, "%s, variant %d", name, i)
 			require.Equal(t, walk, rows, "%s, variant %d", name, i)
@@ -262,6 +262,9 @@ func FuzzRead(f *testing.F) {
 			f.Add(text)
 		}
 	}
+	f.Add(gzipped(f, walks["CSV"]))
+	f.Add(string(zipOf(f, map[string]string{"a.gpx.gz": gzipped(f, walks["GPX 1.1"])})))
+	f.Add(`{"locations":[` + featureWith(`"action":"visit"`) + "," + featureWith(`"date":"2024-03-01"`) + "]}")
 	f.Add(string(zipOf(f, map[string]string{"rec/ann/phone/2024-03.rec": recording, "a.csv": walks["CSV"]})))
 	f.Fuzz(func(t *testing.T, text string) {
 		rows, s, err := readAll(strings.NewReader(text))

@@ -22,6 +22,7 @@ type Summary struct {
 	BadTime    Tally // from before 1973 or from the future
 	Waypoints  Tally // GPX waypoints and route points
 	Messages   Tally // of OwnTracks, other than locations
+	Events     Tally // Overland's visits, trip summaries and app events
 	Outlier    Tally
 	Others     Tally // not of Options.Only
 

@@ -110,6 +110,12 @@ func traccarPoint(location object) (point, bool) {
 	}, coords != nil || heartbeat || sos
 }
 
+// OverlandEvent reports whether the properties of a feature are those of a visit, a trip summary or
+// an app event. A visit combines the place that was left with the time at which iOS reported it.
+func OverlandEvent(properties map[string]jsontext.Value) bool {
+	return text(properties["action"]) != "" || text(properties["type"]) == "trip"
+}
+
 func overlandPoint(feature object) (point, bool) {
 	if text(feature["_type"]) == "location" { // queued before the user left OwnTracks mode
 		return point{
@@ -127,8 +133,7 @@ func overlandPoint(feature object) (point, bool) {
 		speed: text(props["speed"]), speedUnit: 1,
 		battery: text(props["battery_level"]), batteryUnit: 1,
 		charging: text(props["battery_state"]) == "charging" || text(props["battery_state"]) == "full",
-		// A visit combines the place that was left with the time at which iOS reported it.
-		event: text(props["action"]) != "" || text(props["type"]) == "trip",
+		event:    OverlandEvent(props),
 	}
 	if at := elements(geometry["coordinates"], 2); len(at) == 2 {
 		p.lng, p.lat = text(at[0]), text(at[1])

@@ -1,0 +1,101 @@
+package trackfile
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/kith-nearby/kith/cmd/internal/table"
+)
+
+// Mapping reads a column or property as if it had one of the known names.
+type Mapping struct {
+	name  string // in the file
+	as    string
+	field int
+}
+
+// ParseMappings reads items of the form FIELD=NAME, such as lat=y or speed_kmh=v.
+func ParseMappings(items []string) (all []Mapping, err error) {
+	for _, item := range items {
+		as, name, _ := strings.Cut(item, "=")
+		c, known := columnCalled(as)
+		m := Mapping{strings.TrimSpace(name), strings.TrimSpace(as), c.field}
+		switch {
+		case m.name == "":
+			return nil, errors.New("write FIELD=NAME for each column, such as lat=y,lng=x,time=when")
+		case !known:
+			return nil, fmt.Errorf("%q is not a field; use time, date, lat, lng, user, device, accuracy, altitude, speed, heading, battery, mock or outlier, as in lat=NAME", m.as)
+		case slices.ContainsFunc(all, func(other Mapping) bool { return other.field == m.field || other.matches(m.name) }):
+			return nil, fmt.Errorf("%q repeats a field or a column; give each once", item)
+		}
+		all = append(all, m)
+	}
+	return all, nil
+}
+
+func (m Mapping) matches(title string) bool {
+	name := table.Name(title)
+	return title == m.name || name != "" && name == table.Name(m.name)
+}
+
+// rename returns the known name for title. It keeps a unit or time zone at the end of the title,
+// so that "v (km/h)" is not read as metres per second.
+func (m Mapping) rename(title string) string {
+	for i, c := range title[:min(len(title), maxValue)] {
+		if i == 0 || !unicode.IsLetter(c) && !unicode.IsDigit(c) {
+			qualified := m.as + " " + title[i:]
+			if c, ok := columnCalled(qualified); ok && c.field == m.field {
+				return qualified
+			}
+		}
+	}
+	return m.as
+}
+
+// replaces reports whether a column that is recognized by its own title competes with m.
+func (m Mapping) replaces(title string) bool {
+	c, ok := columnCalled(title)
+	within := func(first, last int) bool { return first <= min(c.field, m.field) && max(c.field, m.field) <= last }
+	return ok && (c.field == m.field || within(fTS, fTime) || within(fUser, fID))
+}
+
+// visible returns the titles as they are read: renamed by Options.Columns, and "" for those
+// that it replaces or that are in Options.Ignore.
+func (r *reader) visible(titles []string) []string {
+	kept := slices.Clone(titles)
+	for i, title := range titles {
+		if slices.ContainsFunc(r.Ignore, func(ignored string) bool { return table.Name(ignored) == table.Name(title) }) {
+			kept[i] = ""
+		}
+	}
+	var present []Mapping
+	for _, m := range r.Columns {
+		if slices.ContainsFunc(kept, m.matches) {
+			present = append(present, m)
+		}
+	}
+	for i, title := range kept {
+		if j := slices.IndexFunc(present, func(m Mapping) bool { return m.matches(title) }); j >= 0 {
+			kept[i] = present[j].rename(title)
+		} else if slices.ContainsFunc(present, func(m Mapping) bool { return m.replaces(title) }) {
+			kept[i] = ""
+		}
+	}
+	return kept
+}
+
+// noteMapped records which columns of Options.Columns exist.
+func (r *reader) noteMapped(titles []string) {
+	r.unmapped = slices.DeleteFunc(r.unmapped, func(m Mapping) bool { return slices.ContainsFunc(titles, m.matches) })
+}
+
+// checkMapped fails if Options.Columns names a column that has not occurred.
+func (r *reader) checkMapped() error {
+	if len(r.unmapped) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the input has no column or property named %q; correct --columns", r.unmapped[0].name)
+}
