@@ -18,7 +18,7 @@ const (
 	FixLive                        // fixes that moved their user
 	FixLate                        // fixes older than the user's current one: history only
 	FixDuplicate                   // fixes seen before
-	FixHeld                        // fixes too far from the last to be believed at once
+	FixHeld                        // fixes too far from the last, or too rough, to be shown at once
 	FixCoarse                      // fixes too inaccurate to decide who is near
 	FixFuture                      // fixes ahead of the server's clock, taken at its time
 	ToldLate                       // things told that were older than what is known

@@ -158,7 +158,7 @@ func (o *oracle) judgeFriend(b int32, item seen, in bool, inner, outer float64, 
 		}
 		return kinds, "", 1
 	case farthest <= inner:
-		if i, known := t.find(item.ts, item.at, o.began); known && i < t.settled(before, shown) {
+		if i, known := t.find(item.ts, item.at, o.began); known && i < t.settled(before, moving) {
 			return wrong, "is shown at an outdated position", 1
 		}
 	}

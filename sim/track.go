@@ -13,7 +13,7 @@ type standing uint8
 
 const (
 	live   standing = iota // it counts
-	coarse                 // it is shown, and moves nobody in or out
+	coarse                 // it may be shown, and moves nobody in or out
 	late                   // older than one before it: it is never shown
 	limbo                  // it may come to be shown, or not
 )
@@ -182,8 +182,6 @@ func (t *track) possible(before time.Duration, to []vector) []vector {
 }
 
 func moving(s standing) bool { return s == live }
-
-func shown(s standing) bool { return s == live || s == coarse }
 
 // find returns the number of the mark that was reported at this place and time,
 // or -1; known is false if it may be one that is forgotten. began is when the run

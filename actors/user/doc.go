@@ -32,12 +32,13 @@
 //	    zone demands, and no pair within either exit radius is unknown to either.
 //	U6  Only a fix that is newer than the device's last one, not older than
 //	    StaleAfter, moves the user. Of a backlog only the newest fix does, after the newest
-//	    precise one if it is coarse.
+//	    precise or good one if it is coarse or rough.
 //	    A clock that was ahead and is set right makes no fix look old. A device
 //	    that says that it rests keeps the user present where they are; where that
 //	    is not known, they are where the device says, however long it has known.
 //	U7  A fix less accurate than presence.CoarseAccuracy is shown to those who
-//	    are near, and moves nobody in or out.
+//	    are near, and moves nobody in or out. Outside an SOS, a rough fix that agrees
+//	    with a recent good one is deferred, and only keeps the user present (deferred.go).
 //	U8  A fix that would need more than MaxSpeed counts only when the next one
 //	    agrees with it, or when JumpHold passes without one that disagrees. In the
 //	    second case it is unconfirmed, and no change of distance is published.

@@ -282,7 +282,7 @@ func (s farScene) comparePin(viewer, friend *person, pin *presence.Near) {
 	mode, at := s.mode(friend, viewer, s.now()), friend.at
 	if mode == presence.Area {
 		at = s.cores[friend.id].ShownCell()
-	} else if friend.coarse != (geo.Point{}) {
+	} else if friend.coarse != (geo.Point{}) && (s.now() > friend.defers || pin.Position.At != at) {
 		at = friend.coarse
 	}
 	s.checked[mode]++

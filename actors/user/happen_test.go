@@ -145,6 +145,9 @@ func (s *scene) report(p *person, at geo.Point) {
 			since = max(since, fix.TS-last)
 		}
 		p.last[device] = fix.TS
+		if p.defers = 0; p.located && geo.Distance(p.at, at) <= 2*float64(fix.Accuracy) {
+			p.defers = s.now() + 10*60_000
+		}
 		s.reported(p, at, fix.Coarse(), since, s.now())
 	}
 	s.world.Start(actors.User(p.id), &actors.Report{Batch: &presence.Batch{User: p.id, Device: device, Conn: conn, Fixes: []presence.Fix{fix}}})

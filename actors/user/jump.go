@@ -37,6 +37,7 @@ type held struct {
 	fix   presence.Fix
 	born  presence.Micros
 	until presence.Millis
+	rough bool // it is deferred instead, see deferred.go
 }
 
 // jumps reports whether fix is out of reach of d, which sent its previous fix since ago.

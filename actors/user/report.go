@@ -30,7 +30,7 @@ func NewReport(b *presence.Batch) *actors.Report {
 
 // mayMove returns the last fix of a backlog. If the device's clock was set back within
 // it, the fix of the latest time comes before that: which of the two is newer depends on
-// what the device reported earlier. The result of lastPrecise is kept too.
+// what the device reported earlier. The last good fix and the last precise one are kept too.
 func mayMove(backlog []presence.Fix) (few []presence.Fix) {
 	var picked []int
 	for i, fix := range slices.Backward(backlog) {
@@ -42,8 +42,10 @@ func mayMove(backlog []presence.Fix) (few []presence.Fix) {
 			picked = append(picked[:1], i)
 		}
 	}
-	if i := lastPrecise(backlog); i >= 0 && !slices.Contains(picked, i) {
-		picked = append(picked, i)
+	for _, i := range [...]int{lastWithin(backlog, roughAccuracy), lastPrecise(backlog)} {
+		if i >= 0 && !slices.Contains(picked, i) {
+			picked = append(picked, i)
+		}
 	}
 	slices.Sort(picked)
 	for _, i := range picked {
@@ -53,10 +55,12 @@ func mayMove(backlog []presence.Fix) (few []presence.Fix) {
 }
 
 // lastPrecise returns the index of the latest fix that is not coarse and whose time is known, or -1.
-func lastPrecise(backlog []presence.Fix) int {
+func lastPrecise(backlog []presence.Fix) int { return lastWithin(backlog, presence.CoarseAccuracy) }
+
+func lastWithin(backlog []presence.Fix, accuracy float32) int {
 	best := -1
 	for i := range backlog {
-		if f := &backlog[i]; !f.Coarse() && !f.Nowhere() && !f.FarAhead() && (best < 0 || f.TS >= backlog[best].TS) {
+		if f := &backlog[i]; !(f.Accuracy > accuracy) && !f.Nowhere() && !f.FarAhead() && (best < 0 || f.TS >= backlog[best].TS) {
 			best = i
 		}
 	}
@@ -82,18 +86,16 @@ func (t *turn) onReport(m *actors.Report) {
 	newest, last := t.newest(d, b, rests)
 	switch {
 	case rests && (newest == nil || t.position != nil && newest.TS <= t.position.TS):
-		if newest != nil && !newest.Coarse() && !d.is(leading) { // where it will lead from
+		if newest != nil && !newest.Coarse() && !d.is(leading) && !t.repeats(d, newest) { // where it will lead from
 			d.last = last
 			first, _ := t.track(d, newest)
 			t.leadChanged = t.leadChanged || first
 		}
 		t.restOn(d, before)
 	case newest != nil:
-		if newest.Coarse() { // it cannot decide who is near (U7), but an earlier fix can
-			if i := lastPrecise(b.Fixes); i >= 0 {
-				if fix := &b.Fixes[i]; d.last < fix.TS && fix.TS <= last && t.now-fix.TS < millis(t.cfg.StaleAfter) {
-					t.accept(d, fix, fix.TS, before, b.Received, false)
-				}
+		if i := t.betterThan(newest, b.Fixes); i >= 0 {
+			if fix := &b.Fixes[i]; d.last < fix.TS && fix.TS <= last && t.now-fix.TS < millis(t.cfg.StaleAfter) {
+				t.accept(d, fix, fix.TS, before, b.Received, false)
 			}
 		}
 		t.accept(d, newest, last, before, b.Received, rests)
@@ -106,11 +108,40 @@ func (t *turn) onReport(m *actors.Report) {
 	}
 }
 
+// betterThan returns the index of a fix that counts although it is older than newest, or -1: a good
+// one that may defer it, or a precise one if newest cannot decide who is near (U7).
+func (t *turn) betterThan(newest *presence.Fix, backlog []presence.Fix) int {
+	if i := lastWithin(backlog, roughAccuracy); i >= 0 && betterUntil(&backlog[i], newest, assumedResting) > t.now {
+		return i
+	}
+	if newest.Coarse() {
+		return lastPrecise(backlog)
+	}
+	return -1
+}
+
+// repeats reports whether fix has the time and position of the previous one of d. It may add
+// fields, as the location after a transition of OwnTracks does, but it confirms nothing.
+func (t *turn) repeats(d *device, fix *presence.Fix) bool {
+	if fix.Sent == 0 || fix.Sent != d.sent {
+		return false
+	}
+	if d.jump != nil {
+		return fix.At == d.jump.to
+	}
+	rough := t.deferred()
+	return fix.At == t.newestOf(d) || rough != nil && fix.At == rough.At
+}
+
 // accept makes fix the newest of d.
 func (t *turn) accept(d *device, fix *presence.Fix, order presence.Millis, before silence, born presence.Micros, rests bool) {
 	since := max(order-d.last, t.now-before.previous)
+	repeats, until := t.repeats(d, fix), t.deferredUntil(d, fix)
 	d.last, d.seq, d.sent = order, fix.Seq, fix.Sent
-	leads, jumps := t.weigh(d, fix, before, since)
+	leads, jumps := d.is(leading), d.jump != nil
+	if !repeats || d.is(claiming) {
+		leads, jumps = t.weigh(d, fix, before, since)
+	}
 	if !leads {
 		if !t.stale(t.leader()) {
 			t.stayPresent()
@@ -118,9 +149,13 @@ func (t *turn) accept(d *device, fix *presence.Fix, order presence.Millis, befor
 		return
 	}
 	t.heard, t.still = t.now, rests
-	if jumps {
+	switch {
+	case until > t.now:
+		t.deferFix(fix, until)
+	case jumps:
+		t.dropDeferred()
 		t.hold(fix, born)
-	} else {
+	default:
 		t.take(fix, born)
 	}
 }
@@ -165,6 +200,7 @@ const fewViewers = 6
 
 // take makes fix the user's current one.
 func (t *turn) take(fix *presence.Fix, born presence.Micros) {
+	t.dropDeferred()
 	name, first := t.public(), t.position == nil
 	t.selfChanged = true
 	t.markRestored(t.replaying)

@@ -42,9 +42,7 @@ func TestU6_OfABacklogTheFewFixesDo(t *testing.T) {
 				ahead, set = clocks[rng.IntN(len(clocks))], true
 			}
 			kept = append(kept, presence.Fix{At: geo.Point{Lat: int32(seq + 1)}, Seq: seq, Sent: presence.Millis(now.Add(ahead).UnixMilli())})
-			if rng.IntN(4) == 0 {
-				kept[len(kept)-1].Accuracy = 2000
-			}
+			kept[len(kept)-1].Accuracy = []float32{0, 20, 800, 2000}[rng.IntN(4)]
 			if rng.IntN(3) != 0 {
 				continue
 			}
@@ -95,7 +93,7 @@ func TestU7_ABacklogThatEndsWithACoarseFixLocatesTheUser(t *testing.T) {
 	tw.batch("bob",
 		presence.Fix{At: geo.Offset(home, 300, 0), Seq: 1, TS: now - 60_000, Accuracy: 10},
 		presence.Fix{At: geo.Offset(home, 900, 0), Seq: 2, TS: now - 30_000, Accuracy: 2000},
-		presence.Fix{At: geo.Offset(home, 800, 0), Seq: 3, TS: now, Accuracy: 2000})
+		presence.Fix{At: geo.Offset(home, 4800, 0), Seq: 3, TS: now, Accuracy: 2000})
 	require.Len(t, tw.inspect("bob").Near, 1)
 	near := tw.inspect("ann").Near
 	require.Len(t, near, 1)
@@ -112,7 +110,7 @@ func TestU7_AFriendWhoIsNearSeesTheCoarseEndOfABacklog(t *testing.T) {
 	}
 	tw.wait(time.Minute)
 	now := presence.Millis(tw.world.Now.UnixMilli())
-	last := presence.Fix{At: geo.Offset(home, 800, 0), Seq: 11, TS: now, Accuracy: 2000}
+	last := presence.Fix{At: geo.Offset(home, 4800, 0), Seq: 11, TS: now, Accuracy: 2000}
 	tw.batch("bob", presence.Fix{At: geo.Offset(home, 300, 0), Seq: 10, TS: now - 30_000, Accuracy: 10}, last)
 	near := tw.inspect("ann").Near
 	require.Len(t, near, 1)

@@ -20,21 +20,30 @@ func (t *turn) withholdStale() {
 
 // sosPosition returns what `exact` and `area` friends may see, and whether that is still being read or stored.
 func (t *turn) sosPosition() (fix, cell *presence.Position, loading bool) {
+	fix = t.position
+	if f := t.deferred(); f != nil {
+		fix = fix.Copy()
+		fix.At, fix.TS, fix.Accuracy, fix.Speed, fix.Heading = f.At, f.TS, f.Accuracy, f.Speed, f.Heading
+	}
 	switch {
 	case t.marked(withheld) && !t.fresh():
 		return nil, nil, false
 	case !t.located || !t.ready:
-		return t.position, nil, t.located
+		return fix, nil, t.located
 	case t.area == nil || !t.area.on:
-		return t.position, nil, false
+		return fix, nil, false
 	case !t.areaShown():
-		return t.position, nil, true
+		return fix, nil, true
 	}
-	return t.position, t.positionFor(presence.Area), false
+	return fix, t.positionFor(presence.Area), false
 }
 
 // updateSOS records the position of an SOS.
 func (t *turn) updateSOS(a *alerts) {
+	if t.deferred() != nil { // it is recorded once it is shown
+		t.showDeferredAt(t.now)
+		return
+	}
 	fix, cell, _ := t.sosPosition()
 	if fix == nil || t.located && !t.ready {
 		return
