@@ -130,6 +130,8 @@ func trackerRegion(message map[string]jsontext.Value) presence.Region {
 	var regions []jsontext.Value
 	_ = json.Unmarshal(message["inregions"], &regions, jsontext.AllowInvalidUTF8(true))
 	switch event := jsonText(message["event"]); {
+	case event != "" && jsonText(message["t"]) == "l": // the Android app derives it from this one fix, which may be a stray
+		return presence.NoRegion
 	case event == "leave":
 		return presence.LeftRegion
 	case event == "enter", len(regions) > 0:
@@ -209,6 +211,9 @@ func (r *trackerReport) raw(message map[string]jsontext.Value, now presence.Mill
 	place := fnv.New32a()
 	_ = binary.Write(place, binary.LittleEndian, [2]float64{raw.Lat, raw.Lng}) // a hash takes all
 	raw.Seq, raw.Has = uint64(raw.TS/1000)*1000+uint64(place.Sum32()%1000), raw.Has|wire.FixTS
+	if jsonText(message["_type"]) == "transition" {
+		raw.Seq-- // a location with the same time and place may follow, and has more fields
+	}
 	return raw, nil
 }
 

@@ -329,3 +329,17 @@ func FuzzOwnTracks(f *testing.F) {
 		require.True(t, json.Valid(trackerAnswer([]presence.Near{{Position: &presence.Position{User: "bob", At: fix.At, Accuracy: fix.Accuracy, Speed: fix.Speed, Heading: fix.Heading, Battery: fix.Battery}}}, map[presence.PublicID]trackerCard{"bob": {TID: "ob"}})))
 	})
 }
+
+func TestOwnTracksRegions(t *testing.T) {
+	for members, want := range map[string]presence.Region{
+		`"_type":"transition","event":"leave","t":"c"`: presence.LeftRegion,
+		`"_type":"transition","event":"enter","t":"b"`: presence.InRegion,
+		`"_type":"transition","event":"leave","t":"l"`: presence.NoRegion,
+		`"_type":"transition","event":"enter","t":"l"`: presence.NoRegion,
+	} {
+		report, err := trackerFix([]byte(`{"lat":1,"lon":2,"tst":1799999990,`+members+`}`), 1_800_000_000_000)
+		require.NoError(t, err)
+		require.Equal(t, want, report.Region, members)
+		require.Len(t, report.Fixes, 1)
+	}
+}
