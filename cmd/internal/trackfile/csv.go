@@ -28,12 +28,12 @@ func (r *reader) isHeader(titles []string) bool {
 	return l.has(fLat) && l.has(fLng) || l.hasTime()
 }
 
-// mayBeHeader reports whether a row has enough names for a time and a position, and no number.
+// mayBeHeader reports whether a row has enough names for a time and a position, and no number or JSON.
 func mayBeHeader(row table.Row) bool {
 	titles := row.Values()
 	return len(titles) >= 3 && !slices.ContainsFunc(titles, func(title string) bool {
 		_, err := angle(title)
-		return err == nil
+		return err == nil || strings.ContainsAny(title, `{}"`)
 	})
 }
 

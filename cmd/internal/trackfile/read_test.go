@@ -150,11 +150,12 @@ func TestTF3_DevicesAreRenamedOnce(t *testing.T) {
 }
 
 var faults = map[string]string{
-	"":                 "the file is empty",
-	"PK\x03\x04":       "the ZIP archive is damaged",
-	"PAR1":             "Parquet",
-	"47.1414,9.52\n":   "CSV with a header",
-	"lat,lng\n47.1414": "no column named time",
+	"":                       "the file is empty",
+	"PK\x03\x04":             "the ZIP archive is damaged",
+	"PAR1":                   "Parquet",
+	"47.1414,9.52\n":         "CSV with a header",
+	`// {"a":1,"b":2,"c":3}`: "a known kind of JSON",
+	"lat,lng\n47.1414":       "no column named time",
 	"time,lat,lng,lat\n2026-01-31,1,2,47.1414":              "the column lat twice",
 	"2026-01-31,47.1414,2\ntime,lat,lng\n":                  "line 1 is a position above the header",
 	"time,lat,lng\n2026-01-31,47.1414":                      "line 2 has 2 columns",
