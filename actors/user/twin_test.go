@@ -43,7 +43,7 @@ type person struct {
 	radius  float32
 	located bool
 	at      geo.Point
-	coarse  geo.Point // of an inaccurate fix after at; else zero
+	coarse  geo.Point       // of an inaccurate fix after at; else zero
 	defers  presence.Millis // until when at may be shown instead of coarse (U7)
 	heard   presence.Millis
 	back    presence.Millis // when they last reported after they had been stale
