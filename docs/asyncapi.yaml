@@ -1037,9 +1037,11 @@ components:
       maximum: 30000
       default: 0
       description: |
-        Milliseconds for which the `ack` of a single fix may wait, so that it shares a packet with
-        the next message. The ack of a second fix, or of several, is sent at once.
-      examples: [10000]
+        Milliseconds for which the `ack` of a single fix may wait. Up to a second of it is spent on a
+        longer group commit, except for a connection's first fix, a fix with `more`, and during the
+        user's SOS. Any further message, such as a `pong`, ends that wait. For the rest of the time the ack
+        waits to share a packet with the next message. The ack of a second fix, or of several, does not wait.
+      examples: [1000]
     id:
       type: string
       maxLength: 64

@@ -20,7 +20,7 @@ import (
 
 // openHandlers makes the HTTP handlers of both ports.
 func (n *Node) openHandlers(context.Context) (closer, error) {
-	actorsOf := live.Users{Host: n.host, Record: n.record, Leave: n.leave, Track: n.trackers.Note}
+	actorsOf := live.Users{Host: n.host, Record: n.record, Commit: n.writer.Hurry, Leave: n.leave, Track: n.trackers.Note}
 	var far ports.Far
 	if n.cfg.Presence.Far {
 		far = live.Far{Host: n.host}
@@ -37,7 +37,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, Phones: n.trackers,
 		FriendLists:    account.FriendLists{Accounts: n.accounts, Store: n.store},
 		Administration: account.Administration{Accounts: n.accounts, Store: n.store},
-		Histories:      database.Histories{DB: n.store}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
+		Histories:      database.Histories{DB: n.store, Writer: n.writer}, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,
 	}, n.auth, sockets, n.log, n.metrics)
 	n.public.server = edge.NewServer(public, n.log)
 	n.hub.LimitConnections(n.public.server)

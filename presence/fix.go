@@ -81,6 +81,8 @@ type Batch struct {
 	Region Region
 	Power  Power
 	More   bool // the device has newer fixes to send, so none of these is its current position
+
+	CommitDelay uint16 // milliseconds for which the sender lets it wait for a group commit
 }
 
 // LastSeq is the highest Seq of the batch, the one that an ack names.

@@ -35,6 +35,16 @@ func (f *fifo) first() (queued, bool) {
 	return f.items[f.gone], true
 }
 
+// lastDelayed returns when the user's last batch with a CommitDelay came, within (from, to].
+func (f *fifo) lastDelayed(user presence.UserID, from, to time.Time) (since time.Time, ok bool) {
+	for i := len(f.items) - 1; i >= f.gone && f.items[i].since.After(from); i-- {
+		if q := f.items[i]; q.batch.User == user && q.batch.CommitDelay > 0 && !q.since.After(to) {
+			return q.since, true
+		}
+	}
+	return time.Time{}, false
+}
+
 // head returns the batches at the front that have at most most rows together,
 // and the first in any case.
 func (f *fifo) head(most int) []*presence.Batch {

@@ -40,7 +40,8 @@ type WriterConfig struct {
 	// BacklogRows is how many rows a commit takes at most when more than
 	// GroupRows wait. A batch is never split: a larger one is its own group.
 	BacklogRows int
-	// GroupWait is how long a batch waits at most for others to commit with.
+	// GroupWait is how long a batch waits at most for others to commit with, unless
+	// all that wait have a longer CommitDelay.
 	GroupWait time.Duration
 	// RetryMin and RetryMax bound the wait before a failed commit is tried
 	// again: random up to RetryMin · 2ⁿ, at most RetryMax ("full jitter").
@@ -96,6 +97,9 @@ type Writer struct {
 	lost    bool // something was, and nobody was told of the recovery yet
 	telling int  // calls of Lost under way
 	told    sync.Cond
+
+	delayedUntil time.Time     // the earliest end of a CommitDelay in the next group; zero = it has no batch yet
+	popped       chan struct{} // closed by the next commit; nil = nobody waits
 }
 
 // NewWriter starts a Writer. Its metrics go to reg, if not nil.
@@ -137,14 +141,58 @@ func (w *Writer) Record(b *presence.Batch) {
 		w.mu.Unlock()
 		return
 	}
-	// Waking is needed when waiting begins and when a group is full; between
-	// the two the goroutine sleeps until the group is due.
-	was := w.queue.rows
-	w.queue.push(queued{batch: b, since: time.Now()}, rows)
-	wake := was == 0 || was < w.c.GroupRows && w.queue.rows >= w.c.GroupRows
+	// Waking is needed when waiting begins, when it is shortened and when a group is
+	// full; otherwise the goroutine sleeps until the group is due.
+	was, now := w.queue.rows, time.Now()
+	w.queue.push(queued{batch: b, since: now}, rows)
+	until := now.Add(time.Duration(b.CommitDelay) * time.Millisecond)
+	wake := was == 0 || until.Before(w.delayedUntil) || was < w.c.GroupRows && w.queue.rows >= w.c.GroupRows
+	if w.delayedUntil.IsZero() || until.Before(w.delayedUntil) {
+		w.delayedUntil = until
+	}
 	w.mu.Unlock()
 	if wake {
 		w.wake()
+	}
+}
+
+// Hurry cancels the CommitDelay of all queued batches. It never blocks.
+func (w *Writer) Hurry() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hurry()
+}
+
+func (w *Writer) hurry() {
+	if now := time.Now(); now.Before(w.delayedUntil) {
+		w.delayedUntil = now
+		w.wake()
+	}
+}
+
+// AwaitDelayed commits the user's batches that have a CommitDelay, so that a following query
+// finds them. It gives up a second after the last of them was recorded, or when ctx ends.
+func (w *Writer) AwaitDelayed(ctx context.Context, user presence.UserID) {
+	asked := time.Now()
+	for {
+		w.mu.Lock()
+		since, ok := w.queue.lastDelayed(user, time.Now().Add(-time.Second), asked)
+		if !ok {
+			w.mu.Unlock()
+			return
+		}
+		w.hurry()
+		if w.popped == nil {
+			w.popped = make(chan struct{})
+		}
+		popped := w.popped
+		w.mu.Unlock()
+		select {
+		case <-popped:
+		case <-time.After(time.Second - time.Since(since)):
+		case <-ctx.Done():
+			return
+		}
 	}
 }
 
@@ -253,12 +301,16 @@ func (w *Writer) dueGroup() ([]*presence.Batch, time.Duration) {
 		}
 		return nil, 0
 	}
-	if wait := w.c.GroupWait - time.Since(first.since); !w.closing && w.queue.rows < w.c.GroupRows && wait > 0 {
+	wait := max(w.c.GroupWait-time.Since(first.since), time.Until(w.delayedUntil))
+	if !w.closing && w.queue.rows < w.c.GroupRows && wait > 0 {
 		return nil, wait
 	}
 	most := w.c.GroupRows
 	if w.queue.rows > w.c.GroupRows {
 		most = w.c.BacklogRows
+	}
+	if w.queue.rows <= most {
+		w.delayedUntil = time.Time{}
 	}
 	return w.queue.head(most), 0
 }
@@ -305,6 +357,10 @@ func (w *Writer) durable(group []*presence.Batch) {
 	rows := totalRows(group)
 	w.mu.Lock()
 	w.queue.pop(len(group))
+	if w.popped != nil {
+		close(w.popped)
+		w.popped = nil
+	}
 	// Those who lost batches come back with all of them at once, so they are
 	// called when there is room.
 	recovered := w.lost && !w.closing && w.queue.rows <= w.c.QueueRows/2

@@ -406,3 +406,64 @@ func TestWriterMetricsAreRegisteredOnce(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, w.Close(t.Context()))
 }
+
+func delayedBatch(user presence.UserID) *presence.Batch {
+	b := batchOf(1)
+	b.User, b.CommitDelay = user, 900
+	return b
+}
+
+func TestWriterDelaysACommitUntilSomethingCannotWait(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		at, commit time.Duration
+		then       func(*Writer)
+	}{
+		"another delayed batch": {500 * ms, 900 * ms, func(w *Writer) { w.Record(delayedBatch(2)) }},
+		"an ordinary batch":     {500 * ms, 500 * ms, func(w *Writer) { w.Record(batchOf(1)) }},
+		"an early one":          {10 * ms, 50 * ms, func(w *Writer) { w.Record(batchOf(1)) }},
+		"Hurry":                 {500 * ms, 500 * ms, (*Writer).Hurry},
+		"the user's query":      {500 * ms, 500 * ms, func(w *Writer) { w.AwaitDelayed(context.Background(), 1) }},
+		"another user's query":  {500 * ms, 900 * ms, func(w *Writer) { w.AwaitDelayed(context.Background(), 2) }},
+		"a full group": {500 * ms, 500 * ms, func(w *Writer) {
+			for range w.c.GroupRows - 1 {
+				w.Record(delayedBatch(2))
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				to := &table{}
+				w := startWriter(t, to, &ackList{}, nil)
+				for round := range 2 { // nothing of the first may affect the second
+					start := time.Now()
+					w.Record(delayedBatch(1))
+					sleep(c.at)
+					c.then(w)
+					sleep(time.Second)
+					require.Len(t, to.tried(), round+1)
+					require.Equal(t, c.commit, to.tried()[round].Sub(start))
+				}
+				require.NoError(t, w.Close(t.Context()))
+			})
+		})
+	}
+}
+
+func TestWriterAwaitsADelayedBatchForASecondAtMost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to := &table{takes: 30 * time.Millisecond}
+		w := startWriter(t, to, &ackList{}, nil)
+		w.Record(delayedBatch(1))
+		w.AwaitDelayed(t.Context(), 1)
+		require.Equal(t, []int{1}, to.rows())
+
+		to.set(true)
+		start := time.Now()
+		w.Record(delayedBatch(1))
+		w.AwaitDelayed(t.Context(), 1)
+		require.Equal(t, time.Second, time.Since(start))
+		to.set(false)
+		require.NoError(t, w.Close(t.Context()))
+	})
+}

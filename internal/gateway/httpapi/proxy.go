@@ -35,6 +35,9 @@ func (p *publicAPI) forward(w http.ResponseWriter, r *http.Request, c *caller, k
 		return false
 	}
 	if kind == readCall && edge.IsForwarded(r) {
+		if h, ok := p.ports.Histories.(ports.FixAwaiter); ok && r.URL.Path == "/v1/history" {
+			h.AwaitFixes(r.Context(), c.id)
+		}
 		w.WriteHeader(http.StatusNoContent) // admit has counted it
 		return true
 	}

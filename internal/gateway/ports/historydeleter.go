@@ -18,3 +18,9 @@ type DeviceHistoryDeleter interface {
 	// DeleteDeviceHistory is DeleteHistory for the fixes of one device.
 	DeleteDeviceHistory(ctx context.Context, user presence.PublicID, device presence.DeviceID, from, to presence.Millis) error
 }
+
+// FixAwaiter is implemented by Histories whose node may delay the commit of a fix.
+type FixAwaiter interface {
+	// AwaitFixes returns once the user's delayed fixes on this node are in history, or after a second.
+	AwaitFixes(ctx context.Context, user presence.UserID)
+}

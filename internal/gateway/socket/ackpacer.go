@@ -70,12 +70,12 @@ func (a *ackPacer) run(done <-chan struct{}) {
 // acknowledgeSoon is acknowledge, except that the ack may wait for the next write if the client
 // allows it. Only one waits, so a client that sends faster is not slowed down. The caller holds c.mu.
 func (c *Conn) acknowledgeSoon(seq uint64) {
-	if c.ackDelay == 0 || c.ackBy != 0 || c.phase != open {
+	if c.ackDelay <= commitShare || c.ackBy != 0 || c.phase != open {
 		c.acknowledge(seq)
 		return
 	}
 	hub := c.sockets.hub
-	c.ackBy = hub.clock() + c.ackDelay
+	c.ackBy = hub.clock() + c.ackDelay - commitShare
 	hub.pulse.arm(c, c.next())
 }
 

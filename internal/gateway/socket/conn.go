@@ -80,6 +80,8 @@ type Conn struct {
 	said      bool               // our close frame is written
 	told      bool               // the client's close frame has come
 	hadSOS    bool               // the client has been told of an SOS
+	ownSOS    bool               // its user's SOS is active
+	delayed   bool               // a fix with a CommitDelay is not durable yet
 	barred    bool               // some reason to close it has ended the client's rights
 	viewing   viewing
 	pending   *pending        // what waits to be written; nil if nothing does
@@ -91,7 +93,7 @@ type Conn struct {
 	lookout   *lookout        // nil = the client was told nothing of strangers
 	pools     *presence.Pools // of the token; nil = none
 	acks      acks
-	ackDelay  time.Duration // how long the client lets an ack wait for another frame
+	ackDelay  time.Duration // how long the client lets an ack wait; see commitShare
 	ackBy     time.Duration // clock: when the ack that waits is due; 0 = none waits
 	ping      time.Duration // the silence before a ping that was granted; 0 = the client did not ask
 	pinged    time.Duration // clock of the ping that waits for an answer; 0 = none does
@@ -141,6 +143,7 @@ func (c *Conn) end(panicked any) {
 		code = CloseAbnormal
 	}
 	hub.metrics.waitingAcks.Sub(float64(c.acks.waiting()))
+	c.endDelay()
 	c.release()
 	c.drop()
 	c.mu.Unlock()
@@ -194,6 +197,7 @@ func (c *Conn) closeLocked(code presence.CloseCode, reason string) {
 		reason = info.Sentence
 	}
 	c.phase, c.code = closing, code
+	c.endDelay()
 	p := c.waiting()
 	p.view.reset()
 	p.news, p.unmet, p.rooms, p.strangers, p.far = news{}, nil, roomNews{}, nil, nil

@@ -301,7 +301,7 @@ func (c *Conn) data(h ws.Header, p []byte) bool {
 	if !utf8.Valid(p) {
 		return c.broken(wire.CloseUTF8, "")
 	}
-	if c.sockets.hub.cfg.Fence.Wait(); c.alive() {
+	if c.sockets.hub.cfg.Fence.Wait(); c.admitMessage() {
 		c.message(p)
 	} else {
 		c.messageAfterClose(p)

@@ -25,7 +25,7 @@ func (c *Conn) takeFix(f *wire.Frame) {
 		c.fail(f, bad)
 		return
 	}
-	c.report(now, []presence.Fix{fix}, f.More)
+	c.report(now, []presence.Fix{fix}, f)
 }
 
 // backlogWait is how long a connection is not read from, at most, until its user may report
@@ -73,7 +73,7 @@ func (c *Conn) takeFixes(f *wire.Frame) {
 		}
 		return 0
 	})
-	c.report(now, fixes, f.More)
+	c.report(now, fixes, f)
 }
 
 // refuseAll refuses every fix of a report for the same reason.
@@ -88,15 +88,18 @@ func (c *Conn) refuseAll(f *wire.Frame, why *wire.Error) {
 
 // report hands over fixes, in rising seq. The call waits while the node is
 // over its high-water mark.
-func (c *Conn) report(now time.Time, fixes []presence.Fix, more bool) {
+func (c *Conn) report(now time.Time, fixes []presence.Fix, f *wire.Frame) {
+	b := &presence.Batch{User: c.user, Device: c.device, Fixes: fixes, Conn: c.id, Received: micros(now), More: f.More}
 	c.mu.Lock()
+	if f.Type == wire.Fix && !f.More {
+		b.CommitDelay = c.commitDelay()
+	}
 	c.acks.report(fixes[0].Seq, fixes[len(fixes)-1].Seq)
 	counted := !c.acks.lost
 	c.mu.Unlock()
 	if counted {
 		c.sockets.hub.metrics.waitingAcks.Inc()
 	}
-	b := &presence.Batch{User: c.user, Device: c.device, Fixes: fixes, Conn: c.id, Received: micros(now), More: more}
 	if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryReport(b) {
 		c.mayBlock()
 		c.sockets.ports.Live.Report(b)
@@ -143,6 +146,7 @@ func (c *Conn) durable(b *presence.Batch) {
 	if !c.acks.lost {
 		c.sockets.hub.metrics.waitingAcks.Dec()
 	}
+	c.delayed = false
 	switch seq, ok := c.acks.settle(b.LastSeq()); {
 	case ok && len(b.Fixes) == 1:
 		c.acknowledgeSoon(seq)

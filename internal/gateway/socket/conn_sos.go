@@ -61,7 +61,7 @@ func (c *Conn) catchUpSOS() bool {
 		}
 		for i := range changes {
 			c.enqueue(func(p *pending) {
-				c.hadSOS = true
+				c.noteAlert(&changes[i])
 				c.meet(p, changes[i].User)
 				c.event(p, func(b []byte) []byte { return wire.AppendAlert(b, &changes[i]) })
 			})

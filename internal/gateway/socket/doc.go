@@ -61,10 +61,13 @@
 //	     file descriptor of the hub is left.
 //	GW19 A polled connection has no goroutine while it is idle, and at most one
 //	     reader otherwise. A poller never waits for a client, the store or an actor.
-//	GW20 With ack_delay_ms, the ack of a single fix waits for the next frame, for that
-//	     long at most. No other ack is held.
+//	GW20 With ack_delay_ms over a second, the ack of a single fix waits for the next frame,
+//	     for the excess at most. No other ack is held.
 //	GW21 After connect a client has every active SOS and none that has ended, or it is
 //	     closed 4104.
+//	GW22 With ack_delay_ms, a `fix` may wait for its commit, for less than that and less than a
+//	     second. A first fix, a backlog and the fixes of a user with an SOS do not wait. The
+//	     client's next message and the end of the connection end the wait.
 //
 // Decided here: a binary message closes 4000, since such a client was written
 // for something else. A `fixes` frame counts as one frame for the rate and by

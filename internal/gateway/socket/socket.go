@@ -42,7 +42,8 @@ type Sockets struct {
 	byIP  *edge.Allowances
 	up    ws.HTTPUpgrader
 
-	prompt PromptLive // ports.Live, or nil
+	prompt   PromptLive   // ports.Live, or nil
+	delaying DelayingLive // likewise
 }
 
 // NewSockets returns the handler. The hub is made first, since the actors' host
@@ -55,6 +56,7 @@ func NewSockets(hub *Hub, ports SocketPorts, auth *edge.Auth) *Sockets {
 		up:   ws.HTTPUpgrader{Timeout: 5 * time.Second, Protocol: func(p string) bool { return p == Subprotocol }},
 	}
 	s.prompt, _ = ports.Live.(PromptLive)
+	s.delaying, _ = ports.Live.(DelayingLive)
 	if files := openFiles() - FileReserve; files > 0 && (s.most == 0 || files < s.most) {
 		s.most = files
 	}

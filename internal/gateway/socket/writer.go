@@ -252,7 +252,7 @@ func (c *Conn) notify(n presence.Notice) {
 	case n.Kind == presence.Offered:
 		c.post(wire.AppendOffers)
 	case n.Kind == presence.Alerted:
-		c.hadSOS = c.hadSOS || n.Alert.Kind == presence.SOSAlert
+		c.noteAlert(n.Alert)
 		c.meet(c.waiting(), n.Alert.User)
 		c.post(func(b []byte) []byte { return wire.AppendAlert(b, n.Alert) })
 	default:

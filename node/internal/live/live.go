@@ -20,6 +20,7 @@ import (
 type Users struct {
 	Host   *host.Host
 	Record func(b *presence.Batch)               // puts b into history, and never waits
+	Commit func()                                // cancels the CommitDelay of what was recorded
 	Leave  func(user presence.UserID, http bool) // the user has hung up, or reported over HTTP
 	Track  func(b *presence.Batch)               // b came over HTTP
 }
@@ -76,6 +77,11 @@ func (l Users) report(b *presence.Batch) {
 		l.Track(b)
 	}
 }
+
+var _ socket.DelayingLive = Users{}
+
+// Hurry implements socket.DelayingLive.
+func (l Users) Hurry() { l.Commit() }
 
 // Rest says that the user has not moved.
 func (l Users) Rest(user presence.UserID, conn presence.ConnID, device presence.DeviceID) {

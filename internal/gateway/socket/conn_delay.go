@@ -1,0 +1,59 @@
+package socket
+
+import (
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Of a client's ack_delay_ms, up to commitShare is spent on a longer group commit, and the rest on
+// waiting for a frame to share a packet with. commitMargin is left for the commit and the ackPacer.
+const (
+	commitShare  = time.Second
+	commitMargin = 100 * time.Millisecond
+)
+
+// DelayingLive is an optional extension of Live, without which no batch has a CommitDelay.
+type DelayingLive interface {
+	// Hurry cancels the CommitDelay of all reported batches. It never blocks.
+	Hurry()
+}
+
+// commitDelay returns the CommitDelay for a single, current fix that is about to be reported.
+// The caller holds c.mu.
+func (c *Conn) commitDelay() uint16 {
+	first, busy := c.acks.reported == 0, c.acks.waiting() > 0
+	if first || busy || c.ownSOS || c.ackDelay <= commitMargin || c.sockets.delaying == nil {
+		return 0
+	}
+	c.delayed = true
+	return uint16((min(c.ackDelay, commitShare) - commitMargin).Milliseconds())
+}
+
+// endDelay has a delayed fix committed. The caller holds c.mu.
+func (c *Conn) endDelay() {
+	if c.delayed {
+		c.delayed = false
+		c.sockets.delaying.Hurry()
+	}
+}
+
+// noteAlert tracks the SOS calls that the client is told of. The caller holds c.mu.
+func (c *Conn) noteAlert(a *presence.Alert) {
+	if a.Kind != presence.SOSAlert {
+		return
+	}
+	if c.hadSOS = true; a.User == c.public {
+		c.ownSOS = a.On
+		c.endDelay()
+	}
+}
+
+// admitMessage reports whether the connection still takes messages. Any message ends a delay,
+// so a client that waits for an acknowledgement can ask for it with a pong.
+func (c *Conn) admitMessage() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endDelay()
+	return c.phase < closing
+}
