@@ -49,6 +49,7 @@ func (s *Sim) person(i int32) *person {
 	p.line.connect = s.cfg.Dial
 	p.client = kith.New(kith.Options{
 		URL: s.cfg.URL, Device: "sim", Radius: s.cfg.Radius, Buffer: unacknowledged, NoStills: s.cfg.Background == 0, HTTP: p.line.client(),
+		AckDelay:    -1, // the oracle takes an ack as the time by which a fix has had its effect
 		Now:         func() time.Time { return s.wall(s.now()) },
 		Token:       p.token,
 		OnConnected: p.onConnected,

@@ -444,7 +444,7 @@ export interface Options {
   people?: boolean;
   /** Whether `self` events are wanted. */
   self?: boolean;
-  /** How long the server may hold an acknowledgement to send it with the next message; 0 to 30 000; absent = 0. */
+  /** How long the server may delay an acknowledgement, and so `pending`, to save work; 0 to 30 000; absent = 1000. */
   ack_delay_ms?: number;
   /** Seconds of silence to ask for before the server pings. Default 300; the server grants at most its gateway.max_ping. */
   ping_s?: number;

@@ -84,7 +84,7 @@ export class KithClient extends Commands {
 
   constructor(options) {
     super({ request: (message) => this.#request(message), call: (...args) => this.#call(...args) });
-    const { url, token, radius_m, ack_delay_ms, ping_s = 300, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
+    const { url, token, radius_m, ack_delay_ms = 1000, ping_s = 300, people = false, self = false, WebSocket = globalThis.WebSocket } = options;
     const { fetch = (...args) => globalThis.fetch(...args) } = options;
     if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
     if (typeof WebSocket !== "function") throw new TypeError("WebSocket is not available; pass an implementation in the WebSocket option");

@@ -67,6 +67,7 @@ export class Live {
     const client = new KithClient({
       url: socketURL(),
       self: true,
+      ack_delay_ms: 0, // the pin and the status line follow `pending`
       token: () => this.freshToken(),
       user: this.me.user || undefined, // the client cannot read it from a browser key
       name: this.me.guest ? "guest" : this.me.user, // a new guest has no ID yet

@@ -117,6 +117,13 @@ final Map<String, WorldTest> connectionTests = {
     await w.refuse('bad_field', {'field': 'device'});
     same(w.client.state, KithState.closed);
   },
+  'acknowledgements may wait for a second by default': (w) async {
+    w.create().start();
+    await w.pass();
+    w.socket.open();
+    await w.pass();
+    same(w.socket.frames.first['ack_delay_ms'], 1000);
+  },
   'settings made while connecting are sent, and repeated on later connections': (w) async {
     w.create().start();
     await w.pass();

@@ -33,8 +33,9 @@ type Options struct {
 	HTTP   *http.Client                              // for the handshake and HTTP calls; nil = the default one
 	Now    func() time.Time                          // the device's clock; nil = time.Now
 
-	// AckDelay lets the server hold an acknowledgement for up to this long (at most 30 s), to
-	// send it with the next frame. Flush can take that much longer.
+	// AckDelay lets the server delay an acknowledgement for up to this long (at most 30 s), which
+	// saves it work and delays no position; 0 = 1 s, negative = no delay. Flush cancels the first
+	// second of it.
 	AckDelay time.Duration
 
 	// Ping is the silence to ask for before the server pings; 0 = as long as the server allows.
@@ -117,6 +118,10 @@ type Client struct {
 	callID    uint64
 	commands  []queued
 
+	hurry        bool // Flush waits, so a pong is to follow the pending fixes
+	reported     bool // this connection has sent fixes
+	mayBeDelayed bool // the last of them were not its first, and no such pong has followed
+
 	outbox    outbox
 	instance  string // starts the keys of choices; "" until the first
 	choices   uint64 // the number of the last
@@ -146,12 +151,17 @@ const (
 	defaultPerS   = 4
 	frameBurst    = 20
 	mostCommands  = 64
+
+	defaultAckDelay = time.Second
 )
 
 // New returns a Client; Run makes it work.
 func New(opt Options) *Client {
 	if opt.Buffer <= 0 {
 		opt.Buffer = defaultBuffer
+	}
+	if opt.AckDelay == 0 {
+		opt.AckDelay = defaultAckDelay
 	}
 	if opt.PerS <= 0 {
 		opt.PerS = defaultPerS
@@ -300,10 +310,12 @@ func (c *Client) Flush(ctx context.Context) error {
 	for {
 		c.mu.Lock()
 		left, changed := c.pending.len(), c.changed
+		c.hurry = left > 0 && c.opt.AckDelay > 0
 		c.mu.Unlock()
 		if left == 0 {
 			return nil
 		}
+		c.nudge()
 		select {
 		case <-changed:
 		case <-ctx.Done():

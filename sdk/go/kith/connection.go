@@ -91,6 +91,7 @@ func (c *Client) hangUp() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.connected, c.still, c.reminded, c.drop = false, false, false, nil
+	c.reported, c.mayBeDelayed = false, false
 	c.failCalls(ErrNotConnected)
 	c.outbox.hangUp()
 	c.pending.rewind()
@@ -242,12 +243,19 @@ func (c *Client) takeFrame(maxFrame int) (text []byte, wait time.Duration, later
 	if c.pending.unsent() {
 		turn := c.pace.Reserve()
 		if wait = turn.Delay(); wait == 0 {
+			c.mayBeDelayed, c.reported = c.reported, true
 			return c.pending.next(maxFrame), 0, false
 		}
 		turn.Cancel()
 	}
 	if text := c.takeStill(); text != nil {
 		return text, 0, false
+	}
+	if c.hurry && !c.pending.unsent() {
+		if c.hurry = false; c.mayBeDelayed && c.pending.len() > 0 {
+			c.mayBeDelayed = false
+			return []byte(`{"type":"pong"}`), 0, false // any message ends the server's delay, and this one has no other effect
+		}
 	}
 	return nil, wait, len(c.pending.later) > 0
 }

@@ -128,9 +128,11 @@ test("the own position is asked for and passed on", async () => {
 });
 
 test("a delay of acknowledgements is checked and passed on", async () => {
-  const w = fakeClient({ ack_delay_ms: 5000 });
-  await w.open();
-  assert.equal(w.ws.take("connect")[0].ack_delay_ms, 5000);
+  for (const ack_delay_ms of [0, 5000]) {
+    const w = fakeClient({ ack_delay_ms });
+    await w.open();
+    assert.equal(w.ws.take("connect")[0].ack_delay_ms, ack_delay_ms);
+  }
   for (const ack_delay_ms of [-1, 30_001, "5", NaN]) assert.throws(() => fakeClient({ ack_delay_ms }), /from 0 to 30000/);
 });
 

@@ -18,7 +18,7 @@ final class KithClient {
     int capacity = 10000,
     bool stills = true,
     Duration ping = const Duration(minutes: 5),
-    Duration ackDelay = Duration.zero,
+    Duration ackDelay = const Duration(seconds: 1),
     Environment environment = const Environment(),
   }) {
     if ((token == null) == (invite == null)) throw ArgumentError('give either token or invite');
