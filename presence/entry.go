@@ -19,4 +19,6 @@ type Entry struct {
 	// First: finding none is no loss. Either this session has written none before,
 	// or it is about to find all friends anew, which is all that a loss asks for.
 	First bool
+	// Urgent: the entry replaces one that may reveal more, so its write must not wait.
+	Urgent bool
 }

@@ -40,7 +40,7 @@ type CacheOptions struct {
 	Queue    int           // most writes that wait for a shard; what comes beyond is dropped
 	Batch    int           // most writes in one round trip
 	// Linger is how long a write may wait for others to share its round trip. A session's
-	// first entry, a Drop, a full batch, Locate and Flush end the wait.
+	// first entry, an urgent one, a Drop, a full batch, Locate and Flush end the wait.
 	Linger time.Duration
 	// Lanes is how many batches of a shard are under way at a time. A user's writes
 	// all go through the same lane, in order.
@@ -62,7 +62,7 @@ type CacheOptions struct {
 func DefaultCacheOptions() CacheOptions {
 	return CacheOptions{
 		TTL: 10 * time.Minute, Deadline: time.Second, Outage: 5 * time.Second, Failover: 5 * time.Second,
-		Check: time.Second, Queue: 65536, Batch: 512, Linger: 100 * time.Millisecond, Lanes: 2, Connections: 16,
+		Check: time.Second, Queue: 65536, Batch: 512, Linger: time.Second, Lanes: 2, Connections: 16,
 	}
 }
 

@@ -69,7 +69,7 @@ func (l *cacheLane) add(w cacheWrite) {
 	l.pending = append(l.pending, w)
 	l.accepted++
 	switch o := &l.shard.cache.options; {
-	case w.drop, w.entry.First, o.Linger == 0, len(l.pending) >= min(o.Batch, l.bound/2):
+	case w.drop, w.entry.First, w.entry.Urgent, o.Linger == 0, len(l.pending) >= min(o.Batch, l.bound/2):
 		l.hurry()
 	case len(l.pending) == 1:
 		l.late.Reset(o.Linger)

@@ -13,10 +13,11 @@ import (
 func TestCache_writes_linger_until_something_needs_them(t *testing.T) {
 	const batch = 8
 	ann := presence.Entry{User: "ann", Node: presence.Instance{Name: "n1", Epoch: 17}, Session: 5}
-	first, other := ann, ann
-	first.First, other.User = true, "bob"
+	first, urgent, other := ann, ann, ann
+	first.First, urgent.Urgent, other.User = true, true, "bob"
 	for name, end := range map[string]func(*cacheCase){
 		"a first entry": func(c *cacheCase) { c.Put(1, &first) },
+		"an urgent one": func(c *cacheCase) { c.Put(1, &urgent) },
 		"a drop":        func(c *cacheCase) { c.Drop(2, &other) },
 		"Locate":        func(c *cacheCase) { require.Len(c.tb, c.find("ann"), 1) },
 		"Flush":         (*cacheCase).Flush,

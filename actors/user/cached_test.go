@@ -83,6 +83,7 @@ func TestU14_EntryTellsNoMoreThanEverybodyMayKnow(t *testing.T) {
 	}
 	tw.share("bob", "", presence.None, 0)
 	require.False(t, entry().Located)
+	require.True(t, entry().Urgent)
 	tw.fix("bob", geo.Offset(home, 700, 90))
 	require.False(t, entry().Located)
 	tw.share("bob", "", presence.Area, 0)

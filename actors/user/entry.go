@@ -67,9 +67,11 @@ func (t *turn) refresh() {
 	}
 }
 
-// cache writes at which node the user is, and where, no closer than everybody may know:
+func (t *turn) cache(first bool) { t.out.Cache(t.entry(first)) }
+
+// entry says at which node the user is, and where, no closer than everybody may know:
 // it is shown to nobody, but a Redis may keep it on a disk.
-func (t *turn) cache(first bool) {
+func (t *turn) entry(first bool) *presence.Entry {
 	e := &presence.Entry{User: t.public(), Session: t.session, Lasts: t.lasts(), First: first}
 	if p := t.position; p != nil && t.cachesPosition() {
 		e.At, e.TS, e.Accuracy, e.Located = p.At, p.TS, p.Accuracy, true
@@ -90,7 +92,7 @@ func (t *turn) cache(first bool) {
 			e.Until = t.quit
 		}
 	}
-	t.out.Cache(e)
+	return e
 }
 
 // cachesPosition reports whether the entry may hold the position. Renewing an entry must

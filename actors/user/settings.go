@@ -56,7 +56,9 @@ func (t *turn) shareWithAll(mode presence.Mode) {
 	}
 	t.mingle()
 	if t.listed {
-		t.cache(false)
+		e := t.entry(false)
+		e.Urgent = true
+		t.out.Cache(e)
 	}
 }
 
