@@ -127,7 +127,7 @@ bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor
 	@$(GO) run ./bench/rivals $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
 
-RELEASE := 5602c1a
+RELEASE := 41e4a2b
 $(OUT)/release-$(RELEASE)/phones: $(wildcard bench/phones/*.go bench/database/*.go)
 	mkdir -p '$(@D)/.src' && git archive $(RELEASE) | tar -x -C '$(@D)/.src' && cp -R bench/phones bench/database '$(@D)/.src/bench/'
 	$(GO) -C '$(@D)/.src' build -trimpath -buildvcs=false -o .. ./cmd/kith ./bench/phones ./bench/database && rm -r '$(@D)/.src'
@@ -136,7 +136,7 @@ bench-database: $(OUT)/release-$(RELEASE)/phones ## the database's part of an or
 	@sh scripts/machine.sh
 	@KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(RELEASE)' $(GO) test ./bench -run '^$$' -bench '^BenchmarkDatabase$$' -benchtime 1x -timeout 0 -v
 
-bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=6000 FOR=3m NODES='3 1' TICKS=0s
+bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=6000 FOR=3m IDLE=30s NODES='3 1' TICKS=
 	@sh scripts/machine.sh
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(RELEASE)' \
 		$(GO) test ./bench -run '^$$' -bench Hour -benchtime 1x -timeout 0 -v

@@ -29,6 +29,8 @@ func BenchmarkHour(b *testing.B) {
 	require.NoError(b, err, "USERS")
 	period, err := time.ParseDuration(cmp.Or(os.Getenv("FOR"), "3m"))
 	require.NoError(b, err, "FOR")
+	idle, err := time.ParseDuration(cmp.Or(os.Getenv("IDLE"), "30s"))
+	require.NoError(b, err, "IDLE")
 	h := &hour{town: textbookTown(users), users: users}
 	kith, phones := buildKith(b), filepath.Join(b.TempDir(), "phones")
 	out, err := exec.Command("go", "build", "-o", phones, "./phones").CombinedOutput()
@@ -43,10 +45,14 @@ func BenchmarkHour(b *testing.B) {
 				h.startKith(b, "last release", filepath.Join(release, "kith"), filepath.Join(release, "phones")),
 				h.startCentrifugo(b, centrifugo, phones),
 			}
-			for _, tick := range strings.Fields(cmp.Or(os.Getenv("TICKS"), "0s")) {
+			for _, tick := range strings.Fields(os.Getenv("TICKS")) {
 				if h.size > 1 {
 					all = append(all, h.startKith(b, "Kith, tick "+tick, kith, phones, "--set", "cluster.tick="+tick))
 				}
+			}
+			measureIdle(b, all, idle)
+			for _, c := range all {
+				c.phones = h.startPhones(b, c)
 			}
 			measureHour(b, all, period)
 		})
@@ -76,9 +82,12 @@ type hour struct {
 	users, size int
 }
 
-// contender is a set of servers with its phones connected.
+// contender is a set of servers and its phones.
 type contender struct {
 	name            string
+	program         string // of the phones
+	addrs           []string
+	centrifugo      bool
 	phones          *child
 	nodes           []int // process ids
 	redis, postgres int   // 0 = none
@@ -87,27 +96,25 @@ type contender struct {
 func (h *hour) startKith(b *testing.B, name, kith, phones string, flags ...string) *contender {
 	redis, url := ownRedis(b)
 	c := h.database.startCluster(b, kith, url, h.size, flags...)
-	return &contender{name, h.startPhones(b, name, phones, c.public, false), c.pids(), redis, c.postgres.PID()}
+	return &contender{name: name, program: phones, addrs: c.public, nodes: c.pids(), redis: redis, postgres: c.postgres.PID()}
 }
 
 func (h *hour) startCentrifugo(b *testing.B, path, phones string) *contender {
-	c, engine := &contender{name: "Centrifugo"}, ""
+	c, engine := &contender{name: "Centrifugo", program: phones, centrifugo: true}, ""
 	if h.size > 1 {
 		var url string
 		c.redis, url = ownRedis(b)
 		engine = fmt.Sprintf("engine: {type: redis, redis: {address: %q}}", url)
 	}
-	var addrs []string
 	for range h.size {
 		p := serveCentrifugo(b, path, engine)
-		c.nodes, addrs = append(c.nodes, p.PID()), append(addrs, p.addr)
+		c.nodes, c.addrs = append(c.nodes, p.PID()), append(c.addrs, p.addr)
 	}
-	c.phones = h.startPhones(b, c.name, phones, addrs, true)
 	return c
 }
 
-func (h *hour) startPhones(b *testing.B, name, program string, addrs []string, centrifugo bool) *child {
-	progress("%s: connecting the phones", name)
+func (h *hour) startPhones(b *testing.B, c *contender) *child {
+	progress("%s: connecting the phones", c.name)
 	people := make([]map[string]any, h.users)
 	for i := range people {
 		var inRange []presence.PublicID
@@ -120,13 +127,13 @@ func (h *hour) startPhones(b *testing.B, name, program string, addrs []string, c
 		absent := h.town.friends[i][len(h.town.friends[i])-1]
 		people[i] = map[string]any{"User": publicID(presence.UserID(i + 1)), "Lat": lat, "Lng": lng, "InRange": inRange, "Absent": publicID(absent)}
 	}
-	return startProgram(b, name, exec.Command(program), map[string]any{"Addrs": addrs, "Secret": benchSecret, "Centrifugo": centrifugo, "People": people}, nil)
+	return startProgram(b, c.name, exec.Command(c.program), map[string]any{"Addrs": c.addrs, "Secret": benchSecret, "Centrifugo": c.centrifugo, "People": people}, nil)
 }
 
 // used returns the CPU time of the nodes, Redis and PostgreSQL so far.
 func (c *contender) used(b *testing.B) (cpu [3]time.Duration) {
 	for _, pid := range c.nodes {
-		cpu[0] += cpuOf(b, pid)
+		cpu[0] += threadsCPU(b, pid)
 	}
 	for i, pid := range []int{c.redis, c.postgres} {
 		if pid != 0 {
@@ -136,11 +143,55 @@ func (c *contender) used(b *testing.B) (cpu [3]time.Duration) {
 	return cpu
 }
 
+// threadsCPU is cpuOf without its rounding to 10 ms, which is too coarse for an idle node. It
+// omits threads that have ended, which the Go runtime's rarely do.
+func threadsCPU(b *testing.B, pid int) (used time.Duration) {
+	paths, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+	require.NoError(b, err)
+	require.NotEmpty(b, paths)
+	for _, path := range paths {
+		var running time.Duration
+		if text, err := os.ReadFile(path); err == nil {
+			_, err = fmt.Sscan(string(text), &running)
+			require.NoError(b, err)
+		}
+		used += running
+	}
+	return used
+}
+
+// printRatios compares the CPU time of the first contender with that of the second.
+func printRatios(used [][3]time.Duration) {
+	sum := func(cpu [3]time.Duration) float64 { return float64(cpu[0] + cpu[1] + cpu[2]) }
+	fmt.Printf("\nKith / last release: nodes %.2f, all %.2f\n\n", float64(used[0][0])/float64(used[1][0]), sum(used[0])/sum(used[1]))
+}
+
+// measureIdle measures the servers before any phone has connected.
+func measureIdle(b *testing.B, all []*contender, period time.Duration) {
+	const settle = 10 * time.Second
+	progress("idle: settling for %v, then measuring for %v", settle, period)
+	time.Sleep(settle)
+	used := make([][3]time.Duration, len(all))
+	for i, c := range all {
+		used[i] = c.used(b)
+	}
+	time.Sleep(period)
+	fmt.Println("\n| Without users: CPU in ms per second | nodes | Redis | PostgreSQL | all |\n|---|" + strings.Repeat("--:|", 4))
+	for i, c := range all {
+		for k, after := range c.used(b) {
+			used[i][k] = after - used[i][k]
+		}
+		ms := func(k int) float64 { return used[i][k].Seconds() * 1000 / period.Seconds() }
+		fmt.Printf("| %s | %.1f | %.1f | %.1f | %.1f |\n", c.name, ms(0), ms(1), ms(2), ms(0)+ms(1)+ms(2))
+	}
+	printRatios(used)
+}
+
 func measureHour(b *testing.B, all []*contender, period time.Duration) {
 	const settle = 90 * time.Second // until stills and the ends of sessions are as frequent as they will stay
 	progress("settling for %v, then measuring for %v", settle, period)
 	time.Sleep(settle)
-	before := make([][3]time.Duration, len(all))
+	before, perHour := make([][3]time.Duration, len(all)), make([][3]time.Duration, len(all))
 	for i, c := range all {
 		c.phones.ask(true, nil)
 		before[i] = c.used(b)
@@ -155,12 +206,16 @@ func measureHour(b *testing.B, all []*contender, period time.Duration) {
 		}
 		after := c.used(b)
 		c.phones.ask(true, &r)
-		ms := func(k int) float64 { return (after[k] - before[i][k]).Seconds() * 1000 / r.UserHours }
+		for k := range after {
+			perHour[i][k] = time.Duration(float64(after[k]-before[i][k]) / r.UserHours)
+		}
+		ms := func(k int) float64 { return perHour[i][k].Seconds() * 1000 }
 		fmt.Printf("| %s | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %.1f | %.0f | %.2f | %.1f |\n", c.name,
 			ms(0), ms(1), ms(2), ms(0)+ms(1)+ms(2), r.Bytes/1000, r.Packets, r.RestingBytes/1000, r.RestingPackets, r.P50, r.P99)
 		b.Logf("%s: %.0f user-hours, %d timed pushes, %d place events, %d reconnects", c.name, r.UserHours, r.Pushes, r.Places, r.Reconnects)
 		require.Positive(b, r.Pushes, c.name)
 	}
+	printRatios(perHour)
 }
 
 // textbookTown is the load generator's town with 360 more friends for each user, who stay offline.
