@@ -180,7 +180,7 @@ func (a *Accounts) Keep(ctx context.Context, log *slog.Logger) {
 		defer cancel()
 		_ = a.collect(within, a.millis()) // retried
 	}))()
-	for failing := false; task.Pause(ctx, lookForEnds); {
+	for failing := false; task.Tick(ctx, lookForEnds); {
 		within, cancel := writing(ctx)
 		err := a.endShares(within)
 		cancel()

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // suspicion is how many probe intervals a suspected node has to refute. It is memberlist's
@@ -51,16 +53,15 @@ func (c *Config) gossip(all []keys) (*memberlist.Config, error) {
 	return g, nil
 }
 
-// reconcile exchanges state with a random member up to twice a second, while this node
+// reconcile exchanges state with a random member two or three times a second, while this node
 // misses answers. memberlist gossips a suspicion for a fraction of a second, so one raised
 // during a short cut would never reach the suspect, and would end in a death after the
 // network has returned. TCPTimeout bounds the attempts in progress.
 func (m *Members) reconcile() {
-	tick := time.NewTicker(max(m.cfg.Probe/2, time.Second/2)) // more often would add to an overload
-	defer tick.Stop()
+	every := max(m.cfg.Probe/2, time.Second/2) // more often would add to an overload
 	for {
 		select {
-		case <-tick.C:
+		case <-time.After(task.UntilTick(every)):
 		case <-m.done:
 			return
 		}

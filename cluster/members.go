@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/registry"
 )
 
@@ -75,6 +76,9 @@ func OpenMembers(cfg Config, changed func(*View), nudged func()) (*Members, erro
 		return nil, err
 	}
 	c.Name, c.Delegate, c.Events, m.keyring = m.name, delegate{m}, delegate{m}, c.Keyring
+	if cfg.Probe >= time.Second { // memberlist's tickers start now, and then share the wake-ups of other jobs
+		time.Sleep(task.UntilTick(task.Grid))
+	}
 	if m.list, err = memberlist.Create(c); err != nil {
 		return nil, fmt.Errorf("cluster: gossip at %s: %w", cfg.Gossip, err)
 	}

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // cacheShard is one share of the users: a server, or two of which one is in use.
@@ -129,7 +131,7 @@ func (s *cacheShard) set(active *cacheServer, up, out bool) {
 func (s *cacheShard) watch() {
 	for {
 		s.mu.Lock()
-		wait := s.cache.options.Check
+		wait := task.UntilTick(s.cache.options.Check)
 		if !s.up && !s.out.Load() {
 			wait = min(wait, retry)
 		}

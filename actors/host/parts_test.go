@@ -59,12 +59,14 @@ func TestH15_SweepCoversAll(t *testing.T) {
 		start, pace := now, rapid.Uint64Range(0, 500).Draw(t, "pace")
 		s.begin(total, now, pace)
 		seen := map[uint32]int{}
-		for {
+		for wakes := 0; ; wakes++ {
+			require.Less(t, wakes, 32)
 			for range s.due(now) {
 				seen[s.step()]++
 			}
 			if pace > 0 {
-				require.LessOrEqual(t, float64(len(seen))/float64(total), float64(now-start)/float64(pace))
+				require.LessOrEqual(t, float64(len(seen)-int(s.group()-1))/float64(total), float64(now-start)/float64(pace))
+				require.GreaterOrEqual(t, uint64(len(seen)), min(uint64(total)*(now-start)/pace, uint64(total)), "nobody is late")
 			}
 			next, more := s.next()
 			if !more {

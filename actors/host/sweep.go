@@ -41,8 +41,14 @@ func (s *sweep) due(now uint64) uint32 {
 	if passed >= s.pace {
 		return s.total - s.done
 	}
-	return uint32(uint64(s.total)*passed/s.pace) - s.done
+	reached := uint32(uint64(s.total) * passed / s.pace)
+	group := s.group()
+	return min((reached+group-1)/group*group, s.total) - s.done
 }
+
+// group is how many records have their turn together, when the first of them is due. One at a
+// time, a few thousand would wake the node at every tick.
+func (s *sweep) group() uint32 { return min(max(s.total/16, 1), 64) }
 
 // step returns the record whose turn it is. Records that came after begin have
 // no turn.
@@ -62,5 +68,5 @@ func (s *sweep) next() (tick uint64, ok bool) {
 		return 0, false
 	}
 	total := uint64(s.total)
-	return s.from + (uint64(s.done+1)*s.pace+total-1)/total, true
+	return s.from + (uint64(s.done/s.group()*s.group()+1)*s.pace+total-1)/total, true
 }

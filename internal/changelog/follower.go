@@ -17,11 +17,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store"
 )
 
 const (
-	pollEvery = 200 * time.Millisecond
+	pollEvery = task.Grid
 	// A read that hangs on a dead connection is abandoned soon. The limit doubles with each
 	// failure, so that a slow database can still answer.
 	minTimeout = time.Second
@@ -138,7 +139,7 @@ func (f *Follower) follow() {
 	timer := time.NewTimer(pollEvery)
 	defer timer.Stop()
 	var synced chan struct{} // kept across failed reads
-	for timeout, wake := minTimeout, f.wake; ; timer.Reset(pollEvery) {
+	for timeout, wake := minTimeout, f.wake; ; timer.Reset(task.UntilTick(pollEvery)) {
 		select {
 		case <-timer.C:
 		case <-wake:

@@ -11,6 +11,8 @@ import (
 	"context"
 	"runtime/metrics"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // leastHeap is the size in bytes below which a heap is left alone.
@@ -20,13 +22,11 @@ const leastHeap = 256 << 20
 // the blocks that have filled since, until ctx ends.
 func Watch(ctx context.Context) {
 	mapped, most := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}, uint64(leastHeap)
-	tick := time.NewTicker(2 * time.Second)
-	defer tick.Stop()
 	for last := time.Now(); ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(task.UntilTick(2 * time.Second)):
 		}
 		if metrics.Read(mapped); mapped[0].Value.Uint64() > most+most/32 || time.Since(last) >= time.Minute {
 			most, last = max(most, mapped[0].Value.Uint64()), time.Now()

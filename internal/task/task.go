@@ -27,10 +27,10 @@ func Start(ctx context.Context, jobs ...func(context.Context)) (stop func()) {
 	}
 }
 
-// Every returns a job that calls do after each interval.
+// Every returns a job that calls do at each Tick.
 func Every(interval time.Duration, do func(context.Context)) func(context.Context) {
 	return func(ctx context.Context) {
-		for Pause(ctx, interval) {
+		for Tick(ctx, interval) {
 			do(ctx)
 		}
 	}

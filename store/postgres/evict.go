@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -14,7 +15,7 @@ import (
 // the transactions of the frozen one.
 const (
 	stalledAfter = 2500 * time.Millisecond
-	evictEvery   = 500 * time.Millisecond
+	evictEvery   = 400 * time.Millisecond
 )
 
 // sameStore selects the rows of pg_stat_activity that belong to handles on this store.
@@ -39,12 +40,7 @@ const evictStalled = `WITH ours AS MATERIALIZED (
 		OR application_name = ?2 AND wait_event = 'SyncRep' AND state_change < now() - ?3 * interval '1 millisecond'`
 
 func (db *DB) evictLoop() {
-	for {
-		select {
-		case <-time.After(evictEvery):
-		case <-db.life.Done():
-			return
-		}
+	for task.Tick(db.life, evictEvery) {
 		writers := 0
 		for _, p := range db.pools() {
 			p.regrow()

@@ -39,7 +39,7 @@ func (db *DB) listLoop() {
 			building, err = db.queueUnlisted(db.life)
 		}
 		db.report("store: cannot update friend lists; retrying", err)
-		if idle := after == 0 && !building; (idle || err != nil) && !task.Pause(db.life, listEvery) {
+		if idle := after == 0 && !building; (idle || err != nil) && !task.Tick(db.life, listEvery) {
 			return
 		}
 	}

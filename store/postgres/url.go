@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/kith-nearby/kith/internal/rawio"
 )
 
 func parseURL(address string) (config *pgx.ConnConfig, connections int, err error) {
@@ -42,12 +45,16 @@ func parseURL(address string) (config *pgx.ConnConfig, connections int, err erro
 		return int(n)
 	}
 	connections = integer("pool_max_conns", defaultConnections, 1)
-	config.DialFunc = (&net.Dialer{KeepAlive: -1, KeepAliveConfig: net.KeepAliveConfig{
+	dialer := &net.Dialer{KeepAlive: -1, KeepAliveConfig: net.KeepAliveConfig{
 		Enable:   integer("keepalives", 1, 0) != 0,
 		Idle:     time.Duration(integer("keepalives_idle", 0, 0)) * time.Second,
 		Interval: time.Duration(integer("keepalives_interval", 0, 0)) * time.Second,
 		Count:    integer("keepalives_count", 0, 0),
-	}}).DialContext
+	}}
+	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dialer.DialContext(ctx, network, address)
+		return rawio.Wrap(conn), err
+	}
 	delete(params, "fallback_application_name") // Kith sets application_name
 	if mode := params["gssencmode"]; mode == "disable" || mode == "prefer" {
 		delete(params, "gssencmode")

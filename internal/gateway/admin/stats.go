@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -101,14 +102,7 @@ func (s *Stats) Close() {
 
 func (s *Stats) run(ctx context.Context) {
 	defer close(s.done)
-	tick := time.NewTicker(s.cfg.Every)
-	defer tick.Stop()
-	for n := 1; ; n++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for n := 1; task.Tick(ctx, s.cfg.Every); n++ {
 		if n%s.cfg.Window == 0 || s.watched() {
 			s.look()
 		}

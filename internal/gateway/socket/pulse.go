@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -11,6 +12,7 @@ import (
 // ends of tokens. One goroutine serves all of them.
 type pulse struct {
 	every time.Duration
+	lead  time.Duration // added to the hub's clock, it puts the even ticks on the grid of other periodic jobs
 	mu    sync.Mutex
 	wheel wheel
 }
@@ -18,13 +20,13 @@ type pulse struct {
 const wheelSlots = 512
 
 func newPulse(every time.Duration) *pulse {
-	return &pulse{every: every, wheel: newWheel(wheelSlots)}
+	return &pulse{every: every, lead: task.Phase(2 * every), wheel: newWheel(wheelSlots)}
 }
 
 // arm wakes c at or after the time at, instead of when it was to be woken.
 // Times are those of Hub.clock.
 func (p *pulse) arm(c *Conn, at time.Duration) {
-	tick := int64((at + p.every - 1) / p.every)
+	tick := int64((at + p.lead + p.every - 1) / p.every)
 	p.mu.Lock()
 	p.wheel.set(&c.spoke, tick)
 	p.mu.Unlock()
@@ -38,19 +40,24 @@ func (p *pulse) disarm(c *Conn) {
 
 // run wakes connections until stop is closed.
 func (p *pulse) run(clock func() time.Duration, stop <-chan struct{}) {
-	ticker := time.NewTicker(p.every)
-	defer ticker.Stop()
+	timer := time.NewTimer(p.every)
+	defer timer.Stop()
 	var due []*Conn
 	for {
 		select {
 		case <-stop:
 			return
-		case <-ticker.C:
+		case <-timer.C:
 		}
 		now := clock()
 		p.mu.Lock()
-		due = p.wheel.advance(int64(now/p.every), due[:0])
+		due = p.wheel.advance(int64((now+p.lead)/p.every), due[:0])
+		period := p.every
+		if !p.wheel.dueNext() {
+			period *= 2 // skips an odd tick
+		}
 		p.mu.Unlock()
+		timer.Reset(period - task.Phase(period))
 		for i, c := range due {
 			due[i] = nil
 			c.wakeUp(now)

@@ -51,6 +51,16 @@ func (w *wheel) clear(s *spoke) {
 	w.held--
 }
 
+// dueNext reports whether a spoke is due at the next tick.
+func (w *wheel) dueNext() bool {
+	for s := *w.slot(w.tick + 1); s != nil; s = s.next {
+		if s.tick == w.tick+1 {
+			return true
+		}
+	}
+	return false
+}
+
 // advance moves the wheel on to tick and appends what became due, each once. A
 // step of more than a turn looks at every slot once.
 func (w *wheel) advance(tick int64, due []*Conn) []*Conn {

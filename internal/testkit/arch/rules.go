@@ -81,12 +81,12 @@ var Folders = []Folder{
 
 	{
 		Path: "cluster", Job: "members, ring, links that carry bytes",
-		May: []string{"presence", "registry", "internal/rawio"}, Test: []string{"cluster/clustertest"},
+		May: []string{"presence", "registry", "internal/rawio", "internal/task"}, Test: []string{"cluster/clustertest"},
 	},
 	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo", "internal/rawio", "internal/rendezvous"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "registry", "geo", "internal/rawio", "internal/rendezvous", "internal/task"}, Test: []string{"registry/registrytest"},
 	},
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
@@ -106,7 +106,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/migration", "internal/task", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/migration", "internal/rawio", "internal/task", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
@@ -123,7 +123,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/fence", "internal/notify", "internal/rawio", "internal/stack", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/fence", "internal/notify", "internal/rawio", "internal/stack", "internal/task", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
@@ -191,7 +191,7 @@ var Folders = []Folder{
 	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
 	{Path: "internal/backlog", Job: "bounded queues of background writes", May: []string{"internal/task"}},
 	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"store"}},
-	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages"},
+	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/task"}},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
 	{Path: "internal/rawio", Job: "socket calls that bypass the scheduler"},

@@ -199,7 +199,7 @@ func (s Service) WatchSilences(accounts *account.Accounts) func(context.Context)
 			if err != nil && !failing && ctx.Err() == nil {
 				s.c.Log.Warn("cannot check for silent phones; retrying", "err", err)
 			}
-			if pause, failing = time.Second, err != nil; more && !failing {
+			if pause, failing = task.UntilTick(time.Second), err != nil; more && !failing {
 				pause = time.Millisecond
 			}
 		}

@@ -101,7 +101,7 @@ func tenureError(err error) error {
 // between nodes that wake it together, and no deadline waits for a leader that is dead,
 // draining or lacks the kind.
 func (r *Rooms) Run(ctx context.Context) {
-	for failing := false; len(r.kinds) > 0 && task.Pause(ctx, dueEvery); {
+	for failing := false; len(r.kinds) > 0 && task.Tick(ctx, dueEvery); {
 		next, err := r.wakeDue(ctx, 0)
 		for next != 0 && err == nil {
 			next, err = r.wakeDue(ctx, next)

@@ -105,7 +105,7 @@ func rosterOf(view *cluster.View, complete bool) *webhook.Roster {
 // frozen, and when members return that it could not confirm as stopped.
 func (n *Member) watchForAudit(ctx context.Context) {
 	was, complete, sure := n.Others.View(), false, time.Now()
-	for last := time.Now(); n.Webhooks.Any() && task.Pause(ctx, membership.Poll); {
+	for last := time.Now(); n.Webhooks.Any() && task.Tick(ctx, membership.Poll); {
 		view := n.Others.View()
 		frozen := time.Since(last) > membership.Poll+peer.Timeout+n.Grace
 		rejoined := slices.ContainsFunc(was.Others, func(m cluster.Member) bool {

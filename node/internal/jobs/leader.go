@@ -16,7 +16,8 @@ import (
 const (
 	minLease         = 3 * time.Second
 	maxLease         = 10 * time.Second
-	renewalsPerLease = 8 // also how often the other nodes try to acquire it
+	attemptsPerLease = 8 // to acquire it, or to repeat a renewal that failed
+	renewalsPerLease = 4
 )
 
 // Election runs each job on one of the processes that share a database. Every job has a
@@ -49,20 +50,15 @@ func (e *Election) Lead(name string, job func(context.Context)) (stop func()) {
 
 // campaign competes for a lease until ctx ends.
 func (e *Election) campaign(ctx context.Context, name string, job func(context.Context)) {
-	tick := time.NewTicker(e.ttl / renewalsPerLease)
-	defer tick.Stop()
 	for ctx.Err() == nil {
 		expires := time.Now().Add(e.ttl)
 		within, cancel := context.WithTimeout(ctx, e.ttl/2)
 		held, err := e.leases.Lease(within, name, e.holder, e.ttl)
 		cancel()
 		if err == nil && held {
-			e.hold(ctx, name, job, expires, tick.C)
+			e.hold(ctx, name, job, expires)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-		}
+		task.Tick(ctx, e.ttl/attemptsPerLease)
 	}
 	if !e.Killed.Load() {
 		within, cancel := context.WithTimeout(context.WithoutCancel(ctx), task.ForcedExit/8)
@@ -73,29 +69,26 @@ func (e *Election) campaign(ctx context.Context, name string, job func(context.C
 
 // hold runs job and renews its lease until that is lost. Expiry is counted from before each
 // request, so the job is canceled no later than the database frees the lease.
-func (e *Election) hold(ctx context.Context, name string, job func(context.Context), expires time.Time, renew <-chan time.Time) {
+func (e *Election) hold(ctx context.Context, name string, job func(context.Context), expires time.Time) {
 	e.log.Info("leading a job", "job", name)
 	term, resign := context.WithCancel(ctx)
 	defer resign()
 	expiry := time.AfterFunc(time.Until(expires), resign)
 	defer expiry.Stop()
 	defer task.Start(term, job)()
-	for {
-		select {
-		case <-renew:
-		case <-term.Done():
-			if ctx.Err() == nil {
-				e.log.Warn("the lease of a job could not be renewed; the job stops on this node", "job", name)
-			}
-			return
-		}
+	for every := e.ttl / renewalsPerLease; task.Tick(term, every); {
 		asked := time.Now()
 		switch held, err := e.leases.Lease(term, name, e.holder, e.ttl); {
 		case err != nil: // retried until the lease expires
+			every = e.ttl / attemptsPerLease
 		case held:
+			every = e.ttl / renewalsPerLease
 			expiry.Reset(e.ttl - time.Since(asked))
 		default:
 			resign()
 		}
+	}
+	if ctx.Err() == nil {
+		e.log.Warn("the lease of a job could not be renewed; the job stops on this node", "job", name)
 	}
 }

@@ -68,7 +68,7 @@ func (r *Router) yielding() bool { return r.draining.Load() || r.steppedDown.Loa
 // watchHealth moves all users away while this node has a fault that another has not, until ctx
 // ends. Here they would miss alerts, or could change no setting, or have no fix acknowledged.
 func (r *Router) watchHealth(ctx context.Context) {
-	for alone, well := 0, 0; task.Pause(ctx, checkEvery); {
+	for alone, well := 0, 0; task.Tick(ctx, checkEvery); {
 		up, fault := r.Health.StoreUp(), r.Health.Fault()
 		switch {
 		case r.draining.Load():

@@ -142,10 +142,11 @@ func (r *Readiness) storeState() (down string, nextPing <-chan struct{}) {
 func (r *Readiness) watch(ctx context.Context) {
 	for ctx.Err() == nil {
 		r.check(ctx)
-		task.Pause(ctx, pingGap)
+		checked := time.Now()
 		select {
-		case <-time.After(pingEvery - pingGap):
+		case <-time.After(task.UntilTick(pingEvery)):
 		case <-r.recheck:
+			task.Pause(ctx, pingGap-time.Since(checked))
 		case <-ctx.Done():
 		}
 	}

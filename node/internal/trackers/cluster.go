@@ -40,7 +40,7 @@ func (c Cluster) watch(ctx context.Context, t *Trackers) {
 	var seen *cluster.View
 	var retryAt time.Time // zero = nothing is left to do
 	backoff := membership.Poll
-	for task.Pause(ctx, membership.Poll) {
+	for task.Tick(ctx, membership.Poll) {
 		view := c.Others.View()
 		if seen == nil || view != seen && anyGone(seen, view) {
 			retryAt, backoff = time.Now(), membership.Poll

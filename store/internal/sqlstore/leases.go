@@ -17,8 +17,10 @@ func (d Dialect) OldNodes() string {
 // Lease implements store.Leases.
 func (db *DB) Lease(ctx context.Context, name, holder string, ttl time.Duration) (held bool, err error) {
 	err = db.backend.Write(ctx, Write{Lock: LeaseRow}, func(ctx context.Context, tx Tx) error {
+		// Without NOT EXISTS, each losing attempt would lock the row, which PostgreSQL writes to its log.
 		done, err := tx.ExecContext(ctx, `WITH until AS MATERIALIZED (SELECT `+db.dialect.NowMillis+` + ?3 AS at)
-			INSERT INTO lease (name, holder, expires, own_expires) SELECT ?1, ?2, at, at FROM until WHERE true
+			INSERT INTO lease (name, holder, expires, own_expires) SELECT ?1, ?2, at, at FROM until
+			WHERE NOT EXISTS (SELECT 1 FROM lease WHERE name = ?1 AND holder <> ?2 AND expires > `+db.dialect.NowMillis+`)
 			ON CONFLICT (name) DO UPDATE SET holder = excluded.holder, expires = excluded.expires, own_expires = excluded.expires, old_expires = `+oldExpiry+`
 			WHERE lease.holder = excluded.holder OR lease.expires <= `+db.dialect.NowMillis, name, holder, ttl.Milliseconds())
 		if err != nil {
