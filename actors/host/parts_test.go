@@ -54,13 +54,13 @@ func TestClock(t *testing.T) {
 func TestH15_SweepCoversAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		total := rapid.Uint32Range(1, 300).Draw(t, "total")
-		s := sweep{place: rapid.Uint32Range(0, 400).Draw(t, "place")}
+		s := sweep{place: rapid.Uint32Range(0, 400).Draw(t, "place"), grouped: rapid.Bool().Draw(t, "grouped")}
 		now := rapid.Uint64Range(0, 1000).Draw(t, "start")
 		start, pace := now, rapid.Uint64Range(0, 500).Draw(t, "pace")
 		s.begin(total, now, pace)
 		seen := map[uint32]int{}
 		for wakes := 0; ; wakes++ {
-			require.Less(t, wakes, 32)
+			require.True(t, wakes < 32 || !s.grouped)
 			for range s.due(now) {
 				seen[s.step()]++
 			}

@@ -186,6 +186,7 @@ func (s *shard) sweepWith(m actors.Message, pace uint64) {
 	}
 	r := s.rounds[i]
 	r.message, r.last = m, s.directory.last
+	_, r.grouped = m.(*actors.Renew) // it recurs forever, and a burst of it reads no database
 	r.begin(s.directory.used, s.tick, pace)
 }
 

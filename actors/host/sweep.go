@@ -28,6 +28,8 @@ type sweep struct {
 	done  uint32
 	from  uint64 // tick of the start
 	pace  uint64 // ticks for the whole; 0 = at once
+
+	grouped bool // see group
 }
 
 // begin starts a round over total records.
@@ -48,7 +50,12 @@ func (s *sweep) due(now uint64) uint32 {
 
 // group is how many records have their turn together, when the first of them is due. One at a
 // time, a few thousand would wake the node at every tick.
-func (s *sweep) group() uint32 { return min(max(s.total/16, 1), 64) }
+func (s *sweep) group() uint32 {
+	if !s.grouped {
+		return 1
+	}
+	return min(max(s.total/16, 1), 64)
+}
 
 // step returns the record whose turn it is. Records that came after begin have
 // no turn.

@@ -98,7 +98,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
 	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
-	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store"}, Test: []string{"store/sqlite", "presence"}},
+	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/task"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",

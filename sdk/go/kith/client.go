@@ -120,7 +120,7 @@ type Client struct {
 
 	hurry        bool // Flush waits, so a pong is to follow the pending fixes
 	reported     bool // this connection has sent fixes
-	mayBeDelayed bool // the last of them were not its first, and no such pong has followed
+	mayBeDelayed bool // it has since sent a single fix, and no such pong after it
 
 	outbox    outbox
 	instance  string // starts the keys of choices; "" until the first

@@ -207,6 +207,10 @@ func TestPace_ManyFixesShareFrames(t *testing.T) {
 				frames <- n
 				return
 			}
+			if m["type"] == "pong" { // of Flush
+				n--
+				continue
+			}
 			raw, _ := json.Marshal(m)
 			for _, seq := range sentSeqs(t, raw) {
 				last = float64(seq)

@@ -243,7 +243,7 @@ func (c *Client) takeFrame(maxFrame int) (text []byte, wait time.Duration, later
 	if c.pending.unsent() {
 		turn := c.pace.Reserve()
 		if wait = turn.Delay(); wait == 0 {
-			c.mayBeDelayed, c.reported = c.reported, true
+			c.mayBeDelayed, c.reported = c.reported && c.pending.len() == 1, true
 			return c.pending.next(maxFrame), 0, false
 		}
 		turn.Cancel()
