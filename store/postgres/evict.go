@@ -40,15 +40,18 @@ const evictStalled = `WITH ours AS MATERIALIZED (
 		OR application_name = ?2 AND wait_event = 'SyncRep' AND state_change < now() - ?3 * interval '1 millisecond'`
 
 func (db *DB) evictLoop() {
-	for task.Tick(db.life, evictEvery) {
+	for busy := false; task.Tick(db.life, evictEvery/2); {
 		writers := 0
 		for _, p := range db.pools() {
 			p.regrow()
 			writers += len(p.writers)
 		}
-		if writers == 0 {
+		// One sighting is not enough, since periodic writes share this instant.
+		if again := busy && writers > 0; !again {
+			busy = writers > 0
 			continue
 		}
+		busy = false
 		var evicted int
 		err := db.use(db.life, db.control, func(ctx context.Context, s *session) error {
 			return s.QueryRowContext(ctx, evictStalled, stalledAfter.Milliseconds(), db.applicationName(), 2*db.o.Timeout.Milliseconds()).Scan(&evicted)

@@ -142,7 +142,7 @@ func (db *DB) connect(ctx context.Context, h *host) (driver.Conn, error) {
 // isStale pings a connection that has been idle. The driver's own ping would spend the
 // caller's whole deadline on a connection that the network has dropped silently.
 func isStale(ctx context.Context, p stdlib.ShouldPingParams) bool {
-	if p.IdleDuration < time.Second {
+	if p.IdleDuration < 1500*time.Millisecond { // jobs that run every second need none
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)

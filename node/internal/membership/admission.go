@@ -20,8 +20,12 @@ import (
 // finds the cluster that uses its database even if its Redis does not list that cluster.
 const ContactLease = "contact"
 
-// recheckEvery is how often a running node repeats the checks of admission.
-const recheckEvery = 10 * time.Second
+// A running node repeats the checks of admission, each of which costs a TLS handshake with every
+// other node. It does so more rarely while it has peers and they stay the same.
+const (
+	recheckEvery  = 10 * time.Second
+	recheckStable = time.Minute
+)
 
 const contactTimeout = 2 * time.Second
 
@@ -39,7 +43,7 @@ func (o *Others) Admit(ctx context.Context, fail func(error)) (stop func(), err 
 		return nil, fmt.Errorf("cannot join the cluster: %w", err)
 	}
 	return task.Start(context.Background(),
-		task.Every(recheckEvery, func(ctx context.Context) { o.recheck(ctx, fail) }),
+		func(ctx context.Context) { o.keepChecking(ctx, fail) },
 		task.Every(databaseLeaseTTL/4, func(ctx context.Context) { o.contact(ctx) })), nil
 }
 
@@ -51,6 +55,17 @@ func CheckPeers(ctx context.Context, cfg *config.Config, c *cluster.Config, plac
 		return fmt.Errorf("cannot join the cluster: %w", err)
 	}
 	return nil
+}
+
+func (o *Others) keepChecking(ctx context.Context, fail func(error)) {
+	var checked *cluster.View
+	for last := time.Now(); task.Tick(ctx, recheckEvery); {
+		view := o.View()
+		if view != checked || !slices.ContainsFunc(view.Others, func(m cluster.Member) bool { return m.Here() }) || time.Since(last) >= recheckStable {
+			checked, last = view, time.Now()
+			o.recheck(ctx, fail)
+		}
+	}
 }
 
 // recheck stops a node that conflicts with an older one and has never had a peer. Any
