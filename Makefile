@@ -128,13 +128,15 @@ bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
 
 RELEASE := 41e4a2b
-$(OUT)/release-$(RELEASE)/phones: $(wildcard bench/phones/*.go bench/database/*.go)
-	mkdir -p '$(@D)/.src' && git archive $(RELEASE) | tar -x -C '$(@D)/.src' && cp -R bench/phones bench/database '$(@D)/.src/bench/'
+# bench-database fills the tables directly, in the schema of this release.
+DATABASE_RELEASE := 5602c1a
+$(OUT)/release-%/phones: $(wildcard bench/phones/*.go bench/database/*.go)
+	mkdir -p '$(@D)/.src' && git archive $* | tar -x -C '$(@D)/.src' && cp -R bench/phones bench/database '$(@D)/.src/bench/'
 	$(GO) -C '$(@D)/.src' build -trimpath -buildvcs=false -o .. ./cmd/kith ./bench/phones ./bench/database && rm -r '$(@D)/.src'
 
-bench-database: $(OUT)/release-$(RELEASE)/phones ## the database's part of an ordinary hour, beside the last release (Linux, 20 minutes); ACCOUNTS=100000 FOR=2s
+bench-database: $(OUT)/release-$(DATABASE_RELEASE)/phones ## the database's part of an ordinary hour, beside release 0.4 (Linux, 20 minutes); ACCOUNTS=100000 FOR=2s
 	@sh scripts/machine.sh
-	@KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(RELEASE)' $(GO) test ./bench -run '^$$' -bench '^BenchmarkDatabase$$' -benchtime 1x -timeout 0 -v
+	@KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(DATABASE_RELEASE)' $(GO) test ./bench -run '^$$' -bench '^BenchmarkDatabase$$' -benchtime 1x -timeout 0 -v
 
 bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=6000 FOR=3m IDLE=30s NODES='3 1' TICKS=
 	@sh scripts/machine.sh
