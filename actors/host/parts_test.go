@@ -54,17 +54,19 @@ func TestClock(t *testing.T) {
 func TestH15_SweepCoversAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		total := rapid.Uint32Range(1, 300).Draw(t, "total")
-		s := sweep{place: rapid.Uint32Range(0, 400).Draw(t, "place")}
+		s := sweep{place: rapid.Uint32Range(0, 400).Draw(t, "place"), grouped: rapid.Bool().Draw(t, "grouped")}
 		now := rapid.Uint64Range(0, 1000).Draw(t, "start")
 		start, pace := now, rapid.Uint64Range(0, 500).Draw(t, "pace")
 		s.begin(total, now, pace)
 		seen := map[uint32]int{}
-		for {
+		for wakes := 0; ; wakes++ {
+			require.True(t, wakes < 32 || !s.grouped)
 			for range s.due(now) {
 				seen[s.step()]++
 			}
 			if pace > 0 {
-				require.LessOrEqual(t, float64(len(seen))/float64(total), float64(now-start)/float64(pace))
+				require.LessOrEqual(t, float64(len(seen)-int(s.group()-1))/float64(total), float64(now-start)/float64(pace))
+				require.GreaterOrEqual(t, uint64(len(seen)), min(uint64(total)*(now-start)/pace, uint64(total)), "nobody is late")
 			}
 			next, more := s.next()
 			if !more {

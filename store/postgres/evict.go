@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -14,7 +15,7 @@ import (
 // the transactions of the frozen one.
 const (
 	stalledAfter = 2500 * time.Millisecond
-	evictEvery   = 500 * time.Millisecond
+	evictEvery   = 400 * time.Millisecond
 )
 
 // sameStore selects the rows of pg_stat_activity that belong to handles on this store.
@@ -39,20 +40,18 @@ const evictStalled = `WITH ours AS MATERIALIZED (
 		OR application_name = ?2 AND wait_event = 'SyncRep' AND state_change < now() - ?3 * interval '1 millisecond'`
 
 func (db *DB) evictLoop() {
-	for {
-		select {
-		case <-time.After(evictEvery):
-		case <-db.life.Done():
-			return
-		}
+	for busy := false; task.Tick(db.life, evictEvery/2); {
 		writers := 0
 		for _, p := range db.pools() {
 			p.regrow()
 			writers += len(p.writers)
 		}
-		if writers == 0 {
+		// One sighting is not enough, since periodic writes share this instant.
+		if again := busy && writers > 0; !again {
+			busy = writers > 0
 			continue
 		}
+		busy = false
 		var evicted int
 		err := db.use(db.life, db.control, func(ctx context.Context, s *session) error {
 			return s.QueryRowContext(ctx, evictStalled, stalledAfter.Milliseconds(), db.applicationName(), 2*db.o.Timeout.Milliseconds()).Scan(&evicted)
