@@ -101,8 +101,8 @@ bench: ## run the benchmarks (20 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='
 	$(GO) run ./internal/testkit/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \
 		$(foreach d,$(BENCHDIRS),./$(d)/...) | tee $(OUT)/bench.txt
 
-bench-places: ## score arrivals and departures on simulated days of people and their phones (5 minutes); DAYS=7000 SEED=4
-	@$(GO) run ./bench/places $(if $(DAYS),-days $(DAYS)) $(if $(SEED),-seed $(SEED))
+bench-places: ## score arrivals and departures on recorded and simulated phones (1 minute); DATA=directory DAYS=700 SEED=4
+	@$(GO) run ./bench/places $(if $(DATA),-data $(DATA)) $(if $(DAYS),-days $(DAYS)) $(if $(SEED),-seed $(SEED))
 
 bench-strangers: ## report whether people find each other in a town and at a conference, in virtual time (1 to 2 minutes)
 	@sh scripts/machine.sh

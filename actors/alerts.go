@@ -22,5 +22,5 @@ type OwnPosition struct {
 	Loading   bool // Cell may follow shortly
 }
 
-// Closing says that the node is about to stop its actors, so that pending arrivals are recorded now.
+// Closing says that the node is about to stop its actors, so that pending arrivals and departures are stored.
 type Closing struct{ silent }

@@ -46,6 +46,7 @@ presence:
   last_known: 0s              # with far: how long offline friends keep their last position, such as 168h
   max_speed_mps: 100          # a fix that implies a higher speed is delayed; 0 = no check
   jump_hold: 1s               # length of that delay, unless the next fix confirms or contradicts the jump
+  dwell: 3m                   # time inside a place before an arrival is announced; 0 = the first fix decides
 
 strangers:                    # people who are not friends, if both opt in; see docs/privacy.md
   enabled: true               # allow users to opt in

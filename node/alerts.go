@@ -37,7 +37,8 @@ func (n *Node) openAlerts(context.Context) (closer, error) {
 	if n.notifies() {
 		stop = n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts))
 	}
-	return n.flushing(stop, func(context.Context) error {
+	stopCrossings := n.common.election.Lead("crossings", n.alerts.ConfirmCrossings)
+	return n.flushing(func() { stopCrossings(); stop() }, func(context.Context) error {
 		n.host.SendAll(actors.UserKind, &actors.Closing{})
 		return nil
 	}), nil

@@ -43,6 +43,7 @@ func TestAlerts_OutlastTheNodesThatRecordedThem(t *testing.T) {
 	}))
 
 	r.cfg.Webhooks[0].URL, r.cfg.Webhooks[0].Events = receiver, []string{wire.PlaceArrived, wire.PlaceLeft}
+	instantPlaces(&r.cfg)
 	r.open()
 	bob := r.as("bob", 2).connect("phone").at(0)
 	alice := r.as("alice", 0).connect("phone").at(100)
@@ -52,7 +53,7 @@ func TestAlerts_OutlastTheNodesThatRecordedThem(t *testing.T) {
 	goTo := func(metres float64) {
 		events++
 		eventually(t, func() bool {
-			alice.at(metres) // a departure needs a second fix
+			alice.at(metres)
 			<-time.After(poll)
 			return len(bob.all("place")) >= events
 		}, "bob is told")

@@ -79,6 +79,7 @@ func (tw *alertTown) appKey(user string) string {
 
 func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, base *town) {
+		instantPlaces(&base.cfg)
 		tw := newAlertTown(base)
 		ann, bob := tw.person("ann", "phone"), tw.person("bob", "phone")
 		ann.at(0)
@@ -88,7 +89,6 @@ func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 		place := tw.ask("bob", http.MethodPut, "/v1/me/places/work", map[string]any{"name": "<Work>", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
 		require.NotContains(t, place, "since")
 		bob.at(2000)
-		tw.still(bob)
 		ann.sees("arrived bob <Work>")
 		tw.hook(`"type":"place.arrived"`, `"user":"bob"`, `"place":"work"`)
 		require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
@@ -104,7 +104,6 @@ func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 		require.NotContains(t, ownTracks(), "transition")
 
 		bob.at(-1500)
-		tw.still(bob)
 		ann.sees("left bob <Work>")
 		tw.hook(`"type":"place.left"`)
 		require.Contains(t, tw.browser.Next().Payload, `"event":"left"`)
@@ -113,17 +112,14 @@ func TestAlerts_PlacesReachEveryChannel(t *testing.T) {
 		// He goes to work while hiding, and shows himself again from elsewhere.
 		require.NoError(t, bob.Share(t.Context(), "", "none", 0))
 		bob.at(2000)
-		tw.still(bob)
 		bob.sees("arrived bob <Work>")
 		require.JSONEq(t, `{"visits":[]}`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
 		bob.at(1000)
 		require.NoError(t, bob.Share(t.Context(), "", "exact", 0))
 		ann.seesAt("bob", 1000)
 		require.JSONEq(t, `{"visits":[]}`, tw.ask("ann", http.MethodGet, "/v1/visits", nil))
-		bob.at(1001)
 		bob.sees("left bob <Work>")
 		bob.at(2000)
-		tw.still(bob)
 		tw.hook(`"type":"place.arrived"`)
 		require.Contains(t, tw.browser.Next().Payload, `"event":"arrived"`)
 		eventually(t, func() bool { return strings.Contains(strings.Join(ann.has(), ","), "arrived") })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -47,7 +48,7 @@ func TestChoices_AHideThatIsOverStillWithholdsItsVisits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onOneNode(t, func(t *testing.T, tw *town) {
-				tw.start().befriend("ana", "ben", "cy")
+				tw.start(func(c *config.Config) { c.Presence.Dwell = time.Minute }).befriend("ana", "ben", "cy")
 				friends := map[string]*rawClient{"ben": tw.user("ben").at(0), "cy": tw.user("cy").at(0)}
 				tw.ask("ana", http.MethodPut, "/v1/me/places/clinic", msg{"name": "Clinic", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
 				ana := tw.as("ana", anyNode).connect("phone").at(100)

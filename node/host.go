@@ -32,6 +32,7 @@ func (n *Node) newHostSetup() *hostSetup {
 	users.StaleAfter, users.Grace = n.cfg.Presence.StaleAfter, n.cfg.Presence.OfflineGrace
 	users.Mutual, users.MaxSpeed = n.cfg.Presence.Mutual, n.cfg.Presence.MaxSpeedMPS
 	users.Far, users.JumpHold, users.RoomCheck = n.cfg.Presence.Far, n.cfg.Presence.JumpHold, actors.RoomCheck
+	users.Dwell = n.cfg.Presence.Dwell
 	rooms := room.Default()
 	rooms.Silence = n.roomSilence()
 	rooms.Absence = 2 * n.cfg.Presence.OfflineGrace // all clients of a dead node reconnect at once

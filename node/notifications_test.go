@@ -116,7 +116,6 @@ func causeAllKinds(tw *town, p *provider) []string {
 	bob.at(100)
 	expect("ann near bob")
 	bob.at(2000)
-	tw.still(bob)
 	expect("ann place bob")
 	_, err := bob.Fix(kith.Fix{Lat: latNorth(2000), Lng: 13.4, Battery: new(0.1)})
 	require.NoError(tw.t, err)

@@ -59,7 +59,7 @@ func (p *databasePath) to(t *testing.T, address string) string {
 // newCutTown is two nodes, each with its own path to PostgreSQL. Ana and Ben are friends, and Ben has a place.
 func newCutTown(t *testing.T) (*town, *[2]databasePath) {
 	tw, paths, address := planTown(t, 2, nil), new([2]databasePath), nodetest.Postgres(t)
-	tw.configure(func(c *config.Config) { c.Store.URL = address })
+	tw.configure(func(c *config.Config) { c.Store.URL = address }, instantPlaces)
 	for i := range paths {
 		tw.cfg.Store.URL = paths[i].to(t, address)
 		tw.open(i)
@@ -89,7 +89,7 @@ func TestStepDown_UsersMoveToANodeWithTheDatabase(t *testing.T) {
 	require.Empty(t, append(ana.all("closed"), ben.all("closed")...))
 
 	t.Log("one node has it again")
-	ben.at(2000).send(msg{"type": "still"})
+	ben.at(2000)
 	ana.sees("ben", 2000)
 	paths[0].stalled.Store(true)
 	defer paths[0].stalled.Store(false)
@@ -116,11 +116,11 @@ func TestStepDown_ADrainPassesOnUnrecordedAlerts(t *testing.T) {
 	ana, ben := tw.as("ana", 1).connect("phone").at(0), tw.as("ben", 0).connect("phone").at(100)
 	ana.sees("ben", 100)
 	paths[0].refused.Store(true)
-	ben.at(2000).send(msg{"type": "still"})
+	ben.at(2000)
 	ana.sees("ben", 2000)
 	leaving := tw.swap(0, nil)
 	defer task.Start(t.Context(), func(ctx context.Context) { _ = leaving.Close(ctx) })() // it cannot store its history
 	ana.await("place", event("arrived"))
-	tw.as("ben", 1).connect("phone").at(0).send(msg{"type": "still"})
+	tw.as("ben", 1).connect("phone").at(0)
 	ana.await("place", event("left"))
 }

@@ -49,8 +49,7 @@ func Depth(centre geo.Point, radius float32, p *Position) float32 {
 
 // Fence is a user's side of one geofence. It crosses between nodes, so its fields are never renamed.
 //
-// The server uses Observe only for the first side of a place. With Confirmed and Stay, it is a simple
-// rule for devices that report often, and a baseline of make bench-places.
+// The server uses Observe only for the first side of a place, and neither Confirmed nor Stay.
 type Fence struct {
 	ID     PlaceID
 	At     geo.Point
@@ -63,20 +62,24 @@ type Fence struct {
 	Shares ShareRev // when the user was last known to be on Side
 	Saved  ShareRev // the value of Shares in the store
 
-	Pending Millis  // of a fix on the other side that awaits confirmation; 0 = none
-	Score   float32 // the sum of the squared depths of consecutive fixes inside
-	Rests   bool    // a rest confirms the pending fix
-	Due     Millis  // when it counts without confirmation; 0 = never
+	Pending  Millis // of the first of the consecutive fixes on the other side; 0 = none
+	Wait     Millis // how long after Pending the crossing counts, by the device's clock
+	Due      Millis // when it counts, by the server's clock; 0 = never
+	SavedDue Millis // the value of Due in the store
 
-	SeenAt geo.Point // the last fix, which must not confirm itself
+	Score  float32   // for Observe: the sum of the squared depths of consecutive fixes inside
+	Rests  bool      // for Confirmed: a rest confirms the pending fix
+	SeenAt geo.Point // the last fix given to Observe, which must not confirm itself
 	SeenTS Millis
 
-	Doubts      uint8 // consecutive fixes that were clearly outside
-	SavedDoubts uint8 // the value of Doubts in the store
-	Sure        bool  // one of them shows travel
+	// Deprecated: Doubts and SavedDoubts are not used.
+	Doubts, SavedDoubts uint8
+	// Deprecated: Sure is not used.
+	Sure bool
 
-	Assumed  bool     // Shares has advanced since the last report
-	Reported ShareRev // its value at that report, if so
+	GapShares ShareRev // the value of Shares at Watchlist.GapFrom
+	Assumed   bool     // Shares has advanced since the last report
+	Reported  ShareRev // its value at that report, if so
 }
 
 // Format prints f without its position, whatever the verb.
@@ -140,6 +143,7 @@ func (f *Fence) Cross(shares ShareRev) *Observation {
 	}
 	f.Saved = shares
 	f.TS, f.Last, f.Shares, f.Pending, f.Score, f.Due = f.Pending, f.Pending, shares, 0, 0, 0
+	f.Wait, f.SavedDue = 0, 0
 	return o
 }
 

@@ -6,24 +6,22 @@ import (
 	"github.com/kith-nearby/kith/geo"
 )
 
-// Stop is a run of consecutive fixes that agree, and so a spot at which a user may be staying.
-// It crosses between nodes, so its fields are never renamed.
+// Stop is the last fix that places have followed. It crosses between nodes, so its fields are never renamed.
 type Stop struct {
-	At     geo.Point // the weighted mean
-	Weight float32   // of At, in 1/m²
-	Best   float32   // the best accuracy among its fixes, in metres
-	Fixes  uint8     // 0 = there is no stop
+	At   geo.Point
+	Last Millis
 
-	Since, Last Millis // of its first and last fix
+	// These describe a pending arrival to and from release 0.5, for which a Stop is a run of fixes.
+	Weight float32 // of At, in 1/m²
+	Best   float32 // the best accuracy among its fixes, in metres
+	Fixes  uint8   // 0 = there is no stop
+	Since  Millis  // of its first fix
+	Due    Millis  // when it is an arrival, by the server's clock; 0 = never
 
-	Speed     float32 // m/s, of its only fix; 0 = it is not moving
-	Suspect   bool    // its only fix looks like a stray
-	Unvouched bool    // it may be one, since nothing says where the user was before
-	Sparse    bool    // it has one fix, and the previous one was minutes earlier
-	Jumped    bool    // its only fix is out of reach of the previous one
-	Coarse    bool    // a coarse fix has followed, so the device may rest elsewhere
-	Settled   bool    // it has lasted long enough to be a stay
-	Due       Millis  // when it settles without another report, by the server's clock; 0 = never
+	// Deprecated: Speed is not used.
+	Speed float32
+	// Deprecated: these are not used.
+	Suspect, Unvouched, Sparse, Jumped, Coarse, Settled bool
 }
 
 // Format prints only the number of fixes. No verb prints the position.

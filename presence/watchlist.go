@@ -20,8 +20,10 @@ type Watchlist struct {
 	BatteryFine bool // no friend has been told so since it recovered
 
 	// These are not stored.
-	Stop  Stop
-	Power Power // of the leading device's last report
+	Stop Stop
+	// GapFrom and GapTo are the times of the fixes around the latest silence, which a backlog may fill.
+	GapFrom, GapTo Millis
+	Power          Power // of the leading device's last report
 }
 
 // NearWatch is a friend whose approach the user wants to know of.
@@ -58,8 +60,11 @@ type Observation struct {
 	Rev    uint64 // Fence.Rev
 	Before Millis // the last fix on the previous side
 	Quiet  bool   // the first side of a place is no event
-	Stays  bool   // only Shares or Doubts has changed
-	Doubts uint8  // Fence.Doubts
+	Stays  bool   // the side has not changed
+	// Deprecated: Doubts is not used.
+	Doubts uint8
+	// Pending and Due are those of the Fence, if Stays is set.
+	Pending, Due Millis
 	// Covered is set if the user crossed a smaller place at the same time, so this one causes no notification.
 	Covered bool
 

@@ -81,6 +81,12 @@ type PlaceOffers interface {
 	DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error
 }
 
+// PendingCrossings ends the waits for arrivals and departures that have outlasted their session.
+type PendingCrossings interface {
+	// ConfirmCrossings records a batch of the crossings that were due by a time, and returns their number.
+	ConfirmCrossings(ctx context.Context, due presence.Millis, rules AlertRules) (int, error)
+}
+
 // FriendPlaces reads the places of the friends in a view.
 type FriendPlaces interface {
 	// VisitsOf is Geofences.Visits for the given friends only.

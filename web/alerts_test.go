@@ -28,7 +28,7 @@ func (n *node) as(user, method, path string, body any) []byte {
 }
 
 func TestPlaces_AFriendSeesTheArrival(t *testing.T) {
-	n := serve(t)
+	n := serve(t, "presence.dwell=0s")
 	n.befriend("alice", "bob")
 	n.report("alice", fix{Lat: homeLat, Lng: homeLng + 0.004, Seq: 1})
 	seq := 0

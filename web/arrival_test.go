@@ -24,7 +24,7 @@ func TestFamily_FromInvitesToAnArrival(t *testing.T) {
 	key, err := ecdh.P256().GenerateKey(rand.Reader)
 	require.NoError(t, err)
 	service := pushtest.Start(t, base64.RawURLEncoding.EncodeToString(key.PublicKey().Bytes()))
-	n := serve(t, "presence.far=true", "presence.max_speed_mps=0", "push.private=true", "push.private_key="+base64.RawURLEncoding.EncodeToString(key.Bytes()))
+	n := serve(t, "presence.far=true", "presence.max_speed_mps=0", "presence.dwell=0s", "push.private=true", "push.private_key="+base64.RawURLEncoding.EncodeToString(key.Bytes()))
 	b, family := openRegular(t, n.url), []string{"anna", "ben", "clara", "david"}
 	tabs, phones := map[string]*tab{}, map[string]*pushtest.Browser{}
 	for i, user := range family {
@@ -69,7 +69,6 @@ func TestFamily_FromInvitesToAnArrival(t *testing.T) {
 
 	clara.run(place(homeLat+0.02, homeLng, 10))
 	clara.until("is at the school", `document.querySelector('[data-user="ben"]')?.textContent.includes("2.2 km")`)
-	eval[bool](clara, `(socket.send('{"type":"still"}'), true)`) // the page would send it after 30 s
 	for _, parent := range family[:2] {
 		require.Regexp(t, `"user_name":"Clara".*"name":"School","event":"arrived"`, phones[parent].Next().Payload)
 	}

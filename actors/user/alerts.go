@@ -19,13 +19,16 @@ type alerts struct {
 	fix, cell *presence.Position // last recorded for the SOS
 	sosAt     presence.Millis    // the earliest time of its next update
 	lowAt     presence.Millis    // when a low battery is recorded again, for friends who could not be told
+
+	unordered []presence.Fix  // of a backlog, at most maxFollowed; see backlog.go
+	orderAt   presence.Millis // when places follow them
 }
 
 // empty is also true of a list without entries, which is kept only so that its Rev can reject
 // an older list from a read that is still under way.
 func (a *alerts) empty() bool {
 	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && a.lowAt == 0 &&
-		a.Stop == presence.Stop{} && a.Power == presence.Power{}
+		a.Stop == presence.Stop{} && a.orderAt == 0 && a.Power == presence.Power{}
 }
 
 // watchlistState is the reads of the list. They may precede the user's alerts.
@@ -77,10 +80,11 @@ func (t *turn) watch(list *presence.Watchlist) {
 		return
 	}
 	next := &alerts{Watchlist: *list.Clone()}
+	t.resumeWaits(&next.Watchlist)
 	if was != nil {
 		next.Hides = next.Hides || next.SOS && was.Hides // the list may have been read before a share changed
 		if len(next.Fences) > 0 {
-			next.Stop = was.Stop
+			next.Stop, next.GapFrom, next.GapTo, next.unordered, next.orderAt = was.Stop, was.GapFrom, was.GapTo, was.unordered, was.orderAt
 		}
 		if !next.Empty() {
 			next.Power = was.Power

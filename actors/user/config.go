@@ -49,6 +49,9 @@ type Config struct {
 	// the next one says that it was a mistake. 0 = believe every fix at once.
 	MaxSpeed float64
 	JumpHold time.Duration
+	// Dwell is how long a user must be inside a place to arrive. The other waits of places derive
+	// from it. 0 = the first fix decides.
+	Dwell time.Duration
 	// Retry is the first pause after the store failed; it doubles up to 32 times that.
 	Retry time.Duration
 }
@@ -67,6 +70,7 @@ func Default() Config {
 		Settle:     250 * time.Millisecond,
 		MaxSpeed:   100,
 		JumpHold:   time.Second,
+		Dwell:      3 * time.Minute,
 		Retry:      time.Second,
 	}
 }
@@ -92,6 +96,7 @@ func (c Config) Validate() error {
 	fault(c.Settle < 0, "settle is negative")
 	fault(!(c.MaxSpeed >= 0), "max speed is %v m/s; 0 switches it off", c.MaxSpeed)
 	fault(c.JumpHold < 0, "jump hold is negative")
+	fault(c.Dwell < 0, "dwell is negative")
 	fault(c.Retry < time.Millisecond, "retry is %v; the least is 1ms", c.Retry)
 	return errors.Join(faults...)
 }

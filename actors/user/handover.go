@@ -193,6 +193,7 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 		return
 	}
 	t.saveLastKnown()
+	t.endPlaces()
 	t.out.Reply(m.Ask, t.checkpoint())
 	for i := range t.devices() {
 		if d := &t.devices()[i]; m.Device != "" && d.id == m.Device && d.conn != 0 {

@@ -56,14 +56,17 @@ func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {
 	case from == geo.Point{}:
 		return false
 	}
-	distance, elapsed := geo.Distance(from, fix.At), since
+	distance, elapsed, heard := geo.Distance(from, fix.At), since, t.now
 	d.mark(halted, distance < restingSpeed*seconds(since))
 	if t.cfg.MaxSpeed == 0 || t.cfg.JumpHold == 0 {
 		return false
 	}
 	if j := d.jump; j != nil {
 		d.jump = nil
-		if geo.Distance(j.to, fix.At) <= max(agree, flying*t.cfg.MaxSpeed*seconds(since)) {
+		// A wrong cell or access point gives the same rough fix again.
+		if step := geo.Distance(j.to, fix.At); fix.Accuracy > usableAccuracy && step <= float64(fix.Accuracy) && t.now-j.heard < restConfirms {
+			heard = j.heard
+		} else if step <= max(agree, flying*t.cfg.MaxSpeed*seconds(since)) {
 			return false
 		}
 		elapsed += j.elapsed
@@ -71,7 +74,7 @@ func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {
 	if distance <= t.cfg.MaxSpeed*seconds(elapsed) {
 		return false
 	}
-	d.jump = &jump{from: from, to: fix.At, elapsed: elapsed, heard: t.now}
+	d.jump = &jump{from: from, to: fix.At, elapsed: elapsed, heard: heard}
 	return true
 }
 

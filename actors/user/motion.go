@@ -9,11 +9,14 @@ import (
 
 // Whether a device has moved. docs/design/presence.md#where-a-user-is explains the rule.
 const (
-	leastMove       = 50  // metres
-	assumedAccuracy = 15  // metres, of a fix that states none
-	noiseMargin     = 100 // metres added to the accuracies, at most
-	restingSpeed    = 0.3 // m/s between two fixes
-	travelSpeed     = 2   // m/s, as reported by the device
+	leastMove       = 50   // metres
+	assumedAccuracy = 15   // metres, of a fix that states none
+	noiseMargin     = 100  // metres added to the accuracies, at most
+	restingSpeed    = 0.3  // m/s between two fixes
+	walkingSpeed    = 0.7  // m/s, as reported by the device
+	travelSpeed     = 2    // m/s, likewise
+	beyondStray     = 1500 // metres; wrong Wi-Fi fixes are rarely farther off
+	doubtsToMove    = 3    // consecutive fixes that are not all strays
 	// movingFor is how long a device counts as moving after a move, at least.
 	movingFor = presence.Millis(2 * 60_000)
 )

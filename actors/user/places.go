@@ -2,35 +2,20 @@ package user
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// The rules for places. docs/alerts.md summarizes them, and make bench-places scores them.
+// A user crosses the edge of a place when the fixes have been on the other side for a time, and
+// silence counts. docs/alerts.md states the rule, and make bench-places scores it.
 const (
-	goodAccuracy = 100  // metres; a worse fix never counts alone
-	walkingSpeed = 0.7  // m/s
-	beyondStray  = 1500 // metres; wrong Wi-Fi fixes are rarely farther off
-	// A Wi-Fi fix from an access point that has moved is hundreds of metres off, and claims an
-	// accuracy in this range.
-	strayFrom, strayTo = 20, 35
-	doubtsToMove       = 3 // consecutive fixes that are not all strays
-
-	dwell     = presence.Millis(50_000)    // of a stop that is a stay
-	shortRest = presence.Millis(20_000)    // shorter ones may be a message that was sent twice
-	sureWait  = presence.Millis(90_000)    // of a departure whose fix shows travel
-	doubtRest = presence.Millis(180_000)   // of one whose fix may be a stray, if the device rests there
-	doubtWait = presence.Millis(3_600_000) // and if it is silent
-	// A stray fix is corrected by the next one. Apps measure every 5 to 15 minutes, and may be offline.
-	unvouchedWait = presence.Millis(6 * 60_000)
-	suspectWait   = presence.Millis(35 * 60_000)
-
-	frequent    = presence.Millis(150_000)     // between the fixes of a device that reports often
-	longestWalk = presence.Millis(15 * 60_000) // across a place, however large
-	longestLate = presence.Millis(3 * 3_600_000)
+	usableAccuracy = 200 // metres; places ignore worse fixes
+	exitMargin     = 50  // metres beyond the edge within which a user has not left
+	longestLeave   = presence.Millis(2 * 60_000)
+	strayFactor    = 30                   // by which a departure waits longer while its only fix may be a stray
+	punctuality    = presence.Millis(500) // lets a fix that is sent as a wait ends still cancel it
 )
 
 // placeTurn applies reports to a user's places.
@@ -40,223 +25,111 @@ type placeTurn struct {
 	late bool // the fix is not the position that friends are shown
 }
 
-type crossing struct {
-	*presence.Observation
-	fence *presence.Fence
-}
-
-func (c crossing) kind() int {
-	switch {
-	case c.Quiet:
-		return 0
-	case c.On:
-		return 2
-	}
-	return 1
-}
-
 // follow takes the next fix of the device that places follow.
 func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
-	s := &t.Stop
-	switch {
-	case fix.Nowhere() || fix.TS < s.Last || fix.TS == s.Last && fix.At == s.At && region != presence.InRegion:
-		return
-	case fix.Coarse():
-		s.Coarse = true
-		return
-	case fix.TS == s.Last && region == presence.InRegion: // the app's event came after its location
-		if !s.Settled && !s.Jumped {
-			s.Speed, s.Suspect, s.Due = 0, false, t.now+dwell
-		}
-		return
-	}
-	t.late = t.position == nil || t.position.TS != fix.TS || !t.fresh()
-	for i := range t.Fences {
-		if f := &t.Fences[i]; t.late && f.Assumed { // the fix may be from before the shares changed
-			f.Shares = f.Reported
-		}
-		t.Fences[i].Assumed = false
-	}
-	t.passTime(fix.TS)
-	travels := region == presence.LeftRegion || fix.Speed >= walkingSpeed || fix.Speed >= restingSpeed && s.Speed > 0
-	sparse := fix.TS-s.Last > frequent
-	t.extend(fix, travels, region)
-	s.Sparse = sparse && s.Fixes == 1
-	for i := range t.Fences {
-		if f := &t.Fences[i]; f.Side == presence.UnknownSide {
-			t.inferSide(f)
-		}
-	}
-	for i := range t.Fences {
-		switch f := &t.Fences[i]; {
-		case fix.TS < f.TS:
-		case f.Side == presence.UnknownSide && !s.Jumped:
-			shares := t.shareRev()
-			if t.late {
-				shares = f.Shares
+	switch s := &t.Stop; {
+	case fix.TS < s.Last, fix.TS == s.Last && fix.At == s.At:
+	case fix.Accuracy > usableAccuracy: // it can only contradict an arrival
+		for i := range t.Fences {
+			if f := &t.Fences[i]; f.Side == presence.Outside && fix.TS-f.Pending <= f.Wait && beyond(f, fix.At) > float64(fix.Accuracy) {
+				f.Pending, f.Due = 0, 0
 			}
-			t.decideSide(f, &presence.Position{At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed}, shares)
-		case f.Side == presence.Inside:
-			t.doubt(f, fix, travels)
-		case f.Side == presence.Outside:
-			t.linger(f, fix, sparse)
 		}
-	}
-	if !t.late {
-		t.noteShown(true)
-	}
-	t.arrive()
-}
-
-// extend adds fix to the stop, or begins another. travels says that the device is on its way.
-func (t *placeTurn) extend(fix *presence.Fix, travels bool, region presence.Region) {
-	s, accuracy := &t.Stop, float32(max(accuracyOf(fix), 10))
-	distance, bearing := geo.Course(s.At, fix.At)
-	elapsed, weight := fix.TS-s.Last, 1/(accuracy*accuracy)
-	next := presence.Stop{At: fix.At, Weight: weight, Best: accuracy, Fixes: 1, Since: fix.TS, Last: fix.TS, Settled: byHand(fix)}
-	noise := math.Hypot(float64(s.Best), float64(accuracy))
-	mayStray := region == presence.NoRegion && fix.Accuracy >= strayFrom && fix.Accuracy <= strayTo
-	stuck := elapsed >= shortRest && distance < min(noise, restingSpeed*seconds(elapsed)) // some apps repeat their last speed
-	switch {
-	case travels && region != presence.InRegion && !stuck:
-		next.Speed = walkingSpeed
-		if fix.Speed > walkingSpeed {
-			next.Speed = fix.Speed
-		}
-	case next.Settled:
-	case s.Fixes == 0: // the session is new, but the places say where the user was
-		next.Suspect = mayStray && slices.ContainsFunc(t.Fences, func(f presence.Fence) bool {
-			beyond := geo.Distance(f.At, fix.At) - float64(f.Radius)
-			return f.Side == presence.Inside && beyond > 0 && beyond <= beyondStray
-		})
-		next.Unvouched = mayStray && !slices.ContainsFunc(t.Fences, func(f presence.Fence) bool { return f.Side == presence.Inside })
-	case t.cfg.MaxSpeed > 0 && distance > max(agree, t.cfg.MaxSpeed*seconds(elapsed)):
-		next.Jumped = true
-	case s.Speed > 0 && distance > 0 && (elapsed < suspectWait || distance <= 2*noise): // the last fix outdoors may say more than the first one indoors
-		if reach := s.Best + s.Speed*float32(seconds(elapsed)); distance <= 2*math.Hypot(float64(reach), float64(accuracy)) {
-			next.Weight += 1 / (reach * reach)
-			next.At = geo.Offset(s.At, distance*float64(weight/next.Weight), bearing)
-		}
-	case distance > 2*noise:
-		next.Suspect = mayStray && distance <= beyondStray
-	case distance > noise && distance > walkingSpeed*seconds(fix.TS-s.Since): // it walks, but states no speed
 	default:
-		if next.At = s.At; distance > 0 {
-			next.At = geo.Offset(s.At, distance*float64(weight/(s.Weight+weight)), bearing)
-		}
-		// The errors of consecutive fixes are correlated, so the mean forgets.
-		next.Best = min(s.Best, accuracy)
-		next.Weight = min(s.Weight+weight, max(1/(next.Best*next.Best), 16*weight))
-		next.Fixes, next.Since, next.Due = min(s.Fixes, math.MaxUint8-1)+1, s.Since, s.Due
-		next.Settled = s.Settled || distance == 0 || fix.TS-s.Since >= dwell
-	}
-	switch due := max(t.now+dwell, fix.TS+settlingTime(&next)); {
-	case next.Settled, next.Jumped, next.Speed > 0:
-		next.Due = 0
-	case next.Due == 0 || due < next.Due:
-		next.Due = due
-	}
-	*s = next
-}
-
-func settlingTime(s *presence.Stop) presence.Millis {
-	switch {
-	case s.Suspect:
-		return suspectWait
-	case s.Unvouched:
-		return unvouchedWait
-	}
-	return dwell
-}
-
-// holds reports whether a stop is at a place. A rough one may be slightly beyond the edge, if the
-// device reports too rarely to wait for a better one.
-func holds(f *presence.Fence, s *presence.Stop) bool {
-	distance := float32(geo.Distance(f.At, s.At))
-	if s.Best > goodAccuracy {
-		return s.Fixes > 1 && distance+s.Best <= f.Radius
-	}
-	return distance <= f.Radius || s.Sparse && distance <= f.Radius+min(s.Best/2, f.Radius/3)
-}
-
-// decideSide gives a new place its side. That is no event.
-func (t *placeTurn) decideSide(f *presence.Fence, p *presence.Position, shares presence.ShareRev) {
-	if f.Observe(p, shares, t.now) {
-		t.crossed = append(t.crossed, crossing{f.Cross(shares), f})
+		t.passTime(fix.TS)
+		t.apply(fix, region)
 	}
 }
 
-// inferSide puts the user outside a new place if they are at another that does not touch it. The
-// next fix of an app that is silent at rest may be the arrival.
-func (t *placeTurn) inferSide(f *presence.Fence) {
-	for i := range t.Fences {
-		if at := &t.Fences[i]; at.Side == presence.Inside && at.Pending == 0 && geo.Distance(at.At, f.At) > float64(at.Radius+f.Radius) {
-			f.Pending, f.SeenAt = at.TS, at.At
-			t.crossed = append(t.crossed, crossing{f.Cross(at.Shares), f})
-			return
-		}
-	}
+// beyond is the distance in metres of a point outside a place; inside, it is negative.
+func beyond(f *presence.Fence, p geo.Point) float64 { return geo.Distance(f.At, p) - float64(f.Radius) }
+
+// passTime ends the waits that were over, by the device's clock, before a fix of a backlog. Before
+// a current fix the timer decides, unless the crossing itself came late.
+func (t *placeTurn) passTime(until presence.Millis) {
+	t.late = t.position == nil || t.position.TS != until || !t.fresh()
+	t.expire(func(f *presence.Fence) bool { return until-f.Pending > 2*f.Wait || t.late && until-f.Pending > f.Wait })
+	t.noteGap(until)
 }
 
-// linger lets a user arrive who never stops, but stays inside for longer than a walk across takes.
-func (t *placeTurn) linger(f *presence.Fence, fix *presence.Fix, sparse bool) {
-	switch across := presence.Millis(2 * f.Radius / walkingSpeed * 1000); {
-	case fix.Accuracy > goodAccuracy:
-	case t.Stop.Jumped || t.Stop.Suspect || geo.Distance(f.At, fix.At) > float64(f.Radius):
-		f.Pending = 0
-	case f.Pending == 0, sparse:
-		f.Pending = fix.TS
-	case t.Stop.Speed > 0 && fix.TS-f.Pending >= min(across, longestWalk):
-		f.Pending = fix.TS // the shares of the earlier fixes are not known
-		t.crossed = append(t.crossed, crossing{f.Cross(f.Shares), f})
-	}
-}
-
-// doubt compares a fix with a place at which the user is.
-func (t *placeTurn) doubt(f *presence.Fence, fix *presence.Fix, travels bool) {
-	good := !(fix.Accuracy > goodAccuracy)
-	switch depth := presence.Depth(f.At, f.Radius, &presence.Position{At: fix.At, Accuracy: fix.Accuracy}); {
-	case depth >= 0, depth >= -1 && good:
-		f.Last, f.Pending, f.Due, f.Doubts, f.Sure = fix.TS, 0, 0, 0, false
-		return
-	case depth > -presence.ClearDepth:
-		return
-	}
-	if f.Doubts++; f.Pending == 0 || f.Due == 0 && t.Stop.Fixes == 1 { // the previous fix may have been a stray
-		f.Pending = fix.TS
-	}
-	credible := good && !t.Stop.Jumped
-	f.Sure = f.Sure || credible && (travels || geo.Distance(f.At, fix.At) > float64(f.Radius)+beyondStray)
-	switch {
-	case byHand(fix), f.Doubts >= doubtsToMove, f.Doubts > 1 && (f.Sure || t.Stop.Fixes > 1):
-		t.depart(f)
-	case credible && !t.Stop.Suspect && f.Due == 0:
-		f.Due = t.now + departureWait(f)
-	}
-}
-
-func departureWait(f *presence.Fence) presence.Millis {
-	if f.Sure {
-		return sureWait
-	}
-	return doubtWait
-}
-
-func (t *placeTurn) depart(f *presence.Fence) {
-	t.crossed = append(t.crossed, crossing{f.Cross(t.shareRev()), f})
-	if t.late { // the next arrival may be late too
-		f.Shares = t.crossed[len(t.crossed)-1].Shares
-		f.Saved = f.Shares
-	}
-}
-
-// noteShown records that friends are shown the stop, under the present shares. A crossing is told
-// only to friends whose share has been exact since the last such moment before it.
-// reported is false if the device has said nothing new, and so may have a backlog.
-func (t *placeTurn) noteShown(reported bool) {
+func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 	for i := range t.Fences {
 		f := &t.Fences[i]
-		if there := holds(f, &t.Stop); f.Side == presence.Inside && there || f.Side == presence.Outside && (!there || t.Stop.Fixes == 1) {
+		if f.Assumed && t.late { // the fix may be from before the shares changed
+			f.Shares = f.Reported
+		}
+		if f.Assumed = false; f.Side == presence.UnknownSide {
+			t.firstSide(f, fix)
+		}
+		if f.Side != presence.UnknownSide && fix.TS >= f.TS {
+			t.compare(f, fix, region == presence.LeftRegion)
+		}
+	}
+	t.Stop.At, t.Stop.Last = fix.At, fix.TS
+	t.noteShown(true)
+	t.expire(func(f *presence.Fence) bool { return fix.TS-f.Pending >= f.Wait })
+	t.noteShown(true) // on the new sides
+}
+
+// compare starts, shortens or cancels the wait for a crossing. left is the app's own verdict.
+func (t *placeTurn) compare(f *presence.Fence, fix *presence.Fix, left bool) {
+	out, wait, interval := beyond(f, fix.At), t.usualWait(f), fix.TS-t.Stop.Last
+	switch inside := f.Side == presence.Inside; {
+	case inside == (out <= 0), inside && out <= exitMargin && !left && !byHand(fix):
+		f.Pending, f.Due = 0, 0
+		return
+	case byHand(fix):
+		wait = 0
+	case f.Pending != 0:
+	case inside && !left && !(fix.Speed >= walkingSpeed) && out <= beyondStray:
+		wait *= strayFactor
+	case !inside && wait < interval && interval <= 2*wait && geo.Distance(t.Stop.At, fix.At) > travelSpeed*seconds(interval):
+		wait = wait * 5 / 3 // the device travels and reports rarely, so its next fix should decide
+	}
+	if f.Pending == 0 {
+		f.Pending, f.Due, f.Wait = fix.TS, t.now+wait+punctuality, wait
+	} else if wait < f.Wait {
+		f.Due, f.Wait = f.Due-f.Wait+wait, wait
+	}
+}
+
+func (t *turn) usualWait(f *presence.Fence) presence.Millis {
+	if f.Side == presence.Inside {
+		return min(millis(t.cfg.Dwell), longestLeave)
+	}
+	return millis(t.cfg.Dwell)
+}
+
+// firstSide gives a new place its side, which is no event. A user who is at another place is
+// outside, since the next fix of an app that is silent at rest may be the arrival.
+func (t *placeTurn) firstSide(f *presence.Fence, fix *presence.Fix) {
+	i := slices.IndexFunc(t.Fences, func(at presence.Fence) bool {
+		return at.Side == presence.Inside && at.TS < fix.TS && beyond(f, at.At) > float64(at.Radius)
+	})
+	if i >= 0 {
+		f.Shares = t.Fences[i].Shares
+		fix = &presence.Fix{At: t.Fences[i].At, TS: t.Fences[i].TS}
+	}
+	t.decideSide(f, fix)
+}
+
+func (t *placeTurn) decideSide(f *presence.Fence, fix *presence.Fix) {
+	if !t.late {
+		f.Shares = t.shareRev()
+	}
+	if f.Observe(&presence.Position{At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed}, f.Shares, t.now) {
+		t.observeAt(f.Cross(f.Shares), f)
+	}
+}
+
+// noteShown records that friends are shown the last fix, under the present shares. A crossing is
+// told only to friends whose share has been exact since the last such moment before it.
+// reported is false if the device has said nothing new, and so may have a backlog.
+func (t *placeTurn) noteShown(reported bool) {
+	for i := 0; i < len(t.Fences) && !t.late; i++ {
+		f := &t.Fences[i]
+		there := beyond(f, t.Stop.At) <= 0
+		if f.Side == presence.Inside && there || f.Side == presence.Outside && (!there || f.Pending == t.Stop.Last) {
 			if !reported && !f.Assumed && f.Shares != t.shareRev() {
 				f.Assumed, f.Reported = true, f.Shares
 			}
@@ -265,75 +138,25 @@ func (t *placeTurn) noteShown(reported bool) {
 	}
 }
 
-// restUntil takes a report that the device has not moved until a time. A heartbeat is weaker than a
-// still: it repeats the app's last fix until its next one, an interval or 500 m later.
-func (t *placeTurn) restUntil(until, interval presence.Millis, heartbeat bool) {
-	s, patience := &t.Stop, max(doubtRest, interval*3/2)
-	rested := until - s.Last
-	if s.Fixes == 0 || s.Coarse || s.Jumped && rested < restConfirms || s.Suspect && rested < patience {
-		return
-	}
-	if s.Speed == 0 || !heartbeat && rested >= dwell {
-		s.Settled, s.Due = true, 0
-	}
+// expire records the crossings whose wait is over. An arrival also confirms pending departures.
+func (t *placeTurn) expire(over func(*presence.Fence) bool) {
+	var crossed []*presence.Fence
+	arrives := slices.ContainsFunc(t.Fences, func(f presence.Fence) bool { return f.Side == presence.Outside && f.Pending != 0 && over(&f) })
 	for i := range t.Fences {
-		f := &t.Fences[i]
-		f.Assumed = f.Assumed && t.now-until >= shortRest
-		if f.Side == presence.Inside && f.Pending != 0 && s.Best <= goodAccuracy && (f.Sure || !(s.Suspect && heartbeat) && until-f.Pending >= patience) {
-			t.depart(f)
+		if f := &t.Fences[i]; f.Pending != 0 && (over(f) || arrives && f.Side == presence.Inside) {
+			crossed = append(crossed, f)
 		}
 	}
-	t.arrive()
-}
-
-// passTime does what was due, by the device's clock, before a fix of a backlog.
-func (t *placeTurn) passTime(until presence.Millis) {
-	t.expire(until-t.Stop.Since >= settlingTime(&t.Stop), func(f *presence.Fence) bool { return until-f.Pending >= departureWait(f) })
-}
-
-// expire ends the waits that silence can end: of the stop, and of the departures that are over.
-func (t *placeTurn) expire(stop bool, over func(*presence.Fence) bool) {
-	for i := range t.Fences {
-		if f := &t.Fences[i]; f.Side == presence.Inside && f.Due != 0 && over(f) {
-			t.depart(f)
-		}
-	}
-	if s := &t.Stop; s.Due != 0 && stop {
-		s.Settled, s.Due = true, 0
-		t.arrive()
-	}
-	t.record()
-}
-
-// arrive brings the user to the places that hold a settled stop. That confirms pending departures.
-func (t *placeTurn) arrive() {
-	s, arrived := &t.Stop, false
-	for i := range t.Fences {
-		if f := &t.Fences[i]; s.Settled && f.Side == presence.Outside && s.Last >= f.TS && holds(f, s) {
-			f.Pending, arrived = max(s.Since, f.TS), true
-			t.crossed = append(t.crossed, crossing{f.Cross(f.Shares), f})
-		}
-	}
-	for i := range t.Fences {
-		if f := &t.Fences[i]; arrived && f.Side == presence.Inside && f.Pending != 0 {
-			t.depart(f)
-		}
-	}
-	t.record()
-}
-
-// record emits the crossings: departures first, and of each kind the smallest place last. Only
-// that one causes a notification.
-func (t *placeTurn) record() {
-	slices.SortStableFunc(t.crossed, func(a, b crossing) int {
-		return cmp.Or(cmp.Compare(a.kind(), b.kind()), cmp.Compare(b.fence.Radius, a.fence.Radius))
+	// Departures come first, and of each kind the smallest place last. Only that one causes a notification.
+	slices.SortStableFunc(crossed, func(a, b *presence.Fence) int {
+		return cmp.Or(cmp.Compare(b.Side, a.Side), cmp.Compare(b.Radius, a.Radius))
 	})
-	for i, c := range t.crossed {
-		c.fence.Doubts, c.fence.SavedDoubts, c.fence.Sure = 0, 0, false
-		c.Covered = i+1 < len(t.crossed) && t.crossed[i+1].kind() == c.kind()
-		t.observeAt(c.Observation, c.fence)
+	for i, f := range crossed {
+		covered := i+1 < len(crossed) && crossed[i+1].Side == f.Side
+		o := f.Cross(f.Shares)
+		o.Covered = covered
+		t.observeAt(o, f)
 	}
-	t.crossed = nil
 }
 
 // observeAt records a crossing. Without Far, a friend must be in range of the place too, since
@@ -343,61 +166,57 @@ func (t *placeTurn) observeAt(o *presence.Observation, f *presence.Fence) {
 	if t.late {
 		o.InRange = slices.DeleteFunc(o.InRange, func(id presence.UserID) bool {
 			friend := t.find(id)
-			return geo.Distance(friend.at, f.At) > friend.exitRadius()+float64(f.Radius)
+			return beyond(f, friend.at) > friend.exitRadius()
 		})
 	}
 	t.out.Call(o)
 }
 
-// save stores what the next session needs to know of a place, although its side has not changed.
+// save stores what must outlast the session, although the side of the place has not changed.
 func (t *placeTurn) save(f *presence.Fence) {
-	f.Saved, f.SavedDoubts = f.Shares, f.Doubts
-	if f.Assumed { // that session ignores earlier fixes
+	f.Saved, f.SavedDue, f.Last = f.Shares, f.Due, max(f.Last, t.Stop.Last)
+	if f.Assumed { // the next session ignores earlier fixes
 		f.Last = t.now
 	}
-	t.out.Call(&presence.Observation{
-		Kind: presence.PlaceAlert, User: t.id, Place: f.ID, Rev: f.Rev, On: f.Side == presence.Inside, TS: max(f.TS, f.Last),
-		Shares: f.Shares, Doubts: f.Doubts, Stays: true,
-	})
+	t.observeAt(&presence.Observation{
+		Kind: presence.PlaceAlert, Place: f.ID, Rev: f.Rev, On: f.Side == presence.Inside, TS: max(f.TS, f.Last),
+		Shares: f.Shares, Stays: true, Pending: f.Pending, Due: f.Due,
+	}, f)
 }
 
 // checkPlaces does what time, a new place or a change of shares brings.
 func (t *placeTurn) checkPlaces() {
-	shown := t.trusted() && t.guide() == t.leader()
-	t.late = !shown
-	for i := range t.Fences {
-		if f := &t.Fences[i]; f.Side == presence.UnknownSide && t.trusted() && t.besideGuide() {
-			t.decideSide(f, t.position, t.shareRev())
-		}
-	}
-	if shown && t.position.TS == t.Stop.Last {
+	t.late = !t.trusted() || t.guide() != t.leader()
+	if !t.late && t.position.TS == t.Stop.Last {
 		t.noteShown(false)
 	}
-	t.expire(t.now >= t.Stop.Due, func(f *presence.Fence) bool { return t.now >= f.Due })
-	t.wakeBy(t.Stop.Due)
+	t.expire(func(f *presence.Fence) bool { return t.now >= max(f.Due, t.orderAt) })
 	for i := range t.Fences {
-		f := &t.Fences[i]
-		if f.Side != presence.UnknownSide && f.Saved.Before(t.Widened) && !f.Shares.Before(t.Widened) {
-			t.save(f)
-		}
-		if f.Side == presence.Inside {
-			t.wakeBy(f.Due)
+		switch f, d := &t.Fences[i], t.guide(); {
+		case f.Side != presence.UnknownSide:
+			if f.SavedDue != 0 && f.SavedDue != f.Due || f.Saved.Before(t.Widened) && !f.Shares.Before(t.Widened) {
+				t.save(f)
+			}
+			t.wakeBy(max(f.Due, t.orderAt))
+		case t.trusted() && t.besideGuide():
+			t.decideSide(f, new(fixOf(t.position)))
+		case d != nil && d.anchor.known() && beyond(f, d.anchor.at) > usableAccuracy:
+			t.decideSide(f, d.anchorFix()) // the device is stale, or does not lead
 		}
 	}
 }
 
-// endPlaces records what is pending when a session ends. An app that connects for each fix
-// would otherwise never arrive or leave.
+// endPlaces stores the pending crossings when a session ends or moves. The next session resumes
+// their waits, and without one the store ends them.
 func (t *turn) endPlaces() {
-	a := t.watching()
-	if a == nil || !a.checked {
-		return
-	}
-	p := placeTurn{turn: t, alerts: a, late: true}
-	p.expire(!a.Stop.Suspect, func(f *presence.Fence) bool { return f.Sure })
-	for i := range a.Fences {
-		if f := &a.Fences[i]; f.Doubts != f.SavedDoubts {
-			p.save(f)
+	if a := t.watching(); a != nil && a.checked {
+		p := placeTurn{turn: t, alerts: a}
+		p.followUnordered()
+		p.late = true
+		for i := range a.Fences {
+			if f := &a.Fences[i]; f.Due != f.SavedDue {
+				p.save(f)
+			}
 		}
 	}
 }

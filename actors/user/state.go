@@ -190,10 +190,6 @@ type turn struct {
 	from     presence.UserID // whose distance is…
 	distance float64         // …this, in metres; 0 = nobody's
 	bearing  float64         // to the same friend, in degrees; negative = not computed
-
-	// The crossings of one moment, until placeTurn.record emits them. As a field of placeTurn,
-	// appending to them would make every turn escape to the heap.
-	crossed []crossing
 }
 
 // to is the distance from the user to f, by what decides.

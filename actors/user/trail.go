@@ -62,16 +62,13 @@ func (t *placeTurn) followTrail() {
 			continue
 		}
 		for i := max(0, len(b.Fixes)-maxFollowed); i < len(b.Fixes); i++ {
-			if fix := b.Fixes[i]; t.now-max(fix.TS, b.Rests) < longestLate && (!fix.FarAhead() || i == len(b.Fixes)-1) {
-				t.follow(&fix, b.Region)
+			if fix := b.Fixes[i]; t.now-max(fix.TS, b.Rests) < longestLate && !fix.Nowhere() && (!fix.FarAhead() || i == len(b.Fixes)-1) {
+				t.admitFix(&fix, b)
 			}
-		}
-		if b.Rests != 0 && (len(b.Fixes) == 0 || b.Rests-t.Stop.Last >= shortRest) {
-			interval := b.Every
-			if guide != nil {
-				interval = max(interval, presence.Millis(guide.every))
-			}
-			t.restUntil(b.Rests, interval, len(b.Fixes) > 0)
 		}
 	}
+	if t.orderAt != 0 && t.now >= t.orderAt {
+		t.followUnordered()
+	}
+	t.wakeBy(t.orderAt)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -27,53 +28,45 @@ type rule struct {
 
 var rules = []rule{
 	{"Kith", kith},
-	{"Rule of 5602c1a", previous},
-	{"Point in circle", circle(0)},
-	{"Circle + accuracy", circle(1)},
+	{"Dwell timer", timer{arrive: 3 * minute, leave: 2 * minute, margin: 50, worst: 200}.events},
+	{"Point in circle", timer{worst: presence.CoarseAccuracy}.events},
 }
 
-func circle(widening float32) func([]presence.Fence, []report) []event {
-	return func(fences []presence.Fence, reports []report) (all []event) {
+// timer changes sides when the fixes have been on the other side for a time; silence counts.
+type timer struct {
+	arrive, leave presence.Millis
+	margin        float64 // metres beyond the edge, for leaving
+	worst         float32 // accuracy of the fixes that it uses
+}
+
+func (t timer) events(fences []presence.Fence, reports []report) (all []event) {
+	for i, f := range fences {
+		var inside, begun bool
+		var since, due presence.Millis
+		expire := func(now presence.Millis) {
+			if due != 0 && due < now {
+				all, inside, due = append(all, event{i, !inside, false, since, due}), !inside, 0
+			}
+		}
 		for _, r := range reports {
 			for _, fix := range r.Fixes {
-				for i := range fences {
-					f := &fences[i]
-					in := float32(geo.Distance(f.At, fix.At)) <= f.Radius+widening*fix.Accuracy
-					side := map[bool]presence.Side{false: presence.Outside, true: presence.Inside}[in]
-					if r.Device == phone && !fix.Coarse() && side != f.Side {
-						all, f.Side = append(all, event{i, in, f.Side == presence.UnknownSide, fix.TS, r.at}), side
-					}
+				if r.Device != phone || fix.Accuracy > t.worst {
+					continue
+				}
+				expire(r.at)
+				switch beyond := geo.Distance(f.At, fix.At) - float64(f.Radius); {
+				case !begun:
+					all, inside, begun = append(all, event{i, beyond <= 0, true, fix.TS, r.at}), beyond <= 0, true
+				case inside && beyond <= t.margin, !inside && beyond > 0:
+					due = 0
+				case due == 0 && inside:
+					since, due = fix.TS, r.at+t.leave
+				case due == 0:
+					since, due = fix.TS, r.at+t.arrive
 				}
 			}
 		}
-		return all
-	}
-}
-
-// previous sees only the newest fix of a report, unless that is stale.
-func previous(fences []presence.Fence, reports []report) (all []event) {
-	for _, r := range reports {
-		for i := range fences {
-			f := &fences[i]
-			cross := func(at presence.Millis) {
-				o := f.Cross(0)
-				all = append(all, event{i, o.On, o.Quiet, o.TS, at})
-			}
-			if f.Confirmed(false, r.at) {
-				cross(f.Due)
-			}
-			if r.Device != phone || r.hangUp {
-				continue
-			}
-			crossed := false
-			if n := len(r.Fixes); n > 0 && r.at-max(r.Fixes[n-1].TS, r.Rests) < 10*minute {
-				fix := &r.Fixes[n-1]
-				crossed = f.Observe(&presence.Position{At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy}, 0, r.at)
-			}
-			if crossed || f.Confirmed(r.Rests != 0 || len(r.Fixes) == 0, r.at) {
-				cross(r.at)
-			}
-		}
+		expire(math.MaxInt64)
 	}
 	return all
 }
@@ -110,18 +103,27 @@ func (a *account) LoadFriends(presence.UserID) *actors.FriendsLoaded {
 	return &actors.FriendsLoaded{Self: "clara", Lead: lead, Watchlist: &presence.Watchlist{Rev: 1, Fences: a.fences}}
 }
 
-func (a *account) watch(_ actors.Address, e *actors.Effect) {
+func (a *account) watch(from actors.Address, e *actors.Effect) {
 	switch v := e.Value.(type) {
 	case *presence.Lead:
 		a.lead = *v
 	case *presence.Observation:
 		i := slices.IndexFunc(a.fences, func(f presence.Fence) bool { return f.ID == v.Place })
 		f := &a.fences[i]
-		if f.TS, f.Doubts, f.SavedDoubts, f.Side = v.TS, v.Doubts, v.Doubts, presence.Outside; v.On {
+		if !v.Stays && v.TS == f.TS && v.On == (f.Side == presence.Inside) { // a repeat
+			return
+		}
+		if f.TS, f.Pending, f.Due, f.SavedDue, f.Side = v.TS, v.Pending, v.Due, v.Due, presence.Outside; v.On {
 			f.Side = presence.Inside
 		}
 		if !v.Stays {
 			a.events = append(a.events, event{i, v.On, v.Quiet, v.TS, presence.Millis(a.Now.UnixMilli())})
+		} else if v.Due != 0 {
+			a.After(time.UnixMilli(int64(v.Due+second)).Sub(a.Now), func() {
+				if f.Due == v.Due { // as the job that confirms crossings does
+					a.watch(from, &actors.Effect{Value: &presence.Observation{Place: f.ID, On: !v.On, TS: v.Pending}})
+				}
+			})
 		}
 	}
 }
@@ -129,7 +131,7 @@ func (a *account) watch(_ actors.Address, e *actors.Effect) {
 // kith runs the user's actor with default settings. Its sessions end and begin as they do on a node.
 func kith(fences []presence.Fence, reports []report) []event {
 	cfg, to := user.Default(), actors.User(1)
-	a := &account{World: actorstest.NewWorld(1, time.UnixMilli(int64(start))), fences: fences, history: map[presence.DeviceID][]presence.Fix{}}
+	a := &account{World: actorstest.NewWorld(1, time.UnixMilli(int64(reports[0].at))), fences: fences, history: map[presence.DeviceID][]presence.Fix{}}
 	a.Loader, a.Watch = a, a.watch
 	a.Factory = func(_ actors.Address, now time.Time) actors.Core {
 		return user.New(&cfg, 1, presence.Session(now.UnixMicro()))
@@ -158,9 +160,9 @@ func kith(fences []presence.Fence, reports []report) []event {
 	return a.events
 }
 
-func fencesOf(l *life) (all []presence.Fence) {
-	for i, s := range l.places {
-		all = append(all, presence.Fence{ID: presence.PlaceID(fmt.Sprint(i)), At: s.point(), Radius: radius, Rev: uint64(i + 1)})
+func fencesAt(centres []geo.Point) (all []presence.Fence) {
+	for i, at := range centres {
+		all = append(all, presence.Fence{ID: presence.PlaceID(fmt.Sprint(i)), At: at, Radius: radius, Rev: uint64(i + 1)})
 	}
 	return all
 }

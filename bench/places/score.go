@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -41,8 +42,12 @@ func run(a app, seed uint64, people int) []score {
 	scores := make([]score, len(rules))
 	for person := range people {
 		l, reports := simulate(a, seed, person)
+		var centres []geo.Point
+		for _, s := range l.places {
+			centres = append(centres, s.point())
+		}
 		for i, r := range rules {
-			scores[i].add(l, reports, r.events(fencesOf(l), reports))
+			scores[i].add(l, reports, r.events(fencesAt(centres), reports))
 		}
 	}
 	return scores

@@ -129,6 +129,8 @@ type Presence struct {
 	MaxSpeedMPS float64 `koanf:"max_speed_mps"`
 	// JumpHold is how long such a fix is held; 0 = every fix is believed at once.
 	JumpHold time.Duration `koanf:"jump_hold"`
+	// Dwell is how long a user must be inside a place to arrive; 0 = the first fix decides.
+	Dwell time.Duration `koanf:"dwell"`
 }
 
 // Strangers is how people see each other who are no friends.
@@ -274,6 +276,7 @@ func Default() Config {
 		Presence: Presence{
 			RadiusM: 8047, MaxRadiusM: 50_000, FixInterval: 30 * time.Second,
 			StaleAfter: 10 * time.Minute, OfflineGrace: 30 * time.Second, Mutual: true, MaxSpeedMPS: 100, JumpHold: time.Second,
+			Dwell: 3 * time.Minute,
 		},
 		Strangers: Strangers{
 			Enabled: true, CellM: 1000, RadiusM: defaultStrangersRadius, Tick: 5 * time.Minute, Rotate: 24 * time.Hour, MinPeople: 3, Most: 100, CellsPerDay: 30,

@@ -32,7 +32,7 @@ func TestFault_Random(t *testing.T) {
 func randomRun(t *testing.T, seed uint64) {
 	opt := namespaces(t, 3)
 	places := listenForPlaces(t, opt.Servers.Host)
-	opt.Settings = "presence: {far: true, last_known: 1h, max_speed_mps: 0}\ngateway: {ip_connects_per_s: 1000}\n" + places.settings()
+	opt.Settings = "presence: {far: true, last_known: 1h, max_speed_mps: 0, dwell: 0s}\ngateway: {ip_connects_per_s: 1000}\n" + places.settings()
 	c := start(t, opt)
 	c.sql(t, journal)
 

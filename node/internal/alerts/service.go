@@ -36,9 +36,11 @@ type Store interface {
 type Database interface {
 	Store
 	store.FriendPlaces
+	store.PendingCrossings
 	store.PlaceOffers
 	store.AlertDefaults
 	store.SOSCalls
+	Query(context.Context, store.HistoryQuery) (store.HistoryPage, error)
 }
 
 // Service implements ports.Places, ports.SOS and ports.AlertChoices. Users call it at their home.
@@ -79,10 +81,16 @@ func (s Service) position(ctx context.Context, user presence.UserID, wait time.D
 // get its next fix before it has read the place.
 func (s Service) firstSide(ctx context.Context, user presence.UserID) func(presence.Geofence) *presence.Fence {
 	p := s.position(ctx, user, placeWait)
+	var last *presence.Position
+	if p.Fix == nil {
+		last = s.lastReported(ctx, user)
+	}
 	return func(g presence.Geofence) *presence.Fence {
 		start := &presence.Fence{At: g.At, Radius: g.Radius}
 		if p.Trusted && start.Observe(p.Fix, p.Shares, s.rules().Now) {
 			start.Cross(p.Shares)
+		} else if last != nil && presence.Depth(g.At, g.Radius, last) <= -presence.ClearDepth && start.Observe(last, 0, s.rules().Now) {
+			start.Cross(0) // the shares of that time are not known
 		}
 		return start
 	}

@@ -39,6 +39,7 @@ type DB interface {
 	store.Listings
 	store.Logins
 	store.WatchlistLogins
+	store.PendingCrossings
 	store.PlaceOffers
 	store.Push
 	store.PushClaims

@@ -38,6 +38,7 @@ type alertWorld struct {
 func newAlertWorld(t *testing.T, db lastDB, seed uint64, people int) *alertWorld {
 	w := &alertWorld{lastWorld: newLastWorld(t, db, seed, people), db: db.(alertDB), frames: map[presence.UserID][]presence.Alert{}}
 	w.cfg.LastKnown, w.cfg.MaxSpeed, w.cfg.Notifies, w.accounts.Mutual, w.Watch = 0, 100, true, true, w.watch
+	w.cfg.Dwell = 30 * time.Second
 	w.accounts.InspectAll = func(_ context.Context, ids []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error) {
 		states := map[presence.UserID]user.Snapshot{}
 		for _, id := range ids {

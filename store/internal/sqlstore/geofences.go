@@ -109,12 +109,13 @@ func (tx *alertTx) moveSides(all []*presence.Observation) ([]crossing, error) {
 			side = presence.Inside
 		}
 		if o.Stays {
-			tx.later("UPDATE geofence SET shares = ?4, seen = ?5, doubts = ?7 WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = ?6 AND ts <= ?5 AND seen <= ?5",
-				user, place, int64(o.Rev), int64(o.Shares), int64(o.TS), int64(side), int64(o.Doubts))
+			tx.later("UPDATE geofence SET shares = ?4, seen = ?5, doubts = 0, pending = ?7, due = ?8, witnesses = ?9 "+
+				"WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = ?6 AND ts <= ?5 AND seen <= ?5",
+				user, place, int64(o.Rev), int64(o.Shares), int64(o.TS), int64(side), int64(o.Pending), int64(o.Due), pendingWitnesses(o))
 			continue
 		}
 		tx.pending = append(tx.pending, Statement{
-			`UPDATE geofence SET side = ?4, ts = ?5, shares = ?7, doubts = 0
+			`UPDATE geofence SET side = ?4, ts = ?5, shares = ?7, doubts = 0, pending = 0, due = 0, witnesses = ''
 			WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5 AND (side <> ?4 OR ts < ?6 AND ts < ?5) RETURNING name, true`,
 			[]any{user, place, int64(o.Rev), int64(side), int64(o.TS), int64(o.Before), int64(o.Shares)},
 			[]any{&c.name, &c.happened},

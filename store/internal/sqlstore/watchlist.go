@@ -26,8 +26,9 @@ func (w *watchlistRead) fields() []any {
 func (w *watchlistRead) rest(user presence.UserID) []Query {
 	return []Query{
 		collect(&w.Fences, func(f *presence.Fence) []any {
-			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved, &f.Doubts, &f.SavedDoubts}
-		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", shares, shares, doubts, doubts FROM geofence WHERE user = ? ORDER BY id", int64(user)),
+			return []any{&f.ID, &f.At.Lat, &f.At.Lng, &f.Radius, &f.Rev, &f.Side, &f.TS, &f.Shares, &f.Saved, &f.Pending, &f.Due, &f.SavedDue}
+		}, "SELECT id, lat, lng, radius, rev, side, "+greatest("ts", "seen")+", shares, shares, CASE WHEN "+stillPending+" THEN pending ELSE 0 END, due, due "+
+			"FROM geofence WHERE user = ? ORDER BY id", int64(user)),
 		collect(&w.Near, func(n *presence.NearWatch) []any { return []any{&n.Friend, &n.Near} },
 			"SELECT friend, is_near = 1 FROM alert_choice WHERE user = ? AND near = 1 ORDER BY friend", int64(user)),
 	}

@@ -1,0 +1,65 @@
+package user
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Some apps send each fix of a backlog in a request of its own, and in any order.
+const (
+	longestLate = presence.Millis(3 * 3_600_000) // places ignore older fixes
+	backlogAge  = presence.Millis(5 * 60_000)    // from which a single fix waits for others
+	backlogWait = presence.Millis(15_000)        // for the next one
+	leastGap    = presence.Millis(2 * 60_000)    // between two fixes, for a backlog to be expected
+)
+
+// admitFix follows a fix, or keeps it until the rest of its backlog has come.
+func (t *placeTurn) admitFix(fix *presence.Fix, b *presence.Batch) {
+	old := len(b.Fixes) == 1 && b.Rests == 0 && b.Region == presence.NoRegion && t.now-fix.TS > backlogAge && fix.TS > t.Stop.Last
+	if !old && (fix.TS <= t.GapFrom || fix.TS >= t.GapTo) {
+		t.follow(fix, b.Region)
+	} else if t.unordered, t.orderAt = append(t.unordered, *fix), t.now+backlogWait; len(t.unordered) >= maxFollowed {
+		t.followUnordered()
+	}
+}
+
+// noteGap records the latest silence, and the shares at its start.
+func (t *placeTurn) noteGap(until presence.Millis) {
+	if until-t.Stop.Last < leastGap {
+		return
+	}
+	t.GapFrom, t.GapTo = t.Stop.Last, until
+	for i := range t.Fences {
+		f := &t.Fences[i]
+		if f.GapShares = f.Shares; f.Assumed {
+			f.GapShares = f.Reported
+		}
+	}
+}
+
+// followUnordered follows the waiting fixes in order. If newer ones have overtaken them, it goes
+// back to the start of the gap, and ends with the newest. Other fixes may be duplicates.
+func (t *placeTurn) followUnordered() {
+	fixes, newest, end := t.unordered, presence.Fix{At: t.Stop.At, TS: t.Stop.Last}, t.GapTo
+	slices.SortFunc(fixes, func(a, b presence.Fix) int { return cmp.Compare(a.TS, b.TS) })
+	t.unordered, t.orderAt = nil, 0
+	if missed := slices.DeleteFunc(slices.Clone(fixes), func(f presence.Fix) bool { return f.TS <= t.GapFrom || f.TS >= end }); len(missed) > 0 {
+		for i := range t.Fences {
+			f := &t.Fences[i]
+			if f.Shares, f.Assumed = f.GapShares, false; f.Pending >= end {
+				f.Pending, f.Due = 0, 0
+			}
+		}
+		t.Stop.Last, t.GapTo = t.GapFrom, 0
+		for i := range missed {
+			t.follow(&missed[i], presence.NoRegion)
+		}
+		t.passTime(end)
+		t.apply(&newest, presence.NoRegion)
+	}
+	for i := range fixes {
+		t.follow(&fixes[i], presence.NoRegion)
+	}
+}

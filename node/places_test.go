@@ -1,0 +1,105 @@
+package node
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/presence"
+)
+
+func instantPlaces(c *config.Config) { c.Presence.Dwell = 0 }
+
+// Bob enters Work, and something interrupts his session during the dwell time.
+func TestPlaces_APendingArrivalOutlastsTheSession(t *testing.T) {
+	t.Parallel()
+	for name, interrupt := range map[string]func(*town, *rawClient){
+		"a closed socket": func(tw *town, bob *rawClient) {
+			bob.hangUp()
+			eventually(tw.t, func() bool {
+				_, body := tw.operator(http.MethodPost, "/v1/presence", msg{"users": []string{"bob"}})
+				return strings.Contains(body, `"connected":false`)
+			})
+		},
+		"another node": func(tw *town, _ *rawClient) {
+			tw.as("bob", len(tw.slots)-1).connect("phone").request(msg{"type": "lead"})
+		},
+		"a restart": func(tw *town, _ *rawClient) { tw.restart() },
+	} {
+		for ending, passes := range map[string]bool{"he stays": false, "he passes": true} {
+			t.Run(name+", "+ending, func(t *testing.T) {
+				onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+					tw.start(func(c *config.Config) { c.Presence.Far, c.Presence.OfflineGrace = true, 30*time.Second }).befriend("ann", "bob")
+					bob := tw.as("bob", 0).connect("phone")
+					tw.as("bob", 0).ok(http.MethodPut, "/v1/me/places/work", msg{"name": "Work", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
+					ann := tw.user("ann").at(0)
+					bob.at(100)
+					ann.sees("bob", 100)
+					tw.later(time.Second)
+					entered := tw.now.now().UnixMilli()
+					bob.at(2000)
+					ann.sees("bob", 2000)
+					tw.later(20 * time.Second)
+					bob.at(2010)
+					ann.sees("bob", 2010)
+
+					interrupt(tw, bob)
+					stored := func() presence.Fence {
+						list, err := tw.slots[0].store.Watchlist(t.Context(), tw.id("bob"))
+						require.NoError(t, err)
+						return list.Fences[0]
+					}
+					tw.later(40 * time.Second)
+					ann = tw.user("ann").at(0)
+					require.Equal(t, presence.Outside, stored().Side, "the arrival is not early")
+					if passes {
+						tw.user("bob").at(2500)
+						ann.sees("bob", 2500)
+						eventually(t, func() bool { return stored().Due == 0 })
+					}
+					tw.later(2*time.Minute + 2*time.Second)
+					if passes {
+						require.Equal(t, presence.Outside, stored().Side)
+						return
+					}
+					event := ann.await("place", nil)
+					require.Equal(t, "arrived", event["event"])
+					require.InDelta(t, entered, event["ts"], 10_000, "it is dated from the first fix")
+				})
+			})
+		}
+	}
+}
+
+func TestPlaces_TheDwellTimeIsASetting(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start(func(c *config.Config) { c.Presence.Dwell = 20 * time.Second })
+		bob := tw.user("bob").at(0)
+		tw.ask("bob", http.MethodPut, "/v1/me/places/work", msg{"name": "Work", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
+		for i, metres := range []float64{2000, 0} {
+			tw.wait(time.Second)
+			bob.at(metres)
+			tw.wait(19 * time.Second)
+			require.Len(t, bob.all("place"), i)
+			tw.wait(2 * time.Second)
+			require.Len(t, bob.all("place"), i+1)
+		}
+	})
+}
+
+func TestPlaces_APlaceThatIsAddedWhileTheUserIsOffline(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start()
+		tw.user("bob").at(1000).hangUp()
+		tw.wait(time.Second)
+		tw.later(5 * time.Hour)
+		tw.ask("bob", http.MethodPut, "/v1/me/places/work", msg{"name": "Work", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
+		bob := tw.user("bob").at(2000)
+		tw.later(3 * time.Minute)
+		require.Equal(t, "arrived", bob.await("place", nil)["event"])
+	})
+}
