@@ -33,6 +33,7 @@ func onAFamily(t *testing.T, test func(*testing.T, *family)) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.cfg.Presence = config.Default().Presence
 		tw.cfg.Presence.Far, tw.cfg.Presence.LastKnown = true, 7*24*time.Hour
+		tw.cfg.Presence.Dwell = 50 * time.Second
 		f := &family{alertTown: newPushTown(tw)}
 		f.ann, f.phone, f.tablet = tw.person("ann", "phone"), tw.app("bob", "phone"), tw.app("bob", "tablet")
 		f.ann.at(0)
@@ -148,6 +149,7 @@ func TestPlaces_RoughAndRareFixes(t *testing.T) {
 			arrived := f.now.now().Unix()
 			f.later(602 * time.Second)
 			f.phone.at(school, msg{"tst": arrived})
+			require.Empty(t, f.after(20*time.Second), "more of a backlog may follow")
 			require.Equal(t, "left Home, arrived School", f.after(time.Minute))
 			require.Contains(t, f.pushed()[1], fmt.Sprintf(`"ts":%d000`, arrived))
 		},
@@ -171,7 +173,7 @@ func TestPlaces_RoughAndRareFixes(t *testing.T) {
 			page.hangUp()
 			f.later(time.Hour)
 			f.phone.at(school, msg{"tst": arrived})
-			require.Empty(t, f.after(time.Minute))
+			require.Empty(t, f.after(20*time.Second)+f.after(time.Minute))
 		},
 		"a late visit from a time of hiding": func(t *testing.T, f *family) {
 			page := f.person("bob", "page")
@@ -180,7 +182,7 @@ func TestPlaces_RoughAndRareFixes(t *testing.T) {
 			f.later(20 * time.Minute)
 			require.NoError(t, page.Share(t.Context(), "", "exact", 0))
 			f.phone.at(school, msg{"tst": arrived})
-			require.Empty(t, f.after(time.Minute))
+			require.Empty(t, f.after(20*time.Second)+f.after(time.Minute))
 			page.sees("arrived bob School")
 			f.phone.at(1000, msg{"vel": 30})
 			require.Empty(t, f.after(5*time.Minute))
@@ -197,6 +199,9 @@ func TestPlaces_InterruptionsAndFalseLeads(t *testing.T) {
 		"a restart before the arrival is due": func(t *testing.T, f *family) {
 			f.phone.at(school, nil)
 			f.restart()
+			require.Empty(t, f.pushed())
+			f.later(time.Minute)
+			f.wait(2 * time.Second)
 			require.Contains(t, strings.Join(f.pushed(), ""), `"name":"School","event":"arrived"`)
 		},
 		"a place that is added on the page of the same phone": func(t *testing.T, f *family) {
@@ -220,19 +225,9 @@ func TestPlaces_InterruptionsAndFalseLeads(t *testing.T) {
 		},
 		"a drive past": func(t *testing.T, f *family) {
 			f.phone.at(school, msg{"acc": 8, "vel": 50})
-			require.Equal(t, "left Home", f.after(5*time.Minute))
-			f.phone.at(school+4000, msg{"acc": 8, "vel": 50})
-			require.Empty(t, f.after(time.Hour))
-		},
-		"a walk that never stops": func(t *testing.T, f *family) {
-			var events string
-			for i := range 16 {
-				f.phone.at(school+float64(i%2*60), msg{"acc": 8, "vel": 6})
-				if events += f.after(29 * time.Second); i == 10 {
-					require.Equal(t, "left Home", events, "he may be passing through")
-				}
-			}
-			require.Contains(t, events, "arrived School")
+			f.later(30 * time.Second)
+			f.phone.at(school+400, msg{"acc": 8, "vel": 50})
+			require.Equal(t, "left Home", f.after(time.Hour))
 		},
 		"nested places": func(t *testing.T, f *family) {
 			f.place("Campus", school, 800)

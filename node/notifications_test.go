@@ -145,7 +145,7 @@ var allKinds = []string{
 func TestNotifications_ReachThoseWhomWebPushReaches(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, base *town) {
 		p := newProvider(base)
-		tw := newPushTown(base, notificationsTo(p.url), shortGrace)
+		tw := newPushTown(base, notificationsTo(p.url), shortGrace, instantPlaces)
 		browsers := map[string]*pushtest.Browser{"ann": tw.browser}
 		for _, user := range []string{"bob", "cy", "di"} {
 			browsers[user] = tw.service.NewBrowser()
@@ -174,7 +174,7 @@ func TestNotifications_ReachThoseWhomWebPushReaches(t *testing.T) {
 func TestNotifications_NeedNoPushKeyAndGoOnlyWhereListed(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		p, plain := newProvider(tw), newBackend(tw)
-		tw.start(plain.hooks, notificationsTo(p.url))
+		tw.start(plain.hooks, notificationsTo(p.url), instantPlaces)
 		causeAllKinds(tw, p)
 		tw.wait(time.Second)
 		plain.refuse.Store(true) // it would reject the signatures of a clock that is set forward

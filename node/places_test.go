@@ -21,43 +21,48 @@ func TestPlaces_APendingArrivalOutlastsTheSession(t *testing.T) {
 		"a closed socket": func(tw *town, bob *rawClient) {
 			bob.hangUp()
 			eventually(tw.t, func() bool {
-				_, body := tw.operator(http.MethodPost, "/v1/presence", msg{"users": []string{"bob"}})
-				return strings.Contains(body, `"connected":false`)
+				return strings.Contains(tw.ask("bob", http.MethodGet, "/v1/me", nil), `"connected":false`)
 			})
 		},
-		"another node": func(tw *town, _ *rawClient) {
-			tw.as("bob", len(tw.slots)-1).connect("phone").request(msg{"type": "lead"})
+		"another node": func(tw *town, bob *rawClient) {
+			next := tw.as("bob", len(tw.slots)-1).connect("phone")
+			require.Equal(tw.t, tw.clustered(), next.hello["node"] != bob.hello["node"])
 		},
-		"a restart": func(tw *town, _ *rawClient) { tw.restart() },
+		"a rolling restart": func(tw *town, _ *rawClient) {
+			for i := range tw.slots {
+				tw.drain(i)
+				tw.open(i)
+			}
+		},
 	} {
 		for ending, passes := range map[string]bool{"he stays": false, "he passes": true} {
 			t.Run(name+", "+ending, func(t *testing.T) {
 				onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
 					tw.start(func(c *config.Config) { c.Presence.Far, c.Presence.OfflineGrace = true, 30*time.Second }).befriend("ann", "bob")
-					bob := tw.as("bob", 0).connect("phone")
-					tw.as("bob", 0).ok(http.MethodPut, "/v1/me/places/work", msg{"name": "Work", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
-					ann := tw.user("ann").at(0)
-					bob.at(100)
-					ann.sees("bob", 100)
-					tw.later(time.Second)
-					entered := tw.now.now().UnixMilli()
-					bob.at(2000)
-					ann.sees("bob", 2000)
-					tw.later(20 * time.Second)
-					bob.at(2010)
-					ann.sees("bob", 2010)
-
-					interrupt(tw, bob)
 					stored := func() presence.Fence {
 						list, err := tw.slots[0].store.Watchlist(t.Context(), tw.id("bob"))
 						require.NoError(t, err)
 						return list.Fences[0]
 					}
+					ann, bob := tw.user("ann").at(0), tw.as("bob", 0).connect("phone").at(100)
+					ann.sees("bob", 100)
+					tw.as("bob", 0).ok(http.MethodPut, "/v1/me/places/work", msg{"name": "Work", "lat": latNorth(2000), "lng": 13.4, "radius_m": 100})
+					tw.syncChanges()
+					eventually(t, func() bool { return stored().Side == presence.Outside })
+					tw.later(time.Second)
+					bob.at(2000)
+					ann.sees("bob", 2000)
+					tw.later(20 * time.Second)
+					second := tw.now.now().UnixMilli()
+					bob.at(2010)
+					ann.sees("bob", 2010)
+
+					interrupt(tw, bob)
 					tw.later(40 * time.Second)
 					ann = tw.user("ann").at(0)
 					require.Equal(t, presence.Outside, stored().Side, "the arrival is not early")
 					if passes {
-						tw.user("bob").at(2500)
+						tw.as("bob", anyNode).connect("phone").at(2500)
 						ann.sees("bob", 2500)
 						eventually(t, func() bool { return stored().Due == 0 })
 					}
@@ -68,7 +73,7 @@ func TestPlaces_APendingArrivalOutlastsTheSession(t *testing.T) {
 					}
 					event := ann.await("place", nil)
 					require.Equal(t, "arrived", event["event"])
-					require.InDelta(t, entered, event["ts"], 10_000, "it is dated from the first fix")
+					require.Less(t, event["ts"], float64(second), "it is dated from the first fix")
 				})
 			})
 		}

@@ -39,8 +39,9 @@
 //	U7  A fix less accurate than presence.CoarseAccuracy is shown to those who
 //	    are near, and moves nobody in or out.
 //	U8  A fix that would need more than MaxSpeed counts only when the next one
-//	    agrees with it, or when JumpHold passes without one that disagrees. In the
-//	    second case it is unconfirmed, and no change of distance is published.
+//	    agrees with it (a rough one does not by repeating it), or when JumpHold passes
+//	    without one that disagrees. In the second case it is unconfirmed, and no change
+//	    of distance is published.
 //	U9  Friends see a user leave at most once for each time they saw them enter:
 //	    not when one of several devices leaves, not within Grace.
 //	    Nor can they tell who hides from who goes offline.

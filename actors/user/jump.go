@@ -111,6 +111,12 @@ func (t *turn) believeHeld() {
 // unconfirmed reports whether events that depend on the user's position are withheld.
 func (s *State) unconfirmed() bool { return s.extra != nil && s.extra.beforeJump != geo.Point{} }
 
+// unconfirmedAt reports whether the device that places follow has jumped to p.
+func (s *State) unconfirmedAt(p geo.Point) bool {
+	d := s.guide()
+	return d != nil && d.jump != nil && d.jump.to == p
+}
+
 // noteJump records whether the position that is about to be taken is unconfirmed. It
 // reports whether that ends a time of being unconfirmed.
 func (t *turn) noteJump() (ended bool) {

@@ -12,7 +12,7 @@ import (
 // silence counts. docs/alerts.md states the rule, and make bench-places scores it.
 const (
 	usableAccuracy = 200 // metres; places ignore worse fixes
-	exitMargin     = 50  // metres beyond the edge within which a user has not left
+	exitMargin     = 50  // metres beyond the edge within which a user has not left, at least
 	longestLeave   = presence.Millis(2 * 60_000)
 	strayFactor    = 30                   // by which a departure waits longer while its only fix may be a stray
 	punctuality    = presence.Millis(500) // lets a fix that is sent as a wait ends still cancel it
@@ -75,20 +75,20 @@ func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 func (t *placeTurn) compare(f *presence.Fence, fix *presence.Fix, left bool) {
 	out, wait, interval := beyond(f, fix.At), t.usualWait(f), fix.TS-t.Stop.Last
 	switch inside := f.Side == presence.Inside; {
-	case inside == (out <= 0), inside && out <= exitMargin && !left && !byHand(fix):
+	case inside == (out <= 0), inside && out <= max(exitMargin, 2*accuracyOf(fix)) && !left && !byHand(fix):
 		f.Pending, f.Due = 0, 0
 		return
 	case byHand(fix):
 		wait = 0
 	case f.Pending != 0:
-	case inside && !left && !(fix.Speed >= walkingSpeed) && out <= beyondStray:
+	case inside && !left && !(fix.Speed >= walkingSpeed) && out <= beyondStray, inside && t.unconfirmedAt(fix.At):
 		wait *= strayFactor
 	case !inside && wait < interval && interval <= 2*wait && geo.Distance(t.Stop.At, fix.At) > travelSpeed*seconds(interval):
 		wait = wait * 5 / 3 // the device travels and reports rarely, so its next fix should decide
 	}
 	if f.Pending == 0 {
 		f.Pending, f.Due, f.Wait = fix.TS, t.now+wait+punctuality, wait
-	} else if wait < f.Wait {
+	} else if wait < f.Wait && (fix.TS > f.Pending || wait == 0) { // a new session may see the first fix again
 		f.Due, f.Wait = f.Due-f.Wait+wait, wait
 	}
 }

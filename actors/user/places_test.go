@@ -102,6 +102,7 @@ func TestPlaces_TheRule(t *testing.T) {
 		"one fix after a long silence":   {"0:3000:10 900:0:10", "arrived 900 at 1080"},
 		"a wrong rough fix, repeated":    {"0:0:20 30:5:20 60:25000:1000 90:25000:1000 120:5:20", ""},
 		"a wrong good fix, repeated":     {"0:0:20 30:5:20 60:270000:50 90:270000:50 120:5:20", ""},
+		"a jump between rare fixes":      {"0:0:20 60:270000:50 900:5:20", ""},
 		"a stray between rare fixes":     {"0:0:20 900:900:20 1800:5:20", ""},
 		"a rest just beyond the edge":    {"0:0:20 30:190:20 300:195:20", ""},
 		"a walk out":                     {"0:0:20 200:210:20 230:250:20", "left 200 at 320"},
@@ -161,6 +162,24 @@ func TestPlaces_AnOvertakenBacklogKeepsTheSharesOfItsTime(t *testing.T) {
 		shares = append(shares, o.Shares)
 	}
 	require.Equal(t, []presence.ShareRev{1, 1, 5}, shares, w.events)
+}
+
+func (w *placeWorld) moveHome(change func(*presence.Watchlist)) {
+	c := w.Ask(actors.User(1), func(ask actors.Ask) actors.Message { return &actors.HandOver{Ask: ask, Session: w.sessions + 1} }).(*actors.Checkpoint)
+	change(c.Carried.Watchlist)
+	w.Start(actors.User(1), &actors.Claimed{User: "ann", Session: w.sessions + 1, Resume: c})
+}
+
+// Release 0.5 keeps a pending arrival in the Stop, and drops the fields that it does not know.
+func TestPlaces_APendingArrivalMovesBetweenReleases(t *testing.T) {
+	w := newPlaceWorld().play("0:900:10 60:20:10 90:0:10")
+	w.moveHome(func(list *presence.Watchlist) {
+		f := &list.Fences[0]
+		require.Equal(t, []presence.Millis{placesStart + 60_000, f.Due}, []presence.Millis{list.Stop.Since, list.Stop.Due})
+		require.True(t, list.Stop.Fixes > 0 && list.Stop.Best > 0 && list.Stop.At == placeCentre)
+		f.Pending, f.Due, f.Wait, f.SavedDue = 0, 0, 0, 0
+	})
+	require.Equal(t, "arrived 60 at 240", w.told())
 }
 
 func TestU8_ARoughFixDoesNotConfirmItself(t *testing.T) {

@@ -139,7 +139,7 @@ func TestAlerts_ALowBatteryIsToldLater(t *testing.T) {
 	}
 }
 
-func TestAlerts_ARestAtACoarseFixConfirmsNothing(t *testing.T) {
+func TestAlerts_ACoarseFixFarAwayCancelsAnArrival(t *testing.T) {
 	t.Parallel()
 	w, ann, bob := annAndBob(t)
 	ann.fix(0)
@@ -147,7 +147,7 @@ func TestAlerts_ARestAtACoarseFixConfirmsNothing(t *testing.T) {
 	w.stay(bob, 0)
 	w.RunFor(2 * time.Minute)
 	bob.fix(1.93) // passes by
-	w.RunFor(8 * time.Minute)
+	w.RunFor(20 * time.Second)
 	bob.seq++
 	w.report(bob, presence.Fix{At: geo.Offset(lastHome, 12000, 0), Seq: bob.seq, TS: w.now(), Accuracy: 1500, Battery: .5})
 	w.Send(bob.address(), &actors.Rest{Device: "phone", Conn: bob.conn})

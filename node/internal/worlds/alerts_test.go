@@ -22,6 +22,7 @@ type alertDB interface {
 	alerts.Store
 	store.Alerts
 	store.ChangeLog
+	store.PendingCrossings
 	store.Push
 }
 
@@ -328,6 +329,8 @@ func TestAlerts_AnAppThatConnectsForEachFixArrivesAndLeaves(t *testing.T) {
 		bob.fixAt(km, 0)
 		bob.disconnect()
 		w.RunFor(5 * time.Minute)
+		_, err := w.db.ConfirmCrossings(t.Context(), w.now(), w.rules())
+		w.done(err)
 	}
 	require.Equal(t, "place true Work, place false Work", w.heard(ann))
 }
