@@ -28,7 +28,7 @@ type alerts struct {
 // an older list from a read that is still under way.
 func (a *alerts) empty() bool {
 	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && a.lowAt == 0 &&
-		a.Stop == presence.Stop{} && a.orderAt == 0 && a.Power == presence.Power{}
+		a.Stop == presence.Stop{} && a.GapFrom == 0 && a.GapTo == 0 && len(a.unordered) == 0 && a.orderAt == 0 && a.Power == presence.Power{}
 }
 
 // watchlistState is the reads of the list. They may precede the user's alerts.

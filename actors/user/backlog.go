@@ -10,19 +10,25 @@ import (
 // Some apps send each fix of a backlog in a request of its own, and in any order.
 const (
 	longestLate = presence.Millis(3 * 3_600_000) // places ignore older fixes
-	backlogAge  = presence.Millis(5 * 60_000)    // from which a single fix waits for others
-	backlogWait = presence.Millis(15_000)        // for the next one
-	leastGap    = presence.Millis(2 * 60_000)    // between two fixes, for a backlog to be expected
+	outage      = presence.Millis(10 * 60_000)   // without fixes, after which a late one waits for others
+	leastGap    = presence.Millis(2 * 60_000)    // a shorter silence has no backlog, and a younger fix is not late
+	backlogWait = presence.Millis(15_000)        // for the next fix of a backlog
 )
 
 // admitFix follows a fix, or keeps it until the rest of its backlog has come.
 func (t *placeTurn) admitFix(fix *presence.Fix, b *presence.Batch) {
-	old := len(b.Fixes) == 1 && b.Rests == 0 && b.Region == presence.NoRegion && t.now-fix.TS > backlogAge && fix.TS > t.Stop.Last
-	if !old && (fix.TS <= t.GapFrom || fix.TS >= t.GapTo) {
-		t.follow(fix, b.Region)
-	} else if t.unordered, t.orderAt = append(t.unordered, *fix), t.now+backlogWait; len(t.unordered) >= maxFollowed {
+	n, single := len(t.unordered), len(b.Fixes) == 1 && b.Rests == 0 && b.Region == presence.NoRegion
+	begins := t.now-fix.TS >= leastGap && t.now-t.Stop.Last > outage
+	if waits := single && (n > 0 || begins) || t.GapFrom < fix.TS && fix.TS < t.GapTo; !waits || n == maxFollowed {
 		t.followUnordered()
+		t.follow(fix, b.Region)
+		return
 	}
+	// Frequent fixes that are in order may be current ones, which must not prolong the wait forever.
+	if n == 0 || fix.TS < t.unordered[n-1].TS || fix.TS > t.unordered[n-1].TS+backlogWait {
+		t.orderAt = t.now + backlogWait
+	}
+	t.unordered = append(t.unordered, *fix)
 }
 
 // noteGap records the latest silence, and the shares at its start.

@@ -130,20 +130,30 @@ func TestPlaces_APlaceThatIsAddedWhileThePhoneIsStale(t *testing.T) {
 	}
 }
 
-// The backlog has a pass at 300 s and a visit from 900 s. Its last fix is current.
+// Each backlog has a pass at 300 s and a visit from 900 s. Its last fix is current.
 func TestPlaces_ABacklogInAnyOrder(t *testing.T) {
-	backlog := strings.Fields("270:400:10 300:0:10 330:-400:10 870:-300:10 900:-100:10 960:0:10 1020:5:10 1080:0:10 1140:5:10 1200:300:10 1260:600:10 2390:900:10 2400:910:10")
+	const visit = "270:400:10 300:0:10 330:-400:10 870:-300:10 900:-100:10 960:0:10 1020:5:10 1080:0:10 1140:5:10 1200:300:10 1260:600:10 "
 	random := rand.New(rand.NewPCG(1, 2))
-	for i := range 200 {
-		w := newPlaceWorld().play("0:900:10")
-		w.RunFor(2400 * time.Second)
-		w.play(strings.Join(backlog, " "))
-		require.Equal(t, "arrived 900 at 2415, left 1200 at 2415", w.told(), backlog)
-
-		if slices.Reverse(backlog); i > 0 {
-			random.Shuffle(len(backlog), func(i, j int) { backlog[i], backlog[j] = backlog[j], backlog[i] })
+	for _, end := range []string{"2390:900:10 2400:910:10", "2120:900:10 2260:905:10 2400:910:10"} {
+		backlog := strings.Fields(visit + end)
+		for i := range 200 {
+			w := newPlaceWorld().play("0:900:10")
+			w.RunFor(2400 * time.Second)
+			require.Regexp(t, `^arrived 900 at 24\d\d, left 1200 at 24\d\d$`, w.play(strings.Join(backlog, " ")).told(), backlog)
+			if slices.Reverse(backlog); i > 0 {
+				random.Shuffle(len(backlog), func(i, j int) { backlog[i], backlog[j] = backlog[j], backlog[i] })
+			}
 		}
 	}
+}
+
+func TestPlaces_ASlowClockIsNoEndlessBacklog(t *testing.T) {
+	w := newPlaceWorld().play("0:900:10")
+	w.RunFor(1180 * time.Second)
+	for second := 1000; second < 1200; second += 10 {
+		w.play(fmt.Sprint(second, ":0:10")).RunFor(10 * time.Second)
+	}
+	require.Equal(t, []string{"arrived 1000 at 1360"}, w.events)
 }
 
 func TestPlaces_AFixThatIsSentAgainIsNoBacklog(t *testing.T) {

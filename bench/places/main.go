@@ -20,7 +20,6 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"log"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,7 +42,8 @@ func main() {
 	recordings, err := load(*data)
 	switch {
 	case err != nil:
-		log.Fatal(err)
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	case len(recordings) == 0:
 		fmt.Printf(sources, *data)
 	default:
