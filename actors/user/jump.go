@@ -57,14 +57,17 @@ func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {
 	case from == geo.Point{}:
 		return false
 	}
-	distance, elapsed := geo.Distance(from, fix.At), since
+	distance, elapsed, heard := geo.Distance(from, fix.At), since, t.now
 	d.mark(halted, distance < restingSpeed*seconds(since))
 	if t.cfg.MaxSpeed == 0 || t.cfg.JumpHold == 0 {
 		return false
 	}
 	if j := d.jump; j != nil {
 		d.jump = nil
-		if geo.Distance(j.to, fix.At) <= max(agree, flying*t.cfg.MaxSpeed*seconds(since)) {
+		// A wrong cell or access point gives the same rough fix again.
+		if step := geo.Distance(j.to, fix.At); fix.Accuracy > usableAccuracy && step <= float64(fix.Accuracy) && t.now-j.heard < restConfirms {
+			heard = j.heard
+		} else if step <= max(agree, flying*t.cfg.MaxSpeed*seconds(since)) {
 			return false
 		}
 		elapsed += j.elapsed
@@ -72,7 +75,7 @@ func (t *turn) jumps(d *device, fix *presence.Fix, since presence.Millis) bool {
 	if distance <= t.cfg.MaxSpeed*seconds(elapsed) {
 		return false
 	}
-	d.jump = &jump{from: from, to: fix.At, elapsed: elapsed, heard: t.now}
+	d.jump = &jump{from: from, to: fix.At, elapsed: elapsed, heard: heard}
 	return true
 }
 
@@ -108,6 +111,12 @@ func (t *turn) believeHeld() {
 
 // unconfirmed reports whether events that depend on the user's position are withheld.
 func (s *State) unconfirmed() bool { return s.extra != nil && s.extra.beforeJump != geo.Point{} }
+
+// unconfirmedAt reports whether the device that places follow has jumped to p.
+func (s *State) unconfirmedAt(p geo.Point) bool {
+	d := s.guide()
+	return d != nil && d.jump != nil && d.jump.to == p
+}
 
 // noteJump records whether the position that is about to be taken is unconfirmed. It
 // reports whether that ends a time of being unconfirmed.

@@ -22,6 +22,7 @@ type alertDB interface {
 	alerts.Store
 	store.Alerts
 	store.ChangeLog
+	store.PendingCrossings
 	store.Push
 }
 
@@ -38,6 +39,7 @@ type alertWorld struct {
 func newAlertWorld(t *testing.T, db lastDB, seed uint64, people int) *alertWorld {
 	w := &alertWorld{lastWorld: newLastWorld(t, db, seed, people), db: db.(alertDB), frames: map[presence.UserID][]presence.Alert{}}
 	w.cfg.LastKnown, w.cfg.MaxSpeed, w.cfg.Notifies, w.accounts.Mutual, w.Watch = 0, 100, true, true, w.watch
+	w.cfg.Dwell = 30 * time.Second
 	w.accounts.InspectAll = func(_ context.Context, ids []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error) {
 		states := map[presence.UserID]user.Snapshot{}
 		for _, id := range ids {
@@ -327,6 +329,8 @@ func TestAlerts_AnAppThatConnectsForEachFixArrivesAndLeaves(t *testing.T) {
 		bob.fixAt(km, 0)
 		bob.disconnect()
 		w.RunFor(5 * time.Minute)
+		_, err := w.db.ConfirmCrossings(t.Context(), w.now(), w.rules())
+		w.done(err)
 	}
 	require.Equal(t, "place true Work, place false Work", w.heard(ann))
 }
