@@ -65,7 +65,7 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 	}
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
 	if !cfg.NoPollers {
-		if h.pollers, err = startPollers(&h.conns, &h.work, cfg.ReadTick); err != nil {
+		if h.pollers, err = startPollers(&h.conns, &h.work, &cfg); err != nil {
 			return nil, err
 		}
 	}

@@ -1,6 +1,7 @@
 package socket
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -56,11 +57,11 @@ type shift struct {
 }
 
 // startPollers starts a poller for every two processors.
-func startPollers(conns *registry[*Conn], work *sync.WaitGroup, tick time.Duration) (pollers, error) {
+func startPollers(conns *registry[*Conn], work *sync.WaitGroup, cfg *SocketConfig) (pollers, error) {
 	all := make(pollers, min((runtime.GOMAXPROCS(0)+1)/2, maxPollers))
 	for i := range all {
 		p := &poller{conns: conns, work: work}
-		if err := p.open(tick, newLoadMeter(len(all))); err != nil {
+		if err := p.open(cfg.ReadTick, newLoadMeter(cmp.Or(cfg.tickFrom, tickFrom), len(all))); err != nil {
 			all[:i].stop()
 			return nil, fmt.Errorf("create an epoll instance: %w", err)
 		}

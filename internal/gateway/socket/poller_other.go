@@ -5,13 +5,12 @@ package socket
 import (
 	"net"
 	"sync"
-	"time"
 )
 
 // pollers is empty on this system: every connection keeps its goroutine.
 type pollers []struct{}
 
-func startPollers(*registry[*Conn], *sync.WaitGroup, time.Duration) (pollers, error) { return nil, nil }
+func startPollers(*registry[*Conn], *sync.WaitGroup, *SocketConfig) (pollers, error) { return nil, nil }
 
 func (pollers) stop() {}
 

@@ -24,9 +24,9 @@ type loadMeter struct {
 	loaded    bool
 }
 
-// newLoadMeter returns the meter for one of a node's pollers, which share its connections evenly.
-func newLoadMeter(pollers int) loadMeter {
-	return loadMeter{threshold: int(tickFrom * loadWindow / time.Second) / pollers}
+// newLoadMeter returns the meter for one of a node's pollers, which share its rate evenly.
+func newLoadMeter(rate, pollers int) loadMeter {
+	return loadMeter{threshold: max(1, rate/int(time.Second/loadWindow)/pollers)}
 }
 
 // add counts n events, and reports whether the poller is under load. Load begins as soon as a window

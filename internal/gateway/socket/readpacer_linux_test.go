@@ -47,7 +47,7 @@ func TestReadPacer_InputWaitsForTheTickOnlyUnderLoad(t *testing.T) {
 
 func TestLoadMeter_FollowsTheRateWithHysteresis(t *testing.T) {
 	for _, pollers := range []int{1, maxPollers} {
-		m, now := newLoadMeter(pollers), time.Now()
+		m, now := newLoadMeter(tickFrom, pollers), time.Now()
 		// share is the fraction of a second's events that wait for the tick, after a second at that rate.
 		share := func(nodeRate int) float64 {
 			rate, loaded := nodeRate/pollers, 0

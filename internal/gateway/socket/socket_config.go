@@ -47,6 +47,7 @@ type SocketConfig struct {
 	Coalesce   time.Duration // how long changes of a view are gathered while nothing is written, at most 20 ms; 0 = not at all
 	ReadTick   time.Duration // on Linux, a busy node reads plain TCP connections once per tick, at most 50 ms; 0 = at once
 	NoPollers  bool          // every connection keeps a goroutine; a poller would stop the clock of testing/synctest
+	tickFrom   int           // replaces the constant of that name in tests; 0 = none
 
 	MaxConns     int     // at once; 0 = as many as there are file descriptors, less FileReserve
 	ConnectsPerS float64 // upgrades a second on this node, twice as many at once; 0 = no limit

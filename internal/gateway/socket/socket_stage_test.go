@@ -62,7 +62,7 @@ func newStageWith(t testing.TB, change func(*SocketConfig), changePorts func(*So
 	cfg.CloseWithin = 500 * time.Millisecond
 	cfg.Now = s.now
 	if strings.Contains(t.Name(), "/"+withReadTick+"/") {
-		cfg.ReadTick = 4 * time.Millisecond
+		cfg.ReadTick, cfg.tickFrom = 4*time.Millisecond, 1
 	}
 	if change != nil {
 		change(&cfg)

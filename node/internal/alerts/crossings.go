@@ -26,7 +26,7 @@ func (s Service) ConfirmCrossings(ctx context.Context) {
 		if err != nil && !failing && ctx.Err() == nil {
 			s.c.Log.Warn("cannot announce pending arrivals; retrying", "err", err)
 		}
-		if pause, failing = crossingPoll, err != nil; n > 0 && !failing {
+		if pause, failing = task.UntilTick(crossingPoll), err != nil; n > 0 && !failing {
 			s.c.Stored(ctx)
 			pause = time.Millisecond
 		}
