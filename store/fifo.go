@@ -59,6 +59,10 @@ func (f *fifo) head(most int) []*presence.Batch {
 	return group
 }
 
+// keepQueued is the capacity that is reused, 64 KiB. Regrowing it for each commit would allocate
+// more for a fix than its batch takes.
+const keepQueued = 2048
+
 // pop takes n batches off the front.
 func (f *fifo) pop(n int) {
 	for i := range f.items[f.gone : f.gone+n] {
@@ -68,8 +72,10 @@ func (f *fifo) pop(n int) {
 	}
 	f.gone += n
 	switch {
-	case f.gone == len(f.items):
-		f.items, f.gone = nil, 0
+	case f.gone > len(f.items)/2 && cap(f.items) <= keepQueued:
+		rest := copy(f.items, f.items[f.gone:])
+		clear(f.items[rest:])
+		f.items, f.gone = f.items[:rest], 0
 	case f.gone > len(f.items)/2:
 		f.items = append([]queued(nil), f.items[f.gone:]...)
 		f.gone = 0
