@@ -22,8 +22,8 @@ var hourly = map[string]float64{
 	"login": 1e6 / 1800.0, "logout": 1e6 / 1800.0, "map": 1e5 / 300.0, "change": 1e7 / 86400.0, "arrival": 1e7 / 86400.0, "hide": 4e5 / 86400.0,
 }
 
-// BenchmarkDatabase measures what each operation of an ordinary hour costs PostgreSQL, beside the
-// last release, at two sizes; see command database. It is run by make bench-database.
+// BenchmarkDatabase measures what each operation of an ordinary hour costs PostgreSQL, beside
+// release 0.4, at two sizes; see command database. It is run by make bench-database.
 func BenchmarkDatabase(b *testing.B) {
 	release := os.Getenv("KITH_BENCH_RELEASE_DIR")
 	if release == "" {

@@ -15,14 +15,22 @@
 //	B5  Latency counts from the moment at which a fix was to be sent, whether or
 //	    not the sender was late.
 //
+// Workloads, beside the comments of the benchmarks:
+//
+//   - Logins last from the upgrade to the full view. Their CPU time is measured on SQLite, and
+//     their rate on PostgreSQL.
+//   - Proxied sockets are those of 1,000 users at 2,000 fixes/s on three nodes.
+//   - History is written with fsync. On PostgreSQL, one connection commits 334 fixes at a time, as
+//     a node with 200,000 users does; CPU time is that of client and server. The archive is on SeaweedFS.
+//
 // Environment variables:
 //
-//	KITH_BENCH_RELEASE     An earlier binary, as a baseline for Login and ClusterLogin.
+//	KITH_BENCH_RELEASE     An earlier binary, as a baseline for Login, ClusterLogin and Tick.
 //	KITH_BENCH_CENTRIFUGO  Centrifugo's binary, which make bench-rivals builds in bin/.
 //	                       Without it, make bench skips Centrifugo.
 //	TMPDIR                 The location of the databases, and so the disk that is measured.
 //
 // make bench-doc rewrites the tables of "Nodes and components" in docs/benchmarks.md, and gnuplot
-// scripts/plots.gp redraws the plots. Update the other figures and the README by hand. To compare
+// scripts/plots.gp redraws the plot. Update the other figures and the README by hand. To compare
 // two commits, run make bench-save on the first and make benchdiff on the second.
 package bench

@@ -30,8 +30,8 @@ var omitted = regexp.MustCompile(strings.Join([]string{
 	`^three nodes at|per login with 400|^account changes|^CPU of following|^webhook events`,
 	// Microbenchmarks, and variants of a row that the page has.
 	`^(deliveries|fix through|frame:|heap of|bytes between|CPU of both|peak memory, Parquet)`,
-	`15 000 open|that rate, p50|beside 1 000 webhook|already holds|first hour|up to 2 million|with \d+ million stored`,
-	`^archive: size|cache, p99|^feed: (channels|most|a frozen)|for 5 s$`,
+	`15 000 open|that rate, p50|beside 1 000 webhook|already holds|first hour|commits, up to|with \d+ million stored`,
+	`^archive: (size|fixes)|fixes from PostgreSQL$|imported into SQLite|a view after|^fix to ack|cache, p99|^feed: (channels|most|a frozen)|for 5 s$`,
 }, "|"))
 
 var thousands = regexp.MustCompile(`\d( \d{3})+\b`)

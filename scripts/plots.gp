@@ -1,4 +1,4 @@
-# Draws the plots of docs/benchmarks.md from its table of actors and from bin/bench.txt.
+# Draws the plot of docs/benchmarks.md from bin/bench.txt.
 # Run it in the repository's root after `make bench`: gnuplot scripts/plots.gp
 
 set terminal pngcairo size 1280,640 font "sans,18" background "white" linewidth 2
@@ -22,16 +22,3 @@ plot latency("p99-ms") linetype 1 title "Kith, p99", \
      latency("relay-p99-ms") linetype 2 title "Relay, p99", \
      latency("p50-ms") linetype 1 dashtype 2 title "Kith, p50", \
      latency("relay-p50-ms") linetype 2 dashtype 2 title "Relay, p50"
-
-cost = "< grep '^| Floor |' docs/benchmarks.md | tr -d ','"
-set datafile separator "|"
-set output "docs/images/cost.png"
-set xlabel "Users online"
-set ylabel "CPU per fix, µs"
-unset logscale y
-set yrange [0:*]
-set logscale x
-set xrange [1.5e4:1.4e7]
-set xtics ("20,000" 2e4, "200,000" 2e5, "1 million" 1e6, "10 million" 1e7)
-set offsets 0, 0, 2, 0
-plot cost using 3:6 title "Kith", cost using 3:8 title "Floor"

@@ -5,6 +5,10 @@
 //
 // It reads an order as one line of JSON, connects the phones, and writes a line. It then answers
 // each further line with what was measured since the previous one, and ends with its input.
+//
+// Centrifugo is used with JSON, its Redis engine in a cluster, and a channel per user, to which friends
+// subscribe only in range and in the foreground. It pings every 55 s, and its resting clients publish
+// every three minutes.
 package main
 
 import (
