@@ -69,10 +69,11 @@ func (d *Directory) Cache(user presence.UserID, e *presence.Entry) { d.Entries.P
 // Uncache implements host.Cacher.
 func (d *Directory) Uncache(user presence.UserID, e *presence.Entry) { d.Entries.Drop(user, d.ours(e)) }
 
-// ours sets this instance as the user's home. The actor keeps no reference to e.
+// ours returns e with this instance as the user's home.
 func (d *Directory) ours(e *presence.Entry) *presence.Entry {
-	e.Node = d.Entries.Node()
-	return e
+	mine := *e
+	mine.Node = d.Entries.Node()
+	return &mine
 }
 
 // Locate implements host.Locator. It is asked about users without an actor here. An
