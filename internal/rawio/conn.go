@@ -11,11 +11,12 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync"
 	"syscall"
 )
 
-// Wrap returns c with raw reads and writes, or c itself if it is not plain TCP. Like the
-// connection under a tls.Conn, the result may have one reader and one writer at a time.
+// Wrap returns c with raw reads and writes, or c itself if it is not plain TCP. Like any
+// net.Conn, the result is safe for concurrent use.
 func Wrap(c net.Conn) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok || !Supported {
@@ -41,6 +42,7 @@ func (c *conn) NetConn() net.Conn { return c.Conn }
 
 // call holds the arguments and results of try, which is bound once to avoid an allocation per call.
 type call struct {
+	mu  sync.Mutex // held for a whole Read or Write, which a deadline or Close ends
 	try func(fd uintptr) (done bool)
 	b   []byte
 	n   int
@@ -61,6 +63,8 @@ func (c *conn) Read(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
+	c.in.mu.Lock()
+	defer c.in.mu.Unlock()
 	c.in.b = b
 	err := c.raw.Read(c.in.try)
 	c.in.b = nil
@@ -75,11 +79,19 @@ func (c *conn) Read(b []byte) (int, error) {
 	return c.in.n, nil
 }
 
-// TryWrite returns how many bytes of b the kernel took at once. It is 0 after an error, and for a
-// connection that Wrap has not wrapped.
+// TryWrite returns how many bytes of b the kernel took at once. It is 0 after an error, during
+// another write, and for a connection that Wrap has not wrapped.
 func TryWrite(to net.Conn, b []byte) int {
 	c, ok := to.(*conn)
-	if !ok || len(b) == 0 {
+	if !ok || !c.out.mu.TryLock() {
+		return 0
+	}
+	defer c.out.mu.Unlock()
+	return c.tryWrite(b)
+}
+
+func (c *conn) tryWrite(b []byte) int {
+	if len(b) == 0 {
 		return 0
 	}
 	c.out.b, c.out.n = b, 0
@@ -90,7 +102,9 @@ func TryWrite(to net.Conn, b []byte) int {
 
 // Write leaves what the kernel does not take at once, and all errors, to the ordinary path.
 func (c *conn) Write(b []byte) (int, error) {
-	sent := TryWrite(c, b)
+	c.out.mu.Lock()
+	defer c.out.mu.Unlock()
+	sent := c.tryWrite(b)
 	if sent == len(b) {
 		return sent, nil
 	}

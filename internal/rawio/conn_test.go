@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -60,4 +61,23 @@ func TestWrap_reports_deadlines_resets_and_closes(t *testing.T) {
 	require.ErrorAs(t, err, new(*net.OpError), "a reset is not the end of the stream")
 	_, err = b.Write(one)
 	require.Error(t, err)
+}
+
+// The PostgreSQL driver reads from two goroutines while it closes a connection.
+func TestWrap_allows_concurrent_reads_and_writes(t *testing.T) {
+	a, b, _ := pair(t)
+	const size = 1000
+	var all sync.WaitGroup
+	for range 4 {
+		all.Go(func() {
+			_, err := io.ReadFull(b, make([]byte, size))
+			assert.NoError(t, err)
+		})
+		all.Go(func() {
+			n, err := a.Write(make([]byte, size))
+			assert.NoError(t, err)
+			assert.Equal(t, size, n)
+		})
+	}
+	all.Wait()
 }
