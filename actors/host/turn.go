@@ -34,7 +34,7 @@ func (t *Turn) MayBlock() bool {
 	return !h.builtin[t.to.Kind] || t.to.Kind == actors.RoomKind // a room may run an application's actor
 }
 
-// Run runs one turn of the mailbox. Other goroutines do whatever follows from it.
+// Run runs one turn of the mailbox. Other goroutines run its later turns and the mailboxes that it wakes.
 func (t *Turn) Run() {
 	if m := t.baton.release(); m != nil {
 		m.runOnce()
