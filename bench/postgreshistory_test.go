@@ -39,6 +39,7 @@ type walkers struct {
 	start  presence.Millis
 	n      int
 	detail bool // fixes have all five optional fields, instead of accuracy alone
+	once   bool // no fix is resent
 }
 
 func newWalkers(first, users int, start time.Time) *walkers {
@@ -56,7 +57,7 @@ func (w *walkers) commit() (batches []*presence.Batch) {
 	for range commitFixes {
 		i := w.n % len(w.users)
 		b, f := &presence.Batch{User: w.users[i], Device: "phone"}, &w.last[i]
-		if f.Seq > 0 && w.r.IntN(100) == 0 {
+		if f.Seq > 0 && w.r.IntN(100) == 0 && !w.once {
 			b.Fixes = append(b.Fixes, *f)
 		}
 		f.At.Lat, f.At.Lng = f.At.Lat+w.r.Int32N(7000)-3500, f.At.Lng+w.r.Int32N(10_000)-5000
@@ -191,6 +192,7 @@ func BenchmarkPostgresHistory(b *testing.B) {
 	ours.pack(earlier.n)
 	crowd := func() *walkers { return newWalkers(1, hourUsers, yesterday) }
 	people, bares, heaps, olds := crowd(), crowd(), crowd(), crowd()
+	olds.once = true // a duplicate would fail the COPY into a table with a primary key
 	var appended, packed, bare [2]spent
 	var heap spent
 	var day, cpu, oldCPU [2]float64
