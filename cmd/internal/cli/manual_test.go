@@ -16,7 +16,7 @@ var rewrite = flag.Bool("rewrite", false, "write docs/commands.md anew")
 const commandsIntro = "# Commands\n\n" +
 	"This page is generated from `kith COMMAND --help`, which explains each flag and has examples. The exit code is 0 for success,\n" +
 	"1 for a failure, and 2 for an invalid command line or configuration. Commands that read the [configuration](configuration.md) also take\n" +
-	"`--config=FILE` and `--set=KEY=VALUE`.\n" +
+	"`--config=FILE` and `--set=KEY=VALUE`. `serve`, `dev`, `doctor` and `config` have flags for the most common keys too, such as `--node.listen`.\n" +
 	"The commands `invite`, `user`, `device`, `room` and `export` call a running node with the first of `auth.api_keys`.\n"
 
 // TestManual_DescribesEveryCommand compares docs/commands.md with the help texts.
@@ -37,30 +37,38 @@ func TestManual_DescribesEveryCommand(t *testing.T) {
 func commandsPage(leaves []*kong.Node) string {
 	var page strings.Builder
 	for _, command := range leaves {
-		var usage strings.Builder
-		for _, argument := range command.Positional {
-			usage.WriteString(" " + argument.Summary())
-		}
-		for _, f := range command.Flags {
-			switch {
-			case f.Hidden || f.Name == "config" || f.Name == "set":
-			case !strings.Contains(f.Name, "."):
-				usage.WriteString(" [--" + f.Name + "]")
-			case !strings.Contains(usage.String(), keyFlags):
-				usage.WriteString(keyFlags)
-			}
-		}
 		fmt.Fprintf(&page, "\n## %s\n\n", command.FullPath())
-		if usage.Len() > 0 {
-			fmt.Fprintf(&page, "    %s%s\n\n", command.FullPath(), &usage)
+		if usage := synopsis(command); usage != "" {
+			fmt.Fprintf(&page, "    %s%s\n\n", command.FullPath(), usage)
 		}
 		page.WriteString(command.Help + "\n")
 	}
 	return commandsIntro + page.String()
 }
 
-// keyFlags stands for the flags that are named after configuration keys.
-const keyFlags = " [--SECTION.KEY]"
+// synopsis lists a command's arguments, its required flags, and its optional flags in brackets.
+func synopsis(command *kong.Node) string {
+	var arguments, required, optional string
+	for _, argument := range command.Positional {
+		arguments += " " + argument.Summary()
+	}
+	for _, f := range command.Flags {
+		flag := "--" + f.Name
+		if !f.IsBool() {
+			flag += "=" + f.FormatPlaceHolder()
+		}
+		switch {
+		case f.Hidden || f.Name == "config" || f.Name == "set" || strings.Contains(f.Name, "."):
+		case f.Required && len(f.Xor) > 0 && required != "":
+			required = " (" + strings.Trim(required, " ()") + " | " + flag + ")"
+		case f.Required:
+			required += " " + flag
+		default:
+			optional += " [" + flag + "]"
+		}
+	}
+	return arguments + required + optional
+}
 
 func TestHelp_GroupsEveryCommand(t *testing.T) {
 	var out strings.Builder
