@@ -24,10 +24,12 @@ import (
 const examples = "../../../examples"
 
 // shellBlocks returns the sh blocks of a Markdown file.
-func shellBlocks(t *testing.T, file string) (blocks []string) {
+func shellBlocks(t *testing.T, file string) []string { return codeBlocks(t, file, "sh") }
+
+func codeBlocks(t *testing.T, file, language string) (blocks []string) {
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
-	for _, m := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
 		blocks = append(blocks, m[1])
 	}
 	return blocks

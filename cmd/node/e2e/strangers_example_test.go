@@ -15,7 +15,7 @@ import (
 func TestE8_StrangersExampleWorks(t *testing.T) {
 	servers.NeedNodeModules(t, examples)
 	const dir = examples + "/strangers"
-	for _, name := range []string{"token.mjs", "meet.mjs"} {
+	for _, name := range []string{"../token.mjs", "meet.mjs"} {
 		_, err := os.Stat(filepath.Join(dir, name)) // makes the test cache depend on the file
 		require.NoError(t, err)
 	}
