@@ -35,6 +35,8 @@ type Options struct {
 	Sentinel bool   // a sentinel monitors Redis, and redis.url names the sentinel
 	Archive  bool   // SeaweedFS holds the archive of history
 	Nodes    int    // at the start; 0 = 3
+	// Env has additional environment variables for the nodes and commands.
+	Env []string
 	// RoundRobin makes nginx take the nodes in turn. It then has no readiness check, which
 	// would take a turn too, and so does not avoid a frozen node.
 	RoundRobin bool
@@ -162,6 +164,7 @@ func (c *Cluster) Command(args ...string) *exec.Cmd {
 
 func (c *Cluster) kith() servers.Kith {
 	k := servers.Kith{Binary: c.opt.Binary, Flags: []string{"--config", c.Config()}, Env: []string{"KITH_NODE_DATA=" + filepath.Join(c.Dir, "data")}}
+	k.Env = append(k.Env, c.opt.Env...)
 	if c.S3URL != "" {
 		k.Env = append(k.Env, servers.S3Variables(c.S3URL)...)
 	}
