@@ -1000,7 +1000,7 @@ components:
     roomMoved:
       name: room
       summary: A room was taken over by another node, or restarted
-      description: '`state` follows, without the earlier messages. The jump in `v` is not a gap; clients need to do nothing.'
+      description: '`state` follows; it has the earlier messages only in a room with `keep`. The jump in `v` is not a gap; clients need to do nothing.'
       payload:
         type: object
         required: [type, room, event, v]

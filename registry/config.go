@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Config has all durations that decide when an instance counts as dead. The letters are
-// those of docs/configuration.md.
+// Config has all durations that decide when an instance counts as dead.
 type Config struct {
 	Heartbeat time.Duration // H: between beats, and between looks of the reaper
 	TTL       time.Duration // S: an instance pauses when no beat was acknowledged for so long
