@@ -6,7 +6,7 @@ builds:
   - main: ./cmd/kith
     env: [CGO_ENABLED=0]
     flags: [-trimpath]
-    ldflags: ["-s -w -X main.commit={{.ShortCommit}}"]
+    ldflags: ["-s -w -X main.commit={{.Env.KITH_COMMIT}}"]
     goos: [linux, darwin]
     goarch: [amd64, arm64]
 archives:

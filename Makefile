@@ -47,7 +47,7 @@ build: ## build bin/kith
 
 dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 	CGO_ENABLED=0 GOOS=windows $(GO) build -trimpath -o /dev/null ./cmd/kith
-	KITH_RELEASE=$(RELEASE_NUMBER) $(GORELEASER) release --snapshot --clean
+	KITH_RELEASE=$(RELEASE_NUMBER) KITH_COMMIT=$(COMMIT) $(GORELEASER) release --snapshot --clean
 
 release-number: ## print the release number of this tree
 	@echo $(RELEASE_NUMBER)
