@@ -19,7 +19,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
-// checklist follows docs/production.md on one machine. Only hosts, ports and paths differ
+// checklist follows docs/production.md on one machine. Only hosts, ports, paths and accounts differ
 // from the page, and the nodes run without systemd.
 type checklist struct {
 	*Cluster
@@ -94,7 +94,7 @@ func (c *checklist) machines() {
 	c.env = []string{"CURL_CA_BUNDLE=" + certificate, "PATH=" + filepath.Dir(c.opt.Binary) + ":" + filepath.Dir(postgres) + ":" + os.Getenv("PATH")}
 	c.changes = []string{
 		"/etc/ssl/certs/ca-certificates.crt", certificate, "/etc/ssl/", c.Dir + "/", "/etc/kith/", c.Dir + "/", "/var/", c.Dir + "/var/",
-		"10.0.0.0/24", "127.0.0.1/32", "10.0.0.2", "127.0.0.1", "0.0.0.0", "127.0.0.1",
+		"10.0.0.0/24", "127.0.0.1/32", "10.0.0.2", "127.0.0.1", "0.0.0.0", "127.0.0.1", "runuser -u postgres -- ", "",
 	}
 	c.env = append(c.env, strings.Fields(c.run(c.blocks(1, 1)[0]+"echo DB_PASSWORD=$DB_PASSWORD REDIS_PASSWORD=$REDIS_PASSWORD"))...)
 }
