@@ -8,14 +8,14 @@ info:
   description: |
     Live positions among friends. Each text frame is one JSON object with `type`.
 
-    Times are unix milliseconds, distances and accuracies metres, speeds m/s, angles degrees,
-    positions WGS84 decimal degrees. Members that are not known are ignored; a `type` that is
-    not known gets an `error` and the connection stays. Optional members may be null.
+    Times are in Unix milliseconds, distances and accuracies in metres, speeds in m/s, angles in degrees, and
+    positions in WGS84 decimal degrees. Unknown fields are ignored. An unknown `type` gets an `error`. Optional fields
+    may be null.
 
-    The first message is `connect`, within 10 s. What carries an `id` is answered with the same
-    `id`: by `ok`, by a message of its own, or by `error`. An error never closes the connection;
-    `x-close-codes` lists what does, and what a client should do then. Clients back off with full
-    jitter, 500 ms to 20 s, and begin anew after 60 s without a break.
+    The client must send `connect` within 10 s. If a request has an `id`, the response repeats it; the response is
+    `ok`, `error` or a message that is specific to the request. An `error` does not close the connection.
+    `x-close-codes` lists the close codes, and says whether to reconnect. Clients should back off with full jitter,
+    from 500 ms to 20 s, and reset the delay after 60 s of connection.
 
     The HTTP API is described in openapi.json. A test compares this file with
     what package wire reads and writes.
@@ -38,7 +38,7 @@ channels:
             Sec-WebSocket-Protocol:
               type: string
               const: kith.v1.json
-              description: Optional; none is the same.
+              description: Optional.
         bindingVersion: 0.1.0
     messages:
       connect: {$ref: '#/components/messages/connect'}
@@ -169,7 +169,7 @@ operations:
 components:
   messages:
     connect:
-      summary: Who I am; the first message
+      summary: Authenticate; the first message of a connection
       description: Answered by `connected`, then by a full `friends` as soon as the user has a fix.
       payload:
         type: object
@@ -178,7 +178,7 @@ components:
           type: {const: connect}
           id: {$ref: '#/components/schemas/id'}
           token: {type: string, description: 'A user token: a JWT with sub and exp. Or a browser key (kb_…), whose revocation closes the connection with 4001', examples: [eyJhbGciOiJIUzI1NiJ9.e30.c2ln]}
-          device: {type: string, minLength: 1, maxLength: 64, default: default, description: 'No control characters; the same user and device twice closes the older', examples: [phone]}
+          device: {type: string, minLength: 1, maxLength: 64, default: default, description: No control characters. A second connection with the same user and device closes the first, examples: [phone]}
           radius_m: {type: number, minimum: 100, description: 'Metres within which friends are shown, for as long as this connection is open', examples: [5000]}
           self: {type: boolean, default: false, description: 'Send `self` messages', examples: [true]}
           absent_events: {type: boolean, default: false, description: 'Send a room event `absent` for a changed absent member, instead of a new `state`. A guest can set it too', examples: [true]}
@@ -188,11 +188,11 @@ components:
           view: {type: boolean, default: true, examples: [false], description: 'With false, the connection starts in the background; see `view`'}
     connectGuest:
       name: connect
-      summary: I come into a room by an invite, without an account
+      summary: 'Join a room as a guest, with an invite instead of an account'
       description: |
-        Answered by `connected` with the room and a token, then by the room's `state`. With
-        that token in an ordinary `connect` the same guest comes back; the invite is not used
-        again. A refused invite closes 4001. A guest may send positions and is in that room only.
+        Answered by `connected` with the room and a token, then by the room's `state`. To return as the same guest,
+        send that token in an ordinary `connect`. A refused invite closes the connection with 4001. A guest may send
+        positions, and exists only in that room.
         The secret of a follow link begins with `kl_`, and needs no name. Its viewer gets the room events
         `state`, `positions` and `closed`, about the sharer alone. Only `pong`, `view` and a `join` of that room are accepted.
       payload:
@@ -202,7 +202,7 @@ components:
           type: {const: connect}
           id: {$ref: '#/components/schemas/id'}
           invite: {type: string, examples: [K3WJ5QTCHYI7DOZM2VBN6XARSE]}
-          name: {type: string, maxLength: 64, description: How the others see the guest, examples: [Sam]}
+          name: {type: string, maxLength: 64, description: The guest's display name, examples: [Sam]}
           device: {type: string, minLength: 1, maxLength: 64, default: default, examples: [phone]}
           radius_m: {type: number, minimum: 100, examples: [5000]}
           self: {type: boolean, default: false, examples: [true]}
@@ -210,7 +210,7 @@ components:
           ping_s: {$ref: '#/components/schemas/askedPing'}
           view: {type: boolean, default: true, examples: [false], description: 'With false, the connection starts in the background; see `view`'}
     fix:
-      summary: Where I am
+      summary: Report a position
       description: Answered by `ack` once it is durable, or by an `error` with its seq.
       payload:
         type: object
@@ -220,18 +220,18 @@ components:
           id: {$ref: '#/components/schemas/id'}
           lat: {type: number, minimum: -90, maximum: 90, examples: [51.5]}
           lng: {type: number, minimum: -180, maximum: 180, examples: [-0.12]}
-          seq: {type: integer, minimum: 0, maximum: 9007199254740991, description: Rising per device, examples: [7]}
-          ts: {type: integer, description: 'Absent = the server''s time. Needed for exactly-once history', examples: [1799999990000]}
-          acc: {type: number, description: 'Radius of 68 %', examples: [12]}
+          seq: {type: integer, minimum: 0, maximum: 9007199254740991, description: Increases with each fix of a device, examples: [7]}
+          ts: {type: integer, description: 'By default the server''s time. Without it, a resent fix is stored twice', examples: [1799999990000]}
+          acc: {type: number, description: 'Accuracy: the radius that contains the device with 68 % probability', examples: [12]}
           alt: {type: number, examples: [40]}
           speed: {type: number, examples: [1.5]}
           heading: {type: number, examples: [270]}
           battery: {type: number, minimum: 0, maximum: 1, examples: [0.87]}
-          mock: {type: boolean, description: A program made this position up, examples: [false]}
+          mock: {type: boolean, description: The position was simulated or set by hand, examples: [false]}
           more: {$ref: '#/components/schemas/more'}
     fixes:
-      summary: Where I was while there was no network
-      description: In any order. One `ack` for all that are accepted, an `error` for each that is not.
+      summary: Report the positions that were queued while offline
+      description: 'The fixes may be in any order. One `ack` covers all accepted fixes, and each refused fix gets an `error`.'
       payload:
         type: object
         required: [type, fixes]
@@ -246,7 +246,7 @@ components:
             examples: [[{lat: 51.5, lng: -0.12, seq: 7}]]
           more: {$ref: '#/components/schemas/more'}
     still:
-      summary: I have not moved
+      summary: Report that the device has not moved
       description: >-
         Keeps the user present without a position. Acknowledged if it has a seq. After a
         `connected` with another `session`, add the fields of the last fix, with its own `ts`: that session
@@ -265,7 +265,7 @@ components:
           acc: {type: number, examples: [12]}
           mock: {type: boolean, examples: [false]}
     radius:
-      summary: How far I want to see
+      summary: Set the radius of the view
       description: Answered by `ok`, then by `friends`.
       payload:
         type: object
@@ -273,13 +273,12 @@ components:
         properties:
           type: {const: radius}
           id: {$ref: '#/components/schemas/id'}
-          radius_m: {type: number, minimum: 100, description: Ends with this connection, examples: [2000]}
+          radius_m: {type: number, minimum: 100, description: Applies while this connection is open, examples: [2000]}
     friend:
-      summary: Something about another user
+      summary: Change a friendship or a block
       description: |
-        Answered by `ok`. `remove` and `unblock` are answered so of any `user`, also of one who
-        does not exist. 100 at once, then one each 6 seconds. With `auth.client_friends: false`,
-        `request` and `accept` get `forbidden`.
+        Answered by `ok`. `remove` and `unblock` succeed even if `user` does not exist. The rate limit is one per 6 s,
+        with a burst of 100. With `auth.client_friends: false`, `request` and `accept` get `forbidden`.
       payload:
         type: object
         required: [type, op, user]
@@ -293,10 +292,10 @@ components:
           user: {$ref: '#/components/schemas/user'}
     friendGreet:
       name: friend
-      summary: Something about a stranger
+      summary: Greet or block a stranger
       description: |
-        A `request` is a greeting; see `POST /v1/strangers/{id}/greet`. Answered by `ok`. A
-        friendship that begins so shares `area` both ways until each of the two changes it.
+        A `request` is a greeting; see `POST /v1/strangers/{id}/greet`. Answered by `ok`. If it is accepted, each of
+        the two shares `area` with the other until they change that.
         With `auth.client_friends: false`, a greeting causes only the webhook `stranger.greeted`.
       payload:
         type: object
@@ -307,15 +306,15 @@ components:
           key: {$ref: '#/components/schemas/choiceKey'}
           age_ms: {$ref: '#/components/schemas/choiceAge'}
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
-          op: {enum: [request, block], description: 'block holds for good, whatever id they have later', examples: [request]}
+          op: {enum: [request, block], description: A block also applies to the stranger's later ids, examples: [request]}
           stranger:
-            description: An id that I was shown within 48 hours, or the user of a greeting that I received
+            description: 'An id that the user was shown within 48 hours, or the sender of a received greeting'
             anyOf: [{$ref: '#/components/schemas/stranger'}, {$ref: '#/components/schemas/user'}]
             examples: [s~k3VvQ0m1x2Yb7RtA]
           text: {type: string, maxLength: 280, description: The text of a greeting, examples: [Hello]}
     share:
-      summary: How precisely I let somebody see me
-      description: Without user it is for everyone. Answered by `ok`.
+      summary: Set the precision with which the user is shown
+      description: 'Without `user`, it sets the share with everyone. Answered by `ok`.'
       payload:
         type: object
         required: [type, mode]
@@ -327,8 +326,8 @@ components:
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
           user: {$ref: '#/components/schemas/user'}
           mode: {enum: [exact, area, none], examples: [area]}
-          until: {type: integer, description: When it ends; absent = it does not, examples: [1900000000000]}
-          then: {enum: [exact, area, none], description: 'The mode after until. Absent = none; of none, what was shared before it', examples: [area]}
+          until: {type: integer, description: The end of the share; absent = no end, examples: [1900000000000]}
+          then: {enum: [exact, area, none], description: 'The mode after `until`. By default, exact and area end in none, and none ends in the previous mode', examples: [area]}
     far:
       summary: Start or stop watching friends beyond the radius
       description: |
@@ -342,7 +341,7 @@ components:
           id: {$ref: '#/components/schemas/id'}
           'on': {type: boolean, examples: [true]}
     sos:
-      summary: Start or end my SOS
+      summary: Start or end the user's SOS
       description: |
         Answered by `ok` with `friends` and, at a start, `reachable`. The SOS follows this device, and outlasts
         the connection. Starting one that is on notifies friends again, at most once a minute.
@@ -370,7 +369,7 @@ components:
           type: {const: lead}
           id: {$ref: '#/components/schemas/id'}
     view:
-      summary: Whether somebody looks at the map
+      summary: Turn position updates on or off for this connection
       description: |
         Answered by `ok`. `on: false` stops `friends`, `far`, `strangers` and rooms' `positions` on this
         connection. Everything else still arrives, and the user stays visible. `on: true` is followed by the
@@ -383,10 +382,10 @@ components:
           id: {$ref: '#/components/schemas/id'}
           on: {type: boolean, examples: [false]}
     strangers:
-      summary: Whether I want to see strangers and be seen by them
+      summary: 'Opt in to strangers, or opt out'
       description: |
-        Answered by `ok`, which says until when, and then by `strangers`. It goes on over
-        reconnects. A node that does not serve this answers `unavailable`.
+        Answered by `ok` with the end of the opt-in, and then by `strangers`. The opt-in survives reconnects. If the
+        feature is turned off, the answer is `unavailable`.
       payload:
         type: object
         required: [type, on]
@@ -398,13 +397,13 @@ components:
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
           on: {type: boolean, examples: [true]}
           for_s: {type: number, minimum: 1, maximum: 86400, default: 3600, description: Seconds, examples: [600]}
-          name: {type: string, maxLength: 64, description: 'What strangers are to call me. Absent = as before; at first they are told none', examples: [Kim]}
+          name: {type: string, maxLength: 64, description: The alias that strangers see. Absent = unchanged; initially there is none, examples: [Kim]}
           card: {type: object, description: 'Up to 512 bytes that strangers see with the name. {} removes it; absent = as before during an opt-in', examples: [{text: Hello}]}
           linger: {type: boolean, description: 'Stay listed at the last cell while offline. Absent = as before during an opt-in', examples: [false]}
           pool: {type: string, maxLength: 64, description: "Only its members see each other; the token's kith_pools must list it. Absent = the last pool, for up to a day after that opt-in ended; if the token does not list that pool, forbidden until ten minutes after the end, and then public. An empty string leaves the pool, and drops the name and card unless they are given", examples: ['']}
     roomCreate:
       name: room
-      summary: Open a room
+      summary: Create a room
       description: Answered by `ok` with the room, then by its `state`. A user owns at most 20 rooms, and is in at most 20.
       payload:
         type: object
@@ -413,16 +412,16 @@ components:
           type: {const: room}
           id: {$ref: '#/components/schemas/id'}
           op: {const: create}
-          room: {type: string, pattern: '^[A-Za-z0-9._~@-]{1,64}$', description: Absent = one that nobody can guess, examples: [ride]}
+          room: {type: string, pattern: '^[A-Za-z0-9._~@-]{1,64}$', description: Absent = the server generates an unguessable id, examples: [ride]}
           name: {type: string, maxLength: 64, examples: [Sunday ride]}
-          open: {type: boolean, default: true, description: Who knows the id may join, examples: [true]}
+          open: {type: boolean, default: true, description: Anyone who knows the id may join, examples: [true]}
           keep: {type: boolean, default: false, description: "Store the last 100 messages and each member's last position until the room ends", examples: [true]}
-          capacity: {type: integer, minimum: 2, maximum: 1000, default: 100, description: How many may be there at a time, examples: [20]}
+          capacity: {type: integer, minimum: 2, maximum: 1000, default: 100, description: The maximum number of peers, examples: [20]}
           until: {type: integer, description: 'When it ends; absent = in 24 hours, at most 30 days ahead', examples: [1900000000000]}
     roomJoin:
       name: room
-      summary: Enter a room, or be told its state again
-      description: Answered by `ok`, then by `state`. Sent again after a gap in `v` or `n`. Who was offline for longer than the grace sends it too. It needs `room`, `invite` or both; `ok` names the room.
+      summary: 'Enter a room, or request its state again'
+      description: 'Needs `room`, `invite` or both. Answered by `ok`, which names the room, then by `state`. Send it again after a gap in `v` or `n`, and after being offline for longer than the grace period.'
       payload:
         type: object
         required: [type, op]
@@ -439,7 +438,7 @@ components:
     roomLeave:
       name: room
       summary: Leave a room, with all devices
-      description: The member who has been there longest owns a room whose owner has left.
+      description: 'If the owner leaves, the longest-standing member becomes the owner.'
       payload:
         type: object
         required: [type, op, room]
@@ -453,8 +452,8 @@ components:
           room: {$ref: '#/components/schemas/room'}
     roomPosition:
       name: room
-      summary: Whether my positions are shown in a room
-      description: It holds until it is changed, also over a new connection.
+      summary: Show or hide the user's position in a room
+      description: 'The setting lasts until it is changed, even across connections.'
       payload:
         type: object
         required: [type, op, room, on]
@@ -469,7 +468,7 @@ components:
           on: {type: boolean, examples: [false]}
     roomSend:
       name: room
-      summary: Write to everybody in a room
+      summary: Send a message to everyone in a room
       description: Text, data or both. Answered by `ok` with the message's `n`, then by the message. With `keep`, the message is durable by then.
       payload:
         type: object
@@ -484,7 +483,7 @@ components:
           data: {description: 'Any JSON, at most 16384 bytes, passed on byte for byte', examples: [{colour: red}]}
     roomSignal:
       name: room
-      summary: Pass something on to one peer, or to the room's actor
+      summary: 'Send data to one peer, or to the room''s actor'
       description: For the signalling of a call, for instance. `not_found` if the peer has left. By default 10 per second, burst 300; each 2 KiB counts as one.
       payload:
         type: object
@@ -502,7 +501,7 @@ components:
           data: {description: 'Any JSON; the whole frame has at most 65000 bytes', examples: [{sdp: v=0}]}
     roomInvite:
       name: room
-      summary: Make an invite
+      summary: Create an invite
       description: Answered by `ok` with the invite and a url that opens the map page in the room. With `until` or `uses`, the url does not contain the room's id. Members only.
       payload:
         type: object
@@ -512,13 +511,13 @@ components:
           id: {$ref: '#/components/schemas/id'}
           op: {const: invite}
           room: {$ref: '#/components/schemas/room'}
-          role: {enum: [guest, member], default: guest, description: Of users who come into a room that is not open, examples: [guest]}
+          role: {enum: [guest, member], default: guest, description: The role of users who join a private room with this invite, examples: [guest]}
           until: {type: integer, description: 'Absent = until the room ends', examples: [1900000000000]}
-          uses: {type: integer, minimum: 1, description: Absent = as many as come, examples: [5]}
+          uses: {type: integer, minimum: 1, description: Absent = unlimited, examples: [5]}
     roomPin:
       name: room
-      summary: Put a point into a room
-      description: Where to meet, for instance. The one with the same key is replaced. At most 20. Members only.
+      summary: Set a pin in a room
+      description: 'A pin marks a point, such as where to meet. It replaces the pin with the same key. A room has at most 20. Members only.'
       payload:
         type: object
         required: [type, op, room, key, lat, lng]
@@ -533,7 +532,7 @@ components:
           name: {type: string, maxLength: 64, examples: [Meet here]}
     roomUnpin:
       name: room
-      summary: Take a point out of a room
+      summary: Remove a pin from a room
       payload:
         type: object
         required: [type, op, room, key]
@@ -557,7 +556,7 @@ components:
           room: {$ref: '#/components/schemas/room'}
     roomKick:
       name: room
-      summary: Send somebody out
+      summary: Remove a person from a room
       description: The owner only. The person may also be offline or have left, and returns only by an invite that is made later. Their messages are removed; if there were any, the peers get a new state.
       payload:
         type: object
@@ -570,8 +569,8 @@ components:
           user: {$ref: '#/components/schemas/peer'}
     roomClose:
       name: room
-      summary: End a room
-      description: The owner only. All that was kept of it is deleted.
+      summary: Close a room
+      description: The owner only. The room's stored data is deleted.
       payload:
         type: object
         required: [type, op, room]
@@ -581,8 +580,8 @@ components:
           op: {const: close}
           room: {$ref: '#/components/schemas/room'}
     token:
-      summary: A fresh token of the same user
-      description: The connection goes on past the end of the one before. Answered by `ok`.
+      summary: Renew the token
+      description: 'The token must belong to the same user. The connection then outlasts the previous token. Answered by `ok`.'
       payload:
         type: object
         required: [type, token]
@@ -591,15 +590,15 @@ components:
           id: {$ref: '#/components/schemas/id'}
           token: {type: string, examples: [eyJhbGciOiJIUzI1NiJ9.e30.c2ln]}
     pong:
-      summary: I am here
-      description: Within 8 s of a `ping`; any other message does as well.
+      summary: Answer a ping
+      description: 'Send it within 8 s of a `ping`. Any other message also counts as an answer.'
       payload:
         type: object
         required: [type]
         properties:
           type: {const: pong}
     connected:
-      summary: You are in
+      summary: The connection is authenticated
       payload:
         type: object
         required: [type, user, node, session, now, share, config]
@@ -613,30 +612,29 @@ components:
           share: {$ref: '#/components/schemas/share'}
           name: {$ref: '#/components/schemas/name'}
           color: {$ref: '#/components/schemas/color'}
-          room: {type: string, description: Of a guest}
-          token: {type: string, description: 'Of a guest, who comes back with it'}
+          room: {type: string, description: 'For a guest, the room'}
+          token: {type: string, description: 'For a guest, the token with which to reconnect'}
           config: {$ref: '#/components/schemas/config'}
     friends:
-      summary: What changed in the view
+      summary: Changes of the view
       description: |
-        State, not events: a slow reader gets the newest of each friend, never a backlog.
-        A long change comes as several frames; only the first of a full one is full.
+        A slow client gets the latest state of each friend, never a backlog. A large change is split into several
+        frames. If it replaces the view, only its first frame has `full: true`.
       payload:
         type: object
         required: [type, v, full, near, gone]
         properties:
           type: {const: friends}
-          v: {type: integer, description: Rises by at least 1 within a connection}
-          full: {type: boolean, description: Replaces all before}
+          v: {type: integer, description: Increases by at least 1 with each frame of a connection}
+          full: {type: boolean, description: Replaces the previous list}
           near: {type: array, items: {$ref: '#/components/schemas/near'}}
           gone: {type: array, items: {$ref: '#/components/schemas/gone'}}
     me:
-      summary: What changed of my own settings and people
+      summary: Changes of the user's settings and contacts
       description: |
-        Sent to every device of the user, whichever of them made the change, or another
-        user, the operator, or the end of a share. It is state, not events: a slow reader
-        gets the newest of each row. `GET /v1/me` has the whole. Read that once after
-        connecting, and apply again what came as `me` since the reading began.
+        Sent to all of the user's devices after a change by the user, another user or the operator, and when a timed
+        share ends. A slow client gets the latest state of each entry. `GET /v1/me` returns the full state. Call it
+        once after connecting, and then reapply the `me` messages that arrived during the call.
       payload:
         type: object
         required: [type]
@@ -645,18 +643,17 @@ components:
           share: {$ref: '#/components/schemas/share'}
           name: {type: string, description: Empty = removed}
           color: {type: string, description: Empty = removed}
-          links: {const: true, description: My follow links may have changed. GET /v1/me/links lists them}
+          links: {const: true, description: The user's follow links may have changed. GET /v1/me/links lists them}
           signed_in: {const: true, description: Another browser has signed in with a link from POST /v1/me/invites. GET /v1/me/devices lists it}
           friends: {type: array, items: {$ref: '#/components/schemas/myFriend'}}
-          requests: {type: array, description: Who asked me and has no answer, items: {$ref: '#/components/schemas/person'}}
-          asked: {type: array, description: Whom I asked and who has not answered, items: {$ref: '#/components/schemas/person'}}
-          blocked: {type: array, description: Whom I block, items: {$ref: '#/components/schemas/person'}}
+          requests: {type: array, description: Unanswered incoming friend requests, items: {$ref: '#/components/schemas/person'}}
+          asked: {type: array, description: Unanswered outgoing friend requests, items: {$ref: '#/components/schemas/person'}}
+          blocked: {type: array, description: Blocked users, items: {$ref: '#/components/schemas/person'}}
     people:
-      summary: Who these people are
+      summary: Names and colours of other users
       description: |
-        Comes before the first message that shows somebody on this connection, and again
-        when they change it. It replaces what was said of them before. Somebody who was
-        never in it has neither name nor colour.
+        Sent before the first message that shows a person on this connection, and again when their name or colour
+        changes. An entry replaces that person's previous one. A person without an entry has neither name nor colour.
       payload:
         type: object
         required: [type, people]
@@ -681,34 +678,33 @@ components:
           gone: {type: array, items: {$ref: '#/components/schemas/farGone'}}
     strangersChanged:
       name: strangers
-      summary: What changed of the strangers near me
+      summary: Changes of the list of strangers
       description: |
-        Comes at once after `strangers` with on, and again at `next`. Nobody's place is
-        known here better than to about a square kilometre. Once it is off, it is full and
-        empty, and has neither next nor until.
+        Sent right after an opt-in, and again at `next`. It reveals no position more precisely than its cell. After an
+        opt-out, the list is full and empty, and has neither `next` nor `until`.
       payload:
         type: object
         required: [type, v, full, near, gone, min_people, status]
         properties:
           type: {const: strangers}
-          v: {type: integer, description: Rises by 1 within a connection}
-          full: {type: boolean, description: Replaces all before}
+          v: {type: integer, description: Increases by 1 with each frame of a connection}
+          full: {type: boolean, description: Replaces the previous list}
           near: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/someone'}}
           gone: {type: array, items: {$ref: '#/components/schemas/stranger'}}
-          min_people: {type: integer, description: Of a square kilometre with fewer people nobody is shown}
-          next: {type: integer, description: When it changes next}
-          until: {type: integer, description: When it ends by itself}
+          min_people: {type: integer, description: A cell with fewer people is not shown}
+          next: {type: integer, description: The time of the next update}
+          until: {type: integer, description: The end of the opt-in}
           status:
             enum: [ok, 'off', no_fix, lingering, rough, hidden, limit, unavailable]
-            description: 'My own state: listed, not opted in, without a position, without a position but still listed in the last cell, with too inaccurate a position, hiding from everyone, or past the daily limit of cells. With unavailable, the server could not complete the list'
+            description: 'The user''s own state: listed, not opted in, without a position, without a position but still listed in the last cell, with too inaccurate a position, hiding from everyone, or past the daily limit of cells. With unavailable, the server could not complete the list'
           cause:
             enum: [database, timeout, settings]
             description: 'Why the list is unavailable: a read failed, a cell did not answer in time, or the nodes differ in the size of cells'
           cell_m: {type: integer, description: 'The side of a cell in metres; absent = 1000'}
-          name: {type: string, description: My own name for strangers}
-          card: {type: object, description: My own card}
-          pool: {type: string, description: My pool}
-          linger: {type: boolean, description: I stay listed while offline}
+          name: {type: string, description: The user's own alias}
+          card: {type: object, description: The user's own card}
+          pool: {type: string, description: The user's pool}
+          linger: {type: boolean, description: The user stays listed while offline}
     ack:
       summary: Fixes are durable
       payload:
@@ -719,22 +715,22 @@ components:
           seq: {type: integer, description: 'Every fix of this device up to this one is durable or was refused with an error'}
           next_s: {type: number, description: Seconds until the server would like the next fix}
     ok:
-      summary: Done
+      summary: A request succeeded
       payload:
         type: object
         required: [type]
         properties:
           type: {const: ok}
           id: {$ref: '#/components/schemas/id'}
-          room: {type: string, description: Of a room's create and join}
-          n: {type: integer, description: Of a message to a room}
-          invite: {type: string, description: To a room}
-          url: {type: string, description: Of the invite}
-          until: {type: integer, description: 'Of `strangers`: when it ends by itself'}
-          friends: {type: integer, description: 'Of `sos`: the number of friends that receive it'}
-          reachable: {type: integer, description: 'Of `sos`: how many of them are connected or have notifications'}
+          room: {type: string, description: 'After create or join, the room''s id'}
+          n: {type: integer, description: 'After send, the message''s number'}
+          invite: {type: string, description: 'After invite, the invite'}
+          url: {type: string, description: 'After invite, its link'}
+          until: {type: integer, description: 'After `strangers`, the end of the opt-in'}
+          friends: {type: integer, description: 'After `sos`, the number of friends who receive it'}
+          reachable: {type: integer, description: 'After `sos`, how many of those friends are connected or have notifications on'}
     error:
-      summary: Not done
+      summary: A request failed
       payload:
         type: object
         required: [type, code, message, temporary]
@@ -742,21 +738,21 @@ components:
           type: {const: error}
           code:
             enum: [bad_json, unknown_type, not_connected, unauthorized, forbidden, bad_field, bad_coordinate, bad_time, too_many, too_large, not_found, conflict, unavailable, internal]
-          message: {type: string, description: For a person}
-          field: {type: string, description: The member at fault}
+          message: {type: string, description: 'A description for people; match on `code` instead'}
+          field: {type: string, description: The invalid field}
           id: {$ref: '#/components/schemas/id'}
-          seq: {type: integer, description: Of the fix at fault}
+          seq: {type: integer, description: The sequence number of the refused fix}
           room: {type: string, description: 'With `too_many` after a `connect` with `rooms`: this room is full. Its `state` follows within 5 s of a seat becoming free'}
-          temporary: {type: boolean, description: The same may succeed later}
+          temporary: {type: boolean, description: The same request may succeed later}
     request:
-      summary: Somebody wants to be your friend
+      summary: A friend request
       payload:
         type: object
         required: [type, user]
         properties:
           type: {const: request}
           user: {$ref: '#/components/schemas/user'}
-          stranger: {const: true, description: They were shown you as a stranger. No `people` entry names them until you are friends}
+          stranger: {const: true, description: 'The request is a stranger''s greeting. No `people` entry names the sender until it is accepted'}
           name: {type: string, description: The stranger's alias}
           text: {type: string, description: The text of the greeting}
     friendChanged:
@@ -784,7 +780,7 @@ components:
           place: {type: string, description: The id of the place among those of its owner}
           name: {type: string, description: The name of the place}
           event: {enum: [arrived, left]}
-          ts: {type: integer, description: Of the first fix on that side}
+          ts: {type: integer, description: The time of the first fix inside or outside the place}
     sosChanged:
       name: sos
       summary: An SOS started, moved or ended
@@ -800,7 +796,7 @@ components:
           type: {const: sos}
           user: {$ref: '#/components/schemas/user'}
           'on': {type: boolean}
-          ts: {type: integer, description: 'Of the position, or else of the change'}
+          ts: {type: integer, description: 'The time of the position, or without one the time of the change'}
           since: {type: integer, description: When it started; present if it is on}
           pressed: {type: integer, description: When it was last sent again}
           seen: {type: array, items: {$ref: '#/components/schemas/user'}, description: For its sender only; the friends who have seen it since it was last sent}
@@ -809,7 +805,7 @@ components:
           acc: {type: number, description: Absent = unknown}
           precision: {enum: [exact, area], description: Present with lat and lng}
     offers:
-      summary: The places that friends offer me have changed
+      summary: The places that friends offer to the user have changed
       description: GET /v1/me/places lists them. It is not sent when an offer ends with its place or friendship.
       payload:
         type: object
@@ -817,7 +813,7 @@ components:
         properties:
           type: {const: offers}
     self:
-      summary: Your own position, as the server has it
+      summary: 'The user''s own position, as the server has it'
       description: |
         Only if `connect` had `self: true`: once after `connected`, then when a report changes or
         renews the position. It comes from the user's leading device, and is exact whatever the
@@ -845,24 +841,24 @@ components:
               mock: {type: boolean}
               until: {type: integer, description: When the position becomes stale without another report}
     expiring:
-      summary: Your token ends in 60 s
-      description: Without a fresh one the connection closes with 4002 at its end. After a renewal, it is not sent before half of the token's time has passed.
+      summary: The token expires in 60 s
+      description: 'Unless the client sends `token`, the connection closes with 4002 when the token expires. After a renewal, this message waits until half of the new token''s lifetime has passed.'
       payload:
         type: object
         required: [type]
         properties:
           type: {const: expiring}
     ping:
-      summary: Are you here?
-      description: After 25 s of silence.
+      summary: A check that the client is alive
+      description: 'Sent after `config.ping_s` seconds of silence. Answer with `pong`.'
       payload:
         type: object
         required: [type]
         properties:
           type: {const: ping}
     drain:
-      summary: This node goes away
-      description: The close follows. Obey retry_after_ms once.
+      summary: 'The node is stopping, or is moving the user'
+      description: 'The connection closes next. Wait `retry_after_ms` before the first attempt to reconnect.'
       payload:
         type: object
         required: [type, retry_after_ms, reason]
@@ -872,11 +868,11 @@ components:
           reason: {type: string}
     roomState:
       name: room
-      summary: All that is in a room
+      summary: The full state of a room
       description: |
-        `v` rises by exactly 1 with each `peer`, `left` and `pins`, and `n` with each `message`. Who
-        finds a gap sends `join` and gets this again. After the server has begun anew both go on at a
-        later number, which stands here.
+        `v` increases by exactly 1 with each `peer`, `left` and `pins` event, and `n` with each `message`. After a
+        gap, send `join` to get a new `state`. When the room restarts or moves, both continue from the higher numbers
+        in its new `state`.
       payload:
         type: object
         required: [type, room, event, v, n, name, role, until, capacity, peers, absent, pins, messages]
@@ -885,21 +881,21 @@ components:
           room: {type: string}
           event: {const: state}
           v: {type: integer}
-          n: {type: integer, description: Of the last message}
+          n: {type: integer, description: The number of the last message}
           name: {type: string}
-          role: {enum: [owner, member, guest], description: My own}
+          role: {enum: [owner, member, guest], description: The user's own role}
           until: {type: integer}
           capacity: {type: integer}
           keep: {const: true, description: Messages and members' last positions are stored}
-          kind: {type: string, description: Of the application's actor in the room}
-          peers: {type: array, description: 'Who is there, with oneself', items: {$ref: '#/components/schemas/roomPeer'}}
+          kind: {type: string, description: The kind of the application's actor in the room}
+          peers: {type: array, description: 'The people who are online in the room, including the user', items: {$ref: '#/components/schemas/roomPeer'}}
           absent: {type: array, description: "People who belong to the room but are offline; with `keep`, members have their last position. A room lists 2,000 people at most. A change that no `peer` or `left` tells causes an `absent` event, or without `absent_events` a new `state`: at once if a position is withdrawn, and otherwise at most every 10 s", items: {$ref: '#/components/schemas/roomPeer'}}
-          hidden: {const: true, description: My position is turned off in this room}
+          hidden: {const: true, description: The user's position is turned off in this room}
           pins: {type: array, items: {$ref: '#/components/schemas/pin'}}
           messages: {type: array, description: 'The last 100, 256 KiB at most, oldest first', items: {$ref: '#/components/schemas/message'}}
     roomPeer:
       name: room
-      summary: Somebody is there who was not, or has another role
+      summary: 'A peer has entered, or has a new role'
       payload:
         type: object
         required: [type, room, event, v, peer]
@@ -911,10 +907,11 @@ components:
           peer: {$ref: '#/components/schemas/roomPeer'}
     roomLeft:
       name: room
-      summary: Somebody is there no more
+      summary: A peer has left or gone offline
       description: |
-        `offline` only when they did not come back within the grace; `absent` is then their entry in
-        that list, until a `peer` names them. The other reasons also remove a person who is absent.
+        The reason `offline` means that the person did not return within the grace period. The field `absent` is then
+        their entry in the room's list of absent people, until a `peer` event names them. The other reasons also
+        remove an absent person.
       payload:
         type: object
         required: [type, room, event, v, user, reason]
@@ -943,10 +940,10 @@ components:
           absent: {$ref: '#/components/schemas/roomPeer'}
     roomPositions:
       name: room
-      summary: Where peers are now
+      summary: New positions of peers
       description: |
-        State, not events: the newest of each who moved. What a peer shows is at most what they share
-        with everyone, and with a friend to whom they show less, that.
+        The latest position of each peer who has moved. It is no more precise than the peer's share with everyone, or
+        than their share with the viewer.
       payload:
         type: object
         required: [type, room, event, peers]
@@ -957,9 +954,9 @@ components:
           peers: {type: array, items: {$ref: '#/components/schemas/roomPosition'}}
     roomMessage:
       name: room
-      summary: Somebody has written
+      summary: A message in a room
       description: |
-        To all, the writer too.
+        Sent to all peers, including the author.
       payload:
         type: object
         required: [type, room, event, n, user, ts]
@@ -975,7 +972,7 @@ components:
           data: {description: As it was sent}
     roomSignalled:
       name: room
-      summary: A peer passes something on to me
+      summary: A signal from a peer
       payload:
         type: object
         required: [type, room, event, user, data]
@@ -987,7 +984,7 @@ components:
           data: {description: As it was sent}
     roomPins:
       name: room
-      summary: The points of a room have changed
+      summary: The pins of a room have changed
       payload:
         type: object
         required: [type, room, event, v, pins]
@@ -1022,7 +1019,7 @@ components:
           until: {type: integer}
     roomClosed:
       name: room
-      summary: I am in a room no more
+      summary: 'The room has ended, or the user was removed from it'
       payload:
         type: object
         required: [type, room, event, reason]
@@ -1075,7 +1072,7 @@ components:
     id:
       type: string
       maxLength: 64
-      description: Made by the client; its answer has the same
+      description: A request id that the client chooses; the response repeats it
       examples: [q1]
     user:
       type: string
@@ -1084,17 +1081,17 @@ components:
     stranger:
       type: string
       pattern: '^s~[A-Za-z0-9_-]{16}$'
-      description: Somebody whom I am shown as a stranger. It is another one for each viewer, and after a day
+      description: 'A stranger''s id. It differs for each viewer, and changes daily'
       examples: [s~k3VvQ0m1x2Yb7RtA]
     someone:
       type: object
       required: [id, bucket, seen]
       properties:
         id: {$ref: '#/components/schemas/stranger'}
-        name: {type: string, maxLength: 64, description: Absent = they have not said one}
+        name: {type: string, maxLength: 64, description: Their alias; absent = none}
         card: {type: object, description: Their card. Treat its content as untrusted text}
-        bucket: {enum: ['<1', 1-2, 2-5, '<5', 5-8], description: 'Kilometres between my cell and theirs; with 4 km cells, <5 or 5-8'}
-        seen: {enum: [10m, 1h, today], description: Within what time they last reported}
+        bucket: {enum: ['<1', 1-2, 2-5, '<5', 5-8], description: 'Kilometres between the viewer''s cell and theirs; with 4 km cells, <5 or 5-8'}
+        seen: {enum: [10m, 1h, today], description: An upper bound of the age of their last report}
     fix:
       type: object
       required: [lat, lng, seq]
@@ -1123,25 +1120,25 @@ components:
         color: {$ref: '#/components/schemas/color'}
     share:
       type: object
-      description: How I share, with everyone or with one friend. Both hold, and the less revealing wins.
+      description: 'The share with everyone or with one friend. If both apply, the less revealing one wins.'
       required: [mode]
       properties:
         mode: {enum: [exact, area, none]}
-        until: {type: integer, description: When it ends; absent = it does not}
-        then: {enum: [exact, area, none], description: 'The mode from until on; of none without an end, what was shared before it, where absent = exact'}
+        until: {type: integer, description: The end of the share; absent = no end}
+        then: {enum: [exact, area, none], description: 'The mode after `until`. If `mode` is none and has no end, the mode before the hide; absent then means exact'}
     myFriend:
       type: object
       required: [user]
       properties:
         user: {$ref: '#/components/schemas/user'}
         share: {$ref: '#/components/schemas/share'}
-        removed: {const: true, description: No longer a friend; then there is no share}
+        removed: {const: true, description: 'The friendship has ended, and `share` is absent'}
     person:
       type: object
       required: [user]
       properties:
         user: {$ref: '#/components/schemas/user'}
-        stranger: {const: true, description: I know them only by a greeting}
+        stranger: {const: true, description: The user knows them only from a greeting}
         name: {type: string, description: The stranger's alias}
         text: {type: string, description: The text of the greeting; only in requests}
         removed: {const: true, description: No longer in this list}
@@ -1152,16 +1149,16 @@ components:
         user: {$ref: '#/components/schemas/user'}
         lat: {type: number}
         lng: {type: number}
-        ts: {type: integer, description: 'Of the fix; of an area in steps of five minutes'}
+        ts: {type: integer, description: 'The time of the fix; for an area, in steps of five minutes'}
         acc: {type: number}
         speed: {type: number}
         heading: {type: number}
         battery: {type: number}
         state: {enum: [live, idle]}
-        precision: {enum: [exact, area], description: 'area: lat and lng are the middle of about a square kilometre, and all that is said here changes every five minutes at most'}
+        precision: {enum: [exact, area], description: 'area: lat and lng are the centre of a 1 km cell, and the entry changes at most every five minutes'}
         distance_m: {type: number}
         bearing_deg: {type: number}
-        entered: {const: true, description: Only on the transition}
+        entered: {const: true, description: Present only when the friend enters the view}
     far:
       type: object
       required: [user, lat, lng, ts, state, precision, error_m]
@@ -1169,7 +1166,7 @@ components:
         user: {$ref: '#/components/schemas/user'}
         lat: {type: number}
         lng: {type: number}
-        ts: {type: integer, description: 'Of the fix; of an area in steps of five minutes'}
+        ts: {type: integer, description: 'The time of the fix; for an area, in steps of five minutes'}
         acc: {type: number, description: 'An area has it only if it exceeds 1000, rounded up to whole kilometres'}
         speed: {type: number}
         heading: {type: number}
@@ -1197,12 +1194,12 @@ components:
       examples: [ride]
     peer:
       type: string
-      description: Somebody in a room, a user or a guest. The room's actor sends as its kind with a leading number sign.
+      description: The id of a user or guest in a room. The room's actor sends as its kind with a leading number sign.
       pattern: '^#?[A-Za-z0-9._~@|+:=''-]{1,128}$'
       examples: [bob, 'guest~k3wj5qtchyi7']
     roomPeer:
       type: object
-      description: Without lat and lng it is not known where they are, or they do not show it.
+      description: lat and lng are absent if the position is unknown or hidden.
       required: [user, role]
       properties:
         user: {$ref: '#/components/schemas/peer'}
@@ -1222,7 +1219,7 @@ components:
       required: [user]
       properties:
         user: {$ref: '#/components/schemas/peer'}
-        hidden: {const: true, description: They do not show where they are; then there is nothing else}
+        hidden: {const: true, description: 'The peer''s position is hidden, and the other fields are absent'}
         lat: {type: number}
         lng: {type: number}
         ts: {type: integer}
