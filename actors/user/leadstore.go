@@ -131,7 +131,7 @@ func (t *turn) merge(d *device, was *presence.LeadDevice) (away, moved bool) {
 		d.setAnchor(was.Anchor)
 		d.mark(hasMoved, was.Moved)
 		if away = reported && d.differs(now); away {
-			_, moved = t.track(d, now)
+			moved = t.trackAgain(d, now)
 		}
 	} else if d.anchor.ts == 0 {
 		d.anchor.ts = was.AnchorTS
@@ -145,6 +145,18 @@ func (t *turn) merge(d *device, was *presence.LeadDevice) (away, moved bool) {
 		t.track(d, last)
 	}
 	return away, moved
+}
+
+// trackAgain measures a fix that d has already reported from its restored anchor. That fix need
+// not be the newest of d, and must not replace it.
+func (t *turn) trackAgain(d *device, fix *presence.Fix) (moved bool) {
+	if t.moreDevices != nil {
+		if newest, ok := t.moreDevices.newest[d.id]; ok {
+			defer func() { t.moreDevices.newest[d.id] = newest }()
+		}
+	}
+	_, moved = t.track(d, fix)
+	return moved
 }
 
 // reinstate returns the lead to the stored leader, unless e outweighs it.
