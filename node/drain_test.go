@@ -259,6 +259,8 @@ func TestNode_SilentClientsLeaveTimeForTheRestOfTheDrain(t *testing.T) {
 			require.NoError(t, ws.Write(t.Context(), websocket.MessageText, hello))
 			_, _, err := ws.Read(t.Context())
 			require.NoError(t, err) // connected; it reads nothing more
+			// The first ping is due at a random time. A frame postpones it until after the drain.
+			require.NoError(t, ws.Write(t.Context(), websocket.MessageText, []byte(`{"type":"pong"}`)))
 		}
 		within := tw.cfg.Node.DrainWithin
 		ctx, cancel := context.WithTimeout(t.Context(), within)
