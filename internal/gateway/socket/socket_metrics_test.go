@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/coder/websocket"
@@ -160,6 +161,21 @@ func TestGW9_ChangesAreGatheredIfSoSet(t *testing.T) {
 			c.readType("friends")
 		}
 	}
+}
+
+func TestGW9_OnlyACloseFrameThatWaitsPreventsGathering(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const wait = 20 * time.Millisecond
+		waited := func(final []byte) time.Duration {
+			began := time.Now()
+			(&Conn{pending: &pending{final: final}}).gather(wait)
+			return time.Since(began)
+		}
+		frame := appendClose(nil, presence.Draining, "")
+		require.Equal(t, wait, waited(nil))
+		require.Zero(t, waited(frame))
+		require.Equal(t, wait, waited(frame[:0]), "the pool keeps the buffer of an earlier connection's frame")
+	})
 }
 
 func TestGW9_OverTLS(t *testing.T) {

@@ -337,7 +337,7 @@ func (c *Conn) stopFlush() {
 func (c *Conn) gather(wait time.Duration) {
 	c.mu.Lock()
 	p := c.pending
-	alone := p != nil && p.count == 0 && !p.acks && p.final == nil
+	alone := p != nil && p.count == 0 && !p.acks && len(p.final) == 0
 	c.mu.Unlock()
 	if alone {
 		time.Sleep(wait)
