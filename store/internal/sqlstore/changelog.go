@@ -130,7 +130,7 @@ func (db *DB) TrimChanges(ctx context.Context, age time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(db.trimChoices(ctx), db.trimGreetings(ctx), db.trimPools(ctx), db.trimProfiles(ctx))
+	return errors.Join(db.trimChoices(ctx), db.trimGreetings(ctx), db.trimPools(ctx), db.trimProfiles(ctx), db.trimLookouts(ctx))
 }
 
 // TrimErasure trims the log up to the erasure of a user, and reports whether it removed anything.

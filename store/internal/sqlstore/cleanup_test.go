@@ -107,6 +107,19 @@ func TestCleanup_Lookouts(t *testing.T) {
 	})
 }
 
+func TestCleanup_LookoutsExpireWhenNobodyLooks(t *testing.T) {
+	onBoth(t, func(t *testing.T, c *cleanup) {
+		today := time.Now().Unix() / 86_400
+		c.fill("lookout", fmt.Sprintf("1 + i %% 7, i, 0, %d, 0", today-2))
+		c.exec(fmt.Sprintf("INSERT INTO lookout VALUES (2, 0, 0, %d, 0), (2, 0, 1, %d, 1)", today-1, today))
+		require.NoError(t, c.db.TrimChanges(t.Context(), time.Hour))
+		require.Zero(t, c.count(fmt.Sprint("lookout WHERE day = ", today-2)))
+		if time.Now().Unix()/86_400 == today {
+			require.Equal(t, 2, c.count("lookout"))
+		}
+	})
+}
+
 func TestCleanup_ChangeLog(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
 		c.fill("change_log (number, at, revoked)", "i + 1, 1, 'key'")

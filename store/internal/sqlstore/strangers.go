@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"math"
+	"time"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -86,8 +87,25 @@ func (db *DB) noteLookout(ctx context.Context, tx Tx, l *store.Look) error {
 	}
 	// A look adds at most one row, so this keeps up. It comes last and skips locked rows, or two
 	// users could wait for each other's.
+	return db.expireLookouts(ctx, tx, l.Day)
+}
+
+// expireLookouts deletes one batch of the cells from before yesterday.
+func (db *DB) expireLookouts(ctx context.Context, tx Tx, today int) error {
 	_, err := tx.ExecContext(ctx, "WITH expired AS MATERIALIZED (SELECT user, lat, lng FROM lookout WHERE day < ?1 ORDER BY day LIMIT ?2"+db.dialect.SkipLocked+
-		") DELETE FROM lookout WHERE user "+db.among("SELECT user FROM expired")+" AND (user, lat + 0, lng + 0) IN (SELECT * FROM expired)", l.Day-1, cleanupBatch)
+		") DELETE FROM lookout WHERE user "+db.among("SELECT user FROM expired")+" AND (user, lat + 0, lng + 0) IN (SELECT * FROM expired)", today-1, cleanupBatch)
+	return err
+}
+
+// trimLookouts deletes the expired cells that remain when nobody looks at strangers any more.
+func (db *DB) trimLookouts(ctx context.Context) error {
+	today := int(time.Now().Unix() / 86_400)
+	expired, err := lookUpOne(ctx, db, func(n *int) []any { return []any{n} }, "SELECT count(*) FROM lookout WHERE day < ?", today-1)
+	for ; err == nil && expired > 0; expired -= cleanupBatch {
+		err = db.backend.Write(ctx, Write{Lock: Rows, Background: true, Unsynced: true}, func(ctx context.Context, tx Tx) error {
+			return db.expireLookouts(ctx, tx, today)
+		})
+	}
 	return err
 }
 
