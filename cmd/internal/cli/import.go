@@ -32,7 +32,8 @@ type importFriendsCommand struct {
 // Help shows examples.
 func (importFriendsCommand) Help() string {
 	return `The whole file is checked first: if a line is invalid, nothing is imported. Importing
-again changes nothing. A row may have at most 1 MiB, and piped input 256 MiB, uncompressed.
+again adds no duplicates, but restores friendships that users have removed since. A row may
+have at most 1 MiB, and piped input 256 MiB, uncompressed.
 
 With SQLite, stop the node first. With PostgreSQL nodes may run, and users who are online
 see imported friends at once.
