@@ -143,7 +143,7 @@ func Open(ctx context.Context, path string, o Options) (*DB, error) {
 	}
 	// No other process reads the log, which may be large after an import or name an erased user.
 	// After a failure, such as a full disk, a node trims it later.
-	_ = db.TrimChanges(ctx, 0)
+	_ = sqlstore.TrimLog(ctx, db.relational, 0)
 	if db.history.disabled == nil {
 		db.keeper.start(background, db)
 		db.eraser.start(background, db)

@@ -125,12 +125,17 @@ func scanEntry(rows *sql.Rows) (e store.LogEntry, err error) {
 
 // TrimChanges implements store.ChangeLog.
 func (db *DB) TrimChanges(ctx context.Context, age time.Duration) error {
-	_, err := db.trim(ctx, `number < coalesce((SELECT number FROM change_log WHERE at > `+db.dialect.NowMillis+` - ?1
-		ORDER BY number LIMIT 1), ?2)`, age.Milliseconds(), int64(math.MaxInt64))
-	if err != nil {
+	if err := TrimLog(ctx, db, age); err != nil {
 		return err
 	}
 	return errors.Join(db.trimChoices(ctx), db.trimGreetings(ctx), db.trimPools(ctx), db.trimProfiles(ctx), db.trimLookouts(ctx))
+}
+
+// TrimLog is TrimChanges for the log alone: it leaves the expired rows of other tables.
+func TrimLog(ctx context.Context, db *DB, age time.Duration) error {
+	_, err := db.trim(ctx, `number < coalesce((SELECT number FROM change_log WHERE at > `+db.dialect.NowMillis+` - ?1
+		ORDER BY number LIMIT 1), ?2)`, age.Milliseconds(), int64(math.MaxInt64))
+	return err
 }
 
 // TrimErasure trims the log up to the erasure of a user, and reports whether it removed anything.
