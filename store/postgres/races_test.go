@@ -109,7 +109,9 @@ func raceCrossedRequests(t *testing.T, r *rivals) {
 
 func raceFriendLimit(t *testing.T, r *rivals) {
 	hub := newUser(t, r.dbs[0], r.name)
-	must(r.dbs[0].pool.Exec(`INSERT INTO friendship ("user", friend, rev) SELECT $1, -n, 0 FROM generate_series(2, $2) n`, hub, store.MaxFriends))
+	// The friend list, which may be rewritten at any moment, counts only users with both rows.
+	must(r.dbs[0].pool.Exec(`WITH made AS (INSERT INTO "user" (public, created) SELECT $3::text || '-' || n, 1 FROM generate_series(2, $2) n RETURNING id)
+		INSERT INTO friendship ("user", friend, rev) SELECT $1::bigint, id, 1 FROM made UNION ALL SELECT id, $1, 1 FROM made`, hub, store.MaxFriends, r.name))
 	require.ErrorIs(t, r.race(func(i int, db *DB) error { return errOf(db.Do(t.Context(), store.Befriend, hub, r.user(i), now)) }), store.ErrTooMany)
 	require.Equal(t, store.MaxFriends, r.count(`friendship WHERE "user" = $1`, hub))
 }
