@@ -160,6 +160,9 @@ func (t *turn) onPart(m *actors.Part) {
 		t.release(m.User)
 	}
 	t.remove(p)
+	if i := t.find(m.User); i >= 0 && p.entering {
+		t.tellAbsent(nil, t.away[i]) // it was left to a PeerCame, which will not follow
+	}
 	t.appLeft(&p.stay, m.Why, !p.entering)
 	if t.noteChange(m.User); offline && t.room.Keep {
 		t.readMembers()
