@@ -39,13 +39,18 @@ func (r *run) inTunnel() (client, *radio, *witness) {
 }
 
 // neverShown ends the user's hide, and requires that the friend was not sent a latitude before the next fix.
+// An SDK sends a still by itself 30 s after a fix. If that follows the hide, the position is current and may be shown.
 func (r *run) neverShown(c client, friend *witness, lat float64) {
 	require.EqualValues(r.t, 2, r.stored("u.mode"))
 	r.await(c, idle)
-	r.witness(r.user).ask(unhide)
+	tablet := r.witness(r.user)
+	ended := time.Now().UnixMilli()
+	tablet.ask(unhide)
 	c(command{Fixes: 1, Lat: 52.509})
 	r.await(c, func(state) bool { return friend.saw(52.509) })
-	require.False(r.t, friend.saw(lat))
+	for _, s := range friend.sightings() {
+		require.False(r.t, s.is(lat) && s.resting < ended, "%+v; the hide ended at %d", s, ended)
+	}
 }
 
 var choiceScenarios = map[string]func(*run){
@@ -85,10 +90,15 @@ var choiceScenarios = map[string]func(*run){
 		require.EqualValues(r.t, 2, r.stored("u.mode"))
 	},
 	"an SOS survives a change of network": func(r *run) {
-		var changed atomic.Bool
-		c := r.start(func(connection, _ int, _ bool) verdict { return verdict{lose: connection == 0 && changed.Load()} })
+		var opened, lost atomic.Int64 // numbers of connections; a busy node may refuse the first
+		c := r.start(func(connection, part int, up bool) verdict {
+			if up && part == 0 {
+				opened.Add(1)
+			}
+			return verdict{lose: int64(connection) < lost.Load()}
+		})
 		r.await(c, idle)
-		changed.Store(true)
+		lost.Store(opened.Load())
 		before := time.Now().UnixMilli()
 		c(command{Call: startSOS})
 		r.await(c, idle)

@@ -107,6 +107,7 @@ var roomScenarios = map[string]func(*run){
 		mate, token := r.user+"-mate", r.issue(r.user+"-mate", 0, time.Hour)
 		w := r.roomMate()
 		w.ask(message{"type": "fix", "seq": 1, "lat": 52.5, "lng": 13.4})
+		r.await(c, func(state) bool { return r.stored("SELECT count(*) FROM room_position") > 0 }) // a busy node may need longer than the grace
 		require.NoError(r.t, w.ws.CloseNow())
 		absentAt := func(lat float64) {
 			r.await(c, func(s state) bool {

@@ -80,9 +80,12 @@ func (r *run) history() []storedFix {
 
 // sighting is an exact position that a witness was sent.
 type sighting struct {
-	lat float64
-	at  time.Time
+	lat     float64
+	at      time.Time
+	resting int64 // the position's time, if the device has reported that it is still there
 }
+
+func (s sighting) is(lat float64) bool { return math.Abs(s.lat-lat) < 1e-7 }
 
 // witness is a plain socket with a perfect network. It records every position that it is sent.
 type witness struct {
@@ -153,8 +156,12 @@ func (w *witness) read() {
 		near, _ := m["near"].([]any)
 		for _, item := range append(near, m) {
 			if lat, ok := item.(message)["lat"].(float64); ok && item.(message)["precision"] != "area" {
+				s := sighting{lat: lat, at: time.Now()}
+				if ts, _ := item.(message)["ts"].(float64); item.(message)["state"] == "idle" {
+					s.resting = int64(ts)
+				}
 				w.mu.Lock()
-				w.seen = append(w.seen, sighting{lat, time.Now()})
+				w.seen = append(w.seen, s)
 				w.mu.Unlock()
 			}
 		}
@@ -181,5 +188,5 @@ func (w *witness) sightings() []sighting {
 }
 
 func (w *witness) saw(lat float64) bool {
-	return slices.ContainsFunc(w.sightings(), func(s sighting) bool { return math.Abs(s.lat-lat) < 1e-7 })
+	return slices.ContainsFunc(w.sightings(), func(s sighting) bool { return s.is(lat) })
 }
