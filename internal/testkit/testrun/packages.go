@@ -13,8 +13,12 @@ const module = "github.com/kith-nearby/kith/"
 // longest are the packages whose integration tests keep browsers, PostgreSQL or other processes busy,
 // in an order that leaves none to run alone.
 var longest = []string{
-	"web", "store/postgres", "cmd/internal/cli", "cmd/node/e2e", "sdk/js", "sdk/scenarios", "sdk/dart", "internal/testkit/localcluster",
+	"web", "store/postgres", "cmd/internal/cli", "cmd/node/e2e", "sdk/js", "sdk/dart", "internal/testkit/localcluster",
 }
+
+// solitary is the package whose integration tests run by themselves. Its nodes share one process,
+// which already competes with a hundred clients in processes of their own.
+const solitary = "sdk/scenarios"
 
 // early are the packages that start first, because their tests take long or mostly wait.
 var early = []string{"node", "redisbridge", "store/sqlite", "internal/gateway/socket", "cluster", "webhook", "actors/host"}
@@ -57,12 +61,14 @@ func allPackages(ctx context.Context) ([]string, error) {
 // process, which beside browsers and PostgreSQL's backends can get less CPU than they use when idle.
 func (o options) runs(packages []string) (runs [][]string) {
 	ordered := slices.Concat(early, longest, sequential, packages)
-	var plain, small, rest []string
+	var plain, small, alone, rest []string
 	for i, dir := range ordered {
 		switch {
 		case slices.Index(ordered, dir) < i || !slices.Contains(packages, dir):
 		case o.race && slices.Contains(sequential, dir):
 			plain = append(plain, module+dir)
+		case o.tier == integration && dir == solitary:
+			alone = append(alone, module+dir)
 		case o.tier == integration && !slices.Contains(longest, dir):
 			small = append(small, module+dir)
 		default:
@@ -76,6 +82,7 @@ func (o options) runs(packages []string) (runs [][]string) {
 	}
 	add(o.args, plain)
 	add(append(o.withRace(), "-p", "2"), small)
+	add(o.withRace(), alone)
 	add(o.withRace(), rest)
 	return runs
 }
