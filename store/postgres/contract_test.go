@@ -2,10 +2,12 @@
 package postgres
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -27,10 +29,11 @@ func TestMain(m *testing.M) {
 
 func open(t *testing.T, address string, o Options) (db *DB) {
 	t.Helper()
+	o.Timeout = cmp.Or(o.Timeout, time.Minute)
 	var err error
 	eventually(t, func() bool { // a busy machine can miss a timeout that the test has shortened
 		db, err = Open(t.Context(), address, o)
-		return o.Timeout == 0 || !errors.Is(err, store.ErrUnavailable)
+		return !errors.Is(err, store.ErrUnavailable)
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, db.Close()) })
@@ -40,7 +43,7 @@ func open(t *testing.T, address string, o Options) (db *DB) {
 // reopener migrates the schemas of a store, and returns a function that opens it as if it
 // were new. The store must be closed before the next call.
 func reopener(t *testing.T, address string, o Options, schemas ...string) func(*testing.T) *DB {
-	require.NoError(t, must(Open(t.Context(), address, o)).Close())
+	require.NoError(t, open(t, address, o).Close())
 	var restores []func(testing.TB)
 	for _, schema := range schemas {
 		restores = append(restores, pgtest.Snapshot(t, schema))

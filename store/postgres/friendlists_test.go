@@ -135,9 +135,7 @@ func TestAnArrivalIsNotToldToAFriendWhoWasBlockedWhileItWaited(t *testing.T) {
 	rev := must(db.Watchlist(ctx, ann)).Fences[0].Rev
 	arrival := &presence.Observation{Kind: presence.PlaceAlert, User: ann, Place: "home", Rev: rev, On: true, TS: now, Shares: presence.ShareRev(rev), Everywhere: true}
 
-	holder := must(db.pool.BeginTx(ctx, nil))
-	defer func() { _ = holder.Rollback() }()
-	must(holder.Exec(db.lockSQL(exclusive, outboxKey)))
+	holder := connect(t, address, "BEGIN;"+db.lockSQL(exclusive, outboxKey)) // the store would evict one of its own connections
 	done := make(chan error, 1)
 	go func() { done <- db.Observe(ctx, []*presence.Observation{arrival}, store.AlertRules{Now: now}) }()
 	r := rivals{dbs: [2]*DB{db}}
@@ -146,7 +144,7 @@ func TestAnArrivalIsNotToldToAFriendWhoWasBlockedWhileItWaited(t *testing.T) {
 	}, time.Minute, 5*time.Millisecond)
 	must(db.Do(ctx, store.Block, ann, bob, now))
 	require.NoError(t, db.foldLists(ctx, []int64{int64(ann)}))
-	require.NoError(t, holder.Rollback())
+	must(holder.Exec(ctx, "ROLLBACK"))
 	require.NoError(t, <-done)
 	require.Equal(t, 1, r.count("crossing WHERE viewers = $1", fmt.Sprintf(",%d,", cy)))
 }
@@ -156,9 +154,7 @@ func TestTheLimitOfFriendsCountsPendingChangesExactly(t *testing.T) {
 	ctx, address := t.Context(), pgtest.URL(t)
 	db := open(t, address, Options{})
 	hub := newUser(t, db, "hub")
-	holder := must(db.pool.BeginTx(ctx, nil)) // keeps the changes pending
-	defer func() { _ = holder.Rollback() }()
-	must(holder.Exec(db.lockSQL(exclusive, firstUserKey+int(hub))))
+	connect(t, address, "BEGIN;"+db.lockSQL(exclusive, firstUserKey+int(hub))) // keeps the changes pending
 	pgtest.Exec(t, address, fmt.Sprintf(`WITH made AS (INSERT INTO "user" (public, created) SELECT 'u' || n, 1 FROM generate_series(3, %[2]d) n RETURNING id)
 		INSERT INTO friendship ("user", friend, rev) SELECT %[1]d, id, 1 FROM made`, hub, store.MaxFriends))
 	pgtest.Exec(t, address, fmt.Sprintf(`DELETE FROM friend_pending WHERE "user" = %[1]d;

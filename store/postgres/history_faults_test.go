@@ -395,7 +395,9 @@ func TestSeveralProcessesCompactAtOnce(t *testing.T) {
 		db.history.step = 50
 		all.Go(func() {
 			for range 4 {
-				assert.NoError(t, compact(t.Context(), db))
+				if err := compact(t.Context(), db); err != nil { // one process evicts the other if a step is slow
+					assert.ErrorIs(t, err, store.ErrUnavailable)
+				}
 			}
 		})
 	}

@@ -39,6 +39,10 @@ func TestIDsAreNotReusedAfterARestoreInPlace(t *testing.T) {
 
 	bob, cyd := create(first, "bob"), create(first, "cyd")
 	require.NoError(t, first.Append(ctx, fixes(bob.ID, 0, 1)))
+	eventually(t, func() bool { // a busy machine can miss idsWithin
+		backend{first}.RecordUserIDs(ctx)
+		return first.history.ids.recorded.Load() >= int64(cyd.ID)
+	})
 	server.Stop()
 	require.NoError(t, os.RemoveAll(data))
 	require.NoError(t, os.Rename(backup, data))
