@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
+	"time"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
@@ -45,7 +47,8 @@ func TestArrivals_FromOffersToAFriendsCard(t *testing.T) {
 	n.report("carol", fix{Lat: homeLat + 270/111_195., Lng: homeLng, Seq: 1})
 	n.report("bob", fix{Lat: homeLat, Lng: homeLng, Acc: 10, Seq: 1})
 	b := openBrowser(t, n.url)
-	bob := b.signIn(n.url, "bob", phone)
+	noon := emulation.SetTimezoneOverrideParams{TimezoneID: fmt.Sprintf("Etc/GMT%+d", time.Now().UTC().Hour()-12)} // the track shows one day
+	bob := b.signIn(n.url, "bob", phone, command(emulation.SetTimezoneOverride, noon))
 	eval[bool](bob, watchLabels)
 
 	bob.has(".offer", "You are offered 3 places")

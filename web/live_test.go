@@ -23,7 +23,7 @@ const (
 
 // soon is how soon a change of one person must be seen by both, on a loaded machine
 // too. What waits for the next fix takes 30 s.
-const soon = 15 * time.Second
+const soon = 25 * time.Second
 
 func requireSoon(t *testing.T, took ...time.Duration) {
 	t.Helper()

@@ -94,7 +94,7 @@ func TestP1_ThreeDevicesAgree(t *testing.T) {
 	ghost(first)
 	agree("is a ghost", seenBy("Your location is hidden")+` && document.querySelectorAll('.row[data-is="near"]').length === 0`, alice...)
 	for _, tb := range alice {
-		tb.until("says what that means", `[...document.querySelectorAll(".toast")].map((e) => e.textContent).join() === "Ghost mode is on. Your current location is hidden, and you cannot see your friends."`)
+		tb.until("says what that means", says("Ghost mode is on. Your current location is hidden, and you cannot see your friends.")+` && document.querySelectorAll(".toast").length <= 1`)
 	}
 	bob.misses("alice", "offline")
 	ghost(second)

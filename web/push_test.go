@@ -118,7 +118,12 @@ func TestPush_TheServiceWorkerShowsNotifications(t *testing.T) {
 		require.Eventually(t, func() bool { return len(changes) > 0 }, patience, poll, method)
 		require.Equal(t, method, <-changes)
 	}
-	proxy := httptest.NewServer(http.StripPrefix("/kith", forward))
+	proxy := httptest.NewServer(http.StripPrefix("/kith", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodDelete { // the page waits only 3 s for it
+			r = r.WithContext(t.Context())
+		}
+		forward.ServeHTTP(w, r)
+	})))
 	t.Cleanup(proxy.Close)
 
 	b := openRegular(t, proxy.URL)
