@@ -42,8 +42,8 @@ func putKith(dir string) error {
 	if err != nil {
 		return err
 	}
-	// Some variables are for tests, and no settings of kith.
-	script := fmt.Sprintf("#!/bin/sh\nunset %s %s KITH_TEST_DATA KITH_TEST_POSTGRES KITH_TEST_S3\nexec '%s' \"$@\"\n", redisVariable, binary.Variable, path)
+	// Some variables are for tests, and no settings of kith. A busy machine may stall a node.
+	script := fmt.Sprintf("#!/bin/sh\nunset %s %s KITH_TEST_DATA KITH_TEST_POSTGRES KITH_TEST_S3\nexport KITH_NODE_MAX_PAUSE=1m\nexec '%s' \"$@\"\n", redisVariable, binary.Variable, path)
 	if err := os.WriteFile(filepath.Join(dir, "kith"), []byte(script), 0o700); err != nil {
 		return err
 	}

@@ -46,6 +46,7 @@ func TestScripts(t *testing.T) {
 			"gzip":   compressFile,
 			"ready":  waitReady,
 			"room":   createRoom,
+			"until":  repeatUntil,
 		},
 	})
 }

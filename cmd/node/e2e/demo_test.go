@@ -64,11 +64,7 @@ func TestE1_AShortRecording(t *testing.T) {
 			at("cat", 40, 100)
 		}
 	}
-	p := newReplay(t, rules{radius: 300, stale: 600}, warp{stale: 18, gap: minGap.Seconds()}, samples)
-	require.Greater(t, p.w.margin, 4.0, "seconds that a busy machine may be late")
-	require.True(t, p.run(func(moment) {}), p.late)
-	_, by := count(p.moments)
-	require.Len(t, by, 3, "near, away and stale")
+	demo(t, rules{radius: 300, stale: 600}, warp{stale: 18, gap: minGap.Seconds()}, samples, func(moment) {})
 }
 
 // demo replays a recording, in slower real time if the machine is too busy to

@@ -49,8 +49,18 @@ const window = 150
 // measure lets the couple move every 20 ms for a window, and returns the 99th
 // percentile. A position that a newer one replaced before it was written is not
 // seen and not counted; on a machine that is not overloaded that is none, on one
-// that is, most.
+// that is, most. A window with too few is repeated.
 func (c *couple) measure() (p99 time.Duration) {
+	for try := 1; ; try++ {
+		if times := c.sample(); len(times) > 10 {
+			slices.Sort(times)
+			return times[len(times)*99/100]
+		}
+		require.Less(c.moves.t, try, 6, "hardly any of %d fixes is seen", window)
+	}
+}
+
+func (c *couple) sample() []time.Duration {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for k := range int64(window) {
@@ -68,9 +78,7 @@ func (c *couple) measure() (p99 time.Duration) {
 	defer c.mu.Unlock()
 	times := c.times
 	c.times, c.sent = nil, map[int64]time.Time{}
-	require.Greater(c.moves.t, len(times), 10, "of %d fixes", window)
-	slices.Sort(times)
-	return times[len(times)*99/100]
+	return times
 }
 
 // unaffected compares the couple's latency with what it was in peace. Attackers,

@@ -196,7 +196,7 @@ func TestE7_FriendsAndShares(t *testing.T) {
 	bob.loses("ann", "hidden")
 	ann.loses("bob", "offline")
 	bob.accepted(obj{"type": "share", "mode": "exact"})
-	bob.accepted(obj{"type": "share", "user": "ann", "mode": "exact", "until": time.Now().Add(5 * time.Second).UnixMilli()})
+	bob.accepted(obj{"type": "share", "user": "ann", "mode": "exact", "until": time.Now().Add(prompt).UnixMilli()})
 	ann.match("bob again", func(f frame) bool { return len(f.Near) == 1 && f.Near[0].Precision == "exact" })
 	bob.loses("ann", "hidden")
 	ann.loses("bob", "offline")

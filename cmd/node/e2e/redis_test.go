@@ -275,17 +275,18 @@ func TestE9_KilledAndRestarted(t *testing.T) {
 	require.Contains(t, out, "this instance is serving\nready\n")
 }
 
+// unhurried is onRedis for commands that check once, with a deadline that is a fraction of the heartbeat interval.
+func unhurried(r *redisServer, more ...string) []string {
+	return onRedis(r, append(more, "liveness.heartbeat=50s", "liveness.ttl=5m", "liveness.stale=450s", "liveness.confirm=10m",
+		"liveness.lease=15m", "liveness.renew=5m", "liveness.unknown=50m", "liveness.grace=500s")...)
+}
+
 func TestE9_WhoElseMayStart(t *testing.T) {
 	t.Parallel()
 	r := startRedis(t)
-	// A starting node checks once, with a deadline that is a fraction of the heartbeat interval.
-	unhurried := func(more ...string) []string {
-		return onRedis(r, append(more, "liveness.heartbeat=50s", "liveness.ttl=5m", "liveness.stale=450s", "liveness.confirm=10m",
-			"liveness.lease=15m", "liveness.renew=5m", "liveness.unknown=50m", "liveness.grace=500s")...)
-	}
-	s := serve(t, unhurried()...)
+	s := serve(t, unhurried(r)...)
 	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
-	stranger := prepare(t, unhurried("node.name=n2")...)
+	stranger := prepare(t, unhurried(r, "node.name=n2")...)
 	out, code := stranger.tell("serve")
 	require.Equal(t, 1, code, "%s", out)
 	require.Regexp(t, `instance n1#\d+ is live in stage "e2e" of this redis.*stop it, or set another redis.stage`, out)
@@ -294,14 +295,14 @@ func TestE9_WhoElseMayStart(t *testing.T) {
 
 	// Nor does one of the same name, while that answers: the two would end each other
 	// in turn. One that was killed does not (TestE9_KilledAndRestarted).
-	namesake := prepare(t, unhurried()...)
+	namesake := prepare(t, unhurried(r)...)
 	out, code = namesake.tell("serve")
 	require.Equal(t, 1, code, "%s", out)
 	require.Regexp(t, `instance n1#\d+, with the same node.name, is live at http://127.0.0.1:\d+; give each node a unique name`, out)
 	s.alive()
 	eventually(s, patience, "it is ready", func() bool { return s.ready() == "" })
 
-	elsewhere := serve(t, unhurried("node.name=n2", "redis.stage=other")...)
+	elsewhere := serve(t, unhurried(r, "node.name=n2", "redis.stage=other")...)
 	eventually(elsewhere, patience, "it is ready", func() bool { return elsewhere.ready() == "" })
 }
 
@@ -317,7 +318,7 @@ func TestE9_Doctor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := startRedis(t, test.args...)
-			s := prepare(t, onRedis(r)...)
+			s := prepare(t, unhurried(r)...)
 			out, code := s.tell("doctor")
 			require.Equal(t, test.code, code, "%s", out)
 			require.Regexp(t, test.says, out)

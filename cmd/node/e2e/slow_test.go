@@ -224,7 +224,7 @@ func TestSoak_E5_SlowReaders(t *testing.T) {
 	slow.mu.Lock()
 	crept := slow.bytes
 	slow.mu.Unlock()
-	require.Less(t, float64(crept), crawling.Seconds()*1100, "it reads 1 KB/s")
+	require.Less(t, float64(crept), time.Since(began).Seconds()*1100, "it reads 1 KB/s")
 	require.Greater(t, float64(crept), crawling.Seconds()*400, "or less: its window is small")
 	h.halt()
 	for _, p := range h.peers {

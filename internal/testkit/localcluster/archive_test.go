@@ -14,7 +14,7 @@ import (
 func TestArchive(t *testing.T) {
 	t.Parallel()
 	servers.Need(t, "weed")
-	c := start(t, Options{Archive: true, Nodes: 1})
+	c := start(t, Options{Archive: true, Nodes: 1, Env: []string{"KITH_NODE_MAX_PAUSE=1m"}})
 	url, now := "http://"+c.Nodes[0].Public, time.Now()
 	token, err := c.Token("ann")
 	require.NoError(t, err)

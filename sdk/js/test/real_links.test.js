@@ -6,7 +6,7 @@ import { BERLIN } from "./fakes.js";
 import { Server, next, until } from "./server.js";
 
 test("a viewer follows a link until the sharer ends it", async (t) => {
-  const server = await Server.start(t, "node.max_pause=1m");
+  const server = await Server.start(t);
   /** @type {import("../kith.js").KithClient} */
   const ann = server.client(t, "ann");
   ann.fix(BERLIN);

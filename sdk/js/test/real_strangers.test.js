@@ -6,7 +6,7 @@ import { BERLIN } from "./fakes.js";
 import { Server, next, token, until } from "./server.js";
 
 test("members of a pool page through each other's cards, greet, block and report", async (t) => {
-  const server = await Server.start(t, "strangers.tick=1s", "strangers.most=2", "node.max_pause=1m");
+  const server = await Server.start(t, "strangers.tick=1s", "strangers.most=2");
   const [kim, lee] = await Promise.all(["kim", "lee", "max", "ned"].map(async (user) => {
     /** @type {import("../kith.js").KithClient} */
     const client = server.client(t, user, { token: () => token(user, 3600, { kith_pools: ["fair"] }) });

@@ -84,7 +84,7 @@ export class Server {
       await server.stop("SIGKILL");
       rmSync(server.#dir, { recursive: true });
     });
-    const yaml = `node: {data: data, admin: "127.0.0.1:0"}
+    const yaml = `node: {data: data, admin: "127.0.0.1:0", max_pause: 1m}
 auth: {hs256_secret: "${SECRET}", api_keys: ["${API_KEY}"], auto_create: true}
 presence: {max_speed_mps: 0}
 `;
