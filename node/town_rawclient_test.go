@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -171,6 +172,7 @@ func (s *rawClient) await(types string, is func(msg) bool) msg {
 func (s *rawClient) request(m msg) msg {
 	s.t.Helper()
 	s.calls++
+	m = maps.Clone(m) // parallel subtests may share it
 	m["id"] = fmt.Sprint("c", s.calls)
 	s.send(m)
 	return s.await("ok error", func(answer msg) bool { return answer["id"] == m["id"] })
