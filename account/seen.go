@@ -21,6 +21,7 @@ import (
 const (
 	maxLeaving    = 1 << 18 // users whose last report is still to be written
 	seenBatch     = 1000    // reports, or ends of shares, written at a time
+	endsAtOnce    = 16      // users whose shares are ended together
 	lookForEnds   = time.Second
 	collectWithin = 10 * time.Second
 )
@@ -108,12 +109,22 @@ func (a *Accounts) note(ctx context.Context, most presence.Millis, user presence
 // those who share. Actors have done so by themselves.
 func (a *Accounts) endShares(ctx context.Context) error {
 	ending, err := a.Store.Ending(ctx, a.millis(), seenBatch)
-	for _, e := range ending {
-		if err := a.endShare(ctx, e); err != nil && !refusal(err) {
-			return err
-		}
+	if err != nil {
+		return GatewayError(err)
 	}
-	return GatewayError(err)
+	byUser := map[presence.UserID][]store.Ending{}
+	for _, e := range ending {
+		byUser[e.User] = append(byUser[e.User], e)
+	}
+	// Every node finds the same shares. The map's random order keeps them from working on the same ones.
+	return task.Each(slices.Collect(maps.Values(byUser)), endsAtOnce, func(some []store.Ending) error {
+		for _, e := range some {
+			if err := a.endShare(ctx, e); err != nil && !refusal(err) {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 func (a *Accounts) endShare(ctx context.Context, e store.Ending) error {

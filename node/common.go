@@ -126,7 +126,7 @@ func (n *Node) openCommon(ctx context.Context) (_ closer, err error) {
 	}
 	n.store = n.common.store
 	n.ready = &status.Readiness{Ping: n.store.Ping, Work: status.Work{Changes: n.common.changes, Fence: n.fence}}
-	n.metrics.MustRegister(n.ready.Gauge())
+	n.metrics.MustRegister(append(database.Metrics(n.store), n.ready.Gauge())...)
 	n.metrics.MustRegister(n.common.history.Metrics...)
 	n.metrics.MustRegister(n.common.push.Metrics()...)
 	return func(context.Context) error {

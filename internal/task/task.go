@@ -4,6 +4,7 @@ package task
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -54,4 +55,26 @@ func Share(ctx context.Context, of int) (context.Context, context.CancelFunc) {
 		return context.WithCancel(ctx)
 	}
 	return context.WithTimeout(ctx, time.Until(end)/time.Duration(of))
+}
+
+// Each calls do for all elements, for at most limit at a time. After an error it starts no further
+// call, and returns that error once the running ones have ended.
+func Each[T any](all []T, limit int, do func(T) error) error {
+	var next atomic.Int64
+	var failure atomic.Pointer[error]
+	var workers sync.WaitGroup
+	for range min(limit, len(all)) {
+		workers.Go(func() {
+			for i := next.Add(1); i <= int64(len(all)) && failure.Load() == nil; i = next.Add(1) {
+				if err := do(all[i-1]); err != nil {
+					failure.CompareAndSwap(nil, &err)
+				}
+			}
+		})
+	}
+	workers.Wait()
+	if err := failure.Load(); err != nil {
+		return *err
+	}
+	return nil
 }

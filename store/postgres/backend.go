@@ -3,25 +3,21 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
-// Second keys of advisory locks, in locking order (G2).
+// Second keys of advisory locks, in locking order (G2). Those of sqlstore.Owner follow.
 const (
 	migrationKey = iota
-	eraseKey     // shared by writers whose rows must not outlive their user
-	activityKey
-	outboxKey
+	eraseKey     // shared by the writes under sqlstore.Activity
+	_            // release 0.7 locks it
+	outboxKey    // taken together with accountsKey, because release 0.7 takes either alone
 	accountsKey
-	firstUserKey // never taken together with the two before
 )
-
-// userKeys is the number of locks for users.
-const userKeys = 1 << 30
 
 // Second keys of the locks on history, which are never taken together with those above.
 const (
@@ -36,48 +32,45 @@ const (
 	shared    = "pg_advisory_xact_lock_shared"
 )
 
-func (db *DB) lockSQL(function string, key int) string {
-	return fmt.Sprintf("SELECT %s(%d, %d)", function, db.schema, key)
+// lockSQL returns a statement that takes locks in the given order.
+func (db *DB) lockSQL(function string, keys ...int) string {
+	calls := make([]string, len(keys))
+	for i, key := range keys {
+		calls[i] = fmt.Sprintf("%s(%d, %d)", function, db.schema, key)
+	}
+	return "SELECT " + strings.Join(calls, ", ")
 }
 
 // opening returns the statements that start a write, or nil if it needs no transaction.
-func (s *session) opening(w sqlstore.Write) []string {
+func (s *session) opening(w sqlstore.Write) []sqlstore.Statement {
 	begin, lock := s.begin(readWrite), s.db.lockSQL
 	if w.Unsynced {
 		begin = append(begin, "SET LOCAL synchronous_commit = off")
 	}
 	switch w.Lock {
+	case sqlstore.OneRow, sqlstore.LeaseRow:
+		return nil
 	case sqlstore.Accounts:
-		return append(begin, lock(exclusive, accountsKey))
-	case sqlstore.Outbox:
-		return append(begin, lock(exclusive, outboxKey))
+		begin = append(begin, lock(exclusive, outboxKey, accountsKey))
+	case sqlstore.Owners:
+		begin = append(begin, lock(shared, outboxKey, accountsKey))
 	case sqlstore.Activity:
-		return append(begin, lock(shared, eraseKey), lock(exclusive, activityKey))
-	case sqlstore.OneUser:
-		return append(begin, lock(shared, eraseKey), lock(exclusive, firstUserKey+int(w.User%userKeys)))
-	case sqlstore.SomeUsers:
-		return append(append(begin, lock(shared, eraseKey)), s.db.lockUsers(w.Users)...)
-	case sqlstore.Rows:
-		return begin
-	case sqlstore.Alerts:
-		return append(begin, lock(exclusive, outboxKey), lock(exclusive, accountsKey))
+		begin = append(begin, lock(shared, eraseKey))
 	case sqlstore.Everything:
-		return append(begin, lock(exclusive, eraseKey), lock(exclusive, outboxKey), lock(exclusive, accountsKey))
+		begin = append(begin, lock(exclusive, eraseKey, outboxKey, accountsKey))
 	}
-	return nil
+	if len(w.Owners) == 0 {
+		return plain(begin...)
+	}
+	return append(plain(begin...), s.lockOwners(w))
 }
 
-// lockUsers returns the statements that lock some users.
-func (db *DB) lockUsers(users []presence.UserID) []string {
-	if len(users) == 0 {
-		return nil
+func plain(queries ...string) []sqlstore.Statement {
+	all := make([]sqlstore.Statement, len(queries))
+	for i, q := range queries {
+		all[i].Query = q
 	}
-	keys := make([]int, len(users))
-	for i, id := range users {
-		keys[i] = firstUserKey + int(id%userKeys)
-	}
-	slices.Sort(keys)
-	return []string{fmt.Sprintf("SELECT count(%s(%d, key::integer)) FROM string_to_table('%s', ' ') key", exclusive, db.schema, strings.Trim(fmt.Sprint(keys), "[]"))}
+	return all
 }
 
 // commit ends the transaction of a write.
@@ -86,10 +79,15 @@ func (s *session) commit(ctx context.Context, w sqlstore.Write) error {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	if w.Unsynced {
-		return s.script(ctx, "COMMIT")
+	end := durableCommit
+	if w.Unsynced || s.turn { // a turn writes the counter, so its commit waits for the standby
+		end = []string{"COMMIT"}
 	}
-	return s.script(ctx, durableCommit...)
+	err := s.Pipeline(ctx, append(s.last, plain(end...)...))
+	if s.admitted != 0 {
+		s.db.metrics.turnWait.Observe(s.admitted - s.ready)
+	}
+	return err
 }
 
 // oneRow runs a write that needs no transaction. A statement that changes its row waits
@@ -103,20 +101,20 @@ func (s *session) oneRow(ctx context.Context, w sqlstore.Write, do func(context.
 	})
 }
 
-// newGates admits two writers per lock: one holds it, and the next already waits in the server.
-func newGates() map[sqlstore.Lock]chan struct{} {
-	gates := map[sqlstore.Lock]chan struct{}{}
-	for _, lock := range [...]sqlstore.Lock{sqlstore.Accounts, sqlstore.Outbox, sqlstore.Activity, sqlstore.Everything, sqlstore.Alerts} {
-		gates[lock] = make(chan struct{}, 2)
+// newGates keeps the writes that wait for the accounts lock from taking the connections that logins
+// write with. An exclusive lock admits two: one holds it, and the next already waits in the server.
+func newGates(writers int) map[sqlstore.Lock]chan struct{} {
+	return map[sqlstore.Lock]chan struct{}{
+		sqlstore.Accounts: make(chan struct{}, 2), sqlstore.Everything: make(chan struct{}, 2),
+		sqlstore.Owners: make(chan struct{}, max(2, writers/2)),
 	}
-	return gates
 }
 
 // backend implements sqlstore.Backend.
 type backend struct{ db *DB }
 
 func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Context, sqlstore.Tx) error) error {
-	db := b.db
+	db, began := b.db, time.Now()
 	if gate := db.gates[w.Lock]; gate != nil {
 		if err := db.enter(ctx, gate); err != nil {
 			return err
@@ -132,7 +130,11 @@ func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Co
 		if opening == nil {
 			return s.oneRow(ctx, w, do)
 		}
-		if err := s.script(ctx, opening...); err != nil {
+		err := s.Pipeline(ctx, opening)
+		if w.Lock != sqlstore.Rows {
+			db.metrics.lockWait.Observe(time.Since(began).Seconds())
+		}
+		if err != nil {
 			return err
 		}
 		if err := do(ctx, s); err != nil {

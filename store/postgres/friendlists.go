@@ -58,7 +58,7 @@ func (db *DB) pendingLists(ctx context.Context, after int64) (users []int64, bui
 
 // foldLists rewrites the lists of the users whose lock is free. The changes of others stay pending.
 func (db *DB) foldLists(ctx context.Context, users []int64) error {
-	lock := fmt.Sprintf("pg_try_advisory_xact_lock(%d, (%d + id %% %d)::integer)", db.schema, firstUserKey, userKeys)
+	lock := fmt.Sprintf("pg_try_advisory_xact_lock(%d, (%d + id %% %d)::integer)", db.schema, sqlstore.FirstUser, sqlstore.UserKeys)
 	return db.changeLists(ctx, func(ctx context.Context, c *pgx.Conn) error {
 		var locked []int64
 		if err := c.QueryRow(ctx, "SELECT ARRAY(SELECT id FROM unnest($1::bigint[]) id WHERE "+lock+")", users).Scan(&locked); err != nil {
@@ -96,7 +96,7 @@ func (db *DB) queueUnlisted(ctx context.Context) (some bool, err error) {
 
 // changeLists runs a transaction that no erasure overlaps. A power failure may undo it, but only as a whole.
 func (db *DB) changeLists(ctx context.Context, do func(context.Context, *pgx.Conn) error) error {
-	return backend{db}.Write(ctx, sqlstore.Write{Lock: sqlstore.SomeUsers, Unsynced: true}, func(ctx context.Context, tx sqlstore.Tx) error {
+	return backend{db}.Write(ctx, sqlstore.Write{Lock: sqlstore.Activity, Unsynced: true}, func(ctx context.Context, tx sqlstore.Tx) error {
 		return tx.(*session).native(func(c *pgx.Conn) error { return do(ctx, c) })
 	})
 }

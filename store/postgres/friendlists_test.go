@@ -154,7 +154,7 @@ func TestTheLimitOfFriendsCountsPendingChangesExactly(t *testing.T) {
 	ctx, address := t.Context(), pgtest.URL(t)
 	db := open(t, address, Options{})
 	hub := newUser(t, db, "hub")
-	connect(t, address, "BEGIN;"+db.lockSQL(exclusive, firstUserKey+int(hub))) // keeps the changes pending
+	connect(t, address, "BEGIN;"+db.lockSQL(exclusive, eraseKey)) // keeps the changes pending
 	pgtest.Exec(t, address, fmt.Sprintf(`WITH made AS (INSERT INTO "user" (public, created) SELECT 'u' || n, 1 FROM generate_series(3, %[2]d) n RETURNING id)
 		INSERT INTO friendship ("user", friend, rev) SELECT %[1]d, id, 1 FROM made`, hub, store.MaxFriends))
 	pgtest.Exec(t, address, fmt.Sprintf(`DELETE FROM friend_pending WHERE "user" = %[1]d;

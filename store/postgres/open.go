@@ -62,6 +62,7 @@ type DB struct {
 	current        atomic.Pointer[host] // the last that was found writable
 	acceptReadOnly bool                 // only for Inspect
 
+	metrics    *metrics
 	gates      map[sqlstore.Lock]chan struct{} // writers queue here, without a connection
 	statements sync.Map                        // SQL text of this program → *statement
 	erased     chan struct{}                   // wakes the eraser
@@ -105,7 +106,9 @@ func Open(ctx context.Context, address string, o Options) (*DB, error) {
 	db.workers.Go(db.history.renewLoop)
 	if o.Wait {
 		db.workers.Go(func() { db.privilegeLoop("") })
+		db.workers.Go(func() { db.xidAgeLoop("store", db) })
 		if server := db.history.server; server != db {
+			server.workers.Go(func() { db.xidAgeLoop("history", server) })
 			server.workers.Go(func() { server.privilegeLoop("history.url: ") })
 		}
 	}
@@ -120,11 +123,12 @@ func newDB(address string, o Options) (*DB, error) {
 	}
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], gates: newGates(), erased: make(chan struct{}, 1)}
+	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], metrics: newMetrics(), erased: make(chan struct{}, 1)}
 	db.current.Store(db.hosts[0])
 	db.relational = sqlstore.New(backend{db}, dialect)
 	forReads := (connections + 4) / 8
 	db.pool, db.control = db.newPool(connections, connections-forReads), db.newPool(controlConnections, 1)
+	db.gates = newGates(connections - forReads)
 	db.historyPool, db.appendPool = db.newPool(max(2, connections/4), max(1, connections/8)), db.newPool(appendConnections, appendConnections)
 	db.life, db.cancel = context.WithCancel(cmp.Or(o.values, context.Background()))
 	return db, nil

@@ -64,7 +64,7 @@ func (db *DB) checkSchema(ctx context.Context) error {
 
 // excludeWriters returns the statements that take the locks of an erasure.
 func (db *DB) excludeWriters() []string {
-	return []string{db.lockSQL(exclusive, eraseKey), db.lockSQL(exclusive, outboxKey), db.lockSQL(exclusive, accountsKey)}
+	return []string{db.lockSQL(exclusive, eraseKey, outboxKey, accountsKey)}
 }
 
 // repair takes no lock that conflicts with pg_dump. It changes no object of a database that is

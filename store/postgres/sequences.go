@@ -21,6 +21,7 @@ type holder struct{ table, value, key string }
 var holders = map[string][]holder{
 	"user_id_seq":                {{`"user"`, "id", "id"}, {"erasing", `"user"`, `"user"`}, {"history_erased", `"user"`, `"user"`}},
 	"friend_pending_version_seq": {{"friend_pending", "version", `"user"`}, {"friend_list", "version", `"user"`}},
+	"rev_reserved":               {}, // it catches up by itself
 	"history_revision": {
 		{"history_state", "greatest(closed, expiry_revision)", "id"},
 		{"history_fresh", "revision", `"user"`},

@@ -18,6 +18,7 @@ type session struct {
 	timeout *time.Timer // restarted by each statement
 	detach  func() bool // stops the caller's context from cancelling the session
 	*connState
+	ordering
 	unchanged bool // a statement has affected no row
 }
 

@@ -19,6 +19,7 @@ var dialect = sqlstore.Dialect{
 	Lateral:   true,
 
 	FriendLists: true,
+	Owners:      true,
 
 	SkipLocked: " FOR UPDATE SKIP LOCKED",
 }

@@ -134,7 +134,8 @@ func testGroupedChanges(t *testing.T, s *fixture, db store.Database) {
 		require.False(t, t.Failed() || time.Since(began) > 2*time.Minute)
 		changes = append(changes, slices.DeleteFunc(log.next(), func(c store.Change) bool { return c.Pair == nil })...) // new users
 	}
-	for i, c := range changes {
-		require.Equal(t, changes[0].Pair.Outcome.A.Rev+uint64(i), c.Pair.Outcome.A.Rev)
+	require.Len(t, changes, 2*callers*rounds)
+	for i, c := range changes[1:] {
+		require.Greater(t, c.Pair.Outcome.A.Rev, changes[i].Pair.Outcome.A.Rev)
 	}
 }

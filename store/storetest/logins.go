@@ -34,7 +34,10 @@ func testLogins(t *testing.T, s *fixture, db store.Database) {
 	require.NoError(t, err)
 	want.User, err = db.SetAll(ctx, me.ID, presence.Area, 0, nil)
 	require.NoError(t, err)
-	want.AsOf = want.User.AllRev
+	reading, err := db.Friends(ctx, me.ID)
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, reading.AsOf, want.User.AllRev)
+	want.AsOf = reading.AsOf
 	for _, f := range friends[:3] {
 		want.Friends = append(want.Friends, s.friend(t, me.ID, f.ID))
 	}

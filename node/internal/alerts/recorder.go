@@ -17,7 +17,7 @@ import (
 
 const (
 	maxQueued = 1 << 16
-	// batchSize is small because the transaction holds up account changes.
+	// batchSize is small because on SQLite the transaction holds up account changes.
 	batchSize = 16
 )
 

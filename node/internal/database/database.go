@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/kith-nearby/kith/internal/migration"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/node/config"
@@ -66,6 +68,14 @@ var (
 	_ DB = (*sqlite.DB)(nil)
 	_ DB = (*postgres.DB)(nil)
 )
+
+// Metrics returns the collectors that only PostgreSQL has.
+func Metrics(db DB) []prometheus.Collector {
+	if pg, ok := db.(*postgres.DB); ok {
+		return pg.Metrics()
+	}
+	return nil
+}
 
 // commandRows is sqlite.Options.RecentRows for commands. A node's default suits many users
 // writing at once, and would take most of the memory of an import.

@@ -19,7 +19,7 @@ const (
 	maxQueuedPositions = 1 << 17
 	positionBatch      = 500
 	positionPause      = 20 * time.Millisecond  // between writes, so that they come in groups
-	roomPause          = 250 * time.Millisecond // longer, because these writes delay changes of accounts
+	roomPause          = 250 * time.Millisecond // longer, because on SQLite these writes delay changes of accounts
 	positionExpiry     = 10 * time.Minute       // between deletions, at most
 )
 

@@ -58,7 +58,7 @@ func (db *DB) SimilarUsers(ctx context.Context, ids []presence.PublicID) (map[pr
 
 // Suspend implements store.Administration.
 func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		if l, err = lockOut(ctx, tx, "suspended = 1", int64(id)); err != nil {
 			return err
 		}
@@ -73,14 +73,14 @@ func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout,
 
 // Unsuspend implements store.Administration. It logs nothing, since every login reads the user.
 func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		return found(tx.QueryRowContext(ctx, "UPDATE user SET suspended = 0 WHERE id = ? RETURNING 1", int64(id)).Scan(new(int)))
 	})
 }
 
 // Disconnect implements store.Administration.
 func (db *DB) Disconnect(ctx context.Context, id presence.UserID, notBefore presence.Millis) (l store.Lockout, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		if l, err = lockOut(ctx, tx, "not_before = "+greatest("not_before", "?2"), int64(id), int64(notBefore)); err != nil {
 			return err
 		}

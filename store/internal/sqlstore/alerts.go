@@ -16,30 +16,26 @@ type alertTx struct {
 	store.AlertRules
 	ctx      context.Context
 	webhooks []subscriber
-	ahead    map[*presence.Observation]*viewers // read before the lock was taken
+	ahead    viewersOf
 
 	lastRev    *uint64 // of the revisions for audiences; nil until they are requested
 	unusedRevs uint64
 }
 
-// alerting runs do, which may ask once for the audience of each given observation.
-func (db *DB) alerting(ctx context.Context, rules store.AlertRules, all []*presence.Observation, do func(*alertTx) error) error {
-	var ahead map[*presence.Observation]*viewers
-	if db.dialect.FriendLists && slices.ContainsFunc(all, needsAudience) {
-		if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) (err error) {
-			ahead, err = db.readViewers(ctx, tx, all...)
-			return err
-		}); err != nil {
-			return err
-		}
+// alerting returns a change that runs do, which may ask once for the audience of each observation.
+func alerting(s scope, rules store.AlertRules, all []*presence.Observation, ahead viewersOf, do func(*alertTx) error) *member {
+	var audiences uint64
+	for _, o := range all {
+		audiences += uint64(bit(needsAudience(o)))
 	}
-	return db.logged(ctx, Write{Lock: Alerts}, func(ctx context.Context, tx *loggedTx) error {
+	// SetSOS takes one more for the watchlist.
+	return &member{scope: s, revs: new(int(audiences) + 1), do: func(ctx context.Context, tx *loggedTx) error {
 		webhooks, err := subscribers(ctx, tx)
 		if err != nil {
 			return err
 		}
-		return do(&alertTx{loggedTx: tx, AlertRules: rules, ctx: ctx, webhooks: webhooks, ahead: ahead, unusedRevs: uint64(len(all))})
-	})
+		return do(&alertTx{loggedTx: tx, AlertRules: rules, ctx: ctx, webhooks: webhooks, ahead: ahead, unusedRevs: audiences})
+	}}
 }
 
 // Observe implements store.Alerts.
@@ -51,29 +47,41 @@ func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules st
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	return db.alerting(ctx, rules, all, func(tx *alertTx) error {
-		crossings, err := tx.moveSides(all)
-		if err != nil {
+	ahead, err := db.readAhead(ctx, all...)
+	if err != nil {
+		return err
+	}
+	return inChunks(db, all, maxOwners, ahead.scope, func(some []*presence.Observation, owners []Owner) error {
+		m := alerting(scope{owners: owners}, rules, some, ahead, func(tx *alertTx) error { return tx.observe(some) })
+		if m.kind = observations; !slices.ContainsFunc(some, needsAudience) {
+			m.revs = new(0)
+		}
+		return db.submit(ctx, m)
+	})
+}
+
+func (tx *alertTx) observe(all []*presence.Observation) error {
+	crossings, err := tx.moveSides(all)
+	if err != nil {
+		return err
+	}
+	for i, o := range all {
+		var err error
+		switch o.Kind {
+		case presence.PlaceAlert:
+			err = tx.announce(o, &crossings[i])
+		case presence.SOSAlert:
+			err = tx.moveSOS(o)
+		case presence.NearAlert:
+			err = tx.approach(o)
+		case presence.BatteryAlert:
+			err = tx.battery(o)
+		}
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
-		for i, o := range all {
-			var err error
-			switch o.Kind {
-			case presence.PlaceAlert:
-				err = tx.announce(o, &crossings[i])
-			case presence.SOSAlert:
-				err = tx.moveSOS(o)
-			case presence.NearAlert:
-				err = tx.approach(o)
-			case presence.BatteryAlert:
-				err = tx.battery(o)
-			}
-			if err != nil && !errors.Is(err, store.ErrNotFound) {
-				return err
-			}
-		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // idList is the stored form of a list of viewers, in which LIKE finds idList(id).

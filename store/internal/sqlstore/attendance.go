@@ -41,7 +41,7 @@ func (db *DB) readRoom(ctx context.Context, key presence.RoomKey, now presence.M
 
 // Resume implements store.Attendance.
 func (db *DB) Resume(ctx context.Context, user presence.UserID, now presence.Millis) (all []presence.Stay, err error) {
-	var keys []int64
+	var keys []presence.RoomKey
 	read := func(ctx context.Context, tx Tx) error {
 		keys = nil
 		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
@@ -52,13 +52,18 @@ func (db *DB) Resume(ctx context.Context, user presence.UserID, now presence.Mil
 	if err := db.backend.Read(ctx, read); err != nil || len(keys) == 0 { // the usual case takes no lock
 		return nil, err
 	}
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	s := ofUsers(user)
+	for _, key := range keys {
+		s = s.andRoom(key)
+	}
+	err = db.change(ctx, s, func(ctx context.Context, tx Tx) error {
 		if err := read(ctx, tx); err != nil {
 			return err
 		}
+		all = nil
 		for _, key := range keys {
 			r := roomTx{ctx: ctx, tx: tx}
-			if err := r.load("id = ?1", key, now); err != nil {
+			if err := r.lock(byKey, int64(key), now); err != nil {
 				return err
 			}
 			if s, err := r.come(user); err == nil {
@@ -89,7 +94,7 @@ func (db *DB) Reseat(ctx context.Context, user presence.UserID, room presence.Ro
 		var seated presence.Stay
 		err := db.readRoom(ctx, s.Room, now, func(r *roomTx) error { return r.seat(user) })
 		if err == nil {
-			err = db.inRoom(ctx, "id = ?1", int64(s.Room), now, func(r *roomTx) (err error) {
+			err = db.inRoom(ctx, ofRoom(s.Room), byKey, int64(s.Room), now, func(r *roomTx) (err error) {
 				seated, err = r.come(user)
 				return err
 			})
@@ -121,7 +126,7 @@ func (db *DB) Admit(ctx context.Context, key presence.RoomKey, user presence.Use
 	if err := db.readRoom(ctx, key, now, read); err != nil || present { // the usual case takes no lock
 		return s, err
 	}
-	err = db.inRoom(ctx, "id = ?1", int64(key), now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofRoom(key), byKey, int64(key), now, func(r *roomTx) error {
 		if err := read(r); err != nil {
 			return err
 		}
@@ -176,8 +181,10 @@ func scanMap[K comparable, V any](ctx context.Context, q Queryer, into map[K]V, 
 
 // RenameGuest implements store.Attendance.
 func (db *DB) RenameGuest(ctx context.Context, guest presence.UserID, name string) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE guest SET name = ? WHERE id = ?", name, int64(guest)-int64(presence.FirstGuest))
+	const room = "SELECT 0, room FROM guest WHERE id = ?" // it never changes
+	number := int64(guest) - int64(presence.FirstGuest)
+	return db.update(ctx, ofUsers().searching(room, number), func(ctx context.Context, tx Tx) error {
+		_, err := tx.ExecContext(ctx, "UPDATE guest SET name = ? WHERE id = ?", name, number)
 		return err
 	})
 }

@@ -24,12 +24,37 @@ type audience struct {
 }
 
 // viewers is the part of an audience that grows with the number of friends. Where lists have
-// versions, it is read before the Accounts lock is taken.
+// versions, it is read before the user is locked.
 type viewers struct {
 	friends     []friend
 	version     int64
 	restricted  map[presence.UserID]restriction
-	wantsPlaces []presence.UserID // in order
+	subscribers []presence.UserID // who want notifications of the observation's kind, in order
+}
+
+type viewersOf map[*presence.Observation]*viewers
+
+// readAhead returns nil for a database whose lists have no versions.
+func (db *DB) readAhead(ctx context.Context, all ...*presence.Observation) (ahead viewersOf, err error) {
+	if db.dialect.FriendLists && slices.ContainsFunc(all, needsAudience) {
+		err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
+			ahead, err = db.readViewers(ctx, tx, all...)
+			return err
+		})
+	}
+	return ahead, err
+}
+
+// scope returns the users of an observation, and those whom it will probably notify.
+func (ahead viewersOf) scope(o *presence.Observation) scope {
+	users := []presence.UserID{o.User, o.Friend}
+	if v := ahead[o]; v != nil {
+		users = append(users, v.ids(func(f *friend) bool {
+			_, subscribed := slices.BinarySearch(v.subscribers, f.Friend)
+			return subscribed
+		})...)
+	}
+	return ofUsers(users...)
 }
 
 // restriction describes a friend who is suspended, or does not share exactly with everyone.
@@ -43,9 +68,12 @@ func needsAudience(o *presence.Observation) bool {
 	return o.Kind == presence.SOSAlert || o.Kind == presence.PlaceAlert && !o.Stays && !o.Quiet || o.Kind == presence.BatteryAlert && o.On
 }
 
+// choiceColumns are the columns of alert_choice that select the subscribers.
+var choiceColumns = map[presence.AlertKind]string{presence.PlaceAlert: "places", presence.BatteryAlert: "battery"}
+
 // readViewers reads the viewers of each observation that needs them, in two round trips.
-func (db *DB) readViewers(ctx context.Context, tx Tx, all ...*presence.Observation) (map[*presence.Observation]*viewers, error) {
-	of := make(map[*presence.Observation]*viewers, len(all))
+func (db *DB) readViewers(ctx context.Context, tx Tx, all ...*presence.Observation) (viewersOf, error) {
+	of := make(viewersOf, len(all))
 	var lists, details []Query
 	for _, o := range all {
 		if needsAudience(o) {
@@ -61,8 +89,8 @@ func (db *DB) readViewers(ctx context.Context, tx Tx, all ...*presence.Observati
 			continue
 		}
 		details = append(details, v.readRestrictions(db))
-		if o.Kind == presence.PlaceAlert && !o.Covered {
-			details = append(details, collect(&v.wantsPlaces, idField, "SELECT user FROM alert_choice WHERE friend = ? AND places = 1 ORDER BY user", int64(o.User)))
+		if column := choiceColumns[o.Kind]; column != "" && !o.Covered {
+			details = append(details, collect(&v.subscribers, idField, "SELECT user FROM alert_choice WHERE friend = ? AND "+column+" = 1 ORDER BY user", int64(o.User)))
 		}
 	}
 	return of, readAll(ctx, tx, details...)
@@ -137,8 +165,7 @@ func (tx *alertTx) queueAudience(a *audience, o *presence.Observation) {
 		[]any{&a.public, &a.all.Mode, &a.all.Until, &a.all.Then, &a.allRevs.area, &a.allRevs.exact, &a.suspended, &a.version, &a.lifted},
 	})
 	if tx.lastRev == nil { // one statement takes the revisions for all observations
-		tx.lastRev = new(uint64)
-		tx.pending = append(tx.pending, Statement{raiseRev, []any{tx.unusedRevs}, []any{tx.lastRev}})
+		tx.lastRev = tx.takeRevs(tx.unusedRevs)
 	}
 }
 

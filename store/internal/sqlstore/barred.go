@@ -35,6 +35,9 @@ func bar(ctx context.Context, tx Tx, u store.User) error {
 
 // unbar makes what bar has kept hold for u, who is new.
 func unbar(ctx context.Context, tx Tx, u store.User) error {
+	if err := need(tx, allAccounts); err != nil {
+		return err
+	}
 	var blockers []presence.UserID
 	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		blockers = append(blockers, 0)

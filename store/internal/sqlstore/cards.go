@@ -11,7 +11,11 @@ import (
 
 // SetCard implements store.Users.
 func (db *DB) SetCard(ctx context.Context, id presence.UserID, change presence.CardChange) (s store.Shown, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	// The rooms are locked because the viewers include everybody who is present in them.
+	err = db.change(ctx, ofUsers(id).searching(roomsOfUser, int64(id)), func(ctx context.Context, tx Tx) error {
+		if err := needRows(ctx, tx, roomsOfUser, int64(id)); err != nil {
+			return err
+		}
 		if s.User, err = byID(ctx, tx, id); err != nil {
 			return err
 		}

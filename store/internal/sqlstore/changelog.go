@@ -23,26 +23,23 @@ var changeDecoder, _ = cbor.DecOptions{UTF8: cbor.UTF8DecodeInvalid, MaxArrayEle
 
 // logChange adds a change to the log entry of tx. Only transactions of change and logged have one.
 func logChange(tx Tx, c store.Change) {
-	if l, ok := tx.(*loggedTx); ok {
+	if l := loggedOf(tx); l != nil {
 		l.changes = append(l.changes, c)
 	}
 }
 
-// logged runs do in a transaction of its own, which must exclude Accounts.
+// logged runs do in a transaction of its own, under Owners or a stronger lock.
 func (db *DB) logged(ctx context.Context, w Write, do func(context.Context, *loggedTx) error) error {
 	caller := ctx
 	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
 		if err := fenced(caller); err != nil {
 			return err
 		}
-		l := &loggedTx{Tx: tx, db: db}
+		l := db.newLogged(tx, w)
 		if err := do(ctx, l); err != nil {
 			return err
 		}
-		if err := l.queueEntry(); err != nil {
-			return err
-		}
-		return l.flush(ctx)
+		return l.finish(ctx)
 	})
 }
 
@@ -64,7 +61,7 @@ func (l *loggedTx) queueEntry() error {
 	return err
 }
 
-// fenced refuses a stale command. Its caller holds the Accounts lock.
+// fenced refuses a stale command. Its caller holds the locks of the command.
 func fenced(ctx context.Context) error {
 	if fence.Check(ctx) != nil {
 		return errStale

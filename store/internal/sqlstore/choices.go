@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -12,13 +11,16 @@ import (
 
 // Choose implements store.AlertChoices.
 func (db *DB) Choose(ctx context.Context, user presence.UserID, c presence.AlertChoice) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, ofUsers(user).searching(userNamed, string(c.Friend)), func(ctx context.Context, tx Tx) error {
 		var friend presence.UserID
 		var was presence.AlertChoice
 		if err := tx.QueryRowContext(ctx, `SELECT u.id, coalesce(c.near, 0) = 1, coalesce(c.battery, 0) = 1
 			FROM user u JOIN friendship f ON f.user = ?1 AND f.friend = u.id LEFT JOIN alert_choice c ON c.user = ?1 AND c.friend = u.id
 			WHERE u.public = ?2`, int64(user), string(c.Friend)).Scan(&friend, &was.Near, &was.Battery); err != nil {
 			return found(err)
+		}
+		if err := need(tx, ofUsers(friend)); err != nil {
+			return err
 		}
 		// Turning an alert off clears its state.
 		write := `INSERT INTO alert_choice (user, friend, near, places, silent, battery) VALUES (?1, ?2, ?3, ?4, ?5, ?6)
@@ -65,32 +67,51 @@ func (db *DB) DueSilences(ctx context.Context, now presence.Millis, limit int) (
 	return all, err
 }
 
-// SettleSilences implements store.AlertChoices. Two overlapping leaders notify only once.
+// SettleSilences implements store.AlertChoices. Two overlapping leaders notify only once. A check
+// that notifies nobody takes no lock: if its row is being changed, it stays due.
 func (db *DB) SettleSilences(ctx context.Context, all []store.Silence, now presence.Millis) error {
-	var rows batch
+	var quiet, alerts []*store.Silence
 	for i := range all {
-		s := &all[i]
-		rows.add(int64(s.Viewer.ID), int64(s.Friend.Friend), int64(s.Seen), int64(s.Alerted), int64(s.Due))
-	}
-	settle := Statement{Args: []any{rows.json()}, Query: db.withBatch("a", "b", "s", "n", "d") + `UPDATE alert_choice SET seen = s, alerted = ` + greatest("alerted", "n") + `, due = d
-		FROM batch WHERE user = a AND friend = b AND silent = 1 AND user ` + db.among("SELECT a FROM batch")}
-	if !slices.ContainsFunc(all, func(s store.Silence) bool { return s.Notify }) { // most checks need not lock the webhooks' queues
-		return db.change(ctx, settle.run)
-	}
-	return db.notifying(ctx, now, func(tx *alertTx) error {
-		for i := range all {
-			if err := tx.reportSilence(&all[i]); err != nil && !errors.Is(err, sql.ErrNoRows) {
-				return err
-			}
+		if s := &all[i]; s.Notify {
+			alerts = append(alerts, s)
+		} else {
+			quiet = append(quiet, s)
 		}
-		return settle.run(tx.ctx, tx)
+	}
+	if len(quiet) > 0 {
+		if err := db.backend.Write(ctx, Write{Lock: Rows}, db.settleSilences(quiet, db.dialect.SkipLocked).run); err != nil {
+			return err
+		}
+	}
+	if len(alerts) == 0 {
+		return nil
+	}
+	pair := func(s *store.Silence) scope { return ofUsers(s.Viewer.ID, s.Friend.Friend) }
+	return inChunks(db, alerts, batchOwners, pair, func(some []*store.Silence, owners []Owner) error {
+		return db.notifying(ctx, scope{owners: owners}, now, func(tx *alertTx) error {
+			for _, s := range some {
+				if err := tx.reportSilence(s); err != nil && !errors.Is(err, sql.ErrNoRows) {
+					return err
+				}
+			}
+			return db.settleSilences(some, "").run(tx.ctx, tx)
+		})
 	})
 }
 
-func (tx *alertTx) reportSilence(s *store.Silence) error {
-	if !s.Notify {
-		return nil
+// settleSilences returns the statement that stores some checks. locking ends its search for each row.
+func (db *DB) settleSilences(all []*store.Silence, locking string) Statement {
+	var rows batch
+	for _, s := range all {
+		rows.add(int64(s.Viewer.ID), int64(s.Friend.Friend), int64(s.Seen), int64(s.Alerted), int64(s.Due))
 	}
+	return Statement{Args: []any{rows.json()}, Query: db.withBatch("a", "b", "s", "n", "d") + `, chosen AS MATERIALIZED (
+			SELECT * FROM batch WHERE (SELECT true FROM alert_choice WHERE user = a AND friend = b AND silent + 0 = 1` + locking + `))
+		UPDATE alert_choice SET seen = s, alerted = ` + greatest("alerted", "n") + `, due = d
+		FROM chosen WHERE user = a AND friend = b AND user ` + db.among("SELECT a FROM chosen")}
+}
+
+func (tx *alertTx) reportSilence(s *store.Silence) error {
 	viewer, friend := s.Viewer.ID, s.Friend.Friend
 	if err := tx.QueryRowContext(tx.ctx, "SELECT 1 FROM alert_choice WHERE user = ? AND friend = ? AND silent = 1 AND alerted < ?",
 		int64(viewer), int64(friend), int64(s.Alerted)).Scan(new(int)); err != nil {

@@ -56,20 +56,3 @@ func (db *DB) LastSessions(ctx context.Context, users []presence.UserID) (all []
 		db.withBatch("wanted")+"SELECT id, session FROM batch JOIN user ON id = wanted", wanted.json()))
 	return all, err
 }
-
-const (
-	selectRev = "SELECT value FROM counter WHERE name = 'rev'"
-	raiseRev  = "UPDATE counter SET value = value + ? WHERE name = 'rev' RETURNING value"
-)
-
-// lastRev is the latest Rev that was given to anything.
-func lastRev(ctx context.Context, q Queryer) (rev uint64, err error) {
-	err = q.QueryRowContext(ctx, selectRev).Scan(&rev)
-	return rev, err
-}
-
-// nextRev raises the sequence of all Revs.
-func nextRev(ctx context.Context, tx Tx) (rev uint64, err error) {
-	err = tx.QueryRowContext(ctx, raiseRev, 1).Scan(&rev)
-	return rev, err
-}

@@ -3,8 +3,8 @@
 //
 // Statements use SQLite's placeholders (? and ?N) and leave the identifier user
 // unquoted; the PostgreSQL backend rewrites both. Booleans are stored as 0 and 1.
-// Transactions check and then write without row locks, so each must name the Lock
-// that covers what it reads.
+// Transactions check and then write without row locks, so each must lock the users
+// and rooms whose rows it reads or writes; see locks.go.
 package sqlstore
 
 import (
@@ -21,7 +21,7 @@ type DB struct {
 	backend  Backend
 	dialect  Dialect
 	webhooks atomic.Pointer[[]int64] // row ids, in the order in which this process listed them
-	groups   groups
+	lanes    lanes
 	lookups  lookups
 
 	pushOverflows atomic.Int64
@@ -29,7 +29,7 @@ type DB struct {
 
 // New returns the store on a backend.
 func New(b Backend, d Dialect) *DB {
-	return &DB{backend: b, dialect: d, groups: groups{leader: make(chan struct{}, 1)}, lookups: lookups{turn: make(chan struct{}, 1)}}
+	return &DB{backend: b, dialect: d, lanes: newLanes(), lookups: lookups{turn: make(chan struct{}, 1)}}
 }
 
 // Backend runs transactions and maps driver errors to those of package store.
@@ -57,39 +57,19 @@ type Dialect struct {
 	Lateral   bool   // it has LATERAL joins
 
 	FriendLists bool // it keeps a derived list of each user's friends
+	Owners      bool // writes with different owners run side by side, and their Tx is a SharedTx
 
 	SkipLocked string // ends a SELECT that locks its rows, and skips those that others have locked
 }
 
-// Lock names the transactions that must not overlap. A backend may exclude more:
-// SQLite has a single writer.
-type Lock int
-
-// Each of the first four locks excludes itself and Everything.
-const (
-	Accounts   Lock = iota // users, friendships, rooms, the revision counter and the change log
-	Outbox                 // webhooks and their events
-	Activity               // last-seen times, trackers and leads
-	OneUser                // places, lookouts and tracker ids of Write.User
-	Everything             // erasing a user
-	OneRow                 // no lock: one statement writes one row
-	LeaseRow               // OneRow that should not queue behind other work
-	Alerts                 // Accounts and Outbox together
-	SomeUsers              // OneUser for each of Write.Users, at most maxLockedUsers: last known positions
-	Rows                   // no lock: a transaction that locks rows with Dialect.SkipLocked
-)
-
-// maxLockedUsers is PostgreSQL's default for max_locks_per_transaction.
-const maxLockedUsers = 64
-
 // Write describes a writing transaction.
 type Write struct {
 	Lock       Lock
-	User       presence.UserID   // for OneUser
-	Users      []presence.UserID // for SomeUsers
-	Background bool              // no client waits for it
-	Unsynced   bool              // a power failure may undo it
-	Committed  func()            // if set, runs after the commit; on SQLite, before the next write
+	Owners     []Owner // for Owners and Activity
+	TryOwners  bool    // it does not wait for them; see SharedTx.Busy
+	Background bool    // no client waits for it
+	Unsynced   bool    // a power failure may undo it
+	Committed  func()  // if set, runs after the commit; on SQLite, before the next write
 }
 
 // Tx runs statements. In a Write, it passes text arguments through CleanText.

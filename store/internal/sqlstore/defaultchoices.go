@@ -3,7 +3,9 @@ package sqlstore
 import (
 	"context"
 	"errors"
+	"slices"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -17,7 +19,7 @@ func (db *DB) DefaultChoice(ctx context.Context, user presence.UserID) (presence
 // ChooseForAll implements store.AlertDefaults. Each friend takes a change of its own, so that
 // many friends do not hold up other accounts.
 func (db *DB) ChooseForAll(ctx context.Context, user presence.UserID, c presence.AlertChoice) error {
-	if err := db.change(ctx, func(ctx context.Context, tx Tx) error {
+	if err := db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, `INSERT INTO alert_default (user, near, places, silent, battery) SELECT id, ?2, ?3, ?4, ?5 FROM user WHERE id = ?1
 			ON CONFLICT (user) DO UPDATE SET near = ?2, places = ?3, silent = ?4, battery = ?5`,
 			int64(user), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery))
@@ -29,21 +31,27 @@ func (db *DB) ChooseForAll(ctx context.Context, user presence.UserID, c presence
 		`SELECT u.public FROM friendship f JOIN user u ON u.id = f.friend LEFT JOIN alert_choice c ON c.user = f.user AND c.friend = f.friend
 		WHERE f.user = ?1 AND (coalesce(c.near, 0), coalesce(c.places, 0), coalesce(c.silent, 0), coalesce(c.battery, 0)) <> (?2, ?3, ?4, ?5)`,
 		int64(user), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery))
-	for i := 0; i < len(friends) && err == nil; i++ {
-		c.Friend = friends[i]
-		if err = db.Choose(ctx, user, c); errors.Is(err, store.ErrNotFound) {
-			err = nil
-		}
+	if err != nil {
+		return err
+	}
+	return task.Each(friends, fanOut, func(friend presence.PublicID) error {
+		one := c
+		one.Friend = friend
+		return unlessNotFound(db.Choose(ctx, user, one))
+	})
+}
+
+func unlessNotFound(err error) error {
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
 	}
 	return err
 }
 
 // applyDefaults gives the new friendships among observations their users' default choices.
 func (db *DB) applyDefaults(ctx context.Context, all []*presence.Observation) error {
-	for _, o := range all {
-		if o.Kind != presence.SOSAlert || o.Friend == 0 {
-			continue
-		}
+	began := slices.DeleteFunc(slices.Clone(all), func(o *presence.Observation) bool { return o.Kind != presence.SOSAlert || o.Friend == 0 })
+	return task.Each(began, fanOut, func(o *presence.Observation) error {
 		c, err := lookUpOne(ctx, db, func(c *presence.AlertChoice) []any {
 			return []any{&c.Friend, &c.Near, &c.Places, &c.Silent, &c.Battery}
 		}, `SELECT u.public, d.near = 1, d.places = 1, d.silent = 1, d.battery = 1 FROM alert_default d JOIN user u ON u.id = ?2
@@ -51,9 +59,6 @@ func (db *DB) applyDefaults(ctx context.Context, all []*presence.Observation) er
 		if err == nil {
 			err = db.Choose(ctx, o.User, c)
 		}
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			return err
-		}
-	}
-	return nil
+		return unlessNotFound(err)
+	})
 }

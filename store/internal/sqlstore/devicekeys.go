@@ -41,7 +41,7 @@ func insertKey(ctx context.Context, tx Tx, k presence.DeviceKey, key store.Secre
 
 // AddAppKey implements store.DeviceKeys.
 func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presence.DeviceID, key store.Secret, now presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		if _, err := activeUser(ctx, tx, user); err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (db *DB) TouchKey(ctx context.Context, key store.Secret, now presence.Milli
 
 // RevokeKey implements store.DeviceKeys.
 func (db *DB) RevokeKey(ctx context.Context, user presence.UserID, device presence.DeviceID) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		row := tx.QueryRowContext(ctx, "DELETE FROM device_key WHERE user = ? AND device = ? RETURNING 1", int64(user), string(device))
 		if err := found(row.Scan(new(int))); err != nil {
 			return err

@@ -3,6 +3,8 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
+	"maps"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -10,14 +12,13 @@ import (
 
 // AddDrops implements store.DroppedPoints.
 func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]presence.Drop) error {
-	var rows, users batch
-	for user, all := range drops {
-		users.add(int64(user))
-		for _, d := range all {
-			rows.add(int64(user), string(d.Device), d.Count, int64(d.At), d.Code, d.Message)
+	return writeByUser(ctx, db, Write{Lock: Activity, Unsynced: true}, slices.Collect(maps.Keys(drops)), sameUser, func(ctx context.Context, tx Tx, users []presence.UserID) error {
+		var rows batch
+		for _, user := range users {
+			for _, d := range drops[user] {
+				rows.add(int64(user), string(d.Device), d.Count, int64(d.At), d.Code, d.Message)
+			}
 		}
-	}
-	return db.backend.Write(ctx, Write{Lock: Activity, Unsynced: true}, func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, db.withBatch("id", "device TEXT", "points", "latest", "code TEXT", "message TEXT")+`
 			INSERT INTO dropped (user, device, points, latest, code, message)
 			SELECT * FROM batch WHERE EXISTS (SELECT 1 FROM user WHERE id = batch.id)
@@ -32,7 +33,7 @@ func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]presence
 			SELECT user, device FROM (
 				SELECT user, device, row_number() OVER (PARTITION BY user ORDER BY latest DESC, device) AS n
 				FROM dropped WHERE user IN (SELECT id FROM batch)) ranked
-			WHERE n > ?)`, users.json(), store.MaxDrops)
+			WHERE n > ?)`, userBatch(users), store.MaxDrops)
 		return err
 	})
 }

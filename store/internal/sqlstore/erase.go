@@ -73,10 +73,8 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 	if err := revokeKeys(ctx, tx, id, ""); err != nil {
 		return e, err
 	}
-	for _, q := range erasures {
-		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {
-			return e, err
-		}
+	if err := runEach(ctx, tx, int64(id), erasures...); err != nil {
+		return e, err
 	}
 	logChange(tx, store.Change{Erasure: &store.Erasure{User: u.Ref(), Erased: e}})
 	return e, nil

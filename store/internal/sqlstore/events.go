@@ -24,7 +24,7 @@ func (db *DB) Waiting(ctx context.Context, webhook, limit int) (events []store.E
 		all = 0
 		for queue := 0; queue < len(ids) && err == nil; queue++ {
 			var n int
-			of[queue], n, err = waitingIn(ctx, tx, queue, ids[queue], limit)
+			of[queue], n, err = db.waitingIn(ctx, tx, queue, ids[queue], limit)
 			all += n
 		}
 		if calls = nil; err == nil && all > limit {
@@ -43,11 +43,15 @@ func (db *DB) Waiting(ctx context.Context, webhook, limit int) (events []store.E
 	return slices.Concat(of[sosQueue], calls, events), all, nil
 }
 
-func waitingIn(ctx context.Context, tx Tx, queue int, id int64, limit int) (events []store.Event, all int, err error) {
+func (db *DB) waitingIn(ctx context.Context, tx Tx, queue int, id int64, limit int) (events []store.Event, all int, err error) {
 	if id == 0 {
 		return nil, 0, nil
 	}
-	if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(waiting), 0) FROM webhook WHERE id = ?", id).Scan(&all); err != nil || all == 0 {
+	count := "coalesce(max(waiting), 0)"
+	if db.dialect.Owners {
+		count += " + (SELECT CAST(coalesce(sum(n), 0) AS BIGINT) FROM event_count WHERE webhook = ?1)"
+	}
+	if err := tx.QueryRowContext(ctx, "SELECT "+count+" FROM webhook WHERE id = ?1", id).Scan(&all); err != nil || all == 0 {
 		return nil, 0, err
 	}
 	if queueKinds[queue].events == store.NotificationEvents {
@@ -88,15 +92,35 @@ func (db *DB) Settle(ctx context.Context, webhook int, over, refused []store.Eve
 	if err != nil {
 		return err
 	}
-	var later, done batch
+	type result struct {
+		*store.Event
+		over bool
+	}
+	all := make([]result, 0, len(over)+len(refused))
 	for i := range refused {
-		later.add(refused[i].Number, refused[i].Tries, refused[i].Due)
+		all = append(all, result{&refused[i], false})
 	}
 	for i := range over {
-		done.add(over[i].Number, over[i].Of.User, over[i].Of.Friend)
+		all = append(all, result{&over[i], true})
 	}
+	w := Write{Lock: Owners, Background: true, Unsynced: true}
+	return writeByUser(ctx, db, w, all, func(r result) presence.UserID { return r.Of.User }, func(ctx context.Context, tx Tx, some []result) error {
+		var later, done batch
+		for _, r := range some {
+			if r.over {
+				done.add(r.Number, r.Of.User, r.Of.Friend)
+			} else {
+				later.add(r.Number, r.Tries, r.Due)
+			}
+		}
+		writes := loggedTx{Tx: tx, pending: db.settle(ids, later, done)}
+		return writes.flush(ctx)
+	})
+}
+
+// settle returns the statements that postpone and delete events in the queues of one webhook.
+func (db *DB) settle(ids []int64, later, done batch) (all []Statement) {
 	listed := "event.id " + db.among("SELECT id FROM batch")
-	var all []Statement
 	if len(later) > 0 {
 		all = append(all, Statement{Args: []any{later.json()}, Query: db.withBatch("id", "tries", "due") +
 			"UPDATE event SET tries = batch.tries, due = batch.due FROM batch WHERE event.id = batch.id AND " + listed})
@@ -111,14 +135,7 @@ func (db *DB) Settle(ctx context.Context, webhook int, over, refused []store.Eve
 			}
 		}
 	}
-	return db.backend.Write(ctx, Write{Lock: Outbox, Background: true, Unsynced: true}, func(ctx context.Context, tx Tx) error {
-		for _, s := range all {
-			if err := s.run(ctx, tx); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return all
 }
 
 // dueOfNext is the SQL for when an event is due that has become the first of its pair. An SOS is due at 0; see hasten.

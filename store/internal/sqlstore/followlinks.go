@@ -17,7 +17,7 @@ const (
 
 // CreateLink stores a follow link. ErrNotFound, ErrSuspended, ErrTooMany.
 func (db *DB) CreateLink(ctx context.Context, user presence.UserID, l followlink.Link, now presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, ofUsers(user).andName(string(followlink.Room(l.ID))), func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
 		if _, err := activeUser(ctx, tx, user); err != nil {
 			return err
@@ -57,7 +57,7 @@ func (db *DB) WatchLink(ctx context.Context, room presence.RoomID, g store.NewGu
 	if room == "" {
 		where, arg = visitedBy, g.Token[:]
 	}
-	err = db.inRoom(ctx, where, arg, now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(), where, arg, now, func(r *roomTx) error {
 		// Release 0.6 suspends a user without ending the links.
 		if _, err := activeUser(r.ctx, r.tx, r.room.Owner); err != nil {
 			return err

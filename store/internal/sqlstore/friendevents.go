@@ -23,8 +23,7 @@ func friendshipEventOf(body string) store.AlertEvents {
 }
 
 // publishFriendships queues an event about user and each of others for the webhooks that want
-// kind. In a full queue, it replaces the waiting events of its pair. The transaction must
-// hold the Outbox lock.
+// kind. In a full queue, it replaces the waiting events of its pair.
 func (l *loggedTx) publishFriendships(kind store.AlertEvents, rev uint64, now presence.Millis, user store.UserRef, others ...store.UserRef) {
 	var rows batch
 	for _, other := range others {

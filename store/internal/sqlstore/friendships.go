@@ -53,7 +53,7 @@ func (db *DB) ExpireShare(ctx context.Context, id, friend presence.UserID, now p
 func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, update shareUpdate) (f presence.Friendship, changed bool, err error) {
 	read := Statement{selectFriendship, []any{int64(id), int64(friend)}, friendshipFields(&f)}
 	var is newShare
-	err = db.submit(ctx, &member{users: []presence.UserID{id, friend}, reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
+	err = db.submit(ctx, &member{scope: ofUsers(id, friend), reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
 		if f.Friend == 0 {
 			return store.ErrNotFound
 		}

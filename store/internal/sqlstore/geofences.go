@@ -37,7 +37,7 @@ func (db *DB) Geofences(ctx context.Context, user presence.UserID) ([]presence.O
 
 // PutGeofence implements store.Geofences.
 func (db *DB) PutGeofence(ctx context.Context, user presence.UserID, g presence.Geofence, start *presence.Fence, now presence.Millis) (p presence.OwnPlace, created bool, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) (err error) {
+	err = db.change(ctx, ofUsers(user), func(ctx context.Context, tx Tx) (err error) {
 		p, created, err = putGeofence(ctx, tx, user, g, start, now)
 		return err
 	})
@@ -95,7 +95,7 @@ func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id presenc
 
 // DeleteGeofence implements store.Geofences.
 func (db *DB) DeleteGeofence(ctx context.Context, user presence.UserID, id presence.PlaceID) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		err := deleteGeofence(ctx, tx, user, id)
 		if err == nil {
 			_, err = changeWatchlist(ctx, tx, user)
@@ -167,7 +167,7 @@ func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
 			return err
 		}
 	}
-	return tx.notify(alert, o.User, slices.DeleteFunc(a.wantsPlaces, func(id presence.UserID) bool {
+	return tx.notify(alert, o.User, slices.DeleteFunc(slices.Clone(a.subscribers), func(id presence.UserID) bool {
 		_, witness := slices.BinarySearch(to, id)
 		return !witness
 	}))
@@ -188,7 +188,7 @@ func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device 
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
-	err = db.backend.Write(ctx, Write{Lock: OneUser, User: viewer, Unsynced: true}, func(ctx context.Context, tx Tx) error {
+	err = db.backend.Write(ctx, Write{Lock: Activity, Owners: ofUsers(viewer).owners, Unsynced: true}, func(ctx context.Context, tx Tx) error {
 		if _, err := tx.ExecContext(ctx, `DELETE FROM crossing_cursor WHERE user = ?1 AND device NOT IN (
 			SELECT device FROM crossing_cursor WHERE user = ?1 ORDER BY rev DESC LIMIT ?2)`, id, maxCursors); err != nil {
 			return err

@@ -59,7 +59,7 @@ func (db *DB) Greet(ctx context.Context, e store.Encounter, g presence.Greeting,
 	c := strangerChoice(ctx, e.User, handle, false)
 	m := p.member(db, store.Greet, new(store.Outcome))
 	m.reads = append(m.reads, Statement{selectGreetable, p.ids(int64(e.Now), handle, presence.None), []any{&used, &counted, &closed}})
-	m.outbox = db.hasQueue(friendshipQueue) || db.hasQueue(strangerQueue)
+	p.published = db.hasQueue(friendshipQueue) || db.hasQueue(strangerQueue)
 	request := m.do
 	m.do = func(ctx context.Context, tx *loggedTx) error {
 		if p.tx = tx; p.a.Public == "" {
@@ -87,7 +87,7 @@ func (db *DB) Greet(ctx context.Context, e store.Encounter, g presence.Greeting,
 			quiet = 0
 		}
 		p.keepGreeting(quiet)
-		if m.outbox {
+		if p.published {
 			p.publishStranger(&store.StrangerEvent{Kind: store.GreetingEvents, Text: g.Text})
 		}
 		return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// importBatch is how many pairs go into one transaction.
-const importBatch = 5000
+// A transaction of an import holds the Accounts lock, so it has fewer pairs while other nodes write.
+const importBatch, busyImportBatch = 5000, 250
 
 // ImportFriends implements store.Importer. It honours ending.SkipRemoved.
 func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error], now presence.Millis, progress func(done int)) (store.ImportStats, error) {
@@ -23,7 +23,14 @@ func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, err
 	im := importer{db: db, skipped: ending.Skipped(ctx), users: map[presence.PublicID]*importedUser{}}
 	chunk := make([]store.Pair, 0, importBatch)
 	flush := func() error {
-		err := im.importPairs(ctx, chunk, now, &total)
+		var err error
+		for rest := chunk; len(rest) > 0 && err == nil; {
+			n := len(rest)
+			if db.dialect.Owners && !im.alone {
+				n = min(n, busyImportBatch)
+			}
+			err, rest = im.importPairs(ctx, rest[:n], now, &total), rest[n:]
+		}
 		chunk = chunk[:0]
 		if err == nil && progress != nil {
 			progress(total.Pairs)
@@ -45,9 +52,6 @@ func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, err
 
 // importPairs imports pairs in one transaction and adds to total what it did.
 func (im *importer) importPairs(ctx context.Context, pairs []store.Pair, now presence.Millis, total *store.ImportStats) error {
-	if len(pairs) == 0 {
-		return nil
-	}
 	im.pairs, im.created, im.removed = pairs, nil, 0
 	committed := func() {
 		for _, u := range im.created {
@@ -91,6 +95,7 @@ type importer struct {
 	// still rev: every erasure and every change of a friendship raises it.
 	users map[presence.PublicID]*importedUser
 	rev   uint64
+	alone bool // nobody else took a revision before the last transaction
 }
 
 // maxImportedUsers bounds importer.users, at about 100 bytes each.
@@ -106,7 +111,7 @@ func (im *importer) findUsers(ctx context.Context, tx Tx) error {
 	if err != nil {
 		return err
 	}
-	if rev != im.rev || len(im.users) > maxImportedUsers {
+	if im.alone = rev == im.rev; !im.alone || len(im.users) > maxImportedUsers {
 		clear(im.users)
 	}
 	var names batch
@@ -159,6 +164,12 @@ func (im *importer) createUsers(ctx context.Context, tx Tx, now presence.Millis)
 		names.json(), int64(now)); err != nil {
 		return err
 	}
+	barred := "SELECT DISTINCT former FROM barred"
+	if im.db.dialect.Arrays { // the table grows with each erasure
+		barred += " WHERE former " + im.db.among("SELECT sha256(convert_to(value ->> 0, 'UTF8')) FROM "+im.db.dialect.JSONArray)
+	} else {
+		barred += " WHERE ?1 <> ''"
+	}
 	var returning []store.User
 	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		var hash []byte
@@ -167,7 +178,7 @@ func (im *importer) createUsers(ctx context.Context, tx Tx, now presence.Millis)
 			returning = append(returning, u)
 		}
 		return err
-	}, "SELECT DISTINCT former FROM barred"); err != nil {
+	}, barred, names.json()); err != nil {
 		return err
 	}
 	for _, u := range returning {

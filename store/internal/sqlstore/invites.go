@@ -22,7 +22,7 @@ const visitedBy = "id = (SELECT room FROM guest WHERE token = ?1)"
 
 // Invite implements store.Invites.
 func (db *DB) Invite(ctx context.Context, id presence.RoomID, by presence.UserID, i store.Invite, now presence.Millis) error {
-	return db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+	return db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.membersOnly(by); err != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func endRoomInvites(ctx context.Context, tx Tx, user presence.UserID) error {
 
 // RevokeInvites implements store.InviteRevoker.
 func (db *DB) RevokeInvites(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) error {
-	return db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+	return db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.owned(by); err != nil {
 			return err
 		}
@@ -84,7 +84,7 @@ func (r *roomTx) use(secret store.Secret, now presence.Millis) (as presence.Role
 
 // GuestComes implements store.Invites.
 func (db *DB) GuestComes(ctx context.Context, g store.NewGuest, now presence.Millis) (s presence.Stay, err error) {
-	err = db.inRoom(ctx, invitedTo, g.Invite[:], now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(), invitedTo, g.Invite[:], now, func(r *roomTx) error {
 		if _, err := r.use(g.Invite, now); err != nil {
 			return err
 		}
@@ -143,7 +143,7 @@ func (r *roomTx) forgetGuests() error {
 
 // GuestReturns implements store.Invites.
 func (db *DB) GuestReturns(ctx context.Context, token store.Secret, now presence.Millis) (s presence.Stay, err error) {
-	err = db.inRoom(ctx, visitedBy, token[:], now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(), visitedBy, token[:], now, func(r *roomTx) error {
 		s, err = r.readmitGuest(token)
 		return err
 	})

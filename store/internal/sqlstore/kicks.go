@@ -11,7 +11,7 @@ import (
 
 // Kick implements store.Stays.
 func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (was presence.Stay, err error) {
-	err = db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.owned(by); err != nil {
 			return err
 		}

@@ -52,9 +52,11 @@ func decodeFix(text string, user presence.PublicID) *presence.Position {
 	return p
 }
 
+const knownBatch = 64 // users per transaction
+
 // SaveLastKnown implements store.LastKnown.
 func (db *DB) SaveLastKnown(ctx context.Context, updates []*presence.LastKnown) error {
-	for some := range slices.Chunk(updates, maxLockedUsers) {
+	for some := range slices.Chunk(updates, knownBatch) {
 		if err := db.saveLastKnown(ctx, some); err != nil {
 			return err
 		}
@@ -64,10 +66,10 @@ func (db *DB) SaveLastKnown(ctx context.Context, updates []*presence.LastKnown) 
 
 func (db *DB) saveLastKnown(ctx context.Context, updates []*presence.LastKnown) error {
 	var ids batch
-	w := Write{Lock: SomeUsers}
+	w := Write{Lock: Activity}
 	for _, u := range updates {
 		ids.add(int64(u.User))
-		w.Users = append(w.Users, u.User)
+		w.Owners = append(w.Owners, ofUsers(u.User).owners...)
 	}
 	with, ofBatch := db.withBatch("id"), " FROM last_known WHERE user "+db.among("SELECT id FROM batch")
 	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
@@ -196,7 +198,7 @@ func (db *DB) ExpireLastKnown(ctx context.Context, since presence.Millis) error 
 		var users []presence.UserID
 		if err := db.readBatch(ctx, collect(&users, func(id *presence.UserID) []any { return []any{id, &from} },
 			"SELECT user, heard FROM last_known WHERE heard >= ?1 AND heard <= ?2 AND (fix <> '' OR NOT "+covered+") ORDER BY heard LIMIT ?3",
-			from, int64(since), maxLockedUsers)); err != nil || len(users) == 0 {
+			from, int64(since), knownBatch)); err != nil || len(users) == 0 {
 			return err
 		}
 		var ids batch
@@ -204,7 +206,7 @@ func (db *DB) ExpireLastKnown(ctx context.Context, since presence.Millis) error 
 			ids.add(int64(id))
 		}
 		with, expired := db.withBatch("id"), " WHERE heard + 0 <= ?2 AND user "+db.among("SELECT id FROM batch")
-		if err := db.backend.Write(ctx, Write{Lock: SomeUsers, Users: users, Background: true}, func(ctx context.Context, tx Tx) error {
+		if err := db.backend.Write(ctx, Write{Lock: Activity, Owners: ofUsers(users...).owners, Background: true}, func(ctx context.Context, tx Tx) error {
 			_, err := tx.ExecContext(ctx, with+"DELETE FROM last_known"+expired+" AND NOT "+covered, ids.json(), int64(since))
 			if err == nil {
 				_, err = tx.ExecContext(ctx, with+"UPDATE last_known SET fix = ''"+expired+" AND fix <> ''", ids.json(), int64(since))

@@ -158,10 +158,5 @@ func (c *choice) decide(ctx context.Context, tx Tx) error {
 // trimChoices deletes the records that are older than choiceRetention.
 func (db *DB) trimChoices(ctx context.Context) error {
 	const old = "choice WHERE made < ?3"
-	before := time.Now().Add(-choiceRetention).UnixMicro()
-	found, err := lookUp(ctx, db, func(n *int) []any { return []any{n} }, "SELECT 1 FROM choice WHERE made < ? LIMIT 1", before)
-	if err != nil || len(found) == 0 {
-		return err
-	}
-	return db.inBatches(ctx, Write{Lock: Accounts, Background: true, Unsynced: true}, old, "made", "DELETE FROM "+old, before)
+	return db.trimExpired(ctx, old, "made", "DELETE FROM "+old, time.Now().Add(-choiceRetention).UnixMicro())
 }

@@ -86,12 +86,12 @@ func (db *DB) HasListing(ctx context.Context, id presence.UserID) (bool, error) 
 
 // SaveListings implements store.Listings.
 func (db *DB) SaveListings(ctx context.Context, listings []presence.Listing, looks []presence.Looking) error {
-	w := Write{Lock: SomeUsers, Background: true, Unsynced: true}
+	w := Write{Lock: Activity, Background: true, Unsynced: true}
 	for i := range listings {
-		w.Users = append(w.Users, listings[i].User)
+		w.Owners = append(w.Owners, ofUsers(listings[i].User).owners...)
 	}
 	for i := range looks {
-		w.Users = append(w.Users, looks[i].User)
+		w.Owners = append(w.Owners, ofUsers(looks[i].User).owners...)
 	}
 	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
 		for _, l := range looks { // first, because an opt-in also locks its meeting before its listings

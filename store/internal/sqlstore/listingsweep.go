@@ -50,10 +50,12 @@ func (db *DB) SweepListings(ctx context.Context, previousTick, now presence.Mill
 	return db.sweep(ctx, previousTick, now, "SELECT user FROM meeting WHERE "+endedMeetings, keepProfiles+endedMeetings, clearMeetings)
 }
 
+const sweepBatch = 64 // users per transaction
+
 // sweep runs statements that end in a condition, for the users that a search returns, in batches.
 // The search takes no lock.
 func (db *DB) sweep(ctx context.Context, previousTick, now presence.Millis, search string, statements ...string) error {
-	var users []int64
+	var users []presence.UserID
 	times := []any{int64(previousTick), int64(now)}
 	if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
 		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
@@ -64,13 +66,13 @@ func (db *DB) sweep(ctx context.Context, previousTick, now presence.Millis, sear
 		return err
 	}
 	slices.Sort(users)
-	inBatch := " AND user IN (?3" + strings.Repeat(", ?", maxLockedUsers-1) + ")"
-	for batch := range slices.Chunk(slices.Compact(users), maxLockedUsers) {
+	inBatch := " AND user IN (?3" + strings.Repeat(", ?", sweepBatch-1) + ")"
+	for batch := range slices.Chunk(slices.Compact(users), sweepBatch) {
 		args := slices.Clone(times)
-		for i := range maxLockedUsers { // a short batch repeats users, so that the statements stay the same
-			args = append(args, batch[i%len(batch)])
+		for i := range sweepBatch { // a short batch repeats users, so that the statements stay the same
+			args = append(args, int64(batch[i%len(batch)]))
 		}
-		if err := db.backend.Write(ctx, Write{Lock: Accounts, Background: true}, func(ctx context.Context, tx Tx) error {
+		if err := db.backend.Write(ctx, Write{Lock: Owners, Owners: ofUsers(batch...).owners, Background: true}, func(ctx context.Context, tx Tx) error {
 			for _, statement := range statements {
 				if _, err := tx.ExecContext(ctx, statement+inBatch, args...); err != nil {
 					return err

@@ -27,7 +27,7 @@ func ownerOf(ctx context.Context, tx Tx, key store.Secret) (presence.UserID, err
 
 // AddBrowserInvite stores an invite for the owner of a browser key. ErrNotFound, ErrSuspended.
 func (db *DB) AddBrowserInvite(ctx context.Context, key, invite store.Secret, expires presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		user, err := ownerOf(ctx, tx, key)
 		if err != nil {
 			return err
@@ -96,7 +96,7 @@ func (db *DB) AbandonedUser(ctx context.Context, expired presence.Millis) (user 
 // subscriptions made with tokens, and all keys except the browser key keep, which may be nil. It returns
 // the names of the deleted keys. ErrNotFound if keep is revoked.
 func (db *DB) RevokeAllKeys(ctx context.Context, user presence.UserID, keep *store.Secret) (revoked []presence.DeviceID, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		kept := ""
 		if revoked = nil; keep != nil {
 			if _, err := ownerOf(ctx, tx, *keep); err != nil {

@@ -22,6 +22,9 @@ func (tx *alertTx) notify(a *presence.Alert, about presence.UserID, to []presenc
 	if len(to) == 0 {
 		return nil
 	}
+	if err := need(tx, ofUsers(to...)); err != nil {
+		return err
+	}
 	if err := tx.db.enqueuePush(tx.ctx, tx, to, about, a, tx.Now, tx.Push); err != nil {
 		return err
 	}
@@ -89,8 +92,8 @@ func (tx *alertTx) hasten(webhook int64, user presence.UserID, friends []presenc
 }
 
 // notifying runs do in a transaction that may call notify.
-func (db *DB) notifying(ctx context.Context, now presence.Millis, do func(*alertTx) error) error {
-	return db.alerting(ctx, store.AlertRules{Now: now, Push: true}, nil, do)
+func (db *DB) notifying(ctx context.Context, s scope, now presence.Millis, do func(*alertTx) error) error {
+	return db.submit(ctx, alerting(s, store.AlertRules{Now: now, Push: true}, nil, nil, do))
 }
 
 // deliveryColumns selects the current name of the user about, and whether a notification is

@@ -16,6 +16,9 @@ const selectOffers = `SELECT o.id, u.public, g.name, g.lat, g.lng, g.radius
 	FROM place_offer o JOIN geofence g ON g.user = o.sender AND g.id = o.place
 	JOIN friendship f ON f.user = o.user AND f.friend = o.sender JOIN user u ON u.id = o.sender WHERE o.user = ?1`
 
+// offerSender finds the other owner of an offer; see scope.searching.
+const offerSender = "SELECT sender, 0 FROM place_offer WHERE user = ? AND id = ?"
+
 func offerFields(o *presence.PlaceOffer) []any {
 	return []any{&o.ID, &o.From, &o.Name, &o.At.Lat, &o.At.Lng, &o.Radius}
 }
@@ -28,11 +31,14 @@ func (db *DB) Offers(ctx context.Context, user presence.UserID) ([]presence.Plac
 
 // SetOffer implements store.PlaceOffers.
 func (db *DB) SetOffer(ctx context.Context, sender presence.UserID, place presence.PlaceID, to presence.PublicID, on bool) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, ofUsers(sender).searching(userNamed, string(to)), func(ctx context.Context, tx Tx) error {
 		var user presence.UserID
 		if err := tx.QueryRowContext(ctx, `SELECT u.id FROM user u JOIN friendship f ON f.user = ?1 AND f.friend = u.id
 			JOIN geofence g ON g.user = ?1 AND g.id = ?2 WHERE u.public = ?3`, int64(sender), string(place), string(to)).Scan(&user); err != nil {
 			return found(err)
+		}
+		if err := need(tx, ofUsers(user)); err != nil {
+			return err
 		}
 		write, args := "DELETE FROM place_offer WHERE user = ?1 AND sender = ?2 AND place = ?3", []any{int64(user), int64(sender), string(place)}
 		if on {
@@ -49,7 +55,10 @@ func (db *DB) SetOffer(ctx context.Context, sender presence.UserID, place presen
 
 // AcceptOffer implements store.PlaceOffers.
 func (db *DB) AcceptOffer(ctx context.Context, user presence.UserID, id presence.PlaceID, start func(presence.Geofence) *presence.Fence, now presence.Millis) (p presence.OwnPlace, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, ofUsers(user).searching(offerSender, int64(user), string(id)), func(ctx context.Context, tx Tx) error {
+		if err := needRows(ctx, tx, offerSender, int64(user), string(id)); err != nil {
+			return err
+		}
 		var o presence.PlaceOffer
 		err := found(tx.QueryRowContext(ctx, selectOffers+" AND o.id = ?2", int64(user), string(id)).Scan(offerFields(&o)...))
 		if err == nil {
@@ -65,7 +74,12 @@ func (db *DB) AcceptOffer(ctx context.Context, user presence.UserID, id presence
 
 // DeclineOffer implements store.PlaceOffers.
 func (db *DB) DeclineOffer(ctx context.Context, user presence.UserID, id presence.PlaceID) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error { return deleteOffer(ctx, tx, user, id) })
+	return db.change(ctx, ofUsers(user).searching(offerSender, int64(user), string(id)), func(ctx context.Context, tx Tx) error {
+		if err := needRows(ctx, tx, offerSender, int64(user), string(id)); err != nil {
+			return err
+		}
+		return deleteOffer(ctx, tx, user, id)
+	})
 }
 
 func deleteOffer(ctx context.Context, tx Tx, user presence.UserID, id presence.PlaceID) error {

@@ -30,6 +30,7 @@ type pair struct {
 	prospect      *prospect
 	known         acquaintance       // read for Request, Block, Shun and Unblock
 	greeting      *presence.Greeting // of Greet
+	published     bool               // webhooks of this process want its events
 	change        store.Change       // what was logged
 	refusal       error              // for the caller, after the commit
 }
@@ -115,7 +116,7 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 	}
 	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
 	m := p.member(db, op, &out)
-	m.outbox = !op.ByOperator() && db.hasQueue(friendshipQueue)
+	p.published = !op.ByOperator() && db.hasQueue(friendshipQueue)
 	if err := db.submit(p.choose(ctx, op, m), m); err != nil || p.refusal != nil {
 		return store.Outcome{}, cmp.Or(err, p.refusal)
 	}
@@ -163,7 +164,7 @@ func (p *pair) choose(caller context.Context, op store.Op, m *member) context.Co
 // member returns op as a part of a group. It reads the same rows for a user who does not
 // exist as for one who blocks a (S5).
 func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
-	m := &member{users: []presence.UserID{p.a.ID, p.b.ID}, reads: []Statement{p.read()}}
+	m := &member{scope: ofUsers(p.a.ID, p.b.ID), reads: []Statement{p.read()}}
 	switch op {
 	case store.Request, store.Greet:
 		m.reads = append(m.reads, Statement{db.selectLimits(), []any{int64(p.a.ID)}, []any{&p.open, &p.related}})
@@ -179,7 +180,7 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 		if *out, err = p.apply(op); err == nil && (out.Became || len(tx.pending) > queued) {
 			p.liftBlocks(hidden)
 			p.log(op, *out)
-			if m.outbox {
+			if p.published {
 				p.publish(out)
 			}
 			err = p.withdraw(hidden, out)

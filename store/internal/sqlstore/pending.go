@@ -11,8 +11,8 @@ import (
 const (
 	// stillPending is false after a restore, and after a crossing that release 0.5 has recorded.
 	stillPending = "pending > ts AND side <> 0"
-	// pendingBatch is small because the transaction holds up account changes.
-	pendingBatch = 16
+	// pendingBatch users share a turn. With a single writer, they hold up account changes.
+	pendingBatch, singleWriterBatch = 128, 16
 )
 
 // pendingWitnesses returns the stored form of the friends who were in range: a JSON array, or ""
@@ -33,11 +33,15 @@ func (db *DB) ConfirmCrossings(ctx context.Context, due presence.Millis, rules s
 		valid     bool
 		witnesses string
 	}
+	limit := singleWriterBatch
+	if db.dialect.Owners {
+		limit = pendingBatch
+	}
 	rows, err := lookUp(ctx, db, func(r *row) []any {
 		return []any{&r.User, &r.Place, &r.Rev, &r.On, &r.TS, &r.AsOf, &r.Due, &r.valid, &r.witnesses}
 	}, `SELECT user, id, rev, side = 1, pending, `+storedShares+`, due, `+stillPending+`, witnesses FROM geofence
 		WHERE due <> 0 AND (due <= ?1 OR side = 2) AND user IN (SELECT user FROM geofence WHERE due <> 0 AND due <= ?1 ORDER BY due LIMIT ?2)
-		ORDER BY user, side DESC, radius DESC, id`, int64(due), pendingBatch)
+		ORDER BY user, side DESC, radius DESC, id`, int64(due), limit)
 	if err != nil {
 		return 0, err
 	}
@@ -64,8 +68,9 @@ func (db *DB) ConfirmCrossings(ctx context.Context, due presence.Millis, rules s
 		err = db.Observe(ctx, all, rules)
 	}
 	if outdated && err == nil {
-		err = db.backend.Write(ctx, Write{Lock: Alerts}, func(ctx context.Context, tx Tx) error {
-			_, err := tx.ExecContext(ctx, "UPDATE geofence SET pending = 0, due = 0, witnesses = '' WHERE due <> 0 AND NOT ("+stillPending+")")
+		err = db.backend.Write(ctx, Write{Lock: Rows}, func(ctx context.Context, tx Tx) error {
+			const over = " WHERE due <> 0 AND NOT (" + stillPending + ")"
+			_, err := tx.ExecContext(ctx, "UPDATE geofence SET pending = 0, due = 0, witnesses = ''"+over+db.skippingLocked("geofence"+over))
 			return err
 		})
 	}

@@ -20,27 +20,35 @@ type Pipeliner interface {
 	Pipeline(ctx context.Context, all []Statement) error
 }
 
-// loggedTx is a transaction that holds the Accounts lock.
+// loggedTx is a transaction under Accounts or Owners that can take revisions and log changes.
 type loggedTx struct {
 	Tx
 	db      *DB
 	changes []store.Change
 	pending []Statement // sent by flush
 
-	// While a wave runs:
-	rev               uint64 // the counter
-	friendships, kept batch  // rows that are written last, with one statement per table
+	rev               uint64 // the last that it has taken; see loadRev
+	friendships, kept batch  // rows that a wave writes last, with one statement per table
+
+	// Only under Owners:
+	shared         SharedTx
+	held           map[Owner]bool
+	base, reserved uint64 // its revisions follow base
+}
+
+func (l *loggedTx) self() *loggedTx { return l }
+
+// loggedOf returns the loggedTx that tx is or embeds, or nil.
+func loggedOf(tx Tx) *loggedTx {
+	if l, ok := tx.(interface{ self() *loggedTx }); ok {
+		return l.self()
+	}
+	return nil
 }
 
 // later queues a write.
 func (l *loggedTx) later(query string, args ...any) {
 	l.pending = append(l.pending, Statement{Query: query, Args: args})
-}
-
-// nextRev is the function nextRev for the members of a wave.
-func (l *loggedTx) nextRev() uint64 {
-	l.rev++
-	return l.rev
 }
 
 // flush runs the queued writes, and then more.
@@ -56,6 +64,18 @@ func (l *loggedTx) flush(ctx context.Context, more ...Statement) error {
 		}
 	}
 	return nil
+}
+
+// runEach runs statements that have the same argument, in one round trip.
+func runEach(ctx context.Context, tx Tx, arg any, statements ...string) error {
+	writes := loggedTx{Tx: tx}
+	if l := loggedOf(tx); l != nil {
+		writes.Tx = l.Tx
+	}
+	for _, q := range statements {
+		writes.later(q, arg)
+	}
+	return writes.flush(ctx)
 }
 
 func (s Statement) run(ctx context.Context, tx Tx) (err error) {

@@ -85,7 +85,7 @@ func (db *DB) DeletePlaceEvents(ctx context.Context, user presence.UserID, from,
 	for _, ts := range spared {
 		times.add(int64(ts))
 	}
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, db.withBatch("spared")+"DELETE FROM arrival WHERE user = ?2 AND ts >= ?3 AND ts < ?4 AND ts NOT IN (SELECT spared FROM batch)",
 			times.json(), int64(user), int64(from), int64(to))
 		if err != nil || from >= to || from > now {
@@ -105,7 +105,7 @@ func (db *DB) ExpirePlaceEvents(ctx context.Context, before presence.Millis) err
 
 // SharePlaceEvents sets whether friends may see the user's events from now on. Repeating it changes nothing.
 func (db *DB) SharePlaceEvents(ctx context.Context, user presence.UserID, on bool, now presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		rev, err := nextRev(ctx, tx)
 		if err != nil {
 			return err

@@ -23,7 +23,7 @@ func (db *DB) SavePlace(ctx context.Context, id presence.UserID, index int, p pr
 	if index < 0 || index >= presence.MaxPlaces {
 		return fmt.Errorf("store: unknown place number %d", index)
 	}
-	return db.backend.Write(ctx, Write{Lock: OneUser, User: id}, func(ctx context.Context, tx Tx) error {
+	return db.backend.Write(ctx, Write{Lock: Activity, Owners: ofUsers(id).owners}, func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, id); err != nil {
 			return err
 		}

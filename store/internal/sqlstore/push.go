@@ -10,7 +10,7 @@ import (
 )
 
 // enqueuePush queues an alert about a user for the viewers' ntfy topics, and optionally their
-// browsers. tx holds the Accounts lock.
+// browsers. tx has locked the viewers, who own their queues.
 func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis, browsers bool) error {
 	var ids batch
 	for _, id := range viewers {
@@ -40,7 +40,7 @@ func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID,
 
 // QueuePushTest implements store.PushTests.
 func (db *DB) QueuePushTest(ctx context.Context, user presence.UserID, now presence.Millis) error {
-	return db.notifying(ctx, now, func(tx *alertTx) error {
+	return db.notifying(ctx, ofUsers(user), now, func(tx *alertTx) error {
 		u, err := byID(tx.ctx, tx, user)
 		if err != nil {
 			return err
@@ -90,7 +90,7 @@ func scanPush(ctx context.Context, q Queryer, query string, args ...any) (all []
 // postponePush applies the table batch to the messages that a following condition selects.
 const postponePush = "UPDATE push_message SET tries = tries + 1, due = (SELECT retry FROM batch WHERE message = push_message.id) WHERE "
 
-// SettlePush implements store.Push. It takes the Accounts lock, since deleting a subscription
+// SettlePush implements store.Push. It locks the subscribers, since deleting a subscription
 // during enqueuePush would violate a foreign key there.
 func (db *DB) SettlePush(ctx context.Context, outcomes []store.PushOutcome) error {
 	var rows batch
@@ -101,7 +101,12 @@ func (db *DB) SettlePush(ctx context.Context, outcomes []store.PushOutcome) erro
 		}
 		rows.add(o.Message, int64(o.RetryAt), gone)
 	}
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	subscribers := db.withBatch("message") + "SELECT user, 0 FROM push_subscription WHERE id " +
+		db.among("SELECT subscription FROM push_message WHERE id "+db.among("SELECT message FROM batch"))
+	return db.update(ctx, ofUsers().searching(subscribers, rows.json()), func(ctx context.Context, tx Tx) error {
+		if err := needRows(ctx, tx, subscribers, rows.json()); err != nil {
+			return err
+		}
 		for _, q := range [...]string{
 			"DELETE FROM push_subscription WHERE id " + db.among("SELECT subscription FROM push_message WHERE id "+db.among("SELECT message FROM batch WHERE gone = 1")),
 			"DELETE FROM push_message WHERE id " + db.among("SELECT message FROM batch WHERE retry = 0"),

@@ -25,7 +25,7 @@ func (db *DB) HasNtfyTopics(ctx context.Context) (bool, error) {
 
 // AddPushSubscription implements store.Push.
 func (db *DB) AddPushSubscription(ctx context.Context, s store.PushSubscription, now presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.update(ctx, ofUsers(s.User).andName(s.ID), func(ctx context.Context, tx Tx) error {
 		if _, err := activeUser(ctx, tx, s.User); err != nil {
 			return err
 		}
@@ -34,6 +34,9 @@ func (db *DB) AddPushSubscription(ctx context.Context, s store.PushSubscription,
 			if err := found(row.Scan(new(int))); err != nil {
 				return err
 			}
+		}
+		if err := needRows(ctx, tx, "SELECT user, 0 FROM push_subscription WHERE id = ?", s.ID); err != nil {
+			return err
 		}
 		// An update would pass the previous user's messages on to this one.
 		if _, err := tx.ExecContext(ctx, "DELETE FROM push_subscription WHERE id = ? AND user <> ?", s.ID, int64(s.User)); err != nil {
@@ -78,7 +81,7 @@ func (db *DB) PushSubscriptions(ctx context.Context, user presence.UserID) ([]no
 
 // DeletePushSubscription implements store.Push.
 func (db *DB) DeletePushSubscription(ctx context.Context, user presence.UserID, id string) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		return found(tx.QueryRowContext(ctx, deletePushSubscriptions+" AND id = ?2 RETURNING 1", int64(user), id).Scan(new(int)))
 	})
 }

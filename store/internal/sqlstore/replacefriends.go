@@ -21,14 +21,14 @@ func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friend
 	}
 	var r replacer
 	caller := ctx
-	err := db.logged(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx *loggedTx) error {
+	err := db.submit(ctx, &member{scope: ofUsers().searching(userNamed, string(user)), kind: large, do: func(ctx context.Context, tx *loggedTx) error {
 		u, err := byPublic(ctx, tx, user)
 		if err != nil {
 			return err
 		}
 		r = replacer{ctx: ctx, tx: tx, user: u.Ref()}
 		return r.replace(caller, friends)
-	})
+	}})
 	if err != nil {
 		return store.Replacement{}, err
 	}
@@ -44,8 +44,8 @@ type replacer struct {
 	user store.UserRef
 }
 
-func (r *replacer) replace(caller context.Context, friends []presence.PublicID) (err error) {
-	if r.tx.rev, err = lastRev(r.ctx, r.tx); err != nil {
+func (r *replacer) replace(caller context.Context, friends []presence.PublicID) error {
+	if err := need(r.tx, ofUsers(r.user.ID)); err != nil {
 		return err
 	}
 	surplus, err := r.current()
@@ -64,12 +64,30 @@ func (r *replacer) replace(caller context.Context, friends []presence.PublicID) 
 		seen[name] = true
 		delete(surplus, name)
 	}
+	candidates, err := r.candidates(missing)
+	if err != nil {
+		return err
+	}
+	var others []presence.UserID
+	for _, f := range surplus {
+		others = append(others, f.Friend)
+	}
+	for _, p := range candidates {
+		others = append(others, p.b.ID)
+	}
+	if err := need(r.tx, ofUsers(others...)); err != nil {
+		return err
+	}
+	r.tx.loadRev()
+	if err := r.tx.flush(r.ctx); err != nil {
+		return err
+	}
 	r.remove(surplus)
-	if err := r.add(missing); err != nil || r.Added+r.Removed == 0 {
+	if err := r.add(missing, candidates); err != nil || r.Added+r.Removed == 0 {
 		return err
 	}
 	r.tx.queueRows()
-	r.tx.later("UPDATE counter SET value = ? WHERE name = 'rev'", int64(r.tx.rev))
+	r.tx.storeRev()
 	r.tx.changes = r.Changes
 	return nil
 }
@@ -109,11 +127,7 @@ func (r *replacer) remove(friends map[presence.PublicID]*presence.Friendship) {
 	}
 }
 
-func (r *replacer) add(names []presence.PublicID) error {
-	candidates, err := r.candidates(names)
-	if err != nil {
-		return err
-	}
+func (r *replacer) add(names []presence.PublicID, candidates map[presence.PublicID]*pair) error {
 	var plain []store.ImportedPair
 	for _, name := range names {
 		p := candidates[name]

@@ -34,9 +34,9 @@ func (db *DB) RoomMessages(ctx context.Context, key presence.RoomKey) (all []*pr
 }
 
 // SaveRoomMessages implements store.KeptRooms. The lock on the room's row orders it with ServeRoom,
-// so a new tenure reads all that an earlier one has confirmed. OneUser only excludes erasures.
+// so a new tenure reads all that an earlier one has confirmed. Activity only excludes erasures.
 func (db *DB) SaveRoomMessages(ctx context.Context, key presence.RoomKey, tenure uint64, all []*presence.RoomMessage, oldest uint64) (latest uint64, err error) {
-	err = db.backend.Write(ctx, Write{Lock: OneUser, User: presence.UserID(key)}, func(ctx context.Context, tx Tx) error {
+	err = db.backend.Write(ctx, Write{Lock: Activity}, func(ctx context.Context, tx Tx) error {
 		if err := tx.QueryRowContext(ctx, "UPDATE room SET tenure = tenure WHERE id = ? RETURNING tenure", int64(key)).Scan(&latest); err != nil || latest != tenure {
 			return found(err)
 		}

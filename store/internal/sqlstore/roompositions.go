@@ -77,8 +77,9 @@ func (p *pair) withdraw(before [2]bool, out *store.Outcome) error {
 
 // SaveRoomPositions implements store.KeptRooms.
 func (db *DB) SaveRoomPositions(ctx context.Context, all []*presence.KeptPosition) error {
-	return db.backend.Write(ctx, Write{Lock: Accounts, Background: true}, func(ctx context.Context, tx Tx) error {
-		rows, err := db.newestPositions(ctx, tx, all)
+	user := func(p *presence.KeptPosition) presence.UserID { return p.User }
+	return writeByUser(ctx, db, Write{Lock: Owners, Background: true}, all, user, func(ctx context.Context, tx Tx, some []*presence.KeptPosition) error {
+		rows, err := db.newestPositions(ctx, tx, some)
 		if err != nil || len(rows) == 0 {
 			return err
 		}

@@ -82,9 +82,12 @@ func (db *DB) ClaimEndedRoom(ctx context.Context, kind string, endedBy, now, unt
 	if err := db.backend.Read(ctx, find); err != nil { // the usual case takes no lock
 		return e, err
 	}
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.update(ctx, ofRoom(e.Room.Key), func(ctx context.Context, tx Tx) error {
 		e = roomactor.Ended{}
 		if err := find(ctx, tx); err != nil {
+			return err
+		}
+		if err := need(tx, ofRoom(e.Room.Key)); err != nil {
 			return err
 		}
 		key := int64(e.Room.Key)

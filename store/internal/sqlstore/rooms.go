@@ -7,6 +7,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/consent"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -30,12 +31,24 @@ func roomFields(m *presence.Room) []any {
 
 func spotFields(s *presence.Spot) []any { return []any{&s.Key, &s.Name, &s.At.Lat, &s.At.Lng} }
 
-// inRoom changes what belongs to the room that where picks and whose time is not over.
-func (db *DB) inRoom(ctx context.Context, where string, arg any, now presence.Millis, do func(r *roomTx) error) error {
+const (
+	byKey = "id = ?1"
+	// roomsOfUser and usersInRoom find owners; see scope.searching.
+	roomsOfUser = "SELECT 0, room FROM stay WHERE user = ?"
+	usersInRoom = "SELECT user, 0 FROM stay WHERE room = ?"
+)
+
+// inRoom changes what belongs to the room that where picks and whose time is not over. It adds
+// that room to s, unless where is byKey. A change of who belongs to the room, or of who hides in
+// it, must lock those users too.
+func (db *DB) inRoom(ctx context.Context, s scope, where string, arg any, now presence.Millis, do func(r *roomTx) error) error {
 	tenure := fence.TenureOf(ctx)
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	if where != byKey {
+		s = s.searching("SELECT 0, id FROM room WHERE "+where, arg)
+	}
+	return db.change(ctx, s, func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
-		if err := r.load(where, arg, now); err != nil {
+		if err := r.lock(where, arg, now); err != nil {
 			return err
 		}
 		if err := r.checkTenure(tenure); err != nil {
@@ -47,6 +60,14 @@ func (db *DB) inRoom(ctx context.Context, where string, arg any, now presence.Mi
 
 func (r *roomTx) load(where string, arg any, now presence.Millis) error {
 	return found(r.tx.QueryRowContext(r.ctx, selectRoom+where+" AND until > ?2", arg, int64(now)).Scan(roomFields(&r.room)...))
+}
+
+// lock is load for a change.
+func (r *roomTx) lock(where string, arg any, now presence.Millis) error {
+	if err := r.load(where, arg, now); err != nil {
+		return err
+	}
+	return need(r.tx, ofRoom(r.room.Key))
 }
 
 func (r *roomTx) exec(query string, args ...any) error {
@@ -122,7 +143,7 @@ func (r *roomTx) membersOnly(by presence.UserID) error {
 // CreateRoom implements store.Rooms.
 func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Millis) (room presence.Room, stay presence.Stay, err error) {
 	unasked := consent.Missing(ctx)
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, ofUsers(n.Owner).andName(string(n.ID)), func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
 		if _, err := byID(ctx, tx, n.Owner); err != nil {
 			return err
@@ -195,21 +216,18 @@ func (r *roomTx) free(id presence.RoomID, now presence.Millis) error {
 
 // remove deletes all that belongs to a room. Foreign keys delete its messages and positions.
 func (r *roomTx) remove(key int64) error {
-	for _, q := range [...]string{
+	if err := needRows(r.ctx, r.tx, usersInRoom+" UNION ALL SELECT 0, ?1", key); err != nil {
+		return err
+	}
+	return runEach(r.ctx, r.tx, key,
 		"DELETE FROM room_actor WHERE room = ?", "DELETE FROM room_former WHERE room = ?", "DELETE FROM room_erased WHERE room = ?",
 		"DELETE FROM stay WHERE room = ?", "DELETE FROM invite WHERE room = ?", "DELETE FROM guest WHERE room = ?",
-		"DELETE FROM kicked WHERE room = ?", "DELETE FROM spot WHERE room = ?", "DELETE FROM room WHERE id = ?",
-	} {
-		if err := r.exec(q, key); err != nil {
-			return err
-		}
-	}
-	return nil
+		"DELETE FROM kicked WHERE room = ?", "DELETE FROM spot WHERE room = ?", "DELETE FROM room WHERE id = ?")
 }
 
 // ChangeRoom implements store.Rooms.
 func (db *DB) ChangeRoom(ctx context.Context, id presence.RoomID, by presence.UserID, c store.RoomChange, now presence.Millis) (room presence.Room, err error) {
-	err = db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.owned(by); err != nil {
 			return err
 		}
@@ -237,7 +255,7 @@ func set[T any](v *T, to *T) {
 
 // SetSpot implements store.Rooms.
 func (db *DB) SetSpot(ctx context.Context, id presence.RoomID, by presence.UserID, s presence.Spot, remove bool, now presence.Millis) (room presence.Room, err error) {
-	err = db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.membersOnly(by); err != nil {
 			return err
 		}
@@ -270,7 +288,7 @@ func (r *roomTx) putSpot(s presence.Spot) error {
 
 // CloseRoom implements store.Rooms.
 func (db *DB) CloseRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (key presence.RoomKey, err error) {
-	err = db.inRoom(ctx, "public = ?1", string(id), now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := r.owned(by); err != nil {
 			return err
 		}
@@ -283,34 +301,25 @@ func (db *DB) CloseRoom(ctx context.Context, id presence.RoomID, by presence.Use
 
 // EndRooms implements store.Rooms.
 func (db *DB) EndRooms(ctx context.Context, now presence.Millis, limit int) (n int, err error) {
-	var keys []int64
-	ended := func(ctx context.Context, tx Tx) error {
-		keys = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var key int64
-			err := rows.Scan(&key)
-			keys = append(keys, key)
-			return err
-		}, "SELECT id FROM room r WHERE until <= ? AND (until <= ? OR NOT "+overdue+") LIMIT ?", int64(now), int64(now-overdueFor), limit)
-	}
-	if err := db.backend.Read(ctx, ended); err != nil || len(keys) == 0 { // the usual case takes no lock
+	const ended = "SELECT id FROM room r WHERE until <= ?1 AND (until <= ?2 OR NOT " + overdue + ")"
+	keys, err := readColumn[int64](ctx, db, ended+" LIMIT ?3", int64(now), int64(now-overdueFor), limit)
+	if err != nil {
 		return 0, err
 	}
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
-		err := ended(ctx, tx)
-		r := roomTx{ctx: ctx, tx: tx}
-		for _, key := range keys {
-			err = errors.Join(err, r.remove(key))
-		}
-		n = len(keys)
-		return err
+	return len(keys), task.Each(keys, fanOut, func(key int64) error {
+		return db.update(ctx, ofRoom(presence.RoomKey(key)).searching(usersInRoom, key), func(ctx context.Context, tx Tx) error {
+			r := roomTx{ctx: ctx, tx: tx}
+			if still, err := r.count("SELECT count(*) FROM ("+ended+" AND id = ?3) r", int64(now), int64(now-overdueFor), key); still == 0 {
+				return err
+			}
+			return r.remove(key)
+		})
 	})
-	return n, err
 }
 
 // ServeRoom implements store.Served.
 func (db *DB) ServeRoom(ctx context.Context, key presence.RoomKey, now presence.Millis) (room presence.Room, tenure uint64, err error) {
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.update(ctx, ofRoom(key), func(ctx context.Context, tx Tx) error {
 		r := roomTx{ctx: ctx, tx: tx}
 		if err := tx.QueryRowContext(ctx, "UPDATE room SET tenure = tenure + 1 WHERE id = ? AND until > ? RETURNING "+roomColumns+", tenure", int64(key), int64(now)).
 			Scan(append(roomFields(&r.room), &tenure)...); err != nil {

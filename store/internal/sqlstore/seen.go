@@ -10,15 +10,15 @@ import (
 
 // Seen implements store.Circles.
 func (db *DB) Seen(ctx context.Context, all []store.Sighting) error {
-	var rows batch
-	for _, s := range all {
-		rows.add(int64(s.User), int64(s.At))
-	}
 	w := Write{Lock: Activity}
 	if len(all) == 1 { // precedes each change of a share, and cannot deadlock
 		w.Lock = OneRow
 	}
-	return db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
+	return writeByUser(ctx, db, w, all, func(s store.Sighting) presence.UserID { return s.User }, func(ctx context.Context, tx Tx, some []store.Sighting) error {
+		var rows batch
+		for _, s := range some {
+			rows.add(int64(s.User), int64(s.At))
+		}
 		_, err := tx.ExecContext(ctx, db.withBatch("id", "at")+`UPDATE user SET seen = b.at
 			FROM (SELECT id, max(at) AS at FROM batch GROUP BY id) b WHERE user.id = b.id AND seen < b.at`, rows.json())
 		return err

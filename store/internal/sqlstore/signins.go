@@ -11,7 +11,7 @@ import (
 
 // AddSignIn implements store.SignIns.
 func (db *DB) AddSignIn(ctx context.Context, user presence.UserID, invite store.Secret, expires presence.Millis) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		if _, err := activeUser(ctx, tx, user); err != nil {
 			return err
 		}
@@ -50,9 +50,13 @@ func (db *DB) SignIn(ctx context.Context, invite store.Secret, now presence.Mill
 
 // RedeemSignIn implements store.SignIns. If the user created the invite, their other browsers are notified.
 func (db *DB) RedeemSignIn(ctx context.Context, invite, key store.Secret, device presence.DeviceID, now presence.Millis) (k presence.DeviceKey, err error) {
-	err = db.notifying(ctx, now, func(tx *alertTx) error {
+	invited := ofUsers().searching("SELECT user, 0 FROM sign_in WHERE hash = ?", hexHash(invite))
+	err = db.notifying(ctx, invited, now, func(tx *alertTx) error {
 		user, s, err := selectSignIn(tx.ctx, tx, invite, now)
 		if err != nil {
+			return err
+		}
+		if err := need(tx, ofUsers(user)); err != nil {
 			return err
 		}
 		var own int
@@ -85,7 +89,7 @@ func insertNumbered(ctx context.Context, tx Tx, k *presence.DeviceKey, key store
 
 // CancelSignIns implements store.SignIns.
 func (db *DB) CancelSignIns(ctx context.Context, user presence.UserID) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, "DELETE FROM sign_in WHERE user = ?", int64(user))
 		return err
 	})

@@ -66,7 +66,15 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 	call := *o
 	call.Kind, o = presence.SOSAlert, &call
 	c := choice{caller: ctx, user: o.User, topic: sosTopic, protective: o.On}
-	err = db.alerting(c.context(), rules, []*presence.Observation{o}, func(tx *alertTx) error {
+	ahead, err := db.readAhead(ctx, o)
+	if err != nil {
+		return 0, err
+	}
+	users := []presence.UserID{o.User}
+	if v := ahead[o]; v != nil {
+		users = append(users, v.ids(func(*friend) bool { return true })...)
+	}
+	err = db.submit(c.context(), alerting(ofUsers(users...), rules, []*presence.Observation{o}, ahead, func(tx *alertTx) error {
 		a, err := tx.audience(o)
 		if err != nil {
 			return err
@@ -101,7 +109,7 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 			return err
 		}
 		return tx.publish(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: o.On, TS: tx.Now}, o.User, a.rev)
-	})
+	}))
 	return friends, err
 }
 

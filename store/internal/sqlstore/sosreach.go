@@ -44,9 +44,12 @@ func (db *DB) SOSUntried(ctx context.Context, user presence.UserID) (bool, error
 
 // MarkSOSSeen implements store.SOSCalls.
 func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender presence.PublicID, rules store.AlertRules) error {
-	return db.alerting(ctx, rules, nil, func(tx *alertTx) error {
+	return db.notifying(ctx, ofUsers().searching(userNamed, string(sender)), rules.Now, func(tx *alertTx) error {
 		u, err := byPublic(tx.ctx, tx, sender)
 		if err != nil {
+			return err
+		}
+		if err := need(tx, ofUsers(u.ID)); err != nil {
 			return err
 		}
 		s, err := tx.readSOS(u.ID)
@@ -97,7 +100,11 @@ func (db *DB) RemindOfSOS(ctx context.Context, now presence.Millis) error {
 	if err != nil || len(due) == 0 {
 		return err
 	}
-	return db.notifying(ctx, now, func(tx *alertTx) error {
+	users := make([]presence.UserID, len(due))
+	for i, r := range due {
+		users[i] = r.id
+	}
+	return db.notifying(ctx, ofUsers(users...), now, func(tx *alertTx) error {
 		for _, r := range due {
 			r.alert.Kind, r.alert.On = presence.ReminderAlert, true
 			err := tx.QueryRowContext(tx.ctx, "UPDATE sos SET reminded = ?2 WHERE user = ?3 AND "+overdue+" RETURNING 1", before, int64(now), int64(r.id)).Scan(new(int))

@@ -75,7 +75,7 @@ func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID
 	if id == "" && invite != nil {
 		where, arg, missing = invitedTo, invite[:], store.ErrInvite
 	}
-	err = db.inRoom(ctx, where, arg, now, func(r *roomTx) error {
+	err = db.inRoom(ctx, ofUsers(user), where, arg, now, func(r *roomTx) error {
 		was, err := r.stay(user)
 		switch outside, unasked := errors.Is(err, store.ErrNotFound), consent.Missing(ctx); {
 		case outside && unasked: // the user has left, or the room is a new one with the same id
@@ -158,6 +158,9 @@ func (r *roomTx) inherit(now presence.Millis) error {
 	case err != nil:
 		return err
 	}
+	if err := need(r.tx, ofUsers(presence.UserID(heir))); err != nil {
+		return err
+	}
 	if err := r.exec("UPDATE room SET owner = ? WHERE id = ?", heir, r.key()); err != nil {
 		return err
 	}
@@ -167,7 +170,7 @@ func (r *roomTx) inherit(now presence.Millis) error {
 // Leave implements store.Stays.
 func (db *DB) Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (room presence.Room, err error) {
 	c := choice{caller: ctx, user: user, topic: stayTopic, room: id, protective: true}
-	err = db.inRoom(c.context(), "public = ?1", string(id), now, func(r *roomTx) error {
+	err = db.inRoom(c.context(), ofUsers(user), "public = ?1", string(id), now, func(r *roomTx) error {
 		if err := c.decide(r.ctx, r.tx); err != nil {
 			return err
 		}
@@ -189,6 +192,9 @@ func (db *DB) Leave(ctx context.Context, id presence.RoomID, user presence.UserI
 
 // takeOut makes somebody belong to the room no more.
 func (r *roomTx) takeOut(user presence.UserID, now presence.Millis) error {
+	if err := need(r.tx, ofUsers(user)); err != nil {
+		return err
+	}
 	if err := r.exec("DELETE FROM stay WHERE room = ? AND user = ?", r.key(), int64(user)); err != nil {
 		return err
 	}
@@ -238,7 +244,7 @@ func leaveRooms(ctx context.Context, tx Tx, user presence.UserID) (rooms []prese
 // HideIn implements store.Stays.
 func (db *DB) HideIn(ctx context.Context, id presence.RoomID, user presence.UserID, hidden bool, now presence.Millis) (key presence.RoomKey, err error) {
 	c := choice{caller: ctx, user: user, topic: positionTopic, room: id, protective: hidden}
-	err = db.inRoom(c.context(), "public = ?1", string(id), now, func(r *roomTx) error {
+	err = db.inRoom(c.context(), ofUsers(user), "public = ?1", string(id), now, func(r *roomTx) error {
 		was, err := r.stay(user)
 		if err != nil {
 			return err
@@ -273,7 +279,10 @@ func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Milli
 	if len(rooms) == 0 { // nearly everybody is in no room
 		return nil, err
 	}
-	err = db.change(ctx, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, ofUsers(user).searching(roomsOfUser, int64(user)), func(ctx context.Context, tx Tx) error {
+		if err := needRows(ctx, tx, roomsOfUser, int64(user)); err != nil {
+			return err
+		}
 		visit, err := nextRev(ctx, tx)
 		if err != nil {
 			return err
@@ -294,11 +303,9 @@ func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Milli
 
 // Absent implements store.Served.
 func (db *DB) Absent(ctx context.Context, key presence.RoomKey, visits map[presence.UserID]uint64) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.update(ctx, ofRoom(key), func(ctx context.Context, tx Tx) error {
 		for user, visit := range visits {
-			if _, err := tx.ExecContext(ctx, "UPDATE stay SET here = 0 WHERE room = ? AND user = ? AND visit <= ?", int64(key), int64(user), int64(visit)); err != nil {
-				return err
-			}
+			loggedOf(tx).later("UPDATE stay SET here = 0 WHERE room = ? AND user = ? AND visit <= ?", int64(key), int64(user), int64(visit))
 		}
 		return nil
 	})
@@ -314,7 +321,7 @@ func (db *DB) LastVisit(ctx context.Context) (last uint64, err error) {
 
 // EndVisits implements store.Served.
 func (db *DB) EndVisits(ctx context.Context, last uint64) error {
-	return db.change(ctx, func(ctx context.Context, tx Tx) error {
+	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, "UPDATE stay SET here = 0 WHERE here = 1 AND visit <= ?", int64(last))
 		return err
 	})

@@ -50,7 +50,7 @@ func (db *DB) BlockStranger(ctx context.Context, e store.Encounter, name string,
 	p, handle := pairOf(e), handleOf(e.ID)
 	c := strangerChoice(ctx, e.User, handle, true)
 	m := p.member(db, store.Shun, new(store.Outcome))
-	m.outbox = db.hasQueue(friendshipQueue) || report != nil && db.hasQueue(strangerQueue)
+	p.published = db.hasQueue(friendshipQueue) || report != nil && db.hasQueue(strangerQueue)
 	var reported bool
 	m.reads = append(m.reads, Statement{"SELECT reported = 1 FROM stranger_block WHERE user = ? AND id = ?", []any{int64(e.User), handle}, []any{&reported}})
 	shun := m.do
@@ -74,7 +74,7 @@ func (db *DB) BlockStranger(ctx context.Context, e store.Encounter, name string,
 		if p.b.Public == "" {
 			return nil
 		}
-		if report != nil && m.outbox && !reported {
+		if report != nil && p.published && !reported {
 			tx.later("UPDATE stranger_block SET reported = 1 WHERE user = ? AND id = ?", int64(e.User), handle)
 			p.publishStranger(report)
 		}
@@ -114,7 +114,7 @@ func (db *DB) LiftBlock(ctx context.Context, id presence.UserID, block string, n
 		`SELECT former, (SELECT count(*) FROM stranger_quota WHERE user = ?1 AND greeted = '' AND expires > ?4)
 		FROM stranger_block WHERE user = ?1 AND other = ?2 AND id = ?3`, p.ids(block, int64(now)), []any{&hash, &used},
 	}}
-	err = db.submit(ctx, &member{users: []presence.UserID{id, other}, reads: reads, do: func(ctx context.Context, tx *loggedTx) error {
+	err = db.submit(ctx, &member{scope: ofUsers(id, other), reads: reads, do: func(ctx context.Context, tx *loggedTx) error {
 		switch p.ctx, p.tx = ctx, tx; {
 		case hash == nil:
 			return store.ErrNotFound

@@ -7,8 +7,7 @@ import (
 )
 
 // publishStranger queues a's greeting or report of b for the webhooks that want it. In the event,
-// user is b and friend is a. In a full queue, it replaces the waiting events of its pair. The
-// transaction must hold the Outbox lock.
+// user is b and friend is a. In a full queue, it replaces the waiting events of its pair.
 func (p *pair) publishStranger(e *store.StrangerEvent) {
 	body, _ := json.Marshal(e) // cannot fail: text and numbers
 	p.tx.later(`DELETE FROM event WHERE user = ?2 AND friend = ?1 AND webhook IN (SELECT id FROM webhook WHERE alerts & ?3 <> 0 AND waiting >= ?4)`,

@@ -56,7 +56,7 @@ func (db *DB) LookFrom(ctx context.Context, l store.Look) (from geo.Point, ok bo
 	if o.lastDay == l.Day && o.last == l.From {
 		return l.From, true, nil
 	}
-	err = db.backend.Write(ctx, Write{Lock: OneUser, User: l.User}, func(ctx context.Context, tx Tx) error {
+	err = db.backend.Write(ctx, Write{Lock: Activity, Owners: ofUsers(l.User).owners}, func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, l.User); err != nil {
 			return err
 		}
@@ -197,7 +197,7 @@ func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence
 // OptIn implements store.Listings.
 func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m presence.Meeting, err error) {
 	c := choice{caller: ctx, user: id, topic: strangersTopic, protective: o.Until == 0}
-	err = db.change(c.context(), func(ctx context.Context, tx Tx) error {
+	err = db.change(c.context(), ofUsers(id), func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, id); err != nil {
 			return err
 		}

@@ -49,7 +49,7 @@ func (db *DB) ExpireWebhooks(ctx context.Context, before presence.Millis) error 
 func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presence.Millis) error {
 	all = queuesOf(all)
 	ids := make([]int64, len(all))
-	return db.backend.Write(ctx, Write{Lock: Outbox, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
+	return db.backend.Write(ctx, Write{Lock: Accounts, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
 		for i, w := range all {
 			if i%queuesPerWebhook != mainQueue && w.Name == "" {
 				continue
@@ -60,9 +60,16 @@ func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presen
 				return err
 			}
 		}
+		if db.dialect.Owners {
+			return Statement{Query: addEventCounts}.run(ctx, tx)
+		}
 		return nil
 	})
 }
+
+// addEventCounts brings webhook.waiting up to date. Release 0.7 reads only that column.
+const addEventCounts = `WITH taken AS (DELETE FROM event_count RETURNING webhook, n)
+	UPDATE webhook SET waiting = waiting + c.n FROM (SELECT webhook AS id, sum(n) AS n FROM taken GROUP BY 1) c WHERE webhook.id = c.id`
 
 // retireWebhook stops a webhook's events and frees its name. The row stays until its events are
 // deleted, so that the next call of unsubscribe finishes an interrupted one.
@@ -71,7 +78,14 @@ const retireWebhook = "UPDATE webhook SET name = 'retired ' || id, listed = -1, 
 // unsubscribe deletes the webhooks that drop selects, with their events.
 func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error {
 	var all, retired []subscriber
-	err := db.backend.Write(ctx, Write{Lock: Outbox}, func(ctx context.Context, tx Tx) (err error) {
+	err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) (err error) {
+		all, err = subscribers(ctx, tx)
+		return err
+	})
+	if err != nil || len(all) > 0 && !slices.ContainsFunc(all, drop) { // the usual case takes no lock
+		return err
+	}
+	err = db.backend.Write(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx Tx) (err error) {
 		all, err = subscribers(ctx, tx)
 		for _, s := range all {
 			if err == nil && drop(s) {
@@ -81,7 +95,7 @@ func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error
 		}
 		return err
 	})
-	w := Write{Lock: Outbox, Background: true}
+	w := Write{Lock: Accounts, Background: true}
 	if err == nil && len(retired) == len(all) { // from now on nobody keeps it up to date
 		err = db.inBatches(ctx, w, "told WHERE near = 1", "user",
 			"UPDATE told SET near = 0, n = n + 1 WHERE near = 1 AND NOT EXISTS (SELECT 1 FROM webhook WHERE listed >= 0)")
@@ -101,7 +115,7 @@ func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error
 
 // Resync implements store.Events.
 func (db *DB) Resync(ctx context.Context, now presence.Millis) error {
-	return db.backend.Write(ctx, Write{Lock: Outbox}, func(ctx context.Context, tx Tx) error {
+	return db.backend.Write(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx Tx) error {
 		_, err := tx.ExecContext(ctx, "UPDATE webhook SET resync_at = ?, resync_user = 0, resync_friend = 0", int64(now))
 		return err
 	})
@@ -113,7 +127,7 @@ const end int64 = math.MaxInt64
 // Repeat implements store.Events. Of a pair of which something waits, that will tell the
 // state.
 func (db *DB) Repeat(ctx context.Context, limit int, now presence.Millis) (more bool, err error) {
-	err = db.backend.Write(ctx, Write{Lock: Outbox}, func(ctx context.Context, tx Tx) error {
+	err = db.backend.Write(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx Tx) error {
 		var w subscriber
 		var of, user, friend int64
 		err := tx.QueryRowContext(ctx, "SELECT id, near, gone, resync_at, resync_user, resync_friend FROM webhook WHERE resync_user IS NOT NULL LIMIT 1").

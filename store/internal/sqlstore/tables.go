@@ -143,6 +143,7 @@ var Tables = []Table{
 	{Name: "displaced", In: InSQLite, Users: "user", ErasedBy: "EraseHistory"},
 
 	{Name: "kith_version", In: InPostgres},
+	{Name: "event_count", In: InPostgres, Derive: "DELETE FROM event_count"},
 	{Name: "store_history", In: InPostgres, Mentions: "next_user"},
 	{Name: "old_history", In: InPostgres, Users: "user", ErasedBy: "EraseHistory"},
 	{

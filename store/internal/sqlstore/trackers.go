@@ -3,6 +3,8 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
+	"maps"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -16,11 +18,12 @@ func (db *DB) SaveTrackers(ctx context.Context, all []store.Tracker) error {
 			latest[t.User] = t
 		}
 	}
-	var rows batch
-	for _, t := range latest {
-		rows.add(int64(t.User), string(t.Device), int64(t.TS), int64(t.Heard), int64(t.Rests), int64(t.Every))
-	}
-	return db.backend.Write(ctx, Write{Lock: Activity}, func(ctx context.Context, tx Tx) error {
+	return writeByUser(ctx, db, Write{Lock: Activity}, slices.Collect(maps.Keys(latest)), sameUser, func(ctx context.Context, tx Tx, users []presence.UserID) error {
+		var rows batch
+		for _, user := range users {
+			t := latest[user]
+			rows.add(int64(t.User), string(t.Device), int64(t.TS), int64(t.Heard), int64(t.Rests), int64(t.Every))
+		}
 		_, err := tx.ExecContext(ctx, db.withBatch("id", "device TEXT", "ts", "heard", "rests", "every")+`
 			INSERT INTO tracker (user, device, ts, heard, rests, every)
 			SELECT * FROM batch WHERE EXISTS (SELECT 1 FROM user WHERE id = batch.id)

@@ -65,9 +65,18 @@ func (db *DB) Publish(ctx context.Context, all []*presence.Transition, most int)
 	return db.PublishFrom(ctx, 0, all, most)
 }
 
-// PublishFrom implements store.StoredViews. The number of its statements does not depend on
-// that of the transitions.
+// PublishFrom implements store.StoredViews.
 func (db *DB) PublishFrom(ctx context.Context, home store.Home, all []*presence.Transition, most int) (events int, err error) {
+	err = inChunks(db, all, maxOwners, func(t *presence.Transition) scope { return ofUsers(t.User) }, func(some []*presence.Transition, owners []Owner) error {
+		n, err := db.publishTransitions(ctx, home, some, owners, most)
+		events += n
+		return err
+	})
+	return events, err
+}
+
+// publishTransitions is one transaction. The number of its statements does not depend on that of the transitions.
+func (db *DB) publishTransitions(ctx context.Context, home store.Home, all []*presence.Transition, owners []Owner, most int) (events int, err error) {
 	var pairs []*toldPair
 	pairOf, known := make([]*toldPair, len(all)), make(map[[2]presence.UserID]*toldPair, len(all))
 	for i, t := range all {
@@ -78,7 +87,7 @@ func (db *DB) PublishFrom(ctx context.Context, home store.Home, all []*presence.
 		}
 		pairOf[i] = known[key]
 	}
-	err = db.backend.Write(ctx, Write{Lock: Outbox, Background: true}, func(ctx context.Context, tx Tx) error {
+	err = db.backend.Write(ctx, Write{Lock: Owners, Owners: owners, Background: true}, func(ctx context.Context, tx Tx) error {
 		to, err := subscribers(ctx, tx)
 		if err != nil || len(to) == 0 {
 			return err

@@ -40,6 +40,9 @@ func byPublic(ctx context.Context, q Queryer, public presence.PublicID) (store.U
 	return oneUser(ctx, q, "public = ?", string(public))
 }
 
+// userNamed finds an owner; see scope.searching.
+const userNamed = "SELECT id, 0 FROM user WHERE public = ?"
+
 func byID(ctx context.Context, q Queryer, id presence.UserID) (store.User, error) {
 	return oneUser(ctx, q, "id = ?", int64(id))
 }
@@ -64,7 +67,7 @@ func (db *DB) Ensure(ctx context.Context, public presence.PublicID, now presence
 		return store.User{}, false, err
 	}
 	err = db.creatingUsers(ctx, func(used presence.UserID) error {
-		return db.submit(ctx, &member{committed: func() { db.backend.UserCreated(u.ID) }, do: func(ctx context.Context, tx *loggedTx) error {
+		return db.submit(ctx, &member{scope: ofUsers().andName(string(public)), committed: func() { db.backend.UserCreated(u.ID) }, do: func(ctx context.Context, tx *loggedTx) error {
 			if u, created, err = ensure(ctx, tx, public, now); created && err == nil {
 				if u.ID <= used {
 					return errUsedID
@@ -121,7 +124,7 @@ func expireAt(now presence.Millis) shareUpdate {
 func (db *DB) updateAll(ctx context.Context, id presence.UserID, update shareUpdate) (u store.User, changed bool, err error) {
 	read := Statement{selectUser + "id = ?", []any{int64(id)}, userFields(&u)}
 	var is newShare
-	err = db.submit(ctx, &member{users: []presence.UserID{id}, reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
+	err = db.submit(ctx, &member{scope: ofUsers(id), reads: []Statement{read}, do: func(ctx context.Context, tx *loggedTx) (err error) {
 		if u.ID == 0 {
 			return store.ErrNotFound
 		}

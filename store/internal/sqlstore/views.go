@@ -43,7 +43,7 @@ func (db *DB) Views(ctx context.Context, users []presence.UserID) (all []store.V
 
 // MoveViews implements store.StoredViews.
 func (db *DB) MoveViews(ctx context.Context, home store.Home, users []presence.UserID) error {
-	return db.backend.Write(ctx, Write{Lock: Outbox, Background: true, Unsynced: true}, func(ctx context.Context, tx Tx) error {
+	return writeByUser(ctx, db, Write{Lock: Owners, Background: true, Unsynced: true}, users, sameUser, func(ctx context.Context, tx Tx, users []presence.UserID) error {
 		_, err := tx.ExecContext(ctx, db.withBatch("id")+"UPDATE told SET home = ?2 WHERE near = 1 AND home <> ?2 AND user "+
 			db.among("SELECT id FROM batch"), userBatch(users), int64(home))
 		return err
