@@ -33,7 +33,7 @@ VERSION :=
 RELEASE_NUMBER := $(shell sed -n 's/^const release = "\(.*\)"/\1/p' cmd/internal/cli/version.go)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -153,6 +153,18 @@ $(OUT)/release-%/phones: $(wildcard bench/phones/*.go bench/database/*.go)
 bench-database: $(OUT)/release-$(DATABASE_RELEASE)/phones ## the database's part of an ordinary hour, beside release 0.4 (Linux, 20 minutes); ACCOUNTS=100000 FOR=2s
 	@sh scripts/machine.sh
 	@KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(DATABASE_RELEASE)' $(GO) test ./bench -run '^$$' -bench '^BenchmarkDatabase$$' -benchtime 1x -timeout 0 -v
+
+$(OUT)/release-%/locks: $(wildcard bench/locks/*.go) internal/testkit/servers/servers.go
+	mkdir -p '$(@D)/.locks' && git archive $* | tar -x -C '$(@D)/.locks' && tar -c $^ | tar -x -C '$(@D)/.locks'
+	$(GO) -C '$(@D)/.locks' build -o .. ./bench/locks && rm -r '$(@D)/.locks'
+
+bench-locks: $(if $(AT),$(OUT)/release-$(AT)/locks) ## the writes of ten million users, in slow motion (Linux, 90 s); LOAD=1 NODES=40 SLOW=25 FOR=50s AT=commit
+	@sh scripts/machine.sh
+	@$(or $<,$(GO) run ./bench/locks) $(if $(LOAD),-load $(LOAD)) $(if $(NODES),-nodes $(NODES)) $(if $(SLOW),-slow $(SLOW)) $(if $(FOR),-for $(FOR))
+
+bench-block: $(OUT)/release-$(RELEASE)/locks ## one block on an idle PostgreSQL and on SQLite, beside the last release (Linux, 40 s)
+	@sh scripts/machine.sh
+	@$(GO) run ./bench/locks -beside $<
 
 bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=6000 FOR=3m IDLE=30s NODES='3 1' TICKS=
 	@sh scripts/machine.sh

@@ -26,6 +26,8 @@ type Options struct {
 	Host    string // IP address to listen on; "" = loopback
 	Durable bool   // PostgreSQL flushes commits to disk
 	Logical bool   // PostgreSQL can publish changes for logical replication
+	// Connections is PostgreSQL's max_connections; 0 = 400.
+	Connections int
 	// Template is the data directory of a stopped PostgreSQL server. If it is set, Postgres
 	// starts on a copy of it.
 	Template string
@@ -120,7 +122,7 @@ func startPostgres(ctx context.Context, dir string, o Options, tool string, args
 		return nil, "", err
 	}
 	server := exec.Command(postgres, "-D", data, "-h", o.host(), "-p", port.Of(address),
-		"-c", "unix_socket_directories=", "-c", "fsync="+strconv.FormatBool(o.Durable), "-c", "max_connections=400",
+		"-c", "unix_socket_directories=", "-c", "fsync="+strconv.FormatBool(o.Durable), "-c", "max_connections="+strconv.Itoa(cmp.Or(o.Connections, 400)),
 		"-c", "dynamic_shared_memory_type=mmap") // a killed server leaves nothing in /dev/shm
 	if o.Logical {
 		server.Args = append(server.Args, "-c", "wal_level=logical")
