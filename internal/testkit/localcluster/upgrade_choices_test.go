@@ -3,16 +3,19 @@
 package localcluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
@@ -59,6 +62,80 @@ func prepareChoices(c *Cluster) func(*testing.T, *Node) {
 			}
 		})
 	}
+}
+
+// keepChoosing has new users block and hide at every node until the test ends, so that both releases
+// write at the same time, also while a node migrates the database or drains. The check waits until
+// every node has acknowledged a further choice, and then looks for all that were acknowledged so far.
+func keepChoosing(t *testing.T, c *Cluster) func(*testing.T, *Node) {
+	type choice struct{ node, user, kind string }
+	var mu sync.Mutex
+	var acknowledged []choice
+	sofar := func() []choice {
+		mu.Lock()
+		defer mu.Unlock()
+		return acknowledged
+	}
+	var jobs []func(context.Context)
+	for _, n := range c.Nodes {
+		jobs = append(jobs, func(ctx context.Context) {
+			for i := 0; task.Pause(ctx, 500*time.Millisecond); i++ {
+				user := fmt.Sprint("steady-", n.Name, "-", i)
+				var err error
+				for _, path := range []string{user, user + "-friend", user + "/friends/" + user + "-friend"} {
+					err = errors.Join(err, call(ctx, http.MethodPut, "http://"+n.Public+"/v1/users/"+path, c.APIKey, nil, nil))
+				}
+				for _, kind := range []string{"block", "hide"} {
+					if err == nil && c.protect(ctx, n, user, kind) == nil { // the node may be down
+						mu.Lock()
+						acknowledged = append(acknowledged, choice{n.Name, user, kind})
+						mu.Unlock()
+					}
+				}
+			}
+		})
+	}
+	t.Cleanup(task.Start(t.Context(), jobs...))
+	return func(t *testing.T, restarted *Node) {
+		t.Run("SteadyChoicesAfter_"+restarted.Name, func(t *testing.T) {
+			before := len(sofar())
+			for _, n := range c.Nodes {
+				require.Eventually(t, func() bool {
+					return slices.ContainsFunc(sofar()[before:], func(made choice) bool { return made.node == n.Name && made.kind == "hide" })
+				}, patience, 100*time.Millisecond, "%s accepts no choices", n.Name)
+			}
+			all := sofar()
+			for _, made := range all {
+				token, err := c.Token(made.user)
+				require.NoError(t, err)
+				var me struct {
+					Share            struct{ Mode string }
+					Friends, Blocked []struct{ User string }
+				}
+				require.NoError(t, call(t.Context(), http.MethodGet, "http://"+restarted.Public+"/v1/me", token, nil, &me))
+				holds := map[string]bool{"block": len(me.Blocked) == 1 && len(me.Friends) == 0, "hide": me.Share.Mode == "none"}
+				require.True(t, holds[made.kind], "the %s of %s at %s is lost", made.kind, made.user, made.node)
+			}
+			t.Logf("all %d acknowledged choices hold", len(all))
+		})
+	}
+}
+
+// protect makes a user hide from everyone, or block USER-friend.
+func (c *Cluster) protect(ctx context.Context, n *Node, user, kind string) error {
+	choice := map[string]string{"type": "share", "mode": "none"}
+	if kind == "block" {
+		choice = map[string]string{"type": "friend", "op": "block", "user": user + "-friend"}
+	}
+	return c.callAs(ctx, n, user, http.MethodPost, "/v1/me/choices", map[string]any{"choice": choice})
+}
+
+func (c *Cluster) callAs(ctx context.Context, n *Node, user, method, path string, in any) error {
+	token, err := c.Token(user)
+	if err != nil {
+		return err
+	}
+	return call(ctx, method, "http://"+n.Public+path, token, in, nil)
 }
 
 // prepareKeptRoom returns a check in which a new member writes at the restarted node, and then

@@ -26,7 +26,7 @@ import (
 const lastRelease, unsupportedRelease = "c994e27", "bf30d8b"
 
 // TestFault_RollingUpgrade replaces the nodes of the last release one at a time, and then goes back
-// in the same way. A crowd and kith sim report all the time, and users make choices at every step.
+// in the same way. A crowd and kith sim report all the time, and users block and hide at every node.
 func TestFault_RollingUpgrade(t *testing.T) {
 	t.Parallel()
 	current := currentBinary(t)
@@ -36,6 +36,7 @@ func TestFault_RollingUpgrade(t *testing.T) {
 	stopSim := c.simulate(t, current)
 	checks := []func(*testing.T, *Node){
 		prepareFamily(t, c.Cluster), prepareChoices(c.Cluster), prepareKeptRoom(t, c.Cluster), preparePool(t, c.Cluster, current), prepareLinks(c.Cluster),
+		keepChoosing(t, c.Cluster),
 	}
 	// Of two nodes, the one whose name sorts first dials. The middle one therefore both accepts and dials a link.
 	order := []*Node{c.Nodes[1], c.Nodes[0], c.Nodes[2]}
