@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -59,11 +60,12 @@ func compareBlocks(ctx context.Context, other string) error {
 		var trips [2][]int64
 		for i := 0; i < 2*(warmUp+blocks); i++ {
 			var b block
-			if err := errors.Join(ctx.Err(), questions[i%2].Encode(setup), answers[i%2].Decode(&b)); err != nil {
+			side := rand.IntN(2) // a fixed order could fall into step with periodic work, such as the disk's
+			if err := errors.Join(ctx.Err(), questions[side].Encode(setup), answers[side].Decode(&b)); err != nil {
 				return err
 			}
 			if i >= 2*warmUp {
-				took[i%2], trips[i%2] = append(took[i%2], b.Took), append(trips[i%2], b.RoundTrips)
+				took[side], trips[side] = append(took[side], b.Took), append(trips[side], b.RoundTrips)
 			}
 		}
 		for side := range took {
