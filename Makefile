@@ -160,7 +160,7 @@ $(OUT)/release-%/locks: $(wildcard bench/locks/*.go) internal/testkit/servers/se
 
 bench-locks: $(if $(AT),$(OUT)/release-$(AT)/locks) ## the writes of ten million users, in slow motion (Linux, 90 s); LOAD=1 NODES=40 SLOW=25 FOR=50s AT=commit
 	@sh scripts/machine.sh
-	@$(or $<,$(GO) run ./bench/locks) $(if $(LOAD),-load $(LOAD)) $(if $(NODES),-nodes $(NODES)) $(if $(SLOW),-slow $(SLOW)) $(if $(FOR),-for $(FOR))
+	@$(if $<,$< -no-eviction,$(GO) run ./bench/locks) $(if $(LOAD),-load $(LOAD)) $(if $(NODES),-nodes $(NODES)) $(if $(SLOW),-slow $(SLOW)) $(if $(FOR),-for $(FOR))
 
 bench-block: $(OUT)/release-$(RELEASE)/locks ## one block on an idle PostgreSQL and on SQLite, beside the last release (Linux, 40 s)
 	@sh scripts/machine.sh

@@ -2,6 +2,7 @@ package account
 
 import (
 	"context"
+	"slices"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -49,7 +50,17 @@ func (a *Accounts) CheckSilences(ctx context.Context, db store.AlertChoices) (mo
 		}
 		judgeSilence(s, seen, now, len(unanswered) > 0)
 	}
-	return len(all) == silenceBatch, db.SettleSilences(ctx, all, now)
+	return len(all) == silenceBatch, db.SettleSilences(ctx, postponeNotifications(all), now)
+}
+
+// postponeNotifications leaves a few notifications of a full batch due, until the last batch of
+// the pass. Unlike the other checks, they wait for locks, which would slow down every batch.
+func postponeNotifications(all []store.Silence) []store.Silence {
+	quiet := slices.DeleteFunc(slices.Clone(all), func(s store.Silence) bool { return s.Notify })
+	if len(all) == silenceBatch && len(quiet) > silenceBatch*9/10 {
+		return quiet
+	}
+	return all
 }
 
 // judgeSilence updates a check with the time at which the friend was last seen; 0 = unknown.

@@ -4,7 +4,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/backlog"
@@ -22,6 +26,7 @@ const (
 	positionPause = 250 * time.Millisecond // the same
 	seenBatch     = 1000                   // account
 	seenPause     = 100 * time.Millisecond // the same
+	endsAtOnce    = 16                     // the same
 	silenceBatch  = 500                    // the same
 )
 
@@ -84,23 +89,37 @@ func (n *node) jobs(i int) []func(context.Context) {
 // endShares follows account.Accounts.endShares, which every node runs.
 func (n *node) endShares(ctx context.Context) {
 	all, err := n.db.Ending(ctx, n.w.now(), seenBatch)
-	for i := 0; i < len(all) && err == nil; i++ {
-		e := all[i]
-		var f presence.Friendship
-		if _, err = n.db.UserByID(ctx, e.User); err == nil {
-			f, err = n.db.Friend(ctx, e.User, e.Friend)
-		}
-		if err == nil && f.Mine.Until != 0 {
-			err = n.changeShare(ctx, e.User, func() error {
-				_, expired, err := n.db.ExpireShare(ctx, e.User, e.Friend, n.w.now())
-				if expired {
-					n.w.finish(ctx, n.w.expiries, e.User, err)
+	if err == nil {
+		rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		errs := make([]error, endsAtOnce) // release 0.7 has no task.Each
+		var workers sync.WaitGroup
+		for w := range min(endsAtOnce, len(all)) {
+			workers.Go(func() {
+				for i := w; i < len(all) && errs[w] == nil; i += endsAtOnce {
+					errs[w] = n.endShare(ctx, all[i])
 				}
-				return err
 			})
 		}
+		workers.Wait()
+		err = errors.Join(errs...)
 	}
 	n.w.expiries.fail(ctx, err)
+}
+
+func (n *node) endShare(ctx context.Context, e store.Ending) error {
+	if _, err := n.db.UserByID(ctx, e.User); err != nil {
+		return err
+	}
+	if f, err := n.db.Friend(ctx, e.User, e.Friend); err != nil || f.Mine.Until == 0 {
+		return err
+	}
+	return n.changeShare(ctx, e.User, func() error {
+		_, expired, err := n.db.ExpireShare(ctx, e.User, e.Friend, n.w.now())
+		if expired {
+			n.w.finish(ctx, n.w.expiries, e.User, err)
+		}
+		return err
+	})
 }
 
 // checkSilences follows account.Accounts.CheckSilences. One check in 5,000 finds a silent phone.
@@ -114,6 +133,10 @@ func (n *node) checkSilences(ctx context.Context) {
 				s.Alerted, s.Notify = now, true
 			}
 		}
+		more = len(all) == silenceBatch
+		if quiet := slices.DeleteFunc(slices.Clone(all), func(s store.Silence) bool { return s.Notify }); more && len(quiet) > silenceBatch*9/10 {
+			all = quiet
+		}
 		if err == nil && len(all) > 0 {
 			err = n.db.SettleSilences(ctx, all, now)
 		}
@@ -121,7 +144,7 @@ func (n *node) checkSilences(ctx context.Context) {
 			n.w.finish(ctx, n.w.silences, all[i].Viewer.ID, nil)
 		}
 		n.w.silences.fail(ctx, err)
-		more = err == nil && len(all) == silenceBatch
+		more = more && err == nil
 	}
 }
 

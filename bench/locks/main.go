@@ -40,6 +40,7 @@ type config struct {
 	nodes      int
 	period     time.Duration // measured, by the wall clock; a third as much precedes it
 	alertBatch int
+	noEviction bool
 }
 
 // stretch turns real time into that of the wall clock.
@@ -58,6 +59,7 @@ func main() {
 	flag.IntVar(&c.nodes, "nodes", 40, "number of stores")
 	flag.DurationVar(&c.period, "for", 50*time.Second, "how long to measure, after a warm-up of a third of that")
 	flag.IntVar(&c.alertBatch, "batch", alertBatch, "observations per transaction")
+	flag.BoolVar(&c.noEviction, "no-eviction", false, "turn off the search for stalled nodes, for release 0.7")
 	beside := flag.String("beside", "", "another build of this command, to compare blocks with")
 	child := flag.Bool("child", false, "answer the command that has -beside")
 	flag.Parse()
@@ -80,7 +82,7 @@ func main() {
 	}
 }
 
-// hideActivity gives new connections an empty pg_stat_activity. Each store looks there for stalled
+// hideActivity gives new connections an empty pg_stat_activity. A store of release 0.7 looks there for stalled
 // nodes several times a second, by a clock that is not slowed down, which would use all of the CPU.
 const hideActivity = `CREATE SCHEMA quiet; CREATE TABLE quiet.pg_stat_activity (LIKE pg_catalog.pg_stat_activity);
 	ALTER DATABASE postgres SET search_path = public, quiet, pg_catalog`
@@ -109,8 +111,10 @@ func run(ctx context.Context, c config, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.admin.Exec(ctx, hideActivity); err != nil {
-		return err
+	if c.noEviction {
+		if _, err := s.admin.Exec(ctx, hideActivity); err != nil {
+			return err
+		}
 	}
 	for range c.nodes {
 		db, err := postgres.Open(ctx, remote+"&connect_timeout=60", postgres.Options{Timeout: c.stretch(10 * time.Second)})

@@ -15,52 +15,76 @@ import (
 // the transactions of the frozen one.
 const (
 	stalledAfter = 2500 * time.Millisecond
-	evictEvery   = 400 * time.Millisecond
+	evictEvery   = 200 * time.Millisecond
+	// A process looks only while one of its writes has lasted for this part of Options.Timeout,
+	// and at most once in that time. Reading the state of all connections is expensive on a busy server.
+	overdueShare = 50
 )
 
 // sameStore selects the rows of pg_stat_activity that belong to handles on this store.
 const sameStore = "datname = current_database() AND application_name LIKE concat('kith ', " + currentSchema + ", ' %')"
 
 // evictStalled finds connections of this store and role that
-// block another while the server waits for their client. It terminates them and, unless
-// they are this handle's, all other transactions of their handle.
+// block another while the server waits for their client, and returns them as suspects. It
+// terminates those that are also in the list ?4 and, unless they are this handle's, all other
+// transactions of their handle. One look is not enough: the server reads wait_event_type later
+// than state_change, so a connection whose long wait for a lock has just ended seems stalled.
 //
 // It also terminates this handle's connections that wait for the standby long after their
 // call has ended. The driver cancels that wait, but its request can be lost or come too early.
 const evictStalled = `WITH ours AS MATERIALIZED (
 		SELECT pid, application_name, wait_event_type, wait_event, state_change, xact_start FROM pg_stat_activity
 		WHERE usename = session_user AND ` + sameStore + `
+	), idle AS MATERIALIZED (
+		SELECT * FROM ours WHERE wait_event_type = 'Client' AND xact_start IS NOT NULL AND state_change < now() - ?1 * interval '1 millisecond'
+	), suspects AS MATERIALIZED (
+		SELECT *, concat(pid, '@', extract(epoch FROM state_change)) AS mark FROM idle
+		WHERE pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM ours WHERE wait_event_type = 'Lock' AND EXISTS (TABLE idle))
 	), stalled AS (
-		SELECT * FROM ours WHERE wait_event_type = 'Client' AND state_change < now() - ?1 * interval '1 millisecond'
-			AND pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM ours WHERE wait_event_type = 'Lock')
+		SELECT * FROM suspects WHERE mark = ANY (string_to_array(?4, ' '))
 	)
-	SELECT count(pg_terminate_backend(pid)) FROM ours WHERE pid IN (SELECT pid FROM stalled)
+	SELECT count(pg_terminate_backend(pid)), (SELECT coalesce(string_agg(mark, ' '), '') FROM suspects) FROM ours WHERE pid IN (SELECT pid FROM stalled)
 		OR xact_start IS NOT NULL AND application_name <> ?2
 			AND application_name IN (SELECT application_name FROM stalled)
 		OR application_name = ?2 AND wait_event = 'SyncRep' AND state_change < now() - ?3 * interval '1 millisecond'`
 
+// watchWrite counts a write in db.overdue from when it becomes overdue until ended is called.
+func (db *DB) watchWrite() (ended func()) {
+	timer := time.AfterFunc(db.o.Timeout/overdueShare, func() { db.overdue.Add(1) })
+	return func() {
+		if !timer.Stop() {
+			db.overdue.Add(-1)
+		}
+	}
+}
+
 func (db *DB) evictLoop() {
-	for busy := false; task.Tick(db.life, evictEvery/2); {
-		writers := 0
+	for pause := time.Duration(0); task.Tick(db.life, evictEvery); {
 		for _, p := range db.pools() {
 			p.regrow()
-			writers += len(p.writers)
 		}
-		// One sighting is not enough, since periodic writes share this instant.
-		if again := busy && writers > 0; !again {
-			busy = writers > 0
+		if pause -= evictEvery; pause > 0 || db.overdue.Load() <= 0 {
 			continue
 		}
-		busy = false
-		var evicted int
-		err := db.use(db.life, db.control, func(ctx context.Context, s *session) error {
-			return s.QueryRowContext(ctx, evictStalled, stalledAfter.Milliseconds(), db.applicationName(), 2*db.o.Timeout.Milliseconds()).Scan(&evicted)
-		})
+		pause = db.o.Timeout / overdueShare
+		evicted, suspects, err := db.evict("")
+		if suspects != "" {
+			var more int
+			more, _, err = db.evict(suspects)
+			evicted += more
+		}
 		db.report("store: cannot check for stalled transactions", err)
 		if evicted > 0 {
 			db.o.Logger.Warn("store: terminated the transactions of a stalled node", "connections", evicted)
 		}
 	}
+}
+
+func (db *DB) evict(earlier string) (evicted int, suspects string, err error) {
+	err = db.use(db.life, db.control, func(ctx context.Context, s *session) error {
+		return s.QueryRowContext(ctx, evictStalled, stalledAfter.Milliseconds(), db.applicationName(), 2*db.o.Timeout.Milliseconds(), earlier).Scan(&evicted, &suspects)
+	})
+	return evicted, suspects, err
 }
 
 // report logs a failure of background work. Outages are left to the callers of the store.

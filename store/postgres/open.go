@@ -63,6 +63,7 @@ type DB struct {
 	acceptReadOnly bool                 // only for Inspect
 
 	metrics    *metrics
+	overdue    atomic.Int32                    // writes; see watchWrite
 	gates      map[sqlstore.Lock]chan struct{} // writers queue here, without a connection
 	statements sync.Map                        // SQL text of this program → *statement
 	erased     chan struct{}                   // wakes the eraser

@@ -96,5 +96,6 @@ func (db *DB) write(ctx context.Context, p *pool, do func(context.Context, *sess
 		return err
 	}
 	defer func() { <-p.writers }()
+	defer db.watchWrite()()
 	return db.use(ctx, p, do)
 }

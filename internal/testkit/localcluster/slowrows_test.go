@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -24,9 +25,9 @@ const slowRows = `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BE
 	END $$`
 
 // TestFault_SlowRows compares the writes per second of four nodes with those of one, for unrelated
-// users. Each working node has one client, which makes one write after the other.
+// users. Each working node has four clients, each of which makes one write after the other.
 func TestFault_SlowRows(t *testing.T) {
-	const writes = 6 // per client
+	const perNode, writes = 4, 3 // clients, and writes per client
 	c, ctx := start(t, Options{Nodes: 4}), t.Context()
 	kinds := []struct {
 		name   string
@@ -46,7 +47,7 @@ func TestFault_SlowRows(t *testing.T) {
 		}, "id IN (SELECT owner FROM room)"},
 	}
 	name := func(kind string, client, i int) string { return fmt.Sprint(kind, "-", client*writes+i) }
-	clients := 1 + len(c.Nodes)
+	clients := perNode * (1 + len(c.Nodes))
 	var pairs [][2]string
 	for _, k := range kinds {
 		for i := range clients * writes {
@@ -60,6 +61,7 @@ func TestFault_SlowRows(t *testing.T) {
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			rate := func(nodes []*Node, firstClient int) float64 {
+				nodes = slices.Repeat(nodes, perNode)
 				errs, began := make([]error, len(nodes)), time.Now()
 				var writing sync.WaitGroup
 				for j, n := range nodes {
@@ -73,7 +75,7 @@ func TestFault_SlowRows(t *testing.T) {
 				require.NoError(t, errors.Join(errs...))
 				return float64(writes*len(nodes)) / time.Since(began).Seconds()
 			}
-			one, four := rate(c.Nodes[:1], 0), rate(c.Nodes, 1)
+			one, four := rate(c.Nodes[:1], 0), rate(c.Nodes, perNode)
 			t.Logf("%s: one node makes %.1f a second, and four make %.1f: %.2f times as many", k.name, one, four, four/one)
 			require.Equal(t, fmt.Sprint(clients*writes), c.sql(t, `SELECT count(*) FROM "user" u WHERE public ~ '^`+k.name+`-[0-9]+$' AND `+k.stored))
 			assert.GreaterOrEqual(t, four/one, 2.5)

@@ -68,7 +68,7 @@ func (db *DB) DueSilences(ctx context.Context, now presence.Millis, limit int) (
 }
 
 // SettleSilences implements store.AlertChoices. Two overlapping leaders notify only once. A check
-// that notifies nobody takes no lock: if its row is being changed, it stays due.
+// that notifies nobody waits for no lock: if its row is being changed, it stays due.
 func (db *DB) SettleSilences(ctx context.Context, all []store.Silence, now presence.Millis) error {
 	var quiet, alerts []*store.Silence
 	for i := range all {
