@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,7 +11,7 @@ import (
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
-// Second keys of advisory locks, in locking order (G2). Those of sqlstore.Owner follow.
+// Second keys of advisory locks, in locking order (G2). Those of sqlstore.Owner come after eraseKey.
 const (
 	migrationKey = iota
 	eraseKey     // shared by the writes under sqlstore.Activity
@@ -47,22 +48,28 @@ func (s *session) opening(w sqlstore.Write) []sqlstore.Statement {
 	if w.Unsynced {
 		begin = append(begin, "SET LOCAL synchronous_commit = off")
 	}
-	switch w.Lock {
-	case sqlstore.OneRow, sqlstore.LeaseRow:
+	var owners []sqlstore.Statement
+	if len(w.Owners) > 0 {
+		owners = append(owners, s.lockOwners(w))
+	}
+	sharing := plain(lock(shared, outboxKey, accountsKey))
+	switch {
+	case w.Lock == sqlstore.OneRow, w.Lock == sqlstore.LeaseRow:
 		return nil
-	case sqlstore.Accounts:
-		begin = append(begin, lock(exclusive, outboxKey, accountsKey))
-	case sqlstore.Owners:
-		begin = append(begin, lock(shared, outboxKey, accountsKey))
-	case sqlstore.Activity:
-		begin = append(begin, lock(shared, eraseKey))
-	case sqlstore.Everything:
+	case w.Lock == sqlstore.Owners && w.TryOwners: // it holds no owner while it waits
+		return slices.Concat(plain(begin...), sharing, owners)
+	case w.Lock == sqlstore.Owners:
+		return slices.Concat(plain(begin...), owners, sharing)
+	case w.Lock == sqlstore.Activity:
+		return append(plain(append(begin, lock(shared, eraseKey))...), owners...)
+	case w.Lock == sqlstore.Everything && owners != nil:
+		return slices.Concat(plain(append(begin, lock(exclusive, eraseKey))...), owners, sharing)
+	case w.Lock == sqlstore.Everything:
 		begin = append(begin, lock(exclusive, eraseKey, outboxKey, accountsKey))
+	case w.Lock == sqlstore.Accounts:
+		begin = append(begin, lock(exclusive, outboxKey, accountsKey))
 	}
-	if len(w.Owners) == 0 {
-		return plain(begin...)
-	}
-	return append(plain(begin...), s.lockOwners(w))
+	return plain(begin...)
 }
 
 func plain(queries ...string) []sqlstore.Statement {

@@ -5,7 +5,7 @@
 //
 //	G1  A write takes its advisory locks before it reads, and runs at READ COMMITTED,
 //	    so it sees every earlier write under the same lock.
-//	G2  Locks are taken in one order: erase, accounts, owners by key, and then the turn. A
+//	G2  Locks are awaited in one order: erase, owners by key, accounts, and then the turn. A
 //	    transaction that has reserved revisions waits only for earlier reservations.
 //	G3  A process that stalls in a transaction delays the others for less than 5 s.
 //	G4  Errors contain no password and no stored value.

@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
 // wrongLists counts, in one snapshot, the users whose list (%s) differs from the table, and the wrong rows of sos_friend.
@@ -126,21 +127,22 @@ func TestAnArrivalIsNotToldToAFriendWhoWasBlockedWhileItWaited(t *testing.T) {
 	t.Parallel()
 	ctx, address := t.Context(), pgtest.URL(t)
 	db := open(t, address, Options{})
-	ann, bob, cy := newUser(t, db, "ann"), newUser(t, db, "bob"), newUser(t, db, "cy")
+	cy, ann, bob := newUser(t, db, "cy"), newUser(t, db, "ann"), newUser(t, db, "bob") // the arrival locks cy first
 	must(db.Do(ctx, store.Befriend, ann, bob, now))
 	must(db.Do(ctx, store.Befriend, ann, cy, now))
+	require.NoError(t, db.Choose(ctx, cy, presence.AlertChoice{Friend: "ann", Places: true}))
 	_, _, err := db.PutGeofence(ctx, ann, presence.Geofence{ID: "home", Radius: 100}, &presence.Fence{}, now)
 	require.NoError(t, err)
 	awaitLists(t, db)
 	rev := must(db.Watchlist(ctx, ann)).Fences[0].Rev
 	arrival := &presence.Observation{Kind: presence.PlaceAlert, User: ann, Place: "home", Rev: rev, On: true, TS: now, Shares: presence.ShareRev(rev), Everywhere: true}
 
-	holder := connect(t, address, "BEGIN;"+db.lockSQL(exclusive, outboxKey)) // the store would evict one of its own connections
+	holder := connect(t, address, "BEGIN;"+db.lockSQL(exclusive, sqlstore.FirstUser+int(cy))) // the store would evict one of its own connections
 	done := make(chan error, 1)
 	go func() { done <- db.Observe(ctx, []*presence.Observation{arrival}, store.AlertRules{Now: now}) }()
 	r := rivals{dbs: [2]*DB{db}}
 	require.Eventually(t, func() bool {
-		return r.count("pg_locks WHERE NOT granted AND classid = $1 AND objid = $2", db.schema, outboxKey) > 0
+		return r.count("pg_locks WHERE NOT granted AND classid = $1 AND objid = $2", db.schema, sqlstore.FirstUser+int(cy)) > 0
 	}, time.Minute, 5*time.Millisecond)
 	must(db.Do(ctx, store.Block, ann, bob, now))
 	require.NoError(t, db.foldLists(ctx, []int64{int64(ann)}))

@@ -254,3 +254,31 @@ func TestS6_AnotherHandleFinishesAnErasure(t *testing.T) {
 	eventually(t, func() bool { return r.count("erasing") == 0 })
 	require.Zero(t, r.count("history_fresh")+r.count("history_displaced"))
 }
+
+// The erasure is held at a friendship's row, with that friend locked.
+func TestAnErasureLetsOthersWriteWhileItDeletesFriendships(t *testing.T) {
+	t.Parallel()
+	ctx, address := t.Context(), pgtest.URL(t)
+	db := open(t, address, Options{})
+	r := rivals{dbs: [2]*DB{db}}
+	ann, bob, cy := newUser(t, db, "ann"), newUser(t, db, "bob"), newUser(t, db, "cy")
+	must(db.Do(ctx, store.Befriend, ann, bob, now))
+	must(db.SetShare(ctx, bob, ann, presence.None, 0, nil))
+	holder := connect(t, address, "BEGIN; SELECT FROM friendship FOR UPDATE")
+	waiting := func(kind string) func() bool {
+		return func() bool { return connections(db, db, "wait_event = '"+kind+"'") > 0 }
+	}
+	var erased store.Erased
+	var calls sync.WaitGroup
+	calls.Go(func() { erased = must(db.Erase(ctx, ann)) })
+	eventually(t, waiting("transactionid"))
+	hidden := must(db.SetAll(ctx, cy, presence.None, 0, nil))
+	calls.Go(func() { must(db.SetAll(ctx, bob, presence.None, 0, nil)) })
+	eventually(t, waiting("advisory"))
+	must(holder.Exec(ctx, "ROLLBACK"))
+	calls.Wait()
+	require.Equal(t, []presence.UserID{bob}, erased.Friends)
+	require.Greater(t, erased.Rev, hidden.AllRev)
+	require.Equal(t, 1, r.count("barred WHERE mode = 2"))
+	require.Zero(t, r.count("friendship"))
+}

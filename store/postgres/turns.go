@@ -48,6 +48,12 @@ func (s *session) Busy() (owners []sqlstore.Owner) {
 	return owners
 }
 
+// LockAccounts implements sqlstore.SharedTx. It cannot deadlock: only one erasure runs at a time,
+// and no other holder of the shared lock waits for an owner.
+func (s *session) LockAccounts() sqlstore.Statement {
+	return sqlstore.Statement{Query: s.db.lockSQL(exclusive, accountsKey)}
+}
+
 const serverClock = "date_part('epoch', clock_timestamp())"
 
 // Reserve implements sqlstore.SharedTx.

@@ -18,13 +18,15 @@ func former(public presence.PublicID) []byte {
 	return sum[:]
 }
 
+const barFriends = `INSERT INTO barred (former, user, mode, until, then_mode) SELECT ?2, user, mode, until, then_mode FROM friendship
+	WHERE (user, friend) IN (SELECT friend, user FROM friendship WHERE user = ?1) AND (mode <> 0 OR until <> 0)`
+
 // bar keeps what others have decided about u, who is about to be erased.
 func bar(ctx context.Context, tx Tx, u store.User) error {
 	for _, q := range [...]string{
 		"INSERT INTO barred (former, user, stranger) SELECT ?2, user, stranger FROM blocked WHERE other = ?1",
 		"INSERT INTO barred (former, user, mode, until, then_mode) SELECT ?2, user, mode, until, then_mode FROM kept WHERE friend = ?1",
-		`INSERT INTO barred (former, user, mode, until, then_mode) SELECT ?2, user, mode, until, then_mode FROM friendship
-			WHERE (user, friend) IN (SELECT friend, user FROM friendship WHERE user = ?1) AND (mode <> 0 OR until <> 0)`,
+		barFriends,
 	} {
 		if _, err := tx.ExecContext(ctx, q, int64(u.ID), former(u.Public)); err != nil {
 			return err

@@ -65,7 +65,7 @@ type Dialect struct {
 // Write describes a writing transaction.
 type Write struct {
 	Lock       Lock
-	Owners     []Owner // for Owners and Activity
+	Owners     []Owner // for Owners, Activity and Everything
 	TryOwners  bool    // it does not wait for them; see SharedTx.Busy
 	Background bool    // no client waits for it
 	Unsynced   bool    // a power failure may undo it

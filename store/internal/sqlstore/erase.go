@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -15,13 +17,30 @@ func (db *DB) Erase(ctx context.Context, id presence.UserID) (store.Erased, erro
 	return db.erase(ctx, id, nil)
 }
 
-// erase runs after, unless it is nil, at the end of the transaction.
+// erase runs after, unless it is nil, at the end of the transaction. Deleting the friendships takes
+// most of its time, so it does that before it excludes the writes of other users, if it can.
 func (db *DB) erase(ctx context.Context, id presence.UserID, after func(context.Context, *loggedTx) error) (e store.Erased, err error) {
-	err = db.logged(ctx, Write{Lock: Everything, Committed: func() { db.backend.UserErased(id) }}, func(ctx context.Context, tx *loggedTx) error {
+	w := Write{Lock: Everything, Committed: func() { db.backend.UserErased(id) }}
+	var named []presence.UserID
+	if db.dialect.Owners {
+		if named, err = lookUp(ctx, db, idField, selectFriendIDs+" LIMIT ?", int64(id), maxOwners); err != nil {
+			return e, err
+		}
+		if len(named) > 0 && len(named) < maxOwners {
+			w.Owners = ofUsers(append(named, id)...).owners
+		}
+	}
+	err = db.logged(ctx, w, func(ctx context.Context, tx *loggedTx) (err error) {
+		var ended []presence.UserID
+		if w.Owners != nil {
+			if ended, err = endNamedFriendships(ctx, tx, id, named); err != nil {
+				return err
+			}
+		}
 		if err := db.partForever(ctx, tx, id); err != nil {
 			return err
 		}
-		if e, err = EraseIdentity(ctx, tx, id); err != nil || after == nil {
+		if e, err = eraseIdentity(ctx, tx, id, ended); err != nil || after == nil {
 			return err
 		}
 		return after(ctx, tx)
@@ -32,8 +51,37 @@ func (db *DB) erase(ctx context.Context, id presence.UserID, after func(context.
 	return e, nil
 }
 
+const selectFriendIDs = "SELECT friend FROM friendship WHERE user = ? ORDER BY friend"
+
+// endNamedFriendships deletes a user's friendships if they are still those that tx has locked, and
+// returns the friends if so. In either case it then takes the Accounts lock.
+func endNamedFriendships(ctx context.Context, tx *loggedTx, id presence.UserID, named []presence.UserID) (ended []presence.UserID, err error) {
+	u, err := byID(ctx, tx, id)
+	if err == nil {
+		err = readAll(ctx, tx, collect(&ended, idField, selectFriendIDs, int64(id)))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Equal(ended, named) {
+		return nil, tx.flush(ctx, tx.shared.LockAccounts())
+	}
+	tx.later(barFriends, int64(id), former(u.Public))
+	for _, q := range erasures {
+		if strings.HasPrefix(q, "DELETE FROM friendship ") {
+			tx.later(q, int64(id))
+		}
+	}
+	return ended, tx.flush(ctx, tx.shared.LockAccounts())
+}
+
 // EraseIdentity deletes all of a user except history and webhook state.
-func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Erased, err error) {
+func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (store.Erased, error) {
+	return eraseIdentity(ctx, tx, id, nil)
+}
+
+// eraseIdentity is EraseIdentity after the transaction has deleted the friendships with ended.
+func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []presence.UserID) (e store.Erased, err error) {
 	u, err := byID(ctx, tx, id)
 	if err != nil {
 		return e, err
@@ -41,12 +89,8 @@ func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (e store.Eras
 	if e.Rev, err = nextRev(ctx, tx); err != nil {
 		return e, err
 	}
-	if err := ScanAll(ctx, tx, func(rs *sql.Rows) error {
-		var friend presence.UserID
-		err := rs.Scan(&friend)
-		e.Friends = append(e.Friends, friend)
-		return err
-	}, "SELECT friend FROM friendship WHERE user = ? ORDER BY friend", int64(id)); err != nil {
+	e.Friends = ended
+	if err := readAll(ctx, tx, collect(&e.Friends, idField, selectFriendIDs, int64(id))); err != nil {
 		return e, err
 	}
 	if err := ScanAll(ctx, tx, func(rs *sql.Rows) error {

@@ -18,7 +18,7 @@ const (
 	Accounts   Lock = iota // excludes Accounts and Owners
 	Owners                 // excludes Accounts, and the transactions that have one of Write.Owners
 	Activity               // Owners for rows that Accounts does not cover, such as last known positions
-	Everything             // excludes all of the above: erasing a user
+	Everything             // excludes all of the above; with Write.Owners, only from SharedTx.LockAccounts on
 	OneRow                 // no lock: one statement writes one row
 	LeaseRow               // OneRow that should not queue behind other work
 	Rows                   // no lock: a transaction that locks rows with Dialect.SkipLocked

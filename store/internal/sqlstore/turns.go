@@ -16,6 +16,8 @@ import (
 type SharedTx interface {
 	// Busy returns the owners that Write.TryOwners could not lock.
 	Busy() []Owner
+	// LockAccounts returns the statement that completes the lock Everything of a write with owners.
+	LockAccounts() Statement
 	// Reserve returns a statement that reserves the n revisions after base. Rolling back to an
 	// earlier savepoint would give up the place in the order.
 	Reserve(n uint64, base *uint64) Statement
