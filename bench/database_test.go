@@ -48,7 +48,7 @@ func BenchmarkDatabase(b *testing.B) {
 
 func compareDatabases(b *testing.B, sides [2]*measuredDatabase, period time.Duration) {
 	b.ReportMetric(0, "ns/op")
-	fmt.Println("\n| Per operation: Kith (last release) | PostgreSQL, µs | node, µs | buffers | WAL, kB | accounts lock, µs | per second |\n|---|" + strings.Repeat("--:|", 6))
+	fmt.Println("\n| Per operation: Kith (last release) | PostgreSQL, µs | node, µs | buffers | WAL, kB | per second |\n|---|" + strings.Repeat("--:|", 5))
 	var million [2]databaseCost
 	run := func(operation string) (costs [2]databaseCost) {
 		for round := range 4 { // the first warms the connections
@@ -64,7 +64,7 @@ func compareDatabases(b *testing.B, sides [2]*measuredDatabase, period time.Dura
 		costs := run(operation)
 		fmt.Print(costRow(label, costs, func(c *databaseCost) []float64 {
 			require.NotZero(b, c.count)
-			return []float64{1e6 * c.postgres / c.count, 1e6 * c.node / c.count, c.buffers / c.count, c.wal / 1e3 / c.count, 1e6 * c.locked / c.count, c.count / c.elapsed}
+			return []float64{1e6 * c.postgres / c.count, 1e6 * c.node / c.count, c.buffers / c.count, c.wal / 1e3 / c.count, c.count / c.elapsed}
 		}))
 		for i := range million {
 			million[i].add(costs[i], hourly[label]/costs[i].count)
@@ -89,9 +89,9 @@ func compareDatabases(b *testing.B, sides [2]*measuredDatabase, period time.Dura
 	}
 	row("login, 10,000 SOS", "login")
 	fmt.Println("\n| Duration in ms | p50 | longest |\n|---|--:|--:|\n" + blocks)
-	fmt.Println("| Per million users online, without polling | PostgreSQL, cores | nodes, cores | buffers/s | WAL, MB/s | accounts lock, % |\n|---|" + strings.Repeat("--:|", 5) + "\n" +
+	fmt.Println("| Per million users online, without polling | PostgreSQL, cores | nodes, cores | buffers/s | WAL, MB/s |\n|---|" + strings.Repeat("--:|", 4) + "\n" +
 		costRow("an ordinary hour", million, func(c *databaseCost) []float64 {
-			return []float64{c.postgres, c.node, c.buffers, c.wal / 1e6, 100 * c.locked}
+			return []float64{c.postgres, c.node, c.buffers, c.wal / 1e6}
 		}))
 }
 
@@ -112,11 +112,11 @@ func costRow(label string, costs [2]databaseCost, columns func(*databaseCost) []
 
 // databaseCost sums up some operations. Times are in seconds, and wal is in bytes.
 type databaseCost struct {
-	count, elapsed, postgres, node, buffers, wal, locked float64
-	blocks                                               []time.Duration
+	count, elapsed, postgres, node, buffers, wal float64
+	blocks                                       []time.Duration
 }
 
 func (c *databaseCost) add(d databaseCost, factor float64) {
 	c.count, c.elapsed, c.postgres, c.node = c.count+factor*d.count, c.elapsed+factor*d.elapsed, c.postgres+factor*d.postgres, c.node+factor*d.node
-	c.buffers, c.wal, c.locked, c.blocks = c.buffers+factor*d.buffers, c.wal+factor*d.wal, c.locked+factor*d.locked, append(c.blocks, d.blocks...)
+	c.buffers, c.wal, c.blocks = c.buffers+factor*d.buffers, c.wal+factor*d.wal, append(c.blocks, d.blocks...)
 }

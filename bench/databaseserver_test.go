@@ -126,28 +126,18 @@ func (d *measuredDatabase) used() databaseCost {
 	}
 }
 
-// measure includes the updates of friend lists that the operations cause. It samples the accounts lock.
+// measure includes the updates of friend lists that the operations cause.
 func (d *measuredDatabase) measure(operation string, period time.Duration) databaseCost {
 	var r struct {
 		Count        float64
 		Elapsed, CPU time.Duration
 		Blocks       []time.Duration
 	}
-	before, share := d.used(), make(chan float64, 1)
-	go func() {
-		var samples, held float64
-		for start := time.Now(); time.Since(start) < period; time.Sleep(3 * time.Millisecond) {
-			var n float64 // a failure shows in the next statement
-			_ = d.conn.QueryRow(d.b.Context(), "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 4 AND granted").Scan(&n)
-			samples, held = samples+1, held+n
-		}
-		share <- held / samples
-	}()
+	before := d.used()
 	d.node.ask(map[string]any{"Operation": operation, "For": period}, &r)
-	locked := <-share * r.Elapsed.Seconds()
 	d.settle()
 	cost := d.used()
 	cost.add(before, -1)
-	cost.count, cost.elapsed, cost.node, cost.locked, cost.blocks = r.Count, r.Elapsed.Seconds(), r.CPU.Seconds(), locked, r.Blocks
+	cost.count, cost.elapsed, cost.node, cost.blocks = r.Count, r.Elapsed.Seconds(), r.CPU.Seconds(), r.Blocks
 	return cost
 }

@@ -17,6 +17,16 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "The database is unreachable, read-only or full. Repair it; do not restart the node."}
+      - alert: KithWritesWaiting
+        expr: histogram_quantile(0.9, rate(kith_store_wait_seconds_bucket[5m])) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Writes wait for locks or for their turn, so blocks and alerts are slow. Check PostgreSQL's disk, its standby and long transactions."}
+      - alert: KithTransactionIDsOld
+        expr: max by (server) (kith_store_xid_age) > 1e9
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "PostgreSQL has used about half of its transaction ids. End old transactions, drop unused replication slots, and run VACUUM."}
       - alert: KithDiskLow
         expr: kith_disk_free_bytes < kith_disk_size_bytes / 10 and kith_disk_free_bytes < 10 * 2^30
         for: 5m

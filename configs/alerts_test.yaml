@@ -262,3 +262,23 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 25m
         exp_samples: [{labels: '{alertname="KithSlowPushes"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - *up
+      - {series: 'kith_store_wait_seconds_bucket{for="turn",le="0.5"}', values: 0+60x10 600+0x20}
+      - {series: 'kith_store_wait_seconds_bucket{for="turn",le="1"}', values: 0+60x31}
+      - {series: 'kith_store_wait_seconds_bucket{for="turn",le="+Inf"}', values: 0+60x31}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithWritesWaiting"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - *up
+      - {series: 'kith_store_xid_age{server="store"}', values: 200000000+0x10 1100000000+0x20}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithTransactionIDsOld"}', value: 1}]
