@@ -3,6 +3,7 @@ package postgres
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"flag"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/store/internal/sqlstore"
 	"github.com/kith-nearby/kith/store/storetest"
 )
 
@@ -40,6 +42,13 @@ func open(t *testing.T, address string, o Options) (db *DB) {
 	return db
 }
 
+// openChecked opens a new store in which a write with too few owners fails.
+func openChecked(t *testing.T, address string) *DB {
+	db := open(t, address, Options{})
+	pgtest.CheckOwners(t, address)
+	return db
+}
+
 // reopener migrates the schemas of a store, and returns a function that opens it as if it
 // were new. The store must be closed before the next call.
 func reopener(t *testing.T, address string, o Options, schemas ...string) func(*testing.T) *DB {
@@ -57,7 +66,9 @@ func reopener(t *testing.T, address string, o Options, schemas ...string) func(*
 }
 
 func (db *DB) SkipRevisions(t *testing.T, n uint64) (rev uint64) {
-	require.NoError(t, db.pool.QueryRow("UPDATE counter SET value = value + $1 WHERE name = 'rev' RETURNING value", int64(n)).Scan(&rev))
+	require.NoError(t, backend{db}.Write(t.Context(), sqlstore.Write{Lock: sqlstore.Accounts}, func(ctx context.Context, tx sqlstore.Tx) error {
+		return tx.QueryRowContext(ctx, "UPDATE counter SET value = value + ? WHERE name = 'rev' RETURNING value", n).Scan(&rev)
+	}))
 	return rev
 }
 
@@ -65,11 +76,12 @@ func TestContract(t *testing.T) {
 	t.Parallel()
 	address := pgtest.URL(t)
 	reopen := reopener(t, address, Options{}, address)
+	pgtest.CheckOwners(t, address)
 	storetest.Run(t, func(t *testing.T) store.Store { return &tiered{DB: reopen(t), t: t} })
 }
 
-func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, open(t, pgtest.URL(t), Options{})) }
+func TestDatabaseContract(t *testing.T) { storetest.RunDatabase(t, openChecked(t, pgtest.URL(t))) }
 
 func TestFriendSyncContract(t *testing.T) {
-	storetest.RunFriendSync(t, open(t, pgtest.URL(t), Options{}))
+	storetest.RunFriendSync(t, openChecked(t, pgtest.URL(t)))
 }

@@ -50,6 +50,9 @@ func onBoth(t *testing.T, run func(*testing.T, *cleanup)) {
 			}
 			require.NoError(t, err)
 			defer func() { require.NoError(t, c.db.Close()) }()
+			if c.postgres {
+				pgtest.CheckOwners(t, address)
+			}
 			c.sql, err = sql.Open(driver, address)
 			require.NoError(t, err)
 			defer c.sql.Close()

@@ -19,8 +19,10 @@ func TestFriendshipEventsAreBounded(t *testing.T) {
 		checkFullQueue(t, db, db.FillQueues)
 	})
 	t.Run("PostgreSQL", func(t *testing.T) {
-		db, err := postgres.Open(t.Context(), pgtest.URL(t), postgres.Options{})
+		address := pgtest.URL(t)
+		db, err := postgres.Open(t.Context(), address, postgres.Options{})
 		require.NoError(t, err)
+		pgtest.CheckOwners(t, address)
 		checkFullQueue(t, db, db.FillQueues)
 	})
 }

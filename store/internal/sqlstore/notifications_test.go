@@ -28,8 +28,10 @@ func TestNotificationQueues(t *testing.T) {
 		checkNotificationQueues(t, db)
 	})
 	t.Run("PostgreSQL", func(t *testing.T) {
-		db, err := postgres.Open(t.Context(), pgtest.URL(t), postgres.Options{})
+		address := pgtest.URL(t)
+		db, err := postgres.Open(t.Context(), address, postgres.Options{})
 		require.NoError(t, err)
+		pgtest.CheckOwners(t, address)
 		checkNotificationQueues(t, db)
 	})
 }

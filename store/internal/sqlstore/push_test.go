@@ -28,8 +28,10 @@ func TestPush_SQLite(t *testing.T) {
 
 func TestPush_PostgreSQL(t *testing.T) {
 	storetest.RunPush(t, func(t *testing.T) storetest.PushDatabase {
-		db, err := postgres.Open(t.Context(), pgtest.URL(t), postgres.Options{})
+		address := pgtest.URL(t)
+		db, err := postgres.Open(t.Context(), address, postgres.Options{})
 		require.NoError(t, err)
+		pgtest.CheckOwners(t, address)
 		t.Cleanup(func() { require.NoError(t, db.Close()) })
 		return db
 	})
@@ -40,6 +42,7 @@ func TestPush_SendersDoNotWaitForAnAlert(t *testing.T) {
 	db, err := postgres.Open(ctx, address, postgres.Options{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, db.Close()) }()
+	pgtest.CheckOwners(t, address)
 	ann, _, err := db.Ensure(ctx, "ann", 1)
 	require.NoError(t, err)
 	for _, id := range []string{"a", "b"} {
