@@ -36,7 +36,11 @@ type cleanup struct {
 }
 
 func onBoth(t *testing.T, run func(*testing.T, *cleanup)) {
-	for _, driver := range []string{"sqlite", "pgx"} {
+	onDrivers(t, []string{"sqlite", "pgx"}, run)
+}
+
+func onDrivers(t *testing.T, drivers []string, run func(*testing.T, *cleanup)) {
+	for _, driver := range drivers {
 		t.Run(driver, func(t *testing.T) {
 			t.Parallel()
 			c, address := &cleanup{t: t, postgres: driver == "pgx"}, sqlitetest.File(t)
