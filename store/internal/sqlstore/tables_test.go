@@ -164,7 +164,8 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 // postgresTables continues everyTable. History is being converted, and one object is being written.
 const postgresTables = `UPDATE store_history SET phase = 1; INSERT INTO old_history VALUES (:v, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0, true, false, 'victim');
 	INSERT INTO history_packing VALUES (0, 1); INSERT INTO history_erased VALUES (4); INSERT INTO history_garbage (key) VALUES ('a');
-	INSERT INTO history_upload VALUES ('a', :v / 4096, 1); INSERT INTO history_deletion VALUES (:v, 1, 0, 0, 0, 0)`
+	INSERT INTO history_upload VALUES ('a', :v / 4096, 1); INSERT INTO history_deletion VALUES (:v, 1, 0, 0, 0, 0);
+	INSERT INTO event_count (webhook, n) VALUES (1, 0)`
 
 // populate fills every table.
 func (c *cleanup) populate() {
