@@ -15,7 +15,7 @@ import (
 const (
 	migrationKey = iota
 	eraseKey     // shared by the writes under sqlstore.Activity
-	_            // release 0.7 locks it
+	activityKey  // shared together with eraseKey, because release 0.7 takes it in place of owners
 	outboxKey    // taken together with accountsKey, because release 0.7 takes either alone
 	accountsKey
 )
@@ -61,7 +61,7 @@ func (s *session) opening(w sqlstore.Write) []sqlstore.Statement {
 	case w.Lock == sqlstore.Owners:
 		return slices.Concat(plain(begin...), owners, sharing)
 	case w.Lock == sqlstore.Activity:
-		return append(plain(append(begin, lock(shared, eraseKey))...), owners...)
+		return append(plain(append(begin, lock(shared, eraseKey, activityKey))...), owners...)
 	case w.Lock == sqlstore.Everything && owners != nil:
 		return slices.Concat(plain(append(begin, lock(exclusive, eraseKey))...), owners, sharing)
 	case w.Lock == sqlstore.Everything:
