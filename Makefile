@@ -158,11 +158,11 @@ $(OUT)/release-%/locks: $(wildcard bench/locks/*.go) internal/testkit/servers/se
 	mkdir -p '$(@D)/.locks' && git archive $* | tar -x -C '$(@D)/.locks' && tar -c $^ | tar -x -C '$(@D)/.locks'
 	$(GO) -C '$(@D)/.locks' build -o .. ./bench/locks && rm -r '$(@D)/.locks'
 
-bench-locks: $(if $(AT),$(OUT)/release-$(AT)/locks) ## the writes of ten million users, in slow motion (Linux, 90 s); LOAD=1 NODES=40 SLOW=25 FOR=50s AT=commit
+bench-locks: $(if $(AT),$(OUT)/release-$(AT)/locks) ## the writes of ten million users, in slow motion (Linux, 3 minutes); LOAD=1 NODES=40 SLOW=40 FOR=2m AT=commit
 	@sh scripts/machine.sh
-	@$(if $<,$< -no-eviction,$(GO) run ./bench/locks) $(if $(LOAD),-load $(LOAD)) $(if $(NODES),-nodes $(NODES)) $(if $(SLOW),-slow $(SLOW)) $(if $(FOR),-for $(FOR))
+	@$(if $<,$< -no-eviction -batch 16,$(GO) run ./bench/locks) $(if $(LOAD),-load $(LOAD)) $(if $(NODES),-nodes $(NODES)) $(if $(SLOW),-slow $(SLOW)) $(if $(FOR),-for $(FOR))
 
-bench-block: $(OUT)/release-$(RELEASE)/locks ## one block on an idle PostgreSQL and on SQLite, beside the last release (Linux, 40 s)
+bench-block: $(OUT)/release-$(RELEASE)/locks ## one block on an idle PostgreSQL and on SQLite, beside the last release (Linux, 1 minute)
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/locks -beside $<
 

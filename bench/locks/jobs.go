@@ -21,7 +21,7 @@ import (
 
 // Batches and pauses of a real node. Keep them equal to their sources.
 const (
-	alertBatch    = 16                     // node/internal/alerts
+	alertBatch    = 64                     // node/internal/alerts
 	positionBatch = 500                    // node/internal/lastknown
 	positionPause = 250 * time.Millisecond // the same
 	seenBatch     = 1000                   // account

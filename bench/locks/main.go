@@ -55,9 +55,9 @@ func (c config) window() (from, to time.Duration) {
 func main() {
 	var c config
 	flag.Float64Var(&c.load, "load", 1, "1 = ten million users online")
-	flag.Float64Var(&c.slow, "slow", 25, "the factor of slow motion; raise it if no core is partly idle")
+	flag.Float64Var(&c.slow, "slow", 40, "the factor of slow motion; raise it if no core is partly idle")
 	flag.IntVar(&c.nodes, "nodes", 40, "number of stores")
-	flag.DurationVar(&c.period, "for", 50*time.Second, "how long to measure, after a warm-up of a third of that")
+	flag.DurationVar(&c.period, "for", 120*time.Second, "how long to measure, after a warm-up of a third of that")
 	flag.IntVar(&c.alertBatch, "batch", alertBatch, "observations per transaction")
 	flag.BoolVar(&c.noEviction, "no-eviction", false, "turn off the search for stalled nodes, for release 0.7")
 	beside := flag.String("beside", "", "another build of this command, to compare blocks with")

@@ -17,8 +17,8 @@ import (
 
 const (
 	maxQueued = 1 << 16
-	// batchSize is small because on SQLite the transaction holds up account changes.
-	batchSize = 16
+	// On SQLite, a transaction holds up account changes. On PostgreSQL, it waits for its turn.
+	sqliteBatch, postgresBatch = 16, 64
 )
 
 // Config is how a Recorder makes alerts.
@@ -27,10 +27,19 @@ type Config struct {
 	Rules store.AlertRules // without Now and KeepArrivals
 	Now   func() time.Time
 	Log   *slog.Logger
+	// Postgres says that Store is not SQLite.
+	Postgres bool
 	// KeepArrivals is how long arrivals and departures can be listed; 0 = they are not stored.
 	KeepArrivals time.Duration
 	// Stored is called after alerts may have been queued, to hasten their delivery.
 	Stored func(context.Context)
+}
+
+func (c *Config) batch() int {
+	if c.Postgres {
+		return postgresBatch
+	}
+	return sqliteBatch
 }
 
 // Recorder writes the observations of users' actors to the store, in order. Beyond maxQueued
@@ -47,7 +56,7 @@ func NewRecorder(c Config, reg prometheus.Registerer) *Recorder {
 	r := &Recorder{c: c, counter: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "kith_alert_observations_total", Help: "Arrivals, departures and other changes that may cause an alert, by result: stored or dropped.",
 	}, []string{"result"})}
-	r.Queue = backlog.New(backlog.Config[*presence.Observation]{Name: "alerts", Limit: maxQueued, Batch: batchSize, Write: r.write, Stored: c.Stored})
+	r.Queue = backlog.New(backlog.Config[*presence.Observation]{Name: "alerts", Limit: maxQueued, Batch: c.batch(), Write: r.write, Stored: c.Stored})
 	r.counter.WithLabelValues("stored")
 	r.counter.WithLabelValues("dropped")
 	reg.MustRegister(r.counter)
@@ -111,7 +120,7 @@ func (r *Recorder) add(o *presence.Observation) {
 
 // Record writes the observations of another node.
 func (r *Recorder) Record(ctx context.Context, all []*presence.Observation) error {
-	for some := range slices.Chunk(all, batchSize) {
+	for some := range slices.Chunk(all, r.c.batch()) {
 		if err := r.write(ctx, some); err != nil {
 			return err
 		}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -78,13 +80,15 @@ func (db *DB) SettleSilences(ctx context.Context, all []store.Silence, now prese
 			quiet = append(quiet, s)
 		}
 	}
-	if len(quiet) > 0 {
-		if err := db.backend.Write(ctx, Write{Lock: Rows}, db.settleSilences(quiet, db.dialect.SkipLocked).run); err != nil {
-			return err
-		}
+	parts := 1
+	if db.dialect.Owners { // one node settles the checks of all
+		parts = 4
 	}
-	if len(alerts) == 0 {
-		return nil
+	err := task.Each(slices.Collect(slices.Chunk(quiet, max(len(quiet)/parts+1, 100))), parts, func(some []*store.Silence) error {
+		return db.backend.Write(ctx, Write{Lock: Rows}, db.settleSilences(some, db.dialect.SkipLocked).run)
+	})
+	if err != nil || len(alerts) == 0 {
+		return err
 	}
 	pair := func(s *store.Silence) scope { return ofUsers(s.Viewer.ID, s.Friend.Friend) }
 	return inChunks(db, alerts, batchOwners, pair, func(some []*store.Silence, owners []Owner) error {
