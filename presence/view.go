@@ -131,7 +131,12 @@ type Welcome struct {
 // ExitRadius is how far a friend who is in a view of the given radius may go
 // before leaving it: farther than the radius, so that one on the edge does not
 // flicker.
-func ExitRadius(radius float32) float32 { return max(1.05*radius, radius+50) }
+func ExitRadius(radius float32) float32 {
+	if wider := 1.05 * radius; wider > radius+50 { // max is slower, because of its rules for NaN and -0
+		return wider
+	}
+	return radius + 50
+}
 
 // String counts the change without positions.
 func (c *Change) String() string {

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"strconv"
 )
 
@@ -164,18 +165,24 @@ func (s *spare) coordinate(at uint8, n int32) uint8 {
 	s[at] = '-'
 	at += uint8(uint32(n) >> 31)
 	u := uint32(max(n, -n))
-	whole, high, low := u/1e7, u/1e4, u/10
+	whole := u / 1e7
 	at = s.put(at, pieces.whole[whole%1024])
-	s[at] = '.'
-	at = s.three(s.three(at+1, high-whole*1000), low-high*1000)
-	s[at] = '0' + byte(u-low*10)
-	for s[at] == '0' {
-		at--
-	}
-	if s[at] == '.' {
-		return at
-	}
-	return at + 1
+	// The point replaces the first of eight digits, which is 0. Zeros at the end are the high bytes.
+	digits := eightDigits(u - whole*1e7)
+	binary.LittleEndian.PutUint64(s[at:int(at)+8], digits|(asciiZeros-'0'+'.'))
+	return at + uint8((bits.Len64(digits)+7)/8)
+}
+
+const asciiZeros = 0x3030303030303030
+
+// eightDigits returns the decimal digits of n, which is below 1e8, one in each byte and the
+// first in the lowest. It divides two parts at once by 100, and then four by 10.
+func eightDigits(n uint32) uint64 {
+	x := uint64(n/1e4) | uint64(n%1e4)<<32
+	high := x * 10486 >> 20 & 0x0000007f0000007f
+	x = (x-high*100)<<16 | high
+	high = x * 103 >> 10 & 0x000f000f000f000f
+	return (x-high*10)<<8 | high
 }
 
 // millis writes a Unix time in milliseconds.
@@ -184,10 +191,8 @@ func (s *spare) millis(at uint8, n int64) uint8 {
 	if u < 1e12 || u >= 1e13 {
 		return s.scaled(at, n, 0)
 	}
-	high := uint32(u / 1e6)
-	low := uint32(u - uint64(high)*1e6)
-	first, second, fourth := high/1e6, high/1000, low/1000
-	s[at] = '0' + byte(first)
-	at = s.three(s.three(at+1, second-first*1000), high-second*1000)
-	return s.three(s.three(at, fourth), low-fourth*1000)
+	high := uint32(u / 1e8)
+	at = s.three(s.put(at, pieces.whole[high/1000%1024]), high%1000)
+	binary.LittleEndian.PutUint64(s[at:int(at)+8], eightDigits(uint32(u-uint64(high)*1e8))|asciiZeros)
+	return at + 8
 }
