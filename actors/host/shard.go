@@ -35,7 +35,7 @@ type shard struct {
 	tick      uint64
 	batch     [deliveryRun]delivery // taken from local
 	ahead     [64]candidate         // of the next deliveries, see warm
-	warmed    uint64                // see Warmer
+	wanted    [64]bool              // whether their Cores want another stage
 	warmers   bool                  // a Core here has been a Warmer
 	cold      bool                  // no reading ahead any more
 	lapse     time.Time             // see Fencer
@@ -311,6 +311,8 @@ func (s *shard) apply(i uint32, r *record) (stop bool) {
 				m = track(origin{s.kind.address(r.id), r.incarnation}, e)
 			}
 			s.send(s.h.place(e.To), m, e.Kind == actors.Start)
+		case actors.Push: // Host.apply does the same, at the cost of an origin
+			s.h.ports.Clients.Push(e.Conn, e.Change)
 		case actors.Monitor, actors.Demonitor:
 			if d, ok := s.h.monitor(s.kind.address(r.id), e); ok {
 				s.send(d.To, d.Message, false)

@@ -14,8 +14,8 @@ import (
 // processor's caches, and waits for memory several times in a row. Read ahead
 // for a few deliveries at once, those waits overlap: a processor has many loads
 // under way if none depends on another. That is why there are stages: what a
-// stage reads may tell the next where to look. The sum returned only keeps the
-// compiler from leaving the reads out.
+// stage reads may tell the next where to look. A result of 0 says that the message
+// needs no further stage.
 type Warmer interface {
 	Warm(stage int, m actors.Message) uint64
 }
@@ -60,7 +60,7 @@ func (s *shard) warm(ds []delivery, i int) {
 			s.h.log.Error("prefetching panicked and is disabled for this shard", "shard", s.number, "type", fmt.Sprintf("%T", v))
 		}
 	}()
-	const ring = len(s.ahead)
+	const ring = uint(len(s.ahead))
 	if i += warmDepth; i < len(ds) {
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
 			prefetch.Value(s.directory.home(ds[k].id))
@@ -70,16 +70,16 @@ func (s *shard) warm(ds []delivery, i int) {
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
 			c := s.directory.guess(ds[k].id)
 			prefetch.Value(s.directory.record(c))
-			s.ahead[k%ring] = c
+			s.ahead[uint(k)%ring], s.wanted[uint(k)%ring] = c, c != 0 && ds[k].msg != nil
 		}
 	}
 	for stage := 0; stage < warmStages && i >= warmGroup; stage++ {
 		i -= warmGroup
 		for k := i; k < min(i+warmGroup, len(ds)); k++ {
-			if r, d := s.directory.record(s.ahead[k%ring]), &ds[k]; r != nil && r.id == d.id && d.msg != nil {
-				if w, ok := r.core.(Warmer); ok {
-					s.warmed += w.Warm(stage, d.msg)
-				}
+			if at := uint(k) % ring; s.wanted[at] {
+				r, d := s.directory.record(s.ahead[at]), &ds[k]
+				w, ok := r.core.(Warmer)
+				s.wanted[at] = ok && r.id == d.id && w.Warm(stage, d.msg) != 0
 			}
 		}
 	}

@@ -17,8 +17,10 @@ const toldBytes = 320
 func (s *State) Warm(stage int, m actors.Message) uint64 {
 	switch m := m.(type) {
 	case *actors.Told:
-		s.warmTold(stage, m)
-		return 0
+		if s.warmTold(stage, m); stage == 1 && len(s.active) <= len(s.firstFriends) {
+			return 0
+		}
+		return 1
 	case *actors.Report:
 		s.warmReport(stage, m)
 	case *actors.Hello:
@@ -30,7 +32,7 @@ func (s *State) Warm(stage int, m actors.Message) uint64 {
 	if stage == 0 {
 		prefetch.Value(s)
 	}
-	return 0
+	return 1
 }
 
 func (s *State) warmTold(stage int, m *actors.Told) {
