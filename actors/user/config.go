@@ -57,6 +57,8 @@ type Config struct {
 	ResumeAt time.Time
 	// Retry is the first pause after the store failed; it doubles up to 32 times that.
 	Retry time.Duration
+
+	noShortPath bool // set by the test that compares both paths, see steady
 }
 
 // MinRadius is the least radius that a user can set, in metres.

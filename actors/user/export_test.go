@@ -16,5 +16,33 @@ func (s *State) ToldCell() (geo.Point, bool) {
 // ShownCell is ToldCell, or the cell of a coarse fix that replaces it.
 func (s *State) ShownCell() geo.Point { return s.positionFor(presence.Area).At }
 
+// WithoutShortPath returns a twin of s, which is new, that applies the general rules to all friends.
+func (s *State) WithoutShortPath() *State {
+	cfg := *s.cfg
+	cfg.noShortPath = true
+	return New(&cfg, s.id, s.session)
+}
+
+// Steady is the number of friends who would take the short path.
+func (s *State) Steady(now presence.Millis) (n int) {
+	t := turn{State: s, now: now}
+	for i := range s.active {
+		if t.steady(&s.active[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+// Contents is s without its Config, and without the place at which a slab keeps its dormant friends.
+func (s *State) Contents() any {
+	c := struct {
+		State
+		friends []dormant
+	}{*s, s.dormant.all()}
+	c.cfg, c.dormant = nil, dormantTable{}
+	return c
+}
+
 // Dormant is the number of dormant friends.
 func (s *State) Dormant() int { return s.dormant.len() }

@@ -261,6 +261,14 @@ func (t *turn) oweReport(moved bool) {
 			if !f.has(ranged) {
 				continue
 			}
+			if t.steady(f) {
+				t.sendPosition(f, presence.Exact, true, reported)
+				f.told = t.at
+				if sent++; moved {
+					t.show(f)
+				}
+				continue
+			}
 			if t.owe(f, reported) {
 				sent++
 			}

@@ -53,7 +53,16 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 	f.exit = exitSteps(m.Radius)
 	switch m.Kind {
 	case actors.AtPosition:
-		t.hearPosition(f, m)
+		news := t.hearPosition(f, m)
+		if why == met && t.steady(f) {
+			if news {
+				t.show(f)
+			}
+			t.movePin(m)
+			return
+		}
+		t.look(f, news)
+		f.tidySlot()
 		t.movePin(m)
 	case actors.NotShared:
 		t.fade(f)
@@ -69,7 +78,11 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 	t.narrow(f)
 }
 
-func (t *turn) hearPosition(f *friend, m *actors.Told) {
+// hearPosition records where f is, and reports whether clients have to be told.
+func (t *turn) hearPosition(f *friend, m *actors.Told) (news bool) {
+	// Unless it is blurred, f was shown at f.at. That spares a read of slot.shown, which is
+	// rarely in a processor's cache.
+	moved := !f.has(blurred) && f.at != m.At && !t.cfg.noShortPath
 	f.at, t.from = m.At, 0
 	f.rough &^= roughAt
 	f.put(knows, true)
@@ -81,16 +94,15 @@ func (t *turn) hearPosition(f *friend, m *actors.Told) {
 		shown = was // a crash has lost this fix
 	}
 	f.put(blurred, shown.At != m.At)
-	news := true
+	news = true
 	if m.Follows || f.has(near|toldFollows|published) {
 		f.put(ranged, true)
 		slot := &f.slot
-		news = !samePosition(slot.shown, shown)
+		news = moved && !f.has(blurred) || !samePosition(slot.shown, shown)
 		slot.shown = shown
 		slot.heard = m.Heard
 	}
-	t.look(f, news)
-	f.tidySlot()
+	return news
 }
 
 // samePosition reports whether clients were told already what now says. Of an area nothing
