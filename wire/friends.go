@@ -54,6 +54,19 @@ func Pages(c *presence.Change, yield func(full bool, near []presence.Near, gone 
 // heading to 0.1°, accuracy to 0.1 m, speed and battery to 0.01. What is not
 // known is left out.
 func AppendNear(b []byte, n *presence.Near) []byte {
+	if p := n.Position; p.FewViewers {
+		if length, ok := appendUsual(b, n); ok {
+			if FirstEncoding(p) {
+				p.Encoded.Store(notKept)
+			}
+			return b[:length]
+		}
+	}
+	return appendEntry(b, n)
+}
+
+// appendEntry is AppendNear for any position. A new member also belongs into appendUsual.
+func appendEntry(b []byte, n *presence.Near) []byte {
 	b, s := reserve(appendShared(b, n.Position))
 	end := s.metres(s.text(0, `,"distance_m":`), rounded(float64(n.Distance)*10))
 	end = s.tenths(s.text(end, `,"bearing_deg":`), tenths(n.Bearing))

@@ -162,15 +162,21 @@ func (s *spare) count(at uint8, n uint64) uint8 {
 
 // coordinate writes n / 1e7.
 func (s *spare) coordinate(at uint8, n int32) uint8 {
+	at, u := s.sign(at, n)
+	return s.decimals(s.put(at, pieces.whole[u/1e7%1024]), eightDigits(u%1e7))
+}
+
+// sign writes a minus sign if n is negative, and also returns the magnitude of n.
+func (s *spare) sign(at uint8, n int32) (uint8, uint32) {
 	s[at] = '-'
-	at += uint8(uint32(n) >> 31)
-	u := uint32(max(n, -n))
-	whole := u / 1e7
-	at = s.put(at, pieces.whole[whole%1024])
-	// The point replaces the first of eight digits, which is 0. Zeros at the end are the high bytes.
-	digits := eightDigits(u - whole*1e7)
+	return at + uint8(uint32(n)>>31), uint32(max(n, -n))
+}
+
+// decimals writes a point in place of the first of eight digits, which must be 0, and then
+// the others without zeros at the end. If all are 0, it writes nothing.
+func (s *spare) decimals(at uint8, digits uint64) uint8 {
 	binary.LittleEndian.PutUint64(s[at:int(at)+8], digits|(asciiZeros-'0'+'.'))
-	return at + uint8((bits.Len64(digits)+7)/8)
+	return at + uint8((bits.Len64(digits)+7)>>3)
 }
 
 const asciiZeros = 0x3030303030303030
