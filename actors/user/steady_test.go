@@ -32,7 +32,7 @@ func TestU1_TheShortPathEqualsTheGeneralRules(t *testing.T) {
 		newCore := s.world.Factory
 		s.world.Factory = func(to actors.Address, now time.Time) actors.Core {
 			short := newCore(to, now).(*user.State)
-			return &bothPaths{short, short.WithoutShortPath(), func(m actors.Message, now time.Time, difference string) {
+			return &bothPaths{short, short.WithoutShortPath(), to.ID == 2, func(m actors.Message, now time.Time, difference string) {
 				if difference != "" {
 					t.Fatalf("seed %d: after %T, %v differs in %s\nrun again with KITH_SEED=%d", seed, m, to, difference, seed)
 				}
@@ -75,10 +75,14 @@ func (s farScene) mingle() {
 type bothPaths struct {
 	*user.State
 	general *user.State
+	noTicks bool // as if its timers were late, so that stale friends are still in the view
 	stepped func(m actors.Message, now time.Time, difference string)
 }
 
 func (b *bothPaths) Step(now time.Time, m actors.Message, out *actors.Outbox) {
+	if _, tick := m.(*actors.Tick); tick && b.noTicks {
+		return
+	}
 	want := actors.Outbox{Self: out.Self, Asker: out.Asker, LastID: out.LastID}
 	b.general.Step(now, m, &want)
 	b.State.Step(now, m, out)
