@@ -26,6 +26,7 @@ func run() error {
 	near := flag.Int("near", 4, "friends in range, of 40")
 	profile := flag.String("cpuprofile", "", "write a CPU profile of Kith's measurement to this file")
 	flag.DurationVar(&o.For, "for", time.Minute, "least duration of Kith's measurement")
+	flag.IntVar(&o.Collections, "collections", 5, "least number of garbage collections during Kith's measurement")
 	flag.Parse()
 	p, err := population.New(*users, *near)
 	if err != nil {
@@ -49,6 +50,7 @@ func run() error {
 	fmt.Printf("kith: %d fixes in %.1f s, %v of CPU and %.2f messages per fix, %d garbage collections, %.2f GB resident\n",
 		r.Fixes, r.Wall.Seconds(), r.CPU/time.Duration(r.Fixes), r.Messages, r.Collections, r.Resident/1e9)
 	fmt.Printf("%d views equal brute force, with %.2f friends on average\n", r.Views, r.InView)
-	fmt.Printf("users=%d floor_per_s=%.0f share_of_floor=%.3f fixes_per_s=%.0f bytes_per_user=%.0f\n", p.Users, floor.FixesPerS(), r.FixesPerS()/floor.FixesPerS(), r.FixesPerS(), r.BytesPerUser)
+	fmt.Printf("users=%d floor_per_s=%.0f share_of_floor=%.3f fixes_per_s=%.0f fixes_per_cpu_s=%.0f bytes_per_user=%.0f\n",
+		p.Users, floor.FixesPerS(), r.FixesPerS()/floor.FixesPerS(), r.FixesPerS(), float64(r.Fixes)/r.CPU.Seconds(), r.BytesPerUser)
 	return nil
 }

@@ -23,9 +23,10 @@ import (
 
 // Options configure a run of Kith.
 type Options struct {
-	For      time.Duration // whole rounds are measured for at least this long
-	Progress io.Writer
-	Profile  io.Writer // receives a CPU profile of the measurement; nil = none
+	For         time.Duration // whole rounds are measured for at least this long
+	Collections int           // and until so many garbage collections have ended
+	Progress    io.Writer
+	Profile     io.Writer // receives a CPU profile of the measurement; nil = none
 }
 
 const (
@@ -67,13 +68,16 @@ func Kith(ctx context.Context, p *population.Population, o Options) (_ Result, e
 	if err := errors.Join(r.login(ctx), r.round(ctx)); err != nil {
 		return Result{}, err
 	}
+	fmt.Fprintln(o.Progress, "measuring") // scripts/alternate.sh waits for this line
 	if o.Profile != nil {
 		err = pprof.StartCPUProfile(o.Profile)
 	}
 	owed := metric(metrics, "kith_deliveries_total", "owed")
 	result := Measure(func() (fixes int) {
-		for began := time.Now(); err == nil && (fixes == 0 || time.Since(began) < o.For); fixes += p.Users {
+		began, cycles := time.Now(), memory().NumGC
+		for err == nil && (fixes == 0 || time.Since(began) < o.For || int(memory().NumGC-cycles) < o.Collections) {
 			err = r.round(ctx)
+			fixes += p.Users
 		}
 		return fixes
 	})
