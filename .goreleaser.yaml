@@ -5,7 +5,7 @@ dist: bin/dist
 builds:
   - main: ./cmd/kith
     env: [CGO_ENABLED=0]
-    flags: [-trimpath]
+    flags: [-trimpath, -pgo=cmd/kith/release.pgo]
     ldflags: ["-s -w -X main.commit={{.Env.KITH_COMMIT}}"]
     goos: [linux, darwin]
     goarch: [amd64, arm64]

@@ -4,7 +4,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION=
-RUN make build VERSION="$VERSION" && sh scripts/notices.sh >bin/THIRD-PARTY-NOTICES && mkdir /empty
+RUN make build PGO=1 VERSION="$VERSION" && sh scripts/notices.sh >bin/THIRD-PARTY-NOTICES && mkdir /empty
 
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

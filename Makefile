@@ -30,10 +30,13 @@ export CGO_ENABLED := 0
 COMMIT := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
 # Replaces the release number that `kith version` prints.
 VERSION :=
+# The profile for optimizing released binaries. A build with it shares no compiled package with other
+# builds, so it is not named default.pgo, which every build would use. `make build PGO=1` uses it.
+PROFILE := cmd/kith/release.pgo
 RELEASE_NUMBER := $(shell sed -n 's/^const release = "\(.*\)"/\1/p' cmd/internal/cli/version.go)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -45,13 +48,20 @@ cluster: build ## start a local cluster: Redis, PostgreSQL with a standby, three
 	@$(GO) build -o $(OUT)/cluster ./internal/testkit/localcluster/run
 	@exec $(OUT)/cluster -kith $(OUT)/kith
 
-build: ## build bin/kith
-	$(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o $(OUT)/kith ./cmd/kith
+build: ## build bin/kith; PGO=1 optimizes it as a release
+	$(GO) build $(if $(PGO),-pgo=$(PROFILE)) -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o $(OUT)/kith ./cmd/kith
 
 dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 	CGO_ENABLED=0 GOOS=windows $(GO) build -trimpath -o /dev/null ./cmd/kith
 	mkdir -p $(OUT) && GO='$(GO)' sh scripts/notices.sh >$(OUT)/THIRD-PARTY-NOTICES
 	KITH_RELEASE=$(RELEASE_NUMBER) KITH_COMMIT=$(COMMIT) $(GORELEASER) release --snapshot --clean
+
+profile: ## renew the profile for optimizing released binaries (Linux, idle machine); commit it
+	mkdir -p $(OUT)
+	GOMEMLIMIT=350MiB $(GO) run ./bench/textbook -users 200000 -for 15s -cpuprofile $(OUT)/actors.pprof
+	$(MAKE) --no-print-directory bench-node USERS=50000 FOR=2m ARGS='-failures=false -cpuprofile $(OUT)/node.pprof'
+	for p in actors node; do $(GO) run ./bench/internal/trimprofile <$(OUT)/$$p.pprof >$(OUT)/$$p.trimmed || exit; done
+	$(GO) tool pprof -symbolize=none -proto -output $(PROFILE) $(OUT)/actors.trimmed $(OUT)/node.trimmed
 
 release-number: ## print the release number of this tree
 	@echo $(RELEASE_NUMBER)
@@ -124,10 +134,10 @@ bench-lingering: build ## measure a tick of people who linger in one city, on th
 	@sh scripts/machine.sh
 	@KITH_BENCH_LINGERING=$(or $(PEOPLE),100000) KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(GO) -C internal/testkit/localcluster test -tags faults -count 1 -run '^TestBenchLingering$$' -timeout 20m
 
-bench-textbook: export GOMEMLIMIT ?= 17500MiB
+bench-textbook: export GOMEMLIMIT ?= 21000MiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
 	@sh scripts/machine.sh
-	@$(GO) run ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
+	@$(GO) run -pgo=$(PROFILE) ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 
 bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Linux, 2 minutes); ROUNDS=5 ONLY=regexp
 	@sh scripts/machine.sh
@@ -170,6 +180,15 @@ bench-hour: $(KITH_BENCH_CENTRIFUGO) $(OUT)/release-$(RELEASE)/phones ## an ordi
 	@sh scripts/machine.sh
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' KITH_BENCH_RELEASE_DIR='$(abspath $(OUT))/release-$(RELEASE)' \
 		$(GO) test ./bench -run '^$$' -bench Hour -benchtime 1x -timeout 0 -v
+
+bench-textbook-release: USERS ?= 3000000
+bench-textbook-release: ## compare the user actors with the last release's, in turns (Linux, 11 GB); USERS=3000000
+	@sh scripts/machine.sh
+	rm -rf $(OUT)/textbook && mkdir -p $(OUT)/textbook/.src
+	git archive $(RELEASE) | tar -x -C $(OUT)/textbook/.src && cp -R bench/textbook bench/internal $(OUT)/textbook/.src/bench/
+	$(GO) -C $(OUT)/textbook/.src build -o ../release ./bench/textbook && rm -r $(OUT)/textbook/.src
+	$(GO) build -pgo=$(PROFILE) -o $(OUT)/textbook/tree ./bench/textbook
+	@GOMEMLIMIT=$$(($(USERS) * 1750 / 1000000))MiB bash scripts/alternate.sh $(OUT)/textbook/release $(OUT)/textbook/tree -users $(USERS) -for 1s
 
 bench-doc: ## run the benchmarks and put their table into docs/benchmarks.md
 	@KITH_BENCH_DOC='$(CURDIR)/docs/benchmarks.md' $(MAKE) --no-print-directory bench
