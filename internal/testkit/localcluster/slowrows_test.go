@@ -5,8 +5,10 @@ package localcluster
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -25,10 +27,19 @@ const slowRows = `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BE
 	END $$`
 
 // TestFault_SlowRows compares the writes per second of four nodes with those of one, for unrelated
-// users. Each working node has four clients, each of which makes one write after the other.
+// users. These are separate clusters, because a node passes a user's calls on to the user's home.
 func TestFault_SlowRows(t *testing.T) {
-	const perNode, writes = 4, 3 // clients, and writes per client
-	c, ctx := start(t, Options{Nodes: 4}), t.Context()
+	one, four := slowRates(t, 1), slowRates(t, 4)
+	for _, kind := range slices.Sorted(maps.Keys(one)) {
+		t.Logf("%s: one node makes %.1f a second, and four make %.1f: %.2f times as many", kind, one[kind], four[kind], four[kind]/one[kind])
+		assert.GreaterOrEqual(t, four[kind]/one[kind], 2.5, kind)
+	}
+}
+
+// slowRates returns the writes per second of each kind, with three clients per node.
+func slowRates(t *testing.T, nodes int) map[string]float64 {
+	const perNode, writes = 3, 6 // clients, and writes per client
+	c, ctx := start(t, Options{Nodes: nodes}), t.Context()
 	kinds := []struct {
 		name   string
 		write  func(n *Node, user string) error
@@ -47,7 +58,7 @@ func TestFault_SlowRows(t *testing.T) {
 		}, "id IN (SELECT owner FROM room)"},
 	}
 	name := func(kind string, client, i int) string { return fmt.Sprint(kind, "-", client*writes+i) }
-	clients := perNode * (1 + len(c.Nodes))
+	clients := perNode * nodes
 	var pairs [][2]string
 	for _, k := range kinds {
 		for i := range clients * writes {
@@ -58,27 +69,27 @@ func TestFault_SlowRows(t *testing.T) {
 	require.NoError(t, c.Import(pairs))
 	c.sql(t, slowRows)
 
+	rates := map[string]float64{}
 	for _, k := range kinds {
-		t.Run(k.name, func(t *testing.T) {
-			rate := func(nodes []*Node, firstClient int) float64 {
-				nodes = slices.Repeat(nodes, perNode)
-				errs, began := make([]error, len(nodes)), time.Now()
-				var writing sync.WaitGroup
-				for j, n := range nodes {
-					writing.Go(func() {
-						for i := range writes {
-							errs[j] = errors.Join(errs[j], k.write(n, name(k.name, firstClient+j, i)))
-						}
-					})
+		errs, began := make([]error, clients), time.Now()
+		var writing sync.WaitGroup
+		for client := range clients {
+			writing.Go(func() {
+				for i := range writes {
+					write := func() error { return k.write(c.Nodes[client%nodes], name(k.name, client, i)) }
+					err := write()
+					// A call times out if most clients happen to have the same home. Its error says to repeat it.
+					for try := 0; try < 3 && err != nil && strings.Contains(err.Error(), "503"); try++ {
+						err = write()
+					}
+					errs[client] = errors.Join(errs[client], err)
 				}
-				writing.Wait()
-				require.NoError(t, errors.Join(errs...))
-				return float64(writes*len(nodes)) / time.Since(began).Seconds()
-			}
-			one, four := rate(c.Nodes[:1], 0), rate(c.Nodes, perNode)
-			t.Logf("%s: one node makes %.1f a second, and four make %.1f: %.2f times as many", k.name, one, four, four/one)
-			require.Equal(t, fmt.Sprint(clients*writes), c.sql(t, `SELECT count(*) FROM "user" u WHERE public ~ '^`+k.name+`-[0-9]+$' AND `+k.stored))
-			assert.GreaterOrEqual(t, four/one, 2.5)
-		})
+			})
+		}
+		writing.Wait()
+		rates[k.name] = float64(clients*writes) / time.Since(began).Seconds()
+		require.NoError(t, errors.Join(errs...), k.name)
+		require.Equal(t, fmt.Sprint(clients*writes), c.sql(t, `SELECT count(*) FROM "user" u WHERE public ~ '^`+k.name+`-[0-9]+$' AND `+k.stored), k.name)
 	}
+	return rates
 }
