@@ -46,7 +46,7 @@ func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Co
 }
 
 func (b backend) Snapshot(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
-	return b.withReader(ctx, func(ctx context.Context, conn *sql.Conn) error {
+	return b.withReader(ctx, b.db.read, func(ctx context.Context, conn *sql.Conn) error {
 		if _, err := conn.ExecContext(ctx, "BEGIN"); err != nil {
 			return err
 		}
@@ -61,20 +61,20 @@ func (b backend) Snapshot(ctx context.Context, do func(context.Context, sqlstore
 }
 
 func (b backend) Read(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
-	return b.withReader(ctx, func(ctx context.Context, conn *sql.Conn) error { return do(ctx, conn) })
+	return b.withReader(ctx, b.db.read, func(ctx context.Context, conn *sql.Conn) error { return do(ctx, conn) })
 }
 
 func (b backend) Poll(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
-	return b.Read(ctx, do)
+	return b.withReader(ctx, b.db.poll, func(ctx context.Context, conn *sql.Conn) error { return do(ctx, conn) })
 }
 
-// withReader runs do on a reading connection. ctx limits only the wait for it: the
+// withReader runs do on a connection of pool. ctx limits only the wait for it: the
 // queries are short, and making one cancellable costs two goroutines.
-func (b backend) withReader(ctx context.Context, do func(context.Context, *sql.Conn) error) error {
+func (b backend) withReader(ctx context.Context, pool *sql.DB, do func(context.Context, *sql.Conn) error) error {
 	if b.db.isClosing() {
 		return mapped(ctx, errClosed)
 	}
-	conn, err := b.db.read.Conn(ctx)
+	conn, err := pool.Conn(ctx)
 	if err != nil {
 		return mapped(ctx, err)
 	}

@@ -85,8 +85,16 @@ func connect(ctx context.Context, path string, o Options) (write, read *sql.DB, 
 		_ = write.Close()
 		return nil, nil, err
 	}
-	read = sql.OpenDB(cachingConnector{write.Driver(), dsn(path, o, false)})
-	read.SetMaxOpenConns(o.Readers)
-	read.SetMaxIdleConns(o.Readers)
-	return write, read, nil
+	return write, readers(write, path, o, o.Readers), nil
+}
+
+// pollers is the size of DB.poll.
+const pollers = 2
+
+// readers returns a pool of n reading connections.
+func readers(write *sql.DB, path string, o Options, n int) *sql.DB {
+	pool := sql.OpenDB(cachingConnector{write.Driver(), dsn(path, o, false)})
+	pool.SetMaxOpenConns(n)
+	pool.SetMaxIdleConns(n)
+	return pool
 }

@@ -92,6 +92,7 @@ type DB struct {
 	o      Options
 	owner  *owner
 	read   *sql.DB
+	poll   *sql.DB // reads of the change log and pings, which a wave of logins must not delay
 	write  *sql.DB // the pool of conn alone
 
 	lock        chan struct{} // holds one token while somebody writes
@@ -176,6 +177,7 @@ func (db *DB) open(ctx, background context.Context) (err error) {
 	if db.write, db.read, err = connect(ctx, db.path, db.o); err != nil {
 		return err
 	}
+	db.poll = readers(db.write, db.path, db.o, pollers)
 	if err := migrate(ctx, db.write, db.o); err != nil {
 		return err
 	}
@@ -225,7 +227,7 @@ func (db *DB) release() error {
 		db.stmts.trim(0) // they would keep the file open
 		errs = append(errs, db.conn.Close())
 	}
-	for _, pool := range []*sql.DB{db.read, db.checkpoints.conn, db.write} {
+	for _, pool := range []*sql.DB{db.read, db.poll, db.checkpoints.conn, db.write} {
 		if pool != nil {
 			errs = append(errs, pool.Close())
 		}
@@ -246,7 +248,7 @@ func (db *DB) Ping(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrNoWrites, f.err)
 	}
 	var n int
-	err := db.read.QueryRowContext(ctx, "SELECT count(*) FROM counter").Scan(&n)
+	err := db.poll.QueryRowContext(ctx, "SELECT count(*) FROM counter").Scan(&n)
 	return mapped(ctx, err)
 }
 
