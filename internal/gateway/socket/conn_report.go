@@ -25,7 +25,17 @@ func (c *Conn) takeFix(f *wire.Frame) {
 		c.fail(f, bad)
 		return
 	}
-	c.report(now, []presence.Fix{fix}, f)
+	c.report(now, batchOf(fix), f)
+}
+
+// batchOf returns a batch that shares one allocation with its only fix.
+func batchOf(fix presence.Fix) *presence.Batch {
+	one := &struct {
+		presence.Batch
+		fixes [1]presence.Fix
+	}{fixes: [1]presence.Fix{fix}}
+	one.Fixes = one.fixes[:]
+	return &one.Batch
 }
 
 // backlogWait is how long a connection is not read from, at most, until its user may report
@@ -73,7 +83,7 @@ func (c *Conn) takeFixes(f *wire.Frame) {
 		}
 		return 0
 	})
-	c.report(now, fixes, f)
+	c.report(now, &presence.Batch{Fixes: fixes}, f)
 }
 
 // refuseAll refuses every fix of a report for the same reason.
@@ -86,15 +96,15 @@ func (c *Conn) refuseAll(f *wire.Frame, why *wire.Error) {
 	}
 }
 
-// report hands over fixes, in rising seq. The call waits while the node is
+// report completes and hands over a batch of fixes in rising seq. The call waits while the node is
 // over its high-water mark.
-func (c *Conn) report(now time.Time, fixes []presence.Fix, f *wire.Frame) {
-	b := &presence.Batch{User: c.user, Device: c.device, Fixes: fixes, Conn: c.id, Received: micros(now), More: f.More}
+func (c *Conn) report(now time.Time, b *presence.Batch, f *wire.Frame) {
+	b.User, b.Device, b.Conn, b.Received, b.More = c.user, c.device, c.id, micros(now), f.More
 	c.mu.Lock()
 	if f.Type == wire.Fix && !f.More {
 		b.CommitDelay = c.commitDelay()
 	}
-	c.acks.report(fixes[0].Seq, fixes[len(fixes)-1].Seq)
+	c.acks.report(b.Fixes[0].Seq, b.Fixes[len(b.Fixes)-1].Seq)
 	counted := !c.acks.lost
 	c.mu.Unlock()
 	if counted {
