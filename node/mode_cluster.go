@@ -116,7 +116,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	n.changes.Serve(m.others.Peers)
 	n.views.Serve(m.others.Peers)
 	m.router = routing.Open(routing.Config{
-		Name: n.cfg.Node.Name, Grace: n.cfg.Presence.OfflineGrace, Rebalance: n.cfg.Cluster.Rebalance,
+		Name: n.cfg.Node.Name, Grace: n.cfg.Presence.OfflineGrace, Rebalance: n.cfg.Cluster.Rebalance, DrainWithin: n.cfg.Node.DrainWithin,
 		MovesPerS: cmp.Or(n.cfg.Cluster.MovesPerS, config.Default().Cluster.MovesPerS), Now: n.now, Log: n.log,
 	}, routing.Ports{
 		Host: n.host, Store: n.store, Cache: m.cache, Directory: m.homes, Changes: m.others.Changes.Load(), Peers: m.others.Peers,

@@ -60,6 +60,23 @@ func (r *Router) Drain(ctx context.Context, reason string) {
 	}
 }
 
+// longestDrain is the largest value of node.drain_within.
+const longestDrain = time.Hour
+
+// adviseDrain warns while there is still time to change the settings. The node cannot extend its
+// drain by itself, because the service manager would kill it. Moves get half of node.drain_within,
+// and the advice leaves room for a quarter more users.
+func (r *Router) adviseDrain(users int) {
+	if users <= max(r.advised, int(r.cfg.DrainWithin.Seconds()/2*float64(r.cfg.MovesPerS))) {
+		return
+	}
+	r.advised = users + users/4
+	rate := max(r.cfg.MovesPerS, 2*r.advised/int(longestDrain.Seconds())+1)
+	within := time.Duration((2*r.advised+rate-1)/rate) * time.Second
+	r.cfg.Log.Warn("a drain of this many users may show some as offline; set node.drain_within and cluster.moves_per_s to these values, "+
+		"and the service manager's stop timeout higher", "users", users, "drain_within", within, "moves_per_s", rate)
+}
+
 // pacedShare is the time that clients and phones share. A quarter is kept for stragglers.
 func pacedShare(end time.Time) time.Duration { return time.Until(end) * 3 / 4 }
 

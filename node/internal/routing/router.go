@@ -29,12 +29,13 @@ var ErrMoving = fmt.Errorf("%w: the user is moving to another node", ports.ErrUn
 
 // Config holds the settings of a Router.
 type Config struct {
-	Name      string        // of this node
-	Grace     time.Duration // how long friends see a user without a connection
-	MovesPerS int           // users that a drain or a rebalancing sends away per second
-	Rebalance bool
-	Now       func() time.Time
-	Log       *slog.Logger
+	Name        string        // of this node
+	Grace       time.Duration // how long friends see a user without a connection
+	MovesPerS   int           // users that a drain or a rebalancing sends away per second
+	Rebalance   bool
+	DrainWithin time.Duration // node.drain_within
+	Now         func() time.Time
+	Log         *slog.Logger
 }
 
 // Ports is what a Router needs of its node.
@@ -104,6 +105,7 @@ type Router struct {
 	draining atomic.Bool
 	released atomic.Int64 // users handed over to other nodes
 	orphans  chan orphan
+	advised  int // users that the last advice of adviseDrain suits
 
 	steppedDown atomic.Bool // see watchHealth
 
@@ -361,6 +363,7 @@ func (r *Router) renew(ctx context.Context) {
 			r.mu.Lock()
 			r.moved[0], r.moved[1] = map[presence.UserID]*departure{}, r.moved[0]
 			r.mu.Unlock()
+			r.adviseDrain(r.Host.Users())
 		case <-ctx.Done():
 			return
 		}
