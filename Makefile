@@ -36,7 +36,7 @@ PROFILE := cmd/kith/release.pgo
 RELEASE_NUMBER := $(shell sed -n 's/^const release = "\(.*\)"/\1/p' cmd/internal/cli/version.go)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-node bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -138,6 +138,10 @@ bench-textbook: export GOMEMLIMIT ?= 21000MiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
 	@sh scripts/machine.sh
 	@$(GO) run -pgo=$(PROFILE) ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
+
+bench-node: ## measure full nodes in an ordinary hour, and then their failures (Linux, 20 minutes); USERS=250000 NODES=1 FOR=5m ARGS=-help
+	@sh scripts/machine.sh
+	@$(GO) run ./bench/node -cache $(OUT)/bench-node $(if $(USERS),-users $(USERS)) $(if $(NODES),-nodes $(NODES)) $(if $(FOR),-for $(FOR)) $(ARGS)
 
 bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Linux, 2 minutes); ROUNDS=5 ONLY=regexp
 	@sh scripts/machine.sh

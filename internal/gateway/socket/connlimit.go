@@ -62,6 +62,9 @@ func (c *httpConn) moveTo(to *list.List) {
 // track implements http.Server.ConnState. The server reports StateNew from its accept
 // loop, so a descriptor is free again before the next connection is accepted.
 func (l *connLimit) track(conn net.Conn, state http.ConnState) {
+	if _, ok := conn.(MemoryConn); ok {
+		return
+	}
 	var evicted []net.Conn
 	l.mu.Lock()
 	switch c := l.conns[conn]; {

@@ -46,17 +46,22 @@ func (c *Conn) mayBlock() {
 // useDescriptor lets a plain TCP connection read and write on its descriptor. net.Conn
 // can neither wait for input without a buffer nor try a write without waiting.
 func (c *Conn) useDescriptor() {
-	if tcp, ok := c.net.(*net.TCPConn); ok && rawio.Supported && !c.sockets.hub.pollers.adopt(c, tcp) {
+	if memory, ok := c.net.(MemoryConn); ok {
+		c.useMemory(memory)
+	} else if tcp, ok := c.net.(*net.TCPConn); ok && rawio.Supported && !c.sockets.hub.pollers.adopt(c, tcp) {
 		if raw, err := tcp.SyscallConn(); err == nil {
 			c.raw, c.in.onReadable = raw, c.in.readFrom
 		}
 	}
 }
 
+// direct reports whether the connection can be read and written without waiting.
+func (c *Conn) direct() bool { return c.raw != nil || c.polled != nil }
+
 // awaitInput is reader.wait with one system call less.
 func (c *Conn) awaitInput() error {
 	r := &c.in
-	if c.raw == nil || r.to > r.from {
+	if !c.direct() || r.to > r.from {
 		return r.wait(c.net)
 	}
 	r.putBuf()
@@ -90,9 +95,11 @@ func (c *Conn) writeBatch(f *batch) bool {
 			f.onWritable = f.sendTo
 		}
 		_ = c.raw.Control(f.onWritable)
-		c.written.Add(int64(f.sent))
-		c.sockets.hub.metrics.bytesOut.Add(float64(f.sent))
+	} else if c.polled != nil { // a MemoryConn
+		f.sent, _ = c.net.Write(f.buf)
 	}
+	c.written.Add(int64(f.sent))
+	c.sockets.hub.metrics.bytesOut.Add(float64(f.sent))
 	if f.sent == len(f.buf) {
 		return true
 	}

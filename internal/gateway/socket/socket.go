@@ -80,7 +80,7 @@ func (s *Sockets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	if !s.admit() {
+	if !s.admit(r) {
 		s.hub.metrics.RefusedUpgrades.WithLabelValues("full").Inc()
 		comeBack("this node has reached its connection limit; try again").Write(w)
 		return
@@ -91,8 +91,8 @@ func (s *Sockets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Sockets) admit() bool {
-	if n := s.hub.open.Add(1) + s.hub.upstreams.Load(); s.most > 0 && n > int64(s.most) {
+func (s *Sockets) admit(r *http.Request) bool {
+	if n := s.hub.open.Add(1) + s.hub.upstreams.Load(); s.most > 0 && n > int64(s.most) && !inMemory(r) {
 		s.hub.open.Add(-1)
 		return false
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"runtime"
 	"strings"
@@ -261,7 +262,7 @@ func FuzzSocketBytes(f *testing.F) {
 	sockets := NewSockets(s.hub, SocketPorts{Live: s.live, Accounts: s.people, Readiness: s.ready}, s.auth)
 	f.Fuzz(func(t *testing.T, in []byte) {
 		ours, theirs := net.Pipe()
-		require.True(t, sockets.admit())
+		require.True(t, sockets.admit(new(http.Request)))
 		c := sockets.adopt(theirs, nil, false)
 		require.NotNil(t, c)
 		go func() { _, _ = io.Copy(io.Discard, ours) }()

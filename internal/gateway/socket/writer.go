@@ -117,8 +117,8 @@ func (c *Conn) wake() {
 	}
 	c.flushing = true
 	hub := c.sockets.hub
-	hub.work.Add(1)                           // not 0 before: the connection is counted until it ends
-	if c.raw == nil || hub.cfg.Coalesce > 0 { // the flush would leave the pool at once
+	hub.work.Add(1)                          // not 0 before: the connection is counted until it ends
+	if !c.direct() || hub.cfg.Coalesce > 0 { // the flush would leave the pool at once
 		go c.flush()
 		return
 	}

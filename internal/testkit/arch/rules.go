@@ -189,7 +189,7 @@ var Folders = []Folder{
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
 	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: everything, Test: []string{"node/nodetest"}},
-	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "internal/rest", "internal/testkit/servers"}, everything...)},
+	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},

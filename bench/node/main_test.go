@@ -1,0 +1,34 @@
+//go:build linux
+
+package main
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/testkit/servers"
+)
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "serve" {
+		serve()
+	}
+	os.Exit(m.Run())
+}
+
+func TestPhonesLogInAndTheirFixesAreStored(t *testing.T) {
+	servers.Integration(t)
+	t.Parallel()
+	var out strings.Builder
+	o := options{users: 400, offline: 1, nodes: 1, period: time.Second, cache: t.TempDir()}
+	err := measure(t.Context(), o, &out)
+	if !errors.Is(err, errUnsteady) { // a busy machine can exceed the oracle's tolerance
+		require.NoError(t, err, out.String())
+	}
+	require.Regexp(t, ` 0 fixes lost\nusers=400 p99_ms=\S+ heap_per_user=[1-9]\d+ cpu_ms_per_user_hour=\S+\n$`, out.String())
+}
