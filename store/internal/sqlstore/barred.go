@@ -35,11 +35,22 @@ func bar(ctx context.Context, tx Tx, u store.User) error {
 	return nil
 }
 
-// unbar makes what bar has kept hold for u, who is new.
-func unbar(ctx context.Context, tx Tx, u store.User) error {
-	if err := need(tx, allAccounts); err != nil {
+// needUnbar is need for unbar, which writes the rows of other users. It precedes the insertion
+// of the user, because undoing that would waste an id.
+func needUnbar(ctx context.Context, tx Tx, public presence.PublicID) error {
+	narrow := need(tx, allAccounts)
+	if narrow == nil {
+		return nil
+	}
+	var barred bool
+	if err := tx.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM barred WHERE former = ?)", former(public)).Scan(&barred); err != nil || !barred {
 		return err
 	}
+	return narrow
+}
+
+// unbar makes what bar has kept hold for u, who is new.
+func unbar(ctx context.Context, tx Tx, u store.User) error {
 	var blockers []presence.UserID
 	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		blockers = append(blockers, 0)

@@ -88,6 +88,9 @@ func ensure(ctx context.Context, tx Tx, public presence.PublicID, now presence.M
 	if !errors.Is(err, store.ErrNotFound) {
 		return u, false, err
 	}
+	if err := needUnbar(ctx, tx, public); err != nil {
+		return u, false, err
+	}
 	u = store.User{Public: public, Created: now}
 	var barred bool
 	err = tx.QueryRowContext(ctx, "INSERT INTO user (public, created) VALUES (?1, ?2) RETURNING id, EXISTS (SELECT 1 FROM barred WHERE former = ?3)",
