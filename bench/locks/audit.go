@@ -37,7 +37,7 @@ type audit struct {
 	err      error // the first
 }
 
-// mention is a field of store.Change, and the user whom it names.
+// mention pairs the name of a field of store.Change with the user in that field.
 type mention struct {
 	field string
 	user  presence.PublicID

@@ -45,7 +45,7 @@ func (db *DB) readAhead(ctx context.Context, all ...*presence.Observation) (ahea
 	return ahead, err
 }
 
-// scope returns the users of an observation, and those whom it will probably notify.
+// scope returns the users of an observation and its known subscribers.
 func (ahead viewersOf) scope(o *presence.Observation) scope {
 	users := []presence.UserID{o.User, o.Friend}
 	if v := ahead[o]; v != nil {
