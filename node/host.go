@@ -51,7 +51,9 @@ func (n *Node) newHostSetup() *hostSetup {
 
 func (n *Node) openHost(context.Context) (_ closer, err error) {
 	s := n.newHostSetup()
-	n.mode.wireHost(s)
+	if n.mode.wireHost(s); !s.users.Cached {
+		s.ports.Loader = loader.Local{Loader: n.loader()}
+	}
 	if err := s.users.Validate(); err != nil {
 		return nil, fmt.Errorf("presence: %w", err)
 	}

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"context"
 	"sync"
 	"testing"
 
@@ -74,6 +75,19 @@ func checkLoginWithWatchlist(t *testing.T, s *fixture, db store.Database, before
 	require.Len(t, w.Near, 1)
 	require.Equal(t, l.AsOf, w.AsOf)
 	require.Equal(t, revision.Shares(newest.Rev, 0, w.AsOf), w.Widened)
+
+	if db, ok := db.(interface {
+		LoginWithoutNames(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
+	}); ok {
+		nameless, watchlist, err := db.LoginWithoutNames(ctx, me)
+		require.NoError(t, err)
+		require.Len(t, nameless.Friends, len(l.Friends))
+		for i := range nameless.Friends {
+			nameless.Friends[i].Public = l.Friends[i].Public
+		}
+		require.Equal(t, l, nameless)
+		require.Equal(t, w, watchlist)
+	}
 }
 
 // A store may send concurrent reads together.

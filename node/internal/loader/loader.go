@@ -22,10 +22,31 @@ type Loader struct {
 
 // LoadFriends reads the friendships of a user, and the settings.
 func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+	return l.loadFriends(ctx, id, l.login)
+}
+
+// Local is the Loader of a node without a location cache, which needs no public ids to find friends.
+type Local struct{ Loader }
+
+type namelessLogins interface {
+	LoginWithoutNames(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
+}
+
+// LoadFriends is like that of Loader, but may leave Friendship.Public empty.
+func (l Local) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+	if db, ok := l.Store.(namelessLogins); ok {
+		return l.loadFriends(ctx, id, db.LoginWithoutNames)
+	}
+	return l.Loader.LoadFriends(ctx, id)
+}
+
+type loginRead func(context.Context, presence.UserID) (store.Login, *presence.Watchlist, error)
+
+func (l Loader) loadFriends(ctx context.Context, id presence.UserID, read loginRead) *actors.FriendsLoaded {
 	if id.Guest() {
 		return l.loadGuest(ctx, id)
 	}
-	r, watchlist, err := l.login(ctx, id)
+	r, watchlist, err := read(ctx, id)
 	switch {
 	case errors.Is(err, store.ErrNotFound), r.User.Access.Suspended:
 		return &actors.FriendsLoaded{Gone: true}

@@ -25,6 +25,7 @@ var (
 	selectStoredLogin    = fmt.Sprintf(selectLogin, storedFriends)
 	selectJoinedLogin    = fmt.Sprintf(selectLogin, joinedFriendships)
 	selectWatchlistLogin = fmt.Sprintf(selectLogin, storedFriends+", "+watchColumns)
+	selectNamelessLogin  = fmt.Sprintf(selectLogin, ownFriendships+", "+watchColumns)
 )
 
 // Login implements store.Logins.
@@ -45,8 +46,21 @@ func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store
 		w, err := db.Watchlist(ctx, id)
 		return l, w, err
 	}
+	return db.loginWithWatchlist(ctx, id, selectWatchlistLogin)
+}
+
+// LoginWithoutNames is LoginWithWatchlist, but may leave the friends' public ids empty.
+// On SQLite, each of them costs the read of a page.
+func (db *DB) LoginWithoutNames(ctx context.Context, id presence.UserID) (store.Login, *presence.Watchlist, error) {
+	if db.dialect.FriendLists {
+		return db.LoginWithWatchlist(ctx, id)
+	}
+	return db.loginWithWatchlist(ctx, id, selectNamelessLogin)
+}
+
+func (db *DB) loginWithWatchlist(ctx context.Context, id presence.UserID, query string) (store.Login, *presence.Watchlist, error) {
 	var w watchlistRead
-	l, err := db.login(ctx, id, selectWatchlistLogin, &w)
+	l, err := db.login(ctx, id, query, &w)
 	if !l.HasWatchlist {
 		return l, nil, err
 	}
@@ -83,6 +97,6 @@ func (db *DB) login(ctx context.Context, id presence.UserID, query string, w *wa
 func (db *DB) Arrival(ctx context.Context, id presence.UserID) (store.Arrival, error) {
 	return lookUpOne(ctx, db, func(a *store.Arrival) []any { return append(userFields(&a.User), &a.Asked, &a.InRooms, &a.SOS) },
 		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = ?1), EXISTS (SELECT 1 FROM stay WHERE user = ?1),
-			EXISTS (SELECT 1 FROM sos WHERE user = ?1) OR EXISTS (SELECT 1 FROM sos_friend WHERE user = ?1)
+			EXISTS (SELECT 1 FROM sos WHERE user = ?1) OR EXISTS (`+db.friendsInSOS()+`)
 		FROM user WHERE id = ?1`, int64(id))
 }

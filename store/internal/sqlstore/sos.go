@@ -224,6 +224,15 @@ func (tx *alertTx) endSOS(a *audience, user presence.UserID, was sosRow) error {
 	return tx.notify(alert, user, to)
 }
 
+// friendsInSOS returns the query for the friends of user ?1 who have an active SOS.
+func (db *DB) friendsInSOS() string {
+	if db.dialect.FriendLists {
+		return "SELECT caller FROM sos_friend WHERE user = ?1"
+	}
+	// Here sos_friend is a view, which reads a page for every active SOS of the installation.
+	return "SELECT c.user FROM friendship o CROSS JOIN sos c ON c.user = o.friend WHERE o.user = ?1 AND EXISTS (SELECT 1 FROM sos)"
+}
+
 // ActiveSOS implements store.Alerts.
 func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presence.Millis) (active []presence.Alert, err error) {
 	type row struct {
@@ -239,7 +248,7 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 	}, `SELECT u.id, u.public, s.since, s.pressed, s.fix, s.cell, s.seen_by, u.mode, u.until, u.then_mode,
 			coalesce(f.their_mode, 0), coalesce(f.their_until, 0), coalesce(f.their_then, 0)
 		FROM sos s JOIN user u ON u.id = s.user LEFT JOIN friendship f ON f.user = ?1 AND f.friend = s.user
-		WHERE u.suspended = 0 AND s.user `+db.among("SELECT caller FROM sos_friend WHERE user = ?1 UNION ALL SELECT ?1")+`
+		WHERE u.suspended = 0 AND s.user `+db.among(db.friendsInSOS()+" UNION ALL SELECT ?1")+`
 			AND (s.user = ?1 OR f.user IS NOT NULL) ORDER BY s.since, u.id`, int64(viewer))
 	for i := range rows {
 		r, mode := &rows[i], presence.Exact

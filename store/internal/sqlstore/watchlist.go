@@ -12,9 +12,9 @@ import (
 const watchColumns = `alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1), EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1),
 	NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1), exact_rev, (` + selectRev + `)`
 
-// ownFriendships is joinedFriends with only the user's side, which is all that a watchlist needs.
+// ownFriendships is joinedFriends with only the user's side, and with empty public ids.
 // The join would read two more pages for each friend.
-const ownFriendships = `(SELECT coalesce(string_agg(concat_ws(' ', '-', f.friend, f.rev,
+const ownFriendships = `(SELECT coalesce(string_agg(' ' || concat_ws(' ', f.friend, f.rev,
 		CASE WHEN f.began IS NOT NULL OR ` + hasShares + ` THEN concat_ws(' ', ` + shareColumns + `,
 			coalesce(f.began, f.rev), f.area_rev, f.exact_rev, 0, 0, 0) END, 0), ','), '')
 	FROM friendship f WHERE f.user = ?1)`
