@@ -53,6 +53,9 @@ type Host struct {
 	losses     throttle.Lines[loss]
 	idle       idle
 
+	unread       atomic.Int32 // LoadFriends that wait for a worker
+	locatorFails atomic.Bool  // its last answer was incomplete
+
 	closing   atomic.Bool   // nothing more from outside
 	muted     atomic.Bool   // Config.CloseWait has passed
 	hurry     atomic.Bool   // what is queued is dropped

@@ -117,8 +117,10 @@ func TestH9_FullQueueIsAnswered(t *testing.T) {
 		require.Len(t, refused, 1)
 		require.ErrorIs(t, refused[0].(*actors.FriendsLoaded).Err, ErrBusy)
 		require.InDelta(t, 1, testutil.ToFloat64(h.metrics.refused), 0)
+		require.Equal(t, 2, h.QueuedLogins())
 		time.Sleep(10 * time.Second)
 		require.Len(t, heard(), 4)
+		require.Zero(t, h.QueuedLogins())
 		require.Equal(t, 1, most)
 	})
 }

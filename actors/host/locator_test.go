@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -215,5 +216,44 @@ func TestH10_LocatorSaysWhere(t *testing.T) {
 		require.Equal(t, []actors.Message{&actors.Located{
 			Asked: asked, Online: []presence.UserID{5, 8, 7}, Nodes: []presence.Node{200, 0, 3},
 		}}, l.heard(actors.UserKind))
+	})
+}
+
+// Lookups arrive at twice the rate at which the Locator can answer them.
+func TestH10_AnOverloadedLocatorStillAnswersAtItsRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const takes, asked = 20 * time.Millisecond, 1000
+		cfg := testConfig()
+		cfg.LoadWorkers = 1
+		var answered atomic.Int64
+		var hanging atomic.Bool
+		beyond := locatorFunc(func(ctx context.Context) *actors.Located {
+			if hanging.Load() {
+				<-ctx.Done()
+			}
+			if !task.Pause(ctx, takes) {
+				return &actors.Located{Partial: true}
+			}
+			answered.Add(1)
+			return &actors.Located{}
+		})
+		var l listeners
+		ports := &fakePorts{}
+		h, err := New(cfg, Ports{Clients: ports, Loader: ports, Locator: beyond}, l.factories(), nil, nil)
+		require.NoError(t, err)
+		defer closeHost(t, h)
+		ask := func() {
+			for range asked {
+				h.Start(user(1), locateAll(500))
+				time.Sleep(takes / 2)
+			}
+		}
+		ask()
+		require.InDelta(t, asked/2, answered.Load(), 5)
+		require.Greater(t, h.QueuedLogins(), 40)
+
+		hanging.Store(true)
+		ask()
+		require.Zero(t, h.QueuedLogins(), "logins must not wait for a Locator that hangs")
 	})
 }

@@ -74,13 +74,17 @@ func (l *lookup) found() *actors.Located {
 // elsewhere asks the Locator for those who are not here, and returns the answer
 // of both. If it fails or there is no time, that is who is here.
 func (l *lookup) elsewhere(ctx context.Context) actors.Message {
-	ctx, cancel := context.WithDeadline(ctx, l.until)
-	defer cancel()
-	if ctx.Err() != nil {
+	// In a long queue, every lookup would start just before its deadline and fail. Since each is
+	// then repeated, the queue would never shrink.
+	if time.Until(l.until) < l.h.cfg.LocateTimeout/2 || ctx.Err() != nil {
 		return l.join(nil)
 	}
+	ctx, cancel := context.WithDeadline(ctx, l.until)
+	defer cancel()
 	ids, names := l.others()
-	return l.join(l.h.ports.Locator.Locate(ctx, presence.UserID(l.from.ID), ids, names))
+	found := l.h.ports.Locator.Locate(ctx, presence.UserID(l.from.ID), ids, names)
+	l.h.locatorFails.Store(found == nil || found.Err != nil || found.Partial)
+	return l.join(found)
 }
 
 // others are those who are not here.

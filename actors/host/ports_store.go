@@ -11,10 +11,14 @@ import (
 func (h *Host) connectStore() {
 	loader, counsel := h.ports.Loader, h.ports.Counsel
 	h.effects[actors.LoadFriends] = func(from origin, _ *actors.Effect) {
-		load(h, from, func(ctx context.Context) *actors.FriendsLoaded {
+		h.unread.Add(1)
+		if !load(h, from, func(ctx context.Context) *actors.FriendsLoaded {
+			h.unread.Add(-1)
 			h.metrics.readAll.Inc()
 			return loader.LoadFriends(ctx, presence.UserID(from.ID))
-		}, func(err error) actors.Message { return &actors.FriendsLoaded{Err: err} })
+		}, func(err error) actors.Message { return &actors.FriendsLoaded{Err: err} }) {
+			h.unread.Add(-1)
+		}
 	}
 	h.effects[actors.LoadFriend] = func(from origin, e *actors.Effect) {
 		friend := e.User
@@ -48,9 +52,19 @@ func (h *Host) connectStore() {
 	}
 }
 
-// load submits a request to the store. A nil answer is a failure.
-func load[M any](h *Host, from origin, run func(context.Context) *M, fail func(error) actors.Message) {
-	h.submit(laneKey{&h.loads, "store"}, job{from, func(ctx context.Context) actors.Message {
+// QueuedLogins is the number of users who wait for a worker to read their friendships, or to find
+// their friends. The latter do not count while the Locator fails, because fewer logins would not help.
+func (h *Host) QueuedLogins() int {
+	if h.locatorFails.Load() {
+		return int(h.unread.Load())
+	}
+	_, lookups := h.pool.count(&h.locates)
+	return int(h.unread.Load()) + lookups
+}
+
+// load submits a request to the store, and returns false if the queue is full. A nil answer is a failure.
+func load[M any](h *Host, from origin, run func(context.Context) *M, fail func(error) actors.Message) bool {
+	return h.submit(laneKey{&h.loads, "store"}, job{from, func(ctx context.Context) actors.Message {
 		if answer := run(ctx); answer != nil {
 			return any(answer).(actors.Message)
 		}

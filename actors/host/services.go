@@ -90,8 +90,9 @@ func (h *Host) call(from origin, request any) {
 }
 
 // submit passes a job to the pool, and counts it if its lane is full.
-func (h *Host) submit(key laneKey, j job) {
-	if !h.pool.submit(key, j) {
+func (h *Host) submit(key laneKey, j job) (taken bool) {
+	if taken = h.pool.submit(key, j); !taken {
 		h.metrics.refused.Inc()
 	}
+	return taken
 }

@@ -128,7 +128,7 @@ func (d *Directory) search(ctx context.Context, r *Router, located *actors.Locat
 		return found
 	})
 	defer d.searches.Add(-1)
-	if d.searches.Add(1) > maxSearches {
+	if d.searches.Add(1) > maxSearches || ctx.Err() != nil {
 		return len(missing) == 0
 	}
 	found, complete := r.Elsewhere(ctx, missing)
