@@ -182,6 +182,12 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	if !c.enter(&entrance{id: f.ID, ready: ready}) {
 		return
 	}
+	done := hub.logins.await(hub.ctx, c.sockets.loading)
+	if done == nil {
+		c.reject(f, edge.PortError(ports.ErrUnavailable), presence.Overloaded)
+		return
+	}
+	defer done()
 	ctx, cancel := c.command() // it may create the user
 	var self ports.Self
 	c.user, self, err = c.sockets.ports.Accounts.Login(ctx, claims.User)

@@ -229,6 +229,7 @@ func (c *Conn) broken(code presence.CloseCode, reason string) bool {
 // awaitClose returns when the input has ended and the close frame is written, or after CloseWithin.
 // A client that has shut down only its sending side still reads that frame.
 func (c *Conn) awaitClose() {
+	c.mayBlock()
 	c.in.discard(c.net)
 	for wait := time.Millisecond; c.writesClose(); wait = min(2*wait, 50*time.Millisecond) {
 		time.Sleep(wait)

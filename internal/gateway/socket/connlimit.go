@@ -6,7 +6,9 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"runtime"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 )
@@ -14,6 +16,10 @@ import (
 // minHTTPConns are allowed even when WebSockets use all descriptors, so that a full node
 // still answers probes and says 503. They come out of FileReserve.
 const minHTTPConns = 16
+
+// acceptBatch is how many connections are accepted before other goroutines run. While the processors
+// are busy, further ones wait in the kernel, where refusing them takes no time from the logins.
+const acceptBatch = 16
 
 // LimitConnections keeps a server's HTTP connections to three quarters of the file
 // descriptors that WebSockets leave. Beyond that, each new connection closes one of the
@@ -31,8 +37,9 @@ func (h *Hub) newConnLimit(files int) *connLimit {
 
 // connLimit counts HTTP connections per address.
 type connLimit struct {
-	hub   *Hub
-	files int
+	hub      *Hub
+	files    int
+	accepted atomic.Uint32
 
 	mu      sync.Mutex
 	conns   map[net.Conn]*httpConn
@@ -62,6 +69,9 @@ func (c *httpConn) moveTo(to *list.List) {
 // track implements http.Server.ConnState. The server reports StateNew from its accept
 // loop, so a descriptor is free again before the next connection is accepted.
 func (l *connLimit) track(conn net.Conn, state http.ConnState) {
+	if state == http.StateNew && l.accepted.Add(1)%acceptBatch == 0 {
+		runtime.Gosched()
+	}
 	if _, ok := conn.(MemoryConn); ok {
 		return
 	}

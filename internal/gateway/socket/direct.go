@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -36,10 +37,12 @@ var errParked = errors.New("the connection is parked")
 func (c *Conn) onPoller() bool { return c.polled != nil && c.polled.onPoller() }
 
 // mayBlock must be called by the reading goroutine before it waits for anything but a mutex.
-// If it runs a poller, another goroutine takes that over.
+// If it runs a poller, another goroutine takes that over, and runs first. Otherwise the poller
+// would wait for a processor after each login or close, and in a wave of those read almost nothing.
 func (c *Conn) mayBlock() {
-	if c.polled != nil {
+	if c.onPoller() {
 		c.polled.mayBlock()
+		runtime.Gosched()
 	}
 }
 

@@ -30,6 +30,7 @@ type Hub struct {
 	pollers pollers
 	writers writerPool
 	acks    ackPacer
+	logins  loginQueue
 	traces  traces
 	users   *edge.Allowances // of users and guests, over WebSockets and HTTP
 	began   time.Time
@@ -64,6 +65,7 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 		return nil, err
 	}
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
+	h.logins.slots = make(chan struct{}, loginSlots)
 	if !cfg.NoPollers {
 		if h.pollers, err = startPollers(&h.conns, &h.work, &cfg); err != nil {
 			return nil, err

@@ -43,7 +43,8 @@ type Sockets struct {
 	byIP  *edge.Allowances
 	up    ws.HTTPUpgrader
 
-	prompt   PromptLive   // ports.Live, or nil
+	loading  LoadingLive  // ports.Live, or nil
+	prompt   PromptLive   // likewise
 	delaying DelayingLive // likewise
 }
 
@@ -56,6 +57,7 @@ func NewSockets(hub *Hub, ports SocketPorts, auth *edge.Auth) *Sockets {
 		byIP: edge.NewAllowances(),
 		up:   ws.HTTPUpgrader{Timeout: 5 * time.Second, Protocol: func(p string) bool { return p == Subprotocol }},
 	}
+	s.loading, _ = ports.Live.(LoadingLive)
 	s.prompt, _ = ports.Live.(PromptLive)
 	s.delaying, _ = ports.Live.(DelayingLive)
 	if files := openFiles() - FileReserve; files > 0 && (s.most == 0 || files < s.most) {
@@ -116,7 +118,7 @@ func (s *Sockets) mayConnect(r *http.Request) (reason string, _ *edge.Problem) {
 		p := edge.NewProblem(http.StatusBadRequest, wire.BadField, "none of the offered subprotocols is supported; offer %s, or none", Subprotocol)
 		p.Field = "Sec-WebSocket-Protocol"
 		return "subprotocol", p
-	case !s.ipMay(r, now), !s.node.AllowN(now, 1):
+	case s.hub.logins.full(), !s.ipMay(r, now), !s.node.AllowN(now, 1):
 		return "rate", comeBack("too many connections are being opened; try again")
 	}
 	return "", nil

@@ -36,6 +36,14 @@ func (l Users) Attach(user presence.UserID, conn presence.ConnID, device presenc
 	l.Host.Start(to, &actors.Attach{Conn: conn, Device: device, Radius: radius})
 }
 
+// maxQueuedLogins keeps the workers busy, and delays a first view by four reads.
+const maxQueuedLogins = 64
+
+var _ socket.LoadingLive = Users{}
+
+// Behind implements socket.LoadingLive.
+func (l Users) Behind() bool { return l.Host.QueuedLogins() > maxQueuedLogins }
+
 // Detach removes a connection. It never waits, since it lowers the load.
 func (l Users) Detach(user presence.UserID, conn presence.ConnID) {
 	l.Host.Send(actors.User(user), &actors.Detach{Conn: conn})

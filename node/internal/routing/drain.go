@@ -146,6 +146,11 @@ func (r *Router) adopt(ctx context.Context, q adoptRequest) (struct{}, error) {
 		return struct{}{}, errYielding
 	}
 	return struct{}{}, spread.Do(len(q.Users), adopters, func(i int) error {
+		for r.Host.QueuedLogins() > adopters { // clients that reconnect go first
+			if !task.Pause(ctx, drainPoll) {
+				return ctx.Err()
+			}
+		}
 		u, err := r.Store.UserByID(ctx, q.Users[i])
 		if err == nil {
 			_, err = r.resolve(ctx, ports.RouteQuery{User: u.ID, Public: u.Public, Claim: true, Forwarded: true}, q.From)

@@ -17,6 +17,7 @@ type load struct {
 	Clients  int
 	Ready    bool
 	Draining bool
+	Busy     bool // logins are queued
 }
 
 const (
@@ -33,7 +34,7 @@ const (
 )
 
 func (r *Router) load(context.Context, struct{}) (load, error) {
-	return load{Clients: r.Sockets.Clients(), Ready: r.Ready(), Draining: r.draining.Load()}, nil
+	return load{Clients: r.Sockets.Clients(), Ready: r.Ready(), Draining: r.draining.Load(), Busy: r.Sockets.LoginsQueue()}, nil
 }
 
 // rebalance asks clients to reconnect while this node has more than its share, until ctx ends.
@@ -75,19 +76,28 @@ func (r *Router) loads(ctx context.Context) []int {
 		return nil
 	}
 	replies, silent := loadCall.AskAll(ctx, r.Peers, struct{}{})
-	all := []int{own.Clients}
-	for _, l := range replies {
-		if l.Draining {
-			return nil
-		}
-		if l.Ready {
-			all = append(all, l.Clients)
-		}
-	}
 	if len(silent) > 0 {
 		return nil
 	}
-	return all
+	all := []load{own}
+	for _, l := range replies {
+		all = append(all, l)
+	}
+	return clientsOf(all)
+}
+
+// clientsOf returns nil while a node drains, or has a wave of logins. A client that was sent away
+// then might not be admitted again within its grace period.
+func clientsOf(nodes []load) (clients []int) {
+	for _, l := range nodes {
+		if l.Draining || l.Busy {
+			return nil
+		}
+		if l.Ready {
+			clients = append(clients, l.Clients)
+		}
+	}
+	return clients
 }
 
 // balancer decides how many clients a node sheds. It has no clock.

@@ -74,3 +74,10 @@ func TestRebalancingBacksOffBehindAStickyBalancer(t *testing.T) {
 	f.run(t, 3*time.Hour, sticky)
 	require.LessOrEqual(t, f.run(t, 10*time.Hour, sticky), 11*judgeAfter*400, "one attempt an hour")
 }
+
+func TestRebalancingWaitsForAWaveOfLogins(t *testing.T) {
+	nodes := []load{{Clients: 50_000, Ready: true}, {Clients: 2000, Ready: true}, {}}
+	require.Equal(t, []int{50_000, 2000}, clientsOf(nodes))
+	nodes[1].Busy = true
+	require.Nil(t, clientsOf(nodes))
+}

@@ -1,0 +1,81 @@
+package socket
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kith-nearby/kith/internal/task"
+)
+
+const (
+	// loginSlots is how many logins are in progress at a time. Other commands, such as hiding, can
+	// wait behind each of them for a database connection.
+	loginSlots = 64
+	// slotLasts keeps logins that wait for a lock or a frozen node from stopping the others.
+	slotLasts = time.Second
+	// loginWait is how long a login waits for its turn. Its client then has to connect again.
+	loginWait = 3 * time.Second
+	// maxWaitingLogins is the length of the queue from which upgrades are refused, which is cheaper.
+	maxWaitingLogins = 2048
+	behindPoll       = 10 * time.Millisecond
+)
+
+// LoadingLive is an optional extension of Live.
+type LoadingLive interface {
+	// Behind reports whether so many new sessions wait for their friends that further ones should wait too.
+	Behind() bool
+}
+
+// loginQueue admits logins in order, and only as fast as the node completes them. A client is
+// connected before its friendships are read. Without this queue, a wave of clients would see empty
+// maps while those reads time out and are repeated, and would delay everybody else's fixes.
+type loginQueue struct {
+	slots   chan struct{}
+	waiting atomic.Int32
+	// excess shortens the queue to what gets its turn in time. It grows with each login that does
+	// not, since that has cost several times as much as a refused upgrade.
+	excess atomic.Int32
+}
+
+func (q *loginQueue) full() bool { return q.waiting.Load()+q.excess.Load() >= maxWaitingLogins }
+
+func (q *loginQueue) adjust(by int32) {
+	q.excess.Store(min(max(q.excess.Load()+by, 0), maxWaitingLogins-loginSlots)) // an update may get lost
+}
+
+// LoginsQueue reports whether a client that connects now would have to wait for others.
+func (h *Hub) LoginsQueue() bool { return h.logins.waiting.Load() >= loginSlots/2 }
+
+// await returns the function that ends a login's turn, or nil if the turn did not come in time.
+// live may be nil.
+func (q *loginQueue) await(ctx context.Context, live LoadingLive) (done func()) {
+	q.waiting.Add(1)
+	defer q.waiting.Add(-1)
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, loginWait)
+	defer cancel()
+	select {
+	case q.slots <- struct{}{}:
+	case <-ctx.Done():
+		q.adjust(1)
+		return nil
+	}
+	release := sync.OnceFunc(func() { <-q.slots })
+	for live != nil && live.Behind() {
+		if !task.Pause(ctx, behindPoll) {
+			release()
+			q.adjust(1)
+			return nil
+		}
+	}
+	if time.Since(began) < loginWait/3 {
+		q.adjust(-1)
+	}
+	limit := time.AfterFunc(slotLasts, release)
+	return func() {
+		limit.Stop()
+		release()
+	}
+}
