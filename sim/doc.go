@@ -11,6 +11,13 @@
 // receipt.go), with geometry of its own (sphere.go). Recording and
 // Population.WriteCSV make files for `kith replay` and `kith import friends`.
 //
+// The oracle checks views while people move. Checking only at rest would miss transient errors, and
+// asking the node for positions would compare it with itself. It considers every position that the
+// node may have had during a window of time. A friend must be shown if all pairs of those positions
+// are within the radius, and must not be if all are beyond the exit radius. The window is --tolerance,
+// extended on a busy machine so that a stall is not an error. Shorter errors go unnoticed.
+// twin_test.go tests the oracle against deliberately wrong servers.
+//
 // Invariants:
 //
 //	M1  The same seed and settings make the same people, friends and ways.

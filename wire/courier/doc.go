@@ -2,6 +2,12 @@
 // elsewhere it packs into batches for a Link, and what comes over the link it unpacks
 // for the host. types.go lists the messages that can cross.
 //
+// Nodes of different releases must understand each other:
+//
+//   - A new type needs a row in messageTypes. Never reuse a number.
+//   - Older nodes ignore a new field, and send its zero value. To rename a field, keep the old name in a cbor tag.
+//   - List a new enumeration value in enumerations. Older nodes drop messages that use it.
+//
 // Invariants (tests say TestC1_…):
 //
 //	C1  Every field of a message crosses, but for those that mean something on one node
