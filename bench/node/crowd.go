@@ -110,12 +110,19 @@ func (c *crowd) drop(s *server) {
 const upgrade = "GET /v1/ws HTTP/1.1\r\nHost: kith\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
 	"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: kith.v1.json\r\n\r\n"
 
+// backlog is Linux's default for connections that wait to be accepted. The kernel refuses further ones.
+const backlog = 4096
+
 func (c *crowd) dial(p *phone) {
 	if c.ended || len(c.serving) == 0 {
 		return
 	}
 	c.dialed++
 	l := &line{phone: p, id: c.dialed, server: c.serving[int(c.dialed)%len(c.serving)]}
+	if l.server.opening >= backlog {
+		p.lost()
+		return
+	}
 	if c.tcp {
 		conn, err := (&net.Dialer{KeepAlive: -1}).Dial("tcp", l.server.public)
 		if err != nil {
@@ -131,6 +138,7 @@ func (c *crowd) dial(p *phone) {
 		}()
 	}
 	c.lines[l.id], p.line = l, l
+	l.server.opening++
 	l.write([]byte(upgrade))
 }
 
@@ -155,7 +163,9 @@ func (l *line) send(format string, args ...any) {
 }
 
 func (c *crowd) hangUp(l *line) {
-	delete(c.lines, l.id)
+	if delete(c.lines, l.id); !l.upgraded {
+		l.server.opening--
+	}
 	if l.phone.line = nil; l.tcp != nil {
 		_ = l.tcp.Close()
 	} else {
@@ -183,6 +193,7 @@ func (l *line) parse(b []byte) bool {
 			return false
 		}
 		b = rest
+		l.server.opening--
 		l.phone.connect()
 	}
 	for l.upgraded && len(b) >= 4 {

@@ -2,7 +2,8 @@
 
 // Command node measures full nodes in an ordinary hour (docs/benchmarks.md), and then their failures.
 //
-// Each node is a process that runs kith serve with default settings. This process plays the phones.
+// Each node is a process that runs kith serve with default settings, except that it has no limit on
+// connections per second, and the node.drain_within that it would advise. This process plays the phones.
 // Their WebSockets share one Unix socket for each node, since a process may not be able to open a file for
 // each; -tcp uses real sockets instead. Phones whose turns fall into the same millisecond send together.
 // Latency counts from the start of the millisecond in which a fix was due.
@@ -23,6 +24,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"syscall"
 	"time"
@@ -76,6 +78,8 @@ func main() {
 		return nil
 	})
 	flag.Parse()
+	runtime.GOMAXPROCS(1) // the phones share one lock, and should leave the processors to the nodes
+	debug.SetGCPercent(300)
 	ctx, stop := signal.NotifyContext(background, syscall.SIGINT, syscall.SIGTERM)
 	err := measure(ctx, o, os.Stdout)
 	if stop(); err != nil {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -45,6 +46,7 @@ type phone struct {
 	pause               time.Duration // that a draining node asked for; 0 = none
 
 	step                    int
+	hiding                  bool // unconfirmed
 	away                    bool // it rests 500 m from its home
 	fixedAt, saidAt         time.Time
 	rested                  time.Duration // before the first login
@@ -113,7 +115,7 @@ func (p *phone) connect() {
 }
 
 func (p *phone) tick(now time.Time) {
-	c, chance := p.crowd, func(every time.Duration) bool { return rand.N(every) < population.Interval }
+	chance := func(every time.Duration) bool { return rand.N(every) < population.Interval }
 	if !p.loggedIn || now.Sub(p.loginAt) < 5*time.Second { // an earlier step would be an impossible jump
 		return
 	}
@@ -128,8 +130,8 @@ func (p *phone) tick(now time.Time) {
 		p.viewing, p.complete, p.view = !p.viewing, false, nil
 		p.line.send(`{"type":"view","id":"v","on":%t}`, p.viewing)
 	}
-	if chance(changeEvery) && p.user != celebrity {
-		p.line.send(`{"type":"share","id":"s","user":%q,"mode":"none"}`, name(c.absentFriend(p.user, 0)))
+	if p.hiding || chance(changeEvery) && p.user != celebrity {
+		p.hide()
 	}
 	switch {
 	case moves(p.user):
@@ -142,6 +144,12 @@ func (p *phone) tick(now time.Time) {
 		p.saidAt = now
 		p.line.send(`{"type":"still"}`)
 	}
+}
+
+// hide is repeated until it is confirmed. After a failure, the node withholds the user's fixes until then.
+func (p *phone) hide() {
+	p.hiding = true
+	p.line.send(`{"type":"share","id":"s","user":%q,"mode":"none"}`, name(p.crowd.absentFriend(p.user, 0)))
 }
 
 func (p *phone) at() geo.Point {
@@ -165,8 +173,7 @@ func (p *phone) sendFix(f fix) {
 }
 
 type message struct {
-	Type       string
-	Seq        int
+	Type, ID   string
 	Session    uint64
 	RetryAfter int `json:"retry_after_ms"`
 	Full       bool
@@ -178,13 +185,17 @@ func (p *phone) receive(text []byte) {
 		p.line.send(`{"type":"pong"}`)
 		return
 	}
+	if seq, ok := bytes.CutPrefix(text, []byte(`{"type":"ack","seq":`)); ok {
+		p.onAck(time.Now(), must(strconv.Atoi(string(seq[:bytes.IndexAny(seq, ",}")]))))
+		return
+	}
 	var m message
 	check(json.Unmarshal(text, &m))
 	switch now := time.Now(); m.Type {
 	case "connected":
 		p.onConnected(now, m.Session)
-	case "ack":
-		p.onAck(now, m.Seq)
+	case "ok":
+		p.hiding = p.hiding && m.ID != "s"
 	case "friends":
 		p.onFriends(now, &m)
 	case "drain":

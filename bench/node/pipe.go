@@ -21,6 +21,7 @@ type pipe struct {
 	mu          sync.Mutex
 	writing     bool
 	queue, sent []byte
+	later       bool // another goroutine writes
 }
 
 func newPipe(conn net.Conn) *pipe { return &pipe{conn: conn, in: bufio.NewReaderSize(conn, 256<<10)} }
@@ -29,12 +30,22 @@ func newPipe(conn net.Conn) *pipe { return &pipe{conn: conn, in: bufio.NewReader
 // call share the next one.
 func (p *pipe) send(id uint32, data []byte) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	p.queue = binary.LittleEndian.AppendUint64(p.queue, uint64(id)<<32|uint64(len(data)))
-	if p.queue = append(p.queue, data...); p.writing {
-		return
+	p.queue = append(p.queue, data...)
+	first := !p.writing
+	p.writing = true
+	p.mu.Unlock()
+	if first && p.later {
+		go p.flush()
+	} else if first {
+		p.flush()
 	}
-	for p.writing = true; len(p.queue) > 0; {
+}
+
+func (p *pipe) flush() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.queue) > 0 {
 		p.sent, p.queue = p.queue, p.sent[:0]
 		p.mu.Unlock()
 		_, _ = p.conn.Write(p.sent) // the reader notices the end

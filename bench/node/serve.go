@@ -35,9 +35,6 @@ func serve() {
 	}}, nil)
 }
 
-// backlog is Linux's default for connections that wait to be accepted. Further ones are refused.
-const backlog = 4096
-
 type listener struct {
 	net.Listener
 	pipe     *pipe
@@ -83,11 +80,7 @@ func (l *listener) poll() {
 		if c == nil {
 			c = &memoryConn{pipe: l.pipe, id: id}
 			l.conns[id] = c
-			select {
-			case l.accepted <- c:
-			default:
-				_ = c.Close()
-			}
+			l.accepted <- c // the crowd keeps to the backlog
 		}
 		if len(data) == 0 {
 			delete(l.conns, id)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/testkit/port"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/node/config"
 )
 
 const secret = "a secret for nothing but this benchmark"
@@ -28,12 +29,13 @@ type server struct {
 	public, admin string
 	pipe          *pipe
 	exited        chan struct{}
+	opening       int // connections without an answer to their upgrade; guarded by the crowd's lock
 }
 
 // startDatabases gives the run a copy of the database, and returns the nodes' settings.
 func (r *run) startDatabases() []string {
 	kept, data := r.database(), filepath.Join(r.dir, "data")
-	env := []string{"KITH_NODE_DATA=" + data, "KITH_AUTH_HS256_SECRET=" + secret, "KITH_LOG_LEVEL=warn"}
+	env := []string{"KITH_NODE_DATA=" + data, "KITH_AUTH_HS256_SECRET=" + secret, "KITH_LOG_LEVEL=warn", "KITH_GATEWAY_CONNECTS_PER_S=0"}
 	if r.nodes == 1 {
 		check(exec.Command("cp", "-aT", kept, data).Run())
 		syscall.Sync()
@@ -46,7 +48,9 @@ func (r *run) startDatabases() []string {
 	redis, redisURL, err := servers.Redis(background, filepath.Join(r.dir, "redis"), servers.Options{})
 	check(err)
 	r.databases = append(r.databases, redis)
-	return append(env, "KITH_STORE_URL="+storeURL, "KITH_REDIS_URL="+redisURL,
+	defaults := config.Default()
+	advised := time.Duration(r.users/r.nodes*5/2/defaults.Cluster.MovesPerS+1) * time.Second // as in the nodes' warning
+	return append(env, fmt.Sprint("KITH_NODE_DRAIN_WITHIN=", max(advised, defaults.Node.DrainWithin)), "KITH_STORE_URL="+storeURL, "KITH_REDIS_URL="+redisURL,
 		"KITH_CLUSTER_SECRET="+secret, "KITH_CLUSTER_GOSSIP=127.0.0.1:0", "KITH_CLUSTER_LINK=127.0.0.1:0")
 }
 
@@ -57,6 +61,7 @@ func (r *run) startNode(number int) *server {
 	defer ours.Close()
 	defer theirs.Close()
 	s := &server{public: must(port.Spare()), admin: must(port.Spare()), pipe: newPipe(must(net.FileConn(ours))), exited: make(chan struct{})}
+	s.pipe.later = true // a node that is slow to read must not stop all phones
 	s.cmd = exec.Command(must(os.Executable()), append([]string{"serve"}, r.settings...)...)
 	s.cmd.Env = append(append(os.Environ(), r.env...), fmt.Sprint("KITH_NODE_NAME=n", number), "KITH_NODE_LISTEN="+s.public, "KITH_NODE_ADMIN="+s.admin)
 	s.cmd.Dir, s.cmd.Stderr, s.cmd.ExtraFiles = r.dir, os.Stderr, []*os.File{theirs}
