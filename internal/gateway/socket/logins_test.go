@@ -110,3 +110,19 @@ func TestUpgradesAreRefusedWhileTheLoginQueueIsFull(t *testing.T) {
 	waiting.Add(-1)
 	s.connected("alice")
 }
+
+func TestAcceptingSlowsDownWhileTheLoginQueueIsFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limit := new(Hub).newConnLimit(1000)
+		accept := func() time.Duration {
+			start := time.Now()
+			for range 2000 {
+				limit.pace()
+			}
+			return time.Since(start)
+		}
+		require.Zero(t, accept())
+		limit.hub.logins.waiting.Store(maxWaitingLogins)
+		require.Equal(t, time.Second, accept())
+	})
+}
