@@ -31,7 +31,8 @@ type Push interface {
 
 // PushClaims lets any number of senders share the queues. A sender claims a queue in order to
 // send its first message, and no other gets that queue until the claim ends. No call reads the
-// messages that are not due, or that wait behind another.
+// messages that are not due, or that wait behind another: triggers keep a row in push_queue for each
+// queue that has messages. A claim moves that row's due time ahead, so a dead node's queues become due again.
 type PushClaims interface {
 	// ClaimPush claims queues whose first message is due, and returns those messages. Push
 	// services share the limit. Within each, messages with fewer tries come first, then older ones.

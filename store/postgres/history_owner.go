@@ -19,7 +19,14 @@ func notOwner(format string, a ...any) error {
 	return fmt.Errorf("%w: %s; if it should, and no other database uses the archive, run kith history adopt", ErrNotOwner, fmt.Sprintf(format, a...))
 }
 
-// owner is the record in the archive that names its database. docs/design/store.md#history has the rules.
+// owner is the record in the archive that names its database. A node applies the first rule that matches:
+//
+//  1. A different system identifier or different OIDs mean a logical copy or restore: refused.
+//  2. A renewal that the database does not know means a stale physical copy or restore: refused.
+//  3. The server has the recorded start time, or this process has already seen the database as the owner: accepted.
+//  4. Different hosts or a different database in the URL mean a physical copy: refused.
+//  5. A different server address means a failover or a fresh copy: accepted once the record is 2 minutes old,
+//     because a running original would have renewed it.
 type owner struct {
 	Identity string `json:"identity"` // differs in a logical copy
 	Started  string `json:"started"`  // differs in a physical copy, and after a restart or failover

@@ -1,5 +1,14 @@
 // Package audit lets the webhooks compare stored views with the users' actors, in this process
 // and on other nodes.
+//
+// One comparison is not enough, because a user may be moving between nodes, and waiting for a stable
+// membership would let one node in a crash loop suspend the audit. A friend is therefore reported gone
+// after being missing for the grace period plus a fix interval. After a node's crash, the grace period
+// alone suffices if either user is still offline.
+//
+// A user without an actor counts as offline only if every member has answered, and gossip shows every
+// node that is running according to Redis. Otherwise one side of a partition would report the other's
+// users gone. Transitions carry the session number, so the store ignores late ones from a former home.
 package audit
 
 import (
