@@ -121,7 +121,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	}, routing.Ports{
 		Host: n.host, Store: n.store, Cache: m.cache, Directory: m.homes, Changes: m.others.Changes.Load(), Peers: m.others.Peers,
 		Members: m.others, Sockets: n.hub, Ready: m.ready, Here: n.views.Here, Elsewhere: n.views.Elsewhere,
-		Alerts: n.alerts.Recorder, Health: n.ready,
+		Alerts: n.alerts.Recorder, Health: n.ready, Busy: func() bool { return socket.LoginsQueued(n.hub) },
 	}, n.metrics)
 	n.histories.Join(m.others.Peers, database.Cluster{View: m.others.View, Route: m.router.Route})
 	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -231,11 +230,13 @@ func TestH10_AnOverloadedLocatorStillAnswersAtItsRate(t *testing.T) {
 			if hanging.Load() {
 				<-ctx.Done()
 			}
-			if !task.Pause(ctx, takes) {
+			select {
+			case <-ctx.Done():
 				return &actors.Located{Partial: true}
+			case <-time.After(takes):
+				answered.Add(1)
+				return &actors.Located{}
 			}
-			answered.Add(1)
-			return &actors.Located{}
 		})
 		var l listeners
 		ports := &fakePorts{}

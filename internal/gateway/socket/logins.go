@@ -45,8 +45,8 @@ func (q *loginQueue) adjust(by int32) {
 	q.excess.Store(min(max(q.excess.Load()+by, 0), maxWaitingLogins-loginSlots)) // an update may get lost
 }
 
-// LoginsQueue reports whether a client that connects now would have to wait for others.
-func (h *Hub) LoginsQueue() bool { return h.logins.waiting.Load() >= loginSlots/2 }
+// LoginsQueued reports whether a client that connects now would have to wait for others.
+func LoginsQueued(h *Hub) bool { return h.logins.waiting.Load() >= loginSlots/2 }
 
 // await returns the function that ends a login's turn, or nil if the turn did not come in time.
 // live may be nil.

@@ -105,7 +105,7 @@ func TestUpgradesAreRefusedWhileTheLoginQueueIsFull(t *testing.T) {
 	s := newStage(t, nil)
 	waiting := &s.hub.logins.waiting
 	waiting.Add(maxWaitingLogins)
-	require.True(t, s.hub.LoginsQueue())
+	require.True(t, LoginsQueued(s.hub))
 	require.Equal(t, http.StatusServiceUnavailable, statusOf(t, s, nil).StatusCode)
 	waiting.Add(-1)
 	s.connected("alice")

@@ -34,7 +34,7 @@ const (
 )
 
 func (r *Router) load(context.Context, struct{}) (load, error) {
-	return load{Clients: r.Sockets.Clients(), Ready: r.Ready(), Draining: r.draining.Load(), Busy: r.Sockets.LoginsQueue()}, nil
+	return load{Clients: r.Sockets.Clients(), Ready: r.Ready(), Draining: r.draining.Load(), Busy: r.Busy()}, nil
 }
 
 // rebalance asks clients to reconnect while this node has more than its share, until ctx ends.

@@ -57,6 +57,8 @@ type Ports struct {
 	Elsewhere func(context.Context, []presence.UserID) (found map[presence.UserID]Home, complete bool)
 	// Ready reports whether this node accepts clients.
 	Ready func() bool
+	// Busy reports whether a client that connects now would have to wait for others.
+	Busy func() bool
 }
 
 // Home is where a session runs.
@@ -89,8 +91,6 @@ type Members interface {
 // Sockets are the connections of this node's clients.
 type Sockets interface {
 	Clients() int
-	// LoginsQueue reports whether a client that connects now would have to wait for others.
-	LoginsQueue() bool
 	// Shed asks up to n clients to reconnect, each once next has returned true.
 	Shed(n int, next func() bool) (asked int)
 	// DrainBy sends all clients away, each once next has returned true.
