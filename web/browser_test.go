@@ -157,7 +157,9 @@ func (b *browser) watch(ev any) {
 		}
 	case *cdplog.EventEntryAdded:
 		// A request that failed in whileDown may be logged after it, and an SOS may end before its receipt arrives.
-		overtaken := ev.Entry.Source == cdplog.EntrySourceNetwork && (wasDown || strings.Contains(ev.Entry.URL, "/v1/me/sos/seen/"))
+		// A list of strangers may change between two pages, and the page then starts again.
+		outdated := strings.Contains(ev.Entry.URL, "/v1/strangers?cursor=") && strings.Contains(ev.Entry.Text, "status of 400")
+		overtaken := ev.Entry.Source == cdplog.EntrySourceNetwork && (wasDown || outdated || strings.Contains(ev.Entry.URL, "/v1/me/sos/seen/"))
 		if ev.Entry.Level == cdplog.EntryLevelError && !calm && !overtaken {
 			b.fault("console: %s (%s)", ev.Entry.Text, ev.Entry.URL)
 		}
