@@ -117,7 +117,7 @@ format: ## format all Go files
 fuzz: ## run every fuzz target for FUZZTIME (60s)
 	@GO='$(GO)' FUZZTIME='$(FUZZTIME)' sh scripts/fuzz.sh
 
-bench: ## run the benchmarks (20 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='geo wire'
+bench: ## run the benchmarks (35 minutes); BENCH=regexp BENCHCOUNT=n BENCHDIRS='geo wire'
 	@mkdir -p $(OUT)
 	@sh scripts/machine.sh
 	$(GO) run ./internal/testkit/testrun -bench -- -run '^$$' -bench '$(BENCH)' $(if $(filter bench,$(BENCHDIRS)),,-benchmem) -count $(BENCHCOUNT) -timeout 120m \
@@ -143,7 +143,7 @@ bench-node: ## measure full nodes in an ordinary hour, and then their failures (
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/node -cache $(OUT)/bench-node $(if $(USERS),-users $(USERS)) $(if $(NODES),-nodes $(NODES)) $(if $(FOR),-for $(FOR)) $(ARGS)
 
-bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Linux, 2 minutes); ROUNDS=5 ONLY=regexp
+bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Linux, 5 minutes); ROUNDS=5 ONLY=regexp
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/actors $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(ONLY),-only '$(ONLY)')
 

@@ -17,7 +17,7 @@ set xlabel "Fixes per second"
 set ylabel "Fix to push, ms"
 set xrange [0:21000]
 set logscale y
-set yrange [0.3:300]
+set yrange [0.3:2000]
 plot latency("p99-ms") linetype 1 title "Kith, p99", \
      latency("relay-p99-ms") linetype 2 title "Relay, p99", \
      latency("p50-ms") linetype 1 dashtype 2 title "Kith, p50", \
