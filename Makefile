@@ -157,7 +157,7 @@ bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor
 	@$(GO) run ./bench/rivals $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
 
-RELEASE := c994e27
+RELEASE := 1c10b9f
 # bench-database fills the tables directly, in the schema of this release.
 DATABASE_RELEASE := 5602c1a
 $(OUT)/release-%/phones: $(wildcard bench/phones/*.go bench/database/*.go)
@@ -190,7 +190,7 @@ bench-textbook-release: ## compare the user actors with the last release's, in t
 	@sh scripts/machine.sh
 	rm -rf $(OUT)/textbook && mkdir -p $(OUT)/textbook/.src
 	git archive $(RELEASE) | tar -x -C $(OUT)/textbook/.src && cp -R bench/textbook bench/internal $(OUT)/textbook/.src/bench/
-	$(GO) -C $(OUT)/textbook/.src build -o ../release ./bench/textbook && rm -r $(OUT)/textbook/.src
+	$(GO) -C $(OUT)/textbook/.src build -pgo=$(PROFILE) -o ../release ./bench/textbook && rm -r $(OUT)/textbook/.src
 	$(GO) build -pgo=$(PROFILE) -o $(OUT)/textbook/tree ./bench/textbook
 	@GOMEMLIMIT=$$(($(USERS) * 1750 / 1000000))MiB bash scripts/alternate.sh $(OUT)/textbook/release $(OUT)/textbook/tree -users $(USERS) -for 1s
 

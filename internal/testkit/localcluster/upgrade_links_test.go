@@ -15,7 +15,6 @@ import (
 
 // prepareLinks returns a check in which a new user at each node creates a follow link. A viewer of
 // each link at each node must see the sharer, and be disconnected when the link ends.
-// Release 0.7 refuses all this if it takes a member for an older node.
 func prepareLinks(c *Cluster) func(*testing.T, *Node) {
 	var sharers int
 	return func(t *testing.T, restarted *Node) {

@@ -23,7 +23,7 @@ import (
 )
 
 // The commits of the last release, and of the one before it.
-const lastRelease, unsupportedRelease = "c994e27", "bf30d8b"
+const lastRelease, unsupportedRelease = "1c10b9f", "c994e27"
 
 // TestFault_RollingUpgrade replaces the nodes of the last release one at a time, and then goes back
 // in the same way. A crowd and kith sim report all the time, and users block and hide at every node.
@@ -109,7 +109,7 @@ func TestFault_RollingUpgradeSkipsNoRelease(t *testing.T) {
 		stopNode(t, first)
 		schema := c.sql(t, "SELECT max(version_id) FROM kith_version")
 		c.opt.Binary = current
-		require.ErrorContains(t, first.Start(t.Context()), "upgrade all nodes to Kith 0.7 first, or stop all of them")
+		require.ErrorContains(t, first.Start(t.Context()), "upgrade all nodes to Kith 0.8 first, or stop all of them")
 		require.Equal(t, schema, c.sql(t, "SELECT max(version_id) FROM kith_version"))
 		c.opt.Binary = previous
 		require.NoError(t, first.Start(t.Context()))
@@ -125,7 +125,7 @@ func TestFault_RollingUpgradeSkipsNoRelease(t *testing.T) {
 
 	stopNode(t, first)
 	c.opt.Binary = oldest
-	require.ErrorContains(t, first.Start(t.Context()), "use Kith 0.7 or later")
+	require.ErrorContains(t, first.Start(t.Context()), "runs Kith 0.9, and this program is 0.7; use 0.8 or later")
 }
 
 func stopNode(t *testing.T, n *Node) {
@@ -134,7 +134,7 @@ func stopNode(t *testing.T, n *Node) {
 }
 
 // TestFault_RollingUpgradeBesideADump starts the first new node while pg_dump holds its locks.
-// The running nodes must keep working while that node waits for the dump.
+// The running nodes must keep working while that node starts. It waits for the dump only if it migrates.
 func TestFault_RollingUpgradeBesideADump(t *testing.T) {
 	t.Parallel()
 	old, err := releaseBinary(t.Context(), lastRelease)
