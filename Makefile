@@ -174,7 +174,7 @@ $(OUT)/release-%/locks: $(wildcard bench/locks/*.go) internal/testkit/servers/se
 
 bench-locks: $(if $(AT),$(OUT)/release-$(AT)/locks) ## the writes of ten million users, in slow motion (Linux, 3 minutes); LOAD=1 NODES=40 SLOW=40 FOR=2m AT=commit
 	@sh scripts/machine.sh
-	@$(if $<,$< -no-eviction -batch 16,$(GO) run ./bench/locks) $(if $(LOAD),-load $(LOAD)) $(if $(NODES),-nodes $(NODES)) $(if $(SLOW),-slow $(SLOW)) $(if $(FOR),-for $(FOR))
+	@$(or $<,$(GO) run ./bench/locks) $(if $(LOAD),-load $(LOAD)) $(if $(NODES),-nodes $(NODES)) $(if $(SLOW),-slow $(SLOW)) $(if $(FOR),-for $(FOR))
 
 bench-block: $(OUT)/release-$(RELEASE)/locks ## one block on an idle PostgreSQL and on SQLite, beside the last release (Linux, 1 minute)
 	@sh scripts/machine.sh

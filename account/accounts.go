@@ -35,7 +35,7 @@ type Accounts struct {
 	Mutual     bool          // a user who hides from a friend does not see the friend either
 	// NoClientFriends refuses the requests and acceptances of clients.
 	NoClientFriends bool
-	// Upgrading reports whether a node of an earlier release is a member of the cluster. It may be nil.
+	// Deprecated: Upgrading is not used.
 	Upgrading func() bool
 	// Inspect asks a user's actor for its state; closely adds devices and friends. here
 	// is false if the user has no actor.

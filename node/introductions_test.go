@@ -150,8 +150,6 @@ func TestIntroductions_LimitsAndRefusals(t *testing.T) {
 			require.Contains(t, ann.expect(status, "POST /v1/me/invites", msg{"name": "Clara", "introduce": []string{"ben"}}), why)
 			require.Contains(t, ann.expect(status, "POST /v1/me/introductions", msg{"a": "ben", "b": many[0]}), why)
 		}
-		tw.node.accounts.Upgrading = func() bool { return true }
-		refused(503, "until all nodes")
 		for why, change := range map[string]func(*config.Auth){
 			"auth.member_invites": func(a *config.Auth) { a.MemberInvites, a.ClientFriends = false, nil },
 			"backend":             func(a *config.Auth) { a.MemberInvites, a.ClientFriends = true, new(false) },

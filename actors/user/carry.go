@@ -95,7 +95,7 @@ func (s *State) shareOf(id presence.UserID, mode presence.Mode) presence.Share {
 func (t *turn) takeOver(c *actors.Carried) {
 	x := t.extra
 	x.syncing = nil
-	asOf := max(c.Latest, uint64(c.AsOf)) // without Latest, each revision may be too low, but none too high
+	asOf := c.Latest
 	t.learn(asOf)
 	t.allRev, t.looked = t.keepRev(c.AllRev), uint32(c.Looked/1000)
 	t.all = c.All.At(t.now)
@@ -135,9 +135,6 @@ func (t *turn) takeOver(c *actors.Carried) {
 	t.repack = true
 	t.rearm()
 	t.settle()
-	if c.Latest == 0 && c.AsOf != 0 { // release 0.7 may have ignored changes of old friendships
-		t.sync()
-	}
 }
 
 // commonRev returns the Rev that most friends have, if there is one: State.read of the

@@ -1,7 +1,6 @@
 package user
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -43,31 +42,6 @@ func TestU27_AHandoverKeepsTheOrderOfOldRevisions(t *testing.T) {
 			s.Step(now, &actors.ShareChanged{Friend: 2, Share: hidden, Rev: asOf + gap}, out)
 			require.Equal(t, presence.None, modeToBob(s), "%d + %d", asOf, gap)
 			require.False(t, reads(out))
-		}
-	}
-}
-
-// Release 0.7 sends only low bits, and may have ignored a hide.
-func TestU27_AHandoverWithoutACompleteRevisionIsVerified(t *testing.T) {
-	now := time.UnixMilli(1_800_000_000_000)
-	for _, hide := range []uint64{3e9, 1<<32 + 3, 1<<40 + 1<<31} {
-		for _, rev := range []uint32{1, uint32(hide) + 1000} {
-			for _, by := range []string{"read", "change"} {
-				t.Run(fmt.Sprint(hide, " ", rev, " ", by), func(t *testing.T) {
-					old := loggedIn(now, presence.Share{})
-					c := (&turn{State: old, now: presence.Millis(now.UnixMilli())}).checkpoint()
-					c.Carried.Latest, c.Carried.AsOf, c.Carried.Friends[0].Rev = 0, uint32(hide), rev
-					s, out := New(old.cfg, 1, 1), new(actors.Outbox)
-					s.Step(now, &actors.Claimed{User: "alice", Session: 1e6, Resume: c}, out)
-					require.True(t, reads(out))
-					if by == "read" {
-						reread(s, now, hide+5, presence.Friendship{Mine: hidden, Rev: hide})
-					} else {
-						s.Step(now, &actors.ShareChanged{Friend: 2, Share: hidden, Rev: hide + 1}, out)
-					}
-					require.Equal(t, presence.None, modeToBob(s))
-				})
-			}
 		}
 	}
 }

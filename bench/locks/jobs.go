@@ -4,11 +4,9 @@ package main
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/backlog"
@@ -91,17 +89,7 @@ func (n *node) endShares(ctx context.Context) {
 	all, err := n.db.Ending(ctx, n.w.now(), seenBatch)
 	if err == nil {
 		rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-		errs := make([]error, endsAtOnce) // release 0.7 has no task.Each
-		var workers sync.WaitGroup
-		for w := range min(endsAtOnce, len(all)) {
-			workers.Go(func() {
-				for i := w; i < len(all) && errs[w] == nil; i += endsAtOnce {
-					errs[w] = n.endShare(ctx, all[i])
-				}
-			})
-		}
-		workers.Wait()
-		err = errors.Join(errs...)
+		err = task.Each(all, endsAtOnce, func(e store.Ending) error { return n.endShare(ctx, e) })
 	}
 	n.w.expiries.fail(ctx, err)
 }

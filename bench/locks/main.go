@@ -7,7 +7,7 @@
 // while a core is idle, and too much when none is.
 //
 // With -beside, it compares single blocks on an idle database instead.
-// It uses only what release 0.7 has, so that it can be built with either store.
+// It uses only what the last release has, so that it can be built with either store.
 package main
 
 import (
@@ -40,7 +40,6 @@ type config struct {
 	nodes      int
 	period     time.Duration // measured, by the wall clock; a third as much precedes it
 	alertBatch int
-	noEviction bool
 }
 
 // stretch turns real time into that of the wall clock.
@@ -59,7 +58,6 @@ func main() {
 	flag.IntVar(&c.nodes, "nodes", 40, "number of stores")
 	flag.DurationVar(&c.period, "for", 120*time.Second, "how long to measure, after a warm-up of a third of that")
 	flag.IntVar(&c.alertBatch, "batch", alertBatch, "observations per transaction")
-	flag.BoolVar(&c.noEviction, "no-eviction", false, "turn off the search for stalled nodes, for release 0.7")
 	beside := flag.String("beside", "", "another build of this command, to compare blocks with")
 	child := flag.Bool("child", false, "answer the command that has -beside")
 	flag.Parse()
@@ -81,11 +79,6 @@ func main() {
 		os.Exit(1)
 	}
 }
-
-// hideActivity gives new connections an empty pg_stat_activity. A store of release 0.7 looks there for stalled
-// nodes several times a second, by a clock that is not slowed down, which would use all of the CPU.
-const hideActivity = `CREATE SCHEMA quiet; CREATE TABLE quiet.pg_stat_activity (LIKE pg_catalog.pg_stat_activity);
-	ALTER DATABASE postgres SET search_path = public, quiet, pg_catalog`
 
 // run prints the report. It fails if the audit does, but not because the database is too slow.
 func run(ctx context.Context, c config, out io.Writer) error {
@@ -110,11 +103,6 @@ func run(ctx context.Context, c config, out io.Writer) error {
 	remote, err := s.addDelays(ctx)
 	if err != nil {
 		return err
-	}
-	if c.noEviction {
-		if _, err := s.admin.Exec(ctx, hideActivity); err != nil {
-			return err
-		}
 	}
 	for range c.nodes {
 		db, err := postgres.Open(ctx, remote+"&connect_timeout=60", postgres.Options{Timeout: c.stretch(10 * time.Second)})

@@ -15,8 +15,8 @@ import (
 const (
 	migrationKey = iota
 	eraseKey     // shared by the writes under sqlstore.Activity
-	activityKey  // shared together with eraseKey, because release 0.7 takes it in place of owners
-	outboxKey    // taken together with accountsKey, because release 0.7 takes either alone
+	_            // release 0.8 takes this key together with eraseKey,
+	_            // and this one together with accountsKey
 	accountsKey
 )
 
@@ -52,7 +52,7 @@ func (s *session) opening(w sqlstore.Write) []sqlstore.Statement {
 	if len(w.Owners) > 0 {
 		owners = append(owners, s.lockOwners(w))
 	}
-	sharing := plain(lock(shared, outboxKey, accountsKey))
+	sharing := plain(lock(shared, accountsKey))
 	switch {
 	case w.Lock == sqlstore.OneRow, w.Lock == sqlstore.LeaseRow:
 		return nil
@@ -61,13 +61,13 @@ func (s *session) opening(w sqlstore.Write) []sqlstore.Statement {
 	case w.Lock == sqlstore.Owners:
 		return slices.Concat(plain(begin...), owners, sharing)
 	case w.Lock == sqlstore.Activity:
-		return append(plain(append(begin, lock(shared, eraseKey, activityKey))...), owners...)
+		return append(plain(append(begin, lock(shared, eraseKey))...), owners...)
 	case w.Lock == sqlstore.Everything && owners != nil:
 		return slices.Concat(plain(append(begin, lock(exclusive, eraseKey))...), owners, sharing)
 	case w.Lock == sqlstore.Everything:
-		begin = append(begin, lock(exclusive, eraseKey, outboxKey, accountsKey))
+		begin = append(begin, lock(exclusive, eraseKey, accountsKey))
 	case w.Lock == sqlstore.Accounts:
-		begin = append(begin, lock(exclusive, outboxKey, accountsKey))
+		begin = append(begin, lock(exclusive, accountsKey))
 	}
 	return plain(begin...)
 }

@@ -152,7 +152,7 @@ func TestWaitingCountsEventsWhoseWebhookWasLocked(t *testing.T) {
 	publish(false)
 	must(holder.Exec(ctx, "ROLLBACK"))
 	require.NoError(t, db.RenewWebhooks(ctx, hooks, now))
-	requireWaiting(3, 3) // release 0.7 reads only the column
+	requireWaiting(3, 3)
 }
 
 func TestSweepsWaitNeitherForARowNorForTheAccountsLock(t *testing.T) {

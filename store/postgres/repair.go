@@ -64,7 +64,7 @@ func (db *DB) checkSchema(ctx context.Context) error {
 
 // excludeWriters returns the statements that take the locks of an erasure.
 func (db *DB) excludeWriters() []string {
-	return []string{db.lockSQL(exclusive, eraseKey, outboxKey, accountsKey)}
+	return []string{db.lockSQL(exclusive, eraseKey, accountsKey)}
 }
 
 // repair takes no lock that conflicts with pg_dump. It changes no object of a database that is

@@ -80,7 +80,7 @@ func TestRevisionsRiseWhereverTheSequenceIs(t *testing.T) {
 	ctx, address := t.Context(), pgtest.URL(t)
 	db := openChecked(t, address)
 	const counter = "(SELECT value FROM counter WHERE name = 'rev')"
-	raise := func(by string) string { // as release 0.7 does
+	raise := func(by string) string { // without a reservation
 		return db.lockSQL(exclusive, accountsKey) + "; UPDATE counter SET value = value + " + by + " WHERE name = 'rev'"
 	}
 	for i, statements := range []string{

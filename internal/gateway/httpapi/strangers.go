@@ -87,7 +87,7 @@ func (p *publicAPI) strangers(ctx context.Context, in *struct {
 	if p.ports.Strangers == nil {
 		return nil, p.fail(ports.ErrNoStrangers)
 	}
-	number, digest, checked := strings.Cut(cmp.Or(in.Cursor, "0"), ".") // release 0.7 gives only a number
+	number, digest, checked := strings.Cut(cmp.Or(in.Cursor, "0"), ".") // the first page has no digest
 	page, err := strconv.Atoi(number)
 	if err != nil || page < 0 || page > lastPage {
 		return nil, edge.BadField("cursor", "cursor must be the value of more in the previous page")

@@ -57,7 +57,7 @@ type outcome struct {
 	All     bool // it replaces the refused choices of all subjects
 }
 
-// outcomeCall tells every node, since any may become the user's home. Release 0.7 answers 404.
+// outcomeCall tells every node, since any may become the user's home.
 const outcomeCall peer.Call[outcome, struct{}] = "hold"
 
 // Join makes t exchange outcomes with the other nodes. It must precede the first use of t.

@@ -33,8 +33,6 @@ func (s Service) introducible(ctx context.Context, via presence.UserID, friends 
 		return nil, ports.ErrForbidden
 	case s.Accounts.NoClientFriends:
 		return nil, ports.ErrBackendFriends
-	case s.Accounts.Upgrading != nil && s.Accounts.Upgrading(): // the page of release 0.7 redeems an invite without showing its names
-		return nil, ports.ErrUpgrading
 	}
 	ids, err := s.Accounts.Names.Resolve(ctx, friends)
 	for i := 0; i < len(ids) && err == nil; i++ {

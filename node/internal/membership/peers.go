@@ -17,11 +17,6 @@ import (
 // View returns the members that gossip shows.
 func (o *Others) View() *cluster.View { return o.Members.View() }
 
-// Upgrading reports whether a node of an earlier release is a member.
-func (o *Others) Upgrading() bool {
-	return slices.ContainsFunc(o.View().Others, func(m cluster.Member) bool { return m.Here() && m.Outdated })
-}
-
 // MixedCells reports whether a member has another strangers.cell_m.
 func (o *Others) MixedCells() bool {
 	return slices.ContainsFunc(o.View().Others, func(m cluster.Member) bool { return m.Here() && m.CellM != o.cfg.CellM })

@@ -67,7 +67,7 @@ func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presen
 	})
 }
 
-// addEventCounts brings webhook.waiting up to date. Release 0.7 reads only that column.
+// addEventCounts brings webhook.waiting up to date.
 const addEventCounts = `WITH taken AS (DELETE FROM event_count RETURNING webhook, n)
 	UPDATE webhook SET waiting = waiting + c.n FROM (SELECT webhook AS id, sum(n) AS n FROM taken GROUP BY 1) c WHERE webhook.id = c.id`
 
