@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/appregion"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -21,21 +22,38 @@ type placeTurn struct {
 	*turn
 	*alerts
 	late bool // the fix is not the position that friends are shown
+
+	named presence.PlaceID // whose region the app has entered or left with the fix
 }
 
 // follow takes the next fix of the device that places follow.
 func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
+	region, t.named = appregion.Split(region, t.Fences)
 	switch s := &t.Stop; {
 	case fix.TS < s.Last:
 	case fix.TS == s.Last && fix.At == s.At: // OwnTracks lists its regions only after it has reported leaving one
 		for i := range t.Fences {
 			if f := &t.Fences[i]; region == presence.InRegion && f.Pending == fix.TS && t.verdict(f, fix, region) == f.Side {
 				f.Pending, f.Due = 0, 0
+			} else if t.enters(f, region) && fix.TS > f.TS {
+				t.compare(f, fix, region)
 			}
 		}
 	case !(fix.Accuracy > usableAccuracy) || t.decides(fix):
 		t.passTime(fix.TS)
 		t.apply(fix, region)
+	}
+	if region == presence.LeftRegion {
+		t.cancelArrival(fix.TS)
+	}
+}
+
+// cancelArrival ends the wait at the place whose region the app has left, wherever its fix is.
+func (t *placeTurn) cancelArrival(left presence.Millis) {
+	for i := range t.Fences {
+		if f := &t.Fences[i]; f.ID == t.named && f.Side == presence.Outside && f.Pending <= left && left < f.Pending+f.Wait {
+			f.Pending, f.Due = 0, 0
+		}
 	}
 }
 
@@ -94,7 +112,9 @@ func (t *placeTurn) compare(f *presence.Fence, fix *presence.Fix, region presenc
 		f.Pending, f.Due = 0, 0
 		return
 	case presence.UnknownSide:
-		if f.Side == presence.Outside && f.Pending != 0 && within(-beyond(f, fix.At), fix) { // the user may have stopped short of the place
+		// Only entering its region starts the wait for a place from outside.
+		entered := t.afterGoodFix() && beyond(f, t.Stop.At) > 0 && (f.Pending == t.Stop.Last || region == presence.InRegion)
+		if f.Side == presence.Outside && f.Pending != 0 && !entered && within(-beyond(f, fix.At), fix) { // the user may have stopped short of the place
 			f.Due, f.Wait = f.Due-f.Wait+forever, forever
 		}
 		return

@@ -35,16 +35,21 @@ func (t *placeTurn) verdict(f *presence.Fence, fix *presence.Fix, region presenc
 	if f.Side == presence.Inside {
 		reach, margin = 2*reach, exitMargin
 	}
-	if fix.Accuracy > usableAccuracy {
+	if fix.Accuracy > usableAccuracy || f.Side == presence.Outside && t.named != "" && t.named != f.ID {
 		region = presence.NoRegion
 	}
 	switch {
 	case out > max(reach, margin), out > 0 && (byHand(fix) || region == presence.LeftRegion || t.nextDoor(f, fix)):
 		return presence.Outside
-	case within(out-margin, fix), region == presence.InRegion && f.Side == presence.Inside:
+	case within(out-margin, fix), region == presence.InRegion && f.Side == presence.Inside, t.enters(f, region):
 		return presence.Inside
 	}
 	return presence.UnknownSide
+}
+
+// enters reports whether the app has entered the region of a place that the user is not in yet.
+func (t *placeTurn) enters(f *presence.Fence, region presence.Region) bool {
+	return region == presence.InRegion && f.ID == t.named && f.Side == presence.Outside
 }
 
 // nextDoor reports whether a fix is in a place beside f. One that surrounds f does not count, nor

@@ -55,6 +55,7 @@ type trackerReport struct {
 	said      presence.Millis // when the app made the message
 	speedUnit float64         // converts vel to m/s; 0 = it is not known
 	overland  bool            // its time counts from 2001, as in Overland's OwnTracks mode
+	slot      int             // of the region that was crossed; negative = none of Kith's
 }
 
 // trackerFix reads an OwnTracks message. errNoLocation means that there is
@@ -71,7 +72,7 @@ func trackerFix(body []byte, agent string, now presence.Millis) (*trackerReport,
 		return nil, noTracker(badBody(err))
 	}
 	addTrackerAliases(message)
-	r := &trackerReport{said: now, speedUnit: trackerSpeedUnit(message, agent)}
+	r := &trackerReport{said: now, speedUnit: trackerSpeedUnit(message, agent), slot: crossedSlot(message)}
 	r.Device = presence.DeviceCalled(topicDevice(jsonText(message["topic"])))
 	switch kind := jsonText(message["_type"]); {
 	case kind == "encrypted":

@@ -6,10 +6,14 @@ import (
 	"hash/crc32"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/kith-nearby/kith/internal/appregion"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -21,6 +25,10 @@ const (
 	// regionEpoch plus a slot is the tst of a region, by which the Android app identifies it. The
 	// regions that a user creates in the app have the time of their creation, which is later.
 	regionEpoch = 1_000_000_000
+	// regionPrefix and a slot form the rid of a region.
+	regionPrefix = "kith-"
+	// regionLookup is how long a slow database can delay the fix of a transition.
+	regionLookup = time.Second
 	// iosRegions leaves room for the user's own regions among the 20 that iOS monitors.
 	iosRegions = 16
 	// regionsRenewal is how often all regions are sent, because the apps do not confirm them.
@@ -93,7 +101,7 @@ func (s *sentRegions) update(places []presence.OwnPlace, limit int, renew bool) 
 func (s *sentRegions) command(places []presence.OwnPlace, android bool) any {
 	all := make([]trackerWaypoint, len(s.Last))
 	for i, slot := range s.Last {
-		w := trackerWaypoint{Type: "waypoint", TST: regionEpoch + int64(slot), RID: fmt.Sprint("kith-", slot), Desc: "Deleted place"}
+		w := trackerWaypoint{Type: "waypoint", TST: regionEpoch + int64(slot), RID: fmt.Sprint(regionPrefix, slot), Desc: "Deleted place"}
 		// Invalid coordinates delete a region. Recent Android versions ignore them, so there the
 		// region gets the radius 0, which turns it off.
 		if at := slices.IndexFunc(places, func(p presence.OwnPlace) bool { return p.ID == s.Slots[slot].Place }); at >= 0 {
@@ -105,6 +113,42 @@ func (s *sentRegions) command(places []presence.OwnPlace, android bool) any {
 		all[i] = w
 	}
 	return map[string]any{"_type": "cmd", "action": "setWaypoints", "waypoints": map[string]any{"_type": "waypoints", "waypoints": all}}
+}
+
+// crossedSlot returns the slot of the region that a transition names, or a negative number.
+func crossedSlot(message map[string]jsontext.Value) int {
+	if event := jsonText(message["event"]); event != "enter" && (event != "leave" || trackerRegion(message) != presence.LeftRegion) {
+		return -1
+	}
+	if number, ok := strings.CutPrefix(jsonText(message["rid"]), regionPrefix); ok {
+		if slot, err := strconv.Atoi(number); err == nil {
+			return slot
+		}
+	}
+	if tst, _, _ := jsonNumber(message["wtst"]); tst >= regionEpoch && tst < regionEpoch+presence.MaxGeofences {
+		return int(tst - regionEpoch)
+	}
+	return -1
+}
+
+// namePlace adds to a transition the place that its region stands for, unless the place has changed
+// since it was sent. After a failure, the region counts as one of the user's own.
+func (p *publicAPI) namePlace(ctx context.Context, r *trackerReport) {
+	port, ok := p.ports.Places.(ports.TrackerRegions)
+	if !ok || r.slot < 0 || r.Region == presence.NoRegion {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, regionLookup)
+	defer cancel()
+	c := callerOf(ctx)
+	places, state, _, err := port.TrackerRegions(ctx, c.id, c.device(r.Device))
+	var sent sentRegions
+	if err != nil || json.Unmarshal([]byte(state), &sent) != nil || r.slot >= len(sent.Slots) {
+		return
+	}
+	if slot := sent.Slots[r.slot]; slices.ContainsFunc(places, func(place presence.OwnPlace) bool { return slotOf(&place) == slot }) {
+		r.Region = appregion.Join(r.Region, slot.Place, places)
+	}
 }
 
 // regionCommand returns the message that brings an app's regions up to date, or nil. A failure

@@ -55,6 +55,7 @@ func (p *publicAPI) ownTracks(ctx context.Context, in *trackerInput) (*rawOutput
 	if in.Device != "" {
 		report.Device = presence.DeviceCalled(in.Device)
 	}
+	p.namePlace(ctx, report)
 	if err := p.recordApp(ctx, &report.Batch, report.said); err != nil {
 		return nil, err
 	}

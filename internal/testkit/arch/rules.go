@@ -43,7 +43,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"internal/followlink", "internal/revision", "internal/roompos", "actors", "presence", "geo", "internal/prefetch"}, Test: append([]string{"actors/actorstest"}, betweenNodes...),
+		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "actors", "presence", "geo", "internal/prefetch"}, Test: append([]string{"actors/actorstest"}, betweenNodes...),
 	},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
@@ -125,7 +125,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/consent", "internal/fence", "internal/followlink", "internal/notify", "internal/privilege", "internal/rawio", "internal/stack", "internal/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/appregion", "internal/consent", "internal/fence", "internal/followlink", "internal/notify", "internal/privilege", "internal/rawio", "internal/stack", "internal/task", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
@@ -162,6 +162,7 @@ var Folders = []Folder{
 	{Path: "internal/notify", Job: "the payload and lifetime of a notification", May: []string{"presence"}},
 	{Path: "internal/mapfile", Job: "checks and serves the archive of a street map"},
 	{Path: "internal/testkit/maptest", Job: "a generated archive of a street map"},
+	{Path: "internal/appregion", Job: "names the place in a region event of a tracking app", May: []string{"presence"}},
 	{Path: "internal/rest", Job: "how rarely a device at rest reports"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
