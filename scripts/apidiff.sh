@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 go=${GO:-go}
 module=$("$go" list -m)
 snapshots=internal/testkit/compat/testdata/api
-last=$snapshots-c994e27.gz
+last=$snapshots-1c10b9f.gz
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 

@@ -10,6 +10,7 @@
 //	0.5  41e4a2b  sqlite-24, postgres-13
 //	0.6  bf30d8b  sqlite-30, postgres-19
 //	0.7  c994e27  sqlite-36, postgres-25
+//	0.8  1c10b9f  sqlite-40, postgres-30
 //
 // NAME.db.gz is an SQLite file, NAME.sql.gz is a PostgreSQL dump, and the folder NAME holds the
 // objects of the archive. NAME.json has that binary's responses, push messages and webhook

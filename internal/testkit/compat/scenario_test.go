@@ -86,10 +86,12 @@ func (s *site) populate() (keys credentials) {
 	keys.app = send("", "POST", "/v1/users/hugo/devices", `{"device":"pixel"}`)["key"].(string)
 	keys.invite, keys.disconnected = invite("carol"), s.token(t, "frank")
 	keys.ownInvite = secret(call{Key: keys.browser, Path: "/v1/me/invites", Post: jsonf("{}")})
-	keys.memberInvite = secret(call{Key: keys.browser, Path: "/v1/me/invites", Post: jsonf(`{"name":"Kim Ä."}`)})
+	keys.memberInvite = secret(call{Key: keys.browser, Path: "/v1/me/invites", Post: jsonf(`{"name":"Kim Ä.","introduce":["bob"]}`)})
 	keys.link = secret(call{User: "ivy", Path: "/v1/me/links", Post: jsonf(`{"for_s":86400,"name":"Hike Ä."}`)})
 	send("ivy", "PUT", "/v1/me/push", `{"ntfy":%q,"token":"tk_ivy"}`, s.topic)
 	send("bob", "PUT", "/v1/me", `{"share_arrivals":true}`)
+	s.do(t, call{Key: keys.browser, Path: "/v1/me/introductions", Post: jsonf(`{"a":"bob","b":"carol"}`)})
+	send("hugo", "PUT", "/v1/me/places/work", `{"name":"Work","lat":47.3,"lng":9.52,"radius_m":100}`) // his app gets it once, as a region
 
 	// Each tier of history gets rows. One archived day has a late fix and a pending deletion.
 	const day = 24 * time.Hour
@@ -183,7 +185,7 @@ func (s *site) interview(keys credentials) (calls []call) {
 	}
 	ask(call{Key: keys.browser, Path: "/v1/me"}, live+" devices")
 	for _, user := range users[:3] {
-		for _, path := range []string{"/v1/rooms", "/v1/me/places", "/v1/me/alerts"} {
+		for _, path := range []string{"/v1/rooms", "/v1/me/places", "/v1/me/alerts", "/v1/me/introductions"} {
 			ask(call{User: user, Path: path}, live)
 		}
 	}
@@ -196,6 +198,7 @@ func (s *site) interview(keys credentials) (calls []call) {
 	ask(call{User: "ivy", Path: "/v1/strangers"}, "v next status", "fair")
 	ask(call{User: "alice", Path: "/v1/me/arrivals?user=bob"}, "", "home")
 	ask(call{User: "ivy", Path: "/v1/me/links"}, "")
+	ask(call{User: "ivy", Path: "/v1/me/push"}, "host id key")
 	ask(call{Invite: keys.link, Path: "/v1/ws", Frame: "room"}, "v state", "46.2")
 
 	// The stored state also decides what happens next.
