@@ -1,5 +1,6 @@
 // My own position. The pin shows what the server has, whichever device reported it. This
 // tab reports only what the browser has just measured, or what the person sets by hand.
+import { givenTime } from "../../sdk/js/clock.js";
 import { bearing, canonical, destination, distance } from "./geo.js";
 import { keepFollowing, wasFollowing } from "./identity.js";
 
@@ -11,6 +12,14 @@ const restMs = 250;
 const settleMs = 1000;
 /** The close code for a connection that another tab has taken over. */
 const replaced = 4003;
+/** Some browsers answer from their cache despite maximumAge. A first fix of this age is such an answer. */
+const cachedMs = 60_000;
+/** A browser that has not replaced a cached fix after this long is at rest. */
+const replaceMs = 5000;
+const newFix = { enableHighAccuracy: true, maximumAge: 0, timeout: 20_000 };
+
+const fixOf = (c) => ({ lat: c.latitude, lng: c.longitude, acc: c.accuracy, heading: c.heading, speed: c.speed });
+const isCached = (timestamp) => Date.now() - givenTime(timestamp, Date.now()) > cachedMs;
 
 export class Pin {
   constructor(live) {
@@ -26,6 +35,10 @@ export class Pin {
     this.listeners = new Set();
     this.offs = [live.on("connected", () => this.onConnected()), live.on("self", (p) => this.onSelf(p)), live.on("change", () => this.settle())];
     if (live.me.kept) this.offs.push(live.on("change", () => this.yieldToNewerTab()));
+    // A hidden page gets no fixes, so it cannot tell whether the device moves.
+    const onVisibility = () => this.following && (document.hidden ? this.pauseStills() : this.measure());
+    document.addEventListener("visibilitychange", onVisibility);
+    this.offs.push(() => document.removeEventListener("visibilitychange", onVisibility));
     this.resume();
   }
 
@@ -76,6 +89,10 @@ export class Pin {
     return this.live.now() >= this.at?.until;
   }
 
+  get otherDeviceLeads() {
+    return Boolean(this.server) && !this.server.this_device;
+  }
+
   on(fn) {
     this.listeners.add(fn);
     return () => this.listeners.delete(fn);
@@ -101,12 +118,28 @@ export class Pin {
     this.changed();
   }
 
-  // The client repeats a recent fix by itself. After a longer break the device may be elsewhere.
+  // The client repeats a recent fix with its own time, but the device may have moved during the break.
   onConnected() {
     if (this.yielded) return this.resume();
-    if (!this.fix || this.live.client.pending > 0) return;
-    if (this.following) this.follow();
-    else if (!document.hidden) this.live.client.still();
+    if (!this.fix) return;
+    if (this.following) this.measure();
+    else if (this.otherDeviceLeads) this.pauseStills();
+    else if (!document.hidden && this.live.client.pending === 0) this.live.client.still();
+  }
+
+  /** Asks the browser for a new fix, for an SOS. Tracking starts only if nothing else supplies a position. */
+  locate() {
+    if (this.following) return void this.measure();
+    if (this.demo && !this.otherDeviceLeads) return void (this.fix && this.send()); // a simulated person is where the pin is
+    if (!this.byHand && (!this.server || this.stale)) return void this.follow();
+    if (this.otherDeviceLeads) this.pauseStills();
+    const request = ({ coords, timestamp }) => {
+      if (this.request !== request || isCached(timestamp)) return;
+      this.live.client.fix(fixOf(coords));
+      this.pause();
+    };
+    this.request = request;
+    navigator.geolocation?.getCurrentPosition(request, null, newFix);
   }
 
   /** Allows moves by hand. Nothing is sent before the first one. */
@@ -160,6 +193,7 @@ export class Pin {
     this.later = null;
     this.lastSent = performance.now();
     this.live.client.fix(this.fix);
+    if (this.following && (document.hidden || this.fix.ts)) this.live.client.pauseStills();
   }
 
   /** Follows the browser's geolocation, also after a reload. Resolves to "" or to what is in the way. */
@@ -170,24 +204,50 @@ export class Pin {
     this.following = true;
     keepFollowing(this.live.me.user, true, this.live.me.kept);
     this.changed();
+    return this.measure();
+  }
+
+  /** Starts a new watch. No still confirms the previous fix until the browser has answered. */
+  measure() {
+    navigator.geolocation.clearWatch(this.watch);
+    this.pauseStills();
     return new Promise((resolve) => {
-      let last;
+      let first = true;
       this.watch = navigator.geolocation.watchPosition(
-        ({ coords: c, timestamp }) => {
-          const measured = `${timestamp} ${c.latitude} ${c.longitude}`; // a browser may deliver one twice
-          if (measured !== last) this.report({ lat: c.latitude, lng: c.longitude, acc: c.accuracy, heading: c.heading, speed: c.speed });
-          last = measured;
+        (position) => {
+          this.onMeasured(position, first);
+          first = false;
           resolve("");
         },
         (e) => {
           if (e.code === e.PERMISSION_DENIED) this.stop();
           // Not on a timeout, which some browsers report for a device at rest.
-          if (e.code === e.POSITION_UNAVAILABLE) this.live.client.pauseStills();
+          if (e.code === e.POSITION_UNAVAILABLE) this.pauseStills();
           resolve(e.code === e.PERMISSION_DENIED ? "Location access is blocked. Allow it in your browser’s site settings." : "Your location is currently unavailable.");
         },
-        { enableHighAccuracy: true, maximumAge: 0, timeout: 20_000 },
+        newFix,
       );
     });
+  }
+
+  onMeasured({ coords, timestamp }, first) {
+    const { client } = this.live;
+    const measured = `${timestamp} ${coords.latitude} ${coords.longitude}`; // a browser may deliver one twice
+    const repeats = this.last?.measured === measured && this.last.client === client;
+    this.last = { measured, client };
+    if (first && (repeats || isCached(timestamp))) {
+      if (!repeats) this.report({ ...fixOf(coords), ts: timestamp });
+      this.confirming = setTimeout(() => document.hidden || this.otherDeviceLeads || client.still(), replaceMs);
+    } else if (!repeats) {
+      clearTimeout(this.confirming);
+      this.report(fixOf(coords));
+    }
+  }
+
+  pauseStills() {
+    if (this.later) this.send(); // its timer may not run until the page is visible again
+    clearTimeout(this.confirming);
+    this.live.client.pauseStills();
   }
 
   /** Stops reporting. The page goes on showing the server's position. */
@@ -199,10 +259,10 @@ export class Pin {
   pause() {
     if (this.following) navigator.geolocation.clearWatch(this.watch);
     for (const t of [this.later, this.rest, this.settling]) clearTimeout(t);
-    this.fix = this.draft = this.later = this.settling = null;
+    this.fix = this.draft = this.later = this.settling = this.last = this.request = null;
     this.following = false;
     this.byHand = this.demo;
-    this.live.client.pauseStills();
+    this.pauseStills();
     this.changed();
   }
 

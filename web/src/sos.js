@@ -36,8 +36,7 @@ export function useSOS(live, pin) {
   useEffect(() => setTold(null), [isAlone(live)]); // the server also tells friends with whom the user shares later
   const send = () => {
     const client = live.awake();
-    if ((pin.following || !pin.server || pin.stale) && !pin.byHand) pin.follow(); // the SOS does not wait for the fix
-    else if (pin.fix) pin.send();
+    pin.locate(); // the SOS does not wait for the fix
     client.sendSOS().catch((/** @type {Error} */ error) => live.choices.report(error));
   };
   return { on, told, send };
@@ -46,7 +45,7 @@ export function useSOS(live, pin) {
 /** @param {{live: Live, located: boolean, sos: Sender}} props */
 export function SOSButton({ live, located, sos }) {
   const effect = isAlone(live) ? "Nobody will be told, because you do not share your location with any friend."
-    : `This alerts the friends you share with, at any distance, and stays on until you end it. ${located ? "They will see your location as precisely as you share it." : "This browser will try to find your location and share it."}`;
+    : `This alerts the friends you share with, at any distance, and stays on until you end it. ${located ? "This browser will try to update your location, and they will see it as precisely as you share it." : "This browser will try to find your location and share it."}`;
   return html`<div id="sos"><${Confirm} label="SOS" action="Send SOS" question=${`${effect} ${disclaimer}`} onConfirm=${sos.send} /></div>`;
 }
 

@@ -12,7 +12,7 @@ const refreshMs = 60_000;
 /** When the list is read after a test. The server waits 15 s for a response. */
 const afterTestMs = [1500, 5000, 17_000];
 
-/** `all` is undefined until it is known; a node of release 0.7 sends no list. @param {Live} live @param {boolean} accepted */
+/** `all` is undefined until it is known. @param {Live} live @param {boolean} accepted */
 export function useSubscriptions(live, accepted) {
   const [all, setAll] = useState(/** @type {Subscription[] | undefined} */ (undefined));
   const [tested, setTested] = useState(0);

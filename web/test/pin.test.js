@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fakeTimers } from "./timers.js";
+
+const page = Object.assign(new EventTarget(), { hidden: false, querySelector: () => null });
+const storage = { getItem: () => null, setItem() {}, removeItem() {} };
+/** The callback of the latest request for a position. @type {(position: object) => void} */
+let found;
+const ask = (/** @type {typeof found} */ callback) => void (found = callback);
+const navigator = { geolocation: { watchPosition: ask, getCurrentPosition: ask, clearWatch() {} } };
+for (const [name, value] of Object.entries({ document: page, isSecureContext: true, sessionStorage: storage, navigator })) Object.defineProperty(globalThis, name, { value });
+const { Pin } = await import("../src/pin.js");
+
+/** A page that has reported the latitude 1. @param {import("node:test").TestContext} t */
+function following(t) {
+  const [tick, began] = [fakeTimers(t), Date.now()];
+  const client = {
+    fixes: /** @type {{lat: number, ts?: number}[]} */ ([]),
+    stills: false,
+    pending: 1,
+    fix: (/** @type {{lat: number}} */ fix) => (client.fixes.push(fix), (client.stills = true)),
+    still: () => (client.stills = true),
+    pauseStills: () => (client.stills = false),
+  };
+  const pin = new Pin({ client, me: { user: "ann" }, on: () => () => {}, now: Date.now });
+  t.after(() => pin.shut());
+  const shows = (/** @type {boolean} */ this_device) => pin.onSelf({ lat: 1, lng: 1, until: began + 3_600_000, this_device });
+  const measures = (/** @type {number} */ latitude, timestamp = began) => (found({ coords: { latitude, longitude: 1 }, timestamp }), tick(1000));
+  const sent = () => client.fixes.map(({ lat }) => lat).join() + (client.stills ? " and stills" : "");
+  void pin.follow();
+  measures(1);
+  shows(true);
+  return { pin, client, tick, shows, measures, sent };
+}
+
+const hide = (/** @type {boolean} */ hidden) => Object.assign(page, { hidden }).dispatchEvent(new Event("visibilitychange"));
+
+/** @type {Record<string, (pin: InstanceType<typeof Pin>) => void>} */
+const occasions = { "an SOS": (pin) => pin.locate(), "a reconnect": (pin) => pin.onConnected(), "a time in the background": () => (hide(true), hide(false)) };
+for (const [name, happen] of Object.entries(occasions)) {
+  test(`after ${name}, only a new fix competes with another device`, (t) => {
+    const { pin, tick, shows, measures, sent } = following(t);
+    shows(false);
+    happen(pin);
+    measures(1);
+    tick(60_000);
+    assert.equal(sent(), "1");
+    measures(2);
+    assert.equal(sent(), "1,2 and stills");
+  });
+
+  test(`after ${name}, a browser at rest stays online`, (t) => {
+    const { pin, tick, measures, sent } = following(t);
+    happen(pin);
+    tick(60_000);
+    assert.equal(sent(), "1");
+    measures(1);
+    tick(60_000);
+    assert.equal(sent(), "1 and stills");
+  });
+}
+
+test("a hidden page sends no stills", (t) => {
+  const { measures, sent } = following(t);
+  t.after(() => hide(false));
+  hide(true);
+  assert.equal(sent(), "1");
+  measures(2);
+  assert.equal(sent(), "1,2");
+});
+
+test("a cached fix keeps its time", (t) => {
+  const { pin, client, measures, sent } = following(t);
+  const taken = Date.now() - 600_000;
+  void pin.follow();
+  measures(2, taken);
+  assert.deepEqual([sent(), client.fixes[1].ts], ["1,2", taken]);
+});
+
+test("an SOS replaces a manual position with one fix, and does not start tracking", (t) => {
+  const { pin, shows, measures, sent } = following(t);
+  pin.moveTo({ lat: 2, lng: 1 }, true);
+  shows(false);
+  pin.locate();
+  assert.equal(sent(), "1,2");
+  measures(3);
+  assert.deepEqual([sent(), pin.following, pin.byHand], ["1,2,3", false, false]);
+});
