@@ -1,0 +1,140 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	wrongDot = iota
+	wrongSOS
+	wrongLastKnown
+	olderFix
+	restrictedFix
+	tooNewFix
+	falseOffline
+	changedByRestart
+)
+
+var dayMeasures = [...]struct {
+	name  string
+	limit float64 // percent of all minutes; 0 = never
+}{
+	wrongDot:         {"wrong dot", 0.05},
+	wrongSOS:         {"wrong SOS", 0},
+	wrongLastKnown:   {"wrong last known position", 0.05},
+	olderFix:         {"back to an older fix", 0},
+	restrictedFix:    {"restricted fix shown", 0},
+	tooNewFix:        {"shown as newer than it is", 0},
+	falseOffline:     {"false offline", 0.2},
+	changedByRestart: {"changed by restarts", 0.1},
+}
+
+var dayVariants = [...]string{"plain", "restarts"}
+
+// playSeed plays a day without and with restarts. A variant that failed or was not selected is nil.
+func playSeed(t *testing.T, seed int) (days [len(dayVariants)]*playedDay) {
+	t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+		for i, variant := range dayVariants {
+			t.Run(variant, func(t *testing.T) {
+				onOneNode(t, func(_ *testing.T, tw *town) { days[i] = playDay(tw, uint64(seed), i == 1) })
+			})
+		}
+	})
+	if days[0] != nil && days[1] != nil {
+		days[1].compare(days[0])
+	}
+	return days
+}
+
+// dayScores sums the counted minutes by variant and measure.
+type dayScores [len(dayVariants)]struct {
+	days, calls int
+	minutes     [len(dayMeasures)]int
+	seeds       [len(dayMeasures)][]string
+}
+
+func (s *dayScores) add(seed int, days [len(dayVariants)]*playedDay) {
+	for i, d := range days {
+		if d == nil {
+			continue
+		}
+		s[i].days++
+		s[i].calls += len(d.plan.calls)
+		for measure, minutes := range d.counted {
+			if len(minutes) > 0 {
+				s[i].minutes[measure] += len(minutes)
+				s[i].seeds[measure] = append(s[i].seeds[measure], fmt.Sprintf("%d:%d", seed, len(minutes)))
+			}
+		}
+	}
+}
+
+func (s *dayScores) table() (text string, passed bool) {
+	passed = true
+	for i, score := range s {
+		text += fmt.Sprintf("\n%s: %d days, %d SOS calls\n", dayVariants[i], score.days, score.calls)
+		text += fmt.Sprintf("%-26s %5s %9s %7s %4s  %s\n", "", "days", "minutes", "limit", "", "seed:minutes")
+		for measure, m := range dayMeasures {
+			if measure == changedByRestart && i == 0 {
+				continue
+			}
+			share, verdict := 100*float64(score.minutes[measure])/(float64(max(score.days, 1))*dayLength.Minutes()), "ok"
+			if share > 0 && share >= m.limit {
+				verdict, passed = "FAIL", false
+			}
+			seeds := score.seeds[measure]
+			text += fmt.Sprintf("%-26s %5d %7.3f %% %5.2f %% %4s  %s\n", m.name, len(seeds), share, m.limit, verdict, strings.Join(seeds, " "))
+		}
+	}
+	return text, passed
+}
+
+// TestDays lets ann walk and drive for twelve hours with several devices, and compares what her friends
+// see with where she is.
+func TestDays(t *testing.T) {
+	t.Parallel()
+	var scores dayScores
+	for _, seed := range []int{1, 2, 3} {
+		scores.add(seed, playSeed(t, seed))
+	}
+	table, passed := scores.table()
+	assert.True(t, passed, "%s\nmake bench-days DAYS=1 SEED=n prints the log of a day", table)
+}
+
+// TestBenchDays prints the scores of many days, or the log of a single one. In the log, positions are
+// metres east and north of home, and "!!" marks a counted minute.
+func TestBenchDays(t *testing.T) {
+	if os.Getenv("KITH_BENCH_DAYS") == "" {
+		t.Skip("runs in make bench-days")
+	}
+	count, err := strconv.Atoi(os.Getenv("KITH_BENCH_DAYS"))
+	require.True(t, err == nil && count > 0, "DAYS must be a positive number")
+	first, err := strconv.Atoi(cmp.Or(os.Getenv("KITH_SEED"), "1"))
+	require.NoError(t, err, "SEED must be a number")
+	var scores dayScores
+	for n := range count {
+		days := playSeed(t, first+n)
+		scores.add(first+n, days)
+		for i, d := range days {
+			if d != nil && (count == 1 || testing.Verbose()) {
+				prefix := fmt.Sprintf("%d%c ", first+n, dayVariants[i][0])
+				fmt.Println(prefix + strings.Join(d.lines, "\n"+prefix))
+			}
+		}
+		if (n+1)%10 == 0 {
+			fmt.Printf("%d of %d days\n", n+1, count)
+		}
+	}
+	table, passed := scores.table()
+	if fmt.Print(table); !passed {
+		t.Error("a measure exceeds its limit; DAYS=1 SEED=n prints the log of a day")
+	}
+}

@@ -1,0 +1,211 @@
+package node
+
+import (
+	"fmt"
+	"log/slog"
+	"math"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/sdk/go/kith"
+)
+
+// dayWorld is a node with a family's settings, ann's devices, and bob, who watches from her home.
+// It records what the node has received.
+type dayWorld struct {
+	ann     *annsDay
+	tw      *town
+	began   time.Time
+	now     time.Duration
+	devices []*dayDevice
+	bob     *dayFriend
+	fixes   map[degrees]*dayFix
+	reports []dayReport
+	lines   []string
+}
+
+// dayFix is a measurement. Its coordinates are unique, and identify it when a friend sees it.
+type dayFix struct {
+	device     *dayDevice
+	at         spot
+	acc, speed float64 // a negative speed is not sent
+	stray      bool    // it is much further off than acc says
+	seq        int
+	taken      time.Duration
+	claims     []time.Duration // dayReport.made of each of its reports that the node has
+}
+
+// dayReport says that a device was at a fix when the report was made.
+type dayReport struct {
+	*dayFix
+	kind           string // fix, or still
+	made, received time.Duration
+}
+
+const metresPerDegreeEast = 67_691 // at the latitude of the origin
+
+func roundedDegrees(lat, lng float64) degrees {
+	return degrees{math.Round(lat*1e6) / 1e6, math.Round(lng*1e6) / 1e6}
+}
+
+func (s spot) degrees() degrees { return roundedDegrees(latNorth(s.y), 13.4+s.x/metresPerDegreeEast) }
+func (s spot) text() string     { return fmt.Sprintf("(%.0f,%.0f)", s.x, s.y) }
+
+func dayClock(t time.Duration) string { return time.Time{}.Add(t).Format(time.TimeOnly) }
+
+func newDayWorld(tw *town, changes ...func(*config.Config)) *dayWorld {
+	tw.opt.Log, tw.opt.statsEvery = slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelWarn})), time.Hour
+	tw.start(append(changes, defaultPresence, keepingLastKnown, often)...)
+	tw.befriend("ann", "bob")
+	tw.befriend("ann", "fay")
+	w := &dayWorld{ann: &annsDay{tw: tw}, tw: tw, fixes: map[degrees]*dayFix{}}
+	w.bob = w.openMap("bob", 0)
+	w.began = tw.now.now().Truncate(time.Minute).Add(time.Minute + 137*time.Millisecond)
+	tw.later(w.began.Sub(tw.now.now()))
+	return w
+}
+
+func (w *dayWorld) note(format string, args ...any) {
+	w.lines = append(w.lines, dayClock(w.now)+" "+fmt.Sprintf(format, args...))
+}
+
+// settle lets the node deliver what is due. The rest of a step is skipped, which saves its idle polls.
+func (w *dayWorld) settle() {
+	w.tw.wait(200 * time.Millisecond)
+	w.bob.read()
+}
+
+func (w *dayWorld) nextStep() {
+	w.now += dayStep
+	left := w.began.Add(w.now).Sub(w.tw.now.now())
+	require.Positive(w.tw.t, left, "the node took longer than a step to answer")
+	w.tw.later(left)
+	if w.now%(5*time.Minute) == 0 {
+		w.bob.socket.send(msg{"type": "still"})
+	}
+}
+
+// share takes two seconds, so that no fix is within the second of the change.
+func (w *dayWorld) share(mode precision) {
+	w.note("ann shares %s", mode)
+	w.tw.wait(2 * time.Second)
+	w.ann.choose("ann", msg{"type": "share", "mode": mode.String()})
+}
+
+func (w *dayWorld) restart(crash bool) {
+	w.note("RESTART, crash: %t", crash)
+	if w.tw.wait(3 * time.Second); crash { // the periodic writers have missed the skipped time
+		w.tw.kill(0)
+	}
+	w.tw.close()
+	for _, d := range w.devices {
+		d.hangUp()
+	}
+	w.tw.open()
+	w.bob = w.openMap("bob", 0)
+}
+
+// dayFriend is an open map.
+type dayFriend struct {
+	w              *dayWorld
+	name           string
+	socket         *rawClient
+	near, far, sos *dayMarker
+	received       []*dayMarker // including those that were replaced at once
+}
+
+// dayMarker is a position of ann on a map.
+type dayMarker struct {
+	kith.Friend // State is "sos" for an SOS
+	at          spot
+	acc         float64
+	dated       time.Duration
+	fix         *dayFix // nil for a cell
+}
+
+func (m *dayMarker) live() bool { return m != nil && (m.State == "live" || m.State == "idle") }
+
+func (m *dayMarker) String() string {
+	if m == nil {
+		return "nothing"
+	}
+	source := m.Precision
+	if m.fix != nil {
+		source = fmt.Sprintf("%s#%d", m.fix.device.name, m.fix.seq)
+	}
+	return fmt.Sprintf("%s %s %s±%.0f ts %s", m.State, source, m.at.text(), m.acc, dayClock(m.dated))
+}
+
+func (w *dayWorld) openMap(name string, north float64) *dayFriend {
+	f := &dayFriend{w: w, name: name, socket: w.tw.user(name).at(north)}
+	f.socket.send(msg{"type": "far", "on": true})
+	w.tw.wait(1200 * time.Millisecond)
+	f.read()
+	return f
+}
+
+// glance opens the map of a distant friend, and closes it.
+func (w *dayWorld) glance(name string) *dayFriend {
+	f := w.openMap(name, 50_000)
+	f.socket.hangUp()
+	w.tw.wait(0)
+	return f
+}
+
+func (s *rawClient) takeUnread() (frames []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	frames, s.unread = s.unread, nil
+	return frames
+}
+
+func (f *dayFriend) dot() *dayMarker {
+	if f.near != nil {
+		return f.near
+	}
+	return f.far
+}
+
+func (f *dayFriend) read() {
+	t := f.w.tw.t
+	for _, text := range f.socket.takeUnread() {
+		switch typeOf(text) {
+		case "friends":
+			m := decodeAs[kith.Friends](t, text)
+			f.update(&f.near, m.Full || len(m.Gone) > 0, m.Near...)
+		case "far":
+			m := decodeAs[struct {
+				Full      bool
+				Far, Gone []kith.Friend
+			}](t, text)
+			f.update(&f.far, m.Full || len(m.Gone) > 0, m.Far...)
+		case "sos":
+			m := decodeAs[kith.Friend](t, text)
+			if m.State, f.sos = "sos", nil; m.Lat != 0 {
+				f.update(&f.sos, true, m)
+			}
+		case "closed", "error":
+			require.FailNow(t, "the map has failed", "%s: %s", f.name, text)
+		}
+	}
+}
+
+// update relies on ann being the viewer's only friend.
+func (f *dayFriend) update(marker **dayMarker, remove bool, items ...kith.Friend) {
+	if remove {
+		*marker = nil
+	}
+	for _, item := range items {
+		m := &dayMarker{Friend: item, at: spot{(item.Lng - 13.4) * metresPerDegreeEast, (item.Lat - 52.5) * 111_195}}
+		if m.dated = time.UnixMilli(item.TS).Sub(f.w.began).Round(time.Second); item.Accuracy != nil {
+			m.acc = *item.Accuracy
+		}
+		if item.Precision == "exact" {
+			m.fix = f.w.fixes[roundedDegrees(item.Lat, item.Lng)]
+			require.NotNil(f.w.tw.t, m.fix, "no device has reported %s", m)
+		}
+		*marker, f.received = m, append(f.received, m)
+	}
+}
