@@ -236,3 +236,6 @@ soak: ## run the long tests: WORLDS=10000 random worlds, a million random cases,
 
 clean: ## remove what was built
 	rm -rf $(OUT)
+
+bench-days: ## score what friends see against simulated days; DAYS=240 SEED=1; DAYS=1 prints the day's log
+	@KITH_BENCH_DAYS=$(or $(DAYS),240) KITH_SEED=$(SEED) GOGC=300 $(GO) -C node test -vet=off -count 1 -run '^TestBenchDays$$' -timeout 0
