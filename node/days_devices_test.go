@@ -77,7 +77,9 @@ func (d *dayDevice) sos(on bool) {
 	} else {
 		require.Equal(d.w.tw.t, "ok", d.socket.request(msg{"type": "sos", "on": on})["type"])
 	}
+	d.w.sos = true
 	d.w.settle()
+	d.w.sos = on
 }
 
 // take queues a new fix.
@@ -164,7 +166,7 @@ func (d *dayDevice) post(r dayReport) {
 // record waits until the node has handled r, so that the order of reports is the same in every run.
 func (d *dayDevice) record(r dayReport) {
 	w := d.w
-	w.tw.wait(time.Millisecond)
+	w.tw.wait(0)
 	r.received, r.claims = w.now, append(r.claims, r.made)
 	w.reports = append(w.reports, r)
 	text := fmt.Sprintf("%-6s %s #%d %s±%.0f", d.name, r.kind, r.seq, r.at.text(), r.acc)

@@ -60,17 +60,17 @@ func (o *dayOracle) wrong(m *dayMarker, grace time.Duration) string {
 	}
 	for _, r := range o.witnesses(grace, 100) {
 		better := r.at.to(m.at) > dayTolerance+m.acc && r.at.to(ann) < m.at.to(ann)
-		if better && r.made >= o.lastWithAnn(m.fix)+time.Minute && !o.plausibleStray(m.fix, r, grace) {
+		if better && r.made >= o.lastWithAnn(m.fix)+time.Minute && !o.plausibleStray(m.fix, r, grace) && !o.unseenReturn(m.fix, r) {
 			return "the node had " + r.String()
 		}
 	}
 	return ""
 }
 
-// lastWithAnn returns when f was last reported, or when ann left its device behind if that was earlier.
+// lastWithAnn returns when f was last reported, or when ann left the spot where it was taken, if that was earlier.
 func (o *dayOracle) lastWithAnn(f *dayFix) time.Duration {
-	t := f.claimed()
-	for t > 0 && o.plan.at(t).ann.to(o.plan.at(t).at[f.device.hardware]) > 100 {
+	t, where := f.claimed(), o.plan.at(f.taken).at[f.device.hardware]
+	for t > 0 && o.plan.at(t).ann.to(where) > 100 {
 		t -= dayStep
 	}
 	return t
@@ -81,6 +81,14 @@ func (o *dayOracle) lastWithAnn(f *dayFix) time.Duration {
 func (o *dayOracle) plausibleStray(f *dayFix, r dayReport, grace time.Duration) bool {
 	corrected := slices.ContainsFunc(o.newest(grace, 100), func(n dayReport) bool { return n.device == f.device && n.seq > f.seq })
 	return f.stray && !corrected && r.at.to(o.plan.at(f.taken).at[f.device.hardware]) <= dayTolerance
+}
+
+// unseenReturn reports whether ann has come back from f to a device that lay at the spot of r meanwhile.
+// That looks like a tablet at home, unless f is from a laptop that she has closed.
+func (o *dayOracle) unseenReturn(f *dayFix, r dayReport) bool {
+	then, hardware := o.plan.at(o.lastWithAnn(f)), r.device.hardware
+	closed := f.device.hardware == onLaptop && f.device.socket == nil && r.made > f.claimed()
+	return !then.carried[hardware] && then.at[hardware].to(r.at) <= dayTolerance && !closed
 }
 
 // missing counts the lack of any marker although the node had a position to show.

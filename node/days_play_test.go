@@ -28,12 +28,16 @@ func playDay(tw *town, seed uint64, restarts bool) *playedDay {
 		d.counted[i] = map[time.Duration]bool{}
 	}
 	clients, sender := newDayClients(w, p)
+	w.note("TRUTH  %d devices, %d outages", len(clients), len(p.outages))
 	for ; w.now < dayLength; w.nextStep() {
 		d.noteTruth()
 		for _, c := range clients {
 			c.step()
 		}
 		d.callForHelp(sender)
+		if w.now%time.Minute == 0 {
+			tw.later(1500 * time.Millisecond) // otherwise milliseconds would decide whether a position has expired
+		}
 		w.settle()
 		d.judge(w.bob)
 		if w.now%(10*time.Minute) == 0 {

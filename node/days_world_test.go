@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
@@ -23,6 +24,7 @@ type dayWorld struct {
 	bob     *dayFriend
 	fixes   map[degrees]*dayFix
 	reports []dayReport
+	sos     bool
 	lines   []string
 }
 
@@ -57,11 +59,14 @@ func dayClock(t time.Duration) string { return time.Time{}.Add(t).Format(time.Ti
 
 func newDayWorld(tw *town, changes ...func(*config.Config)) *dayWorld {
 	tw.opt.Log, tw.opt.statsEvery = slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelWarn})), time.Hour
+	// The phase of periodic jobs differs between processes. Start at the same phase and time in each.
+	time.Sleep(task.UntilTick(time.Hour))
+	tw.now.by.Store(int64(time.Until(dawn.AddDate(-1, 0, 1))))
 	tw.start(append(changes, defaultPresence, keepingLastKnown, often)...)
 	tw.befriend("ann", "bob")
 	tw.befriend("ann", "fay")
 	w := &dayWorld{ann: &annsDay{tw: tw}, tw: tw, fixes: map[degrees]*dayFix{}}
-	w.bob = w.openMap("bob", 0)
+	w.watch()
 	w.began = tw.now.now().Truncate(time.Minute).Add(time.Minute + 137*time.Millisecond)
 	tw.later(w.began.Sub(tw.now.now()))
 	return w
@@ -73,7 +78,9 @@ func (w *dayWorld) note(format string, args ...any) {
 
 // settle lets the node deliver what is due. The rest of a step is skipped, which saves its idle polls.
 func (w *dayWorld) settle() {
-	w.tw.wait(200 * time.Millisecond)
+	if w.tw.wait(0); w.sos {
+		w.tw.wait(time.Second) // its positions pass through the store
+	}
 	w.bob.read()
 }
 
@@ -82,7 +89,7 @@ func (w *dayWorld) nextStep() {
 	left := w.began.Add(w.now).Sub(w.tw.now.now())
 	require.Positive(w.tw.t, left, "the node took longer than a step to answer")
 	w.tw.later(left)
-	if w.now%(5*time.Minute) == 0 {
+	if w.now%(9*time.Minute) == 0 {
 		w.bob.socket.send(msg{"type": "still"})
 	}
 }
@@ -92,6 +99,7 @@ func (w *dayWorld) share(mode precision) {
 	w.note("ann shares %s", mode)
 	w.tw.wait(2 * time.Second)
 	w.ann.choose("ann", msg{"type": "share", "mode": mode.String()})
+	w.tw.wait(task.Grid)
 }
 
 func (w *dayWorld) restart(crash bool) {
@@ -104,7 +112,7 @@ func (w *dayWorld) restart(crash bool) {
 		d.hangUp()
 	}
 	w.tw.open()
-	w.bob = w.openMap("bob", 0)
+	w.watch()
 }
 
 // dayFriend is an open map.
@@ -138,17 +146,23 @@ func (m *dayMarker) String() string {
 	return fmt.Sprintf("%s %s %s±%.0f ts %s", m.State, source, m.at.text(), m.acc, dayClock(m.dated))
 }
 
-func (w *dayWorld) openMap(name string, north float64) *dayFriend {
-	f := &dayFriend{w: w, name: name, socket: w.tw.user(name).at(north)}
+func (w *dayWorld) openMap(name string) *dayFriend {
+	f := &dayFriend{w: w, name: name, socket: w.tw.user(name)}
 	f.socket.send(msg{"type": "far", "on": true})
-	w.tw.wait(1200 * time.Millisecond)
+	w.tw.wait(task.Grid)
 	f.read()
 	return f
 }
 
-// glance opens the map of a distant friend, and closes it.
+func (w *dayWorld) watch() {
+	w.bob = w.openMap("bob")
+	w.bob.socket.at(0)
+	w.settle()
+}
+
+// glance opens and closes the map of a friend who has no position, and therefore only a far list.
 func (w *dayWorld) glance(name string) *dayFriend {
-	f := w.openMap(name, 50_000)
+	f := w.openMap(name)
 	f.socket.hangUp()
 	w.tw.wait(0)
 	return f
