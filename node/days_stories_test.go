@@ -308,7 +308,6 @@ func TestDayStories_RestrictedFix(t *testing.T) {
 		s.at(s.tablet, 0)
 		s.setShare(theCell)
 		s.commute(s.app)
-		secret := s.app.last
 		s.pass(2 * time.Minute)
 		s.report(s.app, dayFix{at: spot{y: 7000}, acc: 1500, speed: -1})
 		s.setShare(thePoint)
@@ -317,7 +316,7 @@ func TestDayStories_RestrictedFix(t *testing.T) {
 		s.page.sos(true)
 		s.pass(dayStep)
 		for _, m := range s.bob.received {
-			require.False(s.t, m.fix == secret, "bob has seen %s", m)
+			require.False(s.t, m.fix != nil && m.fix.device == s.app && m.fix != s.app.last, "bob has seen %s", m)
 		}
 		s.shows(s.bob.sos, 7000)
 	})
