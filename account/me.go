@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -165,16 +166,22 @@ func (a *Accounts) linger(friends []ports.MyFriend, near []presence.Near, now pr
 	}
 }
 
+// viewOf is how me may see friend f.
+func (a *Accounts) viewOf(me *store.User, f *store.Person) visibility.Pair {
+	return visibility.Pair{User: visibility.Shares{All: f.All, One: f.Theirs}, Viewer: visibility.Shares{All: me.All, One: f.Mine}, Mutual: a.Mutual}
+}
+
 // hidesFrom reports whether me has given up seeing f by not sharing with f.
 func (a *Accounts) hidesFrom(me *store.User, f *store.Person, now presence.Millis) bool {
-	return a.Mutual && presence.Tighter(me.All.At(now), f.Mine.At(now)) == presence.None
+	view := a.viewOf(me, f)
+	view.User = visibility.Shares{} // whether or not f hides too
+	return view.Why(now, now) == visibility.ViewerHidden
 }
 
 // visible reports whether me may know that f is online.
 func (a *Accounts) visible(me *store.User, f *store.Person, now presence.Millis) bool {
 	// A time of none is over when endShares has come to it: since then counts what is later.
-	shares := presence.Tighter(f.All.Mode, f.Theirs.Mode) != presence.None
-	return shares && presence.Tighter(f.All.At(now), f.Theirs.At(now)) != presence.None && !a.hidesFrom(me, f, now)
+	return a.viewOf(me, f).ModeOf(visibility.Earliest, now) != presence.None
 }
 
 // myFriend is what me may know of friend f. states has visible friends only.
@@ -184,7 +191,7 @@ func (a *Accounts) myFriend(me *store.User, f *store.Person, states map[presence
 		out.LastSeen = f.Seen
 	}
 	s, here := states[f.Friend]
-	if presence.Tighter(f.All.At(now), f.Theirs.At(now)) == presence.Area {
+	if a.viewOf(me, f).Mode(now) == presence.Area {
 		s.State, s.Heard = s.Area.State, s.Area.Heard
 	}
 	switch {

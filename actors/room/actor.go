@@ -6,6 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/roomactor"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -157,13 +158,13 @@ func (t *appTurn) Positions(visit func(presence.PublicID, *presence.Position)) {
 	tightest := map[presence.UserID]presence.Mode{}
 	for _, p := range t.peers {
 		for user, share := range p.curbs {
-			tightest[user] = max(tightest[user], share.of(t.by[user].told, t.now))
+			tightest[user] = visibility.Tightest(tightest[user], share.of(t.by[user].told, t.now))
 		}
 	}
 	for _, p := range t.peers {
 		mode := tightest[p.stay.User]
 		for _, c := range t.app.limits[p.stay.User] {
-			mode = max(mode, shares{c.Share}.of(p.told, t.now))
+			mode = visibility.Tightest(mode, shares{c.Share}.of(p.told, t.now))
 		}
 		if !p.entering {
 			visit(p.stay.Public, t.seen(p.told, shares{{Mode: mode}}))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -18,19 +19,17 @@ func (all shares) equal(other shares) bool {
 
 // of returns which form of s may be shown.
 func (all shares) of(s actors.Shown, now presence.Millis) presence.Mode {
-	allowed := func(p *presence.Position) (mode presence.Mode) {
-		for _, share := range all {
-			mode = max(mode, share.At(now))
-			if p != nil && p.TS < share.Until {
-				mode = max(mode, share.Mode)
-			}
+	allowed := func(p *presence.Position) presence.Mode {
+		taken := now
+		if p != nil {
+			taken = min(p.TS, now) // the device's clock may be ahead
 		}
-		return mode
+		return visibility.Pair{Limits: all}.ModeOf(taken, now)
 	}
 	if allowed(cmp.Or(s.Exact, s.Area)) == presence.Exact {
 		return presence.Exact
 	}
-	return max(presence.Area, allowed(cmp.Or(s.Area, s.Exact)))
+	return visibility.Tightest(presence.Area, allowed(cmp.Or(s.Area, s.Exact)))
 }
 
 // review reads the curbs of p again if a CurbsChanged was lost.

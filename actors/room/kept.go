@@ -5,6 +5,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/roompos"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,7 +18,7 @@ func (p *peer) showsKept() bool {
 // seesKept is what viewer may see of the stored position of p, whether or not it is doubtful.
 func (t *turn) seesKept(viewer, p *peer) *presence.Position {
 	mode := viewer.curbs[p.stay.User].of(actors.Shown(storedPair(p.kept)), t.now)
-	return storedAs(p.kept, presence.Tighter(p.kept.Curbs[viewer.stay.User], mode))
+	return storedAs(p.kept, visibility.Tightest(p.kept.Curbs[viewer.stay.User], mode))
 }
 
 // takeKept removes a peer who enters from the absent.

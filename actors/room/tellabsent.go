@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -163,7 +164,7 @@ func (t *turn) tellOffline(p *peer) {
 			continue
 		}
 		if mode := o.curbs[m.User].of(actors.Shown(storedPair(m)), t.now); mode != presence.Exact {
-			m.Curbs[o.stay.User] = presence.Tighter(mode, m.Curbs[o.stay.User])
+			m.Curbs[o.stay.User] = visibility.Tightest(mode, m.Curbs[o.stay.User])
 		}
 		at := o.seesAbsent(m)
 		if t.owed[m.User][o.stay.User] {

@@ -29,6 +29,7 @@ var rules = []struct {
 	{"R11 runtime", CheckRuntime},
 	{"R12 assertions", CheckAssertions},
 	{"R13 reach", CheckReach},
+	{"R14 visibility", CheckVisibility},
 }
 
 // project is loaded once, which takes seconds.
@@ -58,7 +59,7 @@ func TestProject_rules_match_doc(t *testing.T) {
 		number, _, _ := strings.Cut(rule.name, " ")
 		require.Contains(t, string(doc), "//\t"+number+" ", "doc.go does not say %s", number)
 	}
-	require.NotContains(t, string(doc), "//\tR14 ")
+	require.NotContains(t, string(doc), "//\tR15 ")
 }
 
 // tree loads a made-up project.

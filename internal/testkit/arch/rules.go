@@ -43,11 +43,12 @@ var Folders = []Folder{
 	},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "actors", "presence", "geo", "internal/prefetch"}, Test: append([]string{"actors/actorstest"}, betweenNodes...),
+		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/visibility"}, betweenNodes...),
 	},
+	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo"}},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
-		May: []string{"internal/roompos", "actors", "presence", "geo", "registry", "internal/roomactor"}, Test: []string{"actors/actorstest"},
+		May: []string{"internal/roompos", "actors", "presence", "geo", "registry", "internal/roomactor", "internal/visibility"}, Test: []string{"actors/actorstest"},
 	},
 	{
 		Path: "internal/roomactor", Job: "connects a room with the actor that an application runs in it",
@@ -92,7 +93,7 @@ var Folders = []Folder{
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo", "internal/consent", "internal/ending", "internal/fence", "internal/followlink", "internal/notify", "internal/revision", "internal/roomactor", "internal/roompos", "internal/task"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		May: []string{"store", "presence", "geo", "internal/consent", "internal/ending", "internal/fence", "internal/followlink", "internal/notify", "internal/revision", "internal/roomactor", "internal/roompos", "internal/task", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
@@ -170,7 +171,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/spread", "internal/task"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/peer", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{
@@ -207,6 +208,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
 	{Path: "internal/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence"}},
+	{Path: "internal/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence"}},
 	{Path: "internal/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
 	{Path: "internal/testkit/sqlmeter", Job: "counts the rows and instructions of SQLite"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
@@ -336,7 +338,17 @@ var hiddenTypes = []HiddenRule{
 }
 
 // pure are the packages whose code decides and does nothing else.
-var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/roomactor", "internal/roompos", "internal/followlink"}
+var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/roomactor", "internal/roompos", "internal/followlink", "internal/visibility", "actors/user/internal/position"}
+
+// shareCombiners are the folders and files that may combine shares, with the reason.
+var shareCombiners = map[string]string{
+	"internal/visibility":                   "it defines the rule",
+	"actors/user":                           "its packed form has a property test against the rule",
+	"presence/lastknown.go":                 "Audience is a part of that packed form",
+	"store/internal/sqlstore/lateshare.go":  "it merges a late choice into a share",
+	"store/internal/sqlstore/operations.go": "it narrows a share before storing it",
+	"store/sqlite/restore_apply.go":         "it merges the shares of two databases",
+}
 
 // coreImports are packages that no Core imports.
 var coreImports = map[string]string{

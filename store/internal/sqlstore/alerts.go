@@ -143,7 +143,7 @@ func (tx *alertTx) approach(o *presence.Observation) error {
 		return err
 	}
 	f, err := oneFriendship(tx.ctx, tx, o.User, o.Friend)
-	if err != nil || presence.Tighter(friend.All.At(tx.Now), f.Theirs.At(tx.Now)) == presence.None {
+	if err != nil || sharing(friend.All, f.Theirs).Mode(tx.Now) == presence.None {
 		return err
 	}
 	return tx.notify(&presence.Alert{Kind: presence.NearAlert, User: friend.Public, On: true, TS: o.TS}, o.Friend, []presence.UserID{o.User})

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kith-nearby/kith/internal/revision"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -188,9 +189,14 @@ func (tx *alertTx) completeAudience(a *audience, o *presence.Observation) (err e
 	return nil
 }
 
-// exact reports whether a share is exact now, and has been since it was stored.
-func exact(s presence.Share, now presence.Millis) bool {
-	return s.Mode == presence.Exact && s.At(now) == presence.Exact
+// sharing is the view of a user with these shares, for everyone and for the viewer.
+func sharing(all, one presence.Share) visibility.Pair {
+	return visibility.Pair{User: visibility.Shares{All: all, One: one}}
+}
+
+// exact reports whether a view is exact now, and has been since its shares were stored.
+func exact(view visibility.Pair, now presence.Millis) bool {
+	return view.ModeOf(visibility.Earliest, now) == presence.Exact
 }
 
 // revOf restores the high bits of an observation's revision.
@@ -200,7 +206,7 @@ func (a *audience) revOf(o *presence.Observation) uint64 {
 
 // shown reports whether the share with everyone has been exact since the observation.
 func (a *audience) shown(o *presence.Observation, now presence.Millis) bool {
-	return exact(a.all, now) && a.allRevs.exact <= a.revOf(o) && !a.wasRestricted(0)
+	return exact(sharing(a.all, presence.Share{}), now) && a.allRevs.exact <= a.revOf(o) && !a.wasRestricted(0)
 }
 
 // witnesses returns the friends who may know of o: they have been allowed the user's exact
@@ -210,8 +216,9 @@ func (tx *alertTx) witnesses(a *audience, o *presence.Observation) []presence.Us
 		return nil
 	}
 	return a.ids(func(f *friend) bool {
-		hides := tx.Mutual && presence.Tighter(a.restricted[f.Friend].all.At(tx.Now), f.Theirs.At(tx.Now)) == presence.None
-		return exact(f.Mine, tx.Now) && f.exactSince() <= a.revOf(o) && !hides && !a.wasRestricted(f.Friend)
+		view := sharing(a.all, f.Mine)
+		view.Mutual, view.Viewer = tx.Mutual, visibility.Shares{All: a.restricted[f.Friend].all, One: f.Theirs}
+		return exact(view, tx.Now) && f.exactSince() <= a.revOf(o) && !a.wasRestricted(f.Friend)
 	})
 }
 

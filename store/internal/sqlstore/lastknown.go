@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -145,8 +146,8 @@ func (k *knownRow) position(user presence.PublicID, began uint64, share presence
 	if p == nil || began > k.rev {
 		return nil
 	}
-	// Each share counts by itself, so that the result does not depend on whether the other is none.
-	if p.Precision == presence.Exact && (k.wasArea || k.rev < areaRev || k.all.At(now) == presence.Area || share.At(now) == presence.Area) {
+	mode := visibility.Shares{All: k.all, One: share}.LastKnown(now)
+	if p.Precision == presence.Exact && (k.wasArea || k.rev < areaRev || mode == presence.Area) {
 		return p.AsArea()
 	}
 	return p

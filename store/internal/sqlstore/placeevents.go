@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -48,8 +49,10 @@ func readEventAccess(ctx context.Context, tx Tx, viewer presence.UserID, user pr
 		WHERE f.user = ? AND f.friend = ?`, int64(u.ID), int64(viewer)).Scan(
 		&one.Mode, &one.Until, &one.Then, &back.Mode, &back.Until, &back.Then, &viewersAll.Mode, &viewersAll.Until, &viewersAll.Then,
 		&revs[0], &revs[1], &revs[2], &revs[3], &access.since, &shared)
-	hides := rules.Mutual && presence.Tighter(viewersAll.At(rules.Now), back.At(rules.Now)) == presence.None
-	access.allowed = shared && exact(u.All, rules.Now) && exact(one, rules.Now) && !hides && !u.Access.Suspended
+	access.allowed = shared && exact(visibility.Pair{
+		User: visibility.Shares{All: u.All, One: one}, Viewer: visibility.Shares{All: viewersAll, One: back},
+		Mutual: rules.Mutual, Suspended: u.Access.Suspended, NotFriends: err != nil,
+	}, rules.Now)
 	access.afterRev = slices.Max(revs[:])
 	return access, found(err)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/roompos"
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -49,12 +50,14 @@ func (w withdrawal) apply(ctx context.Context, tx Tx) error {
 
 // lifts reports whether is shows more than was did at some time.
 func (is newShare) lifts(was presence.Share) bool {
-	return is.interrupted || is.Mode < presence.Tighter(was.Mode, was.At(was.Until))
+	return is.interrupted || is.Mode < sharing(was, presence.Share{}).ModeOf(visibility.Earliest, was.Until)
 }
 
 // hidden reports whether blocks hide a from b in rooms, and b from a; see selectCurbs.
 func (p *pair) hidden() [2]bool {
-	return [2]bool{p.blocks != 0 || p.blocked == knowing, p.blocked != 0 || p.blocks == knowing}
+	a := visibility.Pair{Blocks: p.blocks != 0, BlockedBy: p.blocked == knowing}
+	b := visibility.Pair{Blocks: p.blocked != 0, BlockedBy: p.blocks == knowing}
+	return [2]bool{a.Mode(p.now) == presence.None, b.Mode(p.now) == presence.None}
 }
 
 // withdraw follows an operation on the pair. before is what hidden returned before it.
@@ -142,7 +145,7 @@ func (m *memberRow) allowed(share presence.Share, now presence.Millis) presence.
 	if share.Until > now {
 		m.Until = min(cmp.Or(m.Until, share.Until), share.Until)
 	}
-	return presence.Tighter(share.At(m.taken), share.At(now))
+	return visibility.Pair{Limits: []presence.Share{share}}.ModeOf(m.taken, now)
 }
 
 // decode fills in what everybody may see, and reports whether there is anything.
@@ -213,7 +216,7 @@ func (db *DB) readMembers(ctx context.Context, key presence.RoomKey, peers map[p
 				return err
 			}
 			m := shown[c.From]
-			m.Curbs[c.To] = presence.Tighter(m.Curbs[c.To], m.allowed(c.Share, now))
+			m.Curbs[c.To] = visibility.Tightest(m.Curbs[c.To], m.allowed(c.Share, now))
 			return nil
 		}})
 	})

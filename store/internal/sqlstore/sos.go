@@ -57,8 +57,9 @@ func (tx *alertTx) readSOS(user presence.UserID) (s sosRow, err error) {
 	return s, found(err)
 }
 
+// modeTo is how precisely f may see an SOS, to which neither mutuality nor past restrictions apply.
 func (a *audience) modeTo(f *friend, now presence.Millis) presence.Mode {
-	return presence.Tighter(a.all.At(now), f.Mine.At(now))
+	return sharing(a.all, f.Mine).Mode(now)
 }
 
 // SetSOS implements store.Alerts.
@@ -253,7 +254,7 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 	for i := range rows {
 		r, mode := &rows[i], presence.Exact
 		if r.user.ID != viewer {
-			mode = presence.Tighter(r.all.At(now), r.theirs.At(now))
+			mode = sharing(r.all, r.theirs).Mode(now)
 		}
 		if mode == presence.None {
 			continue

@@ -28,8 +28,8 @@ func (db *DB) SOSRecipients(ctx context.Context, user presence.UserID, now prese
 			u.mode, u.until, u.then_mode, f.their_mode, f.their_until, f.their_then
 		FROM user me JOIN friendship f ON f.user = me.id JOIN user u ON u.id = f.friend WHERE me.id = ? AND u.suspended = 0`, int64(user))
 	for _, r := range rows {
-		if presence.Tighter(r.all.At(now), r.mine.At(now)) != presence.None {
-			r.Hides = presence.Tighter(r.withAll.At(now), r.theirs.At(now)) == presence.None
+		if sharing(r.all, r.mine).Mode(now) != presence.None {
+			r.Hides = sharing(r.withAll, r.theirs).Mode(now) == presence.None
 			all = append(all, r.SOSRecipient)
 		}
 	}

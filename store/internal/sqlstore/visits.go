@@ -60,7 +60,7 @@ func (db *DB) VisitsOf(ctx context.Context, viewer presence.UserID, friends []pr
 		CROSS JOIN friendship t WHERE t.user = v.user AND t.friend = ?2 ORDER BY v.public, v.radius, v.id`,
 		publicIDs(friends), int64(viewer), "%"+idList(viewer)+"%")
 	for i := range rows {
-		if r := &rows[i]; presence.Tighter(r.all.At(now), r.one.At(now)) == presence.Exact {
+		if r := &rows[i]; sharing(r.all, r.one).Mode(now) == presence.Exact {
 			visits = append(visits, r.Visit)
 		}
 	}
