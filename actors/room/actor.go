@@ -6,7 +6,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/roomactor"
-	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -155,19 +154,19 @@ type appTurn struct{ turn }
 
 // Positions applies the tightest of all curbs to what the peers were told (R12).
 func (t *appTurn) Positions(visit func(presence.PublicID, *presence.Position)) {
-	tightest := map[presence.UserID]presence.Mode{}
+	curbs := map[presence.UserID]shares{}
 	for _, p := range t.peers {
-		for user, share := range p.curbs {
-			tightest[user] = visibility.Tightest(tightest[user], share.of(t.by[user].told, t.now))
+		for user, some := range p.curbs {
+			curbs[user] = append(curbs[user], some...)
 		}
 	}
 	for _, p := range t.peers {
-		mode := tightest[p.stay.User]
+		all := curbs[p.stay.User]
 		for _, c := range t.app.limits[p.stay.User] {
-			mode = visibility.Tightest(mode, shares{c.Share}.of(p.told, t.now))
+			all = append(all, c.Share)
 		}
 		if !p.entering {
-			visit(p.stay.Public, t.seen(p.told, shares{{Mode: mode}}))
+			visit(p.stay.Public, t.seen(p.told, all))
 		}
 	}
 }

@@ -17,7 +17,8 @@ func (all shares) equal(other shares) bool {
 	return len(all) == len(other) && !slices.ContainsFunc(all, func(s presence.Share) bool { return !slices.Contains(other, s) })
 }
 
-// of returns which form of s may be shown.
+// of returns which form of s may be shown. The results for several lists cannot be combined: the
+// area is older than the exact position, so a curb that allows the latter may forbid the former.
 func (all shares) of(s actors.Shown, now presence.Millis) presence.Mode {
 	allowed := func(p *presence.Position) presence.Mode {
 		taken := now

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/roompos"
-	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,8 +16,13 @@ func (p *peer) showsKept() bool {
 
 // seesKept is what viewer may see of the stored position of p, whether or not it is doubtful.
 func (t *turn) seesKept(viewer, p *peer) *presence.Position {
-	mode := viewer.curbs[p.stay.User].of(actors.Shown(storedPair(p.kept)), t.now)
-	return storedAs(p.kept, visibility.Tightest(p.kept.Curbs[viewer.stay.User], mode))
+	return storedAs(p.kept, t.storedMode(viewer, p.kept))
+}
+
+// storedMode applies the viewer's curbs, and the one that was read with m, to the position of m.
+func (t *turn) storedMode(viewer *peer, m *presence.RoomMember) presence.Mode {
+	all := append(shares{{Mode: m.Curbs[viewer.stay.User]}}, viewer.curbs[m.User]...)
+	return all.of(actors.Shown(storedPair(m)), t.now)
 }
 
 // takeKept removes a peer who enters from the absent.

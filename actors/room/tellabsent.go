@@ -5,7 +5,6 @@ import (
 	"maps"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -163,8 +162,8 @@ func (t *turn) tellOffline(p *peer) {
 		if o == p || o.entering {
 			continue
 		}
-		if mode := o.curbs[m.User].of(actors.Shown(storedPair(m)), t.now); mode != presence.Exact {
-			m.Curbs[o.stay.User] = visibility.Tightest(mode, m.Curbs[o.stay.User])
+		if mode := t.storedMode(o, m); mode != presence.Exact {
+			m.Curbs[o.stay.User] = mode
 		}
 		at := o.seesAbsent(m)
 		if t.owed[m.User][o.stay.User] {
