@@ -119,23 +119,17 @@ func TestAFixOfARestrictionIsNeverShownLater(t *testing.T) {
 				onOneNode(t, func(t *testing.T, tw *town) {
 					d := newAnnsDay(tw, 0)
 					phone := d.devices[0]
-					do := func(steps ...func()) {
-						for _, step := range steps {
-							step()
-							d.pass(2 * time.Second)
-						}
-					}
 					fix, send := func() { d.take(phone, false) }, func() { d.upload(phone) }
-					do(func() { d.connect(phone) }, fix, send, func() { c[0](d) }, fix)
+					d.do(func() { d.connect(phone) }, fix, send, func() { c[0](d) }, fix)
 					if backlog {
-						do(func() { c[1](d) }, d.crash, func() { d.connect(phone) }, send)
+						d.do(func() { c[1](d) }, d.crash, func() { d.connect(phone) }, send)
 					} else {
-						do(send, func() { c[1](d) })
+						d.do(send, func() { c[1](d) })
 					}
-					do(d.poll, func() { d.pass(5 * time.Minute) }, func() { d.hangUp(phone) }, func() { d.pass(time.Minute) }, d.reconnectWatchers, d.poll)
+					d.do(d.poll, func() { d.pass(5 * time.Minute) }, func() { d.hangUp(phone) }, func() { d.pass(time.Minute) }, d.reconnectWatchers, d.poll)
 
 					clear(d.shown)
-					do(func() { d.connect(phone) }, fix, send)
+					d.do(func() { d.connect(phone) }, fix, send)
 					require.Positive(t, d.shown["friends"]*d.shown["far"]*d.shown["rooms"]*d.shown["room actors"], "the next fix is shown: %v", d.shown)
 				})
 			})

@@ -141,6 +141,9 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	if is.fix, is.cell = later(was.fix, o.Fix), later(was.cell, o.Cell); o.On && o.Fix != nil { // another device may have sent it
 		is.fix = encodeFix(o.Fix)
 	}
+	if is.fix != encodeFix(o.Fix) && o.Fix != nil { // the times of cells are rounded, so the cell of the later fix wins a tie
+		is.cell = later(is.cell, decodeFix(was.cell, ""))
+	}
 	if again {
 		is.pressed, is.seenBy = tx.Now, ""
 	}
