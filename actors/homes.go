@@ -98,8 +98,9 @@ type Checkpoint struct {
 	Devices []DeviceCheckpoint
 	Near    []presence.UserID // the view, sorted; unknown after a crash
 
-	Recalled bool // Devices include the stored record of the leading device, and are newer
-	Restored bool // Fixes are from before a crash, and no fix has followed
+	Recalled bool            // Devices include the stored record of the leading device, and are newer
+	Restored bool            // Fixes are from before a crash, and no fix has followed
+	Horizon  presence.Millis // no earlier late fix may be shown; release 0.8 does not send it
 
 	Carried *Carried // nil = the new home reads friendships and settings from the store
 }
@@ -109,7 +110,7 @@ type Checkpoint struct {
 type Carried struct {
 	All     presence.Share // with everyone
 	AllRev  uint64
-	Latest  uint64          // the latest Rev that the actor knows; release 0.7 does not send it
+	Latest  uint64          // the latest Rev that the actor knows
 	AsOf    uint32          // its low bits
 	Meeting *CarriedMeeting // nil = the user does not meet strangers
 	Area    *CarriedArea    // nil = the user has never shared an area
@@ -184,5 +185,12 @@ type Motion struct {
 
 	Carried, Guides bool
 	Doubts          uint8
-	Newest          *presence.Fix // of a device that does not lead; nil = not known
+	Newest          *presence.Fix // nil = not known
+
+	// Release 0.8 does not send these.
+	Sighting  presence.DeviceSighting
+	Precise   presence.Fix    // where the last precise fix was, and until when
+	Requested presence.Millis // when the user asked for the device to lead; 0 = no request is waiting
+	SOS       bool            // that request is an SOS
+	Recalled  bool            // Newest is from history, and the device has not repeated it
 }

@@ -5,6 +5,10 @@ type Lead struct {
 	User    UserID
 	Saved   Millis
 	Devices []LeadDevice // the leading device, then the others, most recently heard first
+
+	// Every friendship with a revision up to Rev began before Horizon. Horizon 0 = not known.
+	Horizon Millis
+	Rev     uint64
 }
 
 // LeadDevice is a device that has reported a position. Its JSON form is what the store
@@ -19,8 +23,26 @@ type LeadDevice struct {
 	Carried  bool     `json:"carried,omitempty"` // it has ever moved
 	Guides   bool     `json:"guides,omitempty"`  // places follow it, although it does not lead
 
+	Sighting DeviceSighting `json:"sighting,omitzero"` // zero in a record of release 0.8
+
 	Anchor *Fix `json:"-"` // nil = not loaded
 	Last   *Fix `json:"-"` // of the leading device only; nil = not loaded
+}
+
+// DeviceSighting is what Kith knows about the newest fix of a device, apart from its position.
+type DeviceSighting struct {
+	TS       Millis `json:"ts,omitempty"`       // the time that it is shown with
+	Vouched  Millis `json:"vouched,omitempty"`  // when the device last said that it holds
+	Heard    Millis `json:"heard,omitempty"`    // the time from which it goes stale
+	Since    Millis `json:"since,omitempty"`    // from when the device has reported this spot
+	Departed Millis `json:"departed,omitempty"` // when it was last at its previous spot
+	Leaving  Millis `json:"leaving,omitempty"`  // the same for a move that is not proven yet
+
+	Still  bool `json:"still,omitempty"`
+	Late   bool `json:"late,omitempty"`   // it was too old to be live when it arrived
+	Behind bool `json:"behind,omitempty"` // the user has gone elsewhere without the device
+	Chosen bool `json:"chosen,omitempty"` // the device leads at the user's request
+	Closed bool `json:"closed,omitempty"` // its socket has closed
 }
 
 // Self is a user's own position, as the server has decided it.

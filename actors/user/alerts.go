@@ -47,8 +47,8 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 		t.endPlaces()
 	case *actors.AskPosition:
 		fix, cell, loading := t.sosPosition()
-		own := actors.OwnPosition{Fix: fix, Cell: cell, Shares: t.shareRev(), Trusted: t.trusted() && t.besideGuide(), Loading: loading}
-		if rough := t.deferred(); rough != nil {
+		own := actors.OwnPosition{Fix: fix, Cell: cell, Shares: t.shareRev(), Trusted: fix != nil && t.trusted() && t.set.BesideGuide(t.at), Loading: loading}
+		if rough, _ := t.set.Deferred(new(t.context())); rough != nil {
 			own.Deferred = rough.TS
 		}
 		t.out.Reply(m.Ask, own)
@@ -131,8 +131,7 @@ func (a *alerts) nearWatch(id presence.UserID) *presence.NearWatch {
 // trusted reports whether the position may cause alerts. A restored one may be a jump whose
 // record was lost, and the first of a session may yet yield to the stored leading device.
 func (t *turn) trusted() bool {
-	leader := t.leader()
-	return t.ready && t.precise() && !t.marked(restored) && (leader == nil || leader.jump == nil) && t.fresh()
+	return t.ready && t.precise() && !t.marked(restored|late) && !t.jumping() && t.fresh()
 }
 
 // fresh reports whether friends are shown the position as live.
@@ -180,7 +179,7 @@ func (t *turn) finishAlerts(m actors.Message) {
 }
 
 func (t *turn) checkBattery(a *alerts) {
-	if !a.Battery || t.position == nil || t.marked(restored) || !t.fresh() {
+	if !a.Battery || t.position == nil || t.marked(restored|late) || !t.fresh() {
 		return
 	}
 	level := t.position.Battery

@@ -51,10 +51,20 @@ func (s *State) tickAfter(at presence.Millis) presence.Millis {
 func (t *turn) mindArea(m *actors.FriendsLoaded) {
 	if t.area == nil && len(m.Places) > 0 {
 		t.area = &area{where: presence.Whereabouts{Places: slices.Clone(m.Places)}}
+		if l := t.lifted(); l != nil && l.between(t.set.Horizon(), t.now) {
+			t.area.forgetCell()
+		}
 	}
 	has := func(s presence.Share) bool { return s.Mode == presence.Area || s.Then == presence.Area }
 	if has(m.All) || slices.ContainsFunc(m.Friends, func(f presence.Friendship) bool { return has(f.Mine) }) {
 		t.startArea()
+	}
+}
+
+// forgetCell follows a time of hiding. Otherwise hysteresis could keep a cell of that time.
+func (a *area) forgetCell() {
+	if len(a.where.Places) > 0 {
+		a.where.Places[0].Cell = geo.Point{}
 	}
 }
 
@@ -126,6 +136,11 @@ func (t *turn) tickArea() {
 func (t *turn) areaShown() bool {
 	t.startArea()
 	return t.area.shown != nil || t.showArea()
+}
+
+// areaShownTo is areaShown for one friend. A friend who lifts a block waits for the next tick.
+func (t *turn) areaShownTo(f *friend) bool {
+	return t.areaShown() && t.lifted().limitAt(t.area.taken, f.user, 0) != presence.None
 }
 
 // showArea makes anew what `area` friends are shown, unless the store has to write

@@ -4,15 +4,16 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // Some apps send each fix of a backlog in a request of its own, and in any order.
 const (
-	longestLate = presence.Millis(3 * 3_600_000) // places ignore older fixes
-	outage      = presence.Millis(10 * 60_000)   // without fixes, after which a late one waits for others
-	leastGap    = presence.Millis(2 * 60_000)    // a shorter silence has no backlog, and a younger fix is not late
-	backlogWait = presence.Millis(15_000)        // for the next fix of a backlog
+	longestLate = position.LongestLate         // places ignore older fixes
+	outage      = presence.Millis(10 * 60_000) // without fixes, after which a late one waits for others
+	leastGap    = presence.Millis(2 * 60_000)  // a shorter silence has no backlog, and a younger fix is not late
+	backlogWait = presence.Millis(15_000)      // for the next fix of a backlog
 )
 
 // admitFix follows a fix, or keeps it until the rest of its backlog has come.

@@ -43,7 +43,7 @@ type FriendState struct {
 func (t *turn) deviceStates() []DeviceState {
 	all := make([]DeviceState, len(t.devices()))
 	for i, d := range t.devices() {
-		all[i] = DeviceState{Device: d.id, Conn: d.conn, Last: d.last}
+		all[i] = DeviceState{Device: d.ID, Conn: d.Conn, Last: d.Last()}
 	}
 	return all
 }

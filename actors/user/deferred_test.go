@@ -81,12 +81,14 @@ func TestU7_ARoughFixIsShown(t *testing.T) {
 			d.next(1200, 800)
 			d.shows(1200)
 		},
-		"from another device that takes the lead": func(d *dot) {
+		"as late from another device that takes the lead": func(d *dot) {
 			conn := d.connect("bob", "page")
 			d.world.Send(d.at("bob"), &actors.TakeLead{Device: "page"})
 			fix := presence.Fix{At: geo.Offset(d.home, 600, 0), Seq: 1, TS: presence.Millis(d.world.Now.UnixMilli()), Accuracy: 800}
 			d.world.Send(d.at("bob"), &actors.Report{Batch: &presence.Batch{Device: "page", Conn: conn, Fixes: []presence.Fix{fix}}})
 			d.wait(time.Second)
+			d.shows(0)
+			d.wait(7 * time.Minute)
 			d.shows(600)
 		},
 		"but not after a later fix": func(d *dot) {

@@ -30,15 +30,15 @@
 //	    there, also after a restart (presence.Whereabouts).
 //	U5  Always: a user is told nothing about somebody farther away than the quiet
 //	    zone demands, and no pair within either exit radius is unknown to either.
-//	U6  Only a fix that is newer than the device's last one, not older than
-//	    StaleAfter, moves the user. Of a backlog only the newest fix does, after the newest
+//	U6  Only a fix that is newer than the device's last one moves the user, and it keeps
+//	    its own time. Of a backlog only the newest fix does, after the newest
 //	    precise or good one if it is coarse or rough.
 //	    A clock that was ahead and is set right makes no fix look old. A device
 //	    that says that it rests keeps the user present where they are; where that
 //	    is not known, they are where the device says, however long it has known.
 //	U7  A fix less accurate than presence.CoarseAccuracy is shown to those who
 //	    are near, and moves nobody into or out of a view. A rough fix that agrees
-//	    with a recent good one is deferred, and only keeps the user present (deferred.go).
+//	    with a recent good one is deferred, and only keeps the user present.
 //	U8  A fix that would need more than MaxSpeed counts only when the next one
 //	    agrees with it (a rough one does not by repeating it), or when JumpHold passes
 //	    without one that disagrees. In the second case it is unconfirmed, and no change
@@ -64,8 +64,8 @@
 //	U16 With Published: who applies what the user's actors publish, in order, has the
 //	    user's view. The end of a session publishes that nobody is near, unless the
 //	    user is handed over (U14). A pair with an unconfirmed position lags behind (U8).
-//	U17 Only fixes of the leading device move the user (lead.go). A new session
-//	    continues with the stored leader before it tells anybody a position.
+//	U17 Only package position moves the user. A new session continues with the stored
+//	    devices before it tells anybody a position.
 //	U18 A radius ends with the connection that requested it; after the last
 //	    connection, within Grace.
 //	U19 With Far: a connection that watches has a pin for each friend who shares and
@@ -92,6 +92,8 @@
 //	    its end, except as the current position of an SOS. A still of its device takes it again.
 //	U27 U10 and U25 hold for friendships, shares and sessions of any age, and across gaps in
 //	    revisions (revisions.go).
+//	U28 Always: a position that was older than StaleAfter on arrival reaches only friends who could
+//	    see the user when it was taken, and brings nobody into a view once it is stale (late.go).
 //
 // With Cached, the location cache tells other nodes where to find a user. Its entry has the
 // position only as precisely as the user shares it with everyone, or none (see entry.go), and

@@ -99,7 +99,7 @@ func (t *turn) entry(first bool) *presence.Entry {
 // not keep a stale position in Redis.
 func (t *turn) cachesPosition() bool {
 	stale := t.cfg.Routed && t.now >= presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
-	return t.modeToAll() != presence.None && !t.id.Guest() && !stale
+	return t.modeToAll() != presence.None && !t.id.Guest() && !stale && !t.marked(late)
 }
 
 // delist takes the entry back.

@@ -119,7 +119,7 @@ func (t *turn) finishFar(m actors.Message) {
 		return
 	}
 	v.dropConns(func(conn presence.ConnID) bool {
-		return !slices.ContainsFunc(t.devices(), func(d device) bool { return d.conn == conn })
+		return !slices.ContainsFunc(t.devices(), func(d device) bool { return d.Conn == conn })
 	})
 	t.reviewPins(v, m)
 	if t.last != nil {

@@ -34,11 +34,14 @@ func (s *State) pinOf(id presence.UserID) *pin {
 }
 
 // movePin records a friend's newest position.
-func (s *State) movePin(m *actors.Told) {
-	if p := s.pinOf(m.From); p != nil {
+func (t *turn) movePin(m *actors.Told) {
+	if p := t.pinOf(m.From); p != nil {
 		p.heard, p.fadesAt = m.Heard, 0
 		if !samePosition(p.position, m.Position) {
 			p.position = m.Position
+			if t.last != nil && t.now >= presence.StaleAt(m.Heard, millis(t.cfg.StaleAfter), m.Position.Lasts) {
+				t.rereadLastPins(t.extra.far)
+			}
 		}
 	}
 }

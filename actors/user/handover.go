@@ -1,9 +1,11 @@
 package user
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -83,28 +85,20 @@ func (t *turn) resume(c *actors.Checkpoint) {
 	if c.Tracked {
 		t.trackInRooms()
 	}
-	for _, was := range c.Devices {
-		t.device(was.ID) // so that the list exists
-	}
-	for _, was := range c.Devices {
-		d := t.device(was.ID)
-		d.seq, d.last, d.sent, d.heard, d.every = was.Seq, was.Last, was.Sent, was.Heard, was.Every
-		t.resumeMotion(d, &was.Motion)
-	}
-	if t.marks &^= recalled; c.Recalled {
+	if t.mark(recalled, c.Recalled || t.marked(listRead)); c.Carried != nil && len(c.Fixes) > 0 {
 		t.marks |= recalled
+		t.set.RaiseHorizon(cmp.Or(c.Horizon, t.now))
 	}
 	t.heard, t.still = min(c.Heard, t.now), c.Still
 	carried := c.Carried != nil && len(c.Fixes) > 0 && t.more().syncing == nil
 	if carried {
 		t.extra.syncing = &syncing{} // the first fix must not start one
 	}
-	for i := range c.Fixes {
-		t.take(&c.Fixes[i], 0)
-		t.position.Lasts = c.Lasts // nobody has been shown it yet
+	t.apply(new(t.set.Resume(new(t.context()), c)), 0)
+	t.mark(restored, c.Restored || len(c.Devices) == 0)
+	if t.position == nil && t.set.Leader() != nil {
+		t.sync() // for the horizon of a late fix
 	}
-	t.markRestored(c.Restored || len(c.Devices) == 0)
-	t.withholdStale()
 	if c.Carried == nil { // an arrival may have been pending
 		t.notePosition(presence.Power{})
 	}
@@ -156,7 +150,7 @@ func (t *turn) closeReplaced() {
 // mobility says whether the user can follow a new connection of device to another node.
 func (t *turn) mobility(id presence.DeviceID) actors.Mobility {
 	switch {
-	case slices.ContainsFunc(t.devices(), func(d device) bool { return d.conn != 0 && d.id != id }):
+	case slices.ContainsFunc(t.devices(), func(d device) bool { return d.Conn != 0 && d.ID != id }):
 		return actors.Stay
 	case t.marked(expected), t.located && !t.ready:
 		return actors.MoveLater
@@ -196,8 +190,8 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 	t.endPlaces()
 	t.out.Reply(m.Ask, t.checkpoint())
 	for i := range t.devices() {
-		if d := &t.devices()[i]; m.Device != "" && d.id == m.Device && d.conn != 0 {
-			t.disconnect(d.conn)
+		if d := &t.devices()[i]; m.Device != "" && d.ID == m.Device && d.Conn != 0 {
+			t.disconnect(d.Conn)
 		}
 	}
 	t.handOver()
@@ -205,19 +199,16 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 
 func (t *turn) checkpoint() *actors.Checkpoint {
 	c := &actors.Checkpoint{Heard: t.heard, Still: t.still, Tracked: t.marked(tracked), Lasts: t.lasts(), Until: t.quit, Radius: t.radius, Recalled: t.marked(recalled)}
-	c.Restored = t.marked(restored)
+	c.Restored, c.Devices, c.Horizon = t.marked(restored), t.set.Checkpoint(new(t.context())), t.friendsSince()
 	if t.conns > 0 {
 		c.Until = max(c.Until, t.now+millis(t.cfg.Grace))
 	}
-	if p := t.position; p != nil {
-		fix := fixOf(p)
+	if p := t.position; p != nil && !t.marked(late) { // release 0.8 would show a late position to everybody
+		fix := position.FixOf(p)
 		if t.precise() && fix.Coarse() {
 			c.Fixes = append(c.Fixes, presence.Fix{At: t.at, TS: p.TS})
 		}
 		c.Fixes = append(c.Fixes, fix)
-	}
-	for _, d := range t.devices() {
-		c.Devices = append(c.Devices, actors.DeviceCheckpoint{ID: d.id, Seq: d.seq, Last: d.last, Sent: d.sent, Heard: d.heard, Every: d.every, Motion: t.motion(&d)})
 	}
 	if t.resuming() {
 		c.Near = slices.Clone(t.extra.resumed.Near)

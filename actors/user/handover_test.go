@@ -24,6 +24,7 @@ func TestCheckpoint_SurvivesAHandover(t *testing.T) {
 		Devices: []actors.DeviceCheckpoint{{ID: "phone", Seq: 7, Last: now - 9000, Sent: now - 9000, Heard: now - 5000, Every: 900_000}},
 		Near:    []presence.UserID{2, 3},
 	}
+	want.Devices[0].Motion = actors.Motion{Sighting: presence.DeviceSighting{Vouched: now - 5000}, Precise: want.Fixes[0]}
 	s := New(&cfg, 1, 99)
 	s.Step(time.UnixMilli(int64(now)), &actors.Claimed{User: "alice", Session: 42, Resume: want}, new(actors.Outbox))
 	require.EqualValues(t, 42, s.session)

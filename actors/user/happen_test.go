@@ -133,12 +133,9 @@ func (s *scene) report(p *person, at geo.Point) {
 	switch s.rng.IntN(12) {
 	case 0:
 		fix.Accuracy = 1001 + float32(s.rng.IntN(5000))
-	case 1: // from the past of this device, or too old for anybody
-		fix.TS -= presence.Millis(s.rng.IntN(1_300_000))
-		late = fix.TS <= p.last[device] || s.now()-fix.TS >= presence.Millis(s.cfg.StaleAfter.Milliseconds())
-		if fix.TS == p.last[device] {
-			late = false // a higher seq at the same time is newer
-		}
+	case 1: // from the past; package position tests fixes that are stale on arrival
+		fix.TS -= presence.Millis(s.rng.Int64N(s.cfg.StaleAfter.Milliseconds()))
+		late = fix.TS < p.last[device] // a higher seq at the same time is newer
 	}
 	if !late {
 		if last := p.last[device]; last != 0 {
@@ -148,7 +145,11 @@ func (s *scene) report(p *person, at geo.Point) {
 		if p.defers = 0; p.located && geo.Distance(p.at, at) <= 2*float64(fix.Accuracy) {
 			p.defers = s.now() + 10*60_000
 		}
+		heard := p.heard
 		s.reported(p, at, fix.Coarse(), since, s.now())
+		if s.now()-fix.TS >= presence.Ahead {
+			p.heard = max(heard, fix.TS)
+		}
 		if !p.jumped && !fix.Coarse() {
 			p.fixed = fix.TS
 		}

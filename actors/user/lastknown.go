@@ -126,15 +126,15 @@ func (t *turn) graceEnd() presence.Millis {
 }
 
 // noteShared records what friends may see now. That is nothing while the user is stale,
-// since the position may be from a time of hiding.
+// since the audience may have grown. A late position has its own audience (U28).
 func (t *turn) noteShared() {
 	k := t.last
 	if !t.ready || !t.located || k.audience.All.Mode == presence.None || t.limit(0, 0) == presence.None {
 		return
 	}
 	note := func(mode presence.Mode, s shared) {
-		if t.now < s.stale && s != k.shared[mode] {
-			k.shared[mode] = s
+		if (t.now < s.stale || t.marked(late)) && s != k.shared[mode] {
+			k.shared[mode], k.urgent = s, k.urgent || t.marked(late)
 			if k.saveAt == 0 { // before the user goes stale
 				k.saveAt = t.now + min(longestUnsaved, millis(t.cfg.StaleAfter)/2)
 			}
@@ -145,7 +145,7 @@ func (t *turn) noteShared() {
 	if k.audience.All.Mode == presence.Exact {
 		note(presence.Exact, shared{t.position, t.position.TS, t.heard, stale, k.audience.AsOf})
 	}
-	if k.areas && (t.now < stale && t.areaShown() || t.area != nil && t.area.shown != nil) {
+	if k.areas && ((t.now < stale || t.marked(late)) && t.areaShown() || t.area != nil && t.area.shown != nil) {
 		if cell := t.positionFor(presence.Area); cell != k.cell {
 			k.cell, k.cellSince = cell, t.now
 		}

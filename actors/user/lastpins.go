@@ -12,6 +12,9 @@ import (
 // commitDelay is how long a read waits for a write that a friend's node may have just begun.
 const commitDelay = presence.Millis(100)
 
+// lateDelay is the same for a late position, which more of a backlog may follow.
+const lateDelay = presence.Millis(1000)
+
 // lastPins are the last known positions in a far view (U24). One is shown while its friend
 // is neither in the near view nor has a live pin.
 type lastPins struct {
@@ -19,6 +22,7 @@ type lastPins struct {
 	reading  *actors.ReadLastKnown // under way; nil = none, or its answer will be outdated
 	readAt   presence.Millis       // 0 = not planned
 	held     presence.Millis       // when the last answered read was requested; 0 = byFriend may be incomplete
+	late     presence.Millis       // when the store will have the last late position of a friend
 	awaited  bool                  // the next full list waits for a read
 }
 
@@ -33,6 +37,12 @@ func (t *turn) readLastPins(v *farView, after presence.Millis) {
 	if l := &v.last; l.readAt == 0 || l.readAt > t.now+after {
 		l.readAt = t.now + after
 	}
+}
+
+// rereadLastPins follows a position that was stale on arrival. Only the store knows whether the user may see it.
+func (t *turn) rereadLastPins(v *farView) {
+	v.last.late = t.now + lateDelay
+	t.readLastPins(v, lateDelay)
 }
 
 // awaitLastPins makes the next full list wait for a read. Call it before the client joins.
@@ -101,7 +111,9 @@ func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) 
 		return
 	}
 	t.readLastPins(v, subscriptionRenewal)
-	v.last.held = request.Since + millis(t.cfg.LastKnown)
+	if v.last.held = request.Since + millis(t.cfg.LastKnown); v.last.held < v.last.late {
+		t.readLastPins(v, lateDelay)
+	}
 	for _, s := range m.Value.([]presence.Sighting) {
 		if l := v.last.byFriend[s.Friend]; l == nil || l.Position.TS <= s.Position.TS || l.Position.Precision < s.Position.Precision {
 			v.setLastPin(s)
@@ -147,7 +159,7 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 	}
 	if l := &v.last; l.reading == nil && l.readAt != 0 && t.now >= l.readAt {
 		l.reading, l.readAt = &actors.ReadLastKnown{Viewer: t.id, Since: t.now - millis(t.cfg.LastKnown)}, 0
-		if l.held != 0 {
+		if l.held != 0 && l.held >= l.late {
 			l.reading.Held = &actors.HeldPositions{Read: l.held, Friends: slices.Sorted(maps.Keys(l.byFriend))}
 		}
 		t.out.Call(l.reading)

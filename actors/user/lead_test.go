@@ -264,6 +264,8 @@ func TestU17_ChangeOfLeaderAtOnePlaceCausesNoEvent(t *testing.T) {
 	h.leads("phone", 310)
 	h.world.Send(h.at("bob"), &actors.TakeLead{Device: "tablet"})
 	h.pass(15 * time.Second)
+	h.leads("phone", 310) // the tablet's fix is older
+	h.rest("tablet")
 	h.leads("tablet", 300)
 	h.published(true)
 }
@@ -296,7 +298,7 @@ func TestU17_TheCarriedDeviceLeads(t *testing.T) {
 					} else {
 						h.report(devices[i], north[i]+noise)
 					}
-					require.Equal(t, devices[carried], h.self.Device, "seed %d", seed)
+					require.Equal(t, devices[carried], h.self.Device, "seed %d, round %d: %+v", seed, round, h.stored)
 					require.InDelta(t, north[carried], geo.Distance(h.home, h.self.Position.At), 21, "seed %d", seed)
 				}
 			}

@@ -18,9 +18,11 @@ type lifts struct {
 	// spared lists the audiences whose restriction began after the position was taken, with the mode before it.
 	spared []presence.Lift
 
-	rested  presence.Millis // when the leading device last said that it is still at the position
-	precise presence.Millis // the time of State.at while the position is coarse; 0 = unknown
-	newCell bool            // the area has been discarded in this turn
+	newcomers []newcomer // see late.go
+
+	lastLate presence.Millis // of the latest late position, from which State.at or the area may still come
+	precise  presence.Millis // the time of State.at while the position is coarse; 0 = unknown
+	newCell  bool            // the area has been discarded in this turn
 }
 
 type lift struct {
@@ -81,9 +83,9 @@ func (s *State) limit(viewer presence.UserID, room presence.RoomKey) presence.Mo
 // modeToAll is how precisely everybody may see the user's position.
 func (s *State) modeToAll() presence.Mode { return presence.Tighter(s.all, s.limit(0, 0)) }
 
-// unlistable reports whether a lift keeps the position from strangers. A list cannot omit it for one viewer.
+// unlistable reports whether the position is kept from strangers. A list cannot omit it for one viewer.
 func (s *State) unlistable() bool {
-	return s.marked(limited) && s.all != presence.None &&
+	return s.marked(late) || s.marked(limited) && s.all != presence.None &&
 		(s.limit(0, 0) == presence.None || slices.ContainsFunc(s.extra.lifts.past, func(l lift) bool { return l.Block && l.limit == presence.None }))
 }
 
@@ -93,6 +95,9 @@ func (t *turn) keptIn(in *inRoom, shown actors.Shown) actors.Shown {
 	if l == nil || t.position == nil {
 		return shown
 	}
+	if t.marked(late) {
+		return actors.Shown{}
+	}
 	for _, one := range l.past {
 		if one.Room != 0 && one.Room != in.stay.Room {
 			continue
@@ -100,7 +105,7 @@ func (t *turn) keptIn(in *inRoom, shown actors.Shown) actors.Shown {
 		if t.position.TS < one.At && (one.Viewer != 0 || one.Mode == presence.None || shown.Exact != nil) {
 			return actors.Shown{}
 		}
-		if one.Passive && shown.Area != nil && shown.Area.TS < one.At && shown.Exact == nil {
+		if one.Passive && shown.Area != nil && shown.Area.TS < one.At {
 			return actors.Shown{}
 		}
 	}
@@ -208,16 +213,17 @@ func (t *turn) passLifts(l *lifts) {
 
 // limitFix applies the lifts to a new position, before State.at follows it. was may be nil.
 func (t *turn) limitFix(was *presence.Position) {
-	l, rests, coarsens := t.lifted(), t.still && t.rested != 0, was != nil && !was.Coarse() && t.position.Coarse()
+	if t.marked(late) {
+		t.excludeNewcomers()
+	}
+	l, coarsens := t.lifted(), was != nil && !was.Coarse() && t.position.Coarse()
 	if l == nil {
-		if t.marked(listRead) || !rests && !coarsens {
+		if t.marked(listRead) || !coarsens {
 			return
 		}
 		l = t.openLifts() // they have not been read yet
 	}
-	if l.spared, l.rested = nil, 0; rests {
-		t.noteRest(l)
-	}
+	l.spared = nil
 	if coarsens {
 		l.precise = was.TS
 	}
@@ -225,38 +231,6 @@ func (t *turn) limitFix(was *presence.Position) {
 		t.reviewLifts()
 	} else {
 		t.bindLifts(l)
-	}
-}
-
-// limitRest applies the lifts after the leading device has said that it has not moved.
-func (t *turn) limitRest() {
-	if t.position != nil && (t.lifted() != nil || !t.marked(listRead)) {
-		t.heard = t.now
-		t.noteRest(t.openLifts())
-		t.reviewLifts()
-	}
-}
-
-// noteRest ignores a device that rests at a later fix than the user's position.
-func (t *turn) noteRest(l *lifts) {
-	if d := t.leader(); d != nil && d.last <= t.position.TS {
-		l.rested = t.rested
-	}
-}
-
-// passOver notes that the leading device has moved on, in fixes that are too old to show.
-func (t *turn) passOver(d *device, fixes []presence.Fix) {
-	if t.position == nil || d.last == 0 {
-		return
-	}
-	last := d.last
-	if d.is(leading) {
-		last = max(last, t.position.TS)
-	}
-	if slices.ContainsFunc(fixes, func(f presence.Fix) bool {
-		return f.TS > last && t.now-f.TS >= millis(t.cfg.StaleAfter) && !f.Nowhere()
-	}) {
-		d.last = last + 1
 	}
 }
 
@@ -268,7 +242,7 @@ func (t *turn) reviewLifts() {
 	}
 	t.bindLifts(l)
 	switch p := t.position; {
-	case t.precise() && p.Coarse() && l.between(l.precise, p.TS):
+	case t.precise() && p.Coarse() && t.outdates(l, l.precise):
 		l.precise = p.TS
 		t.moveTo(p.At)
 	case l.newCell:
@@ -279,6 +253,9 @@ func (t *turn) reviewLifts() {
 func (t *turn) bindLifts(l *lifts) {
 	if ts := t.takenAt(l); ts != t.position.TS {
 		t.position, t.made, t.selfChanged = t.position.Copy(), [8]*actors.Told{}, true
+		if ts > t.position.TS { // as good as a new fix
+			l.spared = nil
+		}
 		t.position.TS = ts
 	}
 	t.marks &^= limited
@@ -291,30 +268,40 @@ func (t *turn) bindLifts(l *lifts) {
 	if a == nil {
 		return
 	}
-	if a.taken = min(a.taken, t.position.TS); l.between(a.taken, t.position.TS) {
+	if a.taken = min(a.taken, t.position.TS); t.outdates(l, a.taken) {
+		if a.shown != nil {
+			a.forgetCell()
+		}
 		a.where, a.shown, a.coarse, a.taken = presence.Whereabouts{Places: a.where.Places}, nil, nil, t.position.TS
 		l.newCell = a.on
-		if d := t.leader(); d != nil && a.on {
-			d.jump = nil // or the cell would be that of the position before the jump
+		if a.on {
+			t.set.ForgetJump() // or the cell would be that of the position before the jump
 		}
 	}
 }
 
+func (t *turn) vouched() presence.Millis { return t.set.Vouched(new(t.context())) }
+
 // takenAt returns the time to give the position, so that rooms can compare it with a lift too.
 func (t *turn) takenAt(l *lifts) presence.Millis {
-	ts := t.position.TS
-	if len(l.past)+len(l.due) > 0 && t.heard != 0 {
-		ts = min(ts, t.heard) // the device's clock may be ahead
+	ts, vouched := t.position.TS, t.vouched()
+	if len(l.past)+len(l.due) > 0 && ts > min(t.heard, vouched+1000) {
+		ts = vouched // the device's clock is ahead
 	}
 	for _, one := range l.past {
 		switch {
-		case l.rested >= one.At && ts < one.At+presence.AreaTick: // the time of an area is rounded down
-			ts = max(ts, l.rested)
+		case vouched >= one.At && ts < one.At+presence.AreaTick: // the time of an area is rounded down
+			ts = max(ts, vouched)
 		case ts%1000 == 0 && one.At-ts < 1000 && one.At <= t.heard: // many apps send whole seconds
 			ts = max(ts, one.At)
 		}
 	}
 	return ts
+}
+
+// outdates reports whether the position has a wider audience than an earlier one may have.
+func (t *turn) outdates(l *lifts, earlier presence.Millis) bool {
+	return l.between(earlier, t.position.TS) || l.lastLate != 0 && earlier <= l.lastLate && l.lastLate < t.position.TS
 }
 
 // between reports whether the user has ended a time of hiding between two positions. A lift by
@@ -367,16 +354,10 @@ func (t *turn) forgetLifts(l *lifts) {
 	if !t.marked(listRead) {
 		return
 	}
-	if t.ready && t.located {
-		oldest := min(t.position.TS-presence.AreaTick, t.now-millis(t.cfg.StaleAfter))
-		for _, d := range t.devices() {
-			if d.last != 0 && !d.is(leading) {
-				oldest = min(oldest, d.last)
-			}
-		}
-		l.past = slices.DeleteFunc(l.past, func(one lift) bool { return one.At <= oldest })
+	if t.ready && t.located && !t.marked(late) {
+		t.advanceHorizon(l)
 	}
-	if len(l.past)+len(l.due)+len(l.spared) == 0 {
+	if len(l.past)+len(l.due)+len(l.spared)+len(l.newcomers) == 0 && l.lastLate == 0 {
 		t.extra.lifts = nil
 		t.marks &^= limited
 		t.slim()

@@ -73,7 +73,7 @@ func TestU13_StateFitsItsSizeClass(t *testing.T) {
 	require.Equal(t, uintptr(16), unsafe.Sizeof(dormant{}))
 	require.LessOrEqual(t, unsafe.Sizeof(s), uintptr(512))
 	require.LessOrEqual(t, unsafe.Sizeof(extra{}), uintptr(320))
-	require.LessOrEqual(t, unsafe.Offsetof(s.firstDevice)+unsafe.Sizeof(s.firstDevice[0].conn), uintptr(toldBytes))
+	require.LessOrEqual(t, unsafe.Offsetof(s.set)+16, uintptr(toldBytes), "up to the connection of the first device")
 }
 
 func TestActivePlaceEqualsBinarySearch(t *testing.T) {

@@ -41,7 +41,7 @@ func (t *turn) owe(f *friend, why why) bool {
 		return t.oweNoPosition(f, why)
 	case mode == presence.Area && (why == reported || why&asking == 0 && t.located && !t.areaShown()):
 		return false // they hear of no single report
-	case !t.located || (t.cfg.Mutual && f.has(hides)) || mode == presence.Area && !t.areaShown():
+	case !t.located || (t.cfg.Mutual && f.has(hides)) || mode == presence.Area && !t.areaShownTo(f):
 		f.put(hasTold|toldFollows, false)
 		f.tidySlot()
 		if why&asked == 0 {

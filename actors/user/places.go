@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/appregion"
 	"github.com/kith-nearby/kith/presence"
@@ -12,9 +13,8 @@ import (
 // A user crosses the edge of a place when the fixes have been on the other side for a time, and
 // silence counts. docs/alerts.md states the rule, and make bench-places scores it.
 const (
-	usableAccuracy = 200 // metres; a worse fix may be a cell position, which is often far off
-	longestLeave   = presence.Millis(2 * 60_000)
-	punctuality    = presence.Millis(500) // lets a fix that is sent as a wait ends still cancel it
+	longestLeave = presence.Millis(2 * 60_000)
+	punctuality  = presence.Millis(500) // lets a fix that is sent as a wait ends still cancel it
 )
 
 // placeTurn applies reports to a user's places.
@@ -39,7 +39,7 @@ func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
 				t.compare(f, fix, region)
 			}
 		}
-	case !(fix.Accuracy > usableAccuracy) || t.decides(fix):
+	case !(fix.Accuracy > position.UsableAccuracy) || t.decides(fix):
 		t.passTime(fix.TS)
 		t.apply(fix, region)
 	}
@@ -78,7 +78,7 @@ func beyond(f *presence.Fence, p geo.Point) float64 { return geo.Distance(f.At, 
 // passTime ends the waits that were over, by the device's clock, before a fix of a backlog. Before
 // a current fix the timer decides, unless the crossing itself came late.
 func (t *placeTurn) passTime(until presence.Millis) {
-	t.late = t.position == nil || t.position.TS != until || t.position.Coarse() || !t.fresh()
+	t.late = t.position == nil || t.position.TS != until || t.position.Coarse() || t.marked(late) || !t.fresh()
 	t.expire(func(f *presence.Fence) bool { return until-f.Pending > 2*f.Wait || t.late && until-f.Pending > f.Wait })
 	t.noteGap(until)
 }
@@ -96,7 +96,7 @@ func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 			t.compare(f, fix, region)
 		}
 	}
-	t.Stop.At, t.Stop.Last, t.Stop.Best = fix.At, fix.TS, float32(accuracyOf(fix))
+	t.Stop.At, t.Stop.Last, t.Stop.Best = fix.At, fix.TS, float32(position.AccuracyOf(fix))
 	t.noteShown(true)
 	t.expire(func(f *presence.Fence) bool { return fix.TS-f.Pending >= f.Wait })
 	t.noteShown(true) // on the new sides
@@ -221,13 +221,13 @@ func (t *placeTurn) save(f *presence.Fence) {
 
 // checkPlaces does what time, a new place or a change of shares brings.
 func (t *placeTurn) checkPlaces() {
-	t.late = !t.trusted() || t.guide() != t.leader()
+	t.late = !t.trusted() || t.set.Guide() != t.set.Leader()
 	if !t.late && t.position.TS == t.Stop.Last {
 		t.noteShown(false)
 	}
 	t.expire(func(f *presence.Fence) bool { return t.now >= max(f.Due, t.orderAt) })
 	for i := range t.Fences {
-		switch f, d := &t.Fences[i], t.guide(); {
+		switch f, anchor := &t.Fences[i], t.set.Guide().Anchor(); {
 		case f.Side != presence.UnknownSide:
 			if f.SavedDue != 0 && f.Due != 0 && f.Due < t.orderAt { // or the store would end it before the backlog is followed
 				f.Due = t.orderAt
@@ -238,10 +238,10 @@ func (t *placeTurn) checkPlaces() {
 			if !endless(f) {
 				t.wakeBy(max(f.Due, t.orderAt))
 			}
-		case t.trusted() && t.besideGuide():
-			t.decideSide(f, new(fixOf(t.position)))
-		case d != nil && d.anchor.known() && beyond(f, d.anchor.at) > usableAccuracy:
-			t.decideSide(f, d.anchorFix()) // the device is stale, or does not lead
+		case t.trusted() && t.set.BesideGuide(t.at):
+			t.decideSide(f, new(position.FixOf(t.position)))
+		case anchor != nil && beyond(f, anchor.At) > position.UsableAccuracy:
+			t.decideSide(f, anchor) // the device is stale, or does not lead
 		}
 	}
 }

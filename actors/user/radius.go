@@ -20,8 +20,8 @@ func (r *radiusState) empty() bool { return r.radiusUntil == 0 }
 func (t *turn) onSetRadius(m *actors.SetRadius) {
 	t.setRadius(m.Radius)
 	for i := range t.devices() {
-		if d := &t.devices()[i]; d.conn != 0 && (m.Conn == 0 || m.Conn == d.conn) {
-			d.radius = t.radius
+		if d := &t.devices()[i]; d.Conn != 0 && (m.Conn == 0 || m.Conn == d.Conn) {
+			d.Radius = t.radius
 		}
 	}
 	if t.located && !t.settling() {
@@ -48,16 +48,16 @@ func (t *turn) setRadius(metres float32) {
 // requestedRadius is the current radius if an open connection requested it, else that of
 // the newest connection that requested one, else the default.
 func (s *State) requestedRadius() float32 {
-	newest := &device{radius: s.cfg.Radius}
+	newest := &device{Radius: s.cfg.Radius}
 	for i := range s.devices() {
 		switch d := &s.devices()[i]; {
-		case d.radius == s.radius:
+		case d.Radius == s.radius:
 			return s.radius
-		case d.radius != 0 && d.conn > newest.conn:
+		case d.Radius != 0 && d.Conn > newest.Conn:
 			newest = d
 		}
 	}
-	return newest.radius
+	return newest.Radius
 }
 
 // endRadius drops a radius whose connection has closed.

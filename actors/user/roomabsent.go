@@ -2,13 +2,14 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func (t *turn) onWatchAbsent(m *actors.WatchAbsent) {
 	for i := range t.devices() {
-		if d := &t.devices()[i]; d.conn == m.Conn {
-			d.mark(absentEvents, true)
+		if d := &t.devices()[i]; d.Conn == m.Conn {
+			d.Mark(position.AbsentEvents, true)
 		}
 	}
 }
@@ -18,8 +19,8 @@ func (s *State) askForAbsent(m *actors.Enter) {
 	m.NoRefresh = true
 	for i := range s.devices() {
 		switch d := &s.devices()[i]; {
-		case d.conn == 0:
-		case d.is(absentEvents):
+		case d.Conn == 0:
+		case d.Is(position.AbsentEvents):
 			m.AbsentEvents = true
 		default:
 			m.NoRefresh = false
@@ -29,8 +30,8 @@ func (s *State) askForAbsent(m *actors.Enter) {
 
 // wants reports whether the connection of d is sent m. A room may send a change among the absent in
 // both forms.
-func (d *device) wants(m *actors.News) bool {
-	if d.is(absentEvents) {
+func wants(d *device, m *actors.News) bool {
+	if d.Is(position.AbsentEvents) {
 		return !m.Refresh
 	}
 	return m.News.Event != presence.AbsentChanged

@@ -13,7 +13,7 @@ func (t *turn) oldestLive() presence.Millis {
 // shownByLink removes from shown what was stale when the user entered the room of a follow link.
 // It goes by the time of the position, because a report also renews the user while its fix is held back.
 func (t *turn) shownByLink(in *inRoom, shown actors.Shown) actors.Shown {
-	if t.still && t.position != nil && t.heard >= in.linkFrom { // the device has confirmed the position
+	if t.position != nil && t.vouched() >= in.linkFrom { // the device has confirmed the position
 		in.linkFrom = min(in.linkFrom, t.position.TS)
 	}
 	if shown.Exact != nil && shown.Exact.TS < in.linkFrom {

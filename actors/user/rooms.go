@@ -150,7 +150,7 @@ func (s *State) rooms() []inRoom {
 }
 
 func (s *State) closed(conn presence.ConnID) bool {
-	return !slices.ContainsFunc(s.devices(), func(d device) bool { return d.conn == conn })
+	return !slices.ContainsFunc(s.devices(), func(d device) bool { return d.Conn == conn })
 }
 
 // trackInRooms puts a user into their rooms at the first report over HTTP, since such a
@@ -268,7 +268,7 @@ func (t *turn) onNews(m *actors.News) {
 	case m.Tenure == in.tenure: // otherwise the state was lost, and onSeated asks for it
 		in.received++
 		for i := range t.devices() {
-			if conn := t.devices()[i].conn; slices.Contains(in.told, conn) && (m.Conn == 0 || m.Conn == conn) && t.devices()[i].wants(m) {
+			if conn := t.devices()[i].Conn; slices.Contains(in.told, conn) && (m.Conn == 0 || m.Conn == conn) && wants(&t.devices()[i], m) {
 				t.out.Tell(conn, m.News)
 			}
 		}
@@ -349,6 +349,14 @@ func (t *turn) shownIn(in *inRoom) actors.Shown {
 
 func (t *turn) sharedIn(in *inRoom) (shown actors.Shown) {
 	mode := presence.Tighter(t.all, t.limit(0, in.stay.Room))
+	if t.marked(late) { // the room may have gained members since, so it keeps what it has
+		if !in.stay.Hidden && mode != presence.None {
+			if shown = in.shown; mode != presence.Exact {
+				shown.Exact = nil
+			}
+		}
+		return shown
+	}
 	if !in.stay.Hidden && t.position != nil && !t.precise() {
 		return t.shownCoarse(&in.cell, mode)
 	}

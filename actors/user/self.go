@@ -2,13 +2,14 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
 )
 
 func (t *turn) onWatchSelf(m *actors.WatchSelf) {
 	for i := range t.devices() {
-		if d := &t.devices()[i]; d.conn == m.Conn {
-			d.mark(watching, true)
+		if d := &t.devices()[i]; d.Conn == m.Conn {
+			d.Mark(position.Watching, true)
 			t.pushSelf(d)
 		}
 	}
@@ -17,7 +18,7 @@ func (t *turn) onWatchSelf(m *actors.WatchSelf) {
 // pushSelves pushes the user's own position to the connections that watch it.
 func (t *turn) pushSelves() {
 	for i := range t.devices() {
-		if d := &t.devices()[i]; d.is(watching) {
+		if d := &t.devices()[i]; d.Is(position.Watching) {
 			t.pushSelf(d)
 		}
 	}
@@ -30,9 +31,9 @@ func (t *turn) pushSelf(to *device) {
 	self := &presence.Self{Position: t.position}
 	if t.position != nil {
 		self.Until = presence.StaleAt(t.heard, millis(t.cfg.StaleAfter), t.lasts())
-		if d := t.leader(); d != nil {
-			self.Device, self.Here, self.Mock = d.id, d == to, d.is(mocked)
+		if d := t.set.Leader(); d != nil {
+			self.Device, self.Here, self.Mock = d.ID, d == to, d.Mock()
 		}
 	}
-	t.out.Push(to.conn, &presence.Change{Self: self})
+	t.out.Push(to.Conn, &presence.Change{Self: self})
 }

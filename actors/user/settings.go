@@ -22,7 +22,6 @@ type shareEnd struct {
 
 // onShareChanged changes how the user shares, with everyone or one friend.
 func (t *turn) onShareChanged(m *actors.ShareChanged) {
-	t.withholdStale()
 	if m.Friend == 0 {
 		if m.Rev > t.fullRev(t.allRev) {
 			t.allRev = t.keepRev(m.Rev)
@@ -123,7 +122,6 @@ func (t *turn) endShares() {
 			continue
 		}
 		t.endShare(end.friend)
-		t.withholdStale()
 		if end.friend == 0 {
 			t.shareWithAll(end.share.Then)
 		} else if f := t.find(end.friend); f != nil {
@@ -138,10 +136,10 @@ func (t *turn) endShares() {
 
 // onFriendChanged adds or drops a friend.
 func (t *turn) onFriendChanged(m *actors.FriendChanged) {
-	t.withholdStale()
 	t.onEstranged(&actors.Estranged{})
 	id := m.Friendship.Friend
 	if m.Friends {
+		t.addNewcomer(&m.Friendship)
 		t.replaceEnd(id, m.Friendship.Mine)
 	}
 	t.learn(m.Friendship.Rev)
@@ -177,7 +175,7 @@ func (t *turn) onNoticed(m *actors.Noticed) {
 
 func (t *turn) notifyAll(n presence.Notice) {
 	for i := range t.devices() {
-		if conn := t.devices()[i].conn; conn != 0 {
+		if conn := t.devices()[i].Conn; conn != 0 {
 			t.out.Notify(conn, n)
 		}
 	}

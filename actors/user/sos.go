@@ -10,24 +10,31 @@ func (s *State) sosOn() bool {
 	return a != nil && a.SOS
 }
 
-// withholdStale is called when shares may change. Friends are not shown a stale position, so those
-// who may see the user from now on have no right to it.
-func (t *turn) withholdStale() {
-	if t.position != nil && !t.fresh() {
-		t.marks |= withheld
+// withheld reports whether the position is kept from an SOS. An SOS has one position for all friends,
+// so one that some of them may not see must be the user's current one.
+func (t *turn) withheld() bool {
+	staleAt := func(at presence.Millis) presence.Millis {
+		return presence.StaleAt(at, millis(t.cfg.StaleAfter), t.lasts())
 	}
+	switch {
+	case t.set.Superseded():
+		return true
+	case t.now < staleAt(t.vouched()) && !t.marked(late) && !(t.marked(limited) && t.set.Due() != 0):
+		return false
+	}
+	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > staleAt(t.heard)
 }
 
 // sosPosition returns what `exact` and `area` friends may see, and whether that is still being read or stored.
 func (t *turn) sosPosition() (fix, cell *presence.Position, loading bool) {
 	fix = t.position
-	if f := t.deferred(); f != nil && t.now >= t.deferredInSOS(f) {
+	if f, until := t.set.Deferred(new(t.context())); f != nil && t.now >= until {
 		fix = fix.Copy()
 		fix.At, fix.TS, fix.Accuracy, fix.Speed, fix.Heading = f.At, f.TS, f.Accuracy, f.Speed, f.Heading
 	}
 	switch {
-	case t.marked(withheld|limited) && !t.fresh():
-		return nil, nil, false
+	case fix == nil || t.withheld():
+		return nil, nil, !t.marked(listRead) && t.extra != nil && t.extra.syncing != nil
 	case !t.located || !t.ready:
 		return fix, nil, t.located
 	case t.area == nil || !t.area.on:
@@ -38,19 +45,8 @@ func (t *turn) sosPosition() (fix, cell *presence.Position, loading bool) {
 	return fix, t.positionFor(presence.Area), false
 }
 
-// deferredInSOS returns the time before which an SOS does not show the deferred fix.
-func (t *turn) deferredInSOS(fix *presence.Fix) presence.Millis {
-	return betterUntil(new(fixOf(t.position)), fix, assumedMoving)
-}
-
 // updateSOS records the position of an SOS.
 func (t *turn) updateSOS(a *alerts) {
-	if f := t.deferred(); f != nil {
-		until := max(t.now, min(t.deferredInSOS(f), t.extra.held.until))
-		if t.showDeferredAt(until); until == t.now { // it is recorded once it is shown
-			return
-		}
-	}
 	fix, cell, _ := t.sosPosition()
 	if fix == nil || t.located && !t.ready {
 		return

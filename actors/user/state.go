@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -28,10 +29,9 @@ type State struct {
 
 	firstFriends [4]friend // the storage of active while they fit
 
-	radius      float32     // metres
-	margin      float32     // how far from the anchor no far friend need be told, metres
-	moreDevices *deviceList // nil until there is a second device
-	firstDevice [1]device
+	radius float32      // metres
+	margin float32      // how far from the anchor no far friend need be told, metres
+	set    position.Set // the devices, which decide the position
 
 	id      presence.UserID
 	session presence.Session
@@ -53,21 +53,20 @@ type State struct {
 type marks uint8
 
 const (
-	hasDevice marks = 1 << iota // firstDevice is in use
-	tracked                     // a device has reported over HTTP
-	recalled                    // the stored record of the leading device has been merged
-	restored                    // the position is from before a crash or restart, and no fix has followed
-	listRead                    // the session knows whether the user has a watchlist
-	withheld                    // a share has changed since the position went stale, so it may be from a time of hiding
-	expected                    // the user was claimed for a connection that has not attached yet
-	limited                     // a restriction that has ended still applies to the position; see lifts.go
+	tracked  marks = 1 << iota // a device has reported over HTTP
+	recalled                   // the stored record of the devices has been loaded
+	restored                   // the position is from before a crash or restart, and no fix has followed
+	listRead                   // the session knows whether the user has a watchlist
+	late                       // the position was older than StaleAfter on arrival; see late.go
+	expected                   // the user was claimed for a connection that has not attached yet
+	limited                    // a restriction that has ended still applies to the position; see lifts.go
 )
 
 func (s *State) marked(m marks) bool { return s.marks&m != 0 }
 
-func (s *State) markRestored(on bool) {
-	if s.marks &^= restored; on {
-		s.marks |= restored
+func (s *State) mark(m marks, on bool) {
+	if s.marks &^= m; on {
+		s.marks |= m
 	}
 }
 
@@ -148,6 +147,9 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 
 // finish emits what the turn has collected.
 func (t *turn) finish(m actors.Message) {
+	if t.extra != nil && !t.stopped() {
+		t.reviewHeld() // an SOS or a lift shortens the wait
+	}
 	if l := t.lifted(); l != nil && !t.stopped() {
 		t.finishLifts(l)
 	}
@@ -192,8 +194,6 @@ type turn struct {
 
 	audienceChanged bool // see lastKnown
 
-	rested presence.Millis // when the reporting device said that it has not moved; 0 = it did not
-
 	from     presence.UserID // whose distance is…
 	distance float64         // …this, in metres; 0 = nobody's
 	bearing  float64         // to the same friend, in degrees; negative = not computed
@@ -235,7 +235,7 @@ func (t *turn) onTick() {
 	}
 	t.expireFriends()
 	t.endShares()
-	t.believeHeld()
+	t.reviewHeld()
 	t.tickRadius()
 	t.tickArea()
 	t.tickStrangers()
@@ -265,6 +265,7 @@ func (t *turn) rearm() {
 			consider(t.staleAt(&t.active[i].slot))
 		}
 	}
+	consider(t.set.Due())
 	if t.area != nil {
 		consider(t.area.next)
 	}
@@ -275,9 +276,6 @@ func (t *turn) rearm() {
 		consider(x.radiusUntil)
 		consider(x.announceAt)
 		consider(x.offerEndsAt())
-		if x.held != nil {
-			consider(x.held.until)
-		}
 		for _, p := range x.recentPartings() {
 			consider(p.until)
 		}
@@ -301,8 +299,8 @@ func (t *turn) rearm() {
 func (s *State) Connections() []presence.ConnID {
 	var conns []presence.ConnID
 	for i := range s.devices() {
-		if s.devices()[i].conn != 0 {
-			conns = append(conns, s.devices()[i].conn)
+		if s.devices()[i].Conn != 0 {
+			conns = append(conns, s.devices()[i].Conn)
 		}
 	}
 	return conns

@@ -2,6 +2,7 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -316,7 +317,7 @@ func (t *turn) followWay(at geo.Point) {
 		return
 	}
 	seconds := max(float64(t.now-d.lastAt)/1000, 1)
-	leapt := geo.Distance(d.last, at) > fastest*seconds+agree
+	leapt := geo.Distance(d.last, at) > fastest*seconds+position.ConfirmingDistance
 	left := d.placed && rules.Snap(d.last) == d.from && rules.Snap(at) != d.from
 	if leapt || left {
 		d.since = t.now

@@ -92,8 +92,6 @@ func (t *turn) sync() {
 // onFriendsLoaded takes in all friendships, and asks who is online.
 func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	t.watch(m.Watchlist) // an SOS decides who leads
-	t.recall(m.Lead, true)
-	t.withholdStale()
 	x := t.extra
 	if x == nil || x.syncing == nil || x.syncing.loaded != nil || x.syncing.sought != nil {
 		return
@@ -111,6 +109,8 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	t.learn(m.AsOf)
 	t.keepNow(m.AsOf) // a Withdrawn may have been lost
 	t.setName(m.Self)
+	t.loadHorizon(m)
+	t.loadLead(m.Lead)
 	t.loadLifts(m)
 	if rev := max(m.AllRev, revision.Floor(m.AsOf)); rev >= max(t.fullRev(t.allRev), x.syncing.allRev) {
 		t.allRev = t.keepRev(rev)
@@ -422,6 +422,9 @@ func (t *turn) welcome(row presence.Friendship, friends bool, told *actors.Told,
 		t.out.Count(actors.ToldUnknown, 1)
 		return
 	}
+	if t.marked(late) && t.ready && row.Rev > t.fullRev(t.read) { // a greeting can overtake the FriendChanged
+		t.addNewcomer(&row)
+	}
 	if told != nil && told.Kind == actors.SignedOff {
 		return
 	}
@@ -471,7 +474,7 @@ func (t *turn) introduce(row presence.Friendship) {
 	switch mode := t.modeTo(&stranger); {
 	case mode == presence.None && t.hidesFrom(&stranger):
 		t.send(&stranger, &actors.Told{Kind: actors.NotShared}, asking)
-	case !t.located, mode == presence.None, mode == presence.Area && !t.areaShown():
+	case !t.located, mode == presence.None, mode == presence.Area && !t.areaShownTo(&stranger):
 		t.send(&stranger, &actors.Told{Kind: actors.NoPosition}, asking)
 	default:
 		t.sendPosition(&stranger, mode, false, asking)

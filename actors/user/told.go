@@ -99,8 +99,10 @@ func (t *turn) hearPosition(f *friend, m *actors.Told) (news bool) {
 		f.put(ranged, true)
 		slot := &f.slot
 		news = moved && !f.has(blurred) || !samePosition(slot.shown, shown)
-		slot.shown = shown
-		slot.heard = m.Heard
+		earlier := m.Heard < slot.heard
+		if slot.shown, slot.heard = shown, m.Heard; earlier { // a late position
+			t.wakeBy(max(t.now, t.staleAt(slot)))
+		}
 	}
 	return news
 }

@@ -1,6 +1,7 @@
 package user
 
 import (
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -29,18 +30,18 @@ func (t *turn) noteTrail(b *presence.Batch) {
 	x := t.more()
 	earlier := x.takeTrail()
 	x.trail = new(append(earlier[max(0, len(earlier)-maxUnread+1):], b))
-	// A backlog that is too old to locate the user causes no read by itself.
-	if i := lastPrecise(b.Fixes); i >= 0 && t.now-b.Fixes[i].TS < longestLate && !t.marked(listRead) && x.syncing == nil && !x.unread {
+	// A backlog that does not locate the user causes no read by itself.
+	if i := position.LastPrecise(b.Fixes); i >= 0 && t.now-b.Fixes[i].TS < longestLate && !t.marked(listRead) && x.syncing == nil && !x.unread {
 		t.sync()
 	}
 }
 
 // notePosition keeps the present position for places that have not seen its report.
 func (t *turn) notePosition(power presence.Power) {
-	if d := t.leader(); d != nil && d.jump == nil && t.precise() && !t.marked(restored) && t.fresh() {
-		t.noteTrail(&presence.Batch{Device: d.id, Fixes: []presence.Fix{fixOf(t.position)}, Power: power})
+	if d := t.set.Leader(); d != nil && !t.jumping() && t.precise() && !t.marked(restored|late) && t.fresh() {
+		t.noteTrail(&presence.Batch{Device: d.ID, Fixes: []presence.Fix{position.FixOf(t.position)}, Power: power})
 		if t.still {
-			t.noteTrail(&presence.Batch{Device: d.id, Rests: t.heard})
+			t.noteTrail(&presence.Batch{Device: d.ID, Rests: t.heard})
 		}
 	}
 }
@@ -54,11 +55,11 @@ func (s *State) wantsTrail() bool {
 // followTrail applies the waiting reports to the places and the battery.
 func (t *placeTurn) followTrail() {
 	for _, b := range t.extra.takeTrail() {
-		if d := t.leader(); d != nil && d.id == b.Device && len(b.Fixes) > 0 {
+		if d := t.set.Leader(); d != nil && d.ID == b.Device && len(b.Fixes) > 0 {
 			t.Power = b.Power
 		}
-		guide := t.guide()
-		if len(t.Fences) == 0 || guide != nil && guide.id != b.Device {
+		guide := t.set.Guide()
+		if len(t.Fences) == 0 || guide != nil && guide.ID != b.Device {
 			continue
 		}
 		for i := max(0, len(b.Fixes)-maxFollowed); i < len(b.Fixes); i++ {

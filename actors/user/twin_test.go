@@ -146,7 +146,7 @@ func (t *twin) hear(p *person, now presence.Millis) {
 func (t *twin) reported(p *person, at geo.Point, coarse bool, since, now presence.Millis) {
 	t.hear(p, now)
 	if coarse {
-		p.coarse = at
+		p.coarse, p.heldUntil = at, 0
 		return
 	}
 	within := func(from geo.Point, speed float64, time presence.Millis) bool {

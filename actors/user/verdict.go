@@ -3,6 +3,7 @@ package user
 import (
 	"slices"
 
+	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -26,20 +27,22 @@ func longer(wait presence.Millis) presence.Millis { return wait * 5 / 3 }
 
 // within reports whether a fix that is out metres beyond an edge is inside. It tolerates an overhang,
 // since fixes indoors are often about as vague as a place is wide.
-func within(out float64, fix *presence.Fix) bool { return out <= 0 && out+accuracyOf(fix) <= overhang }
+func within(out float64, fix *presence.Fix) bool {
+	return out <= 0 && out+position.AccuracyOf(fix) <= overhang
+}
 
 // verdict returns the side of a place that a fix is on, or UnknownSide if its circle of accuracy
 // leaves that undecided. The app's own regions and the user's other places can decide such a fix.
 func (t *placeTurn) verdict(f *presence.Fence, fix *presence.Fix, region presence.Region) presence.Side {
-	out, reach, margin := beyond(f, fix.At), accuracyOf(fix), 0.0
+	out, reach, margin := beyond(f, fix.At), position.AccuracyOf(fix), 0.0
 	if f.Side == presence.Inside {
 		reach, margin = 2*reach, exitMargin
 	}
-	if fix.Accuracy > usableAccuracy || f.Side == presence.Outside && t.named != "" && t.named != f.ID {
+	if fix.Accuracy > position.UsableAccuracy || f.Side == presence.Outside && t.named != "" && t.named != f.ID {
 		region = presence.NoRegion
 	}
 	switch {
-	case out > max(reach, margin), out > 0 && (byHand(fix) || region == presence.LeftRegion || t.nextDoor(f, fix)):
+	case out > max(reach, margin), out > 0 && (position.ByHand(fix) || region == presence.LeftRegion || t.nextDoor(f, fix)):
 		return presence.Outside
 	case within(out-margin, fix), region == presence.InRegion && f.Side == presence.Inside, t.enters(f, region):
 		return presence.Inside
@@ -74,7 +77,7 @@ func (t *placeTurn) waitAfter(f *presence.Fence, fix *presence.Fix, region prese
 	wait, interval := t.usualWait(f), fix.TS-t.Stop.Last
 	leaves, lone := f.Side == presence.Inside, f.Pending == 0
 	switch {
-	case wait == 0, byHand(fix):
+	case wait == 0, position.ByHand(fix):
 		return 0
 	case t.unconfirmedAt(fix.At):
 		return forever
@@ -92,7 +95,7 @@ func (t *placeTurn) waitAfter(f *presence.Fence, fix *presence.Fix, region prese
 
 // mayStray reports whether a lone fix outside a place looks like a wrong cell or Wi-Fi position.
 func mayStray(f *presence.Fence, fix *presence.Fix, region presence.Region) bool {
-	return fix.Accuracy > usableAccuracy || region != presence.LeftRegion && !(fix.Speed >= walkingSpeed) && beyond(f, fix.At) <= beyondStray
+	return fix.Accuracy > position.UsableAccuracy || region != presence.LeftRegion && !(fix.Speed >= position.WalkingSpeed) && beyond(f, fix.At) <= position.BeyondStray
 }
 
 // straysFromPlace reports whether a fix is the first outside a place of the user's, and doubted there.
@@ -104,12 +107,12 @@ func (t *placeTurn) straysFromPlace(fix *presence.Fix, region presence.Region) b
 
 // travels reports whether the way from the previous fix is too long for a walk.
 func (t *placeTurn) travels(fix *presence.Fix) bool {
-	return t.afterGoodFix() && geo.Distance(t.Stop.At, fix.At) > travelSpeed*seconds(fix.TS-t.Stop.Last)
+	return t.afterGoodFix() && geo.Distance(t.Stop.At, fix.At) > position.TravelSpeed*position.Seconds(fix.TS-t.Stop.Last)
 }
 
 // afterGoodFix reports whether the previous fix is known, and good enough to measure a way from.
 func (t *placeTurn) afterGoodFix() bool {
-	return t.Stop.At != geo.Point{} && t.Stop.Best <= usableAccuracy
+	return t.Stop.At != geo.Point{} && t.Stop.Best <= position.UsableAccuracy
 }
 
 // outOfReach reports whether the way from the previous fix is too long for the speed that a fix
@@ -119,10 +122,10 @@ func (t *placeTurn) outOfReach(fix *presence.Fix) bool {
 		return false
 	}
 	const braking = 0.5 // m/s²
-	speed, elapsed := float64(townSpeed), seconds(fix.TS-t.Stop.Last)
+	speed, elapsed := float64(townSpeed), position.Seconds(fix.TS-t.Stop.Last)
 	if fix.Speed > townSpeed {
 		speed = float64(fix.Speed)
 	}
-	way := geo.Distance(t.Stop.At, fix.At) - accuracyOf(fix) - float64(t.Stop.Best)
+	way := geo.Distance(t.Stop.At, fix.At) - position.AccuracyOf(fix) - float64(t.Stop.Best)
 	return way > min(speed+braking*elapsed/2, t.cfg.MaxSpeed)*elapsed
 }

@@ -54,8 +54,8 @@ func (t *turn) inView(f *friend) (bool, presence.Reason) {
 	limit := t.radius
 	if f.has(near) || f.has(follows) && t.wasNear(f) {
 		limit = presence.ExitRadius(t.radius)
-	} else if !f.has(follows) {
-		return false, presence.Away // what we know of f may be outdated
+	} else if !f.has(follows) || t.lateAndStale() {
+		return false, presence.Away // either position may be outdated
 	}
 	return t.to(f) <= float64(limit), presence.Away
 }
@@ -127,7 +127,7 @@ func (t *turn) flush() {
 		return
 	}
 	for i := range t.devices() {
-		if conn := t.devices()[i].conn; conn != 0 {
+		if conn := t.devices()[i].Conn; conn != 0 {
 			t.out.Push(conn, change)
 		}
 	}
@@ -138,7 +138,7 @@ func (t *turn) flush() {
 func (t *turn) pushFull(conn presence.ConnID) {
 	full := &presence.Change{Full: true, Near: t.nearby()}
 	for i := range t.devices() {
-		if c := t.devices()[i].conn; c != 0 && (conn == 0 || c == conn) {
+		if c := t.devices()[i].Conn; c != 0 && (conn == 0 || c == conn) {
 			t.out.Push(c, full)
 		}
 	}

@@ -1,6 +1,7 @@
 package user_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -107,6 +108,12 @@ func TestU26_FriendsSeeWhatVisibilityAllows(t *testing.T) {
 					if near.Position.User == "ann" {
 						seen = near.Position.Precision
 					}
+				}
+				// An area changes only at ticks, so it may still be from before the viewer's unblocking.
+				if seen == presence.None && pair.ModeOf(taken, tw.millis()) == presence.Area && slices.ContainsFunc(tw.lifts[tw.id("ann")], func(l presence.Lift) bool {
+					return l.Passive && l.Viewer == tw.id(viewer) && tw.millis()-l.At < 2*presence.AreaTick
+				}) {
+					continue
 				}
 				require.Equal(rt, pair.ModeOf(taken, tw.millis()), seen, "%s in round %d: %s", viewer, round, pair.Why(taken, tw.millis()))
 			}

@@ -82,7 +82,7 @@ func (s *State) warmReport(stage int, m *actors.Report) {
 	case 1:
 		prefetch.Value(m.Batch)
 		prefetch.From(s.position, positionBytes)
-		prefetch.String(string(s.firstDevice[0].id))
+		prefetch.String(string(s.set.FirstID()))
 		if len(friends) > len(s.firstFriends) {
 			prefetch.Slice(friends)
 		}

@@ -85,14 +85,14 @@ func (a *account) LoadFriend(_, _ presence.UserID) *actors.FriendLoaded {
 }
 
 func (a *account) LoadFriends(presence.UserID) *actors.FriendsLoaded {
-	lead := &presence.Lead{Devices: slices.Clone(a.lead.Devices)}
+	lead := &presence.Lead{Devices: slices.Clone(a.lead.Devices), Horizon: a.lead.Horizon}
 	for i := range lead.Devices {
 		d := &lead.Devices[i]
 		for _, fix := range slices.Backward(a.history[d.ID]) {
 			if len(lead.Devices) == 1 || fix.TS < d.AnchorTS {
 				break
 			}
-			if i == 0 && d.Last == nil && !fix.Coarse() {
+			if i == 0 && d.Last == nil {
 				d.Last = &fix
 			}
 			if fix.TS == d.AnchorTS {

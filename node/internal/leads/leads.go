@@ -33,10 +33,24 @@ func NewWriter(db store.Leads) *Writer {
 	})
 }
 
+// entry is an element of the stored array. The first also has the fields of the whole record, because
+// release 0.8 reads only an array.
+type entry struct {
+	presence.LeadDevice
+	Horizon presence.Millis `json:"horizon,omitempty"`
+	Rev     uint64          `json:"rev,omitempty"`
+}
+
 func save(ctx context.Context, db store.Leads, some []*presence.Lead) error {
 	rows := make([]store.Lead, len(some))
 	for i, l := range some {
-		state, err := json.Marshal(l.Devices)
+		entries := make([]entry, len(l.Devices))
+		for j := range entries {
+			if entries[j].LeadDevice = l.Devices[j]; j == 0 {
+				entries[j].Horizon, entries[j].Rev = l.Horizon, l.Rev
+			}
+		}
+		state, err := json.Marshal(entries)
 		if err != nil {
 			return err
 		}
@@ -47,9 +61,13 @@ func save(ctx context.Context, db store.Leads, some []*presence.Lead) error {
 
 // Load decodes the record of a user's devices and, if there are several, reads their fixes.
 func Load(ctx context.Context, db store.Store, id presence.UserID, state string) *presence.Lead {
-	var devices []presence.LeadDevice
-	if json.Unmarshal([]byte(state), &devices) != nil {
-		devices = nil // missing or damaged; the actor writes a new one
+	var entries []entry
+	if json.Unmarshal([]byte(state), &entries) != nil || len(entries) == 0 {
+		return &presence.Lead{User: id} // missing or damaged; the actor writes a new one
+	}
+	devices := make([]presence.LeadDevice, len(entries))
+	for i := range entries {
+		devices[i] = entries[i].LeadDevice
 	}
 	if len(devices) > 1 {
 		devices[0].Last = newestFix(ctx, db, id, devices[0].ID, devices[0].LastTS, 0)
@@ -59,10 +77,10 @@ func Load(ctx context.Context, db store.Store, id presence.UserID, state string)
 			}
 		}
 	}
-	return &presence.Lead{User: id, Devices: devices}
+	return &presence.Lead{User: id, Devices: devices, Horizon: entries[0].Horizon, Rev: entries[0].Rev}
 }
 
-// newestFix returns the last precise fix of a device in [from, to), or nil. Unreadable
+// newestFix returns the last fix of a device in [from, to), or nil. Unreadable
 // history must not keep a user from their friends, so it counts as empty.
 func newestFix(ctx context.Context, db store.Store, id presence.UserID, device presence.DeviceID, from, to presence.Millis) *presence.Fix {
 	page, err := db.Query(ctx, store.HistoryQuery{User: id, From: from, To: to, Limit: leadRows})
@@ -70,7 +88,7 @@ func newestFix(ctx context.Context, db store.Store, id presence.UserID, device p
 		return nil
 	}
 	for _, row := range slices.Backward(page.Rows) {
-		if row.Device == device && !row.Fix.Coarse() && !row.Fix.Nowhere() {
+		if row.Device == device && !row.Fix.Nowhere() {
 			return &row.Fix
 		}
 	}
