@@ -27,6 +27,8 @@ func TestSOS_FollowsTheDeviceThatSentIt(t *testing.T) {
 		f.as("bob", anyNode).connect("desk").at(20)
 		f.requireSelf("bob", "desk", 20)
 		f.phone.query("alarm=sos") // without a position
+		require.InDelta(t, 20, f.sosAt(), 1, "the phone's last fix is older")
+		f.phone.query("batt=50")
 		require.InDelta(t, school, f.sosAt(), 1)
 
 		f.as("bob", anyNode).connect("new").at(30).request(msg{"type": "lead"})

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/node/internal/alerts"
 	"github.com/kith-nearby/kith/node/internal/app"
+	"github.com/kith-nearby/kith/node/internal/holds"
 	"github.com/kith-nearby/kith/node/internal/loader"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -54,6 +55,7 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 	if n.mode.wireHost(s); !s.users.Cached {
 		s.ports.Loader = loader.Local{Loader: n.loader()}
 	}
+	s.ports.Loader = holds.Loader{Loader: s.ports.Loader, Table: &n.holds}
 	if err := s.users.Validate(); err != nil {
 		return nil, fmt.Errorf("presence: %w", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // trackingApp reports to /in/{key} as the device "pixel".
@@ -132,6 +134,31 @@ func TestApps_AHeartbeatFindsThePositionOfItsOwnDevice(t *testing.T) {
 		pixel.send("id=1&timestamp=NOW")
 		bob.awaitStates(map[string]string{"anna": "idle"})
 		require.InDelta(t, 52.501, bob.seen()["anna"].Lat, 1e-6)
+	})
+}
+
+func TestApps_AHeartbeatDoesNotConfirmTheFixOfABackup(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start(defaultPresence)
+		tw.befriend("anna", "bob")
+		pixel, file, backup := tw.trackingApp("anna"), filepath.Join(tw.cfg.Node.Data, "kith.db"), filepath.Join(t.TempDir(), "backup.db")
+		pixel.send("lat=52.501&lon=13.4&timestamp=NOW")
+		tw.wait(2 * time.Second)
+		require.NoError(t, sqlite.Backup(t.Context(), file, backup))
+		tw.later(2 * time.Hour)
+		pixel.send("lat=52.52&lon=13.4&timestamp=NOW")
+		tw.close()
+		_, err := sqlite.RestoreWith(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: tw.now.now()})
+		require.NoError(t, err)
+		tw.open()
+
+		bob := tw.person("bob", "phone")
+		bob.at(0)
+		pixel.send("id=1&timestamp=NOW")
+		tw.wait(2 * time.Second)
+		require.Empty(t, bob.View())
+		pixel.send("lat=52.52&lon=13.4&timestamp=NOW")
+		bob.seesAt("anna", 2224)
 	})
 }
 

@@ -11,7 +11,8 @@ type Login struct {
 	Reading
 	Places  []presence.Place
 	Meeting presence.Meeting
-	Lead    string // see Leads.Lead
+	Lead    string          // see Leads.Lead
+	Seen    presence.Millis // see Circles.Seen
 	Lifts   []presence.Lift
 
 	HasWatchlist bool // see Alerts.Watchlist

@@ -76,7 +76,7 @@ func (r *Report) add(p *point, now presence.Millis) {
 	if at, ok := p.saidAt(now); ok && at >= r.powerAt && !p.event {
 		r.Power, r.powerAt = p.power(), at
 	}
-	if p.sos && !p.heartbeat && p.lat == "" && p.lng == "" {
+	if p.sos && p.lat == "" && p.lng == "" { // it does not say that the phone is still at its last position
 		return
 	}
 	fix, refused := p.fix(now)

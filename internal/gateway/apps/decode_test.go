@@ -39,7 +39,7 @@ var samples = []struct{ name, query, body, want string }{
 	{"Traccar 10", "", "id=7&" + at + "&timestamp=1767225600&accuracy=12.0&altitude=455.0&speed=19.44&bearing=270.0&batt=85&charge=false", complete},
 	{"Traccar 10 heartbeat", "", "id=7&timestamp=1767225600&batt=85", "rests +0ms"},
 	{"heartbeat without id or time", "batt=85&lat=&lon=", "", "rests +5000ms"},
-	{"heartbeat in milliseconds", "deviceid=7&timestamp=1767225600000&charge=true&alarm=sos", "", "rests +0ms"},
+	{"heartbeat in milliseconds", "deviceid=7&timestamp=1767225600000&charge=true", "", "rests +0ms"},
 	{"Traccar 9 heartbeat", "", `{"location":` + strings.Replace(location, `"extras":{}`, `"extras":{"heartbeat":true}`, 1) + `}`, complete + "; rests +0ms"},
 	{"Traccar 9 heartbeat without a position", "", `{"location":{"timestamp":"2026-01-01T00:00:00Z","event":"heartbeat"}}`, "rests +0ms"},
 	{"heartbeat before a position", "", `{"location":[{"timestamp":"2025-12-31T23:00:00Z","heartbeat":true},` + location + `]}`, complete},

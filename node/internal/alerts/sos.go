@@ -37,7 +37,7 @@ const sameSpot = 200
 // cellOf returns the area for a fix that is newer than the actor's position. The actor's cell may be
 // from a time of hiding, so it stays only if that position is at the same spot, or less than a tick old.
 func cellOf(fix *presence.Position, own actors.OwnPosition, now presence.Millis) *presence.Position {
-	if own.Fix == nil || geo.Distance(own.Fix.At, fix.At) <= sameSpot || now-own.Fix.TS < presence.AreaTick {
+	if own.Fix != nil && (geo.Distance(own.Fix.At, fix.At) <= sameSpot || now-own.Fix.TS < presence.AreaTick) {
 		return own.Cell
 	}
 	return fix.AsArea()

@@ -1,6 +1,10 @@
 package holds
 
 import (
+	"context"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -44,7 +48,28 @@ func (t *Table) Screen(b *presence.Batch) *presence.Batch {
 			h.newest[b.Device] = newestFix{fix, !allowed}
 		}
 	}
+	// The actor must not take the fix that it has for the device's current position.
+	screened.More = b.More || len(screened.Fixes) == 0 && h.newest[b.Device].withheld
 	return &screened
+}
+
+// Loader keeps withheld fixes from a new session, which reads the leading device's last fix from history.
+type Loader struct {
+	host.Loader
+	Table *Table
+}
+
+// LoadFriends implements host.Loader.
+func (l Loader) LoadFriends(ctx context.Context, id presence.UserID) *actors.FriendsLoaded {
+	m := l.Loader.LoadFriends(ctx, id)
+	if h := l.Table.find(id); h != nil && m.Lead != nil && len(m.Lead.Devices) > 0 {
+		l.Table.mu.Lock()
+		defer l.Table.mu.Unlock()
+		if d := &m.Lead.Devices[0]; d.Last != nil && d.Last.TS > d.LastTS && !h.allows(d.Last.TS, l.Table.now()) {
+			d.Last = nil
+		}
+	}
+	return m
 }
 
 // Still reports whether the actor must not be told that a device has not moved. If the device's

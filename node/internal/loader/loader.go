@@ -59,6 +59,10 @@ func (l Loader) loadFriends(ctx context.Context, id presence.UserID, read loginR
 	}
 	if _, ok := l.Store.(store.Leads); ok {
 		loaded.Lead = leads.Load(ctx, l.Store, id, r.Lead)
+		// The record of a single device is not refreshed, and a late fix must not replace a later one.
+		if lead := loaded.Lead; len(lead.Devices) == 1 && lead.Horizon != 0 {
+			lead.Horizon = max(lead.Horizon, r.Seen-r.Seen%1000)
+		}
 	}
 	return loaded
 }

@@ -36,6 +36,9 @@ func (t *Trackers) LastFix(ctx context.Context, user presence.UserID, device pre
 	if err != nil {
 		return presence.Fix{}, unavailableIf(err)
 	}
+	if previous.User != 0 && previous.Device == "" { // a backup has been restored, which may lack later fixes
+		return presence.Fix{}, ports.ErrNotFound
+	}
 	q := store.HistoryQuery{User: user, From: presence.Millis(t.now().UnixMilli()) - firstWindow, Limit: trackedBatch}
 	if previous.Device == device {
 		q.From = previous.TS

@@ -74,6 +74,10 @@ func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout,
 // Unsuspend implements store.Administration. It logs nothing, since every login reads the user.
 func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
+		// Without the record of the devices, no late fix from the time of the suspension is shown.
+		if _, err := tx.ExecContext(ctx, "DELETE FROM lead_device WHERE user = (SELECT id FROM user WHERE id = ? AND suspended <> 0)", int64(id)); err != nil {
+			return err
+		}
 		return found(tx.QueryRowContext(ctx, "UPDATE user SET suspended = 0 WHERE id = ? RETURNING 1", int64(id)).Scan(new(int)))
 	})
 }

@@ -18,7 +18,7 @@ func (db *DB) Friends(ctx context.Context, id presence.UserID) (store.Reading, e
 // selectLogin is one statement, so the user, the revision and the friends (%s) are of one state
 // without a transaction.
 const selectLogin = `SELECT ` + userColumns + `, (SELECT value FROM counter WHERE counter.name = 'rev'),
-	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), alerts_rev <> 0, ` + selectMeeting + `, %s
+	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), seen, alerts_rev <> 0, ` + selectMeeting + `, %s
 	FROM user LEFT JOIN (SELECT ` + meetingColumns + ` FROM meeting WHERE user = ?1) m ON true WHERE id = ?1`
 
 var (
@@ -70,7 +70,7 @@ func (db *DB) loginWithWatchlist(ctx context.Context, id presence.UserID, query 
 // login fills in w unless it is nil. The query must then end with watchColumns.
 func (db *DB) login(ctx context.Context, id presence.UserID, query string, w *watchlistRead) (l store.Login, err error) {
 	var list string
-	fields := slices.Concat(userFields(&l.User), []any{&l.AsOf, &l.Lead, &l.HasWatchlist}, meetingFields(&l.Meeting), []any{&list})
+	fields := slices.Concat(userFields(&l.User), []any{&l.AsOf, &l.Lead, &l.Seen, &l.HasWatchlist}, meetingFields(&l.Meeting), []any{&list})
 	queries := []Query{
 		{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
 		collect(&l.Places, placeFields, selectPlaces, int64(id)),

@@ -96,7 +96,7 @@ var Tables = []Table{
 		Derive: "UPDATE webhook SET waiting = (SELECT count(*) FROM event WHERE event.webhook = webhook.id)",
 	},
 
-	{Name: "tracker", Users: "user"},
+	{Name: "tracker", Users: "user", Restored: "UPDATE tracker SET device = ''"},
 	{Name: "tracker_id", Users: "user friend"},
 	{Name: "tracker_region", Users: "user", Restored: "UPDATE tracker_region SET renewed = 0"},
 	{Name: "lead_device", Users: "user"},
