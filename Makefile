@@ -36,7 +36,7 @@ PROFILE := cmd/kith/release.pgo
 RELEASE_NUMBER := $(shell sed -n 's/^const release = "\(.*\)"/\1/p' cmd/internal/cli/version.go)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-node bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist release-number build web test test-integration test-fresh race check format lint fuzz bench bench-days bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-node bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -133,7 +133,7 @@ func (o *dayOracle) tooNew(m *dayMarker) string {
 	if m.live() {
 		lasts := 10 * time.Minute // as docs/phones.md promises
 		if slices.ContainsFunc(o.devices, func(d *dayDevice) bool { return d.tracker }) {
-			lasts = 45 * time.Minute
+			lasts = time.Hour
 		}
 		since = max(since, o.now-lasts)
 	}

@@ -150,6 +150,15 @@ func TestDayStories_SOS(t *testing.T) {
 		s.shows(s.bob.sos, school)
 		s.neverSaw(s.bob, s.page.last)
 	})
+	tellStory(t, "follows a page that had confirmed an old fix", func(s *dayStory) {
+		s.at(s.page, 0)
+		s.commute(s.app)
+		s.ping(s.page)
+		s.app.sos(true)
+		s.pass(3 * time.Minute)
+		s.report(s.page, dayFix{at: spot{y: school + 800}, acc: 10, speed: 10})
+		s.shows(s.bob.sos, school+800)
+	})
 	for name, lock := range map[string]func(*dayDevice){"closed": (*dayDevice).hangUp, "frozen": func(*dayDevice) {}} {
 		tellStory(t, "follows the app once the page is "+name, func(s *dayStory) {
 			s.commute(s.app)
@@ -339,6 +348,28 @@ func TestDayStories_LateFix(t *testing.T) {
 			assert.True(s.t, m.dated == late.taken && !m.live(), "%s", m)
 		}
 	})
+	tellStory(t, "is not shown if it is from a suspension", func(s *dayStory) {
+		s.at(s.app, 0)
+		s.tw.operator(http.MethodPut, "/v1/users/ann/suspension", nil)
+		s.pass(time.Minute)
+		late := s.app.take(fixNorth(school))
+		s.pass(19 * time.Minute)
+		s.tw.operator(http.MethodDelete, "/v1/users/ann/suspension", nil)
+		s.upload(s.app)
+		s.neverSaw(s.glance("fay"), late)
+		s.at(s.app, school)
+		s.liveAt(school)
+	})
+	tellStory(t, "does not replace a later fix of an earlier session", func(s *dayStory) {
+		s.at(s.sdk, 0)
+		s.tablet.take(fixNorth(0))
+		s.drive(s.sdk, school)
+		s.sdk.hangUp()
+		s.tw.wait(5 * time.Second)
+		s.pass(19 * time.Minute)
+		s.upload(s.tablet)
+		s.shows(s.glance("fay").dot(), school)
+	})
 	tellStory(t, "is only the last known position once it is stale", func(s *dayStory) {
 		s.at(s.sdk, 20_000)
 		s.sdk.hangUp()
@@ -366,8 +397,8 @@ func TestDayStories_LateFixKeepsItsAudience(t *testing.T) {
 	t.Parallel()
 	for name, delay := range map[string]func(*dayStory){
 		"minutes later":   func(s *dayStory) { s.pass(19 * time.Minute) },
-		"hours later":     func(s *dayStory) { s.pass(3 * time.Hour) },
-		"after a restart": func(s *dayStory) { s.pass(3 * time.Hour); s.restart(false); s.pass(time.Minute) },
+		"hours later":     func(s *dayStory) { s.pass(2 * time.Hour) },
+		"after a restart": func(s *dayStory) { s.pass(2 * time.Hour); s.restart(false); s.pass(time.Minute) },
 	} {
 		for transport, tracker := range map[string]bool{" over HTTP": true, " on a socket": false} {
 			tell := func(viewer string, before, after func(*dayStory)) func(*dayStory) {
@@ -381,7 +412,10 @@ func TestDayStories_LateFixKeepsItsAudience(t *testing.T) {
 					s.pass(time.Minute)
 					after(s)
 					delay(s)
+					late := s.app.last
 					s.uploadUnseenBy(viewer)
+					seen := slices.ContainsFunc(s.bob.received, func(m *dayMarker) bool { return m.fix == late })
+					require.Equal(s.t, viewer == "nell", seen, "a friend of that time sees the fix, unless she was hiding")
 				}
 			}
 			tellStory(t, "hidden, "+name+transport, tell("fay",

@@ -165,6 +165,7 @@ func (w *dayWorld) glance(name string) *dayFriend {
 	f := w.openMap(name)
 	f.socket.hangUp()
 	w.tw.wait(0)
+	f.socket.takeUnread() // the close
 	return f
 }
 

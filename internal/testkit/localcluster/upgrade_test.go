@@ -36,7 +36,7 @@ func TestFault_RollingUpgrade(t *testing.T) {
 	stopSim := c.simulate(t, current)
 	checks := []func(*testing.T, *Node){
 		prepareFamily(t, c.Cluster), prepareChoices(c.Cluster), prepareKeptRoom(t, c.Cluster), preparePool(t, c.Cluster, current), prepareLinks(c.Cluster),
-		keepChoosing(t, c.Cluster),
+		prepareDevices(c.Cluster), keepChoosing(t, c.Cluster),
 	}
 	// Of two nodes, the one whose name sorts first dials. The middle one therefore both accepts and dials a link.
 	order := []*Node{c.Nodes[1], c.Nodes[0], c.Nodes[2]}
