@@ -361,7 +361,8 @@ components:
       summary: Make this the device whose position counts
       description: |
         Answered by `ok`. Send it when the user asks for it, since a device at rest does not otherwise
-        replace another. It has no effect during an SOS, and causes no arrival or departure.
+        replace another. If the device's last report is older than the position, its next report counts.
+        It has no effect during an SOS, and causes no arrival or departure.
       payload:
         type: object
         required: [type]
