@@ -126,7 +126,7 @@ func (db *DB) TrimChanges(ctx context.Context, age time.Duration) error {
 	if err := TrimLog(ctx, db, age); err != nil {
 		return err
 	}
-	return errors.Join(db.trimChoices(ctx), db.trimGreetings(ctx), db.trimIntroductions(ctx), db.trimPools(ctx), db.trimProfiles(ctx), db.trimLookouts(ctx))
+	return errors.Join(db.trimTables(ctx), db.trimLookouts(ctx))
 }
 
 // TrimLog is TrimChanges for the log alone: it leaves the expired rows of other tables.

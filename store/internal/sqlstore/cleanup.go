@@ -2,7 +2,12 @@ package sqlstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kith-nearby/kith/presence"
 )
 
 // cleanupBatch is the number of rows that a cleanup changes in one transaction.
@@ -31,11 +36,48 @@ func (db *DB) inBatches(ctx context.Context, w Write, rows, key, statement strin
 	return nil
 }
 
-// trimExpired is inBatches with a time as ?3. It leaves rows that are being changed to its next call.
-func (db *DB) trimExpired(ctx context.Context, rows, key, statement string, before int64) error {
-	found, err := lookUp(ctx, db, func(n *int) []any { return []any{n} }, "SELECT 1 FROM "+rows+" LIMIT ?1 OFFSET ?2", 1, 0, before)
-	if err != nil || len(found) == 0 {
-		return err
+// expiry describes the rows of a table whose key is below a limit.
+type expiry struct {
+	table, key string
+	before     int64
+	also       string // a further condition, starting with AND
+	set        string // clears the rows; "" deletes them
+}
+
+// unusedGreeting keeps a greeting while a request or a block shows its alias.
+const unusedGreeting = ` AND (state <> 1
+	OR NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = greeting.asker AND r.asked = greeting.asked)
+	AND NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = greeting.asked AND r.asked = greeting.asker)
+	AND NOT EXISTS (SELECT 1 FROM blocked b WHERE b.user = greeting.asked AND b.other = greeting.asker AND b.stranger = 0))`
+
+// trimTables removes the expired rows that have no job of their own.
+func (db *DB) trimTables(ctx context.Context) error {
+	now := time.Now()
+	return db.trimExpired(ctx,
+		expiry{table: "choice", key: "made", before: now.Add(-choiceRetention).UnixMicro()},
+		expiry{table: "stranger_quota", key: "expires", before: now.UnixMilli()},
+		expiry{table: "greeting", key: "expires", before: now.UnixMilli(), also: unusedGreeting},
+		expiry{table: "introduction", key: "expires", before: now.UnixMilli()},
+		expiry{table: "meeting", key: "last_end", before: now.UnixMilli() - int64(poolKept), also: " AND last_end <> 0", set: "last_pool = '', last_end = 0"},
+		expiry{table: "former_profile", key: "last", before: now.Add(-presence.StrangerIDLife).UnixMilli()})
+}
+
+// trimExpired makes one query unless a row has expired. It leaves rows that are being changed to its next call.
+func (db *DB) trimExpired(ctx context.Context, all ...expiry) error {
+	var probes []string
+	var limits []any
+	for i, e := range all {
+		probes = append(probes, fmt.Sprintf("SELECT %d WHERE (SELECT min(%s) FROM %s WHERE %[2]s < ?%[4]d%s) IS NOT NULL", i, e.key, e.table, i+1, e.also))
+		limits = append(limits, e.before)
 	}
-	return db.inBatches(ctx, Write{Lock: Rows, Background: true, Unsynced: true}, rows, key, statement, before)
+	found, err := lookUp(ctx, db, func(i *int) []any { return []any{i} }, strings.Join(probes, " UNION ALL "), limits...)
+	for _, i := range found {
+		e := all[i]
+		where, statement := " WHERE "+e.key+" < ?3"+e.also, "DELETE FROM "+e.table
+		if e.set != "" {
+			statement = "UPDATE " + e.table + " SET " + e.set
+		}
+		err = errors.Join(err, db.inBatches(ctx, Write{Lock: Rows, Background: true, Unsynced: true}, e.table+where, e.key, statement+where, e.before))
+	}
+	return err
 }

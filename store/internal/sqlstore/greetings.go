@@ -125,19 +125,3 @@ func (db *DB) Greeted(ctx context.Context, id presence.UserID, from presence.Pub
 			OR EXISTS (SELECT 1 FROM stranger_block WHERE user = ?1 AND id = ?3))`, int64(id), string(from), handleOf(string(from)))
 	return r.from, r.Greeting, err
 }
-
-// trimGreetings deletes what has expired. A greeting stays while a request or a block shows its alias.
-func (db *DB) trimGreetings(ctx context.Context) error {
-	for _, old := range [...]string{
-		"stranger_quota WHERE expires < ?3",
-		`greeting WHERE expires < ?3 AND (state <> 1
-			OR NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = greeting.asker AND r.asked = greeting.asked)
-			AND NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = greeting.asked AND r.asked = greeting.asker)
-			AND NOT EXISTS (SELECT 1 FROM blocked b WHERE b.user = greeting.asked AND b.other = greeting.asker AND b.stranger = 0))`,
-	} {
-		if err := db.trimExpired(ctx, old, "expires", "DELETE FROM "+old, time.Now().UnixMilli()); err != nil {
-			return err
-		}
-	}
-	return nil
-}

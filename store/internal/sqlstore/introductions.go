@@ -130,9 +130,3 @@ func (l *loggedTx) withdrawIntroduced(ctx context.Context, user presence.UserID,
 	}
 	return need(l, ofUsers(users...))
 }
-
-// trimIntroductions deletes those that have expired.
-func (db *DB) trimIntroductions(ctx context.Context) error {
-	const old = "introduction WHERE expires < ?3"
-	return db.trimExpired(ctx, old, "expires", "DELETE FROM "+old, time.Now().UnixMilli())
-}

@@ -179,9 +179,3 @@ func (c *choice) decide(ctx context.Context, tx Tx) error {
 	}
 	return err
 }
-
-// trimChoices deletes the records that are older than choiceRetention.
-func (db *DB) trimChoices(ctx context.Context) error {
-	const old = "choice WHERE made < ?3"
-	return db.trimExpired(ctx, old, "made", "DELETE FROM "+old, time.Now().Add(-choiceRetention).UnixMicro())
-}

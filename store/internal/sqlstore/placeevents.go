@@ -102,8 +102,7 @@ func (db *DB) DeletePlaceEvents(ctx context.Context, user presence.UserID, from,
 
 // ExpirePlaceEvents deletes the arrivals and departures before a time.
 func (db *DB) ExpirePlaceEvents(ctx context.Context, before presence.Millis) error {
-	const old = "arrival WHERE ts < ?3"
-	return db.trimExpired(ctx, old, "ts", "DELETE FROM "+old, int64(before))
+	return db.trimExpired(ctx, expiry{table: "arrival", key: "ts", before: int64(before)})
 }
 
 // SharePlaceEvents sets whether friends may see the user's events from now on. Repeating it changes nothing.

@@ -1,9 +1,6 @@
 package sqlstore
 
 import (
-	"context"
-	"time"
-
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -30,10 +27,4 @@ func (m *meetingRow) next(o store.OptIn) (presence.Meeting, error) {
 	}
 	next := o.On(m.Meeting, o.Now)
 	return next, check(next)
-}
-
-// trimPools forgets the pools that no opt-in can keep any more.
-func (db *DB) trimPools(ctx context.Context) error {
-	const old = "last_end <> 0 AND last_end < ?3"
-	return db.trimExpired(ctx, "meeting WHERE "+old, "last_end", "UPDATE meeting SET last_pool = '', last_end = 0 WHERE "+old, time.Now().UnixMilli()-int64(poolKept))
 }

@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -75,9 +74,4 @@ func (db *DB) StrangerProfiles(ctx context.Context, e store.Encounter) (all []pr
 			coalesce((SELECT created FROM stranger_block WHERE user = ?1 AND id = ?3), 0)`, int64(e.User), noPool, handleOf(e.ID)).Scan(&looked, &blocked)
 	})
 	return all, looked, blocked, err
-}
-
-func (db *DB) trimProfiles(ctx context.Context) error {
-	const old = "former_profile WHERE last < ?3"
-	return db.trimExpired(ctx, old, "last", "DELETE FROM "+old, time.Now().Add(-presence.StrangerIDLife).UnixMilli())
 }
