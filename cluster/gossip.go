@@ -41,6 +41,7 @@ func (c *Config) gossip(all []keys) (*memberlist.Config, error) {
 	// a suspicion, which they cannot when several nodes die together.
 	g.SuspicionMaxTimeoutMult = 1
 	g.GossipInterval, g.PushPullInterval, g.GossipToTheDeadTime = c.Probe/5, 30*c.Probe, 30*c.Probe
+	g.EnableCompression = false // setting up the compressor costs more than sending a probe
 	g.TCPTimeout = time.Second + 4*c.Probe
 	g.Logger = log.New(gossipLog{c.log()}, "", 0)
 	var ring [][]byte
