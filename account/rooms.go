@@ -13,6 +13,8 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -371,32 +373,15 @@ const backWithin = 2
 // ends the visits up to before, which began before the node did, of those who have not come
 // back.
 func (r *Rooms) Keep(ctx context.Context, before uint64, log *slog.Logger) {
-	tick := time.NewTicker(lookForEnded)
-	defer tick.Stop()
-	left := time.After(backWithin * r.Grace)
-	for failing := false; ; {
-		var err error
-		select {
-		case <-left:
-			if err = r.endVisits(ctx, before); err != nil {
-				left = time.After(lookForEnded)
-			}
-		case <-tick.C:
-			err = r.endRooms(ctx)
-		case <-ctx.Done():
-			return
-		}
-		if err != nil && !failing {
-			log.Warn("cannot store the end of expired rooms; retrying", "err", err)
-		}
-		failing = err != nil
-	}
-}
-
-func (r *Rooms) endVisits(ctx context.Context, last uint64) error {
-	ctx, cancel := writing(ctx)
-	defer cancel()
-	return r.Store.EndVisits(ctx, last)
+	defer task.Start(ctx, func(ctx context.Context) {
+		job.Job{
+			Name: "visits", Failure: "cannot end the visits from before the start; retrying", Every: lookForEnded, First: backWithin * r.Grace,
+		}.Run(ctx, log, func(ctx context.Context) (time.Duration, error) { return job.Never, r.Store.EndVisits(ctx, before) })
+	})()
+	job.Job{
+		Name: "rooms", Failure: "cannot store the end of expired rooms; retrying",
+		Every: lookForEnded, Due: job.DueIn(r.Store, job.RoomEnds, r.Now),
+	}.Run(ctx, log, job.Periodic(r.endRooms))
 }
 
 func (r *Rooms) endRooms(ctx context.Context) error {

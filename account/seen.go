@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/internal/backlog"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -108,6 +109,8 @@ func (a *Accounts) note(ctx context.Context, most presence.Millis, user presence
 // endShares sets shares whose end has come to what follows, and tells the devices of
 // those who share. Actors have done so by themselves.
 func (a *Accounts) endShares(ctx context.Context) error {
+	ctx, cancel := writing(ctx)
+	defer cancel()
 	ending, err := a.Store.Ending(ctx, a.millis(), seenBatch)
 	if err != nil {
 		return GatewayError(err)
@@ -191,13 +194,8 @@ func (a *Accounts) Keep(ctx context.Context, log *slog.Logger) {
 		defer cancel()
 		_ = a.collect(within, a.millis()) // retried
 	}))()
-	for failing := false; task.Tick(ctx, lookForEnds); {
-		within, cancel := writing(ctx)
-		err := a.endShares(within)
-		cancel()
-		if err != nil && !failing {
-			log.Warn("cannot store expired shares; retrying", "err", err)
-		}
-		failing = err != nil
-	}
+	job.Job{
+		Name: "shares", Failure: "cannot store expired shares; retrying",
+		Every: lookForEnds, Due: job.DueIn(a.Store, job.Shares, a.Now),
+	}.Run(ctx, log, job.Periodic(a.endShares))
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -16,15 +17,15 @@ import (
 // Sessions gives out session numbers. A number is the time at which the session begins,
 // or one more than the last number if the clock was set back. So a later session always
 // has the greater number. To keep that true after a restart, the store keeps an upper
-// bound of all numbers, which is written ahead of them.
+// bound of all numbers, which is written ahead of them while sessions keep beginning.
 type Sessions struct {
 	store store.Counters
 	now   func() time.Time
 	log   *slog.Logger
 
 	last  atomic.Uint64
-	bound atomic.Uint64 // the stored bound; numbers exceed it only while the store is down
-	short chan struct{} // signals a number above the bound, as after a leap of the clock
+	bound atomic.Uint64 // the stored bound
+	short job.Signal    // a number is above the bound, after an idle period or a leap of the clock
 	stop  func()
 }
 
@@ -36,7 +37,7 @@ const (
 
 // OpenSessions continues above the stored bound.
 func OpenSessions(ctx context.Context, counters store.Counters, now func() time.Time, log *slog.Logger) (*Sessions, error) {
-	s := &Sessions{store: counters, now: now, log: log, short: make(chan struct{}, 1)}
+	s := &Sessions{store: counters, now: now, log: log}
 	last, err := counters.Raise(ctx, store.Sessions, 0)
 	if err != nil {
 		return nil, fmt.Errorf("read the last session number: %w", err)
@@ -45,7 +46,7 @@ func OpenSessions(ctx context.Context, counters store.Counters, now func() time.
 	if err := s.reserve(ctx); err != nil {
 		return nil, err
 	}
-	s.stop = task.Start(context.Background(), s.keep)
+	s.stop = task.Start(context.Background(), func(ctx context.Context) { s.keep(ctx, last) })
 	return s, nil
 }
 
@@ -61,10 +62,7 @@ func (s *Sessions) Next(now time.Time) presence.Session {
 			continue
 		}
 		if n > s.bound.Load() {
-			select {
-			case s.short <- struct{}{}:
-			default:
-			}
+			s.short.Notify()
 		}
 		return presence.Session(n)
 	}
@@ -92,26 +90,18 @@ func (s *Sessions) reserve(ctx context.Context) error {
 	return nil
 }
 
-func (s *Sessions) keep(ctx context.Context) {
-	wait := sessionsEvery
-	for {
-		timer := time.NewTimer(wait)
-		select {
-		case <-timer.C:
-		case <-s.short:
-		case <-ctx.Done():
+// keep raises the bound whenever a number has been given out since the last time.
+func (s *Sessions) keep(ctx context.Context, covered uint64) {
+	job.Job{
+		Name: "sessions", Failure: "cannot reserve session numbers; retrying",
+		Every: sessionsAgain, First: job.AtOnce, Timeout: writeTimeout, Wake: &s.short,
+	}.Run(ctx, s.log, func(ctx context.Context) (time.Duration, error) {
+		if last := s.last.Load(); last != covered {
+			if err := s.reserve(ctx); err != nil {
+				return 0, err
+			}
+			covered = last
 		}
-		timer.Stop()
-		if ctx.Err() != nil {
-			return
-		}
-		within, cancel := context.WithTimeout(ctx, writeTimeout)
-		err := s.reserve(within)
-		cancel()
-		wait = sessionsEvery
-		if err != nil && ctx.Err() == nil {
-			s.log.Warn("cannot reserve session numbers; retrying", "err", err)
-			wait = sessionsAgain
-		}
-	}
+		return sessionsEvery, nil
+	})
 }

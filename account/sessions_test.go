@@ -109,7 +109,7 @@ func TestSessions_GoOnWithoutTheStore(t *testing.T) {
 
 func TestSessions_Raise(t *testing.T) {
 	now := time.UnixMicro(5_000_000)
-	s := &Sessions{now: func() time.Time { return now }, short: make(chan struct{}, 1)}
+	s := &Sessions{now: func() time.Time { return now }}
 	s.Raise(9_000_000)
 	require.EqualValues(t, 9_000_001, s.Next(now))
 	s.Raise(4)

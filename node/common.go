@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/audit"
@@ -126,7 +127,7 @@ func (n *Node) openCommon(ctx context.Context) (_ closer, err error) {
 	}
 	n.store = n.common.store
 	n.ready = &status.Readiness{Ping: n.store.Ping, Work: status.Work{Changes: n.common.changes, Fence: n.fence}}
-	n.metrics.MustRegister(append(database.Metrics(n.store), n.ready.Gauge())...)
+	n.metrics.MustRegister(append(database.Metrics(n.store), n.ready.Gauge(), job.Failures)...)
 	n.metrics.MustRegister(n.common.history.Metrics...)
 	n.metrics.MustRegister(n.common.push.Metrics()...)
 	return func(context.Context) error {

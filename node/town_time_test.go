@@ -47,8 +47,7 @@ func (s *shifted) now() time.Time {
 	return now.Add(time.Duration(s.by.Load()))
 }
 
-// wait lets virtual time pass, with every timer and ping on the way. The node polls its store
-// meanwhile, so hours are cheaper with later.
+// wait lets virtual time pass, with every timer and ping on the way. Hours are cheaper with later.
 func (tw *town) wait(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()

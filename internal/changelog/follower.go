@@ -4,7 +4,8 @@
 //
 //	L1  Subscribers get every change once and in commit order, or a call of Missed in its place.
 //	L2  When Sync returns nil, they have every change that was visible when it was called.
-//	L3  Polling is the only signal, so nothing depends on links between nodes or on LISTEN.
+//	L3  Nothing depends on links between nodes or on LISTEN. A shared database is polled, and
+//	    any other signals its commits.
 package changelog
 
 import (
@@ -17,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store"
 )
@@ -47,12 +49,17 @@ type Follower struct {
 	logger  *slog.Logger
 	metrics *metrics
 
-	position store.LogPosition         // owned by the goroutine that follows
+	// Owned by the job that follows.
+	position store.LogPosition
+	timeout  time.Duration
+	waiting  chan struct{} // a former synced, kept across failed reads
+
 	applied  atomic.Int64              // position.Number, for other goroutines
 	applying sync.Mutex                // held while an entry is applied
-	current  atomic.Pointer[time.Time] // when the last complete read began
+	current  atomic.Pointer[time.Time] // later changes may be unapplied; nil = there are none
 	failing  atomic.Bool               // the last read
-	wake     chan struct{}
+	wake     *job.Signal
+	signaled bool // commits notify wake
 
 	mu          sync.Mutex
 	subscribers []*Subscriber // copied on write
@@ -69,13 +76,24 @@ func Open(ctx context.Context, log store.ChangeLog, logger *slog.Logger) (*Follo
 	if err != nil {
 		return nil, fmt.Errorf("read the change log: %w", err)
 	}
-	f := &Follower{log: log, logger: logger, position: position, wake: make(chan struct{}, 1)}
+	f := &Follower{log: log, logger: logger, position: position, timeout: minTimeout, wake: job.Commits(log)}
+	if f.signaled = f.wake != nil; !f.signaled {
+		f.wake = new(job.Signal)
+	}
 	f.applied.Store(position.Number)
 	f.current.Store(new(time.Now()))
-	f.metrics = newMetrics(func() time.Duration { return time.Since(*f.current.Load()) })
+	f.metrics = newMetrics(func() time.Duration { lag, _ := f.Lag(); return lag })
 	f.life, f.cancel = context.WithCancel(context.Background())
-	f.workers.Go(f.follow)
-	f.workers.Go(f.trim)
+	follow := job.Job{
+		Name: "change-log", Failure: "cannot read the change log; account changes are delayed on this node",
+		Every: pollEvery, First: job.AtOnce, Wake: f.wake,
+	}
+	f.workers.Go(func() { follow.Run(f.life, logger, f.follow) })
+	// This is a separate job, since a write can block while reads succeed.
+	trim := job.Job{Name: "trim", Failure: "cannot trim the change log", Every: trimEvery, Timeout: time.Hour}
+	f.workers.Go(func() {
+		trim.Run(f.life, logger, job.Periodic(func(ctx context.Context) error { return log.TrimChanges(ctx, retention) }))
+	})
 	return f, nil
 }
 
@@ -88,9 +106,12 @@ func (f *Follower) Close() {
 // Applied returns the number of the last entry that all subscribers have had.
 func (f *Follower) Applied() int64 { return f.applied.Load() }
 
-// Lag returns the time since the follower was at the end of the log, and whether its last read failed.
+// Lag returns how long a committed change may have gone unapplied, and whether the last read failed.
 func (f *Follower) Lag() (lag time.Duration, failing bool) {
-	return time.Since(*f.current.Load()), f.failing.Load()
+	if since := f.current.Load(); since != nil {
+		lag = time.Since(*since)
+	}
+	return lag, f.failing.Load()
 }
 
 // Subscribe adds a subscriber until cancel is called. It gets every entry after the one that
@@ -122,10 +143,7 @@ func (f *Follower) Sync(ctx context.Context) error {
 	}
 	synced := f.synced
 	f.mu.Unlock()
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
+	f.wake.Notify()
 	select {
 	case <-synced:
 		return nil
@@ -135,52 +153,40 @@ func (f *Follower) Sync(ctx context.Context) error {
 	return fmt.Errorf("%w: the change log cannot be read", store.ErrUnavailable)
 }
 
-func (f *Follower) follow() {
-	timer := time.NewTimer(pollEvery)
-	defer timer.Stop()
-	var synced chan struct{} // kept across failed reads
-	for timeout, wake := minTimeout, f.wake; ; timer.Reset(task.UntilTick(pollEvery)) {
-		select {
-		case <-timer.C:
-		case <-wake:
-		case <-f.life.Done():
-			return
-		}
-		if synced == nil {
-			f.mu.Lock()
-			synced, f.synced = f.synced, nil
-			f.mu.Unlock()
-		}
-		began := time.Now()
-		err := f.catchUp(timeout)
-		failing := f.failing.Swap(err != nil)
-		if err != nil {
-			if !failing && f.life.Err() == nil {
-				f.logger.Warn("cannot read the change log; account changes are delayed on this node", "err", err)
-			}
-			timeout, wake = min(2*timeout, maxTimeout), nil
-			continue
-		}
-		if failing {
-			f.logger.Info("the change log can be read again")
-		}
-		timeout, wake = minTimeout, f.wake
-		f.current.Store(&began)
-		if synced != nil {
-			close(synced)
-			synced = nil
-		}
+func (f *Follower) follow(ctx context.Context) (wait time.Duration, err error) {
+	if f.waiting != nil {
+		f.wake.Notify() // later callers of Sync need another read
+	} else {
+		f.mu.Lock()
+		f.waiting, f.synced = f.synced, nil
+		f.mu.Unlock()
 	}
+	began := new(time.Now())
+	f.current.CompareAndSwap(nil, began)
+	err = f.catchUp(ctx)
+	if f.failing.Store(err != nil); err != nil {
+		f.timeout = min(2*f.timeout, maxTimeout)
+		return 0, err
+	}
+	if f.timeout = minTimeout; f.signaled {
+		began, wait = nil, job.SlowPoll
+	}
+	f.current.Store(began)
+	if f.waiting != nil {
+		close(f.waiting)
+		f.waiting = nil
+	}
+	return wait, nil
 }
 
 // catchUp applies entries until it reaches the end of the log.
-func (f *Follower) catchUp(timeout time.Duration) error {
+func (f *Follower) catchUp(ctx context.Context) error {
 	for {
-		ctx, cancel := context.WithTimeout(f.life, timeout)
-		entries, more, err := f.log.Changes(ctx, f.position)
+		within, cancel := context.WithTimeout(ctx, f.timeout)
+		entries, more, err := f.log.Changes(within, f.position)
 		cancel()
 		if diverged := errors.Is(err, store.ErrLogDiverged); diverged || errors.Is(err, store.ErrLogGap) {
-			return f.skipToEnd(diverged)
+			return f.skipToEnd(ctx, diverged)
 		}
 		for i := range entries {
 			f.apply(&entries[i])
@@ -206,9 +212,7 @@ func (f *Follower) apply(e *store.LogEntry) {
 }
 
 // skipToEnd takes the new position first, so that what subscribers reload is at least as new.
-func (f *Follower) skipToEnd(diverged bool) error {
-	ctx, cancel := context.WithTimeout(f.life, time.Minute)
-	defer cancel()
+func (f *Follower) skipToEnd(ctx context.Context, diverged bool) error {
 	last, err := f.log.LastChange(ctx)
 	if err != nil {
 		return err
@@ -228,20 +232,4 @@ func (f *Follower) skipToEnd(diverged bool) error {
 		f.logger.Warn("this node has missed entries of the change log; all of its users resync")
 	}
 	return nil
-}
-
-// trim has a goroutine of its own, since a write can block while reads succeed.
-func (f *Follower) trim() {
-	tick := time.NewTicker(trimEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-f.life.Done():
-			return
-		}
-		if err := f.log.TrimChanges(f.life, retention); err != nil && f.life.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
-			f.logger.Error("cannot trim the change log", "err", err)
-		}
-	}
 }

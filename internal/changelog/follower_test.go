@@ -109,10 +109,13 @@ func TestL1_ChangesArriveOnceAndInOrder(t *testing.T) {
 
 func TestL1_AGapIsReportedUntilItIsHandled(t *testing.T) {
 	run(t, func(t *testing.T, r *rig) {
+		synctest.Wait()
 		r.refuse.Store(true)
+		r.down.Store(true)
 		r.change(1)
 		require.NoError(t, r.DB.TrimChanges(t.Context(), -time.Hour))
-		time.Sleep(time.Second)
+		r.down.Store(false)
+		time.Sleep(minTimeout + time.Second)
 		r.has(0)
 		r.refuse.Store(false)
 		require.NoError(t, r.follower.Sync(t.Context()))
@@ -138,5 +141,37 @@ func TestL2_SyncWaitsForTheLog(t *testing.T) {
 		r.down.Store(false)
 		require.NoError(t, r.follower.Sync(t.Context()))
 		r.has(0, 1, 2)
+	})
+}
+
+func TestL3_ACommitWakesTheFollower(t *testing.T) {
+	run(t, func(t *testing.T, r *rig) {
+		time.Sleep(10 * time.Second)
+		lag, _ := r.follower.Lag()
+		require.Zero(t, lag, "a sleeping follower is not behind")
+		r.change(1)
+		synctest.Wait()
+		r.has(0, 1)
+
+		r.down.Store(true)
+		r.change(2)
+		time.Sleep(5 * time.Second)
+		lag, failing := r.follower.Lag()
+		require.Equal(t, 5*time.Second, lag)
+		require.True(t, failing)
+	})
+}
+
+func TestL3_AStoreWithoutSignalsIsPolled(t *testing.T) {
+	run(t, func(t *testing.T, r *rig) {
+		polling, err := Open(t.Context(), struct{ store.ChangeLog }{r}, slog.New(slog.DiscardHandler))
+		require.NoError(t, err)
+		defer polling.Close()
+		synctest.Wait()
+		before := polling.Applied()
+		r.change(1)
+		time.Sleep(pollEvery)
+		synctest.Wait()
+		require.Greater(t, polling.Applied(), before)
 	})
 }

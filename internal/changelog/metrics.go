@@ -21,7 +21,7 @@ func newMetrics(lag func() time.Duration) *metrics {
 			Name: "kith_change_log_gaps_total", Help: "Times that the change log did not continue from this node's position.",
 		}, []string{"reason"}),
 		lag: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "kith_change_log_lag_seconds", Help: "Time since this node last reached the end of the change log.",
+			Name: "kith_change_log_lag_seconds", Help: "How long a committed change may have gone unapplied on this node.",
 		}, func() float64 { return lag().Seconds() }),
 	}
 	m.gaps.WithLabelValues("trimmed")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
 )
 
@@ -16,17 +17,17 @@ const watchTopicsEvery = 5 * time.Second
 // SubscribeTopic can add one later.
 func (s *Service) watchTopics(ctx context.Context) {
 	_, shared := s.store.(sharedClock)
-	for s.active.Err() == nil {
-		within, cancel := context.WithTimeout(ctx, storeTimeout)
-		found, err := s.store.HasNtfyTopics(within)
-		cancel()
+	j := job.Job{Name: "push-topics", Failure: storeFailed, Every: watchTopicsEvery, First: job.AtOnce, Timeout: storeTimeout}
+	j.Run(ctx, s.cfg.Log, func(ctx context.Context) (time.Duration, error) {
+		found, err := s.store.HasNtfyTopics(ctx)
 		if found {
 			s.activate()
 		}
-		if found || err == nil && !shared || !task.Pause(ctx, watchTopicsEvery) {
-			return
+		if s.active.Err() != nil || !shared {
+			return job.Never, err
 		}
-	}
+		return job.NextTick, err
+	})
 }
 
 // WhenActive calls start once the Service has a key or a topic. stop ends what start has started.

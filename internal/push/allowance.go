@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -100,12 +101,17 @@ func (s *sender) refund(ctx context.Context) {
 
 // readDaily notices what other nodes have sent to ntfy.sh, and the start of a new day.
 func (s *Service) readDaily(ctx context.Context) {
-	within, cancel := context.WithTimeout(ctx, storeTimeout)
-	defer cancel()
-	if a, err := s.store.PushAllowance(within, publicNtfy); err == nil { // the senders log a failure
-		_, sent := sentToday(&a, s.storeTime())
-		s.dailyReached.Store(sent >= s.cfg.NtfyDaily)
+	if s.cfg.NtfyDaily <= 0 {
+		return
 	}
+	j := job.Job{Name: "push-allowance", Failure: storeFailed, Every: time.Minute, First: job.AtOnce, Timeout: storeTimeout}
+	j.Run(ctx, s.cfg.Log, func(ctx context.Context) (time.Duration, error) {
+		a, err := s.store.PushAllowance(ctx, publicNtfy)
+		if _, sent := sentToday(&a, s.storeTime()); err == nil {
+			s.dailyReached.Store(sent >= s.cfg.NtfyDaily)
+		}
+		return job.NextTick, err
+	})
 }
 
 // throttle pauses the ordinary messages to a service that has answered 429, and returns the

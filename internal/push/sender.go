@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
@@ -19,7 +20,7 @@ import (
 )
 
 const (
-	pollEvery    = 250 * time.Millisecond
+	pollEvery    = task.Grid
 	gatherFor    = 10 * time.Millisecond // so that responses share a transaction
 	storeTimeout = 5 * time.Second
 	firstRetry   = time.Second
@@ -42,6 +43,8 @@ const (
 	serviceSlots = 64
 	retrySlots   = slots / 2 // a retry starts only while fewer requests are running
 )
+
+const storeFailed = "push: the database failed; will retry"
 
 // queue describes one of the two queues of every subscription.
 type queue struct {
@@ -79,6 +82,7 @@ type sender struct {
 	client   *http.Client
 	trusting *http.Client // for Config.NtfyServer, which may have a private address
 	requests sync.WaitGroup
+	wake     job.Signal   // after a send to done
 	done     chan attempt // has room for every slot
 
 	// An attempt keeps its slot until its outcome is stored, or its message would be sent again.
@@ -103,20 +107,18 @@ func newSender(s *Service, q queue) *sender {
 func (s *sender) run(ctx context.Context) {
 	defer s.client.CloseIdleConnections()
 	defer s.trusting.CloseIdleConnections()
-	poll := time.NewTicker(pollEvery)
-	defer poll.Stop()
-	for ctx.Err() == nil {
-		if err := s.round(ctx); err != nil && ctx.Err() == nil {
-			s.warn("push: the database failed; will retry", "err", err)
-		}
-		select {
-		case a := <-s.done:
-			s.finished = append(s.finished, a)
+	job.Job{
+		Name: "push", Failure: storeFailed, Every: pollEvery, First: job.AtOnce, Timeout: storeTimeout,
+		Due: job.DueIn(s.store, job.Push, s.cfg.Now), Wake: &s.wake,
+	}.Run(ctx, s.cfg.Log, func(within context.Context) (time.Duration, error) {
+		if len(s.done) > 0 {
 			task.Pause(ctx, gatherFor)
-		case <-poll.C:
-		case <-ctx.Done():
 		}
-	}
+		if err := s.round(ctx, within); err != nil || len(s.busy) == 0 {
+			return job.NextTick, err
+		}
+		return pollEvery, nil // its claims must be extended
+	})
 	s.requests.Wait()
 	within, cancel := context.WithTimeout(context.WithoutCancel(ctx), task.ForcedExit/8)
 	defer cancel()
@@ -127,19 +129,14 @@ func (s *sender) run(ctx context.Context) {
 
 // expire deletes the messages whose lifetime has passed, wherever they are in their queues.
 func (s *sender) expire(ctx context.Context) {
-	for more := true; more; {
-		within, cancel := context.WithTimeout(ctx, storeTimeout)
-		n, err := s.store.ExpirePush(within, s.sos, s.now()-presence.Millis(s.lifetime.Milliseconds()), expireBatch)
-		cancel()
-		if err != nil && ctx.Err() == nil {
-			s.warn("push: the database failed; will retry", "err", err)
-		}
+	job.Job{
+		Name: "push-expiry", Failure: storeFailed, Every: expireEvery, First: job.AtOnce, Timeout: storeTimeout,
+		Due: job.DueIn(s.store, job.PushExpiry, s.cfg.Now),
+	}.Run(ctx, s.cfg.Log, func(ctx context.Context) (time.Duration, error) {
+		n, err := s.store.ExpirePush(ctx, s.sos, s.now()-presence.Millis(s.lifetime.Milliseconds()), expireBatch)
 		s.results.WithLabelValues(string(expired)).Add(float64(n))
-		if !s.sos && s.cfg.NtfyDaily > 0 {
-			s.readDaily(ctx)
-		}
-		more = n == expireBatch || task.Pause(ctx, expireEvery)
-	}
+		return job.AtOnceIf(n == expireBatch), err
+	})
 }
 
 // extend sets the end of the sender's claims.
@@ -151,9 +148,8 @@ func (s *sender) extend(ctx context.Context, until presence.Millis) error {
 }
 
 // round stores the outcomes of finished attempts, and starts new ones in the free slots.
-func (s *sender) round(ctx context.Context) error {
-	within, cancel := context.WithTimeout(ctx, storeTimeout)
-	defer cancel()
+// ctx limits those attempts, and within its calls to the store.
+func (s *sender) round(ctx, within context.Context) error {
 	if err := s.settle(within); err != nil {
 		return err
 	}
@@ -187,6 +183,7 @@ func (s *sender) round(ctx context.Context) error {
 			// A request that a shutdown cancelled is not a failure of the push service.
 			if a := s.try(ctx, &m); a.result != retried || ctx.Err() == nil {
 				s.done <- a
+				s.wake.Notify()
 			}
 		})
 	}

@@ -85,7 +85,7 @@ func Start(db Store, cfg Config) *Service {
 	}
 	stopWatching, stopSending := task.Start(context.Background(), s.watchTopics), s.WhenActive(func() func() {
 		sos, ordinary := newSender(s, sosQueue), newSender(s, ordinaryQueue)
-		return task.Start(context.Background(), sos.run, ordinary.run, sos.expire, ordinary.expire)
+		return task.Start(context.Background(), sos.run, ordinary.run, sos.expire, ordinary.expire, s.readDaily)
 	})
 	s.stop = func() {
 		stopWatching()

@@ -196,9 +196,4 @@ func (db *DB) read(ctx context.Context, p *pool, do func(context.Context, sqlsto
 	})
 }
 
-func (b backend) UserErased(presence.UserID) {
-	select {
-	case b.db.erased <- struct{}{}:
-	default:
-	}
-}
+func (b backend) UserErased(presence.UserID) { b.db.erased.Notify() }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
@@ -26,23 +26,22 @@ const rewriteLists = `WITH taken AS (DELETE FROM friend_pending WHERE "user" = A
 
 // listLoop keeps the friend lists current (G11). Every process runs it, and they share the work.
 func (db *DB) listLoop() {
-	for after := int64(0); ; {
-		users, building, err := db.pendingLists(db.life, after)
+	var after int64
+	j := job.Job{Name: "friend-lists", Failure: "store: cannot update friend lists; retrying", Every: listEvery, First: job.AtOnce}
+	j.Run(db.life, db.o.Logger, func(ctx context.Context) (time.Duration, error) {
+		users, building, err := db.pendingLists(ctx, after)
 		if after = 0; err == nil && len(users) > 0 {
-			err = db.foldLists(db.life, users)
+			err = db.foldLists(ctx, users)
 		}
 		switch {
 		case err != nil:
 		case len(users) == listBatch:
 			after = users[listBatch-1]
 		case building:
-			building, err = db.queueUnlisted(db.life)
+			building, err = db.queueUnlisted(ctx)
 		}
-		db.report("store: cannot update friend lists; retrying", err)
-		if idle := after == 0 && !building; (idle || err != nil) && !task.Tick(db.life, listEvery) {
-			return
-		}
-	}
+		return job.AtOnceIf(after != 0 || building), err
+	})
 }
 
 // pendingLists returns the first users after the given one who have pending changes.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -138,24 +139,18 @@ func (db *DB) EraseHistory(ctx context.Context, id presence.UserID) error {
 
 // eraseLoop finishes the erasures that no caller waits for (S6).
 func (db *DB) eraseLoop() {
-	for {
+	job.Job{
+		Name: "erasures", Failure: "store: cannot delete the history of an erased user; retrying",
+		Every: eraseEvery, First: job.AtOnce, Timeout: time.Hour, Wake: &db.erased,
+	}.Run(db.life, db.o.Logger, func(ctx context.Context) (time.Duration, error) {
 		var id presence.UserID
-		err := db.use(db.life, db.pool, func(ctx context.Context, s *session) error {
+		if err := db.use(ctx, db.pool, func(ctx context.Context, s *session) error {
 			return s.QueryRowContext(ctx, "SELECT coalesce(min(user), 0) FROM erasing").Scan(&id)
-		})
-		if err == nil && id != 0 {
-			if err = db.EraseHistory(db.life, id); err == nil {
-				continue
-			}
+		}); err != nil || id == 0 {
+			return job.NextTick, err
 		}
-		db.report("store: cannot delete the history of an erased user; retrying", err)
-		select {
-		case <-time.After(eraseEvery):
-		case <-db.erased:
-		case <-db.life.Done():
-			return
-		}
-	}
+		return job.AtOnce, db.EraseHistory(ctx, id)
+	})
 }
 
 // Prune implements store.History. It hides all older rows at once and removes whole days.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -257,7 +257,8 @@ func (h *history) renewStore(ctx context.Context) error {
 
 // renewLoop keeps the record of a separate history database current.
 func (h *history) renewLoop() {
-	for db := h.main; h.server != db && task.Pause(db.life, storeRenewal); {
-		db.report("store: cannot use the database at history.url", h.renewStore(db.life))
+	if db := h.main; h.server != db {
+		j := job.Job{Name: "history-owner", Failure: "store: cannot use the database at history.url", Every: storeRenewal}
+		j.Run(db.life, db.o.Logger, job.Periodic(h.renewStore))
 	}
 }

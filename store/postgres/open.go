@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/throttle"
 	"github.com/kith-nearby/kith/store"
@@ -67,7 +68,7 @@ type DB struct {
 	logins     chan struct{}                   // a place for each running read of a user's friends
 	gates      map[sqlstore.Lock]chan struct{} // writers queue here, without a connection
 	statements sync.Map                        // SQL text of this program → *statement
-	erased     chan struct{}                   // wakes the eraser
+	erased     job.Signal                      // wakes the eraser
 
 	life    context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -125,7 +126,7 @@ func newDB(address string, o Options) (*DB, error) {
 	}
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], metrics: newMetrics(), erased: make(chan struct{}, 1)}
+	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], metrics: newMetrics()}
 	db.current.Store(db.hosts[0])
 	db.relational = sqlstore.New(backend{db}, dialect)
 	forReads := (connections + 4) / 8

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/privilege"
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
@@ -99,12 +99,12 @@ func (db *DB) shortfall(ctx context.Context) (found shortfall, err error) {
 // privilegeLoop keeps db.denied current, and logs each change. prefix names the database.
 func (db *DB) privilegeLoop(prefix string) {
 	var known []string
-	for task.Tick(db.life, privilegesEvery) {
-		found, err := db.shortfall(db.life)
-		db.report("store: cannot check the role's privileges", err)
+	j := job.Job{Name: "privileges", Failure: "store: cannot check the role's privileges", Every: privilegesEvery}
+	j.Run(db.life, db.o.Logger, job.Periodic(func(ctx context.Context) error {
+		found, err := db.shortfall(ctx)
 		all := slices.Concat(found.essential, found.others)
 		if err != nil || slices.Equal(all, known) {
-			continue
+			return err
 		}
 		var denied *error
 		if err := found.err(); err != nil {
@@ -117,7 +117,8 @@ func (db *DB) privilegeLoop(prefix string) {
 		for _, text := range all {
 			db.o.Logger.Error("store: a database privilege is missing", "err", prefix+text)
 		}
-	}
+		return nil
+	}))
 }
 
 // knownDenial returns what privilegeLoop has last found in the store and in history.

@@ -5,12 +5,16 @@ import (
 	"database/sql"
 	"database/sql/driver"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
 // relational lets DB embed the shared store without exporting a field.
 type relational = sqlstore.DB
+
+// schedule lets background jobs sleep until they have work.
+type schedule = job.Schedule
 
 var dialect = sqlstore.Dialect{
 	NowMillis: "CAST(unixepoch('subsec') * 1000 AS INTEGER)",
@@ -28,6 +32,7 @@ func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Co
 		return err
 	}
 	defer b.db.unlock()
+	defer job.Commits(b.db).Notify()
 	defer b.db.stmts.trim(maxWriterStatements)
 	if w.Lock == sqlstore.Accounts || w.Lock == sqlstore.Everything {
 		b.db.cards.Store(nil)

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 	_ "modernc.org/sqlite" // registers the driver
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -86,6 +87,7 @@ type Opened struct {
 // DB is a store in one SQLite file.
 type DB struct {
 	*relational
+	*schedule
 
 	path   string
 	opened Opened
@@ -139,6 +141,7 @@ func Open(ctx context.Context, path string, o Options) (*DB, error) {
 	}
 	db.cards.Store(new(cardCache))
 	db.relational = sqlstore.New(backend{db}, dialect)
+	db.schedule = job.NewSchedule(func(ctx context.Context) (job.Deadlines, error) { return sqlstore.ReadDeadlines(ctx, backend{db}) })
 	background, cancel := context.WithCancel(context.Background())
 	db.cancel = cancel
 	if err := db.open(ctx, background); err != nil {
@@ -240,8 +243,8 @@ func (db *DB) release() error {
 	return errors.Join(errs...)
 }
 
-// Ping implements store.Store. It reads from the file, so it notices more than
-// an open handle would, and fails for a while after the disk has refused a commit.
+// Ping implements store.Store. It reads from the file after a commit, and otherwise twice a minute.
+// It fails for a while after the disk has refused a commit.
 func (db *DB) Ping(ctx context.Context) error {
 	if db.isClosing() {
 		return mapped(ctx, errClosed)
@@ -249,8 +252,7 @@ func (db *DB) Ping(ctx context.Context) error {
 	if f := db.failed.Load(); f != nil && time.Since(f.at) < failedFor {
 		return fmt.Errorf("%w: %w", ErrNoWrites, f.err)
 	}
-	var n int
-	err := db.poll.QueryRowContext(ctx, "SELECT count(*) FROM counter").Scan(&n)
+	_, _, err := job.Current(ctx, db.schedule)
 	return mapped(ctx, err)
 }
 

@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/credential", "internal/disk", "internal/ending", "internal/fence", "internal/followlink", "internal/mapfile", "internal/migration", "internal/privilege", "internal/push", "internal/spread", "internal/task", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/credential", "internal/disk", "internal/ending", "internal/fence", "internal/followlink", "internal/job", "internal/mapfile", "internal/migration", "internal/privilege", "internal/push", "internal/spread", "internal/task", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -93,23 +93,23 @@ var Folders = []Folder{
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo", "internal/consent", "internal/credential", "internal/ending", "internal/fence", "internal/followlink", "internal/notify", "internal/revision", "internal/roomactor", "internal/roompos", "internal/task", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		May: []string{"store", "presence", "geo", "internal/consent", "internal/credential", "internal/ending", "internal/fence", "internal/followlink", "internal/job", "internal/notify", "internal/revision", "internal/roomactor", "internal/roompos", "internal/task", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
 	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
 	{Path: "internal/ending", Job: "what restores and imports do about access that has ended, between a command and the store", May: []string{"presence"}},
-	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/task"}, Test: []string{"store/sqlite", "presence"}},
+	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/job", "internal/task"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"store/sqlite"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"internal/ending", "internal/migration", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/storetest"},
+		May: []string{"internal/ending", "internal/job", "internal/migration", "store", "store/internal/...", "presence", "geo"}, Test: []string{"store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/migration", "internal/privilege", "internal/rawio", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/fence", "store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/privilege", "internal/rawio", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/fence", "store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
@@ -135,7 +135,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions and ntfy topics, and sends their messages",
-		May:  []string{"account", "internal/gateway/ports", "internal/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
+		May:  []string{"account", "internal/gateway/ports", "internal/job", "internal/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
 		Test: []string{"store/sqlite", "store/postgres"},
 	},
 	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
@@ -171,7 +171,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/job", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/peer", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{
@@ -200,6 +200,7 @@ var Folders = []Folder{
 	{Path: "internal/consent", Job: "marks commands that their user did not ask for"},
 	{Path: "internal/credential", Job: "carries the credential of a request to the store", May: []string{"presence"}},
 	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
+	{Path: "internal/job", Job: "runs the periodic work on the database", May: []string{"internal/task", "presence"}},
 	{Path: "internal/backlog", Job: "bounded queues of background writes", May: []string{"internal/task"}},
 	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"store"}},
 	{Path: "internal/privilege", Job: "the error of a database role that lacks a privilege"},

@@ -16,9 +16,10 @@ import (
 
 // Meter holds the totals of all connections to one file.
 type Meter struct {
-	Read    atomic.Int64 // rows that queries returned
-	Written atomic.Int64 // rows inserted, updated or deleted
-	Steps   atomic.Int64 // instructions of SQLite's virtual machine, which reveal scans that return few rows
+	Statements atomic.Int64
+	Read       atomic.Int64 // rows that queries returned
+	Written    atomic.Int64 // rows inserted, updated or deleted
+	Steps      atomic.Int64 // instructions of SQLite's virtual machine, which reveal scans that return few rows
 }
 
 // connection is used by one goroutine at a time, as SQLite's connection is.
@@ -69,6 +70,7 @@ func trace(tls *libc.TLS, event uint32, db, statement, _ uintptr) int32 {
 		c.meter.Read.Add(1)
 		return 0
 	}
+	c.meter.Statements.Add(1)
 	c.meter.Steps.Add(int64(lib.Xsqlite3_stmt_status(tls, statement, lib.SQLITE_STMTSTATUS_VM_STEP, 1)))
 	changes := lib.Xsqlite3_total_changes64(tls, db)
 	c.meter.Written.Add(changes - c.changes)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -105,11 +105,8 @@ func (s Service) DeleteArrivals(ctx context.Context, u store.UserRef, device pre
 
 // ExpireArrivals is the job that deletes expired events. Reads do not depend on it.
 func (s Service) ExpireArrivals(ctx context.Context) {
-	for more := true; more; more = task.Pause(ctx, arrivalExpiry) {
-		if err := s.Store.ExpirePlaceEvents(ctx, s.keptSince()); err != nil && ctx.Err() == nil {
-			s.c.Log.Warn("cannot delete expired arrivals; retrying later", "err", err)
-		}
-	}
+	j := job.Job{Name: "arrivals", Failure: "cannot delete expired arrivals; retrying later", Every: arrivalExpiry, First: job.AtOnce}
+	j.Run(ctx, s.c.Log, job.Periodic(func(ctx context.Context) error { return s.Store.ExpirePlaceEvents(ctx, s.keptSince()) }))
 }
 
 // ShareArrivals implements ports.RecentArrivals.

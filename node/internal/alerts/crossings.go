@@ -1,10 +1,11 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -29,25 +30,27 @@ func (s Service) ConfirmCrossings() func(context.Context) {
 	started := s.rules().Now
 	return func(ctx context.Context) {
 		resumeAt, failedAt := started+resend, presence.Millis(0)
-		for pause := crossingPoll; task.Pause(ctx, pause); {
+		job.Job{
+			Name: "crossings", Failure: "cannot announce pending arrivals; retrying",
+			Every: crossingPoll, Due: job.DueIn(s.Store, job.Crossings, s.c.Now),
+		}.Run(ctx, s.c.Log, func(ctx context.Context) (time.Duration, error) {
 			rules := s.rules()
 			due := rules.Now - crossingLag
 			if failedAt != 0 || due < resumeAt {
 				due = 0 // only tests the database
 			}
 			n, err := s.Store.ConfirmCrossings(ctx, due, rules)
-			switch pause = task.UntilTick(crossingPoll); {
-			case err != nil && failedAt == 0 && ctx.Err() == nil:
-				failedAt = rules.Now
-				s.c.Log.Warn("cannot announce pending arrivals; retrying", "err", err)
+			switch {
 			case err != nil:
+				failedAt = cmp.Or(failedAt, rules.Now)
 			case failedAt != 0:
 				resumeAt, failedAt = max(resumeAt, rules.Now+min(rules.Now-failedAt, resend)), 0
 			case n > 0:
 				s.c.Stored(ctx)
-				pause = time.Millisecond
+				return time.Millisecond, nil
 			}
-		}
+			return job.NextTick, err
+		})
 	}
 }
 

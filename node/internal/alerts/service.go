@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -204,17 +205,14 @@ func (s Service) DefaultChoice(ctx context.Context, user presence.UserID) (prese
 // the time to reconnect that they need after a restart.
 func (s Service) WatchSilences(accounts *account.Accounts) func(context.Context) {
 	return func(ctx context.Context) {
-		for pause, failing := accounts.Grace, false; task.Pause(ctx, pause); {
-			more, err := accounts.CheckSilences(ctx, s.Store)
-			if err == nil && !more {
-				err = s.Store.RemindOfSOS(ctx, s.rules().Now)
+		job.Job{
+			Name: "silences", Failure: "cannot check for silent phones; retrying",
+			Every: time.Second, First: accounts.Grace, Due: job.DueIn(s.Store, job.Silences, s.c.Now),
+		}.Run(ctx, s.c.Log, func(ctx context.Context) (time.Duration, error) {
+			if more, err := accounts.CheckSilences(ctx, s.Store); more || err != nil {
+				return time.Millisecond, err
 			}
-			if err != nil && !failing && ctx.Err() == nil {
-				s.c.Log.Warn("cannot check for silent phones; retrying", "err", err)
-			}
-			if pause, failing = task.UntilTick(time.Second), err != nil; more && !failing {
-				pause = time.Millisecond
-			}
-		}
+			return job.NextTick, s.Store.RemindOfSOS(ctx, s.rules().Now)
+		})
 	}
 }

@@ -28,8 +28,8 @@ const (
 )
 
 type (
-	// job is answered with Answer bytes if it is a question.
-	job struct {
+	// order is answered with Answer bytes if it is a question.
+	order struct {
 		actors.Msg
 		Data   []byte
 		Answer int
@@ -71,7 +71,7 @@ func (w worker) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case *actors.Begin, *actors.Tick:
 		w.ticks.Add(1)
 		out.Timer(now.Add(100 * time.Millisecond))
-	case job:
+	case order:
 		switch w.jobs.Add(1); m.Do {
 		case "block":
 			<-w.ctx.Done()
@@ -145,8 +145,8 @@ func onTwoNodes(t *testing.T, test func(t *testing.T, a, b *member)) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := &member{ctx: t.Context()}, &member{ctx: t.Context()}
 		a.other, b.other = b, a
-		a.open(t, map[string]any{"job": job{}, "novelty": novelty{}})
-		b.open(t, map[string]any{"job": job{}})
+		a.open(t, map[string]any{"order": order{}, "novelty": novelty{}})
+		b.open(t, map[string]any{"order": order{}})
 		a.see("a", "a")
 		b.see("b", "a")
 		for _, p := range []*member{a, b} {
@@ -195,29 +195,29 @@ func inBothPlacements(t *testing.T, test func(t *testing.T, a, b *member, kind a
 func TestR6_R7_BuiltInActorsAnswerAcrossALoadedLink(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, a, b *member, kind actors.Kind) {
 		blocked, busy := actors.Address{Kind: kind, ID: 1}, actors.Address{Kind: workerKind, ID: 2}
-		a.Start(room, job{})
-		a.Start(blocked, job{Do: "block"})
+		a.Start(room, order{})
+		a.Start(blocked, order{Do: "block"})
 		var ended atomic.Int32
 		for range 10_000 {
 			go func() {
-				_ = a.ask(blocked, job{})
+				_ = a.ask(blocked, order{})
 				ended.Add(1)
 			}()
 		}
 		synctest.Wait()
 		for range 20 {
 			for range 500 {
-				a.Start(blocked, job{})
-				a.Start(busy, job{})
+				a.Start(blocked, order{})
+				a.Start(busy, order{})
 			}
 			began := time.Now()
-			require.NoError(t, a.ask(room, job{}))
+			require.NoError(t, a.ask(room, order{}))
 			require.Less(t, time.Since(began), 10*time.Millisecond)
 			time.Sleep(100 * time.Millisecond)
 		}
 		require.Zero(t, ended.Load())
 		require.EqualValues(t, 2+20*501, b.jobs.Load())
-		require.ErrorIs(t, a.ask(blocked, job{}), host.ErrBusy)
+		require.ErrorIs(t, a.ask(blocked, order{}), host.ErrBusy)
 	})
 }
 
@@ -233,8 +233,8 @@ func TestR6_AFloodDisplacesNothingFromTheLinksQueue(t *testing.T) {
 		for range courier.Default().Most {
 			a.Send(to, flood)
 		}
-		require.ErrorIs(t, a.Post(actors.Delivery{To: to, Message: job{}}), host.ErrBusy)
-		require.ErrorIs(t, a.ask(to, job{}), host.ErrBusy)
+		require.ErrorIs(t, a.Post(actors.Delivery{To: to, Message: order{}}), host.ErrBusy)
+		require.ErrorIs(t, a.ask(to, order{}), host.ErrBusy)
 		a.Start(sender, script{run: func(out *actors.Outbox) { out.Monitor(to) }})
 		synctest.Wait()
 		resume()
@@ -248,34 +248,34 @@ func TestR9_AMessageFailsAlone(t *testing.T) {
 	onTwoNodes(t, func(t *testing.T, a, b *member) {
 		const huge = 17 << 20
 		to, there := actors.Address{Kind: workerKind, ID: 1}, actors.Address{Kind: workerKind, Node: 1, ID: 1}
-		a.Start(to, job{})
+		a.Start(to, order{})
 		a.Start(sender, script{run: func(out *actors.Outbox) { out.Monitor(to) }})
 		unrelated := make(chan error, 1)
-		go func() { unrelated <- a.ask(to, job{Do: "keep"}) }()
+		go func() { unrelated <- a.ask(to, order{Do: "keep"}) }()
 		synctest.Wait()
 
 		a.Send(to, novelty{})
-		a.Send(to, job{Data: make([]byte, huge)})
+		a.Send(to, order{Data: make([]byte, huge)})
 		require.Empty(t, a.take())
 		require.Empty(t, unrelated)
 
 		require.ErrorIs(t, a.ask(to, novelty{}), host.ErrMessageType)
 		require.ErrorIs(t, a.ask(to, script{}), host.ErrMessageType)
-		require.ErrorIs(t, a.ask(to, job{Do: "novelty"}), host.ErrMessageType, "b cannot encode the answer")
-		a.Start(sender, job{})
-		require.ErrorIs(t, b.ask(actors.Address{Kind: sender.Kind, Node: 1, ID: 1}, job{Do: "novelty"}), host.ErrMessageType, "b cannot decode it")
-		require.ErrorIs(t, a.ask(to, job{Data: make([]byte, huge)}), host.ErrTooLarge)
-		require.ErrorIs(t, a.ask(to, job{Answer: huge}), host.ErrTooLarge)
-		require.ErrorIs(t, a.Post(actors.Delivery{To: to, Message: job{Data: make([]byte, huge)}}), host.ErrTooLarge)
-		require.NoError(t, a.ask(to, job{Answer: 1 << 20}))
+		require.ErrorIs(t, a.ask(to, order{Do: "novelty"}), host.ErrMessageType, "b cannot encode the answer")
+		a.Start(sender, order{})
+		require.ErrorIs(t, b.ask(actors.Address{Kind: sender.Kind, Node: 1, ID: 1}, order{Do: "novelty"}), host.ErrMessageType, "b cannot decode it")
+		require.ErrorIs(t, a.ask(to, order{Data: make([]byte, huge)}), host.ErrTooLarge)
+		require.ErrorIs(t, a.ask(to, order{Answer: huge}), host.ErrTooLarge)
+		require.ErrorIs(t, a.Post(actors.Delivery{To: to, Message: order{Data: make([]byte, huge)}}), host.ErrTooLarge)
+		require.NoError(t, a.ask(to, order{Answer: 1 << 20}))
 
 		absent := actors.Address{Kind: workerKind, Node: 1, ID: 2}
 		send := script{run: func(out *actors.Outbox) {
-			for ref, m := range []actors.Message{job{}, novelty{}, job{Data: make([]byte, huge)}} {
+			for ref, m := range []actors.Message{order{}, novelty{}, order{Data: make([]byte, huge)}} {
 				out.Send(to, m)
 				out.Track(uint64(ref))
 			}
-			out.Send(absent, job{})
+			out.Send(absent, order{})
 			out.Track(3)
 		}}
 		tooLarge := &actors.Undelivered{To: there, Ref: 2, Err: host.ErrTooLarge}
@@ -289,8 +289,8 @@ func TestR9_AMessageFailsAlone(t *testing.T) {
 
 func TestR10_APlacedCoreIsReleased(t *testing.T) {
 	inBothPlacements(t, func(t *testing.T, a, b *member, kind actors.Kind) {
-		a.Start(actors.Address{Kind: kind, ID: 1}, job{Do: "stop"})
-		a.Start(actors.Address{Kind: kind, ID: 2}, job{})
+		a.Start(actors.Address{Kind: kind, ID: 1}, order{Do: "stop"})
+		a.Start(actors.Address{Kind: kind, ID: 2}, order{})
 		synctest.Wait()
 		require.EqualValues(t, 1, b.released.Load())
 		require.NoError(t, b.Close(t.Context()))
@@ -304,7 +304,7 @@ func TestR11_A7_StartsFollowTheirActors(t *testing.T) {
 		sendFor := func(d time.Duration) {
 			for range d / (10 * time.Millisecond) {
 				sent++
-				a.Start(actors.Address{Kind: kind, ID: uint64(sent % 7)}, job{})
+				a.Start(actors.Address{Kind: kind, ID: uint64(sent % 7)}, order{})
 				time.Sleep(10 * time.Millisecond)
 			}
 		}
@@ -335,7 +335,7 @@ func TestR12_A6_NoStepAfterALongPause(t *testing.T) {
 		b.lapse.Store(&paused)
 		ticks := b.ticks.Load()
 		require.Positive(t, ticks)
-		b.Start(to, job{})
+		b.Start(to, order{})
 		time.Sleep(10 * time.Second)
 		require.Equal(t, ticks, b.ticks.Load())
 		require.Zero(t, b.jobs.Load())

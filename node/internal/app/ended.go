@@ -8,8 +8,8 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/roomactor"
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -24,8 +24,13 @@ const (
 
 // RunEnded delivers the deadlines of rooms that ended while no node served them, until ctx ends.
 func (r *Rooms) RunEnded(ctx context.Context) {
-	for failing := false; len(r.kinds) > 0 && task.Tick(ctx, endedEvery); {
-		var failed error
+	if len(r.kinds) == 0 {
+		return
+	}
+	job.Job{
+		Name: "ended-rooms", Failure: "cannot deliver the deadlines of ended rooms; retrying",
+		Every: endedEvery, Due: job.DueIn(r.store, job.RoomEnds, r.now), Timeout: time.Hour,
+	}.Run(ctx, r.log, func(ctx context.Context) (_ time.Duration, failed error) {
 		for kind := range r.kinds {
 			err := r.finishOne(ctx, kind)
 			for err == nil {
@@ -35,11 +40,8 @@ func (r *Rooms) RunEnded(ctx context.Context) {
 				failed = err
 			}
 		}
-		if failed != nil && !failing && ctx.Err() == nil {
-			r.log.Warn("cannot deliver the deadlines of ended rooms; retrying", "err", failed)
-		}
-		failing = failed != nil
-	}
+		return job.NextTick, failed
+	})
 }
 
 // finishOne runs the actor of one ended room. It returns store.ErrNotFound if there is none.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/roomactor"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
@@ -113,22 +114,21 @@ func tenureError(err error) error {
 // between nodes that wake it together, and no deadline waits for a leader that is dead,
 // draining or lacks the kind.
 func (r *Rooms) Run(ctx context.Context) {
-	for failing := false; len(r.kinds) > 0 && task.Tick(ctx, dueEvery); {
-		next, err := r.wakeDue(ctx, 0)
-		for next != 0 && err == nil {
-			next, err = r.wakeDue(ctx, next)
-		}
-		if err != nil && !failing && ctx.Err() == nil {
-			r.log.Warn("cannot wake the room actors that are due; retrying", "err", err)
-		}
-		failing = err != nil
+	if len(r.kinds) == 0 {
+		return
 	}
+	var after presence.RoomKey
+	job.Job{
+		Name: "room-actors", Failure: "cannot wake the room actors that are due; retrying",
+		Every: dueEvery, Timeout: dueLimit, Due: job.DueIn(r.store, job.RoomActors, r.now),
+	}.Run(ctx, r.log, func(ctx context.Context) (_ time.Duration, err error) {
+		after, err = r.wakeDue(ctx, after)
+		return job.AtOnceIf(after != 0), err
+	})
 }
 
 // wakeDue handles one page, and returns where the next begins or 0.
 func (r *Rooms) wakeDue(ctx context.Context, after presence.RoomKey) (presence.RoomKey, error) {
-	ctx, cancel := context.WithTimeout(ctx, dueLimit)
-	defer cancel()
 	now := presence.Millis(r.now().UnixMilli())
 	page, err := r.store.DueRooms(ctx, now, now+presence.Millis(wakeBeforeEnd.Milliseconds()), after, duePage)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -129,11 +129,7 @@ func (s Service) RevokeAll(ctx context.Context, user presence.PublicID, keep str
 // Run erases the accounts whose invite has expired or was cancelled before anyone used it, until ctx
 // ends. Every node runs it, because one small query a minute costs less than a lease.
 func (s Service) Run(ctx context.Context) {
-	for task.Pause(ctx, sweepInterval) {
-		if err := s.sweep(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("cannot erase the accounts of unused invites; will retry", "err", err)
-		}
-	}
+	job.Job{Name: "invites", Failure: "cannot erase the accounts of unused invites; will retry", Every: sweepInterval}.Run(ctx, s.Log, job.Periodic(s.sweep))
 }
 
 func (s Service) sweep(ctx context.Context) error {

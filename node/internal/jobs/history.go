@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/store"
@@ -17,6 +18,7 @@ import (
 const (
 	historyEvery  = 30 * time.Second
 	progressEvery = time.Minute
+	passTimeout   = 24 * time.Hour // the next pass continues the work
 )
 
 // History runs the jobs that remove, pack and archive history.
@@ -46,11 +48,11 @@ func StartHistory(e *Election, db store.History, cfg *config.Config, log *slog.L
 		return h, nil
 	}
 	// The jobs have separate leases, so that an unreachable archive does not delay packing.
-	h.stops = append(h.stops, observe(tiers, &h.status), e.Lead("history-pack", repeat(log, "packing", func(ctx context.Context, p postgres.Progress) error {
+	h.stops = append(h.stops, observe(tiers, &h.status, log), e.Lead("history-pack", repeat(log, "packing", func(ctx context.Context, p postgres.Progress) error {
 		return tiers.PackHistory(ctx, false, p)
 	})))
 	if cfg.History.ArchiveURL != "" {
-		h.stops = append(h.stops, renew(tiers), archive(e, tiers, log))
+		h.stops = append(h.stops, renew(tiers, log), archive(e, tiers, log))
 	}
 	return h, nil
 }
@@ -81,19 +83,17 @@ func (h *History) Stop() {
 
 // repeat returns a job that runs pass again and again, and logs its failures and its progress.
 func repeat(log *slog.Logger, name string, pass func(context.Context, postgres.Progress) error) func(context.Context) {
+	j := job.Job{Name: "history-" + name, Failure: "history: " + name + " failed; will retry", Every: historyEvery, First: job.AtOnce, Timeout: passTimeout}
 	return func(ctx context.Context) {
-		for more := true; more; more = task.Pause(ctx, historyEvery) {
+		j.Run(ctx, log, func(ctx context.Context) (time.Duration, error) {
 			logged := time.Now()
-			err := pass(ctx, func(step string, fixes int) {
+			return job.NextTick, pass(ctx, func(step string, fixes int) {
 				if time.Since(logged) >= progressEvery {
 					logged = time.Now()
 					log.Info("history: "+step, "fixes", fixes)
 				}
 			})
-			if err != nil && ctx.Err() == nil {
-				log.Warn("history: "+name+" failed; will retry", "err", err)
-			}
-		}
+		})
 	}
 }
 
@@ -118,22 +118,18 @@ func (h *History) declareMetrics() {
 }
 
 // observe keeps the metrics current. Every node does, so they also show a job that nobody runs.
-func observe(db *postgres.DB, status *atomic.Pointer[postgres.HistoryStatus]) (stop func()) {
-	return task.Start(context.Background(), func(ctx context.Context) {
-		for more := true; more; more = task.Pause(ctx, historyEvery) {
-			if s, err := db.HistoryStatus(ctx); err == nil { // the jobs log an outage
-				status.Store(&s)
-			}
+func observe(db *postgres.DB, status *atomic.Pointer[postgres.HistoryStatus], log *slog.Logger) (stop func()) {
+	return task.Start(context.Background(), repeat(log, "monitoring", func(ctx context.Context, _ postgres.Progress) error {
+		s, err := db.HistoryStatus(ctx)
+		if err == nil {
+			status.Store(&s)
 		}
-	})
+		return err
+	}))
 }
 
 // renew keeps the record of the archive's owner current. Every node does, because the archiving
 // job may be busy with one object, or run on a node of an earlier release.
-func renew(db *postgres.DB) (stop func()) {
-	return task.Start(context.Background(), func(ctx context.Context) {
-		for more := true; more; more = task.Pause(ctx, historyEvery) {
-			_ = db.RenewArchive(ctx) // the archiving job logs the same error
-		}
-	})
+func renew(db *postgres.DB, log *slog.Logger) (stop func()) {
+	return task.Start(context.Background(), repeat(log, "archiving", func(ctx context.Context, _ postgres.Progress) error { return db.RenewArchive(ctx) }))
 }

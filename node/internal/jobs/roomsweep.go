@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -25,11 +25,15 @@ type RoomSweep struct {
 
 // Run makes one pass per interval until ctx ends.
 func (s *RoomSweep) Run(ctx context.Context, interval time.Duration) {
-	for task.Pause(ctx, interval) {
-		if err := s.Pass(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("rooms: could not free the seats in abandoned rooms; will retry", "err", err)
+	job.Job{
+		Name: "room-sweep", Failure: "rooms: could not free the seats in abandoned rooms; will retry", Every: interval, First: interval, Timeout: time.Hour,
+	}.Run(ctx, s.Log, func(ctx context.Context) (time.Duration, error) {
+		err := s.Pass(ctx)
+		if err != nil {
+			s.unserved = nil // the retry comes too soon to be a second look
 		}
-	}
+		return interval, err
+	})
 }
 
 // Pass ends the visits that the previous pass found, unless their room was served since.

@@ -10,7 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/backlog"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -84,13 +84,8 @@ func (k *Positions) Expire(ctx context.Context) {
 	if k.keep > 0 {
 		pause = min(max(k.keep/2, time.Second), pause)
 	}
-	for {
-		err := k.store.ExpireLastKnown(ctx, presence.Millis(k.now().Add(-k.keep).UnixMilli()))
-		if err != nil && ctx.Err() == nil {
-			k.log.Warn("cannot delete expired last known positions; retrying later", "err", err)
-		}
-		if !task.Pause(ctx, pause) {
-			return
-		}
-	}
+	j := job.Job{Name: "last-known", Failure: "cannot delete expired last known positions; retrying later", Every: pause, First: job.AtOnce}
+	j.Run(ctx, k.log, func(ctx context.Context) (time.Duration, error) {
+		return pause, k.store.ExpireLastKnown(ctx, presence.Millis(k.now().Add(-k.keep).UnixMilli()))
+	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/backlog"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -130,14 +130,15 @@ func (s *Service) Sweep(ctx context.Context) {
 	if s.rules != nil {
 		every = max(time.Second, min(every, time.Duration(s.rules.Tick)*time.Millisecond))
 	}
-	for task.Pause(ctx, every) {
+	job.Job{
+		Name: "listings", Failure: "strangers: could not delete the cells of expired opt-ins; will retry",
+		Every: every, Due: job.DueIn(s.db, job.Listings, s.now),
+	}.Run(ctx, s.log, func(ctx context.Context) (time.Duration, error) {
 		now := presence.Millis(s.now().UnixMilli())
 		previous := now
 		if s.rules != nil {
 			previous = s.rules.TickTime(s.rules.TickAt(now) - 1)
 		}
-		if err := s.db.SweepListings(ctx, previous, now); err != nil && ctx.Err() == nil {
-			s.log.Warn("strangers: could not delete the cells of expired opt-ins; will retry", "err", err)
-		}
-	}
+		return job.NextTick, s.db.SweepListings(ctx, previous, now)
+	})
 }
