@@ -1,6 +1,7 @@
 package node
 
 import (
+	"net/http"
 	"path/filepath"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kith-nearby/kith/internal/push"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/testkit/sqlmeter"
 	"github.com/kith-nearby/kith/node/config"
 )
@@ -24,5 +26,17 @@ func TestAnIdleNodeMakesAtMostOneQueryInFiveSeconds(t *testing.T) {
 		assert.Positive(t, queries, "the slow poll continues")
 		assert.LessOrEqual(t, queries, int64(3600/5))
 		assert.Empty(t, tw.node.ready.NotReady())
+	})
+}
+
+func TestAnSOSIsPushedWithinOneTickAfterAnIdlePeriod(t *testing.T) {
+	onOneNode(t, func(t *testing.T, base *town) {
+		tw := newPushTown(base)
+		tw.wait(10*time.Minute + 1234*time.Millisecond)
+		pushed := make(chan int, 1)
+		time.AfterFunc(task.Grid, func() { pushed <- tw.browser.Unread() })
+		tw.ask("bob", http.MethodPost, "/v1/me/sos", nil)
+		assert.Equal(t, 1, <-pushed)
+		assert.Contains(t, tw.browser.Next().Payload, `"type":"sos","user":"bob"`)
 	})
 }

@@ -253,6 +253,9 @@ func (db *DB) Ping(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrNoWrites, f.err)
 	}
 	_, _, err := job.Current(ctx, db.schedule)
+	if err != nil { // damage to the table of one job must not stop the node
+		err = db.poll.QueryRowContext(ctx, "SELECT count(*) FROM counter").Scan(new(int))
+	}
 	return mapped(ctx, err)
 }
 
