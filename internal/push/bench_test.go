@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
 	"github.com/kith-nearby/kith/presence"
@@ -91,6 +92,9 @@ func openBacklog(b *testing.B, database string) (_ Store, exec func(string)) {
 	return db, func(statement string) {
 		_, err := direct.ExecContext(b.Context(), statement)
 		require.NoError(b, err)
+		if commits := job.Commits(db); commits != nil {
+			commits.Notify()
+		}
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/internal/testkit/leak"
 	"github.com/kith-nearby/kith/internal/testkit/pushtest"
@@ -118,7 +119,11 @@ func (f *fixture) enqueue(to presence.UserID, a presence.Alert) {
 	_, err = f.sql.ExecContext(f.t.Context(), "INSERT INTO push_message (subscription, about, body, at, sos) SELECT id, ?, ?, ?, ? FROM push_subscription WHERE user = ?",
 		int64(f.bob), string(body), f.clock.Load(), a.Kind == presence.SOSAlert, int64(to))
 	require.NoError(f.t, err)
+	f.wake()
 }
+
+// wake signals a change that has bypassed the store.
+func (f *fixture) wake() { job.Commits(f.db).Notify() }
 
 func near(ts presence.Millis) presence.Alert { return presence.Alert{Kind: presence.NearAlert, TS: ts} }
 
@@ -136,7 +141,10 @@ func (f *fixture) receives(b *pushtest.Browser, times ...presence.Millis) {
 	}
 }
 
-func (f *fixture) advance(d time.Duration) { f.clock.Add(d.Milliseconds()) }
+func (f *fixture) advance(d time.Duration) {
+	f.clock.Add(d.Milliseconds())
+	f.wake()
+}
 
 func (f *fixture) counted(r result) int {
 	return int(testutil.ToFloat64(f.results.WithLabelValues(string(r))))

@@ -153,6 +153,7 @@ func TestP1_ABacklogExpiresBehindAPostponedMessage(t *testing.T) {
 	_, err := f.sql.ExecContext(t.Context(), `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?1)
 		INSERT INTO push_message (subscription, about, body, at, due) SELECT id, user, '{}', i, 2 * ?2 FROM push_subscription, n`, 2*expireBatch+1, f.now())
 	require.NoError(t, err)
+	f.wake()
 	f.restart(func(*Config) {})
 	f.await(expired, 2*expireBatch+1)
 	require.Zero(t, f.number("SELECT count(*) FROM push_queue"))
