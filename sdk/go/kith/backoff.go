@@ -2,12 +2,12 @@ package kith
 
 import (
 	"time"
+
+	"github.com/kith-nearby/kith/internal/backoff"
 )
 
 // Pauses between connections.
 const (
-	firstPause  = 500 * time.Millisecond
-	longest     = 20 * time.Second
 	stableAfter = time.Minute      // a connection this long ends the row of failures
 	mostHint    = 60 * time.Second // of retry_after_ms
 )
@@ -45,7 +45,7 @@ func (p *pauses) next(lasted time.Duration, atOnce, worked bool) time.Duration {
 		p.failures++
 		return 0
 	}
-	bound := min(firstPause<<min(p.failures, 10), longest)
+	bound := backoff.Bound(p.failures)
 	p.failures++
 	return time.Duration(p.rand() * float64(bound))
 }
