@@ -43,9 +43,12 @@ func onDrivers(t *testing.T, drivers []string, run func(*testing.T, *cleanup)) {
 	for _, driver := range drivers {
 		t.Run(driver, func(t *testing.T) {
 			t.Parallel()
-			c, address := &cleanup{t: t, postgres: driver == "pgx"}, sqlitetest.File(t)
+			c, address := &cleanup{t: t, postgres: driver != "sqlite"}, sqlitetest.File(t)
 			var err error
-			if c.postgres {
+			if driver == "pooled" {
+				driver, address = "pgx", pgtest.Role(t)
+				c.db, err = postgres.Open(t.Context(), pgtest.Pooled(t, address), postgres.Options{})
+			} else if c.postgres {
 				address = pgtest.URL(t)
 				c.db, err = postgres.Open(t.Context(), address, postgres.Options{})
 			} else {

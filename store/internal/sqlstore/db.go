@@ -22,19 +22,21 @@ type DB struct {
 	dialect  Dialect
 	webhooks atomic.Pointer[[]int64] // row ids, in the order in which this process listed them
 	lanes    lanes
-	lookups  lookups
 	choices  choiceQueues
 	skew     atomic.Int64 // microseconds by which the database's clock is ahead; see readClock
+
+	lookups, logins, sessions *callQueue
 
 	pushOverflows atomic.Int64
 }
 
 // New returns the store on a backend.
 func New(b Backend, d Dialect) *DB {
-	return &DB{
-		backend: b, dialect: d, lanes: newLanes(), lookups: lookups{turn: make(chan struct{}, 1)},
-		choices: choiceQueues{byUser: map[presence.UserID][]*queuedChoice{}},
-	}
+	db := &DB{backend: b, dialect: d, lanes: newLanes(), choices: choiceQueues{byUser: map[presence.UserID][]*queuedChoice{}}}
+	db.lookups = newCallQueue(admitAll, db.readCalls)
+	db.logins = newCallQueue(db.admitLogin, db.readCalls)
+	db.sessions = newCallQueue(admitAll, db.numberSessions)
+	return db
 }
 
 // Backend runs transactions and maps driver errors to those of package store.

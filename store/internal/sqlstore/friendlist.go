@@ -146,6 +146,9 @@ func scanFriends(list string, each func(*friend)) error {
 		if list, more = strings.CutPrefix(rest, ","); !more && rest != "" || strings.Contains(public, ",") {
 			return errFriendList
 		}
+		if n == 1 && public == "" { // see ownFriendships
+			n, v[0], v[1] = 2, v[0]&(1<<27-1), v[0]>>27
+		}
 		f = friend{Friendship: presence.Friendship{Public: presence.PublicID(public), Friend: presence.UserID(v[0]), Rev: uint64(v[1])}, began: uint64(v[1])}
 		switch n {
 		case 2, 3:

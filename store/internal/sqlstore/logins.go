@@ -31,7 +31,7 @@ func (db *DB) Friends(ctx context.Context, id presence.UserID) (store.Reading, e
 
 // selectLogin is one statement, so the user, the revision and the friends (%s) are of one state
 // without a transaction.
-const selectLogin = `SELECT ` + userColumns + `, (SELECT value FROM counter WHERE counter.name = 'rev'),
+const selectLogin = `SELECT ` + userColumns + `, (` + selectRev + `),
 	coalesce((SELECT state FROM lead_device WHERE user = ?1), ''), seen, alerts_rev <> 0, ` + selectMeeting + `, %s
 	FROM user LEFT JOIN (SELECT ` + meetingColumns + ` FROM meeting WHERE user = ?1) m ON true WHERE id = ?1`
 
@@ -44,10 +44,12 @@ var (
 
 // Login implements store.Logins.
 func (db *DB) Login(ctx context.Context, id presence.UserID) (store.Login, error) {
+	query := selectJoinedLogin
 	if db.dialect.FriendLists {
-		return db.login(ctx, id, selectStoredLogin, nil)
+		query = selectStoredLogin
 	}
-	return db.login(ctx, id, selectJoinedLogin, nil)
+	l, _, err := db.login(ctx, id, query, false)
+	return l, err
 }
 
 // LoginWithWatchlist implements store.WatchlistLogins.
@@ -60,7 +62,7 @@ func (db *DB) LoginWithWatchlist(ctx context.Context, id presence.UserID) (store
 		w, err := db.Watchlist(ctx, id)
 		return l, w, err
 	}
-	return db.loginWithWatchlist(ctx, id, selectWatchlistLogin)
+	return db.login(ctx, id, selectWatchlistLogin, true)
 }
 
 // LoginWithoutNames is LoginWithWatchlist, but may leave the friends' public ids empty.
@@ -69,47 +71,42 @@ func (db *DB) LoginWithoutNames(ctx context.Context, id presence.UserID) (store.
 	if db.dialect.FriendLists {
 		return db.LoginWithWatchlist(ctx, id)
 	}
-	return db.loginWithWatchlist(ctx, id, selectNamelessLogin)
+	return db.login(ctx, id, selectNamelessLogin, true)
 }
 
-func (db *DB) loginWithWatchlist(ctx context.Context, id presence.UserID, query string) (store.Login, *presence.Watchlist, error) {
-	var w watchlistRead
-	l, err := db.login(ctx, id, query, &w)
-	if !l.HasWatchlist {
-		return l, nil, err
+// login also reads the watchlist if watched is set. The query must then end with watchColumns.
+func (db *DB) login(ctx context.Context, id presence.UserID, query string, watched bool) (store.Login, *presence.Watchlist, error) {
+	type read struct {
+		store.Login
+		list  string
+		watch watchlistRead
 	}
-	return l, w.result(), nil
-}
-
-// login fills in w unless it is nil. The query must then end with watchColumns.
-func (db *DB) login(ctx context.Context, id presence.UserID, query string, w *watchlistRead) (l store.Login, err error) {
-	done, err := db.admitLogin(ctx)
-	if err != nil {
-		return l, err
-	}
-	defer done()
-	var list string
-	fields := slices.Concat(userFields(&l.User), []any{&l.AsOf, &l.Lead, &l.Seen, &l.HasWatchlist}, meetingFields(&l.Meeting), []any{&list})
-	queries := []Query{
-		{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
-		collect(&l.Places, placeFields, selectPlaces, int64(id)),
-		readLifts(id, &l.Lifts),
-	}
-	each := func(*friend) {}
-	if w != nil {
-		fields, queries, each = append(fields, w.fields()...), append(queries, w.rest(id)...), w.addFriend
-	}
-	err = db.readBatch(ctx, queries...)
+	l, err := share(ctx, db.logins, func(l *read) []Query {
+		fields := slices.Concat(userFields(&l.User), []any{&l.AsOf, &l.Lead, &l.Seen, &l.HasWatchlist}, meetingFields(&l.Meeting), []any{&l.list})
+		queries := []Query{
+			{query, []any{int64(id)}, func(row Row) error { return row.Scan(fields...) }},
+			collect(&l.Places, placeFields, selectPlaces, int64(id)),
+			readLifts(id, &l.Lifts),
+		}
+		if watched {
+			fields, queries = append(fields, l.watch.fields()...), append(queries, l.watch.rest(id)...)
+		}
+		return queries
+	})
 	if err == nil && l.User.ID == 0 {
 		err = store.ErrNotFound
 	}
 	if err == nil {
-		l.Friends, err = parseFriendships(list, each)
+		l.watch.AsOf = l.AsOf
+		l.Friends, err = parseFriendships(l.list, l.watch.addFriend)
 	}
-	if err != nil {
-		return store.Login{}, err
+	switch {
+	case err != nil:
+		return store.Login{}, nil, err
+	case watched && l.HasWatchlist:
+		return l.Login, new(*l.watch.result()), nil // a pointer into l would keep the friends in memory
 	}
-	return l, nil
+	return l.Login, nil, nil
 }
 
 // Arrival implements store.Arrivals.

@@ -3,8 +3,7 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
-	"sync"
-	"time"
+	"slices"
 
 	"github.com/kith-nearby/kith/store"
 )
@@ -22,6 +21,7 @@ type Query struct {
 // BatchReader is a Backend or a Tx for which a round trip costs more than a small query.
 type BatchReader interface {
 	// ReadBatch runs the queries in order, in one round trip. Each may see a later state.
+	// With Dialect.Lateral, the rows are those of pgx.
 	ReadBatch(ctx context.Context, all []Query) error
 }
 
@@ -54,45 +54,22 @@ func collect[T any](all *[]T, fields func(*T) []any, text string, args ...any) Q
 	}}
 }
 
-const (
-	maxLookups = 64 // per batch
-	// lookupPatience is how long a batch waits for the one before it, whose connection may hang.
-	lookupPatience = 10 * time.Millisecond
-)
-
-// lookups sends concurrent small reads together. Those that arrive while a batch is in the
-// database form the next one, which its first caller sends. A read is sent after it was
-// called, so it sees every commit that a read of its own would see.
-type lookups struct {
-	turn chan struct{} // holds one token while a batch is in the database
-
-	mu   sync.Mutex
-	next *lookupBatch // nil = none is accepting queries
+// readCalls runs a batch of a callQueue.
+func (db *DB) readCalls(ctx context.Context, calls [][]Query) error {
+	if db.dialect.Lateral {
+		return db.readBatch(ctx, merge(calls)...)
+	}
+	all := slices.Concat(calls...)
+	if _, ok := db.backend.(BatchReader); ok || len(all) == 1 {
+		return db.readBatch(ctx, all...)
+	}
+	// In a transaction, SQLite takes its locks once, and no commit empties its page cache.
+	return db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error { return readAll(ctx, tx, all...) })
 }
 
-type lookupBatch struct {
-	queries   []Query
-	done      chan struct{}
-	err       error
-	abandoned bool // it failed because its sender's context ended
-}
-
-// lookUp returns the rows of a query that takes a few index lookups.
+// lookUp returns the rows of a query that takes a few index lookups. With one argument, it must suit lateral.
 func lookUp[T any](ctx context.Context, db *DB, fields func(*T) []any, text string, args ...any) ([]T, error) {
-	if _, ok := db.backend.(BatchReader); ok && ctx.Err() == nil {
-		var shared []T // a batch may still write to it after ctx has ended
-		switch again, err := db.share(ctx, collect(&shared, fields, text, args...)); {
-		case err == nil:
-			return shared, nil
-		case !again:
-			return nil, err
-		}
-	}
-	var all []T
-	if err := db.readBatch(ctx, collect(&all, fields, text, args...)); err != nil {
-		return nil, err
-	}
-	return all, nil
+	return share(ctx, db.lookups, func(all *[]T) []Query { return []Query{collect(all, fields, text, args...)} })
 }
 
 // lookUpOne is lookUp for a query of one row. Without a row it returns store.ErrNotFound.
@@ -105,59 +82,4 @@ func lookUpOne[T any](ctx context.Context, db *DB, fields func(*T) []any, text s
 		return one, store.ErrNotFound
 	}
 	return all[0], nil
-}
-
-// share runs q in the next batch. again is true if the error is another caller's.
-func (db *DB) share(ctx context.Context, q Query) (again bool, err error) {
-	l := &db.lookups
-	l.mu.Lock()
-	b := l.next
-	first := b == nil || len(b.queries) == maxLookups
-	if first {
-		b = &lookupBatch{done: make(chan struct{})}
-		l.next = b
-	}
-	b.queries = append(b.queries, q)
-	l.mu.Unlock()
-	if first {
-		return false, db.send(ctx, b)
-	}
-	select {
-	case <-b.done:
-		return b.abandoned, b.err
-	case <-ctx.Done():
-		return false, cancelled(ctx)
-	}
-}
-
-func (db *DB) send(ctx context.Context, b *lookupBatch) error {
-	l := &db.lookups
-	defer close(b.done)
-	if l.await() {
-		defer func() { <-l.turn }()
-	}
-	l.mu.Lock()
-	if l.next == b {
-		l.next = nil
-	}
-	l.mu.Unlock()
-	b.err, b.abandoned = store.ErrUnavailable, true // in case of a panic
-	b.err = db.readBatch(ctx, b.queries...)
-	b.abandoned = b.err != nil && ctx.Err() != nil
-	return b.err
-}
-
-// await takes the turn, or returns false after lookupPatience.
-func (l *lookups) await() bool {
-	select {
-	case l.turn <- struct{}{}:
-		return true
-	default:
-	}
-	select {
-	case l.turn <- struct{}{}:
-		return true
-	case <-time.After(lookupPatience):
-		return false
-	}
 }

@@ -91,3 +91,12 @@ func TestLookups_CallersDoNotShareTheirFate(t *testing.T) {
 		require.NoError(t, (<-hanging).err)
 	})
 }
+
+func TestMergeKeepsTheOrderOfEachCall(t *testing.T) {
+	query := func(text string) Query { return Query{Text: text, Args: []any{int64(1)}} }
+	merged := merge([][]Query{{query("short login"), query("places")}, {query("long login"), query("places"), query("fences")}})
+	require.Len(t, merged, 4)
+	for i, text := range []string{"short login", "long login", "places", "fences"} {
+		require.Contains(t, merged[i].Text, text)
+	}
+}

@@ -10,13 +10,15 @@ import (
 
 // watchColumns are the part of a watchlist that is read with the row of user ?1.
 const watchColumns = `alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1), EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1),
-	NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1), exact_rev, (` + selectRev + `)`
+	NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1), exact_rev`
 
 // ownFriendships is joinedFriends with only the user's side, and with empty public ids.
 // The join would read two more pages for each friend.
-const ownFriendships = `(SELECT coalesce(string_agg(' ' || concat_ws(' ', f.friend, f.rev,
-		CASE WHEN f.began IS NOT NULL OR ` + hasShares + ` THEN concat_ws(' ', ` + shareColumns + `,
-			coalesce(f.began, f.rev), f.area_rev, f.exact_rev, 0, 0, 0) END, 0), ','), '')
+// An ordinary friend is one number, because SQLite spends most of its time on making text.
+const ownFriendships = `(SELECT coalesce(' ' || string_agg(CASE
+		WHEN f.began IS NOT NULL OR ` + hasShares + ` OR f.friend >> 27 OR f.rev >> 36
+		THEN concat_ws(' ', f.friend, f.rev, ` + shareColumns + `, coalesce(f.began, f.rev), f.area_rev, f.exact_rev, 0, 0, 0, 0)
+		ELSE f.rev << 27 | f.friend END, ', '), '')
 	FROM friendship f WHERE f.user = ?1)`
 
 // watchlistRead collects a Watchlist.
@@ -35,7 +37,7 @@ type storedFence struct {
 
 // fields returns the destinations for watchColumns.
 func (w *watchlistRead) fields() []any {
-	return []any{&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &w.allWidened, &w.AsOf}
+	return []any{&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &w.allWidened}
 }
 
 // rest returns the remaining queries. They follow that of watchColumns, so they are at least as new as the revision.
@@ -82,9 +84,9 @@ func (db *DB) Watchlist(ctx context.Context, user presence.UserID) (*presence.Wa
 	if db.dialect.FriendLists {
 		list = storedFriends
 	}
-	first := Query{"SELECT " + watchColumns + ", " + list + " FROM user WHERE id = ?1", []any{int64(user)}, func(row Row) error {
+	first := Query{"SELECT " + watchColumns + ", (" + selectRev + "), " + list + " FROM user WHERE id = ?1", []any{int64(user)}, func(row Row) error {
 		exists = true
-		return row.Scan(append(w.fields(), &friends)...)
+		return row.Scan(append(w.fields(), &w.AsOf, &friends)...)
 	}}
 	err := db.readBatch(ctx, append([]Query{first}, w.rest(user)...)...)
 	if err == nil && !exists {
