@@ -27,6 +27,11 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "PostgreSQL has used about half of its transaction ids. End old transactions, drop unused replication slots, and run VACUUM."}
+      - alert: KithSnapshotOld
+        expr: max by (server) (kith_store_snapshot_age) > 1e5
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "An old snapshot keeps PostgreSQL from removing dead rows, so queues slow down. Check dumps, long transactions, standbys and replication slots."}
       - alert: KithDiskLow
         expr: kith_disk_free_bytes < kith_disk_size_bytes / 10 and kith_disk_free_bytes < 10 * 2^30
         for: 5m

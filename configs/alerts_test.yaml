@@ -282,3 +282,11 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 25m
         exp_samples: [{labels: '{alertname="KithTransactionIDsOld"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'kith_store_snapshot_age{server="store"}', values: 0+40000x30 0+40000x70} # a dump, and then one that hangs
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="KithSnapshotOld",alertstate="firing"}', eval_time: 30m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertname="KithSnapshotOld",alertstate="firing"})
+        eval_time: 100m
+        exp_samples: [{labels: '{alertname="KithSnapshotOld"}', value: 1}]

@@ -236,7 +236,7 @@ func TestMetricsHaveValues(t *testing.T) {
 				values[family.GetName()+" "+m.GetLabel()[0].GetValue()] = m.GetGauge().GetValue() + m.GetHistogram().GetSampleSum()
 			}
 		}
-		return len(values) == 3
+		return len(values) == 4
 	})
 	for _, name := range []string{"kith_store_wait_seconds lock", "kith_store_wait_seconds turn", "kith_store_xid_age store"} {
 		require.Positive(t, values[name], name)
