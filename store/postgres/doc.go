@@ -22,4 +22,5 @@
 //	G14 Open migrates neither schema if it refuses one of them, or their pairing.
 //	G15 New tables, sequences, functions and partitions get the owner and the common grants of the old ones.
 //	G16 A user id that history or this process has seen is not issued again, even after a restore.
+//	G17 An old snapshot, such as a dump's, adds no pages to a read of the revision counter.
 package postgres

@@ -19,8 +19,12 @@ type bufferMeter struct {
 }
 
 func (m *bufferMeter) Read(ctx context.Context, do func(context.Context, sqlstore.Tx) error) error {
+	return m.Snapshot(ctx, m.counting(do))
+}
+
+func (m *bufferMeter) counting(do func(context.Context, sqlstore.Tx) error) func(context.Context, sqlstore.Tx) error {
 	const fetched = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class WHERE relnamespace = " + currentSchema
-	return m.Snapshot(ctx, func(ctx context.Context, tx sqlstore.Tx) error {
+	return func(ctx context.Context, tx sqlstore.Tx) error {
 		var before, after int
 		if err := tx.QueryRowContext(ctx, fetched).Scan(&before); err != nil {
 			return err
@@ -31,7 +35,7 @@ func (m *bufferMeter) Read(ctx context.Context, do func(context.Context, sqlstor
 		err := tx.QueryRowContext(ctx, fetched).Scan(&after)
 		m.buffers += after - before
 		return err
-	})
+	}
 }
 
 // listingCosts returns the buffers of three operations, beside so many people who linger in one pool.

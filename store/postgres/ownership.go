@@ -72,7 +72,7 @@ func inheritAccess(isNew, also string) string {
 		GROUP BY kind, grantee, privilege_type, total HAVING count(DISTINCT oid) = total),
 	grants (oid, grantee, privilege) AS (
 		SELECT oid, grantee, privilege_type FROM targets JOIN common USING (kind)
-		UNION SELECT oid, grantee, CASE WHEN t.name = 'rev_reserved' THEN 'USAGE, UPDATE' WHEN t.kind = 'SEQUENCE' THEN 'USAGE' ELSE 'EXECUTE' END FROM targets t, common c
+		UNION SELECT oid, grantee, CASE WHEN t.name IN ('rev_reserved', 'rev_pages') THEN 'USAGE, UPDATE' WHEN t.kind = 'SEQUENCE' THEN 'USAGE' ELSE 'EXECUTE' END FROM targets t, common c
 			WHERE t.kind <> 'TABLE' AND privilege_type = 'INSERT'
 		UNION SELECT t.oid, grantee, privilege_type FROM targets t JOIN objects p ON p.oid = t.parent, aclexplode(p.acl)
 			WHERE p.oid NOT IN (SELECT oid FROM targets))

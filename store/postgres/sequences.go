@@ -22,6 +22,7 @@ var holders = map[string][]holder{
 	"user_id_seq":                {{`"user"`, "id", "id"}, {"erasing", `"user"`, `"user"`}, {"history_erased", `"user"`, `"user"`}},
 	"friend_pending_version_seq": {{"friend_pending", "version", `"user"`}, {"friend_list", "version", `"user"`}},
 	"rev_reserved":               {}, // it catches up by itself
+	"rev_pages":                  {}, // any value is valid
 	"history_revision": {
 		{"history_state", "greatest(closed, expiry_revision)", "id"},
 		{"history_fresh", "revision", `"user"`},

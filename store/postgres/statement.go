@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -39,6 +40,7 @@ var tokens = regexp.MustCompile(`'[^']*'|"[^"]*"|\?\d*|\buser\b`)
 func translate(query string, args []any) *statement {
 	var s statement
 	highest := 0
+	query = strings.ReplaceAll(query, sqlstore.IsRev, "counter.ctid = (SELECT rev_row())") // G17
 	s.text = tokens.ReplaceAllStringFunc(query, func(token string) string {
 		if token == "user" {
 			return `"user"`

@@ -274,7 +274,7 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx) error {
 	if imported != nil {
 		logChange(tx, store.Change{Imported: imported})
 	}
-	if err := tx.QueryRowContext(ctx, "UPDATE counter SET value = value + ? WHERE name = 'rev' RETURNING value", len(unrelated)).Scan(&im.rev); err != nil {
+	if err := tx.QueryRowContext(ctx, raiseRev, len(unrelated)).Scan(&im.rev); err != nil {
 		return err
 	}
 	_, err = tx.ExecContext(ctx, im.db.withBatch("a", "b", "n")+`INSERT INTO friendship (user, friend, rev, since)

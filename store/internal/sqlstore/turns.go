@@ -32,9 +32,13 @@ type SharedTx interface {
 	Effort() float64
 }
 
+// IsRev selects the row of the revision counter. PostgreSQL's backend replaces it with a condition
+// that skips old versions of the row. An update needs the Accounts lock, or it may miss the row.
+const IsRev = "counter.name = 'rev'"
+
 const (
-	selectRev = "SELECT value FROM counter WHERE name = 'rev'"
-	raiseRev  = "UPDATE counter SET value = value + ? WHERE name = 'rev' RETURNING value"
+	selectRev = "SELECT value FROM counter WHERE " + IsRev
+	raiseRev  = "UPDATE counter SET value = value + ? WHERE " + IsRev + " RETURNING value"
 )
 
 func (db *DB) newLogged(tx Tx, w Write) *loggedTx {
@@ -73,7 +77,7 @@ func (l *loggedTx) nextRev() uint64 {
 
 func (l *loggedTx) storeRev() {
 	if l.held == nil {
-		l.later("UPDATE counter SET value = ? WHERE name = 'rev'", int64(l.rev))
+		l.later("UPDATE counter SET value = ? WHERE "+IsRev, int64(l.rev))
 	}
 }
 
