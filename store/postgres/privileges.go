@@ -19,10 +19,10 @@ const privilegesEvery = 5 * time.Second
 // missingPrivileges follows withObjects, and returns one row for each remedy. Rows that are not
 // essential concern only the daily partitions of history, or the skipping of lost user ids. An identity's
 // sequence and a trigger's function are used without a privilege, but Kith also reads and sets that
-// of user ids (G16), and rev_reserved. $1 says that history has its own server, so that every start reads it.
+// of user ids (G16), rev_reserved and rev_pages. $1 says that history has its own server, so that every start reads it.
 const missingPrivileges = `, missing (kind, name, identifier, privileges, essential, owner, stray) AS (
 		SELECT kind, name, identifier, CASE
-			WHEN name IN ('user_id_seq', 'rev_reserved') THEN CASE WHEN NOT has_sequence_privilege(oid, 'USAGE, SELECT') THEN 'USAGE, UPDATE'
+			WHEN name IN ('user_id_seq', 'rev_reserved', 'rev_pages') THEN CASE WHEN NOT has_sequence_privilege(oid, 'USAGE, SELECT') THEN 'USAGE, UPDATE'
 				WHEN NOT has_sequence_privilege(oid, 'UPDATE') THEN 'UPDATE' END
 			WHEN daily OR variant IN ('view', 'identity', 'trigger') THEN NULL
 			WHEN kind = 'FUNCTION' THEN CASE WHEN NOT has_function_privilege(oid, 'EXECUTE') THEN 'EXECUTE' END
