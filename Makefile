@@ -35,7 +35,7 @@ PROFILE := cmd/kith/release.pgo
 RELEASE_NUMBER := $(shell sed -n 's/^const release = "\(.*\)"/\1/p' cmd/internal/cli/version.go)
 
 .DEFAULT_GOAL := help
-.PHONY: help run cluster compat faults dist release-check release-number build web test test-integration test-fresh race check format lint fuzz bench bench-days bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-node bench-doc bench-save benchdiff golden demo attack soak clean
+.PHONY: help run cluster compat faults dist release-check release-number build web test test-integration test-fresh race check format lint fuzz bench bench-days bench-places bench-strangers bench-lingering bench-textbook bench-actors bench-rivals bench-reconnect bench-hour bench-database bench-locks bench-block profile bench-textbook-release bench-node bench-doc bench-save benchdiff golden demo attack soak clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -58,7 +58,7 @@ dist: ## build archives for Linux and macOS, and Debian packages, into bin/dist
 profile: ## renew the profile for optimizing released binaries (Linux, idle machine); commit it
 	mkdir -p $(OUT)
 	GOMEMLIMIT=350MiB $(GO) run ./bench/textbook -users 200000 -for 15s -cpuprofile $(OUT)/actors.pprof
-	$(MAKE) --no-print-directory bench-node USERS=50000 FOR=2m ARGS='-failures=false -cpuprofile $(OUT)/node.pprof'
+	$(MAKE) --no-print-directory bench-node USERS=50000 FOR=2m ARGS='-failures=none -cpuprofile $(OUT)/node.pprof'
 	for p in actors node; do $(GO) run ./bench/internal/trimprofile <$(OUT)/$$p.pprof >$(OUT)/$$p.trimmed || exit; done
 	$(GO) tool pprof -symbolize=none -proto -output $(PROFILE) $(OUT)/actors.trimmed $(OUT)/node.trimmed
 
@@ -138,9 +138,13 @@ bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=
 	@sh scripts/machine.sh
 	@$(GO) run -pgo=$(PROFILE) ./bench/textbook $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 
-bench-node: ## measure full nodes in an ordinary hour, and then their failures (Linux, 20 minutes); USERS=250000 NODES=1 FOR=5m ARGS=-help
+$(OUT)/release-%/node: $(wildcard bench/node/*.go bench/internal/population/*.go internal/backoff/*.go)
+	mkdir -p '$(@D)/.node' && git archive $* | tar -x -C '$(@D)/.node' && tar -c $^ | tar -x -C '$(@D)/.node'
+	$(GO) -C '$(@D)/.node' build -o .. ./bench/node && rm -r '$(@D)/.node'
+
+bench-node: $(if $(AT),$(OUT)/release-$(AT)/node) ## measure full nodes in an ordinary hour, and then their failures (Linux, 20 minutes); USERS=250000 NODES=1 FOR=5m AT=commit ARGS=-help
 	@sh scripts/machine.sh
-	@$(GO) run ./bench/node -cache $(OUT)/bench-node $(if $(USERS),-users $(USERS)) $(if $(NODES),-nodes $(NODES)) $(if $(FOR),-for $(FOR)) $(ARGS)
+	@$(or $<,$(GO) run ./bench/node) -cache $(OUT)/bench-node $(if $(USERS),-users $(USERS)) $(if $(NODES),-nodes $(NODES)) $(if $(FOR),-for $(FOR)) $(ARGS)
 
 bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Linux, 5 minutes); ROUNDS=5 ONLY=regexp
 	@sh scripts/machine.sh
@@ -155,6 +159,10 @@ bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/rivals $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
+
+bench-reconnect: $(KITH_BENCH_CENTRIFUGO) ## only the reconnects of bench-rivals (Linux, 1 minute); CLIENTS=8000
+	@sh scripts/machine.sh
+	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test -vet=off ./bench -run '^$$' -bench CentrifugoReconnect -benchtime 1x
 
 RELEASE := 1c10b9f
 # bench-database fills the tables directly, in the schema of this release.

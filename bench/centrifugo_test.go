@@ -62,7 +62,7 @@ func BenchmarkCentrifugo(b *testing.B) {
 }
 
 // serveCentrifugo starts Centrifugo on loopback, with its endpoints at Kith's paths. more is
-// further settings.
+// further settings. Channels in the namespace "last" give each new subscriber their last message.
 func serveCentrifugo(b *testing.B, path, more string) *process {
 	b.Helper()
 	addr, config := freeAddress(b), filepath.Join(b.TempDir(), "centrifugo.yaml")
@@ -74,7 +74,10 @@ http_api: {disabled: true}
 health: {enabled: true, handler_prefix: /readyz}
 websocket: {handler_prefix: /v1/ws}
 client: {token: {hmac_secret_key: %q}, ping_interval: 55s}
-channel: {without_namespace: {allow_publish_for_client: true, allow_subscribe_for_client: true}}
+channel:
+  without_namespace: {allow_publish_for_client: true, allow_subscribe_for_client: true}
+  namespaces:
+    - {name: last, allow_publish_for_client: true, history_size: 1, history_ttl: 10m, force_recovery: true, force_recovery_mode: cache, auto_cache_recover: true}
 log: {level: warn}
 `, host, port, benchSecret) + more
 	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {

@@ -27,7 +27,7 @@ var topics = []struct {
 // omitted matches the figures that only the terminal shows.
 var omitted = regexp.MustCompile(strings.Join([]string{
 	// Sections of the page that are written by hand have these.
-	`^three nodes at|per login with 400|^account changes|^CPU of following|^webhook events`,
+	`^three nodes at|per login with 400|per reconnect|^account changes|^CPU of following|^webhook events`,
 	// Microbenchmarks, and variants of a row that the page has.
 	`^(deliveries|fix through|frame:|heap of|bytes between|CPU of both|peak memory, Parquet)`,
 	`15 000 open|that rate, p50|beside 1 000 webhook|already holds|first hour|commits, up to|with \d+ million stored`,

@@ -19,13 +19,14 @@ import (
 type crowd struct {
 	*options
 
-	mu       sync.Mutex
-	phones   []phone
-	serving  []*server
-	lines    map[uint32]*line
-	dialed   uint32
-	awaiting int // phones that are in a session, and have yet to log in
-	ended    bool
+	mu        sync.Mutex
+	phones    []phone
+	serving   []*server
+	lines     map[uint32]*line
+	dialed    uint32
+	awaiting  int // phones that are in a session, and have yet to log in
+	returning int // those of them that have lost a connection
+	ended     bool
 	tally
 }
 
@@ -110,8 +111,7 @@ func (c *crowd) drop(s *server) {
 const upgrade = "GET /v1/ws HTTP/1.1\r\nHost: kith\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
 	"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: kith.v1.json\r\n\r\n"
 
-// backlog is Linux's default for connections that wait to be accepted. The kernel refuses further ones.
-const backlog = 4096
+const maxBacklog = 65535
 
 func (c *crowd) dial(p *phone) {
 	if c.ended || len(c.serving) == 0 {
@@ -119,7 +119,7 @@ func (c *crowd) dial(p *phone) {
 	}
 	c.dialed++
 	l := &line{phone: p, id: c.dialed, server: c.serving[int(c.dialed)%len(c.serving)]}
-	if l.server.opening >= backlog {
+	if l.server.opening >= c.backlog {
 		p.lost()
 		return
 	}

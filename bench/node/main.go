@@ -2,20 +2,22 @@
 
 // Command node measures full nodes in an ordinary hour (docs/benchmarks.md), and then their failures.
 //
-// Each node is a process that runs kith serve with default settings, except that it has no limit on
-// connections per second, and the node.drain_within that it would advise. This process plays the phones.
+// Each node is a process that runs kith serve with default settings, except that a cluster has
+// the node.drain_within that it would advise. This process plays the phones.
 // Their WebSockets share one Unix socket for each node, since a process may not be able to open a file for
 // each; -tcp uses real sockets instead. Phones whose turns fall into the same millisecond send together.
 // Latency counts from the start of the millisecond in which a fix was due.
 //
-// After the steady state, a single node loses all connections at once. In a cluster, one node is
-// drained and restarted, and then another is killed.
+// The failures are drop (all connections end at once), drain (in a cluster, the node is then restarted)
+// and kill. The CPU time of a login or reconnect includes refusals and the ordinary load meanwhile.
 //
-// The run fails if a fix is lost, if a view is wrong in the steady state or after a failure has
-// been overcome, or if the drain is late or causes a false gone.
+// The run fails, after printing all figures, if a fix is lost, if a view is wrong in the steady state or
+// after a failure has been overcome, if a drop or drain causes a false gone, or if a drain is late.
+// It also fails if 1 % of a killed node's returning users are shown as gone, or the others stay for a minute.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -23,8 +25,10 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -39,12 +43,12 @@ var (
 )
 
 type options struct {
-	users, offline, nodes int
-	settle, period        time.Duration
-	tcp, failures         bool
-	cache, profile        string
-	settings              []string // flags of kith serve
-	people                *population.Population
+	users, offline, nodes, backlog int
+	settle, period, patience       time.Duration
+	tcp                            bool
+	failures, cache, profile       string
+	settings                       []string // flags of kith serve
+	people                         *population.Population
 }
 
 type run struct {
@@ -68,9 +72,11 @@ func main() {
 	flag.IntVar(&o.offline, "offline", 20, "further friends of each user, who stay offline; 360 in the textbook population")
 	flag.IntVar(&o.nodes, "nodes", 1, "nodes; one has SQLite, and several have PostgreSQL and Redis")
 	flag.DurationVar(&o.settle, "settle", time.Minute, "the wait after the logins, and after each failure")
-	flag.DurationVar(&o.period, "for", 5*time.Minute, "how long the steady state is measured")
+	flag.DurationVar(&o.period, "for", 5*time.Minute, "how long the steady state is measured; 0 skips it")
+	flag.DurationVar(&o.patience, "patience", 20*time.Minute, "how long the phones may take to log in or return")
+	flag.IntVar(&o.backlog, "backlog", 4096, "connections that may wait to be accepted, like net.core.somaxconn; further ones fail")
 	flag.BoolVar(&o.tcp, "tcp", false, "use real sockets")
-	flag.BoolVar(&o.failures, "failures", true, "run the failures")
+	flag.StringVar(&o.failures, "failures", "", "a `list` of drop, drain and kill, or none; by default drop for one node, and drain,kill for a cluster")
 	flag.StringVar(&o.cache, "cache", "bin/bench-node", "the directory that keeps filled databases")
 	flag.StringVar(&o.profile, "cpuprofile", "", "write a CPU profile of the first node's steady state to this `file`")
 	flag.Func("set", "a `key=value` of the nodes; repeatable", func(s string) error {
@@ -92,8 +98,15 @@ func measure(ctx context.Context, o options, out io.Writer) (err error) {
 	if o.people, err = population.New(o.users, 4); err != nil {
 		return err
 	}
-	if o.nodes < 1 || o.nodes == 2 || o.offline < 1 || o.offline > o.users || o.period < time.Second {
-		return errors.New("use one node or at least three, from 1 to -users offline friends, and a period of at least 1s")
+	usual, possible := "drop", `^(none|false|drop|drain|drop,drain)$`
+	if o.nodes > 1 {
+		usual, possible = "drain,kill", `^(none|false|(drop,|drain,)*(drop|drain|kill))$`
+	}
+	if o.failures = cmp.Or(o.failures, usual); !regexp.MustCompile(possible).MatchString(o.failures) {
+		return fmt.Errorf("with -nodes %d, -failures must match %s", o.nodes, possible)
+	}
+	if o.nodes < 1 || o.nodes == 2 || o.offline < 1 || o.offline > o.users || o.period != 0 && o.period < time.Second || o.backlog < 1 || o.backlog > maxBacklog {
+		return errors.New("use one node or at least three, from 1 to -users offline friends, a period of 0 or at least 1s, and a backlog from 1 to 65535")
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -105,25 +118,15 @@ func measure(ctx context.Context, o options, out io.Writer) (err error) {
 		r.startNode(i)
 	}
 	r.logIn()
-	result := r.steadyState()
+	if r.sleep(r.settle); r.period > 0 {
+		defer fmt.Fprintln(out, r.steadyState())
+	}
 	r.checkFixes()
-	switch first := r.started[0]; {
-	case !o.failures:
-	case o.nodes == 1:
-		r.failure("all connections dropped", func() { r.crowd.drop(first) })
-	default:
-		r.drain(first)
-		r.startNode(0)
-		r.failure("kill", func() {
-			check(r.started[1].cmd.Process.Kill())
-			r.crowd.remove(r.started[1])
-			r.crowd.drop(r.started[1])
-		})
+	for name := range strings.SplitSeq(o.failures, ",") {
+		if fail := map[string]func(){"drop": r.drop, "drain": r.drain, "kill": r.kill}[name]; fail != nil {
+			fail()
+		}
 	}
-	if o.failures {
-		r.checkFixes()
-	}
-	fmt.Fprintln(out, result)
 	return errors.Join(r.faults...)
 }
 
@@ -149,7 +152,7 @@ func (r *run) stop(err *error) {
 	case runtime.Error:
 		panic(v)
 	case error:
-		*err = v
+		*err = errors.Join(append(r.faults, v)...)
 	}
 }
 
@@ -162,38 +165,46 @@ func (r *run) logIn() {
 	}
 	r.say("logging in")
 	go c.tick(r.ctx)
-	for next := 0; next < r.users; r.sleep(5 * time.Millisecond) {
+	for next := 0; next < r.users && time.Since(start) <= r.patience; r.sleep(5 * time.Millisecond) {
 		c.locked(func() {
 			for ; next < r.users && c.awaiting < atOnce; next++ {
 				c.phones[next].start()
 			}
 		})
 	}
-	r.awaitLogins()
-	t := c.take()
-	r.say("logins: %.0f s; CPU in ms per login: %v\n\t%v", time.Since(start).Seconds(), r.cpu().since(before, float64(t.logins)/1000), &t)
+	r.awaitLogins("cold logins", start, before)
+	r.say("cold logins: %v", new(c.take()))
 	if r.tcp {
 		r.say("kernel memory: %.0f B per connection, for both ends", (kernelMemory()-kernel)/float64(r.users))
 	}
 }
 
-// awaitLogins returns when all but a thousandth of the phones are logged in, since some always
-// begin a session, and the nodes have read their friendships.
-func (r *run) awaitLogins() {
-	for limit, awaiting := time.Now().Add(20*time.Minute), r.users; awaiting > r.users/1000; r.sleep(50 * time.Millisecond) {
-		if r.crowd.locked(func() { awaiting = r.crowd.awaiting }); time.Now().After(limit) {
-			check(fmt.Errorf("%d phones cannot log in", awaiting))
+// await waits until at most so many phones are missing. The crowd's lock guards missing.
+func (r *run) await(start time.Time, missing *int, most int) {
+	for n := r.users; n > most; r.sleep(50 * time.Millisecond) {
+		if r.crowd.locked(func() { n = *missing }); time.Since(start) > r.patience {
+			check(fmt.Errorf("%d phones are not logged in after %v: %v", n, r.patience, new(r.crowd.take())))
 		}
 	}
+}
+
+// awaitLogins reports the time and CPU until all but a thousandth of the phones are logged in, since some
+// always begin a session, and the nodes have read their friendships. It then waits for all that have lost a connection.
+func (r *run) awaitLogins(what string, start time.Time, before cpu) {
+	r.await(start, &r.crowd.awaiting, r.users/1000)
 	for r.scrape("kith_loads_queued")[0] > 0 {
 		r.sleep(time.Second)
 	}
+	var logins float64
+	r.crowd.locked(func() { logins = float64(r.crowd.logins) })
+	r.say("%s: 99.9 %% are logged in after %.1f s; CPU in ms per login: %v", what, time.Since(start).Seconds(), r.cpu().since(before, logins/1000))
+	r.await(start, &r.crowd.returning, 0)
+	r.say("%s: all are logged in after %.1f s", what, time.Since(start).Seconds())
 }
 
 // steadyState returns the last line of the output.
 func (r *run) steadyState() string {
 	const collections, allocated = "go_gc_duration_seconds_count", "go_memstats_alloc_bytes_total"
-	r.sleep(r.settle)
 	r.crowd.take()
 	var profiling sync.WaitGroup
 	var profile []byte
@@ -237,34 +248,6 @@ func (r *run) steadyState() string {
 		}
 	}
 	return fmt.Sprintf("users=%d p99_ms=%.1f heap_per_user=%.0f cpu_ms_per_user_hour=%.1f", r.users, steady.ms(0.99), live[0]/online, used.nodes)
-}
-
-func (r *run) drain(s *server) {
-	t := r.failure("drain", func() {
-		start := time.Now()
-		r.crowd.remove(s)
-		check(s.cmd.Process.Signal(syscall.SIGTERM))
-		<-s.exited
-		r.say("the node has ended after %.1f s: %v", time.Since(start).Seconds(), s.cmd.ProcessState)
-	})
-	r.expect(s.cmd.ProcessState.Success() && t.falseGones == 0, "the drain was late, or caused false gones")
-}
-
-// failure returns what the phones saw until the nodes had settled. All views must be right after that.
-func (r *run) failure(what string, cause func()) tally {
-	r.crowd.take()
-	start := time.Now()
-	r.say("%s: begins", what)
-	cause()
-	r.awaitLogins()
-	back := time.Since(start)
-	r.sleep(r.settle * 2 / 3)
-	during := r.crowd.take()
-	r.sleep(r.settle / 3)
-	after := r.crowd.take()
-	r.say("%s: 99.9 %% are logged in after %.0f s\n\t%v\n\tafterwards: %v", what, back.Seconds(), &during, &after)
-	r.expect(after.falseGones+after.wrongViews == 0, what+": views stayed wrong")
-	return during
 }
 
 func (r *run) expect(ok bool, fault string) {

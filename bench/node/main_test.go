@@ -25,10 +25,17 @@ func TestPhonesLogInAndTheirFixesAreStored(t *testing.T) {
 	servers.Integration(t)
 	t.Parallel()
 	var out strings.Builder
-	o := options{users: 400, offline: 1, nodes: 1, period: time.Second, cache: t.TempDir()}
+	o := options{users: 400, offline: 1, nodes: 1, backlog: 4096, period: time.Second, patience: 5 * time.Minute, failures: "none", cache: t.TempDir()}
 	err := measure(t.Context(), o, &out)
 	if !errors.Is(err, errUnsteady) { // a busy machine can exceed the oracle's tolerance
 		require.NoError(t, err, out.String())
 	}
 	require.Regexp(t, ` 0 fixes lost\nusers=400 p99_ms=\S+ heap_per_user=[1-9]\d+ cpu_ms_per_user_hour=\S+\n$`, out.String())
+}
+
+func TestImpossibleFailuresAreRefusedBeforeTheRun(t *testing.T) {
+	for failures, nodes := range map[string]int{"kill": 1, "drain,drop": 1, "kill,drain": 3, "dorp": 3} {
+		err := measure(t.Context(), options{users: 400, nodes: nodes, failures: failures}, nil)
+		require.ErrorContains(t, err, "-failures must match", failures)
+	}
 }

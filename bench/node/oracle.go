@@ -77,6 +77,7 @@ func (p *phone) onFriends(now time.Time, m *message) {
 	}
 	for _, s := range before {
 		if friend := &c.phones[s.user]; p.find(s.user) < 0 && friend.present(now) && geo.Distance(p.at(), friend.at()) < population.Radius {
+			friend.shownGone = true
 			if c.falseGones++; c.falseGones <= explained {
 				p.explain(fmt.Sprintf("is falsely gone (full: %t, gone: %v)", m.Full, m.Gone), friend, now)
 			}

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/kith-nearby/kith/bench/internal/population"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/backoff"
 	"github.com/kith-nearby/kith/internal/rest"
 )
 
@@ -42,8 +44,9 @@ type phone struct {
 	began, ends         time.Time // the session; began is its first login, and zero until then
 	loginAt             time.Time
 	session             uint64
-	failures            int
-	pause               time.Duration // that a draining node asked for; 0 = none
+	failures            int           // in a row
+	shownGone           bool          // falsely
+	pause               time.Duration // that the node asked for; 0 = none
 
 	step                    int
 	hiding                  bool // unconfirmed
@@ -83,15 +86,15 @@ func (p *phone) end(now time.Time) {
 	p.crowd.after(offlineFor, func() { p.begin(sessionLasts) })
 }
 
-// lost reconnects after 0.2 to 1.7 s, and backs off as the SDKs do.
+// lost reconnects as the Go SDK does after a stable connection.
 func (p *phone) lost() {
 	if p.loggedIn {
 		p.crowd.awaiting++
 	}
-	pause := 200*time.Millisecond + rand.N(min(1500*time.Millisecond<<min(p.failures, 4), 20*time.Second))
-	if p.pause != 0 {
-		pause = p.pause
+	if p.failures == 0 {
+		p.crowd.returning++
 	}
+	pause := cmp.Or(p.pause, rand.N(backoff.Bound(p.failures)))
 	p.loggedIn, p.complete, p.pause = false, false, 0
 	p.failures++
 	p.crowd.failed++
@@ -199,7 +202,7 @@ func (p *phone) receive(text []byte) {
 	case "friends":
 		p.onFriends(now, &m)
 	case "drain":
-		p.pause = time.Duration(m.RetryAfter)*time.Millisecond + 1
+		p.pause = min(time.Duration(m.RetryAfter)*time.Millisecond+1, time.Minute)
 	case "error":
 		if p.crowd.errors++; p.crowd.errors == 1 {
 			fmt.Fprintf(os.Stderr, "a phone received %s\n", text)
@@ -228,6 +231,7 @@ func (p *phone) onAck(now time.Time, seq int) {
 	if p.acked = max(p.acked, seq); p.loggedIn || len(p.unacked) > 0 {
 		return
 	}
+	p.crowd.returning -= min(p.failures, 1)
 	p.loggedIn, p.loginAt, p.failures = true, now, 0
 	if p.began.IsZero() {
 		p.began = now

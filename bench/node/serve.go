@@ -24,7 +24,7 @@ func serve() {
 		}
 		l := &listener{
 			Listener: tcp, pipe: newPipe(must(net.FileConn(os.NewFile(3, "pipe")))),
-			accepted: make(chan net.Conn, backlog), closed: make(chan struct{}), conns: map[uint32]*memoryConn{},
+			accepted: make(chan net.Conn, maxBacklog), closed: make(chan struct{}), conns: map[uint32]*memoryConn{},
 		}
 		if os.Getenv("KITH_CLUSTER_SECRET") != "" {
 			l.tick = config.Default().Cluster.Tick

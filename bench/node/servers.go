@@ -26,6 +26,7 @@ const secret = "a secret for nothing but this benchmark"
 // server is the process of a node.
 type server struct {
 	cmd           *exec.Cmd
+	number        int
 	public, admin string
 	pipe          *pipe
 	exited        chan struct{}
@@ -35,7 +36,7 @@ type server struct {
 // startDatabases gives the run a copy of the database, and returns the nodes' settings.
 func (r *run) startDatabases() []string {
 	kept, data := r.database(), filepath.Join(r.dir, "data")
-	env := []string{"KITH_NODE_DATA=" + data, "KITH_AUTH_HS256_SECRET=" + secret, "KITH_LOG_LEVEL=warn", "KITH_GATEWAY_CONNECTS_PER_S=0"}
+	env := []string{"KITH_NODE_DATA=" + data, "KITH_AUTH_HS256_SECRET=" + secret, "KITH_LOG_LEVEL=warn"}
 	if r.nodes == 1 {
 		check(exec.Command("cp", "-aT", kept, data).Run())
 		syscall.Sync()
@@ -55,12 +56,12 @@ func (r *run) startDatabases() []string {
 }
 
 // startNode runs this program again as a node, and adds it to the load balancer once it is ready.
-func (r *run) startNode(number int) *server {
+func (r *run) startNode(number int) {
 	ends := must(syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0))
 	ours, theirs := os.NewFile(uintptr(ends[0]), "pipe"), os.NewFile(uintptr(ends[1]), "pipe")
 	defer ours.Close()
 	defer theirs.Close()
-	s := &server{public: must(port.Spare()), admin: must(port.Spare()), pipe: newPipe(must(net.FileConn(ours))), exited: make(chan struct{})}
+	s := &server{number: number, public: must(port.Spare()), admin: must(port.Spare()), pipe: newPipe(must(net.FileConn(ours))), exited: make(chan struct{})}
 	s.pipe.later = true // a node that is slow to read must not stop all phones
 	s.cmd = exec.Command(must(os.Executable()), append([]string{"serve"}, r.settings...)...)
 	s.cmd.Env = append(append(os.Environ(), r.env...), fmt.Sprint("KITH_NODE_NAME=n", number), "KITH_NODE_LISTEN="+s.public, "KITH_NODE_ADMIN="+s.admin)
@@ -80,7 +81,6 @@ func (r *run) startNode(number int) *server {
 		}
 	}
 	r.crowd.add(s)
-	return s
 }
 
 func get(addr, path, token string) ([]byte, error) {
@@ -120,7 +120,12 @@ type cpu struct{ nodes, postgres, redis, clients float64 }
 func (r *run) cpu() (c cpu) {
 	owners := map[int]*float64{os.Getpid(): &c.clients}
 	for _, s := range r.started {
-		owners[s.cmd.Process.Pid] = &c.nodes
+		select {
+		case <-s.exited:
+			c.nodes += (s.cmd.ProcessState.UserTime() + s.cmd.ProcessState.SystemTime()).Seconds()
+		default:
+			owners[s.cmd.Process.Pid] = &c.nodes
+		}
 	}
 	if r.nodes > 1 {
 		owners[r.databases[0].PID()], owners[r.databases[1].PID()] = &c.postgres, &c.redis
@@ -144,7 +149,7 @@ func (c cpu) since(before cpu, unit float64) cpu {
 }
 
 func (c cpu) String() string {
-	return fmt.Sprintf("nodes %.2f, PostgreSQL %.2f, Redis %.2f, clients %.2f", c.nodes, c.postgres, c.redis, c.clients)
+	return fmt.Sprintf("nodes %.3f, PostgreSQL %.3f, Redis %.2f, clients %.2f", c.nodes, c.postgres, c.redis, c.clients)
 }
 
 // kernelMemory is the bytes of the kernel's small objects, on the whole machine.
