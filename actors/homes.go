@@ -101,6 +101,7 @@ type Checkpoint struct {
 	Recalled bool            // Devices include the stored record of the leading device, and are newer
 	Restored bool            // Fixes are from before a crash, and no fix has followed
 	Horizon  presence.Millis // no earlier late fix may be shown; release 0.8 does not send it
+	CutOff   bool            // see Detach; release 0.8 does not send it
 
 	Carried *Carried // nil = the new home reads friendships and settings from the store
 }

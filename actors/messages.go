@@ -133,7 +133,8 @@ type Attach struct {
 // Detach takes a client connection from a user.
 type Detach struct {
 	silent
-	Conn presence.ConnID
+	Conn   presence.ConnID
+	CutOff bool // the client did not close it, and is expected to reconnect
 }
 
 // Report says that a device has reported. Of a backlog it brings only the fixes that

@@ -126,6 +126,7 @@ func (t *turn) onDetach(m *actors.Detach) {
 	if t.conns > 0 {
 		t.endRadius()
 	} else {
+		t.mark(cutOff, m.CutOff)
 		t.quitAfter(t.now + millis(t.cfg.Grace))
 		t.endRadiusLater()
 		t.keepNow(0)

@@ -94,6 +94,8 @@
 //	    revisions (revisions.go).
 //	U28 Always: a position that was older than StaleAfter on arrival reaches only friends who could
 //	    see the user when it was taken, and brings nobody into a view once it is stale (late.go).
+//	U29 For a user who was cut off, Grace counts from Crowded if that is later. This never keeps a
+//	    session beyond StaleAfter from its last report, and never delays a hide (crowded.go).
 //
 // With Cached, the location cache tells other nodes where to find a user. Its entry has the
 // position only as precisely as the user shares it with everyone, or none (see entry.go), and

@@ -77,6 +77,7 @@ func (t *turn) onClaimed(m *actors.Claimed) {
 }
 
 func (t *turn) resume(c *actors.Checkpoint) {
+	t.mark(cutOff, c.CutOff)
 	t.quitAfter(c.Until)
 	if c.Radius != 0 {
 		t.radius = min(max(c.Radius, MinRadius), t.cfg.MaxRadius)
@@ -200,7 +201,7 @@ func (t *turn) onHandOver(m *actors.HandOver) {
 func (t *turn) checkpoint() *actors.Checkpoint {
 	c := &actors.Checkpoint{Heard: t.heard, Still: t.still, Tracked: t.marked(tracked), Lasts: t.lasts(), Until: t.quit, Radius: t.radius, Recalled: t.marked(recalled)}
 	c.Restored, c.Devices, c.Horizon = t.marked(restored), t.set.Checkpoint(new(t.context())), t.friendsSince()
-	if t.conns > 0 {
+	if c.CutOff = t.conns > 0 || t.marked(cutOff); t.conns > 0 {
 		c.Until = max(c.Until, t.now+millis(t.cfg.Grace))
 	}
 	if p := t.position; p != nil && !t.marked(late) { // release 0.8 would show a late position to everybody

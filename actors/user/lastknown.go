@@ -120,7 +120,7 @@ func (t *turn) setAudience(next *presence.Audience) (changed bool) {
 func (t *turn) graceEnd() presence.Millis {
 	end := t.now + millis(t.cfg.Grace)
 	if t.conns == 0 {
-		return min(end, t.quit)
+		return min(end, t.quitAt())
 	}
 	return end
 }

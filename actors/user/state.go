@@ -60,6 +60,7 @@ const (
 	late                       // the position was older than StaleAfter on arrival; see late.go
 	expected                   // the user was claimed for a connection that has not attached yet
 	limited                    // a restriction that has ended still applies to the position; see lifts.go
+	cutOff                     // the client did not close the last connection; see crowded.go
 )
 
 func (s *State) marked(m marks) bool { return s.marks&m != 0 }
@@ -228,7 +229,7 @@ func (t *turn) wakeBy(at presence.Millis) {
 // onTick does all that is due, and finds the next time that something will be.
 func (t *turn) onTick() {
 	t.wake = 0
-	if t.conns == 0 && t.now >= t.quit {
+	if t.conns == 0 && t.now >= t.quitAt() {
 		t.endPlaces()
 		t.signOff()
 		return
@@ -258,7 +259,7 @@ func (t *turn) rearm() {
 		}
 	}
 	if t.conns == 0 {
-		consider(t.quit)
+		consider(t.quitAt())
 	}
 	for i := range t.active {
 		if t.active[i].has(near | published) {
@@ -270,7 +271,7 @@ func (t *turn) rearm() {
 		consider(t.area.next)
 	}
 	if x := t.extra; x != nil {
-		consider(x.settleBy)
+		consider(t.settleAt())
 		consider(x.retryAt)
 		consider(x.greetAt)
 		consider(x.radiusUntil)
