@@ -39,7 +39,7 @@ gateway:
   max_frame_bytes: 65536      # maximum size of a client message
   fixes_per_s: 5              # sustained messages per second per user
   trusted_proxies: []         # addresses or ranges (10.0.0.0/8) whose X-Forwarded-For is trusted
-  connects_per_s: 500         # new connections per second per node, burst 2×; 0 = no limit
+  connects_per_s: 0           # new connections per second per node, burst 2×; 0 = as many as it can log in
   ip_connects_per_s: 20       # new connections per second per address, burst 5×; 0 = no limit
   max_ping: 55s               # the longest silence that a client may ask for; keep it below your proxy's idle timeout
 

@@ -36,22 +36,28 @@ func (tw *town) fillLoginQueue(users []string) {
 	}
 }
 
+// stallLogins keeps the login queue full until resume.
+func (tw *town) stallLogins() (resume func()) {
+	crowd := make([]string, 100)
+	for i := range crowd {
+		crowd[i] = fmt.Sprint("user", i)
+		tw.befriend(crowd[i])
+	}
+	tw.wait(time.Second)
+	resume = sqlmeter.StallLogins(tw.t, database.File(&tw.cfg))
+	for _, user := range crowd {
+		tw.as(user, anyNode).at(0)
+	}
+	tw.fillLoginQueue(crowd)
+	return resume
+}
+
 func TestAnSOSPassesAWaveOfLogins(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start(func(c *config.Config) { c.Gateway.ConnectsPerS, c.Gateway.IPConnectsPerS = 10_000, 10_000 })
 		tw.befriend("ann", "bob")
-		crowd := make([]string, 100)
-		for i := range crowd {
-			crowd[i] = fmt.Sprint("user", i)
-			tw.befriend(crowd[i])
-		}
 		bob := tw.user("bob").at(0)
-		tw.wait(time.Second)
-		resume := sqlmeter.StallLogins(t, database.File(&tw.cfg))
-		for _, user := range crowd {
-			tw.as(user, anyNode).at(0)
-		}
-		tw.fillLoginQueue(crowd)
+		resume := tw.stallLogins()
 
 		ann := kith.New(kith.Options{URL: tw.url, HTTP: tw.http, Device: "pixel", NoStills: true, Token: func(context.Context) (string, error) { return tw.token("ann"), nil }})
 		go func() { _ = ann.Run(t.Context()) }()
@@ -69,5 +75,29 @@ func TestAnSOSPassesAWaveOfLogins(t *testing.T) {
 		tw.wait(time.Minute)
 		require.Empty(t, bob.all("sos"), "it arrives once")
 		tw.requireStored("ann", 1)
+	})
+}
+
+func TestABusyNodeSchedulesReturnsAndStillTakesAnSOS(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start()
+		tw.befriend("ann", "bob")
+		bob := tw.user("bob").at(0)
+		resume := tw.stallLogins()
+		for range 3200 { // this books the returns of about 2.5 s
+			if ws, _, err := websocket.Dial(t.Context(), tw.url+"/v1/ws", &websocket.DialOptions{HTTPClient: tw.http}); err == nil {
+				_ = ws.CloseNow()
+			}
+		}
+		ann := kith.New(kith.Options{URL: tw.url, HTTP: tw.http, NoStills: true, Token: func(context.Context) (string, error) { return tw.token("ann"), nil }})
+		go func() { _ = ann.Run(t.Context()) }()
+		go func() { _, _ = ann.SetSOS(t.Context(), true) }()
+		tw.wait(0)
+		resume()
+		tw.wait(2100 * time.Millisecond)
+		require.Len(t, bob.all("sos"), 1)
+		require.Zero(t, ann.Stats().Connections)
+		tw.wait(time.Second)
+		require.EqualValues(t, 1, ann.Stats().Connections)
 	})
 }

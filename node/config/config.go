@@ -98,7 +98,7 @@ type Gateway struct {
 	// X-Forwarded-For is believed; none = the peer is the client.
 	TrustedProxies []string `koanf:"trusted_proxies"`
 	// ConnectsPerS is how many new connections a second the node takes, twice as
-	// many at once; 0 = no limit.
+	// many at once; 0 = as many as it can log in.
 	ConnectsPerS float64 `koanf:"connects_per_s"`
 	// IPConnectsPerS is the same for one address (IPv6: one /64), five times as
 	// many at once; 0 = no limit. Loopback has none.
@@ -281,7 +281,7 @@ func Default() Config {
 		Auth: Auth{OldSecrets: []Secret{}, APIKeys: []Secret{}, ScopedKeys: []ScopedKey{}, ClientFriends: new(true)},
 		Gateway: Gateway{
 			Origins: []string{}, MaxFrameBytes: 65536, FixesPerS: 5,
-			TrustedProxies: []string{}, ConnectsPerS: 500, IPConnectsPerS: 20, MaxPing: 55 * time.Second,
+			TrustedProxies: []string{}, IPConnectsPerS: 20, MaxPing: 55 * time.Second,
 		},
 		Presence: Presence{
 			RadiusM: 8047, MaxRadiusM: 50_000, FixInterval: 30 * time.Second,

@@ -94,7 +94,7 @@ export class Live {
       client.on("signedIn", () => this.emit("signedIn")),
       client.on("sos", (call) => this.emit("sos", call)),
       client.on("sosCalls", () => this.emit("change")),
-      client.on("drain", () => this.emit("say", "The server is restarting.")),
+      client.on("drain", ({ reason }) => this.emit("say", reason)),
       client.view.subscribe((change) => this.onView(change)),
       client.far.subscribe((change) => this.onFar(change)),
       client.on("room", (event) => this.onRoom(event)),

@@ -51,7 +51,7 @@ func (h *Hub) sendAway(reason string, retry time.Duration, next func(left int) b
 		if c.alive() && !next(len(all)-i) {
 			break
 		}
-		c.drain(time.Duration(rand.Int64N(int64(max(retry, 0))+1)), reason)
+		c.closeFor(time.Duration(rand.Int64N(int64(max(retry, 0))+1)), presence.Draining, reason)
 	}
 }
 
@@ -142,16 +142,16 @@ func (h *Hub) waitEmpty(ctx context.Context, reason string) {
 		}
 		h.conns.each(func(c *Conn) {
 			if c.alive() {
-				c.drain(0, reason)
+				c.closeFor(0, presence.Draining, reason)
 			}
 		})
 	}
 }
 
-// drain tells the client when to come back, and closes.
-func (c *Conn) drain(retry time.Duration, reason string) {
+// closeFor tells the client when to come back, and closes.
+func (c *Conn) closeFor(retry time.Duration, code presence.CloseCode, reason string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.post(func(b []byte) []byte { return wire.AppendDrain(b, retry.Milliseconds(), reason) })
-	c.closeLocked(presence.Draining, "")
+	c.closeLocked(code, "")
 }

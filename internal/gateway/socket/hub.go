@@ -31,6 +31,7 @@ type Hub struct {
 	writers writerPool
 	acks    ackPacer
 	logins  loginQueue
+	crowd   Crowd
 	traces  traces
 	users   *edge.Allowances // of users and guests, over WebSockets and HTTP
 	began   time.Time
@@ -65,7 +66,7 @@ func NewHub(cfg SocketConfig, reg prometheus.Registerer, log *slog.Logger) (*Hub
 		return nil, err
 	}
 	h := &Hub{cfg: cfg, log: log, metrics: m, traces: traces{shown: m.traces}, users: edge.NewAllowances(), began: cfg.Now(), pulse: newPulse(cfg.pulseEvery()), hurry: make(chan struct{})}
-	h.logins.slots = make(chan struct{}, loginSlots)
+	h.logins.slots, h.crowd.now = make(chan struct{}, loginSlots), cfg.Now
 	if !cfg.NoPollers {
 		if h.pollers, err = startPollers(&h.conns, &h.work, &cfg); err != nil {
 			return nil, err

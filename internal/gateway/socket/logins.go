@@ -2,6 +2,7 @@ package socket
 
 import (
 	"context"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +21,12 @@ const (
 	// maxWaitingLogins is the length of the queue from which upgrades are refused, which is cheaper.
 	maxWaitingLogins = 2048
 	behindPoll       = 10 * time.Millisecond
+
+	// plainRefusals is how many upgrades per second a full queue refuses with 503. Further clients are
+	// told when to return, because the retries of their own backoff would take the CPU from the logins.
+	plainRefusals = 100
+	minReturns    = 500         // per second, so that a node is not left idle after a stall
+	maxRetryAfter = time.Minute // clients obey no more
 )
 
 // LoadingLive is an optional extension of Live.
@@ -37,6 +44,20 @@ type loginQueue struct {
 	// excess shortens the queue to what gets its turn in time. It grows with each login that does
 	// not, since that has cost several times as much as a refused upgrade.
 	excess atomic.Int32
+	// booked is the latest return that retryAfter has scheduled, in Unix nanoseconds.
+	booked atomic.Int64
+}
+
+// retryAfter schedules a client's return. One queue length returns per second, which is somewhat
+// more than the node logs in.
+func (q *loginQueue) retryAfter() time.Duration {
+	now := time.Now().UnixNano()
+	wait := max(time.Duration(q.booked.Load()-now), time.Second) + time.Second/time.Duration(max(q.waiting.Load(), minReturns))
+	if wait > maxRetryAfter {
+		return maxRetryAfter - rand.N(maxRetryAfter/2)
+	}
+	q.booked.Store(now + int64(wait)) // two clients may get the same time
+	return wait
 }
 
 func (q *loginQueue) full() bool { return q.waiting.Load()+q.excess.Load() >= maxWaitingLogins }

@@ -35,13 +35,14 @@ type SocketPorts struct {
 
 // Sockets takes WebSocket connections: an http.Handler for GET /v1/ws.
 type Sockets struct {
-	hub   *Hub
-	ports SocketPorts
-	auth  *edge.Auth
-	most  int // connections at once
-	node  *rate.Limiter
-	byIP  *edge.Allowances
-	up    ws.HTTPUpgrader
+	hub      *Hub
+	ports    SocketPorts
+	auth     *edge.Auth
+	most     int // connections at once
+	node     *rate.Limiter
+	refusals *rate.Limiter
+	byIP     *edge.Allowances
+	up       ws.HTTPUpgrader
 
 	loading  LoadingLive  // ports.Live, or nil
 	prompt   PromptLive   // likewise
@@ -54,8 +55,8 @@ func NewSockets(hub *Hub, ports SocketPorts, auth *edge.Auth) *Sockets {
 	cfg := &hub.cfg
 	s := &Sockets{
 		hub: hub, ports: ports, auth: auth, most: cfg.MaxConns, node: limiter(cfg.ConnectsPerS),
-		byIP: edge.NewAllowances(),
-		up:   ws.HTTPUpgrader{Timeout: 5 * time.Second, Protocol: func(p string) bool { return p == Subprotocol }},
+		byIP: edge.NewAllowances(), refusals: limiter(plainRefusals),
+		up: ws.HTTPUpgrader{Timeout: 5 * time.Second, Protocol: func(p string) bool { return p == Subprotocol }},
 	}
 	s.loading, _ = ports.Live.(LoadingLive)
 	s.prompt, _ = ports.Live.(PromptLive)
@@ -82,14 +83,23 @@ func (s *Sockets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
+	later := s.hub.logins.full() && !edge.IsForwarded(r)
 	if !s.admit(r) {
 		s.hub.metrics.RefusedUpgrades.WithLabelValues("full").Inc()
-		comeBack("this node has reached its connection limit; try again").Write(w)
+		s.refuse("this node has reached its connection limit; try again").Write(w)
 		return
 	}
-	if !s.start(w, r) {
+	switch c := s.start(w, r); {
+	case c == nil:
 		s.hub.open.Add(-1)
 		s.hub.metrics.RefusedUpgrades.WithLabelValues("handshake").Inc()
+	case later: // browsers cannot read the Retry-After of an upgrade
+		retry := s.hub.logins.retryAfter()
+		s.hub.crowd.note(retry)
+		s.hub.metrics.RefusedUpgrades.WithLabelValues("rate").Inc()
+		c.closeFor(retry, presence.Overloaded, "The server is busy.")
+	case LoginsQueued(s.hub):
+		s.hub.crowd.note(0)
 	}
 }
 
@@ -106,11 +116,11 @@ func (s *Sockets) mayConnect(r *http.Request) (reason string, _ *edge.Problem) {
 	now, notReady := s.hub.cfg.Now(), s.ports.Readiness.NotReady()
 	switch {
 	case s.hub.draining.Load():
-		return "not_ready", comeBack("this node is draining; try again")
+		return "not_ready", s.refuse("this node is draining; try again")
 	case !s.hub.cfg.Fence.Trusted(0):
-		return "not_ready", comeBack("this node was paused; try again")
+		return "not_ready", s.refuse("this node was paused; try again")
 	case notReady != "" && notReady != ports.Fenced && notReady != ports.StoreFull:
-		return "not_ready", comeBack("this node is not ready (" + notReady + "); try again")
+		return "not_ready", s.refuse("this node is not ready (" + notReady + "); try again")
 	case edge.IsForwarded(r): // the entry node has checked the rest
 	case !s.hub.cfg.Origins.Allows(r):
 		return "origin", edge.NewProblem(http.StatusForbidden, wire.Forbidden, "connections from this origin are not allowed; add it to gateway.origins")
@@ -118,10 +128,26 @@ func (s *Sockets) mayConnect(r *http.Request) (reason string, _ *edge.Problem) {
 		p := edge.NewProblem(http.StatusBadRequest, wire.BadField, "none of the offered subprotocols is supported; offer %s, or none", Subprotocol)
 		p.Field = "Sec-WebSocket-Protocol"
 		return "subprotocol", p
-	case s.hub.logins.full(), !s.ipMay(r, now), !s.node.AllowN(now, 1):
-		return "rate", comeBack("too many connections are being opened; try again")
+	case s.hub.logins.full() && s.refusals.AllowN(now, 1):
+		return "rate", s.refuse(tooFast)
+	case !s.ipMay(r, now):
+		// One address must not make the node crowded, unless it may be a proxy that is not listed.
+		if ip, _ := s.hub.cfg.Proxies.Client(r); ip.IsPrivate() {
+			s.hub.crowd.note(0)
+		}
+		return "rate", comeBack(tooFast)
+	case !s.node.AllowN(now, 1):
+		return "rate", s.refuse(tooFast)
 	}
 	return "", nil
+}
+
+const tooFast = "too many connections are being opened; try again"
+
+// refuse is comeBack for a cause that lies with the node.
+func (s *Sockets) refuse(detail string) *edge.Problem {
+	s.hub.crowd.note(0)
+	return comeBack(detail)
 }
 
 // comeBack is a refusal for now. Retry-After differs, so that those refused
@@ -161,28 +187,28 @@ func (s *Sockets) ipMay(r *http.Request, now time.Time) bool {
 	return one.Requests.Take(clock, edge.Quota{PerS: perS, Burst: max(1, int(5*perS))}, 1) == 0
 }
 
-// start upgrades the request and starts the connection's goroutine.
-func (s *Sockets) start(w http.ResponseWriter, r *http.Request) bool {
+// start upgrades the request and starts the connection's goroutine. It returns nil on failure.
+func (s *Sockets) start(w http.ResponseWriter, r *http.Request) *Conn {
 	if p := checkHandshake(r.Header); p != nil {
 		p.Write(w)
-		return false
+		return nil
 	}
 	nc, rw, _, err := s.up.Upgrade(r, w)
 	if err != nil {
 		if nc != nil {
 			_ = nc.Close()
 		}
-		return false
+		return nil
 	}
 	var early []byte
 	if n := rw.Reader.Buffered(); n > 0 { // the client did not wait for our answer
 		early, _ = rw.Reader.Peek(n)
 	}
-	if s.adopt(nc, early, edge.IsForwarded(r)) == nil {
+	c := s.adopt(nc, early, edge.IsForwarded(r))
+	if c == nil {
 		_ = nc.Close()
-		return false
 	}
-	return true
+	return c
 }
 
 // adopt starts the connection's goroutine; early is what was read from it
@@ -201,6 +227,7 @@ func (s *Sockets) adopt(nc net.Conn, early []byte, forwarded bool) *Conn {
 	c.heard.Store(int64(now))
 	hub.conns.put(c.id, c)
 	c.count(1)
+	hub.crowd.count(hub.open.Load())
 	hub.metrics.upgrades.Inc()
 	c.mu.Lock() // others know it now, and may close it
 	hub.pulse.arm(c, c.deadline)

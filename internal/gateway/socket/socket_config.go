@@ -71,7 +71,7 @@ func DefaultSocketConfig() SocketConfig {
 		PingEvery: 25 * time.Second, MaxPing: 55 * time.Second, PongWithin: 8 * time.Second, ExpiringBefore: time.Minute,
 		StallAfter: 10 * time.Second, CloseWithin: 2 * time.Second, RecoverWithin: 5 * time.Second,
 		FlushBytes: 16 << 10, SendBuffer: 32 << 10,
-		ConnectsPerS: 500, IPConnects: 20,
+		IPConnects: 20,
 	}
 }
 

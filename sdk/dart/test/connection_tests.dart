@@ -26,6 +26,14 @@ final Map<String, WorldTest> connectionTests = {
     }
     same(w.socket.url, 'wss://kith.test/base/v1/ws');
   },
+  'D4 a busy node sets the delay before it has answered connect': (w) async {
+    w.create();
+    w.client.start();
+    await w.pass();
+    w.socket.open();
+    await w.say({'type': 'drain', 'retry_after_ms': 45000});
+    same(await w.hangUp(4104), 45000);
+  },
   'D4 the delay doubles, obeys the server once, and is reset by a stable connection': (w) async {
     w.create();
     for (final delay in [500, 1000, 2000, 4000, 8000, 16000, 20000]) {

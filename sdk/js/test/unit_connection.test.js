@@ -211,6 +211,16 @@ test("J4: 4003 soon after a connection was given up may be that one's doing, onc
   assert.equal(w.client.state, "closed", "a minute later it is somebody else's");
 });
 
+test("J4: a busy node sets the delay before it has answered connect", async () => {
+  const w = fakeClient();
+  w.client.start();
+  await w.clock.pass(0);
+  w.ws.onopen({});
+  w.ws.say({ type: "drain", retry_after_ms: 45_000, reason: "The server is busy." });
+  w.ws.hangUp(4104);
+  assert.equal(w.take("state").at(-1).retryInMs, 45_000);
+});
+
 test("J4: retry_after_ms of a drain is obeyed once, and nothing hurries it", async () => {
   const w = fakeClient();
   await w.open();
