@@ -81,6 +81,7 @@ type Conn struct {
 	ackPaced  bool               // the ackPacer has it
 	said      bool               // our close frame is written
 	told      bool               // the client's close frame has come
+	left      bool               // the client closed it first
 	hadSOS    bool               // the client has been told of an SOS
 	ownSOS    bool               // its user's SOS is active
 	delayed   bool               // a fix with a CommitDelay is not durable yet
@@ -140,7 +141,7 @@ func (c *Conn) end(panicked any) {
 	}
 	c.mu.Lock()
 	c.phase = dead
-	code := c.code
+	code, cutOff := c.code, !c.left && !c.barred
 	if code == 0 {
 		code = CloseAbnormal
 	}
@@ -163,10 +164,16 @@ func (c *Conn) end(panicked any) {
 	if !c.forwarded { // the entry node counts it
 		hub.metrics.Closed(code)
 	}
-	hub.open.Add(-1)
+	if hub.crowd.count(hub.open.Add(-1)); cutOff && code == presence.Overloaded {
+		hub.crowd.note(0)
+	}
 	if c.attached {
 		c.most.LetGo()
-		c.sockets.ports.Live.Detach(c.user, c.id)
+		if live, ok := c.sockets.ports.Live.(CutOffLive); ok && cutOff {
+			live.CutOff(c.user, c.id)
+		} else {
+			c.sockets.ports.Live.Detach(c.user, c.id)
+		}
 	}
 }
 
@@ -214,9 +221,13 @@ func (c *Conn) closeLocked(code presence.CloseCode, reason string) {
 // answerClose deals with the client's close frame: the code goes back, unless
 // ours is on its way already. When both are through the connection ends.
 func (c *Conn) answerClose(code presence.CloseCode) {
+	c.mayBlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.told = true
+	c.told, c.left = true, c.phase < closing
+	if c.phase == proxied {
+		c.upstream.Load().sendClose()
+	}
 	c.closeLocked(code, " ")
 	if c.said {
 		c.hangUp()

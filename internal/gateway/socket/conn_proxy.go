@@ -102,6 +102,12 @@ func (up *upstream) send(op ws.OpCode, payload []byte) {
 	up.write(op, payload)
 }
 
+// sendClose tells the home that the client has left on purpose. It gives up if the home does not read.
+func (up *upstream) sendClose() {
+	_ = up.net.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
+	up.send(ws.OpClose, nil)
+}
+
 // write ignores errors: relay notices the end after reading the home's last frames.
 func (up *upstream) write(op ws.OpCode, payload []byte) {
 	b := readBuffers.Get().(*[readBuffer]byte)

@@ -50,6 +50,12 @@ func (l Users) Detach(user presence.UserID, conn presence.ConnID) {
 	l.Leave(user, false)
 }
 
+// CutOff implements socket.CutOffLive.
+func (l Users) CutOff(user presence.UserID, conn presence.ConnID) {
+	l.Host.Send(actors.User(user), &actors.Detach{Conn: conn, CutOff: true})
+	l.Leave(user, false)
+}
+
 // Report tells the user's actor, which it starts if there is none, and then history,
 // which acknowledges the fixes. In this order a client that has the acknowledgement and
 // asks for its view gets one from an actor that knows of the fixes.
