@@ -59,7 +59,7 @@ func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	n, way := m.n, m.n.app.Courier()
 	way.Now, way.Log, way.Wait = n.now, n.log, min(way.Wait, m.readTick())
 	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
-		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
+		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Crowded: socket.CrowdOf(n.hub).Until, Now: n.now, Log: n.log, Metrics: n.metrics,
 	})
 	return func(ctx context.Context) error {
 		if !n.killed.Load() {
@@ -121,7 +121,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	}, routing.Ports{
 		Host: n.host, Store: n.store, Cache: m.cache, Directory: m.homes, Changes: m.others.Changes.Load(), Peers: m.others.Peers,
 		Members: m.others, Sockets: n.hub, Ready: m.ready, Here: n.views.Here, Elsewhere: n.views.Elsewhere,
-		Alerts: n.alerts.Recorder, Health: n.ready, Busy: func() bool { return socket.LoginsQueued(n.hub) },
+		Alerts: n.alerts.Recorder, Health: n.ready, Crowd: socket.CrowdOf(n.hub), Busy: func() bool { return socket.LoginsQueued(n.hub) },
 	}, n.metrics)
 	n.histories.Join(m.others.Peers, database.Cluster{View: m.others.View, Route: m.router.Route})
 	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown

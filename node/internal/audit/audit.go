@@ -136,7 +136,7 @@ func (n *Member) audit(ctx context.Context, checks []webhook.Check) (found webho
 			found[user] = missing
 		}
 	}
-	return found, err == nil && len(silent) == 0 && (len(found) == len(checks) || n.Others.SeesAllNodes(ctx))
+	return found, err == nil && len(silent) == 0 && (len(found) == len(checks) || !n.Others.Holding() && n.Others.SeesAllNodes(ctx))
 }
 
 func auditHost(ctx context.Context, h *host.Host, checks []webhook.Check) (webhook.Missing, error) {

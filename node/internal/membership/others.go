@@ -39,10 +39,11 @@ type Override struct {
 // Ports is what the membership needs from the rest of the node.
 type Ports struct {
 	Store   store.Database
-	Users   func() *host.Host   // nil until there is one
-	Ready   func() bool         // the node takes new clients
-	Problem func() string       // see Identity
-	Changed func(*cluster.View) // gets each new view; must not block
+	Users   func() *host.Host                // nil until there is one
+	Ready   func() bool                      // the node takes new clients
+	Problem func() string                    // see Identity
+	Changed func(*cluster.View)              // gets each new view; must not block
+	Crowded func() (own, anywhere time.Time) // see socket.Crowd
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
@@ -276,7 +277,9 @@ func (o *Others) bury() {
 func (o *Others) buryLocked() {
 	dead, wait := presence.Nodes{}, time.Duration(-1)
 	for node, at := range o.died {
-		if left := o.grace - time.Since(at); left <= 0 {
+		if o.buried.Load().Has(node) {
+			dead.Add(node)
+		} else if left := o.grace + o.extension(at) - time.Since(at); left <= 0 {
 			dead.Add(node)
 			o.noteDropped(node)
 		} else if wait < 0 || left < wait {
@@ -294,11 +297,29 @@ func (o *Others) buryLocked() {
 	}
 }
 
+// extension is how much longer than the grace a dead node's users are shown, because they could not log in.
+func (o *Others) extension(died time.Time) time.Duration {
+	_, crowded := o.ports.Crowded()
+	return max(0, min(crowded.Sub(died), o.config.Presence.StaleAfter-o.grace))
+}
+
+// Holding reports whether the users of a dead node are being shown for considerably longer than the grace.
+func (o *Others) Holding() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for node, at := range o.died {
+		if !o.buried.Load().Has(node) && o.extension(at) > o.grace/3 {
+			return true
+		}
+	}
+	return false
+}
+
 // noteDropped remembers a node that is being buried, unless it has left or lives on under another number.
 func (o *Others) noteDropped(node presence.Node) {
 	v := o.Members.View()
 	m := v.Find(node)
-	if o.buried.Load().Has(node) || m == nil || m.State != registry.Dead || v.Process(m.Instance).Here() {
+	if m == nil || m.State != registry.Dead || v.Process(m.Instance).Here() {
 		return
 	}
 	o.dropped = append(o.dropped[max(0, len(o.dropped)+1-cluster.MaxOthers):], m.Instance)

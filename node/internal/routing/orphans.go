@@ -32,14 +32,19 @@ func (r *Router) onlineUntil(e *presence.Entry) presence.Millis {
 
 // resumable reports whether friends may still see the position in another instance's entry.
 func (r *Router) resumable(e *presence.Entry) bool {
-	return e.Located && !r.isSelf(e.Node) && r.onlineUntil(e) > presence.Millis(r.cfg.Now().UnixMilli())
+	_, died := r.Members.DiedAt(e.Node)
+	_, unburied, _ := r.Members.Find(e.Node)
+	return e.Located && !r.isSelf(e.Node) && (died && unburied || r.onlineUntil(e) > presence.Millis(r.cfg.Now().UnixMilli()))
 }
 
 // reconstruct makes a checkpoint from a cache entry. History supplies the whole fix: the
 // entry lacks speed and battery, and may hold only the centre of an area.
 func (r *Router) reconstruct(ctx context.Context, user presence.UserID, e *presence.Entry) *actors.Checkpoint {
-	c := &actors.Checkpoint{Heard: max(e.TS, e.Rested), Still: e.Rested != 0, Tracked: e.Until != 0, Lasts: e.Lasts, Until: r.onlineUntil(e), Radius: e.Radius}
-	page, _ := r.Store.Query(ctx, store.HistoryQuery{User: user, From: e.TS, Limit: 16}) // on an error, the entry must do
+	c := &actors.Checkpoint{Heard: max(e.TS, e.Rested), Still: e.Rested != 0, Tracked: e.Until != 0, Lasts: e.Lasts, Until: r.onlineUntil(e), Radius: e.Radius, CutOff: true}
+	var page store.HistoryPage
+	if !presence.IsSet(e.Accuracy) || !r.Busy() { // with an accuracy, the position is exact; waiting logins matter more than the rest
+		page, _ = r.Store.Query(ctx, store.HistoryQuery{User: user, From: e.TS, Limit: 16}) // on an error, the entry must do
+	}
 	for i := range page.Rows {
 		if fix := page.Rows[i].Fix; fix.TS == e.TS && (fix.At == e.At || presence.AreaGrid.Snap(fix.At) == e.At) {
 			c.Fixes = []presence.Fix{fix}

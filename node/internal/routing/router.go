@@ -18,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/node/internal/peer"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
@@ -50,6 +51,7 @@ type Ports struct {
 	Sockets   Sockets
 	Alerts    Alerts
 	Health    Health
+	Crowd     *socket.Crowd
 
 	// Here returns the session of a user's actor on this node; 0 = there is none.
 	Here func(context.Context, presence.UserID) (presence.Session, error)
@@ -138,6 +140,7 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 	forwardCall.Handle(p.Peers, r.takeReport)
 	adoptCall.Handle(p.Peers, r.adopt)
 	loadCall.Handle(p.Peers, r.load)
+	crowdedCall.Handle(p.Peers, r.onCrowded)
 	databaseCall.Handle(p.Peers, r.answerDatabase)
 	sparedCall.Handle(p.Peers, r.answerSpared)
 	recordCall.Handle(p.Peers, r.record)
@@ -154,6 +157,7 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 	r.work.Go(func() { r.renew(ctx) })
 	r.work.Go(func() { r.rescue(ctx) })
 	r.work.Go(func() { r.watchHealth(ctx) })
+	r.work.Go(func() { r.announceCrowd(ctx) })
 	if cfg.Rebalance {
 		r.work.Go(func() { r.rebalance(ctx) })
 	}
@@ -210,8 +214,10 @@ func (r *Router) resolve(ctx context.Context, q ports.RouteQuery, leaving presen
 		}
 	}
 	home, known := r.Member(held.Node)
+	orphan := !q.Claim && r.orphaned(q.User, &held)
+	q.Claim = q.Claim || orphan // a hide needs an actor to tell the friends, and must not wait for the rescue
 	switch {
-	case !known, !q.Claim && r.orphaned(q.User, &held): // an orphan's view would look empty
+	case !known, orphan && !r.Members.Stopped(ctx, held.Node):
 		return 0, ErrMoving
 	case home == nil, q.Claim && r.yields(home, leaving):
 	case cacheErr == nil && r.follows(ctx, q, home):
