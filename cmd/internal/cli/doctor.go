@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"text/tabwriter"
@@ -27,9 +28,10 @@ type doctorCommand struct{ settings }
 // Help shows examples.
 func (doctorCommand) Help() string {
 	return `Checks the configuration, the identity provider's keys, the limit on open files,
-the data directory, the certificate, the database, each Redis (version, role, eviction,
-persistence, memory, clock, latency), the servers of the location feed, and whether the
-running nodes of a cluster would admit this one. It asks running nodes for their faults.
+the listen backlog, the data directory, the certificate, the database, each Redis (version,
+role, eviction, persistence, memory, clock, latency), the servers of the location feed, and
+whether the running nodes of a cluster would admit this one.
+It asks running nodes for their faults.
 It writes only scratch keys in Redis, and deletes them.
 It exits with 1 on an error, but not on a warning.
 
@@ -69,6 +71,7 @@ func (cmd *doctorCommand) Run(c *console) error {
 		{"auth.scoped_keys", func() []node.Finding { return scopeFindings(&cfg) }},
 		{"auth.jwks_url", func() []node.Finding { return keySetFindings(ctx, cfg.Auth.JWKSURL) }},
 		{"open files", func() []node.Finding { return fileFindings(openFiles()) }},
+		{"listen backlog", func() []node.Finding { return backlogFindings("/proc/sys/net/core/somaxconn") }},
 		{"node.data", func() []node.Finding { return dataFindings(cfg.Node.Data) }},
 		{"node.https", func() []node.Finding { return node.LookAtCertificate(&cfg) }},
 		{"ui.map_file", func() []node.Finding { return mapFindings(cfg.UI) }},
@@ -198,6 +201,22 @@ func fileFindings(limit uint64) []node.Finding {
 		}}
 	}
 	return []node.Finding{{What: fmt.Sprintf("the limit is %d", limit)}}
+}
+
+// backlogFindings reads Linux's limit, which Go's listeners use. Its default, 4096, suits most nodes.
+func backlogFindings(file string) []node.Finding {
+	text, _ := os.ReadFile(file) // other systems have none
+	limit, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	f := node.Finding{What: fmt.Sprintf("net.core.somaxconn is %d", limit)}
+	switch {
+	case err != nil:
+		return nil
+	case limit < 4096:
+		f.Level, f.Do = node.Unwise, "set it to 65535 and restart the node, or clients that reconnect together will be dropped"
+	case limit < 65535:
+		f.Do = "for more than 10,000 clients, set it to 65535"
+	}
+	return []node.Finding{f}
 }
 
 // dataFindings tries to write where the node would.

@@ -138,3 +138,13 @@ func TestDoctor_FetchesTheKeySet(t *testing.T) {
 		require.NotContains(t, out.String(), "geheim")
 	}
 }
+
+func TestDoctorChecksTheListenBacklog(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "somaxconn")
+	require.Empty(t, backlogFindings(file))
+	for limit, want := range map[string]string{"128": "^warn .*set it to 65535", "4096": "^ok .*set it to 65535", "65535": "^ok .* is 65535$"} {
+		require.NoError(t, os.WriteFile(file, []byte(limit+"\n"), 0o600))
+		f := backlogFindings(file)[0]
+		require.Regexp(t, want, f.Level.String()+" "+f.String())
+	}
+}
