@@ -861,7 +861,7 @@ components:
         properties:
           type: {const: ping}
     drain:
-      summary: 'The node is stopping, or is moving the user'
+      summary: 'The node is busy, stopping, or moving the user'
       description: 'The connection closes next. Wait `retry_after_ms` before the first attempt to reconnect.'
       payload:
         type: object
