@@ -56,6 +56,16 @@ func (db *DB) User(ctx context.Context, public presence.PublicID) (store.User, e
 	return u, err
 }
 
+// ArrivalOf is Arrival by public id.
+func (db *DB) ArrivalOf(ctx context.Context, public presence.PublicID) (store.Arrival, error) {
+	cache := db.cards.Load()
+	a, err := db.relational.ArrivalOf(ctx, public)
+	if err == nil && cache != nil {
+		cache.put(public, a.User.Card)
+	}
+	return a, err
+}
+
 // Cards implements store.Users.
 func (db *DB) Cards(ctx context.Context, users []presence.PublicID) ([]presence.Person, error) {
 	if cache := db.cards.Load(); cache != nil && ctx.Err() == nil && !db.isClosing() {

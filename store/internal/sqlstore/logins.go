@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -111,8 +112,17 @@ func (db *DB) login(ctx context.Context, id presence.UserID, query string, watch
 
 // Arrival implements store.Arrivals.
 func (db *DB) Arrival(ctx context.Context, id presence.UserID) (store.Arrival, error) {
+	return db.arrival(ctx, "id", int64(id))
+}
+
+// ArrivalOf is Arrival by public id.
+func (db *DB) ArrivalOf(ctx context.Context, public presence.PublicID) (store.Arrival, error) {
+	return db.arrival(ctx, "public", string(public))
+}
+
+func (db *DB) arrival(ctx context.Context, column string, key any) (store.Arrival, error) {
 	return lookUpOne(ctx, db, func(a *store.Arrival) []any { return append(userFields(&a.User), &a.Asked, &a.InRooms, &a.SOS) },
-		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = ?1), EXISTS (SELECT 1 FROM stay WHERE user = ?1),
-			EXISTS (SELECT 1 FROM sos WHERE user = ?1) OR EXISTS (`+db.friendsInSOS()+`)
-		FROM user WHERE id = ?1`, int64(id))
+		`SELECT `+userColumns+`, EXISTS (SELECT 1 FROM request WHERE asked = me.id), EXISTS (SELECT 1 FROM stay WHERE user = me.id),
+			EXISTS (SELECT 1 FROM sos WHERE user = me.id) OR EXISTS (`+strings.ReplaceAll(db.friendsInSOS(), "?1", "me.id")+`)
+		FROM user me WHERE `+column+` = ?1`, key)
 }
