@@ -105,6 +105,7 @@ func (r *Rooms) create(ctx context.Context, by *caller, c *ports.RoomCall) (done
 	defer end()
 	_, stay, err := r.Store.CreateRoom(ctx, n, now)
 	if err == nil {
+		_ = r.publish(ctx, &store.Change{Joined: by.user}) // the room exists either way
 		r.tellCaller(by.user, &actors.Join{Stay: stay, Conn: by.conn})
 	}
 	return ports.RoomDone{Room: n.ID}, err

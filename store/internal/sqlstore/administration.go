@@ -71,7 +71,7 @@ func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout,
 	return l, err
 }
 
-// Unsuspend implements store.Administration. It logs nothing, since every login reads the user.
+// Unsuspend implements store.Administration. It logs nothing, since no node remembers the login of a suspended user.
 func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		// Without the record of the devices, no late fix from the time of the suspension is shown.

@@ -174,6 +174,8 @@ func (db *DB) CreateRoom(ctx context.Context, n store.NewRoom, now presence.Mill
 		}
 		if !n.Here {
 			logChange(tx, store.Change{Enrolled: n.Owner})
+		} else {
+			logChange(tx, store.Change{Joined: n.Owner})
 		}
 		room = r.room
 		stay, err = r.stay(n.Owner)

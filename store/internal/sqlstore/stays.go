@@ -140,6 +140,7 @@ func (r *roomTx) letIn(user presence.UserID, secret *store.Secret, now presence.
 	if err := r.enrol(user, role); err != nil {
 		return err
 	}
+	logChange(r.tx, store.Change{Joined: user})
 	return r.inherit(now)
 }
 
