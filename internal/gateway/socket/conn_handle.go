@@ -212,7 +212,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	c.mu.Unlock()
 	c.attachLive(f, radius)
 	<-ready // of the answer, or of the end
-	changed, inRooms := c.arrive(self)
+	changed, inRooms := c.arrive(claims, self)
 	if changed {
 		c.catchUp(self)
 	}
@@ -240,7 +240,7 @@ type Arrivals interface {
 }
 
 // arrive reports whether catchUp and joinRooms may find something to do.
-func (c *Conn) arrive(told ports.Self) (changed, inRooms bool) {
+func (c *Conn) arrive(claims edge.Claims, told ports.Self) (changed, inRooms bool) {
 	hub := c.sockets.hub
 	accounts, ok := c.sockets.ports.Accounts.(Arrivals)
 	if !ok || !c.alive() {
@@ -249,6 +249,9 @@ func (c *Conn) arrive(told ports.Self) (changed, inRooms bool) {
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
 	self, asked, inRooms, err := accounts.Arrive(ctx, c.user)
+	if why := claims.Allowed(self.Access); why != nil { // the lockout may have fallen into a gap of the change log
+		c.lockOut(why)
+	}
 	return err != nil || asked || self != told, err != nil || inRooms
 }
 

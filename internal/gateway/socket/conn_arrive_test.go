@@ -1,0 +1,24 @@
+package socket
+
+import (
+	"context"
+	"testing"
+
+	"github.com/coder/websocket"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/presence"
+)
+
+type suspendedMeanwhile struct{ ports.Accounts }
+
+func (suspendedMeanwhile) Arrive(context.Context, presence.UserID) (_ ports.Self, _, _ bool, _ error) {
+	return ports.Self{Access: presence.Access{Suspended: true, Lockouts: 1}}, false, false, nil
+}
+
+func TestALockoutThatOnlyTheSecondReadFindsClosesTheSocket(t *testing.T) {
+	s := newStageWith(t, nil, func(p *SocketPorts) { p.Accounts = suspendedMeanwhile{p.Accounts} })
+	_, err := s.connected("ann").tryRead()
+	require.EqualValues(t, presence.Unauthorized, websocket.CloseStatus(err))
+}
