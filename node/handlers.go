@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/changes"
 	"github.com/kith-nearby/kith/node/internal/invites"
 	"github.com/kith-nearby/kith/node/internal/links"
 	"github.com/kith-nearby/kith/node/internal/live"
@@ -27,7 +28,8 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 		far = live.Far{Host: n.host}
 	}
 	follow := links.Service{Store: n.store, Rooms: n.rooms, Sync: n.common.changes.Sync}
-	needs := socket.SocketPorts{Viewers: follow, Keys: n.keys, Far: far, Live: actorsOf, Accounts: n.holds.Accounts(n.accounts), Readiness: status.Admission{Of: n.ready}, Strangers: n.strangersPort(), Router: n.router, Rooms: n.holds.Rooms(n.rooms), SOS: n.holds.SOS(n.alerts)}
+	logins := changes.Logins{Accounts: n.holds.Accounts(n.accounts), Changes: n.changes, Read: n.store.ArrivalOf, Here: n.views.Here}
+	needs := socket.SocketPorts{Viewers: follow, Keys: n.keys, Far: far, Live: actorsOf, Accounts: logins, Readiness: status.Admission{Of: n.ready}, Strangers: n.strangersPort(), Router: n.router, Rooms: n.holds.Rooms(n.rooms), SOS: n.holds.SOS(n.alerts)}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
 	c := httpapi.DefaultHTTPConfig()
 	c.Origins, c.Now, c.Pages = n.origins(), n.now, n.pages()

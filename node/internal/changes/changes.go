@@ -32,6 +32,8 @@ type Applier struct {
 	Queued   func()                  // told that a change may have queued webhook events
 	Now      func() time.Time
 	Others   Others
+
+	logins remembered
 }
 
 // Others is what a change means for the other nodes: Alone or Cluster.
@@ -71,12 +73,22 @@ func (a *Applier) applyChange(c *store.Change) {
 	if p := c.Pair; c.Erasure != nil || p != nil && !p.Op.ByOperator() && (p.Outcome.Became || p.Outcome.Ended) {
 		a.Queued()
 	}
-	a.Others.deliver(a.Host, a.Accounts.Replay(c))
+	if c.Joined != 0 {
+		a.logins.forget(c.Joined)
+	}
+	messages := a.Accounts.Replay(c)
+	for _, d := range messages {
+		if d.To.Kind == actors.UserKind {
+			a.logins.forget(presence.UserID(d.To.ID))
+		}
+	}
+	a.Others.deliver(a.Host, messages)
 }
 
 // missedChanges reloads all users and rooms. If the database has lost changes, actors may hold
 // revisions that it will issue again, so they are stopped. Their clients reconnect.
 func (a *Applier) missedChanges(ctx context.Context, diverged bool) error {
+	a.logins.forgetAll()
 	a.Others.distrust()
 	if err := a.Keys.Recheck(ctx); err != nil {
 		return err
@@ -116,6 +128,7 @@ const lockoutBatch = 5000 // users per query
 
 // lockOut ends a user's sockets, calls and session on this node.
 func (a *Applier) lockOut(l store.Lockout) {
+	a.logins.forget(l.User)
 	a.Hub.Lockouts().Apply(l.User, l.Access, a.Now(), func() { a.Host.Send(actors.User(l.User), &actors.LockedOut{}) })
 }
 
