@@ -354,6 +354,10 @@ type LinksBroke struct {
 type NodesDied struct {
 	silent
 	Nodes presence.Nodes
+	// Also selects further friends, whose dead node is not among Nodes yet. It may be nil.
+	Also interface {
+		Has(presence.UserID, presence.Node) bool
+	}
 }
 
 // Superseded tells a user's actor that a later session of the user is known: the

@@ -85,12 +85,17 @@ func TestCrowded_UsersStayWhileOthersReturnInSurges(t *testing.T) {
 func TestCrowded_ADeadNodesUsersStayButCanHide(t *testing.T) {
 	t.Parallel()
 	tw := newRoutingTown(t, func(c *config.Config) { c.Presence.OfflineGrace, c.Gateway.ConnectsPerS = 3*time.Second, 2 })
+	tw.befriend("alice", "suspended", "timed")
+	tw.syncChanges()
 	alice := tw.as("alice", 0)
 	alice.at(0)
-	tw.as("bob", 1).connect("phone").at(100)
-	tw.as("carol", 1).connect("phone").at(200)
-	alice.sees(map[string]float64{"bob": 100, "carol": 200})
-	for _, user := range []string{"bob", "carol"} {
+	shown := map[string]float64{"bob": 100, "carol": 200, "suspended": 300, "timed": 400}
+	for user, distance := range shown {
+		tw.as(user, 1).connect("phone").at(distance)
+	}
+	tw.as("timed", 1).ok(http.MethodPost, "/v1/me/choices", msg{"choice": msg{"type": "share", "mode": "exact", "then": "none", "until": tw.now.now().Add(time.Hour).UnixMilli()}})
+	alice.sees(shown)
+	for user := range shown {
 		eventually(t, func() bool {
 			e, _ := tw.slots[0].clustered().cache.Lookup(t.Context(), presence.PublicID(user))
 			return e.Located
@@ -113,8 +118,13 @@ func TestCrowded_ADeadNodesUsersStayButCanHide(t *testing.T) {
 			return died && time.Since(at) > 4*time.Second
 		})
 	}
-	require.Len(t, alice.near(), 2)
+	require.Len(t, alice.near(), len(shown))
 	tw.as("carol", 2).ok(http.MethodPost, "/v1/me/choices", hideChoice)
+	// Neither of these starts an actor that could tell alice.
+	_, err := tw.slots[2].store.Suspend(t.Context(), tw.id("suspended"))
+	require.NoError(t, err)
+	_, _, err = tw.slots[2].store.ExpireAll(t.Context(), tw.id("timed"), presence.Millis(tw.now.now().Add(time.Hour).UnixMilli()))
+	require.NoError(t, err)
 	alice.sees(map[string]float64{"bob": 100})
 
 	// Bob's last connection goes through another node, which must pass on that it was closed on purpose.

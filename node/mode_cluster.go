@@ -59,7 +59,8 @@ func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	n, way := m.n, m.n.app.Courier()
 	way.Now, way.Log, way.Wait = n.now, n.log, min(way.Wait, m.readTick())
 	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
-		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Crowded: socket.CrowdOf(n.hub).Until, Now: n.now, Log: n.log, Metrics: n.metrics,
+		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
+		Crowded: socket.CrowdOf(n.hub).Until, Lag: n.common.changes.Lag,
 	})
 	return func(ctx context.Context) error {
 		if !n.killed.Load() {

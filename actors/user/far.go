@@ -158,7 +158,7 @@ func (t *turn) settleFar(v *farView) {
 		return
 	}
 	if t.settling() { // it has a deadline of its own
-		v.settleBy = t.settleAt() + farSettle
+		v.settleBy = t.extra.settleBy + farSettle
 	}
 	if (v.awaited > 0 || v.last.awaited || t.settling() || len(t.extra.unanswered) > 0 || t.located && !t.ready) && t.now < v.settleBy {
 		t.wakeBy(v.settleBy)

@@ -149,7 +149,7 @@ func (t *turn) onLinksBroke(m *actors.LinksBroke) {
 	if slices.ContainsFunc(t.rooms(), func(in inRoom) bool { return m.With.Has(in.node) }) {
 		t.reviewRooms()
 	}
-	if !t.anyAt(m.With.Has) {
+	if !t.anyAt(func(_ presence.UserID, node presence.Node) bool { return m.With.Has(node) }) {
 		return
 	}
 	if x := t.extra; x != nil {

@@ -298,33 +298,19 @@ func TestHandover_TheOlderConnectionIsReplacedIfTheClaimIsNoticedFirst(t *testin
 	}
 }
 
-// Alice and bob were at a node that has died, and only alice has been able to log in.
-func TestU29_AResumedViewWaitsWhileTheServersAreCrowded(t *testing.T) {
-	for name, c := range map[string]struct {
-		after time.Duration
-		ends  actors.Message
-	}{
-		"the limit": {time.Minute, &actors.Tick{}},
-		"a block":   {0, &actors.FriendChanged{Friendship: presence.Friendship{Friend: 2, Rev: 9}}},
-		"a hide":    {0, &actors.Told{From: 2, Version: 1, Kind: actors.NotShared}},
-	} {
-		now, cfg := presence.Millis(1_800_000_000_000), Default()
-		cfg.Cached, cfg.Routed, cfg.Crowded = true, true, func(presence.UserID) presence.Millis { return now }
-		s := New(&cfg, 1, 1)
-		step := func(after time.Duration, m actors.Message) {
-			now += millis(after)
-			s.Step(time.UnixMilli(int64(now)), m, new(actors.Outbox))
-		}
-		step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: now}}, Heard: now, CutOff: true}})
-		require.True(t, (&turn{State: s, now: now}).checkpoint().CutOff, "a further move keeps it")
-		step(0, &actors.Attach{Conn: 1, Device: "phone"})
-		step(0, &actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2}, {Friend: 3}}})
-		step(0, &actors.Located{Online: []presence.UserID{2, 3}})
-		step(time.Minute, &actors.Tick{})
-		require.True(t, s.resuming(), name)
-		if step(c.after, c.ends); s.wake == now {
-			step(0, &actors.Tick{})
-		}
-		require.False(t, s.resuming(), name)
-	}
+// Alice's client may still show a friend who has blocked her meanwhile, so her view does not wait longer.
+func TestU29_CrowdedServersDoNotDelayAResumedView(t *testing.T) {
+	now, cfg := presence.Millis(1_800_000_000_000), Default()
+	cfg.Cached, cfg.Routed, cfg.Crowded = true, true, func(presence.UserID) presence.Millis { return now }
+	s := New(&cfg, 1, 1)
+	step := func(m actors.Message) { s.Step(time.UnixMilli(int64(now)), m, new(actors.Outbox)) }
+	step(&actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: now}}, Heard: now, CutOff: true}})
+	require.True(t, (&turn{State: s, now: now}).checkpoint().CutOff, "a further move keeps it")
+	step(&actors.Attach{Conn: 1, Device: "phone"})
+	step(&actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2}}})
+	step(&actors.Located{Online: []presence.UserID{2}})
+	require.True(t, s.resuming())
+	now += 30_000
+	step(&actors.Tick{})
+	require.False(t, s.resuming())
 }

@@ -38,10 +38,13 @@ func (h homes) of(id presence.UserID) (presence.Node, bool) {
 // onNodesDied drops the friends who were at these nodes. Those who came back elsewhere
 // have told us so, and those whose hello is under way are added by it.
 func (t *turn) onNodesDied(m *actors.NodesDied) {
-	if t.anyAt(m.Nodes.Has) {
+	gone := func(id presence.UserID, node presence.Node) bool {
+		return m.Nodes.Has(node) || m.Also != nil && m.Also.Has(id, node)
+	}
+	if t.anyAt(gone) {
 		for i := len(t.everyone()) - 1; i >= 0; i-- {
 			switch f := &t.active[i]; {
-			case !m.Nodes.Has(f.node):
+			case !gone(f.id(), f.node):
 			case t.awaits(f.id()): // it may have moved too, and not know our home
 				t.dropPin(f.id(), presence.Left)
 				t.forget(f, presence.Left)
@@ -54,8 +57,10 @@ func (t *turn) onNodesDied(m *actors.NodesDied) {
 	if x == nil {
 		return
 	}
-	x.waiting = slices.DeleteFunc(x.waiting, func(w waiting) bool { return w.told != nil && m.Nodes.Has(w.told.Node) })
-	x.endBackoff()
+	x.waiting = slices.DeleteFunc(x.waiting, func(w waiting) bool { return w.told != nil && gone(w.told.From, w.told.Node) })
+	if m.Also == nil { // otherwise the message recurs
+		x.endBackoff()
+	}
 	t.settle()
 	t.slim()
 }

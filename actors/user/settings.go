@@ -141,8 +141,6 @@ func (t *turn) onFriendChanged(m *actors.FriendChanged) {
 	if m.Friends {
 		t.addNewcomer(&m.Friendship)
 		t.replaceEnd(id, m.Friendship.Mine)
-	} else {
-		t.settleOnTime()
 	}
 	t.learn(m.Friendship.Rev)
 	t.changedMeanwhile(id)

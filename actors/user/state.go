@@ -271,7 +271,7 @@ func (t *turn) rearm() {
 		consider(t.area.next)
 	}
 	if x := t.extra; x != nil {
-		consider(t.settleAt())
+		consider(x.settleBy)
 		consider(x.retryAt)
 		consider(x.greetAt)
 		consider(x.radiusUntil)

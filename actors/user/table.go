@@ -169,8 +169,8 @@ func shrunk[T any](s []T) []T {
 	return s
 }
 
-// anyAt reports whether a friend lives at a node that matches.
-func (s *State) anyAt(match func(presence.Node) bool) bool {
-	return slices.ContainsFunc(s.active, func(f friend) bool { return match(f.node) }) ||
-		slices.ContainsFunc(s.dormant.all(), func(d dormant) bool { return match(d.node) })
+// anyAt reports whether any friend and that friend's node match.
+func (s *State) anyAt(match func(presence.UserID, presence.Node) bool) bool {
+	return slices.ContainsFunc(s.active, func(f friend) bool { return match(f.id(), f.node) }) ||
+		slices.ContainsFunc(s.dormant.all(), func(d dormant) bool { return match(d.id(), d.node) })
 }

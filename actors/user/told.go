@@ -123,7 +123,6 @@ func samePosition(was, now *presence.Position) bool {
 func (t *turn) fade(f *friend) {
 	f.put(hides, true)
 	if !f.has(near) {
-		t.settleOnTime()
 		t.forget(f, presence.Left)
 		return
 	}

@@ -67,9 +67,6 @@ func (t *turn) staleAt(s *slot) presence.Millis {
 
 // leave takes f out of the view.
 func (t *turn) leave(f *friend, reason presence.Reason) {
-	if reason != presence.Away {
-		t.settleOnTime()
-	}
 	seen := !f.has(unseen)
 	f.put(near|unseen, false)
 	t.publish(f, reason)
@@ -224,7 +221,7 @@ func (t *turn) allAnswered() bool {
 // settle ends the wait of the first view, if all have answered or time is up.
 func (t *turn) settle() {
 	x := t.extra
-	if !t.settling() || t.now < t.settleAt() && !t.allAnswered() {
+	if !t.settling() || t.now < x.settleBy && !t.allAnswered() {
 		return
 	}
 	if t.resuming() {

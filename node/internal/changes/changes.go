@@ -41,6 +41,8 @@ type Others interface {
 	committed(context.Context, *Applier, *store.Change, []actors.Delivery)
 	deliver(*host.Host, []actors.Delivery)
 	distrust()
+	restricted(presence.UserID)
+	outdated() bool // one of them runs an earlier release
 	resync(*host.Host)
 }
 
@@ -49,6 +51,8 @@ type Alone struct{ Pace time.Duration }
 
 func (Alone) committed(context.Context, *Applier, *store.Change, []actors.Delivery) {}
 func (Alone) distrust()                                                             {}
+func (Alone) restricted(presence.UserID)                                            {}
+func (Alone) outdated() bool                                                        { return false }
 func (a Alone) resync(h *host.Host)                                                 { h.Resync(a.Pace) }
 
 func (Alone) deliver(h *host.Host, messages []actors.Delivery) {
@@ -68,6 +72,9 @@ func (a *Applier) applyChange(c *store.Change) {
 	}
 	if c.Lockout != nil {
 		a.lockOut(*c.Lockout)
+	}
+	if c.Share != nil && c.Share.Share.Mode != presence.Exact {
+		a.Others.restricted(c.Share.User)
 	}
 	a.Last.Changed(c)
 	if p := c.Pair; c.Erasure != nil || p != nil && !p.Op.ByOperator() && (p.Outcome.Became || p.Outcome.Ended) {
@@ -129,6 +136,7 @@ const lockoutBatch = 5000 // users per query
 // lockOut ends a user's sockets, calls and session on this node.
 func (a *Applier) lockOut(l store.Lockout) {
 	a.logins.forget(l.User)
+	a.Others.restricted(l.User)
 	a.Hub.Lockouts().Apply(l.User, l.Access, a.Now(), func() { a.Host.Send(actors.User(l.User), &actors.LockedOut{}) })
 }
 

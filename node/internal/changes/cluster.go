@@ -7,9 +7,11 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/peer"
 	"github.com/kith-nearby/kith/node/internal/routing"
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/store"
 )
@@ -59,7 +61,14 @@ func (n Cluster) deliver(h *host.Host, messages []actors.Delivery) {
 	Alone{}.deliver(h, messages)
 }
 
+func (n Cluster) restricted(user presence.UserID) { n.Others.Restricted(user) }
+
+func (n Cluster) outdated() bool {
+	return slices.ContainsFunc(n.Others.View().Others, func(m cluster.Member) bool { return m.Here() && m.Outdated })
+}
+
 func (n Cluster) distrust() {
+	n.Others.MissedChanges()
 	if c := n.Others.Changes.Load(); c != nil {
 		c.Distrust(distrustFor)
 	}

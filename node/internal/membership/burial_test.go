@@ -19,6 +19,7 @@ func TestADeadNodeIsBuriedAGraceAfterTheOthersWereCrowded(t *testing.T) {
 			o := &Others{config: new(config.Default()), grace: 30 * time.Second, died: map[presence.Node]time.Time{1: died}}
 			o.ports.Users = func() *host.Host { return nil }
 			o.ports.Crowded = func() (own, anywhere time.Time) { return own, died.Add(min(crowded, time.Since(died))) }
+			o.ports.Lag = func() (time.Duration, bool) { return 0, false }
 			o.buried.Store(new(presence.Nodes))
 			defer o.end()
 			o.bury()
@@ -34,6 +35,30 @@ func TestADeadNodeIsBuriedAGraceAfterTheOthersWereCrowded(t *testing.T) {
 			o.bury()
 			require.True(t, o.buried.Load().Has(1), "a later crowd brings nobody back")
 			require.False(t, o.Holding())
+		})
+	}
+}
+
+func TestUnknownRestrictionsEndTheExtension(t *testing.T) {
+	for name, doubt := range map[string]func(*Others){
+		"a gap": (*Others).MissedChanges,
+		"a lag": func(o *Others) { o.ports.Lag = func() (time.Duration, bool) { return time.Minute, true } },
+		"too many": func(o *Others) {
+			for range maxRestrictions + 1 {
+				o.Restricted(1)
+			}
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o := &Others{config: new(config.Default())}
+			o.ports.Crowded = func() (own, anywhere time.Time) { return own, time.Now().Add(time.Minute) }
+			o.ports.Lag = func() (time.Duration, bool) { return 0, false }
+			require.Positive(t, o.extension(time.Now()), name)
+			doubt(o)
+			require.Zero(t, o.extension(time.Now()), name)
+			time.Sleep(2 * unnoticedFor)
+			o.Restricted(2)
+			require.Len(t, o.restricted, 1)
 		})
 	}
 }

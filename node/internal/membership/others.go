@@ -39,11 +39,12 @@ type Override struct {
 // Ports is what the membership needs from the rest of the node.
 type Ports struct {
 	Store   store.Database
-	Users   func() *host.Host                // nil until there is one
-	Ready   func() bool                      // the node takes new clients
-	Problem func() string                    // see Identity
-	Changed func(*cluster.View)              // gets each new view; must not block
-	Crowded func() (own, anywhere time.Time) // see socket.Crowd
+	Users   func() *host.Host                      // nil until there is one
+	Ready   func() bool                            // the node takes new clients
+	Problem func() string                          // see Identity
+	Changed func(*cluster.View)                    // gets each new view; must not block
+	Crowded func() (own, anywhere time.Time)       // see socket.Crowd
+	Lag     func() (_ time.Duration, failing bool) // of the change log
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
@@ -81,6 +82,9 @@ type Others struct {
 	broke   map[presence.Node]time.Time // when messages to or from them were lost last
 	dropped []presence.Instance         // buried, but perhaps only cut off; at most cluster.MaxOthers
 	met     presence.Nodes              // have had a stream with this node, or were there before it
+
+	restricted []restriction // oldest first; at most maxRestrictions
+	unknown    time.Time     // when restrictions were last missed
 }
 
 // Open starts gossip and links. Both wait for the node's life.
@@ -262,76 +266,6 @@ func (o *Others) changed(v *cluster.View) {
 	o.buryLocked()
 	if h := o.ports.Users(); resync && h != nil {
 		o.ResyncUsers(h)
-	}
-}
-
-func (o *Others) bury() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.funeral = nil
-	o.buryLocked()
-}
-
-// buryLocked tells all users which nodes are dead for longer than the grace, if that is
-// news, and comes back when the next one is.
-func (o *Others) buryLocked() {
-	dead, wait := presence.Nodes{}, time.Duration(-1)
-	for node, at := range o.died {
-		if o.buried.Load().Has(node) {
-			dead.Add(node)
-		} else if left := o.grace + o.extension(at) - time.Since(at); left <= 0 {
-			dead.Add(node)
-			o.noteDropped(node)
-		} else if wait < 0 || left < wait {
-			wait = left
-		}
-	}
-	if wait >= 0 && o.funeral == nil && !o.ended {
-		o.funeral = time.AfterFunc(wait, o.bury)
-	}
-	if *o.buried.Swap(&dead) == dead { // first, so that nobody is found there any more
-		return
-	}
-	if h := o.ports.Users(); h != nil && dead != (presence.Nodes{}) {
-		h.Everyone(0, &actors.NodesDied{Nodes: dead})
-	}
-}
-
-// extension is how much longer than the grace a dead node's users are shown, because they could not log in.
-func (o *Others) extension(died time.Time) time.Duration {
-	_, crowded := o.ports.Crowded()
-	return max(0, min(crowded.Sub(died), o.config.Presence.StaleAfter-o.grace))
-}
-
-// Holding reports whether the users of a dead node are being shown for considerably longer than the grace.
-func (o *Others) Holding() bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for node, at := range o.died {
-		if !o.buried.Load().Has(node) && o.extension(at) > o.grace/3 {
-			return true
-		}
-	}
-	return false
-}
-
-// noteDropped remembers a node that is being buried, unless it has left or lives on under another number.
-func (o *Others) noteDropped(node presence.Node) {
-	v := o.Members.View()
-	m := v.Find(node)
-	if m == nil || m.State != registry.Dead || v.Process(m.Instance).Here() {
-		return
-	}
-	o.dropped = append(o.dropped[max(0, len(o.dropped)+1-cluster.MaxOthers):], m.Instance)
-}
-
-// end has nobody buried any more.
-func (o *Others) end() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.ended = true
-	if o.funeral != nil {
-		o.funeral.Stop()
 	}
 }
 
