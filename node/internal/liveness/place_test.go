@@ -230,9 +230,11 @@ func TestRegistry_PausedByTheClockAlone(t *testing.T) {
 	require.Equal(t, []registry.Phase{registry.Serving, registry.Fenced}, told)
 }
 
-// TestOperations_ExplainsVerdictsAndAlarms compares the page with the reaper.
+// TestOperations_ExplainsVerdictsAndAlarms compares the pages with the reaper.
 func TestOperations_ExplainsVerdictsAndAlarms(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/failures.md")
+	require.NoError(t, err)
+	rules, err := os.ReadFile("../../../actors/reaper/README.md")
 	require.NoError(t, err)
 	var out actors.Outbox
 	c := reaper.Default()
@@ -243,7 +245,7 @@ func TestOperations_ExplainsVerdictsAndAlarms(t *testing.T) {
 		require.Contains(t, string(page), "| `"+kind+"` |", "an alarm that is not explained")
 	}
 	for reason := range s.Counts.Reaps {
-		require.Contains(t, string(page), "`"+reason+"`", "a reason that is not named")
+		require.Contains(t, string(rules), "`"+reason+"`", "a reason that is not named")
 	}
 	table, err := os.ReadFile("../../../actors/reaper/table.go")
 	require.NoError(t, err)
@@ -252,9 +254,9 @@ func TestOperations_ExplainsVerdictsAndAlarms(t *testing.T) {
 	verdicts := regexp.MustCompile(`"([a-z]+)"`).FindAllSubmatch(names[1], -1)
 	require.Len(t, verdicts, 9)
 	for _, verdict := range verdicts {
-		require.Contains(t, string(page), "\n| "+string(verdict[1])+" | ", "a verdict that is not explained")
+		require.Contains(t, string(rules), "\n| "+string(verdict[1])+" | ", "a verdict that is not explained")
 	}
 	for _, gate := range gates {
-		require.Contains(t, string(page), "`"+gate+"`")
+		require.Contains(t, string(rules), "`"+gate+"`")
 	}
 }
