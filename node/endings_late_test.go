@@ -28,10 +28,10 @@ var lateRequests = map[string]struct{ call, body string }{
 	"Follow link":                {"POST /v1/me/links", `{}`},
 	"Push subscription":          {"PUT /v1/me/push", `BROWSER`},
 	"ntfy topic":                 {"PUT /v1/me/push", `{"ntfy":"TOPIC"}`},
-	"Either, made with a token":  {"PUT /v1/me/push", `{"ntfy":"TOPIC"}`},
-	"share":                      {"POST /v1/me/choices", `{"choice":{"type":"share","mode":"area"}}`},
-	"SOS":                        {"POST /v1/me/sos", `{}`},
-	"name":                       {"PUT /v1/me", `{"name":"Thief"}`},
+	"Push subscription or ntfy topic added with a user token": {"PUT /v1/me/push", `{"ntfy":"TOPIC"}`},
+	"share": {"POST /v1/me/choices", `{"choice":{"type":"share","mode":"area"}}`},
+	"SOS":   {"POST /v1/me/sos", `{}`},
+	"name":  {"PUT /v1/me", `{"name":"Thief"}`},
 }
 
 // credentialEndings are the operator's calls, below /v1/users/USER, that end a browser key.

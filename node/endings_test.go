@@ -66,7 +66,7 @@ var accessRows = []accessRow{
 	}},
 	{"Push subscription", "push_subscription", "ends ends ends stays ends stays ends", func(g *grantee) func() bool { return g.subscribe(g.browser) }},
 	{"ntfy topic", "push_subscription", "ends ends ends stays ends stays ends", func(g *grantee) func() bool { return g.subscribeTopic(g.browser) }},
-	{"Either, made with a token", "push_subscription", "stays ends ends stays ends stays ends", func(g *grantee) func() bool {
+	{"Push subscription or ntfy topic added with a user token", "push_subscription", "stays ends ends stays ends stays ends", func(g *grantee) func() bool {
 		browser, topic := g.subscribe(g.token), g.subscribeTopic(g.token)
 		return func() bool {
 			works := browser()
