@@ -47,3 +47,15 @@ func TestContributorPages_point_to_code_that_exists(t *testing.T) {
 		}
 	}
 }
+
+func TestIndex_links_to_every_page(t *testing.T) {
+	index := readFile(t, "README.md")
+	for _, pattern := range []string{"*.md", "design/*.md"} {
+		pages, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		for _, page := range pages {
+			linked := strings.Contains(index, "]("+filepath.ToSlash(page)+")")
+			assert.True(t, linked || page == "README.md", "docs/README.md has no link to %s", page)
+		}
+	}
+}
