@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -38,16 +39,17 @@ type browser struct {
 	wasDown bool // calm has been set
 }
 
-// chromium is the one that all tests share: to start it takes seconds.
+// chromium is the one that all tests share: to start it takes seconds. Its headless shell, where
+// installed, draws no windows and needs much less CPU.
 var chromium = sync.OnceValues(func() (ctx context.Context, err error) {
-	ctx, endChromium, err = startChromium(filepath.Join(built, "chromium"))
+	ctx, endChromium, err = startChromium(cmp.Or(servers.Find("chromium-headless-shell"), servers.Find("chromium")), filepath.Join(built, "chromium"))
 	return ctx, err
 })
 
 // startChromium starts a browser process on a profile directory. stop waits for its exit.
-func startChromium(profile string) (ctx context.Context, stop func(), err error) {
+func startChromium(program, profile string) (ctx context.Context, stop func(), err error) {
 	opts := append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(servers.Find("chromium")),
+		chromedp.ExecPath(program),
 		chromedp.WSURLReadTimeout(patience),
 		chromedp.NoSandbox, // tests may run as root
 		chromedp.DisableGPU,
@@ -99,7 +101,7 @@ func openBrowser(t testing.TB, origin string) *browser {
 func openProfile(t testing.TB, dir string) (b *browser, quit func()) {
 	t.Helper()
 	servers.Need(t, "chromium")
-	ctx, stop, err := startChromium(dir)
+	ctx, stop, err := startChromium(servers.Find("chromium"), dir)
 	b = &browser{t: t, ctx: ctx, allowed: map[string]bool{}}
 	t.Cleanup(func() {
 		stop()
