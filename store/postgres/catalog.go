@@ -113,13 +113,10 @@ func (e *examination) compare(ctx context.Context, conn *sql.Conn) (defects []ca
 		}
 	}
 	e.hasStore, e.hasHistory = slices.Contains(usable, storeSchema), slices.Contains(usable, historySchema)
-	var have []catalog.Object
-	if err := sqlstore.ScanAll(ctx, conn, func(rows *sql.Rows) error {
-		var o catalog.Object
-		err := rows.Scan(&o.Kind, &o.Table, &o.Name, &o.Shape, &o.State)
-		have = append(have, o)
-		return err
-	}, "SELECT kind, parent, name, shape, state FROM ("+liveObjects+") o"); err != nil {
+	have, err := sqlstore.ScanRows(ctx, conn, func(o *catalog.Object) []any {
+		return []any{&o.Kind, &o.Table, &o.Name, &o.Shape, &o.State}
+	}, "SELECT kind, parent, name, shape, state FROM ("+liveObjects+") o")
+	if err != nil {
 		return nil, err
 	}
 	for _, s := range usable {

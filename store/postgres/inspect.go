@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
 // Facts describes a server and the store on it.
@@ -120,17 +121,5 @@ func (f *Facts) read(ctx context.Context, conn *sql.Conn) error {
 	if err := conn.QueryRowContext(ctx, "SELECT (SELECT value FROM secret WHERE name = 'database')").Scan(&f.ID); err != nil {
 		return err
 	}
-	rows, err := conn.QueryContext(ctx, "SELECT name, holder FROM lease WHERE expires > "+dialect.NowMillis)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		var name, holder string
-		if err := rows.Scan(&name, &holder); err != nil {
-			return err
-		}
-		f.Leases[name] = holder
-	}
-	return rows.Err()
+	return sqlstore.ScanMap(ctx, conn, f.Leases, "SELECT name, holder FROM lease WHERE expires > "+dialect.NowMillis)
 }

@@ -29,13 +29,9 @@ const liveObjects = `SELECT kind, parent, name, shape, statement FROM (
 	) ORDER BY n, position`
 
 func readObjects(ctx context.Context, q sqlstore.Queryer) (all []catalog.Object, err error) {
-	err = sqlstore.ScanAll(ctx, q, func(rows *sql.Rows) error {
-		var o catalog.Object
-		err := rows.Scan(&o.Kind, &o.Table, &o.Name, &o.Shape, &o.Create)
-		all = append(all, o)
-		return err
+	return sqlstore.ScanRows(ctx, q, func(o *catalog.Object) []any {
+		return []any{&o.Kind, &o.Table, &o.Name, &o.Shape, &o.Create}
 	}, liveObjects)
-	return all, err
 }
 
 // examine returns the defects that Open repairs, and those that it refuses. It judges only

@@ -154,13 +154,7 @@ func (d *deletion) stepRuns(ctx context.Context) (more bool, err error) {
 // appended during the deletion, and these are still in the log.
 func (d *deletion) runs(ctx context.Context, tx *sql.Tx) (map[int64]runState, error) {
 	runs := map[int64]runState{}
-	err := sqlstore.ScanAll(ctx, tx, func(rs *sql.Rows) error {
-		var id int64
-		var state runState
-		err := rs.Scan(&id, &state)
-		runs[id] = state
-		return err
-	}, "SELECT id, state FROM run")
+	err := sqlstore.ScanMap(ctx, tx, runs, "SELECT id, state FROM run")
 	if flush := d.db.keeper.flush; flush != nil {
 		delete(runs, flush.run.id)
 	}

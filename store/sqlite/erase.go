@@ -69,12 +69,7 @@ func (db *DB) eraseFromLog(ctx context.Context, out func(r *row) bool) error {
 // allRuns lists all runs, also those that queries do not see. Runs that begin
 // later get no row of an erased user (Q5).
 func (db *DB) allRuns(ctx context.Context) (ids []int64, err error) {
-	err = sqlstore.ScanAll(ctx, db.read, func(rs *sql.Rows) error {
-		var id int64
-		err := rs.Scan(&id)
-		ids = append(ids, id)
-		return err
-	}, "SELECT id FROM run")
+	ids, err = sqlstore.ScanColumn[int64](ctx, db.read, "SELECT id FROM run")
 	return ids, mapped(ctx, err)
 }
 

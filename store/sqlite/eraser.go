@@ -103,12 +103,7 @@ func (e *eraser) loop(ctx context.Context, db *DB) {
 
 // erased returns some users whose history is left to be removed.
 func (db *DB) erased(ctx context.Context) (ids []presence.UserID, err error) {
-	err = sqlstore.ScanAll(ctx, db.read, func(rs *sql.Rows) error {
-		var id int64
-		err := rs.Scan(&id)
-		ids = append(ids, presence.UserID(id))
-		return err
-	}, "SELECT user FROM erasing ORDER BY user LIMIT ?", eraseTogether)
+	ids, err = sqlstore.ScanColumn[presence.UserID](ctx, db.read, "SELECT user FROM erasing ORDER BY user LIMIT ?", eraseTogether)
 	return ids, mapped(ctx, err)
 }
 

@@ -155,16 +155,11 @@ func endOutdated(ctx context.Context, pool *sql.DB, verified bool, now time.Time
 		return ending.Report{}, err
 	}
 	defer conn.Close()
-	tables := map[string]bool{}
-	has := func(table string) bool { return tables[table] }
-	if err := sqlstore.ScanAll(ctx, conn, func(rows *sql.Rows) error {
-		var name string
-		err := rows.Scan(&name)
-		tables[name] = true
-		return err
-	}, "SELECT name FROM sqlite_schema WHERE type = 'table'"); err != nil {
+	tables, err := sqlstore.ScanColumn[string](ctx, conn, "SELECT name FROM sqlite_schema WHERE type = 'table'")
+	if err != nil {
 		return ending.Report{}, err
 	}
+	has := func(table string) bool { return slices.Contains(tables, table) }
 	if err := sqlstore.ClearOutdated(ctx, conn, has, presence.Millis(now.UnixMilli())); err != nil || verified {
 		return ending.Report{}, err
 	}

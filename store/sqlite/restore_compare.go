@@ -26,13 +26,7 @@ var comparedColumns = func() map[string]string {
 var firstGuest = strconv.FormatInt(int64(presence.FirstGuest), 10)
 
 func oldColumns(ctx context.Context, conn *sql.Conn, table string) (columns []string, err error) {
-	err = sqlstore.ScanAll(ctx, conn, func(rows *sql.Rows) error {
-		var name string
-		err := rows.Scan(&name)
-		columns = append(columns, name)
-		return err
-	}, "SELECT name FROM pragma_table_info(?, 'old')", table)
-	return columns, err
+	return sqlstore.ScanColumn[string](ctx, conn, "SELECT name FROM pragma_table_info(?, 'old')", table)
 }
 
 // checkTables verifies the compared tables of old. Damage elsewhere, as in history, does not matter.

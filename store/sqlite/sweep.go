@@ -36,13 +36,9 @@ func (b *body) strip(out func(r *row) bool) (kept *packer, lost []key, err error
 const sweepPacks = 32
 
 func bodies(ctx context.Context, tx *sql.Tx, query string, args ...any) (all []body, err error) {
-	err = sqlstore.ScanAll(ctx, tx, func(rs *sql.Rows) error {
-		var b body
-		err := rs.Scan(&b.id, &b.packed)
-		all = append(all, b)
-		return err
+	return sqlstore.ScanRows(ctx, tx, func(b *body) []any {
+		return []any{&b.id, &b.packed}
 	}, query, args...)
-	return all, err
 }
 
 // stripEntries removes the rows that out picks from log entries.
@@ -117,13 +113,9 @@ func (db *DB) dropEmptyRuns(ctx context.Context) error {
 	}
 	defer db.unlock()
 	var empty []int64
-	err := db.commit(ctx, func(ctx context.Context, tx *sql.Tx) error {
-		return sqlstore.ScanAll(ctx, tx, func(rs *sql.Rows) error {
-			var id int64
-			err := rs.Scan(&id)
-			empty = append(empty, id)
-			return err
-		}, `UPDATE run SET state = ? WHERE state = ? AND NOT EXISTS (SELECT 1 FROM pack WHERE run = run.id) RETURNING id`, dropped, live)
+	err := db.commit(ctx, func(ctx context.Context, tx *sql.Tx) (err error) {
+		empty, err = sqlstore.ScanColumn[int64](ctx, tx, `UPDATE run SET state = ? WHERE state = ? AND NOT EXISTS (SELECT 1 FROM pack WHERE run = run.id) RETURNING id`, dropped, live)
+		return err
 	})
 	if err != nil || len(empty) == 0 {
 		return err

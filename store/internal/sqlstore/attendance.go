@@ -164,19 +164,8 @@ func (db *DB) Roster(ctx context.Context, key presence.RoomKey, now presence.Mil
 func (db *DB) OccupiedRooms(ctx context.Context) (map[presence.RoomKey]presence.RoomID, error) {
 	all := map[presence.RoomKey]presence.RoomID{}
 	return all, db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return scanMap(ctx, tx, all, "SELECT id, public FROM room r WHERE EXISTS (SELECT 1 FROM stay WHERE room = r.id AND here = 1)")
+		return ScanMap(ctx, tx, all, "SELECT id, public FROM room r WHERE EXISTS (SELECT 1 FROM stay WHERE room = r.id AND here = 1)")
 	})
-}
-
-// scanMap adds the rows of a two-column query to a map.
-func scanMap[K comparable, V any](ctx context.Context, q Queryer, into map[K]V, query string, args ...any) error {
-	return ScanAll(ctx, q, func(rows *sql.Rows) error {
-		var key K
-		var value V
-		err := rows.Scan(&key, &value)
-		into[key] = value
-		return err
-	}, query, args...)
 }
 
 // RenameGuest implements store.Attendance.

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"maps"
 	"slices"
 
@@ -40,15 +39,9 @@ func (db *DB) AddDrops(ctx context.Context, drops map[presence.UserID][]presence
 
 // Drops implements store.DroppedPoints.
 func (db *DB) Drops(ctx context.Context, user presence.UserID) (all []presence.Drop, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var d presence.Drop
-			err := rows.Scan(&d.Device, &d.Count, &d.At, &d.Code, &d.Message)
-			all = append(all, d)
-			return err
-		}, "SELECT device, points, latest, code, message FROM dropped WHERE user = ? ORDER BY device", int64(user))
-	})
-	return all, err
+	return readRows(ctx, db, func(d *presence.Drop) []any {
+		return []any{&d.Device, &d.Count, &d.At, &d.Code, &d.Message}
+	}, "SELECT device, points, latest, code, message FROM dropped WHERE user = ? ORDER BY device", int64(user))
 }
 
 func resetDrops(ctx context.Context, tx Tx, user presence.UserID, device presence.DeviceID) error {

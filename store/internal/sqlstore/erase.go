@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"slices"
 	"strings"
 
@@ -126,12 +125,5 @@ func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []prese
 
 // Erasing implements store.Erasures.
 func (db *DB) Erasing(ctx context.Context, public presence.PublicID) (id presence.UserID, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		err := tx.QueryRowContext(ctx, "SELECT user FROM erasing WHERE public = ? ORDER BY user DESC LIMIT 1", string(public)).Scan(&id)
-		if errors.Is(err, sql.ErrNoRows) {
-			return store.ErrNotFound
-		}
-		return err
-	})
-	return id, err
+	return readValue[presence.UserID](ctx, db, "SELECT user FROM erasing WHERE public = ? ORDER BY user DESC LIMIT 1", string(public))
 }

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -63,12 +62,8 @@ func (l *loggedTx) publishErasure(ctx context.Context, now presence.Millis) erro
 	for _, id := range e.Erased.Friends {
 		ids.add(int64(id))
 	}
-	var friends []store.UserRef
-	err := ScanAll(ctx, l, func(rows *sql.Rows) error {
-		var u store.UserRef
-		err := rows.Scan(&u.ID, &u.Public)
-		friends = append(friends, u)
-		return err
+	friends, err := ScanRows(ctx, l, func(u *store.UserRef) []any {
+		return []any{&u.ID, &u.Public}
 	}, l.db.withBatch("id")+"SELECT id, public FROM user WHERE id "+l.db.among("SELECT id FROM batch"), ids.json())
 	l.publishFriendships(store.FriendshipEnds, e.Erased.Rev, now, e.User, friends...)
 	return err

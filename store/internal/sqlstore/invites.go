@@ -124,13 +124,8 @@ func (r *roomTx) readmitGuest(token store.Secret) (presence.Stay, error) {
 }
 
 func (r *roomTx) forgetGuests() error {
-	var oldest []int64
-	if err := ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
-		var user int64
-		err := rows.Scan(&user)
-		oldest = append(oldest, user)
-		return err
-	}, "SELECT user FROM stay WHERE room = ? AND here = 0 AND user >= "+firstGuest+" ORDER BY visit DESC LIMIT ? OFFSET ?", r.key(), math.MaxInt32, maxAway-1); err != nil {
+	oldest, err := ScanColumn[int64](r.ctx, r.tx, "SELECT user FROM stay WHERE room = ? AND here = 0 AND user >= "+firstGuest+" ORDER BY visit DESC LIMIT ? OFFSET ?", r.key(), math.MaxInt32, maxAway-1)
+	if err != nil {
 		return err
 	}
 	for _, user := range oldest {
@@ -152,8 +147,5 @@ func (db *DB) GuestReturns(ctx context.Context, token store.Secret, now presence
 
 // Guest implements store.Invites.
 func (db *DB) Guest(ctx context.Context, id presence.UserID) (public presence.PublicID, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return found(tx.QueryRowContext(ctx, "SELECT public FROM guest WHERE id = ?", int64(id)-int64(presence.FirstGuest)).Scan(&public))
-	})
-	return public, err
+	return readValue[presence.PublicID](ctx, db, "SELECT public FROM guest WHERE id = ?", int64(id)-int64(presence.FirstGuest))
 }

@@ -25,8 +25,5 @@ func (db *DB) SaveLeads(ctx context.Context, all []store.Lead) error {
 
 // Lead implements store.Leads.
 func (db *DB) Lead(ctx context.Context, user presence.UserID) (state string, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, "SELECT coalesce((SELECT state FROM lead_device WHERE user = ?), '')", int64(user)).Scan(&state)
-	})
-	return state, err
+	return readValue[string](ctx, db, "SELECT coalesce((SELECT state FROM lead_device WHERE user = ?), '')", int64(user))
 }

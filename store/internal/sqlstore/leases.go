@@ -35,8 +35,5 @@ func (db *DB) EndLease(ctx context.Context, name, holder string) error {
 
 // LeaseHolder implements store.Leases.
 func (db *DB) LeaseHolder(ctx context.Context, name string) (holder string, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, "SELECT coalesce(max(holder), '') FROM lease WHERE name = ? AND expires > "+db.dialect.NowMillis, name).Scan(&holder)
-	})
-	return holder, err
+	return readValue[string](ctx, db, "SELECT coalesce(max(holder), '') FROM lease WHERE name = ? AND expires > "+db.dialect.NowMillis, name)
 }

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,14 +54,9 @@ const sweepBatch = 64 // users per transaction
 // sweep runs statements that end in a condition, for the users that a search returns, in batches.
 // The search takes no lock.
 func (db *DB) sweep(ctx context.Context, previousTick, now presence.Millis, search string, statements ...string) error {
-	var users []presence.UserID
 	times := []any{int64(previousTick), int64(now)}
-	if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			users = append(users, 0)
-			return rows.Scan(&users[len(users)-1])
-		}, search, times...)
-	}); err != nil {
+	users, err := readColumn[presence.UserID](ctx, db, search, times...)
+	if err != nil {
 		return err
 	}
 	slices.Sort(users)

@@ -75,12 +75,9 @@ func createUnclaimed(ctx context.Context, tx *loggedTx, s presence.SignIn, used 
 // AbandonedUser returns a user of AddMemberInvite who has never had a key or reported a position, and
 // has no invite that expires after a time. ErrNotFound.
 func (db *DB) AbandonedUser(ctx context.Context, expired presence.Millis) (user presence.PublicID, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return found(tx.QueryRowContext(ctx, `SELECT (SELECT public FROM user WHERE id = n.user) FROM unclaimed n
+	return readValue[presence.PublicID](ctx, db, `SELECT (SELECT public FROM user WHERE id = n.user) FROM unclaimed n
 			WHERE (SELECT seen FROM user WHERE id = n.user) = 0
-			AND NOT EXISTS (SELECT 1 FROM sign_in s WHERE s.user = n.user AND s.expires > ?) LIMIT 1`, int64(expired)).Scan(&user))
-	})
-	return user, err
+			AND NOT EXISTS (SELECT 1 FROM sign_in s WHERE s.user = n.user AND s.expires > ?) LIMIT 1`, int64(expired))
 }
 
 // RevokeAllKeys deletes a user's follow links and room invites, the invites that sign the user in, the

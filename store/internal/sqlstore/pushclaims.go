@@ -82,7 +82,7 @@ func (db *DB) lockReadyQueues(ctx context.Context, tx Tx, c *store.PushClaim) (q
 	if c.SOS { // no pause applies
 		at = math.MaxInt64
 	}
-	services, err := scanTexts(ctx, tx, selectReadyServices, c.SOS, c.Limit+len(c.Running), at)
+	services, err := ScanColumn[string](ctx, tx, selectReadyServices, c.SOS, c.Limit+len(c.Running), at)
 	services = slices.DeleteFunc(services, func(name string) bool { return c.Running[name] >= c.PerService })
 	for i := 0; err == nil && i < len(services) && len(queues) < c.Limit; i++ {
 		share := min(max(1, (c.Limit-len(queues))/(len(services)-i)), c.PerService-c.Running[services[i]])
@@ -106,14 +106,6 @@ func (db *DB) lockReadyQueues(ctx context.Context, tx Tx, c *store.PushClaim) (q
 		}
 	}
 	return queues, err
-}
-
-func scanTexts(ctx context.Context, q Queryer, query string, args ...any) (all []string, err error) {
-	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
-		all = append(all, "")
-		return rows.Scan(&all[len(all)-1])
-	}, query, args...)
-	return all, err
 }
 
 // selectClaims selects those of listedQueues that sender ?3 has claimed.
@@ -150,7 +142,7 @@ func (db *DB) FinishPush(ctx context.Context, by store.PushSender, outcomes map[
 	}
 	claims := db.withBatch("subscription TEXT") + db.selectClaims()
 	err = db.backend.Write(ctx, pushWrite, func(ctx context.Context, tx Tx) error {
-		locked, err := scanTexts(ctx, tx, claims+db.dialect.SkipLocked, all.json(), by.SOS, by.Sender)
+		locked, err := ScanColumn[string](ctx, tx, claims+db.dialect.SkipLocked, all.json(), by.SOS, by.Sender)
 		if err != nil {
 			return err
 		}
@@ -165,7 +157,7 @@ func (db *DB) FinishPush(ctx context.Context, by store.PushSender, outcomes map[
 		if err := db.releaseQueues(ctx, tx, by.SOS, done, retried); err != nil || len(locked) == len(all) {
 			return err
 		}
-		deferred, err = scanTexts(ctx, tx, claims, all.json(), by.SOS, by.Sender)
+		deferred, err = ScanColumn[string](ctx, tx, claims, all.json(), by.SOS, by.Sender)
 		return err
 	})
 	return deferred, err

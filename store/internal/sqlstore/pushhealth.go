@@ -24,7 +24,7 @@ func (db *DB) RecordPushResponses(ctx context.Context, responses []notify.Respon
 		SELECT 1 FROM batch WHERE subscription = s.id AND address = s.endpoint
 			AND CASE WHEN status / 100 = 2 THEN s.failing_since <> 0 ELSE s.failing_since = 0 OR s.failing_status <> status END)`
 	err = db.backend.Poll(ctx, func(ctx context.Context, tx Tx) error {
-		deferred, err = scanTexts(ctx, tx, with+changed, list)
+		deferred, err = ScanColumn[string](ctx, tx, with+changed, list)
 		return err
 	})
 	if err != nil || len(deferred) == 0 {
@@ -49,7 +49,7 @@ func (db *DB) RecordPushResponses(ctx context.Context, responses []notify.Respon
 		if err := db.retryPushNow(ctx, tx, recovered); err != nil {
 			return err
 		}
-		deferred, err = scanTexts(ctx, tx, with+changed, list)
+		deferred, err = ScanColumn[string](ctx, tx, with+changed, list)
 		return err
 	})
 	return deferred, err

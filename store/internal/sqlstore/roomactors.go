@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -48,16 +47,9 @@ const selectDueRooms = `SELECT r.id, r.public, r.kind, due.erased FROM (
 
 // DueRooms implements store.RoomActors.
 func (db *DB) DueRooms(ctx context.Context, now, endsBy presence.Millis, after presence.RoomKey, limit int) (all []store.DueRoom, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		all = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var r store.DueRoom
-			err := rows.Scan(&r.Key, &r.ID, &r.Kind, &r.Erased)
-			all = append(all, r)
-			return err
-		}, selectDueRooms, int64(now), int64(endsBy), int64(after), limit)
-	})
-	return all, err
+	return readRows(ctx, db, func(r *store.DueRoom) []any {
+		return []any{&r.Key, &r.ID, &r.Kind, &r.Erased}
+	}, selectDueRooms, int64(now), int64(endsBy), int64(after), limit)
 }
 
 // addActor makes the actor of a new room due.

@@ -20,13 +20,9 @@ type subscriber struct {
 }
 
 func subscribers(ctx context.Context, q Queryer) (all []subscriber, err error) {
-	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
-		var s subscriber
-		err := rows.Scan(&s.id, &s.Name, &s.Near, &s.Gone, &s.Alerts, &s.waiting, &s.listed)
-		all = append(all, s)
-		return err
+	return ScanRows(ctx, q, func(s *subscriber) []any {
+		return []any{&s.id, &s.Name, &s.Near, &s.Gone, &s.Alerts, &s.waiting, &s.listed}
 	}, "SELECT id, name, near, gone, alerts, waiting, listed FROM webhook ORDER BY id")
-	return all, err
 }
 
 // Subscribe implements store.Events.

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -11,12 +10,7 @@ import (
 func (db *DB) TrackerIDs(ctx context.Context, viewer presence.UserID) (map[presence.PublicID]string, error) {
 	ids := map[presence.PublicID]string{}
 	return ids, db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var friend, tid string
-			err := rows.Scan(&friend, &tid)
-			ids[presence.PublicID(friend)] = tid
-			return err
-		}, "SELECT u.public, t.tid FROM tracker_id t JOIN user u ON u.id = t.friend WHERE t.user = ?", int64(viewer))
+		return ScanMap(ctx, tx, ids, "SELECT u.public, t.tid FROM tracker_id t JOIN user u ON u.id = t.friend WHERE t.user = ?", int64(viewer))
 	})
 }
 

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"maps"
 	"slices"
 
@@ -35,13 +34,7 @@ func (db *DB) SaveTrackers(ctx context.Context, all []store.Tracker) error {
 
 // Trackers implements store.Trackers.
 func (db *DB) Trackers(ctx context.Context, since presence.Millis, after presence.UserID, limit int) (all []store.Tracker, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var t store.Tracker
-			err := rows.Scan(&t.User, &t.Device, &t.TS, &t.Heard, &t.Rests, &t.Every)
-			all = append(all, t)
-			return err
-		}, "SELECT user, device, ts, heard, rests, every FROM tracker WHERE user > ? AND heard > ?"+notLockedOut+" ORDER BY user LIMIT ?", int64(after), int64(since), max(limit, 0))
-	})
-	return all, err
+	return readRows(ctx, db, func(t *store.Tracker) []any {
+		return []any{&t.User, &t.Device, &t.TS, &t.Heard, &t.Rests, &t.Every}
+	}, "SELECT user, device, ts, heard, rests, every FROM tracker WHERE user > ? AND heard > ?"+notLockedOut+" ORDER BY user LIMIT ?", int64(after), int64(since), max(limit, 0))
 }

@@ -158,13 +158,5 @@ func (db *DB) UserIDs(ctx context.Context, users []presence.PublicID) (ids []pre
 	for i, public := range users {
 		names.add(i, string(public))
 	}
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var id presence.UserID
-			err := rows.Scan(&id)
-			ids = append(ids, id)
-			return err
-		}, db.withBatch("n", "public TEXT")+"SELECT coalesce((SELECT id FROM user WHERE public = batch.public), 0) FROM batch ORDER BY n", names.json())
-	})
-	return ids, err
+	return readColumn[presence.UserID](ctx, db, db.withBatch("n", "public TEXT")+"SELECT coalesce((SELECT id FROM user WHERE public = batch.public), 0) FROM batch ORDER BY n", names.json())
 }

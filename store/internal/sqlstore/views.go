@@ -64,16 +64,3 @@ func (db *DB) Viewers(ctx context.Context, home store.Home, after presence.UserI
 	return readColumn[presence.UserID](ctx, db, `SELECT user FROM told WHERE near = 1 AND (home, user) > (?1, ?2) AND home <= ?1
 		GROUP BY home, user ORDER BY home, user LIMIT ?3`, int64(home), int64(after), limit)
 }
-
-func readColumn[T any](ctx context.Context, db *DB, query string, args ...any) (all []T, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		all = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var value T
-			err := rows.Scan(&value)
-			all = append(all, value)
-			return err
-		}, query, args...)
-	})
-	return all, err
-}
