@@ -3,6 +3,7 @@ package redisbridge
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -152,8 +153,8 @@ func (b *bridge) sweep(ctx context.Context, s *server, c registry.Sweep) (regist
 		}
 	}
 	swept.Next = cursor(at)
-	swept.Rooms, swept.Names = sorted(rooms, cmp.Compare), sorted(names, cmp.Compare)
-	swept.Indexes = sorted(indexes, func(a, b presence.Instance) int {
+	swept.Rooms, swept.Names = slices.Sorted(maps.Keys(rooms)), slices.Sorted(maps.Keys(names))
+	swept.Indexes = slices.SortedFunc(maps.Keys(indexes), func(a, b presence.Instance) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Epoch, b.Epoch))
 	})
 	rows, err := b.registered(ctx, s, swept.Names)
@@ -168,15 +169,6 @@ func (b *bridge) sweep(ctx context.Context, s *server, c registry.Sweep) (regist
 		swept.Names, swept.Rows = append(swept.Names, r.Name), append(swept.Rows, r)
 	}
 	return swept, nil
-}
-
-func sorted[K comparable](set map[K]bool, compare func(a, b K) int) []K {
-	var all []K
-	for k := range set {
-		all = append(all, k)
-	}
-	slices.SortFunc(all, compare)
-	return all
 }
 
 // registered reads what the registry has under names, in their order.

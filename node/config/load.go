@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -256,12 +257,7 @@ func (l *loading) flags(flags map[string]string) {
 // layer puts what one source says over what is there.
 func (l *loading) layer(k *koanf.Koanf, from func(key string) string) {
 	all := k.All()
-	keys := make([]string, 0, len(all))
-	for key := range all {
-		keys = append(keys, key)
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
+	for _, key := range slices.Sorted(maps.Keys(all)) {
 		raw := all[key]
 		e, known := lookup(key)
 		switch {

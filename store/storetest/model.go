@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/kith-nearby/kith/presence"
@@ -131,21 +132,9 @@ func (m *model) erase(id presence.UserID) (friends []presence.UserID) {
 	friends = m.friends(id)
 	delete(m.users, id)
 	touches := func(w way) bool { return w.from == id || w.to == id }
-	for w := range m.shares {
-		if touches(w) {
-			delete(m.shares, w)
-		}
-	}
-	for w := range m.kept {
-		if touches(w) {
-			delete(m.kept, w)
-		}
-	}
-	for w := range m.blocked {
-		if touches(w) {
-			delete(m.blocked, w)
-		}
-	}
+	maps.DeleteFunc(m.shares, func(w way, _ presence.Share) bool { return touches(w) })
+	maps.DeleteFunc(m.kept, func(w way, _ presence.Share) bool { return touches(w) })
+	maps.DeleteFunc(m.blocked, func(w way, _ bool) bool { return touches(w) })
 	m.asked = slices.DeleteFunc(m.asked, touches)
 	return friends
 }

@@ -23,7 +23,6 @@ type process struct {
 	born, died time.Time // died zero = it lives
 	frozen     bool
 	thaws      time.Time
-	second     bool // it was started beside another of the name
 
 	standing registry.Standing
 	phased   time.Time       // when its phase last changed
@@ -73,7 +72,7 @@ func (s *Stage) launch(at int, second bool) {
 		return
 	}
 	p := &process{
-		s: s, id: uint64(len(s.procs) + 1), at: at, slot: s.slots[at], addresses: s.slots[at].addresses, born: s.World.Now, second: second,
+		s: s, id: uint64(len(s.procs) + 1), at: at, slot: s.slots[at], addresses: s.slots[at].addresses, born: s.World.Now,
 		rng: rand.New(rand.NewPCG(s.rng.Uint64(), 2)), asked: map[actors.Ask]func(){},
 	}
 	s.procs = append(s.procs, p)

@@ -2,6 +2,7 @@ package stage
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -234,13 +235,8 @@ func (t Tally) Add(others Tally) {
 }
 
 func (t Tally) String() string {
-	var names []string
-	for name := range t {
-		names = append(names, name)
-	}
-	slices.Sort(names)
 	var b strings.Builder
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(t)) {
 		fmt.Fprintf(&b, "%9d %s\n", t[name], name)
 	}
 	return b.String()

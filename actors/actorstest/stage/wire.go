@@ -31,7 +31,6 @@ type call struct {
 	from  actors.Address
 	life  int
 	c     registry.Command
-	sent  time.Time
 	done  bool
 	mute  bool // nobody will hear the answer
 	twice bool
@@ -62,7 +61,7 @@ func (s *Stage) do(from actors.Address, c registry.Command) {
 		return
 	}
 	s.server.calls++
-	k := &call{p: p, n: s.server.calls, from: from, life: s.World.Life(from), c: c, sent: s.World.Now}
+	k := &call{p: p, n: s.server.calls, from: from, life: s.World.Life(from), c: c}
 	if s.gossip.does(k) {
 		return
 	}
