@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +20,9 @@ const (
 	attemptsPerLease = 8 // to acquire it, or to repeat a renewal that failed
 	renewalsPerLease = 4
 )
+
+// unhurried are the jobs that nobody waits for. A node tries to acquire their leases only once per lifetime of a lease.
+var unhurried = []string{"retention", "history-pack", "history-archive"}
 
 // Election runs each job on one of the processes that share a database. Every job has a
 // lease of its own, so a job that only some nodes are configured for still gets a leader.
@@ -50,6 +54,10 @@ func (e *Election) Lead(name string, job func(context.Context)) (stop func()) {
 
 // campaign competes for a lease until ctx ends.
 func (e *Election) campaign(ctx context.Context, name string, job func(context.Context)) {
+	every := e.ttl / attemptsPerLease
+	if slices.Contains(unhurried, name) {
+		every = e.ttl
+	}
 	for ctx.Err() == nil {
 		expires := time.Now().Add(e.ttl)
 		within, cancel := context.WithTimeout(ctx, e.ttl/2)
@@ -58,7 +66,7 @@ func (e *Election) campaign(ctx context.Context, name string, job func(context.C
 		if err == nil && held {
 			e.hold(ctx, name, job, expires)
 		}
-		task.Tick(ctx, e.ttl/attemptsPerLease)
+		task.Tick(ctx, every)
 	}
 	if !e.Killed.Load() {
 		within, cancel := context.WithTimeout(context.WithoutCancel(ctx), task.ForcedExit/8)

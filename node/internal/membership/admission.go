@@ -178,8 +178,13 @@ func (o *Others) contact(ctx context.Context) (link string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
 	defer cancel()
-	if held, err := o.ports.Store.Lease(ctx, ContactLease, o.Links.Address(), databaseLeaseTTL); err == nil && !held {
-		link, _ = o.ports.Store.LeaseHolder(ctx, ContactLease) // readiness reports a failing database
+	// Reading first takes one cheap statement on every node but the holder. Readiness reports a failing database.
+	if link, _ = o.ports.Store.LeaseHolder(ctx, ContactLease); link != "" && link != o.Links.Address() {
+		return link
 	}
+	if held, err := o.ports.Store.Lease(ctx, ContactLease, o.Links.Address(), databaseLeaseTTL); err != nil || held {
+		return ""
+	}
+	link, _ = o.ports.Store.LeaseHolder(ctx, ContactLease)
 	return link
 }
