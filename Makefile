@@ -71,6 +71,8 @@ test test-integration: export RAPID_SEED ?= 1
 test test-integration: export GORACE ?= atexit_sleep_ms=0 clear_shadow_mmap_threshold=67108864
 # The compiler, the linker and the tests spend less time collecting garbage.
 test test-integration lint compat: export GOGC ?= 300
+# The tests' databases create and sync many files, so they live in memory if it has 8 GB free and allows programs.
+test test-integration: export TMPDIR ?= $(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '{ free = /noexec/ ? 0 : $$1 } END { print (free > 8e9 ? "/dev/shm" : "/tmp") }')
 TESTFLAGS = $(if $(RACE),-race) -- -timeout 40m -vet=off -p 3 -parallel 4
 
 test: ## run the tests that need only Go; RACE=1 adds the race detector
@@ -216,6 +218,7 @@ benchdiff: ## run the benchmarks BENCHRUNS (6) times and compare them with the b
 golden: ## write the golden files anew; review the diff
 	@dirs=$$(grep -rlE --include='*_test.go' 'flag\.Bool\("rewrite"' . | xargs -r -n1 dirname | sort -u); \
 	if [ -z "$$dirs" ]; then echo 'no package has golden files'; else $(GO) test -count 1 $$dirs -rewrite; fi
+	$(GO) test -count 1 ./docs -rewrite # after openapi.json, which it reads
 
 demo: ## run the scenarios of the documentation end to end, and show them
 	@grep -rq '^func TestDemo' cmd/node || { echo 'cmd/node has no TestDemo'; exit 1; }

@@ -37,6 +37,7 @@ type Program struct {
 // means the version that it was released with; older ones are untested.
 var Programs = []Program{
 	{Name: "chromium", Debian: "chromium", Minimum: "114", aliases: []string{"chromium-browser", "google-chrome"}}, // Debian 12
+	{Name: "chromium-headless-shell", Debian: "chromium-headless-shell"},
 	{Name: "curl", Debian: "curl"},
 	{Name: "dart", Conda: []string{"dart-sdk"}, Minimum: "3.8", versionFile: true},             // sdk/dart/pubspec.yaml
 	{Name: "duckdb", Conda: []string{"duckdb-cli", "duckdb-extension-httpfs"}, Minimum: "0.9"}, // autoinstall_known_extensions

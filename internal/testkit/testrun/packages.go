@@ -39,9 +39,9 @@ const soakTests = "^TestSoakOnly"
 
 // raceFlags leave two things without race detection: SQLite itself, which is C code
 // turned into Go, and the Lua of the Redis in Go. Neither has goroutines, and with it
-// their tests take twice as long. What calls them is watched.
+// their tests take twice as long. What calls them is watched. These flags replace the Makefile's -dwarf=false.
 var raceFlags = []string{
-	"-race", "-gcflags=modernc.org/sqlite/lib=-race=false", "-gcflags=modernc.org/libc=-race=false",
+	"-race", "-gcflags=modernc.org/sqlite/lib=-race=false -dwarf=false", "-gcflags=modernc.org/libc=-race=false -dwarf=false",
 	"-gcflags=modernc.org/memory=-race=false", "-gcflags=github.com/yuin/gopher-lua/...=-race=false",
 }
 
