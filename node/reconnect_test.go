@@ -15,6 +15,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/sqlmeter"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -176,6 +177,19 @@ func TestReconnect_ShowsNoForbiddenPosition(t *testing.T) {
 		for _, s := range []*rawClient{viewer, again} {
 			s.sees("witness", float64(300+10*i))
 			require.False(t, s.saw(name, 222), name)
+		}
+		if friend, ok := map[string]presence.PublicID{"hide": "", "area": w.viewerName}[name]; ok { // the fix stays forbidden afterwards
+			owner.hangUp()
+			again.hangUp()
+			eventually(t, func() bool { return r.silent().Share(t.Context(), w.id, friend, presence.Exact, 0, nil) == nil })
+			r.as(name, 0).logIn()
+			r.syncChanges()
+			again = r.as(string(w.viewerName), 1).connect("tablet")
+			r.as("witness", 0).connect("phone").at(float64(305 + 10*i))
+			for _, s := range []*rawClient{viewer, again} {
+				s.sees("witness", float64(305+10*i))
+				require.False(t, s.saw(name, 222), "after "+name)
+			}
 		}
 	}
 }
