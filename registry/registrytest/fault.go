@@ -61,7 +61,7 @@ func (r *Redis) Flush() {
 // PersistLease takes the time to live from the lease, as an operator's SET does.
 func (r *Redis) PersistLease() {
 	if r.holder() != "" {
-		r.setLease(lease{token: r.leader.token})
+		swap(&r.shared, &r.leader, lease{token: r.leader.token})
 		r.end()
 	}
 }
@@ -116,21 +116,15 @@ func (r *Redis) Evict(k Key) bool {
 	s := &r.shared
 	switch k.Kind {
 	case MarkerKey:
-		had := r.marker != ""
-		r.setMarker("")
-		return had
+		return swap(s, &r.marker, "") != ""
 	case LeaseKey:
 		had := r.holder() != ""
-		r.setLease(lease{})
+		swap(&r.shared, &r.leader, lease{})
 		return had
 	case TermKey:
-		had := r.term != 0
-		r.setTerm(0)
-		return had
+		return swap(s, &r.term, 0) != 0
 	case EpochKey:
-		had := r.epoch != 0
-		r.setEpoch(0)
-		return had
+		return swap(s, &r.epoch, 0) != 0
 	case RegistryKey:
 		return r.registry.del(s, k.Instance.Name)
 	case BeatEntry:
@@ -144,12 +138,7 @@ func (r *Redis) Evict(k Key) bool {
 	case RoomIndexKey, PeerIndexKey:
 		return r.indexes.del(s, indexKey{k.Instance, k.Kind == PeerIndexKey})
 	case DeparturesKey:
-		had := r.departures
-		if r.keep > 0 {
-			r.undo(func() { r.departures = had })
-		}
-		r.departures = departures{}
-		return len(had.kept) > 0
+		return len(swap(s, &r.departures, departures{}).kept) > 0
 	}
 	return r.evictOfRoom(k)
 }
@@ -162,8 +151,7 @@ func (r *Redis) evictOfRoom(k Key) bool {
 	had := false
 	switch k.Kind {
 	case RoomKey:
-		had = rm.row.exists
-		r.setRow(rm, roomRow{})
+		had = swap(&r.shared, &rm.row, roomRow{}).exists
 	case PeersKey:
 		had = clearTable(&r.shared, &rm.peers)
 	case GuestsKey:
@@ -171,18 +159,13 @@ func (r *Redis) evictOfRoom(k Key) bool {
 	case PositionsKey:
 		had = clearTable(&r.shared, &rm.positions)
 	case SeqKey:
-		had = rm.seq != 0
-		r.setSeq(rm, 0)
+		had = swap(&r.shared, &rm.seq, 0) != 0
 	}
 	r.tidy(k.Room, rm)
 	return had
 }
 
 func clearTable[K comparable, V any](s *shared, t *table[K, V]) bool {
-	old := *t
-	if s.keep > 0 {
-		s.undo(func() { *t = old })
-	}
-	*t = table[K, V]{}
+	old := swap(s, t, table[K, V]{})
 	return old.len() > 0
 }

@@ -49,7 +49,7 @@ func (r *Redis) register(c registry.Register) registry.Done {
 			x.Epoch++
 		}
 		e.epoch = x.Epoch
-		r.setEpoch(x.Epoch)
+		swap(&r.shared, &r.epoch, x.Epoch)
 	}
 	r.alive(x, e)
 	r.wrote(Write{Change: Registered, After: x})
@@ -63,21 +63,13 @@ func (r *Redis) beat(c registry.Beat) registry.Done {
 		e.state = state(e.state, c.Draining)
 		r.alive(c.Instance, e)
 		if r.marker == "" && c.Marker != "" {
-			r.setMarker(c.Marker)
+			swap(&r.shared, &r.marker, c.Marker)
 		}
 		d.Seq = e.seq
 		r.wrote(Write{Change: Beaten, After: c.Instance})
 	}
 	d.Marker, d.Server = r.marker, r.Server
 	return d
-}
-
-func (r *Redis) setEpoch(n uint64) {
-	if r.keep > 0 {
-		old := r.epoch
-		r.undo(func() { r.epoch = old })
-	}
-	r.epoch = n
 }
 
 // state is what an instance that beats is: once it has said goodbye, that stays.
@@ -103,7 +95,7 @@ func (r *Redis) reassert(c registry.Reassert) registry.Done {
 		e.epoch, e.boot, e.addresses, e.state = c.Epoch, c.Boot, c.Addresses, state(e.state, c.Draining)
 		d.Code = registry.OK
 		if c.Epoch > r.epoch {
-			r.setEpoch(c.Epoch)
+			swap(&r.shared, &r.epoch, c.Epoch)
 		}
 		r.alive(c.Instance, e)
 		r.wrote(Write{Change: Registered, After: c.Instance})

@@ -16,47 +16,23 @@ func (r *Redis) holder() registry.Token {
 
 func (r *Redis) leads(t registry.Token) bool { return t != "" && r.holder() == t }
 
-func (r *Redis) setLease(l lease) {
-	if r.keep > 0 {
-		old := r.leader
-		r.undo(func() { r.leader = old })
-	}
-	r.leader = l
-}
-
-func (r *Redis) setTerm(n uint64) {
-	if r.keep > 0 {
-		old := r.term
-		r.undo(func() { r.term = old })
-	}
-	r.term = n
-}
-
-func (r *Redis) setMarker(m string) {
-	if r.keep > 0 {
-		old := r.marker
-		r.undo(func() { r.marker = old })
-	}
-	r.marker = m
-}
-
 func (r *Redis) acquire(c registry.Acquire) registry.Done {
 	holder := r.holder()
 	d := registry.Done{Now: r.Now, Repaired: holder != "" && r.leader.until == 0}
 	until := r.Now + r.lease
 	switch {
 	case holder == c.Token:
-		r.setLease(lease{c.Token, until})
+		swap(&r.shared, &r.leader, lease{c.Token, until})
 		if r.term == 0 {
-			r.setTerm(uint64(max(r.Now, 1)))
+			swap(&r.shared, &r.term, uint64(max(r.Now, 1)))
 		}
 	case holder == "" || r.lapsed(holder, c.Instance):
-		r.setLease(lease{c.Token, until})
-		r.setTerm(max(r.term+1, uint64(max(r.Now, 0))))
+		swap(&r.shared, &r.leader, lease{c.Token, until})
+		swap(&r.shared, &r.term, max(r.term+1, uint64(max(r.Now, 0))))
 		r.wrote(Write{Change: LeaseTaken, After: c.Instance})
 	default:
 		if d.Repaired {
-			r.setLease(lease{holder, until})
+			swap(&r.shared, &r.leader, lease{holder, until})
 		}
 		d.Code, d.Holder = registry.Held, holder
 		return d
@@ -76,7 +52,7 @@ func (r *Redis) renew(c registry.Renew) registry.Done {
 	if !r.leads(c.Token) {
 		return r.done(registry.NotLeader)
 	}
-	r.setLease(lease{c.Token, r.Now + r.lease})
+	swap(&r.shared, &r.leader, lease{c.Token, r.Now + r.lease})
 	return r.done(registry.OK)
 }
 
@@ -84,7 +60,7 @@ func (r *Redis) resign(c registry.Resign) registry.Done {
 	if !r.leads(c.Token) {
 		return r.done(registry.NotLeader)
 	}
-	r.setLease(lease{})
+	swap(&r.shared, &r.leader, lease{})
 	r.wrote(Write{Change: LeaseResigned})
 	return r.done(registry.OK)
 }

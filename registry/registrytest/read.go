@@ -150,21 +150,10 @@ func (r *Redis) scanIndex(c registry.ScanIndex) registry.Page {
 
 // mark is the epoch of a room, or the version of a peer, that is owner's; else 0.
 func (r *Redis) mark(i registry.Item, owner presence.Instance) uint64 {
-	rm, ok := r.rooms.get(i.Room)
-	if !ok {
-		return 0
+	if x, mark := r.owner(i); x == owner {
+		return mark
 	}
-	if i.Peer == "" {
-		if rm.row.owner != owner {
-			return 0
-		}
-		return rm.row.epoch
-	}
-	p, _ := rm.peers.get(i.Peer)
-	if p.owner != owner {
-		return 0
-	}
-	return p.version
+	return 0
 }
 
 func next(n uint64) registry.Cursor {

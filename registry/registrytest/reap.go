@@ -175,15 +175,12 @@ func (r *Redis) unindex(x presence.Instance, i registry.Item) bool {
 	return true
 }
 
-// owner returns the stamp in the row of an item, and whether there is a row.
-func (r *Redis) owner(i registry.Item) (presence.Instance, bool) {
-	rm, ok := r.rooms.get(i.Room)
-	switch {
-	case !ok:
-		return presence.Instance{}, false
-	case i.Peer == "":
-		return rm.row.owner, rm.row.exists
+// owner returns the stamp in the row of an item, and its epoch or version. Both are zero without a row.
+func (r *Redis) owner(i registry.Item) (presence.Instance, uint64) {
+	if i.Peer == "" {
+		rm := r.Room(i.Room)
+		return rm.Owner, rm.Epoch
 	}
-	p, ok := rm.peers.get(i.Peer)
-	return p.owner, ok
+	p, _ := r.Peer(i)
+	return p.Owner, p.Version
 }

@@ -31,7 +31,8 @@ func (r *Redis) pin(c registry.Pin) registry.Pinned {
 		return registry.Pinned{Code: registry.Busy, Now: r.Now}
 	}
 	if !ok {
-		rm = r.makeRoom(c.Room)
+		rm = &room{}
+		r.rooms.set(&r.shared, c.Room, rm)
 	}
 	before := rm.row.owner
 	r.tenure(rm, c)
@@ -47,12 +48,12 @@ func (r *Redis) pin(c registry.Pin) registry.Pinned {
 func (r *Redis) tenure(rm *room, c registry.Pin) {
 	row := rm.row
 	row.epoch = max(r.epoch+1, row.epoch+1, c.After+1, uint64(max(r.Now, 0)))
-	r.setEpoch(row.epoch)
+	swap(&r.shared, &r.epoch, row.epoch)
 	if !row.exists {
 		row.exists, row.meta, row.made = true, c.Meta, row.epoch
 	}
 	row.owner, row.released = c.Instance, 0
-	r.setRow(rm, row)
+	swap(&r.shared, &rm.row, row)
 }
 
 func (r *Redis) pinned(rm *room, code registry.Code) registry.Pinned {
@@ -108,7 +109,7 @@ func (r *Redis) describe(c registry.Describe) registry.Done {
 	if rm != nil {
 		row := rm.row
 		row.meta = c.Meta
-		r.setRow(rm, row)
+		swap(&r.shared, &rm.row, row)
 	}
 	return d
 }
@@ -129,7 +130,7 @@ func (r *Redis) closeRoom(c registry.CloseRoom) registry.Done {
 	case rm.peers.len() > 0:
 		row := rm.row
 		row.closed = true
-		r.setRow(rm, row)
+		swap(&r.shared, &rm.row, row)
 		d.Code = registry.Busy
 	default:
 		r.deleteRoom(c.Room)
@@ -141,32 +142,10 @@ func (r *Redis) closeRoom(c registry.CloseRoom) registry.Done {
 func (r *Redis) nextSeq(c registry.NextSeq) registry.Done {
 	rm, d := r.owned(c.Life, c.Room, c.Epoch)
 	if rm != nil {
-		r.setSeq(rm, rm.seq+1)
+		swap(&r.shared, &rm.seq, rm.seq+1)
 		d.Seq = rm.seq
 	}
 	return d
-}
-
-func (r *Redis) makeRoom(id presence.RoomID) *room {
-	rm := &room{}
-	r.rooms.set(&r.shared, id, rm)
-	return rm
-}
-
-func (r *Redis) setRow(rm *room, row roomRow) {
-	if r.keep > 0 {
-		old := rm.row
-		r.undo(func() { rm.row = old })
-	}
-	rm.row = row
-}
-
-func (r *Redis) setSeq(rm *room, n uint64) {
-	if r.keep > 0 {
-		old := rm.seq
-		r.undo(func() { rm.seq = old })
-	}
-	rm.seq = n
 }
 
 // disown takes the owner from a room. The index entry is the caller's.
@@ -174,7 +153,7 @@ func (r *Redis) disown(id presence.RoomID, rm *room) {
 	row := rm.row
 	before := row.owner
 	row.owner, row.released = presence.Instance{}, r.Now
-	r.setRow(rm, row)
+	swap(&r.shared, &rm.row, row)
 	r.wrote(Write{Change: RoomOwned, Room: id, Before: before})
 }
 

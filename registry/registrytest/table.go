@@ -14,6 +14,16 @@ type shared struct {
 // nothing is allocated if nobody will ask.
 func (s *shared) undo(f func()) { s.step = append(s.step, f) }
 
+// swap sets *at to v as a part of the step under way, and returns the old value.
+func swap[T any](s *shared, at *T, v T) T {
+	old := *at
+	if s.keep > 0 {
+		s.undo(func() { *at = old })
+	}
+	*at = v
+	return old
+}
+
 // end closes a step, which is what a replica gets whole or not at all.
 func (s *shared) end() {
 	if len(s.step) == 0 {
