@@ -7,6 +7,7 @@
 package actorstest
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -255,7 +256,7 @@ func (w *World) next(end time.Time) bool {
 	}
 	if waiting := w.flight.heap; len(waiting) > 0 && !waiting[0].at.After(due) && !waiting[0].at.After(end) {
 		p := w.flight.pop()
-		w.advance(p.at)
+		w.Now = later(p.at, w.Now)
 		switch m := p.m.(type) {
 		case nil:
 			p.do()
@@ -271,7 +272,7 @@ func (w *World) next(end time.Time) bool {
 	if first < 0 || due.After(end) {
 		return false
 	}
-	w.advance(due)
+	w.Now = later(due, w.Now)
 	to := w.timers[first].to
 	w.disarm(to)
 	w.step(to, &actors.Tick{})
@@ -311,13 +312,7 @@ func (w *World) deliver(to actors.Address, life int, m actors.Message) {
 
 func (w *World) place(to actors.Address) (int, bool) {
 	return slices.BinarySearchFunc(w.timers, to, func(t timer, to actors.Address) int {
-		switch {
-		case less(t.to, to):
-			return -1
-		case t.to == to:
-			return 0
-		}
-		return 1
+		return cmp.Or(cmp.Compare(t.to.Kind, to.Kind), cmp.Compare(t.to.ID, to.ID))
 	})
 }
 
@@ -332,14 +327,6 @@ func (w *World) arm(to actors.Address, at time.Time) {
 func (w *World) disarm(to actors.Address) {
 	if i, ok := w.place(to); ok {
 		w.timers = slices.Delete(w.timers, i, i+1)
-	}
-}
-
-func less(a, b actors.Address) bool { return a.Kind < b.Kind || (a.Kind == b.Kind && a.ID < b.ID) }
-
-func (w *World) advance(to time.Time) {
-	if to.After(w.Now) {
-		w.Now = to
 	}
 }
 

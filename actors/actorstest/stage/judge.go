@@ -3,6 +3,7 @@ package stage
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -258,25 +259,20 @@ func (j *judge) afterDone(k *call, c registry.Command, d registry.Done) {
 		}
 		j.term, j.termOf = d.Epoch, c.Token
 	case registry.UpsertPeer:
-		if f := j.fates[k.p.life().Instance]; f != nil && f.entombed && f.life == lifeOf(c) {
+		if f := j.fates[k.p.life().Instance]; f != nil && f.entombed && f.life == c.Life {
 			j.s.fail("5", "%s of %v, which has a tombstone", name(c), f.life.Instance)
 		}
 	}
 }
 
+// lifeOf returns the life that deletes its own rows with c.
 func lifeOf(c registry.Command) registry.Life {
 	switch c := c.(type) {
-	case registry.Beat:
-		return c.Life
-	case registry.Reassert:
-		return c.Life
-	case registry.Pin:
-		return c.Life
 	case registry.Release:
 		return c.Life
-	case registry.UpsertPeer:
-		return c.Life
 	case registry.DeletePeer:
+		return c.Life
+	case registry.Deregister:
 		return c.Life
 	}
 	return registry.Life{}
@@ -296,11 +292,7 @@ func (j *judge) newLife(p *process) {
 func (j *judge) stood(p *process, was *registry.Standing) {
 	if p.standing.Phase == registry.Fenced && was.Phase != registry.Fenced {
 		j.s.Tally.add("fenced")
-		for _, f := range j.order {
-			if f.p == p && f.died.IsZero() {
-				f.died = j.s.World.Now
-			}
-		}
+		j.died(p)
 	}
 	if was.Phase == registry.Paused && p.standing.Phase == registry.Serving {
 		j.s.Tally.add("resumed after a pause")
@@ -426,7 +418,7 @@ func (j *judge) leads() {
 			continue
 		}
 		able = true
-		if len(holder) > 0 && holderIs(holder, p.life()) {
+		if strings.HasPrefix(string(holder), p.life().Instance.String()+":") {
 			j.led = s.World.Now
 		}
 	}
@@ -441,11 +433,6 @@ func (j *judge) leads() {
 	if s.World.Now.Sub(j.led) > most {
 		s.fail("19", "nobody leads since %v; the lease is %q", j.led.Sub(start), holder)
 	}
-}
-
-func holderIs(t registry.Token, life registry.Life) bool {
-	name := life.Instance.String() + ":"
-	return len(t) > len(name) && string(t[:len(name)]) == name
 }
 
 // beats: the loop of beats goes on, whatever happened.

@@ -200,9 +200,7 @@ func (j *judge) views(p *process) {
 	}
 	var seen []string
 	for _, s := range j.s.gossip.members(p) {
-		if s.Witness == registry.Alive {
-			seen = append(seen, s.String())
-		}
+		seen = append(seen, s.String())
 	}
 	var live []string
 	for _, q := range j.s.procs {

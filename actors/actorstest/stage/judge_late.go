@@ -81,7 +81,7 @@ func (j *judge) tenures(k *call, c registry.Command, reply registry.Reply) {
 	switch c := c.(type) {
 	case registry.Release:
 		if l.pinned[c.Room] > k.n {
-			j.s.fail("9", "%s of %v, which was sent before %s was pinned, changes it", name(c), lifeOf(c).Instance, c.Room)
+			j.s.fail("9", "%s of %v, which was sent before %s was pinned, changes it", name(c), c.Instance, c.Room)
 		}
 	case registry.UpsertPeer:
 		item := registry.Item{Room: c.Room, Peer: c.Peer}

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/presence"
@@ -88,8 +89,8 @@ func (j *judge) deletes(c registry.Command, w registrytest.Write) {
 			j.s.fail("1", "%s deletes what is stamped %v, which has no tombstone", name(c), victim)
 		}
 	case registry.Release, registry.DeletePeer, registry.Deregister:
-		if victim != j.self(c) {
-			j.s.fail("9", "%s of %v changes what is stamped %v", name(c), j.self(c), victim)
+		if self := lifeOf(c).Instance; victim != self {
+			j.s.fail("9", "%s of %v changes what is stamped %v", name(c), self, victim)
 		}
 	case registry.UpsertPeer:
 		if w.Change == registrytest.PeerDeleted && w.Guest != c.Guest {
@@ -103,13 +104,6 @@ func (j *judge) deletes(c registry.Command, w registrytest.Write) {
 			j.s.fail("1", "Pin makes change %d of %v", w.Change, victim)
 		}
 	}
-}
-
-func (j *judge) self(c registry.Command) presence.Instance {
-	if d, ok := c.(registry.Deregister); ok {
-		return d.Instance
-	}
-	return lifeOf(c).Instance
 }
 
 func (j *judge) registered(c registry.Command, x presence.Instance) {
@@ -333,12 +327,7 @@ func (j *judge) unanswered(f *fate, claim registry.Claim) {
 }
 
 func shows(p publication, life registry.Life) bool {
-	for _, s := range p.seen {
-		if s.Life == life && s.Witness == registry.Alive {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(p.seen, registry.Seen{Life: life, Witness: registry.Alive})
 }
 
 // brake: not more than max(1, a third) in W, but for those who have said goodbye,

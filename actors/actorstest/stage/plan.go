@@ -262,31 +262,9 @@ func Parse(r io.Reader) (*Plan, error) {
 }
 
 func (p *Plan) parse(line string) error {
-	return fields(line, func(key, value string) (err error) {
-		switch key {
-		case "seed":
-			p.Seed, err = strconv.ParseUint(value, 10, 64)
-		case "nodes":
-			p.Nodes, err = strconv.Atoi(value)
-		case "gossip":
-			p.Gossip, err = strconv.ParseBool(value)
-		case "skew":
-			p.Skew, err = strconv.ParseBool(value)
-		case "idle":
-			p.Idle, err = strconv.ParseBool(value)
-		case "rouse":
-			p.Rouse, err = strconv.ParseBool(value)
-		case "length":
-			p.Length, err = time.ParseDuration(value)
-		case "config":
-			if _, ok := Configs[value]; !ok {
-				return fmt.Errorf("there is no config %q", value)
-			}
-			p.Config = value
-		default:
-			return fmt.Errorf("a plan has no %q", key)
-		}
-		return err
+	return fields("plan", line, map[string]any{
+		"seed": &p.Seed, "nodes": &p.Nodes, "gossip": &p.Gossip, "skew": &p.Skew,
+		"idle": &p.Idle, "rouse": &p.Rouse, "length": &p.Length, "config": &p.Config,
 	})
 }
 
@@ -297,30 +275,35 @@ func parseFault(line string) (f Fault, err error) {
 		return f, err
 	}
 	f.Kind = Kind(kind)
-	return f, fields(rest, func(key, value string) (err error) {
-		switch key {
-		case "node":
-			f.Node, err = strconv.Atoi(value)
-		case "other":
-			f.Other, err = strconv.Atoi(value)
-		case "for":
-			f.For, err = time.ParseDuration(value)
-		case "n":
-			f.N, err = strconv.Atoi(value)
-		default:
-			return fmt.Errorf("a fault has no %q", key)
-		}
-		return err
-	})
+	err = fields("fault", rest, map[string]any{"node": &f.Node, "other": &f.Other, "for": &f.For, "n": &f.N})
+	return f, err
 }
 
-func fields(line string, set func(key, value string) error) error {
+// fields parses each key=value of a line into the variable that into has for the key.
+func fields(what, line string, into map[string]any) (err error) {
 	for _, field := range strings.Fields(line) {
 		key, value, ok := strings.Cut(field, "=")
 		if !ok {
 			return fmt.Errorf("%q is not key=value", field)
 		}
-		if err := set(key, value); err != nil {
+		switch to := into[key].(type) {
+		case *uint64:
+			*to, err = strconv.ParseUint(value, 10, 64)
+		case *int:
+			*to, err = strconv.Atoi(value)
+		case *bool:
+			*to, err = strconv.ParseBool(value)
+		case *time.Duration:
+			*to, err = time.ParseDuration(value)
+		case *string: // only config
+			if _, ok := Configs[value]; !ok {
+				return fmt.Errorf("there is no config %q", value)
+			}
+			*to = value
+		default:
+			return fmt.Errorf("a %s has no %q", what, key)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -3,6 +3,7 @@ package stage
 import (
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -215,13 +216,11 @@ func (s *Stage) term(p *process, again time.Duration) {
 	s.note("SIGTERM %v", p)
 	s.disturb(s.farewell() + again)
 	s.World.Send(p.address(actors.InstanceKind), &actors.Drain{})
-	ended := false
-	next := func() {
-		if !ended && p.alive() {
-			ended = true
+	next := sync.OnceFunc(func() {
+		if p.alive() {
 			s.retire(p)
 		}
-	}
+	})
 	s.ask(p, actors.LedgerKind, next)
 	s.later(p, drainFor, next)
 }
@@ -240,12 +239,7 @@ func (s *Stage) later(p *process, d time.Duration, f func()) {
 }
 
 func (s *Stage) retire(p *process) {
-	done := false
-	instanceNext := func() {
-		if done {
-			return
-		}
-		done = true
+	instanceNext := sync.OnceFunc(func() {
 		s.ask(p, actors.InstanceKind, func() {
 			s.judge.retired(p)
 			s.gossip.leave(p)
@@ -254,7 +248,7 @@ func (s *Stage) retire(p *process) {
 				s.end(p, p.restart)
 			})
 		})
-	}
+	})
 	s.ask(p, actors.ReaperKind, instanceNext)
 	s.later(p, resignFor, instanceNext)
 }

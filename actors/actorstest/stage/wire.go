@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -147,11 +148,7 @@ func (s *Stage) refuse(k *call, o *outage) {
 
 // arrive is when a command reaches Redis.
 func (s *Stage) arrive(k *call) {
-	if o := s.wrong(Cut, k.p.at); o != nil {
-		s.refuse(k, o)
-		return
-	}
-	if o := s.wrong(Down, k.p.at); o != nil {
+	if o := cmp.Or(s.wrong(Cut, k.p.at), s.wrong(Down, k.p.at)); o != nil {
 		s.refuse(k, o)
 		return
 	}
