@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,8 +25,7 @@ type line struct {
 // wire is one connection of a line.
 type wire struct {
 	net.Conn
-	mu     sync.Mutex
-	frozen bool
+	frozen atomic.Bool
 	closed chan struct{}
 	once   sync.Once
 }
@@ -85,7 +85,7 @@ func (l *line) freeze() {
 	defer l.mu.Unlock()
 	l.down = true
 	if l.current != nil {
-		l.current.freeze()
+		l.current.frozen.Store(true)
 	}
 }
 
@@ -95,27 +95,15 @@ func (l *line) lift() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.down = false
-	if l.current != nil && l.current.isFrozen() {
+	if l.current != nil && l.current.frozen.Load() {
 		_ = l.current.Close()
 	}
-}
-
-func (w *wire) freeze() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.frozen = true
-}
-
-func (w *wire) isFrozen() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.frozen
 }
 
 // Read reads. On a frozen line it ends with the connection only.
 func (w *wire) Read(b []byte) (int, error) {
 	n, err := w.Conn.Read(b)
-	if w.isFrozen() {
+	if w.frozen.Load() {
 		<-w.closed
 		return 0, net.ErrClosed
 	}
@@ -124,7 +112,7 @@ func (w *wire) Read(b []byte) (int, error) {
 
 // Write writes, on a frozen line into nothing.
 func (w *wire) Write(b []byte) (int, error) {
-	if w.isFrozen() {
+	if w.frozen.Load() {
 		return len(b), nil
 	}
 	return w.Conn.Write(b)

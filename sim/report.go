@@ -12,12 +12,7 @@ import (
 )
 
 // Faulty is how many faults there are in all.
-func (r *Result) Faulty() (n int) {
-	for _, k := range r.Faults {
-		n += k
-	}
-	return n
-}
+func (r *Result) Faulty() int { return sum(r.Faults) }
 
 // Line is one line of progress; before is the Result at the previous line.
 func (r *Result) Line(before *Result) string {

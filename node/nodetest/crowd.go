@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,7 +22,6 @@ import (
 type Crowd struct {
 	Clients []*kith.Client
 	Hang    context.CancelFunc
-	over    chan struct{}
 }
 
 // NewCrowd connects n clients, user0 and so on, to a node with this configuration.
@@ -30,13 +30,10 @@ func NewCrowd(t *testing.T, cfg *config.Config, n int, every time.Duration) *Cro
 	auth, err := edge.NewAuth(edge.AuthConfig{HS256Secret: Secret})
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &Crowd{Hang: cancel, over: make(chan struct{}, 2*n)}
-	t.Cleanup(func() {
-		cancel()
-		for range 2 * n {
-			<-c.over
-		}
-	})
+	c := &Crowd{Hang: cancel}
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	t.Cleanup(cancel)
 	for i := range n {
 		user := fmt.Sprintf("user%d", i)
 		p := kith.New(kith.Options{
@@ -46,12 +43,8 @@ func NewCrowd(t *testing.T, cfg *config.Config, n int, every time.Duration) *Cro
 			}, PerS: 1000,
 		})
 		c.Clients = append(c.Clients, p)
-		go func() {
-			_ = p.Run(ctx)
-			c.over <- struct{}{}
-		}()
-		go func() {
-			defer func() { c.over <- struct{}{} }()
+		running.Go(func() { _ = p.Run(ctx) })
+		running.Go(func() {
 			tick := time.NewTicker(every)
 			defer tick.Stop()
 			for k := 0; k < 200; k++ {
@@ -62,7 +55,7 @@ func NewCrowd(t *testing.T, cfg *config.Config, n int, every time.Duration) *Cro
 					return
 				}
 			}
-		}()
+		})
 	}
 	return c
 }

@@ -31,7 +31,6 @@ type File struct {
 	Dir    string // its folder; "." is the root
 	Test   bool
 	Syntax *ast.File
-	Lines  int
 }
 
 // unread are folders and files that are not committed (.gitignore), or not ours
@@ -87,7 +86,6 @@ func (t *Tree) read(fsys fs.FS, name string) error {
 	}
 	t.Go = append(t.Go, &File{
 		Path: name, Dir: path.Dir(name), Test: strings.HasSuffix(name, "_test.go"), Syntax: syntax,
-		Lines: bytes.Count(src, []byte("\n")),
 	})
 	return nil
 }

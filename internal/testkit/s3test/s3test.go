@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -95,9 +96,7 @@ func Midway(w http.ResponseWriter, r *http.Request, store http.Handler) {
 	response := httptest.NewRecorder()
 	store.ServeHTTP(response, r)
 	if body := response.Body.Bytes(); len(body) > 0 {
-		for name, values := range response.Header() {
-			w.Header()[name] = values
-		}
+		maps.Copy(w.Header(), response.Header())
 		w.WriteHeader(response.Code)
 		_, _ = w.Write(body[:len(body)/2])
 		_ = http.NewResponseController(w).Flush()
