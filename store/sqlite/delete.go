@@ -165,15 +165,13 @@ func (d *deletion) runs(ctx context.Context, tx *sql.Tx) (map[int64]runState, er
 func (d *deletion) stepEnd(ctx context.Context, tx *sql.Tx, runs map[int64]runState) (presence.Millis, error) {
 	var ends []presence.Millis
 	for id := range runs {
-		if err := sqlstore.ScanAll(ctx, tx, func(rs *sql.Rows) error {
-			var ts presence.Millis
-			err := rs.Scan(&ts)
-			ends = append(ends, ts)
-			return err
-		}, "SELECT last_ts FROM pack WHERE run = ? AND last_user = ? AND last_ts >= ? AND last_ts < ? ORDER BY last_ts LIMIT ?",
-			id, int64(d.user), int64(d.from), int64(d.to), sweepPacks); err != nil {
+		some, err := sqlstore.ScanColumn[presence.Millis](ctx, tx,
+			"SELECT last_ts FROM pack WHERE run = ? AND last_user = ? AND last_ts >= ? AND last_ts < ? ORDER BY last_ts LIMIT ?",
+			id, int64(d.user), int64(d.from), int64(d.to), sweepPacks)
+		if err != nil {
 			return 0, err
 		}
+		ends = append(ends, some...)
 	}
 	if len(ends) < sweepPacks {
 		return d.to, nil

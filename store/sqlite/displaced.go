@@ -46,12 +46,8 @@ func (db *DB) isDisplaced(ctx context.Context, k key) (there bool, err error) {
 func (db *DB) forgetDisplaced(ctx context.Context, where string, arg int64) error {
 	for more := true; more; {
 		if err := db.change(ctx, func(ctx context.Context, tx *sql.Tx) error {
-			done, err := tx.ExecContext(ctx, `DELETE FROM displaced WHERE (user, stamp, seq, device) IN (
+			n, err := sqlstore.Affected(ctx, tx, `DELETE FROM displaced WHERE (user, stamp, seq, device) IN (
 				SELECT user, stamp, seq, device FROM displaced WHERE `+where+` LIMIT ?)`, arg, stepEntries)
-			if err != nil {
-				return err
-			}
-			n, err := done.RowsAffected()
 			more = n == stepEntries
 			return err
 		}); err != nil {

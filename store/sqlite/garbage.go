@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"math"
+
+	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
 // Entries and packs of a step. Overwriting what they held (secure_delete) costs
@@ -44,11 +46,7 @@ func (db *DB) deleteEntries(ctx context.Context, tx *sql.Tx) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	done, err := tx.ExecContext(ctx, "DELETE FROM log WHERE id <= ("+lastEntry+")", 0, floor, stepEntries, db.o.stepRows, math.MaxInt64)
-	if err != nil {
-		return false, err
-	}
-	n, err := done.RowsAffected()
+	n, err := sqlstore.Affected(ctx, tx, "DELETE FROM log WHERE id <= ("+lastEntry+")", 0, floor, stepEntries, db.o.stepRows, math.MaxInt64)
 	return n > 0, err
 }
 
@@ -61,11 +59,7 @@ func logFloor(ctx context.Context, q queryer) (floor int64, err error) {
 // deletePacks goes by run: CROSS JOIN keeps SQLite from going through all packs
 // to find those of dropped runs.
 func deletePacks(ctx context.Context, tx *sql.Tx) (bool, error) {
-	done, err := tx.ExecContext(ctx, `DELETE FROM pack WHERE id IN (
+	n, err := sqlstore.Affected(ctx, tx, `DELETE FROM pack WHERE id IN (
 		SELECT p.id FROM run r CROSS JOIN pack p ON p.run = r.id WHERE r.state = ? LIMIT ?)`, dropped, garbagePacks)
-	if err != nil {
-		return false, err
-	}
-	n, err := done.RowsAffected()
 	return n > 0, err
 }

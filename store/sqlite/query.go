@@ -97,18 +97,13 @@ func (db *DB) streams(ctx context.Context, from, end place, most int) (*sql.Tx, 
 
 // liveStreams returns a stream of each run that can have rows between the times.
 // Its query is the first of tx and so fixes the snapshot.
-func (db *DB) liveStreams(ctx context.Context, tx *sql.Tx, from, end place) (streams []stream, err error) {
+func (db *DB) liveStreams(ctx context.Context, tx *sql.Tx, from, end place) ([]stream, error) {
 	last := int64(math.MaxInt64)
 	if end.user == from.user {
 		last = int64(end.ts)
 	}
-	err = sqlstore.ScanAll(ctx, tx, func(rs *sql.Rows) error {
-		s := stream{cursor: &packCursor{db: db, from: from, strict: true}, end: &end}
-		if err := rs.Scan(&s.cursor.run, &s.least); err != nil {
-			return err
-		}
-		streams = append(streams, s)
-		return nil
+	return sqlstore.ScanRows(ctx, tx, func(s *stream) []any {
+		*s = stream{cursor: &packCursor{db: db, from: from, strict: true}, end: &end}
+		return []any{&s.cursor.run, &s.least}
 	}, "SELECT id, min_ts FROM run WHERE state = ? AND max_ts >= ? AND min_ts <= ? ORDER BY min_ts", live, int64(from.ts), last)
-	return streams, err
 }

@@ -97,11 +97,7 @@ func (r *reapplier) count(kind string) {
 func (r *reapplier) exec(statement string) func(difference) error {
 	return func(d difference) error {
 		return r.db.change(r.ctx, func(ctx context.Context, tx *sql.Tx) error {
-			result, err := tx.ExecContext(ctx, statement, d...)
-			if err != nil {
-				return err
-			}
-			n, err := result.RowsAffected()
+			n, err := sqlstore.Affected(ctx, tx, statement, d...)
 			if err == nil && n == 0 {
 				return errUnchanged
 			}

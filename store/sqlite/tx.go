@@ -16,10 +16,8 @@ func (db *DB) acquire(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	select {
-	case <-db.closing:
+	if db.isClosing() {
 		return mapped(ctx, errClosed)
-	default:
 	}
 	select {
 	case db.lock <- struct{}{}:

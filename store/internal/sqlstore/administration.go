@@ -108,16 +108,11 @@ func lockOut(ctx context.Context, tx Tx, assignment string, args ...any) (l stor
 
 // revokeKeys deletes a user's unused invites, and the keys that a further condition selects.
 func revokeKeys(ctx context.Context, tx Tx, id presence.UserID, and string) error {
-	for _, q := range [...]string{
-		countRevocation + " AND EXISTS (SELECT 1 FROM device_key WHERE user = ?1" + and + ")",
-		"DELETE FROM device_key WHERE user = ?1" + and,
+	return execAll(ctx, tx, []any{int64(id)},
+		countRevocation+" AND EXISTS (SELECT 1 FROM device_key WHERE user = ?1"+and+")",
+		"DELETE FROM device_key WHERE user = ?1"+and,
 		"DELETE FROM sign_in WHERE user = ?1",
-	} {
-		if _, err := tx.ExecContext(ctx, q, int64(id)); err != nil {
-			return err
-		}
-	}
-	return nil
+	)
 }
 
 // Lockouts implements store.Administration.

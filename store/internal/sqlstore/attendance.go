@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 
 	"github.com/kith-nearby/kith/presence"
@@ -42,12 +41,10 @@ func (db *DB) readRoom(ctx context.Context, key presence.RoomKey, now presence.M
 // Resume implements store.Attendance.
 func (db *DB) Resume(ctx context.Context, user presence.UserID, now presence.Millis) (all []presence.Stay, err error) {
 	var keys []presence.RoomKey
-	read := func(ctx context.Context, tx Tx) error {
-		keys = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			keys = append(keys, 0)
-			return rows.Scan(&keys[len(keys)-1])
-		}, "SELECT s.room FROM stay s JOIN room r ON r.id = s.room WHERE s.user = ? AND r.until > ? ORDER BY s.since", int64(user), int64(now))
+	read := func(ctx context.Context, tx Tx) (err error) {
+		keys, err = ScanColumn[presence.RoomKey](ctx, tx,
+			"SELECT s.room FROM stay s JOIN room r ON r.id = s.room WHERE s.user = ? AND r.until > ? ORDER BY s.since", int64(user), int64(now))
+		return err
 	}
 	if err := db.backend.Read(ctx, read); err != nil || len(keys) == 0 { // the usual case takes no lock
 		return nil, err
@@ -172,8 +169,5 @@ func (db *DB) OccupiedRooms(ctx context.Context) (map[presence.RoomKey]presence.
 func (db *DB) RenameGuest(ctx context.Context, guest presence.UserID, name string) error {
 	const room = "SELECT 0, room FROM guest WHERE id = ?" // it never changes
 	number := int64(guest) - int64(presence.FirstGuest)
-	return db.update(ctx, ofUsers().searching(room, number), func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE guest SET name = ? WHERE id = ?", name, number)
-		return err
-	})
+	return db.update(ctx, ofUsers().searching(room, number), execOnly("UPDATE guest SET name = ? WHERE id = ?", name, number))
 }

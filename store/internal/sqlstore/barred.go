@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"crypto/sha256"
-	"database/sql"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -23,16 +22,11 @@ const barFriends = `INSERT INTO barred (former, user, mode, until, then_mode) SE
 
 // bar keeps what others have decided about u, who is about to be erased.
 func bar(ctx context.Context, tx Tx, u store.User) error {
-	for _, q := range [...]string{
+	return execAll(ctx, tx, []any{int64(u.ID), former(u.Public)},
 		"INSERT INTO barred (former, user, stranger) SELECT ?2, user, stranger FROM blocked WHERE other = ?1",
 		"INSERT INTO barred (former, user, mode, until, then_mode) SELECT ?2, user, mode, until, then_mode FROM kept WHERE friend = ?1",
 		barFriends,
-	} {
-		if _, err := tx.ExecContext(ctx, q, int64(u.ID), former(u.Public)); err != nil {
-			return err
-		}
-	}
-	return nil
+	)
 }
 
 // needUnbar is need for unbar, which writes the rows of other users. It precedes the insertion
@@ -51,25 +45,18 @@ func needUnbar(ctx context.Context, tx Tx, public presence.PublicID) error {
 
 // unbar makes what bar has kept hold for u, who is new.
 func unbar(ctx context.Context, tx Tx, u store.User) error {
-	var blockers []presence.UserID
-	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
-		blockers = append(blockers, 0)
-		return rows.Scan(&blockers[len(blockers)-1])
-	}, "INSERT INTO blocked (user, other, stranger) SELECT user, ?1, stranger FROM barred WHERE former = ?2 AND mode IS NULL RETURNING user",
-		int64(u.ID), former(u.Public)); err != nil {
+	blockers, err := ScanColumn[presence.UserID](ctx, tx,
+		"INSERT INTO blocked (user, other, stranger) SELECT user, ?1, stranger FROM barred WHERE former = ?2 AND mode IS NULL RETURNING user",
+		int64(u.ID), former(u.Public))
+	if err != nil {
 		return err
 	}
 	if blockers != nil {
 		logChange(tx, store.Change{Blockers: blockers})
 	}
-	for _, q := range [...]string{
+	return execAll(ctx, tx, []any{int64(u.ID), former(u.Public)},
 		"INSERT INTO kept SELECT user, ?1, mode, until, then_mode FROM barred WHERE former = ?2 AND mode IS NOT NULL",
 		"UPDATE stranger_block SET other = ?1 WHERE former = ?2",
 		"DELETE FROM barred WHERE former = ?2",
-	} {
-		if _, err := tx.ExecContext(ctx, q, int64(u.ID), former(u.Public)); err != nil {
-			return err
-		}
-	}
-	return nil
+	)
 }

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"slices"
 
 	"github.com/kith-nearby/kith/presence"
@@ -27,19 +26,11 @@ func (db *DB) SetCard(ctx context.Context, id presence.UserID, change presence.C
 		if _, err = tx.ExecContext(ctx, "UPDATE user SET name = ?, color = ? WHERE id = ?", card.Name, card.Color, int64(id)); err != nil {
 			return err
 		}
-		if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			stay, err := scanStay(rows.Scan)
-			s.Stays = append(s.Stays, stay)
-			return err
-		}, selectStay+"s.user = ? AND s.here = 1", int64(id)); err != nil {
+		if s.Stays, err = ScanRows(ctx, tx, stayFields, selectStay+"s.user = ? AND s.here = 1", int64(id)); err != nil {
 			return err
 		}
-		err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var viewer presence.UserID
-			err := rows.Scan(&viewer)
-			s.Viewers = append(s.Viewers, viewer)
-			return err
-		}, `SELECT asker FROM request WHERE asked = ?1 AND stranger <> 1 UNION SELECT user FROM blocked WHERE other = ?1 AND stranger = 0
+		s.Viewers, err = ScanColumn[presence.UserID](ctx, tx,
+			`SELECT asker FROM request WHERE asked = ?1 AND stranger <> 1 UNION SELECT user FROM blocked WHERE other = ?1 AND stranger = 0
 			EXCEPT SELECT asked FROM greeting WHERE asker = ?1 AND state = 1
 			UNION SELECT friend FROM friendship WHERE user = ?1 UNION SELECT asked FROM request WHERE asker = ?1 AND stranger = 0
 			UNION SELECT o.user FROM stay s JOIN stay o ON o.room = s.room AND o.here = 1 AND o.user <> ?1 WHERE s.user = ?1 AND s.here = 1`, int64(id))

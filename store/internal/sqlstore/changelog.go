@@ -144,11 +144,9 @@ func TrimErasure(ctx context.Context, db *DB, id presence.UserID) (bool, error) 
 // trim empties the newest entry that where selects, and deletes those before it. The empty
 // entry stays as the position of readers that have seen it.
 func (db *DB) trim(ctx context.Context, where string, args ...any) (trimmed bool, err error) {
-	var last int64
-	if err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, `SELECT coalesce((SELECT CASE WHEN body IS NULL AND revoked IS NULL THEN 0 ELSE number END
-			FROM change_log WHERE `+where+" ORDER BY number DESC LIMIT 1), 0)", args...).Scan(&last)
-	}); err != nil || last == 0 {
+	last, err := readValue[int64](ctx, db, `SELECT coalesce((SELECT CASE WHEN body IS NULL AND revoked IS NULL THEN 0 ELSE number END
+			FROM change_log WHERE `+where+" ORDER BY number DESC LIMIT 1), 0)", args...)
+	if err != nil || last == 0 {
 		return false, err
 	}
 	w := Write{Lock: OneRow, Background: true, Unsynced: true}
@@ -156,9 +154,7 @@ func (db *DB) trim(ctx context.Context, where string, args ...any) (trimmed bool
 	if err := db.inBatches(ctx, w, older, "number", "DELETE FROM "+older, last); err != nil {
 		return false, err
 	}
-	err = db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE change_log SET body = NULL, revoked = NULL, erased = NULL WHERE number = ?", last)
-		return err
-	})
+	err = db.backend.Write(ctx, w, execOnly(
+		"UPDATE change_log SET body = NULL, revoked = NULL, erased = NULL WHERE number = ?", last))
 	return err == nil, err
 }

@@ -19,12 +19,10 @@ func (db *DB) DefaultChoice(ctx context.Context, user presence.UserID) (presence
 // ChooseForAll implements store.AlertDefaults. Each friend takes a change of its own, so that
 // many friends do not hold up other accounts.
 func (db *DB) ChooseForAll(ctx context.Context, user presence.UserID, c presence.AlertChoice) error {
-	if err := db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, `INSERT INTO alert_default (user, near, places, silent, battery) SELECT id, ?2, ?3, ?4, ?5 FROM user WHERE id = ?1
-			ON CONFLICT (user) DO UPDATE SET near = ?2, places = ?3, silent = ?4, battery = ?5`,
-			int64(user), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery))
-		return err
-	}); err != nil {
+	if err := db.update(ctx, ofUsers(user), execOnly(
+		`INSERT INTO alert_default (user, near, places, silent, battery) SELECT id, ?2, ?3, ?4, ?5 FROM user WHERE id = ?1
+		ON CONFLICT (user) DO UPDATE SET near = ?2, places = ?3, silent = ?4, battery = ?5`,
+		int64(user), bit(c.Near), bit(c.Places), bit(c.Silent), bit(c.Battery))); err != nil {
 		return err
 	}
 	friends, err := lookUp(ctx, db, func(id *presence.PublicID) []any { return []any{id} },

@@ -15,15 +15,13 @@ const countRevocation = "UPDATE counter SET value = value + 1 WHERE name = 'revo
 
 func hexHash(s store.Secret) string { return hex.EncodeToString(s[:]) }
 
-func selectKeys(ctx context.Context, q Queryer, where string, arg any) (keys []presence.DeviceKey, err error) {
-	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
-		var k presence.DeviceKey
-		err := rows.Scan(&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen, &k.Access.Suspended, &k.Access.NotBefore, &k.Access.Lockouts)
-		keys = append(keys, k)
-		return err
-	}, `SELECT u.id, u.public, k.device, k.browser, k.created, k.seen, `+accessColumns+` FROM device_key k JOIN user u ON u.id = k.user
-		WHERE `+where+" ORDER BY k.created, k.device", arg)
-	return keys, err
+func keyFields(k *presence.DeviceKey) []any {
+	return []any{&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen, &k.Access.Suspended, &k.Access.NotBefore, &k.Access.Lockouts}
+}
+
+func selectKeys(where string) string {
+	return `SELECT u.id, u.public, k.device, k.browser, k.created, k.seen, ` + accessColumns + ` FROM device_key k JOIN user u ON u.id = k.user
+		WHERE ` + where + " ORDER BY k.created, k.device"
 }
 
 // insertKey returns ErrTaken or ErrTooMany without failing the transaction.
@@ -45,7 +43,7 @@ func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presen
 		if _, err := activeUser(ctx, tx, user); err != nil {
 			return err
 		}
-		existing, err := selectKeys(ctx, tx, "k.user = ?", int64(user))
+		existing, err := ScanRows(ctx, tx, keyFields, selectKeys("k.user = ?"), int64(user))
 		if err != nil {
 			return err
 		}
@@ -57,36 +55,18 @@ func (db *DB) AddAppKey(ctx context.Context, user presence.UserID, device presen
 }
 
 // DeviceKey implements store.DeviceKeys.
-func (db *DB) DeviceKey(ctx context.Context, key store.Secret) (k presence.DeviceKey, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		keys, err := selectKeys(ctx, tx, "k.hash = ?", hexHash(key))
-		if err != nil {
-			return err
-		}
-		if len(keys) == 0 {
-			return store.ErrNotFound
-		}
-		k = keys[0]
-		return nil
-	})
-	return k, err
+func (db *DB) DeviceKey(ctx context.Context, key store.Secret) (presence.DeviceKey, error) {
+	return readRow(ctx, db, keyFields, selectKeys("k.hash = ?"), hexHash(key))
 }
 
 // DeviceKeys implements store.DeviceKeys.
-func (db *DB) DeviceKeys(ctx context.Context, user presence.UserID) (keys []presence.DeviceKey, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		keys, err = selectKeys(ctx, tx, "k.user = ?", int64(user))
-		return err
-	})
-	return keys, err
+func (db *DB) DeviceKeys(ctx context.Context, user presence.UserID) ([]presence.DeviceKey, error) {
+	return readRows(ctx, db, keyFields, selectKeys("k.user = ?"), int64(user))
 }
 
 // TouchKey implements store.DeviceKeys.
 func (db *DB) TouchKey(ctx context.Context, key store.Secret, now presence.Millis) error {
-	return db.backend.Write(ctx, Write{Lock: OneRow, Unsynced: true}, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE device_key SET seen = ? WHERE hash = ?", int64(now), hexHash(key))
-		return err
-	})
+	return db.backend.Write(ctx, Write{Lock: OneRow, Unsynced: true}, execOnly("UPDATE device_key SET seen = ? WHERE hash = ?", int64(now), hexHash(key)))
 }
 
 // RevokeKey implements store.DeviceKeys.

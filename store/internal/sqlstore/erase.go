@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 	"slices"
 	"strings"
 
@@ -92,12 +91,8 @@ func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []prese
 	if err := readAll(ctx, tx, collect(&e.Friends, idField, selectFriendIDs, int64(id))); err != nil {
 		return e, err
 	}
-	if err := ScanAll(ctx, tx, func(rs *sql.Rows) error {
-		var r store.Related
-		err := rs.Scan(&r.User, &r.List)
-		e.Others = append(e.Others, r)
-		return err
-	}, `SELECT asker, ?2 FROM request WHERE asked = ?1 AND stranger <> 1 UNION ALL SELECT asked, ?3 FROM request WHERE asker = ?1
+	if e.Others, err = ScanRows(ctx, tx, func(r *store.Related) []any { return []any{&r.User, &r.List} },
+		`SELECT asker, ?2 FROM request WHERE asked = ?1 AND stranger <> 1 UNION ALL SELECT asked, ?3 FROM request WHERE asker = ?1
 		UNION ALL SELECT user, ?4 FROM blocked WHERE other = ?1 AND stranger = 0`, int64(id), presence.Asked, presence.Asking, presence.Blocked); err != nil {
 		return e, err
 	}

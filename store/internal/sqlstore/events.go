@@ -199,15 +199,10 @@ func (db *DB) partForever(ctx context.Context, tx Tx, id presence.UserID) error 
 			return err
 		}
 	}
-	for _, q := range [...]string{
-		"UPDATE counter SET value = erased.n FROM (SELECT max(t.n) + 1 AS n" + pairs + ") erased WHERE name = 'told' AND value < erased.n",
-		"DELETE FROM event WHERE id <= ?2 AND body = '' AND (user, friend) IN (SELECT t.user, t.friend" + pairs + ")",
+	return execAll(ctx, tx, []any{int64(id), last},
+		"UPDATE counter SET value = erased.n FROM (SELECT max(t.n) + 1 AS n"+pairs+") erased WHERE name = 'told' AND value < erased.n",
+		"DELETE FROM event WHERE id <= ?2 AND body = '' AND (user, friend) IN (SELECT t.user, t.friend"+pairs+")",
 		"DELETE FROM event WHERE user = ?1 AND friend IN (0, ?1)", // alerts
-		"DELETE FROM told WHERE (user, friend) IN (SELECT t.user, t.friend" + pairs + ")",
-	} {
-		if _, err := tx.ExecContext(ctx, q, int64(id), last); err != nil {
-			return err
-		}
-	}
-	return nil
+		"DELETE FROM told WHERE (user, friend) IN (SELECT t.user, t.friend"+pairs+")",
+	)
 }

@@ -48,15 +48,10 @@ func (db *DB) Invite(ctx context.Context, id presence.RoomID, by presence.UserID
 // endRoomInvites deletes the invites that a user has created, or may have created. The schema
 // does the same at a suspension or a disconnect.
 func endRoomInvites(ctx context.Context, tx Tx, user presence.UserID) error {
-	for _, q := range [...]string{
+	return execAll(ctx, tx, []any{int64(user)},
 		"DELETE FROM invite WHERE creator = ?1",
 		"DELETE FROM invite WHERE attributed = 0 AND room IN (SELECT room FROM stay WHERE user = ?1 AND role = 1 UNION ALL SELECT id FROM room WHERE owner = ?1)",
-	} {
-		if _, err := tx.ExecContext(ctx, q, int64(user)); err != nil {
-			return err
-		}
-	}
-	return nil
+	)
 }
 
 // RevokeInvites implements store.InviteRevoker.

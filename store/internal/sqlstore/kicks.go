@@ -23,7 +23,8 @@ func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, 
 
 // kick bans somebody who belongs to the room or has left it.
 func (r *roomTx) kick(who presence.PublicID, now presence.Millis) (presence.Stay, error) {
-	was, err := scanStay(r.tx.QueryRowContext(r.ctx, selectStay+"s.room = ?1 AND (u.public = ?2 OR g.public = ?2)", r.key(), string(who)).Scan)
+	var was presence.Stay
+	err := r.tx.QueryRowContext(r.ctx, selectStay+"s.room = ?1 AND (u.public = ?2 OR g.public = ?2)", r.key(), string(who)).Scan(stayFields(&was)...)
 	if errors.Is(err, sql.ErrNoRows) {
 		was, err = r.formerStay(who)
 	}
@@ -72,11 +73,7 @@ func (r *roomTx) removeMessages(author presence.PublicID) (bool, error) {
 	if err := r.exec("UPDATE room SET tenure = tenure WHERE id = ?", r.key()); err != nil {
 		return false, err
 	}
-	result, err := r.tx.ExecContext(r.ctx, "DELETE FROM room_message WHERE room = ? AND public = ?", r.key(), string(author))
-	if err != nil {
-		return false, err
-	}
-	n, err := result.RowsAffected()
+	n, err := Affected(r.ctx, r.tx, "DELETE FROM room_message WHERE room = ? AND public = ?", r.key(), string(author))
 	return n > 0, err
 }
 

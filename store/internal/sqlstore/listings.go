@@ -162,8 +162,5 @@ func (db *DB) Unhide(ctx context.Context, id presence.UserID, now presence.Milli
 	if err != nil || len(hidden) == 0 {
 		return err
 	}
-	return db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE meeting SET unhidden = ?2 WHERE user = ?1", int64(id), int64(now))
-		return err
-	})
+	return db.backend.Write(ctx, Write{Lock: OneRow}, execOnly("UPDATE meeting SET unhidden = ?2 WHERE user = ?1", int64(id), int64(now)))
 }

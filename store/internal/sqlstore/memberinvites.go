@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -84,15 +83,12 @@ func (db *DB) AbandonedUser(ctx context.Context, expired presence.Millis) (user 
 // subscriptions made with tokens, and all keys except the browser key keep, which may be nil. It returns
 // the names of the deleted keys.
 func (db *DB) RevokeAllKeys(ctx context.Context, user presence.UserID, keep *store.Secret) (revoked []presence.DeviceID, err error) {
-	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
+	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) (err error) {
 		kept := ""
-		if revoked = nil; keep != nil {
+		if keep != nil {
 			kept = hexHash(*keep)
 		}
-		if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			revoked = append(revoked, "")
-			return rows.Scan(&revoked[len(revoked)-1])
-		}, "DELETE FROM device_key WHERE user = ? AND hash <> ? RETURNING device", int64(user), kept); err != nil {
+		if revoked, err = ScanColumn[presence.DeviceID](ctx, tx, "DELETE FROM device_key WHERE user = ? AND hash <> ? RETURNING device", int64(user), kept); err != nil {
 			return err
 		}
 		for _, device := range revoked {

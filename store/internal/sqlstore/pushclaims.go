@@ -119,11 +119,9 @@ func (db *DB) ExtendPush(ctx context.Context, by store.PushSender, subscriptions
 	for _, id := range subscriptions {
 		rows.add(id)
 	}
-	return db.backend.Write(ctx, pushWrite, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, db.withBatch("subscription TEXT")+"UPDATE push_queue SET due = ?4 WHERE sos + 0 = ?2 AND subscription "+
-			db.among(db.selectClaims()+db.dialect.SkipLocked), rows.json(), by.SOS, by.Sender, int64(until))
-		return err
-	})
+	return db.backend.Write(ctx, pushWrite, execOnly(
+		db.withBatch("subscription TEXT")+"UPDATE push_queue SET due = ?4 WHERE sos + 0 = ?2 AND subscription "+
+			db.among(db.selectClaims()+db.dialect.SkipLocked), rows.json(), by.SOS, by.Sender, int64(until)))
 }
 
 // FinishPush implements store.PushClaims.

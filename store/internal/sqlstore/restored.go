@@ -53,13 +53,9 @@ func EndUnverified(ctx context.Context, tx Tx, has func(table string) bool, now 
 		if !has(s.table) {
 			continue
 		}
-		result, err := tx.ExecContext(ctx, s.statement, s.args...)
+		n, err := Affected(ctx, tx, s.statement, s.args...)
 		if err != nil {
 			return r, fmt.Errorf("end the access in %s: %w", s.table, err)
-		}
-		n, err := result.RowsAffected()
-		if err != nil {
-			return r, err
 		}
 		*s.count += int(n)
 	}

@@ -33,10 +33,8 @@ func (db *DB) SaveRoomActor(ctx context.Context, key presence.RoomKey, tenure, s
 
 // ForgetErased implements store.RoomActors.
 func (db *DB) ForgetErased(ctx context.Context, key presence.RoomKey, user presence.PublicID) error {
-	return db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "DELETE FROM room_erased WHERE room = ? AND public = ?", int64(key), string(user))
-		return err
-	})
+	return db.backend.Write(ctx, Write{Lock: OneRow}, execOnly(
+		"DELETE FROM room_erased WHERE room = ? AND public = ?", int64(key), string(user)))
 }
 
 const selectDueRooms = `SELECT r.id, r.public, r.kind, due.erased FROM (

@@ -55,11 +55,9 @@ func (db *DB) UpdateRoomActor(ctx context.Context, s roomactor.Save) error {
 
 // SaveRoomFault records the last failure of a room's actor.
 func (db *DB) SaveRoomFault(ctx context.Context, f roomactor.Fault) error {
-	return db.backend.Write(ctx, Write{Lock: OneRow}, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE room_actor SET failed = ?2, cause = ?3, failure = ?4 WHERE room = ?1 AND failed <= ?2",
-			int64(f.Key), int64(f.At), f.Cause, f.Text)
-		return err
-	})
+	return db.backend.Write(ctx, Write{Lock: OneRow}, execOnly(
+		"UPDATE room_actor SET failed = ?2, cause = ?3, failure = ?4 WHERE room = ?1 AND failed <= ?2",
+		int64(f.Key), int64(f.At), f.Cause, f.Text))
 }
 
 // InspectRoomActor returns the size of the state, the deadline and the last failure. ErrNotFound.

@@ -106,14 +106,9 @@ func (r *roomTx) whole(now presence.Millis) error {
 	return r.readSpots()
 }
 
-func (r *roomTx) readSpots() error {
-	r.room.Spots = nil
-	return ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
-		var s presence.Spot
-		err := rows.Scan(spotFields(&s)...)
-		r.room.Spots = append(r.room.Spots, s)
-		return err
-	}, selectSpots, r.key())
+func (r *roomTx) readSpots() (err error) {
+	r.room.Spots, err = ScanRows(r.ctx, r.tx, spotFields, selectSpots, r.key())
+	return err
 }
 
 // owned lets the owner and the operator go on. To those who are not in the room there is
@@ -350,15 +345,14 @@ func selectLook(by presence.UserID) string {
 	return selectLooks + from + " r.until > ?2 AND " + notLink + " AND "
 }
 
-func scanLook(scan func(...any) error) (l store.RoomLook, err error) {
-	err = scan(append(roomFields(&l.Room), &l.Owner, &l.Role, &l.Peers)...)
-	return l, err
+func lookFields(l *store.RoomLook) []any {
+	return append(roomFields(&l.Room), &l.Owner, &l.Role, &l.Peers)
 }
 
 // LookAtRoom implements store.RoomLooks.
 func (db *DB) LookAtRoom(ctx context.Context, id presence.RoomID, by presence.UserID, now presence.Millis) (l store.RoomLook, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
-		l, err = scanLook(tx.QueryRowContext(ctx, selectLook(by)+"r.public = ?3", int64(by), int64(now), string(id)).Scan)
+		err = tx.QueryRowContext(ctx, selectLook(by)+"r.public = ?3", int64(by), int64(now), string(id)).Scan(lookFields(&l)...)
 		if err != nil {
 			return found(err)
 		}
@@ -371,13 +365,6 @@ func (db *DB) LookAtRoom(ctx context.Context, id presence.RoomID, by presence.Us
 }
 
 // ListRooms implements store.RoomLooks.
-func (db *DB) ListRooms(ctx context.Context, by presence.UserID, after presence.RoomID, limit int, now presence.Millis) (all []store.RoomLook, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			l, err := scanLook(rows.Scan)
-			all = append(all, l)
-			return err
-		}, selectLook(by)+"r.public > ?3 ORDER BY r.public LIMIT ?4", int64(by), int64(now), string(after), limit)
-	})
-	return all, err
+func (db *DB) ListRooms(ctx context.Context, by presence.UserID, after presence.RoomID, limit int, now presence.Millis) ([]store.RoomLook, error) {
+	return readRows(ctx, db, lookFields, selectLook(by)+"r.public > ?3 ORDER BY r.public LIMIT ?4", int64(by), int64(now), string(after), limit)
 }

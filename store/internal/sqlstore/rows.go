@@ -44,10 +44,39 @@ func readColumn[T any](ctx context.Context, db *DB, query string, args ...any) (
 	return readRows(ctx, db, onlyField[T], query, args...)
 }
 
-// readValue returns the single value of a query. Without a row it returns store.ErrNotFound.
-func readValue[T any](ctx context.Context, db *DB, query string, args ...any) (value T, err error) {
+// readValue is readRow for a one-column query.
+func readValue[T any](ctx context.Context, db *DB, query string, args ...any) (T, error) {
+	return readRow(ctx, db, onlyField[T], query, args...)
+}
+
+// readRow returns the single row of a query. Without a row it returns store.ErrNotFound.
+func readRow[T any](ctx context.Context, db *DB, fields func(*T) []any, query string, args ...any) (value T, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return found(tx.QueryRowContext(ctx, query, args...).Scan(&value))
+		return found(tx.QueryRowContext(ctx, query, args...).Scan(fields(&value)...))
 	})
 	return value, err
+}
+
+// execOnly returns the body of a transaction that runs one statement.
+func execOnly(query string, args ...any) func(context.Context, Tx) error {
+	return Statement{Query: query, Args: args}.run
+}
+
+// Affected runs a statement and returns the number of rows that it changed.
+func Affected(ctx context.Context, tx Tx, query string, args ...any) (int64, error) {
+	result, err := tx.ExecContext(ctx, query, args...)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+// execAll runs statements that have the same arguments. Unlike runEach, it sends them one by one.
+func execAll(ctx context.Context, tx Tx, args []any, statements ...string) error {
+	for _, q := range statements {
+		if _, err := tx.ExecContext(ctx, q, args...); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"database/sql"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -67,16 +66,9 @@ func turnAll(tx *loggedTx, id presence.UserID, was, is presence.Mode) {
 }
 
 // Ending implements store.Circles.
-func (db *DB) Ending(ctx context.Context, now presence.Millis, limit int) (all []store.Ending, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var e store.Ending
-			err := rows.Scan(&e.User, &e.Friend, &e.Public)
-			all = append(all, e)
-			return err
-		}, `SELECT id, 0, '' FROM user WHERE until <> 0 AND until <= ?1
+func (db *DB) Ending(ctx context.Context, now presence.Millis, limit int) ([]store.Ending, error) {
+	return readRows(ctx, db, func(e *store.Ending) []any { return []any{&e.User, &e.Friend, &e.Public} },
+		`SELECT id, 0, '' FROM user WHERE until <> 0 AND until <= ?1
 			UNION ALL SELECT f.user, f.friend, u.public FROM friendship f JOIN user u ON u.id = f.friend WHERE f.until <> 0 AND f.until <= ?1
 			LIMIT ?2`, int64(now), limit)
-	})
-	return all, err
 }

@@ -75,7 +75,7 @@ func (db *DB) RedeemSignIn(ctx context.Context, invite, key store.Secret, device
 
 // insertNumbered stores a key, and appends a number to its name if that is taken.
 func insertNumbered(ctx context.Context, tx Tx, k *presence.DeviceKey, key store.Secret) error {
-	existing, err := selectKeys(ctx, tx, "k.user = ?", int64(k.User))
+	existing, err := ScanRows(ctx, tx, keyFields, selectKeys("k.user = ?"), int64(k.User))
 	if err != nil {
 		return err
 	}
@@ -89,8 +89,5 @@ func insertNumbered(ctx context.Context, tx Tx, k *presence.DeviceKey, key store
 
 // CancelSignIns implements store.SignIns.
 func (db *DB) CancelSignIns(ctx context.Context, user presence.UserID) error {
-	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "DELETE FROM sign_in WHERE user = ?", int64(user))
-		return err
-	})
+	return db.update(ctx, ofUsers(user), execOnly("DELETE FROM sign_in WHERE user = ?", int64(user)))
 }

@@ -25,14 +25,9 @@ func stayFields(s *presence.Stay) []any {
 	return []any{&s.Room, &s.ID, &s.User, &s.Role, &s.Hidden, &s.Visit, &s.Tenure, &s.Keep, &s.Public, &s.Name}
 }
 
-func scanStay(scan func(...any) error) (s presence.Stay, err error) {
-	err = scan(stayFields(&s)...)
-	return s, err
-}
-
 // stay returns somebody's place in the room, or ErrNotFound.
-func (r *roomTx) stay(user presence.UserID) (presence.Stay, error) {
-	s, err := scanStay(r.tx.QueryRowContext(r.ctx, selectStay+"s.room = ? AND s.user = ?", r.key(), int64(user)).Scan)
+func (r *roomTx) stay(user presence.UserID) (s presence.Stay, err error) {
+	err = r.tx.QueryRowContext(r.ctx, selectStay+"s.room = ? AND s.user = ?", r.key(), int64(user)).Scan(stayFields(&s)...)
 	return s, found(err)
 }
 
@@ -212,13 +207,8 @@ func (r *roomTx) takeOut(user presence.UserID, now presence.Millis) error {
 // leaveRooms takes a user who is being erased out of all rooms. One in which nobody else
 // may own it goes with them.
 func leaveRooms(ctx context.Context, tx Tx, user presence.UserID) (rooms []presence.Room, err error) {
-	var keys []int64
-	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
-		var key int64
-		err := rows.Scan(&key)
-		keys = append(keys, key)
-		return err
-	}, "SELECT room FROM stay WHERE user = ?1 UNION SELECT id FROM room WHERE owner = ?1", int64(user)); err != nil {
+	keys, err := ScanColumn[int64](ctx, tx, "SELECT room FROM stay WHERE user = ?1 UNION SELECT id FROM room WHERE owner = ?1", int64(user))
+	if err != nil {
 		return nil, err
 	}
 	for _, key := range keys {
@@ -293,12 +283,8 @@ func (db *DB) Back(ctx context.Context, user presence.UserID, now presence.Milli
 			int64(visit), int64(user)); err != nil {
 			return err
 		}
-		all = nil
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			s, err := scanStay(rows.Scan)
-			all = append(all, s)
-			return err
-		}, selectStay+present+" ORDER BY s.since", int64(user), int64(now))
+		all, err = ScanRows(ctx, tx, stayFields, selectStay+present+" ORDER BY s.since", int64(user), int64(now))
+		return err
 	})
 	return all, err
 }
@@ -314,19 +300,13 @@ func (db *DB) Absent(ctx context.Context, key presence.RoomKey, visits map[prese
 }
 
 // LastVisit implements store.Served.
-func (db *DB) LastVisit(ctx context.Context) (last uint64, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, "SELECT coalesce(max(visit), 0) FROM stay WHERE here = 1").Scan(&last)
-	})
-	return last, err
+func (db *DB) LastVisit(ctx context.Context) (uint64, error) {
+	return readValue[uint64](ctx, db, "SELECT coalesce(max(visit), 0) FROM stay WHERE here = 1")
 }
 
 // EndVisits implements store.Served.
 func (db *DB) EndVisits(ctx context.Context, last uint64) error {
-	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE stay SET here = 0 WHERE here = 1 AND visit <= ?", int64(last))
-		return err
-	})
+	return db.change(ctx, allAccounts, execOnly("UPDATE stay SET here = 0 WHERE here = 1 AND visit <= ?", int64(last)))
 }
 
 // selectCurbs selects what lies between the user ?2 and the others in the room ?1. How two
@@ -345,14 +325,8 @@ const selectCurbs = `WITH shares (other, giver, taker, mode, until, then_mode) A
 	WHERE (mode <> 0 OR until <> 0) AND EXISTS (SELECT 1 FROM stay WHERE room = ?1 AND user = c.other)`
 
 // Curbs implements store.Served.
-func (db *DB) Curbs(ctx context.Context, key presence.RoomKey, user presence.UserID) (all []presence.Curb, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var c presence.Curb
-			err := rows.Scan(&c.From, &c.To, &c.Share.Mode, &c.Share.Until, &c.Share.Then)
-			all = append(all, c)
-			return err
-		}, selectCurbs+selectLiftCurbs, int64(key), int64(user), presence.None)
-	})
-	return all, err
+func (db *DB) Curbs(ctx context.Context, key presence.RoomKey, user presence.UserID) ([]presence.Curb, error) {
+	return readRows(ctx, db, func(c *presence.Curb) []any {
+		return []any{&c.From, &c.To, &c.Share.Mode, &c.Share.Until, &c.Share.Then}
+	}, selectCurbs+selectLiftCurbs, int64(key), int64(user), presence.None)
 }

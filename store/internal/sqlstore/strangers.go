@@ -111,20 +111,12 @@ func (db *DB) trimLookouts(ctx context.Context) error {
 
 // Apart implements store.Strangers. A share that will end in None counts already, because
 // actors keep the result, and nothing tells them of that end.
-func (db *DB) Apart(ctx context.Context, id presence.UserID, before presence.Millis) (all []presence.UserID, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return ScanAll(ctx, tx, func(rows *sql.Rows) error {
-			var other presence.UserID
-			err := rows.Scan(&other)
-			all = append(all, other)
-			return err
-		}, `SELECT friend FROM friendship WHERE user = ?1 UNION SELECT other FROM blocked WHERE user = ?1
+func (db *DB) Apart(ctx context.Context, id presence.UserID, before presence.Millis) ([]presence.UserID, error) {
+	return readColumn[presence.UserID](ctx, db, `SELECT friend FROM friendship WHERE user = ?1 UNION SELECT other FROM blocked WHERE user = ?1
 			UNION SELECT user FROM blocked WHERE other = ?1 AND since < ?2
 			UNION SELECT other FROM stranger_block WHERE user = ?1 UNION SELECT user FROM stranger_block WHERE other = ?1 AND created < ?2
 			UNION SELECT user FROM kept WHERE friend = ?1 AND (mode = ?3 AND (until = 0 OR until > ?2) OR until <> 0 AND then_mode = ?3)
 			`+selectUnblockers+" ORDER BY 1", int64(id), int64(before), presence.None)
-	})
-	return all, err
 }
 
 // Secret implements store.Strangers.

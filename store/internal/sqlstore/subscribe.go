@@ -101,9 +101,7 @@ func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error
 			err = db.inBatches(ctx, w, "event WHERE true", "id", "DELETE FROM event WHERE webhook + 0 = ?3", s.id)
 		}
 		if err == nil {
-			err = db.backend.Write(ctx, w, func(ctx context.Context, tx Tx) error {
-				return Statement{Query: "DELETE FROM webhook WHERE id = ?", Args: []any{s.id}}.run(ctx, tx)
-			})
+			err = db.backend.Write(ctx, w, execOnly("DELETE FROM webhook WHERE id = ?", s.id))
 		}
 	}
 	return err
@@ -111,10 +109,8 @@ func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error
 
 // Resync implements store.Events.
 func (db *DB) Resync(ctx context.Context, now presence.Millis) error {
-	return db.backend.Write(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, "UPDATE webhook SET resync_at = ?, resync_user = 0, resync_friend = 0", int64(now))
-		return err
-	})
+	return db.backend.Write(ctx, Write{Lock: Accounts}, execOnly(
+		"UPDATE webhook SET resync_at = ?, resync_user = 0, resync_friend = 0", int64(now)))
 }
 
 // end is beyond every user.

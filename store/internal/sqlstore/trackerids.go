@@ -20,10 +20,8 @@ func (db *DB) AddTrackerIDs(ctx context.Context, viewer presence.UserID, ids map
 	for friend, tid := range ids {
 		rows.add(string(friend), tid)
 	}
-	return db.backend.Write(ctx, Write{Lock: Activity, Owners: ofUsers(viewer).owners}, func(ctx context.Context, tx Tx) error {
-		_, err := tx.ExecContext(ctx, db.withBatch("public TEXT", "tid TEXT")+`INSERT INTO tracker_id (user, friend, tid)
-			SELECT ?2, u.id, tid FROM batch CROSS JOIN user u WHERE u.public = batch.public AND EXISTS (SELECT 1 FROM user WHERE id = ?2)
-			ON CONFLICT DO NOTHING`, rows.json(), int64(viewer))
-		return err
-	})
+	return db.backend.Write(ctx, Write{Lock: Activity, Owners: ofUsers(viewer).owners}, execOnly(
+		db.withBatch("public TEXT", "tid TEXT")+`INSERT INTO tracker_id (user, friend, tid)
+		SELECT ?2, u.id, tid FROM batch CROSS JOIN user u WHERE u.public = batch.public AND EXISTS (SELECT 1 FROM user WHERE id = ?2)
+		ON CONFLICT DO NOTHING`, rows.json(), int64(viewer)))
 }
