@@ -141,27 +141,18 @@ func refusalOf(text string) string {
 
 // noConnection says why there is no connection, or none that serves.
 func noConnection(err error) string {
-	var (
-		name    *net.DNSError
-		signer  x509.UnknownAuthorityError
-		host    x509.HostnameError
-		invalid x509.CertificateInvalidError
-		plain   tls.RecordHeaderError
-		alert   tls.AlertError
-		number  *strconv.NumError // the client reads numbers in answers
-	)
 	switch {
-	case errors.As(err, &name):
+	case errors.As(err, new(*net.DNSError)):
 		return "its host name cannot be resolved"
-	case errors.As(err, &signer):
+	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "its certificate is signed by an unknown authority"
-	case errors.As(err, &host):
+	case errors.As(err, new(x509.HostnameError)):
 		return "its certificate is for another name"
-	case errors.As(err, &invalid):
+	case errors.As(err, new(x509.CertificateInvalidError)):
 		return "its certificate is invalid or has expired"
-	case errors.As(err, &plain):
+	case errors.As(err, new(tls.RecordHeaderError)):
 		return "it does not use TLS"
-	case errors.As(err, &alert):
+	case errors.As(err, new(tls.AlertError)):
 		return "TLS was refused"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
@@ -170,7 +161,8 @@ func noConnection(err error) string {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return "the connection was closed"
-	case errors.As(err, &number), strings.Contains(err.Error(), "redis: can't parse"), strings.Contains(err.Error(), "redis: invalid"):
+	case errors.As(err, new(*strconv.NumError)), // the client reads numbers in answers
+		strings.Contains(err.Error(), "redis: can't parse"), strings.Contains(err.Error(), "redis: invalid"):
 		return "its reply is not in the Redis protocol"
 	}
 	return "no connection"

@@ -40,7 +40,7 @@ func (w *Webhooks) write(ctx context.Context, all []*presence.Transition) error 
 	}
 	w.metrics.transitions.WithLabelValues("stored").Add(float64(len(all)))
 	if events > 0 {
-		w.wakeSenders()
+		w.Wake()
 	}
 	return nil
 }

@@ -30,9 +30,8 @@ const (
 // after the start, and has the present state sent to who needs it.
 func (w *Webhooks) keep(ctx context.Context) {
 	for wait := w.c.Return; ctx.Err() == nil; {
-		timer := time.NewTimer(wait)
 		select {
-		case <-timer.C:
+		case <-time.After(wait):
 			w.review(ctx)
 			w.repeat(ctx)
 			wait = max(reviewEvery, w.c.Return)
@@ -42,7 +41,6 @@ func (w *Webhooks) keep(ctx context.Context) {
 			w.repeat(ctx)
 		case <-ctx.Done():
 		}
-		timer.Stop()
 	}
 }
 
@@ -77,6 +75,6 @@ func (w *Webhooks) repeat(ctx context.Context) {
 		if more, err = w.store.Repeat(ctx, atATime, w.now()); err != nil {
 			return
 		}
-		w.wakeSenders()
+		w.Wake()
 	}
 }

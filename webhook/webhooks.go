@@ -192,9 +192,7 @@ func (w *Webhooks) now() presence.Millis { return millis(w.c.Now()) }
 func millis(t time.Time) presence.Millis { return presence.Millis(t.UnixMilli()) }
 
 // Wake says that alerts or friendship events may have been queued in the store.
-func (w *Webhooks) Wake() { w.wakeSenders() }
-
-func (w *Webhooks) wakeSenders() {
+func (w *Webhooks) Wake() {
 	for _, s := range w.senders {
 		wake(s.woken)
 	}
