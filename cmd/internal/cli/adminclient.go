@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/gateway/admin"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -84,53 +85,8 @@ func (p nodePort) call(ctx context.Context, method, path string, out any, ok ...
 	return fmt.Errorf("%s %s returned %s; check that this is the port of a Kith node", method, url, resp.Status)
 }
 
-// clusterView is the part of GET /v1/cluster that the commands show.
-type clusterView struct {
-	Members []struct {
-		Instance string `json:"instance"`
-		Address  string `json:"address"`
-		State    string `json:"state"`
-		Self     bool   `json:"self"`
-		Users    int    `json:"users"`
-		Rooms    int    `json:"rooms"`
-		Cells    int    `json:"cells"`
-		Links    int    `json:"links"`
-		Link     string `json:"link"`
-
-		Actors map[string]int `json:"actors"`
-	} `json:"members"`
-	Instances []struct {
-		Instance string `json:"instance"`
-		State    string `json:"state"`
-		Redis    string `json:"redis"`
-		Gossip   string `json:"gossip"`
-		Verdict  string `json:"verdict"`
-		ForMS    int64  `json:"for_ms"`
-	} `json:"instances"`
-	Lease *struct {
-		Holder string `json:"holder"`
-		Until  int64  `json:"until"`
-		Term   uint64 `json:"term"`
-	} `json:"lease"`
-	Reaper *struct {
-		Phase    string   `json:"phase"`
-		Leading  bool     `json:"leading"`
-		Closed   []string `json:"closed"`
-		Purging  string   `json:"purging"`
-		LastGood int64    `json:"last_good"`
-	} `json:"reaper"`
-	Rooms int `json:"rooms"`
-	Links []struct {
-		Peer string `json:"peer"`
-		Up   bool   `json:"up"`
-	} `json:"links"`
-	LastReap *struct {
-		Instance, By, Detail string
-		At                   int64
-		Rooms, Peers         int
-	} `json:"last_reap"`
-	Partial []string `json:"partial"`
-}
+// clusterView is the response of GET /v1/cluster, as the commands show it.
+type clusterView admin.ClusterBody
 
 // users is how many are present on the node that was asked.
 func (c *clusterView) users() int {

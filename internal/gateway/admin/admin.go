@@ -164,7 +164,8 @@ type linkBody struct {
 	InFlight int    `json:"in_flight"`
 }
 
-type clusterBody struct {
+// ClusterBody is the response of GET /v1/cluster.
+type ClusterBody struct {
 	Members   []memberBody   `json:"members"`
 	Instances []instanceBody `json:"instances"`
 	Lease     *leaseBody     `json:"lease"`
@@ -176,13 +177,13 @@ type clusterBody struct {
 }
 
 type reapBody struct {
-	Instance string          `json:"instance"`
-	By       string          `json:"by"`
-	At       presence.Millis `json:"at"`
-	Reason   string          `json:"reason"`
-	Detail   string          `json:"detail"`
-	Rooms    int             `json:"rooms"`
-	Peers    int             `json:"peers"`
+	Instance string `json:"instance"`
+	By       string `json:"by"`
+	At       int64  `json:"at"` // Unix milliseconds
+	Reason   string `json:"reason"`
+	Detail   string `json:"detail"`
+	Rooms    int    `json:"rooms"`
+	Peers    int    `json:"peers"`
 }
 
 var reapReasons = map[string]string{
@@ -201,13 +202,13 @@ func (a *admin) showCluster(w http.ResponseWriter, r *http.Request) {
 		edge.PortProblem(err).Write(w)
 		return
 	}
-	body := clusterBody{Members: []memberBody{}, Instances: []instanceBody{}, Rooms: info.Rooms, Links: []linkBody{}}
+	body := ClusterBody{Members: []memberBody{}, Instances: []instanceBody{}, Rooms: info.Rooms, Links: []linkBody{}}
 	for _, m := range info.Members {
 		body.Members = append(body.Members, memberBody{m.Instance.Name, m.Instance.String(), m.Address, m.State, m.Self, m.Users, m.Rooms, m.Cells, m.Links, m.Link, m.Version, info.Actors[m.Instance]})
 	}
 	body.Partial = info.Partial
 	if p := info.LastReap; p != nil {
-		body.LastReap = &reapBody{p.Instance.String(), p.By.String(), p.At, p.Reason, reapReasons[p.Reason], p.Rooms, p.Peers}
+		body.LastReap = &reapBody{p.Instance.String(), p.By.String(), int64(p.At), p.Reason, reapReasons[p.Reason], p.Rooms, p.Peers}
 	}
 	for _, i := range info.Instances {
 		body.Instances = append(body.Instances, instanceBody{
