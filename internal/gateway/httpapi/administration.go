@@ -71,13 +71,7 @@ func (p *publicAPI) administer(change func(context.Context, presence.PublicID) e
 		if err != nil {
 			return nil, err
 		}
-		switch err := change(ctx, user); {
-		case errors.Is(err, ports.ErrNotFound):
-			return nil, edge.NewProblem(http.StatusNotFound, wire.NotFound, "no such user")
-		case err != nil:
-			return nil, p.fail(err)
-		}
-		return nil, nil
+		return p.noContent(change(ctx, user), "no such user")
 	}
 }
 

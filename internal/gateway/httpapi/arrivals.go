@@ -87,8 +87,5 @@ func (p *publicAPI) shareArrivals(ctx context.Context, on bool) error {
 	if p.arrivals() == nil {
 		return edge.Unavailable(noArrivals)
 	}
-	if err := p.arrivals().ShareArrivals(ctx, callerOf(ctx).id, on); err != nil {
-		return p.fail(err)
-	}
-	return nil
+	return p.failIf(p.arrivals().ShareArrivals(ctx, callerOf(ctx).id, on))
 }

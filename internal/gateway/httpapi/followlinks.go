@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -46,11 +47,7 @@ type linkPath struct {
 }
 
 func (p *publicAPI) registerLinks() {
-	call := func(id, method, path, summary, description string) huma.Operation {
-		op := p.userOperation(id, method, path, summary, p.ports.Links != nil, "follow links are not available on this server")
-		op.Description = description
-		return op
-	}
+	call := p.userOperations(p.ports.Links != nil, "follow links are not available on this server")
 	op := call("create-link", http.MethodPost, "/v1/me/links", "Create a follow link",
 		"Anybody with the URL sees my name and latest position, as precisely as I share with everyone. "+
 			"A user can have ten links; another one gets 409 with the code too_many. A link can have 100 viewers.")
@@ -64,10 +61,7 @@ func (p *publicAPI) registerLinks() {
 }
 
 func (p *publicAPI) createLink(ctx context.Context, in *struct{ Body *LinkPostBody }) (*struct{ Body NewLinkBody }, error) {
-	var body LinkPostBody
-	if in.Body != nil {
-		body = *in.Body
-	}
+	body := cmp.Or(in.Body, &LinkPostBody{})
 	name, err := presence.ParseName(body.Name)
 	if err != nil {
 		return nil, edge.BadField("name", "name: %v", err)

@@ -84,10 +84,7 @@ func (p *publicAPI) setFriends(ctx context.Context, in *pairInput, friends bool)
 	if a == b {
 		return edge.BadField("b", "the two users are the same; a user cannot be their own friend")
 	}
-	if err := p.ports.Operator.SetFriends(ctx, a, b, friends); err != nil {
-		return p.fail(err)
-	}
-	return nil
+	return p.failIf(p.ports.Operator.SetFriends(ctx, a, b, friends))
 }
 
 func (p *publicAPI) friends(ctx context.Context, in *friendsInput) (*friendsOutput, error) {

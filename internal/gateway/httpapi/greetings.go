@@ -54,11 +54,7 @@ func (in *strangerInput[T]) body() *T { return cmp.Or(in.Body, new(T)) }
 
 func (p *publicAPI) registerGreetings() {
 	port, served := p.ports.Strangers.(ports.Greetings)
-	operation := func(id, method, path, summary, description string) huma.Operation {
-		op := p.userOperation(id, method, path, summary, served, edge.PortError(ports.ErrNoStrangers).Message)
-		op.Description = description
-		return op
-	}
+	operation := p.userOperations(served, edge.PortError(ports.ErrNoStrangers).Message)
 	huma.Register(p.api, operation("greet-stranger", http.MethodPost, "/v1/strangers/{id}/greet", "Greet a stranger",
 		"Sends a friend request under the caller's alias. The answer does not say whether it was delivered. Limited to 20 people in 24 hours."),
 		func(ctx context.Context, in *strangerInput[GreetingBody]) (*struct{}, error) {
@@ -113,8 +109,5 @@ func (p *publicAPI) callStranger(ctx context.Context, id string, op ports.Friend
 	}
 	ctx, cancel := p.outliveClient(edge.WithChoice(ctx, f, p.cfg.Now()))
 	defer cancel()
-	if err := ports.CallStranger(ctx, p.ports.Strangers, who.id, edge.StrangerCall(f)); err != nil {
-		return nil, p.fail(err)
-	}
-	return nil, nil
+	return nil, p.failIf(ports.CallStranger(ctx, p.ports.Strangers, who.id, edge.StrangerCall(f)))
 }

@@ -99,8 +99,5 @@ func (p *publicAPI) deleteHistory(ctx context.Context, user presence.PublicID, d
 	} else if one, ok := p.ports.Histories.(ports.DeviceHistoryDeleter); ok && device != "" {
 		err = one.DeleteDeviceHistory(ctx, user, device, from, to)
 	}
-	if err != nil {
-		return p.fail(err)
-	}
-	return nil
+	return p.failIf(err)
 }

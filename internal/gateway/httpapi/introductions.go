@@ -40,11 +40,7 @@ const noIntroductions = "introductions are not available on this server"
 
 func (p *publicAPI) registerIntroductions() {
 	const path = "/v1/me/introductions"
-	call := func(id, method, path, summary, description string) huma.Operation {
-		op := p.userOperation(id, method, path, summary, p.introductions() != nil, noIntroductions)
-		op.Description = description
-		return op
-	}
+	call := p.userOperations(p.introductions() != nil, noIntroductions)
 	huma.Register(p.api, call("introduce", http.MethodPost, path, "Introduce two of my friends; needs auth.member_invites",
 		"For 30 days, a sees b's name and id, and is offered a friend request to b. The response is the same whatever stands between the two, "+
 			"including a block. A user keeps the 20 newest introductions from each friend."), p.introduce)
@@ -90,10 +86,7 @@ func (p *publicAPI) dismissIntroduction(ctx context.Context, in *UserPath) (*str
 	if err != nil {
 		return nil, err
 	}
-	if err := p.introductions().Dismiss(ctx, callerOf(ctx).id, other); err != nil {
-		return nil, p.fail(err)
-	}
-	return nil, nil
+	return nil, p.failIf(p.introductions().Dismiss(ctx, callerOf(ctx).id, other))
 }
 
 // parseIntroduced checks the member introduce of a request.

@@ -95,10 +95,7 @@ func (p *publicAPI) changeMe(ctx context.Context, in *struct{ Body MeChangeBody 
 	if wait := who.most.Renames.Take(p.ports.Hub.At(p.cfg.Now()), renames, 1); wait > 0 {
 		return nil, tooMany(wait)
 	}
-	if err := p.ports.Accounts.SetCard(ctx, who.id, change); err != nil {
-		return nil, p.fail(err)
-	}
-	return nil, nil
+	return nil, p.failIf(p.ports.Accounts.SetCard(ctx, who.id, change))
 }
 
 type meInput struct {

@@ -34,11 +34,7 @@ func (p *publicAPI) offers() ports.PlaceOffers {
 }
 
 func (p *publicAPI) registerOffers() {
-	call := func(id, method, path, summary, description string) huma.Operation {
-		op := p.userOperation(id, method, path, summary, p.offers() != nil, "places cannot be offered on this server")
-		op.Description = description
-		return op
-	}
+	call := p.userOperations(p.offers() != nil, "places cannot be offered on this server")
 	const toFriend = "/v1/me/places/{id}/offers/{user}"
 	huma.Register(p.api, call("offer-place", http.MethodPut, toFriend, "Offer one of my places to a friend",
 		"The friend learns its name and circle. The response is the same whatever the friend does with it. "+

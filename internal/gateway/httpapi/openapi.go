@@ -1,9 +1,7 @@
 package httpapi
 
 import (
-	"bytes"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"reflect"
 	"sync"
@@ -84,25 +82,14 @@ func (p *publicAPI) completeDocument() {
 	}
 }
 
-// document is the OpenAPI document, indented.
-func (p *publicAPI) document() ([]byte, error) {
-	raw, err := json.Marshal(p.api.OpenAPI())
-	if err != nil {
-		return nil, fmt.Errorf("describe the API: %w", err)
-	}
-	var out bytes.Buffer
-	if err := json.Indent(&out, raw, "", "  "); err != nil {
-		return nil, fmt.Errorf("describe the API: %w", err)
-	}
-	out.WriteByte('\n')
-	return out.Bytes(), nil
-}
-
 // registerDocument serves the document. It is encoded at the first request, because that takes
 // longer than the rest of a node's start. Huma's own handler does the same without a lock.
 func (p *publicAPI) registerDocument(mux *http.ServeMux) {
 	p.completeDocument()
-	document := sync.OnceValues(p.document)
+	document := sync.OnceValues(func() ([]byte, error) {
+		doc, err := json.MarshalIndent(p.api.OpenAPI(), "", "  ")
+		return append(doc, '\n'), err
+	})
 	mux.HandleFunc("GET "+openAPIPath, func(w http.ResponseWriter, _ *http.Request) {
 		doc, err := document()
 		if err != nil {

@@ -44,10 +44,7 @@ func (p *publicAPI) askFriend(ctx context.Context, in *UserPath) (*struct{}, err
 	if err != nil {
 		return nil, err
 	}
-	if err := p.ports.Accounts.Friend(ctx, callerOf(ctx).id, ports.OpRequest, other); err != nil { // it accepts a request of the other user
-		return nil, p.fail(err)
-	}
-	return nil, nil
+	return nil, p.failIf(p.ports.Accounts.Friend(ctx, callerOf(ctx).id, ports.OpRequest, other)) // it accepts a request of the other user
 }
 
 func (p *publicAPI) dropFriend(ctx context.Context, in *UserPath) (*struct{}, error) {

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -86,10 +87,7 @@ func (p *publicAPI) addOwnInvite(ctx context.Context, in *ownInviteInput) (*stru
 	if c.key == nil {
 		return nil, edge.NewProblem(http.StatusForbidden, wire.Forbidden, "a user token cannot create invites, because the new sign-in would outlast it; use a browser that was signed in with an invite")
 	}
-	var asked NewOwnInviteBody
-	if in.Body != nil {
-		asked = *in.Body
-	}
+	asked := cmp.Or(in.Body, &NewOwnInviteBody{})
 	base, err := p.baseURL(asked.BaseURL)
 	if err != nil {
 		return nil, err

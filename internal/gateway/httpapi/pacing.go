@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // A report beyond a rate limit is delayed rather than refused, because GPSLogger starts a
@@ -49,12 +50,8 @@ func delay(ctx context.Context, wait time.Duration, booked bool) time.Duration {
 	if !booked {
 		return max(wait, time.Millisecond)
 	}
-	if wait > 0 {
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-			return wait
-		}
+	if wait > 0 && !task.Pause(ctx, wait) {
+		return wait
 	}
 	return 0
 }

@@ -62,18 +62,13 @@ type placeInput struct {
 	Body PlacePutBody
 }
 
-type placeOutput struct {
-	Status int
-	Body   PlaceBody
-}
-
 func (p *publicAPI) registerPlaces() {
 	call := func(id, method, path, summary string) huma.Operation {
 		return p.userOperation(id, method, path, summary, p.ports.Places != nil, "places are not available on this server")
 	}
 	op := call("put-place", http.MethodPut, "/v1/me/places/{id}", "Create or replace one of my places")
 	op.Description, op.Responses = "Friends with an exact share are told when I arrive and leave. "+placeLimit, p.placeResponses()
-	huma.Register(p.api, op, func(ctx context.Context, in *placeInput) (*placeOutput, error) {
+	huma.Register(p.api, op, func(ctx context.Context, in *placeInput) (*putOutput[PlaceBody], error) {
 		return p.putPlace(ctx, callerOf(ctx).id, in)
 	})
 	huma.Register(p.api, call("list-places", http.MethodGet, "/v1/me/places", "List my places"), p.listPlaces)
@@ -89,12 +84,7 @@ func (p *publicAPI) registerPlaces() {
 const placeLimit = "A user can have 50 places; another one gets 409 with the code too_many."
 
 func (p *publicAPI) placeResponses() map[string]*huma.Response {
-	place := schemaFor[PlaceBody](p.api)
-	return map[string]*huma.Response{
-		"200":     answer("The place was replaced", "application/json", place),
-		"201":     answer("The place was created", "application/json", place),
-		"default": p.errorsOf(),
-	}
+	return putResponses[PlaceBody](p, "The place was replaced", "The place was created")
 }
 
 func (in *PlacePath) id() (presence.PlaceID, error) {
@@ -138,7 +128,7 @@ func placeBody(place presence.OwnPlace) PlaceBody {
 	return PlaceBody{ID: place.ID, Name: place.Name, Lat: lat, Lng: lng, Radius: place.Radius, Since: place.Since}
 }
 
-func (p *publicAPI) putPlace(ctx context.Context, user presence.UserID, in *placeInput) (*placeOutput, error) {
+func (p *publicAPI) putPlace(ctx context.Context, user presence.UserID, in *placeInput) (*putOutput[PlaceBody], error) {
 	place, err := in.geofence()
 	if err != nil {
 		return nil, err
@@ -149,10 +139,8 @@ func (p *publicAPI) putPlace(ctx context.Context, user presence.UserID, in *plac
 		return nil, tooManyPlaces()
 	case err != nil:
 		return nil, p.fail(err)
-	case created:
-		return &placeOutput{http.StatusCreated, placeBody(stored)}, nil
 	}
-	return &placeOutput{http.StatusOK, placeBody(stored)}, nil
+	return putResult(placeBody(stored), created), nil
 }
 
 // tooManyPlaces is not 429, since waiting does not help.

@@ -34,9 +34,7 @@ func (p *publicAPI) registerBackendPlaces() {
 	const path = "/v1/users/{user}/places"
 	op := p.operatorCall("put-user-place", http.MethodPut, path+"/{id}", "Create or replace a place of a user")
 	op.Description, op.Responses = "The user sees, changes and deletes it like any other. The response has no since. "+placeLimit, p.placeResponses()
-	op.Middlewares = append(op.Middlewares, jsonBody)
-	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(smallBody), bodyWithin
-	huma.Register(p.api, op, p.putUserPlace)
+	huma.Register(p.api, withBody(op, smallBody), p.putUserPlace)
 	huma.Register(p.api, p.operatorCall("list-user-places", http.MethodGet, path, "List a user's places"), p.listUserPlaces)
 	huma.Register(p.api, p.operatorCall("delete-user-place", http.MethodDelete, path+"/{id}", "Delete a place of a user"), p.deleteUserPlace)
 }
@@ -55,7 +53,7 @@ func (p *publicAPI) placeOwner(ctx context.Context, in UserPath) (presence.UserI
 	return user, err
 }
 
-func (p *publicAPI) putUserPlace(ctx context.Context, in *userPlaceInput) (*placeOutput, error) {
+func (p *publicAPI) putUserPlace(ctx context.Context, in *userPlaceInput) (*putOutput[PlaceBody], error) {
 	user, err := p.placeOwner(ctx, in.UserPath)
 	if err != nil {
 		return nil, err

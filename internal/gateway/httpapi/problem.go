@@ -24,6 +24,14 @@ func (p *publicAPI) fail(err error) *edge.Problem {
 	return problem
 }
 
+// failIf is fail for an error that may be nil.
+func (p *publicAPI) failIf(err error) error {
+	if err == nil {
+		return nil
+	}
+	return p.fail(err)
+}
+
 // huma keeps the constructor of its own errors, and whether a list may be null,
 // in package variables. Nothing else in this process uses huma.
 func init() {

@@ -82,23 +82,13 @@ func (p *publicAPI) registerRooms() {
 			Tags: []string{"rooms"}, Security: needsEither, Middlewares: huma.Middlewares{p.asEither},
 		}
 	}
-	withBody := func(op huma.Operation) huma.Operation {
-		op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(roomBytes), bodyWithin
-		op.Middlewares = append(op.Middlewares, jsonBody)
-		return op
-	}
-	op := withBody(call("put-room", http.MethodPut, "/v1/rooms/{room}", "Create or update a room"))
+	op := withBody(call("put-room", http.MethodPut, "/v1/rooms/{room}", "Create or update a room"), roomBytes)
 	op.Description = "The token's user owns the room; with an API key, set owner. If a scoped key creates the room, the owner's position is off there until the owner joins or turns it on. In an update, absent fields are unchanged."
-	body := schemaFor[RoomBody](p.api)
-	op.Responses = map[string]*huma.Response{
-		"200":     answer("The room already existed", "application/json", body),
-		"201":     answer("The room was created", "application/json", body),
-		"default": p.errorsOf(),
-	}
+	op.Responses = putResponses[RoomBody](p, "The room already existed", "The room was created")
 	huma.Register(p.api, op, p.putRoom)
 	huma.Register(p.api, call("get-room", http.MethodGet, "/v1/rooms/{room}", "Read a room"), p.getRoom)
 	huma.Register(p.api, call("close-room", http.MethodDelete, "/v1/rooms/{room}", "End a room"), p.closeRoom)
-	op = withBody(call("invite-to-room", http.MethodPost, "/v1/rooms/{room}/invites", "Create an invite to a room"))
+	op = withBody(call("invite-to-room", http.MethodPost, "/v1/rooms/{room}/invites", "Create an invite to a room"), roomBytes)
 	op.DefaultStatus = http.StatusCreated
 	huma.Register(p.api, op, p.inviteToRoom)
 	huma.Register(p.api, call("list-rooms", http.MethodGet, "/v1/rooms", "List my rooms, or all rooms with an API key"), p.listRooms)
@@ -129,12 +119,7 @@ type putRoomInput struct {
 	Body *RoomPutBody
 }
 
-type putRoomOutput struct {
-	Status int
-	Body   RoomBody
-}
-
-func (p *publicAPI) putRoom(ctx context.Context, in *putRoomInput) (*putRoomOutput, error) {
+func (p *publicAPI) putRoom(ctx context.Context, in *putRoomInput) (*putOutput[RoomBody], error) {
 	rooms, id, err := p.keeper(&in.RoomPath)
 	if err != nil {
 		return nil, err
@@ -148,11 +133,7 @@ func (p *publicAPI) putRoom(ctx context.Context, in *putRoomInput) (*putRoomOutp
 	if err != nil {
 		return nil, p.failRoom(err)
 	}
-	status := http.StatusOK
-	if created {
-		status = http.StatusCreated
-	}
-	return &putRoomOutput{Status: status, Body: roomBody(&info, by)}, nil
+	return putResult(roomBody(&info, by), created), nil
 }
 
 func (b *RoomPutBody) room(by presence.UserID) (put ports.RoomPut, err error) {

@@ -42,36 +42,21 @@ type HTTPConfig struct {
 }
 
 // DefaultHTTPConfig returns the limits for which the server is built.
-func DefaultHTTPConfig() HTTPConfig {
-	return HTTPConfig{
-		RequestsPerS: 10,
-		Requests:     40,
-		Reports:      2000,
-		FixesPerS:    200,
-		Fixes:        20_000,
-		OperatorPerS: 500,
-		OperatorMost: 1000,
-		InFlight:     1024, // with bodies of 1 MiB at most, 1 GiB
-		Durable:      10 * time.Second,
-		Within:       20 * time.Second,
-		Now:          time.Now,
-	}
-}
+func DefaultHTTPConfig() HTTPConfig { return HTTPConfig{}.withDefaults() }
 
 func (c HTTPConfig) withDefaults() HTTPConfig {
-	d := DefaultHTTPConfig()
-	c.RequestsPerS = cmp.Or(c.RequestsPerS, d.RequestsPerS)
-	c.Requests = cmp.Or(c.Requests, d.Requests)
-	c.Reports = cmp.Or(c.Reports, d.Reports)
-	c.FixesPerS = cmp.Or(c.FixesPerS, d.FixesPerS)
-	c.Fixes = max(cmp.Or(c.Fixes, d.Fixes), wire.MaxFixes)
-	c.OperatorPerS = cmp.Or(c.OperatorPerS, d.OperatorPerS)
-	c.OperatorMost = cmp.Or(c.OperatorMost, d.OperatorMost)
-	c.InFlight = cmp.Or(c.InFlight, d.InFlight)
-	c.Durable = cmp.Or(c.Durable, d.Durable)
-	c.Within = cmp.Or(c.Within, d.Within)
+	c.RequestsPerS = cmp.Or(c.RequestsPerS, 10)
+	c.Requests = cmp.Or(c.Requests, 40)
+	c.Reports = cmp.Or(c.Reports, 2000)
+	c.FixesPerS = cmp.Or(c.FixesPerS, 200)
+	c.Fixes = max(cmp.Or(c.Fixes, 20_000), wire.MaxFixes)
+	c.OperatorPerS = cmp.Or(c.OperatorPerS, 500)
+	c.OperatorMost = cmp.Or(c.OperatorMost, 1000)
+	c.InFlight = cmp.Or(c.InFlight, 1024) // with bodies of 1 MiB at most, 1 GiB
+	c.Durable = cmp.Or(c.Durable, 10*time.Second)
+	c.Within = cmp.Or(c.Within, 20*time.Second)
 	if c.Now == nil {
-		c.Now = d.Now
+		c.Now = time.Now
 	}
 	return c
 }

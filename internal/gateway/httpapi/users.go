@@ -58,11 +58,6 @@ type UserPath struct {
 	User string `path:"user" example:"ann" doc:"1 to 128 characters of A-Z a-z 0-9 . _ ~ @ | + : = ' -, percent-encoded"`
 }
 
-type putOutput struct {
-	Status int
-	Body   PutBody
-}
-
 type presenceOutput struct {
 	Partial string `header:"Kith-Partial" doc:"Nodes that did not answer, separated by commas; their users appear offline. Absent = the answer is complete"`
 	Body    []StatusBody
@@ -76,21 +71,12 @@ type presenceInput struct {
 
 func (p *publicAPI) registerUsers() {
 	op := p.operatorCall("put-user", http.MethodPut, "/v1/users/{user}", "Create a user, or update the name and colour")
-	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(cardBytes), bodyWithin
-	op.Middlewares = append(op.Middlewares, jsonBody)
-	put := schemaFor[PutBody](p.api)
-	op.Responses = map[string]*huma.Response{
-		"200":     answer("The user already existed", "application/json", put),
-		"201":     answer("The user was created", "application/json", put),
-		"default": p.errorsOf(),
-	}
-	huma.Register(p.api, op, p.putUser)
+	op.Responses = putResponses[PutBody](p, "The user already existed", "The user was created")
+	huma.Register(p.api, withBody(op, cardBytes), p.putUser)
 	huma.Register(p.api, p.operatorCall("get-user", http.MethodGet, "/v1/users/{user}", "Read a user"), p.getUser)
 	huma.Register(p.api, p.operatorCall("erase-user", http.MethodDelete, "/v1/users/{user}", "Erase a user with friendships and history"), p.eraseUser)
 	op = p.operatorCall("presence", http.MethodPost, "/v1/presence", "Read the presence of up to 1,000 users, in the order given")
-	op.Middlewares = append(op.Middlewares, jsonBody)
-	op.MaxBodyBytes = bodyLimit(1 << 20) // 1 000 ids of 128 characters, each as \u0027 if the caller likes
-	op.BodyReadTimeout = bodyWithin
+	op = withBody(op, 1<<20) // 1 000 ids of 128 characters, each as \u0027 if the caller likes
 	huma.Register(p.api, op, p.presence)
 }
 
@@ -133,7 +119,7 @@ type putInput struct {
 	Body *CardChangeBody
 }
 
-func (p *publicAPI) putUser(ctx context.Context, in *putInput) (*putOutput, error) {
+func (p *publicAPI) putUser(ctx context.Context, in *putInput) (*putOutput[PutBody], error) {
 	user, err := p.existingUser(ctx, "user", in.User)
 	if err != nil {
 		return nil, err
@@ -148,11 +134,7 @@ func (p *publicAPI) putUser(ctx context.Context, in *putInput) (*putOutput, erro
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	status := http.StatusOK
-	if created {
-		status = http.StatusCreated
-	}
-	return &putOutput{Status: status, Body: PutBody{User: user, Created: created}}, nil
+	return putResult(PutBody{User: user, Created: created}, created), nil
 }
 
 func (p *publicAPI) getUser(ctx context.Context, in *UserPath) (*struct{ Body UserBody }, error) {
@@ -172,10 +154,7 @@ func (p *publicAPI) eraseUser(ctx context.Context, in *UserPath) (*struct{}, err
 	if err != nil {
 		return nil, err
 	}
-	if err := p.ports.Operator.EraseUser(ctx, user); err != nil {
-		return nil, p.fail(err)
-	}
-	return nil, nil
+	return nil, p.failIf(p.ports.Operator.EraseUser(ctx, user))
 }
 
 func (p *publicAPI) presence(ctx context.Context, in *presenceInput) (*presenceOutput, error) {
