@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -240,20 +241,8 @@ func (r *Redis) validate(fs *Faults) {
 }
 
 func (l *Liveness) validate(fs *Faults) {
-	for _, d := range []struct {
-		key   string
-		value time.Duration
-	}{
-		{"liveness.heartbeat", l.Heartbeat},
-		{"liveness.ttl", l.TTL},
-		{"liveness.stale", l.Stale},
-		{"liveness.confirm", l.Confirm},
-		{"liveness.lease", l.Lease},
-		{"liveness.renew", l.Renew},
-		{"liveness.unknown", l.Unknown},
-		{"liveness.grace", l.Grace},
-	} {
-		between(fs, d.key, d.value, time.Millisecond, time.Hour)
+	for field, value := range reflect.ValueOf(*l).Fields() {
+		between(fs, "liveness."+field.Tag.Get("koanf"), time.Duration(value.Int()), time.Millisecond, time.Hour)
 	}
 	if l.TTL < 2*l.Heartbeat {
 		fs.add("liveness.ttl", "is less than twice liveness.heartbeat, so one lost heartbeat would fence the node", "raise it, or lower liveness.heartbeat")
@@ -284,12 +273,11 @@ func (l *Liveness) validate(fs *Faults) {
 func address(fs *Faults, key, value string) {
 	_, port, err := net.SplitHostPort(value)
 	if err == nil {
-		var n uint64
-		if n, err = strconv.ParseUint(port, 10, 16); err == nil && n <= 65535 {
-			return
-		}
+		_, err = strconv.ParseUint(port, 10, 16)
 	}
-	fs.add(key, "is not a valid listen address", "write HOST:PORT or :PORT, such as 127.0.0.1:8080")
+	if err != nil {
+		fs.add(key, "is not a valid listen address", "write HOST:PORT or :PORT, such as 127.0.0.1:8080")
+	}
 }
 
 // sameAddress reports whether two listeners would meet: the same port on the
@@ -331,10 +319,7 @@ func between(fs *Faults, key string, v, least, most time.Duration) {
 }
 
 func oneOf(fs *Faults, key, value string, allowed ...string) {
-	for _, a := range allowed {
-		if value == a {
-			return
-		}
+	if !slices.Contains(allowed, value) {
+		fs.add(key, fmt.Sprintf("%q is not a valid value", brief(value)), "use one of "+strings.Join(allowed, ", "))
 	}
-	fs.add(key, fmt.Sprintf("%q is not a valid value", brief(value)), "use one of "+strings.Join(allowed, ", "))
 }

@@ -89,16 +89,12 @@ func toStruct(raw any, t reflect.Type) (v reflect.Value, wrong, do string) {
 		return v, "is " + describe(raw) + ", not a section", fmt.Sprintf("write {%s: …, %s: …}", keys[0], keys[1])
 	}
 	v = reflect.New(t).Elem()
-	names := map[string]int{}
-	for i := range t.NumField() {
-		names[t.Field(i).Tag.Get("koanf")] = i
-	}
 	for name, value := range section {
-		i, known := names[name]
-		if !known && t == reflect.TypeFor[ScopedKey]() { // the name may be a misplaced API key
+		i := slices.Index(keysIn(t), name)
+		if i < 0 && t == reflect.TypeFor[ScopedKey]() { // the name may be a misplaced API key
 			return v, "has an unknown key", "use " + strings.Join(keysIn(t), ", ")
 		}
-		if !known {
+		if i < 0 {
 			return v, fmt.Sprintf("has the unknown key %q", brief(name)), "use " + strings.Join(keysIn(t), ", ")
 		}
 		one, wrong, do := convert(value, t.Field(i).Type)
