@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // drainLook is how often a drain is looked at.
@@ -57,8 +59,6 @@ func (cmd *drainCommand) Run(c *console) error {
 
 // watchDrain shows how many users are left until the node does not answer.
 func watchDrain(ctx context.Context, c *console, port nodePort) error {
-	tick := time.NewTicker(drainLook)
-	defer tick.Stop()
 	for {
 		var cluster clusterView
 		err := port.call(ctx, http.MethodGet, "/v1/cluster", &cluster, http.StatusOK)
@@ -77,9 +77,6 @@ func watchDrain(ctx context.Context, c *console, port nodePort) error {
 		if terminal(c.out) {
 			fmt.Fprintf(c.out, "\r\x1b[K%d users remaining", cluster.users())
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-		}
+		task.Pause(ctx, drainLook)
 	}
 }

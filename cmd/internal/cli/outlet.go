@@ -89,11 +89,9 @@ func (o *outlet) pass() {
 // end passes on what waits, for at most so long.
 func (o *outlet) end(within time.Duration) {
 	close(o.over)
-	late := time.NewTimer(within)
-	defer late.Stop()
 	select {
 	case <-o.done:
-	case <-late.C:
+	case <-time.After(within):
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
@@ -72,9 +73,7 @@ func (r *replay) run(ctx context.Context) error {
 		return err
 	}
 	r.began = r.console.now()
-	showing, stopShowing := context.WithCancel(ctx)
-	var live sync.WaitGroup
-	live.Go(func() { r.show(showing) })
+	stopShowing := task.Start(ctx, r.show)
 	var senders sync.WaitGroup
 	for i, t := range r.rec.tracks {
 		senders.Go(func() { r.send(sending, r.clients[i], t) })
@@ -82,7 +81,6 @@ func (r *replay) run(ctx context.Context) error {
 	senders.Wait()
 	flushed := r.flush(sending)
 	stopShowing()
-	live.Wait()
 	if ctx.Err() != nil {
 		flushed = errors.Join(errors.New("interrupted by a signal"), flushed)
 	}
@@ -158,11 +156,7 @@ func (r *replay) connected(ctx context.Context) error {
 func (r *replay) send(ctx context.Context, c *kith.Client, t track) {
 	for _, p := range t.points {
 		due := r.began.Add(time.Duration(float64(p.at) / r.speed))
-		timer := time.NewTimer(due.Sub(r.console.now()))
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if !task.Pause(ctx, due.Sub(r.console.now())) {
 			return
 		}
 		fix := p.fix
@@ -217,17 +211,10 @@ func (r *replay) show(ctx context.Context) {
 	if terminal(r.console.err) {
 		every, erase, end = liveEvery, "\r\x1b[K", ""
 	}
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			fmt.Fprint(r.console.err, erase)
-			return
-		case <-tick.C:
-			fmt.Fprint(r.console.err, erase, r.line(), end)
-		}
+	for task.Pause(ctx, every) {
+		fmt.Fprint(r.console.err, erase, r.line(), end)
 	}
+	fmt.Fprint(r.console.err, erase)
 }
 
 func (r *replay) line() string {

@@ -1,13 +1,13 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"hash/fnv"
 	"io"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -211,21 +211,16 @@ func (cmd *simCommand) key(cfg *config.Config) (string, error) {
 }
 
 func (cmd *simCommand) writeGraph(c *console, people *sim.Population) error {
-	f, err := os.Create(cmd.WriteGraph)
-	if err != nil {
-		return err
-	}
-	var text strings.Builder
+	var text bytes.Buffer
 	text.WriteString("a,b\n")
 	_ = people.Each(func(a, b string) error {
 		text.WriteString(a + "," + b + "\n")
 		return nil
 	})
-	_, err = io.WriteString(f, text.String())
-	if err = errors.Join(err, f.Close()); err != nil {
+	if err := os.WriteFile(cmd.WriteGraph, text.Bytes(), 0o666); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.out, "%d friendships of %d people; import them with: kith import friends %s\n", people.Pairs, len(people.People), cmd.WriteGraph)
+	_, err := fmt.Fprintf(c.out, "%d friendships of %d people; import them with: kith import friends %s\n", people.Pairs, len(people.People), cmd.WriteGraph)
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -76,19 +77,12 @@ func (s *simSetup) run(ctx context.Context) (outsiders []string, err error) {
 		}
 		return nil
 	})
-	seen := map[string]bool{}
-	for _, names := range others {
-		for _, name := range names {
-			if !seen[name] {
-				seen[name] = true
-				outsiders = append(outsiders, name)
-			}
-		}
-	}
+	outsiders = slices.Concat(others...)
+	slices.Sort(outsiders)
 	if made := s.made.Load(); made > 0 && err == nil {
 		fmt.Fprintf(s.console.out, "%-14s %d created, %d existing\n", "friendships", made, int64(s.people.Pairs)-made)
 	}
-	return outsiders, err
+	return slices.Compact(outsiders), err
 }
 
 func (s *simSetup) path(i int32) string {

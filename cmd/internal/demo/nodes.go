@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
@@ -30,11 +31,11 @@ const (
 // devNodes is several nodes of this process, which answer at one address. They share a
 // store and a Redis, and anyone of them may be killed but the last one.
 type devNodes struct {
-	cfg    config.Config // of each, but for its name and ports
-	opt    node.Options
-	common *node.Common
-	redis  *devRedis // nil = redis.url is set
-	secret []byte    // of gossip and links
+	cfg       config.Config // of each, but for its name and ports
+	opt       node.Options
+	common    *node.Common
+	stopRedis func() // nil = redis.url is set
+	secret    []byte // of gossip and links
 
 	net.Listener // the one address
 	server       *http.Server
@@ -77,10 +78,9 @@ func openNodes(ctx context.Context, cfg config.Config, opt node.Options, n int) 
 		}
 	}()
 	if cfg.Redis.URL == "" {
-		if d.redis, err = startRedis(); err != nil {
+		if d.cfg.Redis.URL, d.stopRedis, err = startRedis(); err != nil {
 			return d, err
 		}
-		d.cfg.Redis.URL = d.redis.url()
 	}
 	if d.common, err = node.OpenCommon(ctx, &d.cfg, opt.Log, nil); err != nil {
 		return d, err
@@ -201,12 +201,9 @@ func (d *devNodes) kill(name string) error {
 func (d *devNodes) revive(as *devNode) {
 	for {
 		d.mu.Lock()
-		pause := time.NewTimer(time.Until(as.back))
+		back := as.back
 		d.mu.Unlock()
-		select {
-		case <-pause.C:
-		case <-d.returns.Done():
-			pause.Stop()
+		if !task.Pause(d.returns, time.Until(back)) {
 			return
 		}
 		err := d.open(d.returns, as)
@@ -245,8 +242,8 @@ func (d *devNodes) Close(context.Context) error {
 	if d.common != nil {
 		errs = append(errs, d.common.Close())
 	}
-	if d.redis != nil {
-		d.redis.close()
+	if d.stopRedis != nil {
+		d.stopRedis()
 	}
 	return errors.Join(errs...)
 }

@@ -167,17 +167,9 @@ func (t *Town) MoveIn(ctx context.Context, n Server, cfg *config.Config) error {
 			return err
 		}
 	}
-	t.Personas.json.Store(t.json())
-	return nil
-}
-
-// json is what the map page reads.
-func (t *Town) json() *[]byte {
 	text, err := json.Marshal(t.personas)
-	if err != nil {
-		panic(err) // strings and finite numbers
-	}
-	return &text
+	t.Personas.json.Store(&text)
+	return err
 }
 
 // Live lets the simulated people live on a node until ctx ends.

@@ -1,29 +1,30 @@
 package demo
 
 import (
+	"context"
 	"fmt"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
-// devRedis is a Redis in this process, so that several nodes can be tried with nothing
+// startRedis runs a Redis in this process, so that several nodes can be tried with nothing
 // installed.
-type devRedis struct {
-	server *miniredis.Miniredis
-	over   chan struct{}
-	ended  chan struct{}
-}
-
-func startRedis() (*devRedis, error) {
-	r := &devRedis{server: miniredis.NewMiniRedis(), over: make(chan struct{}), ended: make(chan struct{})}
-	if err := r.server.Start(); err != nil {
-		return nil, fmt.Errorf("start the embedded Redis (or set redis.url): %w", err)
+func startRedis() (url string, stop func(), err error) {
+	r, err := miniredis.Run()
+	if err != nil {
+		return "", nil, fmt.Errorf("start the embedded Redis (or set redis.url): %w", err)
 	}
-	r.server.Server().SetPreHook(aboutItself)
-	go r.age()
-	return r, nil
+	r.Server().SetPreHook(aboutItself)
+	return "redis://" + r.Addr(), task.Start(context.Background(), func(ctx context.Context) {
+		defer r.Close()
+		for task.Tick(ctx, time.Second) {
+			r.FastForward(time.Second) // lets keys expire: this Redis has no clock of its own for that
+		}
+	}), nil
 }
 
 // aboutItself answers INFO with what nodes ask of a Redis before they use it.
@@ -33,27 +34,4 @@ func aboutItself(c *server.Peer, command string, _ ...string) bool {
 	}
 	c.WriteBulk("redis_version:7.0.0\r\nrole:master\r\nmaxmemory_policy:noeviction\r\n")
 	return true
-}
-
-func (r *devRedis) url() string { return "redis://" + r.server.Addr() }
-
-// age lets keys expire: this Redis has no clock of its own for that.
-func (r *devRedis) age() {
-	defer close(r.ended)
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			r.server.FastForward(time.Second)
-		case <-r.over:
-			return
-		}
-	}
-}
-
-func (r *devRedis) close() {
-	close(r.over)
-	<-r.ended
-	r.server.Close()
 }

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
@@ -115,17 +117,13 @@ func (t *Town) openRide(ctx context.Context, n Server, kind string, riders []*ki
 // rideDoes carries out an operation, once there is a connection.
 func rideDoes(ctx context.Context, rider *kith.Client, room, op string, fields map[string]any) (kith.RoomAnswer, error) {
 	with := map[string]any{"room": room}
-	for k, v := range fields {
-		with[k] = v
-	}
+	maps.Copy(with, fields)
 	for {
 		done, err := rider.Room(ctx, op, with)
 		if !errors.Is(err, kith.ErrNotConnected) {
 			return done, err
 		}
-		select {
-		case <-time.After(rideAgain):
-		case <-ctx.Done():
+		if !task.Pause(ctx, rideAgain) {
 			return done, ctx.Err()
 		}
 	}

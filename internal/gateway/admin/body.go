@@ -152,16 +152,12 @@ func (s *Stats) body(since presence.Millis) StatsBody {
 }
 
 func (s *Stats) node(now reading) NodeStats {
-	state := s.cfg.Ready.NotReady()
-	if state == "" {
-		state = "serving"
-	}
 	var problem string
 	if s.cfg.Problem != nil {
 		problem = s.cfg.Problem()
 	}
 	return NodeStats{
-		Instance: s.cfg.Instance(), State: state, Version: s.cfg.Version, Go: runtime.Version(),
+		Instance: s.cfg.Instance(), State: cmp.Or(s.cfg.Ready.NotReady(), "serving"), Version: s.cfg.Version, Go: runtime.Version(),
 		Started: edge.Millis(s.began), UptimeS: rounded(now.at.Sub(s.began).Seconds()), Problem: problem,
 	}
 }

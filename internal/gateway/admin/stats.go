@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -47,20 +48,18 @@ type Queue struct {
 // It keeps no figures of its own but a short history, so that whoever looks has
 // one at once: Keep moments of eleven numbers.
 type Stats struct {
-	cfg    StatsConfig
-	from   prometheus.Gatherer
-	log    *slog.Logger
-	began  time.Time
-	cancel context.CancelFunc
-	done   chan struct{}
+	cfg   StatsConfig
+	from  prometheus.Gatherer
+	log   *slog.Logger
+	began time.Time
+	stop  func()
 
 	looking sync.Mutex // keeps readings in order
 
 	mu       sync.Mutex
 	readings []reading // of the last window, oldest first; at most Window + 1
 	asked    time.Time // when somebody last wanted the figures
-	moments  []moment  // a ring once there are Keep
-	next     int       // where the next moment goes
+	moments  []moment  // oldest first; at most Keep
 	sample   ports.Sample
 	faulty   bool // the last reading had faults
 }
@@ -86,22 +85,16 @@ func StartStats(cfg StatsConfig, from prometheus.Gatherer, log *slog.Logger) *St
 	if cfg.Instance == nil {
 		cfg.Instance = func() string { return "" }
 	}
-	s := &Stats{cfg: cfg, from: from, log: log, began: cfg.Now(), done: make(chan struct{})}
+	s := &Stats{cfg: cfg, from: from, log: log, began: cfg.Now()}
 	s.look()
-	ctx, cancel := context.WithCancel(context.Background())
-	s.cancel = cancel
-	go s.run(ctx)
+	s.stop = task.Start(context.Background(), s.run)
 	return s
 }
 
 // Close ends the readings. What was last read can still be asked for.
-func (s *Stats) Close() {
-	s.cancel()
-	<-s.done
-}
+func (s *Stats) Close() { s.stop() }
 
 func (s *Stats) run(ctx context.Context) {
-	defer close(s.done)
 	for n := 1; task.Tick(ctx, s.cfg.Every); n++ {
 		if n%s.cfg.Window == 0 || s.watched() {
 			s.look()
@@ -174,13 +167,8 @@ func (s *Stats) window() interval {
 func (s *Stats) remember() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p := momentOf(s.window())
-	if len(s.moments) < s.cfg.Keep {
-		s.moments = append(s.moments, p)
-		return
-	}
-	s.moments[s.next] = p
-	s.next = (s.next + 1) % len(s.moments)
+	s.moments = append(s.moments, momentOf(s.window()))
+	s.moments = s.moments[max(0, len(s.moments)-s.cfg.Keep):]
 }
 
 func momentOf(i interval) moment {
@@ -197,13 +185,7 @@ func momentOf(i interval) moment {
 
 // since returns the moments after a time, oldest first. The caller holds s.mu.
 func (s *Stats) since(at presence.Millis) []moment {
-	var some []moment
-	for i := range s.moments {
-		if p := s.moments[(s.next+i)%len(s.moments)]; p.at > at {
-			some = append(some, p)
-		}
-	}
-	return some
+	return slices.DeleteFunc(slices.Clone(s.moments), func(p moment) bool { return p.at <= at })
 }
 
 // show answers GET /v1/stats. ?since=T leaves out what the history has up to T.
