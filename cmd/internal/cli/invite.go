@@ -52,8 +52,14 @@ func (cmd *inviteCommand) Run(c *console) error {
 	}
 	for _, user := range link.Created {
 		fmt.Fprintf(c.out, "Created user %s.\n", user)
+		name := ""
+		if user == link.User && cmd.Name != nil {
+			name = *cmd.Name
+		}
 		if other := link.Similar[user]; other != "" {
 			warnOfSimilar(c, user, other)
+		} else if others, _ := cmd.namesakes(c, string(user), name); len(others) > 0 {
+			fmt.Fprintf(c.err, "kith: warning: %q is a new account with the same name as %s; if you meant that person, use their id, and run: kith user remove %[1]s\n", user, strings.Join(others, " and "))
 		}
 	}
 	_, err := fmt.Fprintf(c.out, "%sThis link signs one browser in as %s. Send it privately; it expires %s.\n%s\n",

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
@@ -60,7 +61,13 @@ func (t *userTarget) call(c *console, method, path string, in, out any) error {
 	if _, err := presence.ParseExistingID(t.User); err != nil {
 		return usageError{err}
 	}
-	return t.request(c, method, "/v1/users/"+url.PathEscape(t.User)+path, in, out)
+	err := t.request(c, method, "/v1/users/"+url.PathEscape(t.User)+path, in, out)
+	if p, ok := errors.AsType[*edge.Problem](err); ok && p.Status == http.StatusNotFound {
+		if others, exists := t.namesakes(c, t.User, ""); !exists && len(others) > 0 {
+			return fmt.Errorf("no user has the id %q; did you mean %s?", t.User, strings.Join(others, " or "))
+		}
+	}
+	return err
 }
 
 // request sends in to a path of the node, and decodes the response into out. Both may be nil.

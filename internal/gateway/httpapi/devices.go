@@ -119,7 +119,7 @@ func parseKeyName(s string) (presence.DeviceID, error) {
 func (p *publicAPI) failKeys(err error) *edge.Problem {
 	switch {
 	case errors.Is(err, ports.ErrNotFound):
-		return edge.NewProblem(http.StatusNotFound, wire.NotFound, "no such user; check the id, or create the user with kith invite")
+		return edge.NewProblem(http.StatusNotFound, wire.NotFound, "no such user; look up the id with kith user list")
 	case errors.Is(err, ports.ErrConflict):
 		return edge.NewProblem(http.StatusConflict, wire.Conflict, "a device with this name already exists; choose another name or revoke that device")
 	case errors.Is(err, ports.ErrTooMany):
