@@ -34,6 +34,7 @@ type PreviewBody struct {
 	User    presence.PublicID `json:"user" example:"ann"`
 	Name    string            `json:"name,omitempty" example:"Ann"`
 	Expires presence.Millis   `json:"expires" doc:"Unix milliseconds"`
+	Inviter string            `json:"inviter,omitempty" doc:"The name of the user who invited this new user"`
 
 	Introduce []PersonBody `json:"introduce,omitempty" doc:"Friends of the inviter. Show them, and let the user choose who gets a friend request"`
 }
@@ -117,10 +118,14 @@ func (p *publicAPI) previewInvite(ctx context.Context, in *struct{ Body RedeemBo
 		return nil, p.failInvite(err)
 	}
 	introduced, err := p.introducedBy(ctx, in.Body.Invite)
+	var inviter string
+	if port := p.introducingInvites(); port != nil && err == nil {
+		inviter, err = port.InviterName(ctx, in.Body.Invite)
+	}
 	if err != nil {
 		return nil, p.fail(err)
 	}
-	return &struct{ Body PreviewBody }{PreviewBody{invite.User, invite.Name, invite.Expires, persons(introduced)}}, nil
+	return &struct{ Body PreviewBody }{PreviewBody{invite.User, invite.Name, invite.Expires, inviter, persons(introduced)}}, nil
 }
 
 func (p *publicAPI) redeemInvite(ctx context.Context, in *redeemInput) (*signedInOutput, error) {

@@ -26,6 +26,8 @@ type Introductions interface {
 type IntroducingInvites interface {
 	// InviteIntroducing is InviteMember. It returns ErrNotFriend unless all friends are the inviter's.
 	InviteIntroducing(ctx context.Context, key string, inviter presence.PublicID, name string, friends []presence.PublicID) (OwnInvite, error)
+	// InviterName returns the name of the user who created an invite for a new user, or "".
+	InviterName(ctx context.Context, invite string) (string, error)
 	// IntroducedBy returns the people that an unused invite introduces.
 	IntroducedBy(ctx context.Context, invite string) ([]presence.Person, error)
 	// Answer sends the new user's requests to some of them, and dismisses the others. An offer

@@ -22,6 +22,7 @@ var (
 type IntroductionStore interface {
 	Introduce(ctx context.Context, via, user presence.UserID, others []presence.UserID, invited bool, expires presence.Millis) error
 	Introductions(ctx context.Context, user presence.UserID, now presence.Millis) ([]presence.Person, error)
+	InviterName(ctx context.Context, invite store.Secret) (string, error)
 	InviteIntroductions(ctx context.Context, invite store.Secret, now presence.Millis) ([]presence.Person, error)
 	DismissIntroduction(ctx context.Context, user presence.UserID, other presence.PublicID) error
 }
@@ -91,6 +92,12 @@ func (s Service) InviteIntroducing(ctx context.Context, key string, inviter pres
 func (s Service) IntroducedBy(ctx context.Context, invite string) ([]presence.Person, error) {
 	all, err := s.Store.InviteIntroductions(ctx, hash(invite), s.after(0))
 	return all, account.GatewayError(err)
+}
+
+// InviterName implements ports.IntroducingInvites.
+func (s Service) InviterName(ctx context.Context, invite string) (string, error) {
+	name, err := s.Store.InviterName(ctx, hash(invite))
+	return name, account.GatewayError(err)
 }
 
 // Answer implements ports.IntroducingInvites. The invite is used up by now, so no failure may keep the
