@@ -92,7 +92,7 @@ func TestC1_ChoicesMadeOfflineWaitAndSurviveAReload(t *testing.T) {
 		tb.has("#choices", "blocking bob, hiding from everyone")
 		tb.onScreen("#choices")
 		tb.review("choices-waiting")
-		require.NotRegexp(t, "is hidden|is blocked|Ghost mode is on", eval[string](tb, `document.body.textContent`))
+		require.NotRegexp(t, "is hidden|is blocked", eval[string](tb, `document.body.textContent`))
 
 		tb.reloadWith("alice", `"none"`)
 		tb.has("#choices", "blocking bob, hiding from everyone")

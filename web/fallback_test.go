@@ -33,7 +33,7 @@ func TestAnSOSAndAHideNeedNoSocket(t *testing.T) {
 		bob(fmt.Sprintf(`"type":"sos".*"lat":%v`, homeLat))
 
 		alice.click("#tab-me")
-		alice.click(`.sharing [value="none"]`)
+		alice.click("#ghost")
 		alice.has("#my-sos", "Nobody can see it")
 	})
 	alice.has("#my-sos", "Your SOS is on.")

@@ -150,7 +150,7 @@ func TestFamily_FromTheSelfHostingGuide(t *testing.T) {
 	anna.source("this browser")
 	anna.has(`[aria-pressed="true"]`, "Stop using my location")
 	david.click("#tab-me")
-	david.confirm("Revoke David’s phone")
+	david.confirm("Disconnect David’s phone")
 	david.until("lists only the browser", `document.querySelectorAll("[data-device]").length === 1`)
 	require.Eventually(t, func() bool { return report() == http.StatusUnauthorized }, patience, 10*poll)
 }

@@ -13,6 +13,12 @@ func (tb *tab) link(selector string) string {
 	return eval[string](tb, `document.querySelector(`+quote(selector+" code")+`).textContent`)
 }
 
+// isPlain checks that the page shows neither a generated id nor jargon.
+func (tb *tab) isPlain() {
+	tb.t.Helper()
+	require.NotRegexp(tb.t, `(clara|ben)-\w{6}|(?i:\bkey\b|revoke|topic|token|precision|ghost)`, eval[string](tb, `document.body.innerText`))
+}
+
 // After the first invite, everything is done in the browsers: no command runs, and the test calls no API.
 func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	const name, school = `<img src=x>Clara`, `<b>School</b>`
@@ -36,11 +42,20 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	anna.onScreen("#invite .qr")
 	anna.audit("journey-1-invite")
 	anna.click("#invite .primary")
+	anna.has(`.row[data-is="offline"]`, "invited")
+	anna.fill("#invite-name", name)
+	anna.onScreen("#namesake")
+	anna.review("journey-1-duplicate")
 
 	clara := fresh(invite, home)
 	clara.has("h1", "Are you "+name+"?")
-	row := `.row[data-user="` + eval[string](clara, `document.querySelector(".id").textContent`) + `"]`
+	clara.has(".who-card", "Anna has invited you")
+	row := `.row[data-user="` + eval[string](clara, `document.querySelector(".id").dataset.user`) + `"]`
+	require.Regexp(t, `clara-\w{6}`, row)
+	clara.isPlain()
 	clara.click("#sign-in")
+	clara.has("#where", "stops sharing")
+	clara.isPlain()
 	clara.button("Use my location")
 	clara.shows("anna")
 	anna.has(row, "2.2 km")
@@ -83,6 +98,8 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	tablet.has(row+" .arrivals li:nth-child(2)", "Arrived at "+school)
 	tablet.click(".handle")
 	tablet.audit("journey-5-arrivals")
+	tablet.click(row + " .row-head") // an open card would get a 404 when Clara hides or leaves
+	tablet.lacks(row + " .arrivals")
 
 	clara.click("#share-link")
 	follow := clara.link("#links")
@@ -102,4 +119,36 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	viewer.lacks("#viewer-pin")
 	require.NotContains(t, eval[string](viewer, `document.title + document.body.textContent`), "Clara")
 	viewer.audit("journey-9-ended")
+
+	clara.click("#tab-me")
+	clara.click("#link-browser")
+	laptop := fresh(clara.link("#invite"), home)
+	laptop.click("#sign-in")
+	hideLosePhoneAndLeave(clara, laptop)
+	anna.lacks(row)
+}
+
+func hideLosePhoneAndLeave(lost, laptop *tab) {
+	lost.button("That was me")
+	lost.lacks(`.sharing input[value="none"]`)
+	lost.click("#ntfy-summary")
+	lost.isPlain()
+	lost.click("#ghost")
+	laptop.has("#is-ghost", "is hidden")
+	laptop.isPlain()
+	laptop.click("#tab-me")
+	laptop.click(".handle")
+	laptop.review("journey-10-hidden")
+	lost.b.whileDown(func() {
+		laptop.confirm("Lost a phone?")
+		lost.has(".who-card", "has been signed out")
+	})
+	lost.isPlain()
+	laptop.isPlain()
+	laptop.b.whileDown(func() {
+		laptop.confirm("Delete my account")
+		laptop.has(".who-card", "Your account has been deleted")
+	})
+	laptop.isPlain()
+	laptop.review("journey-11-left")
 }

@@ -98,7 +98,7 @@ func TestP1_ThreeDevicesAgree(t *testing.T) {
 	ghost(first)
 	agree("is a ghost", seenBy("Your location is hidden")+` && document.querySelectorAll('.row[data-is="near"]').length === 0`, alice...)
 	for _, tb := range alice {
-		const meaning = "Ghost mode is on. Your current location is hidden, and you cannot see your friends."
+		const meaning = "Your current location is hidden, and you cannot see your friends."
 		tb.until("says what that means", says(meaning)+` && toasted.includes(`+quote(meaning)+`)`)
 	}
 	bob.misses("alice", "offline")

@@ -59,7 +59,7 @@ func TestNtfy_TheServersListShowsFailuresAndEndsAnySubscription(t *testing.T) {
 	tb.click("#tab-me")
 	tb.click("#ntfy summary")
 	connect(tb, "tk_replaced")
-	tb.has("#subscriptions", "refuses the access token")
+	tb.has("#subscriptions", "refuses the access code")
 	tb.run(chromedp.Reload()) // opening the page must not renew it, which would hide the failure
 	tb.has("#push-failing [role=alert]", "may not be told of an SOS")
 	tb.review("push-failing")

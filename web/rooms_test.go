@@ -136,10 +136,10 @@ func TestRoom_ChatAndOwnerControlsOnAPhone(t *testing.T) {
 	alice.confirm("Remove Sam")
 	sam.has("h1", "removed you")
 	sam.review("guest-removed")
-	alice.until("has revoked the links", says("been revoked"))
+	alice.until("has revoked the links", says("links to this room have ended"))
 
 	link = invite()
-	alice.confirm("Revoke links")
+	alice.confirm("End all links")
 	valid := invite()
 	sam.visit(link)
 	sam.submit("#guest-name", "Sam")

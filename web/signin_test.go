@@ -63,7 +63,7 @@ func TestSignIn_LastsUntilRevokedOrSignedOut(t *testing.T) {
 	second.review("me")
 	second.run(chromedp.Focus(chromedp.CSS(".details summary")))
 	second.review("me-devices")
-	second.confirm("Revoke")
+	second.confirm("Disconnect")
 	tb.has(".who-card", "has been signed out")
 	tb.review("revoked")
 	second.confirm("Sign out")

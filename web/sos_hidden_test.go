@@ -44,7 +44,7 @@ func TestSOS_OfAHiddenUserShowsOnlyTheNewPosition(t *testing.T) {
 	require.NotContains(t, eval[string](bob, `received`), fmt.Sprint(`"lat":`, hiddenLat))
 
 	alice.click("#tab-me")
-	alice.click(`.sharing [value="none"]`)
+	alice.click("#ghost")
 	alice.has("#self", "hidden")
 	require.False(t, eval[bool](alice, `Boolean(document.querySelector(".and-then"))`), "the next hide has no end")
 	alice.has("#my-sos .buttons", "Show my location")

@@ -50,7 +50,7 @@ func TestFamily_MeetsOnAStreetMapWithoutTypingAnID(t *testing.T) {
 	}
 	signIn := func(tb *tab) (user string) {
 		tb.has(".id", "")
-		user = eval[string](tb, `document.querySelector(".id").textContent`)
+		user = eval[string](tb, `document.querySelector(".id").dataset.user`)
 		tb.click("#sign-in")
 		tb.has("#where", "")
 		require.Empty(t, eval[string](tb, `location.hash`))
@@ -58,7 +58,11 @@ func TestFamily_MeetsOnAStreetMapWithoutTypingAnID(t *testing.T) {
 	}
 	anna := fresh(first, 43.7374, 7.4198)
 	signIn(anna)
+	anna.until("shows the file's region", `[...document.querySelectorAll(".basemap .leaflet-tile")].some((tile) => tile.key?.split(":")[2] >= 9)`)
+	anna.review("streets-0-region")
 	anna.button("Use my location")
+	anna.drawsNames(names[0])
+	anna.review("streets-0-alone")
 	invite := func(name, introduced string) string {
 		anna.has("#invite-name", "")
 		anna.fill("#invite-name", name)
@@ -85,6 +89,7 @@ func TestFamily_MeetsOnAStreetMapWithoutTypingAnID(t *testing.T) {
 	ben := fresh(forBen, 43.7357, 7.4219)
 	parent := signIn(ben)
 	ben.has(".request", "introduced by Anna")
+	ben.isPlain()
 	ben.has(`.row[data-user="anna"]`, "Anna")
 	ben.drawsNames(names[0]) // without a position of his own, the map frames his friends
 	ben.lacks(`.row[data-user="` + child + `"]`)

@@ -63,14 +63,14 @@ export function Devices({ live, created, onCreated, children }) {
       <span class="who"><span class="name">${device}</span>
         <span class="sub">${current ? "This browser" : `${kind === "app" ? "App" : "Browser"} · ${last_seen ? `last used ${seen(last_seen, live.now())}` : "not used yet"}`}</span>
         ${dropped && html`<span class="sub dropped">${droppedText(dropped, live.now())}</span>`}</span>
-      ${!current && html`<${Confirm} label="Revoke" subject=${device} question=${`“${device}” will lose access to your account immediately.`} onConfirm=${() => revoke(device)} />`}</li>`)}</ul>
+      ${!current && html`<${Confirm} label="Disconnect" subject=${device} question=${`“${device}” will lose access to your account immediately.`} onConfirm=${() => revoke(device)} />`}</li>`)}</ul>
     ${others.length > 0 && html`<div class="buttons" id="revoke-all"><${Confirm} label="Lost a phone? Sign out all other devices" action="Sign out all" onConfirm=${revokeOthers}
       question=${`These will lose access immediately: ${others.join(", ")}. Your follow links and room invites will end, and so will unused invites for your account or from those devices. This browser stays signed in.`} /></div>`}
     ${children}
     ${created ? html`<${Settings} live=${live} created=${created} used=${devices.find(({ device }) => device === created.device)} onDone=${() => onCreated(null)} />` : html`<form class="field" onSubmit=${create}>
       <label for="device-name">Connect a phone app<span class="sub block">This page shares your location only while it is on screen. An app such as OwnTracks continues in the background.</span></label>
       <div class="inline"><input id="device-name" required maxlength="64" autocomplete="off" placeholder="Phone name" value=${name}
-        onInput=${(/** @type {FieldEvent} */ e) => setName(e.currentTarget.value)} /><button class="primary" disabled=${change.busy}>Create key</button></div></form>`}
+        onInput=${(/** @type {FieldEvent} */ e) => setName(e.currentTarget.value)} /><button class="primary" disabled=${change.busy}>Connect app</button></div></form>`}
     <p class="hint wrong" role="alert">${change.error || listing.error}</p>
   </section>`;
 }
@@ -111,7 +111,7 @@ function Settings({ live, created: { device, apps }, used, onDone }) {
     ${app.settings.map(({ name, value }) => html`<${Copyable} key=${app.id + name} label=${name} value=${value} />`)}
     ${app.note && !app.link && html`<p class="sub">${app.note}</p>`}</div>`;
   return html`<div class="card stack" id="device-settings" ref=${card}>
-    <p><b>Settings for “${device}”</b><span class="sub block">They contain a secret key and are shown only once.</span></p>
+    <p><b>Settings for “${device}”</b><span class="sub block">They contain a password and are shown only once.</span></p>
     <select aria-label="App" value=${app.id} onChange=${(/** @type {FieldEvent} */ e) => setID(e.currentTarget.value)}>
       ${apps.map((a) => html`<option key=${a.id} value=${a.id}>${a.name}</option>`)}</select>
     <ol class="steps">

@@ -16,7 +16,7 @@ const high = 48;
 const half = 20;
 
 /** What stands over the map, in its pixels; arrows make room for it. */
-const over = () => [...document.querySelectorAll(".toasts, .self, .tools, .share-link, .leaflet-control-attribution")].map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0);
+const over = () => [...document.querySelectorAll(".toasts, .self, .tools, .share-link, .leaflet-control-attribution, .pin-button, #my-pin")].map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0);
 
 function arrows(live, map) {
   const { min, max } = map.free();
@@ -30,10 +30,11 @@ function arrows(live, map) {
     if (!at) continue;
     const side = at.x > (box.left + box.right) / 2 ? "right" : "left";
     const begins = side === "right" ? at.x - w : at.x;
-    for (const r of others) {
-      if (begins > r.right || begins + w < r.left || at.y + half < r.top || at.y - half > r.bottom) continue;
-      at.y = r.top < max.y / 2 ? r.bottom + half + 8 : r.top - half - 8;
-    }
+    const column = others.filter((r) => begins <= r.right && begins + w >= r.left);
+    const free = [at.y, ...column.flatMap((r) => [r.top - half - 8, r.bottom + half + 8]).filter((y) => y >= box.top && y <= box.bottom)]
+      .filter((y) => column.every((r) => y + half < r.top || y - half > r.bottom));
+    if (free.length === 0) continue;
+    at.y = free.sort((a, b) => Math.abs(a - at.y) - Math.abs(b - at.y))[0];
     if (placed.some((o) => Math.abs(o.begins - begins) < w && Math.abs(o.y - at.y) < high)) continue;
     placed.push({ ...at, f, side, begins });
     if (placed.length === most) break;

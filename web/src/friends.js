@@ -6,7 +6,7 @@ import { Distance, Facts, LowBattery } from "./facts.js";
 import { ago, metres } from "./geo.js";
 import { html } from "./html.js";
 import { idPattern } from "./identity.js";
-import { Introduce } from "./introductions.js";
+import { Introduce, hasFriendNamed } from "./introductions.js";
 import { look } from "./look.js";
 import { Alerts } from "./notifications.js";
 import { isVague } from "./precision.js";
@@ -117,9 +117,9 @@ function Ghost({ live }) {
   if (!live.ghost) return null;
   const share = live.shareWith("");
   return html`<div class="card" id="is-ghost">
-    <p><b>Ghost mode is on.</b> Your current location is hidden${live.near.size ? "" : ", and you cannot see your friends"}. ${whatGhostsLeave()}</p>
+    <p><b>Your current location is hidden</b>${live.near.size ? "" : ", and you cannot see your friends"}. ${whatGhostsLeave()}</p>
     ${ending(live, share) && html`<p class="sub">${ending(live, share)}</p>`}
-    <div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Turn off ghost mode</button></div>
+    <div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Stop hiding</button></div>
   </div>`;
 }
 
@@ -128,13 +128,15 @@ function introducedBy(live, user) {
   return live.mine.friends?.has(via) ? `, introduced by ${live.nameOf(via)}` : "";
 }
 
-// Anybody may take any name, so the id stands there too.
+/** Anybody may take any name, so a request shows the id unless a friend vouches for an unambiguous name. */
+const needsID = (live, user) => live.nameOf(user) !== user && (!introducedBy(live, user) || hasFriendNamed(live, live.nameOf(user)));
+
 const Requests = ({ live, users }) => [...(users ?? [])].map((user) => html`
   <div class="card request" key=${user} data-user=${user} data-asks="me">
     <${Avatar} live=${live} user=${user} />
-    <span class="who"><span class="name">${live.nameOf(user)}</span><span class="sub">${live.nameOf(user) === user ? "" : `${user} `}wants to be your friend${introducedBy(live, user)}</span></span>
-    <div class="buttons"><button class="primary" onClick=${() => live.friend("accept", user)}>Accept<span class="hidden"> ${user}</span></button>
-    <button class="plain" onClick=${() => live.friend("decline", user)}>Decline<span class="hidden"> ${user}</span></button></div>
+    <span class="who"><span class="name">${live.nameOf(user)}</span><span class="sub">${needsID(live, user) ? `${user} ` : ""}wants to be your friend${introducedBy(live, user)}</span></span>
+    <div class="buttons"><button class="primary" onClick=${() => live.friend("accept", user)}>Accept<span class="hidden"> ${live.nameOf(user)}</span></button>
+    <button class="plain" onClick=${() => live.friend("decline", user)}>Decline<span class="hidden"> ${live.nameOf(user)}</span></button></div>
   </div>`);
 
 // A list of people with what can be done about each; nothing if it is empty.
@@ -155,7 +157,7 @@ function Ask({ live }) {
     if (await live.friend("request", user.trim())) setUser("");
   };
   return html`<form class="field" onSubmit=${submit}>
-    <label for="ask-user">Add a friend by user ID<span class="sub"> (${config.dev ? "for example, linus" : `yours is ${live.me.user}`})</span></label>
+    <label for="ask-user">Add a friend by user ID<span class="sub"> (${config.dev ? "for example, linus" : `yours is ${config.invites ? "under Me, Details" : live.me.user}`})</span></label>
     <div class="inline"><input id="ask-user" required pattern=${idPattern} autocomplete="off" autocapitalize="none" spellcheck=${false} value=${user} onInput=${(e) => setUser(e.currentTarget.value)} />
     <button class="primary">Send request</button></div>
   </form>`;

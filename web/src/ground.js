@@ -45,6 +45,11 @@ export class Ground {
     }
   }
 
+  /** Two corners of the map file, once it is open. */
+  get region() {
+    return this.#file?.bounds.map(([lat, lng]) => ({ lat, lng }));
+  }
+
   /** @param {boolean} failed */
   #setFailed(failed) {
     if (this.failed === failed) return;

@@ -13,6 +13,9 @@ export const most = 20;
 /** The user's friends, except one. @param {Live} live @param {string} [except] @returns {Person[]} */
 export const friendsOf = (live, except) => [...(live.mine.friends?.keys() ?? [])].filter((user) => user !== except).map((user) => ({ user, name: live.nameOf(user) }));
 
+/** @param {Live} live @param {string} name */
+export const hasFriendNamed = (live, name) => friendsOf(live).some((friend) => friend.name?.toLowerCase() === name.trim().toLowerCase());
+
 /**
  * A checkbox for each person. Returns the ticked users, and the element.
  * @param {Person[]} people @param {boolean} ticked their state at first @param {string} legend
@@ -59,10 +62,10 @@ export function Introductions({ live, introductions: { open, read } }) {
     await action().finally(read);
     document.getElementById("tab-panel")?.focus({ preventScroll: true });
   });
-  // Anybody may take any name, so the id is shown too.
+  // Anybody may take any name, so the id is shown if a friend has the same one.
   return html`${open.map(({ user, name = user, via }) => html`<div class="card introduction" key=${user} data-user=${user}>
       <p><b><bdi>${live.nameOf(via)}</bdi> introduces <bdi>${name}</bdi>.</b></p>
-      <p class="sub">If ${user} accepts your friend request, you see each other’s location.</p>
+      <p class="sub">If <bdi>${hasFriendNamed(live, name) ? user : name}</bdi> accepts your friend request, you see each other’s location.</p>
       <div class="buttons"><button class="primary" disabled=${busy} onClick=${() => answer(() => live.friend("request", user, name))}>Send request<span class="hidden"> to ${name}</span></button>
         <button class="plain" disabled=${busy} onClick=${() => answer(() => live.call("DELETE", `me/introductions/${encodeURIComponent(user)}`))}>Dismiss<span class="hidden"> ${name}</span></button></div></div>`)}
     ${error && html`<p class="hint wrong" role="alert">${error}</p>`}`;

@@ -4,9 +4,10 @@ import { base, config } from "./config.js";
 import { Copyable, useRequest } from "./controls.js";
 import { timeText } from "./days.js";
 import { html } from "./html.js";
-import { friendsOf, most, useTicks } from "./introductions.js";
+import { friendsOf, hasFriendNamed, most, useTicks } from "./introductions.js";
 import { load, save } from "./saved.js";
 import { isKey } from "./session.js";
+import { invitedEntry } from "./standing.js";
 
 /** @import { Device } from "./devices.js" */
 /** @import { FieldEvent, Live } from "./types.js" */
@@ -20,10 +21,20 @@ export function useInvite(live) {
   /** @param {string} [name] of a new user @param {string[]} [introduce] friends to whom that user is introduced */
   const create = (name, introduce) => busy || run(async () => {
     const response = await live.call("POST", "me/invites", { body: { name, introduce, base_url: base() } });
-    setInvite({ ...(await response.json()), name });
+    const created = await response.json();
+    if (created.user) save(invitedEntry, { ...load(invitedEntry), [created.user]: created.expires });
+    setInvite({ ...created, name });
   });
   useEffect(() => live.on("signedIn", () => setInvite((shown) => (shown?.user ? shown : null))), []);
+  useEffect(() => forgetJoined(live));
   return { invite, busy, error, create, close: () => setInvite(null) };
+}
+
+/** Keeps a friend who has joined and then hides from appearing as invited again. @param {Live} live */
+function forgetJoined(live) {
+  const all = Object.entries(load(invitedEntry) ?? {});
+  const open = all.filter(([user, expires]) => expires > live.now() && !live.locate(user) && !live.mine.friends?.get(user)?.last_seen);
+  if (open.length < all.length) save(invitedEntry, Object.fromEntries(open));
 }
 
 /** @param {{live: Live, inviting: Inviting}} props */
@@ -32,8 +43,9 @@ export function InviteMember({ live, inviting: { invite, busy, error, create, cl
   useEffect(() => void (invite && setName("")), [invite]);
   const friends = config.introduce ? friendsOf(live) : [];
   const [introduce, ticks] = useTicks(friends, friends.length <= most, "Introduce them to these friends, who each get a request:");
+  const duplicate = name !== "" && !busy && hasFriendNamed(live, name);
   // The ticks appear below the button, where a phone would hide them.
-  useEffect(() => void (name && document.getElementById("invite-name")?.closest("form")?.scrollIntoView({ block: "nearest" })), [name !== ""]);
+  useEffect(() => void (name && document.getElementById("invite-name")?.closest("form")?.scrollIntoView({ block: "nearest" })), [name !== "", duplicate]);
   if (!config.invites || !isKey(live.me.token)) return null;
   if (invite) {
     return html`<${Link} live=${live} invite=${invite} title=${`Invite for ${invite.name}`} onDone=${close}>
@@ -48,6 +60,8 @@ export function InviteMember({ live, inviting: { invite, busy, error, create, cl
     <label for="invite-name">Invite someone who is new to Kith</label>
     <div class="inline"><input id="invite-name" required maxlength="64" autocomplete="off" placeholder="Their name" value=${name}
       onInput=${(/** @type {FieldEvent} */ e) => setName(e.currentTarget.value)} /><button class="primary" aria-busy=${busy}>Create invite</button></div>
+    ${duplicate && html`<p class="wrong" id="namesake" role="alert"><bdi>${name}</bdi> is already your friend, and this invite would create a second account.
+      For a new phone, ask the person who runs this server for a link.</p>`}
     ${name !== "" && ticks}
     <p class="wrong" role="alert">${error}</p></form>`;
 }

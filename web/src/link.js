@@ -1,6 +1,6 @@
 // The state of the connection in words.
 import { useState } from "preact/hooks";
-import { base } from "./config.js";
+import { base, config } from "./config.js";
 import { html } from "./html.js";
 import { userOf } from "./identity.js";
 
@@ -86,7 +86,7 @@ export function TokenForm({ user, onToken }) {
     onToken(token.trim(), stay);
   };
   return html`<form class="field" onSubmit=${submit}>
-    <label for="token">Invite link or token</label>
+    <label for="token">Invite link${config.invites && !user ? "" : " or token"}</label>
     <input id="token" required autocapitalize="none" spellcheck=${false} autocomplete="off" value=${token} aria-invalid=${wrong !== ""} aria-describedby="token-wrong"
       onInput=${(e) => { setToken(e.currentTarget.value); setWrong(""); }} />
     ${!user && userOf(token) && html`<label class="check"><input type="checkbox" checked=${stay} onChange=${(e) => setStay(e.currentTarget.checked)} /> Stay signed in on this browser</label>`}

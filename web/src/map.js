@@ -2,6 +2,7 @@
 import L from "leaflet";
 import "leaflet/dist/leaflet.css";
 import { CanvasLayer } from "./canvaslayer.js";
+import { config } from "./config.js";
 import { Ground } from "./ground.js";
 import { pin as pinRadius } from "./marks.js";
 import { People } from "./people.js";
@@ -77,6 +78,7 @@ export class KithMap {
 
   onGround() {
     this.ground?.redraw();
+    if (this.base?.region && !this.touched && !this.pin.at && !this.friendsFramed && this.map.getZoom() < 3) this.fitAll(this.base.region);
     if (!this.base || Boolean(this.tilesFail) === this.base.failed) return;
     this.tilesFail = this.base.failed;
     this.live.emit("change");
@@ -202,7 +204,7 @@ export class KithMap {
     this.map.setView(this.map.unproject(this.map.project(to, zoom).add(off), zoom), zoom, { animate });
   }
 
-  /** Shows me and the friends around me, as near as there are streets; without friends, how far I see. */
+  /** Shows me and the friends around me, as near as there are streets; without friends, my streets or how far I see. */
   frame() {
     const { pin, live } = this;
     if (!pin.at) return void (live.located.length > this.friendsFramed && !pin.byHand && this.frameFriends());
@@ -213,7 +215,7 @@ export class KithMap {
     this.farFramed = live.far.size;
     if (this.alone && live.far.size > 0) return void this.fitAll([me, ...live.located]);
     const nearest = [...live.near].map(([, f]) => f).sort((a, b) => a.distance_m - b.distance_m).slice(0, framed);
-    let around = me.toBounds(nearest.length ? 400 : 2 * live.radius);
+    let around = me.toBounds(nearest.length || config.mapFile || (config.tiles && live.settings?.far) ? 400 : 2 * live.radius);
     for (const f of nearest) {
       const wider = L.latLngBounds(around.getSouthWest(), around.getNorthEast());
       for (const { lat, lng } of extentOf(f)) wider.extend([lat, nearestCopy(lng, me.lng)]);

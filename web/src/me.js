@@ -26,7 +26,7 @@ export function Me({ live, pin, map, offered, licences, onSwitch, onErased, devi
     ${!live.me.guest && html`<${Shown} live=${live} />
     <h2 class="section">Who can see you</h2>
     <p class="hint">${rule(live)}</p>
-    <label class="switch"><span class="who"><span class="name">Ghost mode</span><span class="sub">Hides your location. You cannot see your friends while it is on. ${whatGhostsLeave()}</span>
+    <label class="switch"><span class="who"><span class="name">Hide my location</span><span class="sub">While you hide, you cannot see your friends. ${whatGhostsLeave()}</span>
       <${Unconfirmed} live=${live} about=${(message) => isShare(message, "")} /></span>
       <input type="checkbox" role="switch" id="ghost" disabled=${ghost && !live.mine.share} checked=${ghost} onChange=${(e) => live.hide(e.currentTarget.checked)} /><span class="track" aria-hidden="true"></span></label>
     <${Sharing} live=${live} user="" /><${ArrivalsSwitch} live=${live} />`}

@@ -84,7 +84,7 @@ export function Ntfy({ live, listing }) {
   useEffect(() => void (mine?.failing && details.current?.setAttribute("open", "")), [Boolean(mine?.failing)]);
   const test = async () => {
     await listing.test();
-    live.emit("say", "A test notification is on its way. If it does not arrive, check the topic and the token.");
+    live.emit("say", "A test notification is on its way. If it does not arrive, check the address and the access code.");
   };
   /** The control that had the focus disappears. @param {() => Promise<void>} action */
   const change = (action) => busy || run(async () => {
@@ -109,19 +109,19 @@ export function Ntfy({ live, listing }) {
     await endSubscription(live, saved.id);
     forgetNtfy(live.me.user);
   };
-  const tokenField = html`<label for="ntfy-token">Access token, if the server needs one</label>
+  const tokenField = html`<label for="ntfy-token">Access code, if the ntfy server needs one</label>
     <input id="ntfy-token" autocomplete="off" autocapitalize="off" spellcheck=${false} placeholder="tk_…" ...${bind("token")} />`;
   return html`<details class="alerts" id="ntfy" ref=${details}>
     <summary id="ntfy-summary">Notify through ntfy${state}</summary>
-    <p class="sub">The ntfy app is a second way to get alerts on a phone. <b>The ntfy server can read them</b>, including names and places, and so can anyone who knows an unprotected topic. They never contain coordinates.</p>
-    ${on ? html`<${Copyable} label="Subscribe to this topic in the app" value=${saved.ntfy} />
-      ${[401, 403].includes(mine?.failing?.status ?? 0) && html`<form onSubmit=${connect}>${tokenField}<div class="buttons"><button class="primary" aria-busy=${busy}>Try this token</button></div></form>`}
+    <p class="sub">The ntfy app is a second way to get alerts on a phone. <b>The ntfy server can read them</b>, including names and places, and so can anyone who knows an unprotected address. They never contain coordinates.</p>
+    ${on ? html`<${Copyable} label="Subscribe to this address in the app" value=${saved.ntfy} />
+      ${[401, 403].includes(mine?.failing?.status ?? 0) && html`<form onSubmit=${connect}>${tokenField}<div class="buttons"><button class="primary" aria-busy=${busy}>Try this code</button></div></form>`}
       <p class="sub">Signing out turns it off, unless you have also entered it in another browser.</p>
       <div class="buttons"><button aria-busy=${busy} onClick=${() => busy || run(test)}>Send a test</button>
         <button class="plain" id="ntfy-off" onClick=${() => change(turnOff)}>Turn off</button></div>`
     : html`<form onSubmit=${connect}>
-      ${state && html`<p class="sub">This browser does not know the topic in the list above. To change its token, enter the same address again.</p>`}
-      <${Copyable} label="A topic that is hard to guess" value=${suggestion} />
+      ${state && html`<p class="sub">This browser does not know the address of the subscription above. To change its access code, enter that address again.</p>`}
+      <${Copyable} label="A name that is hard to guess" value=${suggestion} />
       <label for="ntfy-topic">Subscribe to it in the app, then enter its address</label>
       <input id="ntfy-topic" required inputmode="url" autocomplete="off" autocapitalize="off" spellcheck=${false} placeholder="https://ntfy.sh/kith-…" ...${bind("ntfy")} />
       ${tokenField}

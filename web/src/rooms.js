@@ -89,7 +89,7 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
   const revoke = async () => {
     if (!(await act("revoke"))) return;
     setLink("");
-    live.emit("say", "All links to this room have been revoked.");
+    live.emit("say", "All links to this room have ended.");
   };
   // After a kick alone, the id in an old link would still admit other accounts to an open room.
   const kick = async (user) => (await act("kick", { user })) && revoke();
@@ -112,7 +112,7 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
     ${owner && html`<${Extend} live=${live} room=${room} />`}
     <div class="buttons">
       <button class="plain" id="room-leave" onClick=${() => act("leave")}>Leave</button>
-      ${owner && html`<${Confirm} label="Revoke links" question="All links to this room will stop working. Current members stay in the room." onConfirm=${revoke} />
+      ${owner && html`<${Confirm} label="End all links" question="All links to this room will stop working. Current members stay in the room." onConfirm=${revoke} />
         <${Confirm} label="End room" question="The room will end for everyone, and its messages and stored locations will be deleted." onConfirm=${() => act("close")} />`}
     </div>`;
 }

@@ -90,7 +90,7 @@ export class Said {
 
   // The friends leave the view a moment after the server has said that I hide.
   onGhost({ ghost, near }) {
-    const text = ghost ? `Ghost mode is on. Your current location is hidden${near.size ? "" : ", and you cannot see your friends"}.` : this.ghost && "Ghost mode is off.";
+    const text = ghost ? `Your current location is hidden${near.size ? "" : ", and you cannot see your friends"}.` : this.ghost && "You are no longer hidden.";
     if (text !== this.ghost) this.say(text, { about: "ghost" });
     this.ghost = text;
   }

@@ -4,7 +4,7 @@ import { APIError, call } from "./api.js";
 import { load, save } from "./saved.js";
 
 /** @typedef {{user: string, name: string, token: string, at: null, kept: true}} Session */
-/** @typedef {{user: string, name?: string, introduce?: {user: string, name?: string}[]}} Preview */
+/** @typedef {{user: string, name?: string, inviter?: string, introduce?: {user: string, name?: string}[]}} Preview */
 
 const entry = "kith.session";
 

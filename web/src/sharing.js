@@ -47,22 +47,23 @@ export function Sharing({ live, user }) {
   const waits = live.choices.overdue.some((message) => isShare(message, user));
   const all = live.shareWith("")?.mode;
   const less = user && modes.findIndex(([m]) => m === all) > modes.findIndex(([m]) => m === share.mode);
+  const offered = modes.filter(([m]) => user || m !== "none"); // a switch hides from everyone
   // For a while is a change from how it was, and it will be so again.
   const last = (ms) => live.share(user, mode, ms ? Date.now() + ms : 0, ms ? (before === mode ? "none" : before) : undefined);
   return html`
     <fieldset class="sharing ${waits ? "waits" : ""}">
-      <legend>${user ? `Sharing with ${live.nameOf(user)}` : "Maximum precision for everyone"}</legend>
-      <div class="segments">
-        ${modes.map(([m, label, what]) => html`<label key=${m} class="segment" title=${what}>
+      <legend>${user ? `Sharing with ${live.nameOf(user)}` : mode === "none" ? "Stay hidden" : "What others can see"}</legend>
+      ${offered.some(([m]) => m === mode) && html`<div class="segments">
+        ${offered.map(([m, label, what]) => html`<label key=${m} class="segment" title=${what}>
           <input type="radio" name=${`share-${user}`} value=${m} checked=${mode === m} onChange=${() => live.share(user, m, until, until ? then : undefined)} /><span>${label}</span></label>`)}
-      </div>
+      </div>`}
       <div class="until">
         <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${clock(end)}</option>`}
           ${ends.map(([ms, label]) => html`<option key=${ms} value=${ms}>${label}</option>`)}</select>
         ${until > 0 && html`<select class="and-then" aria-label="Setting afterwards" value=${then} onChange=${(e) => live.share(user, mode, until, e.currentTarget.value)}>
           ${modes.map(([m, label]) => html`<option key=${m} value=${m}>Then ${label.toLowerCase()}${m === before && m !== mode ? ", as before" : ""}</option>`)}</select>`}
       </div>
-      <p class="sub">${waits && html`<span class="unconfirmed">Waiting. Last confirmed: ${label(share.mode)}.</span> `}${ending(live, share)} ${less && (all === "none" ? "Currently hidden, because ghost mode is on." : `Currently limited to ${label(all)} by your setting for everyone.`)}</p>
+      <p class="sub">${waits && html`<span class="unconfirmed">Waiting. Last confirmed: ${label(share.mode)}.</span> `}${ending(live, share)} ${less && (all === "none" ? "You are currently hidden from everyone." : `Currently limited to ${label(all)} by your setting for everyone.`)}</p>
     </fieldset>`;
 }
 

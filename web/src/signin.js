@@ -41,7 +41,8 @@ export function SignIn({ invite, before, onDone, onCancel }) {
   const name = invited.name || invited.user;
   const other = before && before.user !== invited.user;
   return html`<${Card}><h1>Are you ${name}?</h1>
-    <p>This browser will stay signed in to the account <b class="id">${invited.user}</b>. Its friends will see the location that you share.</p>
+    ${invited.inviter && html`<p><b><bdi>${invited.inviter}</bdi></b> has invited you, and will be your friend.</p>`}
+    <p>This browser will stay signed in as <b class="id" data-user=${invited.user}>${name}${other && name !== invited.user && ` (${invited.user})`}</b>. That account’s friends will see the location that you share.</p>
     ${ticks}
     <p class="hint">The link works once. Continue only if this is you, in the browser that you normally use.</p>
     ${other && html`<p><b>This signs ${before.name} out of this browser.</b></p>${apps.list}`}

@@ -2,6 +2,10 @@
 import { reasonFor } from "./discovery.js";
 import { ago } from "./geo.js";
 import { isOffline } from "./places.js";
+import { load } from "./saved.js";
+
+/** Maps the users whom this browser has invited, and has not seen since, to the expiry of their invite. */
+export const invitedEntry = "kith.invited";
 
 const dayMs = 86_400_000;
 /** After this long, a friend who was online out of range may no longer be, so the age is shown. */
@@ -38,7 +42,7 @@ export function standing(live, { user, share, state, last_seen: last }) {
   if (isOffline(place)) return { is: "offline", words: lastSeen(live.now() - place.ts) };
   if (place) return { is: "far", words: "" };
   if (share?.mode === "none") return { is: "hidden", words: "cannot see your location" };
-  if (live.ghost) return { is: "ghost", words: "hidden while ghost mode is on" };
+  if (live.ghost) return { is: "ghost", words: "not shown while you hide" };
   const gone = live.gone.get(user);
   const newer = gone && gone.at > live.readAt && left[gone.reason];
   const is = newer || (state === "live" || state === "idle" ? "elsewhere" : "offline");
@@ -47,6 +51,7 @@ export function standing(live, { user, share, state, last_seen: last }) {
   if (is === "elsewhere") return { is, words: `online${age > currentMs ? ` ${ago(age)}` : ""}, not nearby${area}` };
   if (gone?.reason === "stale" && newer) return { is, words: `no recent location${area}` };
   const at = newer ? gone.at + live.clockAhead : last;
+  if (!at && load(invitedEntry)?.[user] > live.now()) return { is, words: `invited${area}` };
   return { is, words: (at ? `last seen ${seen(at, live.now())}` : "not seen recently") + area };
 }
 

@@ -44,7 +44,7 @@ function Reason({ live, pin }) {
   return html`<div class="card" id="strangers-empty">
     <p><b>${effect}, because ${cause}.</b> ${advice}</p>
     ${(status === "no_fix" || status === "lingering") && !pin.following && html`<div class="buttons"><button class="primary" onClick=${async () => setError(await pin.use())}>Use my location</button></div>`}
-    ${status === "hidden" && live.ghost && html`<div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Turn off ghost mode</button></div>`}
+    ${status === "hidden" && live.ghost && html`<div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Stop hiding</button></div>`}
     <p class="wrong" role="alert">${error}</p>
   </div>`;
 }

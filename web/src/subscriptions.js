@@ -55,7 +55,7 @@ function failureText({ kind, host, failing }, now) {
   const { since, status } = failing;
   const cause = status === 0 ? "does not respond" : status === 429 ? "is limiting this server’s messages"
     : status !== 401 && status !== 403 ? `answers with status ${status}`
-    : kind === "ntfy" ? "refuses the access token, or needs one" : "refuses the messages. Turn notifications off and on again in that browser";
+    : kind === "ntfy" ? "refuses the access code, or needs one" : "refuses the messages. Turn notifications off and on again in that browser";
   return `Failing since ${timeText(since, now)}: ${host} ${cause}.`;
 }
 
@@ -79,8 +79,8 @@ export function Subscriptions({ live, listing, here, onEnd }) {
     document.getElementById("notifications-title")?.focus();
   });
   return html`<div id="subscriptions"><ul class="rows" aria-label="Where notifications go">${listing.all?.map((s) => {
-    const name = s.kind === "ntfy" ? "ntfy topic" : s.id === here ? "This browser" : "Another browser";
-    const effect = s.kind === "web" && s.id !== here ? " It subscribes again when Kith is opened there, unless you revoke it under Your devices." : "";
+    const name = s.kind === "ntfy" ? "ntfy app" : s.id === here ? "This browser" : "Another browser";
+    const effect = s.kind === "web" && s.id !== here ? " It subscribes again when Kith is opened there, unless you disconnect it under Your devices." : "";
     return html`<li class="row asked" key=${s.id}>
       <span class="who"><span class="name">${name}</span><span class="sub">${s.host} · added ${timeText(s.created, live.now())}</span>
         ${s.failing && html`<span class="sub dropped">${failureText(s, live.now())}</span>`}</span>

@@ -12,11 +12,11 @@ export function WhereAmI({ pin, live, onClose, onApp }) {
     setAsking(false);
   };
   const { guest } = live.me;
-  const who = guest ? "Everyone in this room will see your location." : live.ghost ? "Ghost mode is on, so your location will stay hidden." : `Share your location ${live.settings?.far ? "with" : "to see"} your friends. ${rule(live)}`;
+  const who = guest ? "Everyone in this room will see your location." : live.ghost ? "You are hiding, so nobody will see your location." : `Share your location ${live.settings?.far ? "with" : "to see"} your friends. ${rule(live)}`;
   return html`<div class="float where" id="where">
     <h2>Where are you?</h2>
     <button class="close" aria-label="Not now" onClick=${onClose}>×</button>
-    <p class="sub">${who}</p>
+    <p class="sub">${who} This page stops sharing when you leave it.</p>
     <div class="buttons">
       <button class="primary" disabled=${asking} onClick=${use}>${asking ? "Locating…" : "Use my location"}</button>
       ${!guest && html`<button class="plain" onClick=${onApp}>Use an app</button>`}

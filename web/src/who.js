@@ -11,7 +11,7 @@ export const Card = ({ children }) => html`<main class="who-page"><div class="wh
 
 export function Who({ offered, broken, notice, onBecome }) {
   const form = html`
-    <p class="hint">Open your invite link, or paste it here. If you are signed in on another device, create one there under Me. Otherwise the server’s administrator can, with <code>kith invite</code>.</p>
+    <p class="hint">Open your invite link, or paste it here. If you are signed in on another device, create one there under Me. Otherwise ask the person who runs this server.</p>
     <${TokenForm} user="" onToken=${(token, stay) => onBecome(stay ? keep(userOf(token), token) : person(token, offered))} />`;
   return html`<${Card}>
     <h1>Sign in</h1>

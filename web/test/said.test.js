@@ -78,8 +78,8 @@ test("P3: a ghost is told so, in whichever order the server says it, and not tha
     }
     f.change();
     const says = () => f.said.toasts.map((t) => t.text).join();
-    assert.equal(says(), "Ghost mode is on. Your current location is hidden, and you cannot see your friends.");
-    for (const [ghost, text] of [[false, "Ghost mode is off."], [true, "Ghost mode is on. Your current location is hidden, and you cannot see your friends."]]) {
+    assert.equal(says(), "Your current location is hidden, and you cannot see your friends.");
+    for (const [ghost, text] of [[false, "You are no longer hidden."], [true, "Your current location is hidden, and you cannot see your friends."]]) {
       f.live.ghost = ghost;
       f.change();
       assert.equal(says(), text, "only what is so");
