@@ -138,6 +138,7 @@ func hideLosePhoneAndLeave(lost, laptop *tab) {
 	laptop.isPlain()
 	laptop.click("#tab-me")
 	laptop.click(".handle")
+	laptop.has(".sharing .segments", "Area") // without passing through Exact
 	laptop.review("journey-10-hidden")
 	lost.b.whileDown(func() {
 		laptop.confirm("Lost a phone?")

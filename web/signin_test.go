@@ -66,6 +66,7 @@ func TestSignIn_LastsUntilRevokedOrSignedOut(t *testing.T) {
 	second.confirm("Disconnect")
 	tb.has(".who-card", "has been signed out")
 	tb.review("revoked")
+	second.lacks("#revoke-all") // its label also contains the next one
 	second.confirm("Sign out")
 	second.has("#token", "")
 	second.run(chromedp.Reload())

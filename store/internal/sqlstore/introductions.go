@@ -82,11 +82,8 @@ func (db *DB) InviteIntroductions(ctx context.Context, invite store.Secret, now 
 }
 
 // InviterName returns the name of the user who created an invite for a new user, or "".
-func (db *DB) InviterName(ctx context.Context, invite store.Secret) (name string, err error) {
-	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		return tx.QueryRowContext(ctx, "SELECT coalesce((SELECT name FROM user WHERE id = (SELECT inviter FROM sign_in WHERE hash = ?)), '')", hexHash(invite)).Scan(&name)
-	})
-	return name, err
+func (db *DB) InviterName(ctx context.Context, invite store.Secret) (string, error) {
+	return readValue[string](ctx, db, "SELECT coalesce((SELECT name FROM user WHERE id = (SELECT inviter FROM sign_in WHERE hash = ?)), '')", hexHash(invite))
 }
 
 // DismissIntroduction refuses the offer of a request from user to other, if there is one.
