@@ -37,15 +37,7 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	anna.button("Use my location")
 	anna.has("#my-pin", "")
 	anna.lacks("#tab-discover")
-	anna.submit("#invite-name", name)
-	invite := anna.link("#invite")
-	anna.onScreen("#invite .qr")
-	anna.audit("journey-1-invite")
-	anna.click("#invite .primary")
-	anna.has(`.row[data-is="offline"]`, "invited")
-	anna.fill("#invite-name", name)
-	anna.onScreen("#namesake")
-	anna.review("journey-1-duplicate")
+	invite := inviteRelative(anna, name)
 
 	clara := fresh(invite, home)
 	clara.has("h1", "Are you "+name+"?")
@@ -126,6 +118,20 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	laptop.click("#sign-in")
 	hideLosePhoneAndLeave(clara, laptop)
 	anna.lacks(row)
+}
+
+// inviteRelative returns the link, and checks the warning about a second invite.
+func inviteRelative(anna *tab, name string) string {
+	anna.submit("#invite-name", name)
+	invite := anna.link("#invite")
+	anna.onScreen("#invite .qr")
+	anna.audit("journey-1-invite")
+	anna.click("#invite .primary")
+	anna.has(`.row[data-is="offline"]`, "invited")
+	anna.fill("#invite-name", name)
+	anna.onScreen("#namesake")
+	anna.review("journey-1-duplicate")
+	return invite
 }
 
 func hideLosePhoneAndLeave(lost, laptop *tab) {
