@@ -35,7 +35,7 @@ func (n *Node) newHostSetup() *hostSetup {
 	users.StaleAfter, users.Grace = n.cfg.Presence.StaleAfter, n.cfg.Presence.OfflineGrace
 	users.Mutual, users.MaxSpeed = n.cfg.Presence.Mutual, n.cfg.Presence.MaxSpeedMPS
 	users.Far, users.JumpHold, users.RoomCheck = n.cfg.Presence.Far, n.cfg.Presence.JumpHold, actors.RoomCheck
-	users.Dwell, users.ResumeAt, users.Crowded = n.cfg.Presence.Dwell, n.now().Add(alerts.ResendTime), socket.CrowdOf(n.hub).UntilFor
+	users.Dwell, users.ResumeAt, users.Crowded = n.cfg.Presence.Dwell, n.now().Add(alerts.ResendTime), socket.CrowdOf(n.hub)
 	rooms := room.Default()
 	rooms.Silence, rooms.PerS = n.roomSilence(), n.cfg.Gateway.FixesPerS
 	rooms.Absence = 2 * n.cfg.Presence.OfflineGrace // all clients of a dead node reconnect at once

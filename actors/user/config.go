@@ -19,8 +19,10 @@ type Config struct {
 	Far        bool          // friends may watch a user from any distance
 	LastKnown  time.Duration // with Far: how long after their last report friends stay in the far list
 
-	// Crowded returns until when the servers have kept clients from connecting (U29). It may be nil.
-	Crowded func(presence.UserID) presence.Millis
+	// Crowded reports until when the servers have kept clients from connecting (U29). It may be nil.
+	Crowded interface {
+		UntilFor(presence.UserID) presence.Millis
+	}
 
 	// Cached: each report is written to the location cache too, which knows of every
 	// user who is online where they are and on which node; friends are found there.

@@ -13,5 +13,5 @@ func (s *State) quitAt() presence.Millis {
 		return s.quit
 	}
 	limit := cmp.Or(s.heard, s.quit-grace) + millis(s.cfg.StaleAfter)
-	return max(s.quit, min(s.cfg.Crowded(s.id)+grace, limit))
+	return max(s.quit, min(s.cfg.Crowded.UntilFor(s.id)+grace, limit))
 }

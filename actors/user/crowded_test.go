@@ -20,7 +20,7 @@ func crowdedTown(t *testing.T, d time.Duration) *town {
 	tw.fix("bob", point(t, 50, 10))
 	tw.told("ann", "enter bob 0 m")
 	end := tw.world.Now.Add(d).UnixMilli()
-	tw.cfg.Crowded = func(presence.UserID) presence.Millis { return presence.Millis(min(end, tw.world.Now.UnixMilli())) }
+	tw.cfg.Crowded = crowdedUntil(func() presence.Millis { return presence.Millis(min(end, tw.world.Now.UnixMilli())) })
 	tw.world.Send(tw.at("bob"), &actors.Detach{Conn: conn, CutOff: true})
 	return tw
 }
@@ -58,3 +58,7 @@ func TestU29_AHideLooksLikeACleanClose(t *testing.T) {
 		tw.fades("ann", "bob")
 	}
 }
+
+type crowdedUntil func() presence.Millis
+
+func (f crowdedUntil) UntilFor(presence.UserID) presence.Millis { return f() }

@@ -301,7 +301,7 @@ func TestHandover_TheOlderConnectionIsReplacedIfTheClaimIsNoticedFirst(t *testin
 // Alice's client may still show a friend who has blocked her meanwhile, so her view does not wait longer.
 func TestU29_CrowdedServersDoNotDelayAResumedView(t *testing.T) {
 	now, cfg := presence.Millis(1_800_000_000_000), Default()
-	cfg.Cached, cfg.Routed, cfg.Crowded = true, true, func(presence.UserID) presence.Millis { return now }
+	cfg.Cached, cfg.Routed, cfg.Crowded = true, true, crowdedUntil(now+60_000)
 	s := New(&cfg, 1, 1)
 	step := func(m actors.Message) { s.Step(time.UnixMilli(int64(now)), m, new(actors.Outbox)) }
 	step(&actors.Claimed{User: "alice", Session: 42, Resume: &actors.Checkpoint{Fixes: []presence.Fix{{TS: now}}, Heard: now, CutOff: true}})
@@ -314,3 +314,7 @@ func TestU29_CrowdedServersDoNotDelayAResumedView(t *testing.T) {
 	step(&actors.Tick{})
 	require.False(t, s.resuming())
 }
+
+type crowdedUntil presence.Millis
+
+func (c crowdedUntil) UntilFor(presence.UserID) presence.Millis { return presence.Millis(c) }

@@ -42,7 +42,9 @@ func TestProxy_EveryEndReachesBothSides(t *testing.T) {
 	for code, end := range map[presence.CloseCode]func(entry, home *stage){
 		presence.Moved:      func(_, home *stage) { home.hub.Close(home.connID(), presence.Moved) },
 		presence.Overloaded: func(_, home *stage) { home.hub.Stop() },
-		presence.Draining:   func(entry, _ *stage) { entry.hub.conns.each(func(c *Conn) { c.closeFor(0, presence.Draining, "test") }) },
+		presence.Draining: func(entry, _ *stage) {
+			entry.hub.conns.each(func(c *Conn) { c.closeFor(0, presence.Draining, "test") })
+		},
 	} {
 		entry, home := proxyStages(t, func(c *SocketConfig) { c.CloseWithin = edgetest.Patience })
 		c := entry.connected("alice")
