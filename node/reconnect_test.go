@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/sqlmeter"
 	"github.com/kith-nearby/kith/node/config"
@@ -181,7 +182,8 @@ func TestReconnect_ShowsNoForbiddenPosition(t *testing.T) {
 		if friend, ok := map[string]presence.PublicID{"hide": "", "area": w.viewerName}[name]; ok { // the fix stays forbidden afterwards
 			owner.hangUp()
 			again.hangUp()
-			eventually(t, func() bool { return r.silent().Share(t.Context(), w.id, friend, presence.Exact, 0, nil) == nil })
+			choice := fence.WithChoice(t.Context(), fence.Choice{Read: time.Now().Add(time.Millisecond)}) // as the gateway makes it
+			eventually(t, func() bool { return r.silent().Share(choice, w.id, friend, presence.Exact, 0, nil) == nil })
 			r.as(name, 0).logIn()
 			r.syncChanges()
 			again = r.as(string(w.viewerName), 1).connect("tablet")
