@@ -95,7 +95,7 @@ func (s Logins) Arrive(ctx context.Context, user presence.UserID) (self ports.Se
 	return s.self(l), l.asked, l.inRooms, nil
 }
 
-// CardsFor is Cards for one viewer, whom each renaming of a friend concerns.
+// CardsFor is Cards with a cache for one viewer. A change of a friend's card clears that cache.
 func (s Logins) CardsFor(ctx context.Context, viewer presence.UserID, users []presence.PublicID) (people []presence.Person, err error) {
 	r := &s.Changes.logins
 	l, was := r.find(viewer)

@@ -36,7 +36,7 @@ func merge(calls [][]Query) (merged []Query) {
 var wantedKey = strings.NewReplacer("?1", "wanted_key", "?", "wanted_key")
 
 // lateral combines equal queries whose argument is an integer or a string. The subquery hides the
-// array from the planner, and OFFSET keeps the plan of a single query, whatever their number.
+// array from the planner. OFFSET keeps the plan of a single query for a group of any size.
 func lateral(group []Query) Query {
 	if len(group) == 1 {
 		return group[0]
