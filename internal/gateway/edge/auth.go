@@ -71,6 +71,7 @@ type Auth struct {
 	scoped           []scopedKey
 	parser           *jwt.Parser
 	algorithms       []string
+	refusals         *Refusals
 	provider         *providerKeys                // nil = no JWKS URL
 	stored           func(presence.PublicID) bool // see WithStoredUsers; may be nil
 }
@@ -87,7 +88,7 @@ func NewAuth(cfg AuthConfig) (*Auth, error) {
 	case len(secret) < MinSecret && !cfg.Dev:
 		faults = append(faults, fmt.Errorf("auth.hs256_secret has %d bytes and needs at least %d; generate one with: openssl rand -hex 32", len(secret), MinSecret))
 	}
-	a := &Auth{secret: secret, audience: cfg.Audience, issuer: cfg.Issuer}
+	a := &Auth{secret: secret, audience: cfg.Audience, issuer: cfg.Issuer, refusals: new(Refusals)}
 	if len(secret) > 0 || len(cfg.OldSecrets) > 0 {
 		a.algorithms = append(a.algorithms, jwt.SigningMethodHS256.Alg())
 	}
@@ -206,10 +207,10 @@ func (a *Auth) User(token string, now time.Time) (Claims, error) {
 		return Claims{}, refused("the token's header has crit, which is not supported")
 	}
 	if err := checkTimes(&rc.RegisteredClaims, now); err != nil {
-		return Claims{}, err
+		return Claims{}, a.refusals.Note(presence.PublicID(rc.subject()), now, err)
 	}
 	if a.audience != "" && !slices.Contains(rc.Audience, a.audience) || a.issuer != "" && rc.Issuer != a.issuer {
-		return Claims{}, refused("the token was issued for another service: its aud or iss does not match this server")
+		return Claims{}, a.refusals.Note(presence.PublicID(rc.subject()), now, refused("the token was issued for another service: its aud or iss does not match this server"))
 	}
 	user, err := a.parseUser(rc.subject())
 	if err != nil {

@@ -194,6 +194,7 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	cancel()
 	switch {
 	case errors.Is(err, ports.ErrNotFound):
+		_ = edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), errors.New("the user did not exist"))
 		c.reject(f, wire.NewError(wire.Unauthorized, "token", "The token is valid, but its user does not exist; ask the operator to create it."), presence.Unauthorized)
 		return
 	case err != nil:

@@ -41,6 +41,7 @@ func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access presence.Access) 
 		c.pass, err = c.sockets.hub.lockouts.Admit(c.user, access, c.lockOut)
 	}
 	if err != nil {
+		_ = edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), err)
 		c.reject(f, edge.AccessError(err), presence.Unauthorized)
 	}
 	return err == nil
