@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/links"
 	"github.com/kith-nearby/kith/node/internal/live"
 	"github.com/kith-nearby/kith/node/internal/status"
+	"github.com/kith-nearby/kith/node/internal/views"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/web"
 )
@@ -47,7 +48,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	n.public.server = edge.NewServer(public, n.log)
 	n.hub.LimitConnections(n.public.server)
 	admin := admin.NewAdminHandler(admin.AdminConfig{
-		Hosts: n.cfg.Node.AdminHosts, Page: web.Operator(), Stats: n.stats, Users: n.inspector(), Hub: n.hub,
+		Hosts: n.cfg.Node.AdminHosts, Page: web.Operator(), Stats: n.stats, Users: views.Explainer{Inspector: n.inspector(), Accounts: n.accounts}, Hub: n.hub,
 	}, n.overview, n.metrics, n.log, n.metrics)
 	n.admin.server = edge.NewServer(admin, n.log)
 	n.mode.forward(public, admin)

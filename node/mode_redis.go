@@ -158,7 +158,7 @@ func (m *redisMode) tellActors(before, now *registry.Standing) {
 		m.n.host.Send(actors.Self, &actors.Drain{})
 	}
 	if now.Exit && !before.Exit {
-		m.n.fail(exitReason(now))
+		m.n.fail(liveness.ExitReason(now))
 	}
 }
 
@@ -173,11 +173,4 @@ func (m *redisMode) tellCache(before, now *registry.Standing) {
 	if (now.Lost || now.Life != before.Life) && m.n.host.Users() > 0 {
 		m.homes.Rewrite()
 	}
-}
-
-func exitReason(s *registry.Standing) error {
-	if s.Phase == registry.Fenced {
-		return errors.New("another process has registered under node.name; give each node a unique name")
-	}
-	return errors.New("this node has been unable to reach redis for minutes while other nodes can; exiting so that users reconnect elsewhere")
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/internal/audit"
 	"github.com/kith-nearby/kith/node/internal/changes"
@@ -58,11 +60,13 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 	n.accounts.Committed, n.auditor = n.changes.Committed, audit.Single{Host: n.host}
 	n.overview = n.mode.wireServices(status.Overview{
 		Host: n.host, Ready: n.ready, Version: n.opt.Version, Instance: n.Instance, URL: n.PublicURL, Stop: n.askStop, Actors: n.app.Counts,
+		Config: &n.cfg, Usage: func() ports.Usage { return admin.UsageOf(n.stats) },
 	})
 	if n.auth, err = newAuth(&n.cfg, n.log); err != nil {
 		return nil, err
 	}
 	n.auth = n.auth.WithStoredUsers(n.userStored)
+	n.views.Refusals = edge.RefusalsOf(n.auth)
 	return n.writing(n.accounts.Metrics(), n.accounts.Flush, func(ctx context.Context) { n.accounts.Keep(ctx, n.log) }), nil
 }
 

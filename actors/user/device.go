@@ -184,6 +184,8 @@ type Snapshot struct {
 	// Only if asked for closely.
 	Devices []DeviceState
 	Friends []FriendState // who are online, in order of id
+	// Fix describes the position. An Outdated one came late and is stale, so nobody enters the view.
+	Fix struct{ Known, Coarse, Outdated bool }
 }
 
 // onInspect answers with a Snapshot.
@@ -202,6 +204,9 @@ func (t *turn) onInspect(m *actors.Inspect) {
 	}
 	if m.Closely {
 		s.Devices, s.Friends = t.deviceStates(), t.friendStates()
+		if t.position != nil {
+			s.Fix.Known, s.Fix.Coarse, s.Fix.Outdated = true, t.position.Coarse(), t.lateAndStale()
+		}
 	}
 	if m.Shown && t.conns == 0 { // else the connections are shown it by themselves
 		t.allSeen()

@@ -58,13 +58,17 @@ func NewAdminHandler(cfg AdminConfig, cluster ports.Cluster, gatherer prometheus
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
-	mux.HandleFunc("GET /v1/cluster", a.showCluster)
+	mux.HandleFunc("GET /v1/cluster", a.show(clusterBody))
+	mux.HandleFunc("GET /v1/health", a.show(func(info *ports.ClusterInfo) any { return info.Health }))
 	mux.HandleFunc("POST /v1/drain", a.drain)
 	if cfg.Stats != nil {
 		mux.HandleFunc("GET /v1/stats", cfg.Stats.show)
 	}
 	if cfg.Users != nil {
 		mux.HandleFunc(socket.TraceRoute, socket.TraceHandler(cfg.Users, cfg.Hub))
+	}
+	if users, ok := cfg.Users.(explainer); ok {
+		mux.HandleFunc("GET /v1/users/{viewer}/sees/{user}", whyHandler(users))
 	}
 	slots := make(chan struct{}, adminSlots)
 	e := &edge.Port{
@@ -130,6 +134,7 @@ type memberBody struct {
 	Version  string `json:"version,omitempty"`
 
 	Actors map[string]int `json:"actors,omitempty"`
+	ports.Usage
 }
 
 type instanceBody struct {
@@ -195,16 +200,23 @@ var reapReasons = map[string]string{
 	"resumed":    "an earlier lease holder had begun to reap it",
 }
 
-func (a *admin) showCluster(w http.ResponseWriter, r *http.Request) {
-	info, err := a.cluster.Cluster(r.Context())
-	if err != nil {
-		a.log.Warn("cannot read the cluster's state", "err", err)
-		edge.PortProblem(err).Write(w)
-		return
+// show responds with a part of the cluster's state.
+func (a *admin) show(body func(*ports.ClusterInfo) any) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		info, err := a.cluster.Cluster(r.Context())
+		if err != nil {
+			a.log.Warn("cannot read the cluster's state", "err", err)
+			edge.PortProblem(err).Write(w)
+			return
+		}
+		edge.WriteBody(w, http.StatusOK, body(&info))
 	}
+}
+
+func clusterBody(info *ports.ClusterInfo) any {
 	body := ClusterBody{Members: []memberBody{}, Instances: []instanceBody{}, Rooms: info.Rooms, Links: []linkBody{}}
 	for _, m := range info.Members {
-		body.Members = append(body.Members, memberBody{m.Instance.Name, m.Instance.String(), m.Address, m.State, m.Self, m.Users, m.Rooms, m.Cells, m.Links, m.Link, m.Version, info.Actors[m.Instance]})
+		body.Members = append(body.Members, memberBody{m.Instance.Name, m.Instance.String(), m.Address, m.State, m.Self, m.Users, m.Rooms, m.Cells, m.Links, m.Link, m.Version, info.Actors[m.Instance], m.Usage})
 	}
 	body.Partial = info.Partial
 	if p := info.LastReap; p != nil {
@@ -227,5 +239,5 @@ func (a *admin) showCluster(w http.ResponseWriter, r *http.Request) {
 	for _, l := range info.Links {
 		body.Links = append(body.Links, linkBody{l.Peer.String(), l.Up, l.InFlight})
 	}
-	edge.WriteBody(w, http.StatusOK, body)
+	return body
 }

@@ -61,7 +61,7 @@ func TestAdminShowsTheCluster(t *testing.T) {
 	w := edgetest.Ask(h, "GET", "/v1/cluster")
 	require.Equal(t, "application/json", w.Header().Get("Content-Type"))
 	require.JSONEq(t, `{
-		"members":[{"node":"n1","instance":"n1#17","address":"10.0.0.1:8080","state":"live","self":true,"users":12,"rooms":4,"cells":9,"links":1}],
+		"members":[{"node":"n1","instance":"n1#17","address":"10.0.0.1:8080","state":"live","self":true,"users":12,"rooms":4,"cells":9,"links":1,"cpu":null,"memory":null,"files":null}],
 		"instances":[{"node":"n2","instance":"n2#3","state":"reaping","beat":1800000000000,
 			"redis":"stale","gossip":"dead","verdict":"reap","for_ms":1500}],
 		"lease":{"holder":"n1#17","until":1800000090000,"term":5},

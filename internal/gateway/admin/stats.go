@@ -46,7 +46,7 @@ type Queue struct {
 // Stats reads the node's own metrics and makes rates of them: once a window, and every second
 // while somebody asks. A reading is a large part of an idle node's CPU.
 // It keeps no figures of its own but a short history, so that whoever looks has
-// one at once: Keep moments of eleven numbers.
+// one at once: Keep moments of thirteen numbers.
 type Stats struct {
 	cfg   StatsConfig
 	from  prometheus.Gatherer
@@ -70,7 +70,7 @@ type moment struct {
 	connections, users           float64
 	fixes, owed, avoided         float64 // a second
 	ack50, ack99, push50, push99 *float64
-	memory, lag                  float64 // bytes, seconds
+	memory, lag, cores           float64 // bytes, seconds, busy on average
 }
 
 // StartStats takes the first reading and begins to take others, until Close.
@@ -179,7 +179,7 @@ func momentOf(i interval) moment {
 		owed:  i.rate("kith_deliveries_total", "kind", "owed"), avoided: i.rate("kith_deliveries_total", "kind", "avoided"),
 		ack50: i.quantile(.5, "kith_ack_seconds"), ack99: i.quantile(.99, "kith_ack_seconds"),
 		push50: i.quantile(.5, "kith_push_seconds"), push99: i.quantile(.99, "kith_push_seconds"),
-		memory: i.to.sum("process_resident_memory_bytes"), lag: i.to.sum("kith_history_lag_seconds"),
+		memory: i.to.sum("process_resident_memory_bytes"), lag: i.to.sum("kith_history_lag_seconds"), cores: i.rate("process_cpu_seconds_total"),
 	}
 }
 

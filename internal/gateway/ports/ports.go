@@ -208,6 +208,7 @@ type ClusterInfo struct {
 	Partial   []string  // names of the nodes that did not answer
 	// Actors counts the actors of the kinds that an embedding program has added, by member and kind.
 	Actors map[presence.Instance]map[string]int
+	Health Health
 }
 
 // Member is a node that gossip knows.
@@ -220,6 +221,7 @@ type Member struct {
 	Version  string
 	// The counts are 0 for a node that did not answer. Links are those that are up.
 	Users, Rooms, Cells, Links int
+	Usage                      Usage
 }
 
 // InstanceInfo is a row of the registry, and what the reaper of this node

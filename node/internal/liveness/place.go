@@ -278,3 +278,11 @@ func (r *Place) Retire(ctx context.Context, h *host.Host) error {
 	both.Wait()
 	return nil
 }
+
+// ExitReason explains a Standing with Exit.
+func ExitReason(s *registry.Standing) error {
+	if s.Phase == registry.Fenced {
+		return errors.New("another process has registered under node.name; give each node a unique name")
+	}
+	return errors.New("this node has been unable to reach redis for minutes while other nodes can; exiting so that users reconnect elsewhere")
+}

@@ -20,7 +20,12 @@ type nodeStatus struct {
 	Leading  bool // it holds the reaper's lease
 	LastReap *ports.ReapInfo
 	Actors   map[string]int
+	Problems []ports.Problem
+	// These name the nodes that it has seen die within deathMatters, and the members to which it has no link.
+	Dead, Unlinked []string
 }
+
+const deathMatters = 10 * time.Minute
 
 const statusCall peer.Call[struct{}, nodeStatus] = "status"
 
@@ -33,38 +38,55 @@ type ClusterOverview struct {
 // Serve makes this node answer statusCall.
 func (c ClusterOverview) Serve() {
 	statusCall.Handle(c.Others.Peers, func(context.Context, struct{}) (nodeStatus, error) {
-		_, looks := c.Liveness.Newest()
-		s := c.status(looks)
-		c.addLinks(&s.Member)
+		self, looks := c.Liveness.Newest()
+		s := c.status(looks, c.redisDown(&self))
+		s.Dead, s.Unlinked = c.addLinks(&s.Member)
 		return s, nil
 	})
 }
 
 // Cluster describes all nodes.
 func (c ClusterOverview) Cluster(ctx context.Context) (ports.ClusterInfo, error) {
-	info, err := c.RedisOverview.Cluster(ctx)
-	c.addLinks(&info.Members[0])
-	addStatus(ctx, c.Others, &info)
-	return info, err
-}
-
-func (c ClusterOverview) addLinks(self *ports.Member) {
-	self.Link = c.Others.Links.Address()
-	for _, m := range c.Others.View().Others {
-		if c.Others.Links.Up(m.Node) {
-			self.Links++
+	info := c.registry()
+	self := info.Members[0].Instance.Name
+	dead, unlinked := c.addLinks(&info.Members[0])
+	answers := addStatus(ctx, c.Others, &info)
+	for _, m := range info.Members {
+		if name := m.Instance.Name; m.State == "dead" || m.State == "suspect" && !slices.Contains(info.Partial, name) {
+			dead = append(dead, name)
 		}
 	}
+	answers[self] = nodeStatus{Dead: dead, Unlinked: append(unlinked, info.Partial...)}
+	info.Health.Problems = append(info.Health.Problems, peerProblems(answers)...)
+	return c.judge(info), nil
+}
+
+// addLinks completes self, and returns the nodes that it misses.
+func (c ClusterOverview) addLinks(self *ports.Member) (dead, unlinked []string) {
+	self.Link = c.Others.Links.Address()
+	view := c.Others.View()
+	for _, m := range view.Others {
+		succeeds := func(o cluster.Member) bool { return o.Name == m.Name && (o.Here() || o.Epoch > m.Epoch) }
+		switch {
+		case m.Here() && c.Others.Links.Up(m.Node):
+			self.Links++
+		case m.Here():
+			unlinked = append(unlinked, m.Name)
+		case m.State == registry.Dead && time.Since(c.Others.Died(m.Node)) < deathMatters && !succeeds(view.Self) && !slices.ContainsFunc(view.Others, succeeds):
+			dead = append(dead, m.Name)
+		}
+	}
+	return dead, unlinked
 }
 
 // statusTimeout leaves room for a node whose reaper answers slowly.
 const statusTimeout = liveness.AskWithin + time.Second
 
-// addStatus completes info with the other nodes.
-func addStatus(ctx context.Context, o *membership.Others, info *ports.ClusterInfo) {
+// addStatus completes info with the other nodes, and returns their answers by name.
+func addStatus(ctx context.Context, o *membership.Others, info *ports.ClusterInfo) map[string]nodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	view := o.View()
+	view, answers := o.View(), map[string]nodeStatus{}
 	replies, _ := statusCall.AskAll(ctx, o.Peers, struct{}{})
 	for _, m := range view.Others {
 		if !m.Here() {
@@ -72,7 +94,9 @@ func addStatus(ctx context.Context, o *membership.Others, info *ports.ClusterInf
 		}
 		info.Links = append(info.Links, ports.LinkInfo{Peer: m.Instance, Up: o.Links.Up(m.Node)})
 		s, answered := replies[m.Node]
-		if !answered {
+		if answered {
+			answers[m.Name], info.Health.Problems = s, append(info.Health.Problems, s.Problems...)
+		} else {
 			s.Member = ports.Member{Instance: m.Instance, Address: m.Public, Link: m.Link, State: "suspect"}
 			info.Partial = append(info.Partial, m.Name)
 		}
@@ -89,6 +113,7 @@ func addStatus(ctx context.Context, o *membership.Others, info *ports.ClusterInf
 	slices.Sort(info.Partial)
 	slices.SortFunc(info.Members, func(a, b ports.Member) int { return cmp.Compare(a.Instance.Name, b.Instance.Name) })
 	slices.SortFunc(info.Links, func(a, b ports.LinkInfo) int { return cmp.Compare(a.Peer.Name, b.Peer.Name) })
+	return answers
 }
 
 // addUnreachable adds the nodes that the registry lists and gossip does not show. Until its

@@ -2,19 +2,25 @@ package status
 
 import (
 	"context"
+	"slices"
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/actors/instance"
 	"github.com/kith-nearby/kith/actors/reaper"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/redisbridge"
 )
 
 // Overview implements ports.Cluster for a node without Redis.
 type Overview struct {
 	Host     *host.Host
 	Ready    *Readiness
+	Config   *config.Config
+	Usage    func() ports.Usage
 	Version  string
 	Instance func() presence.Instance
 	URL      func() string
@@ -29,34 +35,47 @@ type RedisOverview struct {
 }
 
 // Cluster describes this node.
-func (c Overview) Cluster(context.Context) (ports.ClusterInfo, error) { return c.describe(nil), nil }
+func (c Overview) Cluster(context.Context) (ports.ClusterInfo, error) {
+	return c.judge(describe(c.status(nil, false))), nil
+}
 
 // Cluster also describes what this node's reaper sees of all nodes.
 func (c RedisOverview) Cluster(context.Context) (ports.ClusterInfo, error) {
+	return c.judge(c.registry()), nil
+}
+
+func (c RedisOverview) registry() ports.ClusterInfo {
 	self, looks := c.Liveness.Newest()
-	info := c.describe(looks)
+	info := describe(c.status(looks, c.redisDown(&self)))
 	info.Reaper = &ports.ReaperInfo{Phase: self.Phase.String()}
 	if looks != nil {
 		showReaper(&info, looks)
 	}
-	return info, nil
+	return info
 }
 
-func (c Overview) describe(looks *reaper.Snapshot) ports.ClusterInfo {
-	own := c.status(looks)
+// redisDown reports that two heartbeats in a row have failed, or that a server of the location cache fails.
+func (c RedisOverview) redisDown(self *instance.Snapshot) bool {
+	d := c.Config.Liveness.Durations()
+	return self.Failed > 0 && (self.Good.IsZero() || self.Age > 2*d.Heartbeat+d.Deadline()) ||
+		slices.ContainsFunc(c.Liveness.Cache.Stats(), func(s redisbridge.CacheStats) bool { return !s.Up && s.Errors > 0 })
+}
+
+func describe(own nodeStatus) ports.ClusterInfo {
 	own.Member.Self = true
 	return ports.ClusterInfo{
 		Members: []ports.Member{own.Member}, Rooms: own.Member.Rooms, LastReap: own.LastReap,
-		Actors: map[presence.Instance]map[string]int{own.Member.Instance: own.Actors},
+		Actors: map[presence.Instance]map[string]int{own.Member.Instance: own.Actors}, Health: ports.Health{Problems: own.Problems},
 	}
 }
 
 // status describes this node. looks is nil without a reaper.
-func (c Overview) status(looks *reaper.Snapshot) nodeStatus {
+func (c Overview) status(looks *reaper.Snapshot, redisDown bool) nodeStatus {
 	s := nodeStatus{Member: ports.Member{
-		Instance: c.Instance(), Address: c.URL(), State: "live", Version: c.Version,
+		Instance: c.Instance(), Address: c.URL(), State: "live", Version: c.Version, Usage: c.Usage(),
 		Users: c.Host.Users(), Rooms: c.Host.Count(actors.RoomKind), Cells: c.Host.Count(actors.CellKind),
 	}, Actors: c.Actors(c.Host)}
+	s.Problems = c.ownProblems(s.Member.Usage, redisDown)
 	if phase(c.Ready.phase.Load()) == Draining {
 		s.Member.State = "draining"
 	}

@@ -88,15 +88,20 @@ type Admission struct{ Of *Readiness }
 // NotReady implements ports.Readiness.
 func (a Admission) NotReady() string { return a.Of.notReady(false) }
 
-func (r *Readiness) notReady(probe bool) string {
-	switch phase(r.phase.Load()) {
-	case starting:
-		return "starting"
-	case Draining:
+// stage returns "starting", "draining" or "".
+func (r *Readiness) stage() string {
+	switch p := phase(r.phase.Load()); {
+	case p == Draining:
 		return "draining"
-	}
-	if r.Joining != nil && r.Joining() {
+	case p == starting, r.Joining != nil && r.Joining():
 		return "starting"
+	}
+	return ""
+}
+
+func (r *Readiness) notReady(probe bool) string {
+	if why := r.stage(); why != "" {
+		return why
 	}
 	if why := r.currentStoreState(); why != "" { // first: a fenced node still takes users
 		return why

@@ -26,8 +26,11 @@ func (v *Views) Join(peers *peer.Net, router func() *routing.Router) {
 	v.others = cluster{peers, router}
 }
 
-// Serve makes this node answer inspectCall.
-func (v *Views) Serve(peers *peer.Net) { inspectCall.Handle(peers, v.answer) }
+// Serve makes this node answer the others.
+func (v *Views) Serve(peers *peer.Net) {
+	inspectCall.Handle(peers, v.answer)
+	sidesCall.Handle(peers, v.localSides)
+}
 
 // Here implements routing.Ports.Here.
 func (v *Views) Here(ctx context.Context, user presence.UserID) (presence.Session, error) {

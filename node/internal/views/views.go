@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/internal/task"
@@ -41,6 +42,8 @@ type residentsByID map[presence.UserID]resident
 
 // Views implements ports.Views by asking the users' actors.
 type Views struct {
+	Refusals *edge.Refusals
+
 	host   *host.Host
 	names  *account.Names
 	node   func() presence.Instance
@@ -69,7 +72,7 @@ func (alone) locate(context.Context, []presence.UserID, []presence.PublicID, boo
 
 // New returns the views of a single node.
 func New(h *host.Host, names *account.Names, node func() presence.Instance) *Views {
-	return &Views{h, names, node, alone{}}
+	return &Views{host: h, names: names, node: node, others: alone{}}
 }
 
 // Nearby returns the user's view. After a change of homes it waits until that is complete.

@@ -1,0 +1,130 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/kith-nearby/kith/internal/disk"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/node/internal/database"
+)
+
+// problemOrder lists the codes of problems, causes before their effects.
+var problemOrder = []string{"database", "redis", "files", "node_dead", "fault", "draining", "starting", "link", "memory", "disk", "cpu"}
+
+// maxUsage is the share of a limit above which a node needs attention.
+const maxUsage = 0.8
+
+// problem describes a node. predicate has the form "what is wrong; what to do".
+func problem(code, node, predicate string) ports.Problem {
+	return ports.Problem{Code: code, Node: node, Text: "Node " + node + " " + predicate + "."}
+}
+
+func (c Overview) databaseName() string {
+	if c.Config.Store.Postgres() {
+		return "PostgreSQL"
+	}
+	return "SQLite"
+}
+
+// ownProblems lists the problems that only this node can see.
+func (c Overview) ownProblems(u ports.Usage, redisDown bool) (all []ports.Problem) {
+	check := func(found bool, code, predicate string) {
+		if found {
+			all = append(all, problem(code, c.Instance().Name, predicate))
+		}
+	}
+	high := func(share *float64) bool { return share != nil && *share > maxUsage }
+	down, _ := c.Ready.storeState()
+	stage, fault := c.Ready.stage(), c.Ready.Problem()
+	check(down == storeDown, "database", "reports that "+c.databaseName()+" is unreachable or read-only; check the database and the node's log, and do not restart the node during an outage")
+	check(down == ports.StoreFull, "database", "reports that SQLite cannot write; free some space on its disk, and see the node's log")
+	check(redisDown, "redis", "reports that Redis is unreachable or refuses writes; run kith doctor on that node to see which server fails, and why")
+	check(down == "" && fault != "", "fault", "reports that "+fault)
+	check(stage == "draining", stage, "is shutting down; wait for it to finish before you stop another node")
+	check(stage == "starting", stage, "is starting; if that takes more than a minute, see its log")
+	check(high(u.Files), "files", "uses over 80 % of its limit on open files; raise the limit (LimitNOFILE in the systemd unit), or add a node")
+	check(high(u.Memory), "memory", "uses over 80 % of its memory limit; raise GOMEMLIMIT or the limit of its cgroup, or add a node")
+	check(high(u.CPU), "cpu", "uses over 80 % of its CPU; if that continues, give it more cores, or add a node")
+	if !c.Config.Store.Postgres() {
+		space, known := disk.Of(database.File(c.Config))
+		check(known && space.Low(), "disk", "has a nearly full disk; free some space, or limit history with store.retention")
+	}
+	return all
+}
+
+// judge completes the health of info, which has all members and their problems.
+func (c Overview) judge(info ports.ClusterInfo) ports.ClusterInfo {
+	servers := c.databaseName() + " is up"
+	if info.Reaper != nil {
+		servers = c.databaseName() + " and Redis are up"
+	}
+	info.Health = summarize(info.Members, info.Health.Problems, c.Ready.NotReady(), servers)
+	return info
+}
+
+// summarize states the most serious problem. notReady is that of the member that is marked Self.
+func summarize(members []ports.Member, problems []ports.Problem, notReady, servers string) ports.Health {
+	h, label := ports.Health{State: ports.Degraded}, "Degraded"
+	self := members[slices.IndexFunc(members, func(m ports.Member) bool { return m.Self })].Instance.Name
+	// During a rolling restart, the other nodes serve this node's users.
+	restarting := (notReady == "draining" || notReady == "starting") &&
+		slices.ContainsFunc(members, func(m ports.Member) bool { return !m.Self && m.State == "live" })
+	if notReady != "" && !restarting {
+		h.State, label = ports.Down, "Down"
+		if len(problems) == 0 { // it has only just begun
+			problems = append(problems, problem("fault", self, "is not ready ("+notReady+"); see its log"))
+		}
+	}
+	if len(problems) == 0 {
+		return ports.Health{State: ports.Healthy, Summary: fmt.Sprintf("Healthy: %s; %s.", english.Plural(len(members), "node", ""), servers)}
+	}
+	slices.SortFunc(problems, func(a, b ports.Problem) int {
+		return cmp.Or(slices.Index(problemOrder, a.Code)-slices.Index(problemOrder, b.Code), cmp.Compare(a.Text, b.Text))
+	})
+	h.Problems = slices.Compact(problems)
+	first := h.Problems[0]
+	subject, rest := "node "+first.Node, len(h.Problems)-1
+	unlike := slices.DeleteFunc(slices.Clone(h.Problems), func(p ports.Problem) bool { return cause(p) == cause(first) })
+	if len(members) > 1 && len(h.Problems)-len(unlike) == len(members) {
+		subject, rest = "every node", len(unlike)
+	}
+	h.Summary = label + ": " + subject + " " + cause(first)
+	if rest > 0 {
+		h.Summary += " (and " + english.Plural(rest, "more problem", "") + ")"
+	}
+	h.Summary += "."
+	return h
+}
+
+// cause is the predicate of a problem without its advice.
+func cause(p ports.Problem) string {
+	what, _, _ := strings.Cut(strings.TrimPrefix(p.Text, "Node "+p.Node+" "), "; ")
+	return strings.TrimSuffix(what, ".")
+}
+
+// peerProblems combines what the nodes that have answered say of the others. A node that has
+// answered is not dead, whatever another one believes: the two have lost their link.
+func peerProblems(answers map[string]nodeStatus) (all []ports.Problem) {
+	dead := map[string]bool{}
+	for _, s := range answers {
+		for _, name := range s.Dead {
+			if _, answered := answers[name]; !answered {
+				dead[name] = true
+				all = append(all, problem("node_dead", name, "has died or is cut off from the cluster; see its log, and start it again or repair its network"))
+			}
+		}
+	}
+	for from, s := range answers {
+		for _, to := range slices.Concat(s.Dead, s.Unlinked) {
+			if !dead[to] {
+				all = append(all, problem("link", from, "has no working link to node "+to+"; if both are running, check the firewall and cluster.advertise"))
+			}
+		}
+	}
+	return all
+}
