@@ -119,7 +119,7 @@ groups:
         expr: sum by (job) (kith_reaper_leading) == 0
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "No node holds the reaper lease. Run kith status."}
+        annotations: {summary: "No node holds the reaper lease. Run kith status --verbose."}
       - alert: KithReaperAlarm
         expr: increase(kith_reaper_alarms_total[10m]) > 0
         labels: {severity: warning}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/gateway/admin"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -82,7 +83,19 @@ func (p nodePort) call(ctx context.Context, method, path string, out any, ok ...
 			return nil
 		}
 	}
+	var problem struct{ Detail string }
+	if status := resp.StatusCode; (status == http.StatusBadRequest || status == http.StatusServiceUnavailable) && json.Unmarshal(body, &problem) == nil && problem.Detail != "" {
+		return errors.New(problem.Detail)
+	}
 	return fmt.Errorf("%s %s returned %s; check that this is the port of a Kith node", method, url, resp.Status)
+}
+
+// health returns no State if the node does not tell, as in releases before 0.9.
+func (p nodePort) health(ctx context.Context) (h ports.Health) {
+	if p.call(ctx, http.MethodGet, "/v1/health", &h, http.StatusOK) != nil {
+		h.Summary = "Unknown: the node did not report its health; it may run an earlier release."
+	}
+	return h
 }
 
 // clusterView is the response of GET /v1/cluster, as the commands show it.

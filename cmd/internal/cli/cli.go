@@ -51,6 +51,7 @@ type commands struct {
 
 	Status statusCommand `cmd:"" group:"Monitoring and operation" help:"Show the status of a node and its cluster."`
 	Top    topCommand    `cmd:"" group:"Monitoring and operation" help:"Show live statistics of a node."`
+	Why    whyCommand    `cmd:"" group:"Monitoring and operation" help:"Explain why one user does or does not see another nearby."`
 	Doctor doctorCommand `cmd:"" group:"Monitoring and operation" help:"Check a node's configuration, database, Redis and system limits."`
 	Config configCommand `cmd:"" group:"Monitoring and operation" help:"Check or print the configuration."`
 	Drain  drainCommand  `cmd:"" group:"Monitoring and operation" help:"Disconnect a node's clients gracefully and stop it."`

@@ -27,10 +27,10 @@ func TestStatus_OfANodeWithRedis(t *testing.T) {
 	defer func() { require.NoError(t, n.Close(context.Background())) }()
 	first := n.Instance()
 	var out strings.Builder
-	shows := regexp.MustCompile(`(?s)REGISTRY +STATE +REDIS +GOSSIP +VERDICT +FOR\n` + first.String() + ` +live .* spare .*lease: ` + first.String() + ` \(this node, term .*this instance is serving\nready\n`)
+	shows := regexp.MustCompile(`(?s)REGISTRY +CONDITION +FOR\n` + first.String() + ` +running \(this node\) .*lease: ` + first.String() + ` \(this node, term .*this instance is serving\nready\n`)
 	require.Eventually(t, func() bool {
 		out.Reset()
-		cmd := statusCommand{adminFlag: adminFlag{n.AdminURL()}, URL: n.PublicURL()}
+		cmd := statusCommand{adminFlag: adminFlag{n.AdminURL()}, URL: n.PublicURL(), Verbose: true}
 		require.NoError(t, cmd.Run(&console{out: &out, err: &out, now: time.Now}))
 		return shows.MatchString(out.String())
 	}, patience, poll, "%s", &out)
@@ -65,4 +65,50 @@ func TestStatus_ShowsAddedKinds(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, v.printMembers(&out))
 	require.Regexp(t, `\n\nINSTANCE +KIND +ACTORS\nn1#1 +convoy +2\n$`, out.String())
+}
+
+func TestStatus_BeginsWithTheHealth(t *testing.T) {
+	t.Parallel()
+	for health, want := range map[string]string{
+		`{"state":"healthy","summary":"Healthy."}`:                                    "Healthy.\n",
+		`{"state":"degraded","summary":"Degraded.","problems":[{"text":"Do this."}]}`: "Degraded.\n  Do this.\n",
+		"": "Unknown: ", // an earlier release
+	} {
+		port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fmt.Fprint(w, map[string]string{
+				"/v1/health": health, "/v1/stats": `{"node":{"state":"serving"}}`,
+				"/v1/cluster": `{"members":[{"cpu":0.5,"files":0.25}],"reaper":{}}`,
+			}[r.URL.Path])
+		}))
+		defer port.Close()
+		ask := func(args ...string) (string, bool) {
+			var out strings.Builder
+			code := run(append(args, "--admin", port.URL), &console{out: &out, err: &out, now: time.Now})
+			return out.String(), code == exitOK
+		}
+		healthy := want == "Healthy.\n"
+		out, ok := ask("status")
+		require.True(t, ok && strings.HasPrefix(out, want), out)
+		require.Regexp(t, `50 % +- +25 %`, out)
+		require.Equal(t, !healthy, strings.Contains(out, "REGISTRY"))
+		_, ok = ask("status", "--strict")
+		require.Equal(t, healthy, ok)
+		out, _ = ask("top")
+		require.True(t, strings.HasPrefix(out, want[:8]), out)
+	}
+}
+
+func TestWhy_PrintsOneSentence(t *testing.T) {
+	t.Parallel()
+	n, err := node.Open(t.Context(), nodetest.Config(t), node.Options{Log: quietLogger()})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, n.Close(context.Background())) }()
+	for user, want := range map[string]string{
+		"idp|7": "ann does not see idp|7, because there is no user with the id ann.\n", "ann": "name two different users",
+	} {
+		var out strings.Builder
+		code := run([]string{"why", "ann", user, "--admin", n.AdminURL()}, &console{out: &out, err: &out, now: time.Now})
+		require.Contains(t, out.String(), want)
+		require.Equal(t, user != "ann", code == exitOK)
+	}
 }

@@ -16,6 +16,12 @@ import (
 // topEvery is how often kith top asks: as often as a node looks at itself.
 const topEvery = time.Second
 
+// topStats is one snapshot of kith top.
+type topStats struct {
+	admin.StatsBody
+	summary string
+}
+
 type topCommand struct {
 	adminFlag
 	Once bool `help:"Print one snapshot as text and exit. This is the default if the output is not a terminal."`
@@ -52,18 +58,25 @@ func (cmd *topCommand) Run(c *console) error {
 		_, err := fmt.Fprintf(c.out, "%s\n", raw)
 		return err
 	}
-	var first admin.StatsBody
-	if err := port.call(ctx, http.MethodGet, "/v1/stats", &first, http.StatusOK); err != nil {
+	ask := func(ctx context.Context) (*topStats, error) {
+		s := &topStats{}
+		err := port.call(ctx, http.MethodGet, "/v1/stats", &s.StatsBody, http.StatusOK)
+		if err == nil {
+			s.summary = port.health(ctx).Summary
+		}
+		return s, err
+	}
+	first, err := ask(ctx)
+	if err != nil {
 		return err
 	}
 	in, isFile := c.in.(*os.File)
 	if cmd.Once || !terminal(c.out) || !isFile || !terminal(in) {
-		_, err := io.WriteString(c.out, topText(&first, 0))
+		_, err := io.WriteString(c.out, topText(first, 0))
 		return err
 	}
-	return runTop(ctx, c, &first, func(ctx context.Context) (*admin.StatsBody, error) {
-		s := &admin.StatsBody{}
-		err := port.call(ctx, http.MethodGet, "/v1/stats", s, http.StatusOK)
+	return runTop(ctx, c, first, func(ctx context.Context) (*topStats, error) {
+		s, err := ask(ctx)
 		if errors.Is(err, errNoAnswer) {
 			err = errNoAnswer // without what to do: it did answer before
 		}

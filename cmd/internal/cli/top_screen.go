@@ -8,32 +8,30 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
-
-	"github.com/kith-nearby/kith/internal/gateway/admin"
 )
 
 // topScreen is kith top on a terminal: the last snapshot, and whether the node
 // still answers.
 type topScreen struct {
-	stats         *admin.StatsBody
+	stats         *topStats
 	err           error
 	heard         time.Time // when the node last answered
 	now           func() time.Time
-	ask           func() (*admin.StatsBody, error)
+	ask           func() (*topStats, error)
 	width, height int
 }
 
 // asked is the answer of the node.
 type asked struct {
-	stats *admin.StatsBody
+	stats *topStats
 	err   error
 }
 
 // runTop shows snapshots until q or the end of ctx.
-func runTop(ctx context.Context, c *console, first *admin.StatsBody, ask func(context.Context) (*admin.StatsBody, error), more ...tea.ProgramOption) error {
+func runTop(ctx context.Context, c *console, first *topStats, ask func(context.Context) (*topStats, error), more ...tea.ProgramOption) error {
 	ctx, cancel := context.WithCancel(ctx) // ends a question that is under way
 	defer cancel()
-	screen := topScreen{stats: first, heard: c.now(), now: c.now, ask: func() (*admin.StatsBody, error) { return ask(ctx) }}
+	screen := topScreen{stats: first, heard: c.now(), now: c.now, ask: func() (*topStats, error) { return ask(ctx) }}
 	_, err := tea.NewProgram(screen, append(more,
 		tea.WithContext(ctx), tea.WithInput(c.in), tea.WithOutput(c.out), tea.WithEnvironment(c.env), tea.WithoutSignalHandler(),
 	)...).Run()

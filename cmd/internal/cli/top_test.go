@@ -22,7 +22,7 @@ import (
 func ms(x float64) *float64 { x /= 1000; return &x }
 
 // busyStats is a snapshot of a node with work to do.
-func busyStats() *admin.StatsBody {
+func busyStats() *topStats {
 	drops := 7
 	s := &admin.StatsBody{
 		At: 1_796_070_000_000, WindowS: 5,
@@ -48,7 +48,7 @@ func busyStats() *admin.StatsBody {
 		s.Series.Fixes, s.Series.Owed, s.Series.Avoided = append(s.Series.Fixes, v), append(s.Series.Owed, 8-v), append(s.Series.Avoided, 0)
 		s.Series.Push99, s.Series.Ack99 = append(s.Series.Push99, nil), append(s.Series.Ack99, ms(100))
 	}
-	return s
+	return &topStats{*s, "Healthy: 1 node; SQLite is up."}
 }
 
 func TestTop_SaysWhatANodeDoes(t *testing.T) {
@@ -74,7 +74,7 @@ func TestTop_SaysWhatANodeDoes(t *testing.T) {
 	}
 	require.Regexp(t, `fixes/s     .*▁▂▃▄▅▆▇█ ▁▂▃▄▅▆▇█.*  peak 8.00`, text)
 	require.Contains(t, text, "peak 0 ms", "nothing was measured")
-	empty := topText(&admin.StatsBody{}, 0)
+	empty := topText(&topStats{}, 0)
 	require.Contains(t, empty, "none queued")
 	require.NotContains(t, empty, "last ")
 }
@@ -139,7 +139,7 @@ func TestTop_Runs(t *testing.T) {
 			ended := make(chan error, 1)
 			var out nodetest.Buffer
 			go func() {
-				ended <- runTop(ctx, &console{in: in, out: &out, env: []string{"TERM=xterm"}, now: time.Now}, busyStats(), func(ctx context.Context) (*admin.StatsBody, error) {
+				ended <- runTop(ctx, &console{in: in, out: &out, env: []string{"TERM=xterm"}, now: time.Now}, busyStats(), func(ctx context.Context) (*topStats, error) {
 					asking <- struct{}{}
 					<-ctx.Done() // a node that does not answer
 					return nil, ctx.Err()

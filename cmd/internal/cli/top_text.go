@@ -14,9 +14,9 @@ import (
 
 // topText is a snapshot as lines of at most width columns (0 = as long as they
 // are). All its characters are one column wide.
-func topText(s *admin.StatsBody, width int) string {
+func topText(s *topStats, width int) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %s  up %v  kith %s  %s\n\n", s.Node.Instance, s.Node.State,
+	fmt.Fprintf(&b, "%s\n%s  %s  up %v  kith %s  %s\n\n", s.summary, s.Node.Instance, s.Node.State,
 		(time.Duration(s.Node.UptimeS) * time.Second), s.Node.Version, time.UnixMilli(int64(s.At)).Format(time.TimeOnly))
 	topFigures(&b, s)
 	topLines(&b, &s.Series, width)
@@ -43,7 +43,7 @@ func cut(text string, width int) string {
 
 func aligned(b *strings.Builder) *tabwriter.Writer { return tabwriter.NewWriter(b, 0, 0, 2, ' ', 0) }
 
-func topFigures(b *strings.Builder, s *admin.StatsBody) {
+func topFigures(b *strings.Builder, s *topStats) {
 	l, p := &s.Live, &s.Process
 	w := aligned(b)
 	fmt.Fprintf(w, "people\t%s connections\t%s users\t%s\n", comma(l.Connections), comma(l.Users), statesText(l))
@@ -138,7 +138,7 @@ func spark(values []float64, top float64) string {
 	return string(out)
 }
 
-func topActors(b *strings.Builder, s *admin.StatsBody) {
+func topActors(b *strings.Builder, s *topStats) {
 	if len(s.Actors) == 0 { // an older node
 		return
 	}

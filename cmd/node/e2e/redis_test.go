@@ -171,6 +171,7 @@ func TestE9_RedisStops(t *testing.T) {
 	out, code := s.tell("status")
 	require.Equal(t, 1, code, "%s", out)
 	require.Contains(t, out, "the node is not ready: fenced")
+	require.Contains(t, out, "Down: node n1 reports that Redis is unreachable")
 	require.Contains(t, out, "this instance is paused")
 
 	for step := range 3 { // who is connected sees the other move
@@ -265,12 +266,12 @@ func TestE9_KilledAndRestarted(t *testing.T) {
 	var out string
 	eventually(s, patience, "status shows that it leads", func() bool {
 		var code int
-		out, code = s.tell("status")
+		out, code = s.tell("status", "--verbose")
 		require.Equal(t, 0, code, "%s", out)
 		return strings.Contains(out, "(this node, term ")
 	})
-	require.Regexp(t, regexp.MustCompile(`(?m)^REGISTRY +STATE +REDIS +GOSSIP +VERDICT +FOR$`), out)
-	require.Regexp(t, regexp.MustCompile(`(?m)^n1#\d+ +live +fresh +\w+ +spare +\d+s$`), out)
+	require.Regexp(t, regexp.MustCompile(`(?m)^REGISTRY +CONDITION +FOR$`), out)
+	require.Regexp(t, regexp.MustCompile(`(?m)^n1#\d+ +running \(this node\) +\d+s$`), out)
 	require.Regexp(t, regexp.MustCompile(`(?m)^lease: n1#\d+ \(this node, term \d+\)`), out)
 	require.Contains(t, out, "this instance is serving\nready\n")
 }
