@@ -71,6 +71,14 @@ func (tb *tab) watches(user string) {
 	tb.until("watches "+user, fmt.Sprintf(`document.querySelector("#trace-say").textContent.startsWith("Watching %s:")`, user))
 }
 
+// asksWhy asks about alice and zoe of crowd, by keyboard.
+func (tb *tab) asksWhy() {
+	tb.t.Helper()
+	tb.until("knows who is far", row("#trace-body table", "zoe")+`.includes("hundreds of km")`)
+	tb.run(chromedp.Focus(chromedp.CSS("#why-viewer")), chromedp.KeyEvent("alice\tzoe\r"))
+	tb.until("explains", `document.querySelector("#why-say").textContent.startsWith("alice does not see zoe, because zoe is outside")`)
+}
+
 // crowd lets alice and her friends walk about, and one of them be far away.
 func crowd(n *node) {
 	for i, name := range people[:6] {
@@ -140,6 +148,7 @@ func TestOperator_SeesANodeWork(t *testing.T) {
 		tb.run(chromedp.Focus(chromedp.CSS("#drain")), chromedp.KeyEvent("\r"), chromedp.KeyEvent("\t\r"))
 		tb.until("shows the drain", `document.querySelector("#drained-text").textContent.includes("still connected")`)
 		tb.until("shows the end", `document.querySelector("#drained-text").textContent.startsWith("The node has stopped") && document.querySelector("#state").textContent.includes("not responding")`)
+		tb.until("says so first", `document.querySelector("header").innerText.startsWith("Down: this node does not respond.")`)
 		require.Zero(t, n.process.ExitWithin(patience))
 		n.start() // on the same admin port: the page goes on
 		tb.until("is back", `document.querySelector("#drained").hidden && document.querySelector("#state").textContent.includes("serving") && `+card("Connections")+` === "0"`)
@@ -166,6 +175,7 @@ func TestOperator_Looks(t *testing.T) {
 		tb.until("has figures", card("Storage latency, p99")+` !== "–"`)
 		tb.watches("alice")
 		tb.until("knows friends", row("#trace-body table", "bob")+`.includes("near")`)
+		tb.asksWhy()
 		require.True(t, eval[bool](tb, `document.documentElement.scrollWidth <= innerWidth`), "%s: it scrolls sideways", look.name)
 		tb.inspect(axe, look.name)
 		tb.capture(look.name)

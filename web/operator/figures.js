@@ -132,8 +132,12 @@ export function showCluster(c) {
     const silent = m.state === "suspect" || m.state === "dead";
     const counts = [m.users, m.rooms, m.cells, m.links].map((n) => (silent ? "–" : count(n)));
     const link = links.get(m.instance) ? "up" : "down";
-    return [m.node, m.state, ...counts, m.self ? "this node" : link, m.link ?? "–", m.version ?? "–"];
+    const usage = [m.cpu, m.memory, m.files].map((share) => (share === null ? "–" : percent(share, 1)));
+    return [m.node, m.state, ...counts, ...usage, m.self ? "this node" : link, m.link ?? "–", m.version ?? "–"];
   };
+  const users = c.members.reduce((sum, m) => sum + m.users, 0);
+  say($("now-title"), c.members.length > 1 ? `This node only (${c.members.find((m) => m.self).node})` : "This node");
+  say($("cluster-title"), `Cluster: ${count(users)} ${users === 1 ? "user" : "users"} online`);
   $("cluster").hidden = !c.reaper;
   table($("members").tBodies[0], c.members, (m) => m.instance, cells, "");
   const added = c.members.flatMap((m) => Object.entries(m.actors ?? {}).map(([kind, n]) => `${kind} on ${m.node}: ${count(n)}`));

@@ -4,7 +4,9 @@ import { $, say } from "./dom.js";
 import { show, showCluster } from "./figures.js";
 import { draining } from "./drain.js";
 import { age } from "./format.js";
+import "./health.js";
 import "./trace.js";
+import "./why.js";
 
 const every = 1000;
 const kept = 15 * 60_000;

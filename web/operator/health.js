@@ -1,0 +1,28 @@
+// The first line of the page: whether anything is wrong, and what to do.
+import { $, h, keep, say } from "./dom.js";
+
+/** @typedef {{code: string, node: string, text: string}} Problem */
+/** @typedef {{state: string, summary: string, problems: Problem[]}} Health */
+
+/** @param {Health} health */
+function show({ state, summary, problems }) {
+  $("health")?.setAttribute("data-state", state);
+  say($("health-summary"), summary);
+  const text = (/** @type {Problem} */ p) => p.text;
+  keep($("health-problems"), problems, text, (/** @type {Problem} */ p) => h("li", {}, text(p)), () => {});
+}
+
+async function watch() {
+  if (!document.hidden) {
+    try {
+      const answer = await fetch("./v1/health", { signal: AbortSignal.timeout(5000) });
+      if (!answer.ok) throw new Error(answer.statusText);
+      show(await answer.json());
+    } catch {
+      show({ state: "down", summary: "Down: this node does not respond.", problems: [] });
+    }
+  }
+  setTimeout(watch, 2000);
+}
+
+watch();
