@@ -91,110 +91,64 @@ func CheckAssertions(t *Tree) []Breach {
 }
 
 // CheckGlobals is R5. Tests are free.
-func CheckGlobals(t *Tree) []Breach {
-	c := globals{tree: t, excused: map[string]bool{}, inits: map[string]bool{}}
+func CheckGlobals(t *Tree) (breaches []Breach) {
+	add := func(n ast.Node, what string) { breaches = append(breaches, Breach{t.at(n.Pos()), what}) }
+	excused := map[string]bool{}
 	for _, f := range t.Go {
 		if f.Test {
 			continue
 		}
-		for _, spec := range f.Imports() {
-			if spec.Name != nil && spec.Name.Name == "." {
-				c.add(spec.Pos(), "a dot import: name the package where it is used")
+		for n := range ast.Preorder(f.Syntax) {
+			switch n := n.(type) {
+			case *ast.ImportSpec:
+				if n.Name != nil && n.Name.Name == "." {
+					add(n, "a dot import: name the package where it is used")
+				}
+			case *ast.SelectorExpr:
+				pkg := t.selected(n)
+				for _, rule := range globalCalls {
+					if rule.pkg == pkg && slices.Contains(rule.names, n.Sel.Name) && !slices.Contains(rule.except, f.Dir) {
+						add(n, fmt.Sprintf("%s.%s: %s", packageName(pkg), n.Sel.Name, rule.why))
+					}
+				}
+			case *ast.FuncDecl:
+				if n.Recv == nil && n.Name.Name == "init" && !excuse(inits, f.Path, excused) {
+					add(n, "an init function: it runs for whoever imports the package; make it a constructor that main calls")
+				}
+				for _, target := range assigned(n) {
+					v, ok := t.Types.Uses[root(target)].(*types.Var)
+					if ok && v.Kind() == types.PackageVar && !excuse(changedVars, f.Dir+":"+v.Name(), excused) {
+						add(target, fmt.Sprintf("the package variable %s is changed: make it a field of what owns it", v.Name()))
+					}
+				}
 			}
 		}
-		for _, decl := range f.Syntax.Decls {
-			fn, ok := decl.(*ast.FuncDecl)
-			if ok && fn.Recv == nil && fn.Name.Name == "init" {
-				c.init(f, fn)
-			}
-			ast.Inspect(decl, func(n ast.Node) bool {
-				if sel, ok := n.(*ast.SelectorExpr); ok {
-					c.selector(f, sel)
-				}
-				if ok { // inside a function
-					c.change(f, n)
-				}
-				return true
-			})
-		}
 	}
-	return slices.Concat(c.breaches, stale("changedVars", changedVars, c.excused), stale("inits", inits, c.inits))
+	return slices.Concat(breaches, stale("changedVars", changedVars, excused), stale("inits", inits, excused))
 }
 
-type globals struct {
-	tree     *Tree
-	excused  map[string]bool // of changedVars
-	inits    map[string]bool // of inits
-	breaches []Breach
-}
-
-func (c *globals) init(f *File, fn *ast.FuncDecl) {
-	if _, ok := inits[f.Path]; ok {
-		c.inits[f.Path] = true
-		return
-	}
-	c.add(fn.Pos(), "an init function: it runs for whoever imports the package; make it a constructor that main calls")
-}
-
-func (c *globals) add(pos token.Pos, what string) {
-	c.breaches = append(c.breaches, Breach{c.tree.at(pos), what})
-}
-
-func (c *globals) selector(f *File, sel *ast.SelectorExpr) {
-	pkg := c.tree.selected(sel)
-	if pkg == "" {
-		return
-	}
-	for _, rule := range globalCalls {
-		if rule.pkg == pkg && slices.Contains(rule.names, sel.Sel.Name) && !slices.Contains(rule.except, f.Dir) {
-			c.add(sel.Pos(), fmt.Sprintf("%s.%s: %s", packageName(pkg), sel.Sel.Name, rule.why))
-		}
-	}
-}
-
-// change finds assignments to package variables: whole, by field or by element,
+// assigned returns the expressions that a function changes: by assignment,
 // by ++ and by delete and clear.
-func (c *globals) change(f *File, n ast.Node) {
-	switch n := n.(type) {
-	case *ast.AssignStmt:
-		if n.Tok != token.DEFINE {
-			for _, left := range n.Lhs {
-				c.changed(f, left)
+func assigned(fn *ast.FuncDecl) (targets []ast.Expr) {
+	for n := range ast.Preorder(fn) {
+		switch n := n.(type) {
+		case *ast.AssignStmt:
+			targets = append(targets, n.Lhs...)
+		case *ast.IncDecStmt:
+			targets = append(targets, n.X)
+		case *ast.RangeStmt:
+			targets = append(targets, n.Key, n.Value)
+		case *ast.CallExpr:
+			if id, ok := n.Fun.(*ast.Ident); ok && (id.Name == "delete" || id.Name == "clear") && len(n.Args) > 0 {
+				targets = append(targets, n.Args[0])
 			}
 		}
-	case *ast.IncDecStmt:
-		c.changed(f, n.X)
-	case *ast.RangeStmt:
-		if n.Tok == token.ASSIGN {
-			c.changed(f, n.Key)
-			c.changed(f, n.Value)
-		}
-	case *ast.CallExpr:
-		if id, ok := n.Fun.(*ast.Ident); ok && (id.Name == "delete" || id.Name == "clear") && len(n.Args) > 0 {
-			c.changed(f, n.Args[0])
-		}
 	}
-}
-
-func (c *globals) changed(f *File, target ast.Expr) {
-	id := root(target)
-	if id == nil {
-		return
-	}
-	v, ok := c.tree.Types.Uses[id].(*types.Var)
-	if !ok || v.Pkg() == nil || v.Parent() != v.Pkg().Scope() {
-		return
-	}
-	name := f.Dir + ":" + id.Name
-	if _, ok := changedVars[name]; ok {
-		c.excused[name] = true
-		return
-	}
-	c.add(target.Pos(), fmt.Sprintf("the package variable %s is changed: make it a field of what owns it", id.Name))
+	return targets
 }
 
 // root is the variable that an assignment to an expression changes, if the
-// expression says so.
+// expression says so. For the types T, *T and *T[K, V] it is T.
 func root(x ast.Expr) *ast.Ident {
 	for {
 		switch e := x.(type) {
@@ -203,6 +157,8 @@ func root(x ast.Expr) *ast.Ident {
 		case *ast.SelectorExpr:
 			x = e.X
 		case *ast.IndexExpr:
+			x = e.X
+		case *ast.IndexListExpr:
 			x = e.X
 		case *ast.StarExpr:
 			x = e.X

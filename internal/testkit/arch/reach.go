@@ -70,7 +70,7 @@ func declarations(f *File) (all []declaration) {
 		case *ast.FuncDecl:
 			name := decl.Name
 			if decl.Recv != nil {
-				name = receiverType(decl.Recv.List[0].Type)
+				name = root(decl.Recv.List[0].Type)
 			}
 			all = append(all, declaration{f, name.Name, decl.Type})
 		case *ast.GenDecl:
@@ -87,16 +87,6 @@ func declarations(f *File) (all []declaration) {
 		}
 	}
 	return all
-}
-
-// receiverType returns T for T, *T and *T[K, V].
-func receiverType(x ast.Expr) *ast.Ident {
-	for n := range ast.Preorder(x) {
-		if id, ok := n.(*ast.Ident); ok {
-			return id
-		}
-	}
-	return nil
 }
 
 // hiddenBecause returns the reason why the type that sel names must be hidden, or "".

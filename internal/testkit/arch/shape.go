@@ -47,15 +47,9 @@ func CheckSizes(t *Tree) []Breach {
 				continue
 			}
 			n := t.Fset.Position(fn.End()).Line - t.Fset.Position(fn.Pos()).Line + 1
-			if n <= limit {
-				continue
+			if n > limit && !excuse(longFunctions, f.Path+":"+fn.Name.Name, excused) {
+				breaches = append(breaches, Breach{t.at(fn.Pos()), fmt.Sprintf("%s has %d lines, and %d is the most: part it, or make its cases data", fn.Name.Name, n, limit)})
 			}
-			key := f.Path + ":" + fn.Name.Name
-			if _, ok := longFunctions[key]; ok {
-				excused[key] = true
-				continue
-			}
-			breaches = append(breaches, Breach{t.at(fn.Pos()), fmt.Sprintf("%s has %d lines, and %d is the most: part it, or make its cases data", fn.Name.Name, n, limit)})
 		}
 	}
 	if wiring > maxNode {

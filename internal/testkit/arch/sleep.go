@@ -18,19 +18,14 @@ func CheckSleep(t *Tree) []Breach {
 			continue
 		}
 		for _, decl := range f.Syntax.Decls {
-			ast.Inspect(decl, func(n ast.Node) bool {
+			for n := range ast.Preorder(decl) {
 				sel, ok := n.(*ast.SelectorExpr)
-				if !ok || t.selected(sel) != "time" || sel.Sel.Name != "Sleep" || t.inBubble(decl, bubbles) {
-					return true
-				}
-				if pattern := sleeperFor(f.Path); pattern != "" {
-					excused[pattern] = true
-					return true
+				if !ok || t.selected(sel) != "time" || sel.Sel.Name != "Sleep" || t.inBubble(decl, bubbles) || excuse(sleepers, sleeperFor(f.Path), excused) {
+					continue
 				}
 				breaches = append(breaches, Breach{t.at(sel.Pos()), "time.Sleep in a test: run it in a synctest bubble, inject the clock, or poll with a deadline; " +
 					"a test of real processes may stand in sleepers in internal/testkit/arch/rules.go with its reason"})
-				return true
-			})
+			}
 		}
 	}
 	return slices.Concat(breaches, stale("sleepers", sleepers, excused))
@@ -79,6 +74,12 @@ func (t *Tree) inBubble(decl ast.Decl, bubbles map[types.Object]bool) bool {
 		return !found
 	})
 	return found
+}
+
+// excuse reports whether name is among the exceptions, and notes that it needs one.
+func excuse(exceptions map[string]string, name string, needed map[string]bool) bool {
+	needed[name] = true
+	return exceptions[name] != ""
 }
 
 // stale returns a breach for each exception that nothing needs any more.

@@ -13,16 +13,12 @@ func CheckVisibility(t *Tree) []Breach {
 		if f.Test || slices.Contains(kits, f.Dir) {
 			continue
 		}
-		ast.Inspect(f.Syntax, func(n ast.Node) bool {
-			switch call, ok := n.(*ast.CallExpr); {
-			case !ok || !combinesShares(call):
-			case shareCombiners[f.Path] != "" || shareCombiners[f.Dir] != "":
-				excused[f.Path], excused[f.Dir] = true, true
-			default:
+		for n := range ast.Preorder(f.Syntax) {
+			call, ok := n.(*ast.CallExpr)
+			if ok && combinesShares(call) && !excuse(shareCombiners, f.Path, excused) && !excuse(shareCombiners, f.Dir, excused) {
 				breaches = append(breaches, Breach{t.at(n.Pos()), "shares are combined by hand: ask a visibility.Pair"})
 			}
-			return true
-		})
+		}
 	}
 	return append(breaches, stale("shareCombiners", shareCombiners, excused)...)
 }
