@@ -39,7 +39,7 @@ func run(m *testing.M) error {
 			return servers.Require(ctx, os.Stdout, map[string]string{"postgres": "postgresql"})
 		}, servers.Postgres},
 		{"SeaweedFS", servers.S3Variable, func() error {
-			return servers.RequireConda(ctx, os.Stdout, map[string][]string{"weed": {"seaweedfs"}})
+			return servers.RequireCached(ctx, os.Stdout, "weed")
 		}, servers.SeaweedFS},
 	} {
 		if !*install || os.Getenv(server.variable) != "" {

@@ -1,16 +1,15 @@
 package servers
 
 import (
-	"bytes"
 	"fmt"
-	"os"
 	"os/exec"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // SignalAll sends a signal to the process and its children. PostgreSQL's children leave
@@ -56,16 +55,10 @@ func parents() map[int]int {
 		return parentsFromPS()
 	}
 	all := map[int]int{} // a minimal Linux has no ps
-	entries, _ := os.ReadDir("/proc")
-	for _, entry := range entries {
-		pid, err := strconv.Atoi(entry.Name())
-		if err != nil {
-			continue
-		}
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		state, parent := "", 0
-		if _, err := fmt.Sscan(string(stat[bytes.LastIndexByte(stat, ')')+1:]), &state, &parent); err == nil && state != "Z" {
-			all[pid] = parent
+	processes, _ := procfs.AllProcs()
+	for _, p := range processes {
+		if stat, err := p.Stat(); err == nil && stat.State != "Z" {
+			all[p.PID] = stat.PPID
 		}
 	}
 	return all

@@ -54,12 +54,8 @@ func PgBouncer(ctx context.Context, dir, server string, o Options) (*Process, st
 	}
 	cmd := exec.Command(Find("pgbouncer"), "pgbouncer.ini")
 	cmd.SysProcAttr = as
-	p, err := Launch(cmd, dir)
-	if err != nil {
-		return nil, "", err
-	}
 	u.Host = address
-	return p, u.String(), p.Ready(ctx, func() bool {
+	return serve(ctx, cmd, dir, u.String(), func() bool {
 		conn, err := net.DialTimeout("tcp", address, time.Second)
 		return err == nil && conn.Close() == nil
 	})

@@ -31,9 +31,5 @@ func Sentinel(ctx context.Context, dir, primary string, o Options) (*Process, st
 	if err != nil {
 		return nil, "", err
 	}
-	p, err := Launch(redisCommand(address, []string{config, "--sentinel"}), dir)
-	if err != nil {
-		return nil, "", err
-	}
-	return p, address, p.Ready(ctx, func() bool { return redisAnswers(address) })
+	return serve(ctx, redisCommand(address, []string{config, "--sentinel"}), dir, address, func() bool { return redisAnswers(address) })
 }

@@ -49,12 +49,16 @@ func Redis(ctx context.Context, dir string, o Options) (*Process, string, error)
 	if err != nil {
 		return nil, "", err
 	}
-	p, err := Launch(redisCommand(address, nil), dir)
+	return serve(ctx, redisCommand(address, nil), dir, "redis://"+address+"/0", func() bool { return redisAnswers(address) })
+}
+
+// serve launches a server, and returns it with its URL once it answers.
+func serve(ctx context.Context, cmd *exec.Cmd, dir, url string, answers func() bool) (*Process, string, error) {
+	p, err := Launch(cmd, dir)
 	if err != nil {
 		return nil, "", err
 	}
-	err = p.Ready(ctx, func() bool { return redisAnswers(address) })
-	return p, "redis://" + address + "/0", err
+	return p, url, p.Ready(ctx, answers)
 }
 
 // redisCommand returns the command of a server that keeps its files in its working
@@ -128,14 +132,9 @@ func startPostgres(ctx context.Context, dir string, o Options, tool string, args
 		server.Args = append(server.Args, "-c", "wal_level=logical")
 	}
 	server.SysProcAttr = as
-	p, err := Launch(server, dir)
-	if err != nil {
-		return nil, "", err
-	}
-	err = p.Ready(ctx, func() bool {
+	return serve(ctx, server, dir, "postgres://kith@"+address+"/postgres?sslmode=disable", func() bool {
 		return exec.CommandContext(ctx, filepath.Join(bin, "pg_isready"), "-q", "-U", "kith", "-d", "postgres", "-h", o.host(), "-p", port.Of(address)).Run() == nil
 	})
-	return p, "postgres://kith@" + address + "/postgres?sslmode=disable", err
 }
 
 // unprivileged makes dir the home of an account that is not root, which

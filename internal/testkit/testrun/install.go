@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -17,20 +16,16 @@ import (
 // prepare installs what is missing, where it has permission, and adds the rest to m.
 // It returns the versions of the programs that it found.
 func prepare(ctx context.Context, out io.Writer, o options, m missing) (versions string, err error) {
-	debian, conda := map[string]string{}, map[string][]string{}
+	debian := map[string]string{}
 	for _, p := range servers.Programs {
-		switch {
-		case p.Debian != "":
+		if p.Debian != "" {
 			debian[p.Name] = p.Debian
-		case p.Go != "":
-			_ = p.RequireGo(ctx, out) // the last loop finds the same fault
-		default:
-			conda[p.Name] = p.Conda
 		}
 	}
-	_ = errors.Join(servers.Require(ctx, out, debian), servers.RequireConda(ctx, out, conda)) // the loop below finds the same faults
+	_ = servers.Require(ctx, out, debian) // the loop below finds the same faults
 	var found []string
 	for _, p := range servers.Programs {
+		_ = servers.RequireCached(ctx, out, p.Name) // Locate finds the same fault
 		if _, version, err := p.Locate(); err != nil {
 			m.add(p.Name, fmt.Sprintf("%v; %s", err, p.Remedy(err)))
 		} else {
