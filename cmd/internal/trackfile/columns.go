@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -274,12 +275,7 @@ func (l *layout) useDateAlone(titles []string, values table.Row) error {
 
 // reads reports whether a field is taken from a column.
 func (l *layout) reads(at int) bool {
-	for f := range l.of {
-		if l.of[f].at == at {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.of[:], func(c column) bool { return c.at == at })
 }
 
 func (l *layout) point(row table.Row) (p point) {

@@ -14,7 +14,7 @@ type gpxReader struct {
 	virtual bool
 }
 
-func (g *gpxReader) open(e tag) error {
+func (g *gpxReader) open(e tag) {
 	switch name := e.name; {
 	case len(g.path) == 1:
 		creator := e.attribute("creator")
@@ -27,7 +27,6 @@ func (g *gpxReader) open(e tag) error {
 	case name == "trkpt":
 		g.pointDepth, g.point = len(g.path), point{fDevice: g.device, fLat: e.attribute("lat"), fLng: e.attribute("lon")}
 	}
-	return nil
 }
 
 func (g *gpxReader) close(name string) error {

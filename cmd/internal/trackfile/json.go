@@ -124,7 +124,7 @@ func (j *jsonReader) read(text io.Reader) error {
 		case err == io.EOF:
 			return nil
 		case err != nil:
-			return j.fault(err)
+			return err
 		case token.Kind() == '[':
 			err = j.array("the array", func() record { return new(element) })
 		case token.Kind() == '{':
@@ -133,7 +133,7 @@ func (j *jsonReader) read(text io.Reader) error {
 				j.countIfEmpty(before)
 			}
 		default:
-			err = j.fault(nil)
+			err = j.fault(errType)
 		}
 		if err != nil {
 			return err
@@ -153,7 +153,8 @@ func (j *jsonReader) countIfEmpty(before int) {
 
 func (j *jsonReader) token() (jsontext.Token, error) {
 	j.limited.renew()
-	return j.in.ReadToken()
+	token, err := j.in.ReadToken()
+	return token, j.fault(err)
 }
 
 // object reads the rest of a top-level object.
@@ -163,7 +164,7 @@ func (j *jsonReader) object() error {
 	for {
 		token, err := j.token()
 		if err != nil {
-			return j.fault(err)
+			return err
 		}
 		if token.Kind() == '}' {
 			break
@@ -171,9 +172,7 @@ func (j *jsonReader) object() error {
 		switch name, kind := token.String(), j.in.PeekKind(); {
 		case recordTypes[name] != nil && kind == '[':
 			if _, err = j.token(); err == nil {
-				if err := j.array(name, recordTypes[name]); err != nil {
-					return err
-				}
+				err = j.array(name, recordTypes[name])
 			}
 		case name == "geometry":
 			err = j.decode(&single.Geometry)
@@ -181,20 +180,19 @@ func (j *jsonReader) object() error {
 			single.Properties = nil
 			err = j.decode(&single.Properties)
 		case kind == '{':
-			if err := j.devicesOf(name); err != nil {
-				return err
-			}
+			err = j.devicesOf(name)
 		default:
 			var v jsontext.Value
 			if v, err = j.in.ReadValue(); len(name)+len(v) <= maxValue && len(scalars) < maxNames {
 				scalars[name] = v.Clone()
 			}
+			err = j.fault(err)
 		}
 		if errors.Is(err, errType) {
 			single.Geometry = nil
 			j.reject(1, err)
 		} else if err != nil {
-			return j.fault(err)
+			return err
 		}
 	}
 	var err error
@@ -220,20 +218,15 @@ func (j *jsonReader) devicesOf(user string) error {
 		}
 		from := owner{user, token.String()}
 		if j.in.PeekKind() != '[' {
-			err = j.in.SkipValue()
+			err = j.fault(j.in.SkipValue())
 		} else if _, err = j.token(); err == nil {
-			if err := j.array(printable(from.device), func() record { return &message{from: from} }); err != nil {
-				return err
-			}
+			err = j.array(printable(from.device), func() record { return &message{from: from} })
 		}
 	}
 	if err == nil {
 		_, err = j.token()
 	}
-	if err != nil {
-		return j.fault(err)
-	}
-	return nil
+	return err
 }
 
 // array reads the rest of an array of records.
@@ -246,8 +239,6 @@ func (j *jsonReader) array(name string, newRecord func() record) error {
 		err := j.decode(rec)
 		if err == nil {
 			err = rec.addTo(j.reader)
-		} else if !errors.Is(err, errType) {
-			err = j.fault(err)
 		}
 		if errors.Is(err, errType) {
 			j.reject(1, err)
@@ -257,10 +248,8 @@ func (j *jsonReader) array(name string, newRecord func() record) error {
 		j.countIfEmpty(before)
 		j.limited.renew()
 	}
-	if _, err := j.token(); err != nil {
-		return j.fault(err)
-	}
-	return nil
+	_, err := j.token()
+	return err
 }
 
 // decode reads the next value. If a part of it has the wrong type, it skips the rest and returns errType.
@@ -269,7 +258,7 @@ func (j *jsonReader) decode(into any) error {
 	_, index := j.in.StackIndex(depth)
 	err := json.UnmarshalDecode(&j.in, into)
 	if !is[*json.SemanticError](err) || is[*jsontext.SyntacticError](err) || is[damage](err) {
-		return err
+		return j.fault(err)
 	}
 	for err = nil; err == nil && j.in.StackDepth() > depth; {
 		_, err = j.in.ReadToken()
@@ -277,11 +266,14 @@ func (j *jsonReader) decode(into any) error {
 	if _, now := j.in.StackIndex(depth); err == nil && now == index {
 		err = j.in.SkipValue()
 	}
-	return cmp.Or[error](err, errType)
+	return cmp.Or[error](j.fault(err), errType)
 }
 
-// fault replaces an error of the decoder, which may quote the file.
+// fault replaces an error of the decoder, which may quote the file. It keeps io.EOF between documents.
 func (j *jsonReader) fault(err error) error {
+	if err == nil || err == io.EOF && j.in.StackDepth() == 0 {
+		return err
+	}
 	for _, limit := range []error{errRecord, errDepth} {
 		if errors.Is(err, limit) {
 			return limit

@@ -50,7 +50,7 @@ var (
 	yearOrMonth = regexp.MustCompile(`^\d{4}(?:-\d\d)?$`)
 )
 
-func (k *kmlReader) open(e tag) error {
+func (k *kmlReader) open(e tag) {
 	if e.prefix == "mwm" || e.name == "ExtendedData" && e.attribute("mwm") != "" { // Organic Maps and related apps
 		if k.mark != nil {
 			k.mark.saved = true
@@ -77,7 +77,6 @@ func (k *kmlReader) open(e tag) error {
 	case name == "SimpleArrayData" && k.above(3) == "Track":
 		k.arrays.choose(k.reader, e.attribute("name"))
 	}
-	return nil
 }
 
 // folder returns the innermost Folder or Document, or nil.

@@ -13,7 +13,7 @@ type tcxReader struct {
 	earlier    int // tracks of the file before this document
 }
 
-func (t *tcxReader) open(e tag) error {
+func (t *tcxReader) open(e tag) {
 	switch name := e.name; {
 	case t.pointDepth > 0:
 	case name == "CoursePoint", name == "Trackpoint" && slices.Contains(t.path, "Course"):
@@ -24,7 +24,6 @@ func (t *tcxReader) open(e tag) error {
 		t.endTrack(t.track)
 		t.track = &track{verdict: verdict{virtual: virtualType(e.attribute("Sport"))}}
 	}
-	return nil
 }
 
 func (t *tcxReader) close(name string) error {

@@ -13,7 +13,7 @@ import (
 
 // xmlFormat interprets the elements of a document, including its root. Each open is followed by its close.
 type xmlFormat interface {
-	open(tag) error
+	open(tag)
 	close(name string) error
 }
 
@@ -109,7 +109,8 @@ func (x *xmlReader) enter(t tag) error {
 			return err
 		}
 	}
-	return x.format.open(t)
+	x.format.open(t)
+	return nil
 }
 
 // leave closes the innermost element of a name. It ignores an end tag without one.

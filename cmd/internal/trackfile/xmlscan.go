@@ -45,10 +45,7 @@ func (s *xmlScanner) next(text func([]byte)) (tag, error) {
 			reference := entity.Find(ahead)
 			text([]byte(html.UnescapeString(string(reference))))
 			s.skip(reference)
-		case ahead[0] == '&' || len(ahead) == 1:
-			text(ahead[:1])
-			s.skip(ahead[:1])
-		case ahead[1] == '/' || beginsName(ahead[1]):
+		case ahead[0] == '<' && len(ahead) > 1 && (ahead[1] == '/' || beginsName(ahead[1])):
 			return s.readTag()
 		case bytes.HasPrefix(ahead, []byte("<![CDATA[")):
 			s.skip(ahead[:9])
@@ -132,15 +129,11 @@ func parseTag(text []byte, empty bool) tag {
 			return t
 		}
 	}
-	t.prefix, t.name = splitName(string(name[:min(len(name), maxValue)]))
-	return t
-}
-
-func splitName(name string) (prefix, local string) {
-	if prefix, local, found := strings.Cut(name, ":"); found {
-		return prefix, local
+	t.name = string(name[:min(len(name), maxValue)])
+	if prefix, local, found := strings.Cut(t.name, ":"); found {
+		t.prefix, t.name = prefix, local
 	}
-	return "", name
+	return t
 }
 
 // attribute returns a value by the local name, or "".
