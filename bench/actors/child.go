@@ -22,10 +22,7 @@ type contender interface {
 	fanIn(each int) int
 	// idle leaves n actors running, each of which has reported its number.
 	idle(n int) int
-}
-
-// networked is ping-pong between two processes. After connect, the client's play starts it.
-type networked interface {
+	// connect prepares ping-pong between two processes. The client's play starts it.
 	connect(e endpoint) (play func(hops int) int)
 }
 
@@ -41,10 +38,7 @@ func child(args []string) error {
 		return fmt.Errorf("%s is for this program's own use", childArgument)
 	}
 	name, n := args[1], must(strconv.Atoi(args[2]))
-	var c interface {
-		contender
-		networked
-	}
+	var c contender
 	switch args[0] {
 	case "protoactor":
 		c = newProto()

@@ -5,14 +5,16 @@ import (
 	"context"
 	"crypto/rand"
 	_ "embed"
+	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/testkit/port"
 )
 
 //go:embed actors.erl
@@ -46,14 +48,15 @@ func measure(ctx context.Context, dir, contender string, w workload) (float64, e
 	if w.name == "remote" {
 		roles = []string{"serve", "remote"}
 	}
-	ports, err := freePorts()
-	if err != nil {
+	server, err1 := port.Spare()
+	client, err2 := port.Spare()
+	if err := errors.Join(err1, err2); err != nil {
 		return 0, err
 	}
 	var all []*process
 	secret := rand.Text()
 	for _, role := range roles {
-		p, err := start(command(ctx, dir, contender, []string{role, strconv.Itoa(w.n), ports[0], ports[1], secret}))
+		p, err := start(command(ctx, dir, contender, []string{role, strconv.Itoa(w.n), port.Of(server), port.Of(client), secret}))
 		if err != nil {
 			return 0, err
 		}
@@ -112,18 +115,6 @@ func start(cmd *exec.Cmd) (*process, error) {
 	}
 	cmd.Stderr = os.Stderr
 	return &process{cmd, in, bufio.NewReader(out)}, cmd.Start()
-}
-
-func freePorts() (ports [2]string, _ error) {
-	for i := range ports {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return ports, err
-		}
-		defer l.Close()
-		ports[i] = strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
-	}
-	return ports, nil
 }
 
 // cpuOf sums the time on a processor, in user and kernel mode, of all threads.

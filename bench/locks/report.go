@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"runtime"
 	"slices"
-	"strconv"
-	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // result is what became of one kind of write during the measurement.
@@ -92,16 +91,11 @@ func (w *workload) report(out io.Writer, idle float64) {
 // cpuTimes are the totals of all cores.
 type cpuTimes struct{ idle, all float64 }
 
-func readCPU() (t cpuTimes) {
-	text, _ := os.ReadFile("/proc/stat") // without it, the report says NaN
-	fields := strings.Fields(string(text))
-	for i := 1; i < min(len(fields), 9); i++ {
-		ticks, _ := strconv.ParseFloat(fields[i], 64)
-		if t.all += ticks; i == 4 || i == 5 { // idle and iowait
-			t.idle += ticks
-		}
-	}
-	return t
+func readCPU() cpuTimes {
+	proc, _ := procfs.NewDefaultFS()
+	stat, _ := proc.Stat() // without it, the report says NaN
+	t := stat.CPUTotal
+	return cpuTimes{t.Idle + t.Iowait, t.User + t.Nice + t.System + t.Idle + t.Iowait + t.IRQ + t.SoftIRQ + t.Steal}
 }
 
 func (t cpuTimes) idleSince(before cpuTimes) float64 {

@@ -55,9 +55,6 @@ func run(a app, seed uint64, people int) []score {
 
 func simulate(a app, seed uint64, person int) (*life, []report) {
 	l := newLife(rand.New(rand.NewPCG(seed, uint64(person))), daysOfAPerson)
-	if a.socket && person%2 == 0 { // an app that passes the SDK only fixes that have moved
-		a.filter = 25
-	}
 	reports := l.withGaps(a.reports(&sensor{life: l, way: l.legs}, phone))
 	if person%3 == 0 {
 		atHome := []leg{{begins: start, ends: l.legs[len(l.legs)-1].ends, accuracy: l.between(30, 100)}}

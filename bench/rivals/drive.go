@@ -8,6 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/bench/internal/actorbench"
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/geo"
 )
 
 // rival is a system in which every fix reaches its user's handler and those of all friends.
@@ -25,6 +26,10 @@ const (
 	// process then wakes for every message.
 	window = 8192
 )
+
+// sampled is the number of users, counted from 0, whose frames are kept and checked. It is
+// small because keeping frames costs the rival time and memory.
+func sampled(p *population.Population) int { return min(max(p.Users/500, 20), 1000) }
 
 // driver is a closed-loop source of fixes.
 type driver struct {
@@ -49,7 +54,7 @@ func drive(ctx context.Context, p *population.Population, o actorbench.Options, 
 	for ; err == nil && result.Views < sampled(p); result.Views++ {
 		var frames []byte
 		if frames, err = r.frames(result.Views); err == nil {
-			err = checkFrames(p, result.Views, d.sent/p.Users, frames)
+			err = actorbench.CheckFrames(p, result.Views, d.sent/p.Users, frames, geo.Course)
 		}
 	}
 	return result, err

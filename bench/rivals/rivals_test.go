@@ -9,6 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/bench/internal/actorbench"
 	"github.com/kith-nearby/kith/bench/internal/population"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
@@ -42,10 +43,10 @@ func TestCheckFrames_FindsOmittedWork(t *testing.T) {
 		before := h.frames
 		h.onMove(p.At(user, step))
 		if step == 0 || bytes.Contains(h.frames, []byte("away")) { // each check reads all frames so far
-			require.Error(t, checkFrames(p, user, step, before), "the user's own fix is missing")
-			require.NoError(t, checkFrames(p, user, step, h.frames))
+			require.Error(t, actorbench.CheckFrames(p, user, step, before, geo.Course), "the user's own fix is missing")
+			require.NoError(t, actorbench.CheckFrames(p, user, step, h.frames, geo.Course))
 			if step > 0 {
-				require.ErrorContains(t, checkFrames(p, user, step, append(h.frames, `{"near":[{"user":"other"}]}`...)), "not a friend")
+				require.ErrorContains(t, actorbench.CheckFrames(p, user, step, append(h.frames, `{"near":[{"user":"other"}]}`...), geo.Course), "not a friend")
 				return
 			}
 		}

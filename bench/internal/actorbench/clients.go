@@ -1,8 +1,6 @@
 package actorbench
 
 import (
-	"encoding/json"
-	"fmt"
 	"math"
 	"slices"
 	"sync"
@@ -79,46 +77,19 @@ func (v view) apply(change *presence.Change) view {
 	return v
 }
 
-type shown struct {
-	User     string
-	Lat, Lng float64
-	Distance float64 `json:"distance_m"`
-}
-
 // check compares the encoded sampled views with brute force, and returns their mean size.
-// Between the radius and the exit radius a friend may be shown or not.
 func (c *clients) check(p *population.Population, step int) (float64, error) {
+	textbook := func(from, to geo.Point) (float64, float64) { return Haversine(from, to), math.NaN() }
 	total := 0
 	for user, view := range c.views {
 		var near []presence.Near
 		for _, e := range view {
 			near = append(near, e.near)
 		}
-		var frame struct{ Near []shown }
-		if err := json.Unmarshal(wire.AppendFriends(nil, 1, true, near, nil), &frame); err != nil {
+		if err := CheckFrames(p, user, step, wire.AppendFriends(nil, 1, true, near, nil), textbook); err != nil {
 			return 0, err
 		}
-		found := 0
-		for _, friend := range p.Friends(user) {
-			at, name := p.At(friend, step), population.Name(friend)
-			distance := Haversine(p.At(user, step), at)
-			i := slices.IndexFunc(frame.Near, func(s shown) bool { return s.User == name })
-			if i < 0 {
-				if distance < population.Radius-0.001 {
-					return 0, fmt.Errorf("user %d does not see friend %d", user, friend)
-				}
-				continue
-			}
-			found++
-			s := frame.Near[i]
-			got, _ := geo.FromDegrees(s.Lat, s.Lng)
-			if got != at || math.Abs(s.Distance-distance) > 0.06 || distance > float64(presence.ExitRadius(population.Radius))+0.001 {
-				return 0, fmt.Errorf("user %d has a wrong entry for friend %d", user, friend)
-			}
-		}
-		if total += found; found != len(view) {
-			return 0, fmt.Errorf("user %d sees somebody who is not a friend", user)
-		}
+		total += len(view)
 	}
 	return float64(total) / float64(len(c.views)), nil
 }

@@ -1,4 +1,4 @@
-package main
+package actorbench
 
 import (
 	"bytes"
@@ -10,23 +10,20 @@ import (
 	"github.com/kith-nearby/kith/geo"
 )
 
-// sampled is the number of users, counted from 0, whose frames are kept and checked. It is
-// small because keeping frames costs the rival time and memory.
-func sampled(p *population.Population) int { return min(max(p.Users/500, 20), 1000) }
-
-type entry struct {
+type frameEntry struct {
 	User     string
 	Lat, Lng float64
 	Distance float64 `json:"distance_m"`
 	Bearing  float64 `json:"bearing_deg"`
 }
 
-// checkFrames applies frames as a client does and compares the view with brute force.
-// Between the radius and the exit radius a friend may be shown or not.
-func checkFrames(p *population.Population, user, step int, frames []byte) error {
-	view := map[string]entry{}
+// CheckFrames applies frames as a client does and compares the view with brute force.
+// Between the radius and the exit radius a friend may be shown or not. course must not
+// share code with what wrote the frames. A bearing of NaN matches any.
+func CheckFrames(p *population.Population, user, step int, frames []byte, course func(from, to geo.Point) (distance, bearing float64)) error {
+	view := map[string]frameEntry{}
 	for in := json.NewDecoder(bytes.NewReader(frames)); in.More(); {
-		var frame struct{ Near, Gone []entry }
+		var frame struct{ Near, Gone []frameEntry }
 		if err := in.Decode(&frame); err != nil {
 			return fmt.Errorf("frames of user %d: %w", user, err)
 		}
@@ -42,11 +39,12 @@ func checkFrames(p *population.Population, user, step int, frames []byte) error 
 		e, shown := view[population.Name(friend)]
 		delete(view, e.User)
 		at, _ := geo.FromDegrees(e.Lat, e.Lng)
-		distance, turn := geo.Distance(from, to), math.Remainder(e.Bearing-geo.Bearing(from, to), 360)
+		distance, bearing := course(from, to)
+		turn := math.Remainder(e.Bearing-bearing, 360)
 		switch {
 		case !shown && distance < population.Radius-0.001:
 			return fmt.Errorf("user %d does not see friend %d", user, friend)
-		case shown && (at != to || distance > exitRadius+0.001 || math.Abs(e.Distance-distance) > 0.06 || math.Abs(turn) > 0.06):
+		case shown && (at != to || distance > population.Radius*1.05+0.001 || math.Abs(e.Distance-distance) > 0.06 || math.Abs(turn) > 0.06):
 			return fmt.Errorf("user %d has a wrong entry for friend %d", user, friend)
 		}
 	}
