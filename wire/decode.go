@@ -41,7 +41,7 @@ func (f *Frame) member(s *scanner) {
 		f.Fix.read(s, field)
 		return
 	}
-	m := memberOf(name)
+	m := memberOf[string(name)]
 	switch {
 	case m == 0 || m != mData && s.null():
 		if m == 0 {
@@ -295,6 +295,14 @@ func (f *Frame) check(s *scanner) *Error {
 		return NewError(UnknownType, "type", "")
 	}
 	n := needs[f.Type]
+	if err := f.checkMembers(n); err != nil {
+		return err
+	}
+	return cmp.Or(f.checkKey(n), f.checkType())
+}
+
+// checkMembers reports the first member of n that is invalid, or else the first that is missing.
+func (f *Frame) checkMembers(n need) *Error {
 	if bad := f.bad & (n.must | n.may); bad != 0 {
 		return badMember(bad & -bad)
 	}
@@ -302,7 +310,7 @@ func (f *Frame) check(s *scanner) *Error {
 		name := memberNames[missing&-missing].name
 		return NewError(BadField, name, name+" is missing.")
 	}
-	return cmp.Or(f.checkKey(n), f.checkType())
+	return nil
 }
 
 // checkKey checks the key of a frame that may be a choice.
@@ -427,17 +435,11 @@ func DecodeReport(b []byte) (Report, *Error) {
 	s := scan(b)
 	defer s.done()
 	f.members(s)
-	switch {
-	case s.err != nil:
+	if s.err != nil {
 		return Report{}, s.problem()
-	case f.bad&mDevice != 0:
-		return Report{}, badMember(mDevice)
-	case f.bad&mFixes != 0:
-		return Report{}, badMember(mFixes)
-	case f.bad&mMore != 0:
-		return Report{}, badMember(mMore)
-	case f.has&mFixes == 0:
-		return Report{}, NewError(BadField, "fixes", "fixes is missing.")
+	}
+	if err := f.checkMembers(need{must: mFixes, may: mDevice | mMore}); err != nil {
+		return Report{}, err
 	}
 	if f.has&mDevice == 0 {
 		f.Device = presence.DefaultDevice

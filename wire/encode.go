@@ -87,10 +87,7 @@ func AppendError(b []byte, e *Error) []byte {
 	b = appendPlain(b, `{"type":"error","code":"`, e.Code.String())
 	b = append(b, `,"message":`...)
 	b = appendString(b, e.Message)
-	if e.Field != "" {
-		b = append(b, `,"field":`...)
-		b = appendString(b, e.Field)
-	}
+	b = appendOptional(b, `,"field":`, e.Field)
 	if e.Room != "" {
 		b = appendPlain(b, `,"room":"`, string(e.Room))
 	}
@@ -141,11 +138,26 @@ func AppendDrain(b []byte, retryAfterMS int64, reason string) []byte {
 	return append(b, '}')
 }
 
-func appendID(b []byte, id string) []byte {
-	if id == "" {
+func appendID(b []byte, id string) []byte { return appendOptional(b, `,"id":`, id) }
+
+// appendOptional appends a prefix and a JSON string, or nothing if text is empty.
+func appendOptional(b []byte, prefix, text string) []byte {
+	if text == "" {
 		return b
 	}
-	return appendString(append(b, `,"id":`...), id)
+	return appendString(append(b, prefix...), text)
+}
+
+// appendArray appends a prefix and a JSON array.
+func appendArray[T any](b []byte, prefix string, all []T, appendOne func([]byte, *T) []byte) []byte {
+	b = append(append(b, prefix...), '[')
+	for i := range all {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = appendOne(b, &all[i])
+	}
+	return append(b, ']')
 }
 
 // appendPlain appends a prefix that ends with a quote, then a text that needs

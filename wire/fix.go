@@ -39,32 +39,13 @@ const (
 
 const numberFields = FixLat | FixLng | FixSeq | FixTS | FixAcc | FixAlt | FixSpeed | FixHeading | FixBattery
 
-// Name is the member's name in JSON.
-func (f FixField) Name() string {
-	switch f {
-	case FixLat:
-		return "lat"
-	case FixLng:
-		return "lng"
-	case FixSeq:
-		return "seq"
-	case FixTS:
-		return "ts"
-	case FixAcc:
-		return "acc"
-	case FixAlt:
-		return "alt"
-	case FixSpeed:
-		return "speed"
-	case FixHeading:
-		return "heading"
-	case FixBattery:
-		return "battery"
-	case FixMock:
-		return "mock"
-	}
-	return ""
+var fixNames = map[FixField]string{
+	FixLat: "lat", FixLng: "lng", FixSeq: "seq", FixTS: "ts", FixAcc: "acc",
+	FixAlt: "alt", FixSpeed: "speed", FixHeading: "heading", FixBattery: "battery", FixMock: "mock",
 }
+
+// Name is the member's name in JSON.
+func (f FixField) Name() string { return fixNames[f] }
 
 // RawFix is a fix as somebody sent it, unchecked. Numbers are as sent, with
 // ±Inf for what no float64 can hold; only those with their bit in Has count.

@@ -171,87 +171,13 @@ const (
 const mChoice = mKey | mAge | mAwaited
 
 // memberOf maps names to members; 0 = unknown, or a member of a fix.
-func memberOf(name []byte) member {
-	switch string(name) {
-	case "type":
-		return mType
-	case "id":
-		return mID
-	case "token":
-		return mToken
-	case "device":
-		return mDevice
-	case "radius_m":
-		return mRadius
-	case "fixes":
-		return mFixes
-	case "op":
-		return mOp
-	case "user":
-		return mUser
-	case "mode":
-		return mMode
-	case "until":
-		return mUntil
-	case "then":
-		return mThen
-	case "on":
-		return mOn
-	case "for_s":
-		return mFor
-	case "room":
-		return mRoom
-	case "name":
-		return mName
-	case "open":
-		return mOpen
-	case "keep":
-		return mKeep
-	case "capacity":
-		return mCapacity
-	case "invite":
-		return mInvite
-	case "text":
-		return mText
-	case "data":
-		return mData
-	case "to":
-		return mTo
-	case "role":
-		return mRole
-	case "uses":
-		return mUses
-	case "key":
-		return mKey
-	case "ack_delay_ms":
-		return mAckDelay
-	case "view":
-		return mView
-	case "ping_s":
-		return mPing
-	case "age_ms":
-		return mAge
-	case "awaited":
-		return mAwaited
-	case "more":
-		return mMore
-	case "rooms":
-		return mRooms
-	case "absent_events":
-		return mAbsentEvents
-	case "self":
-		return mSelf
-	case "stranger":
-		return mStranger
-	case "card":
-		return mCard
-	case "pool":
-		return mPool
-	case "linger":
-		return mLinger
+var memberOf = func() map[string]member {
+	all := make(map[string]member, len(memberNames))
+	for m, n := range memberNames {
+		all[n.name] = m
 	}
-	return 0
-}
+	return all
+}()
 
 func fixFieldOf(name []byte) FixField {
 	switch string(name) {

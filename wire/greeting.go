@@ -43,8 +43,5 @@ func appendGreeting(b []byte, g *presence.Greeting) []byte {
 		return b
 	}
 	b = appendCard(b, presence.Card{Name: g.Name})
-	if g.Text != "" {
-		b = appendString(append(b, `,"text":`...), g.Text)
-	}
-	return b
+	return appendOptional(b, `,"text":`, g.Text)
 }

@@ -38,26 +38,17 @@ func AppendMe(b []byte, m *presence.Me) []byte {
 
 // AppendPeople appends one `people` frame, for at most PageEntries.
 func AppendPeople(b []byte, people []presence.Person) []byte {
-	b = append(b, `{"type":"people","people":[`...)
-	for i := range people {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = appendPlain(b, `{"user":"`, string(people[i].User))
-		b = append(appendCard(b, people[i].Card), '}')
-	}
-	return append(b, `]}`...)
+	b = appendArray(b, `{"type":"people","people":`, people, func(b []byte, p *presence.Person) []byte {
+		b = appendPlain(b, `{"user":"`, string(p.User))
+		return append(appendCard(b, p.Card), '}')
+	})
+	return append(b, '}')
 }
 
 // appendCard appends the members `name` and `color`, and leaves out what is not set.
 func appendCard(b []byte, c presence.Card) []byte {
-	if c.Name != "" {
-		b = appendString(append(b, `,"name":`...), c.Name)
-	}
-	if c.Color != "" {
-		b = appendString(append(b, `,"color":`...), c.Color)
-	}
-	return b
+	b = appendOptional(b, `,"name":`, c.Name)
+	return appendOptional(b, `,"color":`, c.Color)
 }
 
 // appendList appends the rows of one list, and nothing if there are none.

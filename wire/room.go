@@ -121,12 +121,8 @@ func (f *Frame) checkRoom() *Error {
 	if f.Op == "join" && f.has&mInvite != 0 { // the invite names the room
 		n.must, n.may = 0, n.must|n.may
 	}
-	if bad := f.bad & (n.must | n.may); bad != 0 {
-		return badMember(bad & -bad)
-	}
-	if missing := n.must &^ f.has; missing != 0 {
-		name := memberNames[missing&-missing].name
-		return NewError(BadField, name, name+" is missing.")
+	if err := f.checkMembers(n); err != nil {
+		return err
 	}
 	if f.has&mOpen == 0 {
 		f.Call.Open = true

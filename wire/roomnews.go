@@ -49,7 +49,7 @@ func appendRoomNews(b []byte, n *presence.RoomNews) []byte {
 		b = append(append(b, `,"data":`...), n.Data...)
 	case presence.SpotsChanged:
 		b = appendUint(b, `,"v":`, n.V)
-		b = appendSpots(b, n.Spots)
+		b = appendArray(b, `,"pins":`, n.Spots, appendSpot)
 	case presence.RoomMoved:
 		b = appendUint(b, `,"v":`, n.V)
 	case presence.RoomEnding:
@@ -93,9 +93,7 @@ func AppendRoomPeer(b []byte, p *presence.RoomPeer) []byte {
 	} else {
 		b = appendPlain(b, `{"user":"`, string(p.User))
 	}
-	if p.Name != "" {
-		b = appendString(append(b, `,"name":`...), p.Name)
-	}
+	b = appendOptional(b, `,"name":`, p.Name)
 	return append(appendPlain(b, `,"role":"`, p.Role.String()), '}')
 }
 
@@ -108,67 +106,36 @@ func appendRoomView(b []byte, s *presence.RoomView) []byte {
 	if s.Keep {
 		b = append(b, `,"keep":true`...)
 	}
-	if s.Kind != "" {
-		b = appendString(append(b, `,"kind":`...), s.Kind)
-	}
+	b = appendOptional(b, `,"kind":`, s.Kind)
 	if s.Hidden {
 		b = append(b, `,"hidden":true`...)
 	}
-	b = appendPeers(b, `,"peers":[`, s.Peers)
-	b = appendPeers(b, `,"absent":[`, s.Absent)
-	b = appendSpots(b, s.Spots)
-	b = append(b, `,"messages":[`...)
-	for i, m := range s.Messages {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = append(appendMessage(append(b, '{'), m), '}')
-	}
-	return append(b, ']')
-}
-
-func appendPeers(b []byte, prefix string, all []presence.RoomPeer) []byte {
-	b = append(b, prefix...)
-	for i := range all {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = AppendRoomPeer(b, &all[i])
-	}
-	return append(b, ']')
+	b = appendArray(b, `,"peers":`, s.Peers, AppendRoomPeer)
+	b = appendArray(b, `,"absent":`, s.Absent, AppendRoomPeer)
+	b = appendArray(b, `,"pins":`, s.Spots, appendSpot)
+	return appendArray(b, `,"messages":`, s.Messages, func(b []byte, m **presence.RoomMessage) []byte {
+		return append(appendMessage(append(b, '{'), *m), '}')
+	})
 }
 
 func appendMessage(b []byte, m *presence.RoomMessage) []byte {
 	b = appendUint(b, `"n":`, m.N)
 	b = appendPlain(b, `,"user":"`, string(m.User))
-	if m.Name != "" {
-		b = appendString(append(b, `,"name":`...), m.Name)
-	}
+	b = appendOptional(b, `,"name":`, m.Name)
 	b = appendUint(b, `,"ts":`, uint64(m.TS))
-	if m.Text != "" {
-		b = appendString(append(b, `,"text":`...), m.Text)
-	}
+	b = appendOptional(b, `,"text":`, m.Text)
 	if m.Data != nil {
 		b = append(append(b, `,"data":`...), m.Data...)
 	}
 	return b
 }
 
-func appendSpots(b []byte, all []presence.Spot) []byte {
-	b = append(b, `,"pins":[`...)
-	for i := range all {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = appendString(append(b, `{"key":`...), all[i].Key)
-		b = appendScaled(append(b, `,"lat":`...), int64(all[i].At.Lat), coordinateDecimals)
-		b = appendScaled(append(b, `,"lng":`...), int64(all[i].At.Lng), coordinateDecimals)
-		if all[i].Name != "" {
-			b = appendString(append(b, `,"name":`...), all[i].Name)
-		}
-		b = append(b, '}')
-	}
-	return append(b, ']')
+func appendSpot(b []byte, s *presence.Spot) []byte {
+	b = appendString(append(b, `{"key":`...), s.Key)
+	b = appendScaled(append(b, `,"lat":`...), int64(s.At.Lat), coordinateDecimals)
+	b = appendScaled(append(b, `,"lng":`...), int64(s.At.Lng), coordinateDecimals)
+	b = appendOptional(b, `,"name":`, s.Name)
+	return append(b, '}')
 }
 
 func appendUint(b []byte, prefix string, n uint64) []byte {

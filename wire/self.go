@@ -14,9 +14,7 @@ func AppendSelf(b []byte, s *presence.Self) []byte {
 	}
 	// Not appendShared: the first encoding of a position marks its delivery to a friend.
 	b = appendMeasured(append(b, `,"position":{`...), s.Position)
-	if s.Device != "" {
-		b = appendString(append(b, `,"device":`...), string(s.Device))
-	}
+	b = appendOptional(b, `,"device":`, string(s.Device))
 	b = strconv.AppendBool(append(b, `,"this_device":`...), s.Here)
 	b = strconv.AppendBool(append(b, `,"mock":`...), s.Mock)
 	b = strconv.AppendInt(append(b, `,"until":`...), int64(s.Until), 10)

@@ -76,16 +76,11 @@ func AppendStrangers(b []byte, v uint64, full bool, l *presence.Lookout, near []
 	b = strconv.AppendUint(b, v, 10)
 	b = append(b, `,"full":`...)
 	b = strconv.AppendBool(b, full)
-	b = append(b, `,"near":`...)
-	b = appendAround(b, near)
-	b = append(b, `,"gone":[`...)
-	for i, id := range gone {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = appendPlain(b, `"`, id.String())
-	}
-	return append(appendLookout(append(b, ']'), l), '}')
+	b = appendArray(b, `,"near":`, near, appendStranger)
+	b = appendArray(b, `,"gone":`, gone, func(b []byte, id *presence.StrangerID) []byte {
+		return appendPlain(b, `"`, id.String())
+	})
+	return append(appendLookout(b, l), '}')
 }
 
 // AppendLookout appends the same as the body of an answer over HTTP.
@@ -102,7 +97,7 @@ func AppendLookoutPage(b []byte, l *presence.Lookout, n int) []byte {
 			near, more = l.Pages.Page(n)
 		}
 	}
-	b = appendAround(append(b, `{"near":`...), near)
+	b = appendArray(b, `{"near":`, near, appendStranger)
 	if more {
 		cursor := strconv.Itoa(n + 1)
 		if pages, ok := l.Pages.(interface{ Digest(n int) string }); ok {
@@ -127,9 +122,7 @@ func appendLookout(b []byte, l *presence.Lookout) []byte {
 	b = strconv.AppendInt(append(b, `,"next":`...), int64(l.Next), 10)
 	b = strconv.AppendInt(append(b, `,"until":`...), int64(l.Until), 10)
 	b = appendAlias(b, l.Own.Name, l.Own.Card)
-	if l.Own.Pool != "" {
-		b = appendString(append(b, `,"pool":`...), l.Own.Pool)
-	}
+	b = appendOptional(b, `,"pool":`, l.Own.Pool)
 	if l.Own.Linger {
 		b = append(b, `,"linger":true`...)
 	}
@@ -145,26 +138,16 @@ func appendSide(b []byte, side int) []byte {
 }
 
 func appendAlias(b []byte, name, card string) []byte {
-	if name != "" {
-		b = appendString(append(b, `,"name":`...), name)
-	}
+	b = appendOptional(b, `,"name":`, name)
 	if card != "" {
 		b = append(append(b, `,"card":`...), card...)
 	}
 	return b
 }
 
-func appendAround(b []byte, near []presence.Stranger) []byte {
-	b = append(b, '[')
-	for i := range near {
-		s := &near[i]
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = appendPlain(b, `{"id":"`, s.ID.String())
-		b = appendAlias(b, s.Name, s.Card)
-		b = appendPlain(b, `,"bucket":"`, s.Bucket.String())
-		b = append(appendPlain(b, `,"seen":"`, s.Seen.String()), '}')
-	}
-	return append(b, ']')
+func appendStranger(b []byte, s *presence.Stranger) []byte {
+	b = appendPlain(b, `{"id":"`, s.ID.String())
+	b = appendAlias(b, s.Name, s.Card)
+	b = appendPlain(b, `,"bucket":"`, s.Bucket.String())
+	return append(appendPlain(b, `,"seen":"`, s.Seen.String()), '}')
 }
