@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -79,12 +80,7 @@ func (k *Keys) Recheck(ctx context.Context) error {
 //
 // Deprecated: Follow the change log and call Revoked.
 func (k *Keys) PollRevocations(ctx context.Context) {
-	for handled := int64(-1); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(revocationPoll):
-		}
+	for handled := int64(-1); task.Pause(ctx, revocationPoll); {
 		if k.watched.empty() {
 			continue
 		}

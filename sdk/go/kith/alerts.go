@@ -96,19 +96,11 @@ func (c *Client) applySOS(m SOS) {
 		delete(c.sos, m.User)
 	}
 	c.mu.Unlock()
-	if c.opt.OnSOS != nil {
-		c.opt.OnSOS(m)
-	}
+	invoke(c.opt.OnSOS, m)
 }
 
 func (c *Client) dropSOS(user string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.sos, user)
-}
-
-func (c *Client) onPlace(m PlaceEvent) {
-	if c.opt.OnPlace != nil {
-		c.opt.OnPlace(m)
-	}
 }

@@ -23,10 +23,7 @@ type pauses struct {
 
 // suggest takes a server's retry_after_ms.
 func (p *pauses) suggest(ms int64) {
-	p.hint = min(time.Duration(max(ms, 0))*time.Millisecond, mostHint)
-	if ms > mostHint.Milliseconds() { // before the product overflows
-		p.hint = mostHint
-	}
+	p.hint = time.Duration(min(max(ms, 0), mostHint.Milliseconds())) * time.Millisecond // limited before the product overflows
 	p.hinted = true
 }
 

@@ -374,9 +374,7 @@ func (c *Client) reconnect(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if c.opt.OnClosed != nil {
-			c.opt.OnClosed(err)
-		}
+		invoke(c.opt.OnClosed, err)
 		what, closed := judge(err)
 		switch {
 		case errors.Is(err, errToken) && c.givesUp(err), errors.Is(err, ErrUser):

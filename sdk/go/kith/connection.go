@@ -297,7 +297,7 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 	case "far":
 		return decode(text, s.client.applyFar)
 	case "place":
-		return decode(text, s.client.onPlace)
+		return decode(text, func(m PlaceEvent) { invoke(s.client.opt.OnPlace, m) })
 	case "sos":
 		return cmp.Or(decode(text, s.client.applySOS), decode(text, s.client.onSOSSeen))
 	case "offers":
@@ -309,7 +309,7 @@ func (s *socket) frame(ctx context.Context, text []byte) error {
 	case "room":
 		return s.onRoom(text)
 	case "self":
-		return s.onSelf(text)
+		return decode(text, func(m selfFrame) { invoke(s.client.opt.OnSelf, m.Position) })
 	case "me":
 		return s.onMe(text)
 	case "ack":

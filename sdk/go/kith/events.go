@@ -6,6 +6,13 @@ import (
 	"time"
 )
 
+// invoke calls a handler of Options, unless it is nil.
+func invoke[T any](handler func(T), event T) {
+	if handler != nil {
+		handler(event)
+	}
+}
+
 // onConnected begins: all that is not acknowledged goes out again.
 func (s *socket) onConnected(text []byte) error {
 	var m Connected
@@ -48,9 +55,7 @@ func (s *socket) onConnected(text []byte) error {
 		s.every = time.Duration(m.Config.FixS * float64(time.Second))
 	}
 	close(s.ready)
-	if c.opt.OnConnected != nil {
-		c.opt.OnConnected(m)
-	}
+	invoke(c.opt.OnConnected, m)
 	return nil
 }
 
@@ -85,9 +90,7 @@ func (s *socket) onFriends(text []byte) error {
 			c.view[f.User] = f
 		}
 		c.mu.Unlock()
-		if c.opt.OnFriends != nil {
-			c.opt.OnFriends(m)
-		}
+		invoke(c.opt.OnFriends, m)
 	})
 }
 
@@ -104,9 +107,7 @@ func (s *socket) onMe(text []byte) error {
 			}
 		}
 		c.mu.Unlock()
-		if c.opt.OnMe != nil {
-			c.opt.OnMe(m)
-		}
+		invoke(c.opt.OnMe, m)
 	})
 }
 
@@ -123,9 +124,7 @@ func (s *socket) onAck(text []byte) error {
 				}
 			}
 		})
-		if c.opt.OnAck != nil {
-			c.opt.OnAck(m)
-		}
+		invoke(c.opt.OnAck, m)
 	})
 }
 
@@ -203,8 +202,6 @@ func (s *socket) onNotice(text []byte, op string) error {
 		if n.Op == "removed" {
 			s.client.dropSOS(n.User)
 		}
-		if s.client.opt.OnNotice != nil {
-			s.client.opt.OnNotice(n)
-		}
+		invoke(s.client.opt.OnNotice, n)
 	})
 }

@@ -81,7 +81,5 @@ func (c *Client) applyFar(m Far) {
 		c.far[f.User] = f
 	}
 	c.mu.Unlock()
-	if c.opt.OnFar != nil {
-		c.opt.OnFar(m)
-	}
+	invoke(c.opt.OnFar, m)
 }

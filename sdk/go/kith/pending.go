@@ -40,13 +40,7 @@ func (p *pending) len() int { return len(p.fixes) + len(p.later) }
 // acked forgets all up to seq.
 func (p *pending) acked(seq uint64) {
 	n, found := slices.BinarySearchFunc(p.fixes, seq, func(f Fix, seq uint64) int {
-		switch {
-		case f.Seq < seq:
-			return -1
-		case f.Seq > seq:
-			return 1
-		}
-		return 0
+		return cmp.Compare(f.Seq, seq)
 	})
 	if found {
 		n++

@@ -19,11 +19,3 @@ type Self struct {
 type selfFrame struct {
 	Position *Self `json:"position"`
 }
-
-func (s *socket) onSelf(text []byte) error {
-	return decode(text, func(m selfFrame) {
-		if handle := s.client.opt.OnSelf; handle != nil {
-			handle(m.Position)
-		}
-	})
-}

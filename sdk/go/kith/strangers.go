@@ -183,8 +183,6 @@ func (s *socket) onStrangers(text []byte) error {
 			c.strangers[n.ID] = n
 		}
 		c.mu.Unlock()
-		if c.opt.OnStrangers != nil {
-			c.opt.OnStrangers(m)
-		}
+		invoke(c.opt.OnStrangers, m)
 	})
 }
