@@ -61,10 +61,7 @@ func AdoptHistory(ctx context.Context, storeURL, historyURL string) (previous st
 		}
 		var id string
 		var lastUser int64
-		if err := h.server.onControl(ctx, func(t *tx) error {
-			t.scan("SELECT id::text, coalesce("+lastHistoryUser+", 0) FROM history_state", nil, &id, &lastUser)
-			return nil
-		}); err != nil {
+		if err := h.server.onControl(ctx, scanOnly("SELECT id::text, coalesce("+lastHistoryUser+", 0) FROM history_state", nil, &id, &lastUser)); err != nil {
 			return err
 		}
 		if err := h.link(ctx, id, false, lastUser); err != nil { // running nodes will not open the store again
@@ -85,10 +82,7 @@ func (h *history) awaitNoAppends(ctx context.Context) error {
 		if i > 0 && !task.Pause(ctx, appendsSilence) {
 			return ctx.Err()
 		}
-		if err := h.server.onControl(ctx, func(t *tx) error {
-			t.scan("SELECT coalesce(pg_sequence_last_value('history_revision'), 0)", nil, &revisions[i])
-			return nil
-		}); err != nil {
+		if err := h.server.onControl(ctx, scanOnly("SELECT coalesce(pg_sequence_last_value('history_revision'), 0)", nil, &revisions[i])); err != nil {
 			return err
 		}
 	}

@@ -142,11 +142,8 @@ func (a *archiver) drain(ctx context.Context) error {
 func (h *history) removeRecords(ctx context.Context) error {
 	for {
 		var users, revisions []int64
-		err := h.read(ctx, func(t *tx) error {
-			t.scan(`SELECT array_agg("user"), array_agg(revision) FROM (SELECT * FROM history_deletion d WHERE `+applied+` LIMIT $1) found`,
-				args{deleteStep}, &users, &revisions)
-			return nil
-		})
+		err := h.read(ctx, scanOnly(`SELECT array_agg("user"), array_agg(revision) FROM (SELECT * FROM history_deletion d WHERE `+applied+` LIMIT $1) found`,
+			args{deleteStep}, &users, &revisions))
 		if err == nil {
 			err = h.move(ctx, func(t *tx) error {
 				t.exec(cancelUploads("since < now() - interval '1 hour'"))
@@ -200,10 +197,7 @@ func (a *archiver) skip(ctx context.Context, failure error, table, where string,
 		return failure
 	}
 	a.failures, a.failure = a.failures+1, failure
-	return a.h.move(ctx, func(t *tx) error {
-		t.exec("UPDATE "+table+" SET failed = nextval('history_revision') WHERE "+where, key...)
-		return nil
-	})
+	return a.h.move(ctx, execOnly("UPDATE "+table+" SET failed = nextval('history_revision') WHERE "+where, key...))
 }
 
 // removeGarbage deletes the objects that are due for deletion.
@@ -211,11 +205,9 @@ func (a *archiver) removeGarbage(ctx context.Context) error {
 	for h := a.h; ; {
 		var keys, removed []string
 		var began time.Time
+		listDue := scanOnly("SELECT ARRAY(SELECT key FROM history_garbage WHERE due <= now() AND failed IS NULL ORDER BY due LIMIT 100), now()", nil, &keys, &began)
 		// The commit waits for the standby, so that no failover brings back a deleted key.
-		if err := h.server.write(ctx, h.pool, transact(func(t *tx) error {
-			t.scan("SELECT ARRAY(SELECT key FROM history_garbage WHERE due <= now() AND failed IS NULL ORDER BY due LIMIT 100), now()", nil, &keys, &began)
-			return nil
-		}, durableCommit...)); err != nil || len(keys) == 0 {
+		if err := h.server.write(ctx, h.pool, transact(listDue, durableCommit...)); err != nil || len(keys) == 0 {
 			return err
 		}
 		if err := h.own(ctx); err != nil {

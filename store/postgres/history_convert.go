@@ -83,12 +83,9 @@ func (h *history) convertStep(ctx context.Context) (n int, more bool, err error)
 	}); err != nil || !more {
 		return n, false, err
 	}
-	return n, true, h.main.write(ctx, h.main.pool, transact(func(t *tx) error {
-		t.exec(`UPDATE store_history SET (next_user, next_stamp, next_seq, next_device) = ($1, $2, $3, $4)
-			WHERE phase = 1 AND (next_user, next_stamp, next_seq, next_device) < ($1, $2, $3, $4)`,
-			int64(next.User), int64(next.Fix.Stamp()), int64(next.Fix.Seq), string(next.Device))
-		return nil
-	}, "COMMIT"))
+	return n, true, h.main.write(ctx, h.main.pool, transact(execOnly(`UPDATE store_history SET (next_user, next_stamp, next_seq, next_device) = ($1, $2, $3, $4)
+		WHERE phase = 1 AND (next_user, next_stamp, next_seq, next_device) < ($1, $2, $3, $4)`,
+		int64(next.User), int64(next.Fix.Stamp()), int64(next.Fix.Seq), string(next.Device)), "COMMIT"))
 }
 
 // readNextOld reads the rows of the next step, and one more.

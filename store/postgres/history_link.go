@@ -84,10 +84,7 @@ func (h *history) prepare(ctx context.Context) error {
 		if err := h.renewStore(ctx); err != nil {
 			return err
 		}
-	} else if err := h.main.onControl(ctx, func(t *tx) error {
-		t.scan(`SELECT coalesce(max(id), 0) FROM "user"`, nil, &lastUser)
-		return nil
-	}); err != nil {
+	} else if err := h.main.onControl(ctx, scanOnly(`SELECT coalesce(max(id), 0) FROM "user"`, nil, &lastUser)); err != nil {
 		return err
 	}
 	raise(&h.ids.highest, lastUser)

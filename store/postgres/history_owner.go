@@ -80,12 +80,9 @@ func (h *history) readOwnership(ctx context.Context) (*ownership, error) {
 	}
 	slices.Sort(hosts)
 	o.self.URL = strings.Join(hosts, ",") + "/" + h.server.config.Database
-	err := h.read(ctx, func(t *tx) error {
-		t.scan(`SELECT identity, concat_ws(':', host(inet_server_addr()), current_setting('port')), renewed, (origin <> identity) IS TRUE,
-			dumped, now(), pg_postmaster_start_time() FROM history_state, `+identitySQL+` identity`, nil,
-			&o.self.Identity, &o.self.Server, &o.self.Renewed, &o.copied, &o.dumped, &o.now, &o.started)
-		return nil
-	})
+	err := h.read(ctx, scanOnly(`SELECT identity, concat_ws(':', host(inet_server_addr()), current_setting('port')), renewed, (origin <> identity) IS TRUE,
+		dumped, now(), pg_postmaster_start_time() FROM history_state, `+identitySQL+` identity`, nil,
+		&o.self.Identity, &o.self.Server, &o.self.Renewed, &o.copied, &o.dumped, &o.now, &o.started))
 	o.self.Started = o.started.UTC().Format(time.RFC3339Nano)
 	return o, err
 }
@@ -185,10 +182,7 @@ func (h *history) checkClaim(ctx context.Context, o *ownership) error {
 }
 
 func (h *history) countObjects(ctx context.Context) (n int, err error) {
-	err = h.read(ctx, func(t *tx) error {
-		t.scan("SELECT count(key) FROM history_bucket", nil, &n)
-		return nil
-	})
+	err = h.read(ctx, scanOnly("SELECT count(key) FROM history_bucket", nil, &n))
 	return n, err
 }
 
@@ -209,11 +203,9 @@ func (h *history) writeOwner(ctx context.Context, o *ownership) error {
 	if o.record != nil {
 		next.Renewed = max(next.Renewed, o.record.Renewed+1)
 	}
+	renew := execOnly("UPDATE history_state SET renewed = greatest(renewed, $1), origin = $2, dumped = NULL", next.Renewed, next.Identity)
 	// The commit waits for the standby, so that a failover does not look like a restore.
-	if err := h.server.write(ctx, h.pool, transact(func(t *tx) error {
-		t.exec("UPDATE history_state SET renewed = greatest(renewed, $1), origin = $2, dumped = NULL", next.Renewed, next.Identity)
-		return nil
-	}, durableCommit...)); err != nil {
+	if err := h.server.write(ctx, h.pool, transact(renew, durableCommit...)); err != nil {
 		return err
 	}
 	text, _ := json.Marshal(next) // cannot fail

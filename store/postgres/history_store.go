@@ -105,10 +105,7 @@ func (db *DB) onControl(ctx context.Context, do func(*tx) error) error {
 func (h *history) readTenure(ctx context.Context) (*tenure, error) {
 	o := &tenure{}
 	// The record is read first, so that it is never newer than its owner's lease.
-	if err := h.server.onControl(ctx, func(t *tx) error {
-		t.scan("SELECT coalesce(max(device), ''), "+dialect.NowMillis+" FROM "+storeRow, nil, &o.text, &o.now)
-		return nil
-	}); err != nil {
+	if err := h.server.onControl(ctx, scanOnly("SELECT coalesce(max(device), ''), "+dialect.NowMillis+" FROM "+storeRow, nil, &o.text, &o.now)); err != nil {
 		return nil, err
 	}
 	if o.text != "" {

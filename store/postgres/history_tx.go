@@ -105,6 +105,22 @@ func transact(do func(*tx) error, commit ...string) func(context.Context, *sessi
 	}
 }
 
+// scanOnly returns the body of a transaction that reads one row.
+func scanOnly(sql string, a args, dest ...any) func(*tx) error {
+	return func(t *tx) error {
+		t.scan(sql, a, dest...)
+		return nil
+	}
+}
+
+// execOnly returns the body of a transaction that runs one statement.
+func execOnly(sql string, a ...any) func(*tx) error {
+	return func(t *tx) error {
+		t.exec(sql, a...)
+		return nil
+	}
+}
+
 // indexPlans makes the planner use indexes although the tables have no statistics. A generic
 // plan would lock every partition.
 const indexPlans = `SELECT set_config('plan_cache_mode', 'force_custom_plan', true), set_config('enable_seqscan', 'off', true),

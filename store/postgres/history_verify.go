@@ -194,11 +194,8 @@ func (h *history) verifyObject(ctx context.Context, e catalogEntry, absent bool)
 // unknownKeys returns, in order, those listed objects that this database has no record of.
 // A key is recorded before its upload begins, so none of them can become known later.
 func (h *history) unknownKeys(ctx context.Context, listed map[string]archive.Entry) (unknown []string, err error) {
-	err = h.server.use(ctx, h.pool, transact(func(t *tx) error {
-		t.scan(`SELECT ARRAY(SELECT unnest($1::text[]) EXCEPT SELECT key FROM history_bucket
-			EXCEPT SELECT key FROM history_upload EXCEPT SELECT key FROM history_garbage)`, args{slices.Collect(maps.Keys(listed))}, &unknown)
-		return nil
-	}, "COMMIT"))
+	err = h.server.use(ctx, h.pool, transact(scanOnly(`SELECT ARRAY(SELECT unnest($1::text[]) EXCEPT SELECT key FROM history_bucket
+		EXCEPT SELECT key FROM history_upload EXCEPT SELECT key FROM history_garbage)`, args{slices.Collect(maps.Keys(listed))}, &unknown), "COMMIT"))
 	slices.Sort(unknown)
 	return unknown, err
 }

@@ -54,10 +54,7 @@ const loadChunk = 10_000
 // History is loaded into old_history, from which PackHistory converts it.
 func (db *DB) Load(ctx context.Context, from Source, progress func(step string, rows int)) (Loaded, error) {
 	l := loader{from: from, progress: progress}
-	if err := db.history.read(ctx, func(t *tx) error {
-		t.scan("SELECT EXISTS (SELECT FROM history_erased)", nil, &l.erased)
-		return nil
-	}); err != nil {
+	if err := db.history.read(ctx, scanOnly("SELECT EXISTS (SELECT FROM history_erased)", nil, &l.erased)); err != nil {
 		return l.result, err
 	}
 	err := db.use(ctx, db.pool, func(ctx context.Context, s *session) error {

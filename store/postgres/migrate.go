@@ -131,7 +131,7 @@ func (s schema) record(ctx context.Context, conn database.DBTxConn) (comment str
 }
 
 // status compares the tables with the migrations of this program.
-func (s schema) status(ctx context.Context, conn database.DBTxConn) (store.SchemaStatus, error) {
+func (s schema) status(ctx context.Context, conn *sql.Conn) (store.SchemaStatus, error) {
 	series := s.series(ctx)
 	version, err := s.version(ctx, conn)
 	var comment string
@@ -143,7 +143,7 @@ func (s schema) status(ctx context.Context, conn database.DBTxConn) (store.Schem
 
 // apply runs the missing migrations, and returns the version that it found. It leaves a newer
 // schema as it is, or refuses it.
-func (s schema) apply(ctx context.Context, conn database.DBTxConn, log *slog.Logger) (have int, err error) {
+func (s schema) apply(ctx context.Context, conn *sql.Conn, log *slog.Logger) (have int, err error) {
 	status, err := s.status(ctx, conn)
 	if err := cmp.Or(err, status.Refusal); err != nil {
 		return status.Version, err
@@ -170,7 +170,7 @@ func (s schema) apply(ctx context.Context, conn database.DBTxConn, log *slog.Log
 }
 
 // run runs the missing migrations. In a database that had tables, it omits the deferred indexes.
-func (s schema) run(ctx context.Context, conn database.DBTxConn, log *slog.Logger) error {
+func (s schema) run(ctx context.Context, conn *sql.Conn, log *slog.Logger) error {
 	versions, err := database.NewStore(database.DialectPostgres, s.versionTable)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"fmt"
 
 	"github.com/kith-nearby/kith/internal/migration"
@@ -45,23 +46,24 @@ func (db *DB) awaitStatus(ctx context.Context, s schema, status *store.SchemaSta
 			}
 		}
 		if db.o.Wait {
-			if found, err := db.shortfall(ctx); err != nil || found.err() != nil {
+			if found, err := readConn(ctx, db, db.control, db.readShortfall); err != nil || found.err() != nil {
 				return cmp.Or(err, found.err())
 			}
 		}
-		*status, err = db.schemaStatus(ctx, s)
+		*status, err = readConn(ctx, db, db.control, s.status)
 		return cmp.Or(err, status.Refusal)
 	})
 }
 
-func (db *DB) schemaStatus(ctx context.Context, of schema) (status store.SchemaStatus, err error) {
-	err = db.use(ctx, db.control, func(ctx context.Context, s *session) error {
+// readConn is DB.read for a function that returns a value, and whose queries are in PostgreSQL's syntax.
+func readConn[T any](ctx context.Context, db *DB, p *pool, read func(context.Context, *sql.Conn) (T, error)) (value T, err error) {
+	err = db.use(ctx, p, func(ctx context.Context, s *session) error {
 		return s.autocommit(ctx, func() (err error) {
-			status, err = of.status(ctx, s.conn)
+			value, err = read(ctx, s.conn)
 			return err
 		})
 	})
-	return status, err
+	return value, err
 }
 
 // checkPair anticipates the errors of history.prepare, which runs after the store is migrated.

@@ -56,7 +56,7 @@ func withoutIndexes(script string, indexes []deferredIndex) string {
 // buildIndexes builds the deferred indexes that are missing, or invalid after an interruption.
 // The indexes of a newer schema are left to the release that knows them.
 func (db *DB) buildIndexes(ctx context.Context, s schema) error {
-	status, err := db.schemaStatus(ctx, s)
+	status, err := readConn(ctx, db, db.control, s.status)
 	if err != nil || status.Version != status.Newest {
 		return err
 	}

@@ -31,10 +31,7 @@ func (db *DB) refuseOldNodes(ctx context.Context, version int) error {
 	for giveUp := time.Now().Add(leaseExpiry); ; {
 		last := time.Now().After(giveUp)
 		var held bool
-		err := db.onControl(ctx, func(t *tx) error {
-			t.scan("SELECT EXISTS (SELECT FROM lease WHERE name = 'deployment' AND expires > "+dialect.NowMillis+")", nil, &held)
-			return nil
-		})
+		err := db.onControl(ctx, scanOnly("SELECT EXISTS (SELECT FROM lease WHERE name = 'deployment' AND expires > "+dialect.NowMillis+")", nil, &held))
 		switch {
 		case err != nil || !held:
 			return err

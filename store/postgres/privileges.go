@@ -86,22 +86,12 @@ func (s shortfall) err() error {
 	return denial(strings.Join(s.essential, "; "))
 }
 
-func (db *DB) shortfall(ctx context.Context) (found shortfall, err error) {
-	err = db.use(ctx, db.control, func(ctx context.Context, s *session) error {
-		return s.autocommit(ctx, func() (err error) {
-			found, err = db.readShortfall(ctx, s.conn)
-			return err
-		})
-	})
-	return found, err
-}
-
 // privilegeLoop keeps db.denied current, and logs each change. prefix names the database.
 func (db *DB) privilegeLoop(prefix string) {
 	var known []string
 	j := job.Job{Name: "privileges", Failure: "store: cannot check the role's privileges", Every: privilegesEvery}
 	j.Run(db.life, db.o.Logger, job.Periodic(func(ctx context.Context) error {
-		found, err := db.shortfall(ctx)
+		found, err := readConn(ctx, db, db.control, db.readShortfall)
 		all := slices.Concat(found.essential, found.others)
 		if err != nil || slices.Equal(all, known) {
 			return err

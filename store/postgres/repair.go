@@ -35,11 +35,8 @@ func (db *DB) checkSchemas(ctx context.Context) error {
 }
 
 func (db *DB) checkSchema(ctx context.Context) error {
-	var e *examination
-	if err := db.read(ctx, db.pool, func(ctx context.Context, tx sqlstore.Tx) (err error) {
-		e, err = examine(ctx, tx.(*session).conn)
-		return err
-	}); err != nil || e.healthy() {
+	e, err := readConn(ctx, db, db.pool, examine)
+	if err != nil || e.healthy() {
 		return err
 	}
 	if err := db.migrate(ctx, func(ctx context.Context, conn *sql.Conn) (err error) {

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pressly/goose/v3/database"
-
 	"github.com/kith-nearby/kith/store/internal/catalog"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -71,13 +69,7 @@ func (e *examination) lagging(ctx context.Context, conn *sql.Conn, exact bool) (
 	if len(rows) == 0 {
 		return found, nil
 	}
-	return found, sqlstore.ScanAll(ctx, conn, func(rows *sql.Rows) error {
-		var name string
-		var stored int64
-		err := rows.Scan(&name, &stored)
-		found[name] = stored
-		return err
-	}, "SELECT name, stored FROM (VALUES "+strings.Join(rows, ", ")+") s (name, stored, issued) WHERE stored > issued")
+	return found, sqlstore.ScanMap(ctx, conn, found, "SELECT name, stored FROM (VALUES "+strings.Join(rows, ", ")+") s (name, stored, issued) WHERE stored > issued")
 }
 
 // checkSequences skips those that this role may not read. Inserting rows does not need that right.
@@ -109,7 +101,7 @@ func raiseSequence(name string, stored int64) string {
 
 // raiseVersionIDs lets a migration be recorded in a copy without sequences, which is checked only
 // afterwards. The caller holds the migration lock.
-func (s schema) raiseVersionIDs(ctx context.Context, conn database.DBTxConn, version int) (err error) {
+func (s schema) raiseVersionIDs(ctx context.Context, conn *sql.Conn, version int) (err error) {
 	if version > 0 { // else there is no table yet
 		_, err = conn.ExecContext(ctx, "SELECT setval(pg_get_serial_sequence($1, 'id'), max(id)) FROM "+s.versionTable, s.versionTable)
 	}
