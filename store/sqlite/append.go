@@ -69,7 +69,7 @@ func (db *DB) acquireWhen(ctx context.Context, ready func() bool) error {
 		if ready() {
 			return nil
 		}
-		err, turn := db.keeper.err, db.keeper.turn
+		err, turn := db.keeper.err, db.keeper.turn.Next()
 		db.unlock()
 		if err != nil {
 			return err
@@ -88,7 +88,7 @@ func (db *DB) freezeIfFull() {
 	h := &db.history
 	if h.freezing == nil && h.active.n >= db.o.RecentRows {
 		h.freeze()
-		db.keeper.wake()
+		db.keeper.woken.Notify()
 	}
 }
 

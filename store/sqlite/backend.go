@@ -102,5 +102,5 @@ func (b backend) UserCreated(id presence.UserID) { b.db.history.exists(id) }
 
 func (b backend) UserErased(id presence.UserID) {
 	b.db.history.forget(id)
-	b.db.eraser.wake()
+	b.db.eraser.woken.Notify()
 }

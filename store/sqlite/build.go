@@ -26,12 +26,7 @@ func (b *build) takes(id int64) bool {
 func (db *DB) newRun(ctx context.Context, level int) (r run, err error) {
 	r = run{level: level, span: span{min: math.MaxInt64, max: math.MinInt64}}
 	err = db.tidy(ctx, func(ctx context.Context, tx *sql.Tx) error {
-		done, err := tx.ExecContext(ctx, "INSERT INTO run (level, state, min_ts, max_ts) VALUES (?, ?, 0, 0)", level, building)
-		if err != nil {
-			return err
-		}
-		r.id, err = done.LastInsertId()
-		return err
+		return tx.QueryRowContext(ctx, "INSERT INTO run (level, state, min_ts, max_ts) VALUES (?, ?, 0, 0) RETURNING id", level, building).Scan(&r.id)
 	})
 	return r, err
 }
@@ -68,7 +63,7 @@ func (db *DB) stepFlush(ctx context.Context, b *build) error {
 	if len(b.held) > 0 {
 		n := min(len(b.held), db.o.stepRows)
 		if err := db.tidy(ctx, func(ctx context.Context, tx *sql.Tx) error {
-			w := db.newRunWriter(ctx, tx, &b.run)
+			w := runWriter{db: db, ctx: ctx, tx: tx, run: &b.run}
 			for _, held := range b.held[:n] {
 				if !held.gone {
 					w.add(&held.row)
@@ -132,7 +127,7 @@ func (db *DB) stepMerge(ctx context.Context, b *build) error {
 	var last *place
 	written := 0
 	if err := db.tidy(ctx, func(ctx context.Context, tx *sql.Tx) error {
-		w := db.newRunWriter(ctx, tx, &b.run)
+		w := runWriter{db: db, ctx: ctx, tx: tx, run: &b.run}
 		streams := make([]stream, len(b.from))
 		for i, r := range b.from {
 			streams[i] = stream{cursor: &packCursor{db: db, run: r.id}, least: math.MinInt64}
@@ -212,10 +207,6 @@ type runWriter struct {
 	run  *run
 	pack packer
 	err  error
-}
-
-func (db *DB) newRunWriter(ctx context.Context, tx *sql.Tx, r *run) *runWriter {
-	return &runWriter{db: db, ctx: ctx, tx: tx, run: r}
 }
 
 // add takes a row, unless its user does not exist (Q5).

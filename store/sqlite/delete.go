@@ -25,7 +25,7 @@ func (db *DB) deleteRows(ctx context.Context, d *deletion) error {
 	defer func() {
 		if d.found { // the WAL holds the former pages until the eraser truncates it
 			db.eraser.traces.Add(1)
-			db.eraser.wake()
+			db.eraser.woken.Notify()
 		}
 	}()
 	if d.from >= d.to {

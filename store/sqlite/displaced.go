@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 
@@ -55,14 +54,4 @@ func (db *DB) forgetDisplaced(ctx context.Context, where string, arg int64) erro
 		}
 	}
 	return nil
-}
-
-// loadDisplaced reads whose history has displaced rows.
-func (db *DB) loadDisplaced(ctx context.Context) error {
-	return sqlstore.ScanAll(ctx, db.read, func(rs *sql.Rows) error {
-		var id int64
-		err := rs.Scan(&id)
-		db.history.displaced.add(presence.UserID(id))
-		return err
-	}, "SELECT DISTINCT user FROM displaced")
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -14,53 +15,20 @@ import (
 // eraser is the goroutine that removes the history of erased users, in steps that
 // let commits go between, until the table erasing is empty.
 type eraser struct {
-	woken chan struct{}
+	woken job.Signal // notified when somebody was erased
 	done  sync.WaitGroup
 	// traces counts the deletions whose former pages the WAL may still hold. It is not 0 at
 	// the start: the process before may have ended in between.
 	traces atomic.Int64
 
 	// For those who wait for the end of an erase.
-	mu   sync.Mutex
-	turn chan struct{} // closed, and replaced, when some were removed or a try failed
-	err  error         // of the last try
+	turn job.Signal            // notified when some were removed or a try failed
+	err  atomic.Pointer[error] // of the last try; set before the first turn
 }
 
 func (e *eraser) start(ctx context.Context, db *DB) {
-	e.woken, e.turn = make(chan struct{}, 1), make(chan struct{})
 	e.traces.Store(1)
 	e.done.Go(func() { e.loop(ctx, db) })
-	e.wake()
-}
-
-// wake says that somebody was erased.
-func (e *eraser) wake() {
-	select {
-	case e.woken <- struct{}{}:
-	default:
-	}
-}
-
-func (e *eraser) announce(err error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.err = err
-	close(e.turn)
-	e.turn = make(chan struct{})
-}
-
-// next returns the channel that is closed with the end of the try under way, or
-// of the next one.
-func (e *eraser) next() <-chan struct{} {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.turn
-}
-
-func (e *eraser) last() error {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.err
 }
 
 // eraseTogether is how many users' history is removed in one pass.
@@ -68,6 +36,7 @@ const eraseTogether = 64
 
 func (e *eraser) loop(ctx context.Context, db *DB) {
 	for {
+		woken := e.woken.Next()
 		users, err := db.erased(ctx)
 		if err == nil && len(users) > 0 {
 			err = db.removeHistory(ctx, users)
@@ -81,7 +50,8 @@ func (e *eraser) loop(ctx context.Context, db *DB) {
 		if ctx.Err() != nil {
 			return
 		}
-		e.announce(err)
+		e.err.Store(&err)
+		e.turn.Notify()
 		var rest <-chan time.Time
 		switch {
 		case err != nil:
@@ -94,7 +64,7 @@ func (e *eraser) loop(ctx context.Context, db *DB) {
 		}
 		select {
 		case <-rest:
-		case <-e.woken:
+		case <-woken:
 		case <-ctx.Done():
 			return
 		}
@@ -116,10 +86,10 @@ func (db *DB) EraseHistory(ctx context.Context, id presence.UserID) error {
 		return err
 	case trimmed:
 		db.eraser.traces.Add(1)
-		db.eraser.wake()
+		db.eraser.woken.Notify()
 	}
 	for tries := 0; ; tries++ {
-		turn := db.eraser.next()
+		turn := db.eraser.turn.Next()
 		left, err := db.isErasing(ctx, id)
 		switch {
 		case err != nil || !left && db.eraser.traces.Load() == 0:
@@ -127,7 +97,7 @@ func (db *DB) EraseHistory(ctx context.Context, id presence.UserID) error {
 		case db.history.disabled != nil:
 			return db.history.disabled
 		case tries > 0:
-			if err := db.eraser.last(); err != nil {
+			if err := *db.eraser.err.Load(); err != nil {
 				return err
 			}
 		}

@@ -186,7 +186,7 @@ func TestS6_MoreErasuresThanOneSweepTakes(t *testing.T) {
 		}
 		return err
 	}))
-	db.eraser.wake()
+	db.eraser.woken.Notify()
 	require.NoError(t, db.EraseHistory(t.Context(), ids[len(ids)-1]))
 	require.Equal(t, countRows(t, db, ids[0]), count(t, db, "SELECT sum(rows) FROM log"))
 	require.Equal(t, 4, countRows(t, db, ids[0]))
@@ -345,7 +345,7 @@ func TestS6_AnEraseThatIsCutGoesOn(t *testing.T) {
 		return err
 	}))
 	db.history.forget(ids[0])
-	db.eraser.wake()
+	db.eraser.woken.Notify()
 	require.Zero(t, countRows(t, db, ids[0]))
 	cut, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()

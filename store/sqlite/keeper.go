@@ -5,12 +5,14 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/job"
 )
 
 // keeper is the goroutine that puts history in order. It works in steps, each
 // under the writer lock for some milliseconds, so that commits go in between.
 type keeper struct {
-	woken chan struct{}
+	woken job.Signal // notified when there may be work
 	done  sync.WaitGroup
 
 	// What is under way; under the writer lock.
@@ -19,35 +21,25 @@ type keeper struct {
 	garbage bool     // there may be dropped runs or log entries under the floor
 
 	// For those who wait for a flush; under the writer lock.
-	turn chan struct{} // closed, and replaced, when a flush ended or a step failed
-	err  error         // of the last step; nil = it did not fail
-}
-
-// wake says that there may be work.
-func (k *keeper) wake() {
-	select {
-	case k.woken <- struct{}{}:
-	default:
-	}
+	turn job.Signal // notified when a flush ended or a step failed
+	err  error      // of the last step; nil = it did not fail
 }
 
 func (k *keeper) start(ctx context.Context, db *DB) {
-	k.woken, k.turn, k.garbage = make(chan struct{}, 1), make(chan struct{}), true
+	k.garbage = true
 	k.done.Go(func() { k.loop(ctx, db) })
-	k.wake()
 }
 
 // announce tells those who wait for a flush how it goes.
 func (k *keeper) announce(err error) {
 	k.err = err
-	close(k.turn)
-	k.turn = make(chan struct{})
+	k.turn.Notify()
 }
 
 // giveUp ends a merge whose run has been dropped.
 func (k *keeper) giveUp(b *build) {
 	k.end(b)
-	k.wake()
+	k.woken.Notify()
 }
 
 // end forgets a build that is done or given up, and leaves what it made
@@ -65,6 +57,7 @@ const keeperPause = time.Second
 
 func (k *keeper) loop(ctx context.Context, db *DB) {
 	for {
+		woken := k.woken.Next()
 		worked, err := db.step(ctx)
 		if ctx.Err() != nil {
 			return
@@ -78,7 +71,7 @@ func (k *keeper) loop(ctx context.Context, db *DB) {
 		}
 		select {
 		case <-rest:
-		case <-k.woken:
+		case <-woken:
 		case <-ctx.Done():
 			return
 		}

@@ -11,7 +11,7 @@ import (
 
 // loadHistory reads into memory what history keeps there, and drops runs whose
 // writing a crash cut off: their rows are still where they came from.
-func (db *DB) loadHistory(ctx context.Context) error {
+func (db *DB) loadHistory(ctx context.Context) (err error) {
 	h := &db.history
 	h.active, h.marks = newRecent(), newMarks(db.o.markParts)
 	if err := sqlstore.ScanAll(ctx, db.read, func(rs *sql.Rows) error {
@@ -28,7 +28,7 @@ func (db *DB) loadHistory(ctx context.Context) error {
 		return fmt.Errorf("marks: %w", err)
 	}
 	clear(h.marks.dirty)
-	if err := db.loadDisplaced(ctx); err != nil {
+	if err := db.loadUsers(ctx, &h.displaced, "SELECT DISTINCT user FROM displaced"); err != nil {
 		return fmt.Errorf("displaced: %w", err)
 	}
 	if err := db.change(ctx, func(ctx context.Context, tx *sql.Tx) error {
@@ -37,11 +37,8 @@ func (db *DB) loadHistory(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if err := sqlstore.ScanAll(ctx, db.read, func(rs *sql.Rows) error {
-		var r run
-		err := rs.Scan(&r.id, &r.level, &r.span.min, &r.span.max)
-		h.runs = append(h.runs, r)
-		return err
+	if h.runs, err = sqlstore.ScanRows(ctx, db.read, func(r *run) []any {
+		return []any{&r.id, &r.level, &r.span.min, &r.span.max}
 	}, "SELECT id, level, min_ts, max_ts FROM run WHERE state = ? ORDER BY id", live); err != nil {
 		return err
 	}
@@ -52,11 +49,12 @@ func (db *DB) loadHistory(ctx context.Context) error {
 	return db.replay(ctx, db.read, floor)
 }
 
-func (db *DB) loadUsers(ctx context.Context) error {
+// loadUsers adds the ids that a query returns to a set.
+func (db *DB) loadUsers(ctx context.Context, into *bitset, query string) error {
 	return sqlstore.ScanAll(ctx, db.read, func(rs *sql.Rows) error {
 		var id int64
 		err := rs.Scan(&id)
-		db.history.users.add(presence.UserID(id))
+		into.add(presence.UserID(id))
 		return err
-	}, "SELECT id FROM user ORDER BY id")
+	}, query)
 }

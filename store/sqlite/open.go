@@ -70,13 +70,6 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-func (o Options) validate() error {
-	if o.Synchronous != "FULL" && o.Synchronous != "NORMAL" {
-		return fmt.Errorf("synchronous must be FULL or NORMAL, not %q", o.Synchronous)
-	}
-	return nil
-}
-
 // Opened is what Open found.
 type Opened struct {
 	File  string // the whole path
@@ -124,8 +117,8 @@ var _ store.Database = (*DB)(nil)
 // where that is the matter.
 func Open(ctx context.Context, path string, o Options) (*DB, error) {
 	o = o.withDefaults()
-	if err := o.validate(); err != nil {
-		return nil, fmt.Errorf("open store: %w", err)
+	if o.Synchronous != "FULL" && o.Synchronous != "NORMAL" {
+		return nil, fmt.Errorf("open store: synchronous must be FULL or NORMAL, not %q", o.Synchronous)
 	}
 	path = strings.TrimPrefix(path, "sqlite:")
 	if path == "" || strings.Contains(path, ":memory:") {
@@ -196,7 +189,7 @@ func (db *DB) open(ctx, background context.Context) (err error) {
 	if err := db.checkpoints.start(background, db); err != nil {
 		return err
 	}
-	if err := db.loadUsers(ctx); err != nil {
+	if err := db.loadUsers(ctx, &db.history.users, "SELECT id FROM user ORDER BY id"); err != nil {
 		return err
 	}
 	if err := db.openHistory(ctx); err != nil {

@@ -122,6 +122,6 @@ func (db *DB) dropEmptyRuns(ctx context.Context) error {
 	}
 	db.history.runs = slices.DeleteFunc(db.history.runs, func(r run) bool { return slices.Contains(empty, r.id) })
 	db.keeper.garbage = true
-	db.keeper.wake()
+	db.keeper.woken.Notify()
 	return nil
 }
