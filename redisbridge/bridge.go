@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,7 +59,9 @@ func Open(ctx context.Context, o Options) (*Bridge, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = checkStage(o.Stage)
+	if !validStage.MatchString(o.Stage) {
+		err = errStage
+	}
 	if !o.lax {
 		err = errors.Join(err, o.Liveness.Validate())
 	}
@@ -90,26 +94,14 @@ func (b *bridge) Close() error {
 	return nil
 }
 
-var errStage = errors.New("a stage must have 1 to 64 characters from A-Z a-z 0-9 . _ ~ @ -")
+var (
+	validStage = regexp.MustCompile(`^[A-Za-z0-9._~@-]{1,64}$`)
+	errStage   = errors.New("a stage must have 1 to 64 characters from A-Z a-z 0-9 . _ ~ @ -")
+)
 
-func checkStage(stage string) error {
-	legal := func(r rune) bool {
-		return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("._~@-", r)
-	}
-	if len(stage) == 0 || len(stage) > 64 || strings.ContainsFunc(stage, func(r rune) bool { return !legal(r) }) {
-		return errStage
-	}
-	return nil
-}
+func refusedUs(err error) bool { return mentions(err, "WRONGPASS", "NOAUTH", "invalid password") }
 
-func refusedUs(err error) bool {
-	if err == nil {
-		return false
-	}
-	for _, word := range []string{"WRONGPASS", "NOAUTH", "invalid password"} {
-		if strings.Contains(err.Error(), word) {
-			return true
-		}
-	}
-	return false
+// mentions reports whether the text of err contains one of words.
+func mentions(err error, words ...string) bool {
+	return err != nil && slices.ContainsFunc(words, func(word string) bool { return strings.Contains(err.Error(), word) })
 }

@@ -75,7 +75,7 @@ func (o *CacheOptions) Validate() error {
 	if _, err := parseShards(o.Shards); err != nil {
 		faults = append(faults, err)
 	}
-	check(checkStage(o.Stage) == nil, "%v", errStage)
+	check(validStage.MatchString(o.Stage), "%v", errStage)
 	check(o.TTL >= time.Second, "the cache's TTL is %v; it must be at least 1s", o.TTL)
 	check(o.Deadline > 0, "the cache's deadline is %v; it must be more than 0", o.Deadline)
 	check(o.Outage >= o.Deadline, "the cache's outage is %v; it must be at least the deadline (%v)", o.Outage, o.Deadline)

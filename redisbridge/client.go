@@ -3,7 +3,6 @@ package redisbridge
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync"
 	"time"
 
@@ -149,13 +148,5 @@ func answered(err error) bool {
 // demoted reports whether err says that this server is not, or not yet, one to
 // speak to: whoever stays connected to a former primary never learns of the new.
 func demoted(err error) bool {
-	if !answered(err) || err == nil {
-		return false
-	}
-	for _, word := range []string{"READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN"} {
-		if strings.Contains(err.Error(), word) {
-			return true
-		}
-	}
-	return false
+	return answered(err) && mentions(err, "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN")
 }

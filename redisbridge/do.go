@@ -88,7 +88,7 @@ func (b *bridge) attempt(ctx context.Context, c registry.Command, sample *Sample
 	return b.carryOut(ctx, s, c)
 }
 
-// carryOut is the table of contents: one line a command.
+// carryOut is the table of contents: one line a command. With an error, the reply is meaningless.
 func (b *bridge) carryOut(ctx context.Context, s *server, c registry.Command) (registry.Reply, error) {
 	switch c := c.(type) {
 	case registry.Register:
@@ -106,9 +106,9 @@ func (b *bridge) carryOut(ctx context.Context, s *server, c registry.Command) (r
 	case registry.Acquire:
 		return b.acquire(ctx, s, c)
 	case registry.Renew:
-		return done(s.run(ctx, "renew", []string{b.keys.leader()}, string(c.Token), b.lease()))
+		return head(s.run(ctx, "renew", []string{b.keys.leader()}, string(c.Token), b.lease()))
 	case registry.Resign:
-		return done(s.run(ctx, "resign", []string{b.keys.leader()}, string(c.Token)))
+		return head(s.run(ctx, "resign", []string{b.keys.leader()}, string(c.Token)))
 	case registry.List:
 		return b.list(ctx, s)
 	case registry.Votes:
@@ -133,7 +133,7 @@ func (b *bridge) carryOut(ctx context.Context, s *server, c registry.Command) (r
 		return b.finish(ctx, s, c)
 	case registry.Bury:
 		keys := []string{b.keys.leader(), b.keys.tombstones()}
-		return done(s.run(ctx, "bury", keys, string(c.Token), int64(c.Age), registry.MaxPage))
+		return head(s.run(ctx, "bury", keys, string(c.Token), int64(c.Age), registry.MaxPage))
 	}
 	return b.carryOutRoom(ctx, s, c)
 }

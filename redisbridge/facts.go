@@ -86,10 +86,8 @@ func (b *bridge) facts(ctx context.Context) (Facts, error) {
 }
 
 func (c *client) mode() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	switch {
-	case c.cluster != nil:
+	case c.clusterClient() != nil:
 		return "cluster"
 	case c.sentinel():
 		return "sentinel"

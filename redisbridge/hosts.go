@@ -1,7 +1,5 @@
 package redisbridge
 
-import "slices"
-
 // Hosts returns where the URL of a Redis leads: HOST:PORT of each server, or of
 // each sentinel, that it names. Of a URL that is none it is nothing.
 func Hosts(text string) []string {
@@ -9,5 +7,5 @@ func Hosts(text string) []string {
 	if err != nil {
 		return nil
 	}
-	return slices.Clone(t.addresses)
+	return t.addresses
 }

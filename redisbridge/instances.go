@@ -2,6 +2,7 @@ package redisbridge
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -48,8 +49,8 @@ func infoField(info, name string) string {
 }
 
 // asked runs a script whose reply is {code, TIME, marker, …} and the server's id
-// beside it. It returns what follows marker.
-func (b *bridge) asked(ctx context.Context, s *server, name string, keys []string, args ...any) (registry.Done, []string, error) {
+// beside it. It returns the n numbers that follow marker.
+func (b *bridge) asked(ctx context.Context, s *server, name string, n int, keys []string, args ...any) (registry.Done, []uint64, error) {
 	var id serverID
 	replies, err := s.runAll(ctx, []call{{name, keys, args}}, id.ask(ctx))
 	if err != nil {
@@ -66,7 +67,15 @@ func (b *bridge) asked(ctx context.Context, s *server, name string, keys []strin
 		return r, nil, errReply(name, replies[0])
 	}
 	r.Marker, r.Server = replies[0][2], id.id(s)
-	return r, replies[0][3:], nil
+	rest, numbers := replies[0][3:], make([]uint64, n)
+	if len(rest) < n {
+		return r, nil, errReply(name, rest)
+	}
+	var d decoder
+	for i := range numbers {
+		numbers[i] = d.number(rest[i])
+	}
+	return r, numbers, d.err
 }
 
 // possible refuses an epoch that none can have reached: it would count for the whole
@@ -83,51 +92,39 @@ func (b *bridge) register(ctx context.Context, s *server, c registry.Register) (
 		return nil, err
 	}
 	k := b.keys
-	r, rest, err := b.asked(ctx, s, "register",
+	r, rest, err := b.asked(ctx, s, "register", 1,
 		[]string{k.registry(c.Name), k.tombstones(), k.instances(), k.marker(), k.epoch()},
 		c.Name, string(c.Boot), c.After, c.Addresses.Public, c.Addresses.Link, c.Addresses.Gossip)
 	if err != nil {
 		return nil, err
 	}
-	var d decoder
-	if len(rest) < 1 {
-		return nil, errReply("register", rest)
-	}
-	r.Epoch = d.number(rest[0])
-	return r, d.err
+	r.Epoch = rest[0]
+	return r, nil
 }
 
 func (b *bridge) beat(ctx context.Context, s *server, c registry.Beat) (registry.Reply, error) {
 	k := b.keys
 	args := append(life(c.Life), flag(c.Draining), c.Marker, millis(b.options.Liveness.TTL))
-	r, rest, err := b.asked(ctx, s, "beat",
+	r, rest, err := b.asked(ctx, s, "beat", 2,
 		[]string{k.registry(c.Name), k.tombstones(), k.instances(), k.heartbeat(c.Instance), k.marker()}, args...)
 	if err != nil {
 		return nil, err
 	}
-	if len(rest) < 2 {
-		return nil, errReply("beat", rest)
-	}
-	var d decoder
-	r.Seq, r.Epoch = d.number(rest[0]), d.number(rest[1])
-	return r, d.err
+	r.Seq, r.Epoch = rest[0], rest[1]
+	return r, nil
 }
 
 func (b *bridge) reassert(ctx context.Context, s *server, c registry.Reassert) (registry.Reply, error) {
 	k := b.keys
 	args := append(life(c.Life), flag(c.Draining), millis(b.options.Liveness.TTL), int64(c.LastAck), int64(c.Window),
 		c.Addresses.Public, c.Addresses.Link, c.Addresses.Gossip)
-	r, rest, err := b.asked(ctx, s, "reassert",
+	r, rest, err := b.asked(ctx, s, "reassert", 1,
 		[]string{k.registry(c.Name), k.tombstones(), k.instances(), k.heartbeat(c.Instance), k.marker(), k.epoch()}, args...)
 	if err != nil {
 		return nil, err
 	}
-	if len(rest) < 1 {
-		return nil, errReply("reassert", rest)
-	}
-	var d decoder
-	r.Epoch = d.number(rest[0])
-	return r, d.err
+	r.Epoch = rest[0]
+	return r, nil
 }
 
 func (b *bridge) leave(ctx context.Context, s *server, c registry.Leave) (registry.Reply, error) {
@@ -176,12 +173,11 @@ func (d *decoder) seen(lines string) []registry.Seen {
 
 func (b *bridge) votes(ctx context.Context, s *server, c registry.Votes) (registry.Reply, error) {
 	of := c.Of[:min(len(c.Of), maxInstances)]
-	results := make([]*redis.StringCmd, len(of))
-	for start := 0; start < len(of); start += registry.MaxPage {
-		end := min(start+registry.MaxPage, len(of))
+	var results []*redis.StringCmd
+	for part := range slices.Chunk(of, registry.MaxPage) {
 		err := s.pipe(ctx, func(p redis.Pipeliner) {
-			for i := start; i < end; i++ {
-				results[i] = p.Get(ctx, b.keys.observed(of[i]))
+			for _, voter := range part {
+				results = append(results, p.Get(ctx, b.keys.observed(voter)))
 			}
 		})
 		if err != nil {
@@ -215,22 +211,18 @@ func (b *bridge) askRegistry(ctx context.Context, p redis.Pipeliner, name string
 
 // fill fills in what the registry has of row's instance.
 func (r registryRow) fill(d *decoder, row *registry.Row) {
-	cells := r.cells.Val()
-	for len(cells) < 7 {
-		cells = append(cells, nil)
-	}
-	row.Latest = d.number(text(cells[0]))
+	row.Latest = d.number(r.cell(0))
 	if row.Latest == 0 || row.Latest != row.Epoch {
 		return
 	}
-	row.Boot, row.State, row.Seq = registry.Boot(text(cells[1])), d.state(text(cells[2])), d.number(text(cells[3]))
-	row.Addresses = registry.Addresses{Public: text(cells[4]), Link: text(cells[5]), Gossip: text(cells[6])}
+	row.Boot, row.State, row.Seq = registry.Boot(r.cell(1)), d.state(r.cell(2)), d.number(r.cell(3))
+	row.Addresses = registry.Addresses{Public: r.cell(4), Link: r.cell(5), Gossip: r.cell(6)}
 }
 
-func (r registryRow) epoch(d *decoder) uint64 {
-	cells := r.cells.Val()
-	if len(cells) == 0 {
-		return 0
+// cell returns field i of askRegistry, or "".
+func (r registryRow) cell(i int) string {
+	if cells := r.cells.Val(); i < len(cells) {
+		return text(cells[i])
 	}
-	return d.number(text(cells[0]))
+	return ""
 }

@@ -153,38 +153,27 @@ func (b *bridge) sweep(ctx context.Context, s *server, c registry.Sweep) (regist
 		}
 	}
 	swept.Next = cursor(at)
-	swept.Rooms, swept.Names = slices.Sorted(maps.Keys(rooms)), slices.Sorted(maps.Keys(names))
+	swept.Rooms = slices.Sorted(maps.Keys(rooms))
 	swept.Indexes = slices.SortedFunc(maps.Keys(indexes), func(a, b presence.Instance) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Epoch, b.Epoch))
 	})
-	rows, err := b.registered(ctx, s, swept.Names)
-	if err != nil {
-		return nil, err
-	}
-	swept.Names = nil
-	for _, r := range rows {
-		if r.Epoch == 0 {
-			continue // gone since its key was seen
+	for part := range slices.Chunk(slices.Sorted(maps.Keys(names)), registry.MaxPage) {
+		rows, err := b.registered(ctx, s, part)
+		if err != nil {
+			return nil, err
 		}
-		swept.Names, swept.Rows = append(swept.Names, r.Name), append(swept.Rows, r)
+		for _, r := range rows {
+			if r.Epoch == 0 {
+				continue // gone since its key was seen
+			}
+			swept.Names, swept.Rows = append(swept.Names, r.Name), append(swept.Rows, r)
+		}
 	}
 	return swept, nil
 }
 
-// registered reads what the registry has under names, in their order.
+// registered reads what the registry has under a page of names, in their order.
 func (b *bridge) registered(ctx context.Context, s *server, names []string) ([]registry.Row, error) {
-	var all []registry.Row
-	for part := range slices.Chunk(names, registry.MaxPage) {
-		rows, err := b.registeredPage(ctx, s, part)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, rows...)
-	}
-	return all, nil
-}
-
-func (b *bridge) registeredPage(ctx context.Context, s *server, names []string) ([]registry.Row, error) {
 	cells, rows := make([]registryRow, len(names)), make([]registry.Row, len(names))
 	if err := s.pipe(ctx, func(p redis.Pipeliner) {
 		for i, name := range names {
@@ -195,7 +184,7 @@ func (b *bridge) registeredPage(ctx context.Context, s *server, names []string) 
 	}
 	var d decoder
 	for i, name := range names {
-		rows[i].Name, rows[i].Epoch = name, cells[i].epoch(&d)
+		rows[i].Name, rows[i].Epoch = name, d.number(cells[i].cell(0))
 		cells[i].fill(&d, &rows[i])
 	}
 	beats, tombs := make([]*redis.FloatCmd, len(rows)), make([]*redis.FloatCmd, len(rows))

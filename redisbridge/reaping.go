@@ -25,7 +25,7 @@ func (b *bridge) acquire(ctx context.Context, s *server, c registry.Acquire) (re
 
 func (b *bridge) claim(ctx context.Context, s *server, c registry.Claim) (registry.Reply, error) {
 	k := b.keys
-	return done(s.run(ctx, "claim",
+	return head(s.run(ctx, "claim",
 		[]string{k.leader(), k.registry(c.Instance.Name), k.instances(), k.tombstones()},
 		string(c.Token), c.Instance.String(), strconv.FormatUint(c.Instance.Epoch, 10), c.Expect.String(),
 		strconv.FormatUint(c.Seq, 10), flag(c.Superseded), int64(c.Beat)))
@@ -33,7 +33,7 @@ func (b *bridge) claim(ctx context.Context, s *server, c registry.Claim) (regist
 
 func (b *bridge) finish(ctx context.Context, s *server, c registry.Finish) (registry.Reply, error) {
 	k, i := b.keys, c.Instance
-	return done(s.run(ctx, "finish", []string{
+	return head(s.run(ctx, "finish", []string{
 		k.leader(), k.registry(i.Name), k.tombstones(), k.instances(), k.heartbeat(i),
 		k.roomsOf(i), k.peersOf(i), k.observed(i),
 	}, string(c.Token), i.String(), strconv.FormatUint(i.Epoch, 10)))

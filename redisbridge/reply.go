@@ -63,15 +63,6 @@ func (d *decoder) state(text string) registry.State {
 	return s
 }
 
-// done reads {code, TIME} and what may follow.
-func done(reply []string, err error) (registry.Reply, error) {
-	d, err := head(reply, err)
-	if err != nil {
-		return nil, err
-	}
-	return d, nil
-}
-
 // denied reads {code, TIME, epoch of another process}, which an instance gets.
 func denied(reply []string, err error) (registry.Reply, error) {
 	r, err := head(reply, err)
@@ -85,7 +76,7 @@ func denied(reply []string, err error) (registry.Reply, error) {
 	return r, d.err
 }
 
-// head reads {code, TIME}.
+// head reads {code, TIME} and ignores what follows.
 func head(reply []string, err error) (registry.Done, error) {
 	if err != nil {
 		return registry.Done{}, err

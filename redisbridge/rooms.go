@@ -4,6 +4,7 @@ package redisbridge
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -188,13 +189,12 @@ func (b *bridge) readPeers(ctx context.Context, s *server, c registry.ReadPeers)
 		return nil, err
 	}
 	page := registry.PeerPage{Next: next}
-	for len(rows) > 0 {
-		n := min(len(rows), registry.MaxPage)
-		peers, err := b.fillPeers(ctx, s, c, rows[:n])
+	for part := range slices.Chunk(rows, registry.MaxPage) {
+		peers, err := b.fillPeers(ctx, s, c, part)
 		if err != nil {
 			return nil, err
 		}
-		page.Peers, rows = append(page.Peers, peers...), rows[n:]
+		page.Peers = append(page.Peers, peers...)
 	}
 	return page, nil
 }

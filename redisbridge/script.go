@@ -141,7 +141,7 @@ func (s *server) runAll(ctx context.Context, calls []call, beside func(p redis.P
 			beside(p)
 		}
 	})
-	if unknown(results) {
+	if slices.ContainsFunc(results, unknown) {
 		err = s.teach(ctx, calls, results)
 	}
 	var replies [][]string
@@ -178,14 +178,7 @@ func answerOf(r *redis.Cmd) ([]string, error) {
 
 const errNoList = ours("a script returned a value that is not a string")
 
-func unknown(results []*redis.Cmd) bool {
-	for _, r := range results {
-		if redis.HasErrorPrefix(r.Err(), "NOSCRIPT") {
-			return true
-		}
-	}
-	return false
-}
+func unknown(r *redis.Cmd) bool { return redis.HasErrorPrefix(r.Err(), "NOSCRIPT") }
 
 // teach carries out again those calls whose script the server did not know; they
 // did nothing. The first of each script brings its source, and the rest follow it
@@ -194,7 +187,7 @@ func (s *server) teach(ctx context.Context, calls []call, results []*redis.Cmd) 
 	taught := map[string]bool{}
 	return s.pipe(ctx, func(p redis.Pipeliner) {
 		for i, c := range calls {
-			if !redis.HasErrorPrefix(results[i].Err(), "NOSCRIPT") {
+			if !unknown(results[i]) {
 				continue
 			}
 			of := s.scripts[c.script]
