@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/latest"
 	"github.com/kith-nearby/kith/internal/feed/ring"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 )
@@ -192,9 +193,7 @@ func (s *Subscriber) Wait(ctx context.Context) error {
 		if s.answered() {
 			return s.deniedError(s.Denied())
 		}
-		select {
-		case <-time.After(10 * time.Millisecond):
-		case <-ctx.Done():
+		if !task.Pause(ctx, 10*time.Millisecond) {
 			return ctx.Err()
 		}
 	}

@@ -85,20 +85,13 @@ func (c *Config) Validate() error {
 		}
 	}
 	check(c.Shards >= 0 && c.Shards <= maxShards, "shards is 0 to %d, not %d", maxShards, c.Shards)
-	for _, size := range []struct {
-		name  string
-		value int
-	}{
-		{"high_water", c.HighWater},
-		{"mailbox", c.Mailbox},
-		{"load_workers", c.LoadWorkers},
-		{"load_queue", c.LoadQueue},
-		{"commands", c.Commands},
-		{"command_queue", c.CommandQueue},
-		{"asks", c.Asks},
-	} {
-		check(size.value > 0, "%s is at least 1, not %d", size.name, size.value)
-	}
+	check(c.HighWater > 0, "high_water is at least 1, not %d", c.HighWater)
+	check(c.Mailbox > 0, "mailbox is at least 1, not %d", c.Mailbox)
+	check(c.LoadWorkers > 0, "load_workers is at least 1, not %d", c.LoadWorkers)
+	check(c.LoadQueue > 0, "load_queue is at least 1, not %d", c.LoadQueue)
+	check(c.Commands > 0, "commands is at least 1, not %d", c.Commands)
+	check(c.CommandQueue > 0, "command_queue is at least 1, not %d", c.CommandQueue)
+	check(c.Asks > 0, "asks is at least 1, not %d", c.Asks)
 	check(c.AppAsks >= 0, "app_asks is 0 or more, not %d", c.AppAsks)
 	check(c.AdmitWait > 0, "admit_wait is positive, not %v", c.AdmitWait)
 	check(c.LoadTimeout > 0, "load_timeout is positive, not %v", c.LoadTimeout)

@@ -122,13 +122,11 @@ func (e *Etcd) Move(ctx context.Context, from Stored, to ring.Ring, over time.Du
 	if err != nil {
 		return 0, err
 	}
-	select {
-	case <-time.After(over):
+	if task.Pause(ctx, over) {
 		return e.Swap(writing, revision, to)
-	case <-ctx.Done():
-		_, err = e.Swap(writing, revision, from.Ring.Settled())
-		return 0, errors.Join(errors.New("interrupted; no channel was moved"), err)
 	}
+	_, err = e.Swap(writing, revision, from.Ring.Settled())
+	return 0, errors.Join(errors.New("interrupted; no channel was moved"), err)
 }
 
 // Watch calls update with the state of the key: at once, after each change, and every

@@ -42,11 +42,7 @@ func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	if f.Pooled { // the pooler's limits are unknown
 		all[0].What = fmt.Sprintf("PostgreSQL %d through a pooler at %s", f.Version, f.Name)
 	}
-	check := func(found bool, level Grade, what, do string) {
-		if found {
-			all = append(all, Finding{level, what, do})
-		}
-	}
+	check := checker(&all, "")
 	outdated := f.Schema < f.NewestSchema
 	check(f.Version < 15, Unwise, "this version is not tested", "upgrade to 15 or later")
 	check(f.ReadOnly, Faulty, "the server is read-only", "connect to the primary")

@@ -40,6 +40,15 @@ func (f Finding) String() string {
 	return f.What + "; " + f.Do
 }
 
+// checker returns a function that appends a finding to all if its condition holds.
+func checker(all *[]Finding, prefix string) func(found bool, level Grade, what, do string) {
+	return func(found bool, level Grade, what, do string) {
+		if found {
+			*all = append(*all, Finding{level, prefix + what, do})
+		}
+	}
+}
+
 // redisFindings lists all faults and warnings about a server.
 func redisFindings(f *redisbridge.Facts, d registry.Config, use redisUse) (all []Finding) {
 	say := func(level Grade, do, what string, args ...any) {

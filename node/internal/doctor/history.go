@@ -39,11 +39,7 @@ func historyServerFindings(ctx context.Context, storeURL, address string) []Find
 		return []Finding{fatal(fmt.Errorf("history.url: %w", err))}
 	}
 	all := []Finding{{What: fmt.Sprintf("history: PostgreSQL %d at %s", f.Version, f.Name)}}
-	check := func(found bool, level Grade, what, do string) {
-		if found {
-			all = append(all, Finding{level, "history: " + what, do})
-		}
-	}
+	check := checker(&all, "history: ")
 	check(f.ReadOnly, Faulty, "the server is read-only", "connect to the primary")
 	check(!f.MayCreate, Fatal, "this role may not create tables", "make it the owner of the database or schema")
 	check(!f.Durable, Unwise, "a crash can lose acknowledged fixes", "turn on fsync and synchronous_commit")
@@ -68,11 +64,7 @@ func archiveFindings(ctx context.Context, database, address string) (all []Findi
 		return []Finding{fatal(err)}
 	}
 	defer s.Close()
-	check := func(found bool, level Grade, what, do string) {
-		if found {
-			all = append(all, Finding{level, "archive: " + what, do})
-		}
-	}
+	check := checker(&all, "archive: ")
 	const checkAccess = "check that the bucket exists, its permissions, and the AWS_ variables for the endpoint and the credentials"
 	within, cancel := context.WithTimeout(ctx, 6*time.Second) // large objects must leave time for the other checks
 	defer cancel()

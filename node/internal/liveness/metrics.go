@@ -2,6 +2,7 @@ package liveness
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -155,12 +156,8 @@ func (m *Metrics) collectReaper(ch chan<- prometheus.Metric, s *reaper.Snapshot)
 	reaperBrake.send(ch, float64(s.Held))
 	reaperView.send(ch, bit(s.Complete))
 	reaperWaiting.send(ch, float64(s.Waiting))
-	closed := map[string]bool{}
-	for _, g := range s.Closed {
-		closed[g] = true
-	}
 	for _, g := range gates {
-		reaperClosed.send(ch, bit(closed[g]), g)
+		reaperClosed.send(ch, bit(slices.Contains(s.Closed, g)), g)
 	}
 }
 
