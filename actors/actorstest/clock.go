@@ -92,12 +92,9 @@ func (w *World) Thaw(all ...actors.Address) {
 			continue
 		}
 		delete(w.frozen, to)
-		if !h.timer.IsZero() && h.timer.Before(w.Now) {
-			h.timer = w.Now
-		}
 		first := w.Rand.IntN(2) == 0
 		if !h.timer.IsZero() && first {
-			w.arm(to, h.timer)
+			w.arm(to, later(h.timer, w.Now))
 		}
 		for _, m := range h.messages {
 			w.post(to, w.life[to], m, 0)

@@ -5,6 +5,7 @@ package clustertest
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 
@@ -64,11 +65,7 @@ func (n *Net) Kill(node presence.Node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.ends, node)
-	for w := range n.ways {
-		if w.From == node || w.To == node {
-			delete(n.ways, w)
-		}
-	}
+	maps.DeleteFunc(n.ways, func(w Way, _ *way) bool { return w.From == node || w.To == node })
 }
 
 // Busy returns where something is under way, in a fixed order.

@@ -10,13 +10,8 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-type withAdministration interface {
-	store.Database
-	store.Administration
-}
-
-func testLockouts(t *testing.T, s *fixture, all store.Database) {
-	db := all.(withAdministration)
+func testLockouts(t *testing.T, s *fixture, db store.Database) {
+	admin := db.(store.Administration)
 	ctx, u, other := t.Context(), s.user(t), s.user(t)
 	key, invite := *secret("lockout key"), *secret("lockout invite")
 	require.NoError(t, db.AddAppKey(ctx, u.ID, "pixel", key, now))
@@ -27,10 +22,10 @@ func testLockouts(t *testing.T, s *fixture, all store.Database) {
 		require.NoError(t, err)
 		return slices.ContainsFunc(all, func(t store.Tracker) bool { return t.User == u.ID })
 	}
-	log := readLog(t, all)
+	log := readLog(t, db)
 
 	want := store.Lockout{User: u.ID, Access: presence.Access{Suspended: true, Lockouts: 1}}
-	returns(t, want)(db.Suspend(ctx, u.ID))
+	returns(t, want)(admin.Suspend(ctx, u.ID))
 	require.Equal(t, []store.Change{{Lockout: &want}}, log.next())
 	found, err := db.DeviceKey(ctx, key)
 	require.NoError(t, err)
@@ -39,33 +34,31 @@ func testLockouts(t *testing.T, s *fixture, all store.Database) {
 	require.ErrorIs(t, err, store.ErrSuspended)
 	require.False(t, restored())
 
-	require.NoError(t, db.Unsuspend(ctx, u.ID))
+	require.NoError(t, admin.Unsuspend(ctx, u.ID))
 	succeeds(t)(db.SignIn(ctx, invite, now))
 	require.True(t, restored())
 	browser, second := *secret("lockout browser"), *secret("lockout second invite")
 	require.NoError(t, db.AddSignIn(ctx, u.ID, second, now+1))
 	succeeds(t)(db.RedeemSignIn(ctx, second, browser, "browser", now))
 
-	succeeds(t)(db.Disconnect(ctx, u.ID, now+1000))
+	succeeds(t)(admin.Disconnect(ctx, u.ID, now+1000))
 	want.Access = presence.Access{NotBefore: now + 1000, Lockouts: 3}
-	returns(t, want)(db.Disconnect(ctx, u.ID, now)) // from a node whose clock is behind
+	returns(t, want)(admin.Disconnect(ctx, u.ID, now)) // from a node whose clock is behind
 	require.Contains(t, log.next(), store.Change{Lockout: &want})
 	returns(t, []store.Secret{browser})(db.RevokedKeys(ctx, []store.Secret{key, browser}))
 	_, err = db.SignIn(ctx, invite, now)
 	require.ErrorIs(t, err, store.ErrNotFound)
 	require.False(t, restored())
-	returns(t, []store.Lockout{want})(db.Lockouts(ctx, []presence.UserID{u.ID, other.ID}))
+	returns(t, []store.Lockout{want})(admin.Lockouts(ctx, []presence.UserID{u.ID, other.ID}))
 
 	succeeds(t)(db.Erase(ctx, u.ID))
-	_, err = db.Suspend(ctx, u.ID)
+	_, err = admin.Suspend(ctx, u.ID)
 	require.ErrorIs(t, err, store.ErrNotFound)
-	require.ErrorIs(t, db.Unsuspend(ctx, u.ID), store.ErrNotFound)
+	require.ErrorIs(t, admin.Unsuspend(ctx, u.ID), store.ErrNotFound)
 }
 
-func testSimilarUsers(t *testing.T, _ *fixture, db store.Database) {
-	for _, id := range []presence.PublicID{"Iris", "IRIS"} {
-		_, _, err := db.Ensure(t.Context(), id, now)
-		require.NoError(t, err)
-	}
+func testSimilarUsers(t *testing.T, s *fixture, db store.Database) {
+	s.create(t, "Iris", now)
+	s.create(t, "IRIS", now)
 	returns(t, map[presence.PublicID]presence.PublicID{"iRis": "Iris"})(db.(store.Administration).SimilarUsers(t.Context(), []presence.PublicID{"iRis", "IRIS", "irish"}))
 }

@@ -113,7 +113,7 @@ func testDeleteTwin(t *testing.T, s *fixture) {
 	d := s.Store.(store.HistoryDeleter)
 	rapid.Check(t, func(t *rapid.T) {
 		users := []presence.UserID{s.user(t).ID, s.user(t).ID}
-		w := twin{rows: map[identity]presence.Fix{}}
+		w := twin{}
 		var sent []*presence.Batch
 		for range rapid.IntRange(1, 4).Draw(t, "rounds") {
 			batches := drawBatches(t, users)
@@ -134,7 +134,7 @@ func testDeleteTwin(t *testing.T, s *fixture) {
 			} else {
 				require.NoError(t, d.DeleteHistory(context.Background(), user, from, to))
 			}
-			maps.DeleteFunc(w.rows, func(id identity, f presence.Fix) bool {
+			maps.DeleteFunc(w, func(id identity, f presence.Fix) bool {
 				return id.user == user && (all || id.device == device) && from <= f.TS && f.TS < to
 			})
 			requireRows(t, w.query(user, math.MinInt64, 0), s.all(t, store.HistoryQuery{User: user}))

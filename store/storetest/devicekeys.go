@@ -83,38 +83,33 @@ func testSignIns(t *testing.T, s *fixture, db store.Database) {
 	failsWith(t, store.ErrNotFound)(db.SignIn(ctx, nth(3), now))
 }
 
-type withDroppedPoints interface {
-	store.Database
-	store.DroppedPoints
-}
-
-func testDroppedPoints(t *testing.T, s *fixture, all store.Database) {
-	db := all.(withDroppedPoints)
+func testDroppedPoints(t *testing.T, s *fixture, db store.Database) {
+	dropped := db.(store.DroppedPoints)
 	ctx, ann, bob := t.Context(), s.user(t).ID, s.user(t).ID
 	type byUser = map[presence.UserID][]presence.Drop
 	first := presence.Drop{Device: "téléphone", Count: 2, At: now, Code: "bad_time", Message: "First."}
 	second := presence.Drop{Device: first.Device, Count: 1, At: now + 1, Code: "bad_field", Message: "Second."}
 	for _, d := range []presence.Drop{first, second, first} {
-		require.NoError(t, db.AddDrops(ctx, byUser{ann: {d}, bob: {first}}))
+		require.NoError(t, dropped.AddDrops(ctx, byUser{ann: {d}, bob: {first}}))
 	}
 	second.Count = 5
-	returns(t, []presence.Drop{second})(db.Drops(ctx, ann))
+	returns(t, []presence.Drop{second})(dropped.Drops(ctx, ann))
 
 	var many []presence.Drop
 	for i := range store.MaxDrops {
 		many = append(many, presence.Drop{Device: presence.DeviceID(fmt.Sprint(100 + i)), Count: 1, At: now + 2})
 	}
-	require.NoError(t, db.AddDrops(ctx, byUser{ann: many}))
-	returns(t, many)(db.Drops(ctx, ann))
+	require.NoError(t, dropped.AddDrops(ctx, byUser{ann: many}))
+	returns(t, many)(dropped.Drops(ctx, ann))
 	require.NoError(t, db.AddAppKey(ctx, ann, many[0].Device, *secret("dropping"), now))
-	returns(t, many[1:])(db.Drops(ctx, ann))
-	require.NoError(t, db.AddDrops(ctx, byUser{ann: many[:1]}))
+	returns(t, many[1:])(dropped.Drops(ctx, ann))
+	require.NoError(t, dropped.AddDrops(ctx, byUser{ann: many[:1]}))
 	require.NoError(t, db.RevokeKey(ctx, ann, many[0].Device))
-	returns(t, many[1:])(db.Drops(ctx, ann))
+	returns(t, many[1:])(dropped.Drops(ctx, ann))
 
 	first.Count = 6
-	returns(t, []presence.Drop{first})(db.Drops(ctx, bob))
+	returns(t, []presence.Drop{first})(dropped.Drops(ctx, bob))
 	succeeds(t)(db.Erase(ctx, bob))
-	require.NoError(t, db.AddDrops(ctx, byUser{bob: {first}}))
-	returns(t, []presence.Drop(nil))(db.Drops(ctx, bob))
+	require.NoError(t, dropped.AddDrops(ctx, byUser{bob: {first}}))
+	returns(t, []presence.Drop(nil))(dropped.Drops(ctx, bob))
 }

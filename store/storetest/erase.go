@@ -3,8 +3,10 @@ package storetest
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/presence"
@@ -55,9 +57,7 @@ func testErase(t *testing.T, s *fixture) {
 
 	s.append(t, batch(me.ID, "phone", plain(1, now)))
 	require.Empty(t, s.all(t, store.HistoryQuery{User: me.ID}))
-	again, created, err := s.Ensure(ctx, me.Public, now+1)
-	require.NoError(t, err)
-	require.True(t, created)
+	again := s.create(t, me.Public, now+1)
 	require.Empty(t, s.requests(t, again.ID))
 	require.Empty(t, s.all(t, store.HistoryQuery{User: again.ID}))
 	_, err = s.Do(ctx, store.Request, again.ID, blocker.ID, now)
@@ -74,23 +74,16 @@ func testEraseTogether(t *testing.T, s *fixture) {
 	me, other := s.user(t), s.user(t)
 	s.fill(t, me.ID, "d", 1200)
 	var writers sync.WaitGroup
-	stop := make(chan struct{})
-	finish := sync.OnceFunc(func() {
-		close(stop)
+	var stop atomic.Bool
+	finish := func() {
+		stop.Store(true)
 		writers.Wait()
-	})
+	}
 	defer finish()
 	writers.Go(func() {
-		for i := 0; ; i++ {
-			select {
-			case <-stop:
-				return
-			default:
-			}
+		for i := 0; !stop.Load(); i++ {
 			f := plain(uint64(i), now+presence.Millis(i))
-			if err := s.Append(ctx, []*presence.Batch{batch(me.ID, "live", f), batch(other.ID, "live", f)}); err != nil {
-				t.Error(err)
-			}
+			assert.NoError(t, s.Append(ctx, []*presence.Batch{batch(me.ID, "live", f), batch(other.ID, "live", f)}))
 		}
 	})
 	_, err := s.Erase(ctx, me.ID)
@@ -130,9 +123,7 @@ func testEraseHidden(t *testing.T, s *fixture) {
 	} else {
 		require.ErrorIs(t, err, store.ErrNotFound, "it is through")
 	}
-	again, created, err := s.Ensure(ctx, me.Public, now)
-	require.NoError(t, err)
-	require.True(t, created)
+	again := s.create(t, me.Public, now)
 	rows := s.fill(t, again.ID, "d", 10)
 	require.NoError(t, s.EraseHistory(ctx, me.ID))
 	requireRows(t, rows, s.all(t, store.HistoryQuery{User: again.ID}))
@@ -142,11 +133,9 @@ func testEraseHidden(t *testing.T, s *fixture) {
 
 func testEraseMany(t *testing.T, s *fixture) {
 	ctx := context.Background()
-	var users []store.User
-	for range repetitions(8) {
-		u := s.user(t)
+	users := s.people(t, repetitions(8))
+	for _, u := range users {
 		s.fill(t, u.ID, "d", 5)
-		users = append(users, u)
 	}
 	stays := s.user(t)
 	rows := s.fill(t, stays.ID, "d", 50)

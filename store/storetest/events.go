@@ -3,6 +3,7 @@ package storetest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,12 +49,7 @@ func (s *fixture) waiting(t tb, webhook int, people []store.User) (out []string,
 	require.NoError(t, err)
 	for _, e := range events {
 		place := func(id presence.UserID, public presence.PublicID) int {
-			for i, p := range people {
-				if p.ID == id && p.Public == public {
-					return i
-				}
-			}
-			return -1
+			return slices.IndexFunc(people, func(p store.User) bool { return p.ID == id && p.Public == public })
 		}
 		sign := '-'
 		if e.Of.Near {
@@ -202,9 +198,7 @@ func testEventsErased(t *testing.T, s *fixture) {
 	_, err := s.Erase(ctx, p[1].ID)
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"1-2 3", "2-1 2", "3-1 5"}, s.settle(t, 0, p), "one event of each pair that is near, or of which something waited")
-	again, created, err := s.Ensure(ctx, p[1].Public, now)
-	require.NoError(t, err)
-	require.True(t, created)
+	again := s.create(t, p[1].Public, now)
 	s.publish(t, []store.User{{}, again, p[2]}, 100, "2+1")
 	some, _ := s.waiting(t, 0, []store.User{{}, again, p[2]})
 	require.Equal(t, []string{"2+1 6"}, some, "n rises also over an erase")

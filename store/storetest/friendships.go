@@ -3,6 +3,7 @@ package storetest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -30,11 +31,25 @@ var friendshipTests = []test{
 	{"MaxFriendsOnBothSides", testMaxFriends},
 }
 
-// The states that a pair (a, b) can be in, with how to get there.
-var states = map[string][]struct {
+// step is an operation on a pair (a, b).
+type step struct {
 	op      store.Op
 	flipped bool // b does it
-}{
+}
+
+func (s *fixture) play(t tb, steps []step, a, b store.User) {
+	t.Helper()
+	for _, step := range steps {
+		if step.flipped {
+			s.do(t, step.op, b.ID, a.ID)
+		} else {
+			s.do(t, step.op, a.ID, b.ID)
+		}
+	}
+}
+
+// The states that a pair (a, b) can be in, with how to get there.
+var states = map[string][]step{
 	"strangers":  nil,
 	"friends":    {{op: store.Befriend}},
 	"a asked b":  {{op: store.Request}},
@@ -79,13 +94,7 @@ func testEveryOp(t *testing.T, s *fixture) {
 		for op, want := range effects[before] {
 			t.Run(fmt.Sprintf("%s/%d", before, op), func(t *testing.T) {
 				a, b := s.user(t), s.user(t)
-				for _, step := range how {
-					if step.flipped {
-						s.do(t, step.op, b.ID, a.ID)
-					} else {
-						s.do(t, step.op, a.ID, b.ID)
-					}
-				}
+				s.play(t, how, a, b)
 				requireState(t, s, before, a, b)
 				out, err := s.Do(context.Background(), store.Op(op), a.ID, b.ID, now)
 				if want.after == "" || want.after == refused {
@@ -244,10 +253,6 @@ func testAsOf(t *testing.T, s *fixture) {
 // testKeptShare ends a friendship in each way and begins it in each: neither side
 // sees more of the other than before.
 func testKeptShare(t *testing.T, s *fixture) {
-	type step struct {
-		op      store.Op
-		flipped bool // b does it
-	}
 	ends := map[string][]step{
 		"a removes":             {{store.Remove, false}},
 		"b removes":             {{store.Remove, true}},
@@ -270,13 +275,7 @@ func testKeptShare(t *testing.T, s *fixture) {
 				hour, err := s.SetShare(ctx, b.ID, a.ID, presence.Exact, now+1000, nil)
 				require.NoError(t, err)
 				for range 2 {
-					for _, step := range append(append([]step(nil), away...), back...) {
-						x, y := a.ID, b.ID
-						if step.flipped {
-							x, y = y, x
-						}
-						s.do(t, step.op, x, y)
-					}
+					s.play(t, slices.Concat(away, back), a, b)
 					require.Equal(t, area.Mine, s.friend(t, a.ID, b.ID).Mine)
 					require.Equal(t, hour.Mine, s.friend(t, b.ID, a.ID).Mine, "what was to end then ends then")
 				}
@@ -307,10 +306,7 @@ func testBlocker(t *testing.T, s *fixture) {
 
 func testRequests(t *testing.T, s *fixture) {
 	asked := s.user(t)
-	var askers []store.User
-	for range 5 {
-		askers = append(askers, s.user(t))
-	}
+	askers := s.people(t, 5)
 	var want []presence.PublicID
 	for _, i := range []int{3, 1, 4, 0, 2} {
 		s.do(t, store.Request, askers[i].ID, asked.ID)
@@ -329,10 +325,7 @@ func testRequests(t *testing.T, s *fixture) {
 }
 
 func testOrder(t *testing.T, s *fixture) {
-	var users []store.User
-	for range 6 {
-		users = append(users, s.user(t))
-	}
+	users := s.people(t, 6)
 	for _, i := range []int{4, 0, 5, 1, 3} {
 		s.do(t, store.Befriend, users[2].ID, users[i].ID)
 	}

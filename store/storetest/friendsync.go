@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -207,27 +208,20 @@ func testConcurrentFriendshipEvents(t *testing.T, s *fixture, db store.Database)
 	ctx, p := t.Context(), s.people(t, 2*pairs)
 	require.NoError(t, db.Subscribe(ctx, []store.Webhook{{Name: "concurrent", Alerts: store.FriendshipEnds}}, now))
 	var writers sync.WaitGroup
+	defer writers.Wait()
+	var finished atomic.Int32
 	for two := range slices.Chunk(p, 2) {
 		writers.Go(func() {
+			defer finished.Add(1)
 			for _, op := range slices.Repeat([]store.Op{store.Befriend, store.Remove}, rounds) {
 				_, err := db.Do(ctx, op, two[0].ID, two[1].ID, now)
 				assert.NoError(t, err)
 			}
 		})
 	}
-	done := make(chan struct{})
-	go func() {
-		writers.Wait()
-		close(done)
-	}()
-	defer func() { <-done }()
-	for taken := 0; ; {
-		select {
-		case <-done:
-			require.Equal(t, rounds*pairs, taken+len(s.friendshipEvents(t, 0, p)))
-			return
-		default:
-			taken += len(s.friendshipEvents(t, 0, p))
-		}
+	taken := 0
+	for finished.Load() < pairs {
+		taken += len(s.friendshipEvents(t, 0, p))
 	}
+	require.Equal(t, rounds*pairs, taken+len(s.friendshipEvents(t, 0, p)))
 }

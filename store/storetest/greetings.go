@@ -191,8 +191,7 @@ func testStrangerBlockList(t *testing.T, s strangers) {
 	succeeds(t)(s.Erase(ctx, b.ID))
 	require.Equal(t, want, s.list(a))
 
-	b, _, err = s.Ensure(ctx, b.Public, now)
-	require.NoError(t, err)
+	b = s.create(t, b.Public, now)
 	require.True(t, s.apart(a, b))
 	succeeds(t)(s.LiftBlock(ctx, a.ID, entry, now))
 	require.False(t, s.apart(a, b))
@@ -224,8 +223,7 @@ func testLiftBlock(t *testing.T, s strangers) {
 		succeeds(t)(s.LiftBlock(ctx, a.ID, entry, now))
 	}
 	succeeds(t)(s.LiftBlock(ctx, named.ID, s.list(named)[0].ID, now))
-	erased, _, err = s.Ensure(ctx, erased.Public, now)
-	require.NoError(t, err)
+	erased = s.create(t, erased.Public, now)
 	require.Equal(t, []bool{false, true, true, false}, []bool{s.apart(a, twice), s.apart(a, named), s.apart(a, namedFirst), s.apart(a, erased)})
 
 	sixth := s.shun(a, twice, "1")

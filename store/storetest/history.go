@@ -162,23 +162,21 @@ type identity struct {
 }
 
 // twin is history that is too simple to be wrong.
-type twin struct {
-	rows map[identity]presence.Fix
-}
+type twin map[identity]presence.Fix
 
-func (w *twin) append(batches []*presence.Batch) {
+func (w twin) append(batches []*presence.Batch) {
 	for _, b := range batches {
 		for _, f := range b.Fixes {
 			id := identity{b.User, b.Device, f.Seq, f.Stamp()}
-			if _, ok := w.rows[id]; !ok {
-				w.rows[id] = f
+			if _, ok := w[id]; !ok {
+				w[id] = f
 			}
 		}
 	}
 }
 
-func (w *twin) query(user presence.UserID, from, to presence.Millis) (rows []store.HistoryRow) {
-	for id, f := range w.rows {
+func (w twin) query(user presence.UserID, from, to presence.Millis) (rows []store.HistoryRow) {
+	for id, f := range w {
 		if id.user == user && f.TS >= from && (to == 0 || f.TS < to) {
 			rows = append(rows, store.HistoryRow{Device: id.device, Fix: f})
 		}
@@ -207,7 +205,7 @@ func drawBatches(t *rapid.T, users []presence.UserID) (batches []*presence.Batch
 func testOnce(t *testing.T, s *fixture) {
 	rapid.Check(t, func(t *rapid.T) {
 		users := []presence.UserID{s.user(t).ID, s.user(t).ID, s.user(t).ID}
-		w := twin{rows: map[identity]presence.Fix{}}
+		w := twin{}
 		var sent []*presence.Batch
 		for range rapid.IntRange(1, 6).Draw(t, "appends") {
 			batches := drawBatches(t, users)
@@ -261,10 +259,7 @@ func testNobody(t *testing.T, s *fixture) {
 }
 
 func testApart(t *testing.T, s *fixture) {
-	var users []store.User
-	for range 4 {
-		users = append(users, s.user(t))
-	}
+	users := s.people(t, 4)
 	for i, u := range users {
 		for _, device := range []presence.DeviceID{"a", "b", "ab", ""} {
 			f := plain(1, now)

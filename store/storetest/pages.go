@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/presence"
@@ -77,9 +78,7 @@ func testPagesTogether(t *testing.T, s *fixture) {
 				err := s.Append(context.Background(), []*presence.Batch{
 					batch(u.ID, device, plain(uint64(i), ts)), batch(other.ID, device, plain(uint64(i), ts)),
 				})
-				if err != nil {
-					t.Error(err)
-				}
+				assert.NoError(t, err)
 			}
 		})
 	}

@@ -233,9 +233,7 @@ func testPushConcurrent(p *pushFixture) {
 
 // send claims messages until stop is set. The first attempt at every third message fails.
 func (p *pushFixture) send(by store.PushSender, stop *atomic.Bool, accept func(*store.PushMessage)) {
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for ctx := p.t.Context(); !stop.Load(); <-tick.C {
+	for ctx, tick := p.t.Context(), time.Tick(time.Millisecond); !stop.Load(); <-tick {
 		_, err := p.db.ExpirePush(ctx, false, now-1, 3)
 		assert.NoError(p.t, err)
 		claimed, err := p.db.ClaimPush(ctx, pushClaim(by, now, 3))

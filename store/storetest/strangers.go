@@ -102,38 +102,32 @@ func testHiddenFromFormerFriend(t *testing.T, s *fixture) {
 func testLookFrom(t *testing.T, s *fixture) {
 	u, other := s.user(t), s.user(t)
 	cell := func(n int32) geo.Point { return geo.Point{Lat: 500_000_000 + n*100_000, Lng: 80_000_000} }
-	look := func(n int32, sure bool, day int) (from geo.Point, ok bool) {
-		t.Helper()
-		from, ok, err := s.LookFrom(context.Background(), store.Look{User: u.ID, From: cell(n), Sure: sure, Day: day, Most: 3})
+	for i, step := range []struct {
+		cell int32
+		sure bool
+		day  int
+		want int32 // 0 = refused
+	}{
+		{1, false, 100, 1}, // the first time there is nothing to compare with
+		{2, false, 100, 0}, // one report says so
+		{2, true, 100, 2},
+		{3, true, 100, 3},
+		{4, true, 100, 3}, // one too many
+		{1, true, 100, 1}, // known today
+		{4, true, 100, 1},
+		{4, false, 101, 0}, // what was last yesterday counts
+		{4, true, 101, 4},
+	} {
+		from, ok, err := s.LookFrom(context.Background(), store.Look{User: u.ID, From: cell(step.cell), Sure: step.sure, Day: step.day, Most: 3})
 		require.NoError(t, err)
-		return from, ok
+		require.Equal(t, step.want != 0, ok, "step %d", i)
+		if ok {
+			require.Equal(t, cell(step.want), from, "step %d", i)
+		}
 	}
-	requireFrom := func(n int32, from geo.Point, ok bool) {
-		t.Helper()
-		require.True(t, ok)
-		require.Equal(t, cell(n), from)
-	}
-	from, ok := look(1, false, 100)
-	requireFrom(1, from, ok) // the first time there is nothing to compare with
-	_, ok = look(2, false, 100)
-	require.False(t, ok, "one report says so")
-	for _, n := range []int32{2, 3} {
-		from, ok = look(n, true, 100)
-		requireFrom(n, from, ok)
-	}
-	from, ok = look(4, true, 100)
-	requireFrom(3, from, ok) // one too many
-	from, ok = look(1, true, 100)
-	requireFrom(1, from, ok) // known today
-	from, ok = look(4, true, 100)
-	requireFrom(1, from, ok)
-	_, ok = look(4, false, 101)
-	require.False(t, ok, "what was last yesterday counts")
-	from, ok = look(4, true, 101)
-	requireFrom(4, from, ok)
 	from, ok, err := s.LookFrom(context.Background(), store.Look{User: other.ID, From: cell(9), Day: 101, Most: 1})
-	require.NoError(t, err)
-	requireFrom(9, from, ok) // each has their own
+	returns(t, cell(9))(from, err) // each has their own
+	require.True(t, ok)
 
 	_, _, err = s.LookFrom(context.Background(), store.Look{User: 1 << 40, From: cell(9), Day: 101, Most: 1})
 	require.ErrorIs(t, err, store.ErrNotFound)

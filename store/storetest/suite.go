@@ -111,9 +111,15 @@ func (s *fixture) name() presence.PublicID {
 // user creates a user.
 func (s *fixture) user(t tb) store.User {
 	t.Helper()
-	u, created, err := s.Ensure(context.Background(), s.name(), now)
+	return s.create(t, s.name(), now)
+}
+
+// create creates a user whose public id must be free.
+func (s *fixture) create(t tb, name presence.PublicID, at presence.Millis) store.User {
+	t.Helper()
+	u, created, err := s.Ensure(context.Background(), name, at)
 	require.NoError(t, err)
-	require.True(t, created)
+	require.True(t, created, name)
 	return u
 }
 

@@ -32,9 +32,7 @@ func testIDs(t *testing.T, s *fixture) {
 		last = u.ID
 		_, err := s.Erase(ctx, u.ID)
 		require.NoError(t, err)
-		again, created, err := s.Ensure(ctx, u.Public, now)
-		require.NoError(t, err)
-		require.True(t, created)
+		again := s.create(t, u.Public, now)
 		require.Greater(t, again.ID, last, "the same name after an erase is another user")
 		last = again.ID
 	}
@@ -42,27 +40,16 @@ func testIDs(t *testing.T, s *fixture) {
 
 func testEnsure(t *testing.T, s *fixture) {
 	ctx := context.Background()
-	u, created, err := s.Ensure(ctx, "ann", now)
-	require.NoError(t, err)
-	require.True(t, created)
+	u := s.create(t, "ann", now)
 	require.NotZero(t, u.ID)
 	require.Equal(t, store.User{ID: u.ID, Public: "ann", Created: now}, u)
 	again, created, err := s.Ensure(ctx, "ann", now+5)
 	require.NoError(t, err)
 	require.False(t, created)
 	require.Equal(t, u, again)
-	other, created, err := s.Ensure(ctx, "Ann", now)
-	require.NoError(t, err)
-	require.True(t, created, "ids tell upper from lower case")
-	require.NotEqual(t, u.ID, other.ID)
-	for _, get := range []func() (store.User, error){
-		func() (store.User, error) { return s.User(ctx, "ann") },
-		func() (store.User, error) { return s.UserByID(ctx, u.ID) },
-	} {
-		got, err := get()
-		require.NoError(t, err)
-		require.Equal(t, u, got)
-	}
+	require.NotEqual(t, u.ID, s.create(t, "Ann", now).ID, "ids tell upper from lower case")
+	returns(t, u)(s.User(ctx, "ann"))
+	returns(t, u)(s.UserByID(ctx, u.ID))
 }
 
 func testNames(t *testing.T, s *fixture) {
@@ -71,12 +58,8 @@ func testNames(t *testing.T, s *fixture) {
 		"0", "-", "a.b_c~d@e-f", "null", "00", "1e3", "DROP-TABLE", "auth0|5f7c", "anna+1@example.com", "o'neil", "'='='", "a:b=c",
 		presence.PublicID(strings.Repeat("'", presence.MaxPublicID)),
 	} {
-		u, created, err := s.Ensure(ctx, name, now)
-		require.NoError(t, err)
-		require.True(t, created, name)
-		got, err := s.User(ctx, name)
-		require.NoError(t, err)
-		require.Equal(t, u, got)
+		u := s.create(t, name, now)
+		returns(t, u)(s.User(ctx, name))
 	}
 	for _, name := range []presence.PublicID{"", "a b", "ä", "a\x00", `a"b`, "guest~a", "s~a", presence.PublicID(strings.Repeat("x", presence.MaxPublicID+1))} {
 		_, _, err := s.Ensure(ctx, name, now)

@@ -40,12 +40,7 @@ func testStoredViews(t *testing.T, s *fixture, db store.Database) {
 
 func testEventNames(t *testing.T, s *fixture, db store.Database) {
 	require.NoError(t, db.Subscribe(t.Context(), []store.Webhook{both}, now))
-	var people []store.User
-	for _, name := range []presence.PublicID{"NULL", "a'b|c:d=e"} {
-		u, _, err := db.Ensure(t.Context(), name, now)
-		require.NoError(t, err)
-		people = append(people, u)
-	}
+	people := []store.User{s.create(t, "NULL", now), s.create(t, "a'b|c:d=e", now)}
 	s.publish(t, people, 100, "0+1")
 	require.Equal(t, []string{"0+1 1"}, s.settle(t, 0, people))
 	require.NoError(t, db.Subscribe(t.Context(), nil, now))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -88,9 +89,7 @@ func Auth(t testing.TB) *edge.Auth {
 func Sign(t testing.TB, method jwt.SigningMethod, key any, claims jwt.MapClaims, header map[string]any) string {
 	t.Helper()
 	token := jwt.NewWithClaims(method, claims)
-	for k, v := range header {
-		token.Header[k] = v
-	}
+	maps.Copy(token.Header, header)
 	s, err := token.SignedString(key)
 	require.NoError(t, err)
 	return s
@@ -98,13 +97,8 @@ func Sign(t testing.TB, method jwt.SigningMethod, key any, claims jwt.MapClaims,
 
 func Claims(changes jwt.MapClaims) jwt.MapClaims {
 	c := jwt.MapClaims{"sub": "ann", "exp": Now.Add(time.Hour).Unix()}
-	for k, v := range changes {
-		if v == nil {
-			delete(c, k)
-			continue
-		}
-		c[k] = v
-	}
+	maps.Copy(c, changes)
+	maps.DeleteFunc(c, func(_ string, v any) bool { return v == nil })
 	return c
 }
 
