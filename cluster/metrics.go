@@ -1,6 +1,9 @@
 package cluster
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+)
 
 type linkMetrics struct {
 	in, out traffic
@@ -17,36 +20,25 @@ func (t *traffic) add(size int) {
 }
 
 func newLinkMetrics(reg prometheus.Registerer) (*linkMetrics, error) {
-	var all []prometheus.Collector
-	counter := func(name, help, direction string) prometheus.Counter {
-		labels := prometheus.Labels{}
-		if direction != "" {
-			labels["direction"] = direction
-		}
-		c := prometheus.NewCounter(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help, ConstLabels: labels})
-		all = append(all, c)
-		return c
+	own := prometheus.NewRegistry()
+	auto := promauto.With(own)
+	counter := func(name, help string, labels prometheus.Labels) prometheus.Counter {
+		return auto.NewCounter(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help, ConstLabels: labels})
 	}
 	way := func(direction string) traffic {
 		return traffic{
-			counter("link_batches_total", "Batches between this node and others.", direction),
-			counter("link_bytes_total", "Bytes of those batches.", direction),
+			counter("link_batches_total", "Batches between this node and others.", prometheus.Labels{"direction": direction}),
+			counter("link_bytes_total", "Bytes of those batches.", prometheus.Labels{"direction": direction}),
 		}
 	}
 	m := &linkMetrics{
 		in: way("in"), out: way("out"),
-		resyncs: counter("link_resyncs_total", "Times that messages between this node and another may have been lost.", ""),
-		resent:  counter("link_resent_batches_total", "Batches resent because a stream broke before they arrived.", ""),
-		links:   prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Name: "links", Help: "Streams to other nodes."}),
+		resyncs: counter("link_resyncs_total", "Times that messages between this node and another may have been lost.", nil),
+		resent:  counter("link_resent_batches_total", "Batches resent because a stream broke before they arrived.", nil),
+		links:   auto.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Name: "links", Help: "Streams to other nodes."}),
 	}
-	all = append(all, m.links)
 	if reg == nil {
 		return m, nil
 	}
-	for _, c := range all {
-		if err := reg.Register(c); err != nil {
-			return nil, err
-		}
-	}
-	return m, nil
+	return m, reg.Register(own)
 }

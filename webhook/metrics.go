@@ -1,33 +1,39 @@
 package webhook
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+)
 
 // metrics is a Collector, since several nodes of one process may show the same.
 type metrics struct {
+	*prometheus.Registry
 	events      *prometheus.CounterVec
 	waiting     *prometheus.GaugeVec
 	paused      *prometheus.GaugeVec
 	delay       prometheus.Histogram
 	transitions *prometheus.CounterVec
-	dropped     prometheus.Counter // of the queue
 }
 
 func newMetrics() *metrics {
+	own := prometheus.NewRegistry()
+	auto := promauto.With(own)
 	m := &metrics{
-		events: prometheus.NewCounterVec(prometheus.CounterOpts{
+		Registry: own,
+		events: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "kith_webhook_events_total", Help: "Events sent to a webhook, by its position in the list and by outcome.",
 		}, []string{"webhook", "outcome"}),
-		waiting: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		waiting: auto.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "kith_webhook_waiting", Help: "Events that a webhook has not accepted yet.",
 		}, []string{"webhook"}),
-		paused: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		paused: auto.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "kith_webhook_paused", Help: "1 from when an endpoint asks for a pause until it accepts an event again.",
 		}, []string{"webhook", "reason"}),
-		delay: prometheus.NewHistogram(prometheus.HistogramOpts{
+		delay: auto.NewHistogram(prometheus.HistogramOpts{
 			Name: "kith_webhook_delay_seconds", Help: "Time from a transition until a webhook accepted its event.",
 			Buckets: []float64{0.05, 0.1, 0.2, 0.5, 1, 5, 30, 300, 3600},
 		}),
-		transitions: prometheus.NewCounterVec(prometheus.CounterOpts{
+		transitions: auto.NewCounterVec(prometheus.CounterOpts{
 			Name: "kith_webhook_transitions_total", Help: "Friends entering or leaving a view, by whether the transition was stored.",
 		}, []string{"outcome"}),
 	}
@@ -59,22 +65,4 @@ func (m *metrics) setState(label string, waiting int, b *backoff) {
 	m.waiting.WithLabelValues(label).Set(float64(waiting))
 	m.paused.WithLabelValues(label, "gone").Set(gone)
 	m.paused.WithLabelValues(label, "throttled").Set(throttled)
-}
-
-func (m *metrics) all() []prometheus.Collector {
-	return []prometheus.Collector{m.events, m.waiting, m.paused, m.delay, m.transitions, m.dropped}
-}
-
-// Describe implements prometheus.Collector.
-func (m *metrics) Describe(to chan<- *prometheus.Desc) {
-	for _, c := range m.all() {
-		c.Describe(to)
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m *metrics) Collect(to chan<- prometheus.Metric) {
-	for _, c := range m.all() {
-		c.Collect(to)
-	}
 }

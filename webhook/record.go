@@ -11,7 +11,7 @@ func (w *Webhooks) openQueue() {
 	w.queue = backlog.New(backlog.Config[*presence.Transition]{
 		Name: "transitions", Limit: w.c.queue, Batch: w.group, Pause: groupWait, Write: w.write, Stored: w.republish,
 	})
-	w.metrics.dropped = w.queue.Dropped
+	w.metrics.MustRegister(w.queue.Dropped)
 }
 
 // Publish queues a transition. It never waits. What finds no room is published again

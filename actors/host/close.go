@@ -56,7 +56,7 @@ func (h *Host) shutDown(ctx context.Context) error {
 	h.asks.close()
 	close(h.down)
 	if h.registry != nil {
-		h.metrics.unregister(h.registry)
+		h.registry.Unregister(h.metrics.own)
 	}
 	h.system.Shutdown()
 	return err

@@ -117,7 +117,7 @@ func Open(cfg Config, ports Ports, specs []Spec, reg prometheus.Registerer, log 
 	}
 	h.metrics.watch(h)
 	if reg != nil {
-		if err := h.metrics.register(reg); err != nil {
+		if err := reg.Register(h.metrics.own); err != nil {
 			return nil, fmt.Errorf("host: metrics: %w", err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/kith-nearby/kith/actors"
 )
@@ -29,7 +30,8 @@ var dropNames = [...]string{noActor: "no_actor", staleFor: "stale_answer", boxFu
 const namespace = "kith"
 
 type metrics struct {
-	collectors []prometheus.Collector
+	own  *prometheus.Registry // all of them, as one collector
+	auto promauto.Factory     // adds to own
 
 	counts     [actors.Counters]prometheus.Counter
 	dropped    [dropReasons]prometheus.Counter
@@ -51,7 +53,8 @@ type metrics struct {
 }
 
 func newMetrics() *metrics {
-	m := &metrics{}
+	own := prometheus.NewRegistry()
+	m := &metrics{own: own, auto: promauto.With(own)}
 	for c, as := range countedMetrics() {
 		m.counts[c] = m.counter(as.name, as.help, as.label, as.value)
 	}
@@ -68,21 +71,20 @@ func newMetrics() *metrics {
 	m.panics = m.counterByKind("actor_panics_total", "Actors ended by a panic, by kind.")
 	m.restarts = m.counterByKind("actor_restarts_total", "Actors started again after a failure, by kind.")
 	m.crashLoops = m.counterByKind("actor_crash_loops_total", "Actors stopped for exceeding their restart limit, by kind.")
-	m.lastCrash = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	m.lastCrash = m.auto.NewGaugeVec(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "actor_last_crash_timestamp_seconds", Help: "Time and code location of the last panic, by kind; 0 if there was none.",
 	}, []string{"kind", "site"})
-	m.turns = prometheus.NewHistogram(prometheus.HistogramOpts{
+	m.turns = m.auto.NewHistogram(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "turn_messages", Help: "Messages handled in one turn of a shard.",
 		Buckets: []float64{1, 4, 16, 64, 256, 1024, 4096},
 	})
-	m.commandFailures = prometheus.NewCounterVec(prometheus.CounterOpts{
+	m.commandFailures = m.auto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "command_failures_total", Help: "Commands with an unknown outcome, by command.",
 	}, []string{"command"})
-	m.commandSeconds = prometheus.NewHistogramVec(prometheus.HistogramOpts{
+	m.commandSeconds = m.auto.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "command_seconds", Help: "How long commands to Redis, gossip and peers took.",
 		Buckets: []float64{0.001, 0.005, 0.02, 0.1, 0.5, 2, 10},
 	}, []string{"command"})
-	m.collectors = append(m.collectors, m.lastCrash, m.turns, m.commandFailures, m.commandSeconds)
 	return m
 }
 
@@ -94,15 +96,11 @@ func labels(name, value string) prometheus.Labels {
 }
 
 func (m *metrics) counter(name, help, label, value string) prometheus.Counter {
-	c := prometheus.NewCounter(prometheus.CounterOpts{Namespace: namespace, Name: name, Help: help, ConstLabels: labels(label, value)})
-	m.collectors = append(m.collectors, c)
-	return c
+	return m.auto.NewCounter(prometheus.CounterOpts{Namespace: namespace, Name: name, Help: help, ConstLabels: labels(label, value)})
 }
 
 func (m *metrics) counterByKind(name, help string) *prometheus.CounterVec {
-	c := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: namespace, Name: name, Help: help}, []string{"kind"})
-	m.collectors = append(m.collectors, c)
-	return c
+	return m.auto.NewCounterVec(prometheus.CounterOpts{Namespace: namespace, Name: name, Help: help}, []string{"kind"})
 }
 
 // crashed records a panic at site, a function and line.
@@ -115,8 +113,7 @@ func (m *metrics) crashed(kind, site string, at time.Time) {
 }
 
 func (m *metrics) gauge(name, help, label, value string, read func() float64) {
-	m.collectors = append(m.collectors, prometheus.NewGaugeFunc(
-		prometheus.GaugeOpts{Namespace: namespace, Name: name, Help: help, ConstLabels: labels(label, value)}, read))
+	m.auto.NewGaugeFunc(prometheus.GaugeOpts{Namespace: namespace, Name: name, Help: help, ConstLabels: labels(label, value)}, read)
 }
 
 // watch adds the gauges that read h.
@@ -146,24 +143,6 @@ func (m *metrics) watch(h *Host) {
 	})
 	m.gauge("asks_pending", "Requests to built-in actors that are waiting for a response.", "", "", func() float64 { return float64(h.asks.pending(actors.UserKind)) })
 	m.gauge("timers", "Active timers.", "", "", func() float64 { return float64(h.timers()) })
-}
-
-func (m *metrics) register(reg prometheus.Registerer) error {
-	for i, c := range m.collectors {
-		if err := reg.Register(c); err != nil {
-			for _, done := range m.collectors[:i] {
-				reg.Unregister(done)
-			}
-			return err
-		}
-	}
-	return nil
-}
-
-func (m *metrics) unregister(reg prometheus.Registerer) {
-	for _, c := range m.collectors {
-		reg.Unregister(c)
-	}
 }
 
 // take adds what Cores counted in a turn and sets it back.

@@ -2,6 +2,7 @@ package courier
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -65,23 +66,19 @@ func withMetrics(c *Courier, reg prometheus.Registerer) (*Courier, error) {
 		return prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help, ConstLabels: prometheus.Labels{label: value}}
 	}
 	const items = "Messages between actors of this node and of others; one for several recipients counts once."
-	all := []prometheus.Collector{
-		prometheus.NewCounterFunc(counter("link_items_total", items, "direction", "in"), c.total(func(t Traffic) int64 { return t.Received })),
-		prometheus.NewCounterFunc(counter("link_items_total", items, "direction", "out"), c.total(func(t Traffic) int64 { return t.Sent })),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Namespace: "kith", Name: "link_queued", Help: "Messages waiting to be sent to other nodes, counted once per recipient.",
-		}, c.total(func(t Traffic) int64 { return t.Queued })),
-	}
+	own := prometheus.NewRegistry()
+	auto := promauto.With(own)
+	auto.NewCounterFunc(counter("link_items_total", items, "direction", "in"), c.total(func(t Traffic) int64 { return t.Received }))
+	auto.NewCounterFunc(counter("link_items_total", items, "direction", "out"), c.total(func(t Traffic) int64 { return t.Sent }))
+	auto.NewGaugeFunc(prometheus.GaugeOpts{
+		Namespace: "kith", Name: "link_queued", Help: "Messages waiting to be sent to other nodes, counted once per recipient.",
+	}, c.total(func(t Traffic) int64 { return t.Queued }))
 	c.metrics = &metrics{}
 	for r := range dropReasons {
-		c.metrics.dropped[r] = prometheus.NewCounter(counter("link_dropped_total", "Messages between nodes that did not arrive, by reason.", "reason", dropNames[r]))
-		all = append(all, c.metrics.dropped[r])
+		c.metrics.dropped[r] = auto.NewCounter(counter("link_dropped_total", "Messages between nodes that did not arrive, by reason.", "reason", dropNames[r]))
 	}
-	if reg == nil {
-		return c, nil
-	}
-	for _, collector := range all {
-		if err := reg.Register(collector); err != nil {
+	if reg != nil {
+		if err := reg.Register(own); err != nil {
 			return nil, err
 		}
 	}

@@ -1,10 +1,10 @@
 package socket
 
 import (
-	"errors"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
@@ -30,7 +30,8 @@ type Metrics struct {
 var latencyBuckets = []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
 func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
-	r := &registrar{reg: reg}
+	own := prometheus.NewRegistry()
+	r := registrar{promauto.With(own)}
 	m := &Metrics{
 		Conns:           r.gauge("connections", "WebSocket connections, whether or not they have sent connect."),
 		proxied:         r.gauge("proxied_connections", "Connections in kith_connections that are proxied to the user's home on another node."),
@@ -73,7 +74,7 @@ func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
 	}
 	m.Errors = byCode(r.vec("errors_total", "Error frames sent to clients, by code.", "code"))
 	m.RefusedFixes = byCode(r.vec("refused_fixes_total", "Fixes refused permanently or, on WebSocket connections, temporarily; by code.", "code"))
-	return m, errors.Join(r.faults...)
+	return m, reg.Register(own)
 }
 
 func byCode(v *prometheus.CounterVec) []prometheus.Counter {
@@ -97,40 +98,23 @@ func (m *Metrics) Closed(code presence.CloseCode) {
 	}
 }
 
-// registrar registers metrics of the namespace and gathers what went wrong.
-type registrar struct {
-	reg    prometheus.Registerer
-	faults []error
-}
-
-func (r *registrar) add(c prometheus.Collector) {
-	if err := r.reg.Register(c); err != nil {
-		r.faults = append(r.faults, err)
-	}
-}
+// registrar creates and registers metrics of the namespace.
+type registrar struct{ promauto.Factory }
 
 func (r *registrar) gauge(name, help string) prometheus.Gauge {
-	g := prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Name: name, Help: help})
-	r.add(g)
-	return g
+	return r.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Name: name, Help: help})
 }
 
 func (r *registrar) counter(name, help string) prometheus.Counter {
-	c := prometheus.NewCounter(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help})
-	r.add(c)
-	return c
+	return r.NewCounter(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help})
 }
 
 func (r *registrar) vec(name, help, label string) *prometheus.CounterVec {
-	v := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help}, []string{label})
-	r.add(v)
-	return v
+	return r.NewCounterVec(prometheus.CounterOpts{Namespace: "kith", Name: name, Help: help}, []string{label})
 }
 
 func (r *registrar) histogram(name, help string) prometheus.Histogram {
-	h := prometheus.NewHistogram(prometheus.HistogramOpts{Namespace: "kith", Name: name, Help: help, Buckets: latencyBuckets})
-	r.add(h)
-	return h
+	return r.NewHistogram(prometheus.HistogramOpts{Namespace: "kith", Name: name, Help: help, Buckets: latencyBuckets})
 }
 
 // UpgradeSentences say why a WebSocket was refused before it began.
