@@ -178,6 +178,7 @@ function textOf(notification) {
     sos: on ? `SOS: ${who} needs help` : `${who}'s SOS has ended`,
     sos_reminder: "Your SOS is still on",
     sign_in: "New sign-in to your account",
+    friend_request: `Friend request from ${who}`,
     place: `${who} ${event === "left" ? "left" : "arrived at"} ${name}`,
     near: `${who} is nearby`,
     silent: `No recent location from ${who}`,

@@ -6,9 +6,13 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
+// RequestAlert says that the alert's user has sent a friend request. Only queues of notifications
+// store it, so it is numbered apart from the kinds of package presence.
+const RequestAlert presence.AlertKind = 128
+
 // NotificationPayload is the JSON of a notification. Its name is that of its OpenAPI schema.
 type NotificationPayload struct {
-	Type     string            `json:"type" enum:"sos,place,near,silent,battery,sos_reminder,test,sign_in"`
+	Type     string            `json:"type" enum:"sos,place,near,silent,battery,sos_reminder,test,sign_in,friend_request"`
 	User     presence.PublicID `json:"user" example:"bob" doc:"Whom it is about"`
 	UserName string            `json:"user_name,omitempty" example:"Bob" doc:"That user's name at the time of sending"`
 	TS       presence.Millis   `json:"ts" doc:"When it happened, in Unix milliseconds"`
@@ -34,13 +38,14 @@ type NotificationData struct {
 // Payload describes an alert. userName is the name of the alert's user.
 func Payload(a *presence.Alert, userName string) NotificationPayload {
 	p := NotificationPayload{Type: a.Kind.String(), User: a.User, UserName: userName, TS: a.TS}
-	if a.Kind == presence.SOSAlert {
+	switch a.Kind {
+	case RequestAlert:
+		p.Type = "friend_request"
+	case presence.SOSAlert:
 		p.On = &a.On
-	}
-	if a.Kind == presence.SignInAlert {
+	case presence.SignInAlert:
 		p.Name = &a.Name
-	}
-	if a.Kind == presence.PlaceAlert {
+	case presence.PlaceAlert:
 		p.Place, p.Name, p.Event = a.Place, &a.Name, "left"
 		if a.On {
 			p.Event = "arrived"

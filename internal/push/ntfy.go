@@ -156,6 +156,8 @@ func sentence(p notify.NotificationPayload, now presence.Millis) string {
 		return "Your SOS is still on. Open Kith to end it."
 	case "sign_in":
 		text = "A new browser has signed in to your account"
+	case "friend_request":
+		text = "Friend request from " + who
 	case "test":
 		text = "Notifications from Kith work"
 	}

@@ -30,7 +30,7 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 		"Overflow": testPushOverflow, "Withheld": testPushWithheld, "Revocation": testPushRevocation, "Erasure": testPushErasure,
 		"Claims": testPushClaims, "DeadSender": testPushDeadSender,
 		"NewestFirst": testPushNewest, "Shares": testPushShares, "ClaimedOverflow": testPushClaimedOverflow,
-		"Expiry": testPushExpiry, "Concurrent": testPushConcurrent,
+		"Expiry": testPushExpiry, "Request": testPushRequest, "Concurrent": testPushConcurrent,
 	} {
 		t.Run(name, func(t *testing.T) {
 			db, ok := open(t).(claimsDatabase)
@@ -197,6 +197,19 @@ func testPushWithheld(p *pushFixture) {
 	require.False(t, p.due(true, now)[0].Withheld)
 	p.do(t, store.Block, p.bob.ID, p.ann.ID)
 	require.True(t, p.claim(store.PushSender{Sender: 1, SOS: true}, now)[0].Withheld)
+}
+
+func testPushRequest(p *pushFixture) {
+	p.subscribe(p.ann, "a", "", now)
+	p.enqueue(p.ann, p.bob, presence.SOSAlert, 1)
+	p.do(p.t, store.Remove, p.ann.ID, p.bob.ID)
+	p.do(p.t, store.Greet, p.user(p.t).ID, p.ann.ID)
+	for _, op := range []store.Op{store.Request, store.Remove, store.Greet, store.Remove, store.Request} {
+		p.do(p.t, op, p.bob.ID, p.ann.ID)
+		require.Equal(p.t, op != store.Request, p.due(false, now)[0].Withheld)
+		require.True(p.t, p.due(true, now)[0].Withheld, "a request does not release a former friend's alerts")
+	}
+	require.Len(p.t, p.drain(false), 1)
 }
 
 func testPushRevocation(p *pushFixture) {

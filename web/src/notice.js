@@ -54,6 +54,8 @@ function describe({ type, user, user_name, ts, on, name, event }, now) {
       return { ...common, title: "Notifications from Kith work" };
     case "sign_in":
       return { ...common, title: "New sign-in to your account", body: `“${name}” at ${time}. If this was not you, open Kith and sign out your other devices.` };
+    case "friend_request":
+      return { ...common, title: `Friend request from ${who}`, body: "Open Kith to accept or decline." };
     case "place":
       return { ...common, title: `${who} ${event === "left" ? "left" : "arrived at"} ${name || "a place"}` };
     case "near":

@@ -16,6 +16,7 @@ test("each type has its text, and one tag per friend", () => {
     [{ type: "place", name: "School", event: "left" }, "Anna left School", "place u1"],
     [{ type: "near", user: "u2", user_name: undefined }, "u2 is nearby", "near u2"],
     [{ type: "silent" }, "No recent location from Anna", "silent u1"],
+    [{ type: "friend_request" }, "Friend request from Anna", "friend_request u1"],
     [{ type: "battery" }, "Anna’s battery is low", "battery u1"],
   ];
   for (const [i, [message, title, tag]] of cases.entries()) {

@@ -44,7 +44,7 @@ func (p *publicAPI) registerIntroductions() {
 	huma.Register(p.api, call("introduce", http.MethodPost, path, "Introduce two of my friends; needs auth.member_invites",
 		"For 30 days, a sees b's name and id, and is offered a friend request to b. The response is the same whatever stands between the two, "+
 			"including a block. A user keeps the 20 newest introductions from each friend."), p.introduce)
-	huma.Register(p.api, call("list-introductions", http.MethodGet, path, "List the people whom my friends have introduced to me",
+	huma.Register(p.api, call("list-introductions", http.MethodGet, path, "List suggested friends",
 		"PUT /v1/me/friends/{user} sends the request, which then names the friend in via. The WebSocket's me message reports changes."), p.listIntroductions)
 	huma.Register(p.api, call("dismiss-introduction", http.MethodDelete, path+"/{user}", "Dismiss an introduction", "Nobody is told."), p.dismissIntroduction)
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"database/sql"
 	"encoding/hex"
+	"fmt"
 	"strings"
 
+	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -97,10 +99,13 @@ func (db *DB) notifying(ctx context.Context, s scope, now presence.Millis, do fu
 }
 
 // deliveryColumns selects the current name of the user about, and whether a notification is
-// withheld from the recipient. Both arguments are SQL expressions.
-func deliveryColumns(about, recipient string) string {
-	return "coalesce((SELECT name FROM user WHERE id = " + about + "), ''), " + about + " <> " + recipient +
-		" AND NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = " + recipient + " AND f.friend = " + about + " AND u.suspended = 0)"
+// withheld from the recipient. The arguments are SQL expressions; body is a result of encodeAlert.
+func deliveryColumns(about, recipient, body string) string {
+	return fmt.Sprintf(`coalesce((SELECT name FROM user WHERE id = %[1]s), ''), CASE WHEN %[3]s LIKE '{"Kind":%[4]d,%%'
+		THEN NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = %[1]s AND r.asked = %[2]s AND r.stranger = 0)
+			OR EXISTS (SELECT 1 FROM user u WHERE u.id IN (%[1]s, %[2]s) AND u.suspended <> 0)
+		ELSE %[1]s <> %[2]s AND NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = %[2]s AND f.friend = %[1]s AND u.suspended = 0)
+		END`, about, recipient, body, notify.RequestAlert)
 }
 
 // setAlert decodes a stored alert. A damaged one is withheld, so that it cannot stop a queue.
@@ -122,7 +127,7 @@ func dueNotifications(ctx context.Context, tx Tx, queue int64, limit int) (event
 		events = append(events, e)
 		return err
 	}, `SELECT e.id, e.message, e.user, e.friend, e.at, e.tries, e.due, e.body, coalesce((SELECT public FROM user WHERE id = e.friend), ''), `+
-		deliveryColumns("e.user", "e.friend")+" FROM event e WHERE e.webhook = ? AND e.due IS NOT NULL ORDER BY e.due, e.id LIMIT ?", queue, limit)
+		deliveryColumns("e.user", "e.friend", "e.body")+" FROM event e WHERE e.webhook = ? AND e.due IS NOT NULL ORDER BY e.due, e.id LIMIT ?", queue, limit)
 	return events, err
 }
 

@@ -178,8 +178,9 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 	case store.Accept, store.Befriend:
 		m.reads = append(m.reads, p.readProspect(db, op == store.Befriend))
 	}
+	var subscribed bool
 	if op == store.Request {
-		m.reads = append(m.reads, p.readIntroducer())
+		m.reads = append(m.reads, p.readIntroducer(), Statement{"SELECT EXISTS (SELECT 1 FROM push_subscription WHERE user = ?)", []any{int64(p.b.ID)}, []any{&subscribed}})
 	}
 	if op == store.Request || op == store.Block || op == store.Shun || op == store.Unblock {
 		m.reads = append(m.reads, p.readAcquaintance())
@@ -199,6 +200,9 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 				p.publish(out)
 			}
 			err = p.withdraw(hidden, out)
+		}
+		if err == nil && op == store.Request && out.Requested && (subscribed || db.hasQueue(notificationQueue)) {
+			return p.notifyRequest()
 		}
 		return err
 	}

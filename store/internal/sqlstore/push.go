@@ -69,7 +69,7 @@ var selectDuePush = `WITH head AS (
 	WHERE head.turn <= ?3 ORDER BY m.tries, head.turn, m.id LIMIT ?4`
 
 // pushColumns describes the message m for the subscription s.
-var pushColumns = "m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth, " + deliveryColumns("m.about", "s.user")
+var pushColumns = "m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth, " + deliveryColumns("m.about", "s.user", "m.body")
 
 // scanPush runs a query for pushColumns.
 func scanPush(ctx context.Context, q Queryer, query string, args ...any) (all []store.PushMessage, err error) {
