@@ -96,6 +96,7 @@ func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 	code, said = d.post("/dev/nodes/n3/kill", "", "")
 	require.Equal(t, http.StatusConflict, code)
 	require.Contains(t, said, "n3 is the last running node")
+	awaitPage(t, d.word("admin")+"v1/stats", `"instance":"n3#`)
 
 	d.firstMove(all[0])
 	d.end()

@@ -40,6 +40,15 @@ func (d *devNodes) forward(w http.ResponseWriter, r *http.Request) {
 	away503(w)
 }
 
+// forwardAdmin does not take turns, because the operator's page charts one node.
+func (d *devNodes) forwardAdmin(w http.ResponseWriter, r *http.Request) {
+	if n, _ := d.living(); n != nil {
+		wayTo(n.AdminURL()).ServeHTTP(w, r)
+		return
+	}
+	away503(w)
+}
+
 func away503(w http.ResponseWriter) {
 	w.Header().Set("Retry-After", "1")
 	http.Error(w, "the node has just stopped; try again", http.StatusServiceUnavailable)

@@ -37,8 +37,8 @@ type devNodes struct {
 	stopRedis func() // nil = redis.url is set
 	secret    []byte // of gossip and links
 
-	net.Listener // the one address
-	server       *http.Server
+	public, admin string // HOST:PORT of the two proxies
+	proxies       []*http.Server
 
 	returns context.Context // over once no dead node is to return
 	stop    context.CancelFunc
@@ -70,6 +70,9 @@ func openNodes(ctx context.Context, cfg config.Config, opt node.Options, n int) 
 		drainAsked: make(chan struct{}), forceAsked: make(chan struct{}), failed: make(chan error, 1),
 		secret: make([]byte, 32),
 	}
+	for i := range d.nodes {
+		d.nodes[i].name = fmt.Sprintf("n%d", i+1)
+	}
 	_, _ = rand.Read(d.secret) // never fails
 	d.returns, d.stop = context.WithCancel(context.Background())
 	defer func() {
@@ -85,14 +88,16 @@ func openNodes(ctx context.Context, cfg config.Config, opt node.Options, n int) 
 	if d.common, err = node.OpenCommon(ctx, &d.cfg, opt.Log, nil); err != nil {
 		return d, err
 	}
-	if d.Listener, err = opt.Listen(cfg.Node.Listen); err != nil {
+	if d.public, err = d.serve(cfg.Node.Listen, d.handler()); err != nil {
 		return d, fmt.Errorf("%w; choose another address with node.listen", err)
+	}
+	if d.admin, err = d.serve(cfg.Node.Admin, http.HandlerFunc(d.forwardAdmin)); err != nil { // ListenNear then gives n1 a free port
+		return d, fmt.Errorf("%w; choose another address with node.admin", err)
 	}
 	d.cfg.Node.Listen, d.cfg.Node.PublicURL = "127.0.0.1:0", ""
 	host, port, _ := net.SplitHostPort(cfg.Node.Admin)
 	first, _ := strconv.Atoi(port)
 	for i := range d.nodes {
-		d.nodes[i].name = fmt.Sprintf("n%d", i+1)
 		if first != 0 {
 			port = strconv.Itoa(min(first+i, 65535))
 		}
@@ -101,13 +106,24 @@ func openNodes(ctx context.Context, cfg config.Config, opt node.Options, n int) 
 			return d, err
 		}
 	}
-	d.server = edge.NewServer(d.handler(), opt.Log)
+	return d, nil
+}
+
+// serve runs a proxy until Close, and returns its address.
+func (d *devNodes) serve(addr string, h http.Handler) (string, error) {
+	ln, err := d.opt.Listen(addr)
+	if err != nil {
+		return "", err
+	}
+	server := edge.NewServer(h, d.opt.Log)
+	server.WriteTimeout = 0 // a trace streams; the nodes limit other responses
+	d.proxies = append(d.proxies, server)
 	d.tasks.Go(func() {
-		if err := d.server.Serve(d.Listener); !errors.Is(err, http.ErrServerClosed) {
+		if err := server.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
 			d.fail(err)
 		}
 	})
-	return d, nil
+	return config.Reachable(ln.Addr().String()), nil
 }
 
 // open starts a node that is dead.
@@ -232,11 +248,8 @@ func (d *devNodes) Close(context.Context) error {
 	}
 	d.mu.Unlock()
 	all.Wait()
-	switch {
-	case d.server != nil:
-		errs = append(errs, d.server.Close())
-	case d.Listener != nil:
-		errs = append(errs, d.Listener.Close())
+	for _, server := range d.proxies {
+		errs = append(errs, server.Close())
 	}
 	d.tasks.Wait()
 	if d.common != nil {
@@ -268,18 +281,10 @@ func (d *devNodes) SetCards(ctx context.Context, people []presence.Person) error
 }
 
 // PublicURL is where all nodes are reached.
-func (d *devNodes) PublicURL() string {
-	return "http://" + config.Reachable(d.Addr().String())
-}
+func (d *devNodes) PublicURL() string { return "http://" + d.public }
 
 // SocketURL is the URL of the WebSocket.
-func (d *devNodes) SocketURL() string {
-	return "ws://" + config.Reachable(d.Addr().String()) + "/v1/ws"
-}
+func (d *devNodes) SocketURL() string { return "ws://" + d.public + "/v1/ws" }
 
-// AdminURL is that of the first node.
-func (d *devNodes) AdminURL() string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return "http://" + d.nodes[0].admin
-}
+// AdminURL leads to the first running node.
+func (d *devNodes) AdminURL() string { return "http://" + d.admin }
