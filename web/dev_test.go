@@ -26,7 +26,7 @@ func dev(t testing.TB, args ...string) string {
 	found, over := make(chan string, 1), make(chan struct{})
 	go func() {
 		defer close(over)
-		at := regexp.MustCompile(`^\s+map\s+(http://[^/\s]+)`)
+		at := regexp.MustCompile(`^Open the map as Alice: (http://[^/\s]+)/#user=alice$`)
 		for in := bufio.NewScanner(out); in.Scan(); {
 			if m := at.FindStringSubmatch(in.Text()); m != nil {
 				found <- m[1]
@@ -92,10 +92,14 @@ func TestDev(t *testing.T) {
 	tb.capture("dev")
 	tb.button("Accept")
 	tb.shows("mina")
+	for _, want := range [][2]string{{"rooms", "Luis"}, {"places", "Café"}, {"people", "Mina"}} {
+		tb.click("#tab-" + want[0])
+		tb.has("#tab-panel", want[1])
+		tb.capture("dev-" + want[0])
+	}
 
 	// The button opens the second person in a tab of its own; the two see each other. Bob of
-	// the story is not there while somebody else is Bob. As does the link that kith dev
-	// prints, without a question.
+	// the story is not there while somebody else is Bob. A link with his token asks no question.
 	require.Equal(t, "./#user=bob", eval[string](tb, `document.querySelector(".try a").getAttribute("href")`))
 	second := b.open(b.origin + eval[string](tb, `fetch("/dev/personas.json").then((r) => r.json()).then((all) => "/#user=bob&token=" + all.find((p) => p.user === "bob").token)`))
 	second.is("Bob")

@@ -97,6 +97,9 @@ func run(args []string, c *console) (code int) {
 	if err != nil {
 		panic(err) // the tags of commands are wrong, which every test of a command shows
 	}
+	if len(args) == 0 {
+		args, parser.Exit = []string{"--help"}, func(int) { panic(exited(exitUsage)) }
+	}
 	parsed, err := parser.Parse(args)
 	if err != nil {
 		return c.fail(usageError{fmt.Errorf("%w; see kith --help", err)})

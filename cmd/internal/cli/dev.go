@@ -16,6 +16,7 @@ type devCommand struct {
 	People int    `default:"200" help:"Number of simulated people."`
 	Seed   uint64 `default:"1" help:"Random seed; the same seed gives the same people."`
 	Nodes  int    `default:"1" placeholder:"N" help:"Number of nodes, 1 to 9. The map page can kill them to show failover."`
+	Tokens bool   `help:"Also print user tokens, an API key and curl commands."`
 	settings
 }
 
@@ -77,13 +78,16 @@ func (cmd *devCommand) Run(c *console) error {
 		if err := town.MoveIn(context.Background(), n, &cfg); err != nil { // it is quick, and half of it would not do
 			return err
 		}
+		if err := town.AddSamples(ctx, n); err != nil && ctx.Err() == nil {
+			opt.Log.Warn("cannot create Alice's place and track", "err", err)
+		}
 		people.Go(func() { town.Play(ctx, n) })
 		people.Go(func() {
 			if err := town.Live(ctx, n, cmd.Seed); err != nil {
 				opt.Log.Warn("the simulation stopped", "err", err)
 			}
 		})
-		if err := town.Introduce(n, &cfg, cmd.Nodes, opt.Version, c.out); err != nil || !cfg.UI.Enabled {
+		if _, err := fmt.Fprint(c.named(c.out), town.Introduction(n, &cfg, cmd.Nodes, cmd.Tokens)); err != nil || !cfg.UI.Enabled {
 			return err // without the page no link leads to the room
 		}
 		people.Go(func() {

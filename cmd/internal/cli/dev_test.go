@@ -37,7 +37,7 @@ type trial struct {
 func startDev(t *testing.T, args ...string) *trial {
 	t.Helper()
 	servers.Integration(t)
-	d := &trial{t: t, cmd: exec.Command("kith", append([]string{"dev"}, args...)...), said: &nodetest.Buffer{}}
+	d := &trial{t: t, cmd: exec.Command("kith", append([]string{"dev", "--tokens"}, args...)...), said: &nodetest.Buffer{}}
 	d.cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 	d.cmd.Stderr = d.said
 	out, err := d.cmd.StdoutPipe()
@@ -181,7 +181,9 @@ func TestDev_PersonasAreForThisMachine(t *testing.T) {
 	code, body = d.get("/", "")
 	require.Equal(t, http.StatusOK, code)
 	require.Contains(t, body, "&#34;dev&#34;:true", "the page offers them")
-	require.Contains(t, d.text, d.word("http")+"/#user=alice&token="+d.word("alice"))
+	require.Contains(t, d.text, d.word("http")+"/#user=alice\n")
+	_, track := d.operatorGet("/v1/users/alice/history?from=2000-01-01&to=2100-01-01")
+	require.Greater(t, strings.Count(track, `"lat"`), 20, "Alice has a track: %s", track)
 
 	require.NotContains(t, body, "nodes", "a single node has no button that kills it")
 	code, _ = d.get("/dev/nodes.json", "")

@@ -199,7 +199,7 @@ func TestDev(t *testing.T) {
 		n++
 		t.Run(example, func(t *testing.T) {
 			tmp := t.TempDir()
-			args := strings.Fields(example)
+			args := strings.Fields(example + " --tokens")
 			cmd := exec.Command(args[0], args[1:]...)
 			cmd.Env = append(os.Environ(), "TMPDIR="+tmp)
 			said := &nodetest.Buffer{}

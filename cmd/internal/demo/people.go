@@ -82,6 +82,7 @@ func NewTown(city sim.City, people int, seed uint64) (*Town, error) {
 			t.befriend(other, user)
 		}
 	}
+	t.name(rideNames[0], "") // creates the user, who can own a room before connecting
 	for _, who := range extra {
 		t.name(who.user, who.name)
 		for _, user := range devNames {

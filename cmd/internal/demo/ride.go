@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,8 +27,8 @@ const (
 	rideAgain  = 100 * time.Millisecond
 )
 
-// Ride lets them ride until ctx ends, and says by which link one joins them. If the program has
-// kinds of room actor, they share one room for each, named after the kind.
+// Ride lets them ride in Alice's room until ctx ends. If the program has kinds of room actor, they
+// share one room for each instead, named after the kind, and Ride prints its link.
 func (t *Town) Ride(ctx context.Context, n Server, kinds []node.Kind, w io.Writer) error {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -50,11 +49,9 @@ func (t *Town) Ride(ctx context.Context, n Server, kinds []node.Kind, w io.Write
 		if err != nil {
 			return err
 		}
-		room := "a room"
 		if kind != "" {
-			room = fmt.Sprintf("the room %q, which runs the actor of that name", kind)
+			fmt.Fprintf(w, "Four cyclists share the room %q, which runs the actor of that name. Join them without an account:\n\n  %s\n\n", kind, url)
 		}
-		fmt.Fprintf(w, "Four cyclists share %s. Join them without an account:\n\n  %s\n\n", room, url)
 	}
 	tick := time.NewTicker(devInterval)
 	defer tick.Stop()
@@ -85,9 +82,9 @@ func roomKinds(kinds []node.Kind) (names []string) {
 
 // openRide makes a room, with a place to meet, lets the riders join, and returns the link to it.
 func (t *Town) openRide(ctx context.Context, n Server, kind string, riders []*kith.Client) (url string, err error) {
-	room, owner := cmp.Or(kind, rideRoom), presence.PublicID(rideNames[0])
-	if err := n.SetCards(ctx, []presence.Person{{User: owner}}); err != nil { // creates the user, who may not have connected yet
-		return "", err
+	room, owner := kind, presence.PublicID(rideNames[0])
+	if kind == "" {
+		room, owner = rideRoom, presence.PublicID(devNames[0])
 	}
 	settings := node.RoomSettings{Owner: owner, Name: new("Evening ride"), Until: time.Now().Add(devTTL), Kind: kind, Keep: kind != ""}
 	if _, err := n.PutRoom(ctx, presence.RoomID(room), settings); err != nil {

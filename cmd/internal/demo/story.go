@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"encoding/json"
 	"math"
 	"net/http"
 	"slices"
@@ -119,20 +118,10 @@ func (t *Town) visit(ctx context.Context, n Server, visits chan<- string) {
 // elsewhere reports whether a persona has another device than that of the story, or had one
 // lately.
 func (t *Town) elsewhere(ctx context.Context, n Server, p *Persona) bool {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.PublicURL()+"/v1/me", nil)
-	if err != nil {
-		return true
-	}
-	req.Header.Set("Authorization", "Bearer "+p.Token)
-	answer, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return true
-	}
-	defer answer.Body.Close()
 	var me struct {
 		Devices []struct{ Device string }
 	}
-	if answer.StatusCode != http.StatusOK || json.NewDecoder(answer.Body).Decode(&me) != nil {
+	if p.call(ctx, n, http.MethodGet, "/v1/me", nil, &me) != nil {
 		return false // the node is busy; it is asked again in a second
 	}
 	return slices.ContainsFunc(me.Devices, func(d struct{ Device string }) bool { return d.Device != storyDevice })

@@ -80,7 +80,7 @@ func startExampleDemo(t *testing.T, program, block string, env ...string) *examp
 	arguments, found := strings.CutPrefix(block, "go run . ")
 	require.True(t, found, block)
 	d, dir := &exampleDemo{t: t, public: spare(t)}, t.TempDir()
-	cmd := exec.Command(program, append(strings.Fields(arguments), "--people", "20")...)
+	cmd := exec.Command(program, append(strings.Fields(arguments), "--people", "20", "--tokens")...)
 	cmd.Env = slices.Concat(environment(), env, []string{"TMPDIR=" + dir, "KITH_NODE_LISTEN=" + d.public, "KITH_NODE_ADMIN=127.0.0.1:0"})
 	var err error
 	d.Process, err = servers.Launch(cmd, dir)

@@ -17,12 +17,12 @@ import (
 	"github.com/kith-nearby/kith/node/nodetest"
 )
 
-// TestE8_Dev starts what `make run` starts, runs the commands that it prints as
+// TestE8_Dev starts the demo, runs the commands that it prints as
 // they are printed, and ends it as Ctrl-C does.
 func TestE8_Dev(t *testing.T) {
 	servers.Need(t, "curl")
 	tmp := t.TempDir()
-	cmd := exec.Command(kith, "dev")
+	cmd := exec.Command(kith, "dev", "--tokens")
 	cmd.Dir, cmd.Env = tmp, append(environment(), "TMPDIR="+tmp)
 	said := &nodetest.Buffer{}
 	cmd.Stderr = said

@@ -27,7 +27,7 @@ Send a user token or an API key as <code>Authorization: Bearer …</code>.</p>
 The first message is <code>{"type": "connect", "token": "…"}</code>.</p>
 <h2>Credentials</h2>
 <p><code>kith token USER</code> prints a user token. API keys are set in <code>auth.api_keys</code>.
-<code>kith dev</code> prints both.</p>
+<code>kith dev --tokens</code> prints both.</p>
 </main>
 </html>
 `

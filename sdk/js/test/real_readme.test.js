@@ -41,7 +41,7 @@ test("the quick start works as written", async (t) => {
   symlinkSync(here("node_modules/ws"), join(dir, "node_modules/ws"));
   writeFileSync(join(dir, "near.mjs"), block("js"));
 
-  const dev = run(t, kith(dir), ["dev", "--node.listen", "127.0.0.1:0", "--node.admin", "127.0.0.1:0", "--set", "node.drain_within=1s"], dir);
+  const dev = run(t, kith(dir), ["dev", "--tokens", "--node.listen", "127.0.0.1:0", "--node.admin", "127.0.0.1:0", "--set", "node.drain_within=1s"], dir);
   const tokens = await until("kith dev prints two tokens", () => {
     const all = dev.out.match(/eyJ[\w-]+\.[\w-]+\.[\w-]+/g) ?? [];
     const of = new Map(all.map((token) => [JSON.parse(Buffer.from(token.split(".")[1], "base64url")).sub, token]));
