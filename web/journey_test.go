@@ -90,7 +90,7 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	tablet.has(row+" .arrivals li:nth-child(2)", "Arrived at "+school)
 	tablet.click(".handle")
 	tablet.audit("journey-5-arrivals")
-	tablet.click(row + " .row-head") // an open card would get a 404 when Clara hides or leaves
+	tablet.click(row + " .row-head") // with an open card, the console would log a 404 when Clara leaves
 	tablet.lacks(row + " .arrivals")
 
 	clara.click("#share-link")
@@ -145,6 +145,7 @@ func hideLosePhoneAndLeave(lost, laptop *tab) {
 	laptop.click("#tab-me")
 	laptop.click(".handle")
 	laptop.has(".sharing .segments", "Area") // without passing through Exact
+	laptop.has("#tab-panel", "hidden from all of your friends")
 	laptop.review("journey-10-hidden")
 	lost.b.whileDown(func() {
 		laptop.confirm("Lost a phone?")

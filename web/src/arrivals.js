@@ -39,7 +39,8 @@ function useArrivals(live, user, enough, inputs) {
         const events = await readPages(live, user, enough);
         if (own === reads) setState({ events, error: "" });
       } catch (error) {
-        if (own === reads) setState({ events: null, error: messageOf(error) });
+        const unfriended = error instanceof APIError && error.status === 404; // the card is about to disappear
+        if (own === reads) setState({ events: null, error: unfriended ? "" : messageOf(error) });
       }
     };
     read();

@@ -48,15 +48,17 @@ export function Sharing({ live, user }) {
   const all = live.shareWith("")?.mode;
   const less = user && modes.findIndex(([m]) => m === all) > modes.findIndex(([m]) => m === share.mode);
   const offered = modes.filter(([m]) => user || m !== "none"); // a switch hides from everyone
+  const hiding = !user && mode === "none";
   // For a while is a change from how it was, and it will be so again.
   const last = (ms) => live.share(user, mode, ms ? Date.now() + ms : 0, ms ? (before === mode ? "none" : before) : undefined);
   return html`
     <fieldset class="sharing ${waits ? "waits" : ""}">
-      <legend>${user ? `Sharing with ${live.nameOf(user)}` : mode === "none" ? "Share again, or choose how long to hide" : "What others can see"}</legend>
+      <legend>${user ? `Sharing with ${live.nameOf(user)}` : hiding ? "Stop hiding and share your location" : "What others can see"}</legend>
       <div class="segments">
         ${offered.map(([m, label, what]) => html`<label key=${m} class="segment" title=${what}>
           <input type="radio" name=${`share-${user}`} value=${m} checked=${mode === m} onChange=${() => live.share(user, m, until, until ? then : undefined)} /><span>${label}</span></label>`)}
       </div>
+      ${hiding && html`<div class="sub stay-hidden">Or stay hidden</div>`}
       <div class="until">
         <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${clock(end)}</option>`}
           ${ends.map(([ms, label]) => html`<option key=${ms} value=${ms}>${label}</option>`)}</select>
