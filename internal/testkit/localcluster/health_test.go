@@ -33,7 +33,7 @@ func (c *Cluster) statusSays(t *testing.T, within time.Duration, pattern string)
 	})
 	assert.Equal(t, strings.HasPrefix(pattern, "Healthy"), exit == nil, "the exit status: %v", exit)
 	assert.NotRegexp(t, `standoff|spare|rejoin|reaping`, string(out))
-	t.Logf("RESULT after %v: %s", took, out)
+	t.Logf("RESULT after %v: %s", took, strings.Split(string(out), "\n")[0])
 }
 
 func TestFault_Health(t *testing.T) {

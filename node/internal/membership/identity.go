@@ -139,6 +139,13 @@ func (o *Others) answerIdentity(context.Context, struct{}) (Identity, error) {
 	return self, nil
 }
 
+// Silent names the members that do not answer a call now. A link whose packets are dropped
+// looks intact for half a minute.
+func (o *Others) Silent(ctx context.Context) []string {
+	_, silent := identityCall.AskAll(ctx, o.Peers, struct{}{})
+	return silent
+}
+
 // answers reports whether the instance answers at a link address.
 func (o *Others) answers(ctx context.Context, i presence.Instance, link string) bool {
 	other, err := Identify(ctx, &o.cfg, link, o.ports.Now)

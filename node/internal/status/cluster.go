@@ -37,10 +37,13 @@ type ClusterOverview struct {
 
 // Serve makes this node answer statusCall.
 func (c ClusterOverview) Serve() {
-	statusCall.Handle(c.Others.Peers, func(context.Context, struct{}) (nodeStatus, error) {
+	statusCall.Handle(c.Others.Peers, func(ctx context.Context, _ struct{}) (nodeStatus, error) {
+		ctx, cancel := context.WithTimeout(ctx, statusTimeout*2/3)
+		defer cancel()
 		self, looks := c.Liveness.Newest()
 		s := c.status(looks, c.redisDown(&self))
 		s.Dead, s.Unlinked = c.addLinks(&s.Member)
+		s.Unlinked = append(s.Unlinked, c.Others.Silent(ctx)...)
 		return s, nil
 	})
 }
