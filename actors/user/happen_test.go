@@ -161,7 +161,7 @@ func (s *scene) rest(p *person) {
 	p.started(&s.cfg)
 	device := devices[s.rng.IntN(len(devices))]
 	conn := s.from(p, device)
-	if device == devices[0] && s.now()-p.jumpedAt >= 5*60_000 {
+	if device == devices[0] && s.now()-p.jumpedAt >= 5*60_000 && !p.lastCoarse {
 		p.jumped = false
 	}
 	s.hear(p, s.now())

@@ -57,12 +57,13 @@ type person struct {
 	reports map[presence.DeviceID]presence.Millis // when each came last
 	pause   presence.Millis                       // the longest between two of a device
 
-	held      geo.Point
-	heldUntil presence.Millis
-	jumped    bool // no fix has confirmed held
-	jumpedAt  presence.Millis
-	sure      geo.Point       // the position before the jump
-	sureFor   presence.Millis // time between sure and held
+	held       geo.Point
+	heldUntil  presence.Millis
+	jumped     bool // no fix has confirmed held
+	jumpedAt   presence.Millis
+	lastCoarse bool            // the newest fix is coarse, so a still says nothing about held
+	sure       geo.Point       // the position before the jump
+	sureFor    presence.Millis // time between sure and held
 
 	radiusUntil presence.Millis
 }
@@ -145,7 +146,7 @@ func (t *twin) hear(p *person, now presence.Millis) {
 // reported is what a fix does, given that it is the device's newest.
 func (t *twin) reported(p *person, at geo.Point, coarse bool, since, now presence.Millis) {
 	t.hear(p, now)
-	if coarse {
+	if p.lastCoarse = coarse; coarse {
 		p.coarse, p.heldUntil = at, 0
 		return
 	}
