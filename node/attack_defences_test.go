@@ -1,11 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,6 +27,7 @@ const (
 	listingFile  = "actors/user/listing.go"
 	pickFile     = "actors/user/picks.go"
 	mirrorFile   = "actors/cell/mirror.go"
+	cellFile     = "actors/cell/state.go"
 	rulesFile    = "presence/strangers.go"
 	idFile       = "presence/strangerid.go"
 	serviceFile  = "node/internal/listings/listings.go"
@@ -73,7 +76,10 @@ var defences = []defence{
 	{"lists are empty while sizes differ", "Sizes_InOneCluster", []edit{{serviceFile, "«s.Members != nil && s.Members.MixedCells()»", "false"}}},
 
 	{"a pool needs the token's claim", "Pool", []edit{{"account/strangers.go", "«pools.Admit(m.Pool)»", "true"}}},
-	{"pools are listed apart", "Pool", []edit{{mirrorFile, "Pool: «new(c.pool)»", "(*string)(nil)"}, {"actors/cell/compat.go", "«c.Pool != pool»", "false"}}},
+	{"pools are listed apart", "Pool", []edit{
+		{cellFile, "online := «s.online[pool]»", `slices.Concat(s.online[""], s.online["red"], s.online["blue"])`},
+		{cellFile, "square{p.At, «p.Pool»}", "pool"},
+	}},
 	{"a viewer gets one pool in a tick", "Hopping", []edit{{listingsSQL, "«m.lookedPool == v.Pool»", "true"}}},
 	{"ids differ by pool", "Hopping", []edit{{idFile, "|uint64(«s.poolTag(pool)»))", "0"}}},
 	{"the daily limit covers all pools", "Limit", []edit{noLimit}},
@@ -136,6 +142,9 @@ func editedSources(t *testing.T) map[string]string {
 	}
 	return sources
 }
+
+// Unlike the attacks, this runs with every change, so that the edits keep up with the source.
+func TestDefences_EditsMatchTheSource(t *testing.T) { require.NotEmpty(t, editedSources(t)) }
 
 // TestAttack_NeedsEachDefence runs a node without each defence in turn.
 func TestAttack_NeedsEachDefence(t *testing.T) {
