@@ -40,8 +40,8 @@ RELEASE_NUMBER := $(shell sed -n 's/^const release = "\(.*\)"/\1/p' cmd/internal
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-run: build ## build and start Kith for trying out: one process, simulated people, loopback only
-	$(OUT)/kith dev
+run: build ## build and start Kith for trying out: one process, simulated people, loopback only; ARGS=--tokens
+	$(OUT)/kith dev $(ARGS)
 
 cluster: build ## start a local cluster: Redis, PostgreSQL with a standby, three nodes, nginx and simulated people
 	@$(GO) build -o $(OUT)/cluster ./internal/testkit/localcluster/run

@@ -142,7 +142,7 @@ sees() { [[ $(call "$1" /v1/nearby) == *"\"user\":\"$2\""* ]]; }
 try_demo() {
 	local user fix
 	: >"$work/demo.log"
-	setsid "${inside[@]}" make run </dev/null > >(tee "$work/demo.log") 2>&1 &
+	setsid "${inside[@]}" make run ARGS=--tokens </dev/null > >(tee "$work/demo.log") 2>&1 &
 	demo=$!
 	await 1800 "the demo to start" demo_ready
 	for user in alice bob; do
