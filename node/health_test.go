@@ -33,11 +33,11 @@ func TestHealth_OfOneNode(t *testing.T) {
 		require.NotNil(t, tw.start().reports(0).Problems, "an empty list, and not null")
 		name := tw.node.Instance().Name
 		tw.node.ready.AddProblem(func() string { return "a service fails; see its log" })
-		h := tw.reports(0, "fault "+name)
+		h := tw.reports(0, "service "+name)
 		require.Equal(t, ports.Degraded, h.State)
-		require.Equal(t, "Node "+name+" reports that a service fails; see its log.", h.Problems[0].Text)
+		require.Equal(t, "Node "+name+" reports that a service fails; see its log.", h.Problems[len(h.Problems)-1].Text)
 		tw.node.ready.Set(status.Draining)
-		require.Equal(t, ports.Down, tw.reports(0, "fault "+name, "draining "+name).State)
+		require.Equal(t, ports.Down, tw.reports(0, "draining "+name, "service "+name).State)
 	})
 }
 

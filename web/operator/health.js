@@ -8,8 +8,13 @@ import { $, h, keep, say } from "./dom.js";
 function show({ state, summary, problems }) {
   $("health")?.setAttribute("data-state", state);
   say($("health-summary"), summary);
-  const text = (/** @type {Problem} */ p) => p.text;
-  keep($("health-problems"), problems, text, (/** @type {Problem} */ p) => h("li", {}, text(p)), () => {});
+  // One line for each code, because an outage affects every node of a large cluster.
+  const lines = [...new Set(problems.map((p) => p.code))].map((code) => {
+    const [first, ...rest] = problems.filter((p) => p.code === code);
+    const others = [...new Set(rest.map((p) => p.node))].filter((node) => node !== first.node);
+    return first.text + (others.length ? ` Also affected: ${others.join(", ")}.` : "");
+  });
+  keep($("health-problems"), lines, String, (/** @type {string} */ line) => h("li", {}, line), () => {});
 }
 
 async function watch() {

@@ -104,11 +104,11 @@ func TestWhy_PrintsOneSentence(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, n.Close(context.Background())) }()
 	for user, want := range map[string]string{
-		"idp|7": "ann does not see idp|7, because there is no user with the id ann.\n", "ann": "name two different users",
+		"idp|7": "ann does not see idp|7, because there is no user with the id ann.\n", "ann": "name two different users", "": "is empty",
 	} {
 		var out strings.Builder
 		code := run([]string{"why", "ann", user, "--admin", n.AdminURL()}, &console{out: &out, err: &out, now: time.Now})
 		require.Contains(t, out.String(), want)
-		require.Equal(t, user != "ann", code == exitOK)
+		require.Equal(t, user == "idp|7", code == exitOK)
 	}
 }

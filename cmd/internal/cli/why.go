@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -23,6 +24,9 @@ func (whyCommand) Help() string {
 
 // Run prints the node's answer.
 func (cmd *whyCommand) Run(c *console) error {
+	if cmd.Viewer == "" || cmd.User == "" {
+		return usageError{errors.New("a user id is empty; name two users, as in: kith why alice bob")}
+	}
 	cfg, _, err := cmd.load(c, nil)
 	if err != nil {
 		return err

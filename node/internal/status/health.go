@@ -14,7 +14,7 @@ import (
 )
 
 // problemOrder lists the codes of problems, causes before their effects.
-var problemOrder = []string{"database", "redis", "files", "node_dead", "fault", "draining", "starting", "link", "memory", "disk", "cpu"}
+var problemOrder = []string{"database", "redis", "files", "node_dead", "fault", "draining", "starting", "link", "memory", "disk", "cpu", "service"}
 
 // maxUsage is the share of a limit above which a node needs attention.
 const maxUsage = 0.8
@@ -40,11 +40,12 @@ func (c Overview) ownProblems(u ports.Usage, redisDown bool) (all []ports.Proble
 	}
 	high := func(share *float64) bool { return share != nil && *share > maxUsage }
 	down, _ := c.Ready.storeState()
-	stage, fault := c.Ready.stage(), c.Ready.Problem()
+	stage, faulty, fault := c.Ready.stage(), c.Ready.Fault() != "", c.Ready.Problem()
 	check(down == storeDown, "database", "reports that "+c.databaseName()+" is unreachable or read-only; check the database and the node's log, and do not restart the node during an outage")
 	check(down == ports.StoreFull, "database", "reports that SQLite cannot write; free some space on its disk, and see the node's log")
 	check(redisDown, "redis", "reports that Redis is unreachable or refuses writes; run kith doctor on that node to see which server fails, and why")
-	check(down == "" && fault != "", "fault", "reports that "+fault)
+	check(down == "" && fault != "" && faulty, "fault", "reports that "+fault)
+	check(down == "" && fault != "" && !faulty, "service", "reports that "+fault)
 	check(stage == "draining", stage, "is shutting down; wait for it to finish before you stop another node")
 	check(stage == "starting", stage, "is starting; if that takes more than a minute, see its log")
 	check(high(u.Files), "files", "uses over 80 % of its limit on open files; raise the limit (LimitNOFILE in the systemd unit), or add a node")
