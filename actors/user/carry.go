@@ -118,7 +118,6 @@ func (t *turn) takeOver(c *actors.Carried) {
 	}
 	t.read = t.keepRev(revision.Full(commonRev(c.Friends), asOf))
 	t.enlist()
-	t.awaitAnswers(true)
 	t.ready = true
 	t.lookAtAll()
 	if c.Settled {

@@ -111,16 +111,13 @@ func (t *turn) resume(c *actors.Checkpoint) {
 	}
 }
 
-// awaitAnswers starts a resumed session's wait for the answers to its greetings. A session that
-// had to read its friendships keeps its deadline, since friends may still be reading theirs.
-func (t *turn) awaitAnswers(carried bool) {
-	if !t.resuming() || t.ready {
-		return
+// awaitAnswers gives a resumed session time for the answers to its greetings. It keeps a later
+// deadline, since friends may still be reading their friendships.
+func (t *turn) awaitAnswers() {
+	if t.resuming() && !t.ready {
+		t.extra.settleBy = max(t.extra.settleBy, t.now+resumeSettle)
+		t.wakeBy(t.extra.settleBy)
 	}
-	if x := t.extra; carried || x.settleBy < t.now+resumeSettle {
-		x.settleBy = t.now + resumeSettle
-	}
-	t.wakeBy(t.extra.settleBy)
 }
 
 func (t *turn) onOffer(m *actors.Offer) {

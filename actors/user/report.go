@@ -188,7 +188,7 @@ func (t *turn) moveTo(at geo.Point) {
 // beginView starts what the first position makes possible: finding friends, and
 // showing them once they have answered.
 func (t *turn) beginView() {
-	t.more().settleBy = t.now + millis(t.cfg.Settle)
+	t.more().settleBy = max(t.more().settleBy, t.now+millis(t.cfg.Settle)) // a resumed view may be waiting already
 	t.wakeBy(t.extra.settleBy)
 	t.extra.announceAt = 0
 	if sync := t.extra.syncing; sync == nil || sync.sought != nil { // else it is for the name, and goes on to find friends

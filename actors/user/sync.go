@@ -169,7 +169,7 @@ func (t *turn) meetFriends(sync *syncing, m *actors.Located) {
 	if t.looked = t.second(); m.Searched {
 		t.looked = 0
 	}
-	t.awaitAnswers(false)
+	t.awaitAnswers()
 	t.ready = true
 	t.feedFirst()
 	t.lookAtAll()
