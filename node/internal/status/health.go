@@ -72,9 +72,9 @@ func (c Overview) judge(info ports.ClusterInfo) ports.ClusterInfo {
 func summarize(members []ports.Member, problems []ports.Problem, notReady, servers string) ports.Health {
 	h, label := ports.Health{State: ports.Degraded}, "Degraded"
 	self := members[slices.IndexFunc(members, func(m ports.Member) bool { return m.Self })].Instance.Name
-	// During a rolling restart, the other nodes serve this node's users.
+	// During a rolling restart, the other nodes serve this node's users. They look suspect once its links are closed.
 	restarting := (notReady == "draining" || notReady == "starting") &&
-		slices.ContainsFunc(members, func(m ports.Member) bool { return !m.Self && m.State == "live" })
+		slices.ContainsFunc(members, func(m ports.Member) bool { return !m.Self && (m.State == "live" || m.State == "suspect") })
 	if notReady != "" && !restarting {
 		h.State, label = ports.Down, "Down"
 		if len(problems) == 0 { // it has only just begun

@@ -11,7 +11,7 @@ import (
 )
 
 func TestHealth_Summary(t *testing.T) {
-	members := []ports.Member{{Instance: presence.Instance{Name: "n1"}, State: "live", Self: true}, {State: "live"}, {State: "live"}}
+	members := []ports.Member{{Instance: presence.Instance{Name: "n1"}, State: "live", Self: true}, {State: "suspect"}, {State: "dead"}}
 	redis := func(node string) ports.Problem { return problem("redis", node, "has no Redis; start it") }
 	draining := []ports.Problem{problem("draining", "n1", "is shutting down; wait")}
 	for want, c := range map[string]struct {
