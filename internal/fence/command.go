@@ -16,7 +16,8 @@ type command struct {
 	fence     *Fence
 	opened    time.Time // its connection
 	read      time.Time
-	made      time.Time // see Times
+	made      time.Time     // see Times
+	waited    time.Duration // at another node, before read
 	abandoned func() bool
 }
 
@@ -52,7 +53,7 @@ func (f *Fence) Command(ctx context.Context, age time.Duration, abandoned func()
 // Times are those of a command, by this node's clock.
 type Times struct {
 	Made      time.Time // the earliest at which it may have arrived: Read, or the start of a pause or stall
-	Read, Now time.Time
+	Read, Now time.Time // Read is the latest at which it may have reached the first node
 }
 
 // TimesOf returns the times of the command of ctx, if there is one.
@@ -61,17 +62,19 @@ func TimesOf(ctx context.Context) (t Times, ok bool) {
 	if !ok {
 		return t, false
 	}
-	return Times{c.made, c.read, c.fence.now()}, true
+	return Times{c.made, c.read.Add(-c.waited), c.fence.now()}, true
 }
 
-// Backdate notes that the command of ctx is by now at least age old.
-func Backdate(ctx context.Context, age time.Duration) context.Context {
+// Backdate notes that the command of ctx may by now be age old, and has certainly spent the time
+// waited at the node that forwarded it.
+func Backdate(ctx context.Context, age, waited time.Duration) context.Context {
 	c, ok := ctx.Value(commandKey{}).(*command)
 	if !ok {
 		return ctx
 	}
 	older := *c
-	if made := c.fence.now().Add(-age); made.Before(c.made) {
+	older.waited = waited
+	if made := c.fence.now().Add(-max(age, waited)); made.Before(c.made) {
 		older.made = made
 	}
 	return context.WithValue(ctx, commandKey{}, &older)

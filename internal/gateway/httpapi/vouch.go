@@ -32,6 +32,7 @@ type voucher struct {
 	Lockouts uint64              `json:",omitempty"` // see presence.Access
 	Checked  int64               // unix ms, before the database was read
 	Pools    presence.Pools      `json:",omitempty"`
+	Waited   time.Duration       // at the entry node, by its clock alone
 }
 
 // vouching is a home to which requests are sent with a voucher.
@@ -45,7 +46,8 @@ func (v vouching) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	c := v.caller
-	text, _ := json.Marshal(voucher{c.id, c.public, c.key, c.access.Lockouts, c.checked.UnixMilli(), c.claims.Pools}) // cannot fail on these types
+	times, _ := fence.TimesOf(r.Context())
+	text, _ := json.Marshal(voucher{c.id, c.public, c.key, c.access.Lockouts, c.checked.UnixMilli(), c.claims.Pools, times.Now.Sub(times.Read)}) // cannot fail on these types
 	out := *r
 	out.Header = r.Header.Clone()
 	out.Header.Set(voucherHeader, voucherScheme+base64.StdEncoding.EncodeToString(text))
@@ -76,7 +78,7 @@ func vouchedCaller(r *http.Request, now time.Time) *caller {
 // until after the user's next choice.
 func backdated(ctx context.Context, r *http.Request, now time.Time) context.Context {
 	if v, ok := readVoucher(r); ok {
-		return fence.Backdate(ctx, now.Sub(time.UnixMilli(v.Checked)))
+		return fence.Backdate(ctx, now.Sub(time.UnixMilli(v.Checked)), v.Waited)
 	}
 	return ctx
 }

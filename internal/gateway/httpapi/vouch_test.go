@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/edgetest"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -122,4 +123,24 @@ func TestVoucher_ClientsCannotSupplyOne(t *testing.T) {
 	require.Equal(t, "ann", servedAs(entry.handler))
 	earlierRelease := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { edge.ProxyCall(w, r, linkTo{home: home}) })
 	require.Equal(t, "ann", servedAs(earlierRelease))
+}
+
+// Otherwise a hide that has waited for the entry node's database would undo the user's next choice.
+func TestVoucher_DatesAChoiceByItsArrivalAtTheEntryNode(t *testing.T) {
+	const waited, transit = 8 * time.Second, 20 * time.Millisecond
+	for _, skew := range []time.Duration{0, time.Second, -time.Second} {
+		now := edgetest.Now
+		clock, never := fence.New(time.Second, func() time.Time { return now }), func() bool { return false }
+		var got fence.Times
+		home := &keyedNode{bench: &bench{handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			now = now.Add(transit + skew)
+			got, _ = fence.TimesOf(backdated(clock.Command(r.Context(), 0, never), r, now))
+		})}}
+		r, who := newRequest(http.MethodPost, choicesPath, "").WithContext(clock.Command(t.Context(), 0, never)), &caller{id: 1, checked: now}
+		now = now.Add(waited)
+		_, err := vouching{linkTo{home: home}, who}.RoundTrip(r)
+		require.NoError(t, err)
+		require.Equal(t, waited, got.Now.Sub(got.Read))
+		require.False(t, got.Made.After(got.Read))
+	}
 }

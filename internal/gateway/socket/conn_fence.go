@@ -36,7 +36,7 @@ func (c *Conn) command() (context.Context, context.CancelFunc) {
 	age, closed := c.closedFor()
 	ctx := hub.cfg.Fence.Command(c.withCredential(), c.age(), func() bool { return closed || time.Since(read) > abandonAfter && !c.alive() })
 	if closed { // the client may have chosen again on its next connection
-		ctx = fence.Backdate(ctx, age)
+		ctx = fence.Backdate(ctx, age, 0)
 	}
 	return context.WithTimeout(ctx, hub.cfg.CallWithin)
 }
@@ -52,7 +52,7 @@ func (c *Conn) choice(f *wire.Frame) (context.Context, context.CancelFunc) {
 	s := stall{began: hub.clock()}
 	mayReveal := !edge.Protective(f) || f.Type == wire.Share && (f.Mode != presence.None || f.Until != 0)
 	if last := c.stall; last != nil && s.began-last.ended < abandonAfter && mayReveal {
-		ctx, s = fence.Backdate(ctx, s.began-last.began), *last
+		ctx, s = fence.Backdate(ctx, s.began-last.began, 0), *last
 	}
 	read := hub.clock()
 	return edge.WithChoice(ctx, f, c.now()), func() {

@@ -223,7 +223,7 @@ func TestChoiceRecords_AreBounded(t *testing.T) {
 func (c *cleanup) waited(n int, backdated time.Duration) context.Context {
 	clock := epoch.Add(time.Duration(n) * time.Second)
 	ctx := fence.New(time.Second, func() time.Time { return clock }).Command(c.t.Context(), 0, func() bool { return false })
-	ctx = fence.WithChoice(fence.Backdate(ctx, backdated), fence.Choice{Read: clock})
+	ctx = fence.WithChoice(fence.Backdate(ctx, backdated, 0), fence.Choice{Read: clock})
 	clock = epoch.Add(100 * time.Second)
 	return ctx
 }
