@@ -20,7 +20,7 @@ func TestProgram_TextsNameIt(t *testing.T) {
 		run(args, &console{out: &out, err: &out, now: time.Now, build: Build{Version: "1.2"}, program: program{name: programName("/opt/hike")}})
 		return out.String()
 	}
-	require.Equal(t, "hike: unexpected argument fly; see hike --help\n", say("fly"))
+	require.Equal(t, "hike: unexpected argument paraglide; see hike --help\n", say("paraglide"))
 	require.Regexp(t, `^hike 1\.2 \(kith 0\.\d+`, say("version"))
 	require.Contains(t, say("--help"), "Usage: hike <command>")
 	help := say("serve", "--help")
