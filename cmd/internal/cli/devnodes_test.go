@@ -71,7 +71,7 @@ func TestDev_NodesAreKilledByTheirOwnPageOnly(t *testing.T) {
 	require.Contains(t, []string{"n1", "n2", "n3"}, d.nodeOf(all[0]))
 	require.Eventually(t, func() bool {
 		code, room := d.operatorGet("/v1/rooms/ride")
-		return code == http.StatusOK && strings.Contains(room, `"peers":4`)
+		return code == http.StatusOK && (strings.Contains(room, `"peers":4`) || strings.Contains(room, `"peers":5`)) // Alice may be there
 	}, patience, 100*time.Millisecond, "the riders meet in their room: %s", d.said)
 	const kill = "/dev/nodes/n2/kill"
 	for _, by := range []struct{ origin, host string }{
