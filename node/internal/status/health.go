@@ -108,8 +108,8 @@ func cause(p ports.Problem) string {
 	return strings.TrimSuffix(what, ".")
 }
 
-// peerProblems combines what the nodes that have answered say of the others. A node that has
-// answered is not dead, whatever another one believes: the two have lost their link.
+// peerProblems lists the dead nodes and the broken links. A node that has answered is alive.
+// A report of its death therefore indicates a broken link.
 func peerProblems(answers map[string]nodeStatus) (all []ports.Problem) {
 	dead := map[string]bool{}
 	for _, s := range answers {

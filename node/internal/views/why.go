@@ -129,7 +129,7 @@ func forbidden(pair visibility.Pair, v, u *party, now presence.Millis) (reason, 
 	return string(why), because
 }
 
-// absent says why a user whom the viewer may see is not in the view, or returns "" if the view is incomplete.
+// absent explains a missing user from the state of both actors. It returns "" if the view is incomplete.
 func absent(mode presence.Mode, v, u *party) (reason, because string) {
 	area := visibility.Tightest(mode, u.applied()) == presence.Area
 	switch {
