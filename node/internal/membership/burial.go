@@ -44,13 +44,6 @@ func (o *Others) MissedChanges() {
 	o.unknown = time.Now()
 }
 
-// Died returns when gossip lost a node, or the zero time.
-func (o *Others) Died(node presence.Node) time.Time {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.died[node]
-}
-
 func (o *Others) bury() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -70,12 +70,12 @@ func (c ClusterOverview) addLinks(self *ports.Member) (dead, unlinked []string) 
 	view := c.Others.View()
 	for _, m := range view.Others {
 		succeeds := func(o cluster.Member) bool { return o.Name == m.Name && (o.Here() || o.Epoch > m.Epoch) }
-		switch {
+		switch died, _ := c.Others.DiedAt(m.Instance); {
 		case m.Here() && c.Others.Links.Up(m.Node):
 			self.Links++
 		case m.Here():
 			unlinked = append(unlinked, m.Name)
-		case m.State == registry.Dead && time.Since(c.Others.Died(m.Node)) < deathMatters && !succeeds(view.Self) && !slices.ContainsFunc(view.Others, succeeds):
+		case m.State == registry.Dead && time.Since(died) < deathMatters && !succeeds(view.Self) && !slices.ContainsFunc(view.Others, succeeds):
 			dead = append(dead, m.Name)
 		}
 	}
