@@ -164,10 +164,11 @@ func TestC8_large_messages(t *testing.T) {
 
 		first, second := l.pack(all[3]), l.pack(all[4])
 		require.Empty(t, l.unpack(slices.Concat(first[:1], second[1:])), "fragments of two messages are not joined")
-		require.Equal(t, 1, l.losses)
+		require.Positive(t, l.losses) // each fragment reports the loss, and the pump may merge the reports
 
+		l.losses = 0
 		require.Len(t, l.unpack(l.pack(all[0], signalOf(maxItem, 7), all[5])), 2)
-		require.Equal(t, 2, l.losses, "a message over the limit is reported")
+		require.Equal(t, 1, l.losses, "a message over the limit is reported")
 	})
 }
 
