@@ -74,3 +74,25 @@ func TestAMessageToAFormerOwnerIsRefusedAtOnce(t *testing.T) {
 	require.Equal(t, []actors.Ask{2}, replies(&actors.RoomFound{Room: 1, Owner: 4}))
 	require.Empty(t, replies(&actors.RoomFound{Room: 1, Owner: 5}))
 }
+
+func TestADeletedGuestWaitsOnceForTheRoomsReason(t *testing.T) {
+	cfg, now := user.Default(), time.UnixMilli(1e12)
+	var core *user.State
+	step := func(m actors.Message) string { return actorstest.Step(core, now, m) }
+	deleted := func() string {
+		core = user.New(&cfg, presence.MaxUserID+2, 1)
+		step(&actors.Attach{Conn: 7, Device: "phone"})
+		step(&actors.Join{Conn: 7, Stay: presence.Stay{Room: 1, ID: "r", Visit: 1}})
+		step(&actors.Report{Batch: &presence.Batch{Device: "phone", Conn: 7, Fixes: []presence.Fix{{At: point(t, 47, 9), Seq: 1, TS: 1e12}}}})
+		return step(&actors.FriendsLoaded{Gone: true})
+	}
+
+	require.NotContains(t, deleted(), "close conn=7")
+	kicked := &presence.RoomNews{Room: "r", Event: presence.RoomClosed, Why: presence.WhyKicked}
+	require.Contains(t, step(&actors.News{Room: 1, Visit: 1, Last: true, News: kicked}), "tell conn=7 closed kicked")
+
+	deleted()
+	now = now.Add(cfg.Retry)
+	step(&actors.Tick{})
+	require.Contains(t, step(&actors.FriendsLoaded{Gone: true}), "close conn=7 4001", "the room's message was lost")
+}

@@ -96,7 +96,8 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	if x == nil || x.syncing == nil || x.syncing.loaded != nil || x.syncing.sought != nil {
 		return
 	}
-	if m.Err != nil {
+	// A deleted guest is read once more, which gives the room time to send the reason.
+	if m.Err != nil || m.Gone && t.id.Guest() && len(x.rooms) > 0 && x.failures == 0 {
 		t.syncFailed()
 		return
 	}
