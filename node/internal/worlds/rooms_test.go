@@ -274,7 +274,9 @@ func (h *hall) hear(s *sitter, n *presence.RoomNews) {
 		return
 	}
 	if n.V != 0 {
-		require.True(h.t, h.follows(r.v, n.V), "seed %d: %s has a gap in v of %s: %v", h.seed, s.who.public, n.Room, n)
+		// In a World, a state that is in transit survives a restart, and the next tenure then replaces it.
+		restarted := n.Event == presence.RoomMoved && n.V > r.v && h.done["restart"] > 0
+		require.True(h.t, restarted || h.follows(r.v, n.V), "seed %d: %s has a gap in v of %s: %v", h.seed, s.who.public, n.Room, n)
 		r.v = n.V
 	}
 	switch n.Event {
