@@ -27,6 +27,11 @@ func TestForbiddenSequences(t *testing.T) {
 			d.do(func() { d.share("", noPosition, 0, 0) }, report, d.restore, report, d.restore)
 			d.do(func() { d.share("", thePoint, 0, 0) }, func() { d.still(phone) })
 		},
+		"an SOS after a restore finds a replaced fix in history": func(d *annsDay, phone *annsDevice, report func()) {
+			d.do(func() { d.take(d.devices[1], false); d.upload(d.devices[1]) }, report, report)
+			d.do(func() { d.share("", noPosition, 0, 0) }, report, d.restore, report, d.restore)
+			d.do(func() { d.share("", thePoint, 0, 0) }, d.toggleSOS)
+		},
 		"a new session finds a withheld fix in history": func(d *annsDay, phone *annsDevice, report func()) {
 			tablet := d.devices[1]
 			d.do(func() { d.connect(tablet); d.take(tablet, false); d.upload(tablet) }, report, report)

@@ -19,7 +19,7 @@ func (t *turn) withheld() bool {
 	switch {
 	case t.set.Superseded():
 		return true
-	case t.now < staleAt(t.vouched()) && !t.marked(late) && !(t.marked(limited) && t.set.Due() != 0):
+	case t.now < staleAt(t.vouched()) && !t.marked(late) && !t.set.Recalled() && !(t.marked(limited) && t.set.Due() != 0):
 		return false
 	}
 	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > staleAt(t.heard)

@@ -199,6 +199,11 @@ func (s *Set) Vouched(c *Context) presence.Millis {
 	return c.Heard - presence.Millis(s.delay)
 }
 
+// Recalled reports whether the leader's fix is from history, which may lack later ones.
+func (s *Set) Recalled() bool {
+	return s.more != nil && s.Leader() != nil && s.more.histories[s.index(leading)].recalled
+}
+
 // Superseded reports whether the leader has a newer fix than the position, and that fix is not about to be shown.
 func (s *Set) Superseded() bool {
 	d := s.Leader()
