@@ -8,6 +8,7 @@ package actorstest
 
 import (
 	"cmp"
+	"container/heap"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -117,61 +118,21 @@ type timer struct {
 	at time.Time
 }
 
-// flight is a heap, earliest first. It is written out because all that a World
-// does goes through it.
-type flight struct {
-	heap []*parcel
-	free []*parcel // to be used again
+// flight implements heap.Interface, earliest first.
+type flight []*parcel
+
+func (f flight) Len() int      { return len(f) }
+func (f flight) Swap(i, j int) { f[i], f[j] = f[j], f[i] }
+func (f *flight) Push(p any)   { *f = append(*f, p.(*parcel)) }
+
+func (f flight) Less(i, j int) bool {
+	return cmp.Or(f[i].at.Compare(f[j].at), cmp.Compare(f[i].order, f[j].order)) < 0
 }
 
-func (p *parcel) before(o *parcel) bool {
-	if c := p.at.Compare(o.at); c != 0 {
-		return c < 0
-	}
-	return p.order < o.order
-}
-
-func (f *flight) push(p parcel) {
-	var one *parcel
-	if n := len(f.free); n > 0 {
-		one, f.free = f.free[n-1], f.free[:n-1]
-	} else {
-		one = new(parcel)
-	}
-	*one = p
-	f.heap = append(f.heap, one)
-	for i := len(f.heap) - 1; i > 0; {
-		up := (i - 1) / 2
-		if !f.heap[i].before(f.heap[up]) {
-			break
-		}
-		f.heap[i], f.heap[up] = f.heap[up], f.heap[i]
-		i = up
-	}
-}
-
-func (f *flight) pop() parcel {
-	n := len(f.heap) - 1
-	one := f.heap[0]
-	f.heap[0], f.heap[n] = f.heap[n], nil
-	f.heap = f.heap[:n]
-	for i := 0; ; {
-		least := 2*i + 1
-		if least >= n {
-			break
-		}
-		if right := least + 1; right < n && f.heap[right].before(f.heap[least]) {
-			least = right
-		}
-		if !f.heap[least].before(f.heap[i]) {
-			break
-		}
-		f.heap[i], f.heap[least] = f.heap[least], f.heap[i]
-		i = least
-	}
-	p := *one
-	*one = parcel{}
-	f.free = append(f.free, one)
+func (f *flight) Pop() any {
+	last := len(*f) - 1
+	p := (*f)[last]
+	*f = slices.Delete(*f, last, last+1)
 	return p
 }
 
@@ -198,7 +159,7 @@ func (w *World) Later(to actors.Address, m actors.Message) {
 // After does f when d has passed. It is the test's own: no fault touches it.
 func (w *World) After(d time.Duration, f func()) {
 	w.sent++
-	w.flight.push(parcel{at: w.Now.Add(d), order: w.sent, do: f})
+	heap.Push(&w.flight, &parcel{at: w.Now.Add(d), order: w.sent, do: f})
 }
 
 // Life names the incarnation of an actor that runs now, for Answer.
@@ -241,7 +202,7 @@ func (w *World) Rest(limit time.Duration) {
 	w.Faults = Faults{}
 	w.RunFor(limit)
 	w.Faults = faults
-	if n := len(w.flight.heap); n > 0 {
+	if n := len(w.flight); n > 0 {
 		panic(fmt.Sprintf("actorstest: %d messages still under way after %v: the actors talk for ever", n, limit))
 	}
 }
@@ -254,8 +215,8 @@ func (w *World) next(end time.Time) bool {
 			first, due = i, w.timers[i].at
 		}
 	}
-	if waiting := w.flight.heap; len(waiting) > 0 && !waiting[0].at.After(due) && !waiting[0].at.After(end) {
-		p := w.flight.pop()
+	if waiting := w.flight; len(waiting) > 0 && !waiting[0].at.After(due) && !waiting[0].at.After(end) {
+		p := heap.Pop(&w.flight).(*parcel)
 		w.Now = later(p.at, w.Now)
 		switch m := p.m.(type) {
 		case nil:
@@ -491,7 +452,7 @@ func (w *World) delay() time.Duration {
 
 func (w *World) post(to actors.Address, life int, m actors.Message, delay time.Duration) {
 	w.sent++
-	w.flight.push(parcel{at: w.Now.Add(delay), order: w.sent, to: to, life: life, m: m})
+	heap.Push(&w.flight, &parcel{at: w.Now.Add(delay), order: w.sent, to: to, life: life, m: m})
 }
 
 // Story is the trace as text.
