@@ -87,7 +87,7 @@ var defences = []defence{
 	{"a dropped greeting counts too", "Greeting", []edit{{greetingsSQL, "if «!counted» {", "!counted && d != store.DeliverNothing"}}},
 	{"a greeting shows only the alias", "Alias", []edit{{"store/internal/sqlstore/people.go", "if «greeted» {", "false"}}},
 	{"an id works only for its viewer", "Ids", []edit{anyViewer}},
-	{"a block shows no later alias", "Blocks", []edit{{blocksSQL, "int64(id), «int64(since)»", "1<<62"}}},
+	{"a block shows no later alias", "Blocks", []edit{{"account/greetings.go", "t.Encounter, «alias», report", "theirs.Name"}}},
 	{"a public id lifts no block of a stranger", "Guess", []edit{
 		{blocksSQL, "if «p.known.entries == 0» {", "true"},
 		{blocksSQL, "«p.known.named != named»", "true"},
