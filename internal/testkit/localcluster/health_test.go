@@ -13,10 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/testkit/servers"
 )
 
 // statusSays waits until the first line of kith status at the first node matches a pattern.
@@ -36,16 +38,50 @@ func (c *Cluster) statusSays(t *testing.T, within time.Duration, pattern string)
 	t.Logf("RESULT after %v: %s", took, strings.Split(string(out), "\n")[0])
 }
 
+// openOperatorPage opens the page of a node in Chromium. The result waits until its first line matches a pattern.
+func openOperatorPage(t *testing.T, n *Node) (says func(within time.Duration, pattern string)) {
+	browser, stop := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(servers.Find("chromium")), chromedp.WSURLReadTimeout(patience),
+		chromedp.NoSandbox, chromedp.DisableGPU, chromedp.Flag("no-proxy-server", true))...)
+	t.Cleanup(stop)
+	tab, closeTab := chromedp.NewContext(browser)
+	t.Cleanup(closeTab)
+	const header = `document.querySelector("header").innerText + "\n"`
+	// Chromium aborts its requests when another test adds a network interface.
+	eventually(t, patience, func() error {
+		if err := chromedp.Do(tab, chromedp.Navigate("http://"+n.Admin)); err != nil {
+			return err
+		}
+		_, err := chromedp.Run(tab, chromedp.Evaluate[bool](`import(document.querySelector("script[type=module]").src).then(() => true)`, chromedp.EvalAwaitPromise))
+		return err
+	})
+	return func(within time.Duration, pattern string) {
+		t.Helper()
+		took := eventually(t, within, func() error {
+			text, err := chromedp.Run(tab, chromedp.Evaluate[string](header))
+			if err == nil && !regexp.MustCompile("^"+pattern).MatchString(text) {
+				return fmt.Errorf("the page says: %s", text)
+			}
+			return err
+		})
+		t.Logf("RESULT the page follows after %v", took)
+	}
+}
+
 func TestFault_Health(t *testing.T) {
 	t.Parallel()
 	const healthy = `Healthy: 3 nodes; PostgreSQL and Redis are up\.\n`
 	c := start(t, namespaces(t, 3))
 	c.statusSays(t, time.Second, healthy)
+	pageSays := openOperatorPage(t, c.Nodes[0])
 	names := func(pattern string, heal func()) {
 		t.Helper()
-		c.statusSays(t, 20*time.Second, pattern)
+		deadline := time.Now().Add(20 * time.Second)
+		c.statusSays(t, time.Until(deadline), pattern)
+		pageSays(time.Until(deadline), pattern)
 		heal()
 		c.statusSays(t, patience, healthy)
+		pageSays(patience, healthy)
 	}
 	var err error
 

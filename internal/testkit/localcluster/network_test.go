@@ -36,7 +36,7 @@ func isolate() error {
 	if os.Geteuid() != 0 {
 		return fmt.Errorf("network namespaces need root on Linux; run: sudo make faults")
 	}
-	programs := map[string]string{"ip": "iproute2", "nft": "nftables", "unshare": "util-linux", "redis-cli": "redis-tools"}
+	programs := map[string]string{"ip": "iproute2", "nft": "nftables", "unshare": "util-linux", "redis-cli": "redis-tools", "chromium": "chromium"}
 	maps.Copy(programs, Programs)
 	if err := servers.Require(context.Background(), os.Stdout, programs); err != nil {
 		return err
