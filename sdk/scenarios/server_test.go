@@ -179,13 +179,14 @@ func (w *witness) read() {
 }
 
 // ask sends a message until it succeeds. A share that waits for the database can lose to a hide
-// from the phone's outbox, which is dated later by its delay in the network.
+// from the phone's outbox, which is dated later by its delay in the network. The end of an SOS that
+// follows a stalled message is dated from the start of the stall, so it can lose in the same way.
 func (w *witness) ask(m message) {
 	for conflicts := 0; ; <-time.After(time.Second) {
 		require.NoError(w.t, wsjson.Write(w.t.Context(), w.ws, m))
 		answer, open := <-w.answers
 		require.True(w.t, open, "the connection has ended")
-		if m["type"] == "share" && answer["code"] == "conflict" && conflicts < 3 {
+		if (m["type"] == "share" || m["type"] == "sos" && m["on"] == false) && answer["code"] == "conflict" && conflicts < 3 {
 			conflicts++
 		} else if answer["temporary"] != true {
 			require.NotEqual(w.t, "error", answer["type"], "%v: %v", m, answer)
