@@ -11,7 +11,7 @@ import (
 // records these ends, since a backlog or a restart can bring such a position to a later session.
 // See docs/design/privacy.md#after-a-restriction.
 
-// lifts exists while a restriction has an end that can matter.
+// lifts exists while a restriction has an end that can matter, or a coarse fix follows a precise one.
 type lifts struct {
 	past []lift          // at most one per audience and mode
 	due  []presence.Lift // of timed shares; at most one per friend
@@ -218,10 +218,10 @@ func (t *turn) limitFix(was *presence.Position) {
 	}
 	l, coarsens := t.lifted(), was != nil && !was.Coarse() && t.position.Coarse()
 	if l == nil {
-		if t.marked(listRead) || !coarsens {
+		if !coarsens {
 			return
 		}
-		l = t.openLifts() // they have not been read yet
+		l = t.openLifts() // a later read may bring one, even one that was forgotten
 	}
 	l.spared = nil
 	if coarsens {
@@ -357,7 +357,8 @@ func (t *turn) forgetLifts(l *lifts) {
 	if t.ready && t.located && !t.marked(late) {
 		t.advanceHorizon(l)
 	}
-	if len(l.past)+len(l.due)+len(l.spared)+len(l.newcomers) == 0 && l.lastLate == 0 {
+	coarse := t.precise() && t.position.Coarse()
+	if len(l.past)+len(l.due)+len(l.spared)+len(l.newcomers) == 0 && l.lastLate == 0 && !coarse {
 		t.extra.lifts = nil
 		t.marks &^= limited
 		t.slim()

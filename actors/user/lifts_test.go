@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -37,4 +38,19 @@ func TestU26_ARoomKeepsNoAreaFromBeforeABlockWasLifted(t *testing.T) {
 	require.Nil(t, kept())
 	u.tick(5 * time.Minute)
 	require.Greater(t, kept().TS, lifted)
+}
+
+// Each read of the store brings the end of a timed hide again.
+func TestU26_AnOldLiftDoesNotLetACoarseFixDecideWhoIsNear(t *testing.T) {
+	tw, home := pairOf(t, 1000)
+	tw.share("bob", "", presence.None, presence.Millis(tw.world.Now.Add(time.Minute).UnixMilli()))
+	tw.wait(15 * time.Minute)
+	tw.still("ann")
+	tw.fix("bob", geo.Offset(home, 20_000, 0))
+	tw.wait(5 * time.Minute)
+	tw.fix("bob", home, accuracy(3000))
+	require.Empty(t, tw.inspect("bob").Near)
+	tw.world.Send(tw.at("bob"), &actors.Resync{})
+	tw.wait(time.Second)
+	require.Empty(t, tw.inspect("bob").Near)
 }
