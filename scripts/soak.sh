@@ -7,7 +7,7 @@ run="${GO:-go} run ./internal/testkit/testrun -ci -- -vet=off -count 1 -timeout 
 
 # Each row is one batch, which should take about a minute at most.
 seeded=(
-	"KITH_WORLDS=500 $run ./actors/user -run '^TestU(1|6|14|15|19)_'"
+	"KITH_WORLDS=500 $run ./actors/user -run '^TestU(1|6|14|15|19|26)_'"
 	"KITH_WORLDS=200 $run ./node/internal/worlds -run '^TestRoomWorlds'"
 	"KITH_WORLDS=25 $run ./node -run '^TestForbiddenPositions'"
 	"KITH_WORLDS=500 $run ./actors/actorstest -run '^TestC4_'"

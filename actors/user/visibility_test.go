@@ -82,6 +82,14 @@ func (tw *liftingTown) pair(id, viewer presence.UserID) visibility.Pair {
 	return p
 }
 
+// areaWaits reports whether a user's area, which changes only at ticks, may be from before the viewer's unblocking.
+func (tw *liftingTown) areaWaits(name, viewer presence.PublicID, taken presence.Millis) bool {
+	pair := tw.pair(tw.id(name), tw.id(viewer))
+	return pair.ModeOf(taken, tw.millis()) == presence.Area && slices.ContainsFunc(tw.lifts[tw.id(name)], func(l presence.Lift) bool {
+		return l.Passive && l.Viewer == tw.id(viewer) && tw.millis()-l.At < 2*presence.AreaTick
+	})
+}
+
 // Each round lasts two minutes. Ann's fix may be older than the round's event, or than the end of a share.
 func TestU26_FriendsSeeWhatVisibilityAllows(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -109,10 +117,8 @@ func TestU26_FriendsSeeWhatVisibilityAllows(t *testing.T) {
 						seen = near.Position.Precision
 					}
 				}
-				// An area changes only at ticks, so it may still be from before the viewer's unblocking.
-				if seen == presence.None && pair.ModeOf(taken, tw.millis()) == presence.Area && slices.ContainsFunc(tw.lifts[tw.id("ann")], func(l presence.Lift) bool {
-					return l.Passive && l.Viewer == tw.id(viewer) && tw.millis()-l.At < 2*presence.AreaTick
-				}) {
+				// Without the viewer's area, ann cannot tell whether the viewer is in range.
+				if seen == presence.None && (tw.areaWaits("ann", viewer, taken) || tw.areaWaits(viewer, "ann", tw.millis())) {
 					continue
 				}
 				require.Equal(rt, pair.ModeOf(taken, tw.millis()), seen, "%s in round %d: %s", viewer, round, pair.Why(taken, tw.millis()))
