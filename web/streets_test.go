@@ -65,6 +65,11 @@ func TestFamily_MeetsOnAStreetMapWithoutTypingAnID(t *testing.T) {
 	anna.review("streets-0-alone")
 	invite := func(name, introduced string) string {
 		anna.has("#invite-name", "")
+		if introduced != "" { // these appear with the first friend, and would push the form down after it has scrolled
+			anna.has(".row", introduced)
+			anna.has("body", "Get notified when a friend")
+			anna.has("body", "May friends see your recent arrivals?")
+		}
 		anna.fill("#invite-name", name)
 		if introduced != "" {
 			anna.has(".ticks label:has(:checked)", introduced)
