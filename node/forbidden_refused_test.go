@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/presence"
 )
 
 // heldText is part of the error for a restriction that the store has refused.
@@ -73,6 +75,19 @@ func (d *annsDay) forgetRefused() {
 	}
 }
 
+// storeHides reports whether the stored share is none, as it can be after a restore has lost a wider one.
+func (d *annsDay) storeHides(friend string) bool {
+	t, db := d.tw.t, d.tw.nodes()[0].store
+	ann, err := db.User(t.Context(), "ann")
+	require.NoError(t, err)
+	share := ann.All
+	if friend != "" {
+		f, _ := db.Friend(t.Context(), ann.ID, d.tw.id(friend)) // the friendship may have ended
+		share = f.Mine
+	}
+	return share.At(presence.Millis(d.tw.now.now().UnixMilli())) == presence.None
+}
+
 // attempt makes a choice while the store refuses writes, and then lets a device report. It returns the answer.
 func (d *annsDay) attempt(choice msg, overHTTP bool, device *annsDevice) (answer string) {
 	ann, now := d.tw.as("ann", anyNode), d.tw.now.now()
@@ -90,7 +105,7 @@ func (d *annsDay) attempt(choice msg, overHTTP bool, device *annsDevice) (answer
 	}
 	d.note("the store is full: %v: %s", choice, answer)
 	friend, _ := choice["user"].(string)
-	widens := choice["mode"] == "exact" || choice["mode"] == "area" && d.shares[friend].at(now) == noPosition
+	widens := choice["mode"] == "exact" || choice["mode"] == "area" && (d.shares[friend].at(now) == noPosition || d.storeHides(friend))
 	switch {
 	case !strings.Contains(answer, "unavailable"): // a block or a restore has ended the friendship or link
 		d.replaceRefused(choice)
