@@ -17,6 +17,16 @@ func TestForbiddenSequences(t *testing.T) {
 			d.do(func() { d.block("bob", "ann", true) }, report, func() { d.block("bob", "ann", false) }, report)
 			d.do(func() { d.hangUp(phone) }, func() { d.pass(time.Minute) }, d.crash)
 		},
+		"a coarse fix follows the end of a block": func(d *annsDay, phone *annsDevice, report func()) {
+			d.share("", theCell, 0, 0)
+			d.do(func() { d.block("rex", "ann", true) }, report, func() { d.block("rex", "ann", false) })
+			d.do(func() { d.pass(6 * time.Minute) }, func() { d.take(phone, true); d.upload(phone) }, func() { d.pass(5 * time.Minute) })
+		},
+		"a coarse fix follows a new link": func(d *annsDay, phone *annsDevice, report func()) {
+			d.share("", theCell, 0, 0)
+			d.do(report, func() { d.pass(time.Hour) }, d.replaceLink)
+			d.do(func() { d.take(phone, true); d.upload(phone) }, func() { d.pass(5 * time.Minute) })
+		},
 		"a still during a second restriction": func(d *annsDay, phone *annsDevice, report func()) {
 			share := func(friend string, mode precision) func() { return func() { d.share(friend, mode, 0, 0) } }
 			d.do(report, share("bob", noPosition), report, share("", noPosition), share("bob", thePoint))

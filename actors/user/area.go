@@ -102,15 +102,22 @@ func (t *turn) trackArea() {
 	if t.position.At == t.at {
 		accuracy = t.position.Accuracy
 	}
-	at := t.at
-	if t.unconfirmed() { // `area` friends must not learn of single fixes, so they cannot be warned
-		at = t.extra.beforeJump
-	}
+	at, _ := t.areaSource()
 	a.where.Fix(at, accuracy, t.now)
 	t.followWay(t.at)
 	if a.shown != nil && t.strayed() {
 		t.tellArea(asked) // they must know how far it is now
 	}
+}
+
+// areaSource returns the fix that decides the cell, which may be older than the position. The area
+// has its time, so that restrictions and follow links judge the cell by when the user was there.
+func (t *turn) areaSource() (at geo.Point, taken presence.Millis) {
+	// `area` friends must not learn of single fixes, so they cannot be warned of a jump.
+	if l := t.lifted(); t.unconfirmed() && !t.outdates(l, l.plausible) {
+		return t.extra.beforeJump, min(l.plausible, t.position.TS)
+	}
+	return t.at, t.locatedAt()
 }
 
 // strayed makes the stray as large as it must be, and reports whether it grew.
@@ -203,13 +210,14 @@ func (t *turn) onRemembered(m *actors.Remembered) {
 // showCell makes what `area` friends are shown.
 func (t *turn) showCell(cell geo.Point) {
 	a, p := t.area, t.position
+	_, taken := t.areaSource()
 	a.shown = &presence.Position{
-		User: p.User, At: cell, TS: presence.Area.TimeFor(p.TS),
+		User: p.User, At: cell, TS: presence.Area.TimeFor(taken),
 		Accuracy: presence.Unset(), Speed: presence.Unset(), Heading: presence.Unset(),
 		Battery: p.Battery, State: p.State, Precision: presence.Area, Lasts: p.Lasts,
 	}
 	a.coarse = t.coarseArea(a.shown)
-	a.heard, a.taken, a.stray = t.heard, p.TS, leastStray
+	a.heard, a.taken, a.stray = t.heard, taken, leastStray
 	t.strayed()
 	t.made = [8]*actors.Told{}
 	t.appear()

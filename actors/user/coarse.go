@@ -16,6 +16,14 @@ const vagueRadius = 10
 // precise reports whether at comes from a fix that is not coarse.
 func (s *State) precise() bool { return s.located && !s.vague }
 
+// locatedAt returns the time of the fix that at comes from.
+func (s *State) locatedAt() presence.Millis {
+	if l := s.lifted(); l != nil && l.precise != 0 && s.precise() && s.position.Coarse() {
+		return min(l.precise, s.position.TS)
+	}
+	return s.position.TS
+}
+
 // vague reports whether f has only coarse fixes.
 func (f *friend) vague() bool { return f.exit == exitSteps(vagueRadius) }
 

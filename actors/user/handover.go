@@ -204,7 +204,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 	if p := t.position; p != nil && !t.marked(late) { // release 0.8 would show a late position to everybody
 		fix := position.FixOf(p)
 		if t.precise() && fix.Coarse() {
-			c.Fixes = append(c.Fixes, presence.Fix{At: t.at, TS: p.TS})
+			c.Fixes = append(c.Fixes, presence.Fix{At: t.at, TS: t.locatedAt()})
 		}
 		c.Fixes = append(c.Fixes, fix)
 	}

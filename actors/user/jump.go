@@ -36,7 +36,7 @@ func (t *turn) noteJump() (ended bool) {
 		return false
 	}
 	if from, _, ok := t.set.Jump(t.set.Leader()); ok {
-		t.more().beforeJump = from
+		t.more().beforeJump, t.openLifts().plausible = from, t.set.BeforeJump()
 		return false
 	}
 	if !t.unconfirmed() {

@@ -110,7 +110,10 @@ func (t *turn) advanceHorizon(l *lifts) {
 	}
 	n, horizon := len(l.newcomers), t.set.Horizon()
 	l.newcomers = slices.DeleteFunc(l.newcomers, func(n newcomer) bool { return forget(n.by) })
-	oldest = min(oldest, t.position.TS-presence.AreaTick, t.now-millis(t.cfg.StaleAfter))
+	oldest = min(oldest, t.locatedAt()-presence.AreaTick, t.now-millis(t.cfg.StaleAfter))
+	if t.unconfirmed() {
+		oldest = min(oldest, l.plausible)
+	}
 	if a := t.area; a != nil && a.shown != nil { // after a silence, it is older than a tick
 		oldest = min(oldest, a.shown.TS)
 	}

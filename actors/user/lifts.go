@@ -11,7 +11,7 @@ import (
 // records these ends, since a backlog or a restart can bring such a position to a later session.
 // See docs/design/privacy.md#after-a-restriction.
 
-// lifts exists while a restriction has an end that can matter, or a coarse fix follows a precise one.
+// lifts exists while a restriction has an end that can matter, or a coarse fix or a jump follows a precise fix.
 type lifts struct {
 	past []lift          // at most one per audience and mode
 	due  []presence.Lift // of timed shares; at most one per friend
@@ -20,9 +20,10 @@ type lifts struct {
 
 	newcomers []newcomer // see late.go
 
-	lastLate presence.Millis // of the latest late position, from which State.at or the area may still come
-	precise  presence.Millis // the time of State.at while the position is coarse; 0 = unknown
-	newCell  bool            // the area has been discarded in this turn
+	lastLate  presence.Millis // of the latest late position, from which State.at or the area may still come
+	precise   presence.Millis // the time of State.at while the position is coarse; 0 = unknown
+	plausible presence.Millis // the time of jumpState.beforeJump
+	newCell   bool            // the area has been discarded in this turn
 }
 
 type lift struct {
@@ -269,7 +270,7 @@ func (t *turn) bindLifts(l *lifts) {
 		return
 	}
 	if a.taken = min(a.taken, t.position.TS); t.outdates(l, a.taken) {
-		if a.shown != nil {
+		if a.taken != 0 || a.saving != 0 { // otherwise the cell is that of an earlier session; see mindArea
 			a.forgetCell()
 		}
 		a.where, a.shown, a.coarse, a.taken = presence.Whereabouts{Places: a.where.Places}, nil, nil, t.position.TS
@@ -358,7 +359,7 @@ func (t *turn) forgetLifts(l *lifts) {
 		t.advanceHorizon(l)
 	}
 	coarse := t.precise() && t.position.Coarse()
-	if len(l.past)+len(l.due)+len(l.spared)+len(l.newcomers) == 0 && l.lastLate == 0 && !coarse {
+	if len(l.past)+len(l.due)+len(l.spared)+len(l.newcomers) == 0 && l.lastLate == 0 && !coarse && !t.unconfirmed() {
 		t.extra.lifts = nil
 		t.marks &^= limited
 		t.slim()

@@ -14,30 +14,20 @@ import (
 // After a silence, the area is that of the earlier fix until the next tick.
 func TestU26_ARoomKeepsNoAreaFromBeforeABlockWasLifted(t *testing.T) {
 	u := newFeedUser(t, 1)
-	kept := func() *presence.Position {
-		var out actors.Outbox
-		u.core.Step(u.now, &actors.Withdrawn{User: 1, Rev: 9}, &out) // has the position stored at once
-		for _, e := range out.Effects {
-			if p, ok := e.Value.(*presence.KeptPosition); ok {
-				return p.Area
-			}
-		}
-		return nil
-	}
 	u.step(&actors.Attach{Conn: 7, Device: "phone"})
 	u.fix(0)
 	u.load(presence.Area, 1)
-	u.step(&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}})
+	u.joinKeptRoom()
 	u.tick(2 * time.Minute)
-	require.NotNil(t, kept())
+	require.NotNil(t, u.keptArea())
 
 	lifted := u.in(0)
 	u.step(&actors.Lifted{Lift: presence.Lift{Viewer: 2, Mode: presence.None, At: lifted, Block: true, Passive: true}})
 	u.tick(u.cfg.StaleAfter)
 	u.fix(5000)
-	require.Nil(t, kept())
+	require.Nil(t, u.keptArea())
 	u.tick(5 * time.Minute)
-	require.Greater(t, kept().TS, lifted)
+	require.Greater(t, u.keptArea().TS, lifted)
 }
 
 // Each read of the store brings the end of a timed hide again.

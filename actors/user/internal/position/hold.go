@@ -38,6 +38,11 @@ func (s *Set) Jump(d *Device) (from, to geo.Point, ok bool) {
 	return from, to, false
 }
 
+// BeforeJump returns when the leader, which must have jumped, was last at the start of its jump.
+func (s *Set) BeforeJump() presence.Millis {
+	return max(s.stored(s.Leader()).precise.until, s.Leader().anchor.ts)
+}
+
 // ForgetJump accepts the leader's jump, because the position before it may no longer be used.
 func (s *Set) ForgetJump() {
 	if h := s.stored(s.Leader()); h != nil && h.jump != nil {
