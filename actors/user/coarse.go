@@ -64,7 +64,8 @@ func (s *State) standpoint() geo.Point {
 // that cell would mislead, or nil. The accuracy is rounded up to whole kilometres.
 func (t *turn) coarseArea(shown *presence.Position) *presence.Position {
 	p := t.position
-	if !t.cfg.Far || !p.Coarse() || !t.vague && geo.Distance(p.At, shown.At) <= float64(p.Accuracy) {
+	replaced := t.area.coarse != nil && t.area.coarse.TS > shown.TS // an SOS would ignore the older cell
+	if !t.cfg.Far || !p.Coarse() || !t.vague && !replaced && geo.Distance(p.At, shown.At) <= float64(p.Accuracy) {
 		return nil
 	}
 	return p.AsArea()

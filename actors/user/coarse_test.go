@@ -92,3 +92,23 @@ func TestU23_AnAreaOfACoarseFix(t *testing.T) {
 		})
 	}
 }
+
+// An SOS and a last known position ignore an older cell, and would stay at the stray one.
+func TestU23_TheTimeOfAnAreaDoesNotGoBackAfterAStrayCoarseFix(t *testing.T) {
+	tw := newFarTown(t)
+	tw.share("bob", "ann", presence.Area, 0)
+	tw.look(true)
+	tw.wait(time.Second)
+	cell := tw.screen.view["bob"].Position.At
+	report := func(at geo.Point) *presence.Position {
+		tw.fix("bob", at, accuracy(2000))
+		tw.wait(6 * time.Minute)
+		return tw.screen.view["bob"].Position
+	}
+	tw.wait(6 * time.Minute)
+	stray := report(geo.Offset(cell, 9000, 0))
+	require.NotEqual(t, cell, stray.At)
+	back := report(cell)
+	require.Equal(t, cell, back.At)
+	require.Greater(t, back.TS, stray.TS)
+}
