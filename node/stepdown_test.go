@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -99,7 +100,9 @@ func TestStepDown_UsersMoveToANodeWithTheDatabase(t *testing.T) {
 	tw.as("ben", 1).connect("phone").await("sos", func(m msg) bool { return m["user"] == "ana" })
 	tw.as("cy", 1).at(300)
 	tw.as("ana", 1).sees(map[string]float64{"ben": 2000, "cy": 300})
-	require.Contains(t, tw.as("ana", 1).ok(http.MethodGet, "/v1/visits", nil), `"since"`)
+	eventually(t, func() bool { // if passing the arrival on times out, the next health check repeats it
+		return strings.Contains(tw.as("ana", 1).ok(http.MethodGet, "/v1/visits", nil), `"since"`)
+	})
 	require.Equal(t, 1, metricOf(tw.slots[0], "kith_stepped_down"))
 
 	t.Log("both have it")
