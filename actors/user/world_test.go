@@ -291,6 +291,11 @@ func (s *scene) watch(from actors.Address, e *actors.Effect) {
 	s.watchEntry(s.people[from.ID-1], e)
 	s.watchPublished(presence.UserID(from.ID), e)
 	switch e.Kind {
+	case actors.Uncache:
+		// The entry stays, so a friend who also misses the sign-off sees the user until stale.
+		if p := s.people[from.ID-1]; s.cache != nil && s.cache.Away && s.world.Faults.Drop > 0 {
+			p.ghost = max(p.ghost, p.heard)
+		}
 	case actors.Welcome:
 		s.clients[e.Conn].welcome = true
 	case actors.Push:
