@@ -7,7 +7,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
-	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/node/internal/app"
 )
 
 // openFeed starts the location feed, if it is configured. Outages of its servers and of
@@ -31,15 +31,9 @@ func (n *Node) openFeed(context.Context) (_ closer, err error) {
 	}, nil
 }
 
-// feedReceiver is the location feed or the position hook.
-type feedReceiver interface {
-	Publish(*presence.FeedPosition)
-	Withdraw(*presence.FeedWithdrawal)
-}
-
 // connectFeed makes users and cells publish to the feed, if it is on, and users to the hook.
 func (n *Node) connectFeed(services *host.Services, users *user.Config) {
-	var receivers []feedReceiver
+	var receivers []app.FeedReceiver
 	if n.feed != nil {
 		if receivers = append(receivers, n.feed); n.strangers != nil {
 			n.strangers.Feed = true
@@ -49,14 +43,5 @@ func (n *Node) connectFeed(services *host.Services, users *user.Config) {
 		receivers = append(receivers, n.hook)
 	}
 	users.Feed = len(receivers) > 0
-	host.HandleCast(services, func(p *presence.FeedPosition) {
-		for _, r := range receivers {
-			r.Publish(p)
-		}
-	})
-	host.HandleCast(services, func(w *presence.FeedWithdrawal) {
-		for _, r := range receivers {
-			r.Withdraw(w)
-		}
-	})
+	app.ConnectFeed(services, receivers)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/internal/audit"
+	"github.com/kith-nearby/kith/node/internal/auth"
 	"github.com/kith-nearby/kith/node/internal/changes"
 	"github.com/kith-nearby/kith/node/internal/lastknown"
 	"github.com/kith-nearby/kith/node/internal/leads"
@@ -62,10 +63,10 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 		Host: n.host, Ready: n.ready, Version: n.opt.Version, Instance: n.Instance, URL: n.PublicURL, Stop: n.askStop, Actors: n.app.Counts,
 		Config: &n.cfg, Usage: func() ports.Usage { return admin.UsageOf(n.stats) },
 	})
-	if n.auth, err = newAuth(&n.cfg, n.log); err != nil {
+	if n.auth, err = auth.New(&n.cfg, n.log); err != nil {
 		return nil, err
 	}
-	n.auth = n.auth.WithStoredUsers(n.userStored)
+	n.auth = n.auth.WithStoredUsers(auth.Stored(n.store))
 	n.views.Refusals = edge.RefusalsOf(n.auth)
 	return n.writing(n.accounts.Metrics(), n.accounts.Flush, func(ctx context.Context) { n.accounts.Keep(ctx, n.log) }), nil
 }
