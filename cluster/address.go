@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+
+	"github.com/kith-nearby/kith/internal/network"
 )
 
 // advertised returns the IP address at which other nodes reach a listener bound to ip.
@@ -20,7 +22,7 @@ func (c *Config) advertised(ip net.IP) (netip.Addr, error) {
 
 // listenLink opens the link port and returns its advertised address.
 func (c *Config) listenLink() (net.Listener, string, error) {
-	l, err := net.Listen("tcp", c.Link)
+	l, err := network.Listen(c.Network, c.Link)
 	if err != nil {
 		return nil, "", fmt.Errorf("cluster: link: %w", err)
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/kith-nearby/kith/internal/network"
 )
 
 // Config is what Members and Streams need to know. Secret, Stage, Log and Metrics are
@@ -50,6 +52,9 @@ type Config struct {
 	Keepalive time.Duration
 	// Retry is how long a node waits at most before it dials another one again.
 	Retry time.Duration
+
+	// Network is set by package nodetest; nil = the operating system's.
+	Network network.Network
 
 	Log     *slog.Logger          // nil = none
 	Metrics prometheus.Registerer // nil = none

@@ -51,6 +51,11 @@ func (c *Config) gossip(all []keys) (*memberlist.Config, error) {
 	if g.Keyring, err = memberlist.NewKeyring(ring, ring[0]); err != nil {
 		return nil, fmt.Errorf("cluster: gossip: %w", err)
 	}
+	if c.Network != nil {
+		if g.Transport, err = openGossipTransport(c.Network, c.Gossip, 2*g.UDPBufferSize); err != nil {
+			return nil, fmt.Errorf("cluster: gossip: %w", err)
+		}
+	}
 	return g, nil
 }
 

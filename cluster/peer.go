@@ -96,7 +96,7 @@ const helloTimeout = 5 * time.Second
 
 // call is one stream, from its beginning to its end. met: there was one.
 func (p *peer) call() (met bool, err error) {
-	secure, err := dial(p.ctx, p.s.keys, p.address, directProtocol)
+	secure, err := dial(p.ctx, p.s.cfg.Network, p.s.keys, p.address, directProtocol)
 	if err != nil {
 		return false, err
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/network"
 )
 
 // The protocols of the link port, which are negotiated in the TLS handshake (ALPN).
@@ -78,11 +80,11 @@ func (p *port) admit(raw net.Conn) {
 }
 
 // dial connects to a link port with the first secret that the other node knows.
-func dial(ctx context.Context, all []keys, address string, protocol string) (*tls.Conn, error) {
+func dial(ctx context.Context, via network.Network, all []keys, address string, protocol string) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	for _, k := range all {
-		raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		raw, err := network.Dial(ctx, via, new(net.Dialer), "tcp", address)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +108,7 @@ func Dial(ctx context.Context, cfg *Config, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure, err := dial(ctx, all, address, connProtocol)
+	secure, err := dial(ctx, cfg.Network, all, address, connProtocol)
 	if err != nil {
 		return nil, err
 	}

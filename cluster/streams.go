@@ -57,6 +57,9 @@ func OpenStreams(cfg Config, r Receiver) (*Streams, error) {
 	ctx, cut := context.WithCancel(context.Background())
 	s.keys, s.port, s.cut = keys, newPort(ctx, l, keys), cut
 	s.watchdog = watchdog{sleep: rawio.Sleep, work: &s.work, watched: map[*reader]time.Time{}}
+	if cfg.Network != nil { // a sleep in the kernel would not follow virtual time
+		s.watchdog.sleep = time.Sleep
+	}
 	s.port.protocols[directProtocol] = s.acceptDirect
 	s.work.Go(s.port.serve)
 	return s, nil
@@ -84,7 +87,7 @@ func (s *Streams) Dial(ctx context.Context, to presence.Node) (net.Conn, error) 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(p.process.ctx, cancel)()
-	secure, err := dial(ctx, s.keys, p.address, connProtocol)
+	secure, err := dial(ctx, s.cfg.Network, s.keys, p.address, connProtocol)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: connect to %s: %w", p.life.Name, err)
 	}

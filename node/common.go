@@ -119,11 +119,22 @@ func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 
 // openCommon takes what the nodes have in common, or opens it for this node alone.
 func (n *Node) openCommon(ctx context.Context) (_ closer, err error) {
-	if n.common = n.opt.Common; n.common == nil {
+	open := func(ctx context.Context) (*Common, error) {
 		c := doctor.Candidate{Config: &n.cfg, Cluster: (*membership.Override)(n.opt.Cluster), OwnListener: n.opt.Listen != nil, Now: n.now, Log: n.log}
-		if n.common, err = openCommon(ctx, &n.cfg, n.log, n.now, n.opt.transport, c.Check); err != nil {
-			return nil, err
-		}
+		return openCommon(ctx, &n.cfg, n.log, n.now, n.opt.transport, c.Check)
+	}
+	release := func() error { return nil }
+	switch {
+	case n.opt.Common != nil:
+		n.common = n.opt.Common
+	case n.opt.Machine.SharesDatabase():
+		release, err = n.shareCommon(ctx, open)
+	default:
+		n.common, err = open(ctx)
+		release = n.closeCommon
+	}
+	if err != nil {
+		return nil, err
 	}
 	n.store = n.common.store
 	n.ready = &status.Readiness{Ping: n.store.Ping, Work: status.Work{Changes: n.common.changes, Fence: n.fence}}
@@ -133,14 +144,15 @@ func (n *Node) openCommon(ctx context.Context) (_ closer, err error) {
 	return func(context.Context) error {
 		n.ready.Set(status.Draining)
 		n.ready.Wait()
-		if n.opt.Common != nil {
-			return nil
-		}
-		if e := n.common.election; e != nil {
-			e.Killed.Store(n.killed.Load())
-		}
-		return n.common.Close()
+		return release()
 	}, nil
+}
+
+func (n *Node) closeCommon() error {
+	if e := n.common.election; e != nil {
+		e.Killed.Store(n.killed.Load())
+	}
+	return n.common.Close()
 }
 
 // openWebhooks starts sending events for all nodes that share the store.

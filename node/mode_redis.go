@@ -11,12 +11,12 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/node/internal/doctor"
 	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/routing"
 	"github.com/kith-nearby/kith/node/internal/status"
-	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/redisbridge"
 	"github.com/kith-nearby/kith/registry"
 	"github.com/kith-nearby/kith/store"
@@ -48,14 +48,17 @@ func (m *redisMode) openRedis(gossip liveness.Observations, enter func(context.C
 		within, cancel := context.WithTimeout(ctx, startLooks)
 		defer cancel()
 		fit := make(chan error, 1)
-		go func() { fit <- doctor.Fit(within, &n.cfg, n.log) }()
+		go func() { fit <- doctor.Fit(within, &n.cfg, n.opt.Machine.Net(), n.log) }()
 		m.bridge, err = redisbridge.Open(within, redisbridge.Options{
-			URL: n.cfg.Redis.URL, Stage: n.cfg.Redis.Stage, Liveness: n.cfg.Liveness.Durations(), Logger: n.log,
+			URL: n.cfg.Redis.URL, Stage: n.cfg.Redis.Stage, Liveness: n.cfg.Liveness.Durations(), Logger: n.log, Network: n.opt.Machine.Net(),
 		})
 		if err != nil {
 			return nil, cmp.Or(<-fit, fmt.Errorf("redis.url: %w", err)) // it found the same
 		}
 		m.place = liveness.NewPlace(m.bridge, gossip, n.cfg.Liveness.Durations(), n.now, n.log)
+		if n.opt.Machine != nil {
+			m.place.ProbeWith(n.opt.Machine.Transport())
+		}
 		err = enter(within)
 		if err := errors.Join(<-fit, err); err != nil {
 			return nil, errors.Join(err, m.bridge.Close())
@@ -82,7 +85,7 @@ func (m *redisMode) openCache(context.Context) (closer, error) {
 	}
 	o.TTL = max(n.cfg.Presence.StaleAfter, time.Second)
 	m.batches = liveness.NewCacheSeconds()
-	o.RoundTrip, o.Now = m.batches.Observe, n.now
+	o.RoundTrip, o.Now, o.Network = m.batches.Observe, n.now, n.opt.Machine.Net()
 	m.homes = &routing.Directory{
 		Alive: m.place.Alive, Raise: n.common.sessions.Raise, Now: n.now, Log: n.log,
 		RenewEvery: max(min(n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter/4), 100*time.Millisecond),
@@ -104,18 +107,8 @@ func (m *redisMode) openCache(context.Context) (closer, error) {
 	}, nil
 }
 
-func (m *redisMode) wireHistory(to store.Appender) store.Appender { return cacheFirst{m.cache, to} }
-
-// cacheFirst sends the queued cache writes before each commit of history. After a crash a user
-// resumes at the cached position, and the client does not resend a fix that was acknowledged.
-type cacheFirst struct {
-	cache   *redisbridge.Cache
-	history store.Appender
-}
-
-func (c cacheFirst) Append(ctx context.Context, batches []*presence.Batch) error {
-	c.cache.Flush()
-	return c.history.Append(ctx, batches)
+func (m *redisMode) wireHistory(to store.Appender) store.Appender {
+	return database.CacheFirst{Flush: m.cache.Flush, History: to}
 }
 
 func (m *redisMode) wireHost(s *hostSetup) { m.wireRegistry(s, ledger.New) }

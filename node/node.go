@@ -36,6 +36,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/lastknown"
 	"github.com/kith-nearby/kith/node/internal/leads"
 	"github.com/kith-nearby/kith/node/internal/listings"
+	"github.com/kith-nearby/kith/node/internal/machine"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/pages"
 	"github.com/kith-nearby/kith/node/internal/status"
@@ -70,13 +71,13 @@ type Options struct {
 	// and may begin before Open returns; a slow hook misses positions. ctx ends when the node closes.
 	OnPosition func(ctx context.Context, n *Node, p Position)
 
-	// For tests in virtual time, where no goroutine may wait for the kernel.
-	transport http.RoundTripper // of webhooks and Web Push; nil = the network
-	noPollers bool
+	// Machine runs the node in a test of package nodetest. It replaces Listen and Cluster.
+	Machine *machine.Machine
 
-	pauseClock func() time.Time // by which the node notices that it was paused; nil = time.Now
-	feedGrace  time.Duration    // for tests that count the feed's messages on a busy machine
-	statsEvery time.Duration    // for tests in virtual time, where the readings would be most of the work
+	transport  http.RoundTripper // of webhooks and Web Push; nil = the network
+	pauseClock func() time.Time  // by which the node notices that it was paused; nil = time.Now
+	feedGrace  time.Duration     // for tests that count the feed's messages on a busy machine
+	statsEvery time.Duration     // for tests in virtual time, where the readings would be most of the work
 }
 
 // Cluster has a node meet the others of its redis.stage: who is there it knows by
@@ -157,6 +158,9 @@ type listener struct {
 func Open(ctx context.Context, cfg config.Config, opt Options) (_ *Node, err error) {
 	if err := cfg.ValidateServe(); err != nil {
 		return nil, err
+	}
+	if opt.Machine != nil {
+		opt.onMachine(opt.Machine)
 	}
 	if cfg.Node.Name, err = membership.Name(ctx, cfg, (*membership.Override)(opt.Cluster)); err != nil {
 		return nil, err

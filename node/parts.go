@@ -170,7 +170,7 @@ func (n *Node) openHub(context.Context) (closer, error) {
 	c.ConnectsPerS, c.IPConnects = n.cfg.Gateway.ConnectsPerS, n.cfg.Gateway.IPConnectsPerS
 	c.MaxRadius, c.MaxPing = n.cfg.Presence.MaxRadiusM, cmp.Or(n.cfg.Gateway.MaxPing, c.MaxPing)
 	c.FixInterval, c.StaleAfter = n.cfg.Presence.FixInterval, n.cfg.Presence.StaleAfter
-	c.Now, c.ReadTick, c.NoPollers, c.Fence = n.now, n.mode.readTick(), n.opt.noPollers, n.fence
+	c.Now, c.ReadTick, c.NoPollers, c.Fence = n.now, n.mode.readTick(), n.opt.Machine != nil, n.fence
 	var err error
 	if c.Proxies, err = edge.ParseProxies(n.cfg.Gateway.TrustedProxies); err != nil {
 		return nil, err

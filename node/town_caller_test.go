@@ -82,16 +82,18 @@ const maxRepeats = 10
 
 // repeat makes a request until it is served, as a client does. In real time, a node answers 503 or
 // in part until it has noticed that another is dead, and whenever a busy machine delays a
-// database or a peer. In virtual time nothing is delayed, so the first answer counts.
+// database or a peer. In virtual time nothing is delayed, so the first answer counts until a
+// cluster has had a fault.
 func (c *caller) repeat(what string, request func() *http.Response) {
 	t, counted := c.tw.t, false
 	t.Helper()
 	eventually(t, func() bool {
 		resp := request()
-		if c.tw.network != nil || resp == nil || resp.StatusCode != http.StatusServiceUnavailable && resp.Header.Get("Kith-Partial") == "" {
+		served := resp == nil || resp.StatusCode != http.StatusServiceUnavailable && resp.Header.Get("Kith-Partial") == ""
+		if served || c.tw.network != nil && !c.tw.disturbed() {
 			return true
 		}
-		if !counted {
+		if !counted && c.tw.network == nil {
 			counted = true
 			t.Logf("repeating %s after status %d", what, resp.StatusCode)
 			require.LessOrEqual(t, int(c.tw.repeats.Add(1)), maxRepeats, "too many requests got 503 or a partial answer")

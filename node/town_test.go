@@ -32,8 +32,8 @@ import (
 // town is the harness for whole nodes: one node, or a cluster behind a round-robin balancer.
 // Its clients are person (the Go SDK), caller (HTTP) and rawClient (WebSocket frames).
 //
-// onOneNode runs a town in virtual time, and suits every test that needs no server. Redis,
-// PostgreSQL and gossip need real sockets, and therefore real time: see newTown and newCluster.
+// onOneNode and onNodes run a town in virtual time, and suit every test that needs no server. A real
+// Redis or PostgreSQL needs real sockets, and therefore real time: see newTown and newCluster.
 // In both, timeouts are those of production unless the test shortens one.
 type town struct {
 	t   *testing.T
@@ -42,6 +42,7 @@ type town struct {
 	now shifted
 
 	network *nodetest.Network // nil = TCP, in real time
+	cluster *virtualCluster   // nil = one node, or real time
 	http    *http.Client
 	log     nodetest.Buffer
 	said    io.Writer // receives all responses and frames
@@ -59,12 +60,15 @@ type town struct {
 
 // onOneNode runs a test in a bubble of testing/synctest, with a town that it has to start.
 // The test fails if it leaves a goroutine behind. It cannot have subtests.
-func onOneNode(t *testing.T, test func(*testing.T, *town)) {
+func onOneNode(t *testing.T, test func(*testing.T, *town)) { onNodes(t, 1, test) }
+
+// onNodes is onOneNode for any number of nodes. Several are a cluster, whose faults are methods of tw.cluster.
+func onNodes(t *testing.T, nodes int, test func(*testing.T, *town)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(dawn.AddDate(-1, 0, 0)))
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // lets the timers of closed connections fire
-		test(t, planTown(t, 1, new(nodetest.Network)))
+		test(t, planTown(t, nodes, new(nodetest.Network)))
 	})
 }
 
@@ -110,7 +114,7 @@ func planTown(t *testing.T, nodes int, network *nodetest.Network) *town {
 	tw.opt = Options{Now: tw.now.now, feedGrace: patience, Log: slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
 	if network != nil {
 		tw.cfg.Node.Listen = "127.0.0.1:8080" // the same after a restart
-		tw.opt.Listen, tw.opt.transport, tw.opt.noPollers = network.Listen, transport, true
+		tw.opt.Machine, tw.opt.transport = network.Machine(), transport
 		tw.opt.statsEvery = time.Minute
 	}
 	var err error
@@ -124,7 +128,7 @@ func (tw *town) another() *town {
 	if tw.network == nil {
 		return planTown(tw.t, len(tw.slots), nil)
 	}
-	return planTown(tw.t, 1, new(nodetest.Network))
+	return planTown(tw.t, len(tw.slots), new(nodetest.Network))
 }
 
 func (tw *town) clustered() bool { return len(tw.slots) > 1 }
@@ -143,7 +147,9 @@ func (tw *town) configure(changes ...func(*config.Config)) *town {
 	for _, change := range changes {
 		change(&tw.cfg)
 	}
-	if tw.clustered() {
+	if tw.clustered() && tw.network != nil {
+		tw.planCluster()
+	} else if tw.clustered() {
 		if tw.cfg.Redis.URL == "" {
 			tw.redis = miniredis.RunT(t)
 			tw.cfg.Redis.URL = "redis://" + tw.redis.Addr()
@@ -188,6 +194,10 @@ func onPostgres(t *testing.T) func(*config.Config) {
 // open starts the nodes of these slots, or of all, and waits until they have joined.
 func (tw *town) open(slots ...int) {
 	tw.t.Helper()
+	if tw.cluster != nil {
+		tw.openVirtual(slots)
+		return
+	}
 	for i := range tw.slots {
 		if len(slots) > 0 && !slices.Contains(slots, i) {
 			continue
@@ -242,7 +252,9 @@ func (tw *town) swap(i int, n *Node) (old *Node) {
 
 // kill stops node i as a crash would.
 func (tw *town) kill(i int) {
-	if n := tw.swap(i, nil); n != nil {
+	if n := tw.swap(i, nil); tw.cluster != nil {
+		tw.cluster.Kill(i)
+	} else if n != nil {
 		n.Kill()
 	}
 }
@@ -251,7 +263,9 @@ func (tw *town) kill(i int) {
 func (tw *town) drain(i int) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	if n := tw.swap(i, nil); n != nil {
+	if n := tw.swap(i, nil); tw.cluster != nil {
+		assert.NoError(tw.t, tw.cluster.Drain(i)())
+	} else if n != nil {
 		assert.NoError(tw.t, n.Close(ctx))
 	}
 }
@@ -273,6 +287,9 @@ func (tw *town) restart() {
 }
 
 func (tw *town) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if tw.cluster != nil {
+		return tw.cluster.Dial(ctx, network, address)
+	}
 	if tw.network != nil {
 		return tw.network.Dial(ctx, network, address)
 	}

@@ -49,6 +49,9 @@ func (s *shifted) now() time.Time {
 
 // wait lets virtual time pass, with every timer and ping on the way. Hours are cheaper with later.
 func (tw *town) wait(d time.Duration) {
+	if tw.cluster != nil {
+		d = max(d, linkDelay)
+	}
 	time.Sleep(d)
 	synctest.Wait()
 }
@@ -58,6 +61,9 @@ func (tw *town) later(d time.Duration) {
 	tw.t.Helper()
 	tw.quiesce() // or a timer that the step makes due would overtake a waiting message
 	tw.now.by.Add(int64(d))
+	if tw.cluster != nil {
+		tw.cluster.AgeCache(d)
+	}
 	for _, n := range tw.nodes() {
 		n.host.Wake()
 	}
@@ -67,6 +73,10 @@ func (tw *town) later(d time.Duration) {
 // quiesce waits until no actor has work, and no message is between the nodes.
 func (tw *town) quiesce() {
 	tw.t.Helper()
+	if tw.cluster != nil { // a fault may hold messages back
+		tw.wait(0)
+		return
+	}
 	nodes := tw.nodes()
 	ctx, cancel := context.WithTimeout(tw.t.Context(), patience)
 	defer cancel()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/network"
 	"github.com/kith-nearby/kith/registry"
 )
 
@@ -28,6 +29,8 @@ type Options struct {
 	// Observe is told of each command that was carried out or failed; nil = nobody.
 	// It is called from whichever goroutine called Do.
 	Observe func(Sample)
+	// Network is set by package nodetest; nil = the operating system's.
+	Network network.Network
 
 	lax  bool                             // Liveness need not be valid; tests of what lapses
 	hook any                              // a redis.Hook that sees all that is sent; tests
@@ -77,6 +80,7 @@ func Open(ctx context.Context, o Options) (*Bridge, error) {
 	SilenceClient()
 	b := &bridge{options: o, keys: newKeys(o.Stage), scripts: loadScripts(o.edit)}
 	hook, _ := o.hook.(redis.Hook)
+	t.via = o.Network
 	b.client = newClient(t, b.keys.instances(), o.Liveness.Deadline(), hook)
 	err = b.client.detect(ctx)
 	switch {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/network"
 	"github.com/kith-nearby/kith/internal/rendezvous"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -51,6 +52,8 @@ type CacheOptions struct {
 	// Now is the clock by which the nodes number their sessions. nil = time.Now.
 	Now    func() time.Time
 	Logger *slog.Logger // gets what an operator should know; nil = nothing
+	// Network is as in Options.
+	Network network.Network
 
 	scratch string // appended to Stage in keys; see ExerciseCache
 	hook    any    // a redis.Hook that sees all that is sent; tests

@@ -29,6 +29,7 @@ type cacheClient struct {
 }
 
 func newCacheServer(o *CacheOptions, t target) *cacheServer {
+	t.via = o.Network
 	// Pipelines have their own connections: one per lane, and one for the watch.
 	s := &cacheServer{connector: newConnector(t, o.Deadline, o.Connections, o.Lanes+1), options: o}
 	s.use(s.newSingle(), false)

@@ -14,6 +14,9 @@ import (
 // minute would be the duration of every failover.
 const slotsMaxAge = time.Second
 
+// simulatedPool is the size of each pool on a simulated network.
+const simulatedPool = 1 << 12
+
 // connector creates the go-redis clients of one URL, for the registry and the cache alike.
 type connector struct {
 	lines    *lines
@@ -24,7 +27,15 @@ type connector struct {
 // are idempotent, and limits every wait to deadline. All servers speak RESP2. pipelines is
 // the size of a separate pool for pipelines, or -1 for none.
 func newConnector(t target, deadline time.Duration, connections, pipelines int) connector {
-	l := newLines()
+	if t.via != nil {
+		// go-redis waits for a free connection with timers that the whole process shares. A timer
+		// that was made in virtual time crashes any other test, so these pools must never be full.
+		connections = simulatedPool
+		if pipelines > 0 {
+			pipelines = simulatedPool
+		}
+	}
+	l := newLines(t.via)
 	return connector{lines: l, settings: redis.UniversalOptions{
 		Addrs: t.addresses, Username: t.username, Password: t.password, DB: t.db,
 		MasterName: t.master, SentinelUsername: t.sentinelUsername, SentinelPassword: t.sentinelPassword,

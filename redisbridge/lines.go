@@ -13,6 +13,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/kith-nearby/kith/internal/network"
 	"github.com/kith-nearby/kith/internal/rawio"
 )
 
@@ -21,6 +22,7 @@ import (
 type lines struct {
 	life context.Context // ends with the lines
 	stop context.CancelFunc
+	via  network.Network // may be nil
 
 	mu   sync.Mutex
 	open map[*line]struct{} // at most what the pools hold, and those of sentinels
@@ -31,8 +33,8 @@ type line struct {
 	of *lines
 }
 
-func newLines() *lines {
-	l := &lines{open: map[*line]struct{}{}}
+func newLines(via network.Network) *lines {
+	l := &lines{via: via, open: map[*line]struct{}{}}
 	l.life, l.stop = context.WithCancel(context.Background())
 	return l
 }
@@ -58,8 +60,8 @@ func (l *lines) dialer(deadline time.Duration, secure *tls.Config) func(context.
 	}
 }
 
-func (l *lines) dial(ctx context.Context, network, address string, secure *tls.Config) (net.Conn, error) {
-	conn, err := (&net.Dialer{KeepAliveConfig: keepAlive}).DialContext(ctx, network, address)
+func (l *lines) dial(ctx context.Context, protocol, address string, secure *tls.Config) (net.Conn, error) {
+	conn, err := network.Dial(ctx, l.via, &net.Dialer{KeepAliveConfig: keepAlive}, protocol, address)
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}

@@ -169,7 +169,7 @@ func TestOpen_that_is_refused_ends(t *testing.T) {
 // Lines end although the other side of TLS hangs, with what it was sent unread.
 func TestLines_end_without_waiting_for_TLS(t *testing.T) {
 	s := newSieve(t, mute(t, true))
-	l := newLines()
+	l := newLines(nil)
 	dial := l.dialer(time.Minute, &tls.Config{ServerName: "x", MinVersion: tls.VersionTLS12})
 	failed := make(chan error)
 	go func() {
@@ -202,7 +202,7 @@ func TestLines_end_while_a_connection_is_made(t *testing.T) {
 	name, err := syscall.Getsockname(fd)
 	require.NoError(t, err)
 	address := fmt.Sprint("127.0.0.1:", name.(*syscall.SockaddrInet4).Port)
-	l := newLines()
+	l := newLines(nil)
 	dial := l.dialer(time.Minute, nil)
 	failed := make(chan error)
 	const many = 5 // of which one or two have room to wait
@@ -235,7 +235,7 @@ func TestLines_end_while_a_connection_is_made(t *testing.T) {
 
 // A line that was dropped is closed, which is no error to who closes it too.
 func TestLines_dropped_are_closed(t *testing.T) {
-	l := newLines()
+	l := newLines(nil)
 	conn, err := l.dialer(time.Minute, nil)(context.Background(), "tcp", mute(t, true))
 	require.NoError(t, err)
 	l.drop()

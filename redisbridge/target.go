@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/kith-nearby/kith/internal/network"
 )
 
 // target is what a URL says.
@@ -22,6 +24,8 @@ type target struct {
 	sentinelPassword   string
 	db                 int
 	tls                *tls.Config
+
+	via network.Network // from the options, not from the URL; may be nil
 }
 
 // errURL says what a URL looks like. Nothing of what was given is repeated: it

@@ -16,6 +16,7 @@ import (
 	_ "modernc.org/sqlite" // registers the driver
 
 	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/outage"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -92,11 +93,12 @@ type DB struct {
 
 	logins chan struct{} // a place for each running read of a user's friends
 
-	lock        chan struct{} // holds one token while somebody writes
-	conn        *sql.Conn     // all writing; under lock
-	stmts       statements    // of conn; under lock
-	synchronous string        // as conn has it; under lock
-	closing     chan struct{} // closed when Close begins
+	lock        chan struct{}  // holds one token while somebody writes
+	conn        *sql.Conn      // all writing; under lock
+	stmts       statements     // of conn; under lock
+	synchronous string         // as conn has it; under lock
+	closing     chan struct{}  // closed when Close begins
+	outage      *outage.Switch // of tests; may be nil
 	failed      atomic.Pointer[failure]
 	once        sync.Once
 
@@ -130,7 +132,7 @@ func Open(ctx context.Context, path string, o Options) (*DB, error) {
 	}
 	db := &DB{
 		path: path, o: o, damageLog: rate.Sometimes{Interval: time.Minute}, logins: make(chan struct{}, max(1, o.Readers-1)),
-		lock: make(chan struct{}, 1), closing: make(chan struct{}), stmts: statements{},
+		lock: make(chan struct{}, 1), closing: make(chan struct{}), stmts: statements{}, outage: outage.From(ctx),
 	}
 	db.cards.Store(new(cardCache))
 	db.relational = sqlstore.New(backend{db}, dialect)
@@ -252,11 +254,12 @@ func (db *DB) Ping(ctx context.Context) error {
 	return mapped(ctx, err)
 }
 
+// isClosing is also true during a simulated outage.
 func (db *DB) isClosing() bool {
 	select {
 	case <-db.closing:
 		return true
 	default:
-		return false
+		return db.outage.On()
 	}
 }

@@ -58,7 +58,7 @@ func (c Candidate) check(ctx context.Context) error {
 	}
 	within, cancel := context.WithTimeout(ctx, redisLooks)
 	defer cancel()
-	if err := Fit(within, cfg, slog.New(slog.DiscardHandler)); err != nil { // the node logs the warnings later
+	if err := Fit(within, cfg, nil, slog.New(slog.DiscardHandler)); err != nil { // the node logs the warnings later
 		return err
 	}
 	within, cancel = context.WithTimeout(ctx, redisLooks)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kith-nearby/kith/internal/network"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/redisbridge"
 )
@@ -32,6 +33,7 @@ type Server struct {
 	Place string // within a list, such as "entry 2, standby"; "" = the key is no list
 	url   string
 	use   redisUse
+	via   network.Network // may be nil
 }
 
 // String names the key and the place, not the URL, which may hold a password.
@@ -139,7 +141,7 @@ func silent(cause string) Finding {
 func lookAtRedis(ctx context.Context, cfg *config.Config, e *Server) []Finding {
 	const credentials = "check the address, the user, the user's permissions and the password"
 	durations := cfg.Liveness.Durations()
-	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: e.url, Stage: cfg.Redis.Stage, Liveness: durations})
+	bridge, err := redisbridge.Open(ctx, redisbridge.Options{URL: e.url, Stage: cfg.Redis.Stage, Liveness: durations, Network: e.via})
 	if err != nil {
 		return []Finding{{Fatal, err.Error(), credentials}}
 	}
@@ -163,8 +165,11 @@ func lookAtRedis(ctx context.Context, cfg *config.Config, e *Server) []Finding {
 
 // Fit checks all Redis servers, as kith doctor does. Fatal findings are its error.
 // Others are logged as warnings.
-func Fit(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
+func Fit(ctx context.Context, cfg *config.Config, via network.Network, log *slog.Logger) error {
 	entries := Servers(cfg)
+	for i := range entries {
+		entries[i].via = via
+	}
 	var faults []error
 	for i, found := range LookAtServers(ctx, cfg, entries) {
 		for _, f := range found {

@@ -82,6 +82,9 @@ func NewPlace(redis Redis, gossip Observations, c registry.Config, now func() ti
 	return r
 }
 
+// ProbeWith replaces the transport of probes over HTTP. It must precede Begin.
+func (r *Place) ProbeWith(transport http.RoundTripper) { r.probes.Transport = transport }
+
 // Do implements host.Commander.
 func (r *Place) Do(ctx context.Context, c registry.Command) (registry.Reply, error) {
 	switch c := c.(type) {

@@ -18,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/network"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/liveness"
@@ -45,6 +46,7 @@ type Ports struct {
 	Changed func(*cluster.View)                    // gets each new view; must not block
 	Crowded func() (own, anywhere time.Time)       // see socket.Crowd
 	Lag     func() (_ time.Duration, failing bool) // of the change log
+	Network network.Network                        // may be nil
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
@@ -104,6 +106,7 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 		return nil, err
 	}
 	c.Log, c.Metrics, c.Settings = p.Log, p.Metrics, fmt.Sprint(o.self.Database, o.self.Settings)
+	c.Network = p.Network
 	for _, kind := range way.Placed {
 		c.Kinds = append(c.Kinds, uint8(kind))
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/network"
 	"github.com/kith-nearby/kith/node/internal/peer"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
@@ -75,7 +76,7 @@ func (o *Others) Stopped(ctx context.Context, i presence.Instance) bool {
 	if died, ok := o.DiedAt(i); ok && silence < time.Since(died) {
 		return false
 	}
-	nc, err := new(net.Dialer).DialContext(ctx, "tcp", list.Rows[k].Addresses.Link)
+	nc, err := network.Dial(ctx, o.cfg.Network, new(net.Dialer), "tcp", list.Rows[k].Addresses.Link)
 	if err == nil {
 		_ = nc.Close()
 	}

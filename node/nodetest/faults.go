@@ -1,0 +1,94 @@
+package nodetest
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Faults add up, and last until Heal.
+
+func (c *Cluster[N]) disturb() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.disturbed = true
+}
+
+// Disturbed reports whether a node has stopped, or a fault has begun, since NewCluster.
+func (c *Cluster[N]) Disturbed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.disturbed
+}
+
+func (c *Cluster[N]) add(f fault) {
+	c.disturb()
+	c.network.changeFaults(func(all []fault) []fault { return append(all, f) })
+}
+
+func among(nodes []int, ip netip.Addr) bool {
+	return slices.ContainsFunc(nodes, func(i int) bool { return ipOf(i) == ip })
+}
+
+func linkBetween(a, b int) func(netip.Addr, netip.AddrPort) bool {
+	pair := []int{a, b}
+	return func(from netip.Addr, to netip.AddrPort) bool {
+		return to.Port() == linkPort && among(pair, from) && among(pair, to.Addr())
+	}
+}
+
+// CutLink loses all packets of the link between two nodes. They still gossip.
+func (c *Cluster[N]) CutLink(a, b int) { c.add(fault{hits: linkBetween(a, b), silent: true}) }
+
+// RefuseLink is like CutLink, but both nodes notice at once: connections are reset and refused.
+func (c *Cluster[N]) RefuseLink(a, b int) { c.add(fault{hits: linkBetween(a, b)}) }
+
+// Partition loses all packets between these nodes and the others. Both sides still reach Redis
+// and the database.
+func (c *Cluster[N]) Partition(nodes ...int) {
+	c.add(fault{silent: true, hits: func(from netip.Addr, to netip.AddrPort) bool {
+		betweenNodes := to.Port() == linkPort || to.Port() == gossipPort
+		return betweenNodes && among(nodes, from) != among(nodes, to.Addr())
+	}})
+}
+
+// StopRedis resets and refuses the connections of these nodes to Redis, or of all if none is
+// named. Redis keeps its data.
+func (c *Cluster[N]) StopRedis(nodes ...int) {
+	c.add(fault{hits: func(from netip.Addr, to netip.AddrPort) bool {
+		return to.String() == redisAddress && (len(nodes) == 0 || among(nodes, from))
+	}})
+}
+
+// FlushRedis deletes all keys.
+func (c *Cluster[N]) FlushRedis() {
+	c.disturb()
+	c.redis.FlushAll()
+}
+
+// StopDatabase makes every read and write of all nodes fail. No node can start meanwhile.
+func (c *Cluster[N]) StopDatabase() {
+	c.disturb()
+	c.database.Outage.Set(true)
+}
+
+// Heal ends all faults. It starts no node.
+func (c *Cluster[N]) Heal() {
+	c.database.Outage.Set(false)
+	c.network.changeFaults(func([]fault) []fault { return nil })
+}
+
+// AgeCache lets time pass for the location cache alone. It is for a test that skips idle time by
+// setting node.Options.Now forward, while heartbeats follow the clock of the bubble.
+func (c *Cluster[N]) AgeCache(d time.Duration) {
+	for _, key := range c.redis.Keys() {
+		switch left := c.redis.TTL(key); {
+		case left == 0 || !strings.Contains(key, ":user:"):
+		case left <= d:
+			c.redis.Del(key)
+		default:
+			c.redis.SetTTL(key, left-d)
+		}
+	}
+}
