@@ -166,7 +166,7 @@ bench-reconnect: $(KITH_BENCH_CENTRIFUGO) ## only the reconnects of bench-rivals
 	@sh scripts/machine.sh
 	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test -vet=off ./bench -run '^$$' -bench CentrifugoReconnect -benchtime 1x
 
-RELEASE := 1c10b9f
+RELEASE := 774cd14
 # bench-database fills the tables directly, in the schema of this release.
 DATABASE_RELEASE := 5602c1a
 $(OUT)/release-%/phones: $(wildcard bench/phones/*.go bench/database/*.go)

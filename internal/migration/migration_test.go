@@ -33,6 +33,18 @@ func TestTheHighestDeclarationCounts(t *testing.T) {
 	require.Equal(t, Current, series("", "").Oldest(2))
 }
 
+// As text, 0.10 sorts before 0.9, and as a fraction it equals 0.1.
+func TestReleasesAreOrderedByTheirMinorNumber(t *testing.T) {
+	for text, want := range map[string]Release{"0.1": 1, "0.9": 9, "0.10": 10, "0.11": 11, "1.0": 100} {
+		require.Equal(t, want, ParseRelease(text), text)
+		require.Equal(t, text, want.String())
+	}
+	s := series("", "-- Oldest release: 0.9", "-- Oldest release: 0.10", "-- Oldest release: 0.9")
+	require.NoError(t, s.Validate())
+	require.Equal(t, "0.10", s.Status(4, 0).Oldest)
+	require.NoError(t, s.Status(5, ParseRelease("0.9")).Refusal)
+}
+
 func TestStatus(t *testing.T) {
 	s := series("", declare(Current))
 	require.Equal(t, []string{"00001_test", "00002_test"}, s.Status(-1, 0).Pending)
@@ -44,7 +56,7 @@ func TestStatus(t *testing.T) {
 }
 
 func FuzzParseRelease(f *testing.F) {
-	for _, seed := range []string{"0.6", "1.10", "0.100", "0.6-dev", ""} {
+	for _, seed := range []string{"0.6", "0.10", "1.10", "0.100", "0.6-dev", ""} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
