@@ -39,7 +39,7 @@ type Node interface {
 
 // Cluster runs real nodes, with gossip and links, in a bubble of testing/synctest. A Redis in
 // memory and one SQLite file stand for the servers. Nodes are numbered from 0, and named n0, n1
-// and so on. Clients may dial from any goroutine; all other methods belong to the test's.
+// and so on. Only the test's goroutine may start and stop them.
 //
 // It does not simulate pauses of a process, or PostgreSQL's locks and leases. Gossip and the order
 // of goroutines are not seeded, so two runs of a test may differ.

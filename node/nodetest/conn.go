@@ -64,6 +64,10 @@ func (s *stream) await(end *streamEnd, ready func() bool) error {
 type conn struct {
 	in, out       *stream
 	local, remote netip.AddrPort
+
+	// in guards the rest.
+	userTimeout time.Duration
+	giveUp      *time.Timer // runs during a stall
 }
 
 func (c *conn) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.local) }
@@ -100,9 +104,21 @@ func (c *conn) Close() error {
 
 // stall holds back both directions, as lost packets do, or lets them continue.
 func (c *conn) stall(on bool) {
-	c.in.update(func() { c.in.stalled = on })
+	c.in.update(func() {
+		switch {
+		case on && !c.in.stalled && c.userTimeout > 0:
+			c.giveUp = time.AfterFunc(c.userTimeout, func() { _ = c.Close() })
+		case !on && c.giveUp != nil:
+			c.giveUp.Stop()
+		}
+		c.in.stalled = on
+	})
 	c.out.update(func() { c.out.stalled = on })
 }
+
+// SetUserTimeout closes this end once a stall has lasted so long, as Linux does for a
+// connection with TCP_USER_TIMEOUT and keepalive probes.
+func (c *conn) SetUserTimeout(d time.Duration) { c.in.update(func() { c.userTimeout = d }) }
 
 // reset ends both directions, and discards what has not been read.
 func (c *conn) reset() {

@@ -3,8 +3,6 @@ package nodetest
 import (
 	"net/netip"
 	"slices"
-	"strings"
-	"time"
 )
 
 // Faults add up, and last until Heal.
@@ -77,18 +75,4 @@ func (c *Cluster[N]) StopDatabase() {
 func (c *Cluster[N]) Heal() {
 	c.database.Outage.Set(false)
 	c.network.changeFaults(func([]fault) []fault { return nil })
-}
-
-// AgeCache lets time pass for the location cache alone. It is for a test that skips idle time by
-// setting node.Options.Now forward, while heartbeats follow the clock of the bubble.
-func (c *Cluster[N]) AgeCache(d time.Duration) {
-	for _, key := range c.redis.Keys() {
-		switch left := c.redis.TTL(key); {
-		case left == 0 || !strings.Contains(key, ":user:"):
-		case left <= d:
-			c.redis.Del(key)
-		default:
-			c.redis.SetTTL(key, left-d)
-		}
-	}
 }

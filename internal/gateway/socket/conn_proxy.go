@@ -74,6 +74,9 @@ func dialUpstream(ctx context.Context, home ports.Peer, buffer int) (*upstream, 
 		_ = tcp.SetWriteBuffer(buffer)
 	}
 	giveUpAfter(nc, unackedFor) // gossip may still reach a home that this node cannot
+	if simulated, ok := rawConn(nc).(interface{ SetUserTimeout(time.Duration) }); ok {
+		simulated.SetUserTimeout(unackedFor)
+	}
 	// Nothing is left in the dialer's buffer: the home waits for the connect message.
 	if _, _, err := (ws.Dialer{}).Upgrade(nc, &url.URL{Host: "home", Path: edge.SocketPath}); err != nil {
 		up.close()
