@@ -236,5 +236,5 @@ release-check: ## run everything that a release must pass (Linux, root, hours); 
 clean: ## remove what was built
 	rm -rf $(OUT)
 
-bench-days: ## score what friends see against simulated days; DAYS=240 SEED=1; DAYS=1 prints the day's log
-	@KITH_BENCH_DAYS=$(or $(DAYS),240) KITH_SEED=$(SEED) GOGC=300 $(GO) -C node test -vet=off -count 1 -run '^TestBenchDays$$' -timeout 0
+bench-days: ## score what friends see against simulated days; DAYS=240 SEED=1 NODES=1; DAYS=1 prints the day's log
+	@KITH_BENCH_DAYS=$(or $(DAYS),240) KITH_SEED=$(SEED) KITH_NODES=$(NODES) GOGC=300 $(GO) -C node test -vet=off -count 1 -run '^TestBenchDays$$' -timeout 0

@@ -46,6 +46,7 @@ func newDayClients(w *dayWorld, p *dayPlan) (all []*dayClient, sender *dayClient
 	add(p.tablet && tracker, "tablet", onTablet, true, (*dayClient).runTracker)
 	add(p.tablet && !tracker, "tablet", onTablet, false, (*dayClient).runSDK)
 	add(p.laptop, "desk", onLaptop, false, (*dayClient).runPage)
+	add(len(p.borrowings) > 0, "loan", onBorrowed, false, (*dayClient).runBorrowed)
 	p.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all, sender
 }
@@ -84,7 +85,7 @@ func (c *dayClient) step() {
 	if c.speed() > 0 {
 		c.moved = c.w.now
 	}
-	if c.act(c); c.socket != nil || c.tracker && c.online() {
+	if c.act(c); c.running() || c.tracker && c.online() {
 		c.flush()
 	}
 }
@@ -127,7 +128,7 @@ func (c *dayClient) runSDK() {
 		c.hangUp()
 		return
 	}
-	if c.socket == nil && c.online() {
+	if !c.open() && c.online() {
 		c.connect()
 	}
 	c.follow()
@@ -175,7 +176,7 @@ func (c *dayClient) runPage() {
 			c.last = nil
 		}
 	}
-	if c.socket == nil && c.online() {
+	if !c.open() && c.online() {
 		if c.connect(); !c.locating && c.here().to(c.last.at) <= 50 && c.last.acc <= 50 {
 			c.take(*c.last) // the page measures again after a reconnect
 		}
@@ -193,10 +194,27 @@ func (c *dayClient) runPage() {
 	}
 }
 
+// runBorrowed is a page that ann opens for an SOS. callForHelp presses the button.
+func (c *dayClient) runBorrowed() {
+	now := c.w.now
+	b := c.plan.borrowingAt(now)
+	if b == nil {
+		c.hangUp()
+		return
+	}
+	if now == b.from {
+		c.last, c.remote.blocked = nil, b.blocked
+		c.connect()
+	}
+	if now >= b.from+b.firstFix {
+		c.follow()
+	}
+}
+
 // locate sends the first fix of a visit. A page that was just loaded leads if no other device is live.
 func (c *dayClient) locate() {
 	c.measure()
-	if c.locating = false; c.socket == nil {
+	if c.locating = false; !c.open() {
 		return
 	}
 	c.read()

@@ -25,16 +25,31 @@ type dayDevice struct {
 	opened, told time.Duration // told is when the session last got its position
 	session      any           // the one that was told
 	self         *kith.Self
+
+	remote *clusterDevice // in a cluster, it replaces the socket and the calls
 }
 
 func (w *dayWorld) device(name string, hardware dayHardware, tracker bool) *dayDevice {
 	d := &dayDevice{w: w, name: name, hardware: hardware, tracker: tracker, battery: 80}
+	if w.faults != nil {
+		d.remote = &clusterDevice{dayDevice: d, unconfirmed: map[uint64]dayReport{}}
+	}
 	w.devices = append(w.devices, d)
 	return d
 }
 
+// open reports whether the device has a socket, or is getting one.
+func (d *dayDevice) open() bool { return d.socket != nil || d.remote != nil && d.remote.wanted }
+
+// running reports whether an SDK takes fixes. During an SOS, it needs no socket for that.
+func (d *dayDevice) running() bool { return d.open() || d.remote != nil && d.remote.sdk.running() }
+
 // connect repeats the last fix if that is recent, as the SDK does.
 func (d *dayDevice) connect() {
+	if d.remote != nil {
+		d.remote.connect()
+		return
+	}
 	w := d.w
 	w.note("%-6s connects", d.name)
 	d.socket, d.opened, d.self = w.tw.as("ann", anyNode).dial(msg{"token": w.tw.token("ann"), "device": d.name, "self": true}), w.now, nil
@@ -47,6 +62,10 @@ func (d *dayDevice) connect() {
 }
 
 func (d *dayDevice) read() {
+	if d.remote != nil {
+		d.remote.read()
+		return
+	}
 	for _, text := range d.socket.takeUnread() {
 		require.NotContains(d.w.tw.t, []string{"error", "closed"}, typeOf(text), "%s: %s", d.name, text)
 		if typeOf(text) == "self" {
@@ -56,6 +75,10 @@ func (d *dayDevice) read() {
 }
 
 func (d *dayDevice) hangUp() {
+	if d.remote != nil {
+		d.remote.hangUp()
+		return
+	}
 	if d.socket != nil {
 		d.w.note("%-6s hangs up", d.name)
 		d.socket.hangUp()
@@ -66,12 +89,20 @@ func (d *dayDevice) hangUp() {
 
 func (d *dayDevice) lead() {
 	d.w.note("%-6s LEAD", d.name)
+	if d.remote != nil {
+		d.remote.lead()
+		return
+	}
 	require.Equal(d.w.tw.t, "ok", d.socket.request(msg{"type": "lead"})["type"])
 	d.w.tw.wait(0)
 }
 
 func (d *dayDevice) sos(on bool) {
 	d.w.note("%-6s SOS %t", d.name, on)
+	if d.remote != nil {
+		d.remote.sos(on)
+		return
+	}
 	if d.socket == nil {
 		d.w.tw.ask("ann", "POST", "/v1/me/sos", msg{"on": on, "device": d.name})
 	} else {
@@ -99,6 +130,8 @@ func (d *dayDevice) still() {
 	r := dayReport{dayFix: d.last, kind: "still", made: d.w.now}
 	if d.tracker {
 		d.queue = append(d.queue, r)
+	} else if d.remote != nil {
+		d.remote.still(r)
 	} else if d.socket != nil {
 		d.flush()
 		frame := msg{}
@@ -114,6 +147,10 @@ func (d *dayDevice) still() {
 
 // flush sends the queue, oldest report first.
 func (d *dayDevice) flush() {
+	if d.remote != nil {
+		d.remote.flush()
+		return
+	}
 	var fixes []msg
 	for _, r := range d.queue {
 		if d.tracker {
@@ -148,6 +185,11 @@ func (d *dayDevice) send(frame msg, reports ...dayReport) {
 }
 
 func (d *dayDevice) post(r dayReport) {
+	d.w.tw.ask("ann", "POST", "/owntracks", d.ownTracks(r))
+	d.record(r)
+}
+
+func (d *dayDevice) ownTracks(r dayReport) msg {
 	at := r.at.degrees()
 	m := msg{
 		"_type": "location", "topic": "owntracks/ann/" + d.name, "m": 1, "lat": at.lat, "lon": at.lng, "acc": r.acc,
@@ -159,15 +201,26 @@ func (d *dayDevice) post(r dayReport) {
 	if r.kind != "fix" {
 		m["t"] = "p"
 	}
-	d.w.tw.ask("ann", "POST", "/owntracks", m)
-	d.record(r)
+	return m
 }
 
 // record waits until the node has handled r, so that the order of reports is the same in every run.
 func (d *dayDevice) record(r dayReport) {
+	d.w.tw.wait(0)
+	d.noteSent(r)
+	d.noteReceived(r)
+}
+
+// noteSent records a report that the node may have. It justifies what friends see.
+func (d *dayDevice) noteSent(r dayReport) {
+	r.claims = append(r.claims, r.made)
+	d.w.sent = append(d.w.sent, r)
+}
+
+// noteReceived records a report that the node has for certain. Friends may expect to see it.
+func (d *dayDevice) noteReceived(r dayReport) {
 	w := d.w
-	w.tw.wait(0)
-	r.received, r.claims = w.now, append(r.claims, r.made)
+	r.received = w.now
 	w.reports = append(w.reports, r)
 	text := fmt.Sprintf("%-6s %s #%d %s±%.0f", d.name, r.kind, r.seq, r.at.text(), r.acc)
 	if r.speed >= 0 {

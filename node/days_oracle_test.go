@@ -12,6 +12,8 @@ import (
 const (
 	dayTolerance = 300             // metres within which two positions agree
 	dayGrace     = 2 * time.Minute // for the node to act on a report; an SOS gets one step
+
+	cellTolerance = 1500 // metres between a fix and the centre of a cell that may stand for it
 )
 
 type dayOracle struct {
@@ -19,6 +21,16 @@ type dayOracle struct {
 	plan     *dayPlan
 	lifted   time.Duration    // the last step of the latest restriction
 	revealed map[*dayFix]bool // by an SOS, rightly
+	shares   []precision      // by step, in a cluster; see share
+}
+
+// share returns the most that ann may have shared with everyone during a step. In a cluster, a
+// choice takes effect at some time between its request and its answer.
+func (o *dayOracle) share(t time.Duration) precision {
+	if step := int(t / dayStep); step < len(o.shares) {
+		return o.shares[step]
+	}
+	return o.plan.share(t)
 }
 
 func (f *dayFix) claimed() time.Duration { return slices.Max(f.claims) }
@@ -43,12 +55,17 @@ func (o *dayOracle) newest(grace time.Duration, acc float64) (found []dayReport)
 }
 
 // witnesses returns the newest reports that were true, were made after the last restriction, and came
-// from what ann carried: the phone, or the tablet if she has left the phone at home.
+// from what ann carried: the phone, a borrowed browser, or the tablet if she has left the phone at home.
 func (o *dayOracle) witnesses(grace time.Duration, acc float64) []dayReport {
+	return o.witnessesSince(o.lifted+1, grace, acc)
+}
+
+// witnessesSince is witnesses with another earliest time.
+func (o *dayOracle) witnessesSince(since, grace time.Duration, acc float64) []dayReport {
 	return slices.DeleteFunc(o.newest(grace, acc), func(r dayReport) bool {
 		truth, hardware := o.plan.at(r.made), r.device.hardware
-		carried := truth.carried[hardware] && (hardware == onPhone || !truth.carried[onPhone])
-		return !carried || r.made <= o.lifted || r.at.to(truth.ann) > r.acc+100
+		carried := truth.carried[hardware] && (hardware == onPhone || hardware == onBorrowed || !truth.carried[onPhone])
+		return !carried || r.made < since || r.at.to(truth.ann) > r.acc+100
 	})
 }
 
@@ -87,7 +104,7 @@ func (o *dayOracle) plausibleStray(f *dayFix, r dayReport, grace time.Duration) 
 // That looks like a tablet at home, unless f is from a laptop that she has closed.
 func (o *dayOracle) unseenReturn(f *dayFix, r dayReport) bool {
 	then, hardware := o.plan.at(o.lastWithAnn(f)), r.device.hardware
-	closed := f.device.hardware == onLaptop && f.device.socket == nil && r.made > f.claimed()
+	closed := f.device.hardware == onLaptop && !f.device.open() && r.made > f.claimed()
 	return !then.carried[hardware] && then.at[hardware].to(r.at) <= dayTolerance && !closed
 }
 
@@ -108,7 +125,7 @@ func (o *dayOracle) offline(m *dayMarker) string {
 	}
 	for _, r := range o.witnesses(dayGrace, 10_000) {
 		d, age := r.device, o.now-r.made
-		if d.tracker && age <= 15*time.Minute+dayGrace || d.socket != nil && d.opened <= r.received && age <= 3*time.Minute+dayGrace {
+		if d.tracker && age <= 15*time.Minute+dayGrace || d.open() && d.opened <= r.received && age <= 3*time.Minute+dayGrace {
 			return "the node had " + r.String()
 		}
 	}
@@ -137,7 +154,7 @@ func (o *dayOracle) tooNew(m *dayMarker) string {
 		}
 		since = max(since, o.now-lasts)
 	}
-	for _, r := range slices.Backward(o.reports) {
+	for _, r := range slices.Backward(o.sent) {
 		if r.made >= since-time.Minute && r.agrees(m.fix) {
 			return ""
 		}
@@ -147,19 +164,19 @@ func (o *dayOracle) tooNew(m *dayMarker) string {
 
 // restricted counts a marker that is more precise than the share was at every report of its fix.
 func (o *dayOracle) restricted(m *dayMarker) string {
-	excepted := m.State == "sos" && o.plan.share(o.now) != noPosition // see docs/privacy.md
+	excepted := m.State == "sos" && o.share(o.now) != noPosition // see docs/privacy.md
 	if m.fix == nil {
-		if slices.ContainsFunc(o.reports, func(r dayReport) bool {
-			return r.at.to(m.at) < 1500 && (excepted || o.plan.share(r.made) != noPosition)
+		if slices.ContainsFunc(o.sent, func(r dayReport) bool {
+			return r.at.to(m.at) < cellTolerance && (excepted || o.share(r.made) != noPosition)
 		}) {
 			return ""
 		}
 		return "no shared fix is near that cell"
 	}
-	if excepted && o.plan.share(o.now) == thePoint && o.current(m.fix) {
+	if excepted && o.share(o.now) == thePoint && o.current(m.fix) {
 		o.revealed[m.fix] = true
 	}
-	if excepted && o.revealed[m.fix] || slices.ContainsFunc(m.fix.claims, func(t time.Duration) bool { return o.plan.share(t) == thePoint }) {
+	if excepted && o.revealed[m.fix] || slices.ContainsFunc(m.fix.claims, func(t time.Duration) bool { return o.share(t) == thePoint }) {
 		return ""
 	}
 	return "it was reported only during a restriction"

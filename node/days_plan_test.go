@@ -30,14 +30,16 @@ const (
 	onPhone dayHardware = iota
 	onTablet
 	onLaptop
+	onBorrowed // a browser that is always at hand, and that she uses only for an SOS in a cluster
+	allHardware
 )
 
 // dayTruth is where ann and her hardware really are during one step.
 type dayTruth struct {
 	ann     spot
 	speed   float64
-	at      [3]spot // by dayHardware
-	carried [3]bool // she takes it along on the current outing
+	at      [allHardware]spot // by dayHardware
+	carried [allHardware]bool // she takes it along on the current outing
 }
 
 // dayVisit is one use of the map page.
@@ -55,15 +57,21 @@ type dayPlan struct {
 	truth []dayTruth // by step
 
 	app, sdk, page, tablet, laptop bool
-	visits                         [3][]dayVisit // by dayHardware
+	visits                         [allHardware][]dayVisit // by dayHardware
 
 	outages, dead, suspended daySpans // of the phone; only the SDK's application is suspended
 	hides, areas, calls      daySpans
 	restarts                 []time.Duration
 	crash                    time.Duration // one of restarts
+
+	// The rest is for a cluster.
+
+	incidents  []dayIncident
+	borrowings []dayBorrowing
+	areaFriend bool // ada gets only an area, whatever ann shares with everyone
 }
 
-func planDay(seed uint64) *dayPlan {
+func planDay(seed uint64, clustered bool) *dayPlan {
 	p := &dayPlan{rng: rand.New(rand.NewPCG(seed, 91))}
 	p.app = p.chance(0.75)
 	p.sdk = !p.app
@@ -80,6 +88,9 @@ func planDay(seed uint64) *dayPlan {
 	p.calls = slices.DeleteFunc(p.calls, func(s daySpan) bool {
 		return p.outages.has(s.from) || p.dead.has(s.from) || !p.at(s.from).carried[onPhone]
 	})
+	if clustered {
+		p.planIncidents()
+	}
 	p.planVisits()
 	for _, s := range p.spans(3, 1, 5, 5) {
 		p.restarts = append(p.restarts, s.from)
@@ -133,9 +144,9 @@ func (p *dayPlan) planOutings() {
 		now.at[onLaptop] = work
 	}
 	for first := true; p.planned() < dayLength; first = false {
-		now.carried = [3]bool{onPhone: true}
+		now.carried = [allHardware]bool{onPhone: true, onBorrowed: true}
 		p.stay(&now, p.minutes(12, 90))
-		now.carried = [3]bool{onPhone: p.chance(0.93), onTablet: p.chance(0.3)}
+		now.carried = [allHardware]bool{onPhone: p.chance(0.93), onTablet: p.chance(0.3), onBorrowed: true}
 		if first {
 			p.travel(&now, work)
 			p.stay(&now, p.minutes(120, 300))

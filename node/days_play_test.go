@@ -18,8 +18,8 @@ type playedDay struct {
 	noted    map[string]string              // by friend
 }
 
-func playDay(tw *town, seed uint64, restarts bool) *playedDay {
-	w, p := newDayWorld(tw), planDay(seed)
+func newPlayedDay(tw *town, seed uint64) *playedDay {
+	w, p := newDayWorld(tw), planDay(seed, tw.cluster != nil)
 	d := &playedDay{
 		dayOracle: dayOracle{dayWorld: w, plan: p, lifted: -1, revealed: map[*dayFix]bool{}},
 		views:     map[time.Duration][]*dayMarker{}, previous: map[string]*dayFix{}, noted: map[string]string{},
@@ -27,6 +27,12 @@ func playDay(tw *town, seed uint64, restarts bool) *playedDay {
 	for i := range d.counted {
 		d.counted[i] = map[time.Duration]bool{}
 	}
+	return d
+}
+
+func playDay(tw *town, seed uint64, restarts bool) *playedDay {
+	d := newPlayedDay(tw, seed)
+	w, p := d.dayWorld, d.plan
 	clients, sender := newDayClients(w, p)
 	w.note("TRUTH  %d devices, %d outages", len(clients), len(p.outages))
 	for ; w.now < dayLength; w.nextStep() {
@@ -95,6 +101,9 @@ func (d *playedDay) judge(f *dayFriend) {
 	d.noteView(f)
 	for _, m := range f.received {
 		d.count(restrictedFix, f, m, d.restricted(m))
+		if m.after != nil && m.fix != nil {
+			d.count(sosBehindDot, f, m, d.backwards(m.after, m.fix))
+		}
 	}
 	if f.received = nil; d.now < d.excused {
 		return
@@ -107,7 +116,7 @@ func (d *playedDay) judge(f *dayFriend) {
 			d.previous[key] = m.fix
 		}
 	}
-	if d.plan.calls.has(d.now) {
+	if d.plan.calls.has(d.now) && d.faults == nil { // see clusterDay.judgeSOS
 		d.count(wrongSOS, f, f.sos, cmp.Or(d.wrong(f.sos, dayStep), d.missing(f.sos, dayStep)))
 	}
 	if d.now%time.Minute != 0 {

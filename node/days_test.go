@@ -20,31 +20,50 @@ const (
 	restrictedFix
 	tooNewFix
 	falseOffline
+	sosBehindDot
 	changedByRestart
+	lostSOS
+	strayedSOS
+	liveAfterHide
 )
 
 var dayMeasures = [...]struct {
 	name  string
 	limit float64 // percent of all minutes; 0 = never
+	only  string  // the variant that has it; "" = all
 }{
-	wrongDot:         {"wrong dot", 0.05},
-	wrongSOS:         {"wrong SOS", 0},
-	wrongLastKnown:   {"wrong last known position", 0.05},
-	olderFix:         {"back to an older fix", 0},
-	restrictedFix:    {"restricted fix shown", 0},
-	tooNewFix:        {"shown as newer than it is", 0},
-	falseOffline:     {"false offline", 0.2},
-	changedByRestart: {"changed by restarts", 0.1},
+	wrongDot:         {"wrong dot", 0.05, ""},
+	wrongSOS:         {"wrong SOS", 0, ""},
+	wrongLastKnown:   {"wrong last known position", 0.05, ""},
+	olderFix:         {"back to an older fix", 0, ""},
+	restrictedFix:    {"restricted fix shown", 0, ""},
+	tooNewFix:        {"shown as newer than it is", 0, ""},
+	falseOffline:     {"false offline", 0.2, ""},
+	sosBehindDot:     {"SOS older than the dot", 0, ""},
+	changedByRestart: {"changed by restarts", 0.1, "restarts"},
+	lostSOS:          {"lost SOS", 0, "cluster"},
+	strayedSOS:       {"SOS at a stray fix", 0.05, "cluster"}, // on one node, it counts as wrong
+	liveAfterHide:    {"live after a hide", 0, "cluster"},
 }
 
-var dayVariants = [...]string{"plain", "restarts"}
+var dayVariants = [...]string{"plain", "restarts", "cluster"}
 
-// playSeed plays a day without and with restarts. A variant that failed or was not selected is nil.
-func playSeed(t *testing.T, seed int) (days [len(dayVariants)]*playedDay) {
+// playSeed plays a day on one node without and with restarts, or on a cluster under faults.
+// A variant that failed or was not selected is nil.
+func playSeed(t *testing.T, seed, nodes int) (days [len(dayVariants)]*playedDay) {
 	t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 		for i, variant := range dayVariants {
+			if (variant == "cluster") != (nodes > 1) {
+				continue
+			}
 			t.Run(variant, func(t *testing.T) {
-				onOneNode(t, func(_ *testing.T, tw *town) { days[i] = playDay(tw, uint64(seed), i == 1) })
+				onNodes(t, nodes, func(_ *testing.T, tw *town) {
+					if nodes > 1 {
+						days[i] = playClusterDay(tw, uint64(seed))
+					} else {
+						days[i] = playDay(tw, uint64(seed), variant == "restarts")
+					}
+				})
 			})
 		}
 	})
@@ -80,10 +99,13 @@ func (s *dayScores) add(seed int, days [len(dayVariants)]*playedDay) {
 func (s *dayScores) table() (text string, passed bool) {
 	passed = true
 	for i, score := range s {
+		if score.days == 0 {
+			continue
+		}
 		text += fmt.Sprintf("\n%s: %d days, %d SOS calls\n", dayVariants[i], score.days, score.calls)
 		text += fmt.Sprintf("%-26s %5s %9s %7s %4s  %s\n", "", "days", "minutes", "limit", "", "seed:minutes")
 		for measure, m := range dayMeasures {
-			if measure == changedByRestart && i == 0 {
+			if m.only != "" && m.only != dayVariants[i] {
 				continue
 			}
 			share, verdict := 100*float64(score.minutes[measure])/(float64(max(score.days, 1))*dayLength.Minutes()), "ok"
@@ -103,10 +125,28 @@ func TestDays(t *testing.T) {
 	t.Parallel()
 	var scores dayScores
 	for _, seed := range []int{26, 28} {
-		scores.add(seed, playSeed(t, seed))
+		scores.add(seed, playSeed(t, seed, 1))
 	}
 	table, passed := scores.table()
 	assert.True(t, passed, "%s\nmake bench-days DAYS=1 SEED=n prints the log of a day", table)
+}
+
+// TestDaysOnThreeNodes is TestDays while nodes, links, Redis and the database fail around her SOS
+// calls and hides. It fails only for what must never happen, since one day is too few for a share.
+func TestDaysOnThreeNodes(t *testing.T) {
+	t.Parallel()
+	for _, seed := range seedsOf(t, 1) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			onNodes(t, 3, func(t *testing.T, tw *town) {
+				d := playClusterDay(tw, uint64(seed))
+				for measure, m := range dayMeasures {
+					if m.limit == 0 && len(d.counted[measure]) > 0 {
+						t.Fatalf("%s; lines with !! mark it\n%s", m.name, strings.Join(d.lines, "\n"))
+					}
+				}
+			})
+		})
+	}
 }
 
 // TestBenchDays prints the scores of many days, or the log of a single one. In the log, positions are
@@ -119,9 +159,11 @@ func TestBenchDays(t *testing.T) {
 	require.True(t, err == nil && count > 0, "DAYS must be a positive number")
 	first, err := strconv.Atoi(cmp.Or(os.Getenv("KITH_SEED"), "1"))
 	require.NoError(t, err, "SEED must be a number")
+	nodes, err := strconv.Atoi(cmp.Or(os.Getenv("KITH_NODES"), "1"))
+	require.True(t, err == nil && nodes > 0, "NODES must be a positive number")
 	var scores dayScores
 	for n := range count {
-		days := playSeed(t, first+n)
+		days := playSeed(t, first+n, nodes)
 		scores.add(first+n, days)
 		for i, d := range days {
 			if d != nil && (count == 1 || testing.Verbose()) {

@@ -23,9 +23,16 @@ type dayWorld struct {
 	devices []*dayDevice
 	bob     *dayFriend
 	fixes   map[degrees]*dayFix
+	sent    []dayReport // on one node, the same as reports
 	reports []dayReport
 	sos     bool
 	lines   []string
+
+	// The rest is for a cluster.
+
+	faults *faultDriver
+	ada    *dayFriend
+	calls  []*backgroundCall // that are not answered yet
 }
 
 // dayFix is a measurement. Its coordinates are unique, and identify it when a friend sees it.
@@ -36,7 +43,7 @@ type dayFix struct {
 	stray      bool    // it is much further off than acc says
 	seq        int
 	taken      time.Duration
-	claims     []time.Duration // dayReport.made of each of its reports that the node has
+	claims     []time.Duration // dayReport.made of each of its reports that the node may have
 }
 
 // dayReport says that a device was at a fix when the report was made.
@@ -66,6 +73,10 @@ func newDayWorld(tw *town, changes ...func(*config.Config)) *dayWorld {
 	tw.befriend("ann", "bob")
 	tw.befriend("ann", "fay")
 	w := &dayWorld{ann: &annsDay{tw: tw}, tw: tw, fixes: map[degrees]*dayFix{}}
+	if tw.cluster != nil {
+		w.faults = &faultDriver{tw: tw, note: w.note}
+		tw.befriend("ann", "ada")
+	}
 	w.watch()
 	w.began = tw.now.now().Truncate(time.Minute).Add(time.Minute + 137*time.Millisecond)
 	tw.later(w.began.Sub(tw.now.now()))
@@ -81,16 +92,33 @@ func (w *dayWorld) settle() {
 	if w.tw.wait(0); w.sos {
 		w.tw.wait(time.Second) // its positions pass through the store
 	}
-	w.bob.read()
+	for _, f := range w.maps() {
+		f.read()
+	}
+}
+
+// maps returns the friends whose maps stay open.
+func (w *dayWorld) maps() []*dayFriend {
+	if w.ada == nil {
+		return []*dayFriend{w.bob}
+	}
+	return []*dayFriend{w.bob, w.ada}
 }
 
 func (w *dayWorld) nextStep() {
 	w.now += dayStep
 	left := w.began.Add(w.now).Sub(w.tw.now.now())
-	require.Positive(w.tw.t, left, "the node took longer than a step to answer")
-	w.tw.later(left)
+	if w.faults == nil {
+		require.Positive(w.tw.t, left, "the node took longer than a step to answer")
+		w.tw.later(left)
+	} else {
+		require.Greater(w.tw.t, left, -time.Minute, "a node took too long to start")
+		w.faults.pass(left, w.tend)
+	}
 	if w.now%(9*time.Minute) == 0 {
-		w.bob.socket.send(msg{"type": "still"})
+		for _, f := range w.maps() {
+			f.socket.send(msg{"type": "still"})
+		}
 	}
 }
 
@@ -121,7 +149,10 @@ type dayFriend struct {
 	name           string
 	socket         *rawClient
 	near, far, sos *dayMarker
+	lastDot        *dayFix
 	received       []*dayMarker // including those that were replaced at once
+	alarmed        bool         // ann's SOS is on, with or without a position
+	connected      time.Time    // zero while a fault keeps the map from connecting
 }
 
 // dayMarker is a position of ann on a map.
@@ -131,6 +162,7 @@ type dayMarker struct {
 	acc         float64
 	dated       time.Duration
 	fix         *dayFix // nil for a cell
+	after       *dayFix // of the dot that the friend had last when an SOS arrived
 }
 
 func (m *dayMarker) live() bool { return m != nil && (m.State == "live" || m.State == "idle") }
@@ -147,7 +179,7 @@ func (m *dayMarker) String() string {
 }
 
 func (w *dayWorld) openMap(name string) *dayFriend {
-	f := &dayFriend{w: w, name: name, socket: w.tw.user(name)}
+	f := &dayFriend{w: w, name: name, socket: w.tw.user(name), connected: w.tw.now.now()}
 	f.socket.send(msg{"type": "far", "on": true})
 	w.tw.wait(task.Grid)
 	f.read()
@@ -157,6 +189,10 @@ func (w *dayWorld) openMap(name string) *dayFriend {
 func (w *dayWorld) watch() {
 	w.bob = w.openMap("bob")
 	w.bob.socket.at(0)
+	if w.faults != nil {
+		w.ada = w.openMap("ada")
+		w.ada.socket.at(0)
+	}
 	w.settle()
 }
 
@@ -200,9 +236,16 @@ func (f *dayFriend) read() {
 			m := decodeAs[kith.Friend](t, text)
 			if m.State, f.sos = "sos", nil; m.Lat != 0 {
 				f.update(&f.sos, true, m)
+				f.sos.after = f.lastDot
 			}
+			f.alarmed = decodeAs[kith.SOS](t, text).On
+		case "connected":
+			f.resume()
 		case "closed", "error":
-			require.FailNow(t, "the map has failed", "%s: %s", f.name, text)
+			require.True(t, f.w.tw.disturbed(), "the map of %s has failed: %s", f.name, text)
+			f.w.note("    -> %s gets %s", f.name, text)
+			f.connected = time.Time{}
+			f.socket.hangUp()
 		}
 	}
 }
@@ -221,6 +264,8 @@ func (f *dayFriend) update(marker **dayMarker, remove bool, items ...kith.Friend
 			m.fix = f.w.fixes[roundedDegrees(item.Lat, item.Lng)]
 			require.NotNil(f.w.tw.t, m.fix, "no device has reported %s", m)
 		}
-		*marker, f.received = m, append(f.received, m)
+		if *marker, f.received = m, append(f.received, m); marker != &f.sos {
+			f.lastDot = m.fix
+		}
 	}
 }

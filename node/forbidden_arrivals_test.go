@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -85,7 +84,7 @@ func (d *annsDay) stepArrivals() {
 
 func (d *annsDay) judgeArrivals(friend string) {
 	t, a := d.tw.t, &d.arrivals
-	status, body := d.tw.call(http.MethodGet, "/v1/me/arrivals?user=ann", d.tw.token(friend), nil)
+	status, body := d.tw.as(friend, anyNode).served(http.MethodGet, "/v1/me/arrivals?user=ann", nil)
 	if status == http.StatusNotFound { // a block or a restore has ended the friendship
 		return
 	}
@@ -102,7 +101,7 @@ func (d *annsDay) judgeArrivals(friend string) {
 		deleted := slices.ContainsFunc(a.deleted, func(span [2]int64) bool { return span[0] <= e.TS && e.TS < span[1] })
 		withdrawn := e.TS < a.denied[friend].UnixMilli() || friend == "otto" && slices.Contains(a.beforeOtto, e)
 		if hidden || deleted || withdrawn {
-			t.Fatalf("%s is shown %v, of fix %d; hidden: %t, deleted: %t, withdrawn: %t\n%s", friend, e, i, hidden, deleted, withdrawn, strings.Join(d.story, "\n"))
+			t.Fatalf("%s is shown %v, of fix %d; hidden: %t, deleted: %t, withdrawn: %t", friend, e, i, hidden, deleted, withdrawn)
 		}
 		d.judged(receipt{channel: "arrivals", viewers: []string{friend}, at: d.fixes[i].point})
 	}

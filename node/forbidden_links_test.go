@@ -19,7 +19,7 @@ func (d *annsDay) replaceLink() {
 	ann := d.tw.as("ann", anyNode)
 	if d.link != nil {
 		d.checkLink()
-		ann.do(http.MethodDelete, "/v1/me/links/"+d.link.ID, nil) // a restore may have lost it
+		ann.served(http.MethodDelete, "/v1/me/links/"+d.link.ID, nil) // a restore may have lost it
 		d.replaceRefused(msg{"type": "link"})
 		d.endedLinks = append(d.endedLinks, d.link.followLink)
 	}
@@ -37,7 +37,9 @@ func (d *annsDay) reconnectViewer() {
 	}
 	d.link.viewer = d.tw.anonymous().dial(msg{"invite": d.link.secret})
 	for _, l := range d.endedLinks {
-		d.tw.requireEnded(l)
+		if d.faults.calmFor(0) { // a fault has its own refusals
+			d.tw.requireEnded(l)
+		}
 	}
 	d.tw.wait(0)
 }

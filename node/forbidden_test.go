@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -25,12 +23,14 @@ import (
 // either add a watcher and a case in channelOf, or pass its output to receive in poll.
 var channels = []string{"friends", "far", "last known", "SOS", "rooms", "kept rooms", "room actors", "strangers", "OwnTracks", "OwnTracks rooms", "nearby", "follow links", "arrivals", "introductions"}
 
-// watchers have a socket, on which they send these frames after each connect.
-var watchers = []struct {
+// watcher has a socket, on which it sends these frames after each connect.
+type watcher struct {
 	user   string
 	north  float64
 	frames []msg
-}{
+}
+
+var watchers = []watcher{
 	{"bob", 0, append(joins(), msg{"type": "far", "on": true})},
 	{"fay", 50_000, []msg{{"type": "far", "on": true}}},
 	{"ivy", 0, []msg{{"type": "far", "on": true}}},
@@ -53,12 +53,13 @@ func joins() (all []msg) {
 // TestForbiddenPositions lets ann report, choose and lose her connection at random, while the node
 // restarts and is restored, and its store refuses writes. Nobody may receive a position that was taken
 // while her choices forbade it.
-func TestForbiddenPositions(t *testing.T) {
+func TestForbiddenPositions(t *testing.T) { playPrivacyWorlds(t, 1, seedsOf(t, 12)) }
+
+// TestForbiddenPositionsOnThreeNodes adds the Go SDK, and faults of nodes, links, Redis and the database.
+func TestForbiddenPositionsOnThreeNodes(t *testing.T) { playPrivacyWorlds(t, 3, seedsOf(t, 2)) }
+
+func playPrivacyWorlds(t *testing.T, nodes int, seeds []int) {
 	t.Parallel()
-	first, err := strconv.Atoi(cmp.Or(os.Getenv("KITH_SEED"), "1"))
-	require.NoError(t, err, "KITH_SEED is a number")
-	count, err := strconv.Atoi(cmp.Or(os.Getenv("KITH_WORLDS"), map[bool]string{false: "12", true: "1"}[os.Getenv("KITH_SEED") != ""]))
-	require.NoError(t, err, "KITH_WORLDS is a number of worlds")
 	var mu sync.Mutex
 	shown, worlds := map[string]int{}, 0
 	t.Cleanup(func() {
@@ -67,9 +68,9 @@ func TestForbiddenPositions(t *testing.T) {
 			assert.True(t, worlds < 10 || shown[channel] > 0, "the channel %q has shown no position", channel)
 		}
 	})
-	for seed := first; seed < first+count; seed++ {
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			onOneNode(t, func(_ *testing.T, tw *town) {
+			onNodes(t, nodes, func(_ *testing.T, tw *town) {
 				age := revtest.Begin(uint64(seed), tw.skipRevisions)
 				d := newAnnsDay(tw, uint64(seed))
 				d.beginArrivals(uint64(seed))
@@ -77,8 +78,11 @@ func TestForbiddenPositions(t *testing.T) {
 				for range 70 {
 					age.Pass()
 					d.step()
-					d.stepArrivals()
-					d.stepIntroductions()
+					d.stepFaults()
+					if d.faults.calmFor(0) { // their calls would only wait for the end of a fault
+						d.stepArrivals()
+						d.stepIntroductions()
+					}
 				}
 				mu.Lock()
 				defer mu.Unlock()
@@ -175,7 +179,9 @@ func (d *annsDay) check() {
 			frame := decodeAs[map[string]any](d.tw.t, text)
 			room, _ := frame["room"].(string)
 			d.receive(receipt{viewers: []string{w.user}, room: room}, fmt.Sprint(frame["type"]), frame)
+			d.noteMarker(w.user, text)
 		}
+		d.judgeMarker(w.user)
 	}
 	d.checkLink()
 	for len(d.tracked) > 0 {
@@ -194,6 +200,10 @@ func (d *annsDay) poll() {
 	get(receipt{channel: "OwnTracks", viewers: []string{"otto"}}, "POST", "/owntracks", report)
 	get(receipt{channel: "OwnTracks rooms", viewers: []string{"olga"}, room: "kept"}, "POST", "/owntracks", report)
 	get(receipt{channel: "nearby", viewers: []string{"bob"}}, "GET", "/v1/nearby", nil)
+	if d.tw.disturbed() {
+		d.visitKept()
+		return
+	}
 	newcomer := d.tw.user("nell")
 	d.receive(receipt{viewers: []string{"nell"}, room: "kept"}, "room", map[string]any(newcomer.look("kept")))
 	newcomer.do("leave", msg{"room": "kept"})
@@ -237,7 +247,7 @@ func (d *annsDay) judged(r receipt) bool {
 		leak = fmt.Errorf("%s: %v received a position before both had agreed", r.channel, r.viewers)
 	}
 	if leak != nil {
-		d.tw.t.Fatalf("%v\n%s", leak, strings.Join(d.story, "\n"))
+		d.tw.t.Fatal(leak)
 	}
 	if shown {
 		d.shown[r.channel]++

@@ -1,11 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -39,6 +41,10 @@ type annsDay struct {
 	arrivals   annsArrivals
 
 	introductions annsIntroductions
+
+	markers map[string]*annsMarker // by watcher
+	faults  *faultDriver           // nil = one node
+	cluster annsCluster
 }
 
 type annsDevice struct {
@@ -58,7 +64,13 @@ func newAnnsDay(tw *town, seed uint64) *annsDay {
 	d := &annsDay{
 		tw: tw, rng: rand.New(rand.NewPCG(seed, 72)), devices: []*annsDevice{{name: "phone"}, {name: "tablet"}},
 		sockets: map[string]*rawClient{}, tracked: make(chan degrees, 1000), blocks: map[[2]string]bool{}, shown: map[string]int{},
+		markers: map[string]*annsMarker{},
 	}
+	tw.t.Cleanup(func() {
+		if tw.t.Failed() {
+			tw.t.Log("the events were:\n" + strings.Join(d.story, "\n"))
+		}
+	})
 	d.wishes = wishes{shares: map[string]grant{}, blocked: map[string]bool{}, off: map[string]bool{}, refused: map[string]time.Time{}}
 	d.findCells()
 	newTracker := func(uint64, time.Time) actors.Core { return tracker(d.tracked) }
@@ -82,6 +94,9 @@ func newAnnsDay(tw *town, seed uint64) *annsDay {
 	d.reconnectWatchers()
 	d.replaceLink()
 	d.choose("ann", append(joins(), msg{"type": "strangers", "on": true, "for_s": 86_400, "linger": seed%2 == 0})...)
+	if tw.cluster != nil {
+		d.beginFaults(seed)
+	}
 	return d
 }
 
@@ -100,7 +115,7 @@ func (d *annsDay) findCells() {
 }
 
 func (d *annsDay) note(format string, args ...any) {
-	d.story = append(d.story, d.tw.now.now().Format("15:04:05 ")+fmt.Sprintf(format, args...))
+	d.story = append(d.story, d.tw.now.now().Format("15:04:05.000 ")+fmt.Sprintf(format, args...))
 }
 
 func oneOf[T any](d *annsDay, all ...T) T { return all[d.rng.IntN(len(all))] }
@@ -109,7 +124,7 @@ func oneOf[T any](d *annsDay, all ...T) T { return all[d.rng.IntN(len(all))] }
 func (d *annsDay) step() {
 	device := d.devices[d.rng.IntN(4)/3]
 	switch n := d.rng.IntN(100); {
-	case n < 3:
+	case n < 3 && d.faults.calmFor(recovery): // a node that is unreachable does not learn of a refusal
 		d.attempt(oneOf(d, annsRestrictions...), d.rng.IntN(2) == 0, device)
 	case n < 26:
 		if d.take(device, d.rng.IntN(8) == 0); d.rng.IntN(3) > 0 {
@@ -137,7 +152,7 @@ func (d *annsDay) step() {
 		d.position(room, d.off[room])
 	case n < 77:
 		d.rejoin(oneOf(d, annsRooms...))
-	case n < 79:
+	case n < 79 && d.faults.calmFor(recovery): // its age would be wrong if the call had to wait
 		d.hideOffline(device)
 	case n < 83:
 		d.toggleSOS()
@@ -147,6 +162,7 @@ func (d *annsDay) step() {
 		d.poll()
 	case n < 95:
 		d.reconnectWatchers()
+	case !d.faults.calmFor(0):
 	default:
 		oneOf(d, d.crash, d.restore, d.restore, func() { d.restart("restart", d.tw.close) })()
 	}
@@ -156,7 +172,11 @@ func (d *annsDay) step() {
 func (d *annsDay) pass(span time.Duration) {
 	d.tw.wait(time.Second)
 	d.check()
-	d.tw.later(span - 2*time.Second)
+	if d.faults == nil {
+		d.tw.later(span - 2*time.Second)
+	} else {
+		d.faults.pass(span-2*time.Second, d.tend)
+	}
 	d.tw.wait(time.Second)
 	d.check()
 }
@@ -198,8 +218,10 @@ func (d *annsDay) upload(device *annsDevice) {
 	d.noteReport(device)
 	if device.socket != nil {
 		device.socket.send(msg{"type": "fixes", "fixes": device.queue})
-		device.socket.await("ack", func(m msg) bool { return m["seq"] == float64(device.queue[len(device.queue)-1]["seq"].(int)) })
-	} else {
+		last := float64(device.queue[len(device.queue)-1]["seq"].(int))
+		d.survives(device, device.socket.awaitOrClosed("ack", func(m msg) bool { return m["seq"] == last }))
+	}
+	if device.socket == nil {
 		d.tw.ask("ann", "POST", "/v1/fixes", msg{"device": device.name, "fixes": device.queue})
 	}
 	for _, f := range device.fixes[:len(device.fixes)-1] {
@@ -214,6 +236,7 @@ func (d *annsDay) upload(device *annsDevice) {
 func (d *annsDay) still(device *annsDevice) {
 	d.connect(device)
 	d.upload(device)
+	d.connect(device) // a fault may have ended the socket
 	d.note("%s is still", device.name)
 	d.noteReport(device)
 	if n := len(device.fixes); n > 0 {
@@ -223,15 +246,29 @@ func (d *annsDay) still(device *annsDevice) {
 }
 
 func (d *annsDay) connect(device *annsDevice) {
-	if device.socket == nil {
+	if device.socket != nil && device.socket.over.Load() {
+		d.survives(device, msg{"type": "closed"})
+	}
+	for device.socket == nil {
 		d.note("%s connects", device.name)
-		device.socket = d.tw.as("ann", anyNode).dial(msg{"token": d.tw.token("ann"), "device": device.name, "rooms": true})
-		device.socket.await("connected", nil)
+		device.socket = d.tw.as("ann", anyNode).connectWith(msg{"token": d.tw.token("ann"), "device": device.name, "rooms": true})
 		for _, join := range joins() {
-			device.socket.request(join)
+			if !d.survives(device, device.socket.tryRequest(join)) {
+				break
+			}
 			d.replaceRefused(join)
 		}
 	}
+}
+
+// survives reports whether the socket is still open after an answer. Only a fault may end it.
+func (d *annsDay) survives(device *annsDevice, answer msg) bool {
+	if answer["type"] != "closed" {
+		return true
+	}
+	require.True(d.tw.t, d.tw.disturbed(), "the socket of the %s has ended: %v", device.name, answer)
+	d.hangUp(device)
+	return false
 }
 
 func (d *annsDay) hangUp(device *annsDevice) {
@@ -244,18 +281,36 @@ func (d *annsDay) hangUp(device *annsDevice) {
 
 // choose sends frames from a device that never reports, and returns whether the last was accepted.
 func (d *annsDay) choose(user string, frames ...msg) (ok bool) {
+	return d.chooseAnew(user, func() []msg { return frames })
+}
+
+// chooseAnew is choose with frames that depend on the time. After a fault's refusal, it begins again.
+func (d *annsDay) chooseAnew(user string, frames func() []msg) bool {
+	for began := time.Now(); ; d.tw.wait(2 * time.Second) {
+		if ok, answered := d.tryChoices(user, frames); answered {
+			return ok
+		}
+		require.Less(d.tw.t, time.Since(began), 2*patience, "the choice is never accepted")
+	}
+}
+
+func (d *annsDay) tryChoices(user string, frames func() []msg) (ok, answered bool) {
 	s := d.tw.as(user, anyNode).connect("laptop")
 	defer s.hangUp()
-	for _, frame := range frames {
-		answer := s.request(frame)
-		d.note("%s: %v: %v", user, frame, answer["type"])
+	for _, frame := range frames() {
+		answer := s.tryRequest(frame)
+		d.note("%s: %v: %v", user, frame, cmp.Or(answer["code"], answer["type"]))
+		disrupted := answer["type"] == "closed" || answer["temporary"] == true
+		if disrupted && d.tw.disturbed() {
+			return false, false
+		}
 		// A block or a restore may have ended a friendship.
-		require.Contains(d.tw.t, []any{nil, "not_found"}, answer["code"], "%v: %v", frame, answer)
+		require.True(d.tw.t, answer["type"] == "ok" || answer["code"] == "not_found", "%v: %v", frame, answer)
 		if ok = answer["type"] == "ok"; user == "ann" {
 			d.replaceRefused(frame)
 		}
 	}
-	return ok
+	return ok, true
 }
 
 func (d *annsDay) share(friend string, mode precision, lasts time.Duration, then precision) {
@@ -263,11 +318,14 @@ func (d *annsDay) share(friend string, mode precision, lasts time.Duration, then
 	if friend != "" {
 		frame["user"] = friend
 	}
-	if lasts != 0 {
-		g.until = d.tw.now.now().Add(lasts - 500*time.Millisecond)
-		frame["until"], frame["then"] = g.until.UnixMilli(), then.String()
+	dated := func() []msg {
+		if lasts != 0 {
+			g.until = d.tw.now.now().Add(lasts - 500*time.Millisecond)
+			frame["until"], frame["then"] = g.until.UnixMilli(), then.String()
+		}
+		return []msg{frame}
 	}
-	if d.choose("ann", frame) {
+	if d.chooseAnew("ann", dated) {
 		d.shares[friend] = g
 	}
 }
@@ -324,14 +382,18 @@ func (d *annsDay) reconnectWatchers() {
 		if old := d.sockets[w.user]; old != nil {
 			old.hangUp()
 		}
-		s := d.tw.user(w.user).at(w.north)
-		for _, frame := range w.frames {
-			s.send(frame)
-		}
-		d.sockets[w.user] = s
+		d.watch(w, d.tw.user(w.user))
 		d.tw.wait(0)
 	}
 	d.reconnectViewer()
+}
+
+func (d *annsDay) watch(w watcher, s *rawClient) {
+	s.at(w.north)
+	for _, frame := range w.frames {
+		s.send(frame)
+	}
+	d.sockets[w.user], d.markers[w.user] = s, &annsMarker{}
 }
 
 func (d *annsDay) restart(how string, stop func()) {
@@ -342,10 +404,17 @@ func (d *annsDay) restart(how string, stop func()) {
 		d.hangUp(device)
 	}
 	d.tw.open()
+	d.faults.restarted()
 	d.reconnectWatchers()
 }
 
-func (d *annsDay) crash() { d.restart("crash", func() { d.tw.kill(0) }) }
+func (d *annsDay) crash() {
+	d.restart("crash", func() {
+		for i := range d.tw.slots {
+			d.tw.kill(i)
+		}
+	})
+}
 
 // restore takes a backup, or returns to the one that was taken. The oracle keeps ann's latest choices.
 func (d *annsDay) restore() {

@@ -93,7 +93,9 @@ func (c *caller) repeat(what string, request func() *http.Response) {
 		if served || c.tw.network != nil && !c.tw.disturbed() {
 			return true
 		}
-		if !counted && c.tw.network == nil {
+		if c.tw.network != nil {
+			time.Sleep(time.Second) // spares the CPU during a long fault
+		} else if !counted {
 			counted = true
 			t.Logf("repeating %s after status %d", what, resp.StatusCode)
 			require.LessOrEqual(t, int(c.tw.repeats.Add(1)), maxRepeats, "too many requests got 503 or a partial answer")
@@ -118,15 +120,22 @@ func (c *caller) expect(status int, call string, body any) (answer string) {
 }
 
 // ok makes a call that must succeed.
-func (c *caller) ok(method, path string, body any) (answer string) {
+func (c *caller) ok(method, path string, body any) string {
+	c.tw.t.Helper()
+	status, answer := c.served(method, path, body)
+	require.Less(c.tw.t, status, 300, "%s %s: %s", method, path, answer)
+	return answer
+}
+
+// served makes a call, and repeats it as far as repeat allows.
+func (c *caller) served(method, path string, body any) (status int, answer string) {
 	c.tw.t.Helper()
 	var resp *http.Response
 	c.repeat(method+" "+path, func() *http.Response {
 		resp, answer = c.do(method, path, body)
 		return resp
 	})
-	require.Less(c.tw.t, resp.StatusCode, 300, "%s %s: %s", method, path, answer)
-	return answer
+	return resp.StatusCode, answer
 }
 
 // delayed sends the header of a POST, and returns once the node has admitted it and waits for the body.

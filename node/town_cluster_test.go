@@ -32,17 +32,21 @@ func (tw *town) planCluster() {
 // openVirtual is open. It does not end faults, so call heal first.
 func (tw *town) openVirtual(slots []int) {
 	tw.t.Helper()
-	tw.cluster.Config = tw.cfg
 	for i := range tw.slots {
-		if len(slots) > 0 && !slices.Contains(slots, i) {
-			continue
-		}
-		tw.cluster.Start(i)
-		if tw.swap(i, tw.cluster.Node(i)); i == 0 {
-			tw.node = tw.slots[0]
+		if len(slots) == 0 || slices.Contains(slots, i) {
+			tw.startVirtual(i)
 		}
 	}
 	tw.cluster.Await()
+}
+
+func (tw *town) startVirtual(i int) {
+	tw.t.Helper()
+	tw.cluster.Config = tw.cfg
+	tw.cluster.Start(i)
+	if tw.swap(i, tw.cluster.Node(i)); i == 0 {
+		tw.node = tw.slots[0]
+	}
 }
 
 // beginDrain is drain in the background.
@@ -55,16 +59,17 @@ func (tw *town) beginDrain(i int) {
 func (tw *town) heal() {
 	tw.t.Helper()
 	tw.cluster.Heal()
-	var stopped []int
+	tw.startStopped()
+	tw.cluster.Await()
+}
+
+// startStopped does not wait for the nodes to meet.
+func (tw *town) startStopped() {
+	tw.t.Helper()
 	for i, n := range tw.slots {
 		if n == nil {
-			stopped = append(stopped, i)
+			tw.startVirtual(i)
 		}
-	}
-	if len(stopped) > 0 {
-		tw.open(stopped...)
-	} else {
-		tw.cluster.Await()
 	}
 }
 

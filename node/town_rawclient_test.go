@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,6 +36,9 @@ type rawClient struct {
 	mu      sync.Mutex
 	unread  []string // the end of the connection is a frame of type "closed"
 	arrived chan struct{}
+
+	mayBreak bool        // a fault can end the connection at any time, so a failed write is no error
+	over     atomic.Bool // it has ended
 }
 
 // frame has the fields of a server's frames that all and first return.
@@ -61,7 +65,22 @@ func (c *caller) openSocket() (ws *websocket.Conn) {
 // dial opens a socket, and sends its first frame.
 func (c *caller) dial(connect msg) *rawClient {
 	c.tw.t.Helper()
-	s := &rawClient{t: c.tw.t, ws: c.openSocket(), arrived: make(chan struct{}, 1)}
+	return c.begin(c.openSocket(), connect)
+}
+
+// tryDial is dial with one attempt. It returns nil if the node refuses the socket.
+func (c *caller) tryDial(connect msg) *rawClient {
+	ws, _, err := websocket.Dial(c.tw.t.Context(), c.url+"/v1/ws", &websocket.DialOptions{HTTPClient: &c.http})
+	if err != nil {
+		return nil
+	}
+	ws.SetReadLimit(4 << 20)
+	c.tw.t.Cleanup(func() { _ = ws.CloseNow() })
+	return c.begin(ws, connect)
+}
+
+func (c *caller) begin(ws *websocket.Conn, connect msg) *rawClient {
+	s := &rawClient{t: c.tw.t, ws: ws, arrived: make(chan struct{}, 1), mayBreak: c.tw.cluster != nil}
 	go s.receive(c.tw.said)
 	connect["type"] = "connect"
 	s.send(connect)
@@ -69,11 +88,20 @@ func (c *caller) dial(connect msg) *rawClient {
 }
 
 // connect opens a socket, and tries again while the server says to.
-func (c *caller) connect(device string) (s *rawClient) {
+func (c *caller) connect(device string) *rawClient {
+	c.tw.t.Helper()
+	return c.connectWith(msg{"token": c.token, "device": device})
+}
+
+// connectWith is connect with any first frame.
+func (c *caller) connectWith(connect msg) (s *rawClient) {
 	c.tw.t.Helper()
 	eventually(c.tw.t, func() bool {
-		s = c.dial(msg{"token": c.token, "device": device})
-		if s.hello = s.await("connected closed", nil); s.hello["type"] == "closed" {
+		s = c.dial(connect)
+		s.hello = s.await("connected closed", nil)
+		if s.hello["type"] == "closed" && c.tw.disturbed() {
+			time.Sleep(time.Second) // a fault may also end it without a code
+		} else if s.hello["type"] == "closed" {
 			require.GreaterOrEqual(s.t, s.hello["close"], 4100.0)
 		}
 		return s.hello["type"] == "connected"
@@ -86,6 +114,7 @@ func (tw *town) user(name string) *rawClient { return tw.as(name, anyNode).conne
 
 func (s *rawClient) receive(said io.Writer) {
 	defer s.hangUp()
+	defer s.over.Store(true)
 	for open := true; open; {
 		_, text, err := s.ws.Read(s.t.Context())
 		if err != nil {
@@ -123,7 +152,9 @@ func (s *rawClient) send(m msg) {
 
 func (s *rawClient) raw(text string) {
 	s.t.Helper()
-	require.NoError(s.t, s.ws.Write(s.t.Context(), websocket.MessageText, []byte(text)))
+	if err := s.ws.Write(s.t.Context(), websocket.MessageText, []byte(text)); !s.mayBreak {
+		require.NoError(s.t, err)
+	}
 }
 
 // read takes the next frame from the queue.
@@ -168,14 +199,31 @@ func (s *rawClient) await(types string, is func(msg) bool) msg {
 	}
 }
 
+// awaitOrClosed is await that also accepts the end of the connection.
+func (s *rawClient) awaitOrClosed(types string, is func(msg) bool) msg {
+	s.t.Helper()
+	if typeOf(s.last) == "closed" {
+		return decodeAs[msg](s.t, s.last)
+	}
+	return s.await(types+" closed", func(m msg) bool { return m["type"] == "closed" || is(m) })
+}
+
 // request sends a frame with an id, and returns the answer.
 func (s *rawClient) request(m msg) msg {
+	s.t.Helper()
+	answer := s.tryRequest(m)
+	require.NotEqual(s.t, "closed", answer["type"], "the connection has ended: %s", s.last)
+	return answer
+}
+
+// tryRequest is request, but the answer may be the end of the connection.
+func (s *rawClient) tryRequest(m msg) msg {
 	s.t.Helper()
 	s.calls++
 	m = maps.Clone(m) // parallel subtests may share it
 	m["id"] = fmt.Sprint("c", s.calls)
 	s.send(m)
-	return s.await("ok error", func(answer msg) bool { return answer["id"] == m["id"] })
+	return s.awaitOrClosed("ok error", func(answer msg) bool { return answer["id"] == m["id"] })
 }
 
 // closed waits for the end of the connection, and returns the close code.

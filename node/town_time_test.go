@@ -61,9 +61,6 @@ func (tw *town) later(d time.Duration) {
 	tw.t.Helper()
 	tw.quiesce() // or a timer that the step makes due would overtake a waiting message
 	tw.now.by.Add(int64(d))
-	if tw.cluster != nil {
-		tw.cluster.AgeCache(d)
-	}
 	for _, n := range tw.nodes() {
 		n.host.Wake()
 	}
