@@ -57,7 +57,7 @@ func flood(t *testing.T, n int, send func(i uint64)) (stop func()) {
 }
 
 func TestR6_R7_AnOverloadedApplicationFailsNoUser(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, tw *town) {
 		done := addLabourers(t, &tw.opt)
 		tw.start().befriend("ann", "bob")
 		last := len(tw.slots) - 1

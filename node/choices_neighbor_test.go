@@ -12,7 +12,7 @@ import (
 
 // In each round, 50 users hide or call for help while mallory sends refused opt-ins from four devices.
 func TestChoices_NoneIsLostBesideRefusedChanges(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, tw *town) {
 		together := func(do func()) { tw.stall(func() { do(); tw.wait(time.Millisecond) }) }
 		if tw.clustered() {
 			onPostgres(t)(&tw.cfg)

@@ -176,7 +176,7 @@ func TestIntroductions_ARequestThatFailsStaysOnOffer(t *testing.T) {
 }
 
 func TestIntroductions_RequestsEndWithTheIntroducersFriendship(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, tw *town) {
 		memberInvites(&tw.cfg)
 		tw.startOnEitherStore()
 		ann, operator := tw.browserOf("ann"), tw.holder(nodetest.Key, anyNode)

@@ -29,7 +29,7 @@ func (tw *town) startOnEitherStore() {
 }
 
 func TestRevisions_ARestrictionOfAnOldFriendHolds(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, tw *town) {
 		tw.startOnEitherStore()
 		choices := map[string]func(p *person, friend string) error{
 			"block":  func(p *person, friend string) error { return p.Friend(t.Context(), "block", friend) },
@@ -72,7 +72,7 @@ func TestRevisions_ARestrictionOfAnOldFriendHolds(t *testing.T) {
 }
 
 func TestRevisions_NewFriendsOfAnOldUserAreToldOfArrivals(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, tw *town) {
 		tw.startOnEitherStore()
 		tw.befriend("bob", "ann")
 		bob := tw.person("bob", "phone")

@@ -104,7 +104,7 @@ func TestKick_RemovesMessages(t *testing.T) {
 }
 
 func TestKick_ReachesThePeersAndANewInviteStartsAfresh(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, n *town) {
 		if n.clustered() {
 			onPostgres(t)(&n.cfg)
 		}

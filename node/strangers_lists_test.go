@@ -298,7 +298,7 @@ func TestStrangers_WideCellsTakeCoarseFixes(t *testing.T) {
 }
 
 func TestStrangers_ChoicesOfOfflinePeopleApplyAtTheTick(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, tw *town) {
 		if tw.clustered() {
 			onPostgres(t)(&tw.cfg)
 		}

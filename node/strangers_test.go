@@ -43,7 +43,7 @@ func (p *person) meets(n int) map[string]kith.Stranger {
 }
 
 func TestE2E_StrangersMeet(t *testing.T) {
-	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+	onOneAndThreeRealNodes(t, func(t *testing.T, tw *town) {
 		tw.start(func(c *config.Config) { c.Presence.StaleAfter = time.Hour })
 		ann, ben, cy := tw.person("ann", "phone"), tw.person("ben", "phone"), tw.person("cy", "phone")
 		for _, p := range []*person{ann, ben, cy} {

@@ -72,8 +72,15 @@ func onNodes(t *testing.T, nodes int, test func(*testing.T, *town)) {
 	})
 }
 
-// onOneAndThreeNodes runs a test as onOneNode does, and again on a cluster in real time.
+// onOneAndThreeNodes runs a test as onOneNode does, and again on a cluster in virtual time.
 func onOneAndThreeNodes(t *testing.T, test func(*testing.T, *town)) {
+	t.Parallel()
+	t.Run("one node", func(t *testing.T) { onOneNode(t, test) })
+	t.Run("three nodes", func(t *testing.T) { onNodes(t, 3, test) })
+}
+
+// onOneAndThreeRealNodes runs the cluster in real time, for tests that need PostgreSQL or real sockets.
+func onOneAndThreeRealNodes(t *testing.T, test func(*testing.T, *town)) {
 	t.Parallel()
 	t.Run("one node", func(t *testing.T) { onOneNode(t, test) })
 	t.Run("three nodes", func(t *testing.T) {
@@ -86,7 +93,7 @@ func onOneAndThreeNodes(t *testing.T, test func(*testing.T, *town)) {
 // make attack run them on a cluster too.
 func onOneNodeOrMore(t *testing.T, test func(*testing.T, *town)) {
 	if os.Getenv("KITH_SOAK") != "" || attacking() {
-		onOneAndThreeNodes(t, test)
+		onOneAndThreeRealNodes(t, test)
 	} else {
 		onOneNode(t, test)
 	}
