@@ -1,8 +1,8 @@
 package node
 
 import (
+	"context"
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 )
@@ -23,6 +23,7 @@ type clusterDay struct {
 	*playedDay
 	clients []*dayClient
 	sender  *dayClient // on the phone
+	laptop *sdkDevice // changes her share, and never reports
 
 	confirmed, requested precision
 	request              *backgroundCall // of requested
@@ -37,6 +38,7 @@ func playClusterDay(tw *town, seed uint64) *playedDay {
 		w.ann.choose("ann", msg{"type": "share", "mode": "area", "user": "ada"})
 	}
 	d.clients, d.sender = newDayClients(w, p)
+	d.laptop = tw.sdkDevice("ann", "laptop", false)
 	w.note("TRUTH  %d devices, %d outages, ada gets an area: %t", len(d.clients), len(p.outages), p.areaFriend)
 	for ; w.now < dayLength; w.nextStep() {
 		d.step()
@@ -116,8 +118,15 @@ func (d *clusterDay) requestShare() {
 	if next := d.plan.share(d.now); d.request == nil && next != d.confirmed {
 		d.note("ann shares %s", next)
 		d.requested = next
-		d.request = d.tw.persist("ann", "/v1/me/choices", msg{"choice": msg{"type": "share", "mode": next.String(), "key": fmt.Sprint("day#", int(d.now/dayStep)+1)}})
+		d.request = d.laptop.persist(func(ctx context.Context) error { return d.laptop.Share(ctx, "", next.String(), 0) })
 		d.calls = append(d.calls, d.request)
+	}
+	// She opens the laptop a step before she needs it.
+	needed := d.request != nil || d.plan.share(d.now+dayStep) != d.confirmed
+	if !needed {
+		d.laptop.stop()
+	} else if !d.laptop.running() {
+		d.laptop.run(true)
 	}
 	d.shares = append(d.shares, max(before, d.confirmed, d.requested))
 	least := min(before, d.confirmed, d.requested)

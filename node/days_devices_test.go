@@ -41,6 +41,10 @@ func (w *dayWorld) device(name string, hardware dayHardware, tracker bool) *dayD
 // open reports whether the device has a socket, or is getting one.
 func (d *dayDevice) open() bool { return d.socket != nil || d.remote != nil && d.remote.wanted }
 
+func (d *dayDevice) hasSocket() bool {
+	return d.socket != nil || d.remote != nil && d.remote.sdk.running() && d.remote.sdk.hasSocket()
+}
+
 // running reports whether an SDK takes fixes. During an SOS, it needs no socket for that.
 func (d *dayDevice) running() bool { return d.open() || d.remote != nil && d.remote.sdk.running() }
 

@@ -125,7 +125,7 @@ func (o *dayOracle) offline(m *dayMarker) string {
 	}
 	for _, r := range o.witnesses(dayGrace, 10_000) {
 		d, age := r.device, o.now-r.made
-		if d.tracker && age <= 15*time.Minute+dayGrace || d.open() && d.opened <= r.received && age <= 3*time.Minute+dayGrace {
+		if d.tracker && age <= 15*time.Minute+dayGrace || d.hasSocket() && d.opened <= r.received && age <= 3*time.Minute+dayGrace {
 			return "the node had " + r.String()
 		}
 	}

@@ -107,19 +107,38 @@ func (d *sdkDevice) command(do func(context.Context)) {
 	d.tw.wait(0)
 }
 
-// backgroundCall is an HTTP call that is repeated until the server accepts it.
+// backgroundCall is a call that is repeated until the server answers it for good.
 type backgroundCall struct {
-	done   chan struct{}
-	status int
-	answer []byte
+	done    chan struct{}
+	refusal string // "" = it was accepted
 }
 
-// persist starts a backgroundCall of a user.
+// start calls attempt until that reports an answer, or the test ends.
+func (c *backgroundCall) start(ctx context.Context, attempt func() (answered bool)) *backgroundCall {
+	c.done = make(chan struct{})
+	go func() {
+		for !attempt() {
+			if !task.Pause(ctx, 2*time.Second) {
+				return
+			}
+		}
+		close(c.done)
+	}()
+	return c
+}
+
+// persist repeats a command of the SDK until it succeeds.
+func (d *sdkDevice) persist(do func(context.Context) error) *backgroundCall {
+	ctx := d.tw.t.Context()
+	return new(backgroundCall).start(ctx, func() bool { return do(ctx) == nil })
+}
+
+// persist repeats a user's POST after each 503 or timeout.
 func (tw *town) persist(user, path string, body msg) *backgroundCall {
 	text, err := json.Marshal(body)
 	require.NoError(tw.t, err)
-	c, token, ctx := &backgroundCall{done: make(chan struct{})}, tw.token(user), tw.t.Context()
-	attempt := func() bool {
+	c, token, ctx := new(backgroundCall), tw.token(user), tw.t.Context()
+	return c.start(ctx, func() bool {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
 		req, _ := http.NewRequestWithContext(ctx, http.MethodPost, tw.url+path, bytes.NewReader(text))
@@ -132,26 +151,21 @@ func (tw *town) persist(user, path string, body msg) *backgroundCall {
 			return false
 		}
 		defer resp.Body.Close()
-		c.status = resp.StatusCode
-		c.answer, _ = io.ReadAll(resp.Body)
-		return c.status != http.StatusServiceUnavailable
-	}
-	go func() {
-		for !attempt() {
-			if !task.Pause(ctx, 2*time.Second) {
-				return
-			}
+		if resp.StatusCode == http.StatusServiceUnavailable {
+			return false
 		}
-		close(c.done)
-	}()
-	return c
+		if answer, _ := io.ReadAll(resp.Body); resp.StatusCode >= 300 {
+			c.refusal = resp.Status + ": " + string(answer)
+		}
+		return true
+	})
 }
 
 // accepted reports whether the call has been answered, and requires success.
 func (c *backgroundCall) accepted(t require.TestingT) bool {
 	select {
 	case <-c.done:
-		require.Less(t, c.status, 300, "%s", c.answer)
+		require.Empty(t, c.refusal)
 		return true
 	default:
 		return false
