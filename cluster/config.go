@@ -97,6 +97,9 @@ func (c *Config) Validate() error {
 // to declare a death in the largest cluster, so that a stall ends no stream to a live node.
 func (c *Config) stallTimeout() time.Duration { return max(c.Keepalive, 5*suspicion*c.Probe) }
 
+// silence is how long a node may send nothing before its stream ends and it is given up.
+func (c *Config) silence() time.Duration { return c.Keepalive + c.stallTimeout() }
+
 func (c *Config) log() *slog.Logger {
 	if c.Log == nil {
 		return slog.New(slog.DiscardHandler)

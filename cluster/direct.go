@@ -20,7 +20,7 @@ type direct struct {
 // is closed when the stream is aborted, or when the port is.
 func (s *Streams) newDirect(secure *tls.Conn) *stream {
 	d := &direct{secure: secure, socket: secure.NetConn().(*socket), frames: frameReader{from: bufio.NewReader(secure)}}
-	d.socket.silence = s.cfg.Keepalive + s.cfg.stallTimeout()
+	d.socket.silence = s.cfg.silence()
 	disown := context.AfterFunc(s.port.ctx, func() { _ = d.socket.Close() })
 	return &stream{
 		direct: d,

@@ -80,7 +80,10 @@ func inMemory(t *testing.T, r Receiver) (b *Streams, other *stream) {
 	a := alive("a", 1, 2)
 	a.Link = "in memory"
 	b.Follow(&View{Self: alive("b", 1, 0), Others: []Member{a}})
-	t.Cleanup(b.work.Wait)
+	t.Cleanup(func() {
+		b.Follow(&View{})
+		b.work.Wait()
+	})
 
 	here, there := net.Pipe()
 	client, server := tls.Client(newSocket(here), all[0].link), tls.Server(newSocket(there), all[0].link)
@@ -256,4 +259,60 @@ func TestL11_blocked_turns_stop_neither_the_link_nor_kill(t *testing.T) {
 	}
 	w.expect(t, 1, want...)
 	b.Kill()
+}
+
+// watchfulEar is an ear that also notes when it was told of an unreachable node.
+type watchfulEar struct {
+	ear
+	givenUp chan time.Time
+}
+
+func (m *watchfulEar) Unreachable(presence.Node) { m.givenUp <- time.Now() }
+
+func TestL12_a_silent_member_is_given_up_after_40_seconds(t *testing.T) {
+	for name, fault := range map[string]func(b *Streams, other *stream){
+		"it stalls": func(_ *Streams, other *stream) { untilEnd(t, other) },
+		"it breaks": func(_ *Streams, other *stream) { other.abort() },
+		"gossip drops it and shows it again": func(b *Streams, other *stream) {
+			other.abort()
+			time.Sleep(7 * time.Second)
+			b.Follow(&View{Self: alive("b", 1, 0)})
+			time.Sleep(20 * time.Second)
+			a := alive("a", 1, 2)
+			a.Link = "in memory"
+			b.Follow(&View{Self: alive("b", 1, 0), Others: []Member{a}})
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &watchfulEar{givenUp: make(chan time.Time, 1)}
+			b, other := inMemory(t, m)
+			greet(t, other)
+			synctest.Wait()
+			began := time.Now()
+			require.NoError(t, b.Send(2, []byte("a position")))
+			fault(b, other)
+			synctest.Wait()
+			require.ErrorIs(t, b.Send(2, []byte("waits, and then fails")), ErrBroken, name)
+			require.Equal(t, 40*time.Second, (<-m.givenUp).Sub(began), name)
+		})
+	}
+}
+
+func TestL12_nothing_old_arrives_when_the_link_returns(t *testing.T) {
+	ea, eb := &watchfulEar{givenUp: make(chan time.Time, 100)}, &ear{}
+	a, b := open(t, secret, ea), open(t, secret, eb)
+	meet(a, b, 1)
+	soon(t, "they meet", func() bool { return ea.synced(1)() && eb.synced(1)() })
+	p := a.peer(1)
+	p.mu.Lock()
+	stream := p.stream
+	p.stream = nil
+	p.add(encode(0, []byte("old")))
+	p.giveUp()
+	p.mu.Unlock()
+	stream.abort()
+
+	soon(t, "both resync", func() bool { return ea.synced(2)() && eb.synced(2)() })
+	require.NoError(t, a.Send(1, []byte("new")))
+	eb.expect(t, 2, "2 new")
 }

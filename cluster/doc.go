@@ -32,9 +32,11 @@
 //	L5  A new life of this process, or of the other, begins new streams.
 //	L6  Close delivers what was sent. After Kill, and after Close, nothing runs.
 //	L7  A stream that breaks loses nothing: the next one between the same lives resends
-//	    the batches that have not arrived.
+//	    the batches that have not arrived, unless L12 applies.
 //	L9  A stream ends if the other node's hello takes 5 s, or if that node falls silent; see
 //	    Config.Keepalive. A node whose Receive waits is not silent.
 //	L10 Enqueue and Flush never wait.
 //	L11 A Turn that blocks delays later batches by at most 10 ms.
+//	L12 A member that has no stream and has been silent for as long as L9 allows is given up: the
+//	    Receiver is told, what waits is dropped, and Send fails until the next stream.
 package cluster

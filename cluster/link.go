@@ -9,7 +9,7 @@ import (
 // Link carries batches of bytes between this node and others, in order.
 type Link interface {
 	// Send sends a batch, after all before. It waits while the other node takes nothing
-	// or is out of reach, as long as it is a member. Then it fails, and the batch is
+	// or is out of reach, until it is no member or is given up. Then it fails, and the batch is
 	// lost. Its memory may be used again at once.
 	Send(to presence.Node, batch []byte) error
 	// Lost says that something meant for that node was dropped before it came here. Both
@@ -56,7 +56,7 @@ const MaxBatch = 1 << 20
 // Errors of Send.
 var (
 	ErrGone   = errors.New("cluster: that node is not a member")
-	ErrBroken = errors.New("cluster: the stream to that node broke") // Streams resends instead
+	ErrBroken = errors.New("cluster: the stream to that node broke") // and has not returned for long
 	ErrSize   = errors.New("cluster: the batch is too large")
 )
 

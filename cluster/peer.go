@@ -22,6 +22,7 @@ type peer struct {
 	ctx        context.Context
 	cancel     context.CancelFunc
 	session    uint64
+	deadline   *time.Timer // runs while there is no stream; see giveUp
 
 	turn sync.Mutex // one stream at a time; held while it lasts
 
@@ -32,6 +33,8 @@ type peer struct {
 	backlog backlog
 	stream  *stream // nil = none
 	closing bool    // Send takes no more, and the stream ends once all is written
+
+	unreachable bool // Send fails until the next stream
 }
 
 // stream is the state of one connection's exchange of frames.
@@ -181,7 +184,11 @@ func (p *peer) meet(mine, other *hello) (lost bool) {
 // run serves a stream after the hellos, until it ends.
 func (p *peer) run(s *stream, mine, other *hello) {
 	var lost bool
-	p.update(func() { lost, p.stream = p.meet(mine, other), s })
+	p.update(func() {
+		lost = p.meet(mine, other) || p.unreachable
+		p.stream, p.unreachable = s, false
+	})
+	p.streamBegan()
 	p.s.metrics.links.Inc()
 	defer p.s.metrics.links.Dec()
 	var writer sync.WaitGroup
@@ -192,6 +199,7 @@ func (p *peer) run(s *stream, mine, other *hello) {
 	err := p.read(s)
 	p.s.cfg.log().Info("the stream to a node ended", "instance", p.life.String(), "err", err)
 	p.finish()
+	p.streamEnded(s.socket.heard)
 	writer.Wait()
 }
 

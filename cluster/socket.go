@@ -16,8 +16,9 @@ type socket struct {
 	silence time.Duration // how long Read waits; 0 = this is not a direct stream
 
 	// These belong to the reader.
-	behind bool // the last Read filled its buffer, so the kernel may have more
-	fresh  bool // see caughtUp
+	behind bool      // the last Read filled its buffer, so the kernel may have more
+	fresh  bool      // see caughtUp
+	heard  time.Time // when the last Read began, so about when the one before it had data
 
 	mu  sync.Mutex // TLS also writes from within Read, to send an alert
 	out []byte     // at most one frame and an alert
@@ -30,7 +31,8 @@ func (s *socket) Read(b []byte) (int, error) {
 	if s.silence == 0 {
 		return s.Conn.Read(b)
 	}
-	_ = s.SetReadDeadline(time.Now().Add(s.silence)) // after Close, Read fails too
+	s.heard = time.Now()
+	_ = s.SetReadDeadline(s.heard.Add(s.silence)) // after Close, Read fails too
 	n, err := s.Conn.Read(b)
 	s.fresh, s.behind = !s.behind, n == len(b)
 	return n, err

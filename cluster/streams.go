@@ -30,10 +30,11 @@ type Streams struct {
 	watchdog watchdog
 	work     sync.WaitGroup
 
-	mu    sync.Mutex
-	ended bool
-	self  registry.Life
-	peers map[presence.Node]*peer // at most MaxOthers
+	mu     sync.Mutex
+	ended  bool
+	self   registry.Life
+	peers  map[presence.Node]*peer     // at most MaxOthers
+	silent map[presence.Node]time.Time // since when, of the nodes without a stream; at most MaxOthers
 }
 
 // OpenStreams listens. There is a stream to nobody before Follow.
@@ -130,6 +131,7 @@ func (s *Streams) Follow(v *View) {
 			p.process.ctx, p.process.cancel = context.WithCancel(s.port.ctx)
 		}
 		s.peers[m.Node] = p
+		p.awaitFirstStream()
 		if before(p.self, p.life) {
 			s.work.Go(p.dial)
 		}

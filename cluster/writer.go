@@ -50,6 +50,9 @@ func (p *peer) send(batch []byte) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for ; !p.closing && p.ctx.Err() == nil; p.changed.Wait() {
+		if p.unreachable {
+			return ErrBroken
+		}
 		if p.stream != nil && !p.backlog.full() {
 			p.add(f)
 			p.changed.Broadcast()
