@@ -69,12 +69,17 @@ func (t *turn) onCurbs(m *actors.Consulted) {
 	}
 	p.reading = false
 	switch {
-	case m.Err != nil, t.suspended: // nobody new is shown until there is an answer, and who is known stays as they are
+	case m.Err != nil: // nobody new is shown until there is an answer, and who is known stays as they are
 		p.again = true
 		t.storeFailed()
 		return
 	case p.again:
 		t.readCurbs(p)
+		return
+	case t.suspended:
+		t.addCurbs(m.Curbs)
+		p.again = true
+		t.storeFailed()
 		return
 	case m.Outsider, m.Full:
 		t.turnAway(p, m.Full)

@@ -24,7 +24,7 @@
 //	    each who enters, and maxWaiting messages while the store does not answer. An
 //	    empty room is gone after Linger.
 //	R8  A shared room admits nobody and passes on no position, message or signal without
-//	    a Grant. It stops once it learns of a later tenure.
+//	    a Grant, but still withdraws positions. It stops once it learns of a later tenure.
 //	R9  Any message to or from a room may be lost. Peers repeat Enter, silent ones expire,
 //	    and the room periodically compares itself with the store.
 //	R10 The absent are listed as the store has them. After a change that may withdraw a stored

@@ -41,6 +41,7 @@ func (t *turn) onEnter(m *actors.Enter) {
 	p := t.by[m.Stay.User]
 	switch {
 	case t.suspended: // without a confirmation the user looks for another owner
+		t.hearSuspended(p, m)
 		return
 	case p == nil:
 		p = &peer{stay: m.Stay, came: m.Stay.Visit, shown: m.Shown, entering: true, node: m.Node, seq: m.Seq, reviews: m.Reviews}

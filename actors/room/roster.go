@@ -60,6 +60,7 @@ func (t *turn) check() {
 	}
 	t.checkAt = t.now + millis(actors.RoomCheck)
 	if t.suspended {
+		t.checkSuspended()
 		return
 	}
 	t.checks++

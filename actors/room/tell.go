@@ -140,6 +140,9 @@ func (t *turn) place(p *peer, s actors.Shown) {
 		s = actors.Shown{}
 	}
 	p.shown = actors.Shown{Exact: unchanged(p.told.Exact, s.Exact), Area: unchanged(p.told.Area, s.Area)}
+	if t.suspended {
+		t.withdrawUnshown(p)
+	}
 	if !p.moved() || t.moveAt != 0 {
 		return
 	}
