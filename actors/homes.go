@@ -133,6 +133,8 @@ type CarriedFriend struct {
 	Rev     uint32           // low bits
 	Version presence.Version // low 48 bits of the last one heard; 0 = none
 	Near    *CarriedNear     // nil = not in the view
+
+	GraceEnds presence.Millis `cbor:",omitempty"` // when to send this friend GraceOver; 0 = never
 }
 
 // CarriedNear is what a friend in the view has last told.

@@ -69,6 +69,7 @@ import (
 //	Tick           the host's wheel          any   once per Timer
 //	Resync         cache, change log, node   user  idempotent
 //	LinksBroke     links                     user  idempotent
+//	NodesUnreachable  links                  user  idempotent
 //	NodesDied      gossip                    user  idempotent
 //	Begin          node                      instance, reaper  idempotent; starts the actor
 //	Done           whoever carries out Do    instance, reaper  once per Do, unless the node ends
@@ -239,6 +240,16 @@ var toldNames = [...]string{AtPosition: "position", NoPosition: "no-position", N
 
 func (k ToldKind) String() string { return toldNames[k] }
 
+// GraceStage says of a NotShared how long the receiver goes on showing the sender.
+type GraceStage uint8
+
+// The stages. Release 0.9 sends only the first, and takes the others for it.
+const (
+	GraceUntimed GraceStage = iota // for the receiver's own grace period
+	GraceRuns                      // until the sender says GraceOver
+	GraceOver                      // no longer
+)
+
 // Told is all that one user's actor says to another's. One Told serves every
 // friend to whom the same is owed.
 type Told struct {
@@ -246,6 +257,7 @@ type Told struct {
 	From        presence.UserID
 	Node        presence.Node // where the sender lives, as the receiver's node numbers it
 	Resumed     bool          // Position is from before a crash, so the receiver may have seen a later one
+	Grace       GraceStage    // of a NotShared
 	Version     presence.Version
 	Kind        ToldKind
 	Follows     bool               // every further fix will be told: the sender thinks us in range
@@ -347,6 +359,13 @@ type Resync struct{ silent }
 type LinksBroke struct {
 	silent
 	With presence.Nodes
+}
+
+// NodesUnreachable tells a user which nodes are alive, but have had no link with this one for so
+// long that their users may have hidden. A LinksBroke follows when the link returns.
+type NodesUnreachable struct {
+	silent
+	Nodes presence.Nodes
 }
 
 // NodesDied tells a user which nodes are dead for longer than anybody may take to come

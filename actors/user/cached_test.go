@@ -177,8 +177,10 @@ func TestU14_SupersededGoesWithoutAWord(t *testing.T) {
 	tw.fix("bob", geo.Offset(home, 510, 0))
 	tw.told("bob", "close 4200")
 	require.False(t, tw.world.Running(tw.at("bob")))
-	tw.wait(time.Minute)
+	tw.wait(tw.cfg.Grace + 10*time.Second)
 	tw.told("ann")
+	tw.wait(20 * time.Second)
+	tw.told("ann", "gone bob offline") // the later session has not answered
 	e, ok := c.Get(tw.world.Now, "bob")
 	require.True(t, ok)
 	require.Equal(t, later, e)
@@ -326,6 +328,7 @@ type listing struct {
 	latest     presence.Session                     // given to anybody
 	superseded map[presence.UserID]bool             // has met a later session, and is told so
 	disturbed  bool                                 // the cache is not as users know it
+	leftOver   bool                                 // it was away when somebody signed off
 
 	lost, away, moved int
 }

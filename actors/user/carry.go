@@ -65,7 +65,7 @@ func (t *turn) resumeWaits(w *presence.Watchlist) {
 }
 
 func (t *turn) carriedFriend(f *friend) actors.CarriedFriend {
-	c := actors.CarriedFriend{User: f.id(), Node: f.node, Share: t.shareOf(f.id(), f.mode()), Rev: f.rev}
+	c := actors.CarriedFriend{User: f.id(), Node: f.node, Share: t.shareOf(f.id(), f.mode()), Rev: f.rev, GraceEnds: t.graceEndFor(f.id())}
 	if f.has(spoke) {
 		c.Version = presence.Version(f.versionHigh)<<32 | presence.Version(f.versionLow)
 	}
@@ -159,6 +159,9 @@ func (t *turn) takeFriend(c *actors.CarriedFriend, asOf uint64) {
 	t.setShare(f, c.Share, revision.Full(c.Rev, asOf))
 	if c.Version != 0 {
 		f.supersedes(c.Version)
+	}
+	if c.GraceEnds != 0 {
+		t.endGraceAt(c.User, c.GraceEnds)
 	}
 	n := c.Near
 	if n == nil || n.Shown == nil {

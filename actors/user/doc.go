@@ -96,6 +96,9 @@
 //	    see the user when it was taken, and brings nobody into a view once it is stale (late.go).
 //	U29 For a user who was cut off, Grace counts from Crowded if that is later. This never keeps a
 //	    session beyond StaleAfter from its last report, and never delays a hide (crowded.go).
+//	U30 With Cached: a friend who cannot be heard is not shown for long, whatever the cache says: not
+//	    after NodesUnreachable, nor after a greeting's deadline (unanswered.go). A late or lost
+//	    NotShared takes effect when a SignedOff would have (hiding.go).
 //
 // With Cached, the location cache tells other nodes where to find a user. Its entry has the
 // position only as precisely as the user shares it with everyone, or none (see entry.go), and

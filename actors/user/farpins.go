@@ -114,13 +114,7 @@ func (t *turn) reviewPin(v *farView, f *friend, renew bool) {
 // fadePin keeps the last position of a friend who hides for the grace, as if they had
 // disconnected (U9). It reports whether the pin stays. p may be nil.
 func (t *turn) fadePin(p *pin) bool {
-	if p == nil || p.position == nil {
-		return false
-	}
-	if p.fadesAt == 0 {
-		p.fadesAt = t.now + millis(t.cfg.Grace)
-	}
-	if t.now >= p.fadesAt {
+	if p == nil || p.position == nil || t.now >= p.fadesAt {
 		return false
 	}
 	t.wakeBy(p.fadesAt)

@@ -24,6 +24,7 @@ type extra struct {
 	subscribers *subscribers // nil = no friend watches the user
 	alerts      *alerts      // nil = there is nothing to watch
 	lifts       *lifts       // nil = no restriction has an end that matters
+	graces      graceEnds    // nil = the user has not just hidden
 }
 
 func (x *extra) empty() bool {
@@ -45,7 +46,8 @@ func (x *extra) empty() bool {
 		x.far.empty() &&
 		x.subscribers.empty() &&
 		x.alerts.empty() &&
-		x.lifts.empty()
+		x.lifts.empty() &&
+		x.graces.empty()
 }
 
 // more returns extra, and allocates it if necessary.

@@ -66,6 +66,9 @@ func setNonzero(t *testing.T, path string, v reflect.Value) {
 		v.SetString("x")
 	case v.CanInt(), v.CanUint(), v.CanFloat():
 		v.Set(reflect.ValueOf(1).Convert(v.Type()))
+	case v.Kind() == reflect.Map:
+		v.Set(reflect.MakeMap(v.Type()))
+		v.SetMapIndex(reflect.Zero(v.Type().Key()), reflect.Zero(v.Type().Elem()))
 	case v.Kind() == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 	case v.Kind() == reflect.Slice:

@@ -28,6 +28,9 @@ func (s *greetState) empty() bool { return len(s.unanswered) == 0 && s.greetAt =
 type greeting struct {
 	id   presence.UserID
 	name presence.PublicID // "" = not known
+
+	deadline  presence.Millis // when the friend's position is withdrawn; 0 = there is none
+	afterLoss bool            // a link has lost messages, so the deadline alone decides
 }
 
 func (s *greetState) greetingOf(id presence.UserID) (int, bool) {
@@ -35,11 +38,16 @@ func (s *greetState) greetingOf(id presence.UserID) (int, bool) {
 }
 
 // awaits reports whether id owes an answer.
-func (s *State) awaits(id presence.UserID) (found bool) {
+func (s *State) awaits(id presence.UserID) bool { return s.pendingGreeting(id) != nil }
+
+// pendingGreeting returns the greeting that id has not answered, or nil.
+func (s *State) pendingGreeting(id presence.UserID) *greeting {
 	if s.extra != nil {
-		_, found = s.extra.greetingOf(id)
+		if i, found := s.extra.greetingOf(id); found {
+			return &s.extra.unanswered[i]
+		}
 	}
-	return found
+	return nil
 }
 
 // greet tells f where we are, and expects an answer.
@@ -77,6 +85,8 @@ func (t *turn) expect(f *friend) {
 		x.unanswered[i].name = f.slot.shown.User
 	}
 	t.greetLater()
+	// The friend's node may have died, and then the friend has the grace period to return.
+	t.limitWait(f, &x.unanswered[i], millis(t.cfg.Grace)+answerWithin)
 }
 
 func (t *turn) greetLater() {
@@ -122,12 +132,15 @@ func (t *turn) repeatGreetings() {
 func (t *turn) onSought(sync *syncing, m *actors.Located) {
 	online, repeated := homesOf(m), 0
 	for _, id := range sync.sought {
-		if !t.awaits(id) {
+		g := t.pendingGreeting(id)
+		if g == nil {
 			continue
 		}
 		f := t.find(id)
 		home, found := online.of(id)
-		if !found && !m.Partial && m.Err == nil {
+		offline := !found && !m.Partial && m.Err == nil
+		// After a loss, a friend who has signed off must not leave sooner than one who hides (U9).
+		if offline && !g.afterLoss {
 			t.drop(f, presence.Left)
 			t.looked = max(t.looked, t.second())
 			continue
@@ -149,6 +162,7 @@ func (t *turn) onLinksBroke(m *actors.LinksBroke) {
 	if slices.ContainsFunc(t.rooms(), func(in inRoom) bool { return m.With.Has(in.node) }) {
 		t.reviewRooms()
 	}
+	t.doubtWaiting(m.With)
 	if !t.anyAt(func(_ presence.UserID, node presence.Node) bool { return m.With.Has(node) }) {
 		return
 	}
@@ -158,7 +172,7 @@ func (t *turn) onLinksBroke(m *actors.LinksBroke) {
 	}
 	for i := range t.everyone() {
 		if f := &t.active[i]; m.With.Has(f.node) {
-			t.greet(f)
+			t.greetAfterLoss(f)
 		}
 	}
 }

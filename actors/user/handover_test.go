@@ -126,6 +126,20 @@ func TestU22_AShareEndsAtTheNewHome(t *testing.T) {
 	require.Equal(t, actors.NotShared, out.Effects[0].Message.(*actors.Told).Kind)
 }
 
+func TestU22_TheGraceOfAHideEndsAtTheNewHome(t *testing.T) {
+	now := time.UnixMilli(1_800_000_000_000)
+	s, _ := move(t, loggedIn(now, presence.Share{}), now)
+	s.Step(now, &actors.ShareChanged{Share: presence.Share{Mode: presence.None}, Rev: 1000}, new(actors.Outbox))
+	s, out := move(t, s, now.Add(10*time.Second))
+	s.Step(now.Add(10*time.Second), &actors.Attach{Conn: 1, Device: "phone"}, out)
+	out.Reset()
+	s.Step(now.Add(s.cfg.Grace), &actors.Tick{}, out)
+	require.True(t, slices.ContainsFunc(out.Effects, func(e actors.Effect) bool {
+		told, ok := e.Message.(*actors.Told)
+		return ok && told.Grace == actors.GraceOver
+	}))
+}
+
 func TestU22_TheFarListWaitsForTheAnswers(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
 	s, out := move(t, loggedIn(now, presence.Share{}), now)

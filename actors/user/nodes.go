@@ -46,8 +46,7 @@ func (t *turn) onNodesDied(m *actors.NodesDied) {
 			switch f := &t.active[i]; {
 			case !gone(f.id(), f.node):
 			case t.awaits(f.id()): // it may have moved too, and not know our home
-				t.dropPin(f.id(), presence.Left)
-				t.forget(f, presence.Left)
+				t.withdraw(f)
 			default:
 				t.drop(f, presence.Left)
 			}
@@ -57,6 +56,7 @@ func (t *turn) onNodesDied(m *actors.NodesDied) {
 	if x == nil {
 		return
 	}
+	t.withdrawRooms(m.Nodes)
 	x.waiting = slices.DeleteFunc(x.waiting, func(w waiting) bool { return w.told != nil && gone(w.told.From, w.told.Node) })
 	if m.Also == nil { // otherwise the message recurs
 		x.endBackoff()

@@ -82,6 +82,9 @@ func (t *turn) tooRough(f *friend) bool {
 
 // oweNothing tells f, once, that we do not share with it.
 func (t *turn) oweNothing(f *friend, why why) bool {
+	if f.has(hasTold) {
+		t.beginGrace(f)
+	}
 	f.put(hasTold|toldFollows, false)
 	if t.cfg.Mutual {
 		f.put(follows, false) // it stops telling us
@@ -91,7 +94,8 @@ func (t *turn) oweNothing(f *friend, why why) bool {
 		return false
 	}
 	f.put(toldHidden, true)
-	t.send(f, &actors.Told{Kind: actors.NotShared}, why)
+	t.send(f, t.notShared(f), why)
+	t.wakeBy(t.graceEndFor(f.id()))
 	return true
 }
 

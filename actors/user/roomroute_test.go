@@ -96,3 +96,29 @@ func TestADeletedGuestWaitsOnceForTheRoomsReason(t *testing.T) {
 	step(&actors.Tick{})
 	require.Contains(t, step(&actors.FriendsLoaded{Gone: true}), "close conn=7 4001", "the room's message was lost")
 }
+
+func TestU30_ThePositionsOfAnUnreachableRoomAreWithdrawn(t *testing.T) {
+	for _, cut := range []actors.Message{&actors.NodesUnreachable{Nodes: otherNode()}, &actors.NodesDied{Nodes: otherNode()}} {
+		cfg := user.Default()
+		cfg.RoomsShared, cfg.RoomCheck = true, actors.RoomCheck
+		core := user.New(&cfg, 1, 1)
+		step := func(m actors.Message) string { return actorstest.Step(core, time.UnixMilli(1e12), m) }
+		step(&actors.Attach{Conn: 7, Device: "phone"})
+		step(&actors.Join{Conn: 7, Stay: presence.Stay{Room: 1, ID: "r", User: 1, Public: "ben", Visit: 1}})
+		step(&actors.RoomFound{Room: 1, Owner: 1})
+		for _, n := range []*presence.RoomNews{
+			{Event: presence.RoomState, State: &presence.RoomView{Peers: []presence.RoomPeer{{User: "ana"}, {User: "ben"}, {User: "cy"}}}},
+			{Event: presence.PeerCame, Peer: &presence.RoomPeer{User: "dan"}},
+			{Event: presence.PeerLeft, User: "cy"},
+		} {
+			step(&actors.News{Room: 1, Tenure: 1, Sent: 1, News: n})
+		}
+
+		var out actors.Outbox
+		core.Step(time.UnixMilli(1e12), cut, &out)
+		require.Len(t, out.Effects, 1)
+		require.Equal(t, []presence.RoomPosition{{User: "ana"}, {User: "dan"}}, out.Effects[0].Value.(*presence.RoomNews).Positions)
+		require.Empty(t, step(cut))
+		require.Contains(t, step(&actors.Seated{Room: 1, Node: 1, Tenure: 1, Seq: 2, Sent: 3}), "enter", "it asks for the state")
+	}
+}

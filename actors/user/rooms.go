@@ -41,6 +41,7 @@ type inRoom struct {
 	left  bool              // the user is there no more, and the room has not heard of it
 	part  *actors.Part      // repeated while left
 	cell  coarseCell
+	peers []presence.PublicID // the others whom clients show, if the room is on another node
 
 	linkFrom presence.Millis // a follow link shows no older position; 0 = an ordinary room
 	route
@@ -267,6 +268,7 @@ func (t *turn) onNews(m *actors.News) {
 		t.onRoomState(in, m)
 	case m.Tenure == in.tenure: // otherwise the state was lost, and onSeated asks for it
 		in.received++
+		in.notePeers(m.News)
 		for i := range t.devices() {
 			if conn := t.devices()[i].Conn; slices.Contains(in.told, conn) && (m.Conn == 0 || m.Conn == conn) && wants(&t.devices()[i], m) {
 				t.out.Tell(conn, m.News)
@@ -296,6 +298,7 @@ func (t *turn) onLastNews(in *inRoom, m *actors.News) {
 // `moved` for those that had the previous one.
 func (t *turn) onRoomState(in *inRoom, m *actors.News) {
 	t.takePeers(in, m.News.State)
+	in.notePeers(m.News)
 	moved := m.Tenure != in.tenure
 	everyone := moved || m.Conn == 0
 	in.tenure, in.stay.Tenure = m.Tenure, m.Tenure

@@ -126,6 +126,8 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		turn.onResync()
 	case *actors.LinksBroke:
 		turn.onLinksBroke(m)
+	case *actors.NodesUnreachable:
+		turn.onNodesUnreachable(m)
 	case *actors.NodesDied:
 		turn.onNodesDied(m)
 	case *actors.Noticed:
@@ -235,7 +237,9 @@ func (t *turn) onTick() {
 		return
 	}
 	t.expireFriends()
+	t.withdrawSilent()
 	t.endShares()
+	t.endGraces()
 	t.reviewHeld()
 	t.tickRadius()
 	t.tickArea()
@@ -279,6 +283,12 @@ func (t *turn) rearm() {
 		consider(x.offerEndsAt())
 		for _, p := range x.recentPartings() {
 			consider(p.until)
+		}
+		for _, g := range x.unanswered {
+			consider(g.deadline)
+		}
+		for _, end := range x.graces {
+			consider(end)
 		}
 		for _, end := range x.ends {
 			consider(end.share.Until)

@@ -61,12 +61,13 @@ type syncing struct {
 // waiting is one friendship being read, because its other end introduced itself
 // or became a friend.
 type waiting struct {
-	id     presence.UserID
-	told   *actors.Told // the newest it said; nil = it said nothing, introduce ourselves
-	change *actors.FriendChanged
-	share  *actors.ShareChanged
-	read   uint32 // State.read when the store was asked
-	failed bool   // the store could not say; asked again at retryAt
+	id      presence.UserID
+	told    *actors.Told // the newest it said; nil = it said nothing, introduce ourselves
+	change  *actors.FriendChanged
+	share   *actors.ShareChanged
+	read    uint32 // State.read when the store was asked
+	failed  bool   // the store could not say; asked again at retryAt
+	doubted bool   // what followed told may be lost
 }
 
 // onResync repairs whatever may have been lost.
@@ -413,6 +414,11 @@ func (t *turn) onFriendLoaded(m *actors.FriendLoaded) {
 		row.Mine, row.Rev = sh.Share, sh.Rev
 	}
 	t.welcome(row, friends, done.told, done.read)
+	if done.doubted {
+		if f := t.find(id); f != nil {
+			t.greetAfterLoss(f)
+		}
+	}
 	t.slim()
 }
 

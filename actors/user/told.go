@@ -48,6 +48,9 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 		}
 		return
 	}
+	if m.Kind == actors.NotShared {
+		t.fade(f, t.shownUntil(m)) // before the greeting is forgotten
+	}
 	t.answered(m.From)
 	f.node = m.Node
 	f.exit = exitSteps(m.Radius)
@@ -64,8 +67,6 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 		t.look(f, news)
 		f.tidySlot()
 		t.movePin(m)
-	case actors.NotShared:
-		t.fade(f)
 	case actors.NoPosition:
 		t.forget(f, presence.Left)
 		f.put(hides, false)
@@ -116,25 +117,6 @@ func samePosition(was, now *presence.Position) bool {
 	same := func(a, b float32) bool { return a == b || !presence.IsSet(a) && !presence.IsSet(b) }
 	return now.Precision == presence.Area || was.Lasts == now.Lasts &&
 		same(was.Accuracy, now.Accuracy) && same(was.Speed, now.Speed) && same(was.Heading, now.Heading) && same(was.Battery, now.Battery)
-}
-
-// fade notes that f hides. That looks as if f had hung up at this moment: f stays in
-// the view, as it was, for as long as somebody does who may come back.
-func (t *turn) fade(f *friend) {
-	f.put(hides, true)
-	if !f.has(near) {
-		t.forget(f, presence.Left)
-		return
-	}
-	f.put(follows, false)
-	slot := &f.slot
-	heard := t.now + millis(t.cfg.Grace) - presence.StaleAt(0, millis(t.cfg.StaleAfter), slot.shown.Lasts)
-	if f.has(fades) || slot.heard <= heard { // stale before that
-		return
-	}
-	f.put(fades, true)
-	slot.heard = heard
-	t.wakeBy(t.now + millis(t.cfg.Grace))
 }
 
 // forget drops what f told.

@@ -190,6 +190,10 @@ func (s *scene) play() bool {
 		if s.regions != nil {
 			s.pass(35 * time.Second) // the longest pause between greetings
 		}
+		if s.leftOver { // only a friend's silence shows that a sign-off was lost
+			s.pass(s.cfg.Grace + 15*time.Second + faults.Delay)
+			s.leftOver = false
+		}
 		s.world.Rest(0)
 		s.world.Faults = faults
 		s.quiet = true
@@ -292,10 +296,7 @@ func (s *scene) watch(from actors.Address, e *actors.Effect) {
 	s.watchPublished(presence.UserID(from.ID), e)
 	switch e.Kind {
 	case actors.Uncache:
-		// The entry stays, so a friend who also misses the sign-off sees the user until stale.
-		if p := s.people[from.ID-1]; s.cache != nil && s.cache.Away && s.world.Faults.Drop > 0 {
-			p.ghost = max(p.ghost, p.heard)
-		}
+		s.leftOver = s.leftOver || s.cache.Away
 	case actors.Welcome:
 		s.clients[e.Conn].welcome = true
 	case actors.Push:

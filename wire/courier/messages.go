@@ -75,6 +75,7 @@ func told(f *fields, m *actors.Told) {
 	f.bad = f.bad || p.Lasts < 0 || p.Lasts > presence.LongestLasts
 	f.always()
 	flag(f, &m.Resumed)
+	choice(f, &m.Grace, actors.GraceOver)
 	if f.reading && m.Kind == actors.AtPosition {
 		m.Position = p
 	}

@@ -73,6 +73,8 @@ type Others struct {
 	standing atomic.Pointer[registry.Standing] // nil until the node has registered
 	buried   atomic.Pointer[presence.Nodes]    // dead for longer than grace
 
+	unreachable unreachable
+
 	announcing sync.Mutex // guards the next two
 	public     string
 	down       bool
@@ -204,6 +206,7 @@ func (o *Others) deliver(d actors.Delivery) {
 
 // Resync implements cluster.Receiver. Friends on the two nodes greet each other again.
 func (o *Others) Resync(with presence.Node) {
+	o.unreachable.remove(with)
 	o.Courier.Resync(with)
 	warnCells(o.ports.Users(), with)
 	if h := o.ports.Users(); h != nil {
