@@ -2,11 +2,13 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
@@ -48,18 +50,39 @@ const maxLockRounds = 6
 // open starts the transaction of a write. It holds no owner while it waits for another, because
 // one slow user would then delay everyone who shares a write with that user.
 func (s *session) open(ctx context.Context, w sqlstore.Write) error {
-	opening := s.opening(w, nil)
-	for round := 0; ; round++ {
-		err := s.Pipeline(ctx, opening)
-		busy := slices.DeleteFunc(s.Busy(), func(o sqlstore.Owner) bool { return !slices.Contains(w.Owners, o) })
-		if err != nil || len(busy) == 0 {
-			return err
-		}
-		if busy = busy[:1]; round >= maxLockRounds {
-			busy = w.Owners
-		}
-		opening = append(plain("ROLLBACK"), s.opening(w, busy)...)
+	busy, err := s.tryOpening(ctx, w, s.opening(w, nil))
+	if err != nil || len(busy) == 0 {
+		return err
 	}
+	select {
+	case s.db.waiters <- struct{}{}:
+		defer func() { <-s.db.waiters }()
+	default:
+		return errTooManyWaiters
+	}
+	for round := 0; err == nil && len(busy) > 0; round++ {
+		busy, err = s.tryOpening(ctx, w, s.reopening(w, busy[:1], round))
+	}
+	return err
+}
+
+// tryOpening runs the statements that start a write, and returns the owners that it still needs.
+func (s *session) tryOpening(ctx context.Context, w sqlstore.Write, opening []sqlstore.Statement) ([]sqlstore.Owner, error) {
+	err := s.Pipeline(ctx, opening)
+	return slices.DeleteFunc(s.Busy(), func(o sqlstore.Owner) bool { return !slices.Contains(w.Owners, o) }), err
+}
+
+// reopening returns the statements that start a write again, once a busy owner is free.
+func (s *session) reopening(w sqlstore.Write, busy []sqlstore.Owner, round int) []sqlstore.Statement {
+	rollback := plain("ROLLBACK")
+	switch {
+	case round >= maxLockRounds:
+		return slices.Concat(rollback, s.opening(w, w.Owners))
+	case w.Lock == sqlstore.Everything:
+		// It waits without the erase lock, behind which the writes of other users would fill the pool.
+		return slices.Concat(rollback, plain(s.begin(readWrite)...), s.lockOwners(busy, false), rollback, s.opening(w, nil))
+	}
+	return slices.Concat(rollback, s.opening(w, busy))
 }
 
 // opening returns the statements that start a write. They wait for some owners, and try the others.
@@ -133,8 +156,29 @@ func newGates(writers int) map[sqlstore.Lock]chan struct{} {
 // backend implements sqlstore.Backend.
 type backend struct{ db *DB }
 
+// errTooManyWaiters ends an attempt at a write that would have to wait for an owner on one connection too many.
+var errTooManyWaiters = errors.New("store: too many writes are waiting for locks")
+
+// The pause before the next attempt doubles between these bounds.
+const minPollPause, maxPollPause = 10 * time.Millisecond, 250 * time.Millisecond
+
+// Write waits for busy owners in the server if it can, and otherwise polls without holding a connection (G6).
 func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Context, sqlstore.Tx) error) error {
-	db, began := b.db, time.Now()
+	began := time.Now()
+	for pause := minPollPause; ; pause = min(2*pause, maxPollPause) {
+		err := b.db.attemptWrite(ctx, w, began, do)
+		switch {
+		case !errors.Is(err, errTooManyWaiters):
+			return err
+		case time.Since(began) >= b.db.o.Timeout:
+			return errTimeout
+		case !task.Pause(ctx, pause):
+			return mapped(ctx.Err())
+		}
+	}
+}
+
+func (db *DB) attemptWrite(ctx context.Context, w sqlstore.Write, began time.Time, do func(context.Context, sqlstore.Tx) error) error {
 	// The gate may be full of writes that wait for one user. Each lane has only one write that just tries its owners.
 	if gate := db.gates[w.Lock]; gate != nil && (w.TryOwners == nil || w.Owners != nil) {
 		if err := db.enter(ctx, gate); err != nil {
@@ -151,6 +195,9 @@ func (b backend) Write(ctx context.Context, w sqlstore.Write, do func(context.Co
 			return s.oneRow(ctx, w, do)
 		}
 		err := s.open(ctx, w)
+		if errors.Is(err, errTooManyWaiters) {
+			return err
+		}
 		if w.Lock != sqlstore.Rows {
 			db.metrics.lockWait.Observe(time.Since(began).Seconds())
 		}

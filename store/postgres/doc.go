@@ -12,6 +12,7 @@
 //	G5  A write that is not Unsynced succeeds only once the synchronous standby has
 //	    everything that it wrote or read, even if it changed nothing.
 //	G6  Writers that wait, for a lock or the standby, cannot take all connections of a pool, nor can logins.
+//	    Those that wait for an owner take at most half of the writers' connections.
 //	G7  Behind a pooler, no setting, lock or prepared statement outlives its transaction.
 //	G8  Appends to history take no lock that packing, archiving or an erasure holds.
 //	G9  A pg_dump that succeeds has every fix that was acknowledged before it began, or its object's key.

@@ -66,6 +66,7 @@ type DB struct {
 	metrics    *metrics
 	overdue    atomic.Int32                    // writes; see watchWrite
 	logins     chan struct{}                   // a place for each running read of a user's friends
+	waiters    chan struct{}                   // a place for each write that waits for an owner on a connection
 	gates      map[sqlstore.Lock]chan struct{} // writers queue here, without a connection
 	statements sync.Map                        // SQL text of this program → *statement
 	erased     job.Signal                      // wakes the eraser
@@ -129,7 +130,9 @@ func newDB(address string, o Options) (*DB, error) {
 	db := &DB{o: o, config: config, hosts: splitHosts(config), id: rand.Text()[:10], metrics: newMetrics()}
 	db.current.Store(db.hosts[0])
 	db.relational = sqlstore.New(backend{db}, dialect)
+	connections = max(connections, fewestConnections)
 	forReads := (connections + 4) / 8
+	db.waiters = make(chan struct{}, (connections-forReads)/2)
 	db.pool, db.control = db.newPool(connections, connections-forReads), db.newPool(controlConnections, 1)
 	db.gates, db.logins = newGates(connections-forReads), make(chan struct{}, max(1, connections/2))
 	db.historyPool, db.appendPool = db.newPool(max(2, connections/4), max(1, connections/8)), db.newPool(appendConnections, appendConnections)

@@ -9,6 +9,8 @@ import (
 
 const (
 	defaultConnections = 16
+	// fewestConnections lets one write wait for a lock while another user's passes.
+	fewestConnections  = 2
 	controlConnections = 2
 	appendConnections  = 2
 	// idleFor is short so that a node soon returns connections that another may be waiting for.

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"testing"
 	"time"
@@ -32,4 +33,70 @@ func TestG6_StalledLoginsLeaveConnectionsForChoices(t *testing.T) {
 	require.NoError(t, errOf(db.User(ctx, "ann")))
 	require.NoError(t, errOf(db.SetSOS(ctx, &presence.Observation{User: ann, On: true}, store.AlertRules{Now: now})))
 	require.NoError(t, errOf(db.SetAll(ctx, ann, presence.None, 0, nil)))
+}
+
+func TestG6_ALockedUserLeavesAConnectionForOthers(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, 2, 4, defaultConnections} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			t.Parallel()
+			ctx, address := t.Context(), pgtest.URL(t)
+			db := open(t, fmt.Sprint(address, "&pool_max_conns=", size), Options{Timeout: time.Hour})
+			ann, bob, cy := newUser(t, db, "ann"), newUser(t, db, "bob"), newUser(t, db, "cy")
+			must(db.Do(ctx, store.Befriend, ann, bob, now))
+			sos := func(ctx context.Context, id presence.UserID) error {
+				return errOf(db.SetSOS(ctx, &presence.Observation{User: id, On: true}, store.AlertRules{Now: now}))
+			}
+			holder := holdUser(t, address, db, cy)
+			stuck := []chan error{
+				inBackground(func() error { return errOf(db.SetAll(ctx, cy, presence.None, 0, nil)) }),
+				inBackground(func() error { return sos(ctx, cy) }),
+			}
+			for range size {
+				stuck = append(stuck, inBackground(func() error { return db.SavePlace(ctx, cy, 0, presence.Place{}) }))
+			}
+			<-time.After(500 * time.Millisecond) // for them to take what connections they can
+
+			call, cancel := context.WithTimeout(ctx, 20*time.Second)
+			defer cancel()
+			require.NoError(t, errOf(db.User(call, "ann")))
+			require.NoError(t, sos(call, ann))
+			require.NoError(t, errOf(db.SetAll(call, ann, presence.None, 0, nil)))
+			require.NoError(t, db.SavePlace(call, ann, 0, presence.Place{}))
+
+			must(holder.Exec(ctx, "ROLLBACK"))
+			for _, result := range stuck {
+				require.NoError(t, <-result)
+			}
+		})
+	}
+}
+
+// An erasure excludes the writes of all users' activity, which would wait for it with their connections.
+func TestG6_TheErasureOfALockedUserDelaysNoOthers(t *testing.T) {
+	t.Parallel()
+	ctx, address := t.Context(), pgtest.URL(t)
+	db := open(t, address+"&pool_max_conns=2", Options{Timeout: time.Hour})
+	ann, cy := newUser(t, db, "ann"), newUser(t, db, "cy")
+	must(db.Do(ctx, store.Befriend, cy, newUser(t, db, "dan"), now))
+	holder := holdUser(t, address, db, cy)
+	erased := inBackground(func() error { return errOf(db.Erase(ctx, cy)) })
+	awaitBlocked(t, db, "advisory", 1)
+
+	call, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	require.NoError(t, db.SavePlace(call, ann, 0, presence.Place{}))
+	require.NoError(t, errOf(db.SetSOS(call, &presence.Observation{User: ann, On: true}, store.AlertRules{Now: now})))
+	must(holder.Exec(ctx, "ROLLBACK"))
+	require.NoError(t, <-erased)
+}
+
+func TestG6_AWaitWithoutAConnectionTimesOut(t *testing.T) {
+	t.Parallel()
+	address := pgtest.URL(t)
+	ann := newUser(t, open(t, address, Options{}), "ann")
+	db := open(t, address+"&pool_max_conns=2", Options{Timeout: 3 * time.Second})
+	db.waiters <- struct{}{}
+	holdUser(t, address, db, ann)
+	require.ErrorIs(t, errOf(db.SetAll(t.Context(), ann, presence.None, 0, nil)), store.ErrUnavailable)
 }
