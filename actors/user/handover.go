@@ -32,7 +32,7 @@ func (h *handoverState) empty() bool { return h.offerEnds == 0 }
 
 func (h *handoverState) offerEndsAt() presence.Millis { return presence.Millis(h.offerEnds) * 1000 }
 
-// betweenHomes handles the messages about the user's home, and reports whether m is one.
+// betweenHomes handles the messages about the user's home and those of friends, and reports whether m is one.
 func (t *turn) betweenHomes(m actors.Message) bool {
 	switch m := m.(type) {
 	case *actors.Superseded:
@@ -49,6 +49,12 @@ func (t *turn) betweenHomes(m actors.Message) bool {
 		t.onCacheLost(m)
 	case *actors.Renew:
 		t.onRenew(m)
+	case *actors.LinksBroke:
+		t.onLinksBroke(m)
+	case *actors.NodesUnreachable:
+		t.onNodesUnreachable(m)
+	case *actors.NodesDied:
+		t.onNodesDied(m)
 	case *abandoned:
 		t.onAbandoned(m)
 	case *actors.Fenced:

@@ -124,12 +124,6 @@ func (s *State) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		turn.onLocated(m)
 	case *actors.Resync:
 		turn.onResync()
-	case *actors.LinksBroke:
-		turn.onLinksBroke(m)
-	case *actors.NodesUnreachable:
-		turn.onNodesUnreachable(m)
-	case *actors.NodesDied:
-		turn.onNodesDied(m)
 	case *actors.Noticed:
 		turn.onNoticed(m)
 	case *actors.Review:
