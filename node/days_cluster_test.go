@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 const (
@@ -31,7 +33,7 @@ type clusterDay struct {
 	hidden               time.Duration // the last step in which she may have been hiding
 }
 
-func playClusterDay(tw *town, seed uint64) *playedDay {
+func playClusterDay(tw *town, seed uint64, length time.Duration) *playedDay {
 	d := &clusterDay{playedDay: newPlayedDay(tw, seed), confirmed: thePoint, requested: thePoint, hidden: -time.Hour}
 	w, p := d.dayWorld, d.plan
 	if p.areaFriend {
@@ -40,7 +42,7 @@ func playClusterDay(tw *town, seed uint64) *playedDay {
 	d.clients, d.sender = newDayClients(w, p)
 	d.laptop = tw.sdkDevice("ann", "laptop", false)
 	w.note("TRUTH  %d devices, %d outages, ada gets an area: %t", len(d.clients), len(p.outages), p.areaFriend)
-	for ; w.now < dayLength; w.nextStep() {
+	for ; w.now < length; w.nextStep() {
 		d.step()
 	}
 	return d.playedDay
@@ -89,7 +91,7 @@ func (d *clusterDay) duringIncident(choose func()) {
 		slices.Reverse(steps)
 	}
 	steps[0]()
-	time.Sleep(incident.gap)
+	task.Pause(d.tw.t.Context(), incident.gap)
 	steps[1]()
 	d.excused = d.now + 90*time.Second
 }

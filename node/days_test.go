@@ -59,7 +59,7 @@ func playSeed(t *testing.T, seed, nodes int) (days [len(dayVariants)]*playedDay)
 			t.Run(variant, func(t *testing.T) {
 				onNodes(t, nodes, func(_ *testing.T, tw *town) {
 					if nodes > 1 {
-						days[i] = playClusterDay(tw, uint64(seed))
+						days[i] = playClusterDay(tw, uint64(seed), dayLength)
 					} else {
 						days[i] = playDay(tw, uint64(seed), variant == "restarts")
 					}
@@ -138,7 +138,7 @@ func TestDaysOnThreeNodes(t *testing.T) {
 	for _, seed := range seedsOf(t, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			onNodes(t, 3, func(t *testing.T, tw *town) {
-				d := playClusterDay(tw, uint64(seed))
+				d := playClusterDay(tw, uint64(seed), shortened(dayLength, dayLength/4))
 				for measure, m := range dayMeasures {
 					if m.limit == 0 && len(d.counted[measure]) > 0 {
 						t.Fatalf("%s; lines with !! mark it\n%s", m.name, strings.Join(d.lines, "\n"))

@@ -53,12 +53,14 @@ func joins() (all []msg) {
 // TestForbiddenPositions lets ann report, choose and lose her connection at random, while the node
 // restarts and is restored, and its store refuses writes. Nobody may receive a position that was taken
 // while her choices forbade it.
-func TestForbiddenPositions(t *testing.T) { playPrivacyWorlds(t, 1, seedsOf(t, 12)) }
+func TestForbiddenPositions(t *testing.T) { playPrivacyWorlds(t, 1, seedsOf(t, 12), 70) }
 
 // TestForbiddenPositionsOnThreeNodes adds the Go SDK, and faults of nodes, links, Redis and the database.
-func TestForbiddenPositionsOnThreeNodes(t *testing.T) { playPrivacyWorlds(t, 3, seedsOf(t, 2)) }
+func TestForbiddenPositionsOnThreeNodes(t *testing.T) {
+	playPrivacyWorlds(t, 3, seedsOf(t, 2), shortened(70, 25))
+}
 
-func playPrivacyWorlds(t *testing.T, nodes int, seeds []int) {
+func playPrivacyWorlds(t *testing.T, nodes int, seeds []int, steps int) {
 	t.Parallel()
 	var mu sync.Mutex
 	shown, worlds := map[string]int{}, 0
@@ -75,7 +77,7 @@ func playPrivacyWorlds(t *testing.T, nodes int, seeds []int) {
 				d := newAnnsDay(tw, uint64(seed))
 				d.beginArrivals(uint64(seed))
 				d.beginIntroductions(uint64(seed))
-				for range 70 {
+				for range steps {
 					age.Pass()
 					d.step()
 					d.stepFaults()

@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 // anyNode selects the only node, or the balancer of a cluster.
@@ -94,7 +95,7 @@ func (c *caller) repeat(what string, request func() *http.Response) {
 			return true
 		}
 		if c.tw.network != nil {
-			time.Sleep(time.Second) // spares the CPU during a long fault
+			task.Pause(t.Context(), time.Second) // spares the CPU during a long fault
 		} else if !counted {
 			counted = true
 			t.Logf("repeating %s after status %d", what, resp.StatusCode)

@@ -29,6 +29,15 @@ func seedsOf(t *testing.T, usual int) (seeds []int) {
 	return seeds
 }
 
+// shortened returns the part of a cluster's world that make test plays, or all of it if the
+// environment selects the seeds. The part is the beginning of the whole, so a failure can be repeated.
+func shortened[T ~int | ~int64](whole, part T) T {
+	if os.Getenv("KITH_SEED") == "" && os.Getenv("KITH_WORLDS") == "" {
+		return part
+	}
+	return whole
+}
+
 // faultKinds are drawn with equal chances. Each names the faults that begin together; see inject.
 var faultKinds = []string{
 	"kill", "kill", "kill", "drain", "drain", "partition kill", "cut", "cut", "refuse", "partition", "partition redis-of-one",

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/sdk/go/kith"
+	"github.com/kith-nearby/kith/internal/task"
 )
 
 type msg map[string]any
@@ -100,7 +101,7 @@ func (c *caller) connectWith(connect msg) (s *rawClient) {
 		s = c.dial(connect)
 		s.hello = s.await("connected closed", nil)
 		if s.hello["type"] == "closed" && c.tw.disturbed() {
-			time.Sleep(time.Second) // a fault may also end it without a code
+			task.Pause(s.t.Context(), time.Second) // a fault may also end it without a code
 		} else if s.hello["type"] == "closed" {
 			require.GreaterOrEqual(s.t, s.hello["close"], 4100.0)
 		}
