@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
@@ -79,16 +78,14 @@ func (c Cluster) restoreShare(ctx context.Context, t *Trackers, all []store.Trac
 	if len(silent) > 0 {
 		return fmt.Errorf("no response from %s", strings.Join(silent, ", "))
 	}
-	homeless := sync.OnceValue(func() bool { return c.Others.SeesAllNodes(ctx) })
-	return spread.Do(len(all), restorers, func(i int) error {
-		if _, served := found[all[i].User]; served {
-			return nil
-		}
-		if !homeless() {
-			return errHomeMayRun
-		}
-		return t.restoreOne(ctx, &all[i])
+	all = slices.DeleteFunc(all, func(tracker store.Tracker) bool {
+		_, served := found[tracker.User]
+		return served
 	})
+	if len(all) > 0 && !c.Others.SeesAllNodes(ctx) {
+		return errHomeMayRun
+	}
+	return spread.Do(len(all), restorers, func(i int) error { return t.restoreOne(ctx, &all[i]) })
 }
 
 // claim makes this node the home of a tracker's user, unless another node is.
