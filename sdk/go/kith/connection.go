@@ -248,8 +248,8 @@ func (c *Client) takeFrame(maxFrame int) (text []byte, wait time.Duration, later
 	if text := c.takeCommand(); text != nil {
 		return text, 0, false
 	}
-	if len(c.outbox.waiting) > 0 {
-		return c.takeChoice(), 0, false
+	if text := c.takeChoice(); text != nil || c.holdsFixes() {
+		return text, 0, false
 	}
 	if len(c.undated) > 0 { // the connection is ending
 		return nil, 0, false

@@ -28,8 +28,8 @@
 //	    retry_after_ms is obeyed once.
 //	L5  Run owns every goroutine and ends them before it returns.
 //	L6  Protective choices are sent one at a time, in the order of all calls. While
-//	    one waits, no fix and no still is sent. After 2 s without a socket they go over
-//	    HTTP, where the newest fix precedes an SOS if no other choice waits.
+//	    one other than an SOS waits, no fix and no still is sent. After 2 s without a socket
+//	    they go over HTTP, where the newest fix precedes an SOS if no other choice waits.
 //	L7  Only fixes that the program reported are sent, and only with a token of the
 //	    first token's user.
 package kith

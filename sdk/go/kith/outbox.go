@@ -38,7 +38,7 @@ type outbox struct {
 }
 
 // Choices returns the protective choices that the server has not confirmed yet, oldest first.
-// No fix is sent while there are any, except one for an SOS without a socket.
+// No fix is sent while any of them is a restriction, that is, anything but an SOS.
 func (c *Client) Choices() []Choice {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -150,7 +150,7 @@ func (o *outbox) rewind() {
 // takeChoice returns the frame of the first choice, or nil if it is not due. The caller holds c.mu.
 func (c *Client) takeChoice() []byte {
 	o := &c.outbox
-	if o.id != "" || o.paused {
+	if len(o.waiting) == 0 || o.id != "" || o.paused {
 		return nil
 	}
 	o.id = c.nextID()
@@ -175,6 +175,7 @@ func (c *Client) choiceAnswered(a answer) {
 			c.nudge()
 		})
 		o.paused = true
+		c.nudge() // fixes may pass an SOS now
 	default:
 		c.remove(0, "refused", a)
 		if r := c.rooms[ch.leaves()]; r != nil {
@@ -209,6 +210,23 @@ func (c *Client) cancelSOS() {
 
 // holds reports whether a choice up to the number n is waiting.
 func (o *outbox) holds(n uint64) bool { return len(o.waiting) > 0 && o.waiting[0].n <= n }
+
+// holdsFixes reports whether fixes and stills must wait for the outbox. The caller holds c.mu.
+func (c *Client) holdsFixes() bool {
+	o := &c.outbox
+	if len(o.waiting) == 0 {
+		return false
+	}
+	if restricts := slices.ContainsFunc(o.waiting, func(ch *choice) bool { return !ch.isSOS() }); restricts {
+		return true
+	}
+	// Friends need the positions most when the server cannot store the SOS.
+	if sosFailed := o.retry > 0; sosFailed {
+		return false
+	}
+	// A command behind the SOS, such as the end of a hide, decides how the server treats later fixes.
+	return len(c.commands) > 0
+}
 
 func (o *outbox) leaves(room string) bool {
 	return slices.ContainsFunc(o.waiting, func(ch *choice) bool { return ch.leaves() == room })

@@ -64,7 +64,7 @@ func (c *Client) rest(every, early time.Duration) (next time.Duration, said bool
 		return every, false
 	}
 	c.still = true
-	return every, len(c.outbox.waiting) == 0 && (located || c.pending.len() == 0)
+	return every, !c.holdsFixes() && (located || c.pending.len() == 0)
 }
 
 // takeStill returns the still that is due, or nil. If the session does not know the position, it
