@@ -137,7 +137,7 @@ func TestC2_AnSOSMadeOfflineIsCancelledOrSent(t *testing.T) {
 	press := func() {
 		tb.click("#sos button")
 		tb.click("dialog[open] .danger")
-		tb.has("#my-sos [role=alert]", "Your SOS is waiting to be sent. Call for help in another way.")
+		tb.has("#my-sos [role=alert]", "Your SOS has not been delivered. Call for help in another way.")
 	}
 
 	tb.disconnected(sockets, func() {
@@ -157,7 +157,7 @@ func TestC2_AnSOSMadeOfflineIsCancelledOrSent(t *testing.T) {
 	tb.disconnected(sockets, func() {
 		press()
 		tb.reloadWith("alice", `"sos"`)
-		tb.has("#my-sos", "waiting to be sent")
+		tb.has("#my-sos", "has not been delivered")
 	})
 	tb.has("#my-sos", "Your SOS is on.")
 }

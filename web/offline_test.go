@@ -75,11 +75,11 @@ func TestW10_ThePageOpensWithoutTheServer(t *testing.T) {
 		tb.run(chromedp.Navigate(address))
 		tb.click("#sos button")
 		tb.click("dialog[open] .danger")
-		tb.has("#my-sos", "waiting to be sent")
+		tb.has("#my-sos", "has not been delivered")
 		tb.onScreen("#test-connection")
 		tb.review("offline")
 		tb.reloadWith("anna", `"sos"`)
-		tb.has("#my-sos", "waiting to be sent")
+		tb.has("#my-sos", "has not been delivered")
 
 		release.Store(1)
 		network.setCut(false)

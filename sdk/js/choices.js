@@ -36,6 +36,9 @@ export function isProtective({ type, op, on, mode, until }) {
   }
 }
 
+/** Whether a waiting choice is an SOS. Every other one is a restriction, which no fix may overtake. @param {Entry} entry */
+export const startsSOS = ({ message }) => message.type === "sos";
+
 /** Whether an earlier choice need not be sent because of a later one. @param {Message} later @param {Message} earlier */
 export function replaces(later, earlier) {
   if (Object.keys({ ...later, ...earlier }).every((field) => later[field] === earlier[field])) return true;

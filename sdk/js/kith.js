@@ -101,7 +101,7 @@ export class KithClient extends Commands {
   }
 
   #makeQueues() {
-    const parts = { clock: this.#clock, times: this.#times, time: this.#time, requests: this.#requests, send: (frame) => this.#socket.send(frame) };
+    const parts = { clock: this.#clock, times: this.#times, time: this.#time, requests: this.#requests, send: (frame) => this.#socket.send(frame), flush: () => this.#reporter.flush() };
     this.#store = new Store(this.#opt.storage, {
       device: this.#opt.device,
       clock: this.#clock,
@@ -120,7 +120,7 @@ export class KithClient extends Commands {
       journal: this.#store.journal,
       silent: () => this.#ended(LOST, "the server did not answer a choice", true),
       left: (event) => this.#onChoice(event),
-      changed: (choices) => (this.#emit("choices", choices), this.#reporter.flush()),
+      changed: (choices) => this.#emit("choices", choices),
     });
     this.#reporter = new Reporter({ ...parts, store: this.#store, outbox: this.#outbox, pending: (size) => this.#emit("pending", size) }, this.#opt);
     this.#fallback = new Fallback({

@@ -1,7 +1,7 @@
 // @ts-check
 // Keeps protective choices until the server has answered them, and keeps all requests in the order of their calls.
 
-import { answered, frameOf, inServerTime, isChoice, isProtective, replaces, shown } from "./choices.js";
+import { answered, frameOf, inServerTime, isChoice, isProtective, replaces, shown, startsSOS } from "./choices.js";
 import { randomName } from "./device.js";
 import { KithError } from "./rules.js";
 import { Timers } from "./timers.js";
@@ -24,6 +24,7 @@ import { Timers } from "./timers.js";
  * @property {import("./journal.js").Journal} journal
  * @property {(frame: object) => void} send
  * @property {() => void} silent Ends a connection that has not answered.
+ * @property {() => void} flush Sends the fixes that are no longer held back.
  * @property {(choices: readonly Choice[]) => void} changed
  * @property {(event: ChoiceEvent) => void} left
  */
@@ -34,7 +35,7 @@ const RETRY_MS = 1_000;
 const MOST_RETRY_MS = 10_000;
 
 /** @param {Waiting} waiting */
-const isSOS = ({ entry }) => entry.message.type === "sos";
+const isSOS = ({ entry }) => startsSOS(entry);
 
 export class Outbox {
   /** @type {readonly Choice[]} */
@@ -81,7 +82,18 @@ export class Outbox {
 
   /** Whether an SOS waits, and no other choice. */
   get onlySOS() {
-    return this.#queue.length === 1 && isSOS(this.#queue[0]);
+    return !this.empty && this.#queue.every(isSOS);
+  }
+
+  /** Whether fixes and stills must wait. */
+  get holdsFixes() {
+    if (this.empty) return false;
+    if (!this.onlySOS) return true;
+    // Friends need the positions most when the server cannot store the SOS.
+    const sosFailed = this.#retryMs > 0;
+    if (sosFailed) return false;
+    // A request behind the SOS, such as the end of a hide, decides how the server treats later fixes.
+    return this.#parts.requests.queued;
   }
 
   /** Returns the oldest choice for a request over HTTP, and the function that takes its answer. */
@@ -186,6 +198,7 @@ export class Outbox {
     if (error?.temporary) {
       this.#defer(waiting.calls, error.code, error.message);
       this.#pause();
+      this.#parts.flush();
       return true;
     }
     this.#finish(waiting, error, answer);
@@ -349,5 +362,6 @@ export class Outbox {
   #changed() {
     this.now = this.#list();
     this.#parts.changed(this.now);
+    this.#parts.flush();
   }
 }

@@ -1,5 +1,5 @@
 // @ts-check
-// Sends fixes and stills, but only while no choice waits, here or in the storage.
+// Sends fixes and stills, but only while no restriction waits, here or in the storage.
 
 import { Buffer, fixOf } from "./buffer.js";
 import { Pacer } from "./pacer.js";
@@ -177,7 +177,7 @@ export class Reporter {
   /** @param {boolean} [justRead] The stored choices have just been read. */
   flush(justRead = false) {
     const { requests, outbox, store, times, send } = this.#parts;
-    if (!this.#open || this.#preparing || this.#again || !requests.released || !outbox.empty) return;
+    if (!this.#open || this.#preparing || this.#again || !requests.released || outbox.holdsFixes) return;
     if (this.buffer.uncorrected || (store.choiceWaits && !store.failing)) return void this.prepare();
     if (store.withholds) return this.#timers.after("storage", times.repeat, () => void this.prepare());
     if (!justRead && (this.buffer.unsent || this.#still) && this.#awaitsPeek()) return;

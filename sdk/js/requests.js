@@ -46,6 +46,11 @@ export class Requests {
     return this.#started;
   }
 
+  /** Whether a request has not been sent yet. */
+  get queued() {
+    return [...this.#waiting.values()].some(({ send }) => send !== undefined);
+  }
+
   /** The number of the last request. */
   get last() {
     return this.#lastID;

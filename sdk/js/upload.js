@@ -3,7 +3,7 @@
 
 import { apiURL, socketURL, userOf } from "./address.js";
 import { fixOf } from "./buffer.js";
-import { answered, frameOf, shown } from "./choices.js";
+import { answered, frameOf, shown, startsSOS } from "./choices.js";
 import { CLOCK, within } from "./clock.js";
 import { callAPI } from "./http.js";
 import { Queues, UNKNOWN, keepsChoices } from "./owner.js";
@@ -46,6 +46,8 @@ class Upload {
   #token;
   #seq = 0;
   #readable = false;
+  /** Why the server has just refused an SOS for the moment. @type {KithError | undefined} */
+  #sosError;
   /** @type {Fix[]} */
   #fixes = [];
   /** Those that could not be stored. @type {Fix[]} */
@@ -167,14 +169,35 @@ class Upload {
     const corrected = this.#time.correctAll(uncorrected, this.#clock.now());
     this.#fixes = this.#fixes.filter((fix) => !fix.uncorrected).concat(corrected).sort((a, b) => a.ts - b.ts);
     await this.#storage(() => this.#queues.put(this.#user, { fixes: corrected }, this.#seq));
-    while (this.#choices.length + this.#fixes.length > 0) {
-      if (this.#choices.length > 0) await this.#sendChoice();
-      else if (this.#result.error && this.#queues.knownChoices(this.#user)?.some((key) => !this.#answered(key))) return;
+    while (this.#choiceDue || this.#fixes.length > 0) {
+      if (this.#choiceDue) await this.#sendChoice().catch((error) => this.#passSOS(error));
+      else if (this.#result.error && this.#hasUnreadChoice) return;
       else await this.#sendFixes();
       // A client may have made a choice, or cancelled an SOS, meanwhile.
       const choices = await this.#storage(() => this.#queues.choices(this.#user));
       if (choices) this.#choices = choices.value.filter(({ key }) => !this.#answered(key));
     }
+    if (this.#sosError && this.#choices.length > 0) throw this.#sosError;
+  }
+
+  /** Whether a choice must be sent before the next fix. */
+  get #choiceDue() {
+    return this.#choices.some((entry) => !startsSOS(entry) || this.#sosError === undefined);
+  }
+
+  /** Whether the storage's index has a choice that could not be read. */
+  get #hasUnreadChoice() {
+    const isRead = (/** @type {string} */ key) => this.#answered(key) || this.#choices.some((entry) => entry.key === key);
+    return this.#queues.knownChoices(this.#user)?.some((key) => !isRead(key));
+  }
+
+  /**
+   * Lets the fixes pass an SOS that the server cannot store now. Any other failure of a choice ends the upload.
+   * @param {KithError} error
+   */
+  #passSOS(error) {
+    if (!error?.temporary || !this.#choices.every(startsSOS)) throw error;
+    this.#sosError = error;
   }
 
   /** @param {string} key */
@@ -194,6 +217,7 @@ class Upload {
   async #sendFixes() {
     const fixes = this.#fixes.slice(0, MOST_IN_REQUEST);
     const { refused } = await this.#post("fixes", { fixes, ...(fixes.length < this.#fixes.length && { more: true }) });
+    this.#sosError = undefined; // the server stores again
     const refusals = refused?.length ?? 0;
     this.#result.refused.fixes += refusals;
     this.#result.sent.fixes += fixes.length - refusals;

@@ -92,7 +92,7 @@ function Waiting({ live }) {
   };
   const overdue = live.choices.overdue.some(isSOS);
   return html`<div class="banner sos unsent" id="my-sos">
-    <p role="alert">${overdue ? html`<b>Your SOS is waiting to be sent.</b> Call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
+    <p role="alert">${overdue ? html`<b>Your SOS has not been delivered.</b> Call for help in another way.` : html`<b>Sending your SOS…</b> ${disclaimer}`}</p>
     ${overdue && html`<p>Your friends may not know yet. Kith keeps trying while this page is open.</p>`}
     <div class="buttons"><button onClick=${leaving(cancel)}>Cancel SOS</button></div></div>`;
 }
@@ -113,7 +113,7 @@ function Own({ live, sos: { told, unhide } }) {
     : seen ? `Seen by ${seen.join(", ")}.` : `${told ? reachText(told) : "Friends you share with can see it."} Nobody has seen it yet.`;
   return html`<div class="banner sos" id="my-sos">
     <p role="alert"><b>Your SOS is on.</b> ${audience} ${disclaimer}</p>
-    ${live.choices.overdue.some(isSOS) && html`<p role="alert"><b>It is waiting to be sent again.</b> Call for help in another way.</p>`}
+    ${live.choices.overdue.some(isSOS) && html`<p role="alert"><b>Your repeated SOS has not been delivered.</b> Call for help in another way.</p>`}
     ${error && html`<p role="alert"><b>It could not be ended.</b> ${error}</p>`}
     ${hides.length > 0 && html`<p>${unhideText(live, hides)}</p>`}
     <div class="buttons"><button disabled=${busy} onClick=${leaving(end)}>End SOS</button>

@@ -44,6 +44,15 @@ final Map<String, WorldTest> fallbackTests = {
     await w.pass(60000);
     same(_column(posts, 'lat').skip(3), [3.0]);
   },
+  'each attempt of an SOS takes the newest fix': (w) async {
+    final posts = _withoutSocket(w, List.filled(4, (503, ''), growable: true));
+    w.client.startSos().ignore();
+    w.client.report(Fix(1, 0));
+    await w.pass(2000);
+    w.client.report(Fix(2, 0));
+    await w.pass(1000);
+    same(_column(posts, 'lat'), [1.0, null, 2.0, null]);
+  },
   'no fix overtakes a hide that follows the SOS': (w) async {
     final posts = _withoutSocket(w, [(200, '{"friends":2}'), (503, '')]);
     w.client.startSos().ignore();
@@ -76,7 +85,7 @@ final Map<String, WorldTest> fallbackTests = {
     w.client.startSos().ignore();
     await w.pass(4000);
     await w.accept();
-    await w.ok();
+    await w.say({'type': 'ok', 'id': w.socket.of('sos').single['id']});
     await w.pass(20000);
     same(_column(posts), ['fix', 'sos']);
     final (sos, fix) = (w.socket.of('sos').single, w.socket.fixes.single);

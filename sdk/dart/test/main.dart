@@ -15,6 +15,7 @@ import 'recovery_tests.dart';
 import 'socket_tests.dart';
 import 'state_tests.dart';
 import 'upload_tests.dart';
+import 'waiting_sos_tests.dart';
 import 'world.dart';
 
 Future<void> main(List<String> arguments) async {
@@ -32,6 +33,7 @@ Future<void> main(List<String> arguments) async {
         ...queueTests,
         ...recoveryTests,
         ...outboxTests,
+        ...waitingSosTests,
         ...fallbackTests,
         ...uploadTests,
         ...readmeTests,

@@ -77,6 +77,23 @@ final Map<String, WorldTest> uploadTests = {
     await w.ok();
     same(w.socket.lats, [1.0, 1.0, 1.0, 1.0, 2.0, 3.0]);
   },
+  'an SOS that cannot be stored holds back no upload, but a hide behind it does': (w) async {
+    final client = w.create(stored: 'alice')..startSos().ignore();
+    w.responses.addAll([_time(w), (503, ''), _accepted(1), (503, '')]);
+    var result = await _upload(w, [1]);
+    same((result.sent, result.choices.length, result.error?.temporary), (1, 1, true));
+
+    w.responses.addAll([_time(w), (503, ''), _accepted(1), (200, '{}')]);
+    result = await _upload(w, [2]);
+    same((result.sent, result.choices.length, result.error), (1, 0, null));
+
+    client
+      ..startSos().ignore()
+      ..share(ShareMode.none).ignore();
+    w.responses.addAll([_time(w), (503, ''), _accepted(1)]);
+    result = await _upload(w, [3]);
+    same((result.sent, result.pending, result.choices.length), (0, 1, 2));
+  },
   'D10 an upload heeds choices and a sign-out that happen while it runs': (w) async {
     final client = w.create(stored: 'alice');
     w.responses.addAll([_time(w), _accepted(1000), (200, '{}')]);

@@ -64,6 +64,15 @@ test("no fix overtakes a hide that follows the SOS, even that of another tab", a
   }
 });
 
+test("each attempt of an SOS takes the newest fix", async () => {
+  const { client, after } = await withoutSocket(Array(4).fill([503, ""]));
+  follow(client.sos(true));
+  client.fix({ lat: 1, lng: 0 });
+  assert.deepEqual(column(await after(2000), "lat"), [1, undefined]);
+  client.fix({ lat: 2, lng: 0 });
+  assert.deepEqual(column(await after(1000), "lat"), [2, undefined]);
+});
+
 test("only the server's answer removes a choice", async () => {
   const { w, client, after } = await withoutSocket(
     [[401, '{"code":"unauthorized"}'], [403, "<html>"], [200, "<html>"], [200, "null"], [404, '{"code":"not_found"}'], null, [200, '{"refused":{"code":"conflict"}}']],

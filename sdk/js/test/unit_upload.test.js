@@ -67,6 +67,42 @@ test("no fix is uploaded while a choice has no answer", async () => {
   }
 });
 
+test("an SOS that cannot be stored holds back no upload, but a hide behind it does", async () => {
+  for (const hides of [false, true]) {
+    const storage = testStorage();
+    const w = await offline({ storage });
+    follow(w.client.sos(true));
+    if (hides) follow(w.client.share({ mode: "none" }));
+    await settle();
+    const { upload } = server(storage, w.clock, (path) => (path === "me/choices" ? 503 : undefined));
+    const { waiting, error } = await upload({ fixes: some(2) });
+    assert.deepEqual([waiting, error?.code], [{ choices: w.client.choices, fixes: hides ? 2 : 0 }, "status 503"]);
+  }
+});
+
+test("an upload repeats an SOS once the server has stored the fixes", async () => {
+  const storage = testStorage();
+  const w = await offline({ storage });
+  follow(w.client.sos(true));
+  await settle();
+  const { posts, upload } = server(storage, w.clock, (path) => (path === "me/choices" && posts.length === 0 ? 503 : undefined));
+  const { waiting, error } = await upload({ fixes: some(2) });
+  assert.deepEqual([posts.map(({ type }) => type), waiting, error], [["fixes", "me/choices"], { choices: [], fixes: 0 }, undefined]);
+});
+
+test("an upload that has passed an SOS stops at a new hide", async () => {
+  const storage = testStorage();
+  const w = await offline({ storage });
+  follow(w.client.sos(true));
+  await settle();
+  const { upload } = server(storage, w.clock, (path) => {
+    if (path === "fixes") follow(w.client.share({ mode: "none" }));
+    return path === "me/choices" ? 503 : undefined;
+  });
+  const { waiting } = await upload({ fixes: some(1001) });
+  assert.deepEqual([waiting.choices.length, waiting.fixes], [2, 1]);
+});
+
 test("an upload renews a refused token, but takes no other user's", async () => {
   for (const [user, n] of /** @type {const} */ ([["alice", 1], ["bob", 0]])) {
     const { upload } = server(testStorage(), new FakeClock(), (_, __, token) => (token?.endsWith("old") ? 401 : undefined));

@@ -5,7 +5,7 @@ enum FriendAction { request, accept, decline, remove, block, unblock }
 /// One device of one user. It reconnects automatically, and resends fixes until they are acknowledged.
 ///
 /// Requests wait up to 20 s for a connection, and fail with a [KithException]. A protective choice, such as a hide
-/// or an SOS, stays in [choices] after its call has failed, and is sent before any fix.
+/// or an SOS, stays in [choices] after its call has failed, and all but an SOS hold back fixes.
 final class KithClient {
   /// Give either [token] or, for a room's guest, [invite]. The README describes the options.
   KithClient({

@@ -24,6 +24,18 @@ final class _Outbox {
   bool _sending = false;
   int _failures = 0;
 
+  /// Whether fixes and stills must wait.
+  bool get holdsFixes {
+    if (_list.all.isEmpty) return false;
+    final restricts = _list.all.any((entry) => !entry.isSos);
+    if (restricts) return true;
+    // Friends need the positions most when the server cannot store the SOS.
+    final sosFailed = _failures > 0;
+    if (sosFailed) return false;
+    // A request behind the SOS, such as the end of a hide, decides how the server treats later fixes.
+    return _session.requests.queued;
+  }
+
   bool isLeaving(String room) =>
       _list.all.any((entry) => entry.message['op'] == 'leave' && entry.message['room'] == room);
 
@@ -91,7 +103,6 @@ final class _Outbox {
       _fail(entry, _stillWaiting(error));
       if (connection == _session.connection) _retry(connection, error);
     } else {
-      _failures = 0;
       final outcome = error == null ? ChoiceOutcome.confirmed : ChoiceOutcome.refused;
       if (_list.all.contains(entry)) _settle(entry, outcome, answer: answer, error: error);
     }
@@ -108,6 +119,11 @@ final class _Outbox {
   }
 
   void _settle(_Command entry, ChoiceOutcome outcome, {_Json? answer, KithException? error}) {
+    if (entry == _list.all.firstOrNull) {
+      // The next choice does not wait out this one's pause.
+      _pausedOn = null;
+      _failures = 0;
+    }
     _list.remove(entry);
     _onSettled(entry.message, confirmed: error == null);
     error == null ? _takeCalls(entry).forEach((call) => call.answer.complete(answer)) : _fail(entry, error);

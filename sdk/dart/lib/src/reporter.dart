@@ -18,7 +18,7 @@ final class _Reporter {
   _FixQueue get queue => _store.fixes;
   _Clock get _clock => _session.clock;
   int get _staleBefore => _clock.serverNow - _session.config!.staleAfter.inMilliseconds;
-  bool get _maySend => _session.requests.released && !_store.hasUnreadChoices && _store.choices.all.isEmpty;
+  bool get _maySend => _session.requests.released && !_store.hasUnreadChoices && !_session._client._outbox.holdsFixes;
 
   /// Returns the fix's sequence number, or null if the device is at rest and [mayOmit] it.
   int? report(Fix fix, {required bool mayOmit}) {
@@ -97,7 +97,7 @@ final class _Reporter {
     if (connection.sent == before) connection.send('{"type":"pong"}');
   }
 
-  /// Sends what the rate limits allow. Waiting choices go first, because one of them may hide the user.
+  /// Sends what the rate limits allow. Waiting restrictions go first, because one of them may hide the user.
   void flush() {
     final connection = _session.connection;
     if (_maySend && _clock.sure) queue.correct();

@@ -30,6 +30,9 @@ final class _Requests {
   /// Whether there is a connection on which queued requests can be sent.
   bool released = false;
 
+  /// Whether a request has not been sent yet.
+  bool get queued => _pending.values.any((request) => request.send != null);
+
   /// Adds a request, which [send] transmits with the given id. An [urgent] one overtakes the queue and has a higher
   /// limit, so that a full queue cannot prevent token renewal or rejoining rooms.
   Future<_Json> add(void Function(String id) send, {bool urgent = false}) {

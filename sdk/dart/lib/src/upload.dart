@@ -76,21 +76,34 @@ final class _Upload {
   final refused = <KithException>[];
   final settled = <ChoiceSettled>[];
   KithException? error;
+  KithException? _sosError; // why the server has just refused an SOS for the moment
   String? _token;
   bool _renewed = false; // since the last accepted request
   int sent = 0;
 
   Duration get _left => _watch.elapsed < _limit ? _limit - _watch.elapsed : throw _timedOut;
 
-  /// Chooses the next request. It runs under the lock, so no fix overtakes a choice that was stored before it.
+  /// Chooses the next request. It runs under the lock, so no fix overtakes a restriction that was stored before it.
   Future<void> Function()? next() {
     final choice = store.choices.all.firstOrNull;
     if (store.signedOut || store.hasUnreadChoices || (choice == null && store.fixes.length == 0)) return null;
     if (_token == null) return () => _fetchToken(refused: false);
     if (clock.ahead == null) return _measureClock;
-    if (choice != null) return () => _sendChoice(choice);
+    if (choice != null) {
+      final sosError = _sosError;
+      if (sosError == null || !_onlySos) return () => _sendChoice(choice).onError<KithException>(_passSos);
+      if (store.fixes.length == 0) return () => Future.error(sosError);
+    }
     final (fixes, more) = store.fixes.batch();
     return () => _sendFixes(fixes, more: more);
+  }
+
+  bool get _onlySos => store.choices.all.every((entry) => entry.isSos);
+
+  /// Lets the fixes pass an SOS that the server cannot store now. Any other failure of a choice ends the upload.
+  void _passSos(KithException error, StackTrace _) {
+    if (!error.temporary || !_onlySos) throw error;
+    _sosError = error;
   }
 
   Future<void> _fetchToken({required bool refused}) async {
@@ -118,6 +131,7 @@ final class _Upload {
   Future<void> _sendFixes(List<_Queued> fixes, {required bool more}) async {
     final answer = await _post(['fixes'], {'fixes': fixes.map((fix) => fix.json).toList(), if (more) 'more': true});
     if (answer == null) return;
+    _sosError = null; // the server stores again
     final errors = answer.objects('refused', (row) => _refusal(row, fixes.asMap()[row['index']]?.seq));
     sent += answer.get<int>('accepted');
     refused.addAll(errors);
