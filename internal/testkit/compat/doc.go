@@ -1,7 +1,8 @@
 // Package compat holds the tests behind `make compat`: data written by a release must open
 // whole.
 //
-// The files in testdata were written by released binaries, and are named by schema version:
+// The files in testdata were written by released binaries, and are named by schema version.
+// A release that shares its schema with an earlier one adds its number:
 //
 //	0.1  79dcd92  sqlite-2
 //	0.2  b5dc03c  sqlite-12
@@ -11,6 +12,7 @@
 //	0.6  bf30d8b  sqlite-30, postgres-19
 //	0.7  c994e27  sqlite-36, postgres-25
 //	0.8  1c10b9f  sqlite-40, postgres-30
+//	0.9  774cd14  sqlite-40-0.9, postgres-31
 //
 // NAME.db.gz is an SQLite file, NAME.sql.gz is a PostgreSQL dump, and the folder NAME holds the
 // objects of the archive. NAME.json has that binary's responses, push messages and webhook

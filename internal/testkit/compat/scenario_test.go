@@ -36,6 +36,11 @@ func stop(user presence.PublicID, lat float64) call {
 	return call{User: user, Path: "/v1/fixes", Post: jsonf(`{"device":"phone","fixes":[{"seq":%d,"ts":%[1]d,"lat":%.4f,"lng":9.52,"mock":true}]}`, ago(0), lat)}
 }
 
+// sighting is a call that sends a measured fix from one of Mia's devices.
+func sighting(device string, ts int64, lat, speed float64) call {
+	return call{User: "mia", Path: "/v1/fixes", Post: jsonf(`{"device":%q,"fixes":[{"seq":%d,"ts":%[2]d,"lat":%v,"lng":8.5,"acc":10,"speed":%v}]}`, device, ts, lat, speed)}
+}
+
 func ownTracks(key string, lat float64) call {
 	return call{Key: key, Path: "/owntracks", Post: jsonf(`{"_type":"location","lat":%v,"lon":9.52,"tst":%d}`, lat, time.Now().Unix())}
 }
@@ -91,6 +96,8 @@ func (s *site) populate() (keys credentials) {
 	send("ivy", "PUT", "/v1/me/push", `{"ntfy":%q,"token":"tk_ivy"}`, s.topic)
 	send("bob", "PUT", "/v1/me", `{"share_arrivals":true}`)
 	s.do(t, call{Key: keys.browser, Path: "/v1/me/introductions", Post: jsonf(`{"a":"bob","b":"carol"}`)})
+	s.do(t, call{Key: keys.browser, Path: "/v1/me/introductions", Post: jsonf(`{"a":"carol","b":"dave"}`)})
+	send("carol", "DELETE", "/v1/me/introductions/dave", "") // the refusal is stored
 	send("hugo", "PUT", "/v1/me/places/work", `{"name":"Work","lat":47.3,"lng":9.52,"radius_m":100}`) // his app gets it once, as a region
 
 	// Each tier of history gets rows. One archived day has a late fix and a pending deletion.
@@ -130,6 +137,11 @@ func (s *site) populate() (keys credentials) {
 	s.await(call{User: "alice", Path: "/v1/ws", Frame: "sos"}, "lat")
 	send("alice", "PUT", "/v1/me/sos/seen/bob", "")
 	command("dave", `"type":"share","mode":"none"`)
+	// Mia leaves her tablet at home.
+	s.do(t, sighting("tablet", ago(30*time.Second), 45, 0))
+	s.do(t, sighting("phone", ago(25*time.Second), 45, 0))
+	s.do(t, sighting("phone", ago(0), 45.01, 40))
+	s.await(call{User: "mia", Path: "/v1/ws", Frame: "self"}, "45.01")
 	keys.pooled = s.populateGatherings(command)
 	send("", "PUT", "/v1/users/dave/suspension", "")
 	send("", "POST", "/v1/users/frank/disconnect", "")
@@ -207,6 +219,8 @@ func (s *site) interview(keys credentials) (calls []call) {
 	ask(call{User: "ivy", Method: "POST", Path: "/v1/me/push/test"}, "")
 	ask(call{User: "hugo", Path: "/v1/nearby"}, live, "bob")
 	ask(ownTracks(keys.app, 47.12), "")
+	ask(sighting("tablet", ago(0), 45, 0), "")
+	ask(call{User: "mia", Path: "/v1/ws", Frame: "self"}, live, "phone", "45.01")
 	ask(stop("bob", 47.16), "")
 	ask(call{User: "bob", Path: "/v1/me/sos", Post: jsonf(`{"on":false}`)}, "")
 	ask(call{Path: "inbox"}, "id ts timestamp n", "push place bob home left", "push place bob school arrived", "push sos bob false",

@@ -231,9 +231,9 @@ func exchange(ctx context.Context, t require.TestingT, url, token string, c call
 	conn, _, err := websocket.Dial(ctx, url, &websocket.DialOptions{Subprotocols: []string{"kith.v1.json"}})
 	require.NoError(t, err)
 	defer conn.Close(websocket.StatusNormalClosure, "")
-	connect := map[string]string{"type": "connect", "token": token, "device": "tab"}
+	connect := map[string]any{"type": "connect", "token": token, "device": "tab", "self": c.Frame == "self"}
 	if c.Invite != "" {
-		connect = map[string]string{"type": "connect", "invite": c.Invite}
+		connect = map[string]any{"type": "connect", "invite": c.Invite}
 	}
 	require.NoError(t, wsjson.Write(ctx, conn, connect))
 	for {
