@@ -100,8 +100,8 @@ type Checkpoint struct {
 
 	Recalled bool            // Devices include the stored record of the leading device, and are newer
 	Restored bool            // Fixes are from before a crash, and no fix has followed
-	Horizon  presence.Millis // no earlier late fix may be shown; release 0.8 does not send it
-	CutOff   bool            // see Detach; release 0.8 does not send it
+	Horizon  presence.Millis // no earlier late fix may be shown
+	CutOff   bool            // see Detach
 
 	Carried *Carried // nil = the new home reads friendships and settings from the store
 }
@@ -190,7 +190,6 @@ type Motion struct {
 	Doubts          uint8
 	Newest          *presence.Fix // nil = not known
 
-	// Release 0.8 does not send these.
 	Sighting  presence.DeviceSighting
 	Precise   presence.Fix    // where the last precise fix was, and until when
 	Requested presence.Millis // when the user asked for the device to lead; 0 = no request is waiting

@@ -57,7 +57,7 @@ type Change struct {
 	Room       *presence.Room   `cbor:",omitempty"` // after the change
 	RoomClosed presence.RoomKey `cbor:",omitempty"`
 	Enrolled   presence.UserID  `cbor:",omitempty"` // owns a new room without being present
-	Joined     presence.UserID  `cbor:",omitempty"` // has joined or created a room; not logged by release 0.8
+	Joined     presence.UserID  `cbor:",omitempty"` // has joined or created a room
 	Linked     *presence.Stay   `cbor:",omitempty"` // of the sharer in a new follow link
 	Departure  *Departure       `cbor:",omitempty"`
 	Banned     *Ban             `cbor:",omitempty"`

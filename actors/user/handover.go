@@ -207,7 +207,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 	if c.CutOff = t.conns > 0 || t.marked(cutOff); t.conns > 0 {
 		c.Until = max(c.Until, t.now+millis(t.cfg.Grace))
 	}
-	if p := t.position; p != nil && !t.marked(late) { // release 0.8 would show a late position to everybody
+	if p := t.position; p != nil && !t.marked(late) { // the new home would show a late position to everybody
 		fix := position.FixOf(p)
 		if t.precise() && fix.Coarse() {
 			c.Fixes = append(c.Fixes, presence.Fix{At: t.at, TS: t.locatedAt()})

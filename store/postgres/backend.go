@@ -17,8 +17,8 @@ import (
 const (
 	migrationKey = iota
 	eraseKey     // shared by the writes under sqlstore.Activity
-	_            // release 0.8 takes this key together with eraseKey,
-	_            // and this one together with accountsKey
+	_            // unused; the keys must keep their numbers across releases
+	_
 	accountsKey
 )
 

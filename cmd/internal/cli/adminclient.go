@@ -90,10 +90,10 @@ func (p nodePort) call(ctx context.Context, method, path string, out any, ok ...
 	return fmt.Errorf("%s %s returned %s; check that this is the port of a Kith node", method, url, resp.Status)
 }
 
-// health returns no State if the node does not tell, as in releases before 0.9.
+// health returns no State if the node does not answer.
 func (p nodePort) health(ctx context.Context) (h ports.Health) {
 	if p.call(ctx, http.MethodGet, "/v1/health", &h, http.StatusOK) != nil {
-		h.Summary = "Unknown: the node did not report its health; it may run an earlier release."
+		h.Summary = "Unknown: the node did not report its health."
 	}
 	return h
 }

@@ -72,7 +72,7 @@ func TestStatus_BeginsWithTheHealth(t *testing.T) {
 	for health, want := range map[string]string{
 		`{"state":"healthy","summary":"Healthy."}`:                                    "Healthy.\n",
 		`{"state":"degraded","summary":"Degraded.","problems":[{"text":"Do this."}]}`: "Degraded.\n  Do this.\n",
-		"": "Unknown: ", // an earlier release
+		"": "Unknown: ", // no answer
 	} {
 		port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, map[string]string{

@@ -42,7 +42,6 @@ type Others interface {
 	deliver(*host.Host, []actors.Delivery)
 	distrust()
 	restricted(presence.UserID)
-	outdated() bool // one of them runs an earlier release
 	resync(*host.Host)
 }
 
@@ -52,7 +51,6 @@ type Alone struct{ Pace time.Duration }
 func (Alone) committed(context.Context, *Applier, *store.Change, []actors.Delivery) {}
 func (Alone) distrust()                                                             {}
 func (Alone) restricted(presence.UserID)                                            {}
-func (Alone) outdated() bool                                                        { return false }
 func (a Alone) resync(h *host.Host)                                                 { h.Resync(a.Pace) }
 
 func (Alone) deliver(h *host.Host, messages []actors.Delivery) {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/peer"
 	"github.com/kith-nearby/kith/node/internal/routing"
@@ -62,10 +61,6 @@ func (n Cluster) deliver(h *host.Host, messages []actors.Delivery) {
 }
 
 func (n Cluster) restricted(user presence.UserID) { n.Others.Restricted(user) }
-
-func (n Cluster) outdated() bool {
-	return slices.ContainsFunc(n.Others.View().Others, func(m cluster.Member) bool { return m.Here() && m.Outdated })
-}
 
 func (n Cluster) distrust() {
 	n.Others.MissedChanges()

@@ -46,11 +46,11 @@ func (s Logins) Login(ctx context.Context, user presence.PublicID) (_ presence.U
 }
 
 // recall returns the login of a session that still runs on this node, or nil. Between sessions the
-// user may have been on another node, and release 0.8 does not log that a user has joined a room.
+// user may have been on another node.
 func (s Logins) recall(ctx context.Context, user presence.PublicID) (l *login) {
 	r, session := &s.Changes.logins, presence.Session(0)
 	r.locked(func() { l = r.byName[user] })
-	if lag, failing := s.Changes.Log.Lag(); l != nil && lag < maxLag && !failing && !s.Changes.Others.outdated() {
+	if lag, failing := s.Changes.Log.Lag(); l != nil && lag < maxLag && !failing {
 		session, _ = s.Here(ctx, l.user)
 	}
 	r.mu.Lock()
@@ -68,7 +68,7 @@ func (s Logins) read(ctx context.Context, user presence.PublicID) (*login, error
 	a, err := s.Read(ctx, user)
 	u := &a.User
 	l := &login{user: u.ID, public: user, self: ports.Self{Share: u.All, Card: u.Card, Access: u.Access}, asked: a.Asked || a.SOS, inRooms: a.InRooms}
-	if err == nil && !u.Access.Suspended && !s.Changes.Others.outdated() && r.add(l, asOf) { // the end of a suspension is not logged
+	if err == nil && !u.Access.Suspended && r.add(l, asOf) { // the end of a suspension is not logged
 		online, _ := s.Changes.Host.Sample(ctx, 1<<28) // all; after an error, none
 		r.sweep(online)
 	}

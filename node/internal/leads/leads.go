@@ -34,7 +34,7 @@ func NewWriter(db store.Leads) *Writer {
 }
 
 // entry is an element of the stored array. The first also has the fields of the whole record, because
-// release 0.8 reads only an array.
+// the stored form is an array in all releases.
 type entry struct {
 	presence.LeadDevice
 	Horizon presence.Millis `json:"horizon,omitempty"`

@@ -49,7 +49,7 @@ func (e Explainer) Why(ctx context.Context, viewer, other presence.PublicID) (no
 	now := e.Accounts.Now()
 	reason, because := forbidden(pair, v, u, edge.Millis(now))
 	if len(silent) > 0 && (v.Session == 0 || u.Session == 0 && reason == "" && !v.Sees) {
-		return none, edge.Unavailable("these nodes did not answer, or run an earlier release: " + strings.Join(silent, ", ") + "; see kith status")
+		return none, edge.Unavailable("these nodes did not answer: " + strings.Join(silent, ", ") + "; see kith status")
 	}
 	text := v.name + " sees " + u.name
 	switch {

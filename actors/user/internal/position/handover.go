@@ -46,12 +46,8 @@ func (s *Set) Resume(c *Context, from *actors.Checkpoint) Change {
 	}
 	fix := &from.Fixes[n-1]
 	t.change = Change{Kind: Replace, Fix: *fix, Heard: min(from.Heard, c.Now), Lasts: from.Lasts, Still: from.Still}
-	if d := t.leader(); !d.none() && d.last <= fix.TS && (!d.known() || d.fix.At == fix.At) {
-		if d.Mark(shown, true); !d.known() { // release 0.8 sends the leader's fix only as the position
-			d.vouched = min(fix.TS, t.change.Heard)
-			d.adopt(fix)
-			d.Mark(resting, from.Still)
-		}
+	if d := t.leader(); !d.none() && d.last <= fix.TS && d.known() && d.fix.At == fix.At {
+		d.Mark(shown, true)
 	}
 	t.Position, t.Heard = &presence.Position{At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed}, t.change.Heard
 	if t.settle(); t.change.Fix.Coarse() && !from.Fixes[0].Coarse() {
@@ -84,7 +80,7 @@ func (t *turn) resumeDevices(all []actors.DeviceCheckpoint) {
 		if m.JumpHeard != 0 {
 			d.jump = &jump{from: m.JumpFrom, to: m.JumpTo, elapsed: m.JumpElapsed, heard: m.JumpHeard, due: m.JumpHeard + t.JumpHold}
 		}
-		if m.Newest != nil && m.Newest.TS >= d.last { // release 0.8 sends the last precise fix instead (P1)
+		if m.Newest != nil {
 			d.adopt(m.Newest)
 		}
 		if m.Precise.At != (geo.Point{}) {

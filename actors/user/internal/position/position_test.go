@@ -91,16 +91,13 @@ func (c *caller) newSession() (reconnect func()) {
 	}
 }
 
-func (c *caller) handOver(edit func(*actors.Motion)) {
+func (c *caller) handOver() {
 	cp := &actors.Checkpoint{Heard: c.Heard, Devices: c.set.Checkpoint(&c.Context)}
 	if p := c.Position; p != nil {
 		if p.Coarse() && c.Precise != (geo.Point{}) {
 			cp.Fixes = []presence.Fix{{At: c.Precise}}
 		}
 		cp.Fixes, cp.Lasts = append(cp.Fixes, position.FixOf(p)), p.Lasts
-	}
-	for i := range cp.Devices {
-		edit(&cp.Devices[i].Motion)
 	}
 	defer c.newSession()()
 	c.Heard = cp.Heard
@@ -194,7 +191,7 @@ func TestAHandoverChangesNothing(t *testing.T) {
 			pause, event := s.pause(), s.next(stays.Now)
 			event(stays)
 			event(moves)
-			moves.handOver(func(*actors.Motion) {})
+			moves.handOver()
 			stays.pass(pause)
 			moves.pass(pause)
 			require.Equal(t, stays.Context, moves.Context, "seed %d, step %d", seed, step)
@@ -203,18 +200,13 @@ func TestAHandoverChangesNothing(t *testing.T) {
 }
 
 func TestP4_ATabletAtHomeStaysBehind(t *testing.T) {
-	// Release 0.8 neither sends nor keeps the other fields.
-	oldMotion := func(m *actors.Motion) {
-		if m.Sighting, m.Precise = (presence.DeviceSighting{}), (presence.Fix{}); m.Leads {
-			m.Newest = nil
-		}
-	}
+	// The stored records of release 0.8 have no sighting.
 	oldRecord := func(d *presence.LeadDevice) { d.Sighting = presence.DeviceSighting{} }
 	for name, meanwhile := range map[string]func(*caller){
-		"nothing":             func(*caller) {},
-		"a stray fix":         func(c *caller) { c.at("tablet", 2500, 0) },
-		"a handover from 0.8": func(c *caller) { c.handOver(oldMotion) },
-		"a restart from 0.8":  func(c *caller) { c.restart(oldRecord, func() { c.at("tablet", 0, 0) }) },
+		"nothing":            func(*caller) {},
+		"a stray fix":        func(c *caller) { c.at("tablet", 2500, 0) },
+		"a handover":         func(c *caller) { c.handOver() },
+		"a restart from 0.8": func(c *caller) { c.restart(oldRecord, func() { c.at("tablet", 0, 0) }) },
 	} {
 		for _, start := range []float64{0, -2000} {
 			t.Run(fmt.Sprint(name, " after it began at ", start), func(t *testing.T) {
