@@ -74,7 +74,7 @@ func (t *turn) granted(d, l device) bool {
 	case !t.wanted(d) || t.stale(d):
 		return false
 	case !d.sos:
-		return d.heard >= l.taken()
+		return d.vouched+rounding >= l.taken()
 	}
 	return d.last >= l.taken() || d.Conn == 0 && d.vouched >= l.taken()
 }
