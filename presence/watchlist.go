@@ -14,6 +14,9 @@ type Watchlist struct {
 	SOS    bool
 	Hides  bool // during the SOS, a share with one friend is not exact for good
 
+	SOSDevice    DeviceID // that has sent the SOS last; "" = not known
+	SOSRequested Millis   // when the server received that request; 0 = not known
+
 	AsOf    uint64   // a complete revision; each ShareRev of the list is at most 2³¹ older
 	Widened ShareRev // of the last new friendship or share that may have become exact
 
@@ -73,6 +76,7 @@ type Observation struct {
 	Friend UserID // of NearAlert; of SOSAlert, a new friend
 
 	Fix, Cell *Position // of SOSAlert: as `exact` and `area` friends see the user; nil = unchanged
+	Device    DeviceID  // of an SOSAlert that is On: its sender; "" = not known
 	Repeat    bool      // of SOSAlert: friends who were told before are told again
 }
 

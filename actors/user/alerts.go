@@ -18,6 +18,7 @@ type alerts struct {
 
 	fix, cell *presence.Position // last recorded for the SOS
 	sosAt     presence.Millis    // the earliest time of its next update
+	followed  bool               // the set knows of the device that has sent it
 	lowAt     presence.Millis    // when a low battery is recorded again, for friends who could not be told
 
 	unordered []presence.Fix  // of a backlog, at most maxFollowed; see backlog.go
@@ -27,7 +28,7 @@ type alerts struct {
 // empty is also true of a list without entries, which is kept only so that its Rev can reject
 // an older list from a read that is still under way.
 func (a *alerts) empty() bool {
-	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && a.lowAt == 0 &&
+	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && !a.followed && a.SOSDevice == "" && a.SOSRequested == 0 && a.lowAt == 0 &&
 		a.Stop == presence.Stop{} && a.GapFrom == 0 && a.GapTo == 0 && len(a.unordered) == 0 && a.orderAt == 0 && a.Power == presence.Power{}
 }
 
@@ -62,7 +63,9 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 		if m.Err != nil {
 			t.sync() // it reads the list too, and retries
 		} else {
-			t.watch(m.Value.(*presence.Watchlist))
+			if t.watch(m.Value.(*presence.Watchlist)); t.marked(listRead) { // otherwise the stored devices come first
+				t.followSender()
+			}
 			t.slim()
 		}
 	default:
@@ -90,6 +93,7 @@ func (t *turn) watch(list *presence.Watchlist) {
 	t.resumeWaits(&next.Watchlist)
 	if was != nil {
 		next.Hides = next.Hides || next.SOS && was.Hides // the list may have been read before a share changed
+		next.followed = was.followed && sameRequest(&was.Watchlist, list)
 		if len(next.Fences) > 0 {
 			next.Stop, next.GapFrom, next.GapTo, next.unordered, next.orderAt = was.Stop, was.GapFrom, was.GapTo, was.unordered, was.orderAt
 		}

@@ -10,6 +10,20 @@ func (s *State) sosOn() bool {
 	return a != nil && a.SOS
 }
 
+// sameRequest reports whether two lists have an SOS that was not sent again between them.
+func sameRequest(a, b *presence.Watchlist) bool {
+	return a.SOS && b.SOS && a.SOSDevice == b.SOSDevice && a.SOSRequested == b.SOSRequested
+}
+
+// followSender gives priority to the device that is stored with the SOS. The TakeLead of
+// that request reaches no actor that starts later, or that runs on another node.
+func (t *turn) followSender() {
+	if a := t.watching(); a != nil && a.SOSDevice != "" && !a.followed {
+		a.followed = true
+		t.apply(new(t.set.RestoreSOS(new(t.context()), a.SOSDevice, a.SOSRequested)), 0)
+	}
+}
+
 // withheld reports whether the position is kept from an SOS. An SOS has one position for all friends,
 // so one that some of them may not see must be the user's current one.
 func (t *turn) withheld() bool {

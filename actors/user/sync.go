@@ -113,6 +113,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	t.setName(m.Self)
 	t.loadHorizon(m)
 	t.loadLead(m.Lead)
+	t.followSender()
 	t.loadLifts(m)
 	if rev := max(m.AllRev, revision.Floor(m.AsOf)); rev >= max(t.fullRev(t.allRev), x.syncing.allRev) {
 		t.allRev = t.keepRev(rev)

@@ -16,10 +16,13 @@ var _ ports.SOSCalls = Service{}
 
 // SetSOS implements ports.SOS.
 func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixes ...presence.Fix) (int, error) {
-	o := &presence.Observation{Kind: presence.SOSAlert, User: user, On: on}
+	return s.setSOS(ctx, &presence.Observation{Kind: presence.SOSAlert, User: user, On: on}, fixes)
+}
+
+func (s Service) setSOS(ctx context.Context, o *presence.Observation, fixes []presence.Fix) (int, error) {
 	var p actors.OwnPosition
-	if on {
-		p = s.position(ctx, user, sosWait)
+	if o.On {
+		p = s.position(ctx, o.User, sosWait)
 		o.Fix, o.Cell = p.Fix, p.Cell
 	}
 	// The actor may have refused the fix that came with the call, as too old or too far away.
@@ -48,7 +51,8 @@ func (s Service) PressSOS(ctx context.Context, user presence.UserID, device pres
 	if device != "" {
 		s.Host.Send(actors.User(user), &actors.TakeLead{Device: device, SOS: true})
 	}
-	if friends, err = s.SetSOS(ctx, user, true, fixes...); err != nil {
+	o := &presence.Observation{Kind: presence.SOSAlert, User: user, On: true, Device: device}
+	if friends, err = s.setSOS(ctx, o, fixes); err != nil {
 		return 0, 0, err
 	}
 	s.awaitFirstAttempts(ctx, user)

@@ -93,7 +93,10 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 		case !on && !errors.Is(err, store.ErrNotFound):
 			return err
 		case on && o.On && pressed-max(was.since, was.pressed) < presence.SOSRepeat:
-			return tx.spreadSOS(&a, o, was, false)
+			if err := tx.spreadSOS(&a, o, was, false); err != nil {
+				return err
+			}
+			return tx.noteSender(o)
 		case on && o.On:
 			err = tx.spreadSOS(&a, o, was, true)
 		case on:
@@ -104,7 +107,7 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 			return nil
 		}
 		if err == nil {
-			_, err = changeWatchlist(tx.ctx, tx.loggedTx, o.User)
+			err = tx.noteSender(o)
 		}
 		if err != nil {
 			return err
@@ -112,6 +115,19 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 		return tx.publish(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: o.On, TS: tx.Now}, o.User, a.rev)
 	}))
 	return friends, err
+}
+
+// noteSender stores the device that has started or repeated an SOS. The user's actor learns it
+// from the watchlist, on whichever node it runs now or starts later.
+func (tx *alertTx) noteSender(o *presence.Observation) error {
+	if o.On {
+		const update = "UPDATE sos SET device = ?2, requested = ?3 WHERE user = ?1"
+		if _, err := tx.ExecContext(tx.ctx, update, int64(o.User), string(o.Device), int64(tx.Now)); err != nil {
+			return err
+		}
+	}
+	_, err := changeWatchlist(tx.ctx, tx.loggedTx, o.User)
+	return err
 }
 
 func (tx *alertTx) moveSOS(o *presence.Observation) error {

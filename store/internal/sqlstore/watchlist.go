@@ -2,6 +2,8 @@ package sqlstore
 
 import (
 	"context"
+	"strconv"
+	"strings"
 
 	"github.com/kith-nearby/kith/internal/revision"
 	"github.com/kith-nearby/kith/presence"
@@ -9,7 +11,8 @@ import (
 )
 
 // watchColumns are the part of a watchlist that is read with the row of user ?1.
-const watchColumns = `alerts_rev, EXISTS (SELECT 1 FROM sos WHERE user = ?1), EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1),
+const watchColumns = `alerts_rev, coalesce((SELECT requested || ' ' || device FROM sos WHERE user = ?1), ''),
+	EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND battery = 1),
 	NOT EXISTS (SELECT 1 FROM alert_choice WHERE friend = ?1 AND is_low = 1), exact_rev`
 
 // ownFriendships is joinedFriends with only the user's side, and with empty public ids.
@@ -25,6 +28,7 @@ const ownFriendships = `(SELECT coalesce(' ' || string_agg(CASE
 type watchlistRead struct {
 	presence.Watchlist
 	fences     []storedFence
+	sos        string // its time and device, in one column to save each login two lookups; "" = none is on
 	allWidened uint64 // when the share with everyone last became exact
 	// The latest revisions at which any share became exact: overall, and up to the floor of AsOf.
 	widened, widenedByFloor uint64
@@ -37,7 +41,7 @@ type storedFence struct {
 
 // fields returns the destinations for watchColumns.
 func (w *watchlistRead) fields() []any {
-	return []any{&w.Rev, &w.SOS, &w.Battery, &w.BatteryFine, &w.allWidened}
+	return []any{&w.Rev, &w.sos, &w.Battery, &w.BatteryFine, &w.allWidened}
 }
 
 // rest returns the remaining queries. They follow that of watchColumns, so they are at least as new as the revision.
@@ -65,6 +69,10 @@ func (w *watchlistRead) addWidening(rev uint64) {
 }
 
 func (w *watchlistRead) result() *presence.Watchlist {
+	if requested, device, on := strings.Cut(w.sos, " "); on {
+		at, _ := strconv.ParseInt(requested, 10, 64) // the column is an integer
+		w.SOS, w.SOSDevice, w.SOSRequested = true, presence.DeviceID(device), presence.Millis(at)
+	}
 	w.addWidening(w.allWidened)
 	w.Widened, w.Hides = revision.Shares(w.widened, 0, w.AsOf), w.Hides && w.SOS
 	for _, f := range w.fences { // they were read after AsOf

@@ -113,3 +113,27 @@ func (s *Set) Request(c *Context, id presence.DeviceID, sos bool) Change {
 	t.settle()
 	return t.change
 }
+
+// RestoreSOS is Request for an SOS that a device sent at an earlier time, perhaps to another session.
+func (s *Set) RestoreSOS(c *Context, id presence.DeviceID, requested presence.Millis) Change {
+	if c.Now-requested >= c.StaleAfter {
+		return Change{}
+	}
+	// The sender leads only until another device moves. An earlier session may have seen both.
+	if l := s.Leader(); l != nil && l.ID != id && (device{Device: l}).arrival() > requested {
+		return Change{}
+	}
+	i, t := s.add(c, id), turn{Set: s, Context: *c}
+	t.begin()
+	d := t.at(i)
+	d.requested, d.sos = requested, true
+	// Only a fix counts, because it is not known whether the device's stills came from a socket.
+	current := d.known() && !t.stale(d) && d.last >= t.leader().taken()
+	if current || d.known() && d.Is(leading) {
+		t.offer(d, &step{departed: d.departed})
+	} else {
+		t.reconsider()
+	}
+	t.settle()
+	return t.change
+}

@@ -243,7 +243,7 @@ func (s *Set) Link(d *Device, conn presence.ConnID) {
 	}
 	d.Radius = 0
 	d.Mark(Watching|AbsentEvents, false)
-	if h := s.stored(d); h != nil {
+	if h := s.stored(d); h != nil && !h.sos { // an SOS outlasts the connection
 		h.requested = 0
 	}
 	if s.Contested() {
