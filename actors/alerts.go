@@ -11,16 +11,19 @@ type ReadWatchlist struct{ User presence.UserID }
 // AskPosition asks where the user is. It is answered by an OwnPosition.
 type AskPosition struct {
 	silent
-	Ask Ask
+	Ask  Ask
+	Sent *presence.Fix // came with an SOS; nil = none
 }
 
 // OwnPosition is a user's position as friends see it.
 type OwnPosition struct {
 	Fix, Cell *presence.Position // for `exact` and `area`; nil = none that friends may know
 	Shares    presence.ShareRev
-	Deferred  presence.Millis // the time of a later, rough fix that says no more than Fix; 0 = none
-	Trusted   bool            // Fix is current, precise and confirmed
-	Loading   bool            // Cell may follow shortly
+	// Deprecated: Deferred is not set.
+	Deferred presence.Millis
+	Trusted  bool // Fix is current, precise and confirmed
+	Loading  bool // a better answer may follow shortly
+	Outdated bool // the session has had no fix, so friends may have seen a later one in an earlier session
 }
 
 // Closing says that the node is about to stop its actors, so that pending arrivals and departures are stored.

@@ -16,10 +16,8 @@ type alerts struct {
 	presence.Watchlist
 	checked bool // the list has been compared with the user's position and all friends
 
-	fix, cell *presence.Position // last recorded for the SOS
-	sosAt     presence.Millis    // the earliest time of its next update
-	followed  bool               // the set knows of the device that has sent it
-	lowAt     presence.Millis    // when a low battery is recorded again, for friends who could not be told
+	sos   sosState
+	lowAt presence.Millis // when a low battery is recorded again, for friends who could not be told
 
 	unordered []presence.Fix  // of a backlog, at most maxFollowed; see backlog.go
 	orderAt   presence.Millis // when places follow them
@@ -28,7 +26,7 @@ type alerts struct {
 // empty is also true of a list without entries, which is kept only so that its Rev can reject
 // an older list from a read that is still under way.
 func (a *alerts) empty() bool {
-	return a == nil || a.Empty() && !a.checked && a.fix == nil && a.cell == nil && a.sosAt == 0 && !a.followed && a.SOSDevice == "" && a.SOSRequested == 0 && a.lowAt == 0 &&
+	return a == nil || a.Empty() && !a.checked && a.sos == sosState{} && a.SOSDevice == "" && a.SOSRequested == 0 && a.lowAt == 0 &&
 		a.Stop == presence.Stop{} && a.GapFrom == 0 && a.GapTo == 0 && len(a.unordered) == 0 && a.orderAt == 0 && a.Power == presence.Power{}
 }
 
@@ -46,13 +44,9 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 		t.readWatchlist()
 	case *actors.Closing:
 		t.endPlaces()
+		t.leaveSOS()
 	case *actors.AskPosition:
-		fix, cell, loading := t.sosPosition()
-		own := actors.OwnPosition{Fix: fix, Cell: cell, Shares: t.shareRev(), Trusted: fix != nil && t.trusted() && t.set.BesideGuide(t.at), Loading: loading}
-		if rough, _ := t.set.Deferred(new(t.context())); rough != nil {
-			own.Deferred = rough.TS
-		}
-		t.out.Reply(m.Ask, own)
+		t.out.Reply(m.Ask, t.ownPosition(m.Sent))
 	case *actors.Result:
 		if _, ok := m.Request.(actors.ReadWatchlist); !ok {
 			return false
@@ -93,7 +87,7 @@ func (t *turn) watch(list *presence.Watchlist) {
 	t.resumeWaits(&next.Watchlist)
 	if was != nil {
 		next.Hides = next.Hides || next.SOS && was.Hides // the list may have been read before a share changed
-		next.followed = was.followed && sameRequest(&was.Watchlist, list)
+		next.sos = was.continueSOS(list)
 		if len(next.Fences) > 0 {
 			next.Stop, next.GapFrom, next.GapTo, next.unordered, next.orderAt = was.Stop, was.GapFrom, was.GapTo, was.unordered, was.orderAt
 		}

@@ -99,6 +99,8 @@
 //	U30 With Cached: a friend who cannot be heard is not shown for long, whatever the cache says: not
 //	    after NodesUnreachable, nor after a greeting's deadline (unanswered.go). A late or lost
 //	    NotShared takes effect when a SignedOff would have (hiding.go).
+//	U31 Only this package chooses the position and the area of an SOS (sos.go). The area may also
+//	    change between ticks, at moments that no friend can choose (sosarea.go).
 //
 // With Cached, the location cache tells other nodes where to find a user. Its entry has the
 // position only as precisely as the user shares it with everyone, or none (see entry.go), and

@@ -1,25 +1,53 @@
 package user
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// The position of an SOS is chosen here, and its area in sosarea.go (U31). The alert service asks for the
+// first one. If no actor has it, sosrecall.go applies the same rules to what is stored.
 
 // sosEvery is the least time between two positions of an SOS whose sender hides from nobody.
 const sosEvery = presence.Millis(10_000)
+
+// sosState is what the actor has recorded of an SOS that is on.
+type sosState struct {
+	fix    *presence.Position // nil = the store may not have the position
+	newest presence.Millis    // the latest time that a position was recorded with
+	nextAt presence.Millis    // the earliest time of the next position
+
+	followed bool // the set knows of the device that has sent the SOS
+
+	cell  *presence.Position // nil = none
+	shown *presence.Position // area.shown when cell was decided
+	stage sosStage           // likewise
+}
 
 func (s *State) sosOn() bool {
 	a := s.watching()
 	return a != nil && a.SOS
 }
 
-// sameRequest reports whether two lists have an SOS that was not sent again between them.
-func sameRequest(a, b *presence.Watchlist) bool {
-	return a.SOS && b.SOS && a.SOSDevice == b.SOSDevice && a.SOSRequested == b.SOSRequested
+// continueSOS returns the state with which a new list replaces that of a. Friends can make the
+// actor read its list, so only a new request of the user may decide the area again.
+func (a *alerts) continueSOS(list *presence.Watchlist) sosState {
+	if !a.SOS || !list.SOS {
+		return sosState{}
+	}
+	if a.SOSDevice != list.SOSDevice || a.SOSRequested != list.SOSRequested {
+		return sosState{newest: a.sos.newest}
+	}
+	next := a.sos
+	next.fix, next.nextAt = nil, 0 // release 0.9 may have ended this SOS and begun another
+	return next
 }
 
 // followSender gives priority to the device that is stored with the SOS. The TakeLead of
 // that request reaches no actor that starts later, or that runs on another node.
 func (t *turn) followSender() {
-	if a := t.watching(); a != nil && a.SOSDevice != "" && !a.followed {
-		a.followed = true
+	if a := t.watching(); a != nil && a.SOSDevice != "" && !a.sos.followed {
+		a.sos.followed = true
 		t.apply(new(t.set.RestoreSOS(new(t.context()), a.SOSDevice, a.SOSRequested)), 0)
 	}
 }
@@ -27,50 +55,101 @@ func (t *turn) followSender() {
 // withheld reports whether the position is kept from an SOS. An SOS has one position for all friends,
 // so one that some of them may not see must be the user's current one.
 func (t *turn) withheld() bool {
+	if t.set.Superseded() {
+		return true
+	}
 	staleAt := func(at presence.Millis) presence.Millis {
 		return presence.StaleAt(at, millis(t.cfg.StaleAfter), t.lasts())
 	}
-	switch {
-	case t.set.Superseded():
-		return true
-	case t.now < staleAt(t.vouched()) && !t.marked(late) && !t.set.Recalled() && !(t.marked(limited) && t.set.Due() != 0):
+	// History may lack later fixes, after a crash, a restore or a deletion.
+	fromHistory := t.set.Recalled() || t.replaying
+	aboutToChange := t.marked(limited) && t.set.Due() != 0
+	if t.now < staleAt(t.vouched()) && !t.marked(late) && !fromHistory && !aboutToChange {
 		return false
 	}
 	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > staleAt(t.heard)
 }
 
-// sosPosition returns what `exact` and `area` friends may see, and whether that is still being read or stored.
-func (t *turn) sosPosition() (fix, cell *presence.Position, loading bool) {
-	fix = t.position
+// sosFix returns what `exact` friends may see of the user's position, or nil.
+func (t *turn) sosFix() *presence.Position {
+	if t.position == nil || t.withheld() {
+		return nil
+	}
+	fix := t.position
 	if f, until := t.set.Deferred(new(t.context())); f != nil && t.now >= until {
 		fix = fix.Copy()
 		fix.At, fix.TS, fix.Accuracy, fix.Speed, fix.Heading = f.At, f.TS, f.Accuracy, f.Speed, f.Heading
 	}
-	switch {
-	case fix == nil || t.withheld():
-		return nil, nil, !t.marked(listRead) && t.extra != nil && t.extra.syncing != nil
-	case !t.located || !t.ready:
-		return fix, nil, t.located
-	case t.area == nil || !t.area.on:
-		return fix, nil, false
-	case !t.areaShown():
-		return fix, nil, true
+	return fix
+}
+
+// ownPosition answers an AskPosition. sent is the fix that came with an SOS, or nil.
+func (t *turn) ownPosition(sent *presence.Fix) actors.OwnPosition {
+	own := actors.OwnPosition{Fix: t.sosFix(), Shares: t.shareRev(), Outdated: t.position == nil || t.marked(restored)}
+	if own.Fix == nil {
+		own.Loading = !t.marked(listRead) && t.extra != nil && t.extra.syncing != nil
+	} else {
+		own.Loading = t.located && !t.ready
 	}
-	return fix, t.positionFor(presence.Area), false
+	switch {
+	case sent != nil && t.supersedes(sent, own.Fix):
+		own.Fix = &presence.Position{At: sent.At, TS: sent.TS, Accuracy: sent.Accuracy}
+		own.Cell = t.areaOfSentFix(own.Fix)
+	case own.Fix != nil:
+		own.Trusted = t.trusted() && t.set.BesideGuide(t.at)
+		own.Cell = t.presentArea(new(t.whereabouts()))
+	}
+	return own
+}
+
+// supersedes reports whether the fix that came with an SOS is shown in place of fix, which may be nil.
+// The set may have refused it as late or as a jump, or may never get it.
+func (t *turn) supersedes(sent *presence.Fix, fix *presence.Position) bool {
+	if fix == nil { // friends may have seen a position that is withheld now
+		leader := t.set.Leader()
+		return leader == nil || sent.TS >= leader.Last()
+	}
+	if rough, _ := t.set.Deferred(new(t.context())); rough != nil && sent.TS <= rough.TS { // it says no more than fix
+		return false
+	}
+	return sent.TS > fix.TS
 }
 
 // updateSOS records the position of an SOS.
 func (t *turn) updateSOS(a *alerts) {
-	fix, cell, _ := t.sosPosition()
+	fix := t.sosFix()
 	if fix == nil || t.located && !t.ready {
 		return
 	}
+	s := &a.sos
+	newCell, moved := t.reviseArea(a), fix != s.fix
 	// A wider share reveals the stored position, which must then be the current one.
-	switch moved, hides := fix != a.fix, a.Hides || t.all != presence.Exact; {
-	case cell != a.cell, moved && (hides || t.now >= a.sosAt):
-		a.fix, a.cell, a.sosAt = fix, cell, t.now+sosEvery
-		t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: fix, Cell: cell})
+	hides := a.Hides || t.all != presence.Exact
+	switch {
+	case newCell, s.fix == nil:
+		t.recordSOS(s, fix, s.cell)
+	case moved && (hides || t.now >= s.nextAt):
+		t.recordSOS(s, fix, nil)
 	case moved:
-		t.wakeBy(a.sosAt)
+		t.wakeBy(s.nextAt)
+	}
+}
+
+func (t *turn) recordSOS(s *sosState, fix, cell *presence.Position) {
+	s.fix, s.nextAt = fix, t.now+sosEvery
+	// The store keeps the later of two positions, and the clock of the previous device may have been ahead.
+	if fix.TS < s.newest && s.newest-fix.TS <= presence.Ahead {
+		fix = fix.Copy()
+		fix.TS = s.newest
+	}
+	s.newest = max(s.newest, fix.TS)
+	t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: fix, Cell: cell})
+}
+
+// leaveSOS records the position and the area at the end of a session, since the SOS stays on and no tick follows.
+func (t *turn) leaveSOS() {
+	if a := t.watching(); a != nil && a.SOS {
+		a.sos.stage, a.sos.nextAt = undecided, 0
+		t.updateSOS(a)
 	}
 }

@@ -227,6 +227,7 @@ func (t *turn) onTick() {
 	t.wake = 0
 	if t.conns == 0 && t.now >= t.quitAt() {
 		t.endPlaces()
+		t.leaveSOS()
 		t.signOff()
 		return
 	}

@@ -68,12 +68,13 @@ func (s Service) stored(ctx context.Context, err error) error {
 	return account.GatewayError(err)
 }
 
-// position returns nothing for a user who is offline.
-func (s Service) position(ctx context.Context, user presence.UserID, wait time.Duration) (p actors.OwnPosition) {
+// position asks the user's actor on this node. sent may be nil.
+func (s Service) position(ctx context.Context, user presence.UserID, sent *presence.Fix, wait time.Duration) actors.OwnPosition {
+	p := actors.OwnPosition{Outdated: true}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
-		answer, err := s.Host.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask} })
+		answer, err := s.Host.Ask(ctx, actors.User(user), func(ask actors.Ask) actors.Message { return &actors.AskPosition{Ask: ask, Sent: sent} })
 		if err != nil {
 			return p
 		}
@@ -86,7 +87,7 @@ func (s Service) position(ctx context.Context, user presence.UserID, wait time.D
 // firstSide returns what decides the user's side of a new place. The actor cannot, because it may
 // get its next fix before it has read the place.
 func (s Service) firstSide(ctx context.Context, user presence.UserID) func(presence.Geofence) *presence.Fence {
-	p := s.position(ctx, user, placeWait)
+	p := s.position(ctx, user, nil, placeWait)
 	var last *presence.Position
 	if p.Fix == nil {
 		last = s.lastReported(ctx, user)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
@@ -20,30 +19,16 @@ func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixe
 }
 
 func (s Service) setSOS(ctx context.Context, o *presence.Observation, fixes []presence.Fix) (int, error) {
-	var p actors.OwnPosition
 	if o.On {
-		p = s.position(ctx, o.User, sosWait)
-		o.Fix, o.Cell = p.Fix, p.Cell
-	}
-	// The actor may have refused the fix that came with the call, as too old or too far away.
-	if n := len(fixes); n > 0 && !fixes[n-1].Nowhere() && (o.Fix == nil || max(o.Fix.TS, p.Deferred) < fixes[n-1].TS) {
-		o.Fix = &presence.Position{At: fixes[n-1].At, TS: fixes[n-1].TS, Accuracy: fixes[n-1].Accuracy}
-		o.Cell = cellOf(o.Fix, p, s.rules().Now)
+		var sent *presence.Fix
+		if n := len(fixes); n > 0 && !fixes[n-1].Nowhere() {
+			sent = &fixes[n-1]
+		}
+		own := s.position(ctx, o.User, sent, sosWait)
+		o.Fix, o.Cell = own.Fix, own.Cell
 	}
 	friends, err := s.c.Store.SetSOS(ctx, o, s.rules())
 	return friends, s.stored(ctx, err)
-}
-
-// sameSpot is the distance in metres within which a fix keeps the actor's cell, so that noise reveals no border.
-const sameSpot = 200
-
-// cellOf returns the area for a fix that is newer than the actor's position. The actor's cell may be
-// from a time of hiding, so it stays only if that position is at the same spot, or less than a tick old.
-func cellOf(fix *presence.Position, own actors.OwnPosition, now presence.Millis) *presence.Position {
-	if own.Fix != nil && (geo.Distance(own.Fix.At, fix.At) <= sameSpot || now-own.Fix.TS < presence.AreaTick) {
-		return own.Cell
-	}
-	return fix.AsArea()
 }
 
 // PressSOS implements ports.SOSCalls.

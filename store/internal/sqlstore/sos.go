@@ -142,7 +142,8 @@ func (tx *alertTx) moveSOS(o *presence.Observation) error {
 	return tx.spreadSOS(&a, o, was, false)
 }
 
-// later returns the encoding of p, unless that is nil or older than the stored position.
+// later returns the encoding of p, unless that is nil or older than the stored position. Observations
+// of two nodes can arrive in any order, and friends must not be sent back.
 func later(stored string, p *presence.Position) string {
 	if was := decodeFix(stored, ""); p == nil || was != nil && p.TS < was.TS {
 		return stored
@@ -154,9 +155,7 @@ func later(stored string, p *presence.Position) string {
 // of it has changed, so `area` friends do not hear of single fixes. again notifies all anew.
 func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, again bool) error {
 	is := was
-	if is.fix, is.cell = later(was.fix, o.Fix), later(was.cell, o.Cell); o.On && o.Fix != nil { // another device may have sent it
-		is.fix = encodeFix(o.Fix)
-	}
+	is.fix, is.cell = later(was.fix, o.Fix), later(was.cell, o.Cell)
 	if is.fix != encodeFix(o.Fix) && o.Fix != nil { // the times of cells are rounded, so the cell of the later fix wins a tie
 		is.cell = later(is.cell, decodeFix(was.cell, ""))
 	}
