@@ -72,7 +72,7 @@ func (n *Node) openHost(context.Context) (_ closer, err error) {
 	s.users.Strangers, s.users.Published = n.strangers, n.common.webhooks.Any()
 	n.connectFeed(s.ports.Services, &s.users)
 	n.lastKnown.Connect(s.ports.Services, &s.users)
-	n.alerts.Connect(s.ports.Services)
+	n.alerts.Connect(s.ports.Services, &s.users, s.ports.Loader)
 	n.app.Rooms.Connect(s.ports.Services, n.store, n.users.Load, n.now, n.log)
 	n.app.Rooms.Observe(n.cfg.Node.Name, n.metrics)
 	s.rooms.Kinds = &n.app.Rooms

@@ -125,6 +125,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 		Alerts: n.alerts.Recorder, Health: n.ready, Crowd: socket.CrowdOf(n.hub), Busy: func() bool { return socket.LoginsQueued(n.hub) },
 	}, n.metrics)
 	n.histories.Join(m.others.Peers, database.Cluster{View: m.others.View, Route: m.router.Route})
+	n.alerts.Join(m.router)
 	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown
 	return stopping(m.router.Close), nil
 }

@@ -58,9 +58,11 @@ func (t *turn) withheld() bool {
 	if t.set.Superseded() {
 		return true
 	}
-	staleAt := func(at presence.Millis) presence.Millis {
-		return presence.StaleAt(at, millis(t.cfg.StaleAfter), t.lasts())
+	lasts := t.lasts()
+	if t.replaying { // history does not say whether a fix arrived late, and so had a smaller audience
+		lasts = 0
 	}
+	staleAt := func(at presence.Millis) presence.Millis { return presence.StaleAt(at, millis(t.cfg.StaleAfter), lasts) }
 	// History may lack later fixes, after a crash, a restore or a deletion.
 	fromHistory := t.set.Recalled() || t.replaying
 	aboutToChange := t.marked(limited) && t.set.Due() != 0

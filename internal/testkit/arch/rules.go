@@ -177,6 +177,7 @@ var Folders = []Folder{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/job", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
 	},
+	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/stack"}, services...)},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/peer", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",

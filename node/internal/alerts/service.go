@@ -15,12 +15,13 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/node/internal/routing"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
 const (
-	// These bound the wait for the user's actor. After that an SOS goes out without the
+	// These bound the wait for the user's actor, and sosWait also that for stored data. After that an SOS goes out without the
 	// position, which follows, and a place begins on no side.
 	sosWait   = 500 * time.Millisecond
 	placeWait = 5 * time.Second
@@ -58,6 +59,12 @@ type Service struct {
 	Visible func(context.Context, presence.UserID) ([]presence.Near, error)
 	// InspectAll is that of account.Accounts.
 	InspectAll func(context.Context, []presence.UserID) (map[presence.UserID]user.Snapshot, []string, error)
+	// Screen removes the fixes that a hold withholds.
+	Screen func(*presence.Batch) *presence.Batch
+
+	users  *user.Config
+	loader host.Loader
+	router *routing.Router // nil = there are no other nodes
 }
 
 // stored hastens the effect of a successful write, and maps the error of another.
