@@ -36,7 +36,7 @@ func (n *Node) openAlerts(context.Context) (closer, error) {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends
 	}
 	stop := n.whenNotifying(func() func() { return n.common.election.Lead("silences", n.alerts.WatchSilences(n.accounts)) })
-	stopCrossings, stopExpiry := n.common.election.Lead("crossings", n.alerts.ConfirmCrossings()), task.Start(context.Background(), n.alerts.ExpireArrivals)
+	stopCrossings, stopExpiry := n.common.election.Lead("crossings", n.alerts.ConfirmCrossings()), task.Start(context.Background(), n.alerts.ExpireArrivals, n.alerts.RepairSOS)
 	return n.flushing(func() { stopExpiry(); stopCrossings(); stop() }, func(context.Context) error {
 		n.host.SendAll(actors.UserKind, &actors.Closing{})
 		return nil

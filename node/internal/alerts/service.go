@@ -45,6 +45,7 @@ type Database interface {
 	store.PlaceOffers
 	store.AlertDefaults
 	store.SOSCalls
+	SOSSenders(context.Context) ([]presence.UserID, error)
 	SOSUntried(context.Context, presence.UserID) (bool, error)
 	Query(context.Context, store.HistoryQuery) (store.HistoryPage, error)
 	User(context.Context, presence.PublicID) (store.User, error)
@@ -62,9 +63,10 @@ type Service struct {
 	// Screen removes the fixes that a hold withholds.
 	Screen func(*presence.Batch) *presence.Batch
 
-	users  *user.Config
-	loader host.Loader
-	router *routing.Router // nil = there are no other nodes
+	users   *user.Config
+	loader  host.Loader
+	router  *routing.Router // nil = there are no other nodes
+	repairs *repairs
 }
 
 // stored hastens the effect of a successful write, and maps the error of another.

@@ -19,29 +19,35 @@ func (s Service) SetSOS(ctx context.Context, user presence.UserID, on bool, fixe
 }
 
 func (s Service) setSOS(ctx context.Context, o *presence.Observation, fixes []presence.Fix) (int, error) {
+	var unread error
 	if o.On {
-		s.locate(ctx, o, fixes)
+		unread = s.locate(ctx, o, fixes)
 	}
 	friends, err := s.c.Store.SetSOS(ctx, o, s.rules())
+	if err == nil && unread != nil {
+		s.repairs.request()
+	}
 	return friends, s.stored(ctx, err)
 }
 
 // locate gives a new SOS the position that package user chooses. fixes came with the request.
-func (s Service) locate(ctx context.Context, o *presence.Observation, fixes []presence.Fix) {
+// After an error, a better position may be stored.
+func (s Service) locate(ctx context.Context, o *presence.Observation, fixes []presence.Fix) error {
 	var sent *presence.Fix
 	if n := len(fixes); n > 0 && !fixes[n-1].Nowhere() {
 		sent = &fixes[n-1]
 	}
 	own := s.position(ctx, o.User, sent, sosWait)
 	if o.Fix, o.Cell = own.Fix, own.Cell; !own.Outdated {
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, sosWait)
 	defer cancel()
-	recalled, _ := s.recall(ctx, o.User, o.Device, sent)
+	recalled, err := s.recall(ctx, o.User, o.Device, sent)
 	if recalled.Fix != nil && (own.Fix == nil || recalled.Fix.TS >= own.Fix.TS) {
 		o.Fix, o.Cell = recalled.Fix, recalled.Cell
 	}
+	return err
 }
 
 // PressSOS implements ports.SOSCalls.

@@ -29,7 +29,7 @@ var recalledPeriods = []time.Duration{2 * time.Minute, 20 * time.Minute, 3 * tim
 // Connect is that of the Recorder. It also takes what the users' actors are started with.
 func (s *Service) Connect(services *host.Services, users *user.Config, loader host.Loader) {
 	s.Recorder.Connect(services)
-	s.users, s.loader = users, loader
+	s.users, s.loader, s.repairs = users, loader, new(repairs)
 }
 
 // Join makes s a part of a cluster. It must precede the first use of s.

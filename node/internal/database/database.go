@@ -63,6 +63,7 @@ type DB interface {
 
 	ArrivalOf(ctx context.Context, public presence.PublicID) (store.Arrival, error)
 	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
+	SOSSenders(ctx context.Context) ([]presence.UserID, error)
 	SOSUntried(ctx context.Context, user presence.UserID) (bool, error)
 	Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) ([]presence.Stay, error)
 }

@@ -304,6 +304,12 @@ func (db *DB) SOSAudience(ctx context.Context) (users []presence.UserID, err err
 	return users, err
 }
 
+// SOSSenders returns the users whose SOS is on.
+func (db *DB) SOSSenders(ctx context.Context) (users []presence.UserID, err error) {
+	err = db.readBatch(ctx, collect(&users, idField, "SELECT user FROM sos"))
+	return users, err
+}
+
 func idField(id *presence.UserID) []any { return []any{id} }
 
 // withoutIdleSOS removes the SOS observations of users who have none. Every change of a share
