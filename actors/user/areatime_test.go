@@ -43,7 +43,7 @@ func (u *feedUser) changeHome(t *testing.T) {
 	t.Fatal("no checkpoint")
 }
 
-// A coarse fix or a jump leaves the cell as it is. Rooms, links and friends judge that cell by its time.
+// A coarse fix or a jump leaves the cell as it is, unless that is withheld. Rooms, links and friends judge that cell by its time.
 func TestU26_AnAreaHasTheTimeOfItsFix(t *testing.T) {
 	coarse := func(u *feedUser) {
 		m := u.report(5000)
@@ -88,13 +88,10 @@ func TestU26_AnAreaHasTheTimeOfItsFix(t *testing.T) {
 				u.joinKeptRoom()
 				u.tick(5 * time.Minute)
 
-				switch area := u.keptArea(); {
-				case lift == nil:
+				if area := u.keptArea(); lift == nil {
 					require.Equal(t, u.centre, area.At)
 					require.Equal(t, presence.Area.TimeFor(taken), area.TS)
-				case lift.Passive:
-					require.Nil(t, area)
-				default:
+				} else {
 					require.NotEqual(t, u.centre, area.At)
 				}
 

@@ -65,7 +65,7 @@ func (s *State) standpoint() geo.Point {
 func (t *turn) coarseArea(shown *presence.Position) *presence.Position {
 	p := t.position
 	replaced := t.area.coarse != nil && t.area.coarse.TS > shown.TS // an SOS would ignore the older cell
-	if !t.cfg.Far || !p.Coarse() || !t.vague && !replaced && geo.Distance(p.At, shown.At) <= float64(p.Accuracy) {
+	if !t.cfg.Far || !p.Coarse() || !t.vague && !replaced && geo.Distance(presence.AreaGrid.Snap(p.At), shown.At) <= float64(p.Accuracy) {
 		return nil
 	}
 	return p.AsArea()

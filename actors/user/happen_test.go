@@ -142,7 +142,11 @@ func (s *scene) report(p *person, at geo.Point) {
 			since = max(since, fix.TS-last)
 		}
 		p.last[device] = fix.TS
-		if p.defers = 0; p.located && geo.Distance(p.at, at) <= 2*float64(fix.Accuracy) {
+		agreesWithin := 2 * float64(fix.Accuracy)
+		if p.turned != 0 { // beside an area, the distance is that between the cells
+			agreesWithin += 4 * presence.AreaGrid.Reach()
+		}
+		if p.defers = 0; p.located && geo.Distance(p.at, at) <= agreesWithin {
 			p.defers = s.now() + 10*60_000
 		}
 		heard := p.heard

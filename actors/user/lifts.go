@@ -81,6 +81,29 @@ func (s *State) limit(viewer presence.UserID, room presence.RoomKey) presence.Mo
 	return s.extra.lifts.limitAt(s.position.TS, viewer, room)
 }
 
+// lastEnd returns the time before which fixes may be withheld from somebody, or 0. l may be nil.
+func (l *lifts) lastEnd() (end presence.Millis) {
+	for i := 0; l != nil && i < len(l.past); i++ {
+		end = max(end, l.past[i].At)
+	}
+	return end
+}
+
+// lastEndForFriends is lastEnd without the restrictions of rooms.
+func (l *lifts) lastEndForFriends() (end presence.Millis) {
+	for i := 0; l != nil && i < len(l.past); i++ {
+		if l.past[i].Room == 0 {
+			end = max(end, l.past[i].At)
+		}
+	}
+	return end
+}
+
+// limitedForFriends reports whether a restriction that has ended keeps the position from a friend.
+func (s *State) limitedForFriends() bool {
+	return s.marked(limited) && slices.ContainsFunc(s.extra.lifts.past, func(l lift) bool { return l.Room == 0 && l.limit != presence.Exact })
+}
+
 // modeToAll is how precisely everybody may see the user's position.
 func (s *State) modeToAll() presence.Mode { return presence.Tighter(s.all, s.limit(0, 0)) }
 
@@ -121,6 +144,15 @@ func (t *turn) spare(viewer presence.UserID, room presence.RoomKey, was, is pres
 	l, one := t.openLifts(), presence.Lift{Viewer: viewer, Room: room, Mode: presence.Tighter(was, t.limit(viewer, room))}
 	if !slices.ContainsFunc(l.spared, func(s presence.Lift) bool { return sameAudience(&s, &one) }) {
 		l.spared = append(l.spared, one)
+	}
+}
+
+// endSparing follows a fix that waits. Whether it waits depends on where it is, so it must have
+// the same effect on a restriction as a fix that becomes the position.
+func (t *turn) endSparing() {
+	if l := t.lifted(); l != nil && len(l.spared) > 0 {
+		l.spared = nil
+		t.reviewLifts()
 	}
 }
 
@@ -243,7 +275,10 @@ func (t *turn) reviewLifts() {
 	}
 	t.bindLifts(l)
 	switch p := t.position; {
-	case t.precise() && p.Coarse() && t.outdates(l, l.precise):
+	case t.precise() && p.Coarse() && (t.outdates(l, l.precise) || l.withholds(l.precise, p.TS)):
+		if a := t.area; a != nil && l.hides(l.precise) { // the precise fix would outweigh this one
+			a.where = presence.Whereabouts{Places: a.where.Places}
+		}
 		l.precise = p.TS
 		t.moveTo(p.At)
 	case l.newCell:
@@ -311,6 +346,17 @@ func (l *lifts) between(earlier, later presence.Millis) bool {
 	return slices.ContainsFunc(l.past, func(one lift) bool {
 		return one.Mode == presence.None && !one.Passive && earlier < one.At && one.At <= later
 	})
+}
+
+// withholds reports whether a restriction of any kind has ended between two positions. The earlier
+// one must then not decide who is near, or a viewer could search for it with a small radius.
+func (l *lifts) withholds(earlier, later presence.Millis) bool {
+	return slices.ContainsFunc(l.past, func(one lift) bool { return earlier < one.At && one.At <= later })
+}
+
+// hides reports whether somebody may not even see the cell of a position.
+func (l *lifts) hides(taken presence.Millis) bool {
+	return slices.ContainsFunc(l.past, func(one lift) bool { return one.Mode == presence.None && taken < one.At })
 }
 
 // finishLifts tells those who may see more or less than before this turn.

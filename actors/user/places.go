@@ -84,8 +84,16 @@ func (t *placeTurn) passTime(until presence.Millis) {
 }
 
 func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
+	end := t.lifted().lastEndForFriends()
+	if fix.TS < end {
+		t.withdrawAssumptions()
+	}
+	resumed := t.resumePlaces(fix, region)
 	for i := range t.Fences {
 		f := &t.Fences[i]
+		if f.Assumed && !t.late { // nothing has been withheld since the shares changed
+			f.Last = max(f.Last, end)
+		}
 		if f.Assumed && t.late { // the fix may be from before the shares changed
 			f.Shares = f.Reported
 		}
@@ -100,6 +108,9 @@ func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 	t.noteShown(true)
 	t.expire(func(f *presence.Fence) bool { return fix.TS-f.Pending >= f.Wait })
 	t.noteShown(true) // on the new sides
+	for _, f := range resumed {
+		t.save(f) // or each later session would resume it again
+	}
 }
 
 // compare starts, shortens, suspends or cancels the wait for a crossing.
@@ -162,6 +173,9 @@ func (t *placeTurn) decideSide(f *presence.Fence, fix *presence.Fix) {
 func (t *placeTurn) noteShown(reported bool) {
 	for i := 0; i < len(t.Fences) && !t.late; i++ {
 		f := &t.Fences[i]
+		if t.restsOnWithheld(f) && (reported || t.limitedForFriends()) {
+			continue
+		}
 		there := beyond(f, t.Stop.At) <= 0
 		stays := f.Pending == 0 && (f.Side == presence.Inside && there || f.Side == presence.Outside && !there)
 		if stays || f.Side == presence.Outside && f.Pending == t.Stop.Last {
@@ -221,8 +235,15 @@ func (t *placeTurn) save(f *presence.Fence) {
 
 // checkPlaces does what time, a new place or a change of shares brings.
 func (t *placeTurn) checkPlaces() {
-	t.late = !t.trusted() || t.set.Guide() != t.set.Leader()
-	if !t.late && t.position.TS == t.Stop.Last {
+	if t.limitedForFriends() {
+		t.withdrawAssumptions()
+	}
+	shown := t.trusted() && t.set.Guide() == t.set.Leader()
+	if shown {
+		t.followRetaken()
+	}
+	t.late = !shown
+	if shown && t.position.TS == t.Stop.Last {
 		t.noteShown(false)
 	}
 	t.expire(func(f *presence.Fence) bool { return t.now >= max(f.Due, t.orderAt) })

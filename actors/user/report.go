@@ -66,6 +66,9 @@ func (t *turn) receive(b *presence.Batch) {
 		var change position.Change
 		t.set.Report(&c, &receipt.Reports()[i], &change)
 		t.apply(&change, b.Received)
+		if t.set.Due() != 0 {
+			t.endSparing()
+		}
 	}
 	if x := t.extra; receipt.Late && !t.marked(listRead) && (x == nil || x.syncing == nil && !x.unread) {
 		t.sync() // for the horizon
@@ -89,6 +92,10 @@ func (t *turn) context() (c position.Context) {
 	c.Position, c.Heard, c.SOS, c.Restricted, c.Restored = t.position, t.heard, t.sosOn(), t.marked(limited|late), t.marked(restored)
 	if t.precise() {
 		c.Precise = t.at
+	}
+	c.ByCells = t.all == presence.Area || t.area != nil && t.area.on
+	if l := t.lifted(); l != nil {
+		c.WithheldUntil, c.PreciseTaken = l.lastEnd(), l.precise
 	}
 	return c
 }

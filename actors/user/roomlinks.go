@@ -10,6 +10,15 @@ func (t *turn) oldestLive() presence.Millis {
 	return t.now + 1 - presence.StaleAt(0, millis(t.cfg.StaleAfter), t.lasts())
 }
 
+// redateLinks follows the first read. A link may have been entered while the position was provisional.
+func (t *turn) redateLinks() {
+	for i := range t.extra.rooms {
+		if in := &t.extra.rooms[i]; in.linkFrom != 0 {
+			in.linkFrom = t.oldestLive()
+		}
+	}
+}
+
 // shownByLink removes from shown what was stale when the user entered the room of a follow link.
 // It goes by the time of the position, because a report also renews the user while its fix is held back.
 func (t *turn) shownByLink(in *inRoom, shown actors.Shown) actors.Shown {

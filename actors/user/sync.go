@@ -122,6 +122,9 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	}
 	t.mindArea(m)
 	again := t.marked(listRead)
+	if !again {
+		t.redateLinks()
+	}
 	t.marks |= listRead
 	t.resumeMeeting(m, x.syncing.met, again)
 	t.enlist()

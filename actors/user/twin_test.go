@@ -154,11 +154,13 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, now presenc
 		return geo.Distance(from, at) <= speed*math.Max(1, float64(time)/1000)
 	}
 	agrees := p.jumped && (geo.Distance(p.held, at) <= 500 || within(p.held, 3.5*t.cfg.MaxSpeed, since))
+	// After a restriction or beside an area, the actor may have believed held at once, and then measures from there.
+	leavesHeld := p.jumped && p.turned != 0 && !within(p.held, t.cfg.MaxSpeed, since)
 	if !p.jumped {
 		p.sure, p.sureFor = p.at, 0
 	}
 	p.sureFor += since
-	if p.jumped = p.located && t.cfg.MaxSpeed > 0 && !agrees && !within(p.sure, t.cfg.MaxSpeed, p.sureFor); p.jumped {
+	if p.jumped = p.located && t.cfg.MaxSpeed > 0 && (leavesHeld || !agrees && !within(p.sure, t.cfg.MaxSpeed, p.sureFor)); p.jumped {
 		p.jumpedAt = now
 		p.held = at
 		if p.heldUntil == 0 {

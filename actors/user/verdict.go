@@ -67,6 +67,9 @@ func (t *placeTurn) nextDoor(f *presence.Fence, fix *presence.Fix) bool {
 // does not is skipped, so that it cannot take the place of the last good one.
 func (t *placeTurn) decides(fix *presence.Fix) bool {
 	return slices.ContainsFunc(t.Fences, func(f presence.Fence) bool {
+		if t.resumes(&f, fix, presence.NoRegion) {
+			return true
+		}
 		side := t.verdict(&f, fix, presence.NoRegion)
 		return side == presence.Inside || side == presence.Outside && (f.Side != presence.Outside || f.Pending != 0)
 	})

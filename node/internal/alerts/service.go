@@ -174,11 +174,13 @@ func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*prese
 }
 
 // shows reports whether a position agrees with a visit. A viewer who was not told of the arrival
-// must see the friend inside the place, because the stored side may be from a time of hiding.
+// must see a fix that decides the side, because the stored side may be from a time of hiding.
 func shows(p *presence.Position, v *store.Visit) bool {
 	depth := presence.Depth(v.At, v.Radius, p)
 	if v.Since == 0 {
-		return depth >= 0 && !p.Coarse()
+		const overhang = 100 // metres by which the circle of a deciding fix may extend beyond the place
+		tooVague := p.Coarse() || p.Accuracy*(1-depth) > overhang
+		return depth >= 0 && !tooVague
 	}
 	return depth > -presence.ClearDepth
 }

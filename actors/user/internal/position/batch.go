@@ -76,7 +76,7 @@ func (s *Set) Receive(c *Context, b *presence.Batch, overHTTP bool, r *Receipt) 
 		if n := len(b.Fixes); report.rests == 0 || n > 0 && !vouchesFor(&b.Fixes[n-1], at) {
 			return
 		}
-	} else if fix := betterThan(report.fix, b.Fixes, c.Now); fix != nil && d.last < fix.TS && fix.TS <= min(report.fix.TS, c.Now) && c.Now-fix.TS < c.StaleAfter {
+	} else if fix := c.betterThan(report.fix, b.Fixes); fix != nil && d.last < fix.TS && fix.TS <= min(report.fix.TS, c.Now) && c.Now-fix.TS < c.StaleAfter {
 		r.reports[0], r.n = Report{fix: fix, device: i, previous: report.previous}, 1
 	}
 	if r.Late = report.fix != nil && c.Now-max(report.fix.TS, b.Rests) >= c.StaleAfter; r.Late {
@@ -115,11 +115,11 @@ func (d *Device) learnInterval(now, every presence.Millis, overHTTP bool) {
 
 // betterThan returns a fix that counts although it is older than newest, or nil: a good
 // one that may defer it, or a precise one if newest cannot decide who is near.
-func betterThan(newest *presence.Fix, backlog []presence.Fix, now presence.Millis) *presence.Fix {
+func (c *Context) betterThan(newest *presence.Fix, backlog []presence.Fix) *presence.Fix {
 	if !rough(newest) {
 		return nil
 	}
-	if i := lastWithin(backlog, roughAccuracy); i >= 0 && betterUntil(&backlog[i], newest, assumedResting) > now {
+	if i := lastWithin(backlog, roughAccuracy); i >= 0 && c.betterUntil(&backlog[i], newest, assumedResting) > c.Now {
 		return &backlog[i]
 	}
 	if i := LastPrecise(backlog); i >= 0 && newest.Coarse() {

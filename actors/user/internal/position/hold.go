@@ -58,9 +58,12 @@ func (t *turn) jumps(d device, fix *presence.Fix, since presence.Millis) bool {
 	if d.jump = nil; ByHand(fix) || d.byHand() || t.MaxSpeed == 0 || t.JumpHold == 0 {
 		return false
 	}
+	if t.mayBeWithheld(d.precise) { // like the first fix of a session, this one has nothing to be compared with
+		return false
+	}
 	if was != nil {
 		// A wrong cell or access point gives the same rough fix again.
-		if step := geo.Distance(was.to, fix.At); fix.Accuracy > UsableAccuracy && step <= float64(fix.Accuracy) && t.Now-was.heard < restConfirms {
+		if step := t.distance(was.to, fix.At); fix.Accuracy > UsableAccuracy && step <= float64(fix.Accuracy) && t.Now-was.heard < restConfirms {
 			heard = was.heard
 		} else if step <= max(ConfirmingDistance, flying*t.MaxSpeed*Seconds(since)) {
 			return false
@@ -72,8 +75,23 @@ func (t *turn) jumps(d device, fix *presence.Fix, since presence.Millis) bool {
 	if from == (geo.Point{}) || !farther(from, fix.At, t.MaxSpeed*Seconds(elapsed)) {
 		return false
 	}
+	if t.ByCells && t.distance(from, fix.At) <= t.MaxSpeed*Seconds(elapsed) {
+		return false
+	}
 	d.jump = &jump{from: from, to: fix.At, elapsed: elapsed, heard: heard, due: due}
 	return true
+}
+
+// mayBeWithheld reports whether a device has not been at a spot since the last restriction ended.
+func (c *Context) mayBeWithheld(s spot) bool { return s.until < c.WithheldUntil }
+
+// distance is in metres. With ByCells, it is a lower bound that depends only on the cells of the points.
+func (c *Context) distance(a, b geo.Point) float64 {
+	if !c.ByCells {
+		return geo.Distance(a, b)
+	}
+	grid := presence.AreaGrid
+	return max(0, geo.Distance(grid.Snap(a), grid.Snap(b))-2*grid.Reach())
 }
 
 // Seconds converts an interval. The result is at least 1, since many devices round their times to seconds.
@@ -83,8 +101,8 @@ func rough(fix *presence.Fix) bool { return fix.Accuracy > roughAccuracy }
 
 // betterUntil returns until when good says more than fix about a user who may move at speed,
 // or 0 if it never does.
-func betterUntil(good, fix *presence.Fix, speed float32) presence.Millis {
-	if !(good.Accuracy > 0) || rough(good) || !rough(fix) || geo.Distance(good.At, fix.At) > 2*float64(fix.Accuracy) {
+func (c *Context) betterUntil(good, fix *presence.Fix, speed float32) presence.Millis {
+	if !(good.Accuracy > 0) || rough(good) || !rough(fix) || c.distance(good.At, fix.At) > 2*float64(fix.Accuracy) {
 		return 0
 	}
 	return good.TS + min(presence.Millis((fix.Accuracy-good.Accuracy)/speed*1000), longestDeferral)
@@ -97,27 +115,32 @@ func (t *turn) heldUntil(d device) (until presence.Millis) {
 		return 0
 	}
 	if j := d.jump; j != nil {
-		if j.to != d.fix.At { // a coarse fix has followed
+		switch followed := j.to != d.fix.At; { // by a coarse fix
+		case followed && p.At != j.to:
 			return 0
-		}
-		if until = j.due; p.At != j.from {
-			return until
+		case followed: // the jump is shown, and defers that fix like any position
+		case p.At != j.from:
+			return j.due
+		default:
+			until = j.due
 		}
 	}
 	if !rough(&d.fix) || t.Restricted || t.Restored {
 		return until
 	}
 	speed := float32(assumedResting)
-	if t.SOS || t.moving(d) || p.Speed >= TravelSpeed && p.State == presence.Live {
+	// Movement is measured from earlier fixes, and within cells.
+	seenMoving := t.WithheldUntil == 0 && !t.ByCells && t.moving(d)
+	if t.SOS || seenMoving || p.Speed >= TravelSpeed && p.State == presence.Live {
 		speed = assumedMoving
 	}
-	return max(until, min(betterUntil(new(FixOf(p)), &d.fix, speed), p.TS+t.StaleAfter))
+	return max(until, min(t.betterUntil(new(FixOf(p)), &d.fix, speed), p.TS+t.StaleAfter))
 }
 
 // Deferred returns the rough fix that waits to be shown, or nil, and until when it would wait during an SOS.
 func (s *Set) Deferred(c *Context) (fix *presence.Fix, until presence.Millis) {
 	if h := s.stored(s.Leader()); h != nil && s.Due() != 0 {
-		if until = betterUntil(new(FixOf(c.Position)), &h.fix, assumedMoving); until != 0 {
+		if until = c.betterUntil(new(FixOf(c.Position)), &h.fix, assumedMoving); until != 0 {
 			return &h.fix, until
 		}
 	}

@@ -127,7 +127,8 @@ func (t *turn) track(d device, s *step) {
 		}
 		return
 	}
-	if rough(fix) && previous.known() && !(previous.accuracy > roughAccuracy) && !previous.rulesOut(fix) {
+	afterGoodFix := previous.known() && !(previous.accuracy > roughAccuracy) && !t.mayBeWithheld(previous)
+	if rough(fix) && afterGoodFix && !previous.rulesOut(fix) {
 		return
 	}
 	d.precise = spot{fix.At, fix.Accuracy, d.last}

@@ -70,7 +70,7 @@ func (t *turn) observe(d device, r *Report) {
 	}
 	if r.fix != nil {
 		t.sight(d, r, &s)
-	} else if d.Is(shown) {
+	} else {
 		t.confirm(d, &s)
 	}
 	if d.vouched, d.heard = vouched, max(d.heard, t.heardAt(vouched)); d.precise.at == d.fix.At && !d.Is(behind) {
@@ -118,9 +118,13 @@ func (t *turn) sight(d device, r *Report, s *step) {
 	d.Mark(shown, false)
 }
 
-// confirm accepts the jump of a leader that has rested since.
+// confirm accepts a jump after a still: that of a leader that has rested since, or one whose start is withheld.
 func (t *turn) confirm(d device, s *step) {
-	if j := d.jump; j != nil && t.Now-j.heard >= restConfirms && j.to == d.fix.At {
+	j := d.jump
+	if j == nil || j.to != d.fix.At {
+		return
+	}
+	if rested := d.Is(shown) && t.Now-j.heard >= restConfirms; rested || t.mayBeWithheld(d.precise) {
 		d.jump, t.change.Confirmed = nil, true
 		t.track(d, s)
 	}

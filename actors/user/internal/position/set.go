@@ -218,6 +218,9 @@ func (s *Set) derive(c *Context, h *history) {
 		h.precise = spot{h.fix.At, h.fix.Accuracy, h.vouched}
 	} else if c.Precise != (geo.Point{}) {
 		h.precise.at = c.Precise
+		if c.WithheldUntil != 0 {
+			h.precise.until = c.PreciseTaken
+		}
 	}
 	if d.doubts() > 0 {
 		h.since, h.leaving = d.last, d.last

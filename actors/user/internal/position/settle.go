@@ -19,6 +19,11 @@ type Context struct {
 	Precise  geo.Point          // the last position that was not coarse; zero = none
 	Heard    presence.Millis
 
+	// WithheldUntil is when a restriction last ended; 0 = none matters. An earlier fix may be withheld (P6).
+	WithheldUntil presence.Millis
+	PreciseTaken  presence.Millis // the time of Precise, if Position is coarse and WithheldUntil is set
+
+	ByCells    bool // somebody may see only the cells of fixes (P6)
 	SOS        bool // an SOS is active
 	Restricted bool // some friends may not see Position, but would see a newer sighting
 	Restored   bool // Position is from before a restart

@@ -1,0 +1,66 @@
+package user
+
+import (
+	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// During a restriction, the side of a place and its timer follow fixes that some friends may not see.
+// Whether and when those friends hear of a later crossing must not depend on that state (U26). The first
+// decisive fix after the restriction therefore sets the side without a timer, and a crossing that it
+// causes reaches only the friends who could see the earlier side.
+
+// restsOnWithheld reports whether the side of a place may have been decided by a withheld fix.
+func (t *placeTurn) restsOnWithheld(f *presence.Fence) bool {
+	// Assumed says that the position was still shown after the last change of shares.
+	return f.Side != presence.UnknownSide && !f.Assumed && max(f.TS, f.Last) < t.lifted().lastEndForFriends()
+}
+
+// resumes reports whether a fix decides the side of such a place, whichever side it has now.
+func (t *placeTurn) resumes(f *presence.Fence, fix *presence.Fix, region presence.Region) bool {
+	if !t.restsOnWithheld(f) || fix.TS < t.lifted().lastEndForFriends() {
+		return false
+	}
+	inside, outside := *f, *f
+	inside.Side, outside.Side = presence.Inside, presence.Outside
+	side := t.verdict(&inside, fix, region)
+	return side != presence.UnknownSide && side == t.verdict(&outside, fix, region)
+}
+
+// resumePlaces sets the sides that a fix decides after a restriction, and returns their places.
+func (t *placeTurn) resumePlaces(fix *presence.Fix, region presence.Region) (resumed []*presence.Fence) {
+	for i := range t.Fences {
+		f := &t.Fences[i]
+		if !t.resumes(f, fix, region) {
+			continue
+		}
+		resumed = append(resumed, f)
+		if t.verdict(f, fix, region) == f.Side {
+			f.Pending, f.Due = 0, 0
+		} else if f.Pending == 0 || endless(f) {
+			f.Pending = fix.TS
+		}
+	}
+	t.expire(func(f *presence.Fence) bool { return t.resumes(f, fix, region) })
+	for _, f := range resumed {
+		f.Last = fix.TS
+	}
+	return resumed
+}
+
+// withdrawAssumptions takes back what noteShown has assumed of a position that turns out to be withheld.
+func (t *placeTurn) withdrawAssumptions() {
+	for i := range t.Fences {
+		if f := &t.Fences[i]; f.Assumed {
+			f.Shares, f.Assumed = f.Reported, false
+		}
+	}
+}
+
+// followRetaken follows the position if a still has taken it again after a restriction.
+func (t *placeTurn) followRetaken() {
+	end := t.lifted().lastEndForFriends()
+	if retaken := t.Stop.Last < end && end <= t.position.TS; retaken && len(t.unordered) == 0 {
+		t.follow(new(position.FixOf(t.position)), presence.NoRegion)
+	}
+}
