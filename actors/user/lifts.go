@@ -16,6 +16,7 @@ type lifts struct {
 	past []lift          // at most one per audience and mode
 	due  []presence.Lift // of timed shares; at most one per friend
 	// spared lists the audiences whose restriction began after the position was taken, with the mode before it.
+	// Nothing that was taken before an entry's At is spared.
 	spared []presence.Lift
 
 	newcomers []newcomer // see late.go
@@ -56,7 +57,7 @@ func (l *lifts) allows(one *presence.Lift, taken presence.Millis) presence.Mode 
 		return presence.Exact
 	}
 	for i := range l.spared {
-		if sameAudience(&l.spared[i], one) {
+		if sameAudience(&l.spared[i], one) && taken >= l.spared[i].At {
 			return min(one.Mode, l.spared[i].Mode)
 		}
 	}
@@ -142,6 +143,11 @@ func (t *turn) spare(viewer presence.UserID, room presence.RoomKey, was, is pres
 		return
 	}
 	l, one := t.openLifts(), presence.Lift{Viewer: viewer, Room: room, Mode: presence.Tighter(was, t.limit(viewer, room))}
+	for i := range l.past { // the area may be older than the position, and from an earlier restriction
+		if earlier := &l.past[i].Lift; sameAudience(earlier, &one) {
+			one.At = max(one.At, min(earlier.At, t.position.TS))
+		}
+	}
 	if !slices.ContainsFunc(l.spared, func(s presence.Lift) bool { return sameAudience(&s, &one) }) {
 		l.spared = append(l.spared, one)
 	}

@@ -369,7 +369,9 @@ func (t *turn) sharedIn(in *inRoom) (shown actors.Shown) {
 	if mode == presence.Exact {
 		shown.Exact = t.position
 	}
-	if mode == presence.Area && t.areaShown() || t.area != nil {
+	// A peer may have `area` although the room has more.
+	needsArea := mode == presence.Area || t.area != nil && t.area.on
+	if needsArea && t.areaShown() || t.area != nil {
 		shown.Area = t.area.shown
 	}
 	return shown

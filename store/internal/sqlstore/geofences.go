@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/kith-nearby/kith/internal/revision"
 	"github.com/kith-nearby/kith/presence"
@@ -149,15 +150,15 @@ func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
 	if !c.happened || o.Quiet {
 		return nil
 	}
-	a, user, place := &c.audience, int64(o.User), string(o.Place)
+	a := &c.audience
 	if err := tx.completeAudience(a, o); err != nil {
 		return err
 	}
 	alert := &presence.Alert{Kind: presence.PlaceAlert, User: a.public, On: o.On, TS: o.TS, Place: o.Place, Name: c.name}
 	to := tx.witnesses(a, o)
-	tx.later(`INSERT INTO crossing (user, place, arrived, rev, ts, viewers) VALUES (?, ?, ?, ?, ?, ?)
-		ON CONFLICT (user, place, arrived) DO UPDATE SET rev = excluded.rev, ts = excluded.ts, viewers = excluded.viewers`,
-		user, place, bit(o.On), int64(a.rev), int64(o.TS), idList(to...))
+	if err := tx.replaceCrossing(o, a, to); err != nil {
+		return err
+	}
 	if tx.KeepArrivals {
 		tx.keepEvent(o, a, to)
 	}
@@ -173,8 +174,33 @@ func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
 	}))
 }
 
+// crossingPolledFor is how long a tracking app can still fetch a crossing.
+const crossingPolledFor = presence.Millis(60 * 60_000)
+
+// replaceCrossing stores o as the last crossing of its place and direction. It keeps the previous one while
+// a friend who may not know of o can still fetch that, because its disappearance would reveal o.
+func (tx *alertTx) replaceCrossing(o *presence.Observation, a *audience, told []presence.UserID) error {
+	user, place := int64(o.User), string(o.Place)
+	if len(told) < len(a.friends) {
+		var viewers string
+		err := tx.QueryRowContext(tx.ctx, "SELECT coalesce((SELECT viewers FROM crossing WHERE user = ? AND place = ? AND arrived = ? AND ts > ?), '')",
+			user, place, bit(o.On), int64(tx.Now-crossingPolledFor)).Scan(&viewers)
+		losesViewer := slices.ContainsFunc(a.friends, func(f friend) bool {
+			_, isTold := slices.BinarySearch(told, f.Friend)
+			return !isTold && strings.Contains(viewers, idList(f.Friend))
+		})
+		if err != nil || losesViewer {
+			return err
+		}
+	}
+	tx.later(`INSERT INTO crossing (user, place, arrived, rev, ts, viewers) VALUES (?, ?, ?, ?, ?, ?)
+		ON CONFLICT (user, place, arrived) DO UPDATE SET rev = excluded.rev, ts = excluded.ts, viewers = excluded.viewers`,
+		user, place, bit(o.On), int64(a.rev), int64(o.TS), idList(told...))
+	return nil
+}
+
 // TakeCrossings implements store.Geofences. A friend's later hiding does not withdraw a
-// crossing, just as going offline does not.
+// crossing, just as going offline does not. The end of the friendship does.
 func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error) {
 	var last int64
 	id := int64(viewer)
@@ -183,7 +209,8 @@ func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device 
 		return []any{&t.User, &t.Place, &t.Name, &t.Created, &t.On, &t.TS, &last}
 	}, `SELECT u.public, g.id, g.name, g.created, c.arrived = 1, c.ts, c.rev
 		FROM friendship f JOIN crossing c ON c.user = f.friend JOIN geofence g ON g.user = c.user AND g.id = c.place JOIN user u ON u.id = c.user
-		WHERE f.user = ?1 AND c.ts > ?3 AND c.viewers LIKE ?4 AND c.rev > coalesce((SELECT rev FROM crossing_cursor WHERE user = ?1 AND device = ?2), 0)
+		WHERE f.user = ?1 AND c.ts > ?3 AND c.viewers LIKE ?4 AND c.rev >= coalesce(f.began, f.rev)
+			AND c.rev > coalesce((SELECT rev FROM crossing_cursor WHERE user = ?1 AND device = ?2), 0)
 		ORDER BY c.rev`, id, string(device), int64(since), "%"+idList(viewer)+"%")
 	if err != nil || len(all) == 0 {
 		return nil, err
