@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -146,6 +147,46 @@ func TestAnAreaDoesNotDependOnPointsWithinItsCell(t *testing.T) {
 			s.reportEither(shiftedBy(cell, -400, -400), shiftedBy(cell, 400, 400), coarseFix)
 			s.wait(5 * time.Minute)
 		}, isArea},
+	})
+}
+
+// A new restriction spares the position that bob has seen, but not the older cell from the time of his block.
+func TestAWithheldCellIsNotShownWhenAShareNarrows(t *testing.T) {
+	runLeakCases(t, map[string]leakCase{
+		"after the viewer's own block": {func(s *leakScript) {
+			s.share("cat", presence.Area)
+			s.toggleBlock("bob", true)
+			s.reportEither(northSpot, distantSpot, goodFix)
+			s.toggleBlock("bob", true)
+			s.report("phone", westSpot, goodFix)
+			s.share("bob", presence.Area)
+			s.wait(areaTick)
+		}, `"precision":"area"`},
+	})
+}
+
+// The store keeps the last arrival at each place, which bob's tracking app has not fetched yet.
+func TestAWithheldArrivalDoesNotReplaceAnEarlierOne(t *testing.T) {
+	arriveTwice := func(s *leakScript, restrict func()) {
+		s.config = append(s.config, func(c *config.Config) { c.Presence.Dwell = 0 })
+		s.addPlace("home", westSpot)
+		for _, at := range []geo.Point{northSpot, westSpot, northSpot} {
+			s.report("phone", at, goodFix)
+			s.wait(time.Minute)
+		}
+		restrict()
+		s.reportEither(westSpot, northSpot, goodFix)
+		s.wait(time.Minute)
+	}
+	runLeakCases(t, map[string]leakCase{
+		"a hide from one friend": {func(s *leakScript) {
+			arriveTwice(s, func() { s.share("bob", presence.None) })
+		}, `"event":"enter"`},
+		"a block": {func(s *leakScript) {
+			arriveTwice(s, func() { s.toggleBlock("bob", false) })
+			s.toggleBlock("bob", false)
+			s.report("phone", northSpot, goodFix)
+		}, `"event":"arrived"`},
 	})
 }
 

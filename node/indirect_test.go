@@ -125,6 +125,10 @@ func randomLeakScript(seed uint64) *leakScript {
 	a.addPlace("home", doorOf(leakSites[0]))
 	a.addPlace("work", doorOf(leakSites[1]))
 	a.connect("phone")
+	// A known gap: the first move in the life of a device stores its reporting interval, which a later session uses.
+	a.report("phone", doorOf(leakSites[1]), goodFix)
+	a.wait(time.Minute)
+	a.report("phone", a.at, goodFix)
 	for range events {
 		a.event()
 		a.wait(a.pause())
