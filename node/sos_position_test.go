@@ -352,6 +352,42 @@ func TestSOS_WithholdsRestrictedFixesFromHistory(t *testing.T) {
 	})
 }
 
+// The page sends the SOS at once, and its fix when the browser has one.
+func TestSOS_ShowsTheSendersFirstFixAtOnce(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		device      string
+		age, search time.Duration // of the fix when the SOS is sent, and from then until it is sent too
+	}{
+		"from another device":           {device: "page"},
+		"taken before the request":      {device: "phone", age: 500 * time.Millisecond},
+		"after a fix of another device": {device: "page", search: 20 * time.Second},
+	} {
+		inEmergency(t, name, func(e *emergency) {
+			e.share("cy", "exact") // with a restriction, every fix is shown anyway
+			phone := e.as("ann", 0).connect("phone")
+			e.send(phone, e.fix(0))
+			e.wait(time.Minute)
+			sender, fix := phone, e.fix(900)
+			if c.device != "phone" {
+				sender = e.as("ann", 0).connect(c.device)
+			}
+			e.wait(c.age)
+			e.press(sender)
+			if c.search > 0 {
+				e.wait(c.search)
+				e.send(phone, e.fix(20))
+			}
+			if c.age == 0 {
+				fix = e.fix(900)
+			}
+			e.send(sender, fix)
+			calls := e.calls(e.ben)
+			require.InDelta(e.t, 900, metresNorth(calls[len(calls)-1].Lat), 2)
+		})
+	}
+}
+
 func TestSOS_FollowsItsSenderAfterAClockThatWasAhead(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		e := newEmergency(tw)

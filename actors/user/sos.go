@@ -17,7 +17,8 @@ type sosState struct {
 	newest presence.Millis    // the latest time that a position was recorded with
 	nextAt presence.Millis    // the earliest time of the next position
 
-	followed bool // the set knows of the device that has sent the SOS
+	followed bool     // the set knows of the device that has sent the SOS
+	answered sosStage // the highest that a position has reached
 
 	cell  *presence.Position // nil = none
 	shown *presence.Position // area.shown when cell was decided
@@ -127,10 +128,14 @@ func (t *turn) updateSOS(a *alerts) {
 	newCell, moved := t.reviseArea(a), fix != s.fix
 	// A wider share reveals the stored position, which must then be the current one.
 	hides := a.Hides || t.all != presence.Exact
+	// The fix that answers a request may be far from the first position, so it does not wait.
+	stage := t.sosStage(a)
+	answers := stage > s.answered || t.now < a.SOSRequested+sosEvery
+	s.answered = max(s.answered, stage)
 	switch {
 	case newCell, s.fix == nil:
 		t.recordSOS(s, fix, s.cell)
-	case moved && (hides || t.now >= s.nextAt):
+	case moved && (hides || answers || t.now >= s.nextAt):
 		t.recordSOS(s, fix, nil)
 	case moved:
 		t.wakeBy(s.nextAt)
