@@ -19,6 +19,7 @@ type clusterDevice struct {
 	sdk         *sdkDevice
 	wanted      bool // the application wants a socket
 	blocked     bool // the network forbids one
+	page        bool // it decides by itself when to vouch for its fix
 	unconfirmed map[uint64]dayReport
 
 	posting *backgroundCall // of the first of backlog
@@ -32,7 +33,7 @@ func (d *clusterDevice) connect() {
 	reloaded := d.last == nil && !d.choosing()
 	if d.sdk == nil || reloaded {
 		d.sdk.stop()
-		d.sdk = d.w.tw.sdkDevice("ann", d.name, true)
+		d.sdk = d.w.tw.sdkDevice("ann", d.name, !d.page)
 		clear(d.unconfirmed)
 	}
 	d.wanted, d.opened = true, d.w.now
@@ -63,7 +64,7 @@ func (d *clusterDevice) sos(on bool) {
 		return
 	}
 	if d.sdk == nil {
-		d.sdk = d.w.tw.sdkDevice("ann", d.name, true)
+		d.sdk = d.w.tw.sdkDevice("ann", d.name, !d.page)
 	}
 	if !d.sdk.running() {
 		d.sdk.run(false)
@@ -99,14 +100,15 @@ func (d *clusterDevice) flush() {
 	}
 }
 
-// still has no answer, so it counts as received only far from a fault.
+// still has no answer, so it counts as received only far from a fault. That of a page never does,
+// because it does not tell a new session where the device is.
 func (d *clusterDevice) still(r dayReport) {
 	if !d.sdk.running() || !d.sdk.hasSocket() {
 		return
 	}
 	d.flush()
 	d.sdk.Still()
-	if d.noteSent(r); d.w.faults.calmFor(recovery) {
+	if d.noteSent(r); !d.page && d.w.faults.calmFor(recovery) {
 		d.w.tw.wait(0)
 		d.noteReceived(r)
 	}
@@ -161,7 +163,8 @@ func (w *dayWorld) tend() (waiting bool) {
 // noteOwnStills records the stills that an SDK may have sent by itself.
 func (w *dayWorld) noteOwnStills() {
 	for _, d := range w.devices {
-		if d.last != nil && d.remote.sdk.running() && !d.remote.sdk.noSockets.Load() {
+		vouches := !d.remote.page && d.remote.sdk.running() && !d.remote.sdk.noSockets.Load()
+		if vouches && d.last != nil {
 			d.noteSent(dayReport{dayFix: d.last, kind: "still", made: w.now})
 		}
 	}

@@ -1,8 +1,8 @@
 package node
 
 import (
-	"context"
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -25,7 +25,7 @@ type clusterDay struct {
 	*playedDay
 	clients []*dayClient
 	sender  *dayClient // on the phone
-	laptop *sdkDevice // changes her share, and never reports
+	laptop  *sdkDevice // changes her share, and never reports
 
 	confirmed, requested precision
 	request              *backgroundCall // of requested
@@ -51,13 +51,13 @@ func playClusterDay(tw *town, seed uint64, length time.Duration) *playedDay {
 func (d *clusterDay) step() {
 	w, tw := d.dayWorld, d.tw
 	d.noteTruth()
-	w.noteOwnStills()
 	if !w.faults.calmFor(recovery) {
 		d.excused = w.now + 90*time.Second
 	}
 	for _, c := range d.clients {
 		c.step()
 	}
+	w.noteOwnStills()
 	d.duringIncident(func() {
 		d.pressSOS()
 		d.requestShare()

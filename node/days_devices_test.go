@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -32,7 +33,7 @@ type dayDevice struct {
 func (w *dayWorld) device(name string, hardware dayHardware, tracker bool) *dayDevice {
 	d := &dayDevice{w: w, name: name, hardware: hardware, tracker: tracker, battery: 80}
 	if w.faults != nil {
-		d.remote = &clusterDevice{dayDevice: d, unconfirmed: map[uint64]dayReport{}}
+		d.remote = &clusterDevice{dayDevice: d, page: slices.Contains([]string{"page", "desk", "loan"}, name), unconfirmed: map[uint64]dayReport{}}
 	}
 	w.devices = append(w.devices, d)
 	return d

@@ -150,6 +150,8 @@ type dayFriend struct {
 	socket         *rawClient
 	near, far, sos *dayMarker
 	lastDot        *dayFix
+	earlierDot     *dayFix // lastDot before the step dotStep
+	dotStep        time.Duration
 	received       []*dayMarker // including those that were replaced at once
 	alarmed        bool         // ann's SOS is on, with or without a position
 	connected      time.Time    // zero while a fault keeps the map from connecting
@@ -162,7 +164,7 @@ type dayMarker struct {
 	acc         float64
 	dated       time.Duration
 	fix         *dayFix // nil for a cell
-	after       *dayFix // of the dot that the friend had last when an SOS arrived
+	after       *dayFix // of the dot that the friend had before the step in which this SOS arrived
 }
 
 func (m *dayMarker) live() bool { return m != nil && (m.State == "live" || m.State == "idle") }
@@ -236,7 +238,7 @@ func (f *dayFriend) read() {
 			m := decodeAs[kith.Friend](t, text)
 			if m.State, f.sos = "sos", nil; m.Lat != 0 {
 				f.update(&f.sos, true, m)
-				f.sos.after = f.lastDot
+				f.sos.after = f.dotBeforeStep()
 			}
 			f.alarmed = decodeAs[kith.SOS](t, text).On
 		case "connected":
@@ -248,6 +250,14 @@ func (f *dayFriend) read() {
 			f.socket.hangUp()
 		}
 	}
+}
+
+// dotBeforeStep leaves out the dots of this step, which may overtake an SOS on its way through the store.
+func (f *dayFriend) dotBeforeStep() *dayFix {
+	if f.dotStep == f.w.now {
+		return f.earlierDot
+	}
+	return f.lastDot
 }
 
 // update relies on ann being the viewer's only friend.
@@ -265,7 +275,8 @@ func (f *dayFriend) update(marker **dayMarker, remove bool, items ...kith.Friend
 			require.NotNil(f.w.tw.t, m.fix, "no device has reported %s", m)
 		}
 		if *marker, f.received = m, append(f.received, m); marker != &f.sos {
-			f.lastDot = m.fix
+			f.earlierDot = f.dotBeforeStep()
+			f.lastDot, f.dotStep = m.fix, f.w.now
 		}
 	}
 }
