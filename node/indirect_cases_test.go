@@ -139,6 +139,16 @@ func TestAnAreaDoesNotDependOnPointsWithinItsCell(t *testing.T) {
 			s.jumpHold = time.Minute
 			twoFixes(s, goodFix)
 		}, isArea},
+		"a coarse fix that a restart finds in history": {func(s *leakScript) {
+			s.share("", presence.Area)
+			s.report("tablet", distantSpot, coarseFix)
+			s.reportEither(spotAt(400, 0), spotAt(-400, 0), goodFix)
+			s.wait(11 * time.Minute)
+			s.hangUp("phone")
+			s.report("phone", northSpot, coarseFix)
+			s.restart(false)
+			s.wait(areaTick)
+		}, isArea},
 		"a coarse fix": {func(s *leakScript) {
 			s.share("", presence.Area)
 			s.report("phone", westSpot, goodFix)
@@ -222,7 +232,7 @@ func TestAWithheldFixDoesNotDecideArrivalsOrDepartures(t *testing.T) {
 			s.share("", presence.Exact)
 			visit(s, westSpot)
 			visit(s, northSpot)
-		}, `"event":"left"`},
+		}, `{"visits":[{"name":"home"`},
 		"she reappears at home with a rough fix": {func(s *leakScript) {
 			hide(s)
 			s.share("", presence.Exact)

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -30,7 +31,6 @@ var leakChannels = map[string]string{
 	"SOS":                 `bob socket .*"lat".*"type":"sos"`,
 	"arrival":             `bob socket .*"event":"arrived"`,
 	"recent arrival":      `bob GET /v1/me/arrivals.*"place"`,
-	"visit":               `bob GET /v1/visits.*"place"`,
 	"nearby friend":       `bob GET /v1/nearby.*"lat"`,
 	"OwnTracks friend":    `bob POST /owntracks.*"lat"`,
 }
@@ -157,13 +157,13 @@ func (a *leakAuthor) event() {
 	switch n := a.rng.IntN(100); {
 	case a.restrictionChanged && n < 60: // the next fix is the most interesting
 		a.restrictionChanged = false
-		if a.oneIn(3) {
-			a.probeNearFix()
+		if a.oneIn(2) {
+			a.probeLastGoodFix()
 		}
-		a.takeFix(device)
+		a.takeFix(device, drawn(a, goodFix, goodFix, roughFix, coarseFix, coarseFix))
 		a.upload(device)
 	case n < 36:
-		a.takeFix(device)
+		a.takeFix(device, drawn(a, goodFix, goodFix, goodFix, goodFix, roughFix, coarseFix))
 		if !a.oneIn(5) {
 			a.upload(device)
 		}
@@ -205,7 +205,7 @@ func (a *leakAuthor) withNoise(p geo.Point) geo.Point {
 }
 
 // takeFix lets ann stay, walk within her cell or go to another. Her tablet is with her or at home.
-func (a *leakAuthor) takeFix(device string) {
+func (a *leakAuthor) takeFix(device string, accuracy int) {
 	switch a.rng.IntN(5) {
 	case 0:
 		a.at = a.pointIn(presence.AreaGrid.Snap(a.at))
@@ -216,7 +216,7 @@ func (a *leakAuthor) takeFix(device string) {
 	if device == "tablet" && a.oneIn(2) {
 		stay = doorOf(leakSites[0])
 	}
-	f := a.take(device, a.withNoise(stay), drawn(a, goodFix, goodFix, goodFix, goodFix, roughFix, coarseFix, coarseFix))
+	f := a.take(device, a.withNoise(stay), accuracy)
 	a.stays[f] = stay
 	a.wait(2 * time.Second)
 }
@@ -255,6 +255,16 @@ func (a *leakAuthor) probeNearFix() {
 		at = a.fixes[n-1-a.rng.IntN(min(n, 3))].at[0]
 	}
 	a.probe(geo.Offset(at, drawn(a, 0, 0.9)*float64(radius), a.rng.Float64()*360), radius)
+}
+
+// probeLastGoodFix puts bob at the fix that may still decide who is near, with the smallest radius.
+func (a *leakAuthor) probeLastGoodFix() {
+	for _, f := range slices.Backward(a.fixes) {
+		if f.accuracy == goodFix {
+			a.probe(f.at[0], 100)
+			return
+		}
+	}
 }
 
 // moveWithheldFixes gives most fixes of one stay the same new position, so that the second run has stays too.

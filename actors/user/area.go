@@ -55,10 +55,15 @@ func (t *turn) mindArea(m *actors.FriendsLoaded) {
 			t.area.forgetCell()
 		}
 	}
-	has := func(s presence.Share) bool { return s.Mode == presence.Area || s.Then == presence.Area }
-	if has(m.All) || slices.ContainsFunc(m.Friends, func(f presence.Friendship) bool { return has(f.Mine) }) {
+	if sharesArea(m) {
 		t.startArea()
 	}
+}
+
+// sharesArea reports whether anybody has `area`, now or after a timed share.
+func sharesArea(m *actors.FriendsLoaded) bool {
+	has := func(s presence.Share) bool { return s.Mode == presence.Area || s.Then == presence.Area }
+	return has(m.All) || slices.ContainsFunc(m.Friends, func(f presence.Friendship) bool { return has(f.Mine) })
 }
 
 // forgetCell follows a time of hiding. Otherwise hysteresis could keep a cell of that time.

@@ -1,6 +1,9 @@
 package user
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/presence"
+)
 
 // saveLead stores the record of the devices. It does not before the stored one has been loaded.
 func (t *turn) saveLead() {
@@ -13,11 +16,18 @@ func (t *turn) saveLead() {
 }
 
 // loadLead continues with the devices of earlier sessions. Nobody has been told a position before the first read.
-func (t *turn) loadLead(stored *presence.Lead) {
+func (t *turn) loadLead(m *actors.FriendsLoaded) {
 	if t.marked(listRead) {
 		return
 	}
-	if c := t.context(); stored != nil && !t.marked(recalled) {
+	c, stored := t.context(), m.Lead
+	c.ByCells = c.ByCells || sharesArea(m) // the actor has not taken in the shares and lifts yet
+	for _, one := range m.Lifts {
+		if one.At <= t.now {
+			c.WithheldUntil = max(c.WithheldUntil, one.At)
+		}
+	}
+	if stored != nil && !t.marked(recalled) {
 		t.marks |= recalled
 		t.apply(new(t.set.Load(&c, stored.Devices)), 0)
 	} else if t.heard != 0 { // the previous home had a late position

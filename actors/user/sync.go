@@ -112,7 +112,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	t.keepNow(m.AsOf) // a Withdrawn may have been lost
 	t.setName(m.Self)
 	t.loadHorizon(m)
-	t.loadLead(m.Lead)
+	t.loadLead(m)
 	t.followSender()
 	t.loadLifts(m)
 	if rev := max(m.AllRev, revision.Floor(m.AsOf)); rev >= max(t.fullRev(t.allRev), x.syncing.allRev) {

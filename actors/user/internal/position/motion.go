@@ -59,8 +59,11 @@ func farther(a, b geo.Point, metres float64) bool {
 
 // rulesOut reports whether a device cannot have stayed at s if it has sent a rough fix.
 func (s spot) rulesOut(fix *presence.Fix) bool {
-	return geo.Distance(s.at, fix.At) > 2*(s.radius()+AccuracyOf(fix))
+	return geo.Distance(s.at, fix.At) > s.tolerance(fix)
 }
+
+// tolerance is the distance in metres up to which a fix does not rule out s.
+func (s spot) tolerance(fix *presence.Fix) float64 { return 2 * (s.radius() + AccuracyOf(fix)) }
 
 // where returns the best estimate of where the device is.
 func (h *history) where() spot {

@@ -243,7 +243,11 @@ func (t *turn) keepOrDiscard(source presence.DeviceID) {
 	case p != nil:
 		t.change.Discard, t.Position = true, nil
 	}
-	if anchor := d.Anchor(); d.fix.Coarse() && anchor != nil && !d.anchorSpot().rulesOut(&d.fix) {
+	anchor := d.Anchor()
+	if !d.fix.Coarse() || anchor == nil || t.mayBeWithheld(d.anchorSpot()) {
+		return
+	}
+	if agrees := t.distance(anchor.At, d.fix.At) <= d.anchorSpot().tolerance(&d.fix); agrees {
 		t.change.Precise = anchor
 	}
 }
