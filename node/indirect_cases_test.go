@@ -97,6 +97,14 @@ func TestAWithheldFixDoesNotDecideWhichFixWaits(t *testing.T) {
 			s.share("", presence.Exact)
 			s.still("phone")
 		}, isNear},
+		"a jump from it after a coarse fix": {func(s *leakScript) {
+			s.share("", presence.None)
+			s.reportEither(westSpot, distantSpot, goodFix)
+			s.share("", presence.Exact)
+			s.wait(11 * time.Minute)
+			s.report("phone", westSpot, coarseFix)
+			s.report("phone", westSpot, goodFix)
+		}, isNear},
 		"a jump to it": {func(s *leakScript) {
 			s.jumpHold = time.Minute
 			s.report("phone", westSpot, goodFix)

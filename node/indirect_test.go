@@ -43,7 +43,7 @@ var leakChannels = map[string]string{
 // leakWorld.noteLeadingDevice and leakSites.
 func TestIndirectLeaks(t *testing.T) {
 	t.Parallel()
-	first, count := 1, 8
+	first, count := 8, 8
 	if seed := os.Getenv("KITH_SEED"); seed != "" {
 		var err error
 		first, err = strconv.Atoi(seed)

@@ -117,7 +117,9 @@ func (t *turn) advanceHorizon(l *lifts) {
 	if a := t.area; a != nil && a.shown != nil { // after a silence, it is older than a tick
 		oldest = min(oldest, a.shown.TS)
 	}
-	l.past = slices.DeleteFunc(l.past, func(one lift) bool { return forget(one.At) })
+	if !t.position.Coarse() { // or the next precise fix would be compared with a withheld one
+		l.past = slices.DeleteFunc(l.past, func(one lift) bool { return forget(one.At) })
+	}
 	l.lastLate = 0
 	t.leadChanged = t.leadChanged || len(l.newcomers) < n || t.set.Horizon() > horizon
 }
