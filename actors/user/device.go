@@ -190,13 +190,17 @@ type Snapshot struct {
 
 // onInspect answers with a Snapshot.
 func (t *turn) onInspect(m *actors.Inspect) {
-	state := presence.Stale
-	if t.heard != 0 {
-		state = presence.StateAt(t.now, t.heard, t.still, millis(t.cfg.StaleAfter), t.lasts())
+	state, heard, still := presence.Stale, t.heard, t.still
+	// Friends read this. Whether a report has renewed a withheld position depends on where that is (U26).
+	if t.limitedForFriends() {
+		heard, still = t.set.LastHeard(new(t.context())), false
+	}
+	if heard != 0 {
+		state = presence.StateAt(t.now, heard, still, millis(t.cfg.StaleAfter), t.lasts())
 	}
 	t.expireFriends()
 	s := Snapshot{
-		Session: t.session, State: state, Heard: t.heard, Area: t.areaLook(), Near: t.nearby(),
+		Session: t.session, State: state, Heard: heard, Area: t.areaLook(), Near: t.nearby(),
 		Online: t.online(), InRange: t.inRange(), Connections: int(t.conns), Radius: t.radius, Resuming: t.resuming(),
 	}
 	if d := t.meets(); d != nil {

@@ -78,7 +78,7 @@ func (t *turn) presentArea(where *presence.Whereabouts) *presence.Position {
 		_, taken := t.areaSource()
 		return areaOf(&presence.Position{TS: taken}, cell)
 	}
-	if geo.Distance(p.At, cell) > float64(p.Accuracy) {
+	if geo.Distance(presence.AreaGrid.Snap(p.At), cell) > float64(p.Accuracy) {
 		return areaOf(p, presence.AreaGrid.Snap(p.At))
 	}
 	// The coarse fix confirms the cell. With the time of an earlier fix, the cell could not replace that of a stray one.

@@ -49,6 +49,10 @@ func (s *Set) Record(c *Context) []presence.LeadDevice {
 			all = append(all, d.record())
 		}
 	}
+	// The record of a single device is saved at its first move. An interval would tell when that was (P6).
+	if len(all) == 1 {
+		all[0].Every = 0
+	}
 	slices.SortStableFunc(all[1:], func(a, b presence.LeadDevice) int { return cmp.Compare(b.Heard, a.Heard) })
 	return all[:min(len(all), storedDevices)]
 }

@@ -162,7 +162,10 @@ func (t *turn) describe(kind Kind, leader device) {
 func (t *turn) support(leader device) (last device, until presence.Millis) {
 	last, until = leader, t.staleAt(leader)
 	for i := 0; t.more != nil && i < len(t.more.devices) && !leader.Is(late); i++ {
-		if d := t.at(i); d != leader && !d.Is(behind|closed) && (d.last == 0 || accompanies(d, leader)) {
+		d := t.at(i)
+		// Agreement with a withheld position would tell a friend where that is (P6).
+		agrees := d.last == 0 || !t.Restricted && accompanies(d, leader)
+		if d != leader && !d.Is(behind|closed) && agrees {
 			if until = max(until, t.staleAt(d)); d.heard > last.heard {
 				last = d
 			}
@@ -202,6 +205,15 @@ func (s *Set) Vouched(c *Context) presence.Millis {
 		return s.more.histories[i].vouched
 	}
 	return c.Heard - presence.Millis(s.delay)
+}
+
+// LastHeard returns when any device has last reported, whether or not that has renewed the position.
+func (s *Set) LastHeard(c *Context) presence.Millis {
+	heard := c.Heard
+	for i := 0; s.more != nil && i < len(s.more.histories); i++ {
+		heard = max(heard, s.more.histories[i].heard)
+	}
+	return heard
 }
 
 // Recalled reports whether the leader's fix is from history, which may lack later ones.
