@@ -160,7 +160,14 @@ func (s *recordedSocket) hangUp() { _ = s.ws.CloseNow() }
 func (r *recording) add(source string, text []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.received = append(r.received, received{time.Since(r.began), source, string(text)})
+	r.received = append(r.received, received{momentOf(time.Since(r.began)), source, string(text)})
+}
+
+// momentOf rounds a time down to the 20 ms between two frames of a script. A room pauses for 10 ms
+// between two updates, and whether it needs one or two depends on the order of goroutines.
+func momentOf(after time.Duration) time.Duration {
+	const moment, phase = 20 * time.Millisecond, 17 * time.Millisecond // scripts act 137 ms after a whole second
+	return after - (after+moment-phase)%moment
 }
 
 // finish returns the recording without what differs between any two runs.

@@ -1,19 +1,16 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/node/config"
@@ -40,18 +37,9 @@ var leakChannels = map[string]string{
 // frames and responses at the same times.
 //
 // The exemptions are statements of docs/privacy.md: see leakScript.revealBySOS, leakScript.still,
-// leakWorld.noteLeadingDevice and leakSites.
+// leakWorld.noteLeadingDevice, leakWorld.noteIntervals and leakSites.
 func TestIndirectLeaks(t *testing.T) {
 	t.Parallel()
-	first, count := 8, 8
-	if seed := os.Getenv("KITH_SEED"); seed != "" {
-		var err error
-		first, err = strconv.Atoi(seed)
-		require.NoError(t, err, "KITH_SEED is a number")
-		count = 1
-	}
-	count, err := strconv.Atoi(cmp.Or(os.Getenv("KITH_WORLDS"), strconv.Itoa(count)))
-	require.NoError(t, err, "KITH_WORLDS is a number of worlds")
 	var mu sync.Mutex
 	var all []received
 	t.Cleanup(func() {
@@ -63,7 +51,7 @@ func TestIndirectLeaks(t *testing.T) {
 			assert.True(t, regexp.MustCompile(pattern).MatchString(text), "the default seeds compare no %s", channel)
 		}
 	})
-	for seed := first; seed < first+count; seed++ {
+	for _, seed := range seedsOf(t, 8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			s := randomLeakScript(uint64(seed))
@@ -125,10 +113,6 @@ func randomLeakScript(seed uint64) *leakScript {
 	a.addPlace("home", doorOf(leakSites[0]))
 	a.addPlace("work", doorOf(leakSites[1]))
 	a.connect("phone")
-	// A known gap: the first move in the life of a device stores its reporting interval, which a later session uses.
-	a.report("phone", doorOf(leakSites[1]), goodFix)
-	a.wait(time.Minute)
-	a.report("phone", a.at, goodFix)
 	for range events {
 		a.event()
 		a.wait(a.pause())

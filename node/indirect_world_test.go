@@ -88,19 +88,30 @@ func (w *leakWorld) waitUntil(after time.Duration) {
 	}
 }
 
-// noteLeadingDevice is the exemption "Which of a user's devices is shown depends on how they have
-// moved, also during a restriction".
-func (w *leakWorld) noteLeadingDevice() {
+// storedDevices returns the record of ann's devices, or nil while she has used only one.
+func (w *leakWorld) storedDevices() []presence.LeadDevice {
 	if len(w.script.sent) < 2 {
-		return
+		return nil
 	}
 	record, err := w.tw.node.store.Lead(w.tw.t.Context(), w.tw.id("ann"))
 	require.NoError(w.tw.t, err)
+	return decodeAs[[]presence.LeadDevice](w.tw.t, cmp.Or(record, "[]"))
+}
+
+// noteLeadingDevice is the exemption "Which device is shown depends on how they have moved, also during a restriction".
+func (w *leakWorld) noteLeadingDevice() {
 	var roles []string
-	for i, d := range decodeAs[[]presence.LeadDevice](w.tw.t, cmp.Or(record, "[]")) {
+	for i, d := range w.storedDevices() {
 		roles = append(roles, fmt.Sprintf("%s leads: %t, guides places: %t, has stayed behind: %t", d.ID, i == 0, d.Guides, d.Sighting.Behind))
 	}
 	w.stopIfDifferent("devices", fmt.Sprint(roles))
+}
+
+// noteIntervals is the rest of that exemption: "after a restart, so does how long it stays live".
+func (w *leakWorld) noteIntervals() {
+	for _, d := range w.storedDevices() {
+		w.stopIfDifferent("interval of "+string(d.ID), fmt.Sprint(presence.StaleAt(0, presence.Millis(w.tw.cfg.Presence.StaleAfter.Milliseconds()), presence.Lasts(d.Every))))
+	}
 }
 
 func (w *leakWorld) views(viewer string) bool { return slices.Contains(w.script.viewers, viewer) }
@@ -211,4 +222,5 @@ func (w *leakWorld) restart(crash bool) {
 		w.tw.kill(0)
 	}
 	w.tw.restart()
+	w.noteIntervals()
 }
