@@ -3,10 +3,8 @@ package node
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -40,10 +38,9 @@ var leakChannels = map[string]string{
 // leakWorld.noteLeadingDevice, leakWorld.noteIntervals and leakSites.
 func TestIndirectLeaks(t *testing.T) {
 	t.Parallel()
-	var mu sync.Mutex
 	var all []received
 	t.Cleanup(func() {
-		if os.Getenv("KITH_SEED") != "" || t.Failed() {
+		if seedsChosen() || t.Failed() {
 			return
 		}
 		text := lines(all)
@@ -51,14 +48,15 @@ func TestIndirectLeaks(t *testing.T) {
 			assert.True(t, regexp.MustCompile(pattern).MatchString(text), "the default seeds compare no %s", channel)
 		}
 	})
-	for _, seed := range seedsOf(t, 8) {
+	seeds := []int{1, 2, 3, 13} // together they have every channel
+	if seedsChosen() {
+		seeds = seedsOf(t, 1)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
 			s := randomLeakScript(uint64(seed))
 			compared := requireNoLeak(t, s)
 			t.Logf("compared %d entries, from %.0f of %.0f s", len(compared), compared[len(compared)-1].after.Seconds(), s.now.Seconds())
-			mu.Lock()
-			defer mu.Unlock()
 			all = append(all, compared...)
 		})
 	}

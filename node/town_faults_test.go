@@ -29,13 +29,15 @@ func seedsOf(t *testing.T, usual int) (seeds []int) {
 	return seeds
 }
 
+func seedsChosen() bool { return os.Getenv("KITH_SEED") != "" || os.Getenv("KITH_WORLDS") != "" }
+
 // shortened returns the part of a cluster's world that make test plays, or all of it if the
 // environment selects the seeds. The part is the beginning of the whole, so a failure can be repeated.
 func shortened[T ~int | ~int64](whole, part T) T {
-	if os.Getenv("KITH_SEED") == "" && os.Getenv("KITH_WORLDS") == "" {
-		return part
+	if seedsChosen() {
+		return whole
 	}
-	return whole
+	return part
 }
 
 // faultKinds are drawn with equal chances. Each names the faults that begin together; see inject.

@@ -97,7 +97,7 @@ func (s *site) populate() (keys credentials) {
 	send("bob", "PUT", "/v1/me", `{"share_arrivals":true}`)
 	s.do(t, call{Key: keys.browser, Path: "/v1/me/introductions", Post: jsonf(`{"a":"bob","b":"carol"}`)})
 	s.do(t, call{Key: keys.browser, Path: "/v1/me/introductions", Post: jsonf(`{"a":"carol","b":"dave"}`)})
-	send("carol", "DELETE", "/v1/me/introductions/dave", "") // the refusal is stored
+	send("carol", "DELETE", "/v1/me/introductions/dave", "")                                          // the refusal is stored
 	send("hugo", "PUT", "/v1/me/places/work", `{"name":"Work","lat":47.3,"lng":9.52,"radius_m":100}`) // his app gets it once, as a region
 
 	// Each tier of history gets rows. One archived day has a late fix and a pending deletion.
