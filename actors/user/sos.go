@@ -130,7 +130,7 @@ func (t *turn) updateSOS(a *alerts) {
 	hides := a.Hides || t.all != presence.Exact
 	// The fix that answers a request may be far from the first position, so it does not wait.
 	stage := t.sosStage(a)
-	answers := stage > s.answered || t.now < a.SOSRequested+sosEvery
+	answers := stage > s.answered || stage == earlierFix // that one was under way when the SOS was sent
 	s.answered = max(s.answered, stage)
 	switch {
 	case newCell, s.fix == nil:
