@@ -253,11 +253,12 @@ func TestOpen_RefusesWrongOptions(t *testing.T) {
 }
 
 func TestActorGuide_CodeIsFromTheExamples(t *testing.T) {
-	examples, err := os.ReadFile("example_test.go")
-	require.NoError(t, err)
-	program, err := os.ReadFile("../cmd/command/example_test.go")
-	require.NoError(t, err)
-	examples = append(examples, program...)
+	var examples []byte
+	for _, file := range []string{"example_test.go", "../cmd/command/example_test.go", "nodetest/cluster_test.go"} {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		examples = append(examples, text...)
+	}
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(manual(t, "actors.md"), -1)
 	require.NotEmpty(t, blocks)
 	for _, block := range blocks {

@@ -54,7 +54,7 @@ var defences = []defence{
 		{pickFile, "return «cmp.Compare(a.Place-own, b.Place-own)»", "0"},
 		{pickFile, "«bytes.Compare(a.ID[:], b.ID[:])»", "0"},
 	}},
-	{"changes wait for the tick", "P4", []edit{{"node/strangers.go", "c.Radius(), «c.Tick»,", "c.Tick/30"}}},
+	{"changes wait for the tick", "P4", []edit{{"node/internal/listings/rules.go", "c.Radius(), «c.Tick»,", "c.Tick/30"}}},
 	{"a blocker is not shown", "P6", []edit{{lookoutsSQL, "int64(id), «int64(before)», presence.None", "0"}}},
 	{"a second report has to agree", "P7", []edit{{"actors/user/strangers.go", "«t.heard-t.meets().since >= sureAfter»", "true"}}},
 	{"cells of a day are counted", "P7", []edit{noLimit}},

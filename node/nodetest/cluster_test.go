@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -21,6 +22,21 @@ import (
 
 func open(ctx context.Context, cfg config.Config, m *nodetest.Machine) (*node.Node, error) {
 	return node.Open(ctx, cfg, node.Options{Log: slog.New(slog.DiscardHandler), Machine: m})
+}
+
+func TestANodeIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := nodetest.NewCluster(t, new(nodetest.Network), nodetest.Config(t), open)
+		c.Start(0, 1, 2)
+		c.Kill(0)
+		c.Start(3)
+		c.Await() // until the running nodes see exactly each other
+
+		resp, err := c.Client().Get(c.URL() + "/readyz")
+		require.NoError(t, err)
+		defer resp.Body.Close()
+		require.Equal(t, http.StatusOK, resp.StatusCode)
+	})
 }
 
 // This test uses only what a program outside this module can.
