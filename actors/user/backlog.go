@@ -42,6 +42,9 @@ func (t *turn) resumeAt() presence.Millis { return presence.Millis(t.cfg.ResumeA
 // the device may still resend earlier fixes that cancel it.
 func (t *placeTurn) awaitsResend(fix *presence.Fix) bool {
 	return t.now < t.resumeAt() && slices.ContainsFunc(t.Fences, func(f presence.Fence) bool {
+		if t.restsOnWithheld(&f) && fix.TS >= t.lifted().lastEndForFriends() { // a delay would reveal the wait
+			return false
+		}
 		return f.SavedDue != 0 && f.Pending != 0 && (len(t.unordered) > 0 || fix.TS-f.Pending >= min(f.Wait, t.usualWait(&f)))
 	})
 }

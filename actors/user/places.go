@@ -159,6 +159,9 @@ func (t *placeTurn) firstSide(f *presence.Fence, fix *presence.Fix) {
 }
 
 func (t *placeTurn) decideSide(f *presence.Fence, fix *presence.Fix) {
+	if t.restsOnWithheld(f) && fix.TS >= t.lifted().lastEndForFriends() { // resumePlaces decides
+		return
+	}
 	if !t.late {
 		f.Shares = t.shareRev()
 	}
@@ -173,7 +176,9 @@ func (t *placeTurn) decideSide(f *presence.Fence, fix *presence.Fix) {
 func (t *placeTurn) noteShown(reported bool) {
 	for i := 0; i < len(t.Fences) && !t.late; i++ {
 		f := &t.Fences[i]
-		if t.restsOnWithheld(f) && (reported || t.limitedForFriends()) {
+		// Only a position from before the restriction, which is shown again, vouches for such a side.
+		spared := !reported && !t.limitedForFriends() && t.Stop.Last < t.lifted().lastEndForFriends()
+		if t.restsOnWithheld(f) && !spared {
 			continue
 		}
 		there := beyond(f, t.Stop.At) <= 0

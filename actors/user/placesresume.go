@@ -12,8 +12,12 @@ import (
 
 // restsOnWithheld reports whether the side of a place may have been decided by a withheld fix.
 func (t *placeTurn) restsOnWithheld(f *presence.Fence) bool {
+	end := t.lifted().lastEndForFriends()
+	if f.Side == presence.UnknownSide { // the same fix, taken elsewhere, would have decided it
+		return f.SeenTS != 0 && f.SeenTS < end
+	}
 	// Assumed says that the position was still shown after the last change of shares.
-	return f.Side != presence.UnknownSide && !f.Assumed && max(f.TS, f.Last) < t.lifted().lastEndForFriends()
+	return !f.Assumed && max(f.TS, f.Last) < end
 }
 
 // resumes reports whether a fix decides the side of such a place, whichever side it has now.
@@ -35,6 +39,7 @@ func (t *placeTurn) resumePlaces(fix *presence.Fix, region presence.Region) (res
 			continue
 		}
 		resumed = append(resumed, f)
+		f.SeenAt = fix.At // from which Cross takes a first side
 		if t.verdict(f, fix, region) == f.Side {
 			f.Pending, f.Due = 0, 0
 		} else if f.Pending == 0 || endless(f) {

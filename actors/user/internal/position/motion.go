@@ -131,7 +131,7 @@ func (t *turn) track(d device, s *step) {
 		return
 	}
 	afterGoodFix := previous.known() && !(previous.accuracy > roughAccuracy) && !t.mayBeWithheld(previous)
-	if rough(fix) && afterGoodFix && !previous.rulesOut(fix) {
+	if rough(fix) && afterGoodFix && t.distance(previous.at, fix.At) <= previous.tolerance(fix) {
 		return
 	}
 	d.precise = spot{fix.At, fix.Accuracy, d.last}

@@ -151,6 +151,9 @@ func (s *Set) Load(c *Context, record []presence.LeadDevice) Change {
 		d := t.at(s.add(c, record[i].ID))
 		d.restore(&record[i], guideOf(record, 0))
 		d.Mark(leading, i == 0)
+		if t.mayBeWithheld(d.anchorSpot()) { // its later reports may have been coarse ones from elsewhere
+			d.precise.until = d.anchor.ts
+		}
 	}
 	t.restoreLeader(&record[0], !provisional)
 	for i := range reports {

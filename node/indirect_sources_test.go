@@ -1,0 +1,64 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// A rough or coarse fix decides little, so an earlier fix remains in use. It must not be a withheld one.
+func TestAnInaccurateFixDoesNotKeepAWithheldOneInUse(t *testing.T) {
+	runLeakCases(t, map[string]leakCase{
+		"for the side of a place": {func(s *leakScript) {
+			s.config = append(s.config, func(c *config.Config) { c.Presence.Dwell = 0 })
+			s.addPlace("home", westSpot)
+			s.addPlace("work", northSpot)
+			s.report("phone", westSpot, goodFix)
+			s.share("bob", presence.Area)
+			s.wait(time.Minute)
+			s.reportEither(northSpot, shiftedBy(northSpot, 0, 400), goodFix)
+			s.share("bob", presence.Exact)
+			s.report("phone", northSpot, roughFix)
+			s.report("phone", shiftedBy(northSpot, -450, 0), goodFix)
+		}, `friends ann: {"acc":400`},
+		"for the time of an area": {func(s *leakScript) {
+			s.report("phone", westSpot, goodFix)
+			s.share("bob", presence.Area)
+			s.wait(areaTick)
+			s.reportEither(shiftedBy(westSpot, 20, 0), eastSpot, roughFix)
+			s.report("phone", distantSpot, goodFix)
+			s.toggleSOS()
+		}, `"type":"sos"`},
+	})
+}
+
+// What a withheld fix has decided at a place, or left undecided, does not affect the next arrival.
+func TestAnArrivalDoesNotDependOnAWithheldSide(t *testing.T) {
+	runLeakCases(t, map[string]leakCase{
+		"that was never decided": {func(s *leakScript) {
+			s.addPlace("work", northSpot)
+			s.share("", presence.None)
+			s.reportEither(northSpot, westSpot, roughFix)
+			s.share("", presence.Exact)
+			s.report("phone", spotAt(-500, 0), coarseFix)
+			s.report("phone", northSpot, goodFix)
+			s.wait(5 * time.Minute)
+		}, `friends ann: {"acc":10`},
+		"that was about to change at a restart": {func(s *leakScript) {
+			s.config = append(s.config, func(c *config.Config) { c.Presence.Dwell = 30 * time.Second })
+			s.addPlace("home", westSpot)
+			s.addPlace("work", northSpot)
+			s.report("phone", northSpot, goodFix)
+			s.share("", presence.None)
+			s.wait(5 * time.Minute)
+			s.reportEither(northSpot, shiftedBy(northSpot, -400, 0), goodFix)
+			s.wait(5 * time.Minute)
+			s.report("phone", spotAt(0, 3000), goodFix)
+			s.restart(false)
+			s.share("", presence.Exact)
+			s.report("phone", westSpot, goodFix)
+		}, `"visits":[{"name":"home"`},
+	})
+}
