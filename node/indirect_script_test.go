@@ -89,10 +89,13 @@ func newLeakScript(viewers ...string) *leakScript {
 	}
 }
 
-// step adds an event, which takes two seconds.
+// stepTime is no whole number of seconds, or an event would race with the timer of an earlier one.
+const stepTime = 2060 * time.Millisecond
+
+// step adds an event, which takes stepTime.
 func (s *leakScript) step(do func(*leakWorld), format string, args ...any) {
 	s.steps = append(s.steps, leakStep{s.now, func() string { return fmt.Sprintf(format, args...) }, do})
-	s.wait(2 * time.Second)
+	s.wait(stepTime)
 }
 
 func (s *leakScript) wait(d time.Duration) {

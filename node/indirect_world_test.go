@@ -217,7 +217,7 @@ func (w *leakWorld) restart(crash bool) {
 	for device := range w.devices {
 		w.hangUp(device)
 	}
-	w.tw.wait(20 * time.Millisecond)
+	w.tw.wait(540 * time.Millisecond) // for the writes that this causes, which would race with a crash
 	if crash {
 		w.tw.kill(0)
 	}
