@@ -34,8 +34,8 @@ func TestAnInaccurateFixDoesNotKeepAWithheldOneInUse(t *testing.T) {
 	})
 }
 
-// What a withheld fix has decided at a place, or left undecided, does not affect the next arrival.
-func TestAnArrivalDoesNotDependOnAWithheldSide(t *testing.T) {
+// What a withheld fix has decided at a place, or left undecided, does not affect the next crossing.
+func TestACrossingDoesNotDependOnAWithheldSide(t *testing.T) {
 	runLeakCases(t, map[string]leakCase{
 		"that was never decided": {func(s *leakScript) {
 			s.addPlace("work", northSpot)
@@ -43,6 +43,16 @@ func TestAnArrivalDoesNotDependOnAWithheldSide(t *testing.T) {
 			s.reportEither(northSpot, westSpot, roughFix)
 			s.share("", presence.Exact)
 			s.report("phone", spotAt(-500, 0), coarseFix)
+			s.report("phone", northSpot, goodFix)
+			s.wait(5 * time.Minute)
+		}, `friends ann: {"acc":10`},
+		"that arrived after the restriction": {func(s *leakScript) {
+			s.addPlace("home", westSpot)
+			s.shareFor("", presence.None, 10*time.Second, presence.Exact)
+			s.take("phone", westSpot, goodFix).at[1] = distantSpot
+			s.wait(10 * time.Second)
+			s.upload("phone")
+			s.wait(time.Minute)
 			s.report("phone", northSpot, goodFix)
 			s.wait(5 * time.Minute)
 		}, `friends ann: {"acc":10`},

@@ -159,10 +159,11 @@ func (t *placeTurn) firstSide(f *presence.Fence, fix *presence.Fix) {
 }
 
 func (t *placeTurn) decideSide(f *presence.Fence, fix *presence.Fix) {
-	if t.restsOnWithheld(f) && fix.TS >= t.lifted().lastEndForFriends() { // resumePlaces decides
+	mayBeWithheld := fix.TS < t.lifted().lastEndForFriends()
+	if t.restsOnWithheld(f) && !mayBeWithheld { // resumePlaces decides
 		return
 	}
-	if !t.late {
+	if !t.late && !mayBeWithheld { // or the departure would reveal the stay
 		f.Shares = t.shareRev()
 	}
 	if f.Observe(&presence.Position{At: fix.At, TS: fix.TS, Accuracy: fix.Accuracy, Speed: fix.Speed}, f.Shares, t.now) {
