@@ -37,6 +37,6 @@
 //	    Config.Keepalive. A node whose Receive waits is not silent.
 //	L10 Enqueue and Flush never wait.
 //	L11 A Turn that blocks delays later batches by at most 10 ms.
-//	L12 A member that has no stream and has been silent for as long as L9 allows is given up: the
-//	    Receiver is told, what waits is dropped, and Send fails until the next stream.
+//	L12 A member that has no stream and has been silent for as long as L9 allows is given up.
+//	    The link tells the Receiver and drops the queued batches. Send fails until the next stream.
 package cluster

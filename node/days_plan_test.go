@@ -68,7 +68,7 @@ type dayPlan struct {
 
 	incidents  []dayIncident
 	borrowings []dayBorrowing
-	areaFriend bool // ada gets only an area, whatever ann shares with everyone
+	areaFriend bool // ann's share with ada is area
 }
 
 func planDay(seed uint64, clustered bool) *dayPlan {

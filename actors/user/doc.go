@@ -97,8 +97,8 @@
 //	    see the user when it was taken, and brings nobody into a view once it is stale (late.go).
 //	U29 For a user who was cut off, Grace counts from Crowded if that is later. This never keeps a
 //	    session beyond StaleAfter from its last report, and never delays a hide (crowded.go).
-//	U30 With Cached: a friend who cannot be heard is not shown for long, whatever the cache says: not
-//	    after NodesUnreachable, nor after a greeting's deadline (unanswered.go). A late or lost
+//	U30 With Cached: the actor withdraws a friend's position after NodesUnreachable, or at the deadline
+//	    of an unanswered greeting (unanswered.go). A cache entry does not prevent that. A late or lost
 //	    NotShared takes effect when a SignedOff would have (hiding.go).
 //	U31 Only this package chooses the position and the area of an SOS (sos.go). The area may also
 //	    change between ticks, at moments that no friend can choose (sosarea.go).

@@ -13,11 +13,11 @@ import (
 // A delay or a loss then has the same effect on both.
 
 // graceOverdue is how long a viewer waits for that announcement after it is due. With the
-// default Grace, a hide thus takes effect within a minute whatever fails.
+// default Grace, a hide thus takes effect within a minute, even during a fault.
 const graceOverdue = presence.Millis(25_000)
 
-// graceEnds holds, for each friend on another node from whom the user has just hidden, the end
-// of the grace period. It has at most one entry per friend, for Grace.
+// graceEnds maps friends on other nodes to the end of their grace period. A hide adds at most
+// one entry per friend. The entry is removed after Grace.
 type graceEnds map[presence.UserID]presence.Millis
 
 func (g graceEnds) empty() bool { return len(g) == 0 }
@@ -46,7 +46,7 @@ func (t *turn) endGraceAt(id presence.UserID, end presence.Millis) {
 	x.graces[id] = end
 }
 
-// notShared returns the message for a friend from whom the user hides.
+// notShared returns the message that announces a hide to f.
 func (s *State) notShared(f *friend) *actors.Told {
 	told := &actors.Told{Kind: actors.NotShared}
 	if s.graceEndFor(f.id()) != 0 {

@@ -93,7 +93,7 @@ func (t *turn) context() (c position.Context) {
 	if t.precise() {
 		c.Precise = t.at
 	}
-	c.ByCells = t.all == presence.Area || t.area != nil && t.area.on
+	c.ByCells = t.all == presence.Area || t.sharesArea()
 	if l := t.lifted(); l != nil {
 		c.WithheldUntil, c.PreciseTaken = l.lastEnd(), l.precise
 	}

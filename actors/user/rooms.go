@@ -41,7 +41,7 @@ type inRoom struct {
 	left  bool              // the user is there no more, and the room has not heard of it
 	part  *actors.Part      // repeated while left
 	cell  coarseCell
-	peers []presence.PublicID // the others whom clients show, if the room is on another node
+	peers []presence.PublicID // the other peers in the clients' view; kept only for a room on another node
 
 	linkFrom presence.Millis // a follow link shows no older position; 0 = an ordinary room
 	route
@@ -370,7 +370,7 @@ func (t *turn) sharedIn(in *inRoom) (shown actors.Shown) {
 		shown.Exact = t.position
 	}
 	// A peer may have `area` although the room has more.
-	needsArea := mode == presence.Area || t.area != nil && t.area.on
+	needsArea := mode == presence.Area || t.sharesArea()
 	if needsArea && t.areaShown() || t.area != nil {
 		shown.Area = t.area.shown
 	}
