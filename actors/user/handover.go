@@ -106,8 +106,11 @@ func (t *turn) resume(c *actors.Checkpoint) {
 	if t.position == nil && t.set.Leader() != nil {
 		t.sync() // for the horizon of a late fix
 	}
-	if c.Carried == nil { // an arrival may have been pending
+	switch {
+	case c.Carried == nil: // an arrival may have been pending
 		t.notePosition(presence.Power{})
+	case !c.Carried.Settled && c.Carried.Watchlist != nil: // the last report was waiting for friends' answers
+		t.notePosition(c.Carried.Watchlist.Power)
 	}
 	if t.settling() {
 		t.extra.resumed, t.extra.settleBy = c, t.now+resumeRead

@@ -332,3 +332,36 @@ func TestU29_CrowdedServersDoNotDelayAResumedView(t *testing.T) {
 type crowdedUntil presence.Millis
 
 func (c crowdedUntil) UntilFor(presence.UserID) presence.Millis { return presence.Millis(c) }
+
+// The first report waits for the answers of friends, which have not come when the user changes homes.
+func TestHandOver_KeepsADepartureThatWaitsForFriends(t *testing.T) {
+	cfg := Default()
+	cfg.Cached, cfg.Routed = true, true
+	now, school := time.UnixMilli(1_800_000_000_000), geo.Point{Lat: 1e7}
+	fence := presence.Fence{ID: "school", At: school, Radius: 150, Rev: 2, Side: presence.Inside, TS: presence.Millis(now.UnixMilli()) - 60_000}
+	walking := reportAt(now, 1, geo.Offset(school, 400, 0))
+	walking.Batch.Fixes[0].Speed = 1.5
+	s := New(&cfg, 1, 1)
+	for _, m := range []actors.Message{
+		&actors.Attach{Conn: 1, Device: "phone"},
+		walking,
+		&actors.FriendsLoaded{
+			Self: "alice", AsOf: 2, Lead: &presence.Lead{}, Friends: []presence.Friendship{{Friend: 2, Public: "bob", Rev: 1}},
+			Watchlist: &presence.Watchlist{Rev: 2, Fences: []presence.Fence{fence}},
+		},
+		&actors.Located{Online: []presence.UserID{2}, Nodes: []presence.Node{7}},
+	} {
+		s.Step(now, m, new(actors.Outbox))
+	}
+	require.Equal(t, presence.Inside, s.watching().Fences[0].Side)
+
+	s, out := move(t, s, now)
+	s.Step(now, &actors.Attach{Conn: 2, Device: "phone"}, out)
+	s.Step(now.Add(time.Second), farFriend(now, 1), out)
+	s.Step(now.Add(3*time.Minute), &actors.Rest{Conn: 2, Device: "phone"}, out)
+	departed := slices.ContainsFunc(out.Effects, func(e actors.Effect) bool {
+		o, ok := e.Value.(*presence.Observation)
+		return ok && o.Kind == presence.PlaceAlert && !o.Stays
+	})
+	require.True(t, departed)
+}
