@@ -237,32 +237,83 @@ func TestAStillAfterARefusedRestrictionMeansTheLastFix(t *testing.T) {
 			onNodes(t, 3, func(t *testing.T, tw *town) {
 				tw.start().befriend("ann", "bob")
 				bob := tw.user("bob").at(0)
-				phoneAt := func(slot int) *rawClient {
-					phone := tw.as("ann", slot).connect("phone")
-					tw.quiesce()
-					require.Equal(t, slot, tw.homeOf("ann"))
-					return phone
-				}
-				reportAt := func(slot int, metres float64) {
-					phone := phoneAt(slot)
-					phone.send(msg{"type": "fixes", "fixes": []msg{tw.ago(0, metres)}})
-					phone.await("ack", nil)
-					phone.hangUp()
-					tw.wait(10 * time.Second)
-				}
-				reportAt(0, 50)
-				free := tw.refuseChoices()
-				tw.as("ann", 0).expect(http.StatusServiceUnavailable, "POST /v1/me/choices", msg{"choice": msg{"type": "share", "mode": "none"}})
-				free()
-				reportAt(0, 100)
-				reportAt(1, 200)
+				tw.reportAt(0, 50)
+				tw.refuseHide()
+				tw.reportAt(0, 100)
+				tw.reportAt(1, 200)
 				tw.wait(10 * time.Minute)
 
 				bob.at(0)
-				phoneAt(lastHome).send(msg{"type": "still"})
+				tw.phoneAt(lastHome).send(msg{"type": "still"})
 				bob.sees("ann", 200)
 				require.False(t, bob.saw("ann", 100), "an earlier position of the ten minutes is shown")
 			})
 		})
 	}
+}
+
+func TestAStillAfterARefusedRestrictionWaitsForASilentNode(t *testing.T) {
+	onNodes(t, 3, func(t *testing.T, tw *town) {
+		tw.start().befriend("ann", "bob")
+		bob := tw.user("bob").at(0)
+		tw.reportAt(0, 50)
+		tw.refuseHide()
+		tw.reportAt(0, 100)
+		tw.reportAt(1, 200)
+		tw.wait(10 * time.Minute)
+
+		bob.at(0)
+		phone := tw.phoneAt(0)
+		tw.cluster.CutLink(0, 1)
+		phone.send(msg{"type": "still"})
+		tw.wait(5 * time.Second)
+		tw.heal()
+		tw.wait(15 * time.Second)
+		phone.send(msg{"type": "still"})
+		bob.sees("ann", 200)
+		require.False(t, bob.saw("ann", 100), "an earlier position of the ten minutes is shown")
+	})
+}
+
+// The isolated node does not learn of the restriction, and forwards ann's position after the partition.
+func TestARefusedRestrictionCoversAForwardedPosition(t *testing.T) {
+	onNodes(t, 3, func(t *testing.T, tw *town) {
+		tw.start().befriend("ann", "bob")
+		bob, phone := tw.as("bob", 0).connect("phone"), tw.phoneAt(2)
+		bob.send(msg{"type": "fixes", "fixes": []msg{tw.ago(0, 0)}})
+		tw.cluster.Isolate(2)
+		tw.wait(30 * time.Second)
+		tw.as("ann", 0).ok(http.MethodPost, "/v1/fixes", msg{"device": "phone", "fixes": []msg{tw.ago(0, 100)}})
+		bob.sees("ann", 100)
+		tw.refuseHide()
+		tw.wait(10 * time.Second)
+		phone.send(msg{"type": "fixes", "fixes": []msg{tw.ago(0, 300)}})
+		phone.await("ack", nil)
+		tw.heal()
+		tw.wait(2 * time.Minute)
+		require.False(t, bob.saw("ann", 300), "a position of the ten minutes is shown")
+	})
+}
+
+// refuseHide lets the store refuse ann's hide on the first node.
+func (tw *town) refuseHide() {
+	defer tw.refuseChoices()()
+	tw.as("ann", 0).expect(http.StatusServiceUnavailable, "POST /v1/me/choices", msg{"choice": msg{"type": "share", "mode": "none"}})
+}
+
+// phoneAt connects ann's phone, and makes that node her home.
+func (tw *town) phoneAt(slot int) *rawClient {
+	phone := tw.as("ann", slot).connect("phone")
+	tw.quiesce()
+	require.Equal(tw.t, slot, tw.homeOf("ann"))
+	return phone
+}
+
+// reportAt sends one fix of ann's phone to a node, and disconnects.
+func (tw *town) reportAt(slot int, metres float64) {
+	phone := tw.phoneAt(slot)
+	phone.send(msg{"type": "fixes", "fixes": []msg{tw.ago(0, metres)}})
+	phone.await("ack", nil)
+	phone.hangUp()
+	tw.wait(10 * time.Second)
 }

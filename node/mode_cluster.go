@@ -126,7 +126,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 		Host: n.host, Store: membership.Sessions{Store: n.store, Others: m.others}, Cache: m.cache, Directory: m.homes, Changes: m.others.Changes.Load(), Peers: m.others.Peers,
 		Members: m.others, Sockets: n.hub, Ready: m.ready, Here: n.views.Here, Elsewhere: n.views.Elsewhere,
 		Alerts: n.alerts.Recorder, Health: n.ready, Crowd: socket.CrowdOf(n.hub), Busy: func() bool { return socket.LoginsQueued(n.hub) },
-		Cap: socket.CapOf(n.hub),
+		Cap: socket.CapOf(n.hub), Screen: n.holds.ScreenForwarded,
 	}, n.metrics)
 	n.histories.Join(m.others.Peers, database.Cluster{View: m.others.View, Route: m.router.Route})
 	n.alerts.Join(m.router)

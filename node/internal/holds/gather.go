@@ -38,8 +38,15 @@ func (t *Table) MustGather(user presence.UserID, device presence.DeviceID) bool 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	// A withheld fix is about to be shown, or this node may not know of one.
-	inDoubt := h.newest[device].Withheld || !h.gathered
+	inDoubt := h.newest[device].Withheld || t.mayLackFix(h, device)
 	return inDoubt && t.now() >= h.end
+}
+
+// mayLackFix reports whether another node may have withheld a later fix of the device than this one has.
+func (t *Table) mayLackFix(h *hold, device presence.DeviceID) bool {
+	last := h.newest[device]
+	reportedSince := !last.Withheld && h.allows(last.TS, t.now())
+	return t.peers != nil && !h.gathered && !reportedSince
 }
 
 // Gather adds the newest fixes of the other nodes that answer in time.
@@ -50,10 +57,10 @@ func (t *Table) Gather(ctx context.Context, user presence.UserID) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, gatherWait)
 	defer cancel()
-	replies, _ := newestCall.AskAll(ctx, t.peers, user)
+	replies, silent := newestCall.AskAll(ctx, t.peers, user)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	h.gathered = t.now() >= h.end
+	h.gathered = len(silent) == 0 && t.now() >= h.end
 	for _, data := range replies {
 		var theirs map[presence.DeviceID]newestFix
 		if cbor.Unmarshal(data, &theirs) != nil { // that node has no hold

@@ -47,7 +47,7 @@ type hold struct {
 	refused map[string]outcome // by subject; those that no later choice has replaced
 	newest  map[presence.DeviceID]newestFix
 
-	gathered bool // the other nodes have been asked for their newest fixes since the end
+	gathered bool // all other nodes have answered the latest Gather, which was after the end
 }
 
 // outcome is what became of a choice. It crosses nodes as JSON.

@@ -1,6 +1,7 @@
 package holds
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/kith-nearby/kith/actors"
@@ -59,6 +60,18 @@ func (t *Table) Screen(b *presence.Batch) *presence.Batch {
 	return &screened
 }
 
+// ScreenForwarded is Screen for a report from the user's previous home, which may not know of the hold.
+func (t *Table) ScreenForwarded(m *actors.Report) *actors.Report {
+	whole := cmp.Or(m.Whole, m.Batch)
+	b := t.Screen(whole)
+	if b == whole {
+		return m
+	}
+	screened := user.NewReport(b)
+	screened.Heard = m.Heard
+	return screened
+}
+
 // Loader keeps withheld fixes from a new session, which reads the leading device's last fix from history.
 type Loader struct {
 	host.Loader
@@ -88,8 +101,11 @@ func (t *Table) Still(user presence.UserID, conn presence.ConnID, device presenc
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now, last := t.now(), h.newest[device]
-	if now < h.end || !last.Withheld {
-		return nil, now < h.end
+	if now < h.end || t.mayLackFix(h, device) {
+		return nil, true
+	}
+	if !last.Withheld {
+		return nil, false
 	}
 	last.TS, last.Withheld = now, false
 	h.newest[device] = last

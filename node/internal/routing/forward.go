@@ -86,7 +86,7 @@ func (r *Router) takeReport(ctx context.Context, data []byte) (struct{}, error) 
 	unlock, err := r.lock(ctx, f.User) // waits for the claim
 	if err == nil {
 		defer unlock()
-		r.Host.Send(actors.User(f.User), f.Report)
+		r.Host.Send(actors.User(f.User), r.Screen(f.Report))
 	}
 	return struct{}{}, err
 }

@@ -56,6 +56,8 @@ type Ports struct {
 	Here func(context.Context, presence.UserID) (presence.Session, error)
 	// Elsewhere asks all other nodes for these users. complete is false if one did not answer.
 	Elsewhere func(context.Context, []presence.UserID) (found map[presence.UserID]Home, complete bool)
+	// Screen removes the fixes that a hold withholds from a forwarded report.
+	Screen func(*actors.Report) *actors.Report
 	// Ready reports whether this node accepts clients.
 	Ready func() bool
 	// Busy reports whether a client that connects now would have to wait for others.
