@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -125,5 +126,22 @@ func TestStrangers_RefusesWhatIsWrong(t *testing.T) {
 
 		off := newGround(tw.another(), func(c *config.Config) { c.Strangers.Enabled = false })
 		require.Equal(t, "unavailable", off.user("ann").request(msg{"type": "strangers", "on": true})["code"])
+	})
+}
+
+func TestStrangers_EachOptOutGetsOneFrameAfterItsAnswer(t *testing.T) {
+	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+		g := newGround(tw)
+		g.here(point(t, 37.5, 127), "ann")
+		s := g.user("ann")
+		s.until(`"type":"strangers"`)
+		for _, on := range slices.Repeat([]bool{false, false, true}, 10) {
+			s.send(msg{"type": "strangers", "on": on, "id": "choice"})
+			s.until(`"id":"choice"`)
+			frame := s.until(`"type":"strangers"`)
+			require.Equal(t, !on, strings.Contains(frame, `"status":"off"`), frame)
+			g.wait(0)
+			require.Empty(t, s.all("strangers"))
+		}
 	})
 }

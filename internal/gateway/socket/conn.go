@@ -93,7 +93,7 @@ type Conn struct {
 	version   uint64          // v of the last friends frame
 	met       []uint64        // who was shown to the client: hashes of their ids, in order
 	nameless  []unmet         // was shown, without a name as these could not be read
-	lookout   *lookout        // nil = the client was told nothing of strangers
+	lookout   *lookout        // nil = the client has neither asked for strangers nor been told of any
 	pools     *presence.Pools // of the token; nil = none
 	acks      acks
 	ackDelay  time.Duration // how long the client lets an ack wait; see commitShare

@@ -20,15 +20,30 @@ func (c *Conn) takeStrangers(f *wire.Frame) {
 	if c.pools != nil {
 		pools = *c.pools
 	}
+	c.strangerState().storing = true
 	c.mu.Unlock()
 	begin, err := ports.OptIn(ctx, c.sockets.ports.Strangers, c.user, change, pools)
 	if err != nil {
 		c.fail(f, edge.PortError(err))
+		c.endStoring(false)
 		return
 	}
 	id := f.ID
 	c.answer(func(b []byte) []byte { return wire.AppendDone(b, id, &wire.Done{Until: change.Until}) }) // before the list that follows from it
+	c.endStoring(change.Until == 0)
 	begin()
+}
+
+// endStoring follows the answer to a request for strangers.
+func (c *Conn) endStoring(optedOut bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.lookout
+	early := s.early
+	s.storing, s.early, s.owed = false, nil, s.owed || optedOut
+	if early != nil && c.phase == open {
+		c.tellStrangers(early)
+	}
 }
 
 // strangerSide is the side of privacy cells in metres, or 0 if it is not known.
@@ -43,16 +58,34 @@ func (c *Conn) strangerSide() int {
 type lookout struct {
 	version uint64
 	known   *presence.Lookout // nil = nothing; in the background, the newest instead
+
+	// The actor ends the list twice if the change log brings it an opt-out before the request
+	// does. The client gets one frame, after the answer.
+	storing bool              // a request is being stored
+	early   *presence.Lookout // the end of the list, if it came meanwhile
+	owed    bool              // no frame has followed the answer to an opt-out yet
+}
+
+// strangerState returns c.lookout, which it creates if necessary. The caller holds c.mu.
+func (c *Conn) strangerState() *lookout {
+	if c.lookout == nil {
+		c.lookout = new(lookout)
+	}
+	return c.lookout
 }
 
 // tellStrangers queues what the user is shown of strangers; of several only the last is
 // sent. The caller holds c.mu.
 func (c *Conn) tellStrangers(l *presence.Lookout) {
-	if c.viewing&background != 0 {
-		if c.lookout == nil {
-			c.lookout = new(lookout)
+	if s := c.lookout; s != nil && s.storing && l != nil {
+		if !l.On {
+			s.early = l
+			return
 		}
-		c.lookout.known = l
+		s.early = nil
+	}
+	if c.viewing&background != 0 {
+		c.strangerState().known = l
 		return
 	}
 	c.waiting().strangers = l
@@ -65,12 +98,13 @@ func (c *Conn) takeLookout(f *batch, p *pending) {
 	if p.strangers = nil; l == nil {
 		return
 	}
-	if c.lookout == nil {
-		c.lookout = new(lookout)
+	before := c.strangerState().known
+	full := before == nil || before.On != l.On
+	if endsAgain := !full && !l.On && !c.lookout.owed; endsAgain {
+		return
 	}
 	c.lookout.version++
-	before := c.lookout.known
-	full := before == nil || before.On != l.On
+	c.lookout.owed = false
 	near, gone := l.Near, []presence.StrangerID(nil)
 	if !full {
 		near, gone = changedStrangers(before.Near, l.Near)
