@@ -18,7 +18,10 @@ type reporting struct {
 }
 
 var reportings = []reporting{
-	{"Socket, 30 s", 30, 0, true}, {"HTTP, 30 s", 30, 0, false}, {"HTTP, 75 m filter", 30, 75, false}, {"HTTP, 5 min", 300, 0, false},
+	{"Socket, 30 s", 30, 0, true},
+	{"HTTP, 30 s", 30, 0, false},
+	{"HTTP, 75 m filter", 30, 75, false},
+	{"HTTP, 5 min", 300, 0, false},
 	{"HTTP, 5 min 1 s", 301, 0, false},
 }
 
