@@ -23,7 +23,7 @@ import (
 const patience = 2 * time.Minute
 
 // settled waits until the keeper has nothing to do.
-func settled(t *testing.T, db *DB) {
+func settled(t testing.TB, db *DB) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		require.NoError(t, db.acquire(context.Background()))
@@ -41,7 +41,7 @@ func settled(t *testing.T, db *DB) {
 	}, patience, 5*time.Millisecond)
 }
 
-func count(t *testing.T, db *DB, query string, args ...any) (n int) {
+func count(t testing.TB, db *DB, query string, args ...any) (n int) {
 	t.Helper()
 	require.NoError(t, db.read.QueryRowContext(t.Context(), query, args...).Scan(&n))
 	return n
