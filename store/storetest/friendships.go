@@ -18,6 +18,7 @@ var friendshipTests = []test{
 	{"S2_S3_S5_S6_LikeTheModel", testLikeModel},
 	{"S3_RevRisesOverEndAndBeginning", testRevOverEnd},
 	{"S3_SetShareRaisesRevOfBoth", testSetShare},
+	{"TheEndOfTheLastRestriction", testRestrictionEnds},
 	{"S9_AReadingSaysAsOfWhen", testAsOf},
 	{"S5_BlockerDoesNotExist", testBlocker},
 	{"S7_ANewFriendshipSharesAsTheOldOneDid", testKeptShare},

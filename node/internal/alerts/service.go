@@ -4,8 +4,6 @@ package alerts
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/account"
@@ -45,6 +43,7 @@ type Database interface {
 	store.PlaceOffers
 	store.AlertDefaults
 	store.SOSCalls
+	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
 	SOSSenders(context.Context) ([]presence.UserID, error)
 	SOSUntried(context.Context, presence.UserID) (bool, error)
 	Query(context.Context, store.HistoryQuery) (store.HistoryPage, error)
@@ -127,62 +126,6 @@ func (s Service) Places(ctx context.Context, user presence.UserID) ([]presence.O
 // DeletePlace implements ports.Places.
 func (s Service) DeletePlace(ctx context.Context, user presence.UserID, id presence.PlaceID) error {
 	return s.stored(ctx, s.Store.DeleteGeofence(ctx, user, id))
-}
-
-// Visits implements ports.Places.
-func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []presence.PlaceVisit, err error) {
-	near, err := s.Visible(ctx, user)
-	if err != nil {
-		return nil, err
-	}
-	shown, last := map[presence.PublicID]*presence.Position{}, map[presence.PublicID]*presence.Position{}
-	for _, n := range near {
-		switch p := n.Position; {
-		case p.Precision != presence.Exact:
-		case p.State < presence.Stale:
-			shown[p.User] = p
-		default:
-			last[p.User] = p
-		}
-	}
-	var stored []store.Visit
-	if len(shown) > 0 {
-		stored, err = s.Store.VisitsOf(ctx, user, slices.Collect(maps.Keys(shown)), s.rules().Now)
-	}
-	for _, v := range stored {
-		if p := shown[v.User]; p != nil && shows(p, &v) {
-			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Since: v.Since})
-		}
-	}
-	if err != nil || len(last) == 0 {
-		return visits, account.GatewayError(err)
-	}
-	past, err := s.lastSeen(ctx, last)
-	return append(visits, past...), err
-}
-
-// lastSeen returns the places that held last known positions at their time. It ignores the present
-// shares and sides, which would tell a friend who hides from one who is offline.
-func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
-	places, err := s.Store.PlacesOf(ctx, slices.Collect(maps.Keys(last)))
-	for _, v := range places {
-		if p := last[v.User]; p != nil && v.Since <= p.TS && !p.Coarse() && presence.Depth(v.At, v.Radius, p) >= 0 {
-			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Past: true})
-		}
-	}
-	return visits, account.GatewayError(err)
-}
-
-// shows reports whether a position agrees with a visit. A viewer who was not told of the arrival
-// must see a fix that decides the side, because the stored side may be from a time of hiding.
-func shows(p *presence.Position, v *store.Visit) bool {
-	depth := presence.Depth(v.At, v.Radius, p)
-	if v.Since == 0 {
-		const overhang = 100 // metres by which the circle of a deciding fix may extend beyond the place
-		tooVague := p.Coarse() || p.Accuracy*(1-depth) > overhang
-		return depth >= 0 && !tooVague
-	}
-	return depth > -presence.ClearDepth
 }
 
 // TakeTransitions implements ports.Places.

@@ -108,3 +108,32 @@ func (r *roomTx) liftPosition(was *presence.Stay, now presence.Millis) {
 		lift(r.tx, was.User, presence.Lift{Room: was.Room, Mode: presence.None, At: now})
 	}
 }
+
+// RestrictionEnds returns when the last restriction of each friend toward the viewer has ended.
+// It omits friends who have none on record, and those who do not share `exact` now.
+func (db *DB) RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error) {
+	type row struct {
+		friend   presence.PublicID
+		lifted   presence.Millis
+		all, one presence.Share
+	}
+	rows, err := lookUp(ctx, db, func(r *row) []any {
+		return []any{&r.friend, &r.lifted, &r.all.Mode, &r.all.Until, &r.all.Then, &r.one.Mode, &r.one.Until, &r.one.Then}
+	}, `SELECT u.public, coalesce((SELECT max(c.made) / 1000 FROM choice c WHERE c.user = u.id AND c.subject IN ('lift 0 0', ?3)), 0),
+			u.mode, u.until, u.then_mode, t.mode, t.until, t.then_mode
+		FROM user u CROSS JOIN friendship t WHERE t.user = u.id AND t.friend = ?2 AND u.public `+db.among("SELECT value ->> 0 FROM "+db.dialect.JSONArray),
+		publicIDs(friends), int64(viewer), fmt.Sprintf("lift %d 0", viewer))
+	ends := map[presence.PublicID]presence.Millis{}
+	for _, r := range rows {
+		end := r.lifted
+		for _, share := range []presence.Share{r.all, r.one} {
+			if expired := share.Mode > share.At(now); expired { // a job records that end later
+				end = max(end, share.Until)
+			}
+		}
+		if end != 0 && sharing(r.all, r.one).Mode(now) == presence.Exact {
+			ends[r.friend] = end
+		}
+	}
+	return ends, err
+}

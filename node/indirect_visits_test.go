@@ -1,0 +1,57 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Without presence.mutual, bob still sees the position from before a short restriction. Whether it counts
+// as a visit must not tell him whether ann has stayed there.
+func TestIndirectLeaks_AWithheldFixDoesNotDecideTheVisitAtAnEarlierPosition(t *testing.T) {
+	const atWork = `"visits":[{"name":"work"`
+	arrive := func(s *leakScript, work geo.Point, dwell time.Duration) {
+		s.config = append(s.config, func(c *config.Config) { c.Presence.Dwell, c.Presence.Mutual = dwell, false })
+		s.addPlace("work", work)
+		s.report("phone", shiftedBy(work, 0, 600), goodFix)
+		s.wait(time.Minute)
+		s.report("phone", work, goodFix)
+		s.wait(2 * time.Second)
+	}
+	stayOrLeave := func(s *leakScript, work geo.Point) { s.reportEither(work, shiftedBy(work, 0, 400), goodFix) }
+	runLeakCases(t, map[string]leakCase{
+		"a hide from a distant friend": {func(s *leakScript) {
+			arrive(s, distantSpot, 0)
+			s.share("bob", presence.None)
+			stayOrLeave(s, distantSpot)
+			s.share("bob", presence.Exact)
+		}, atWork},
+		"a hide from everyone, near the friend": {func(s *leakScript) {
+			arrive(s, northSpot, 0)
+			s.share("", presence.None)
+			stayOrLeave(s, northSpot)
+			s.share("", presence.Exact)
+		}, atWork},
+		"a timed hide": {func(s *leakScript) {
+			arrive(s, distantSpot, 0)
+			s.shareFor("bob", presence.None, 6*time.Second, presence.Exact)
+			stayOrLeave(s, distantSpot)
+			s.wait(2 * time.Second)
+		}, atWork},
+		"a hide without a fix": {func(s *leakScript) {
+			arrive(s, distantSpot, 0)
+			s.share("", presence.None)
+			s.share("", presence.Exact)
+		}, atWork},
+		"an arrival that was pending at the hide": {func(s *leakScript) {
+			arrive(s, distantSpot, 10*time.Second)
+			s.share("", presence.None)
+			stayOrLeave(s, distantSpot)
+			s.wait(4 * time.Second)
+			s.share("", presence.Exact)
+		}, atWork},
+	})
+}

@@ -1,0 +1,104 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// Visits implements ports.Places.
+func (s Service) Visits(ctx context.Context, user presence.UserID) (visits []presence.PlaceVisit, err error) {
+	near, err := s.Visible(ctx, user)
+	if err != nil {
+		return nil, err
+	}
+	shown, last := map[presence.PublicID]*presence.Position{}, map[presence.PublicID]*presence.Position{}
+	for _, n := range near {
+		switch p := n.Position; {
+		case p.Precision != presence.Exact:
+		case p.State < presence.Stale:
+			shown[p.User] = p
+		default:
+			last[p.User] = p
+		}
+	}
+	if len(shown) > 0 {
+		visits, err = s.visitsAt(ctx, user, shown)
+	}
+	if err != nil || len(last) == 0 {
+		return visits, account.GatewayError(err)
+	}
+	past, err := s.lastSeen(ctx, last)
+	return append(visits, past...), err
+}
+
+// visitsAt returns the visits that agree with the live positions in a view.
+func (s Service) visitsAt(ctx context.Context, viewer presence.UserID, shown map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
+	stored, err := s.Store.VisitsOf(ctx, viewer, slices.Collect(maps.Keys(shown)), s.rules().Now)
+	if err != nil {
+		return nil, err
+	}
+	if stored, err = s.withoutWithheldSides(ctx, viewer, shown, stored); err != nil {
+		return nil, err
+	}
+	for _, v := range stored {
+		if p := shown[v.User]; p != nil && shows(p, &v) {
+			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Since: v.Since})
+		}
+	}
+	return visits, nil
+}
+
+// withoutWithheldSides replaces the stored visits of each friend who is shown at a position from before
+// the end of a restriction. Withheld fixes may have changed the sides since, so every place of that
+// friend is a candidate, and the position alone decides.
+func (s Service) withoutWithheldSides(ctx context.Context, viewer presence.UserID, shown map[presence.PublicID]*presence.Position, stored []store.Visit) ([]store.Visit, error) {
+	ends, err := s.Store.RestrictionEnds(ctx, viewer, slices.Collect(maps.Keys(shown)), s.rules().Now)
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(ends, func(friend presence.PublicID, end presence.Millis) bool { return shown[friend].TS >= end })
+	if len(ends) == 0 {
+		return stored, nil
+	}
+	places, err := s.Store.PlacesOf(ctx, slices.Collect(maps.Keys(ends)))
+	if err != nil {
+		return nil, err
+	}
+	stored = slices.DeleteFunc(stored, func(v store.Visit) bool { return ends[v.User] != 0 })
+	for _, v := range places {
+		v.Since = 0 // the time of the place, not of an arrival
+		stored = append(stored, v)
+	}
+	slices.SortStableFunc(stored, func(a, b store.Visit) int { return cmp.Compare(a.User, b.User) })
+	return stored, nil
+}
+
+// lastSeen returns the places that held last known positions at their time. It ignores the present
+// shares and sides, which would tell a friend who hides from one who is offline.
+func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
+	places, err := s.Store.PlacesOf(ctx, slices.Collect(maps.Keys(last)))
+	for _, v := range places {
+		if p := last[v.User]; p != nil && v.Since <= p.TS && !p.Coarse() && presence.Depth(v.At, v.Radius, p) >= 0 {
+			visits = append(visits, presence.PlaceVisit{User: v.User, Place: v.ID, Name: v.Name, Past: true})
+		}
+	}
+	return visits, account.GatewayError(err)
+}
+
+// shows reports whether a position agrees with a visit. A viewer who was not told of the arrival
+// must see a fix that decides the side, because the stored side may be from a time of hiding.
+func shows(p *presence.Position, v *store.Visit) bool {
+	depth := presence.Depth(v.At, v.Radius, p)
+	if v.Since == 0 {
+		const overhang = 100 // metres by which the circle of a deciding fix may extend beyond the place
+		tooVague := p.Coarse() || p.Accuracy*(1-depth) > overhang
+		return depth >= 0 && !tooVague
+	}
+	return depth > -presence.ClearDepth
+}

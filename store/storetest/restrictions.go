@@ -1,0 +1,42 @@
+package storetest
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+type restrictionEnds interface {
+	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
+}
+
+func testRestrictionEnds(t *testing.T, s *fixture) {
+	db, ok := s.Store.(restrictionEnds)
+	if !ok {
+		t.Skip("the store does not record the ends of restrictions")
+	}
+	ann, bob, cat := s.user(t), s.user(t), s.user(t)
+	s.do(t, store.Befriend, ann.ID, bob.ID)
+	s.do(t, store.Befriend, ann.ID, cat.ID)
+	end := func(viewer store.User, at presence.Millis) presence.Millis {
+		ends, err := db.RestrictionEnds(t.Context(), viewer.ID, []presence.PublicID{ann.Public}, at)
+		require.NoError(t, err)
+		return ends[ann.Public]
+	}
+
+	require.Zero(t, end(bob, now))
+	for _, op := range []store.Op{store.Block, store.Unblock, store.Befriend} {
+		s.do(t, op, ann.ID, bob.ID)
+	}
+	require.Equal(t, now, end(bob, now+1000))
+	require.Zero(t, end(cat, now+1000), "the restriction was toward bob")
+
+	_, err := s.SetShare(t.Context(), ann.ID, bob.ID, presence.Area, now+5000, new(presence.Exact))
+	require.NoError(t, err)
+	require.Zero(t, end(bob, now+4000), "a restriction is in force")
+	require.Equal(t, now+5000, end(bob, now+6000), "the timed share has ended")
+}
