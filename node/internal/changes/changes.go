@@ -38,6 +38,7 @@ type Applier struct {
 
 // Others is what a change means for the other nodes: Alone or Cluster.
 type Others interface {
+	applying(*Applier, *store.Change)
 	committed(context.Context, *Applier, *store.Change, []actors.Delivery)
 	deliver(*host.Host, []actors.Delivery)
 	distrust()
@@ -52,6 +53,14 @@ func (Alone) committed(context.Context, *Applier, *store.Change, []actors.Delive
 func (Alone) distrust()                                                             {}
 func (Alone) restricted(presence.UserID)                                            {}
 func (a Alone) resync(h *host.Host)                                                 { h.Resync(a.Pace) }
+
+// applying queues what a change means for an SOS before the sender's actor hears of it. The log can
+// overtake Committed, and the frames that friends get would then depend on the order of goroutines.
+func (Alone) applying(a *Applier, c *store.Change) {
+	if changesAudience := c.Share != nil || c.Pair != nil; changesAudience {
+		a.Alerts.Changed(c)
+	}
+}
 
 func (Alone) deliver(h *host.Host, messages []actors.Delivery) {
 	for _, d := range messages {
@@ -74,6 +83,7 @@ func (a *Applier) applyChange(c *store.Change) {
 	if c.Share != nil && c.Share.Share.Mode != presence.Exact {
 		a.Others.restricted(c.Share.User)
 	}
+	a.Others.applying(a, c)
 	a.Last.Changed(c)
 	if p := c.Pair; c.Erasure != nil || p != nil && !p.Op.ByOperator() && (p.Outcome.Became || p.Outcome.Ended) {
 		a.Queued()

@@ -60,6 +60,9 @@ func (n Cluster) deliver(h *host.Host, messages []actors.Delivery) {
 	Alone{}.deliver(h, messages)
 }
 
+// applying does nothing: every node applies the change, and only the one that has committed it spreads an SOS.
+func (Cluster) applying(*Applier, *store.Change) {}
+
 func (n Cluster) restricted(user presence.UserID) { n.Others.Restricted(user) }
 
 func (n Cluster) distrust() {
