@@ -157,18 +157,33 @@ func TestStreetMap_ShowsTheGridWhereTheFileHasNoTiles(t *testing.T) {
 		n := serve(t, "ui.map_file="+file)
 		n.befriend("alice", "bob")
 		n.report("bob", fix{Lat: 43.7359, Lng: 7.4176, Seq: 1}) // the map zooms in on a friend
-		return openBrowser(t, n.url).be("alice", 43.7374, 7.4198, noteTexts)
+		return openBrowser(t, n.url).be("alice", 43.7374, 7.4198, noteTexts, scheme("light"))
 	}
 	covered := open(maptest.File(t))
 	covered.drawsNames("^Avenue")
 	covered.until("has no grid over the streets", "!"+paintsGround)
 
+	showsGrid := func(tb *tab) {
+		// While the map zooms in, the canvas still has the ground of the whole world.
+		tb.until("shows the grid when zoomed in", paintsGround+` && !document.querySelector(".leaflet-zoom-anim") &&
+			[...document.querySelectorAll(".basemap .leaflet-tile-loaded")].some((tile) => tile.key?.split(":")[2] >= 14)`)
+		tb.lacks("#no-tiles")
+	}
 	between := open(maptest.FileWithGap(t))
-	// While the map zooms in, the canvas still has the ground of the whole world.
-	between.until("shows the grid when zoomed in", paintsGround+` && !document.querySelector(".leaflet-zoom-anim") &&
-		[...document.querySelectorAll(".basemap .leaflet-tile-loaded")].some((tile) => tile.key?.split(":")[2] >= 14)`)
-	between.lacks("#no-tiles")
+	showsGrid(between)
 	between.review("streets-gap")
+
+	// Another theme opens the file again, and the new layer knows no gaps yet.
+	eval[bool](between, `(window.__layer = document.querySelector(".basemap"), true)`)
+	between.run(scheme("dark"))
+	between.until("has replaced the layer", `!window.__layer.isConnected`)
+	showsGrid(between)
+
+	between.click("#share-link")
+	viewer := openBrowser(t, between.b.origin).open(between.link("#links"), phone)
+	viewer.has(".coordinates code", "43.73740, 7.41980")
+	showsGrid(viewer)
+	viewer.review("streets-gap-viewer")
 }
 
 func TestPage_WithoutAPositionOrAStreetMap(t *testing.T) {
