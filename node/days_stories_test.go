@@ -150,6 +150,22 @@ func TestDayStories_SOS(t *testing.T) {
 		s.shows(s.bob.sos, school)
 		s.neverSaw(s.bob, s.page.last)
 	})
+	tellStory(t, "does not move an area to the old fix of a page that wakes with a coarse one", func(s *dayStory) {
+		s.setShare(theCell)
+		s.at(s.app, -9000)
+		s.look(-9000)
+		old := s.page.last
+		s.drive(s.app, school)
+		s.pass(6 * time.Minute)
+		s.bob.received = nil
+		s.page.connect()
+		s.page.sos(true)
+		s.report(s.page, dayFix{at: spot{y: school}, acc: 1400, speed: -1})
+		s.at(s.page, school)
+		s.pass(6 * time.Minute)
+		s.neverSaw(s.bob, old)
+		require.Less(s.t, s.bob.sos.at.to(spot{y: school}), float64(cellTolerance))
+	})
 	tellStory(t, "follows a page that had confirmed an old fix", func(s *dayStory) {
 		s.at(s.page, 0)
 		s.commute(s.app)

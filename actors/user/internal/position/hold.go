@@ -50,11 +50,11 @@ func (s *Set) ForgetJump() {
 	}
 }
 
-// jumps reports whether fix is out of reach of d, which sent its previous fix since ago.
-// A fix that confirms or contradicts an earlier jump ends it.
-func (t *turn) jumps(d device, fix *presence.Fix, since presence.Millis) bool {
+// jumps reports whether fix is out of reach of d, which sent its previous fix since ago. If that fix
+// was coarse, d has had sincePrecise for the way. A fix that confirms or contradicts an earlier jump ends it.
+func (t *turn) jumps(d device, fix *presence.Fix, since, sincePrecise presence.Millis) bool {
 	was := d.jump
-	from, elapsed, heard, due := d.precise.at, since, t.Now, t.Now+t.JumpHold
+	from, elapsed, heard, due := d.precise.at, sincePrecise, t.Now, t.Now+t.JumpHold
 	if d.jump = nil; ByHand(fix) || d.byHand() || t.MaxSpeed == 0 || t.JumpHold == 0 {
 		return false
 	}
@@ -68,7 +68,7 @@ func (t *turn) jumps(d device, fix *presence.Fix, since presence.Millis) bool {
 		} else if step <= max(ConfirmingDistance, flying*t.MaxSpeed*Seconds(since)) {
 			return false
 		}
-		if from, elapsed = was.from, since+was.elapsed; was.due > t.Now {
+		if from, elapsed = was.from, max(sincePrecise, since+was.elapsed); was.due > t.Now {
 			due = was.due
 		}
 	}

@@ -103,13 +103,18 @@ func (t *turn) sight(d device, r *Report, s *step) {
 	// So does a fix that the device had sent before the session began.
 	resent := !d.known() && order == d.last && d.anchorSpot().known()
 	s.fixed, s.first = !resent, d.last == 0 && d.anchor.ts == 0
+	// The way is measured from the last precise fix, so the time must be too.
+	sincePrecise := since
+	if afterCoarse := d.known() && d.fix.Coarse(); afterCoarse && d.precise.until != 0 {
+		sincePrecise = max(since, order-d.precise.until)
+	}
 	d.last, d.seq, d.sent, d.live, d.recalled = order, fix.Seq, fix.Sent, true, false
 	d.fix = *fix
 	switch {
 	case resent && !fix.Coarse():
 		d.precise = spotOf(fix)
 	case repeats, resent:
-	case fix.Coarse() || !t.jumps(d, fix, since):
+	case fix.Coarse() || !t.jumps(d, fix, since, sincePrecise):
 		t.track(d, s)
 	}
 	d.Mark(mocked, fix.Mock)

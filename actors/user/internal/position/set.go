@@ -229,10 +229,7 @@ func (s *Set) derive(c *Context, h *history) {
 	if h.fix.Mock = d.Is(mocked); !h.fix.Coarse() {
 		h.precise = spot{h.fix.At, h.fix.Accuracy, h.vouched}
 	} else if c.Precise != (geo.Point{}) {
-		h.precise.at = c.Precise
-		if c.WithheldUntil != 0 {
-			h.precise.until = c.PreciseTaken
-		}
+		h.precise.at, h.precise.until = c.Precise, c.PreciseTaken
 	}
 	if d.doubts() > 0 {
 		h.since, h.leaving = d.last, d.last

@@ -22,7 +22,7 @@ type Context struct {
 
 	// WithheldUntil is when a restriction last ended; 0 = none matters. An earlier fix may be withheld (P6).
 	WithheldUntil presence.Millis
-	PreciseTaken  presence.Millis // the time of Precise, if Position is coarse and WithheldUntil is set
+	PreciseTaken  presence.Millis // the time of Precise, if Position is coarse; 0 = not known
 
 	ByCells    bool // somebody may see only the cells of fixes (P6)
 	SOS        bool // an SOS is active
