@@ -150,7 +150,7 @@ func (s *scene) report(p *person, at geo.Point) {
 			p.defers = s.now() + 10*60_000
 		}
 		heard := p.heard
-		s.reported(p, at, fix.Coarse(), since, s.now())
+		s.reported(p, at, fix.Coarse(), since, fix.TS, s.now())
 		if s.now()-fix.TS >= presence.Ahead {
 			p.heard = max(heard, fix.TS)
 		}

@@ -25,6 +25,11 @@ func TestU8_SpeedIsMeasuredFromTheLastPreciseFix(t *testing.T) {
 				h.report("phone", north, coarsely)
 			}
 		}, []bool{true}},
+		"after a coarse fix at the old point, with a second device": {func(h *household) {
+			h.report("tablet", farAway)
+			h.pass(8 * time.Minute)
+			h.report("phone", farAway, coarsely)
+		}, []bool{true}},
 		"with a second device": {func(h *household) {
 			h.report("tablet", farAway)
 			h.pass(8 * time.Minute)

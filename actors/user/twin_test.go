@@ -144,8 +144,9 @@ func (t *twin) hear(p *person, now presence.Millis) {
 }
 
 // reported is what a fix does, given that it is the device's newest.
-func (t *twin) reported(p *person, at geo.Point, coarse bool, since, now presence.Millis) {
+func (t *twin) reported(p *person, at geo.Point, coarse bool, since, taken, now presence.Millis) {
 	t.hear(p, now)
+	afterCoarse := p.lastCoarse
 	if p.lastCoarse = coarse; coarse {
 		p.coarse, p.heldUntil = at, 0
 		return
@@ -159,7 +160,9 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, now presenc
 	if !p.jumped {
 		p.sure, p.sureFor = p.at, 0
 	}
-	p.sureFor += since
+	if p.sureFor += since; afterCoarse {
+		p.sureFor = max(p.sureFor, taken-p.fixed)
+	}
 	if p.jumped = p.located && t.cfg.MaxSpeed > 0 && (leavesHeld || !agrees && !within(p.sure, t.cfg.MaxSpeed, p.sureFor)); p.jumped {
 		p.jumpedAt = now
 		p.held = at

@@ -46,7 +46,7 @@ func (s *Set) BeforeJump() presence.Millis {
 // ForgetJump accepts the leader's jump, because the position before it may no longer be used.
 func (s *Set) ForgetJump() {
 	if h := s.stored(s.Leader()); h != nil && h.jump != nil {
-		h.precise.at, h.jump = h.jump.to, nil
+		h.precise.at, h.precise.taken, h.jump = h.jump.to, h.jump.heard, nil
 	}
 }
 

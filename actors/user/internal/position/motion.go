@@ -33,9 +33,10 @@ type spot struct {
 	at       geo.Point // zero = not known
 	accuracy float32
 	until    presence.Millis
+	taken    presence.Millis // of its fix, which later reports do not advance; 0 = not known
 }
 
-func spotOf(fix *presence.Fix) spot { return spot{fix.At, fix.Accuracy, fix.TS} }
+func spotOf(fix *presence.Fix) spot { return spot{fix.At, fix.Accuracy, fix.TS, fix.TS} }
 
 func (s spot) known() bool { return s.at != geo.Point{} }
 
@@ -88,7 +89,9 @@ func (d *Device) setDoubts(n uint8) {
 	d.flags = d.flags&(1<<doubtsShift-1) | Flags(min(n, doubtsToMove))<<doubtsShift
 }
 
-func (d *Device) anchorSpot() spot { return spot{d.anchor.at, float32(d.accuracy), d.anchor.ts} }
+func (d *Device) anchorSpot() spot {
+	return spot{at: d.anchor.at, accuracy: float32(d.accuracy), until: d.anchor.ts}
+}
 
 // Anchor returns the fix from which the movement of d is measured, or nil. d may be nil.
 func (d *Device) Anchor() *presence.Fix {
@@ -134,7 +137,7 @@ func (t *turn) track(d device, s *step) {
 	if rough(fix) && afterGoodFix && t.distance(previous.at, fix.At) <= previous.tolerance(fix) {
 		return
 	}
-	d.precise = spot{fix.At, fix.Accuracy, d.last}
+	d.precise = spot{fix.At, fix.Accuracy, d.last, d.last}
 	s.first = d.anchor.ts == 0
 	if s.away = anchor.known() && (anchor.differs(d.precise) || ByHand(fix) && fix.At != anchor.at); !s.away {
 		d.setDoubts(0)

@@ -105,7 +105,7 @@ func (d device) restore(was, guide *presence.LeadDevice) {
 // adopt gives a restored device its sighting.
 func (d device) adopt(fix *presence.Fix) {
 	if d.fix = *fix; !fix.Coarse() && d.jump == nil {
-		d.precise = spot{fix.At, fix.Accuracy, d.vouched}
+		d.precise = spot{fix.At, fix.Accuracy, d.vouched, fix.TS}
 	}
 }
 

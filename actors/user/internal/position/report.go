@@ -105,8 +105,8 @@ func (t *turn) sight(d device, r *Report, s *step) {
 	s.fixed, s.first = !resent, d.last == 0 && d.anchor.ts == 0
 	// The way is measured from the last precise fix, so the time must be too.
 	sincePrecise := since
-	if afterCoarse := d.known() && d.fix.Coarse(); afterCoarse && d.precise.until != 0 {
-		sincePrecise = max(since, order-d.precise.until)
+	if afterCoarse := d.known() && d.fix.Coarse(); afterCoarse && d.precise.taken != 0 {
+		sincePrecise = max(since, order-d.precise.taken)
 	}
 	d.last, d.seq, d.sent, d.live, d.recalled = order, fix.Seq, fix.Sent, true, false
 	d.fix = *fix

@@ -227,9 +227,12 @@ func (s *Set) derive(c *Context, h *history) {
 	measure(&h.fix, c.Position)
 	h.heard, h.vouched = c.Heard, c.Heard-presence.Millis(s.delay)
 	if h.fix.Mock = d.Is(mocked); !h.fix.Coarse() {
-		h.precise = spot{h.fix.At, h.fix.Accuracy, h.vouched}
+		h.precise = spot{h.fix.At, h.fix.Accuracy, h.vouched, h.fix.TS}
 	} else if c.Precise != (geo.Point{}) {
-		h.precise.at, h.precise.until = c.Precise, c.PreciseTaken
+		h.precise.at, h.precise.taken = c.Precise, c.PreciseTaken
+		if c.WithheldUntil != 0 {
+			h.precise.until = c.PreciseTaken
+		}
 	}
 	if d.doubts() > 0 {
 		h.since, h.leaving = d.last, d.last
