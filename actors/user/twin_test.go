@@ -66,6 +66,7 @@ type person struct {
 	sureFor    presence.Millis // time between sure and held
 
 	radiusUntil presence.Millis
+	failedLoads int // of the list of friends, since the last comparison
 }
 
 func (t *twin) pair(a, b presence.UserID) (*pair, int) {

@@ -187,6 +187,7 @@ func (s *scene) play() bool {
 		s.world.Faults = actorstest.Faults{}
 		s.mend()
 		s.pass(faults.Delay*3 + 4*time.Second) // the last losses, and the resync after them
+		s.awaitRetries()
 		if s.regions != nil {
 			s.pass(35 * time.Second) // the longest pause between greetings
 		}
@@ -204,6 +205,16 @@ func (s *scene) play() bool {
 		}
 	}
 	return true
+}
+
+// awaitRetries waits for the users whose pause between two loads may have grown beyond the time for a resync.
+func (s *scene) awaitRetries() {
+	for _, p := range s.people {
+		if p.failedLoads > 3 {
+			s.pass(s.cfg.Retry << min(p.failedLoads, 5))
+		}
+		p.failedLoads = 0
+	}
 }
 
 // pass lets time pass in steps, so that the twin misses nothing.
@@ -343,6 +354,7 @@ type loader struct{ s *scene }
 
 func (l loader) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
 	if l.s.rng.IntN(20) == 0 && l.s.world.Faults.Delay > 0 {
+		l.s.people[id-1].failedLoads++
 		return &actors.FriendsLoaded{Err: fmt.Errorf("the database is away")}
 	}
 	me := l.s.people[id-1]
