@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -39,7 +40,7 @@ func overtakeInSecondRun(w *leakWorld) {
 		if err := applier.Log.Sync(ctx); err != nil {
 			return err
 		}
-		time.Sleep(time.Nanosecond) // virtual time advances only when the actors are idle
+		task.Pause(ctx, time.Nanosecond) // virtual time advances only when the actors are idle
 		return applier.Committed(ctx, c, messages)
 	}
 }
