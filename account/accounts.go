@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -173,7 +174,18 @@ func (a *Accounts) Share(ctx context.Context, user presence.UserID, friend prese
 		}
 	}
 	defer a.ordered(user, them.ID)()
-	return a.setShare(ctx, user, them.ID, a.millis(), mode, until, then)
+	return a.setShare(a.dated(ctx), user, them.ID, a.millis(), mode, until, then)
+}
+
+// dated gives a choice the current time, unless the gateway has dated it. Without a time, the store
+// records no end of a restriction, and positions from before that end would be shown.
+func (a *Accounts) dated(ctx context.Context) context.Context {
+	c := fence.ChoiceOf(ctx)
+	if !c.Read.IsZero() {
+		return ctx
+	}
+	c.Read = a.Now()
+	return fence.WithChoice(ctx, c)
 }
 
 // noUser is an id that no user has, where 0 means everyone.
