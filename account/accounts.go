@@ -12,7 +12,6 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -48,6 +47,7 @@ type Accounts struct {
 	InspectUsers func(ctx context.Context, users []store.UserRef, closely bool) (states map[presence.UserID]user.Snapshot, silent []string, err error)
 	// Committed is set if the change log is followed and passed to Replay. It then gets the messages
 	// for each change in place of Tell and TellRooms, and returns once the log is applied on this node.
+	// Without it, a running actor learns of the end of a block or of a restriction in a room only when it reads the user again.
 	Committed func(ctx context.Context, c *store.Change, messages []actors.Delivery) error
 
 	requests lately   // friend requests of the last minute
@@ -174,18 +174,12 @@ func (a *Accounts) Share(ctx context.Context, user presence.UserID, friend prese
 		}
 	}
 	defer a.ordered(user, them.ID)()
-	return a.setShare(a.dated(ctx), user, them.ID, a.millis(), mode, until, then)
-}
-
-// dated gives a choice the current time, unless the gateway has dated it. Without a time, the store
-// records no end of a restriction, and positions from before that end would be shown.
-func (a *Accounts) dated(ctx context.Context) context.Context {
-	c := fence.ChoiceOf(ctx)
-	if !c.Read.IsZero() {
-		return ctx
+	if a.Committed == nil {
+		if err := a.tellLift(ctx, user, them.ID, mode); err != nil {
+			return GatewayError(err)
+		}
 	}
-	c.Read = a.Now()
-	return fence.WithChoice(ctx, c)
+	return a.setShare(a.dated(ctx), user, them.ID, a.millis(), mode, until, then)
 }
 
 // noUser is an id that no user has, where 0 means everyone.

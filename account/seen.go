@@ -136,16 +136,20 @@ func (a *Accounts) endShares(ctx context.Context) error {
 	})
 }
 
+// storedShare reads a user's share with a friend, or with everyone (0).
+func (a *Accounts) storedShare(ctx context.Context, user, friend presence.UserID) (presence.Share, error) {
+	u, err := a.Store.UserByID(ctx, user)
+	if friend == 0 || err != nil {
+		return u.All, err
+	}
+	f, err := a.Store.Friend(ctx, user, friend)
+	return f.Mine, err
+}
+
 func (a *Accounts) endShare(ctx context.Context, e store.Ending) error {
 	defer a.ordered(e.User, e.Friend)()
 	// Read again: the user may have changed it meanwhile.
-	u, err := a.Store.UserByID(ctx, e.User)
-	share := u.All
-	if e.Friend != 0 && err == nil {
-		var f presence.Friendship
-		f, err = a.Store.Friend(ctx, e.User, e.Friend)
-		share = f.Mine
-	}
+	share, err := a.storedShare(ctx, e.User, e.Friend)
 	if err != nil || share.Until == 0 || share.Until > a.millis() {
 		return err
 	}

@@ -171,7 +171,11 @@ func (t *turn) storeShared(lingers presence.Millis) {
 	sighting := func(friend presence.UserID, rev uint64) presence.Sighting {
 		s := presence.Sighting{Friend: friend, AllRev: a.AllRev}
 		for mode := a.Mode(friend); mode != presence.None; mode++ {
-			if shared := k.shared[mode]; lifted.limitAt(shared.taken, friend, 0) <= mode {
+			shared := k.shared[mode]
+			if shared.position == nil { // the friend keeps the stored position, which a cell must not replace
+				break
+			}
+			if lifted.limitAt(shared.taken, friend, 0) <= mode {
 				s.Position, s.Heard, s.Lingers, s.Rev = shared.position, shared.heard, min(lingers, shared.stale), max(rev, shared.asOf)
 				break
 			}

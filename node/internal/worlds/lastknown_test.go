@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"strconv"
 	"strings"
@@ -542,8 +543,14 @@ func (o *lastOracle) check(viewer *lastUser, when string) {
 	if viewer.conn == 0 || o.reports[viewer] == nil {
 		return
 	}
-	viewer.look(true)
-	o.pass(2 * time.Second)
+	// A list that is already open learns of an offline friend's area only within a minute, so the
+	// viewer asks again if a share ends during the wait.
+	for shareEnded := true; shareEnded; {
+		before := maps.Clone(o.shares)
+		viewer.look(true)
+		o.pass(2 * time.Second)
+		shareEnded = !maps.Equal(before, o.shares)
+	}
 	near := map[presence.PublicID]bool{}
 	for _, n := range o.Ask(viewer.address(), func(a actors.Ask) actors.Message { return &actors.Inspect{Ask: a} }).(user.Snapshot).Near {
 		near[n.Position.User] = true
