@@ -24,6 +24,10 @@ type Config struct {
 		UntilFor(presence.UserID) presence.Millis
 	}
 
+	// SpareWrites reports whether the store can take a last known position before it is due, and
+	// counts that write. It must not block. It may be nil.
+	SpareWrites interface{ Allow() bool }
+
 	// Cached: each report is written to the location cache too, which knows of every
 	// user who is online where they are and on which node; friends are found there.
 	// false = there is one node, and whoever has an actor is online.

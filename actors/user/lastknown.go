@@ -5,12 +5,15 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
 const (
 	// longestUnsaved bounds how long a report waits for the store, and so what a crash loses.
 	longestUnsaved = presence.Millis(5 * 60_000)
+	// visibleMove is the distance in metres from the stored position at which a friend would notice its loss.
+	visibleMove = 50
 	// maxShareChanges is the number of changes after which all friendships are read again.
 	// That removes former friends from the audience.
 	maxShareChanges = 256
@@ -29,6 +32,7 @@ type lastKnown struct {
 	shared [presence.None]shared
 	saveAt presence.Millis // 0 = the store has it
 	urgent bool            // the next position is saved at once
+	stored geo.Point       // the exact position that was saved last
 
 	cell      *presence.Position // the area that was made last…
 	cellSince presence.Millis    // …and when
@@ -134,7 +138,7 @@ func (t *turn) noteShared() {
 	}
 	note := func(mode presence.Mode, s shared) {
 		if (t.now < s.stale || t.marked(late)) && s != k.shared[mode] {
-			k.shared[mode], k.urgent = s, k.urgent || t.marked(late)
+			k.shared[mode], k.urgent = s, k.urgent || t.marked(late) || t.savesEarly(mode, s.position)
 			if k.saveAt == 0 { // before the user goes stale
 				k.saveAt = t.now + min(longestUnsaved, millis(t.cfg.StaleAfter)/2)
 			}
@@ -154,6 +158,15 @@ func (t *turn) noteShared() {
 	}
 }
 
+// savesEarly reports whether a position is saved before it is due, so that a crash does not move the
+// user back. A new cell is always saved at once.
+func (t *turn) savesEarly(mode presence.Mode, p *presence.Position) bool {
+	if mode != presence.Exact || t.cfg.SpareWrites == nil {
+		return false
+	}
+	return geo.Distance(t.last.stored, p.At) > visibleMove && t.cfg.SpareWrites.Allow()
+}
+
 // saveLastKnown stores what the store does not have yet.
 func (t *turn) saveLastKnown() {
 	if k := t.last; k != nil && k.saveAt != 0 {
@@ -166,6 +179,9 @@ func (t *turn) storeShared(lingers presence.Millis) {
 	k := t.last
 	if k.saveAt = 0; k.shared == [presence.None]shared{} {
 		return
+	}
+	if p := k.shared[presence.Exact].position; p != nil {
+		k.stored = p.At
 	}
 	a, lifted := &k.audience, t.lifted()
 	sighting := func(friend presence.UserID, rev uint64) presence.Sighting {

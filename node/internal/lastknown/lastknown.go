@@ -45,7 +45,7 @@ func New(db store.LastKnown, keep time.Duration, now func() time.Time, log *slog
 
 // Connect lets the users' actors save and read.
 func (k *Positions) Connect(services *host.Services, users *user.Config) {
-	users.LastKnown = k.keep
+	users.LastKnown, users.SpareWrites = k.keep, k.newSpareWrites()
 	host.HandleCast(services, func(update *presence.LastKnown) { k.Queue.Add(update) })
 	host.HandleCast(services, func(update *presence.KeptPosition) { k.Rooms.Add(update) })
 	host.HandleCall(services, k.read)
