@@ -1,0 +1,54 @@
+package user_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/actorstest"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// withLastCell is a store that has the same last cell for every user.
+type withLastCell struct {
+	actorstest.Loader
+	cell geo.Point
+}
+
+func (l withLastCell) LoadFriends(id presence.UserID) *actors.FriendsLoaded {
+	m := l.Loader.LoadFriends(id)
+	m.Places = []presence.Place{{Cell: l.cell}}
+	return m
+}
+
+// The stored cell can be from a time in which the friend was blocked.
+func TestU26_TheFirstPreciseAreaDoesNotRevealTheStoredCell(t *testing.T) {
+	changesSeen := func(storedAway float64) (seen []string) {
+		tw := newFarTown(t)
+		there := presence.AreaGrid.Snap(geo.Offset(tw.home, 100_000, 0))
+		tw.world.Loader = withLastCell{tw.world.Loader, presence.AreaGrid.Snap(geo.Offset(there, storedAway, 0))}
+		tw.share("bob", "ann", presence.Area, 0)
+		tw.restart("bob")
+		tw.fix("bob", there, accuracy(1500))
+		tw.look(true)
+		tw.wait(time.Second)
+		require.EqualValues(t, 2000, tw.screen.view["bob"].Position.Accuracy)
+
+		watch := tw.world.Watch
+		tw.world.Watch = func(from actors.Address, e *actors.Effect) {
+			watch(from, e)
+			if e.Kind == actors.Push && from == tw.at("ann") && e.Change.Far != nil {
+				seen = append(seen, fmt.Sprintf("%d shown, %d gone", len(e.Change.Far.Near), len(e.Change.Far.Gone)))
+			}
+		}
+		tw.fix("bob", there, accuracy(10))
+		tw.wait(time.Second)
+		require.False(t, presence.IsSet(tw.screen.view["bob"].Position.Accuracy), "the coarse accuracy is withdrawn")
+		return seen
+	}
+	require.Equal(t, changesSeen(3000), changesSeen(0))
+}
