@@ -50,7 +50,9 @@ func (s *State) tickAfter(at presence.Millis) presence.Millis {
 // which the cell is decided.
 func (t *turn) mindArea(m *actors.FriendsLoaded) {
 	if t.area == nil && len(m.Places) > 0 {
-		t.area = &area{where: presence.Whereabouts{Places: slices.Clone(m.Places)}}
+		// The first cell is written even if it is the stored one, which may be from the time of a block.
+		// Otherwise the wait for the write would tell viewers whether the two are the same.
+		t.area = &area{where: presence.Whereabouts{Places: slices.Clone(m.Places)}, unsaved: 1}
 		if l := t.lifted(); l != nil && l.between(t.set.Horizon(), t.now) {
 			t.area.forgetCell()
 		}

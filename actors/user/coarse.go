@@ -44,11 +44,6 @@ func (t *turn) takeCoarse(first bool) {
 func (t *turn) endVague() {
 	t.vague, t.located = false, false
 	if a := t.area; a != nil {
-		if a.shown != nil {
-			// Friends lose the old cell while the new one is written. If only a change were written,
-			// that would tell them whether the stored cell, which they may not know, is the same.
-			a.unsaved |= 1
-		}
 		a.shown, a.coarse = nil, nil
 	}
 }
