@@ -44,3 +44,18 @@ func overtakeInSecondRun(w *leakWorld) {
 		return applier.Committed(ctx, c, messages)
 	}
 }
+
+// The stored position of an SOS may lag by ten seconds, and a new friend gets it at once.
+func TestIndirectLeaks_AnUnblockedFriendGetsTheCurrentPositionOfAnSOS(t *testing.T) {
+	unblock := func(byViewer bool) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.toggleBlock("bob", byViewer)
+			s.toggleSOS()
+			s.reportEither(westSpot, eastSpot, goodFix)
+			s.wait(4 * time.Second)
+			s.report("phone", spotAt(0, 0), goodFix)
+			s.toggleBlock("bob", byViewer)
+		}, `"precision":"exact","since"`}
+	}
+	runLeakCases(t, map[string]leakCase{"after the viewer's block": unblock(true), "after the sender's block": unblock(false)})
+}

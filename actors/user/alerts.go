@@ -153,6 +153,8 @@ func (t *turn) finishAlerts(m actors.Message) {
 		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friend != 0
 	case *actors.FriendChanged:
 		a.Widened, a.Hides = t.shareRev(), a.Hides || a.SOS && m.Friends && m.Friendship.Mine != (presence.Share{})
+	case *actors.Lifted: // a friendship may follow the end of a block, and reveal the stored position
+		a.Hides = a.Hides || a.SOS
 	}
 	if a.SOS {
 		t.updateSOS(a)
