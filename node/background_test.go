@@ -30,6 +30,7 @@ func TestBackground_ViewsStopAndAlertsArrive(t *testing.T) {
 		ann.request(msg{"type": "far", "on": true})
 		ann.await("far", func(m msg) bool { return len(m["far"].([]any)) == 1 })
 		room := ann.do("create", msg{"open": true})["room"]
+		ann.event("state") // a later one would contain the message that she awaits
 		bob.do("join", msg{"room": room})
 		ann.setView(false)
 
