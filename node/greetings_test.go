@@ -216,6 +216,7 @@ func TestGreetings_BlocksAreChoicesAndCanBeLifted(t *testing.T) {
 			q.post(204, "ann", "report", "bob", msg{"reason": "spam", "key": "k"})
 		}
 		q.caused(`stranger.reported {"user":"bob","by":"ann","reason":"spam","name":"bob"}`)
+		q.wait(time.Minute) // the cleanup of expired rows must keep the key
 		require.False(t, shown())
 		lift(204)
 		require.True(t, shown())

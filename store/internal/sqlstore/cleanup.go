@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/kith-nearby/kith/internal/greeting"
 	"github.com/kith-nearby/kith/internal/job"
@@ -54,8 +55,10 @@ const unusedGreeting = ` AND (state <> 1
 // trimTables removes the expired rows that have no job of their own.
 func (db *DB) trimTables(ctx context.Context) error {
 	now := job.Clock(ctx)()
+	// Commands are dated by the real clock, and the other rows of choice by the node's.
+	choicesNow := min(now.UnixMicro(), time.Now().UnixMicro())
 	return db.trimExpired(ctx,
-		expiry{table: "choice", key: "made", before: now.Add(-choiceRetention).UnixMicro()},
+		expiry{table: "choice", key: "made", before: choicesNow - choiceRetention.Microseconds()},
 		expiry{table: "stranger_quota", key: "expires", before: now.UnixMilli()},
 		expiry{table: "greeting", key: "expires", before: now.UnixMilli(), also: unusedGreeting},
 		expiry{table: "conversation", key: "expires", before: now.UnixMilli()},
