@@ -183,6 +183,7 @@ func TestLoginsAndFixesBypassTheAccountsLock(t *testing.T) {
 		calls.Go(func() { assert.NoError(t, db.Append(ctx, fixes(ann, i, 1))) })
 	}
 	calls.Wait()
+	eventually(t, func() bool { return connections(db, db, "wait_event = 'advisory'") > 0 })
 	require.Equal(t, ann, newUser(t, db, "ann"))
 	must(db.NextSession(ctx, ann, 1))
 	must(db.Friends(ctx, ann))
@@ -190,7 +191,11 @@ func TestLoginsAndFixesBypassTheAccountsLock(t *testing.T) {
 	_, _, err := db.LookFrom(ctx, store.Look{User: ann, Day: 1, Most: 1})
 	require.NoError(t, errors.Join(err, db.Seen(ctx, []store.Sighting{{User: ann, At: now}})))
 	require.True(t, must(db.Lease(ctx, "job", "me", time.Minute)))
-	eventually(t, func() bool { return connections(db, db, "true") <= 3+controlConnections })
+	eventually(t, func() bool {
+		// Leases and appends have pools of their own, which pool_max_conns does not include.
+		separate := db.control.Stats().OpenConnections + db.appendPool.Stats().OpenConnections
+		return separate <= controlConnections+appendConnections && connections(db, db, "true")-separate <= 3
+	})
 }
 
 func TestBlackHoleIsUnavailableAndHeals(t *testing.T) {
