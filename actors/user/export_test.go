@@ -13,6 +13,9 @@ func (s *State) ToldCell() (geo.Point, bool) {
 	return s.area.shown.At, true
 }
 
+// PreciseAt is the point from which distances to friends are measured.
+func (s *State) PreciseAt() geo.Point { return s.at }
+
 // ShownCell is ToldCell, or the cell of a coarse fix that replaces it.
 func (s *State) ShownCell() geo.Point { return s.positionFor(presence.Area).At }
 

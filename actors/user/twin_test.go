@@ -64,6 +64,7 @@ type person struct {
 	lastCoarse bool            // the newest fix is coarse, so a still says nothing about held
 	sure       geo.Point       // the position before the jump
 	sureFor    presence.Millis // time between sure and held
+	mayBeAt    []geo.Point     // the fixes after at that were held here, but that the actor may have believed at once
 
 	radiusUntil presence.Millis
 	failedLoads int // of the list of friends, since the last comparison
@@ -110,7 +111,7 @@ func (p *person) started(cfg *user.Config) {
 func (t *twin) pass(now presence.Millis) {
 	for _, p := range t.people {
 		if p.running && p.heldUntil != 0 && now >= p.heldUntil && (len(p.conns) > 0 || p.heldUntil < p.quit) {
-			p.at, p.coarse, p.heldUntil = p.held, geo.Point{}, 0
+			p.at, p.coarse, p.heldUntil, p.mayBeAt = p.held, geo.Point{}, 0, nil
 		}
 		if p.radiusUntil != 0 && now >= p.radiusUntil {
 			p.radiusUntil = 0
@@ -166,13 +167,22 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, taken, now 
 	}
 	if p.jumped = p.located && t.cfg.MaxSpeed > 0 && (leavesHeld || !agrees && !within(p.sure, t.cfg.MaxSpeed, p.sureFor)); p.jumped {
 		p.jumpedAt = now
-		p.held = at
+		if p.held = at; p.turned != 0 {
+			p.mayBeAt = append(p.mayBeAt, at)
+		}
 		if p.heldUntil == 0 {
 			p.heldUntil = now + presence.Millis(t.cfg.JumpHold.Milliseconds())
 		}
 		return
 	}
-	p.at, p.coarse, p.located, p.heldUntil = at, geo.Point{}, true, 0
+	p.at, p.coarse, p.located, p.heldUntil, p.mayBeAt = at, geo.Point{}, true, 0, nil
+}
+
+// believed adopts the actor's precise position if a coarse fix has ended a hold that the actor need not have begun.
+func (p *person) believed(at geo.Point) {
+	if p.lastCoarse && slices.Contains(p.mayBeAt, at) {
+		p.at = at
+	}
 }
 
 // verdict of the twin on one viewer and one friend.

@@ -229,6 +229,11 @@ func (s *scene) pass(d time.Duration) {
 }
 
 func (s *scene) compare() {
+	for _, p := range s.people {
+		if p.running {
+			p.believed(s.cores[p.id].PreciseAt())
+		}
+	}
 	for _, viewer := range s.people {
 		if viewer.running != s.world.Running(actors.User(viewer.id)) {
 			s.fail("%s: running is %t, not %t", viewer.public, !viewer.running, viewer.running)
