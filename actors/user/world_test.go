@@ -256,8 +256,11 @@ func (s *scene) compare() {
 			if v == must && s.cfg.Cached && s.now()-viewer.heard >= presence.Millis(s.cfg.StaleAfter.Milliseconds()) {
 				v = either // the viewer's entry has lapsed, so that who comes does not find them until they report
 			}
-			if age := s.now() - friend.heard - presence.Millis(s.cfg.StaleAfter.Milliseconds()); s.regions != nil && age >= 0 && age <= 5000 {
-				v = either // times cross links as ages, so a delay makes a report look younger
+			stale := presence.Millis(s.cfg.StaleAfter.Milliseconds())
+			for _, lifetime := range []presence.Millis{stale, max(stale, presence.Lasts(friend.pause))} {
+				if age := s.now() - friend.heard - lifetime; s.regions != nil && age >= 0 && age <= 5000 {
+					v = either // times cross links as ages, so a delay makes a report look younger
+				}
 			}
 			if (v == must && !view[friend.public]) || (v == mustNot && view[friend.public]) {
 				s.fail("at %s %s sees %s: %t; the twin says otherwise: %.1f m, radius %.0f, share %v, heard %d ms ago, mutual=%t, max speed %.0f",
