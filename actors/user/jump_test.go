@@ -4,6 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -50,5 +54,33 @@ func TestU8_SpeedIsMeasuredFromTheLastPreciseFix(t *testing.T) {
 			h.report("phone", nearby)
 			h.published(c.want...)
 		})
+	}
+}
+
+// While a map is open, a message that arrives just before the timer of a held fix is handled in one step with that fix.
+func TestU2_FriendWhoLeavesAndReturnsInOneStepStays(t *testing.T) {
+	tw := newTown(t, 8047, "ann", "bob")
+	tw.cfg.MaxSpeed, tw.cfg.Far = 100, true
+	screens := map[presence.ConnID]*client{tw.connect("ann", "phone"): {welcome: true}, tw.connect("ann", "desk"): {welcome: true}}
+	tw.world.Watch = func(_ actors.Address, e *actors.Effect) {
+		if screen := screens[e.Conn]; e.Kind == actors.Push && screen != nil {
+			screen.push(e.Change)
+		}
+	}
+	home := point(t, 52.52, 13.405)
+	tw.connect("bob", "phone")
+	tw.world.Send(tw.at("bob"), &actors.SetRadius{Radius: 20_000}) // so that he reports from beyond ann's radius
+	tw.world.Send(tw.at("ann"), &actors.WatchFar{Conn: tw.phones["ann"], On: true})
+	tw.fix("bob", geo.Offset(home, 6000, 0))
+	tw.wait(time.Minute)
+	tw.fix("ann", home)
+
+	tw.world.After(tw.cfg.JumpHold, func() { tw.fix("bob", geo.Offset(home, 9000, 0)) })
+	tw.fix("ann", geo.Offset(home, 6000, 0))
+	tw.wait(5 * time.Second)
+	require.Len(t, tw.inspect("ann").Near, 1)
+	for _, screen := range screens {
+		require.InDelta(t, 3000, screen.view["bob"].Distance, 10)
+		require.Empty(t, screen.faults)
 	}
 }

@@ -87,8 +87,21 @@ func (t *turn) show(f *friend) {
 		return // the full view of the next connection will show f
 	}
 	c := t.changes()
+	if f.has(unseen) && cancelGone(c, f.slot.shown.User) {
+		f.put(unseen, false)
+	}
 	c.Near = append(c.Near, t.item(f))
 	f.put(unseen, false)
+}
+
+// cancelGone withdraws the departure of a friend who returns within the same turn, and reports
+// whether there was one. Clients apply Gone after Near, so they would lose the friend.
+func cancelGone(c *presence.Change, user presence.PublicID) bool {
+	i := slices.IndexFunc(c.Gone, func(g presence.Gone) bool { return g.User == user })
+	if i >= 0 {
+		c.Gone = slices.Delete(c.Gone, i, i+1)
+	}
+	return i >= 0
 }
 
 // item is f as clients see it.
