@@ -117,6 +117,7 @@ func TestRouting_NobodyNoticesAChangeOfHomes(t *testing.T) {
 			dave := r.as("dave", 0).connect("phone").at(300)
 			proxied.sees("bob", 100)
 			proxied.sees("carol", 200)
+			proxied.sees("dave", 300)
 			dave.sees("alice", 300)
 			if fault == "drain" {
 				bob.at(1020) // beyond the radius, within the exit radius
