@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -23,7 +24,7 @@ const directRemovals = 16
 func (l FriendLists) ReplaceFriends(ctx context.Context, user presence.PublicID, friends []presence.PublicID) (ports.Replacement, error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	r, err := l.Store.ReplaceFriends(ctx, user, friends)
+	r, err := l.Store.ReplaceFriends(job.WithClock(ctx, l.Accounts.Now), user, friends)
 	if err != nil {
 		return ports.Replacement{}, GatewayError(err)
 	}

@@ -67,7 +67,7 @@ func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c por
 	defer s.ordered(user, t.Other)()
 	var change store.Change
 	if c.Op == ports.OpRequest {
-		change, err = s.greet(ctx, db, t, mine, s.delivery(t, theirs), c.Text)
+		change, err = s.greet(ctx, db, t, mine, s.delivery(t, mine, theirs), c.Text)
 	} else {
 		change, err = s.block(ctx, db, t, theirs, c)
 	}
@@ -76,8 +76,8 @@ func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, c por
 
 // greet sends a greeting. In answer to the id of a received one, it accepts that.
 func (s Strangers) greet(ctx context.Context, db store.Greetings, t *target, mine presence.Meeting, d store.Delivery, text string) (store.Change, error) {
-	o := greeting.Opening{Text: text}
-	if t.inPool(mine.Pool) {
+	o := greeting.Opening{Text: text, Outside: !t.inPool(mine.Pool)}
+	if !o.Outside {
 		o.Own = greeting.Profile{Name: mine.Name, Card: mine.Card}
 	}
 	// Only what the user was shown is listed. The stored profile would reveal a change or an erasure.
@@ -177,9 +177,13 @@ func (t *target) nameIn(m presence.Meeting) string {
 	return ""
 }
 
-func (s Strangers) delivery(t *target, theirs presence.Meeting) store.Delivery {
+func (s Strangers) delivery(t *target, mine, theirs presence.Meeting) store.Delivery {
+	// Ids outlast an opt-in, so a user who was removed from a pool still has those of its members.
+	senderInPool := mine.Until > t.Now && mine.Pool == theirs.Pool
 	switch {
 	case theirs.Until <= t.Now || !t.inPool(theirs.Pool):
+		return store.DeliverNothing
+	case theirs.Pool != "" && !senderInPool:
 		return store.DeliverNothing
 	case s.NoClientFriends:
 		return store.DeliverEvent

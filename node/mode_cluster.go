@@ -17,7 +17,6 @@ import (
 	"github.com/kith-nearby/kith/node/internal/audit"
 	"github.com/kith-nearby/kith/node/internal/changes"
 	"github.com/kith-nearby/kith/node/internal/database"
-	"github.com/kith-nearby/kith/node/internal/greetings"
 	"github.com/kith-nearby/kith/node/internal/jobs"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/routing"
@@ -100,9 +99,6 @@ func (m *clusterMode) wireServices(o status.Overview) ports.Cluster {
 	n, router := m.n, func() *routing.Router { return m.router }
 	n.views.Join(m.others, router)
 	n.holds.Join(m.others.Peers)
-	rules := greetings.Rules(&n.cfg)
-	rules.Upgrading = m.others.Upgrading
-	n.store.SetGreetingRules(rules)
 	n.app.Rooms.Join(m.others.Peers, m.others.Members.View)
 	n.trackers.Join(trackers.Cluster{Others: m.others, Views: n.views, Router: router})
 	m.homes.PhoneMoved = n.trackers.Moved

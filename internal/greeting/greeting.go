@@ -24,7 +24,6 @@ var (
 	ErrFull       = errors.New("the greeting has reached its limit of messages")
 	ErrNoRequest  = errors.New("the greeting has no friend request to accept")
 	ErrNoReplies  = errors.New("replies are turned off")
-	ErrUpgrading  = errors.New("a node of release 0.9 would mishandle the call")
 )
 
 // An id has the prefix that no user id may have, and is longer than a stranger id.
@@ -44,6 +43,9 @@ type Opening struct {
 	Text string
 	Own  Profile // the sender's
 	Seen Profile // the recipient's, as the sender's list shows it
+	// Outside means that the sender has changed pools since seeing the recipient, so the
+	// greeting belongs to no opt-in of the sender.
+	Outside bool
 }
 
 // Message is a message as one side has it. It is stored as JSON.
@@ -62,6 +64,8 @@ type Greeting struct {
 	Profile                    // the other person's
 	User     presence.PublicID // the other person; "" until the greeting is accepted
 	Messages []Message
+	// OptInEnd is the end of the opt-in in which the user sent or received the greeting; 0 = it is over.
+	OptInEnd presence.Millis
 }
 
 // Accepted reports whether a friendship has followed the greeting.
@@ -71,8 +75,6 @@ func (g *Greeting) Accepted() bool { return g.User != "" }
 type Rules struct {
 	// TimedMatches makes the shares of a friendship that follows a greeting end with the opt-ins.
 	TimedMatches bool
-	// Upgrading reports whether a node of release 0.9 is a member of the cluster; nil = none is.
-	Upgrading func() bool
 }
 
 // Report is a stored report. An erased user's id and texts are missing.

@@ -59,7 +59,7 @@ func (r *reapplier) run(conn *sql.Conn, known horizon) error {
 		bounds = append(bounds, ":"+name, fmt.Sprint(known[name]))
 	}
 	_, unsure := known[unverified]
-	for _, s := range slices.Concat(r.userSteps(), r.poolSteps(), r.lockoutSteps(), r.pairSteps(), r.greetingSteps(), r.roomSteps(), r.choiceSteps(), r.subscriptionSteps(unsure), r.tenureSteps()) {
+	for _, s := range slices.Concat(r.userSteps(), r.optInSteps(), r.poolSteps(), r.lockoutSteps(), r.pairSteps(), r.greetingSteps(), r.roomSteps(), r.choiceSteps(), r.subscriptionSteps(unsure), r.tenureSteps()) {
 		var found []difference
 		if err := sqlstore.ScanAll(r.ctx, conn, func(rows *sql.Rows) error {
 			columns, err := rows.Columns()
@@ -165,11 +165,6 @@ func (r *reapplier) userSteps() []step {
 			return errorOf(r.db.SetAll(r.ctx, d.user(0), s.Mode, s.Until, &s.Then))
 		},
 	}, {
-		// An opt-in with a pool has a negative until. The pool may have changed, so it ends.
-		"meetings with strangers ended", `SELECT m.user, iif(min(m.until, o.until) < 0, 0, o.until) FROM main.meeting m JOIN same_user u ON u.id = m.user
-			JOIN old_meeting o ON o.user = u.old_id WHERE abs(m.until) > max(o.until, :now)`,
-		r.exec("UPDATE meeting SET until = ?2 WHERE user = ?1"),
-	}, {
 		// A database without the table has never known a place, so it has deleted none.
 		"places deleted", `SELECT g.user, g.id FROM main.geofence g JOIN same_user u ON u.id = g.user WHERE g.user <= :user AND g.rev <= :rev
 			AND EXISTS (SELECT 1 FROM pragma_table_info('geofence', 'old'))
@@ -202,7 +197,7 @@ func (r *reapplier) pairSteps() []step {
 		"friendships ended", `SELECT f.user, f.friend FROM main.friendship f JOIN same_user a ON a.id = f.user JOIN same_user b ON b.id = f.friend
 			WHERE f.user < f.friend AND f.friend <= :user AND f.rev <= :rev
 			AND NOT EXISTS (SELECT 1 FROM old_friendship WHERE user = a.old_id AND friend = b.old_id)`,
-		func(d difference) error { return errorOf(r.db.Do(r.ctx, store.Remove, d.user(0), d.user(1), r.now)) },
+		func(d difference) error { return errorOf(r.db.Do(r.ctx, store.Separate, d.user(0), d.user(1), r.now)) },
 	}, {
 		"", "SELECT a.id, b.id, c.made FROM old_removal c JOIN same_user a ON a.old_id = c.user JOIN same_user b ON b.old_id = c.other",
 		r.exec(`INSERT INTO choice (user, subject, key, protective, late, made, other) VALUES (?1, '` + sqlstore.RemovalSubject + `' || ?2, '', 1, 0, ?3, ?2)

@@ -40,8 +40,9 @@ func testConversations(t *testing.T, s *fixture, db store.Database) {
 	for name, run := range map[string]func(*testing.T, talk){
 		"Replies": testReplies, "Unanswered": testUnansweredLookAlike, "SecondID": testSecondIDIsAnotherPerson, "Withdrawal": testGreetingWithdrawal,
 		"GreetingBack": testGreetingBack, "Earlier": testRequestsOfEarlierReleases, "Suspension": testSuspendedSenders, "Erasure": testErasedAuthors,
-		"Expiry": testConversationExpiry, "Reports": testReports, "TimedMatches": testTimedMatches, "MatchEnd": testMatchEnd, "Upgrading": testWhileUpgrading,
-		"ReplyEvents": testReplyEvents,
+		"Expiry": testConversationExpiry, "Reports": testReports, "TimedMatches": testTimedMatches, "MatchEnd": testMatchEnd,
+		"ReplyEvents": testReplyEvents, "OptInIdentity": testOptInIdentity, "OptInShares": testOptInShares, "PoolRemoval": testPoolRemoval,
+		"RemovedMatch": testRemovedMatch,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := talk{strangers{s, db.(store.Greetings), t}, db.(conversationStore)}
@@ -330,8 +331,9 @@ func testTimedMatches(t *testing.T, s talk) {
 	s.db.SetGreetingRules(greeting.Rules{TimedMatches: true})
 	end := presence.Millis(time.Now().UnixMilli()) + oneDay
 	for name, befriend := range s.befrienders() {
-		a, b, _, _ := s.begin()
+		a, b := s.user(t), s.user(t)
 		s.optIn(a, end, now)
+		s.send(a, b, "id", "hi")
 		befriend(b, a)
 		require.Equal(t, []presence.Share{areaUntil(end), matchEnded}, []presence.Share{s.share(a, b), s.share(b, a)}, name)
 	}
@@ -362,9 +364,10 @@ func testMatchEnd(t *testing.T, s talk) {
 			returns(t, true)(expired, err)
 		},
 	} {
-		a, b, _, _ := s.begin()
+		a, b := s.user(t), s.user(t)
 		s.optIn(a, now+oneDay, now)
 		s.optIn(b, now+oneDay, now)
+		s.send(a, b, "id", "hi")
 		rev := s.do(t, store.Accept, b.ID, a.ID).A.Rev
 		save := func(u, viewer store.User, at presence.Millis) {
 			p := &presence.Position{User: u.Public, At: geo.Point{Lat: 1, Lng: 1}, TS: at, Precision: presence.Area}
@@ -384,20 +387,6 @@ func testMatchEnd(t *testing.T, s talk) {
 		require.Equal(t, matchEnded, s.share(a, b), name)
 		require.Equal(t, []int{1, 0}, []int{sees(a), sees(b)}, name)
 	}
-}
-
-func testWhileUpgrading(t *testing.T, s talk) {
-	ctx, upgrading := t.Context(), func() bool { return true }
-	s.db.SetGreetingRules(greeting.Rules{Upgrading: upgrading})
-	a, b, sent, received := s.begin()
-	require.ErrorIs(t, s.reply(b, received, "hello"), greeting.ErrUpgrading)
-	require.ErrorIs(t, s.db.SetPools(ctx, a.ID, "fair"), greeting.ErrUpgrading)
-	s.db.SetGreetingRules(greeting.Rules{Upgrading: upgrading, TimedMatches: true})
-	require.ErrorIs(t, s.accept(b, a, received, ""), greeting.ErrUpgrading)
-	_, err := s.Greet(ctx, store.Encounter{User: b.ID, Other: a.ID, ID: "id", Now: now}, hello, store.DeliverRequest)
-	require.ErrorIs(t, err, greeting.ErrUpgrading)
-	s.closes(a, sent)
-	require.Empty(t, s.requests(t, b.ID))
 }
 
 func testReplyEvents(t *testing.T, s talk) {

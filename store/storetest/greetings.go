@@ -252,7 +252,7 @@ func (s strangers) befrienders() map[string]func(a, b store.User) {
 	return map[string]func(a, b store.User){
 		"operator": func(a, b store.User) { s.do(t, store.Befriend, a.ID, b.ID) },
 		"list": func(a, b store.User) {
-			succeeds(t)(s.Store.(store.FriendSync).ReplaceFriends(ctx, a.Public, []presence.PublicID{b.Public}))
+			succeeds(t)(s.Store.(store.FriendSync).ReplaceFriends(atNow(ctx), a.Public, []presence.PublicID{b.Public}))
 		},
 		"import": func(a, b store.User) {
 			one := func(yield func(store.Pair, error) bool) { yield(store.Pair{A: a.Public, B: b.Public}, nil) }

@@ -40,7 +40,6 @@ var portErrors = []struct {
 	{presence.ErrPool, wire.Forbidden, "pool", "The token's claim kith_pools does not list this pool; get a token or an invite that does, or leave the pool with an empty pool."},
 	{ports.ErrUpgrading, wire.Unavailable, "", upgrading},
 	{ports.ErrNoSuchStranger, wire.NotFound, "", "No such stranger; an id is valid for 48 hours, and only for the user who was shown it."},
-	{greeting.ErrUpgrading, wire.Unavailable, "", upgrading},
 	{greeting.ErrUnknown, wire.NotFound, "", "No such greeting; GET /v1/me/greetings lists yours."},
 	{greeting.ErrUnanswered, wire.Conflict, "", "You can write again after the other person has replied."},
 	{greeting.ErrFull, wire.TooMany, "", "A greeting holds 50 messages; friends can go on in a room."},

@@ -32,6 +32,8 @@ type ListedGreetingBody struct {
 	State    string                `json:"state" enum:"open,accepted" doc:"A greeting that was dropped, declined or blocked stays open"`
 	User     presence.PublicID     `json:"user,omitempty" example:"bob" doc:"The other person; only if accepted"`
 	Messages []GreetingMessageBody `json:"messages" doc:"Oldest first"`
+
+	OptInUntil presence.Millis `json:"opt_in_until,omitempty" doc:"The end of the opt-in in which the caller sent or received the greeting. If it is absent, that opt-in is over, and with match_share opt_in an acceptance shares nothing of the caller"`
 }
 
 // GreetingMessageBody is a message of a greeting.
@@ -93,6 +95,7 @@ func (p *publicAPI) listGreetings(ctx context.Context, in *cursorInput) (*struct
 
 func greetingBody(g *greeting.Greeting) ListedGreetingBody {
 	b := ListedGreetingBody{ID: g.ID, Sent: g.Sent, Name: g.Name, Card: []byte(g.Card), State: "open", User: g.User, Messages: make([]GreetingMessageBody, len(g.Messages))}
+	b.OptInUntil = g.OptInEnd
 	if g.Accepted() {
 		b.State = "accepted"
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -97,8 +98,11 @@ func (s Service) SetPools(ctx context.Context, user presence.PublicID, pools pre
 		return ports.ErrNoStrangers
 	}
 	u, err := s.Store.User(ctx, user)
-	if err == nil {
-		err = s.Store.SetPools(ctx, u.ID, pools)
+	if err != nil {
+		return account.GatewayError(err)
 	}
-	return account.GatewayError(err)
+	if u.Access.Suspended {
+		return account.GatewayError(store.ErrSuspended)
+	}
+	return s.announce(ctx, s.Store.SetPools(job.WithClock(ctx, s.Now), u.ID, pools))
 }

@@ -25,6 +25,8 @@ type conversation struct {
 	answered    bool   // the other user has written or accepted
 	twin        string // the id of the other side; "" = it was not delivered, or one side has closed it
 	withheld    bool   // the other user is suspended
+	muted       bool   // the user has opted out, and has not written since
+	outside     bool   // of a new row: it belongs to no opt-in
 }
 
 // pending reports whether both sides still have the greeting, and it awaits acceptance.
@@ -38,7 +40,8 @@ const (
 
 	// selectConversations reads the rows of user ?1 that have not expired at the time ?2.
 	selectConversations = `SELECT c.id, c.ordinal, c.sent = 1, c.name, c.card, coalesce((SELECT public FROM user WHERE id = c.other AND ` + isAccepted + `), ''),
-		c.user, c.other, c.handle, c.listed = 1, c.partner IS NOT NULL, coalesce(` + twinOf + `, ''), ` + isWithheld + `, c.messages
+		c.user, c.other, c.handle, c.listed = 1, c.partner IS NOT NULL, coalesce(` + twinOf + `, ''), ` + isWithheld + `, c.messages,
+		c.muted = 1, coalesce((SELECT abs(m.until) FROM meeting m WHERE m.user = c.user AND m.opt_in = c.opt_in AND abs(m.until) > ?2), 0)
 		FROM conversation c WHERE c.user = ?1 AND c.expires + 0 > ?2 AND `
 )
 
@@ -46,7 +49,8 @@ const (
 func readConversations(all *[]*conversation, user presence.UserID, now presence.Millis, where string, args ...any) Query {
 	return Query{selectConversations + where, append([]any{int64(user), int64(now)}, args...), func(row Row) error {
 		c, messages := new(conversation), ""
-		if err := row.Scan(&c.ID, &c.Ordinal, &c.Sent, &c.Name, &c.Card, &c.User, &c.user, &c.other, &c.handle, &c.listed, &c.answered, &c.twin, &c.withheld, &messages); err != nil {
+		if err := row.Scan(&c.ID, &c.Ordinal, &c.Sent, &c.Name, &c.Card, &c.User, &c.user, &c.other, &c.handle, &c.listed, &c.answered, &c.twin, &c.withheld, &messages,
+			&c.muted, &c.OptInEnd); err != nil {
 			return err
 		}
 		if json.Unmarshal([]byte(messages), &c.Messages) != nil { // the decoder's error may quote a text
@@ -97,10 +101,11 @@ func (p *pair) insertConversation(c *conversation) {
 		partner = c.other
 	}
 	const next = "coalesce((SELECT max(ordinal) FROM conversation WHERE user = ?2), 0) + 1"
-	p.tx.later(`INSERT INTO conversation (id, user, other, partner, twin, handle, sent, listed, accepted, name, card, messages, ordinal, expires)
-		VALUES (?1, ?2, ?3, nullif(CAST(?4 AS BIGINT), 0), ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, `+greatest(next, "?13")+", ?14)",
+	p.tx.later(`INSERT INTO conversation (id, user, other, partner, twin, handle, sent, listed, accepted, name, card, messages, ordinal, expires, opt_in)
+		VALUES (?1, ?2, ?3, nullif(CAST(?4 AS BIGINT), 0), ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, `+greatest(next, "?13")+`, ?14,
+			(SELECT opt_in FROM meeting WHERE user = ?2 AND abs(until) > ?13 AND ?15 = 0))`,
 		c.ID, int64(c.user), int64(c.other), int64(partner), c.twin, c.handle, bit(c.Sent), bit(c.listed), bit(c.Accepted()), c.Name, c.Card,
-		encodeMessages(c.Messages), int64(p.now), int64(p.now+greetingRetention))
+		encodeMessages(c.Messages), int64(p.now), int64(p.now+greetingRetention), bit(c.outside))
 	if c.listed {
 		logConversation(p.tx, c.user, c.ID)
 	}
@@ -125,7 +130,7 @@ func logPartners(ctx context.Context, tx Tx, id presence.UserID) error {
 func (p *pair) addMessage(own, twin *conversation, text, key string) {
 	expires := int64(p.now + greetingRetention)
 	own.Messages = append(own.Messages, greeting.Message{Mine: true, Text: text, TS: p.now, Key: key})
-	p.tx.later("UPDATE conversation SET messages = ?, expires = ? WHERE id = ?", encodeMessages(own.Messages), expires, own.ID)
+	p.tx.later("UPDATE conversation SET messages = ?, expires = ?, muted = 0 WHERE id = ?", encodeMessages(own.Messages), expires, own.ID)
 	logConversation(p.tx, own.user, own.ID)
 	if twin == nil {
 		return
@@ -258,6 +263,7 @@ func (p *pair) recordRequest() error {
 	}
 	sent, received := p.newSent(first, expires-greetingRetention), p.newReceived(first, expires-greetingRetention)
 	sent.listed, sent.twin, received.twin = false, received.ID, sent.ID
+	sent.outside, received.outside = true, true // the opt-ins of that time are not known
 	p.insertConversation(sent)
 	p.insertConversation(received)
 	return nil
@@ -268,7 +274,7 @@ const markRecorded = "UPDATE request SET recorded = 1 WHERE asker = ? AND asked 
 // newSent returns a's side of a greeting to b.
 func (p *pair) newSent(o greeting.Opening, at presence.Millis) *conversation {
 	g := greeting.Greeting{ID: greeting.NewID(), Sent: true, Profile: o.Seen, Messages: []greeting.Message{{Mine: true, Text: o.Text, TS: at}}}
-	return &conversation{Greeting: g, user: p.a.ID, other: p.b.ID, listed: true}
+	return &conversation{Greeting: g, user: p.a.ID, other: p.b.ID, listed: true, outside: o.Outside}
 }
 
 // newReceived returns b's side of a greeting from a.

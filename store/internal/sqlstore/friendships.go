@@ -66,7 +66,7 @@ func (db *DB) updateShare(ctx context.Context, id, friend presence.UserID, updat
 		}
 		was := f.Mine
 		tx.putShare(id, &f, is)
-		if err := tx.leaveMatch(ctx, id, &f, was); err != nil {
+		if err := tx.leaveMatch(ctx, id, &f, was, is.expired); err != nil {
 			return err
 		}
 		return withdrawal{user: id, viewer: friend, rev: f.Rev, forGood: is.lifts(was)}.apply(ctx, tx)

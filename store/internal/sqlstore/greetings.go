@@ -70,9 +70,6 @@ func (db *DB) Greet(ctx context.Context, e store.Encounter, g presence.Greeting,
 
 // SendGreeting is Greet with the cards. It lists the greeting for the sender, delivered or not.
 func (db *DB) SendGreeting(ctx context.Context, e store.Encounter, o greeting.Opening, d store.Delivery) (change store.Change, err error) {
-	if db.greetingRules.Load().TimedMatches && db.upgrading() { // release 0.9 would accept it with lasting shares
-		return change, greeting.ErrUpgrading
-	}
 	if err := db.recordRequests(ctx, e.User, e.Now); err != nil { // the greeting may answer one of them
 		return change, err
 	}

@@ -77,7 +77,7 @@ func (im *importer) importPairs(ctx context.Context, pairs []store.Pair, now pre
 					return errUsedID
 				}
 			}
-			return im.befriend(ctx, tx)
+			return im.befriend(ctx, tx, now)
 		})
 	})
 }
@@ -238,7 +238,7 @@ func (im *importer) states(ctx context.Context, tx Tx) (map[edge]int, error) {
 }
 
 // befriend makes each pair friends, or counts why not.
-func (im *importer) befriend(ctx context.Context, tx *loggedTx) error {
+func (im *importer) befriend(ctx context.Context, tx *loggedTx, now presence.Millis) error {
 	states, err := im.states(ctx, tx)
 	if err != nil {
 		return err
@@ -263,7 +263,7 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx) error {
 			if states[e] != edgePending {
 				unrelated.add(int64(a.id), int64(b.id), len(unrelated))
 				imported = append(imported, store.ImportedPair{{ID: a.id, Public: names.A}, {ID: b.id, Public: names.B}})
-			} else if err := befriendPending(ctx, tx, e); err != nil {
+			} else if err := befriendPending(ctx, tx, e, now); err != nil {
 				return err
 			}
 			states[e] = edgeFriends
@@ -284,8 +284,8 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx) error {
 	return err
 }
 
-func befriendPending(ctx context.Context, tx *loggedTx, e edge) error {
-	p := pair{a: store.UserRef{ID: e[0]}, b: store.UserRef{ID: e[1]}}
+func befriendPending(ctx context.Context, tx *loggedTx, e edge, now presence.Millis) error {
+	p := pair{now: now, a: store.UserRef{ID: e[0]}, b: store.UserRef{ID: e[1]}}
 	m := p.member(tx.db, store.Befriend, new(store.Outcome))
 	if err := tx.runWave(ctx, m); err != nil {
 		return err

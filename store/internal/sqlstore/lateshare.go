@@ -18,6 +18,7 @@ type newShare struct {
 	// interrupted says that the user has restricted the share for a time that is over. Friends
 	// must then not learn of the visits in a backlog, as if the store had known in time.
 	interrupted bool
+	expired     bool  // the share that it replaces has run out
 	refusal     error // for the caller, after the commit
 	ended       []presence.Lift
 }

@@ -269,6 +269,8 @@ func (p *pair) do(op store.Op) (out store.Outcome, err error) {
 		return out, p.decline()
 	case store.Remove, store.Separate:
 		if p.friends {
+			// A backend does not say which of the two has asked for it.
+			p.tx.silenceMatches(p.a.ID, batch{{int64(p.b.ID)}}, p.now, op == store.Separate)
 			return p.end(), nil
 		}
 		p.unask(&p.asked, p.a, p.b)

@@ -3,7 +3,8 @@ package sqlstore
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/credential"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -32,16 +33,47 @@ func (m *meetingRow) next(o store.OptIn) (presence.Meeting, error) {
 	return next, check(next)
 }
 
-// SetPools replaces the pools that a user's browsers may join.
-func (db *DB) SetPools(ctx context.Context, user presence.UserID, pools presence.Pools) error {
-	if pools != "" && db.upgrading() { // release 0.9 would refuse the opt-in
-		return greeting.ErrUpgrading
+const selectPools = "SELECT coalesce((SELECT pools FROM member_pool WHERE user = ?), '')"
+
+// requireAdmission returns presence.ErrPool if the caller is a browser whose user is not admitted to a pool.
+// The gateway has checked that too, but a socket knows only the pools that it connected with.
+func requireAdmission(ctx context.Context, tx Tx, caller *credential.Credential, pool string) error {
+	if byBrowser := caller != nil && caller.Key != nil; !byBrowser || pool == "" {
+		return nil
 	}
-	return db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
-		if _, err := activeUser(ctx, tx, user); err != nil {
+	var pools presence.Pools
+	if err := tx.QueryRowContext(ctx, selectPools, int64(caller.User)).Scan(&pools); err != nil {
+		return err
+	}
+	if !pools.Admit(pool) {
+		return presence.ErrPool
+	}
+	return nil
+}
+
+// SetPools replaces the pools that a user's browsers may join. An opt-in to a pool that the user loses ends.
+func (db *DB) SetPools(ctx context.Context, user presence.UserID, pools presence.Pools) error {
+	now := presence.Millis(job.Clock(ctx)().UnixMilli())
+	return db.change(ctx, ofUsers(user), func(ctx context.Context, tx Tx) error {
+		if _, err := byID(ctx, tx, user); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, "INSERT INTO member_pool (user, pools) VALUES (?1, ?2) ON CONFLICT (user) DO UPDATE SET pools = ?2", int64(user), string(pools))
+		var had presence.Pools
+		if err := tx.QueryRowContext(ctx, selectPools, int64(user)).Scan(&had); err != nil {
+			return err
+		}
+		m, err := readMeeting(ctx, tx, user)
+		if err != nil {
+			return err
+		}
+		// An opt-in to a pool that only a token has admitted is not affected.
+		if removed := had.Admit(m.Pool) && !pools.Admit(m.Pool); removed && m.Until > now {
+			end := store.OptIn{Now: now, Tick: now}
+			if err := replaceMeeting(ctx, tx, user, &m, end.On(m.Meeting, now), &end); err != nil {
+				return err
+			}
+		}
+		_, err = tx.ExecContext(ctx, "INSERT INTO member_pool (user, pools) VALUES (?1, ?2) ON CONFLICT (user) DO UPDATE SET pools = ?2", int64(user), string(pools))
 		return err
 	})
 }

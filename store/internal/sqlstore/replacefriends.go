@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -26,7 +27,7 @@ func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friend
 		if err != nil {
 			return err
 		}
-		r = replacer{ctx: ctx, tx: tx, user: u.Ref()}
+		r = replacer{ctx: ctx, tx: tx, user: u.Ref(), now: presence.Millis(job.Clock(caller)().UnixMilli())}
 		return r.replace(caller, friends)
 	}})
 	if err != nil {
@@ -42,6 +43,7 @@ type replacer struct {
 	ctx  context.Context
 	tx   *loggedTx
 	user store.UserRef
+	now  presence.Millis
 }
 
 func (r *replacer) replace(caller context.Context, friends []presence.PublicID) error {
@@ -122,6 +124,7 @@ func (r *replacer) remove(friends map[presence.PublicID]*presence.Friendship, id
 		return
 	}
 	r.tx.recordRemovals(r.user.ID, ids)
+	r.tx.silenceMatches(r.user.ID, ids, r.now, true)
 	list, listed := ids.json(), " "+r.tx.db.among("SELECT id FROM batch")
 	for _, t := range unfriended {
 		from := r.tx.db.withBatch("id") + "DELETE FROM " + t.name + " WHERE "
@@ -174,7 +177,7 @@ func (r *replacer) candidates(names []presence.PublicID) (map[presence.PublicID]
 	}
 	all := make(map[presence.PublicID]*pair, len(names))
 	return all, ScanAll(r.ctx, r.tx, func(rows *sql.Rows) error {
-		p := &pair{ctx: r.ctx, tx: r.tx, a: r.user, prospect: new(prospect)}
+		p := &pair{ctx: r.ctx, tx: r.tx, now: r.now, a: r.user, prospect: new(prospect)}
 		a, b := &p.prospect.kept[0], &p.prospect.kept[1]
 		err := rows.Scan(&p.b.ID, &p.b.Public, &p.prospect.friends[1], &p.asked, &p.wasAsked, &p.blocks, &p.blocked,
 			&a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then, &p.prospect.greeted)

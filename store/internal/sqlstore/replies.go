@@ -13,12 +13,6 @@ import (
 // SetGreetingRules replaces the rules. At first they are the zero value.
 func (db *DB) SetGreetingRules(r greeting.Rules) { db.greetingRules.Store(&r) }
 
-// upgrading reports whether a node of release 0.9 shares the database.
-func (db *DB) upgrading() bool {
-	r := db.greetingRules.Load()
-	return r.Upgrading != nil && r.Upgrading()
-}
-
 // pairOfGreeting returns the two users of one of a user's greetings.
 func (db *DB) pairOfGreeting(ctx context.Context, user presence.UserID, id string, now presence.Millis) (*pair, error) {
 	other, _, err := db.FindGreeting(ctx, user, id, now)
@@ -40,9 +34,6 @@ func (p *pair) readListed(id string) (own, twin *conversation, err error) {
 // Reply adds a message to a greeting, unless one with the same key is there. The result does not
 // say whether it was delivered. Errors: those of package greeting.
 func (db *DB) Reply(ctx context.Context, user presence.UserID, id, text, key string, now presence.Millis) error {
-	if db.upgrading() { // release 0.9 would neither announce replies, nor stop them at a decline
-		return greeting.ErrUpgrading
-	}
 	p, err := db.pairOfGreeting(ctx, user, id, now)
 	if err != nil {
 		return err
@@ -157,7 +148,7 @@ func (p *pair) dismiss(c *conversation) error {
 
 // notifyGreeting notifies the user of a row of a message from the other user, or of the acceptance.
 func (p *pair) notifyGreeting(c *conversation, accepted bool) error {
-	if p.tx.db.upgrading() { // release 0.9 would send it without a type
+	if c.muted {
 		return nil
 	}
 	a := &presence.Alert{Kind: notify.GreetingAlert, User: presence.PublicID(c.ID), On: accepted, TS: p.now, Place: presence.PlaceID(c.ID), Name: c.Name}

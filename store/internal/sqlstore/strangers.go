@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/credential"
 	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -189,6 +190,7 @@ func (db *DB) SetMeeting(ctx context.Context, id presence.UserID, until presence
 // OptIn implements store.Listings.
 func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m presence.Meeting, err error) {
 	c := choice{caller: ctx, user: id, topic: strangersTopic, protective: o.Until == 0}
+	caller := credential.Of(ctx)
 	err = db.change(c.context(), ofUsers(id), func(ctx context.Context, tx Tx) error {
 		if _, err := byID(ctx, tx, id); err != nil {
 			return err
@@ -200,25 +202,39 @@ func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m p
 		if m, err = before.next(o); err != nil {
 			return err
 		}
+		if err := requireAdmission(ctx, tx, caller, m.Pool); err != nil {
+			return err
+		}
 		if err := c.decide(ctx, tx); err != nil {
 			return err
 		}
-		matchesEnd := m.Until
-		if before.Until <= o.Now { // a new opt-in continues no share
-			matchesEnd = 0
+		if o.Until == 0 {
+			if _, err := tx.ExecContext(ctx, "UPDATE conversation SET muted = 1 WHERE user = ? AND accepted = 0 AND muted = 0", int64(id)); err != nil {
+				return err
+			}
 		}
-		if err := loggedOf(tx).followOptIn(ctx, id, matchesEnd, o.Now); err != nil {
-			return err
-		}
-		if o.Until == 0 || before.Until > o.Now && (m.Pool != before.Pool || m.Linger != before.Linger) {
-			logChange(tx, store.Change{StrangersOff: id}) // an actor on another node reads the opt-in again
-		}
-		if err := keepProfile(ctx, tx, id, &before, m, o.Tick); err != nil {
-			return err
-		}
-		return saveMeeting(ctx, tx, id, &before, m, &o)
+		return replaceMeeting(ctx, tx, id, &before, m, &o)
 	})
 	return m, err
+}
+
+// replaceMeeting begins, renews or ends an opt-in, and changes the shares that belong to it.
+func replaceMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, m presence.Meeting, o *store.OptIn) error {
+	var sharesEnd presence.Millis
+	// Only a renewal continues the shares. The trigger meeting_begun has the same condition.
+	if renewed := before.Until > o.Now && m.Pool == before.Pool; renewed {
+		sharesEnd = m.Until
+	}
+	if err := loggedOf(tx).followOptIn(ctx, id, before.Until, sharesEnd, o.Now); err != nil {
+		return err
+	}
+	if o.Until == 0 || before.Until > o.Now && (m.Pool != before.Pool || m.Linger != before.Linger) {
+		logChange(tx, store.Change{StrangersOff: id}) // an actor on another node reads the opt-in again
+	}
+	if err := keepProfile(ctx, tx, id, before, m, o.Tick); err != nil {
+		return err
+	}
+	return saveMeeting(ctx, tx, id, before, m, o)
 }
 
 func saveMeeting(ctx context.Context, tx Tx, id presence.UserID, before *meetingRow, m presence.Meeting, o *store.OptIn) error {

@@ -61,8 +61,8 @@ var Tables = []Table{
 	{Name: "kept", Users: "user friend", Compared: "user friend mode until then_mode"},
 	{Name: "barred", Users: "user", Compared: "former user mode until then_mode stranger"},
 	{Name: "greeting", Users: "asker asked", Compared: "asker asked quiet"},
-	{Name: "conversation", Users: "user partner", Mentions: "other", Compared: "id twin listed"},
-	{Name: "match_share", Users: "user friend"},
+	{Name: "conversation", Users: "user partner", Mentions: "other", Compared: "id twin listed accepted muted"},
+	{Name: "match_share", Users: "user friend", Compared: "user friend"},
 	{Name: "member_pool", Users: "user", Compared: "user pools"},
 	{Name: "report"},
 	{Name: "report_party", Users: "user"},
@@ -72,7 +72,7 @@ var Tables = []Table{
 	{Name: "place", Users: "user"},
 	{Name: "lookout", Users: "user"},
 	{
-		Name: "meeting", Users: "user", Compared: "user until name card linger pool last_pool last_end",
+		Name: "meeting", Users: "user", Compared: "user until name card linger pool last_pool last_end opt_in",
 		Derive: `UPDATE meeting SET last_pool = pool, last_end = CASE WHEN until < 0 THEN -until ELSE 0 END
 			WHERE until <> 0 AND (last_pool <> pool OR until < 0 AND last_end <> -until)`,
 	},

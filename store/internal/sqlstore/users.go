@@ -118,7 +118,7 @@ func expireAt(now presence.Millis) shareUpdate {
 		if was.Until == 0 || was.Until > now {
 			return newShare{Share: was}, nil
 		}
-		is := newShare{Share: presence.NewShare(was.Then, 0, nil, was)}
+		is := newShare{Share: presence.NewShare(was.Then, 0, nil, was), expired: true}
 		is.ends(was, now)
 		return is, nil
 	}

@@ -1,0 +1,109 @@
+package storetest
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// atNow gives the suite's time to the calls that have no argument for it.
+func atNow(ctx context.Context) context.Context {
+	return job.WithClock(ctx, func() time.Time { return time.UnixMilli(int64(now)) })
+}
+
+func (s talk) enter(u store.User, pool string, until, at presence.Millis) {
+	change := presence.MeetingChange{Until: until, Pool: &pool}
+	succeeds(s.t)(s.Store.(store.Listings).OptIn(s.t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at}))
+}
+
+// greeter returns a user who has opted in to the pool "fair" for a day, and the user whom she has greeted.
+func (s talk) greeter() (a, b store.User) {
+	s.db.SetGreetingRules(greeting.Rules{TimedMatches: true})
+	a, b = s.user(s.t), s.user(s.t)
+	s.enter(a, "fair", now+oneDay, now)
+	s.send(a, b, "id", "hi")
+	return a, b
+}
+
+func testOptInIdentity(t *testing.T, s talk) {
+	const end = now + 2*oneDay
+	for name, c := range map[string]struct {
+		before func(store.User)
+		want   presence.Share
+	}{
+		"renewal":        {func(store.User) {}, areaUntil(end)},
+		"opt-out":        {func(a store.User) { s.optIn(a, 0, now) }, matchEnded},
+		"expiry":         {func(a store.User) { s.optIn(a, now, now-1) }, matchEnded},
+		"change of pool": {func(a store.User) { s.enter(a, "club", end, now) }, matchEnded},
+	} {
+		a, b := s.greeter()
+		c.before(a)
+		s.enter(a, "fair", end, now)
+		require.Equal(t, c.want.Until, s.greetings(a)[0].OptInEnd, name)
+		s.do(t, store.Accept, b.ID, a.ID)
+		require.Equal(t, c.want, s.share(a, b), name)
+	}
+}
+
+func testOptInShares(t *testing.T, s talk) {
+	exactUntil := func(end presence.Millis) presence.Share { return presence.Share{Until: end, Then: presence.None} }
+	for name, c := range map[string]struct{ set, renewed, ended presence.Share }{
+		"as long as the opt-in": {exactUntil(now + oneDay), exactUntil(now + 10), matchEnded},
+		"shorter":               {areaUntil(now + 5), areaUntil(now + 5), matchEnded},
+		"longer":                {exactUntil(now + 3*oneDay), exactUntil(now + 3*oneDay), exactUntil(now + 3*oneDay)},
+		"followed by the area":  {presence.Share{Until: now + 20, Then: presence.Area}, presence.Share{Until: now + 20, Then: presence.Area}, presence.Share{Until: now + 20, Then: presence.Area}},
+	} {
+		for _, former := range []bool{false, true} {
+			a, b := s.greeter()
+			s.do(t, store.Accept, b.ID, a.ID)
+			succeeds(t)(s.SetShare(t.Context(), a.ID, b.ID, c.set.Mode, c.set.Until, &c.set.Then))
+			shareAfter := func(ends ...presence.Millis) presence.Share {
+				if former {
+					s.do(t, store.Remove, b.ID, a.ID)
+				}
+				for _, end := range ends {
+					s.optIn(a, end, now)
+				}
+				s.do(t, store.Befriend, b.ID, a.ID)
+				return s.share(a, b)
+			}
+			require.Equal(t, c.renewed, shareAfter(now+10, now+2*oneDay), name)
+			require.Equal(t, c.ended, shareAfter(0), name)
+		}
+	}
+}
+
+func testPoolRemoval(t *testing.T, s talk) {
+	ctx := atNow(t.Context())
+	a, b := s.greeter()
+	s.do(t, store.Accept, b.ID, a.ID)
+	for _, pools := range []presence.Pools{"club", "club\nfair", "fair"} {
+		require.NoError(t, s.db.SetPools(ctx, a.ID, pools))
+		require.Equal(t, areaUntil(now+oneDay), s.share(a, b), pools)
+	}
+	require.NoError(t, s.db.SetPools(ctx, a.ID, "club"))
+	require.Equal(t, matchEnded, s.share(a, b))
+	m, err := s.Store.Meeting(ctx, a.ID)
+	returns(t, presence.Millis(0))(m.Until, err)
+}
+
+func testRemovedMatch(t *testing.T, s talk) {
+	for _, op := range []store.Op{store.Remove, store.Separate} {
+		a, b, _, _ := s.begin()
+		s.do(t, store.Accept, b.ID, a.ID)
+		s.do(t, op, a.ID, b.ID)
+		require.False(t, s.greet(b, a, now+30*oneDay-1), op)
+		require.Equal(t, op == store.Remove, s.greet(a, b, now), op)
+	}
+	a, b := s.user(t), s.user(t)
+	s.do(t, store.Befriend, a.ID, b.ID)
+	s.do(t, store.Remove, a.ID, b.ID)
+	require.True(t, s.greet(b, a, now), "they were no match")
+}
