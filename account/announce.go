@@ -64,6 +64,7 @@ func (a *Accounts) messages(c *store.Change, requests *lately) (all announcement
 	case c.MatchEnded != nil: // the friend's actor needs the revision with which the friendship has begun anew
 		all.user(c.MatchEnded.Friend, &actors.Withdrawn{User: c.MatchEnded.User})
 		all.user(c.MatchEnded.Friend, &actors.Resync{})
+		all.user(c.MatchEnded.User, &actors.Withdrawn{User: c.MatchEnded.User, Viewer: c.MatchEnded.Friend})
 	case c.Imported != nil:
 		all.imported(c.Imported)
 	case c.Blockers != nil:

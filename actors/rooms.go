@@ -51,6 +51,9 @@ type Withdrawn struct {
 	silent
 	User presence.UserID
 	Rev  uint64 // see presence.KeptPosition
+	// Viewer is set for the user's own actor if the position is withdrawn from that friend, who
+	// then gets no grace period.
+	Viewer presence.UserID
 }
 
 // SeePeers asks a user's actor for the peers of the user's rooms. Answered by a []presence.RoomPeer,

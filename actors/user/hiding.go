@@ -46,6 +46,15 @@ func (t *turn) endGraceAt(id presence.UserID, end presence.Millis) {
 	x.graces[id] = end
 }
 
+// cutGrace removes the user from the view of a friend at once, if the user hides from that friend.
+// The end of a match's share takes the last known position too, so it does not look like going offline anyway.
+func (t *turn) cutGrace(id presence.UserID) {
+	if id != 0 {
+		t.endGraceAt(id, t.now)
+		t.endGraces()
+	}
+}
+
 // notShared returns the message that announces a hide to f.
 func (s *State) notShared(f *friend) *actors.Told {
 	told := &actors.Told{Kind: actors.NotShared}

@@ -61,6 +61,7 @@ func (t *turn) inRooms(m actors.Message) {
 		t.onHideIn(m)
 	case *actors.Withdrawn:
 		t.keepNow(m.Rev)
+		t.cutGrace(m.Viewer)
 	case *actors.SeePeers:
 		t.onSeePeers(m)
 	case *actors.WatchAbsent:
