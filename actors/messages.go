@@ -246,7 +246,7 @@ func (k ToldKind) String() string { return toldNames[k] }
 // GraceStage says of a NotShared how long the receiver goes on showing the sender.
 type GraceStage uint8
 
-// The stages. Release 0.9 sends only the first, and takes the others for it.
+// The stages.
 const (
 	GraceUntimed GraceStage = iota // for the receiver's own grace period
 	GraceRuns                      // until the sender says GraceOver

@@ -50,7 +50,7 @@ type Watch struct {
 	Ref     uint64 // distinguishes successive monitors of one pair of actors
 	Cancel  bool
 	// Starting announces a monitor whose target the next message starts. Cancel is set too, so
-	// that a node of release 0.9 ignores it.
+	// that it causes no Down while the target is missing.
 	Starting bool
 }
 

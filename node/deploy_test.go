@@ -138,34 +138,3 @@ func TestH5_ASilentPeerDoesNotSlowADrain(t *testing.T) {
 		require.Equal(t, 100, tw.metric("kith_moves_total", "drain"))
 	})
 }
-
-// Release 0.9 answers the calls that it lacks as it answers any unknown route.
-func TestDrain_WorksWithoutTheCallsThatTheLastReleaseLacks(t *testing.T) {
-	onNodes(t, 3, func(t *testing.T, tw *town) {
-		tw.start(rebalancing)
-		for _, n := range tw.nodes() {
-			mux := n.clustered().others.Peers.Mux
-			unknown := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				r.URL.Path += "-unknown"
-				mux.ServeHTTP(w, r)
-			})
-			for _, call := range []string{"hand-overs", "draining", "survey"} {
-				mux.Handle("POST node-1/peer/"+call, unknown)
-				mux.Handle("POST node-2/peer/"+call, unknown)
-			}
-		}
-		tw.befriend("ana", "phone0-0")
-		tw.phonesAt(0, 20)
-		ana := tw.as("ana", 1).connect("phone").at(100)
-		ana.sees("phone0-0", 100)
-		tw.wait(5 * time.Second)
-		reads := metricOf(tw.slots[1], "kith_friend_reads_total", "all") + metricOf(tw.slots[2], "kith_friend_reads_total", "all")
-
-		tw.drain(0)
-		tw.as("phone0-0", 2).at(50)
-		ana.sees("phone0-0", 50)
-		require.False(t, ana.sawGone())
-		require.Equal(t, 20, tw.metric("kith_moves_total", "drain"))
-		require.Equal(t, reads, tw.metric("kith_friend_reads_total", "all"), "the friends came along")
-	})
-}

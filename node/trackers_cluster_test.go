@@ -112,7 +112,7 @@ func TestTrackers_ReturnAfterASocketHasMovedTheUser(t *testing.T) {
 	})
 }
 
-// Release 0.9 stores no home.
+// The rows of release 0.9 and earlier have no home.
 func TestTrackers_ReturnWithoutAStoredHome(t *testing.T) {
 	onNodes(t, 3, func(t *testing.T, tw *town) {
 		g := newGrowth(tw)

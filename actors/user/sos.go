@@ -40,7 +40,7 @@ func (a *alerts) continueSOS(list *presence.Watchlist) sosState {
 		return sosState{newest: a.sos.newest}
 	}
 	next := a.sos
-	next.fix, next.nextAt = nil, 0 // release 0.9 may have ended this SOS and begun another
+	next.fix, next.nextAt = nil, 0 // an SOS that was ended and begun again within a millisecond looks the same
 	return next
 }
 

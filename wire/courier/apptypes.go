@@ -20,7 +20,7 @@ import (
 //	namedType     1 byte: the sender's number for the receiving node; 1: length of the name;
 //	              the name; the value as CBOR
 //	questionType  8 bytes: the Ask; 1: length of the key; the key; 1: item type of the message,
-//	              0 for none; the message. Release 0.9 has no durable kinds, and so gets no key.
+//	              0 for none; the message.
 //	responseType  8 bytes: the Ask; 1: the failure; 1: item type of the value, 0 for none; the value
 //	trackedType   8 bytes: the Ref; 1: the hops; 1: the sender's kind; 8: its id; 4: its incarnation;
 //	              1: item type of the message; the message
@@ -130,7 +130,7 @@ func (a *appTypes) pack(m actors.Message, to presence.Node, now presence.Micros)
 }
 
 // answer returns the value and the failure with which a Response crosses. An error whose type is
-// not listed crosses as its text, with the failure that release 0.9 expects of it.
+// not listed crosses as its text, with FailedType.
 func (a *appTypes) answer(m *actors.Response) (value any, failure uint8) {
 	err, failed := m.Value.(error)
 	if !failed || a.byType[reflect.TypeOf(err)] != nil {

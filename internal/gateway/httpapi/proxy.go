@@ -5,13 +5,11 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/greeting"
 )
 
 // callKind says where a user's call is served.
@@ -34,10 +32,6 @@ func (p *publicAPI) forward(w http.ResponseWriter, r *http.Request, c *caller, k
 		return p.refuseUnlessSOS(w, r, c)
 	}
 	if p.ports.Router == nil {
-		return false
-	}
-	// A home of release 0.9 would reject a block or a report by a greeting's id, which needs no actor.
-	if strings.HasPrefix(r.URL.Path, "/v1/strangers/") && greeting.IsID(r.PathValue("id")) {
 		return false
 	}
 	if kind == readCall && edge.IsForwarded(r) {

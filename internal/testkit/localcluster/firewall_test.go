@@ -48,7 +48,7 @@ func TestFault_FirewallBesideTheLastRelease(t *testing.T) {
 
 	heal = drop(t, n, "udp %sport 7946", inbound, outbound)
 	says("gets no answers to gossip over UDP")
-	status, err := c.Command("status", "--strict", "--admin", "http://"+n.Admin).CombinedOutput() // the last release has no warnings
+	status, err := c.Command("status", "--strict", "--admin", "http://"+n.Admin).CombinedOutput()
 	require.NoError(t, err, "%s", status)
 	require.Contains(t, string(status), "Warning: node n3 gets no answers to gossip over UDP")
 	doctor, _ := c.Command("doctor").CombinedOutput() // it fails, since it finds a fault

@@ -35,8 +35,7 @@ const (
 	waitingTTL = 15 * time.Second
 )
 
-// waitingLease tells nodes that cannot call this one that it is starting. Nodes of
-// release 0.9 hold none, and so count as serving.
+// waitingLease tells nodes that cannot call this one that it is starting.
 func waitingLease(name string) string { return "starting " + name }
 
 // entry is a node's progress from starting to serving.

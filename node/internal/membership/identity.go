@@ -36,7 +36,6 @@ type Identity struct {
 	Now      time.Time
 	Skew     time.Duration `json:"-"` // by how much its clock is at least ahead (or behind) of the caller's
 
-	// Release 0.9 sends none of these.
 	Starting       bool     // it takes no users yet
 	CallBackFailed bool     // see identityRequest
 	WithoutUDP     []string // see cluster.Members.WithoutUDP

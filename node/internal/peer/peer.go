@@ -179,14 +179,14 @@ func (c Call[Q, A]) Send(ctx context.Context, via http.RoundTripper, host string
 	return reply, nil
 }
 
-// ErrUnknownCall says that a node has no handler for a call: it runs an earlier release, or is starting.
-var ErrUnknownCall = errors.New("the node does not know this call")
+// errUnknownCall says that a node has no handler for a call: it runs an earlier release, or is starting.
+var errUnknownCall = errors.New("the node does not know this call")
 
 // refusal returns the error of a response other than 200.
 func refusal(status int, text []byte) error {
 	// An unknown path reaches the public routes, whose pages allow only GET.
 	if status == http.StatusNotFound || status == http.StatusMethodNotAllowed {
-		return ErrUnknownCall
+		return errUnknownCall
 	}
 	return errors.New(strings.TrimSpace(string(text)))
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -16,7 +15,8 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// handOversCall is handOverCall for several users: a list of handOverRequest, and one of handedOver, in CBOR.
+// handOversCall ends sessions. It takes a list of handOverRequest, and returns one of handedOver.
+// Both are CBOR, since JSON refuses positions.
 const handOversCall peer.BinaryCall = "hand-overs"
 
 // handOversWithin is how long a batch waits for a slow user. The others still arrive within takeTimeout.
@@ -31,11 +31,7 @@ type handedOver struct {
 }
 
 // oldHome is the way to a node from which this one takes users.
-type oldHome struct {
-	queue together.Queue[handOverRequest, fetched]
-	// unbatched is the last instance under this node number that lacked handOversCall.
-	unbatched atomic.Pointer[presence.Instance]
-}
+type oldHome = together.Queue[handOverRequest, fetched]
 
 type fetched struct {
 	transfer *transfer
@@ -44,25 +40,11 @@ type fetched struct {
 
 // askHandOver ends a session at its home, in one call with those of concurrent claims.
 // It returns nil if there was none.
-func (r *Router) askHandOver(ctx context.Context, home *cluster.Member, q handOverRequest) (t *transfer, err error) {
-	old := &r.oldHomes[home.Node]
-	if lacking := old.unbatched.Load(); lacking == nil || *lacking != home.Instance {
-		f, err := old.queue.Do(ctx, q, func(ctx context.Context, all []handOverRequest) []fetched {
-			return r.fetchAll(ctx, home.Node, all)
-		})
-		if !errors.Is(f.err, peer.ErrUnknownCall) {
-			return f.transfer, errors.Join(err, f.err)
-		}
-		old.unbatched.Store(&home.Instance)
-	}
-	data, err := handOverCall.Ask(ctx, r.Peers, home.Node, q)
-	if err != nil || len(data) == 0 {
-		return nil, err
-	}
-	if err = cbor.Unmarshal(data, &t); err != nil {
-		return nil, err
-	}
-	return t, nil
+func (r *Router) askHandOver(ctx context.Context, home *cluster.Member, q handOverRequest) (*transfer, error) {
+	f, err := r.oldHomes[home.Node].Do(ctx, q, func(ctx context.Context, all []handOverRequest) []fetched {
+		return r.fetchAll(ctx, home.Node, all)
+	})
+	return f.transfer, errors.Join(err, f.err)
 }
 
 func (r *Router) fetchAll(ctx context.Context, node presence.Node, all []handOverRequest) []fetched {
@@ -117,6 +99,6 @@ func (r *Router) answerHandOvers(ctx context.Context, data []byte) ([]byte, erro
 		})
 	}
 	users.Wait()
-	r.Cache.Flush() // see answerHandOver
+	r.Cache.Flush() // a late write of these sessions could outlive the next ones
 	return cbor.Marshal(replies)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // sessionsCall returns the sessions of those users who have an actor on the receiver. Package
-// views answers it with more fields, also in release 0.9.
+// views answers it with more fields.
 const sessionsCall peer.Call[sessionsRequest, map[presence.UserID]struct{ Session presence.Session }] = "inspect"
 
 type sessionsRequest struct{ Users []presence.UserID }

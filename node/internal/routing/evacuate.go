@@ -60,15 +60,11 @@ func (r *Router) candidates(ctx context.Context, failures map[presence.Node]erro
 	return loads
 }
 
-// phoneCounts returns each node's phones, or 0 for all if one count is unknown.
+// phoneCounts returns each node's phones.
 func phoneCounts(loads map[presence.Node]load) map[presence.Node]int {
-	known := countsUsers(loads)
 	counts := make(map[presence.Node]int, len(loads))
 	for node, l := range loads {
-		counts[node] = 0
-		if known {
-			counts[node] = l.phones()
-		}
+		counts[node] = l.phones()
 	}
 	return counts
 }

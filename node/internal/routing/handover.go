@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
-
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
@@ -16,13 +14,8 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// Positions cross as CBOR, since JSON refuses them.
-const (
-	// offerCall asks a home whether a user may follow a socket.
-	offerCall peer.Call[offerRequest, actors.Mobility] = "offer"
-	// handOverCall ends a session. The reply is a transfer. Only release 0.9 needs it; see handOversCall.
-	handOverCall peer.Call[handOverRequest, []byte] = "hand-over"
-)
+// offerCall asks a home whether a user may follow a socket.
+const offerCall peer.Call[offerRequest, actors.Mobility] = "offer"
 
 // A user who is busy at the old home is waited for. After that the socket is proxied.
 const (
@@ -86,15 +79,6 @@ func (r *Router) answerOffer(ctx context.Context, q offerRequest) (actors.Mobili
 	}
 	mobility, _ := answer.(actors.Mobility)
 	return mobility, err
-}
-
-func (r *Router) answerHandOver(ctx context.Context, q handOverRequest) ([]byte, error) {
-	t, err := r.handOver(ctx, q)
-	r.Cache.Flush() // a late write of this session could outlive the next one
-	if t == nil {
-		return nil, err
-	}
-	return cbor.Marshal(t)
 }
 
 // handOver ends a user's session, and returns nil if there is none. The caller flushes the cache.

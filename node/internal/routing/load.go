@@ -27,7 +27,7 @@ var errIncompleteSurvey = errors.New("a node did not report its load")
 
 type load struct {
 	Clients  int
-	Users    *int // nil = the node runs release 0.9
+	Users    int
 	Ready    bool
 	Draining bool
 	Busy     bool // logins are queued
@@ -35,21 +35,11 @@ type load struct {
 }
 
 // phones estimates the users without a socket. Second devices lower it, but on all nodes alike.
-func (l load) phones() int { return *l.Users - l.Clients }
-
-// countsUsers reports whether all nodes have said how many users they have.
-func countsUsers(loads map[presence.Node]load) bool {
-	for _, l := range loads {
-		if l.Users == nil {
-			return false
-		}
-	}
-	return true
-}
+func (l load) phones() int { return l.Users - l.Clients }
 
 func (r *Router) load(context.Context, struct{}) (load, error) {
 	return load{
-		Clients: r.Sockets.Clients(), Users: new(r.Host.Users()), Ready: r.Ready(), Draining: r.draining.Load(), Busy: r.Busy(),
+		Clients: r.Sockets.Clients(), Users: r.Host.Users(), Ready: r.Ready(), Draining: r.draining.Load(), Busy: r.Busy(),
 		Resting: r.rollout.resting(r.Members.View(), time.Now()),
 	}, nil
 }
@@ -83,10 +73,7 @@ func (r *Router) survey(ctx context.Context) (map[string]load, error) {
 		}
 	}
 	if collector != &view.Self {
-		loads, err := surveyCall.Ask(ctx, r.Peers, collector.Node, struct{}{})
-		if !errors.Is(err, peer.ErrUnknownCall) {
-			return loads, err
-		}
+		return surveyCall.Ask(ctx, r.Peers, collector.Node, struct{}{})
 	}
 	return r.answerSurvey(ctx, struct{}{})
 }

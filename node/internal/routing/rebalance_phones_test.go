@@ -15,7 +15,6 @@ func TestADrainGivesPhonesToTheEmptiestNodes(t *testing.T) {
 	require.Equal(t, counts{1: 35, 2: 6}, fillEmptiest(41, counts{1: -20, 2: 10, 3: 50}))
 	require.Equal(t, counts{1: 2, 2: 1}, fillEmptiest(3, counts{1: -9, 2: -8}))
 	require.Empty(t, fillEmptiest(10, nil))
-	require.Equal(t, counts{1: 0, 2: 0}, phoneCounts(map[presence.Node]load{1: {Users: new(7)}, 2: {Clients: 3}}), "a node of 0.9")
 }
 
 // balancePhones plays rounds in which all nodes see the same counts, and returns the moves.
@@ -27,7 +26,7 @@ func balancePhones(t *testing.T, phones []int, rounds int) (moved int) {
 		for i := range phones {
 			loads := map[presence.Node]load{}
 			for k := range phones {
-				loads[presence.Node(k)] = load{Users: &seen[(i+k)%len(phones)]}
+				loads[presence.Node(k)] = load{Users: seen[(i+k)%len(phones)]}
 			}
 			for node, n := range balancers[i].plan(loads, most) {
 				phones[i] -= n

@@ -147,7 +147,6 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 	}
 	p.Directory.router.Store(r)
 	offerCall.Handle(p.Peers, r.answerOffer)
-	handOverCall.Handle(p.Peers, r.answerHandOver)
 	handOversCall.Handle(p.Peers, r.answerHandOvers)
 	forwardCall.Handle(p.Peers, r.takeReport)
 	adoptCall.Handle(p.Peers, r.adopt)

@@ -21,10 +21,10 @@ type nodeStatus struct {
 	LastReap *ports.ReapInfo
 	Actors   map[string]int
 	Problems []ports.Problem
-	Warnings []ports.Problem // release 0.9 sends none
+	Warnings []ports.Problem
 	// These name the nodes that it has seen die within deathMatters, and the members to which it has no link.
 	Dead, Unlinked []string
-	Left           []string // the nodes whose goodbye it has seen; release 0.9 sends none
+	Left           []string // the nodes whose goodbye it has seen
 }
 
 const deathMatters = 10 * time.Minute

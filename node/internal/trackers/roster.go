@@ -9,21 +9,14 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// mixedFor is how long after the last node of release 0.9 has gone its users may still be
-// waiting for a node that has gone too.
-const mixedFor = 5 * time.Minute
-
 // roster is what a view means for the recovery of trackers.
 type roster struct {
 	self     store.Home
 	running  []store.Home // including self
 	from, to int          // the slots that fall to this node; none while it drains
-	// mixed is true if a node of release 0.9 runs. Such a node stores no home, so the
-	// trackers of its users can name any node.
-	mixed bool
 }
 
-// rosterOf divides the slots among the nodes that take users and read only their own slots.
+// rosterOf divides the slots among the nodes that take users.
 func rosterOf(view *cluster.View) roster {
 	r := roster{self: homeOf(&view.Self)}
 	r.running = []store.Home{r.self}
@@ -33,8 +26,8 @@ func rosterOf(view *cluster.View) roster {
 		if !m.Here() {
 			continue
 		}
-		r.running, r.mixed = append(r.running, homeOf(m)), r.mixed || m.Outdated
-		if m.Draining || m.Outdated {
+		r.running = append(r.running, homeOf(m))
+		if m.Draining {
 			continue
 		}
 		sharing++
@@ -50,13 +43,11 @@ func rosterOf(view *cluster.View) roster {
 
 func (r *roster) runs(home store.Home) bool { return slices.Contains(r.running, home) }
 
-// schedule decides when a node looks for trackers without a home, and at which.
+// schedule decides when a node looks for trackers without a home.
 type schedule struct {
-	roster     roster
-	due        time.Time
-	backoff    time.Duration
-	mixedUntil time.Time
-	distrust   bool // the next sweep also reads the trackers of running homes
+	roster  roster
+	due     time.Time
+	backoff time.Duration
 }
 
 // The pauses between sweeps while the members stay the same.
@@ -69,9 +60,6 @@ const (
 
 // follow takes the roster of a new view. Any change of the members divides the slots anew.
 func (s *schedule) follow(now time.Time, r roster) {
-	if s.roster.mixed || r.mixed {
-		s.mixedUntil = now.Add(mixedFor)
-	}
 	anyGone := slices.ContainsFunc(s.roster.running, func(home store.Home) bool { return !r.runs(home) })
 	shareChanged := r.from != s.roster.from || r.to != s.roster.to
 	if !anyGone && !shareChanged {
@@ -79,15 +67,11 @@ func (s *schedule) follow(now time.Time, r roster) {
 		return
 	}
 	s.roster, s.due, s.backoff = r, now, 0
-	s.distrust = s.distrust || now.Before(s.mixedUntil)
 }
 
 // swept plans the next sweep. left is true if a node that has gone still had trackers. They may
 // be in the slots of a node that sees other members, or that is about to be declared dead.
 func (s *schedule) swept(now time.Time, left bool, err error) {
-	if err == nil {
-		s.distrust = false
-	}
 	if err == nil && !left {
 		s.due, s.backoff = now.Add(recheckEvery), 0
 		return

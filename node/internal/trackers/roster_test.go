@@ -30,17 +30,17 @@ func rosterAt(self int, all []cluster.Member) roster {
 
 func TestRoster_EachSlotFallsToOneNodeThatReadsIt(t *testing.T) {
 	all := members(40)
-	all[3].Draining, all[5].State, all[7].Outdated = true, registry.Dead, true
+	all[3].Draining, all[5].State = true, registry.Dead
 	next := 0
 	for i := range all {
 		r := rosterAt(i, all)
 		switch i {
 		case 3:
 			require.Equal(t, r.from, r.to)
-		case 5, 7: // they do not run this code
+		case 5: // it does not run this code
 		default:
 			require.Equal(t, next, r.from)
-			require.InDelta(t, trackerhome.Slots/37, r.to-r.from, 1)
+			require.InDelta(t, trackerhome.Slots/38, r.to-r.from, 1)
 			require.True(t, r.runs(homeOf(&all[3])))
 			require.False(t, r.runs(homeOf(&all[5])))
 			next = r.to
@@ -49,28 +49,16 @@ func TestRoster_EachSlotFallsToOneNodeThatReadsIt(t *testing.T) {
 	require.Equal(t, trackerhome.Slots, next)
 }
 
-func TestSchedule_DistrustsAllHomesOnlyBesideRelease09(t *testing.T) {
+func TestSchedule_SweepsAtOnceAfterADeathAndRepeatsAFailedSweep(t *testing.T) {
 	all, now := members(4), time.Now()
-	all[3].Outdated = true
 	var s schedule
 	s.follow(now, rosterAt(0, all))
 	s.swept(now, false, nil)
 	require.Equal(t, now.Add(recheckEvery), s.due)
 
-	kill := func(i int, after time.Duration) {
-		now, all[i].State = now.Add(after), registry.Dead
-		s.follow(now, rosterAt(0, all))
-		require.Equal(t, now, s.due)
-	}
-	kill(3, time.Hour)
-	s.swept(now, true, errors.New("the database is down"))
-	require.True(t, s.distrust, "until a sweep succeeds")
-	s.swept(now, false, nil)
-	require.False(t, s.distrust)
-
-	kill(2, time.Minute)
-	require.True(t, s.distrust, "it may not have finished its share")
-	s.swept(now, false, nil)
-	kill(1, time.Hour)
-	require.False(t, s.distrust)
+	now, all[3].State = now.Add(time.Second), registry.Dead
+	s.follow(now, rosterAt(0, all))
+	require.Equal(t, now, s.due)
+	s.swept(now, false, errors.New("the database is down"))
+	require.Equal(t, now.Add(firstRestorePause), s.due)
 }

@@ -35,7 +35,7 @@ func (c Cluster) watch(ctx context.Context, t *Trackers) {
 		if !hasShare || time.Now().Before(s.due) || !c.Router().Ready() {
 			continue
 		}
-		left, err := c.sweep(ctx, t, &s.roster, s.distrust)
+		left, err := c.sweep(ctx, t, &s.roster)
 		if err != nil {
 			t.log.Debug("some HTTP-only phones have not been restored yet", "err", err)
 		}
@@ -44,18 +44,17 @@ func (c Cluster) watch(ctx context.Context, t *Trackers) {
 }
 
 // sweep settles this node's share of the trackers of all homes that have gone, and reports
-// whether there were such homes. With distrust, it includes the homes that are running.
-func (c Cluster) sweep(ctx context.Context, t *Trackers, r *roster, distrust bool) (left bool, failed error) {
+// whether there were such homes.
+func (c Cluster) sweep(ctx context.Context, t *Trackers, r *roster) (left bool, failed error) {
 	homes, err := t.store.HomesOfTrackers(ctx)
 	if err != nil {
 		return false, err
 	}
 	for _, home := range homes {
-		gone := !r.runs(home)
-		if gone || distrust {
+		if !r.runs(home) {
+			left = true
 			failed = cmp.Or(c.sweepHome(ctx, t, r, home), failed)
 		}
-		left = left || gone
 	}
 	return left, failed
 }
@@ -95,10 +94,8 @@ func (c Cluster) settle(ctx context.Context, t *Trackers, r *roster, page []stor
 		case online:
 			// The cache may have an earlier session than the row, which must not keep its old home.
 			move.Session = max(move.Session, tracker.Session)
-		case r.runs(tracker.Home):
-			continue
 		default:
-			// An offline user needs a running home too, since release 0.9 keeps it at the next report.
+			// An offline user needs a running home too, or every sweep would read the row again.
 			move = trackerhome.Move{User: tracker.User, Home: r.self, Session: tracker.Session}
 		}
 		if move.Home != tracker.Home {

@@ -8,7 +8,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// linkedCall asks whether the receiver's link to an instance works. Release 0.9 does not know it.
+// linkedCall asks whether the receiver's link to an instance works.
 const linkedCall peer.Call[presence.Instance, bool] = "linked"
 
 // linkTimeout limits the test of a link. With peer.Timeout, it fits into the time of kith why.
@@ -52,9 +52,7 @@ func (v *Views) linkBetween(ctx context.Context, a, b presence.Node) link {
 		return link{state: linkUnknown}
 	}
 	l := link{linkBroken, [2]string{from.Name, to.Name}}
-	// This node needs no call to test a link, and an earlier release cannot answer one.
-	cannotAnswer := from.Node != 0 && from.Outdated
-	if to.Node == 0 || cannotAnswer {
+	if to.Node == 0 { // this node needs no call to test a link
 		from, to = to, from
 	}
 	var works bool

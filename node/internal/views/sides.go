@@ -17,10 +17,8 @@ type side struct {
 	user.Snapshot // zero = offline; Friends has at most the other user
 	Sees          bool
 	Refusal       edge.Refusal
-
-	// Release 0.9 sends none of these.
-	Lists bool // the other user is in this one's list of strangers
-	Held  bool // see package holds
+	Lists         bool // the other user is in this one's list of strangers
+	Held          bool // see package holds
 
 	home presence.Node // as the node that asks numbers it; 0 = that node
 }

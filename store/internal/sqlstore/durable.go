@@ -88,7 +88,7 @@ func oneTransaction(steps []*durableStep) []*durableStep {
 // ApplyDurable carries out the first ops, at least one, in one transaction. It returns an outcome
 // for each of those, which is nil if the op was fenced. The caller submits the others again.
 //
-// The lock Activity excludes erasures, also those of release 0.9. Two of these transactions cannot
+// The lock Activity excludes erasures. Two of these transactions cannot
 // deadlock: each locks its rows in the order of their names, then inserts the missing ones in that
 // order, and afterwards waits only for claims, which never wait.
 func (db *DB) ApplyDurable(ctx context.Context, ops []durable.Op, now presence.Millis) ([]*durable.Outcome, error) {
