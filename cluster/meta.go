@@ -28,7 +28,7 @@ type meta struct {
 }
 
 // level rises with each release that has features which nodes of earlier releases would mishandle.
-const level = 5
+const level = 6
 
 func (m *meta) encode(limit int) []byte {
 	b, err := json.Marshal(m)

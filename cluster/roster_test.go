@@ -99,8 +99,8 @@ func TestMeta(t *testing.T) {
 	require.Equal(t, Member{
 		Life: registry.Life{Instance: presence.Instance{Name: "n1", Epoch: 17}, Boot: own.Boot}, Link: own.Link, Public: own.Public, Draining: true,
 	}, got)
-	require.Contains(t, string(own.encode(512)), `"v":5`, "release 0.9 takes a lower level for outdated")
-	own.Level = 4
+	require.Contains(t, string(own.encode(512)), `"v":6`, "release 0.10 takes a lower level for outdated")
+	own.Level = 5
 	got, _, err = decodeMeta(own.encode(512))
 	require.NoError(t, err)
 	require.True(t, got.Outdated)
