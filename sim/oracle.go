@@ -2,7 +2,7 @@ package sim
 
 import (
 	"math"
-	"sync/atomic"
+	"sync"
 	"time"
 )
 
@@ -54,7 +54,8 @@ type oracle struct {
 	began     int64 // unix milliseconds
 	lag       lag
 	grace     time.Duration // the node's presence.offline_grace
-	crowded   atomic.Int64  // the Duration at which the grace period of a lost connection starts at the latest
+	stale     time.Duration // the node's presence.stale_after
+	crowded   crowding
 	tell      func(kind, Fault)
 	judged    func(pairs int)
 
@@ -65,16 +66,23 @@ type oracle struct {
 	view  map[int32]seen
 }
 
+// crowding is the latest time in which the nodes may have been crowded, without a pause as long as a grace period.
+type crowding struct {
+	mu    sync.Mutex
+	from  time.Duration // at the earliest
+	until time.Duration // when the grace period of a lost connection starts at the latest; 0 = never crowded
+}
+
 // seen is what a view says of one friend.
 type seen struct {
 	ts int64
 	at spot
 }
 
-func newOracle(p *Population, outsiders []string, tolerance, grace time.Duration) *oracle {
+func newOracle(p *Population, outsiders []string, tolerance, grace, stale time.Duration) *oracle {
 	o := &oracle{
 		people: p, index: make(map[string]int32, len(p.People)), outsiders: map[string]bool{},
-		lag: lag{least: tolerance}, grace: grace, view: map[int32]seen{},
+		lag: lag{least: tolerance}, grace: grace, stale: stale, view: map[int32]seen{},
 		going: make([]map[verdict]suspicion, len(p.People)),
 	}
 	for i := range p.People {
@@ -92,7 +100,31 @@ func newOracle(p *Population, outsiders []string, tolerance, grace time.Duration
 // which restarts the grace periods; see docs/design/sockets.md#waves-of-logins.
 func (o *oracle) noteCrowded(now time.Duration) {
 	spread := min(time.Duration(len(o.tracks))*time.Millisecond, 20*time.Second)
-	o.crowded.Store(int64(now + spread))
+	earliest := now - o.lag.allow(now)
+	c := &o.crowded
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// The grace periods that the previous close has restarted are over, so this one starts anew.
+	if c.until == 0 || earliest > c.until+o.grace {
+		c.from = earliest
+	}
+	c.until = max(c.until, now+spread)
+}
+
+// graceMayRun reports whether crowded nodes may have kept the session of a person who left at a time until before.
+func (o *oracle) graceMayRun(left, before time.Duration) bool {
+	// No session is kept beyond stale_after from its last report.
+	if before >= left+o.stale {
+		return false
+	}
+	c := &o.crowded
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// A grace period that has ended cannot restart.
+	if left+o.grace < c.from {
+		return false
+	}
+	return before < c.until+o.grace
 }
 
 func (o *oracle) fault(k kind, why string, viewer int32, friend string, now time.Duration) {
@@ -148,8 +180,7 @@ func (o *oracle) judgeFriend(b int32, item seen, in bool, inner, outer float64, 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.absent(before - o.grace) {
-		graceMayHaveRestarted := time.Duration(o.crowded.Load()) > before-o.grace
-		if in && graceMayHaveRestarted {
+		if in && o.graceMayRun(t.since, before) {
 			return kinds, "", 0
 		}
 		if in {

@@ -128,15 +128,47 @@ func TestOracle_CountsAFaultOnce(t *testing.T) {
 }
 
 func TestOracle_ADrainProlongsTheGracePeriod(t *testing.T) {
-	w := newTwin(1, 2, "")
-	w.oracle.tracks[1].disconnect(10*time.Second, 0, true)
-	verdictAt := func(before time.Duration) kind {
-		found, _, _ := w.oracle.judgeFriend(1, seen{}, true, 0, 0, before)
-		return found
-	}
+	o, verdictAt := leaver(10 * time.Second)
 	require.Equal(t, ghost, verdictAt(10*time.Second+twinGrace))
 
-	w.oracle.noteCrowded(13 * time.Second)
+	o.noteCrowded(13 * time.Second)
 	require.Equal(t, kinds, verdictAt(13*time.Second+twinGrace))
 	require.Equal(t, ghost, verdictAt(14*time.Second+twinGrace))
+}
+
+// leaver returns an oracle whose second person was cut off at a time, and its verdict on showing that person.
+func leaver(left time.Duration) (o *oracle, verdictAt func(before time.Duration) kind) {
+	o = newTwin(1, 2, "").oracle
+	o.tracks[1].disconnect(left, 0, true)
+	return o, func(before time.Duration) kind {
+		found, _, _ := o.judgeFriend(1, seen{}, true, 0, 0, before)
+		return found
+	}
+}
+
+func TestOracle_ADrainRestartsNoGracePeriodThatHasEnded(t *testing.T) {
+	const left = 10 * time.Second
+	o, verdictAt := leaver(left)
+	o.noteCrowded(left + time.Second)
+	o.noteCrowded(time.Hour)
+	require.Equal(t, ghost, verdictAt(time.Hour), "neither the earlier drain nor this one explains it")
+
+	// The client may have noticed the drain late.
+	const lastChance = left + twinGrace + twinWait
+	for drain, want := range map[time.Duration]kind{lastChance: kinds, lastChance + time.Second: ghost} {
+		o, verdictAt = leaver(left)
+		o.noteCrowded(drain)
+		require.Equal(t, want, verdictAt(drain), "a drain at %v", drain)
+	}
+}
+
+func TestOracle_DrainsProlongAGracePeriodOnlyUntilThePositionIsStale(t *testing.T) {
+	const left = 10 * time.Second
+	o, verdictAt := leaver(left)
+	for now := left; now < left+twinStale; now += twinGrace {
+		o.noteCrowded(now)
+		require.Equal(t, kinds, verdictAt(now+twinGrace-time.Second), "at %v", now)
+	}
+	o.noteCrowded(left + twinStale)
+	require.Equal(t, ghost, verdictAt(left+twinStale))
 }

@@ -117,7 +117,7 @@ func New(cfg Config) (*Sim, error) {
 		return nil, err
 	}
 	s := &Sim{cfg: cfg, tally: newTally(), random: rand.New(rand.NewPCG(cfg.Seed, 0))}
-	s.oracle = newOracle(cfg.People, cfg.Outsiders, cfg.Tolerance, cfg.Grace)
+	s.oracle = newOracle(cfg.People, cfg.Outsiders, cfg.Tolerance, cfg.Grace, cfg.Stale)
 	s.oracle.tell = s.tally.fault
 	s.oracle.judged = func(pairs int) { s.tally.pairs.Add(int64(pairs)) }
 	s.began = time.Now()

@@ -52,6 +52,7 @@ const (
 	twinExit   = 1050.0
 	twinWait   = 2 * time.Second // the oracle's tolerance
 	twinGrace  = 5 * time.Second
+	twinStale  = time.Minute
 )
 
 type event struct {
@@ -86,7 +87,7 @@ func newTwin(seed uint64, people int, lie string) *twin {
 		}
 		p.People = append(p.People, h)
 	}
-	w.oracle = newOracle(p, nil, twinWait, twinGrace)
+	w.oracle = newOracle(p, nil, twinWait, twinGrace, twinStale)
 	w.oracle.tell = func(_ kind, f Fault) { w.faults = append(w.faults, f) }
 	w.oracle.judged = func(pairs int) { w.pairs += pairs }
 	for i := range people {
