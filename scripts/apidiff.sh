@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 go=${GO:-go}
 module=$("$go" list -m)
 snapshots=internal/testkit/compat/testdata/api
-last=$snapshots-774cd14.gz
+last=$snapshots-d953c11.gz
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 

@@ -250,7 +250,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/containers", Job: "runs the manual's commands for the image and Compose", Test: []string{"internal/testkit/servers"}},
-	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "store/postgres"}},
+	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "store/postgres"}},
 	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{
 		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",

@@ -21,8 +21,8 @@ import (
 )
 
 var formats = []string{
-	"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "sqlite-24", "sqlite-30", "sqlite-36", "sqlite-40", "sqlite-40-0.9",
-	"postgres-2", "postgres-10", "postgres-13", "postgres-19", "postgres-25", "postgres-30", "postgres-31",
+	"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "sqlite-24", "sqlite-30", "sqlite-36", "sqlite-40", "sqlite-40-0.9", "sqlite-44",
+	"postgres-2", "postgres-10", "postgres-13", "postgres-19", "postgres-25", "postgres-30", "postgres-31", "postgres-35",
 }
 
 // recording is the content of NAME.json.
@@ -83,7 +83,7 @@ func TestMigrationKeepsEveryRow(t *testing.T) {
 }
 
 func TestResponsesMatchTheRelease(t *testing.T) {
-	for _, name := range append(formats, "postgres-2 compacted", "postgres-10 compacted", "postgres-13 compacted", "postgres-19 compacted", "postgres-25 compacted", "postgres-30 compacted", "postgres-31 compacted") {
+	for _, name := range append(formats, "postgres-2 compacted", "postgres-10 compacted", "postgres-13 compacted", "postgres-19 compacted", "postgres-25 compacted", "postgres-30 compacted", "postgres-31 compacted", "postgres-35 compacted") {
 		format, compacted := strings.CutSuffix(name, " compacted")
 		t.Run(name, func(t *testing.T) {
 			recorded := load(t, format)

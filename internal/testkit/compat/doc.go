@@ -13,6 +13,7 @@
 //	0.7  c994e27  sqlite-36, postgres-25
 //	0.8  1c10b9f  sqlite-40, postgres-30
 //	0.9  774cd14  sqlite-40-0.9, postgres-31
+//	0.10 d953c11  sqlite-44, postgres-35
 //
 // NAME.db.gz is an SQLite file, NAME.sql.gz is a PostgreSQL dump, and the folder NAME holds the
 // objects of the archive. NAME.json has that binary's responses, push messages and webhook
@@ -23,7 +24,8 @@
 //
 //  1. Run `sh scripts/apidiff.sh --write COMMIT`, and set last in that script.
 //  2. Add its names to formats. Extend populate and interview with the data that it has added.
-//  3. Build its binary, and run `go test ./internal/testkit/compat -install -record BINARY`
-//     with an absolute path. This records the formats that have no NAME.json.
+//  3. Build testdata/program in its source tree; that is kith with a kind of durable actor.
+//     Run `go test ./internal/testkit/compat -install -record BINARY` with an absolute path.
+//     This records the formats that have no NAME.json.
 //  4. Review NAME.json, and run `make compat`.
 package compat

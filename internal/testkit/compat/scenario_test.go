@@ -16,9 +16,11 @@ import (
 )
 
 // credentials are those that the release has issued.
-type credentials struct{ browser, app, invite, disconnected, ownInvite, memberInvite, link, pooled string }
+type credentials struct{ browser, app, invite, disconnected, ownInvite, memberInvite, link, pooled, attendee string }
 
 var users = []presence.PublicID{"alice", "bob", "carol", "dave", "erin", "frank", "hugo"}
+
+var attendees = []presence.PublicID{"nora", "otto", "pia", "rosa", "sven"}
 
 func jsonf(format string, args ...any) []byte { return fmt.Appendf(nil, format, args...) }
 
@@ -45,12 +47,8 @@ func ownTracks(key string, lat float64) call {
 	return call{Key: key, Path: "/owntracks", Post: jsonf(`{"_type":"location","lat":%v,"lon":9.52,"tst":%d}`, lat, time.Now().Unix())}
 }
 
-// populate has the release write one of everything. Bob arrives at a place and calls for help,
-// Alice's browser and the webhook have not been told yet, and Carol is offline.
-func (s *site) populate() (keys credentials) {
-	t := s.t
-	s.busy = true
-	s.browser.Answer(slices.Repeat([]pushtest.Answer{{Hang: true}}, 10)...)
+// prepare writes what must precede the start of the node that populate uses.
+func (s *site) prepare() {
 	if s.archive == nil { // SQLite packs rows once it has 262,144
 		var track strings.Builder
 		for i, first := 0, ago(100*time.Hour); i < 263_000; i++ {
@@ -58,6 +56,18 @@ func (s *site) populate() (keys credentials) {
 		}
 		s.run("ts,lat,lng\n"+track.String(), "import", "history", "erin", "-")
 	}
+	stopFirst := s.serve() // each start saves a durable actor that names Nora, who must exist by the last one
+	s.do(s.t, call{Method: "PUT", Path: "/v1/users/nora", Post: jsonf(`{"name":"Nora Ä."}`)})
+	stopFirst()
+}
+
+// populate has the release write one of everything. Bob arrives at a place and calls for help,
+// Alice's browser and the webhook have not been told yet, and Carol is offline.
+func (s *site) populate() (keys credentials) {
+	t := s.t
+	s.busy = true
+	s.browser.Answer(slices.Repeat([]pushtest.Answer{{Hang: true}}, 10)...)
+	s.prepare()
 	defer s.serve()()
 	send := func(user presence.PublicID, method, path, body string, args ...any) map[string]any {
 		response, _ := s.do(t, call{User: user, Method: method, Path: path, Post: jsonf(body, args...)}).(map[string]any)
@@ -143,6 +153,9 @@ func (s *site) populate() (keys credentials) {
 	s.do(t, sighting("phone", ago(0), 45.01, 40))
 	s.await(call{User: "mia", Path: "/v1/ws", Frame: "self"}, "45.01")
 	keys.pooled = s.populateGatherings(command)
+	admission := secret(call{Path: "/v1/users/nora/invites", Post: jsonf(`{"pools":["expo","club"]}`)})
+	keys.attendee = send("", "POST", "/v1/signin/redeem", `{"invite":%q,"device":"browser"}`, admission)["key"].(string)
+	s.populateGreetings()
 	send("", "PUT", "/v1/users/dave/suspension", "")
 	send("", "POST", "/v1/users/frank/disconnect", "")
 	return keys
@@ -167,6 +180,39 @@ func (s *site) populateGatherings(command func(user presence.PublicID, fields st
 	s.do(s.t, call{Key: pooled, Method: "PUT", Path: "/v1/me/strangers", Post: jsonf(`{"for_s":3600,"pool":"fair","name":"Jack","card":{"b":2}}`)})
 	s.do(s.t, call{Key: pooled, Method: "DELETE", Path: "/v1/me/strangers"})
 	return pooled
+}
+
+// populateGreetings adds the people of a pool. Nora has a conversation with Otto and a match with Pia,
+// has declined Rosa's greeting, and has reported Sven.
+func (s *site) populateGreetings() {
+	auth, err := node.NewAuth(&s.cfg)
+	require.NoError(s.t, err)
+	for _, user := range attendees {
+		token, err := edge.IssueWithPools(auth, user, time.Hour, time.Now(), []string{"expo"})
+		require.NoError(s.t, err)
+		s.do(s.t, report(user, "phone", ago(0), 44.5))
+		s.do(s.t, call{Key: token, Method: "PUT", Path: "/v1/me/strangers", Post: jsonf(`{"for_s":86400,"pool":"expo","name":"Alias %s","card":{"of":%[1]q}}`, user)})
+	}
+	// find returns the id under which a list of the user has another attendee.
+	find := func(user presence.PublicID, path, list string, other presence.PublicID) (id any) {
+		alias := fmt.Sprint("Alias ", other)
+		for _, entry := range s.await(call{User: user, Path: path}, alias).(map[string]any)[list].([]any) {
+			if entry := entry.(map[string]any); entry["name"] == alias {
+				id = entry["id"]
+			}
+		}
+		return id
+	}
+	received := map[presence.PublicID]any{}
+	for _, user := range attendees[1:] {
+		path := fmt.Sprint("/v1/strangers/", find(user, "/v1/strangers", "near", "nora"), "/greet")
+		s.do(s.t, call{User: user, Path: path, Post: jsonf(`{"text":"Hello from %s Ä."}`, user)})
+		received[user] = find("nora", "/v1/me/greetings", "greetings", user)
+	}
+	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/me/greetings/", received["otto"], "/reply"), Post: jsonf(`{"text":"Hall B","key":"k1"}`)})
+	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/strangers/", received["pia"], "/greet"), Post: jsonf(`{"text":"Gladly"}`)})
+	s.do(s.t, call{User: "nora", Method: "DELETE", Path: fmt.Sprint("/v1/me/greetings/", received["rosa"])})
+	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/strangers/", received["sven"], "/report"), Post: jsonf(`{"reason":"Spam Ä."}`)})
 }
 
 // interview returns the release's responses on the restored data.
@@ -212,8 +258,20 @@ func (s *site) interview(keys credentials) (calls []call) {
 	ask(call{User: "ivy", Path: "/v1/me/links"}, "")
 	ask(call{User: "ivy", Path: "/v1/me/push"}, "host id key")
 	ask(call{Invite: keys.link, Path: "/v1/ws", Frame: "room"}, "v state", "46.2")
+	for _, user := range attendees {
+		ask(call{User: user, Path: "/v1/me/greetings"}, "")
+		ask(call{Path: fmt.Sprint("/v1/users/", user, "/friends")}, "state connected last_seen")
+	}
+	ask(call{Key: keys.attendee, Path: "/v1/me"}, live+" devices")
+	ask(call{User: "nora", Path: "/v1/me/strangers/blocks"}, "")
+	ask(call{Path: "/v1/reports"}, "")
 
 	// The stored state also decides what happens next.
+	conversations := s.do(s.t, call{User: "otto", Path: "/v1/me/greetings"}).(map[string]any)["greetings"].([]any)
+	ask(call{User: "otto", Path: fmt.Sprint("/v1/me/greetings/", conversations[0].(map[string]any)["id"], "/reply"), Post: jsonf(`{"text":"On my way"}`)}, "")
+	ask(call{User: "nora", Path: "/v1/me/greetings"}, "ts expires", "On my way")
+	ask(call{User: "pia", Method: "DELETE", Path: "/v1/me/strangers"}, "")
+	ask(call{Path: "/v1/users/pia/friends"}, live+" then", "none") // the share of her match has ended with the opt-in
 	ask(call{Key: keys.pooled, Method: "PUT", Path: "/v1/me/strangers", Post: jsonf(`{"for_s":3600}`)}, "until")
 	ask(call{Key: keys.pooled, Path: "/v1/strangers"}, "v next status until", "fair")
 	ask(call{User: "ivy", Method: "POST", Path: "/v1/me/push/test"}, "")

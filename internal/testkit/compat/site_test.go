@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -45,6 +46,7 @@ auth: {hs256_secret: secret-of-the-tests-with-32-bytes, api_keys: [%s], auto_cre
 store: {url: %q}
 history: {archive_url: %q}
 presence: {far: true, last_known: 168h, max_speed_mps: 0, keep_arrivals: 168h}
+strangers: {tick: 2s, match_share: opt_in}
 push: {private_key: w1HqB3-9-snHQfe3SwfZvyyrPkbIEv2iCuy376w-FXA, private: true}
 webhooks:
   - {url: "http://backend.invalid/kith", proxy: %q, private: true, secret: whsec_a2l0aC10cmllcy13ZWJob29rcy1oZXJl,
@@ -146,6 +148,9 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	event["id"] = r.Header.Get("Webhook-Id")
 	data, _ := event["data"].(map[string]any)
+	if slices.Contains(attendees, presence.PublicID(fmt.Sprint(data["user"]))) {
+		return // when a match is near depends on the ticks of areas
+	}
 	s.received[label("webhook", event["type"], data["user"], data["friend"], data["place"], data["on"])] = event
 }
 

@@ -153,7 +153,7 @@ func (s *shift) stopDatabase() {
 	time.Sleep(dispatchSettle)
 }
 
-// runLastRelease replaces a node with one that knows no durable actors, and erases users through it.
+// runLastRelease replaces a node with one that has none of the durable kinds, and erases users through it.
 func (s *shift) runLastRelease() {
 	old, err := releaseBinary(s.t.Context(), lastRelease)
 	require.NoError(s.t, err)
