@@ -55,7 +55,8 @@ func TestG6_ALockedUserLeavesAConnectionForOthers(t *testing.T) {
 			for range size {
 				stuck = append(stuck, inBackground(func() error { return db.SavePlace(ctx, cy, 0, presence.Place{}) }))
 			}
-			<-time.After(500 * time.Millisecond) // for them to take what connections they can
+			require.Greater(t, len(stuck), cap(db.waiters), "some writers must wait without a connection")
+			awaitBlocked(t, db, "advisory", cap(db.waiters))
 
 			call, cancel := context.WithTimeout(ctx, 20*time.Second)
 			defer cancel()
@@ -64,6 +65,10 @@ func TestG6_ALockedUserLeavesAConnectionForOthers(t *testing.T) {
 			require.NoError(t, errOf(db.SetAll(call, ann, presence.None, 0, nil)))
 			require.NoError(t, db.SavePlace(call, ann, 0, presence.Place{}))
 
+			awaitBlocked(t, db, "advisory", cap(db.waiters)) // the other writers have not joined them
+			for _, result := range stuck {
+				require.Empty(t, result, "a writer has not waited for the lock")
+			}
 			must(holder.Exec(ctx, "ROLLBACK"))
 			for _, result := range stuck {
 				require.NoError(t, <-result)
