@@ -218,7 +218,7 @@ func (s *scene) share(p, other *person) {
 	s.rev++
 	pair.rev = s.rev
 	p.turned = s.now()
-	pair.share[side] = s.someShare(p, pair.share[side])
+	p.replaceShare(&pair.share[side], s.someShare(p, pair.share[side]), s.now())
 	s.tell(p, &actors.ShareChanged{Friend: other.id, Share: pair.share[side], Rev: pair.rev}, s.rng.IntN(2) == 0 && s.quiet)
 }
 
@@ -226,10 +226,11 @@ func (s *scene) shareAll(p *person) {
 	s.rev++
 	p.allRev = s.rev
 	p.turned = s.now()
-	p.all = s.someShare(p, p.all)
+	next := s.someShare(p, p.all)
 	if s.rng.IntN(2) == 0 {
-		p.all = presence.Share{}
+		next = presence.Share{}
 	}
+	p.replaceShare(&p.all, next, s.now())
 	s.tell(p, &actors.ShareChanged{Share: p.all, Rev: p.allRev}, s.rng.IntN(2) == 0 && s.quiet)
 }
 
@@ -237,11 +238,12 @@ func (s *scene) befriend(p, other *person) {
 	if p == other {
 		return
 	}
-	pair, _ := s.pair(p.id, other.id)
+	pair, side := s.pair(p.id, other.id)
 	s.rev++
 	pair.rev = s.rev
 	pair.friends = !pair.friends
-	pair.share = [2]presence.Share{}
+	p.replaceShare(&pair.share[side], presence.Share{}, s.now())
+	other.replaceShare(&pair.share[1-side], presence.Share{}, s.now())
 	now := s.rng.IntN(2) == 0 && s.quiet
 	for _, to := range [][2]*person{{p, other}, {other, p}} {
 		row, friends := loader{s}.row(to[0].id, to[1].id)

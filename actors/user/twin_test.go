@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
@@ -23,6 +26,9 @@ type twin struct {
 // areaLag is how much longer who has `area` may see somebody who reports no more.
 const areaLag = presence.AreaTick + 30_000
 
+// newsLag is how long a change of a share may be on its way to the actor.
+const newsLag = 5000
+
 // pair is a friendship, from the smaller to the larger id.
 type pair struct {
 	friends bool
@@ -39,6 +45,7 @@ type person struct {
 	turned presence.Millis // when they last changed how they share with anybody
 
 	ends  []presence.Millis // of all their timed shares
+	eased []presence.Millis // when a restriction was lifted or an area share ended, or will be
 	fixed presence.Millis   // the time of the last precise fix that was believed at once
 
 	running bool            // an actor exists
@@ -96,13 +103,38 @@ func (p *person) waits(now presence.Millis) bool {
 	return slices.ContainsFunc(p.ends, func(end presence.Millis) bool { return p.fixed < end && end <= now })
 }
 
+// replaceShare changes one of the shares of p.
+func (p *person) replaceShare(share *presence.Share, next presence.Share, now presence.Millis) {
+	eases := func(from, to presence.Mode) bool { return to < from || from == presence.Area && to != from }
+	if eases(share.At(now), next.At(now)) {
+		p.eased = append(p.eased, now)
+	}
+	if next.Until != 0 && eases(next.Mode, next.Then) {
+		p.eased = append(p.eased, next.Until)
+	}
+	*share = next
+}
+
+// mayBelieveJump reports whether the actor may accept at once a fix that the model holds. Beside an
+// area it measures between cells, and after a restriction it does not measure from a fix of that time.
+func (t *twin) mayBelieveJump(p *person, now presence.Millis) bool {
+	sharesArea := func(other *person) bool {
+		pair, side := t.pair(p.id, other.id)
+		return pair.share[side].At(now) == presence.Area
+	}
+	if p.all.At(now) == presence.Area || slices.ContainsFunc(t.people, sharesArea) {
+		return true
+	}
+	return slices.ContainsFunc(p.eased, func(at presence.Millis) bool { return at <= now && p.fixed <= at+newsLag })
+}
+
 // started begins a session.
 func (p *person) started(cfg *user.Config) {
 	if p.running {
 		return
 	}
 	*p = person{
-		id: p.id, public: p.public, all: p.all, allRev: p.allRev, turned: p.turned, ends: p.ends, seq: p.seq, ghost: p.ghost,
+		id: p.id, public: p.public, all: p.all, allRev: p.allRev, turned: p.turned, ends: p.ends, eased: p.eased, seq: p.seq, ghost: p.ghost,
 		running: true, radius: cfg.Radius, conns: map[presence.DeviceID]*client{}, last: map[presence.DeviceID]presence.Millis{}, reports: map[presence.DeviceID]presence.Millis{},
 	}
 }
@@ -158,7 +190,7 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, taken, now 
 	}
 	agrees := p.jumped && (geo.Distance(p.held, at) <= 500 || within(p.held, 3.5*t.cfg.MaxSpeed, since))
 	// After a restriction or beside an area, the actor may have believed held at once, and then measures from there.
-	leavesHeld := p.jumped && p.turned != 0 && !within(p.held, t.cfg.MaxSpeed, since)
+	leavesHeld := p.jumped && t.mayBelieveJump(p, now) && !within(p.held, t.cfg.MaxSpeed, since)
 	if !p.jumped {
 		p.sure, p.sureFor = p.at, 0
 	}
@@ -167,7 +199,7 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, taken, now 
 	}
 	if p.jumped = p.located && t.cfg.MaxSpeed > 0 && (leavesHeld || !agrees && !within(p.sure, t.cfg.MaxSpeed, p.sureFor)); p.jumped {
 		p.jumpedAt = now
-		if p.held = at; p.turned != 0 {
+		if p.held = at; t.mayBelieveJump(p, now) {
 			p.mayBeAt = append(p.mayBeAt, at)
 		}
 		if p.heldUntil == 0 {
@@ -280,5 +312,33 @@ func (c *client) push(change *presence.Change) {
 			c.fault("%s gone(%s) but was not there", g.User, g.Reason)
 		}
 		delete(c.view, g.User)
+	}
+}
+
+func TestTwin_AdoptsAHeldFixOnlyBesideAnAreaOrAfterARestriction(t *testing.T) {
+	const start, changed, jumped = 100_000, 110_000, 120_000
+	none, area := presence.Share{Mode: presence.None}, presence.Share{Mode: presence.Area}
+	for name, c := range map[string]struct {
+		earlier, later presence.Share // set long before the first fix, and between the fixes
+		adopts         bool
+	}{
+		"exact again":         {},
+		"a hide":              {later: none},
+		"a hide that ran out": {later: presence.Share{Mode: presence.None, Until: jumped - 1}, adopts: true},
+		"a running hide":      {later: presence.Share{Mode: presence.None, Until: jumped + 1}},
+		"a lifted hide":       {earlier: none, adopts: true},
+		"an area":             {later: area, adopts: true},
+		"an area of long ago": {earlier: presence.Share{Mode: presence.Area, Until: start / 2}},
+	} {
+		p, home := &person{turned: changed, fixed: start}, geo.Point{Lat: 1e7}
+		model := &twin{cfg: user.Default(), people: []*person{p}, friends: map[[2]presence.UserID]*pair{}}
+		p.replaceShare(&p.all, c.earlier, 1)
+		model.reported(p, home, false, 0, start, start)
+		p.replaceShare(&p.all, c.later, changed)
+		away := geo.Offset(home, 500_000, 0)
+		model.reported(p, away, false, jumped-start, jumped, jumped)
+		model.reported(p, away, true, 1, jumped+1, jumped+1)
+		p.believed(away)
+		require.Equal(t, c.adopts, p.at == away, name)
 	}
 }
