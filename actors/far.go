@@ -33,7 +33,8 @@ type Subscribed struct {
 }
 
 // ReadLastKnown is the request of a Call. It is answered by a []presence.Sighting: the last
-// known positions that Viewer may see, of friends who were heard after Since.
+// known positions that Viewer may see, of friends who were heard after Since. A Sighting
+// without a Position says that the friend's is withheld.
 type ReadLastKnown struct {
 	Viewer presence.UserID
 	Since  presence.Millis

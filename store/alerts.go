@@ -69,6 +69,7 @@ type Geofences interface {
 	Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]Visit, error)
 	// TakeCrossings returns the last arrival and departure at each place of which the viewer
 	// was told after since, unless it has returned them for this device before.
+	// It omits suspended friends.
 	TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error)
 }
 

@@ -82,6 +82,7 @@ type GreetingChange struct {
 }
 
 // MatchEnd says that User's share with Friend has ended, and the last known position with it.
+// It is also logged for each friend when a suspension withholds that position, and when it is lifted.
 type MatchEnd struct{ User, Friend presence.UserID }
 
 // UserRef names a user by both ids.

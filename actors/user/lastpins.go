@@ -105,6 +105,14 @@ func (s *State) dropLastPin(id presence.UserID, reason presence.Reason) {
 	}
 }
 
+// withdrawLastPin removes a friend's last known position, and keeps a live pin from becoming one.
+func (t *turn) withdrawLastPin(v *farView, id presence.UserID) {
+	if !slices.Contains(v.last.withdrawn, id) {
+		v.last.withdrawn = append(v.last.withdrawn, id)
+	}
+	t.dropLastPin(id, presence.Left)
+}
+
 // onLastKnownRead takes in the stored positions. One that this view has seen live stays if
 // it is newer, as after a crash of the friend's node, unless the stored one is coarser.
 func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) {
@@ -122,6 +130,10 @@ func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) 
 		t.readLastPins(v, lateDelay)
 	}
 	for _, s := range m.Value.([]presence.Sighting) {
+		if withheld := s.Position == nil; withheld { // this view may have missed the Withdrawn
+			t.withdrawLastPin(v, s.Friend)
+			continue
+		}
 		if l := v.last.byFriend[s.Friend]; l == nil || l.Position.TS <= s.Position.TS || l.Position.Precision < s.Position.Precision {
 			v.setLastPin(s)
 		}
@@ -145,10 +157,7 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 		}
 	case *actors.Withdrawn:
 		if m.User != t.id {
-			if !slices.Contains(v.last.withdrawn, m.User) {
-				v.last.withdrawn = append(v.last.withdrawn, m.User)
-			}
-			t.dropLastPin(m.User, presence.Left)
+			t.withdrawLastPin(v, m.User)
 			outdated = true
 		}
 	case *actors.FriendsLoaded:

@@ -97,3 +97,13 @@ func (s Shares) LastKnown(now presence.Millis) presence.Mode {
 	}
 	return presence.Exact
 }
+
+// LastKnown is Shares.LastKnown for the user's shares, unless something overrides every share (Y2).
+func (p Pair) LastKnown(now presence.Millis) presence.Mode {
+	shares := p.User
+	p.User, p.Viewer, p.Limits = Shares{}, Shares{}, nil
+	if overridden := p.Mode(now) == presence.None; overridden {
+		return presence.None
+	}
+	return shares.LastKnown(now)
+}

@@ -127,8 +127,8 @@ type userSuspendCommand struct{ userTarget }
 // Help shows examples.
 func (userSuspendCommand) Help() string {
 	return `Within a second, every node closes the user's connections and refuses their tokens, keys
-and invites. Friends see the user offline. "kith user resume" undoes it, but their follow
-links, room invites and invites for new users have ended.
+and invites. Friends see the user offline, without a last known position. "kith user resume"
+undoes it, but their follow links, room invites and invites for new users have ended.
 
 ` + operatorHelp + `
 

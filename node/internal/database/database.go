@@ -23,6 +23,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/durablestore"
 	"github.com/kith-nearby/kith/node/internal/greetings"
 	"github.com/kith-nearby/kith/node/internal/invites"
+	"github.com/kith-nearby/kith/node/internal/lastknown"
 	"github.com/kith-nearby/kith/node/internal/links"
 	"github.com/kith-nearby/kith/node/internal/listings"
 	"github.com/kith-nearby/kith/presence"
@@ -54,7 +55,7 @@ type DB interface {
 	greetings.ReportStore
 	invites.Store
 	store.KeptRooms
-	store.LastKnown
+	lastknown.Store
 	links.Store
 	listings.Store
 	store.Logins

@@ -23,13 +23,20 @@ const (
 	positionExpiry     = 10 * time.Minute       // between deletions, at most
 )
 
+// Store is the part of the store that Positions needs.
+type Store interface {
+	store.LastKnown
+	// LastKnownOrWithheld adds a Sighting without a Position for each friend whose position is withheld.
+	LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error)
+}
+
 // Positions writes, reads and expires last known positions. Beyond maxQueuedPositions,
 // updates are dropped, and friends keep an older position.
 type Positions struct {
 	Queue *backlog.Writer[*presence.LastKnown]
 	Rooms *backlog.Writer[*presence.KeptPosition] // from NewRoomQueue
 
-	store store.LastKnown
+	store Store
 	keep  time.Duration // 0 = off; what is stored is deleted
 	now   func() time.Time
 	log   *slog.Logger
@@ -37,7 +44,7 @@ type Positions struct {
 }
 
 // New returns the positions in db, which expire after keep.
-func New(db store.LastKnown, keep time.Duration, now func() time.Time, log *slog.Logger) *Positions {
+func New(db Store, keep time.Duration, now func() time.Time, log *slog.Logger) *Positions {
 	return &Positions{store: db, keep: keep, now: now, log: log, Queue: backlog.New(backlog.Config[*presence.LastKnown]{
 		Name: "last_known", Limit: maxQueuedPositions, Batch: positionBatch, Pause: positionPause, Write: db.SaveLastKnown,
 	})}
@@ -75,7 +82,7 @@ func (k *Positions) read(ctx context.Context, r *actors.ReadLastKnown) ([]presen
 	if err := k.Queue.Flush(ctx); err != nil {
 		return nil, err
 	}
-	return k.store.LastKnown(ctx, r.Viewer, r.Since, presence.Millis(k.now().UnixMilli()))
+	return k.store.LastKnownOrWithheld(ctx, r.Viewer, r.Since, presence.Millis(k.now().UnixMilli()))
 }
 
 // Expire deletes expired positions, starting at once, until ctx ends. Reads do not depend on it.

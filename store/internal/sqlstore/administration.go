@@ -65,6 +65,9 @@ func (db *DB) Suspend(ctx context.Context, id presence.UserID) (l store.Lockout,
 		if err := logOffers(ctx, tx, id, true); err != nil {
 			return err
 		}
+		if err := logLastKnown(ctx, tx, id); err != nil {
+			return err
+		}
 		rev, err := nextRev(ctx, tx)
 		if err != nil {
 			return err
@@ -82,6 +85,9 @@ func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 		}
 		// Without the record of the devices, no late fix from the time of the suspension is shown.
 		if err := execAll(ctx, tx, []any{int64(id)}, "DELETE FROM lead_device WHERE user = ?", "UPDATE user SET suspended = 0 WHERE id = ?"); err != nil {
+			return err
+		}
+		if err := logLastKnown(ctx, tx, id); err != nil {
 			return err
 		}
 		return logOffers(ctx, tx, id, false)

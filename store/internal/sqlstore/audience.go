@@ -217,6 +217,7 @@ func (tx *alertTx) witnesses(a *audience, o *presence.Observation) []presence.Us
 	}
 	return a.ids(func(f *friend) bool {
 		view := sharing(a.all, f.Mine)
+		view.Suspended = a.suspended // a pending crossing can become due during a suspension
 		view.Mutual, view.Viewer = tx.Mutual, visibility.Shares{All: a.restricted[f.Friend].all, One: f.Theirs}
 		return exact(view, tx.Now) && f.exactSince() <= a.revOf(o) && !a.wasRestricted(f.Friend)
 	})

@@ -31,7 +31,7 @@ func (tx *alertTx) replaceCrossing(o *presence.Observation, a *audience, told []
 }
 
 // TakeCrossings implements store.Geofences. A friend's later hiding does not withdraw a
-// crossing, just as going offline does not. The end of the friendship does.
+// crossing, just as going offline does not. The end of the friendship does, and a suspension while it lasts.
 func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error) {
 	var last int64
 	id := int64(viewer)
@@ -41,7 +41,7 @@ func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device 
 	}, `SELECT u.public, g.id, g.name, g.created, c.arrived = 1, c.ts, c.rev
 		FROM friendship f JOIN crossing c ON c.user = f.friend JOIN user u ON u.id = c.user
 			JOIN geofence g ON g.user = c.user AND (c.place = g.id OR c.place = g.id || ' ' || c.ts)
-		WHERE f.user = ?1 AND c.ts > ?3 AND c.viewers LIKE ?4 AND c.rev >= coalesce(f.began, f.rev)
+		WHERE f.user = ?1 AND c.ts > ?3 AND c.viewers LIKE ?4 AND c.rev >= coalesce(f.began, f.rev) AND u.suspended = 0
 			AND c.rev > coalesce((SELECT rev FROM crossing_cursor WHERE user = ?1 AND device = ?2), 0)
 		ORDER BY c.rev, c.ts`, id, string(device), int64(since), "%"+idList(viewer)+"%")
 	if err != nil || len(all) == 0 {

@@ -119,13 +119,14 @@ type knownRow struct {
 	fix            string
 	all            presence.Share
 	wasArea        bool // with everyone, since the row was written
+	suspended      bool
 }
 
-const selectKnown = `SELECT k.user, k.viewer, k.rev, k.heard, k.lingers, k.fix, u.mode, u.until, u.then_mode, k.all_rev < u.area_rev
+const selectKnown = `SELECT k.user, k.viewer, k.rev, k.heard, k.lingers, k.fix, u.mode, u.until, u.then_mode, k.all_rev < u.area_rev, u.suspended <> 0
 	FROM last_known k JOIN user u ON u.id = k.user WHERE `
 
 func (k *knownRow) fields() []any {
-	return []any{&k.user, &k.viewer, &k.rev, &k.heard, &k.lingers, &k.fix, &k.all.Mode, &k.all.Until, &k.all.Then, &k.wasArea}
+	return []any{&k.user, &k.viewer, &k.rev, &k.heard, &k.lingers, &k.fix, &k.all.Mode, &k.all.Until, &k.all.Then, &k.wasArea, &k.suspended}
 }
 
 // rowFor picks from one user's rows, in order of viewer, the viewer's own or else that for everyone.
@@ -140,13 +141,18 @@ func rowFor(rows []knownRow, viewer presence.UserID) *knownRow {
 	return &knownRow{}
 }
 
+// mode returns how precisely the row may be shown to a friend with whom its user has a share.
+func (k *knownRow) mode(share presence.Share, now presence.Millis) presence.Mode {
+	return visibility.Pair{User: visibility.Shares{All: k.all, One: share}, Suspended: k.suspended}.LastKnown(now)
+}
+
 // position returns what the row shows to a friend, or nil. share and areaRev are those of its user with that friend.
 func (k *knownRow) position(user presence.PublicID, began uint64, share presence.Share, areaRev uint64, now presence.Millis) *presence.Position {
 	p := decodeFix(k.fix, user)
-	if p == nil || began > k.rev {
+	mode := k.mode(share, now)
+	if p == nil || began > k.rev || mode == presence.None {
 		return nil
 	}
-	mode := visibility.Shares{All: k.all, One: share}.LastKnown(now)
 	if p.Precision == presence.Exact && (k.wasArea || k.rev < areaRev || mode == presence.Area) {
 		return p.AsArea()
 	}
@@ -155,6 +161,15 @@ func (k *knownRow) position(user presence.PublicID, began uint64, share presence
 
 // LastKnown implements store.LastKnown.
 func (db *DB) LastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error) {
+	all, err := db.LastKnownOrWithheld(ctx, viewer, since, now)
+	return slices.DeleteFunc(all, isWithheldSighting), err
+}
+
+func isWithheldSighting(s presence.Sighting) bool { return s.Position == nil }
+
+// LastKnownOrWithheld is LastKnown for a view that may already show positions. It adds a Sighting
+// without a Position for each friend whose position is withheld.
+func (db *DB) LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, since, now presence.Millis) ([]presence.Sighting, error) {
 	done, err := db.admitLogin(ctx)
 	if err != nil {
 		return nil, err
@@ -163,7 +178,7 @@ func (db *DB) LastKnown(ctx context.Context, viewer presence.UserID, since, now 
 	return db.lastKnown(ctx, viewer, since, now, 0)
 }
 
-// lastKnown reads the positions of one friend, or with 0 of all.
+// lastKnown is LastKnownOrWithheld for one friend, or with 0 for all.
 func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis, only presence.UserID) (all []presence.Sighting, err error) {
 	var friends []friend
 	var rows []knownRow
@@ -186,7 +201,12 @@ func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now 
 			n++
 		}
 		k := rowFor(rows[:n], viewer)
-		if rows = rows[n:]; k.heard <= since {
+		rows = rows[n:]
+		if k.mode(f.Theirs, now) == presence.None {
+			all = append(all, presence.Sighting{Friend: f.Friend})
+			continue
+		}
+		if k.heard <= since {
 			continue
 		}
 		if p := k.position(f.Public, f.began, f.Theirs, f.theirs.area, now); p != nil {

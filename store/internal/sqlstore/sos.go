@@ -286,7 +286,7 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 			})
 		case !own && !a.Located:
 			var last []presence.Sighting
-			if last, err = db.lastKnown(ctx, viewer, 0, now, r.user.ID); len(last) > 0 {
+			if last, err = db.lastKnown(ctx, viewer, 0, now, r.user.ID); len(last) > 0 && !isWithheldSighting(last[0]) {
 				a = withLastKnown(*a, last[0].Position)
 			}
 		}
