@@ -97,8 +97,8 @@ type PushMessage struct {
 	UserName string           // the current card name of Alert.User
 	Queued   presence.Millis
 	Tries    int
-	// Withheld is set if the recipient is suspended or is no longer a friend of Alert.User,
-	// or if the stored alert cannot be decoded.
+	// Withheld is set if the consent that allowed the alert has ended since it was queued, if
+	// either user is suspended, or if the stored alert cannot be decoded.
 	Withheld bool
 }
 

@@ -10,7 +10,7 @@
 //	P3  One user or one push service cannot occupy all slots, and neither can retries.
 //	P4  No request goes to an address that is not public, unless Config.Private or NtfyServer allows it.
 //	P5  All Web Push bodies have the same length, and no request contains a position.
-//	P6  Nothing is sent to a suspended user, or after the friendship or friend request has ended.
+//	P6  No attempt begins after the consent that allowed its message has ended; see store.PushMessage.Withheld.
 //	P7  No log line, error or metric contains a key, a name, a user id, or more of an endpoint than its host.
 //	P8  Ordinary messages leave SOS messages a share of ntfy.sh's limits, and a 429 pauses only them.
 //	P9  A subscription is failing from a failed attempt until a message is accepted or it is renewed.

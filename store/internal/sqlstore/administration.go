@@ -83,6 +83,10 @@ func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 		if u, err := byID(ctx, tx, id); err != nil || !u.Access.Suspended {
 			return err
 		}
+		// Doing this at the end of the suspension also covers those that were queued during it.
+		if err := endNotificationsAbout(ctx, tx, id); err != nil {
+			return err
+		}
 		// Without the record of the devices, no late fix from the time of the suspension is shown.
 		if err := execAll(ctx, tx, []any{int64(id)}, "DELETE FROM lead_device WHERE user = ?", "UPDATE user SET suspended = 0 WHERE id = ?"); err != nil {
 			return err

@@ -146,7 +146,8 @@ func (tx *alertTx) approach(o *presence.Observation) error {
 	if err != nil || sharing(friend.All, f.Theirs).Mode(tx.Now) == presence.None {
 		return err
 	}
-	return tx.notify(&presence.Alert{Kind: presence.NearAlert, User: friend.Public, On: true, TS: o.TS}, o.Friend, []presence.UserID{o.User})
+	alert := &presence.Alert{Kind: presence.NearAlert, User: friend.Public, On: true, TS: o.TS}
+	return tx.notifyShared(alert, max(friend.AllRev, f.Rev), o.Friend, []presence.UserID{o.User})
 }
 
 // battery tells each friend who wants to know once that the battery is low, until it has recovered.
@@ -168,5 +169,5 @@ func (tx *alertTx) battery(o *presence.Observation) error {
 		WHERE friend = ?2 AND battery = 1 AND is_low = 0 AND user IN (SELECT id FROM batch) RETURNING user`, rows.json(), int64(o.User))); err != nil {
 		return err
 	}
-	return tx.notify(&presence.Alert{Kind: presence.BatteryAlert, User: a.public, On: true, TS: o.TS}, o.User, to)
+	return tx.notifyShared(&presence.Alert{Kind: presence.BatteryAlert, User: a.public, On: true, TS: o.TS}, a.rev, o.User, to)
 }

@@ -55,7 +55,7 @@ func (db *DB) waitingIn(ctx context.Context, tx Tx, queue int, id int64, limit i
 		return nil, 0, err
 	}
 	if queueKinds[queue].events == store.NotificationEvents {
-		events, err = dueNotifications(ctx, tx, id, limit)
+		events, err = db.dueNotifications(ctx, tx, id, limit)
 	} else {
 		events, err = dueEvents(ctx, tx, queue, "webhook = ?", id, limit)
 	}

@@ -165,7 +165,7 @@ func (tx *alertTx) announce(o *presence.Observation, c *crossing) error {
 			return err
 		}
 	}
-	return tx.notify(alert, o.User, slices.DeleteFunc(slices.Clone(a.subscribers), func(id presence.UserID) bool {
+	return tx.notifyShared(alert, a.rev, o.User, slices.DeleteFunc(slices.Clone(a.subscribers), func(id presence.UserID) bool {
 		_, witness := slices.BinarySearch(to, id)
 		return !witness
 	}))

@@ -4,10 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"encoding/hex"
-	"fmt"
 	"strings"
+	"time"
 
-	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -19,8 +18,18 @@ import (
 const maxNotifications = 1_000_000
 
 // notify queues an alert about a user for the recipients' browsers, and for the webhooks that want
-// notifications. Every notification passes through it.
+// notifications. It is for the kinds that do not end with a share.
 func (tx *alertTx) notify(a *presence.Alert, about presence.UserID, to []presence.UserID) error {
+	return tx.enqueue(storedAlertOf(a, basis{}), about, to)
+}
+
+// notifyShared is notify for an alert that the user's shares allow, as of a revision.
+func (tx *alertTx) notifyShared(a *presence.Alert, rev uint64, about presence.UserID, to []presence.UserID) error {
+	return tx.enqueue(storedAlertOf(a, basis{Rev: rev, Mutual: tx.Mutual}), about, to)
+}
+
+// enqueue is the way of every notification into the queues.
+func (tx *alertTx) enqueue(a storedAlert, about presence.UserID, to []presence.UserID) error {
 	if len(to) == 0 {
 		return nil
 	}
@@ -32,7 +41,7 @@ func (tx *alertTx) notify(a *presence.Alert, about presence.UserID, to []presenc
 	}
 	for i := range tx.webhooks {
 		w := &tx.webhooks[i]
-		if w.Alerts&store.NotificationEvents == 0 || !strings.HasSuffix(w.Name, queueKinds[notificationQueueOf(a)].suffix) {
+		if w.Alerts&store.NotificationEvents == 0 || !strings.HasSuffix(w.Name, queueKinds[notificationQueueOf(a.Kind)].suffix) {
 			continue
 		}
 		if err := tx.enqueueNotification(w, a, about, to); err != nil {
@@ -42,14 +51,14 @@ func (tx *alertTx) notify(a *presence.Alert, about presence.UserID, to []presenc
 	return nil
 }
 
-func notificationQueueOf(a *presence.Alert) int {
-	if a.Kind == presence.SOSAlert {
+func notificationQueueOf(kind presence.AlertKind) int {
+	if kind == presence.SOSAlert {
 		return sosQueue
 	}
 	return notificationQueue
 }
 
-func (tx *alertTx) enqueueNotification(w *subscriber, a *presence.Alert, about presence.UserID, to []presence.UserID) error {
+func (tx *alertTx) enqueueNotification(w *subscriber, a storedAlert, about presence.UserID, to []presence.UserID) error {
 	var pairs batch
 	for _, id := range to {
 		pairs.add(int64(about), int64(id))
@@ -58,7 +67,7 @@ func (tx *alertTx) enqueueNotification(w *subscriber, a *presence.Alert, about p
 	if _, err := tx.ExecContext(tx.ctx, with+`INSERT INTO event (webhook, user, friend, user_name, friend_name, message, n, near, distance, at, due, body)
 		SELECT ?2, user, friend, '', '', `+tx.db.dialect.RandomID+`, 0, 0, 0, CAST(?3 AS BIGINT),
 			CASE WHEN `+firstEvent+` IS NULL THEN CAST(?3 AS BIGINT) END, ?4
-		FROM batch`, list, w.id, int64(tx.Now), encodeAlert(a)); err != nil {
+		FROM batch`, list, w.id, int64(tx.Now), a.encode()); err != nil {
 		return err
 	}
 	if a.Kind == presence.SOSAlert {
@@ -98,41 +107,24 @@ func (db *DB) notifying(ctx context.Context, s scope, now presence.Millis, do fu
 	return db.submit(ctx, alerting(s, store.AlertRules{Now: now, Push: true}, nil, nil, do))
 }
 
-// deliveryColumns selects the current name of the user about, and whether a notification is
-// withheld from the recipient. The arguments are SQL expressions; body is a result of encodeAlert.
-func deliveryColumns(about, recipient, body string) string {
-	return fmt.Sprintf(`coalesce((SELECT name FROM user WHERE id = %[1]s), ''), CASE WHEN %[3]s LIKE '{"Kind":%[4]d,%%'
-		THEN NOT EXISTS (SELECT 1 FROM request r WHERE r.asker = %[1]s AND r.asked = %[2]s AND r.stranger = 0)
-			OR EXISTS (SELECT 1 FROM user u WHERE u.id IN (%[1]s, %[2]s) AND u.suspended <> 0)
-		WHEN %[3]s LIKE '{"Kind":%[5]d,%%'
-		THEN NOT EXISTS (SELECT 1 FROM conversation c WHERE c.user = %[2]s AND c.other = %[1]s AND c.listed = 1 AND %[3]s LIKE '%%' || c.id || '%%')
-			OR EXISTS (SELECT 1 FROM blocked b WHERE b.user = %[2]s AND b.other = %[1]s)
-			OR EXISTS (SELECT 1 FROM user u WHERE u.id IN (%[1]s, %[2]s) AND u.suspended <> 0)
-		ELSE %[1]s <> %[2]s AND NOT EXISTS (SELECT 1 FROM friendship f JOIN user u ON u.id = f.user WHERE f.user = %[2]s AND f.friend = %[1]s AND u.suspended = 0)
-		END`, about, recipient, body, notify.RequestAlert, notify.GreetingAlert)
-}
-
-// setAlert decodes a stored alert. A damaged one is withheld, so that it cannot stop a queue.
-func setAlert(m *store.PushMessage, body string) {
-	alert, err := decodeAlert(body)
-	m.Alert, m.Withheld = alert, m.Withheld || err != nil
-}
-
 // dueNotifications returns the events of a queue that are due first.
-func dueNotifications(ctx context.Context, tx Tx, queue int64, limit int) (events []store.Event, err error) {
-	err = ScanAll(ctx, tx, func(rows *sql.Rows) error {
+func (db *DB) dueNotifications(ctx context.Context, tx Tx, queue int64, limit int) (events []store.Event, err error) {
+	var checks []delivery
+	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		var message []byte
-		var body string
-		m := new(store.PushMessage)
-		e := store.Event{Notification: m}
-		err := rows.Scan(&e.Number, &message, &e.Of.User, &e.Of.Friend, &e.Of.At, &e.Tries, &e.Due, &body, &e.User, &m.UserName, &m.Withheld)
-		setAlert(m, body)
-		e.Message, m.Withheld = "evt_"+hex.EncodeToString(message), m.Withheld || e.User == ""
-		events = append(events, e)
+		d := delivery{message: new(store.PushMessage)}
+		e := store.Event{Notification: d.message}
+		err := rows.Scan(&e.Number, &message, &e.Of.User, &e.Of.Friend, &e.Of.At, &e.Tries, &e.Due, &d.body, &e.User)
+		e.Message = "evt_" + hex.EncodeToString(message)
+		d.about, d.recipient, d.queued = e.Of.User, e.Of.Friend, e.Of.At
+		events, checks = append(events, e), append(checks, d)
 		return err
-	}, `SELECT e.id, e.message, e.user, e.friend, e.at, e.tries, e.due, e.body, coalesce((SELECT public FROM user WHERE id = e.friend), ''), `+
-		deliveryColumns("e.user", "e.friend", "e.body")+" FROM event e WHERE e.webhook = ? AND e.due IS NOT NULL ORDER BY e.due, e.id LIMIT ?", queue, limit)
-	return events, err
+	}, `SELECT e.id, e.message, e.user, e.friend, e.at, e.tries, e.due, e.body, coalesce((SELECT public FROM user WHERE id = e.friend), '')
+		FROM event e WHERE e.webhook = ? AND e.due IS NOT NULL ORDER BY e.due, e.id LIMIT ?`, queue, limit); err != nil {
+		return nil, err
+	}
+	// store.Events passes no time to Waiting.
+	return events, db.checkDeliveries(ctx, tx, checks, presence.Millis(time.Now().UnixMilli()))
 }
 
 // eraseNotifications deletes the webhooks' notifications, greetings, replies and reports that involve a user. No

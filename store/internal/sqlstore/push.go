@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -11,7 +10,7 @@ import (
 
 // enqueuePush queues an alert about a user for the viewers' ntfy topics, and optionally their
 // browsers. tx has locked the viewers, who own their queues.
-func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis, browsers bool) error {
+func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID, about presence.UserID, a storedAlert, now presence.Millis, browsers bool) error {
 	var ids batch
 	for _, id := range viewers {
 		ids.add(int64(id))
@@ -23,7 +22,7 @@ func (db *DB) enqueuePush(ctx context.Context, tx Tx, viewers []presence.UserID,
 	}
 	// due stays 0, so that a sender whose clock is behind does not wait.
 	if _, err := tx.ExecContext(ctx, db.withBatch("id")+"INSERT INTO push_message (subscription, about, body, at, sos) SELECT s.id, ?2, ?3, ?4, ?5 "+subscriptions,
-		ids.json(), int64(about), encodeAlert(a), int64(now), sos); err != nil {
+		ids.json(), int64(about), a.encode(), int64(now), sos); err != nil {
 		return err
 	}
 	// Ranking by age within each friend keeps one friend's messages from displacing another's.
@@ -55,13 +54,13 @@ func (db *DB) PushOverflows() int64 { return db.pushOverflows.Load() }
 // DuePush implements store.Push.
 func (db *DB) DuePush(ctx context.Context, q store.PushQuery) (due []store.PushMessage, err error) {
 	err = db.backend.Read(ctx, func(ctx context.Context, tx Tx) error {
-		due, err = scanPush(ctx, tx, selectDuePush, q.SOS, int64(q.Now), q.PerService, q.Limit)
+		due, err = db.scanPush(ctx, tx, q.Now, selectDuePush, q.SOS, int64(q.Now), q.PerService, q.Limit)
 		return err
 	})
 	return due, err
 }
 
-var selectDuePush = `WITH head AS (
+const selectDuePush = `WITH head AS (
 		SELECT m.id, row_number() OVER (PARTITION BY s.service ORDER BY m.tries, m.id) AS turn
 		FROM push_queue q JOIN push_message m ON m.id = q.head JOIN push_subscription s ON s.id = m.subscription
 		WHERE q.sos = ?1 AND m.due <= ?2)
@@ -69,22 +68,25 @@ var selectDuePush = `WITH head AS (
 	WHERE head.turn <= ?3 ORDER BY m.tries, head.turn, m.id LIMIT ?4`
 
 // pushColumns describes the message m for the subscription s.
-var pushColumns = "m.id, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth, " + deliveryColumns("m.about", "s.user", "m.body")
+const pushColumns = "m.id, m.about, m.body, m.at, m.tries, s.id, s.user, s.service, s.endpoint, s.p256dh, s.auth"
 
-// scanPush runs a query for pushColumns.
-func scanPush(ctx context.Context, q Queryer, query string, args ...any) (all []store.PushMessage, err error) {
-	err = ScanAll(ctx, q, func(rows *sql.Rows) error {
+// scanPush runs a query for pushColumns, and checks the messages.
+func (db *DB) scanPush(ctx context.Context, tx Tx, now presence.Millis, query string, args ...any) (all []store.PushMessage, err error) {
+	var checks []delivery
+	if err := ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		var m store.PushMessage
-		var body string
-		if err := rows.Scan(&m.ID, &body, &m.Queued, &m.Tries, &m.To.ID, &m.To.User, &m.To.Service,
-			&m.To.Endpoint, &m.To.P256DH, &m.To.Auth, &m.UserName, &m.Withheld); err != nil {
-			return err
-		}
-		setAlert(&m, body)
-		all = append(all, m)
-		return nil
-	}, query, args...)
-	return all, err
+		var d delivery
+		err := rows.Scan(&m.ID, &d.about, &d.body, &m.Queued, &m.Tries, &m.To.ID, &m.To.User, &m.To.Service, &m.To.Endpoint, &m.To.P256DH, &m.To.Auth)
+		d.recipient, d.queued = m.To.User, m.Queued
+		all, checks = append(all, m), append(checks, d)
+		return err
+	}, query, args...); err != nil {
+		return nil, err
+	}
+	for i := range checks {
+		checks[i].message = &all[i]
+	}
+	return all, db.checkDeliveries(ctx, tx, checks, now)
 }
 
 // postponePush applies the table batch to the messages that a following condition selects.
@@ -118,25 +120,4 @@ func (db *DB) SettlePush(ctx context.Context, outcomes []store.PushOutcome) erro
 		}
 		return nil
 	})
-}
-
-// encodeAlert returns an alert as queues store it: without a position.
-func encodeAlert(a *presence.Alert) string {
-	text, _ := json.Marshal(storedAlert{a.Kind, a.User, a.On, a.TS, a.Place, a.Name}) // cannot fail on integers and strings
-	return string(text)
-}
-
-func decodeAlert(text string) (*presence.Alert, error) {
-	var a storedAlert
-	err := json.Unmarshal([]byte(text), &a)
-	return &presence.Alert{Kind: a.Kind, User: a.User, On: a.On, TS: a.TS, Place: a.Place, Name: a.Name}, err
-}
-
-type storedAlert struct {
-	Kind  presence.AlertKind
-	User  presence.PublicID
-	On    bool
-	TS    presence.Millis
-	Place presence.PlaceID `json:",omitempty"`
-	Name  string           `json:",omitempty"`
 }

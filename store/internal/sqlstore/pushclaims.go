@@ -42,7 +42,7 @@ func (db *DB) ClaimPush(ctx context.Context, c store.PushClaim) (claimed []store
 			queues.json(), c.SOS, c.Sender, int64(c.Until)); err != nil {
 			return err
 		}
-		claimed, err = scanPush(ctx, tx, with+"SELECT "+pushColumns+" FROM push_message m, push_subscription s WHERE m.id "+
+		claimed, err = db.scanPush(ctx, tx, c.Now, with+"SELECT "+pushColumns+" FROM push_message m, push_subscription s WHERE m.id "+
 			db.among("SELECT head FROM batch")+" AND s.id "+db.among("SELECT m.subscription")+" ORDER BY m.tries, m.id", queues.json())
 		return err
 	})

@@ -9,6 +9,6 @@ import (
 // EnqueuePush implements storetest.PushDatabase for the stores that embed DB.
 func (db *DB) EnqueuePush(viewers []presence.UserID, about presence.UserID, a *presence.Alert, now presence.Millis) error {
 	return db.change(context.Background(), ofUsers(viewers...), func(ctx context.Context, tx Tx) error {
-		return db.enqueuePush(ctx, tx, viewers, about, a, now, true)
+		return db.enqueuePush(ctx, tx, viewers, about, storedAlertOf(a, basis{}), now, true)
 	})
 }

@@ -17,11 +17,13 @@ const RemovalSubject = "ended "
 // the record of a client's command.
 const IsRemoval = "protective = 1 AND subject IN ('" + RemovalSubject + "' || other, '" + string(friendTopic) + " ' || other || ' ')"
 
-// recordRemovals queues the records that user's friendships with others have ended.
+// recordRemovals queues the records that user's friendships with others have ended, and the
+// end of their notifications.
 func (l *loggedTx) recordRemovals(user presence.UserID, others batch) {
 	l.later(l.db.withBatch("id")+`INSERT INTO choice (user, subject, key, protective, late, made, other)
 		SELECT ?2, '`+RemovalSubject+`' || id, '', 1, 0, ?3, id FROM batch WHERE true
 		ON CONFLICT (user, subject, key, protective) DO UPDATE SET made = excluded.made`, others.json(), int64(user), time.Now().UnixMicro())
+	l.endNotificationsBetween(user, others)
 }
 
 // removedBy is IsRemoval for one direction of a pair, in a form that uses the primary key. It is

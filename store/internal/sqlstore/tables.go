@@ -106,7 +106,7 @@ var Tables = []Table{
 
 	{Name: "told", Users: "user friend", ErasedBy: "partForever"},
 	// event precedes webhook, or its trigger would count the moved events a second time.
-	{Name: "event", Mentions: "user friend"},
+	{Name: "event", Mentions: "user friend", Restored: "DELETE FROM event WHERE webhook IN (" + notificationQueues + ")"},
 	{
 		Name: "webhook", Mentions: "resync_user resync_friend",
 		Derive: "UPDATE webhook SET waiting = (SELECT count(*) FROM event WHERE event.webhook = webhook.id)",

@@ -1,0 +1,21 @@
+package sqlstore
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/presence"
+)
+
+// Release 0.10 matches the beginning of the text, and decodes the fields up to Name.
+func TestStoredAlert_OnlyAddsFieldsToThoseOfTheLastRelease(t *testing.T) {
+	alert := &presence.Alert{Kind: presence.PlaceAlert, User: "kim", On: true, TS: 7, Place: "c", Name: "Clinic"}
+	const released = `{"Kind":1,"User":"kim","On":true,"TS":7,"Place":"c","Name":"Clinic"`
+	require.Equal(t, released+`}`, encodeAlert(alert))
+	stored := storedAlertOf(alert, basis{Rev: 1 << 60, Mutual: true})
+	require.Equal(t, released+`,"Rev":1152921504606846976,"Mutual":true}`, stored.encode())
+	decoded, err := decodeStored(stored.encode())
+	require.NoError(t, err)
+	require.Equal(t, stored, decoded)
+}
