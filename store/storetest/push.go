@@ -31,6 +31,7 @@ func RunPush(t *testing.T, open func(*testing.T) PushDatabase) {
 		"Claims": testPushClaims, "DeadSender": testPushDeadSender,
 		"NewestFirst": testPushNewest, "Shares": testPushShares, "ClaimedOverflow": testPushClaimedOverflow,
 		"Expiry": testPushExpiry, "Request": testPushRequest, "Concurrent": testPushConcurrent,
+		"Endings": testPushEndings, "MatchEnds": testPushMatchEnds, "EarlierRelease": testPushOfEarlierRelease,
 	} {
 		t.Run(name, func(t *testing.T) {
 			db, ok := open(t).(claimsDatabase)
@@ -96,6 +97,7 @@ func testPushMessage(p *pushFixture) {
 	t := p.t
 	p.subscribe(p.ann, "a", "", now)
 	p.subscribe(p.bob, "b", "", now)
+	p.putPlace(p.bob, now)
 	want := presence.Alert{Kind: presence.PlaceAlert, User: p.bob.Public, On: true, TS: 7, Place: "home", Name: "Chez Zoé"}
 	located := want
 	located.Located, located.Accuracy = true, 5
@@ -204,9 +206,9 @@ func testPushRequest(p *pushFixture) {
 	p.enqueue(p.ann, p.bob, presence.SOSAlert, 1)
 	p.do(p.t, store.Remove, p.ann.ID, p.bob.ID)
 	p.do(p.t, store.Greet, p.user(p.t).ID, p.ann.ID)
-	for _, op := range []store.Op{store.Request, store.Remove, store.Greet, store.Remove, store.Request} {
+	for i, op := range []store.Op{store.Request, store.Remove, store.Greet, store.Remove, store.Request} {
 		p.do(p.t, op, p.bob.ID, p.ann.ID)
-		require.Equal(p.t, op != store.Request, p.due(false, now)[0].Withheld)
+		require.Equal(p.t, i > 0, p.due(false, now)[0].Withheld, "a later request revives nothing")
 		require.True(p.t, p.due(true, now)[0].Withheld, "a request does not release a former friend's alerts")
 	}
 	require.Len(p.t, p.drain(false), 1)
