@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -211,6 +212,24 @@ func TestOptOut_SilencesUnacceptedConversations(t *testing.T) {
 		q.reply(204, "kim", msg{"text": "yes?"})
 		q.reply(204, "max", msg{"text": "four"})
 		require.Equal(t, 1, notified())
+	})
+}
+
+func TestOptOut_DropsAQueuedNotificationOfAGreeting(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		var topics topicLog
+		var down atomic.Bool
+		tw.cfg.Push.NtfyServer = tw.serve(topics.unless(&down))
+		q := newFair(tw)
+		q.ask("kim", http.MethodPut, "/v1/me/push", msg{"ntfy": tw.cfg.Push.NtfyServer + "/kim"})
+		down.Store(true)
+		q.post(204, "max", "greet", "kim", nil)
+		q.wait(5 * time.Second)
+		q.kimStops()
+		down.Store(false)
+		q.ask("kim", http.MethodPost, "/v1/me/push/test", nil) // it waits behind the greeting
+		q.later(5 * time.Minute)
+		topics.await(t, "/kim 3 Notifications from Kith work")
 	})
 }
 

@@ -120,7 +120,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
-		May: []string{"store", "presence", "geo", "internal/fence", "internal/greeting", "internal/revision", "internal/testkit/revtest", "internal/trackerhome"},
+		May: []string{"store", "presence", "geo", "internal/fence", "internal/greeting", "internal/job", "internal/revision", "internal/testkit/revtest", "internal/trackerhome"},
 	},
 
 	{

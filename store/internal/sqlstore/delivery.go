@@ -37,7 +37,7 @@ type standing struct {
 	historyCleared presence.Millis // arrivals before this time have been deleted
 
 	requested bool // the user's friend request is open
-	conversed bool // both users still have the greeting
+	conversed bool // both users still have the greeting, and the recipient has not silenced it by an opt-out
 	accepted  bool // that greeting
 }
 
@@ -81,7 +81,7 @@ func (db *DB) selectStandings() string {
 		` + lastLift("'none'") + `, ` + lastLift("'area'") + `, ` + lastLift("'block', 'passive'") + `,
 		g.user IS NOT NULL, coalesce(g.rev, 0), coalesce(g.created, 0), coalesce((SELECT cleared FROM arrival_setting WHERE user = sender), 0),
 		coalesce((SELECT stranger = 0 FROM request WHERE asker = sender AND asked = viewer), false),
-		coalesce(c.user = viewer AND c.other = sender AND c.listed = 1 AND ` + twinOf + ` IS NOT NULL, false), coalesce(c.accepted, 0) = 1
+		coalesce(c.user = viewer AND c.other = sender AND c.listed = 1 AND c.muted = 0 AND ` + twinOf + ` IS NOT NULL, false), coalesce(c.accepted, 0) = 1
 	FROM batch` + db.lookedUp("user", "u", "u.id = sender") + db.lookedUp("user", "v", "v.id = viewer") +
 		db.lookedUpIfAny("friendship", "f", "f.user = sender AND f.friend = viewer") +
 		db.lookedUpIfAny("geofence", "g", "g.user = sender AND g.id = item") +
