@@ -43,13 +43,14 @@ type wishes struct {
 	when    time.Time
 	shares  map[string]grant // by friend; "" is everyone
 	blocked map[string]bool  // by the user, or the reverse
+	reverse map[string]bool  // the last block was by the other user
 	off     map[string]bool  // rooms
 
 	refused map[string]time.Time // by subject, until when a restriction that the store has refused applies
 }
 
 func (w wishes) frozen(when time.Time) wishes {
-	return wishes{when, maps.Clone(w.shares), maps.Clone(w.blocked), maps.Clone(w.off), maps.Clone(w.refused)}
+	return wishes{when, maps.Clone(w.shares), maps.Clone(w.blocked), maps.Clone(w.reverse), maps.Clone(w.off), maps.Clone(w.refused)}
 }
 
 // held reports whether a refused restriction applies. Then nobody may get a new position.
@@ -57,12 +58,20 @@ func (w wishes) held() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(w.refused)), w.when.Before)
 }
 
+// invitedBy has the viewers who have entered all rooms with an invite, and its creator.
+var invitedBy = map[string]string{"gus": "bob"}
+
 // allow returns what all of the viewers may know. room is "" outside rooms.
 func (w wishes) allow(viewers []string, room string) precision {
 	most := w.shares[""].at(w.when)
 	for _, v := range viewers {
 		if most = min(most, w.shares[v].at(w.when)); w.blocked[v] || w.off[room] {
 			return noPosition
+		}
+		if inviter := invitedBy[v]; inviter != "" {
+			if most = min(most, w.shares[inviter].at(w.when)); w.blocked[inviter] && !w.reverse[inviter] {
+				return noPosition
+			}
 		}
 	}
 	return most

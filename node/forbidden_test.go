@@ -33,6 +33,7 @@ type watcher struct {
 var watchers = []watcher{
 	{"bob", 0, append(joins(), msg{"type": "far", "on": true})},
 	{"fay", 50_000, []msg{{"type": "far", "on": true}}},
+	{"gus", 0, joins()}, // see invitedBy
 	{"ivy", 0, []msg{{"type": "far", "on": true}}},
 	{"rex", 0, joins()},
 	{"sam", 0, []msg{{"type": "strangers", "on": true, "for_s": 86_400}}},

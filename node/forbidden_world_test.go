@@ -74,7 +74,7 @@ func newAnnsDay(tw *town, seed uint64) *annsDay {
 			tw.t.Log("the events were:\n" + strings.Join(d.story, "\n"))
 		}
 	})
-	d.wishes = wishes{shares: map[string]grant{}, blocked: map[string]bool{}, off: map[string]bool{}, refused: map[string]time.Time{}}
+	d.wishes = wishes{shares: map[string]grant{}, blocked: map[string]bool{}, reverse: map[string]bool{}, off: map[string]bool{}, refused: map[string]time.Time{}}
 	d.findCells()
 	newTracker := func(uint64, time.Time) actors.Core { return tracker(d.tracked) }
 	tw.opt.Kinds = []Kind{{Spec: host.Spec{Kind: actors.FirstAppKind, Name: "tracker", New: newTracker}, Scope: Room}}
@@ -94,6 +94,7 @@ func newAnnsDay(tw *town, seed uint64) *annsDay {
 	olga := tw.user("olga")
 	olga.look("kept")
 	olga.hangUp()
+	d.enterWithInvites()
 	d.reconnectWatchers()
 	d.replaceLink()
 	d.choose("ann", append(joins(), msg{"type": "strangers", "on": true, "for_s": 86_400, "linger": seed%2 == 0})...)
@@ -101,6 +102,17 @@ func newAnnsDay(tw *town, seed uint64) *annsDay {
 		d.beginFaults(seed)
 	}
 	return d
+}
+
+func (d *annsDay) enterWithInvites() {
+	for user, inviter := range invitedBy {
+		s := d.tw.user(user)
+		for _, room := range annsRooms {
+			created := decodeAs[msg](d.tw.t, d.tw.ask(inviter, "POST", "/v1/rooms/"+room+"/invites", msg{}))
+			s.do("join", msg{"room": room, "invite": created["invite"]})
+		}
+		s.hangUp()
+	}
 }
 
 // findCells lists the cells in two rings around the watchers. A stranger learns only the ring.
@@ -356,7 +368,7 @@ func (d *annsDay) hideOffline(device *annsDevice) {
 func (d *annsDay) block(by, of string, on bool) {
 	other := map[bool]string{true: of, false: by}[by == "ann"]
 	if d.choose(by, msg{"type": "friend", "op": map[bool]string{true: "block", false: "unblock"}[on], "user": of}) {
-		d.blocks[[2]string{by, of}], d.blocked[other] = on, on
+		d.blocks[[2]string{by, of}], d.blocked[other], d.reverse[other] = on, on, by != "ann"
 	}
 	if !on && slices.Contains(annsFriends, other) {
 		d.tw.befriend("ann", other)

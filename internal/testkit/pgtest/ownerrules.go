@@ -97,6 +97,7 @@ var ownerRules = map[string]rule{
 		update: owners(room("r.room"), when("(r.room, r.user, r.hidden) NOT IN (SELECT o.room, o.user, o.hidden FROM old_rows o)", itsUser)),
 	},
 	"room_actor":    {needs: ofRoom, unlockedColumns: "version numbered state wake handled acted failed cause failure"},
+	"stay_inviter":  {needs: ofRoom},
 	"room_former":   {needs: ofRoom},
 	"room_erased":   {needs: ofRoom, unlockedDelete: true},
 	"invite":        {needs: ofRoom},

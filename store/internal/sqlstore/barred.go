@@ -57,6 +57,7 @@ func unbar(ctx context.Context, tx Tx, u store.User) error {
 	return execAll(ctx, tx, []any{int64(u.ID), former(u.Public)},
 		"INSERT INTO kept SELECT user, ?1, mode, until, then_mode FROM barred WHERE former = ?2 AND mode IS NOT NULL",
 		"UPDATE stranger_block SET other = ?1 WHERE former = ?2",
+		"UPDATE stay_inviter SET inviter = ?1 WHERE former = ?2",
 		"DELETE FROM barred WHERE former = ?2",
 	)
 }

@@ -102,6 +102,9 @@ func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []prese
 	if err := bar(ctx, tx, u); err != nil {
 		return e, err
 	}
+	if err := barLifts(ctx, tx, u); err != nil {
+		return e, err
+	}
 	if err := endRoomInvites(ctx, tx, id); err != nil {
 		return e, err
 	}

@@ -26,6 +26,9 @@ func (db *DB) Invite(ctx context.Context, id presence.RoomID, by presence.UserID
 		if err := r.membersOnly(by); err != nil {
 			return err
 		}
+		if _, err := r.chainFrom(by); err != nil { // nobody could use the invite
+			return err
+		}
 		if err := r.exec("DELETE FROM invite WHERE room = ? AND (until <= ? OR uses <= 0)", r.key(), int64(now)); err != nil {
 			return err
 		}
@@ -68,23 +71,30 @@ func (db *DB) RevokeInvites(ctx context.Context, id presence.RoomID, by presence
 }
 
 // use takes one use of an invite to the room, or gives ErrInvite.
-func (r *roomTx) use(secret store.Secret, now presence.Millis) (as presence.Role, err error) {
+func (r *roomTx) use(secret store.Secret, now presence.Millis) (as presence.Role, inviters []inviter, err error) {
+	var creator presence.UserID
 	err = r.tx.QueryRowContext(r.ctx, `UPDATE invite SET uses = uses - 1 WHERE room = ? AND secret = ? AND until > ? AND (uses IS NULL OR uses > 0)
-		RETURNING role`, r.key(), secret[:], int64(now)).Scan(&as)
-	if errors.Is(err, sql.ErrNoRows) {
-		return as, store.ErrInvite
+		RETURNING role, coalesce(creator, 0)`, r.key(), secret[:], int64(now)).Scan(&as, &creator)
+	if err == nil {
+		inviters, err = r.chainFrom(creator)
 	}
-	return as, err
+	if errors.Is(err, sql.ErrNoRows) || errors.Is(err, store.ErrForbidden) {
+		return as, nil, store.ErrInvite
+	}
+	return as, inviters, err
 }
 
 // GuestComes implements store.Invites.
 func (db *DB) GuestComes(ctx context.Context, g store.NewGuest, now presence.Millis) (s presence.Stay, err error) {
 	err = db.inRoom(ctx, ofUsers(), invitedTo, g.Invite[:], now, func(r *roomTx) error {
-		if _, err := r.use(g.Invite, now); err != nil {
+		_, inviters, err := r.use(g.Invite, now)
+		if err != nil {
 			return err
 		}
-		s, err = r.addGuest(g)
-		return err
+		if s, err = r.addGuest(g); err != nil {
+			return err
+		}
+		return r.addInviters(s.User, inviters)
 	})
 	if errors.Is(err, store.ErrNotFound) {
 		err = store.ErrInvite

@@ -26,6 +26,7 @@ type pair struct {
 	blocks       way            // a blocks b
 	blocked      way            // b blocks a
 	suspended    bool           // b is, so b's request is withheld
+	invited      bool           // see invitedInRoomOfPair
 
 	open, related int // a's open requests to known users; a's friends and requests. Read for Request and Greet.
 	prospect      *prospect
@@ -62,7 +63,7 @@ const selectPair = `SELECT
 	coalesce((SELECT 1 + stranger FROM request WHERE asker = ?2 AND asked = ?1), 0),
 	coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?1 AND other = ?2), 0),
 	coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = ?1), 0),
-	coalesce((SELECT suspended FROM user WHERE id = ?2), 0) <> 0
+	coalesce((SELECT suspended FROM user WHERE id = ?2), 0) <> 0, ` + invitedInRoomOfPair + `
 	FROM (SELECT 1) one LEFT JOIN friendship f ON f.user = ?1 AND f.friend = ?2`
 
 func (db *DB) selectLimits() string {
@@ -102,7 +103,7 @@ func relation(friends bool, asked, wasAsked, blocks way) presence.Relation {
 func (p *pair) read() Statement {
 	return Statement{selectPair, p.ids(), []any{
 		&p.a.Public, &p.b.Public, &p.friends, &p.mine.Mode, &p.mine.Until, &p.mine.Then, &p.theirs.Mode, &p.theirs.Until, &p.theirs.Then,
-		&p.asked, &p.wasAsked, &p.blocks, &p.blocked, &p.suspended,
+		&p.asked, &p.wasAsked, &p.blocks, &p.blocked, &p.suspended, &p.invited,
 	}}
 }
 

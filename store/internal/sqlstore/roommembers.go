@@ -23,6 +23,7 @@ func (db *DB) selectRestricting() string {
 		UNION SELECT user FROM blocked WHERE other ` + viewers + `
 		UNION SELECT other FROM blocked WHERE user ` + viewers + ` AND stranger = 0
 		UNION SELECT user FROM room_position WHERE room = ?2 AND viewer <> 0 AND viewer ` + viewers + `
+		UNION SELECT giver FROM (` + db.inheritedKept().toward(viewers) + `) inherited
 		) c WHERE ` + belongs("c.member")
 }
 

@@ -63,8 +63,13 @@ func (p *pair) hidden() [2]bool {
 // withdraw follows an operation on the pair. before is what hidden returned before it.
 func (p *pair) withdraw(before [2]bool, out *store.Outcome) error {
 	users, shares := [2]presence.UserID{p.a.ID, p.b.ID}, [2]presence.Share{out.A.Mine, out.B.Mine}
+	// A friend is exempt from the restrictions of their inviters.
+	exemption := p.invited && (out.Became || out.Ended)
 	for i, hidden := range p.hidden() {
-		if hidden == before[i] && (!out.Became || shares[i] == presence.Share{}) {
+		restrictedFriend := out.Became && shares[i] != presence.Share{}
+		// Even if b's block already hides a, the block by a is new to those whom b has invited.
+		ownBlock := i == 0 && p.blocks != 0
+		if hidden == before[i] && !restrictedFriend && !ownBlock && !exemption {
 			continue
 		}
 		w := withdrawal{user: users[i], viewer: users[1-i], rev: out.A.Rev, forGood: before[i] && !hidden}
@@ -210,15 +215,22 @@ func (db *DB) readMembers(ctx context.Context, key presence.RoomKey, peers map[p
 		if len(ids) == 0 {
 			return nil
 		}
-		return readAll(ctx, tx, Query{db.selectKeptCurbs(), []any{ids.json(), int64(key), int64(presence.None)}, func(row Row) error {
-			var c presence.Curb
-			if err := row.Scan(&c.From, &c.To, &c.Share.Mode, &c.Share.Until, &c.Share.Then); err != nil {
-				return err
-			}
+		var direct, inherited []presence.Curb
+		list := ids.json()
+		if err := readAll(ctx, tx,
+			collect(&direct, curbFields, db.selectKeptCurbs(), list, int64(key), int64(presence.None)),
+			collect(&inherited, curbFields, db.withBatch("id")+db.inheritedKept().from(db.among("SELECT id FROM batch")), list, int64(key)),
+		); err != nil {
+			return err
+		}
+		for _, c := range direct {
 			m := shown[c.From]
 			m.Curbs[c.To] = visibility.Tightest(m.Curbs[c.To], m.allowed(c.Share, now))
-			return nil
-		}})
+		}
+		for pair, shares := range sharesByPair(inherited) {
+			shown[pair[0]].inherit(pair[1], shares, now)
+		}
+		return nil
 	})
 	all := make([]presence.RoomMember, len(rows))
 	for i := range rows {

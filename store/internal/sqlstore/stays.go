@@ -111,11 +111,12 @@ func (r *roomTx) letIn(user presence.UserID, secret *store.Secret, now presence.
 		return err
 	}
 	role := presence.MemberRole
+	var inviters []inviter
 	switch {
 	case user == r.room.Owner: // who had left it when nobody else could own it
 	case secret != nil:
-		as, err := r.use(*secret, now)
-		if err != nil {
+		var as presence.Role
+		if as, inviters, err = r.use(*secret, now); err != nil {
 			return err
 		}
 		if !r.room.Open {
@@ -134,6 +135,11 @@ func (r *roomTx) letIn(user presence.UserID, secret *store.Secret, now presence.
 	}
 	if err := r.enrol(user, role); err != nil {
 		return err
+	}
+	if user != r.room.Owner {
+		if err := r.setInviters(u, inviters); err != nil {
+			return err
+		}
 	}
 	logChange(r.tx, store.Change{Joined: user})
 	return r.inherit(now)
@@ -193,6 +199,9 @@ func (r *roomTx) takeOut(user presence.UserID, now presence.Millis) error {
 		return err
 	}
 	if err := r.exec("DELETE FROM stay WHERE room = ? AND user = ?", r.key(), int64(user)); err != nil {
+		return err
+	}
+	if err := r.forgetInviters(user); err != nil {
 		return err
 	}
 	if user.Guest() {
@@ -326,7 +335,9 @@ const selectCurbs = `WITH shares (other, giver, taker, mode, until, then_mode) A
 
 // Curbs implements store.Served.
 func (db *DB) Curbs(ctx context.Context, key presence.RoomKey, user presence.UserID) ([]presence.Curb, error) {
-	return readRows(ctx, db, func(c *presence.Curb) []any {
-		return []any{&c.From, &c.To, &c.Share.Mode, &c.Share.Until, &c.Share.Then}
-	}, selectCurbs+selectLiftCurbs, int64(key), int64(user), presence.None)
+	return readRows(ctx, db, curbFields, selectCurbs+selectLiftCurbs+db.selectInheritedCurbs(), int64(key), int64(user), presence.None)
+}
+
+func curbFields(c *presence.Curb) []any {
+	return []any{&c.From, &c.To, &c.Share.Mode, &c.Share.Until, &c.Share.Then}
 }

@@ -141,6 +141,9 @@ func (db *DB) LiftBlock(ctx context.Context, id presence.UserID, block string, n
 		if p.known.entries == 1 && !p.known.named && p.blocks != knowing {
 			p.unblock(&p.blocks, p.a, p.b)
 			tx.later("DELETE FROM barred WHERE former = ? AND user = ? AND mode IS NULL AND stranger = 1", hash, int64(id))
+			if p.b.Public == "" {
+				tx.barLiftedBlock(id, hash, now)
+			}
 		}
 		if p.b.Public == "" {
 			return nil

@@ -82,6 +82,7 @@ var Tables = []Table{
 
 	{Name: "room", Users: "owner", ErasedBy: "leaveRooms", Compared: "id public created open until name capacity"},
 	{Name: "stay", Users: "user", ErasedBy: "leaveRooms", Compared: "room user role hidden here"},
+	{Name: "stay_inviter", Mentions: "peer inviter"},
 	{Name: "room_actor"},
 	{Name: "room_former", Users: "user"},
 	{Name: "room_erased"},
