@@ -190,7 +190,7 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, taken, now 
 	}
 	agrees := p.jumped && (geo.Distance(p.held, at) <= 500 || within(p.held, 3.5*t.cfg.MaxSpeed, since))
 	// After a restriction or beside an area, the actor may have believed held at once, and then measures from there.
-	leavesHeld := p.jumped && t.mayBelieveJump(p, now) && !within(p.held, t.cfg.MaxSpeed, since)
+	leavesHeld := p.jumped && p.turned != 0 && !within(p.held, t.cfg.MaxSpeed, since)
 	if !p.jumped {
 		p.sure, p.sureFor = p.at, 0
 	}
@@ -199,7 +199,8 @@ func (t *twin) reported(p *person, at geo.Point, coarse bool, since, taken, now 
 	}
 	if p.jumped = p.located && t.cfg.MaxSpeed > 0 && (leavesHeld || !agrees && !within(p.sure, t.cfg.MaxSpeed, p.sureFor)); p.jumped {
 		p.jumpedAt = now
-		if p.held = at; t.mayBelieveJump(p, now) {
+		// With leavesHeld, the model itself is unsure whether this fix confirms the previous one.
+		if p.held = at; leavesHeld || t.mayBelieveJump(p, now) {
 			p.mayBeAt = append(p.mayBeAt, at)
 		}
 		if p.heldUntil == 0 {
