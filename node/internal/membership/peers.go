@@ -23,11 +23,6 @@ func (o *Others) MixedCells() bool {
 	return slices.ContainsFunc(o.View().Others, func(m cluster.Member) bool { return m.Here() && m.CellM != o.cfg.CellM })
 }
 
-// Upgrading reports whether a member runs an earlier release.
-func (o *Others) Upgrading() bool {
-	return slices.ContainsFunc(o.View().Others, func(m cluster.Member) bool { return m.Here() && m.Outdated })
-}
-
 // Find returns the node of an instance that the location cache names. there: its users
 // may be online. sure: that is known; an instance later than all that gossip shows has
 // just begun.
