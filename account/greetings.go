@@ -31,6 +31,7 @@ type target struct {
 	shown    *presence.Stranger     // nil = the stranger has left the user's list
 	greeting *presence.Greeting     // set if the call names the sender of this greeting
 	listed   *greeting.Greeting     // the user's side of the greeting that the call names, or of that sender's
+	isBlock  bool                   // the call names an entry of the user's list of blocked strangers
 }
 
 // Greet implements ports.Strangers.
@@ -127,6 +128,9 @@ func (t *target) findGreeter(ctx context.Context, db store.Greetings, c ports.St
 			err = failed
 		}
 	}
+	if errors.Is(err, store.ErrNotFound) && c.Op == ports.OpReport {
+		err = t.findBlocked(ctx, db)
+	}
 	if errors.Is(err, store.ErrNotFound) {
 		return ports.ErrNoSuchStranger
 	}
@@ -207,6 +211,9 @@ func (s Strangers) block(ctx context.Context, db store.Greetings, t *target, the
 			return store.Change{}, err
 		}
 	}
+	if t.isBlock {
+		return store.Change{}, db.(blockLists).ReportBlock(ctx, t.Encounter, *report)
+	}
 	return db.BlockStranger(ctx, t.Encounter, alias, report)
 }
 
@@ -215,6 +222,8 @@ func (s Strangers) announce(ctx context.Context, change *store.Change, err, limi
 	switch {
 	case errors.Is(err, store.ErrTooMany):
 		return limit
+	case errors.Is(err, greeting.ErrReportLimit): // the block has committed
+		return cmp.Or(s.publish(ctx, change), err)
 	case err != nil:
 		return s.chosen(ctx, err)
 	}

@@ -3,6 +3,7 @@ package account
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -17,6 +18,27 @@ const maxEarlier = 10
 // profileHistory is a store that keeps former aliases and cards.
 type profileHistory interface {
 	StrangerProfiles(ctx context.Context, e store.Encounter) (all []presence.Meeting, looked, blocked presence.Millis, err error)
+}
+
+// blockLists is a store in which users can report the people whom they have blocked.
+type blockLists interface {
+	FindBlocked(ctx context.Context, user presence.UserID, public presence.PublicID) (presence.UserID, error)
+	FindBlock(ctx context.Context, user presence.UserID, block string) (other presence.UserID, alias string, err error)
+	ReportBlock(ctx context.Context, e store.Encounter, report store.StrangerEvent) error
+}
+
+// findBlocked resolves a public id that the user has blocked, or the id of an entry in the list of blocked strangers.
+func (t *target) findBlocked(ctx context.Context, db store.Greetings) (err error) {
+	lists, ok := db.(blockLists)
+	if !ok {
+		return store.ErrNotFound
+	}
+	if t.Other, err = lists.FindBlocked(ctx, t.User, presence.PublicID(t.ID)); !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	t.Other, t.greeting.Name, err = lists.FindBlock(ctx, t.User, t.ID)
+	t.isBlock = err == nil
+	return err
 }
 
 // profile is a stranger's alias and card.

@@ -65,7 +65,8 @@ type Greetings interface {
 	// Greeted returns the greeting that a user has received from another, or ErrNotFound.
 	Greeted(ctx context.Context, id presence.UserID, from presence.PublicID) (presence.UserID, presence.Greeting, error)
 	// BlockStranger blocks Other, and lists the block under name. It stores and queues report, unless that is
-	// nil or the entry has been reported.
+	// nil or the entry has been reported. Past the daily limit of reports, it stores only the block, and returns
+	// its Change with an error.
 	BlockStranger(ctx context.Context, e Encounter, name string, report *StrangerEvent) (Change, error)
 	// AliasSince returns a user's alias outside pools, or "" if it has changed since a time.
 	// Nodes no longer call it, because its result reveals the change.

@@ -14,6 +14,7 @@ import (
 // Limits.
 const (
 	MaxMessages     = 50 // of one greeting
+	ReportsPerDay   = 20 // different ids in 24 hours
 	ReportRetention = 90 * 24 * time.Hour
 )
 
@@ -25,6 +26,9 @@ var (
 	ErrNoRequest  = errors.New("the greeting has no friend request to accept")
 	ErrNoReplies  = errors.New("replies are turned off")
 )
+
+// ErrReportLimit refuses a report whose block has been stored.
+var ErrReportLimit = errors.New("the daily limit of reports is reached")
 
 // An id has the prefix that no user id may have, and is longer than a stranger id.
 var idForm = regexp.MustCompile(`^s~[A-Z2-7]{26}$`)

@@ -27,6 +27,9 @@ type conversationStore interface {
 	CloseGreeting(ctx context.Context, user presence.UserID, id string, now presence.Millis) error
 	Reports(ctx context.Context, created presence.Millis, id string, limit int, now presence.Millis) ([]greeting.Report, error)
 	CloseReport(ctx context.Context, id string) error
+	CloseReportsBy(ctx context.Context, reporter presence.UserID, now presence.Millis) (int, error)
+	ReportBlock(ctx context.Context, e store.Encounter, report store.StrangerEvent) error
+	FindBlocked(ctx context.Context, user presence.UserID, public presence.PublicID) (presence.UserID, error)
 	SetPools(ctx context.Context, user presence.UserID, pools presence.Pools) error
 }
 
@@ -42,7 +45,7 @@ func testConversations(t *testing.T, s *fixture, db store.Database) {
 		"GreetingBack": testGreetingBack, "Earlier": testRequestsOfEarlierReleases, "Suspension": testSuspendedSenders, "Erasure": testErasedAuthors,
 		"Expiry": testConversationExpiry, "Reports": testReports, "TimedMatches": testTimedMatches, "MatchEnd": testMatchEnd,
 		"ReplyEvents": testReplyEvents, "OptInIdentity": testOptInIdentity, "OptInShares": testOptInShares, "PoolRemoval": testPoolRemoval,
-		"RemovedMatch": testRemovedMatch,
+		"RemovedMatch": testRemovedMatch, "ReportsMerge": testReportsMerge, "ReportsAtOnce": testReportsAtOnce, "ReportLimit": testReportLimit,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := talk{strangers{s, db.(store.Greetings), t}, db.(conversationStore)}

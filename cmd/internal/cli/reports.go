@@ -4,18 +4,20 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
 	"unicode"
 
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 )
 
 type reportsCommand struct {
 	List  reportsListCommand  `cmd:"" default:"withargs" help:"List the open reports, newest first."`
-	Close reportsCloseCommand `cmd:"" help:"Delete a report."`
+	Close reportsCloseCommand `cmd:"" help:"Delete a report, or all that one user has filed."`
 }
 
 // Help shows examples.
@@ -103,26 +105,51 @@ func printable(text string) string {
 }
 
 type reportsCloseCommand struct {
-	ID string `arg:"" help:"The report's id, from kith reports."`
+	ID string `arg:"" optional:"" help:"The report's id, from kith reports."`
+	By string `placeholder:"USER" help:"Instead of one report, close all that this user has filed."`
 	nodeTarget
 }
 
 // Help shows examples.
 func (reportsCloseCommand) Help() string {
-	return `The reporter's block stays. Neither user is told.
+	return `The reporter's blocks stay. Nobody is told.
 
 ` + operatorHelp + `
 
-Example:
+Examples:
 
-  kith reports close $ID`
+  kith reports close $ID
+  kith reports close --by carla`
 }
 
-// Run deletes a report.
+// Run deletes a report, or those of one reporter.
 func (cmd *reportsCloseCommand) Run(c *console) error {
+	if (cmd.ID == "") == (cmd.By == "") {
+		return usageError{errors.New("name either one report or --by USER; kith reports lists both")}
+	}
+	if cmd.By != "" {
+		return cmd.closeBy(c)
+	}
 	if err := cmd.request(c, http.MethodDelete, "/v1/reports/"+url.PathEscape(cmd.ID), nil, nil); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(c.out, "Closed report %s.\n", cmd.ID)
+	return err
+}
+
+func (cmd *reportsCloseCommand) closeBy(c *console) error {
+	var result httpapi.ClosedReportsBody
+	err := cmd.request(c, http.MethodDelete, "/v1/reports?by="+url.QueryEscape(cmd.By), nil, &result)
+	if problem := new(edge.Problem); errors.As(err, &problem) && problem.Status == http.StatusMethodNotAllowed {
+		return errors.New("no report was closed, because this node is older than release 0.11; name an upgraded node with --url, or close each report by its id")
+	}
+	if err != nil {
+		return err
+	}
+	noun := "reports"
+	if result.Closed == 1 {
+		noun = "report"
+	}
+	_, err = fmt.Fprintf(c.out, "Closed %d %s by %s.\n", result.Closed, noun, cmd.By)
 	return err
 }

@@ -29,3 +29,9 @@ func TestReports_TextsCannotControlTheTerminal(t *testing.T) {
 	}
 	require.JSONEq(t, string(card), printable(string(card)), "--json stays valid")
 }
+
+func TestReports_CloseTakesAnIDOrAReporter(t *testing.T) {
+	for _, cmd := range []reportsCloseCommand{{}, {ID: "id", By: "ann"}} {
+		require.ErrorAs(t, cmd.Run(nil), new(usageError), "%+v", cmd)
+	}
+}

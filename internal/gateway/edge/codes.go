@@ -46,6 +46,7 @@ var portErrors = []struct {
 	{greeting.ErrNoRequest, wire.Conflict, "", "This greeting has no friend request for you to accept."},
 	{greeting.ErrNoReplies, wire.Forbidden, "", "Replies to greetings are turned off on this server."},
 	{ports.ErrGreetingLimit, wire.TooMany, "", "You can greet 20 people a day; try again tomorrow."},
+	{greeting.ErrReportLimit, wire.TooMany, "id", "The person is blocked, but the report was not stored. You can report 20 people a day; report this one tomorrow from your list of blocks."},
 	{ports.ErrLiftLimit, wire.TooMany, "", "You can lift five blocks a day; try again tomorrow."},
 	{ports.ErrNotFriend, wire.NotFound, "", "You can introduce only your own friends; GET /v1/me lists them."},
 	{ports.ErrNotFound, wire.NotFound, "", "No such user or request."},

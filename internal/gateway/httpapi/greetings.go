@@ -46,7 +46,7 @@ type StrangerBlockBody struct {
 }
 
 type strangerInput[T any] struct {
-	ID   string `path:"id" doc:"An id that the caller was shown within 48 hours, the id of a greeting, or the user of a greeting that the caller received. A block or a report also takes a friend, or the user of a friend request"`
+	ID   string `path:"id" doc:"An id that the caller was shown within 48 hours, the id of a greeting, or the user of a greeting that the caller received. A block or a report also takes a friend, or the user of a friend request. A report also takes a blocked user, or the id of a block"`
 	Body *T
 }
 
@@ -69,7 +69,9 @@ func (p *publicAPI) registerGreetings() {
 		func(ctx context.Context, in *strangerInput[ChoiceStamp]) (*struct{}, error) {
 			return p.callStranger(ctx, in.ID, ports.OpBlock, "", in.body())
 		})
-	huma.Register(p.api, operation("report-stranger", http.MethodPost, "/v1/strangers/{id}/report", "Report a stranger", "Blocks the stranger, stores a report with the messages of the two, and causes the webhook stranger.reported."),
+	huma.Register(p.api, operation("report-stranger", http.MethodPost, "/v1/strangers/{id}/report", "Report a stranger",
+		"Blocks the stranger, stores a report with the messages of the two, and causes the webhook stranger.reported. "+
+			"Limited to 20 ids in 24 hours. Past that limit, the block is still stored, and the response is 429 with the field id."),
 		func(ctx context.Context, in *strangerInput[StrangerReportBody]) (*struct{}, error) {
 			b := in.body()
 			if bad := wire.CheckText("reason", b.Reason, wire.MaxReason); bad != nil {

@@ -86,7 +86,7 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 		"POST /v1/me/links", "GET /v1/me/links", "DELETE /v1/me/links/{id}",
 		"PUT /v1/users/{a}/friends", "DELETE /v1/history", "DELETE /v1/users/{user}/history",
 		"POST /v1/strangers/{id}/greet", "GET /v1/me/greetings", "POST /v1/me/greetings/{id}/reply", "DELETE /v1/me/greetings/{id}",
-		"GET /v1/reports", "DELETE /v1/reports/{id}", "POST /v1/strangers/{id}/block", "POST /v1/strangers/{id}/report", "GET /v1/me/strangers/blocks", "DELETE /v1/me/strangers/blocks/{id}",
+		"GET /v1/reports", "DELETE /v1/reports", "DELETE /v1/reports/{id}", "POST /v1/strangers/{id}/block", "POST /v1/strangers/{id}/report", "GET /v1/me/strangers/blocks", "DELETE /v1/me/strangers/blocks/{id}",
 		"GET /in/{key}", "POST /in/{key}", "GET /v1/me/devices", "POST /v1/me/devices", "DELETE /v1/me/devices/{device}",
 		"GET /v1/users/{user}/devices", "POST /v1/users/{user}/devices", "DELETE /v1/users/{user}/devices/{device}",
 		"POST /v1/users/{user}/invites", "DELETE /v1/users/{user}/invites", "POST /v1/me/invites", "DELETE /v1/me/devices", "DELETE /v1/users/{user}/devices",

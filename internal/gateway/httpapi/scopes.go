@@ -34,8 +34,9 @@ var operationScopes = map[string]edge.Scopes{
 	// An invite gives all rights of the user. It does not need the scopes that are newer than it.
 	"invite-user": edge.AllScopes &^ (edge.ScopeDevices | edge.ScopePlaces | edge.ScopeReports),
 
-	"list-reports": edge.ScopeReports,
-	"close-report": edge.ScopeReports,
+	"list-reports":  edge.ScopeReports,
+	"close-report":  edge.ScopeReports,
+	"close-reports": edge.ScopeReports,
 
 	"list-user-places":  edge.ScopePlaces,
 	"put-user-place":    edge.ScopePlaces,

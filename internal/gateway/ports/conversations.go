@@ -31,6 +31,8 @@ type Reports interface {
 	List(ctx context.Context, cursor string) (page []greeting.Report, next string, err error)
 	// Close deletes a report. Errors: ErrNotFound.
 	Close(ctx context.Context, id string) error
+	// CloseBy deletes the reports that a user has filed, and returns their number. Errors: ErrNotFound.
+	CloseBy(ctx context.Context, reporter presence.PublicID) (int, error)
 }
 
 // Pools admits the browsers of invited users to pools of strangers.

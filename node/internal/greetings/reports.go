@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/greeting"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 // ReportStore is the part of the database that Reports needs.
@@ -19,6 +20,8 @@ type ReportStore interface {
 	Reports(ctx context.Context, created presence.Millis, id string, limit int, now presence.Millis) ([]greeting.Report, error)
 	CountReports(ctx context.Context, now presence.Millis) (int, error)
 	CloseReport(ctx context.Context, id string) error
+	CloseReportsBy(ctx context.Context, reporter presence.UserID, now presence.Millis) (int, error)
+	User(ctx context.Context, public presence.PublicID) (store.User, error)
 }
 
 // Reports implements ports.Reports. It also works while strangers are turned off.
@@ -52,4 +55,14 @@ func (r Reports) Count(ctx context.Context) (int, error) {
 // Close implements ports.Reports.
 func (r Reports) Close(ctx context.Context, id string) error {
 	return account.GatewayError(r.Store.CloseReport(ctx, id))
+}
+
+// CloseBy implements ports.Reports.
+func (r Reports) CloseBy(ctx context.Context, reporter presence.PublicID) (int, error) {
+	u, err := r.Store.User(ctx, reporter)
+	if err != nil {
+		return 0, account.GatewayError(err)
+	}
+	closed, err := r.Store.CloseReportsBy(ctx, u.ID, presence.Millis(r.Now().UnixMilli()))
+	return closed, account.GatewayError(err)
 }

@@ -50,7 +50,7 @@ func keepProfile(ctx context.Context, tx Tx, id presence.UserID, before *meeting
 
 // StrangerProfiles returns the recent aliases, cards and pools of e.Other, oldest first. Each was in
 // effect from the end of the previous one to its Until. looked is when e.User last looked at strangers,
-// and blocked is when e.User blocked e.ID. Either may be 0.
+// and blocked is when e.User blocked e.ID, which may be the id of the block itself. Either may be 0.
 func (db *DB) StrangerProfiles(ctx context.Context, e store.Encounter) (all []presence.Meeting, looked, blocked presence.Millis, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
 		all = nil
@@ -71,7 +71,7 @@ func (db *DB) StrangerProfiles(ctx context.Context, e store.Encounter) (all []pr
 		}
 		return tx.QueryRowContext(ctx, `SELECT coalesce((SELECT looked FROM meeting WHERE user = ?1 AND looked <> 0),
 				(SELECT max(last) FROM former_profile WHERE user = ?1 AND pool <> ?2), 0),
-			coalesce((SELECT created FROM stranger_block WHERE user = ?1 AND id = ?3), 0)`, int64(e.User), noPool, handleOf(e.ID)).Scan(&looked, &blocked)
+			coalesce((SELECT min(created) FROM stranger_block WHERE user = ?1 AND id IN (?3, ?4)), 0)`, int64(e.User), noPool, handleOf(e.ID), e.ID).Scan(&looked, &blocked)
 	})
 	return all, looked, blocked, err
 }

@@ -5,24 +5,17 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
-	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kith-nearby/kith/internal/greeting"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-// reportedMessages is how many of the latest messages a report has.
-const reportedMessages = 2 * greeting.MaxMessages
-
-// partyTexts is the column report_party.texts: all that one user has contributed to a report.
-type partyTexts struct {
-	Reason, Name, Card, Text, Earlier string                   `json:",omitempty"`
-	Messages                          map[int]greeting.Message `json:",omitempty"` // by their place among those of both
-}
+// expiryMargin keeps additions out of a report that the cleanup, which takes no locks, may be deleting.
+const expiryMargin = presence.Millis(time.Minute / time.Millisecond)
 
 // exchangedMessages returns the latest messages between a and b as a has them, oldest first.
 func (p *pair) exchangedMessages() (all []greeting.Message, err error) {
@@ -46,30 +39,33 @@ func (p *pair) exchangedMessages() (all []greeting.Message, err error) {
 	return all[max(len(all)-reportedMessages, 0):], nil
 }
 
-// report stores a's report of b with their messages, and queues it for webhooks.
+// report adds a's report of b to their open one, or stores a new one. It queues e for webhooks with their messages.
 func (p *pair) report(e store.StrangerEvent) error {
 	messages, err := p.exchangedMessages()
 	if err != nil {
 		return err
 	}
-	parties := [2]partyTexts{{Messages: map[int]greeting.Message{}}, {Messages: map[int]greeting.Message{}}} // the reporter's first
 	users := [2]store.UserRef{p.a, p.b}
 	var published []greeting.ReportedMessage
-	for i, m := range messages {
-		author := bit(!m.Mine)
-		parties[author].Messages[i] = greeting.Message{Text: m.Text, TS: m.TS}
-		published = append(published, greeting.ReportedMessage{From: users[author].Public, Text: m.Text, TS: m.TS})
+	for _, m := range messages {
+		published = append(published, greeting.ReportedMessage{From: users[bit(!m.Mine)].Public, Text: m.Text, TS: m.TS})
 		if !m.Mine {
 			e.Text = cmp.Or(e.Text, m.Text)
 		}
 	}
-	parties[0].Reason = e.Reason
-	parties[1].Name, parties[1].Card, parties[1].Text, parties[1].Earlier = e.Name, e.Card, e.Text, e.Earlier
-	id := strings.ToLower(rand.Text()[:16])
-	p.tx.later("INSERT INTO report (id, created) VALUES (?, ?)", id, int64(p.now))
-	for reported, texts := range parties {
-		body, _ := json.Marshal(texts) // cannot fail: text and numbers
-		p.tx.later("INSERT INTO report_party (report, reported, user, texts) VALUES (?, ?, ?, ?)", id, reported, int64(users[reported].ID), string(body))
+	id, texts, err := p.openReport()
+	if err != nil {
+		return err
+	}
+	if id == "" {
+		id = strings.ToLower(rand.Text()[:16])
+		p.tx.later("INSERT INTO report (id, created) VALUES (?, ?)", id, int64(p.now))
+	}
+	texts.add(&e, messages)
+	for reported := range texts {
+		body, _ := json.Marshal(&texts[reported]) // cannot fail: text and numbers
+		p.tx.later(`INSERT INTO report_party (report, reported, user, texts) VALUES (?1, ?2, ?3, ?4)
+			ON CONFLICT (report, reported) DO UPDATE SET texts = ?4`, id, reported, int64(users[reported].ID), string(body))
 	}
 	if len(published) > 1 { // a single greeting is the event's text, or the reporter's own
 		body, _ := json.Marshal(published) // likewise
@@ -79,6 +75,23 @@ func (p *pair) report(e store.StrangerEvent) error {
 		p.publishStranger(&e)
 	}
 	return nil
+}
+
+// openReport returns a's open report of b, or the id "". Release 0.10 may have stored several; it takes the newest.
+func (p *pair) openReport() (id string, texts reportTexts, err error) {
+	var stored [2]string
+	read := Statement{
+		`SELECT r.id, mine.texts, theirs.texts FROM report_party mine
+		JOIN report_party theirs ON theirs.report = mine.report AND theirs.reported = 1 JOIN report r ON r.id = mine.report
+		WHERE mine.user = ?1 AND mine.reported = 0 AND theirs.user + 0 = ?2 AND r.created + 0 > ?3 ORDER BY r.created + 0 DESC, r.id DESC LIMIT 1`,
+		p.ids(reportExpiry(p.now + expiryMargin)),
+		[]any{&id, &stored[0], &stored[1]},
+	}
+	if err := read.run(p.ctx, p.tx); err != nil || id == "" {
+		return "", texts, err
+	}
+	texts, err = decodeReportTexts(stored)
+	return id, texts, err
 }
 
 // reportExpiry returns the time up to which reports have expired.
@@ -107,18 +120,13 @@ func scanReport(row Row) (r greeting.Report, err error) {
 	if err := row.Scan(&r.ID, &r.Created, &r.By, &stored[0], &r.User, &stored[1]); err != nil {
 		return r, err
 	}
-	var parties [2]partyTexts
-	messages := map[int]greeting.ReportedMessage{}
-	for i, author := range [2]presence.PublicID{r.By, r.User} {
-		if json.Unmarshal([]byte(stored[i]), &parties[i]) != nil { // the decoder's error may quote a text
-			return r, errors.New("store: the texts of a report are malformed")
-		}
-		for place, m := range parties[i].Messages {
-			messages[place] = greeting.ReportedMessage{From: author, Text: m.Text, TS: m.TS}
-		}
+	parties, err := decodeReportTexts(stored)
+	if err != nil {
+		return r, err
 	}
-	for _, place := range slices.Sorted(maps.Keys(messages)) {
-		r.Messages = append(r.Messages, messages[place])
+	authors := [2]presence.PublicID{r.By, r.User}
+	for _, m := range parties.messages() {
+		r.Messages = append(r.Messages, greeting.ReportedMessage{From: authors[bit(!m.Mine)], Text: m.Text, TS: m.TS})
 	}
 	reported := &parties[1]
 	r.Reason, r.Name, r.Card, r.Text, r.Earlier = parties[0].Reason, reported.Name, reported.Card, reported.Text, reported.Earlier
@@ -136,4 +144,15 @@ func (db *DB) CloseReport(ctx context.Context, id string) error {
 	return db.update(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		return found(tx.QueryRowContext(ctx, "DELETE FROM report WHERE id = ? RETURNING 1", id).Scan(new(int)))
 	})
+}
+
+// CloseReportsBy deletes the open reports that a user has filed, and returns their number.
+func (db *DB) CloseReportsBy(ctx context.Context, reporter presence.UserID, now presence.Millis) (closed int, err error) {
+	err = db.update(ctx, allAccounts, func(ctx context.Context, tx Tx) error { // the lock of CloseReport
+		ids, err := ScanColumn[string](ctx, tx, `DELETE FROM report WHERE created + 0 > ?2
+			AND id IN (SELECT report FROM report_party WHERE user = ?1 AND reported = 0) RETURNING id`, int64(reporter), reportExpiry(now))
+		closed = len(ids)
+		return err
+	})
+	return closed, err
 }

@@ -1,8 +1,12 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
+	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/greeting"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -51,8 +55,10 @@ func (db *DB) BlockStranger(ctx context.Context, e store.Encounter, name string,
 	c := strangerChoice(ctx, e.User, handle, true)
 	m := p.member(db, store.Shun, new(store.Outcome))
 	p.published = db.hasQueue(friendshipQueue)
-	var reported bool
-	m.reads = append(m.reads, Statement{"SELECT reported = 1 FROM stranger_block WHERE user = ? AND id = ?", []any{int64(e.User), handle}, []any{&reported}})
+	f := &filing{handle: handle}
+	if report != nil {
+		m.reads = append(m.reads, f.read(p))
+	}
 	shun := m.do
 	m.do = func(ctx context.Context, tx *loggedTx) error {
 		if p.ctx, p.tx = ctx, tx; p.a.Public == "" {
@@ -71,20 +77,56 @@ func (db *DB) BlockStranger(ctx context.Context, e store.Encounter, name string,
 		p.setNamed(named)
 		tx.later("INSERT INTO stranger_block (user, other, id, former, name, created, named) VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
 			p.ids(handle, former(p.b.Public), name, int64(e.Now), bit(named))...)
-		if err := p.closeBlocked(e.ID); err != nil || p.b.Public == "" {
+		if err := p.closeBlocked(e.ID); err != nil {
 			return err
 		}
-		if report != nil && !reported {
-			tx.later("UPDATE stranger_block SET reported = 1 WHERE user = ? AND id = ?", int64(e.User), handle)
-			if err := p.report(*report); err != nil {
+		if report != nil {
+			if err := f.file(p, *report); err != nil {
 				return err
 			}
+		}
+		if p.b.Public == "" {
+			return nil
 		}
 		p.known = acquaintance{} // this is no block by public id
 		return shun(ctx, tx)
 	}
 	err := db.submit(c.context(), m)
-	return p.change, err
+	// The first attempt has stored only its block, so its repeat must not look like a success.
+	if wasRefused := f.listed && !f.reported; wasRefused && errors.Is(err, fence.ErrRepeated) {
+		return store.Change{}, greeting.ErrReportLimit
+	}
+	return p.change, cmp.Or(err, f.refusal)
+}
+
+// FindBlock returns the person and the alias of an entry in a user's list of blocked strangers, or store.ErrNotFound.
+func (db *DB) FindBlock(ctx context.Context, user presence.UserID, block string) (other presence.UserID, alias string, err error) {
+	type entry struct {
+		other presence.UserID
+		alias string
+	}
+	e, err := lookUpOne(ctx, db, func(e *entry) []any { return []any{&e.other, &e.alias} },
+		"SELECT other, name FROM stranger_block WHERE user = ? AND id = ?", int64(user), CleanText(block))
+	return e.other, e.alias, err
+}
+
+// FindBlocked returns a person whom a user has blocked by public id, or store.ErrNotFound.
+// It ignores blocks of strangers, or it would confirm a guess at who they are.
+func (db *DB) FindBlocked(ctx context.Context, user presence.UserID, public presence.PublicID) (presence.UserID, error) {
+	return lookUpOne(ctx, db, func(id *presence.UserID) []any { return []any{id} },
+		"SELECT other FROM blocked WHERE user = ? AND other = (SELECT id FROM user WHERE public = ?) AND stranger = 0", int64(user), string(public))
+}
+
+// ReportBlock reports the entry e.ID of a user's list of blocked strangers. Errors: store.ErrNotFound, greeting.ErrReportLimit.
+func (db *DB) ReportBlock(ctx context.Context, e store.Encounter, report store.StrangerEvent) error {
+	p, f := pairOf(e), &filing{handle: CleanText(e.ID)}
+	err := db.submit(ctx, &member{scope: ofUsers(e.User, e.Other), reads: []Statement{p.read(), f.read(p)}, do: func(ctx context.Context, tx *loggedTx) error {
+		if p.ctx, p.tx = ctx, tx; !f.listed {
+			return store.ErrNotFound
+		}
+		return f.file(p, report)
+	}})
+	return cmp.Or(err, f.refusal)
 }
 
 // closeBlocked closes the greetings that a knows by the id that a blocks.
@@ -112,8 +154,7 @@ func (db *DB) StrangerBlocks(ctx context.Context, id presence.UserID) (all []sto
 // LiftBlock implements store.Greetings.
 func (db *DB) LiftBlock(ctx context.Context, id presence.UserID, block string, now presence.Millis) (store.Change, error) {
 	block = CleanText(block)
-	other, err := lookUpOne(ctx, db, func(id *presence.UserID) []any { return []any{id} },
-		"SELECT other FROM stranger_block WHERE user = ? AND id = ?", int64(id), block)
+	other, _, err := db.FindBlock(ctx, id, block)
 	if err != nil {
 		return store.Change{}, err
 	}
