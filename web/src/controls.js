@@ -43,6 +43,12 @@ export function Dialog({ label, onClose, children }) {
   return html`<dialog ref=${dialog} aria-label=${label} onClose=${onClose} onClickCapture=${close}>${children}</dialog>`;
 }
 
+/** Focuses the list if the control that opened a closed dialog is gone. @param {HTMLDialogElement | null} dialog */
+export function refocusAfter(dialog) {
+  const lost = document.activeElement === document.body || dialog?.contains(document.activeElement);
+  if (lost) document.getElementById("tab-panel")?.focus({ preventScroll: true });
+}
+
 /**
  * A value with a button that copies it.
  * @param {{label: string, value: string, children?: unknown}} props children replace the plain text

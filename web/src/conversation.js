@@ -80,7 +80,7 @@ function Conversation({ live, greeting }) {
       <${Messages} live=${live} greeting=${greeting} />
       <${Reply} live=${live} greeting=${greeting} />
       ${friend && html`<p class="sub">You are friends with <b><bdi>${live.nameOf(friend)}</bdi></b>.</p><${MatchShare} live=${live} user=${friend} />`}
-      ${!user && html`<p class="sub">If ${sent ? "they" : "you"} accept, ${matchTerms(live)}</p>`}
+      ${!user && html`<p class="sub">If ${sent ? "they" : "you"} accept, ${matchTerms(live, greeting)}</p>`}
       <${Answers} live=${live} greeting=${greeting} /></div>`}
   </li>`;
 }

@@ -69,6 +69,8 @@ export class Discovery {
   #received = new Map();
   /** The last person whom the user chose to block. @type {{id: string, name?: string} | undefined} */
   #blocking;
+  /** @type {number | undefined} */
+  #optInEnd;
   #reads = 0;
   #live;
 
@@ -93,7 +95,10 @@ export class Discovery {
   }
 
   /** @param {Events["strangers"]} strangers */
-  onStrangers({ on, pool }) {
+  onStrangers({ on, pool, until }) {
+    // Each greeting says whether its opt-in still lasts.
+    if (on && until !== this.#optInEnd) void this.#live.greetings.read();
+    this.#optInEnd = until;
     if (on) this.lastPool = pool || undefined;
     this.#live.emit("change");
   }
@@ -118,6 +123,7 @@ export class Discovery {
   /** @param {string} id That of a stranger or a greeting, or the user of a request. @param {string} [name] */
   block(id, name) {
     this.#blocking = { id, name };
+    this.#live.set({ parting: { name: aliasOf({ name }), hidesInRooms: true } });
     this.#live.awake().stranger("block", id).catch((error) => this.#live.choices.report(error));
   }
 
@@ -127,12 +133,24 @@ export class Discovery {
     this.#live.emit("change");
   }
 
-  /** @param {string} id @param {string} reason */
-  async report(id, reason) {
+  /**
+   * Blocks and reports a person. Returns false if the daily limit of reports has allowed only the block.
+   * @param {{id: string, name: string}} person @param {string} reason
+   */
+  async report({ id, name }, reason) {
+    const live = this.#live;
+    const wasBlocked = this.blocked.has(id) || this.blocks.some((block) => block.id === id) || live.mine.blocked?.has(id);
+    const knownByName = live.mine.friends?.has(id) || this.otherRequests.includes(id);
     this.#blocking = undefined;
-    await this.#live.awake().reportStranger(id, reason);
-    this.#live.emit("say", "Your report is sent, and the person is blocked.");
+    const sent = await live.awake().reportStranger(id, reason).then(() => true, (/** @type {{code?: string, field?: string}} */ error) => {
+      // The limit on the rate of calls has the same code, but no field, and blocks nobody.
+      if (error.code === "too_many" && error.field === "id") return false;
+      throw error;
+    });
+    if (sent) live.emit("say", "Your report is sent, and the person is blocked.");
+    if (!wasBlocked) live.set({ parting: { user: knownByName ? id : undefined, name, hidesInRooms: true } });
     await this.#onBlocked(id);
+    return sent;
   }
 
   /** @param {StrangerBlock} block */

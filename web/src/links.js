@@ -69,7 +69,7 @@ async function share(url) {
   }
 }
 
-/** Returns the button for the map, and the bar for the panel. @param {Live} live */
+/** Returns the button for the map, the bar for the panel, the active links and the function that ends one. @param {Live} live */
 export function useFollowLinks(live) {
   const { active, apply } = useLinks(live);
   const [urls, setURLs] = useState(/** @type {Record<string, string>} */ ({})); // the server cannot repeat them
@@ -101,7 +101,7 @@ export function useFollowLinks(live) {
   const button = !live.me.guest && html`<button class="float share-link" id="share-link" onClick=${() => create(hourS)}>
       <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 15V3M8 7l4-4 4 4M7 11H5v10h14V11h-2" /></svg>Share for 1 hour<span class="hidden">: create a link to your live location</span></button>
     ${open && html`<${List} live=${live} links=${active} urls=${urls} error=${error} onCreate=${create} onEnd=${end} onClose=${() => setOpen(false)} />`}`;
-  return { button, bar: active.length > 0 && html`<${Bar} live=${live} links=${active} onOpen=${() => setOpen(true)} onEnd=${end} />` };
+  return { active, end, button, bar: active.length > 0 && html`<${Bar} live=${live} links=${active} onOpen=${() => setOpen(true)} onEnd=${end} />` };
 }
 
 /** @param {Live} live @param {FollowLink[]} links */

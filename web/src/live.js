@@ -54,6 +54,8 @@ export class Live {
     this.onNetwork = (e) => this.set({ offlineAt: e.type === "offline" ? Date.now() : Infinity });
     for (const type of ["online", "offline"]) addEventListener(type, this.onNetwork);
     this.roomEnd = ""; // why the user is no longer in a room, until dismissed
+    /** The person whom the user has just removed, blocked or hidden from. @type {import("./remaining.js").Parting | undefined} */
+    this.parting = undefined;
     this.fullRooms = new Set(); // the ids of the rooms in which the user waits for a seat
     this.onVisibility = () => {
       this.client.setBackground(document.hidden);
@@ -384,12 +386,14 @@ export class Live {
   /**
    * Shares so from now on; until by this device's clock or as the server gave it, 0 = no end;
    * then = the mode after it. The server's `me` message says what came of it.
+   * @param {string} user @param {string} mode @param {number} [until] @param {string} [then]
    */
   async share(user, mode, until = 0, then = undefined) {
     const was = this.wanted(user);
     if (was && !was.until && was.mode !== mode) this.before.set(user, was.mode);
     const share = { ...(user ? { user } : {}), mode, ...(until ? { until, then } : {}) };
     this.chosen.set(user, share);
+    if (user && mode === "none" && was?.mode !== "none") this.set({ parting: { user, name: this.nameOf(user), hidesInRooms: true } });
     const client = this.awake();
     let off;
     const told = new Promise((resolve) => (off = client.on("me", resolve)));

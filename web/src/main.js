@@ -17,6 +17,7 @@ import { Banner, Chip } from "./link.js";
 import { useFollowLinks } from "./links.js";
 import { Live } from "./live.js";
 import { KithMap } from "./map.js";
+import { LastingMatchesBar } from "./match.js";
 import { Another, Me } from "./me.js";
 import { MyPlaces, reveal, usePlaces } from "./myplaces.js";
 import { Nodes } from "./nodes.js";
@@ -28,6 +29,7 @@ import { paced } from "./paced.js";
 import { Pin } from "./pin.js";
 import { forgetNtfy, leaveNtfy } from "./ntfy.js";
 import { forgetPush, isLost, unsubscribe } from "./push.js";
+import { RemainingDialog } from "./remaining.js";
 import { ReportDialog } from "./report.js";
 import { RoomsBar } from "./roomprivacy.js";
 import { Rooms } from "./rooms.js";
@@ -184,6 +186,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
         <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} /></header>
         ${config.nodes && html`<${Nodes} live=${live} />`}
         <${StrangersBar} live=${live} />
+        <${LastingMatchesBar} live=${live} />
         ${links.bar}
         ${tab !== "rooms" && html`<${RoomsBar} live=${live} onOpen=${() => openTab("rooms")} />`}
         <div key=${tab} class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${tab}`} tabindex="0">
@@ -205,6 +208,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
       </section>
     </main>
     ${reporting && html`<${ReportDialog} key=${reporting.id} live=${live} person=${reporting} />`}
+    ${live.parting && !reporting && html`<${RemainingDialog} key=${live.parting} live=${live} parting=${live.parting} links=${links.active} onEndLink=${links.end} />`}
     <div class="hidden" id="said" role="status" aria-live="polite">${said.sentence}</div>`;
 }
 

@@ -1,6 +1,6 @@
 // Reporting a person to the operator.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useRequest } from "./controls.js";
+import { refocusAfter, useRequest } from "./controls.js";
 import { html } from "./html.js";
 
 /** @import { FieldEvent, Live } from "./types.js" */
@@ -18,20 +18,28 @@ export function ReportButton({ live, id, name }) {
 export function ReportDialog({ live, person: { id, name } }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const [reason, setReason] = useState("");
+  const [limited, setLimited] = useState(false);
   const { busy, error, run } = useRequest();
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  useLayoutEffect(() => void (limited && dialog.current?.querySelector("button")?.focus()), [limited]); // the form is gone
   const close = () => dialog.current?.close();
   const onClose = () => {
     live.discovery.setReporting(undefined);
-    if (document.activeElement === document.body) document.getElementById("tab-panel")?.focus({ preventScroll: true }); // the row is gone
+    refocusAfter(dialog.current);
   };
   /** @param {Event} e */
   const submit = (e) => {
     e.preventDefault();
-    run(() => live.discovery.report(id, reason.trim()).then(close, (/** @type {{code?: string}} */ error) => {
+    run(() => live.discovery.report({ id, name }, reason.trim()).then((sent) => (sent ? close() : setLimited(true)), (/** @type {{code?: string}} */ error) => {
       throw error.code === "not_found" ? new Error("This person can no longer be reported here. Contact the operator of this service.") : error;
     }));
   };
+  if (limited) {
+    return html`<dialog ref=${dialog} aria-label=${`Report ${name}`} onClose=${onClose}><div id="report-limit">
+      <p role="alert"><b><bdi>${name}</bdi> is blocked, but your report was not sent.</b> You can report 20 people a day.
+        Report them tomorrow under Discover, Blocked, or contact the operator of this service.</p>
+      <div class="buttons"><button class="primary" onClick=${close}>Close</button></div></div></dialog>`;
+  }
   return html`<dialog ref=${dialog} aria-label=${`Report ${name}`} onClose=${onClose}><form onSubmit=${submit}>
     <p><b>Report <bdi>${name}</bdi>?</b> This blocks them, and tells the operator of this service who you both are and what you wrote to each other in a greeting.</p>
     <div class="field"><label for="report-reason">What happened?</label>

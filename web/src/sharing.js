@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { isShare } from "./choices.js";
 import { config } from "./config.js";
 import { html } from "./html.js";
+import { optInEnd } from "./matchshare.js";
 import { ReportButton } from "./report.js";
 
 const modes = [
@@ -50,6 +51,13 @@ export function Sharing({ live, user }) {
   const less = user && modes.findIndex(([m]) => m === all) > modes.findIndex(([m]) => m === share.mode);
   const offered = modes.filter(([m]) => user || m !== "none"); // a switch hides from everyone
   const hiding = !user && mode === "none";
+  const choose = (m) => {
+    // A share with a match that begins during Discover ends with it, until the user chooses another duration.
+    const expired = hasEnd(wanted) && !until;
+    const begins = m !== "none" && (expired ? then : mode) === "none";
+    const optIn = begins ? optInEnd(live, user) : 0;
+    return optIn ? live.share(user, m, optIn, "none") : live.share(user, m, until, until ? then : undefined);
+  };
   // For a while is a change from how it was, and it will be so again.
   const last = (ms) => live.share(user, mode, ms ? Date.now() + ms : 0, ms ? (before === mode ? "none" : before) : undefined);
   return html`
@@ -57,7 +65,7 @@ export function Sharing({ live, user }) {
       <legend>${user ? `Sharing with ${live.nameOf(user)}` : hiding ? "Stop hiding and share your location" : "What others can see"}</legend>
       <div class="segments">
         ${offered.map(([m, label, what]) => html`<label key=${m} class="segment" title=${what}>
-          <input type="radio" name=${`share-${user}`} value=${m} checked=${mode === m} onChange=${() => live.share(user, m, until, until ? then : undefined)} /><span>${label}</span></label>`)}
+          <input type="radio" name=${`share-${user}`} value=${m} checked=${mode === m} onChange=${() => choose(m)} /><span>${label}</span></label>`)}
       </div>
       ${hiding && html`<div class="sub stay-hidden">Or stay hidden</div>`}
       <div class="until">
@@ -72,12 +80,19 @@ export function Sharing({ live, user }) {
 
 export function EndFriendship({ live, user }) {
   const [sure, setSure] = useState(false);
+  const end = (op) => {
+    // In rooms, the share with a former friend still applies.
+    const { mode, until, then = "none" } = live.wanted(user) ?? {};
+    const staysHidden = mode === "none" && (!until || then === "none");
+    live.set({ parting: { user, name: live.nameOf(user), hidesInRooms: op === "block" || staysHidden } });
+    live.friend(op, user);
+  };
   return html`<div class="buttons">
       ${!sure && html`<button class="plain" onClick=${() => setSure(true)}>Remove friend…</button>
         <${ReportButton} live=${live} id=${user} name=${live.nameOf(user)} />`}
       ${sure && html`
-        <button class="danger" onClick=${() => live.friend("remove", user)}>Remove</button>
-        <button class="danger" onClick=${() => live.friend("block", user)}>Block</button>
+        <button class="danger" onClick=${() => end("remove")}>Remove</button>
+        <button class="danger" onClick=${() => end("block")}>Block</button>
         <button class="plain" onClick=${() => setSure(false)}>Cancel</button>`}
     </div>`;
 }

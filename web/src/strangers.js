@@ -146,7 +146,8 @@ function Blocks({ live }) {
     <p class="sub">You and these people cannot see or greet each other. You can unblock five a day.</p>
     <ul class="rows">${discovery.blocks.map((block) => html`<li class="asked" key=${block.id}>
       <span class="who"><bdi class="name">${aliasOf(block)}</bdi><span class="sub">${new Date(block.created).toLocaleString([], { dateStyle: "medium", timeStyle: "short" })}</span></span>
-      <button class="plain" onClick=${() => discovery.unblock(block)}>Unblock<span class="hidden"> ${aliasOf(block)}</span></button></li>`)}</ul>
+      <button class="plain" onClick=${() => discovery.unblock(block)}>Unblock<span class="hidden"> ${aliasOf(block)}</span></button>
+      <${ReportButton} live=${live} id=${block.id} name=${aliasOf(block)} /></li>`)}</ul>
   </details>`;
 }
 

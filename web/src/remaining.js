@@ -1,0 +1,78 @@
+// What a person can still get after the user has removed, blocked or hidden from them. Rooms and
+// follow links are choices of their own, so they stay until the user ends them.
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { refocusAfter } from "./controls.js";
+import { html } from "./html.js";
+import { Unconfirmed } from "./unconfirmed.js";
+
+/** @import { FollowLink, Room } from "../../sdk/js/kith.js" */
+/** @import { Live } from "./types.js" */
+/**
+ * @typedef {object} Parting
+ * @property {string} [user] Absent for a stranger.
+ * @property {string} name
+ * @property {boolean} hidesInRooms Whether the choice also hides the user's position from that person in rooms.
+ */
+
+/**
+ * A stranger gets all of the user's rooms, because a selection would reveal which member the stranger is.
+ * @param {Live} live @param {Parting} parting
+ */
+const roomsWith = (live, { user }) => [...live.client.rooms.values()].filter((room) => !user || room.peers.has(user) || room.absent.has(user));
+
+/** @param {Parting} parting @param {number} rooms */
+function aboutRooms({ user, hidesInRooms }, rooms) {
+  const these = rooms > 1 ? "these rooms" : "this room";
+  if (!user) return `If they are in ${rooms > 1 ? "one of " : ""}${these}, they lose your location there, but still see your name and messages.`;
+  if (hidesInRooms) return `They are in ${these} with you. They lose your location there, but still see your name and messages.`;
+  return `They are in ${these} with you. Removing a friend does not hide your location there.`;
+}
+
+/**
+ * It opens only if something remains.
+ * @param {{live: Live, parting: Parting, links: FollowLink[], onEndLink: (id: string) => Promise<void>}} props
+ */
+export function RemainingDialog({ live, parting, links, onEndLink }) {
+  const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  const title = useRef(/** @type {HTMLElement | null} */ (null));
+  const rooms = roomsWith(live, parting);
+  const remains = rooms.length + links.length > 0;
+  const [opens] = useState(remains);
+  const onClose = () => {
+    live.set({ parting: undefined });
+    if (opens) refocusAfter(dialog.current);
+  };
+  /** No button has the focus, so that a repeated Enter ends nothing. */
+  const focusTitle = () => title.current?.focus({ preventScroll: true });
+  useLayoutEffect(() => {
+    if (!opens) return onClose();
+    dialog.current?.showModal();
+    focusTitle();
+  }, []);
+  if (!opens) return null;
+  /** The pressed button disappears. @param {() => Promise<unknown>} action */
+  const press = (action) => () => {
+    focusTitle();
+    action().catch((error) => live.choices.report(error));
+  };
+  /** @param {Room} room */
+  const roomRow = ({ room, name, hidden }) => html`<li key=${room} data-room=${room}>
+    <span class="who"><bdi class="name">${name || room}</bdi>${hidden && html`<span class="sub">Your location is off here</span>`}
+      <${Unconfirmed} live=${live} about=${(/** @type {{room?: string}} */ message) => message.room === room} /></span>
+    ${!hidden && html`<button class="plain hide" onClick=${press(() => live.awake().room("position", { room, on: false }))}>Hide me<span class="hidden"> in ${name || room}</span></button>`}
+    <button class="plain leave" onClick=${press(() => live.awake().room("leave", { room }))}>Leave<span class="hidden"> ${name || room}</span></button></li>`;
+  /** @param {FollowLink} link */
+  const linkRow = ({ id, name, until }) => html`<li key=${id} data-link=${id}>
+    <span class="who"><bdi class="name">${name || "Live link"}</bdi><span class="sub">Until ${live.discovery.clock(until)}</span></span>
+    <button class="plain" onClick=${press(() => onEndLink(id))}>End link<span class="hidden"> ${name}</span></button></li>`;
+  return html`<dialog ref=${dialog} id="remaining" class="stack" aria-labelledby="remaining-title" onClose=${onClose}>
+    <h2 id="remaining-title" tabindex="-1" ref=${title}>Where <bdi>${parting.name}</bdi> may still see you</h2>
+    ${rooms.length > 0 && html`<p>${aboutRooms(parting, rooms.length)}</p>
+      <ul class="stack" aria-label="Rooms">${rooms.map(roomRow)}</ul>
+      <p class="sub">They can still get in under another name, through an open room or somebody else’s invite.</p>`}
+    ${links.length > 0 && html`<p>Anyone who has ${links.length > 1 ? "one of these links" : "this link"} sees your location, even a person whom you block.</p>
+      <ul class="stack" aria-label="Links">${links.map(linkRow)}</ul>`}
+    <p role="status">${!remains && "You share no room with them, and have no active link."}</p>
+    <div class="buttons"><button class="primary" id="remaining-done" onClick=${() => dialog.current?.close()}>Done</button></div>
+  </dialog>`;
+}
