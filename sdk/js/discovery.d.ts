@@ -65,6 +65,8 @@ export interface Greeting {
   state: "open" | "accepted";
   /** The friend, once it is accepted. */
   user?: string;
+  /** The end of the opt-in in which the user sent or received it. Absent once that opt-in is over. */
+  opt_in_until?: number;
   /** Oldest first, at most 50. The text of the first may be empty. */
   messages: { mine: boolean; text: string; ts: number }[];
 }

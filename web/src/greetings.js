@@ -5,7 +5,7 @@ import { markRead, unread } from "./unread.js";
 
 /** @import { Events, Greeting, GreetingsPage } from "../../sdk/js/kith.js" */
 /** @import { Live } from "./types.js" */
-/** @typedef {Greeting & {requestOnly?: boolean, opt_in_until?: number}} Shown With `requestOnly`, it is a friend request, and `id` is its user. */
+/** @typedef {Greeting & {requestOnly?: boolean}} Shown With `requestOnly`, it is a friend request, and `id` is its user. */
 
 /** A reply does not move its greeting to the top, so several pages are kept current. */
 const pagesAtOnce = 5;

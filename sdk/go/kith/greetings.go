@@ -19,6 +19,9 @@ type Greeting struct {
 	State    string            `json:"state"`    // open, accepted
 	User     string            `json:"user"`     // the friend, once it is accepted
 	Messages []GreetingMessage `json:"messages"` // oldest first
+
+	// OptInUntil is the end of the opt-in in which the user sent or received it, in Unix milliseconds; 0 = it is over.
+	OptInUntil int64 `json:"opt_in_until,omitempty"`
 }
 
 // GreetingMessage is one message of a Greeting.

@@ -18,6 +18,7 @@ final class Greeting {
       name = json['name'] == '' ? null : json.get('name'),
       card = json.get('card'),
       user = json.get('user'),
+      optInUntil = json.maybeTime('opt_in_until'),
       messages = json.objects('messages', GreetingMessage._);
 
   /// [KithClient.blockStranger] and [KithClient.reportStranger] also take it.
@@ -35,6 +36,9 @@ final class Greeting {
 
   /// The friend, once the greeting is accepted.
   final String? user;
+
+  /// The end of the opt-in in which the user sent or received it; null once that opt-in is over.
+  final DateTime? optInUntil;
 
   /// Oldest first.
   final List<GreetingMessage> messages;
