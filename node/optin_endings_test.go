@@ -253,7 +253,7 @@ func TestMatches_ARemovedOneCannotGreetAgain(t *testing.T) {
 	})
 }
 
-func TestRestore_EndsOptInsAndMatchesAsUsersDo(t *testing.T) {
+func TestOptIn_ARestoreEndsItAsItsUserDoes(t *testing.T) {
 	onFair(t, map[string]func(*testing.T, *square){
 		"after a shorter renewal": func(t *testing.T, q *square) {
 			q.enrol(msg{"pool": ""}, "kim", "max", "cy")

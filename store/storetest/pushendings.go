@@ -202,11 +202,12 @@ func testPushMatchEnds(p *pushFixture) {
 		{false, now + oneDay, "silent sos sos"},
 		{true, now + 9, "silent sos sos"},
 	} {
-		p.bob, p.ann, _, _ = s.begin()
+		p.bob, p.ann = s.user(p.t), s.user(p.t)
 		both := []store.User{p.ann, p.bob}
 		for _, u := range both {
 			s.optIn(u, now+oneDay, now)
 		}
+		s.send(p.bob, p.ann, "id", "hi")
 		p.do(p.t, store.Accept, p.ann.ID, p.bob.ID)
 		p.watchBob()
 		p.causeAlerts()

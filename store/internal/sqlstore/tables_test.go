@@ -132,9 +132,10 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 	INSERT INTO request (asker, asked, via) VALUES (:v, 2, 0), (3, :v, 0), (3, 1, :v); INSERT INTO blocked ("user", other) VALUES (:v, 3), (2, :v);
 	INSERT INTO kept VALUES (:v, 2, 1, 0, 0), (2, :v, 1, 0, 0); INSERT INTO barred (former, "user") VALUES ('a', :v);
 	INSERT INTO greeting VALUES (:v, 2, 1, 'victim', 'victim', 0, 9999999999999), (3, :v, 1, '', 'victim', 0, 9999999999999);
-	INSERT INTO conversation VALUES ('a', :v, 2, 2, 'b', '', 1, 1, 0, '', '', 'victim', 1, 9999999999999), ('b', 2, :v, :v, 'a', '', 0, 1, 0, 'victim', 'victim', 'victim', 1, 9999999999999),
-		('c', 3, :v, NULL, '', '', 1, 1, 0, 'alias', '', '[]', 1, 9999999999999);
-	INSERT INTO match_share VALUES (:v, 1, 9999999999999), (1, :v, 9999999999999); INSERT INTO member_pool VALUES (:v, 'victim');
+	INSERT INTO conversation VALUES ('a', :v, 2, 2, 'b', '', 1, 1, 0, '', '', 'victim', 1, 9999999999999, 1, 0),
+		('b', 2, :v, :v, 'a', '', 0, 1, 0, 'victim', 'victim', 'victim', 1, 9999999999999, 1, 0),
+		('c', 3, :v, NULL, '', '', 1, 1, 0, 'alias', '', '[]', 1, 9999999999999, 1, 0);
+	INSERT INTO match_share VALUES (:v, 1, 9999999999999, 1), (1, :v, 9999999999999, 1); INSERT INTO member_pool VALUES (:v, 'victim');
 	INSERT INTO report VALUES ('a', 9999999999999); INSERT INTO report_party VALUES ('a', 0, 1, '{}'), ('a', 1, :v, 'victim');
 	INSERT INTO stranger_block VALUES (:v, 'a', 3, 'a', 'victim', 1, 0, 0), (2, 'a', :v, 'a', 'alias', 1, 0, 1); INSERT INTO stranger_quota VALUES (:v, 'a', 9999999999999);
 	INSERT INTO choice VALUES (:v, 'share', 'victim', 1, 0, 9999999999999999, NULL), (1, 'share :v', '', 1, 0, 9999999999999999, :v);
