@@ -23,6 +23,7 @@ func TestLeaving_DisconnectsAppsAndDeletesData(t *testing.T) {
 	tb.tabTo("#sign-out")
 	tb.press(kb.Enter, 1)
 	tb.has("dialog[open]", "My phone")
+	tb.has("dialog[open]", "does not end Discover")
 	tb.review("sign-out")
 	tb.tabTo(`dialog [value="Tablet"]`)
 	tb.press(" ", 1)

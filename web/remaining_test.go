@@ -67,7 +67,7 @@ func TestRemaining_RoomsAndLinksAreNamedWhenAFriendshipEnds(t *testing.T) {
 	end("ned", "Block")
 	require.Equal(t, []string{"hike"}, tb.remainingRooms())
 	tb.has("#remaining", "They lose your location there")
-	tb.has("#remaining", "under another name, through an open room or somebody else’s invite")
+	tb.has("#remaining", "an invite link that they have, including yours")
 	tb.review("remaining-block")
 	tb.closeDialog()
 
@@ -88,6 +88,47 @@ func TestRemaining_RoomsAndLinksAreNamedWhenAFriendshipEnds(t *testing.T) {
 	require.JSONEq(t, `{"links":[]}`, string(n.as("kim", http.MethodGet, "/v1/me/links", nil)))
 }
 
+func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
+	t.Parallel()
+	n := serve(t)
+	n.befriend("kim", "max")
+	b := openBrowser(t, n.url)
+	n.meetIn("hike", "max")
+	var sent struct{ Invite string }
+	require.NoError(t, json.Unmarshal(n.as("kim", http.MethodPost, "/v1/rooms/hike/invites", map[string]any{}), &sent))
+	n.report("kim", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
+	tb := b.signIn(n.url, "kim", phone)
+	tb.has("#rooms-on", "The hike")
+	tb.expand(".row[data-user]", "max")
+	tb.button("Remove friend")
+	tb.until("presses Block", `[...document.querySelectorAll(".row.open .danger")].some((e) => e.textContent === "Block" && (e.click(), true))`)
+
+	tb.tabTo("#remaining .shut")
+	tb.press(kb.Enter, 1)
+	tb.has("#said", "All invite links to the room have ended")
+	tb.has("#remaining", "You share no room with them")
+	for _, invite := range []string{"", sent.Invite} {
+		n.exchange("sam", `{"type":"room","op":"join","room":"hike","invite":"`+invite+`"}`, `"type":"error"`, 0, func(string) {})
+	}
+}
+
+func TestRemaining_ALinkThatWasEndedOfflineEndsAtTheReconnect(t *testing.T) {
+	t.Parallel()
+	n := serve(t)
+	n.report("kim", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
+	var link struct{ ID string }
+	require.NoError(t, json.Unmarshal(n.as("kim", http.MethodPost, "/v1/me/links", map[string]any{}), &link))
+	origin, relay := relayPaths(t, n, "/v1/ws", "/v1/me/links/"+link.ID)
+	tb := openBrowser(t, origin).signIn(origin, "kim", phone)
+	tb.has("#links-on", "Your link is active")
+	tb.disconnected(relay, func() {
+		tb.click("#link-end")
+		tb.has("#links", "The link is still active")
+	})
+	tb.lacks("#links-on, dialog")
+	require.JSONEq(t, `{"links":[]}`, string(n.as("kim", http.MethodGet, "/v1/me/links", nil)))
+}
+
 func TestRemaining_DoesNotRevealWhichMemberAStrangerIs(t *testing.T) {
 	t.Parallel()
 	n := serve(t, "strangers.tick=1s", "strangers.min_people=2")
@@ -104,6 +145,8 @@ func TestRemaining_DoesNotRevealWhichMemberAStrangerIs(t *testing.T) {
 	require.Equal(t, []string{"family", "hike"}, tb.remainingRooms())
 	aboutMember := eval[string](tb, said)
 	tb.review("remaining-stranger")
+	tb.click(`#remaining [data-room="hike"] .shut`)
+	tb.has(`#remaining [data-room="hike"]`, "Its invite links have ended")
 	tb.has("#strangers-undo", "is blocked")
 	tb.closeDialog()
 

@@ -46,7 +46,8 @@ export function SignOut({ live, onLeave }) {
   const label = live.me.kept ? "Sign out" : "Switch user";
   const unsent = live.choices.describe(live.choices.waiting.map(({ message }) => message));
   const warning = [unsent && `The server has not confirmed ${unsent}. Signing out now discards that.`,
-    isKey(live.me.token) && "You will need a new invite link to sign in here again."].filter(Boolean).join(" ");
+    isKey(live.me.token) && "You will need a new invite link to sign in here again.",
+    isKey(live.me.token) && "Signing out does not end Discover, your rooms or your live links. End them first, or they keep showing where you were."].filter(Boolean).join(" ");
   const ask = () => busy || run(async () => ((!live.me.guest && (await apps.read())) || warning ? setOpen(true) : onLeave()));
   const confirm = () => run(async () => {
     await apps.disconnect();

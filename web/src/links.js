@@ -75,6 +75,7 @@ export function useFollowLinks(live) {
   const [urls, setURLs] = useState(/** @type {Record<string, string>} */ ({})); // the server cannot repeat them
   const [open, setOpen] = useState(false);
   const { run, busy, error } = useRequest();
+  const unended = useRef(/** @type {Set<string>} */ (new Set())); // the links that the user has ended without reaching the server
   /** @param {number} for_s */
   const create = (for_s) => busy || run(async () => {
     const answer = await live.call("POST", "me/links", { body: { for_s } }).catch((e) => {
@@ -91,13 +92,19 @@ export function useFollowLinks(live) {
     await live.call("DELETE", `me/links/${id}`).catch((e) => {
       if (e instanceof APIError && e.status === 404) return;
       setOpen(true);
+      unended.current.add(id);
       throw new Error(`The link is still active. ${e.message}`);
     });
+    unended.current.delete(id);
     apply((all) => all.filter((link) => link.id !== id));
     live.emit("say", "The link has ended.");
     if (active.length === 1) setOpen(false);
     document.getElementById(open && active.length > 1 ? "links-done" : "panel")?.focus(); // the pressed button disappears
   });
+  const online = live.link.state === "open";
+  useEffect(() => {
+    if (online) for (const id of unended.current) end(id);
+  }, [online]);
   const button = !live.me.guest && html`<button class="float share-link" id="share-link" onClick=${() => create(hourS)}>
       <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 15V3M8 7l4-4 4 4M7 11H5v10h14V11h-2" /></svg>Share for 1 hour<span class="hidden">: create a link to your live location</span></button>
     ${open && html`<${List} live=${live} links=${active} urls=${urls} error=${error} onCreate=${create} onEnd=${end} onClose=${() => setOpen(false)} />`}`;

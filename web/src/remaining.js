@@ -23,8 +23,8 @@ const roomsWith = (live, { user }) => [...live.client.rooms.values()].filter((ro
 /** @param {Parting} parting @param {number} rooms */
 function aboutRooms({ user, hidesInRooms }, rooms) {
   const these = rooms > 1 ? "these rooms" : "this room";
-  if (!user) return `If they are in ${rooms > 1 ? "one of " : ""}${these}, they lose your location there, but still see your name and messages.`;
-  if (hidesInRooms) return `They are in ${these} with you. They lose your location there, but still see your name and messages.`;
+  if (!user) return `If they are in ${rooms > 1 ? "one of " : ""}${these}, they lose your location there, but can still read and write messages.`;
+  if (hidesInRooms) return `They are in ${these} with you. They lose your location there, but can still read and write messages.`;
   return `They are in ${these} with you. Removing a friend does not hide your location there.`;
 }
 
@@ -38,6 +38,7 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
   const rooms = roomsWith(live, parting);
   const remains = rooms.length + links.length > 0;
   const [opens] = useState(remains);
+  const [shut, setShut] = useState(/** @type {string[]} */ ([]));
   const onClose = () => {
     live.set({ parting: undefined });
     if (opens) refocusAfter(dialog.current);
@@ -55,10 +56,20 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
     focusTitle();
     action().catch((error) => live.choices.report(error));
   };
+  /** Ends the invite links of the user's own room, and removes the person from it unless they are a stranger. @param {string} room */
+  const shutOut = async (room) => {
+    if (parting.user) await live.awake().room("kick", { room, user: parting.user });
+    await live.awake().room("revoke", { room });
+    setShut((all) => [...all, room]);
+    live.emit("say", "All invite links to the room have ended.");
+  };
   /** @param {Room} room */
-  const roomRow = ({ room, name, hidden }) => html`<li key=${room} data-room=${room}>
+  const roomRow = ({ room, name, hidden, role }) => html`<li key=${room} data-room=${room}>
     <span class="who"><bdi class="name">${name || room}</bdi>${hidden && html`<span class="sub">Your location is off here</span>`}
+      ${shut.includes(room) && html`<span class="sub">Its invite links have ended</span>`}
       <${Unconfirmed} live=${live} about=${(/** @type {{room?: string}} */ message) => message.room === room} /></span>
+    ${role === "owner" && !shut.includes(room) && html`<button class="plain shut" onClick=${press(() => shutOut(room))}>
+      ${parting.user ? "Remove them and end invites" : "End invites"}<span class="hidden"> in ${name || room}</span></button>`}
     ${!hidden && html`<button class="plain hide" onClick=${press(() => live.awake().room("position", { room, on: false }))}>Hide me<span class="hidden"> in ${name || room}</span></button>`}
     <button class="plain leave" onClick=${press(() => live.awake().room("leave", { room }))}>Leave<span class="hidden"> ${name || room}</span></button></li>`;
   /** @param {FollowLink} link */
@@ -69,7 +80,7 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
     <h2 id="remaining-title" tabindex="-1" ref=${title}>Where <bdi>${parting.name}</bdi> may still see you</h2>
     ${rooms.length > 0 && html`<p>${aboutRooms(parting, rooms.length)}</p>
       <ul class="stack" aria-label="Rooms">${rooms.map(roomRow)}</ul>
-      <p class="sub">They can still get in under another name, through an open room or somebody else’s invite.</p>`}
+      <p class="sub">They can still see you under another name, through an open room or an invite link that they have, including yours.</p>`}
     ${links.length > 0 && html`<p>Anyone who has ${links.length > 1 ? "one of these links" : "this link"} sees your location, even a person whom you block.</p>
       <ul class="stack" aria-label="Links">${links.map(linkRow)}</ul>`}
     <p role="status">${!remains && "You share no room with them, and have no active link."}</p>
