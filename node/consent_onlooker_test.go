@@ -167,11 +167,23 @@ func (c *cast) poll() {
 			c.got[newAlerts] = visits // she arrives there after the ending
 		}
 	}
-	// OwnTracks has one list for friends, their last positions and rooms.
-	if c.row.ends(livePosition) && c.row.ends(lastPosition) && c.row.ends(roomPosition) {
-		report := fmt.Sprintf(`{"_type":"location","lat":52.5,"lon":13.4,"tst":%d}`, time.Now().Unix())
-		if answer := c.max.ok(http.MethodPost, "/owntracks", report); strings.Contains(answer, "/"+kim+"/") {
-			c.got[livePosition] = "OwnTracks has " + answer
+}
+
+// pollOwnTracks must not run before the ending, because the app gets each arrival only once.
+func (c *cast) pollOwnTracks() {
+	report := fmt.Sprintf(`{"_type":"location","lat":52.5,"lon":13.4,"tst":%d}`, time.Now().Unix())
+	// The app has one list for friends, their last positions and rooms.
+	noPositionStays := c.row.ends(livePosition) && c.row.ends(lastPosition) && c.row.ends(roomPosition)
+	for _, m := range decodeAs[[]msg](c.t, c.max.ok(http.MethodPost, "/owntracks", report)) {
+		evidence := fmt.Sprint("in OwnTracks ", m)
+		switch isTransition := m["_type"] == "transition"; {
+		case !strings.Contains(fmt.Sprint(m["topic"]), "/"+c.named("kim")+"/"):
+		case isTransition && m["event"] == "enter" && m["desc"] == "Clinic":
+			c.got[queuedNotices] = evidence
+		case isTransition:
+			c.got[newAlerts] = evidence
+		case noPositionStays:
+			c.got[livePosition] = evidence
 		}
 	}
 }

@@ -191,6 +191,7 @@ func (r *consentRun) end() {
 		}
 		for _, c := range due {
 			c.poll()
+			c.pollOwnTracks()
 		}
 	}
 	r.waitUntil(r.endsAt.Add(endsWithin))
@@ -233,6 +234,7 @@ func (r *consentRun) lookEverywhere() {
 		c.watch()
 		c.pollStrangers()
 		c.poll()
+		c.pollOwnTracks()
 		c.reopen()
 	})
 	r.wait(3 * time.Second)

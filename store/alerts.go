@@ -69,7 +69,7 @@ type Geofences interface {
 	Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]Visit, error)
 	// TakeCrossings returns the last arrival and departure at each place of which the viewer
 	// was told after since, unless it has returned them for this device before.
-	// It omits suspended friends.
+	// It omits suspended friends, and those who have not shared exactly ever since.
 	TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error)
 }
 

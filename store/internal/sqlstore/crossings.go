@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -30,20 +31,39 @@ func (tx *alertTx) replaceCrossing(o *presence.Observation, a *audience, told []
 		user, place, bit(o.On), int64(a.rev), int64(o.TS), viewers)
 }
 
-// TakeCrossings implements store.Geofences. A friend's later hiding does not withdraw a
-// crossing, just as going offline does not. The end of the friendship does, and a suspension while it lasts.
+// polledCrossing is a crossing with what decides whether a viewer may still fetch it.
+type polledCrossing struct {
+	presence.PlaceTransition
+	rev  uint64
+	view visibility.Pair
+}
+
+func (c *polledCrossing) fields() []any {
+	c.Kind = presence.PlaceAlert
+	return []any{&c.User, &c.Place, &c.Name, &c.Created, &c.On, &c.TS, &c.rev, &c.view.User.All.Mode, &c.view.User.One.Mode, &c.view.Suspended}
+}
+
+// TakeCrossings implements store.Geofences. A crossing waits for the app like a queued notification,
+// and so needs a share that has been exact since, and the history of its time.
 func (db *DB) TakeCrossings(ctx context.Context, viewer presence.UserID, device presence.DeviceID, since presence.Millis) ([]presence.PlaceTransition, error) {
-	var last int64
 	id := int64(viewer)
-	all, err := lookUp(ctx, db, func(t *presence.PlaceTransition) []any {
-		t.Kind = presence.PlaceAlert
-		return []any{&t.User, &t.Place, &t.Name, &t.Created, &t.On, &t.TS, &last}
-	}, `SELECT u.public, g.id, g.name, g.created, c.arrived = 1, c.ts, c.rev
+	rows, err := lookUp(ctx, db, (*polledCrossing).fields,
+		`SELECT u.public, g.id, g.name, g.created, c.arrived = 1, c.ts, c.rev, u.mode, f.their_mode, u.suspended <> 0
 		FROM friendship f JOIN crossing c ON c.user = f.friend JOIN user u ON u.id = c.user
 			JOIN geofence g ON g.user = c.user AND (c.place = g.id OR c.place = g.id || ' ' || c.ts)
-		WHERE f.user = ?1 AND c.ts > ?3 AND c.viewers LIKE ?4 AND c.rev >= coalesce(f.began, f.rev) AND u.suspended = 0
+		WHERE f.user = ?1 AND c.ts > ?3 AND c.viewers LIKE ?4 AND c.rev >= coalesce(f.began, f.rev)
+			AND c.rev >= u.exact_rev AND c.rev >= (SELECT exact_rev FROM friendship WHERE user = f.friend AND friend = ?1)
+			AND c.ts >= coalesce((SELECT cleared FROM arrival_setting WHERE user = c.user), 0)
 			AND c.rev > coalesce((SELECT rev FROM crossing_cursor WHERE user = ?1 AND device = ?2), 0)
 		ORDER BY c.rev, c.ts`, id, string(device), int64(since), "%"+idList(viewer)+"%")
+	var all []presence.PlaceTransition
+	var last int64
+	for _, c := range rows {
+		// The stored modes are current, because a job replaces each timed share at its end.
+		if exact(c.view, visibility.Earliest) {
+			all, last = append(all, c.PlaceTransition), int64(c.rev)
+		}
+	}
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
