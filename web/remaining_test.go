@@ -96,6 +96,8 @@ func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
 	n.meetIn("hike", "max")
 	var sent struct{ Invite string }
 	require.NoError(t, json.Unmarshal(n.as("kim", http.MethodPost, "/v1/rooms/hike/invites", map[string]any{}), &sent))
+	n.exchange("alias", `{"type":"room","op":"join","room":"hike","invite":"`+sent.Invite+`"}`, `"event":"state"`, 0, func(string) {})
+	n.report("alias", fix{Lat: homeLat, Lng: homeLng, Seq: 1}) // keeps him in the room
 	n.report("kim", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
 	tb := b.signIn(n.url, "kim", phone)
 	tb.has("#rooms-on", "The hike")
@@ -106,7 +108,9 @@ func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
 	tb.tabTo("#remaining .shut")
 	tb.press(kb.Enter, 1)
 	tb.has("#said", "All invite links to the room have ended")
-	tb.has("#remaining", "You share no room with them")
+	tb.has("#remaining", "Still in the room: alias.")
+	tb.has("#remaining .hide", "Hide me")
+	tb.review("remaining-shut")
 	for _, invite := range []string{"", sent.Invite} {
 		n.exchange("sam", `{"type":"room","op":"join","room":"hike","invite":"`+invite+`"}`, `"type":"error"`, 0, func(string) {})
 	}

@@ -14,6 +14,9 @@ import { Unconfirmed } from "./unconfirmed.js";
  * @property {boolean} hidesInRooms Whether the choice also hides the user's position from that person in rooms.
  */
 
+/** The most people that are named as remaining in a room. */
+const mostNamed = 10;
+
 /**
  * A stranger gets all of the user's rooms, because a selection would reveal which member the stranger is.
  * @param {Live} live @param {Parting} parting
@@ -35,7 +38,10 @@ function aboutRooms({ user, hidesInRooms }, rooms) {
 export function RemainingDialog({ live, parting, links, onEndLink }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const title = useRef(/** @type {HTMLElement | null} */ (null));
-  const rooms = roomsWith(live, parting);
+  // A room stays listed after the person is removed, because anybody whom they have let in remains.
+  const [listed] = useState(() => new Set(roomsWith(live, parting).map(({ room }) => room)));
+  const rooms = [...live.client.rooms.values()].filter(({ room }) => listed.has(room));
+  const withPerson = roomsWith(live, parting).length;
   const remains = rooms.length + links.length > 0;
   const [opens] = useState(remains);
   const [shut, setShut] = useState(/** @type {string[]} */ ([]));
@@ -63,10 +69,18 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
     setShut((all) => [...all, room]);
     live.emit("say", "All invite links to the room have ended.");
   };
+  /** @param {string} id */
+  const stillThere = (id) => {
+    const { peers = [], absent = [] } = live.client.rooms.get(id) ?? {};
+    const others = [...peers.values(), ...absent.values()].filter(({ user }) => user !== live.me.user);
+    if (others.length === 0) return "Nobody else is in the room.";
+    const names = others.slice(0, mostNamed).map(({ user, name }) => live.peerLook({ user, name }).name).join(", ");
+    return `Still in the room: ${names}${others.length > mostNamed ? " and others" : ""}. Under Rooms, remove anybody whom you do not know.`;
+  };
   /** @param {Room} room */
   const roomRow = ({ room, name, hidden, role }) => html`<li key=${room} data-room=${room}>
     <span class="who"><bdi class="name">${name || room}</bdi>${hidden && html`<span class="sub">Your location is off here</span>`}
-      ${shut.includes(room) && html`<span class="sub">Its invite links have ended</span>`}
+      ${shut.includes(room) && html`<span class="sub">Its invite links have ended. ${stillThere(room)}</span>`}
       <${Unconfirmed} live=${live} about=${(/** @type {{room?: string}} */ message) => message.room === room} /></span>
     ${role === "owner" && !shut.includes(room) && html`<button class="plain shut" onClick=${press(() => shutOut(room))}>
       ${parting.user ? "Remove them and end invites" : "End invites"}<span class="hidden"> in ${name || room}</span></button>`}
@@ -78,7 +92,7 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
     <button class="plain" onClick=${press(() => onEndLink(id))}>End link<span class="hidden"> ${name}</span></button></li>`;
   return html`<dialog ref=${dialog} id="remaining" class="stack" aria-labelledby="remaining-title" onClose=${onClose}>
     <h2 id="remaining-title" tabindex="-1" ref=${title}>Where <bdi>${parting.name}</bdi> may still see you</h2>
-    ${rooms.length > 0 && html`<p>${aboutRooms(parting, rooms.length)}</p>
+    ${rooms.length > 0 && html`${withPerson > 0 && html`<p>${aboutRooms(parting, withPerson)}</p>`}
       <ul class="stack" aria-label="Rooms">${rooms.map(roomRow)}</ul>
       <p class="sub">They can still see you under another name, through an open room or an invite link that they have, including yours.</p>`}
     ${links.length > 0 && html`<p>Anyone who has ${links.length > 1 ? "one of these links" : "this link"} sees your location, even a person whom you block.</p>

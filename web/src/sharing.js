@@ -59,7 +59,10 @@ export function Sharing({ live, user }) {
     return optIn ? live.share(user, m, optIn, "none") : live.share(user, m, until, until ? then : undefined);
   };
   // For a while is a change from how it was, and it will be so again.
-  const last = (ms) => live.share(user, mode, ms ? Date.now() + ms : 0, ms ? (before === mode ? "none" : before) : undefined);
+  const last = (ms) => {
+    const latest = live.wanted(user).mode; // the page may not have been redrawn since the user chose it
+    live.share(user, latest, ms ? Date.now() + ms : 0, ms ? (before === latest ? "none" : before) : undefined);
+  };
   return html`
     <fieldset class="sharing ${waits ? "waits" : ""}">
       <legend>${user ? `Sharing with ${live.nameOf(user)}` : hiding ? "Stop hiding and share your location" : "What others can see"}</legend>
@@ -71,7 +74,7 @@ export function Sharing({ live, user }) {
       <div class="until">
         <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${clock(end)}</option>`}
           ${ends.map(([ms, label]) => html`<option key=${ms} value=${ms}>${label}</option>`)}</select>
-        ${until > 0 && html`<select class="and-then" aria-label="Setting afterwards" value=${then} onChange=${(e) => live.share(user, mode, until, e.currentTarget.value)}>
+        ${until > 0 && html`<select class="and-then" aria-label="Setting afterwards" value=${then} onChange=${(e) => live.share(user, live.wanted(user).mode, until, e.currentTarget.value)}>
           ${modes.map(([m, label]) => html`<option key=${m} value=${m}>Then ${label.toLowerCase()}${m === before && m !== mode ? ", as before" : ""}</option>`)}</select>`}
       </div>
       <p class="sub">${waits && html`<span class="unconfirmed">Waiting. Last confirmed: ${label(share.mode)}.</span> `}${ending(live, share)} ${less && (all === "none" ? "You are currently hidden from everyone." : `Currently limited to ${label(all)} by your setting for everyone.`)}</p>
