@@ -36,6 +36,9 @@ type sizeClass struct {
 	size, perPage uint32
 	pages         [][]dormant
 	handles       []uint32 // by block
+
+	// own is the storage of one table that is too large for a slab, or has none. Its class has no other field.
+	own []dormant
 }
 
 // slabOf returns the slab of the shard that runs this Step, or nil if there is no shard.
@@ -109,10 +112,13 @@ func (s *slab) page() []dormant {
 
 // dormantTable is a user's list of dormant friends. The zero value is empty.
 type dormantTable struct {
-	class     *sizeClass // nil = not in a slab
-	own       *[]dormant // the storage of a table that is too large for a slab, or has none
+	class     *sizeClass // nil = no storage
 	handle, n uint32
 }
+
+func (d *dormantTable) inSlab() bool { return d.class != nil && d.class.slab != nil }
+
+func (d *dormantTable) ownsStorage() bool { return d.class != nil && d.class.slab == nil }
 
 func (d *dormantTable) len() int { return int(d.n) }
 
@@ -121,18 +127,18 @@ func (d *dormantTable) all() []dormant { return d.storage()[:d.n] }
 
 func (d *dormantTable) storage() []dormant {
 	switch {
-	case d.class != nil:
-		return d.class.block(d.class.slab.places[d.handle])
-	case d.own != nil:
-		return *d.own
+	case d.class == nil:
+		return nil
+	case d.class.slab == nil:
+		return d.class.own
 	}
-	return nil
+	return d.class.block(d.class.slab.places[d.handle])
 }
 
 // insert puts f at index i. If the table must grow, it gets room for so many more.
 func (d *dormantTable) insert(s *slab, i int, f dormant, room int) {
 	if n := d.len(); n == len(d.storage()) {
-		if d.own != nil {
+		if d.ownsStorage() {
 			room = max(room, 1+n/16) // as in grown
 		}
 		d.move(s, n+room)
@@ -155,7 +161,7 @@ func (d *dormantTable) clear() { d.n = 0 }
 // trim gives unused memory back. Own storage is kept until a fifth is unused, since replacing
 // it makes garbage.
 func (d *dormantTable) trim(s *slab) {
-	if d.class != nil && d.n+blockStep <= d.class.size || d.own != nil && 5*d.len() <= 4*len(*d.own) {
+	if d.inSlab() && d.n+blockStep <= d.class.size || d.ownsStorage() && 5*d.len() <= 4*len(d.class.own) {
 		d.move(s, d.len())
 	}
 }
@@ -167,13 +173,13 @@ func (d *dormantTable) move(s *slab, size int) {
 	case size == 0:
 	case s == nil || size > largestBlock:
 		own := slices.Grow([]dormant(nil), size)
-		to.own = new(own[:cap(own)])
+		to.class = &sizeClass{own: own[:cap(own)]}
 	default:
 		to.class = &s.classes[(size-1)/blockStep]
 		to.handle = to.class.allocate()
 	}
 	copy(to.storage(), d.all())
-	if d.class != nil {
+	if d.inSlab() {
 		d.class.free(d.handle)
 	}
 	*d = to
@@ -181,7 +187,7 @@ func (d *dormantTable) move(s *slab, size int) {
 
 // Release implements actors.Releaser. The State keeps a copy of its friends for AfterCrash.
 func (s *State) Release() {
-	if s.dormant.class != nil {
+	if s.dormant.inSlab() {
 		s.dormant.move(nil, s.dormant.len())
 	}
 }
