@@ -97,6 +97,15 @@ func TestIndirectLeaks_AWithheldFixDoesNotDecideWhichFixWaits(t *testing.T) {
 			s.share("", presence.Exact)
 			s.still("phone")
 		}, isNear},
+		"a jump that a coarse fix repeats": {func(s *leakScript) {
+			s.jumpHold = time.Minute
+			s.share("", presence.None)
+			s.report("phone", westSpot, goodFix)
+			s.reportEither(northSpot, distantSpot, goodFix)
+			s.share("", presence.Exact)
+			s.report("phone", northSpot, coarseFix)
+			s.wait(time.Minute)
+		}, `"acc":1500`},
 		"a jump from it after a coarse fix": {func(s *leakScript) {
 			s.share("", presence.None)
 			s.reportEither(westSpot, distantSpot, goodFix)

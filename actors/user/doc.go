@@ -90,7 +90,8 @@
 //	    work for alerts.
 //	U26 Always: a position that was taken under a restriction is not shown more precisely after
 //	    its end, except as the current position of an SOS. A still of its device takes it again.
-//	    Nor does it decide who is near, which fix waits, or which crossings the restricted friends are told.
+//	    Nor does it decide who is near, which fix waits, or which crossings the restricted friends are told:
+//	    the first report after the end restarts the position (restart.go).
 //	U27 U10 and U25 hold for friendships, shares and sessions of any age, and across gaps in
 //	    revisions (revisions.go).
 //	U28 Always: a position that was older than StaleAfter on arrival reaches only friends who could

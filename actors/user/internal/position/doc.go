@@ -21,5 +21,6 @@
 //	P5  How precisely a position may be shown depends only on when it was vouched for (Set.Vouched).
 //	    No other device, request, restart or handover advances that time.
 //	P6  How long a fix waits, as a jump or a rough fix, and how long the position stays live, depend neither
-//	    on a fix from before Context.WithheldUntil nor, with Context.ByCells, on points within their cells.
+//	    on a fix from before the end of a restriction (restart.go) nor, with Context.ByCells, on points
+//	    within their cells.
 package position
