@@ -103,6 +103,8 @@ type Checkpoint struct {
 	Horizon  presence.Millis // no earlier late fix may be shown
 	CutOff   bool            // see Detach
 
+	Trail []presence.Batch `cbor:",omitempty"` // reports that the user's places have not followed yet
+
 	Carried *Carried // nil = the new home reads friendships and settings from the store
 }
 

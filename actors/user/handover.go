@@ -106,6 +106,9 @@ func (t *turn) resume(c *actors.Checkpoint) {
 	if t.position == nil && t.set.Leader() != nil {
 		t.sync() // for the horizon of a late fix
 	}
+	for i := range c.Trail {
+		t.noteTrail(&c.Trail[i])
+	}
 	switch {
 	case c.Carried == nil: // an arrival may have been pending
 		t.notePosition(presence.Power{})
@@ -226,7 +229,7 @@ func (t *turn) checkpoint() *actors.Checkpoint {
 		}
 	}
 	slices.Sort(c.Near)
-	c.Carried = t.carried()
+	c.Trail, c.Carried = t.carriedTrail(), t.carried()
 	return c
 }
 

@@ -1,6 +1,8 @@
 package user
 
 import (
+	"slices"
+
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -34,6 +36,25 @@ func (t *turn) noteTrail(b *presence.Batch) {
 	if i := position.LastPrecise(b.Fixes); i >= 0 && t.now-b.Fixes[i].TS < longestLate && !t.marked(listRead) && x.syncing == nil && !x.unread {
 		t.sync()
 	}
+}
+
+// carriedTrail returns the newest of the waiting reports, for the next home.
+func (s *State) carriedTrail() (reports []presence.Batch) {
+	if s.extra == nil || s.extra.trail == nil {
+		return nil
+	}
+	room := maxFollowed // for all reports together
+	for _, b := range slices.Backward(*s.extra.trail) {
+		if room == 0 {
+			break
+		}
+		report := *b
+		report.Fixes = b.Fixes[max(0, len(b.Fixes)-room):]
+		room -= len(report.Fixes)
+		reports = append(reports, report)
+	}
+	slices.Reverse(reports)
+	return reports
 }
 
 // notePosition keeps the present position for places that have not seen its report.
