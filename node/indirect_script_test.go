@@ -118,8 +118,8 @@ func (s *leakScript) reveal(f *twinFix) {
 	}
 }
 
-// revealBySOS is the exemption "An SOS is the exception: it shows the sender's current position as
-// precisely as the present shares allow".
+// revealBySOS is the exemption that an SOS "shows the newest position that Kith can reach", as
+// precisely as the present shares allow.
 func (s *leakScript) revealBySOS() {
 	if !s.sos || !slices.Contains(s.viewers, "bob") {
 		return
@@ -198,8 +198,8 @@ func (s *leakScript) repeat(device string, count int) {
 	}
 }
 
-// still is the exemption "The user reappears with the next fix, or when the device reports that it
-// has not moved": that takes the device's last fix again.
+// still is the exemption "Her phone reports that she is still there, so that spot is shown as her
+// present position": that takes the device's last fix again.
 func (s *leakScript) still(device string) {
 	s.connect(device)
 	s.upload(device)

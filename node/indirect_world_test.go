@@ -98,7 +98,7 @@ func (w *leakWorld) storedDevices() []presence.LeadDevice {
 	return decodeAs[[]presence.LeadDevice](w.tw.t, cmp.Or(record, "[]"))
 }
 
-// noteLeadingDevice is the exemption "Which device is shown depends on how they have moved, also during a restriction".
+// noteLeadingDevice is the exemption "Which one is shown can depend on how they moved during the restriction".
 func (w *leakWorld) noteLeadingDevice() {
 	var roles []string
 	for i, d := range w.storedDevices() {
@@ -107,7 +107,7 @@ func (w *leakWorld) noteLeadingDevice() {
 	w.stopIfDifferent("devices", fmt.Sprint(roles))
 }
 
-// noteIntervals is the rest of that exemption: "after a restart, so does how long it stays live".
+// noteIntervals is the rest of that exemption: "and for how long it counts as live".
 func (w *leakWorld) noteIntervals() {
 	for _, d := range w.storedDevices() {
 		w.stopIfDifferent("interval of "+string(d.ID), fmt.Sprint(presence.StaleAt(0, presence.Millis(w.tw.cfg.Presence.StaleAfter.Milliseconds()), presence.Lasts(d.Every))))
