@@ -69,7 +69,7 @@ var boundaryStories = []story{
 		c.pass(hour)
 		c.still(phone)
 	}},
-	{"left-behind", "the tablet stays behind after she has come home", outcome{phone, 0}, func(c *caller) {
+	{"leader-absent", "the tablet takes over after she has come home", outcome{tablet, 10}, func(c *caller) {
 		c.leaveTablet()
 		c.drive(phone, school, 0)
 		c.pass(hour)

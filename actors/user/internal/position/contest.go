@@ -44,10 +44,16 @@ func (c contest) scope() scope {
 	switch {
 	case c.first:
 		return newDevice
-	case accompanies(c.challenger, c.leader) && !c.challenger.Is(behind):
+	case accompanies(c.challenger, c.leader) && (!c.challenger.Is(behind) || c.leaderEndedHere()):
 		return sameSpot
 	}
 	return elsewhere
+}
+
+// leaderEndedHere reports whether the leader is absent, and was last at the challenger's very spot. The
+// challenger then shows nothing new, even if it was left behind, as it may be by a stray fix of the leader.
+func (c contest) leaderEndedHere() bool {
+	return c.absent(c.leader) && !c.challenger.where().differs(c.leader.where())
 }
 
 // together reports whether two spots are known, and close enough to be one.

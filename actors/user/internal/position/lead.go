@@ -16,6 +16,9 @@ func (t *turn) offer(d device, s *step) {
 	if !d.Is(leading) {
 		return
 	}
+	if withUser := s.moved || t.wanted(d); withUser {
+		d.Mark(behind, false)
+	}
 	if t.wanted(d) && !d.Is(chosen) {
 		d.Mark(chosen, true)
 		d.since, t.change.Save = d.vouched, t.more != nil
@@ -41,8 +44,11 @@ func (t *turn) challenge(c contest) {
 	}
 	d.decidedBy = decide(c)
 	if d.decidedBy.result == challengerLeads {
+		// Replacing an absent leader does not show that the user carries the device.
+		staysBehind := d.Is(behind) && d.decidedBy.scope == sameSpot
 		inheritDeparture(c)
 		t.promote(d, c.leader)
+		d.Mark(behind, staysBehind)
 	}
 }
 

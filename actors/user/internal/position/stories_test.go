@@ -281,6 +281,36 @@ var stories = []story{
 		c.close(page)
 		c.still(phone)
 	}},
+	{"leader-absent", "the page corrects its stray fix, and closes", outcome{phone, school}, func(c *caller) {
+		c.drive(phone, 0, school)
+		c.strayAndReturn(school)
+		c.still(phone)
+	}},
+	{"leader-absent", "the same beside a phone that has never moved", outcome{phone, 0}, func(c *caller) {
+		c.fix(phone, 0)
+		c.strayAndReturn(0)
+		c.fix(phone, 0)
+	}},
+	{"left-behind", "a tablet that has stood in for the phone is still left behind", outcome{page, 900}, func(c *caller) {
+		c.drive(tablet, 1000, 0)
+		c.fix(phone, 0)
+		c.drive(phone, 0, school)
+		c.fix(tablet, 0)
+		c.drive(phone, school, 0)
+		c.pass(hour)
+		c.fix(tablet, 0)
+		c.open(page)
+		c.fix(page, 0)
+		c.fix(page, 900)
+		c.close(page)
+		c.fix(tablet, 0)
+	}},
+	{"left-behind", "the phone dies down the street from the tablet", outcome{phone, 200}, func(c *caller) {
+		c.leaveTablet()
+		c.drive(phone, school, 200)
+		c.pass(hour)
+		c.fix(tablet, 0)
+	}},
 	{"no-rule", "the phone dies after its first fix on the way", outcome{phone, 900}, func(c *caller) {
 		c.fix(tablet, 0)
 		c.fix(phone, 10)
@@ -431,4 +461,16 @@ var sosStories = []story{
 		c.fix(phone, -900)
 		c.fix(phone, -900)
 	}},
+}
+
+// strayAndReturn lets a page beside the phone send a distant stray fix, while the phone rests. The page
+// then sends a right fix, and closes.
+func (c *caller) strayAndReturn(north float64) {
+	c.open(page)
+	c.fix(page, north+10)
+	c.pass(5 * minute)
+	c.fix(page, north+3000)
+	c.still(phone)
+	c.fix(page, north+10)
+	c.close(page)
 }
