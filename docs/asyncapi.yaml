@@ -256,8 +256,8 @@ components:
       summary: Report that the device has not moved
       description: >-
         Keeps the user present without a position. Acknowledged if it has a seq. After a
-        `connected` with another `session`, add the fields of the last fix, with its own `ts`: that session
-        knows no position. They are not stored in history.
+        `connected` with another `session`, add the fields of the last fix, with its own `ts`: the server
+        may not know that position. They are not stored in history.
       examples:
         - payload: {"type": "still"}
         - summary: The first of a new session

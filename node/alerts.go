@@ -30,7 +30,7 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 
 func (n *Node) openAlerts(context.Context) (closer, error) {
 	n.alerts.Store, n.alerts.Host, n.alerts.Visible = n.store, n.host, n.views.Nearby
-	n.alerts.InspectAll, n.alerts.Screen = n.views.InspectAll, n.holds.Screen
+	n.alerts.InspectAll, n.alerts.Screen = n.views.InspectAll, n.holds.ScreenRecalled
 	n.histories.DeleteArrivals = n.alerts.DeleteArrivals
 	if n.cfg.Presence.Far {
 		n.alerts.Visible = live.Far{Host: n.host}.Friends

@@ -45,6 +45,8 @@ type annsDay struct {
 	markers map[string]*annsMarker // by watcher
 	faults  *faultDriver           // nil = one node
 	cluster annsCluster
+
+	wasRefused bool // a choice has met a full store
 }
 
 type annsDevice struct {
@@ -57,6 +59,9 @@ type annsDevice struct {
 	// unsure is its last fix if one of two sessions may have missed it. Stills then include it, as
 	// docs/clients.md requires for any new session. Otherwise they omit it, which is the harder case.
 	unsure msg
+	// After a refused restriction, so does the first still of a socket that has not sent that fix.
+	last   msg
+	sentBy *rawClient // nil = HTTP
 }
 
 func degreesOf(p geo.Point) degrees {
@@ -244,8 +249,9 @@ func (d *annsDay) upload(device *annsDevice) {
 			f.replaced = d.tw.now.now()
 		}
 	}
+	device.last, device.sentBy = device.queue[len(device.queue)-1], device.socket
 	if device.unsure = nil; d.mayHaveTwoHomes() {
-		device.unsure = device.queue[len(device.queue)-1]
+		device.unsure = device.last
 	}
 	device.queue = nil
 }
@@ -262,6 +268,10 @@ func (d *annsDay) still(device *annsDevice) {
 	}
 	frame := msg{"type": "still"}
 	maps.Copy(frame, device.unsure)
+	if mayBeHeld := d.wasRefused || d.tw.disturbed(); mayBeHeld && device.sentBy != device.socket {
+		maps.Copy(frame, device.last)
+		device.sentBy = device.socket
+	}
 	delete(frame, "seq")
 	device.socket.send(frame)
 }

@@ -114,6 +114,8 @@ type entrance struct {
 	room  presence.RoomID // of a guest
 	token string          // of a guest, by which they come back
 	ready chan struct{}   // closed by the answer, or by the end of the connection
+
+	asksForFix bool // see HoldingLive
 }
 
 // run reads until the connection ends or is parked. Its caller is the reading goroutine.

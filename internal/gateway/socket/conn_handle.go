@@ -321,7 +321,7 @@ func (c *Conn) welcome(w *presence.Welcome) {
 		return
 	}
 	answer := wire.Connected{
-		ID: c.entry.id, User: c.public, Room: c.entry.room, Token: c.entry.token, Node: hub.cfg.Node(), Session: w.Session, Now: edge.Millis(c.now()), Share: c.entry.self.Share, Card: c.entry.self.Card,
+		ID: c.entry.id, User: c.public, Room: c.entry.room, Token: c.entry.token, Node: hub.cfg.Node(), Session: c.sessionFor(w), Now: edge.Millis(c.now()), Share: c.entry.self.Share, Card: c.entry.self.Card,
 		Settings: wire.Settings{
 			RadiusM: float64(w.Radius), ExitRadiusM: float64(w.ExitRadius),
 			FixS: hub.cfg.FixInterval.Seconds(), StaleS: hub.cfg.StaleAfter.Seconds(), PingS: c.pingEvery().Seconds(),

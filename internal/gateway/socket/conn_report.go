@@ -122,6 +122,23 @@ type RestingLive interface {
 	RestAt(b *presence.Batch)
 }
 
+// HoldingLive is an optional extension of Live, which may not know the fix that a bare still refers to.
+type HoldingLive interface {
+	// AskForFix reports whether a new connection must send the device's last fix. It precedes Attach.
+	AskForFix(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool
+	// MustReconnect reports whether the bare stills of conn are useless, and it was not asked for the fix.
+	MustReconnect(user presence.UserID, conn presence.ConnID, device presence.DeviceID) bool
+}
+
+// sessionFor returns the session that `connected` names. Another number than before is how a client is
+// asked for its last fix. Sessions are numbered by the clock, so no connection has been told this one.
+func (c *Conn) sessionFor(w *presence.Welcome) presence.Session {
+	if !c.entry.asksForFix {
+		return w.Session
+	}
+	return max(w.Session+1, presence.Session(micros(c.now())))
+}
+
 func (c *Conn) takeStill(f *wire.Frame) {
 	if resting, ok := c.sockets.ports.Live.(RestingLive); ok && f.Fix.Has&(wire.FixLat|wire.FixLng) != 0 {
 		now := c.now()
@@ -132,6 +149,9 @@ func (c *Conn) takeStill(f *wire.Frame) {
 		}
 		c.mayBlock()
 		resting.RestAt(&presence.Batch{User: c.user, Device: c.device, Fixes: []presence.Fix{fix}, Conn: c.id, Received: micros(now), Rests: edge.Millis(now)})
+	} else if holding, ok := c.sockets.ports.Live.(HoldingLive); ok && holding.MustReconnect(c.user, c.id, c.device) {
+		c.close(presence.Overloaded, "The server needs the last fix; connect again.")
+		return
 	} else if live := c.sockets.prompt; live == nil || !c.onPoller() || !live.TryRest(c.user, c.id, c.device) {
 		c.mayBlock()
 		c.sockets.ports.Live.Rest(c.user, c.id, c.device)

@@ -28,7 +28,12 @@ func (c *Conn) takeLead(f *wire.Frame) {
 
 // attachLive adds the connection to its user's actor.
 func (c *Conn) attachLive(connect *wire.Frame, radius float32) {
+	holding, ok := c.sockets.ports.Live.(HoldingLive)
+	asksForFix := ok && holding.AskForFix(c.user, c.id, c.device)
 	c.mu.Lock()
+	if c.entry != nil {
+		c.entry.asksForFix = asksForFix
+	}
 	c.ackDelay, c.ping = connect.AckDelay, c.sockets.hub.cfg.grantPing(connect.Ping)
 	if connect.Background {
 		c.viewing = background | awaitsFriends

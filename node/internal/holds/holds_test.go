@@ -11,6 +11,7 @@ import (
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/node/internal/peer"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -58,6 +59,12 @@ func TestHoldsAreBounded(t *testing.T) {
 		require.ErrorIs(t, refuse(1, fmt.Sprint(i)), ports.ErrHeld)
 		require.False(t, report(table, presence.DeviceID(fmt.Sprint(i))))
 	}
+	table.peers = new(peer.Net)
+	for i := range 100 {
+		require.True(t, table.AskForFix(1, presence.ConnID(i+1), presence.DeviceID(fmt.Sprint(i))))
+	}
+	table.peers = nil
+	require.Len(t, table.find(1).asked, user.MaxDevices)
 	require.Len(t, table.find(1).refused, maxSubjects+1)
 	require.Len(t, table.find(1).newest, user.MaxDevices)
 
