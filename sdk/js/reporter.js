@@ -46,6 +46,7 @@ export class Reporter {
   #session;
   /** The session that knows where the device is, and when it was last told. @type {{session: number | undefined, at: number} | undefined} */
   #told;
+  #delivered = false; // this connection has carried the last fix
   #placedAt = -Infinity; // when a still told it, to which there is no answer
   /** When the pending look at the stored choices began. @type {number | undefined} */
   #peekedAt;
@@ -135,7 +136,7 @@ export class Reporter {
     if (this.#open && this.#told !== undefined) this.#told = this.#placedAt >= heard ? undefined : { ...this.#told, at: Math.min(this.#told.at, heard) };
     this.#parts.time.doubt(heard);
     this.#placedAt = -Infinity;
-    this.#open = this.#still = false;
+    this.#open = this.#still = this.#delivered = false;
     this.#timers.cancelAll();
     this.#stills?.end();
     this.buffer.rewind();
@@ -145,6 +146,7 @@ export class Reporter {
   acked(seq) {
     const { clock, time, pending } = this.#parts;
     if (!this.buffer.acked(seq)) return;
+    this.#delivered = true;
     if (this.buffer.newestAt > clock.now() + (time.ahead ?? 0) - this.#staleMs) this.#told = { session: this.#session, at: clock.now() };
     pending(this.buffer.size);
   }
@@ -237,13 +239,15 @@ export class Reporter {
     this.flush();
   }
 
-  // A session that does not know the position is given the last fix, with its own time.
+  // A session that does not know the position is given the last fix, with its own time. So is a new
+  // connection, because the server shows a fix that it has withheld only if the same one has carried it.
   #sendStill() {
     const known = this.#known;
-    const place = known ? null : this.buffer.place;
+    const place = known && this.#delivered ? null : this.buffer.place;
+    this.#delivered ||= place !== null;
     this.#still = false;
     if (known || place !== null) this.#told = { session: this.#session, at: this.#parts.clock.now() };
-    if (place !== null) this.#placedAt = this.#parts.clock.now();
+    if (place !== null && !known) this.#placedAt = this.#parts.clock.now();
     this.#parts.send({ type: "still", ...place });
   }
 }

@@ -135,6 +135,16 @@ final Map<String, WorldTest> queueTests = {
       {'type': 'still', 'ts': first['ts'], 'lat': 1.0, 'lng': 0.0},
     ]);
   },
+  'the first still of a connection carries the fix': (w) async {
+    w.create().report(Fix(1, 0));
+    await w.accept();
+    await w.ack();
+    await w.idle(700);
+    await w.hangUp();
+    await w.accept();
+    await w.idle(80);
+    same(w.socket.of('still').map((still) => still['lat']), [1.0, null]);
+  },
   'stills become rarer, answer pings, and end after an hour unless the app is visible': (w) async {
     final client = w.create()..report(Fix(1, 0));
     await w.accept();

@@ -106,6 +106,7 @@ type Client struct {
 	still     bool        // to be sent
 	remind    bool        // a still is to be sent if the session does not know the position
 	reminded  bool        // this connection has sent a still with the position
+	delivered bool        // this connection has carried the newest fix
 	saidAt    time.Time   // of the last Fix or Still
 	sureAt    int64       // when the program last knew the position, unix ms by the device
 	idleSince int64       // since when Run has not run and the program has not reported, likewise; 0 = neither

@@ -96,7 +96,7 @@ func (c *Client) hangUp() {
 	if c.connected {
 		defer c.startFallback()
 	}
-	c.connected, c.still, c.reminded, c.drop = false, false, false, nil
+	c.connected, c.still, c.reminded, c.delivered, c.drop = false, false, false, false, nil
 	c.reported, c.mayBeDelayed = false, false
 	c.doubtClock()
 	c.failCalls(ErrNotConnected)

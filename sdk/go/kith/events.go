@@ -119,6 +119,7 @@ func (s *socket) onAck(text []byte) error {
 			c.pending.acked(m.Seq)
 			if n := before - len(c.pending.fixes); n > 0 {
 				c.stats.Acked += uint64(n)
+				c.delivered = true
 				if taken := c.pending.newest.TS - c.ahead; c.pending.newest.Seq != known && taken > c.now()-c.stale {
 					c.toldIn, c.toldAt = c.session, max(c.toldAt, taken)
 				}

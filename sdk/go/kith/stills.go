@@ -91,8 +91,8 @@ func (c *Client) rest(every, early time.Duration) (next time.Duration, said bool
 	return every, !c.holdsFixes() && (located || c.pending.len() == 0)
 }
 
-// takeStill returns the still that is due, or nil. If the session does not know the position, it
-// carries the newest fix. The caller holds c.mu.
+// takeStill returns the still that is due, or nil. If the session does not know the position, or the
+// connection is new, it carries the newest fix. The caller holds c.mu.
 func (c *Client) takeStill() []byte {
 	if !c.still && !c.remind {
 		return nil
@@ -104,9 +104,11 @@ func (c *Client) takeStill() []byte {
 	still, f := c.still, &c.pending.newest
 	c.still, c.remind = false, false
 	frame := map[string]any{"type": "still"}
+	// The server shows a fix that it has withheld only if the same connection has carried it.
+	first := still && !c.delivered && !c.opt.NoStills && c.pending.len() == 0
 	switch {
-	case !located && f.Seq != 0:
-		c.reminded, c.toldAt = true, c.now()
+	case (!located || first) && f.Seq != 0:
+		c.reminded, c.delivered, c.toldAt = true, true, c.now()
 		frame["lat"], frame["lng"], frame["ts"] = f.Lat, f.Lng, f.TS
 		if f.Accuracy != nil {
 			frame["acc"] = *f.Accuracy

@@ -174,3 +174,21 @@ func TestStillsOutlastAShortStop(t *testing.T) {
 		require.Contains(t, column(f.take(), "type"), "still")
 	})
 }
+
+func TestTheFirstStillOfAConnectionCarriesTheFix(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _, _ := said(t, Options{})
+		fix(t, c, Fix{Lat: 52.5, Lng: 13.4})
+		synctest.Wait()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		next := func() string {
+			c.still = true
+			return string(c.takeStill())
+		}
+		require.NotContains(t, next(), "52.5")
+		c.delivered = false // as after a reconnect to the same session
+		require.Contains(t, next(), "52.5")
+		require.NotContains(t, next(), "52.5")
+	})
+}

@@ -76,13 +76,13 @@ test("V12: a device that has slept for long says nothing of an old position", as
   assert.equal((await pass(w, 20_000)).includes("still"), false);
 });
 
-test("V8: a device that comes back to the same session does not tell an old place anew: the user may be elsewhere", async () => {
+test("V8: a device that comes back to the same session sends its last fix in the first still, and not as a new fix", async () => {
   const w = fakeClient();
   await w.open();
   w.client.fix(BERLIN);
   await pass(w, 20 * MINUTE);
   await w.comeBack();
-  assert.deepEqual(await pass(w, MINUTE), ["connect", "still", "still"]);
+  assert.deepEqual(await pass(w, MINUTE), ["connect", "still at", "still"]);
 });
 
 test("V12: a fix that came too late to show anybody where the device is is carried by the next still", async () => {

@@ -14,6 +14,7 @@ final class _Reporter {
   int? _serverSession, _positionedIn; // the current session, and the one that has this device's position
   _Queued? _undated; // the last fix that was reported without a connection
   bool _stillDue = false;
+  bool _delivered = false; // this connection has carried the last fix
   int? _stoppedAt; // when the client was closed, unless the app has reported since
 
   // After a longer stop the device may have moved unnoticed, and a still would show its last fix, even a restricted one.
@@ -81,7 +82,7 @@ final class _Reporter {
   void onDisconnect({required bool forGood}) {
     if (forGood) _stoppedAt ??= _clock.now();
     stills?.use(null);
-    _stillDue = false;
+    _stillDue = _delivered = false;
     queue.rewind();
   }
 
@@ -115,6 +116,7 @@ final class _Reporter {
       final wait = _pacer.admit(frame.count, _clock.now());
       if (wait > 0) return connection.after('flush', wait, _resume);
       frame.count == 0 ? _stillDue = false : queue.markSent(frame.count);
+      _delivered = true;
       connection.send(frame.text);
     }
   }
@@ -134,8 +136,10 @@ final class _Reporter {
   }
 
   // A bare still means nothing to a session without a position, so it carries the last fix, with that fix's time.
+  // So does the first of a connection: the server shows a fix that it has withheld only if the same one has carried it.
   String _still() {
-    final last = queue.length == 0 && _positionedIn != _serverSession ? queue.newest?.json : null;
+    final known = _positionedIn == _serverSession && _delivered;
+    final last = queue.length == 0 && !known ? queue.newest?.json : null;
     last?.removeWhere((key, _) => !const {'lat', 'lng', 'ts', 'acc', 'mock'}.contains(key));
     return jsonEncode({'type': 'still', ...?last});
   }
