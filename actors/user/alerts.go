@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/sosnotice"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -45,6 +46,8 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 	case *actors.Closing:
 		t.endPlaces()
 		t.leaveSOS()
+	case *sosnotice.Revise:
+		t.onRevise(m)
 	case *actors.AskPosition:
 		t.out.Reply(m.Ask, t.ownPosition(m.Sent))
 	case *actors.Result:

@@ -1,6 +1,18 @@
 package user
 
-import "github.com/kith-nearby/kith/presence"
+import (
+	"github.com/kith-nearby/kith/internal/sosnotice"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// onRevise does for the calls that a new connection has read what onNoticed does for a live one.
+func (t *turn) onRevise(m *sosnotice.Revise) {
+	calls := make([]presence.Alert, len(m.Calls))
+	for i := range m.Calls {
+		calls[i] = *t.withNewerDot(&m.Calls[i])
+	}
+	t.out.Reply(m.Ask, calls)
+}
 
 // withNewerDot moves a friend's SOS to the position that the view shows, if that is newer (U31).
 // An SOS passes through the database and positions do not, so an outage can let them overtake it.

@@ -45,7 +45,7 @@ var Folders = []Folder{
 	{Path: "internal/life/calls", Job: "the Calls that the runtime carries out itself"},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/visibility"}, betweenNodes...),
+		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "internal/sosnotice", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/visibility"}, betweenNodes...),
 	},
 	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo"}},
 	{
@@ -184,7 +184,7 @@ var Folders = []Folder{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/greeting", "internal/job", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
 	},
-	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/stack"}, services...)},
+	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/sosnotice", "internal/stack"}, services...)},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/peer", "internal/durable", "internal/life/...", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",
@@ -231,6 +231,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
 	{Path: "internal/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence"}},
+	{Path: "internal/sosnotice", Job: "passes stored SOS calls through their viewer's actor", May: []string{"actors", "presence"}},
 	{Path: "internal/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence"}},
 	{Path: "internal/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence"}},
 	{Path: "internal/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},

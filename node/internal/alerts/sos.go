@@ -7,6 +7,7 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/sosnotice"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -113,5 +114,20 @@ func (s Service) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender
 // ActiveSOS implements ports.SOS.
 func (s Service) ActiveSOS(ctx context.Context, user presence.UserID) ([]presence.Alert, error) {
 	all, err := s.c.Store.ActiveSOS(ctx, user, s.rules().Now)
-	return all, account.GatewayError(err)
+	if err != nil || len(all) == 0 {
+		return all, account.GatewayError(err)
+	}
+	return s.withNewerDots(ctx, user, all), nil
+}
+
+// withNewerDots keeps stored calls from being behind the viewer's map, since their positions are written only
+// every few seconds. They stay as they are if the viewer's actor does not answer.
+func (s Service) withNewerDots(ctx context.Context, viewer presence.UserID, stored []presence.Alert) []presence.Alert {
+	ctx, cancel := context.WithTimeout(ctx, sosWait)
+	defer cancel()
+	answer, _ := s.Host.Ask(ctx, actors.User(viewer), func(ask actors.Ask) actors.Message { return &sosnotice.Revise{Ask: ask, Calls: stored} })
+	if revised, ok := answer.([]presence.Alert); ok {
+		return revised
+	}
+	return stored
 }
