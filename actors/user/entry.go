@@ -1,6 +1,8 @@
 package user
 
 import (
+	"slices"
+
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
@@ -15,9 +17,21 @@ const announceAfter = presence.Millis(1000)
 type entryState struct {
 	announceAt presence.Millis   // when to read the user's public id, if it is not known by then
 	name       presence.PublicID // the public id, until the first position holds it
+	readAsOf   uint64            // of the last read of the friendships, while none was for finding friends
 }
 
-func (e *entryState) empty() bool { return e.announceAt == 0 && e.name == "" }
+func (e *entryState) empty() bool { return e.announceAt == 0 && e.name == "" && e.readAsOf == 0 }
+
+// unseenFriends returns m without the friendships that a read before the first position has seen. The
+// store learns of that read only with the first report, and may answer this one before that.
+func (e *entryState) unseenFriends(m *actors.FriendsLoaded) *actors.FriendsLoaded {
+	if e.readAsOf == 0 {
+		return m
+	}
+	unseen := *m
+	unseen.Friends = slices.DeleteFunc(slices.Clone(m.Friends), func(f presence.Friendship) bool { return f.Rev <= e.readAsOf })
+	return &unseen
+}
 
 // public is the user's public id, "" while it is not known.
 func (s *State) public() presence.PublicID {

@@ -111,7 +111,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	t.learn(m.AsOf)
 	t.keepNow(m.AsOf) // a Withdrawn may have been lost
 	t.setName(m.Self)
-	t.loadHorizon(m)
+	t.loadHorizon(x.unseenFriends(m))
 	t.loadLead(m)
 	t.followSender()
 	t.loadLifts(m)
@@ -129,7 +129,7 @@ func (t *turn) onFriendsLoaded(m *actors.FriendsLoaded) {
 	t.resumeMeeting(m, x.syncing.met, again)
 	t.enlist()
 	if !t.located && !t.ready && x.far == nil { // it was for the name, or for places
-		x.syncing = nil
+		x.syncing, x.readAsOf = nil, m.AsOf
 		return
 	}
 	t.locate(m.Friends)
@@ -200,6 +200,7 @@ func (t *turn) admit(sync *syncing, online homes) {
 		t.active = make([]friend, 0, min(len(online), len(sync.loaded.Friends)))
 	}
 	t.read = t.keepRev(sync.loaded.AsOf) // nobody is dormant now
+	t.extra.readAsOf = 0
 	for i := range sync.loaded.Friends {
 		row := &sync.loaded.Friends[i]
 		home, found := online.of(row.Friend)

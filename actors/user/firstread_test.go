@@ -1,0 +1,42 @@
+package user
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// The first report of a user's first session saves the horizon and reads the friendships. The read may win that race.
+func TestU28_ALateFirstFixReachesTheFriendsOfAnEarlierRead(t *testing.T) {
+	const old, recent presence.UserID = 2, 3
+	cfg, now, out := Default(), time.UnixMilli(1_800_000_000_137), new(actors.Outbox)
+	cfg.Cached = true
+	s := New(&cfg, 1, 1)
+	step := func(after time.Duration, m actors.Message) {
+		now = now.Add(after)
+		out.Reset()
+		s.Step(now, m, out)
+	}
+	friends := []presence.Friendship{{Friend: old, Rev: 1}, {Friend: recent, Rev: 9}}
+	step(0, &actors.Attach{Conn: 1, Device: "phone"})
+	step(time.Second, &actors.Tick{})
+	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends[:1], AsOf: 8, Lead: &presence.Lead{User: 1}})
+
+	fix := presence.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.Add(time.Minute).UnixMilli()), Accuracy: 10}
+	step(time.Hour, NewReport(&presence.Batch{User: 1, Device: "phone", Conn: 1, Fixes: []presence.Fix{fix}}))
+	step(0, &actors.FriendsLoaded{Self: "ann", Friends: friends, AsOf: 13, Lead: &presence.Lead{User: 1}})
+	step(0, &actors.Located{Asked: []presence.UserID{old, recent}, Online: []presence.UserID{old, recent}})
+
+	shown := map[presence.UserID]bool{}
+	for _, e := range out.Effects {
+		if hello, ok := e.Message.(*actors.Hello); ok {
+			shown[presence.UserID(e.To.ID)] = hello.Told.Position != nil
+		}
+	}
+	require.Equal(t, map[presence.UserID]bool{old: true, recent: false}, shown)
+}
