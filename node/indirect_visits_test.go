@@ -55,3 +55,27 @@ func TestIndirectLeaks_AWithheldFixDoesNotDecideTheVisitAtAnEarlierPosition(t *t
 		}, atWork},
 	})
 }
+
+// Places follow the phone, whose fixes after the restriction are too coarse to decide them. The tablet gives the position.
+func TestIndirectLeaks_AWithheldSideDoesNotDecideTheVisitOfAnotherDevice(t *testing.T) {
+	home := doorOf(leakSites[0])
+	sideOfHome := func(restriction presence.Mode) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.config = append(s.config, func(c *config.Config) { c.Presence.Dwell, c.Presence.StaleAfter = 0, leakStaleAfter })
+			s.addPlace("home", home)
+			s.share("", restriction)
+			s.reportEither(home, shiftedBy(home, -190, 445), goodFix)
+			s.wait(areaTick)
+			s.report("tablet", home, coarseFix)
+			s.still("phone")
+			s.report("phone", home, coarseFix)
+			s.share("", presence.Exact)
+			s.restart(true)
+			s.report("phone", shiftedBy(home, 2740, 0), coarseFix)
+			s.report("phone", shiftedBy(home, 2740, 0), coarseFix)
+			s.still("phone")
+			s.report("tablet", home, goodFix)
+		}, `"visits":[{"name":"home"`}
+	}
+	runLeakCases(t, map[string]leakCase{"an area": sideOfHome(presence.Area), "a hide": sideOfHome(presence.None)})
+}

@@ -19,6 +19,7 @@ var friendshipTests = []test{
 	{"S3_RevRisesOverEndAndBeginning", testRevOverEnd},
 	{"S3_SetShareRaisesRevOfBoth", testSetShare},
 	{"TheEndOfTheLastRestriction", testRestrictionEnds},
+	{"WhenTheSideOfAPlaceWasDecided", testSidesOf},
 	{"S9_AReadingSaysAsOfWhen", testAsOf},
 	{"S5_BlockerDoesNotExist", testBlocker},
 	{"S7_ANewFriendshipSharesAsTheOldOneDid", testKeptShare},

@@ -40,3 +40,25 @@ func testRestrictionEnds(t *testing.T, s *fixture) {
 	require.Zero(t, end(bob, now+4000), "a restriction is in force")
 	require.Equal(t, now+5000, end(bob, now+6000), "the timed share has ended")
 }
+
+type sides interface {
+	store.Geofences
+	SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error)
+}
+
+func testSidesOf(t *testing.T, s *fixture) {
+	db, ok := s.Store.(sides)
+	if !ok {
+		t.Skip("the store has no places")
+	}
+	ann := s.user(t)
+	for id, side := range map[presence.PlaceID]*presence.Fence{"home": {Side: presence.Outside, TS: now - 1000}, "work": {}} {
+		_, _, err := db.PutGeofence(t.Context(), ann.ID, presence.Geofence{ID: id, Radius: 100}, side, now)
+		require.NoError(t, err)
+	}
+	all, err := db.SidesOf(t.Context(), []presence.PublicID{ann.Public})
+	require.NoError(t, err)
+	require.Len(t, all, 2)
+	require.Equal(t, now-1000, all[0].Since)
+	require.Zero(t, all[1].Since, "no fix has decided it")
+}

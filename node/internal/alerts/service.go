@@ -44,6 +44,7 @@ type Database interface {
 	store.AlertDefaults
 	store.SOSCalls
 	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
+	SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error)
 	SOSSenders(context.Context) ([]presence.UserID, error)
 	SOSUntried(context.Context, presence.UserID) (bool, error)
 	Query(context.Context, store.HistoryQuery) (store.HistoryPage, error)

@@ -54,28 +54,27 @@ func (s Service) visitsAt(ctx context.Context, viewer presence.UserID, shown map
 	return visits, nil
 }
 
-// withoutWithheldSides replaces the stored visits of each friend who is shown at a position from before
-// the end of a restriction. Withheld fixes may have changed the sides since, so every place of that
-// friend is a candidate, and the position alone decides.
+// withoutWithheldSides replaces the stored side of a place wherever a withheld fix may have decided it.
+// Such a place is a candidate on either side, and the shown position alone decides.
 func (s Service) withoutWithheldSides(ctx context.Context, viewer presence.UserID, shown map[presence.PublicID]*presence.Position, stored []store.Visit) ([]store.Visit, error) {
 	ends, err := s.Store.RestrictionEnds(ctx, viewer, slices.Collect(maps.Keys(shown)), s.rules().Now)
+	if err != nil || len(ends) == 0 {
+		return stored, err
+	}
+	sides, err := s.Store.SidesOf(ctx, slices.Collect(maps.Keys(ends)))
 	if err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(ends, func(friend presence.PublicID, end presence.Millis) bool { return shown[friend].TS >= end })
-	if len(ends) == 0 {
-		return stored, nil
+	for _, v := range sides {
+		// The position is from before the end, or no fix has decided the side since. The position may be another device's.
+		if inDoubt := min(shown[v.User].TS, v.Since) < ends[v.User]; inDoubt {
+			v.Since = 0 // no arrival was announced
+			stored = append(slices.DeleteFunc(stored, func(was store.Visit) bool { return was.User == v.User && was.ID == v.ID }), v)
+		}
 	}
-	places, err := s.Store.PlacesOf(ctx, slices.Collect(maps.Keys(ends)))
-	if err != nil {
-		return nil, err
-	}
-	stored = slices.DeleteFunc(stored, func(v store.Visit) bool { return ends[v.User] != 0 })
-	for _, v := range places {
-		v.Since = 0 // the time of the place, not of an arrival
-		stored = append(stored, v)
-	}
-	slices.SortStableFunc(stored, func(a, b store.Visit) int { return cmp.Compare(a.User, b.User) })
+	slices.SortFunc(stored, func(a, b store.Visit) int {
+		return cmp.Or(cmp.Compare(a.User, b.User), cmp.Compare(a.Radius, b.Radius), cmp.Compare(a.ID, b.ID))
+	})
 	return stored, nil
 }
 

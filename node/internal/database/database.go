@@ -75,6 +75,7 @@ type DB interface {
 	PublicIDs(ctx context.Context, users []presence.UserID) ([]presence.PublicID, error)
 	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
 	SetGreetingRules(greeting.Rules)
+	SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error)
 	SOSSenders(ctx context.Context) ([]presence.UserID, error)
 	SOSUntried(ctx context.Context, user presence.UserID) (bool, error)
 	Reseat(ctx context.Context, user presence.UserID, room presence.RoomKey, now presence.Millis) ([]presence.Stay, error)

@@ -31,6 +31,12 @@ func (db *DB) PlacesOf(ctx context.Context, users []presence.PublicID) ([]store.
 		"SELECT u.public, g.id, g.name, g.lat, g.lng, g.radius, g.created"+db.fromNamedPlaces()+" ORDER BY u.public, g.radius, g.id", publicIDs(users))
 }
 
+// SidesOf is PlacesOf, except that Since is the time of the last fix that is stored as deciding the user's side.
+func (db *DB) SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error) {
+	return lookUp(ctx, db, visitFields, "SELECT u.public, g.id, g.name, g.lat, g.lng, g.radius, CASE WHEN g.seen > g.ts THEN g.seen ELSE g.ts END"+
+		db.fromNamedPlaces()+" ORDER BY u.public, g.radius, g.id", publicIDs(users))
+}
+
 // Visits implements store.Geofences.
 func (db *DB) Visits(ctx context.Context, viewer presence.UserID, now presence.Millis) ([]store.Visit, error) {
 	var friends []friend
