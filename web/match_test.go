@@ -125,6 +125,12 @@ func TestMatch_ASharePickedDuringDiscoverEndsWithIt(t *testing.T) {
 	first.shareAs("exact")
 	n.awaitShare("kim", "lee", "exact, ends with the opt-in")
 
+	// Eight hours from now is a little later than the end of the opt-in.
+	first.choose(".row.open .how-long", "900000")
+	n.awaitShare("kim", "lee", "exact, ends earlier")
+	first.choose(".row.open .how-long", "28800000")
+	n.awaitShare("kim", "lee", "exact, ends with the opt-in")
+
 	first.expand(".row[data-user]", "max")
 	first.button("Keep sharing")
 	first.has(".match", "even if you stop Discover")

@@ -136,11 +136,16 @@ func checkRoomAtOneSpot(n *node, alice *tab, room string) {
 		n.connect(user, map[string]any{"type": "share", "mode": mode}, map[string]any{"type": "room", "op": "join", "room": room})
 	}
 	alice.button("Meet at my location")
+	alice.has("dialog[open]", "even people whom you hide from or have blocked")
+	alice.review("room-meet")
+	alice.click("dialog .danger")
 	alice.showsArea("erin")
 	for _, user := range []string{"ben", "clara", "pin meet"} {
 		alice.tap(pinOf(user), ".rooms "+cardOf(user)+" .coordinates")
 	}
 	alice.review("room-at-one-spot")
+	alice.click("#room-pins .unpin")
+	alice.lacks("#room-pins")
 }
 
 var exposeSocket = command(page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{

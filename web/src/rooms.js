@@ -101,13 +101,16 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
     return owner && html`<${Confirm} label="Remove" subject=${name} question=${`${name} will be removed, and all links to the room will stop working.`} onConfirm=${() => kick(peer.user)} />`;
   };
   const row = (peer) => html`<${Peer} key=${peer.user} live=${live} pin=${pin} peer=${peer} hidden=${peer === me && hidden} open=${peer.user === selected} onSelect=${onSelect}>${peer.role && control(peer)}<//>`;
+  const flag = (place, i) => html`<${Peer} key=${place.user} live=${live} pin=${pin} peer=${place} open=${place.user === selected} onSelect=${onSelect}>
+    ${room.role !== "guest" && html`<button class="plain unpin" onClick=${() => act("pin", { key: room.pins[i].key })}>Remove<span class="hidden"> ${place.look.name}</span></button>`}<//>`;
   const people = [me, ...[...room.peers.values()].filter((peer) => peer !== me), ...absentOf(room)].filter(Boolean);
   return html`
     <ul class="rows" id="room-peers" aria-label="People in this room">${people.map(row)}</ul>
-    ${room.pins.length > 0 && html`<ul class="rows" id="room-pins" aria-label="Places in this room">${flagsOf(room).map(row)}</ul>`}
+    ${room.pins.length > 0 && html`<ul class="rows" id="room-pins" aria-label="Places in this room">${flagsOf(room).map(flag)}</ul>`}
     <${Stored} room=${room} />
     ${room.role !== "guest" && html`<div class="buttons"><button id="room-invite" onClick=${invite}>Create invite link</button>
-      <button disabled=${!pin.at} onClick=${() => act("pin", { key: "meet", name: "Meet here", lat: pin.at.lat, lng: pin.at.lng })}>Meet at my location</button></div>`}
+      ${pin.at && html`<${Confirm} label="Meet at my location" action="Mark this spot" onConfirm=${() => act("pin", { key: "meet", name: "Meet here", lat: pin.at.lat, lng: pin.at.lng })}
+        question="Everyone in the room sees this exact spot, even people whom you hide from or have blocked. It stays until somebody removes it." />`}</div>`}
     ${link && html`<${Link} key=${link} link=${link} />`}
     ${owner && html`<${Extend} live=${live} room=${room} />`}
     <div class="buttons">

@@ -61,7 +61,13 @@ export function Sharing({ live, user }) {
   // For a while is a change from how it was, and it will be so again.
   const last = (ms) => {
     const latest = live.wanted(user).mode; // the page may not have been redrawn since the user chose it
-    live.share(user, latest, ms ? Date.now() + ms : 0, ms ? (before === latest ? "none" : before) : undefined);
+    if (!ms) return live.share(user, latest);
+    const afterwards = before === latest ? "none" : before;
+    // A share with a match that would barely outlast Discover is meant for the event, so Stop must end it.
+    const optIn = optInEnd(live, user);
+    const overshoot = live.now() + ms - optIn;
+    const forTheEvent = latest !== "none" && afterwards === "none" && overshoot > 0 && overshoot <= ms / 2;
+    return live.share(user, latest, forTheEvent ? optIn : Date.now() + ms, afterwards);
   };
   return html`
     <fieldset class="sharing ${waits ? "waits" : ""}">
