@@ -219,7 +219,7 @@ func TestIndirectLeaks_AWithheldArrivalDoesNotReplaceAnEarlierOne(t *testing.T) 
 	runLeakCases(t, map[string]leakCase{
 		"a hide from one friend": {func(s *leakScript) {
 			arriveTwice(s, func() { s.share("bob", presence.None) })
-		}, `"event":"enter"`},
+		}, `"event":"arrived"`},
 		"a block": {func(s *leakScript) {
 			arriveTwice(s, func() { s.toggleBlock("bob", false) })
 			s.toggleBlock("bob", false)
