@@ -39,6 +39,10 @@ func Every(interval time.Duration, do func(context.Context)) func(context.Contex
 
 // Pause waits for d. It returns false if ctx ends first.
 func Pause(ctx context.Context, d time.Duration) bool {
+	// Goroutines of a synctest bubble that select on expired timers share one context of the race detector, which can crash it.
+	if d <= 0 {
+		return ctx.Err() == nil
+	}
 	select {
 	case <-time.After(d):
 		return true
