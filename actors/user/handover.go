@@ -18,6 +18,9 @@ const (
 	// resumeRead is how long the first view waits for the user's and the friends' reads of their
 	// friendships. After a crash, all users of the node are reading theirs.
 	resumeRead = presence.Millis(30_000)
+	// recoveryWait is how long after the loss of the previous home the first view waits for silent
+	// friends. It is less than the minute within which a hide must reach a client's previous view.
+	recoveryWait = presence.Millis(55_000)
 	// offerSeconds is how long another node may take to claim the user after an Offer.
 	offerSeconds = 15
 )
@@ -130,6 +133,25 @@ func (t *turn) awaitAnswers() {
 		t.extra.settleBy = max(t.extra.settleBy, t.now+resumeSettle)
 		t.wakeBy(t.extra.settleBy)
 	}
+}
+
+// awaitRecovery extends the wait of a resumed view for friends who are online but have not answered,
+// and reports whether it has. They may have lost their node too, and users of other nodes still see them.
+func (t *turn) awaitRecovery() bool {
+	x := t.extra
+	if !t.resuming() || len(x.unanswered) == 0 {
+		return false
+	}
+	// For a user with a socket, the checkpoint ends one grace period after the loss of the home.
+	// That of a tracking app ends later, and nobody waits for its view.
+	lostAt := x.resumed.Until - millis(t.cfg.Grace)
+	limit := lostAt + recoveryWait
+	if x.resumed.Tracked || t.now >= limit {
+		return false
+	}
+	x.settleBy = limit
+	t.wakeBy(limit)
+	return true
 }
 
 func (t *turn) onOffer(m *actors.Offer) {

@@ -234,8 +234,13 @@ func (t *turn) allAnswered() bool {
 // settle ends the wait of the first view, if all have answered or time is up.
 func (t *turn) settle() {
 	x := t.extra
-	if !t.settling() || t.now < x.settleBy && !t.allAnswered() {
+	if !t.settling() {
 		return
+	}
+	if !t.allAnswered() {
+		if t.now < x.settleBy || t.awaitRecovery() {
+			return
+		}
 	}
 	if t.resuming() {
 		t.allSeen() // nobody has entered: clients had this view before

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -15,7 +16,15 @@ import (
 type orphan struct {
 	user presence.UserID
 	home presence.Instance
+	// giveUp is when failed attempts are no longer repeated, unless another friend looks for the user.
+	giveUp time.Time
 }
+
+const (
+	// A failed rescue is repeated after rescuePause, for longer than the pause between a friend's lookups.
+	rescuePause = time.Second
+	rescueFor   = time.Minute
+)
 
 // maxOrphans bounds the queue. Users who do not fit are resumed when they reconnect, or
 // when the next friend looks for them.
@@ -66,7 +75,7 @@ func (r *Router) orphaned(user presence.UserID, e *presence.Entry) bool {
 	defer r.mu.Unlock()
 	if !r.queued[user] && len(r.queued) < maxOrphans {
 		r.queued[user] = true
-		r.orphans <- orphan{user, e.Node}
+		r.orphans <- orphan{user, e.Node, time.Now().Add(rescueFor)}
 	}
 	return true
 }
@@ -74,26 +83,52 @@ func (r *Router) orphaned(user presence.UserID, e *presence.Entry) bool {
 // rescue finds new homes for queued orphans until ctx ends.
 func (r *Router) rescue(ctx context.Context) {
 	for {
-		byHome := map[presence.Instance][]presence.UserID{}
+		byHome := map[presence.Instance][]orphan{}
 		for range max(1, len(r.orphans)) {
 			select {
 			case o := <-r.orphans:
-				byHome[o.home] = append(byHome[o.home], o.user)
+				byHome[o.home] = append(byHome[o.home], o)
 			case <-ctx.Done():
 				return
 			}
 		}
-		for home, users := range byHome {
-			if r.Members.Stopped(ctx, home) {
-				if err := r.rehome(ctx, home, users); err != nil && ctx.Err() == nil {
-					r.cfg.Log.Warn("could not resume users of a dead node", "instance", home.String(), "err", err)
-				}
-			}
-			r.mu.Lock()
-			for _, user := range users {
-				delete(r.queued, user)
-			}
-			r.mu.Unlock()
+		anyFailed := false
+		for home, orphans := range byHome {
+			failed := !r.tryRescue(ctx, home, orphans)
+			r.endAttempt(orphans, failed)
+			anyFailed = anyFailed || failed
+		}
+		if anyFailed && !task.Pause(ctx, rescuePause) {
+			return
+		}
+	}
+}
+
+// tryRescue resumes the orphans of one home, and reports false if that has failed.
+func (r *Router) tryRescue(ctx context.Context, home presence.Instance, orphans []orphan) bool {
+	if !r.Members.Stopped(ctx, home) {
+		return true // it may be on the other side of a partition
+	}
+	users := make([]presence.UserID, len(orphans))
+	for i, o := range orphans {
+		users[i] = o.user
+	}
+	err := r.rehome(ctx, home, users)
+	if err != nil && ctx.Err() == nil {
+		r.cfg.Log.Warn("could not resume users of a dead node", "instance", home.String(), "err", err)
+	}
+	return err == nil
+}
+
+// endAttempt queues the orphans of a failed attempt again, and forgets the others.
+func (r *Router) endAttempt(orphans []orphan, failed bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, o := range orphans {
+		if failed && time.Now().Before(o.giveUp) {
+			r.orphans <- o // it still counts in queued, so there is room
+		} else {
+			delete(r.queued, o.user)
 		}
 	}
 }
