@@ -41,11 +41,16 @@ func (r received) String() string {
 // The second run differs in something that the viewers must not learn, so both must record the same.
 // It returns the part of the first recording that was compared.
 func requireSameInBothRuns(t *testing.T, play func(r *recording, second bool)) []received {
+	return requireSameOnNodes(t, 1, play)
+}
+
+// requireSameOnNodes is requireSameInBothRuns for any number of nodes.
+func requireSameOnNodes(t *testing.T, nodes int, play func(r *recording, second bool)) []received {
 	var runs [2]*recording
 	finished := t.Run("runs", func(t *testing.T) {
 		for i, name := range []string{"first", "second"} {
 			t.Run(name, func(t *testing.T) {
-				onOneNode(t, func(t *testing.T, tw *town) {
+				onNodes(t, nodes, func(t *testing.T, tw *town) {
 					r := &recording{tw: tw, began: time.Now()}
 					defer func() {
 						if t.Failed() {
@@ -184,10 +189,11 @@ func (r *recording) finish() *recording {
 		if json.Unmarshal([]byte(one.text), &value) == nil {
 			one.text = screens[one.source].take(withoutChance(value))
 		}
+		one.after = r.comparedTime(one.after)
 		if one.text != "" {
 			done.received = append(done.received, one)
 		}
-		if i+1 < len(r.received) && r.received[i+1].after == one.after {
+		if i+1 < len(r.received) && r.sameMoment(r.received[i].after, r.received[i+1].after) {
 			continue
 		}
 		for source, s := range screens {
@@ -201,6 +207,29 @@ func (r *recording) finish() *recording {
 		return cmp.Or(cmp.Compare(a.after, b.after), cmp.Compare(a.source, b.source), cmp.Compare(a.text, b.text))
 	})
 	return done
+}
+
+// comparedTime returns the time at which both runs must have received something. In a cluster, that is
+// only the preceding event, because each node reads the change log at times that depend on its start.
+func (r *recording) comparedTime(after time.Duration) time.Duration {
+	if !r.tw.clustered() {
+		return after
+	}
+	var last time.Duration
+	for _, event := range r.story {
+		if momentOf(event.after) <= after {
+			last = event.after
+		}
+	}
+	return last
+}
+
+// sameMoment reports whether two consecutive frames may have been merged or swapped in another run.
+func (r *recording) sameMoment(first, second time.Duration) bool {
+	if r.comparedTime(first) != r.comparedTime(second) {
+		return false
+	}
+	return second-first < time.Second
 }
 
 // randomFields depend on chance or on the order of goroutines. A follow link's room has a random id.

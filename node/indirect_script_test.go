@@ -16,6 +16,7 @@ import (
 // The viewers are bob, a friend; rex, who shares a room with both; and "link", who has a follow link.
 type leakScript struct {
 	viewers []string
+	nodes   int
 	config  []func(*config.Config)
 	steps   []leakStep
 	fixes   []*twinFix
@@ -84,7 +85,7 @@ func spotName(p geo.Point) string {
 
 func newLeakScript(viewers ...string) *leakScript {
 	return &leakScript{
-		viewers: viewers, now: 2 * time.Second, jumpHold: time.Second, shares: map[string]timedShare{}, blocked: map[string]bool{},
+		viewers: viewers, nodes: 1, now: 2 * time.Second, jumpHold: time.Second, shares: map[string]timedShare{}, blocked: map[string]bool{},
 		connected: map[string]bool{}, unsent: map[string][]*twinFix{}, sent: map[string][]*twinFix{},
 	}
 }
@@ -270,7 +271,7 @@ func (s *leakScript) toggleSOS() {
 func (s *leakScript) addPlace(name string, at geo.Point) {
 	lat, lng := at.Degrees()
 	s.step(func(w *leakWorld) {
-		w.tw.ask("ann", "PUT", "/v1/me/places/"+name, msg{"name": name, "lat": lat, "lng": lng, "radius_m": 150})
+		w.ann().ok("PUT", "/v1/me/places/"+name, msg{"name": name, "lat": lat, "lng": lng, "radius_m": 150})
 	}, "ann adds the place %s at %s", name, spotName(at))
 }
 

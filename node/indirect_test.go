@@ -54,7 +54,7 @@ func TestIndirectLeaks(t *testing.T) {
 	}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			s := randomLeakScript(uint64(seed))
+			s := randomLeakScript(uint64(seed), 1, 70)
 			compared := requireNoLeak(t, s)
 			t.Logf("compared %d entries, from %.0f of %.0f s", len(compared), compared[len(compared)-1].after.Seconds(), s.now.Seconds())
 			all = append(all, compared...)
@@ -62,9 +62,9 @@ func TestIndirectLeaks(t *testing.T) {
 	}
 }
 
-// leakSites are the centres of the cells that ann visits. No two cells are adjacent, which is the
-// exemption that an area "is always the same at a place where the user rests": near an edge, the
-// neighbouring cell can be shown.
+// leakSites are the centres of the cells that ann visits. No two cells are adjacent, because near an
+// edge the area may depend on a rest that was withheld from one viewer only. TestIndirectLeaksAtEdges
+// covers adjacent cells.
 var leakSites = func() (centres []geo.Point) {
 	for _, at := range [][2]float64{{0, 0}, {3000, 0}, {0, 3000}, {-6000, 3000}, {40_000, 0}} {
 		centres = append(centres, presence.AreaGrid.Snap(spotAt(at[0], at[1])))
@@ -93,11 +93,10 @@ func drawn[T any](a *leakAuthor, all ...T) T { return all[a.rng.IntN(len(all))] 
 
 func (a *leakAuthor) oneIn(n int) bool { return a.rng.IntN(n) == 0 }
 
-func randomLeakScript(seed uint64) *leakScript {
-	const events = 70
+func randomLeakScript(seed uint64, nodes, events int) *leakScript {
 	a := &leakAuthor{rng: rand.New(rand.NewPCG(seed, 104)), at: doorOf(leakSites[0]), stays: map[*twinFix]geo.Point{}, blockedBy: map[string]bool{}}
 	a.leakScript = newLeakScript(drawn(a, []string{"bob"}, []string{"bob"}, []string{"bob"}, []string{"rex"}, []string{"bob", "rex", "link"}, []string{"bob", "rex", "link"})...)
-	a.tabletFrom = a.rng.IntN(2 * events)
+	a.nodes, a.tabletFrom = nodes, a.rng.IntN(2*events)
 	far, mutual, dwell, hold := !a.oneIn(5), !a.oneIn(4), drawn[time.Duration](a, 0, 10, 30), drawn[time.Duration](a, 1, 1, 20)
 	a.jumpHold = hold * time.Second
 	a.config = append(a.config, func(c *config.Config) {
@@ -110,9 +109,15 @@ func randomLeakScript(seed uint64) *leakScript {
 	a.step(func(*leakWorld) {}, "far: %t, mutual: %t, dwell: %d s, jump hold: %d s", far, mutual, dwell, hold)
 	a.addPlace("home", doorOf(leakSites[0]))
 	a.addPlace("work", doorOf(leakSites[1]))
+	if nodes > 1 {
+		a.moveTo(1)
+	}
 	a.connect("phone")
 	for range events {
 		a.event()
+		if nodes > 1 {
+			a.clusterEvent()
+		}
 		a.wait(a.pause())
 	}
 	a.poll()
@@ -169,6 +174,8 @@ func (a *leakAuthor) event() {
 		a.poll()
 	case n < 97:
 		a.reconnectViewers()
+	case a.nodes > 1:
+		a.drainAny()
 	default:
 		a.restart(a.oneIn(2))
 	}

@@ -27,6 +27,8 @@ type leakWorld struct {
 	sockets map[string]*recordedSocket // by viewer
 	link    followLink
 
+	annsURL string // of the node that her devices connect to; the viewers use the town's
+
 	bobAt     geo.Point
 	bobRadius int
 	bobSeq    int
@@ -37,7 +39,7 @@ func requireNoLeak(t *testing.T, s *leakScript) []received {
 	for _, f := range s.fixes {
 		require.True(t, f.mayMove(), "the viewers may see %v", f)
 	}
-	return requireSameInBothRuns(t, func(r *recording, second bool) {
+	return requireSameOnNodes(t, s.nodes, func(r *recording, second bool) {
 		w := &leakWorld{
 			recording: r, script: s, devices: map[string]*rawClient{}, sockets: map[string]*recordedSocket{},
 			bobAt: leakOrigin, bobRadius: 8000,
@@ -66,17 +68,18 @@ func (w *leakWorld) open() {
 		change(&tw.cfg)
 	}
 	tw.open()
+	w.chooseNodes()
 	w.note("the viewers are %v", w.script.viewers)
 	tw.befriend("ann", "bob")
 	tw.befriend("ann", "cat")
 	tw.holder(nodetest.Key, anyNode).ok("PUT", "/v1/rooms/"+leakRoom, msg{"owner": "cat", "keep": true})
-	tw.ask("ann", "PUT", "/v1/me", msg{"share_arrivals": true})
+	w.ann().ok("PUT", "/v1/me", msg{"share_arrivals": true})
 	w.choose("ann", msg{"type": "room", "op": "join", "room": leakRoom})
 	if w.views("link") {
-		w.link = tw.as("ann", anyNode).createLink(msg{"for_s": 86_400})
+		w.link = w.ann().createLink(msg{"for_s": 86_400})
 	}
 	w.connectViewers()
-	w.start = w.began.Add(1137 * time.Millisecond) // the times of fixes are not whole seconds
+	w.start = w.began.Add(w.script.startsAfter()) // the times of fixes are not whole seconds
 }
 
 func (w *leakWorld) waitUntil(after time.Duration) {
@@ -162,7 +165,7 @@ func (w *leakWorld) poll() {
 }
 
 func (w *leakWorld) connect(device string) {
-	w.devices[device] = w.tw.as("ann", anyNode).connect(device)
+	w.devices[device] = w.ann().connect(device)
 	w.devices[device].request(msg{"type": "room", "op": "join", "room": leakRoom})
 }
 
@@ -181,7 +184,7 @@ func (w *leakWorld) upload(device string, fixes []*twinFix) {
 	if s := w.devices[device]; s != nil {
 		s.send(msg{"type": "fixes", "fixes": list})
 	} else {
-		w.tw.ask("ann", "POST", "/v1/fixes", msg{"device": device, "fixes": list})
+		w.ann().ok("POST", "/v1/fixes", msg{"device": device, "fixes": list})
 	}
 }
 
@@ -189,7 +192,11 @@ func (w *leakWorld) upload(device string, fixes []*twinFix) {
 func (w *leakWorld) choose(user string, frame msg) {
 	s := w.devices["phone"]
 	if s == nil || user != "ann" {
-		s = w.tw.as(user, anyNode).connect("laptop")
+		caller := w.tw.as(user, anyNode)
+		if user == "ann" {
+			caller = w.ann()
+		}
+		s = caller.connect("laptop")
 		defer s.hangUp()
 		w.tw.wait(20 * time.Millisecond)
 	}

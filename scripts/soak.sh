@@ -11,6 +11,7 @@ seeded=(
 	"KITH_WORLDS=200 $run ./node/internal/worlds -run '^TestRoomWorlds'"
 	"KITH_WORLDS=25 $run ./node -run '^TestForbiddenPositions$'"
 	"KITH_WORLDS=25 $run ./node -run '^TestIndirectLeaks$'"
+	"KITH_WORLDS=8 $run ./node -run '^TestIndirectLeaksOnThreeNodes'"
 	"KITH_WORLDS=8 $run ./node -run '^TestForbiddenPositionsOnThreeNodes'"
 	"KITH_WORLDS=4 $run ./node -run '^TestDaysOnThreeNodes'"
 	"KITH_WORLDS=500 $run ./actors/actorstest -run '^TestC4_'"
