@@ -159,6 +159,9 @@ func (r *Reader) detectSeparator() rune {
 			}
 		}
 		unusual := separator == '|' || separator == ' '
+		if oneColumn := score == 0 && len(rows) > 0; oneColumn && !unusual && len(rows[0].Fields) > 1 {
+			score = 1 // its rows end with the separator
+		}
 		switch header := r.findHeader(rows); {
 		case header >= 0 && !unusual:
 			score += headerLines
