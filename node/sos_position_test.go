@@ -306,6 +306,46 @@ func TestSOS_IsNotBehindWhatFriendsHadBeforeACrash(t *testing.T) {
 	})
 }
 
+// These are the settings of kith init --event.
+func TestSOS_WithoutHistoryOrASessionShowsTheLastSharedPosition(t *testing.T) {
+	t.Parallel()
+	atEvent := func(name string, test func(*emergency)) {
+		t.Run(name, func(t *testing.T) {
+			onOneNode(t, func(_ *testing.T, tw *town) {
+				test(newEmergency(tw, func(c *config.Config) { c.History.Enabled, c.Presence.LastKnown = new(false), 24*time.Hour }))
+			})
+		})
+	}
+	atEvent("after a restart", func(e *emergency) {
+		e.losePhone()
+		e.crash()
+		e.pressOverHTTP("phone")
+		calls := e.calls(e.ben)
+		require.InDelta(e.t, 4200, metresNorth(calls[len(calls)-1].Lat), 2)
+		for _, call := range e.calls(e.cy) {
+			require.Equal(e.t, "area", call.Precision)
+		}
+	})
+	atEvent("but none from a hide", func(e *emergency) {
+		e.post("phone", e.fix(-3000))
+		e.share("", "none")
+		e.losePhone()
+		e.share("", "exact")
+		e.crash()
+		e.pressOverHTTP("phone")
+		e.neverShowed(4200)
+	})
+	atEvent("and none after a day", func(e *emergency) {
+		e.losePhone()
+		e.later(25 * time.Hour)
+		e.crash()
+		e.pressOverHTTP("phone")
+		for _, call := range e.calls(e.ben) {
+			require.Zero(e.t, call.Lat)
+		}
+	})
+}
+
 func TestSOS_WithholdsRestrictedFixesFromHistory(t *testing.T) {
 	t.Parallel()
 	for name, friend := range map[string]string{"a hide from everyone": "", "a hide from one friend": "ben"} {

@@ -17,8 +17,9 @@ import (
 )
 
 type initCommand struct {
-	Domain    string `xor:"address" placeholder:"NAME" help:"Like --family, and serve HTTPS at this host name with a certificate from Let's Encrypt, whose terms you accept."`
-	Family    bool   `help:"Use the settings for a family, behind a TLS proxy on this machine."`
+	Domain    string `xor:"address" placeholder:"NAME" help:"Serve HTTPS at this host name with a certificate from Let's Encrypt, whose terms you accept. Implies --family, unless --event is given."`
+	Family    bool   `xor:"use" help:"Use the settings for a family, behind a TLS proxy on this machine."`
+	Event     bool   `xor:"use" help:"Use the settings for an event: no history, and last known positions for one day."`
 	Config    string `short:"c" placeholder:"FILE" help:"The file to create; by default kith.yaml."`
 	Data      string `placeholder:"DIR" help:"Directory for the database, relative to that file; by default ./data."`
 	PublicURL string `name:"public-url" xor:"address" placeholder:"URL" help:"The address at which phones reach the server; used in invite links."`
@@ -31,9 +32,10 @@ func (initCommand) Help() string {
 is never overwritten. It sets presence.far, so that friends see each other at any distance,
 and presence.last_known, so that an offline friend's last position stays visible for 7 days.
 --family and --domain also turn strangers off, keep arrivals for 7 days, and let members
-invite relatives.
+invite relatives. --event stores no history, and keeps a last position for one day; with it,
+--domain adds only HTTPS.
 
-With the Debian package, --family and --domain configure its service. They replace
+With the Debian package, --family, --event and --domain configure its service. They replace
 /etc/kith/kith.yaml only if it is still as the package wrote it, and keep its secrets.
 
 In the container image, the file is /data/kith.yaml, where the other commands find it, and
@@ -46,6 +48,7 @@ Examples:
   kith init
   kith init --domain kith.example.com --tiles osm
   kith init --domain kith.example.com --tiles region.pmtiles
+  kith init --event --domain kith.example.com --tiles osm
   kith init --family --public-url https://kith.example.com
   kith init --public-url https://kith.example.com --tiles osm
   kith init --config etc/kith.yaml --data ../state`
@@ -82,7 +85,7 @@ gateway:
 {{- end}}
 presence:
   far: true  # friends see each other at any distance; false = only when near
-  last_known: 168h  # how long an offline friend's last position stays on the map; 0s = not at all
+  last_known: {{if .Event}}24h{{else}}168h{{end}}  # how long an offline friend's last position stays on the map; 0s = not at all
 {{- if .Family}}
   keep_arrivals: 168h  # how long arrivals at places are listed; 0s = they are not stored
 strangers:
@@ -91,6 +94,10 @@ strangers:
 {{- else}}
 strangers:
   {{.MatchShare}}
+{{- end}}
+{{- if .Event}}
+history:
+  enabled: false  # true = every exact fix is stored, until store.retention ends
 {{- end}}
 push:
   # Signs notifications to browsers. After a change, each browser must open the map again.
@@ -103,7 +110,8 @@ type initialValues struct {
 	Domain, PublicURL, Data string
 	Secret, APIKey, PushKey string
 	MapFile                 string
-	Family, Streets, Image  bool
+	Family, Event           bool
+	Streets, Image          bool
 }
 
 const matchShare = "match_share: opt_in  # strangers who match share their area until their opt-in ends; lasting = without an end"
@@ -140,8 +148,10 @@ const osmTiles = `ui:
 
 // Run writes a configuration.
 func (cmd *initCommand) Run(c *console) error {
+	impliesFamily := cmd.Domain != "" && !cmd.Event // --domain alone has always meant a family's server
 	v := initialValues{
-		Domain: strings.TrimSuffix(cmd.Domain, "."), PublicURL: cmd.PublicURL, Data: cmp.Or(cmd.Data, "./data"), Family: cmd.Family || cmd.Domain != "",
+		Domain: strings.TrimSuffix(cmd.Domain, "."), PublicURL: cmd.PublicURL, Data: cmp.Or(cmd.Data, "./data"),
+		Family: cmd.Family || impliesFamily, Event: cmd.Event,
 		Secret: rand.Text() + rand.Text(), APIKey: rand.Text() + rand.Text(), PushKey: push.NewKey(),
 	}
 	file, write := cmp.Or(cmd.Config, c.container.defaultFile()), createPrivate
@@ -152,7 +162,8 @@ func (cmd *initCommand) Run(c *console) error {
 		v.Image, v.Data = true, volume
 	}
 	serviceFile, serviceData := packagedPaths()
-	service := v.Family && serviceFile != "" && cmp.Or(cmd.Config, serviceFile) == serviceFile
+	withoutBackend := v.Family || v.Event // the package's own file is meant for a backend
+	service := withoutBackend && serviceFile != "" && cmp.Or(cmd.Config, serviceFile) == serviceFile
 	if service {
 		file, v.Data = serviceFile, cmp.Or(cmd.Data, serviceData)
 	}
@@ -189,14 +200,21 @@ func (cmd *initCommand) Run(c *console) error {
 
 // advice says what to do next, and what the file has turned on.
 func (v initialValues) advice(file string, service bool) string {
-	text := fmt.Sprintf("Wrote %s. Start the server with: kith serve --config %[1]s\nThen invite each person: kith invite anna --name Anna --friends ben --config %[1]s\n", file)
+	whom, invite := "each person", "kith invite anna --name Anna --friends ben"
+	if service {
+		whom, invite = "the first person", "kith invite anna --name Anna"
+	}
+	if v.Event {
+		whom, invite = "the attendees", "kith invite --from attendees.csv --pool NAME"
+	}
+	text := fmt.Sprintf("Wrote %s. Start the server with: kith serve --config %[1]s\nThen invite %[2]s: %[3]s --config %[1]s\n", file, whom, invite)
 	if service {
 		text = "Wrote " + file + ". Start the service with: systemctl enable --now kith\n" +
-			"If it is running already: systemctl restart kith\nThen invite the first person: kith invite anna --name Anna\n"
+			"If it is running already: systemctl restart kith\nThen invite " + whom + ": " + invite + "\n"
 	}
 	if v.Image && file == filepath.Join(v.Data, defaultConfig) {
 		text = "Wrote " + file + ". Start the server in a container with the same volume at " + v.Data + ".\n" +
-			"Then invite each person: docker exec CONTAINER kith invite anna --name Anna --friends ben\n"
+			"Then invite " + whom + ": docker exec CONTAINER " + invite + "\n"
 	}
 	if v.Image && v.Domain == "" {
 		text += "Behind a proxy, set gateway.trusted_proxies to the address range of the container's network.\n"
@@ -205,7 +223,12 @@ func (v initialValues) advice(file string, service bool) string {
 		text += "The server will request a certificate from Let's Encrypt. By starting it, you accept the terms at https://letsencrypt.org/repository/\n" +
 			v.Domain + " must point to this machine, and port 443 must be open. Check the certificate with: kith doctor\n"
 	}
-	text += "Friends see each other at any distance (presence.far).\nAn offline friend's last position stays visible for 7 days (presence.last_known).\n"
+	text += "Friends see each other at any distance (presence.far).\n"
+	if v.Event {
+		text += "An offline friend's last position stays visible for one day (presence.last_known).\nNo tracks are stored (history.enabled).\n"
+	} else {
+		text += "An offline friend's last position stays visible for 7 days (presence.last_known).\n"
+	}
 	if v.Family {
 		text += "Arrivals at places are kept for 7 days (presence.keep_arrivals). Members can invite relatives (auth.member_invites).\n"
 	}

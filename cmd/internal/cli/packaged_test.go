@@ -85,6 +85,14 @@ func TestPackage_InitReplacesOnlyAnUneditedFile(t *testing.T) {
 	}
 }
 
+func TestPackage_InitForAnEventConfiguresTheService(t *testing.T) {
+	servers.Integration(t)
+	t.Parallel()
+	p := installPackage(t)
+	require.Contains(t, p.run("kith init --event --public-url https://kith.example.com"), "systemctl enable --now kith")
+	require.Equal(t, new(false), p.load().History.Enabled)
+}
+
 func TestPackage_DatabaseCommandsNeedAConfiguration(t *testing.T) {
 	servers.Integration(t)
 	t.Parallel()
