@@ -7,7 +7,6 @@ import (
 	"iter"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -62,20 +61,8 @@ func idColumns(header []string) []int {
 	return all
 }
 
-// chosen returns the columns that --columns selects, and whether any was selected by name.
-func (f *pairFormat) chosen(header []string) (columns []int, named bool) {
-	for _, want := range f.Columns {
-		if n, err := strconv.Atoi(want); err == nil && n > 0 {
-			columns = append(columns, n-1)
-		} else if i := slices.IndexFunc(header, func(h string) bool { return table.Name(h) == table.Name(want) }); i >= 0 {
-			columns, named = append(columns, i), true
-		}
-	}
-	return columns, named
-}
-
 func (f *pairFormat) isHeader(fields []string) bool {
-	columns, named := f.chosen(fields)
+	columns, named := chosenColumns(f.Columns, fields)
 	return !f.NoHeader && (named && len(columns) == 2 || len(idColumns(fields)) >= 2)
 }
 
@@ -170,7 +157,7 @@ func (f *pairFormat) layout(in *table.Reader, notes *fileNotes) (l pairLayout, e
 		notes.add("skipped the title above line %d", first.Line)
 	}
 	var named bool
-	if l.columns, named = f.chosen(first.Fields); f.Columns != nil && (len(l.columns) != 2 || l.columns[0] == l.columns[1]) {
+	if l.columns, named = chosenColumns(f.Columns, first.Fields); f.Columns != nil && (len(l.columns) != 2 || l.columns[0] == l.columns[1]) {
 		return l, usageError{fmt.Errorf("--columns must select two different columns of line %d, by name or by number", first.Line)}
 	}
 	header := f.Header || named

@@ -76,6 +76,11 @@ func (t *nodeTarget) request(c *console, method, path string, in, out any) error
 	if err != nil {
 		return err
 	}
+	return t.send(base, key, method, path, in, out)
+}
+
+// send is request for a caller that has the endpoint already.
+func (t *nodeTarget) send(base *url.URL, key, method, path string, in, out any) error {
 	var body bytes.Buffer
 	if in != nil {
 		if err := json.NewEncoder(&body).Encode(in); err != nil {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kith-nearby/kith/cmd/internal/table"
@@ -37,6 +39,18 @@ func (f tableFlags) open(r io.Reader, opt table.Options) (in *table.Reader, err 
 	}
 	opt.Skip = int(f.Skip)
 	return table.Open(r, opt)
+}
+
+// chosenColumns returns the columns that --columns selects, and whether any was selected by name.
+func chosenColumns(wanted, header []string) (columns []int, named bool) {
+	for _, want := range wanted {
+		if n, err := strconv.Atoi(want); err == nil && n > 0 {
+			columns = append(columns, n-1)
+		} else if i := slices.IndexFunc(header, func(h string) bool { return table.Name(h) == table.Name(want) }); i >= 0 {
+			columns, named = append(columns, i), true
+		}
+	}
+	return columns, named
 }
 
 // fileNotes prints what was assumed about a file. Each kind of note appears once.

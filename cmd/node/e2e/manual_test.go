@@ -81,7 +81,8 @@ func TestManual_EventAppWithoutABackend(t *testing.T) {
 	term.run("export KITH_NODE_LISTEN=127.0.0.1:8080") // the terminal replaces the port
 	term.run(commands[0])
 	term.await(`"serving"`)
-	require.Contains(t, term.run(commands[1]), "https://kith.example.com/#")
+	require.Contains(t, term.run(commands[1]), "Invited 3 users")
+	require.Contains(t, term.run("cat links.csv"), "t1043,Max,https://kith.example.com/#")
 	require.Contains(t, term.run("kith reports"), "no open reports")
 	term.run("kill $(jobs -p); wait")
 }

@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"golang.org/x/time/rate"
+
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// invitesPerSecond is half of the node's limit on the requests of an API key.
+const invitesPerSecond = 250
+
+// inviteTable invites everybody in the file of --from. It prints no link unless it has all of them,
+// so that no mail merge begins with a part of the list.
+func (cmd *inviteCommand) inviteTable(c *console) error {
+	in, _, err := openInput(c, cmd.From)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	people, err := cmd.readInvitees(in, notesTo(c.err))
+	if err != nil {
+		return fmt.Errorf("%s: %w; nobody was invited", cmd.From, err)
+	}
+	links, err := cmd.createLinks(c, people)
+	if err != nil {
+		return err
+	}
+	if err := writeLinks(c.out, people, links); err != nil {
+		return err
+	}
+	summarizeLinks(c, links)
+	return nil
+}
+
+// createLinks returns a link for each person. It omits the QR codes, which would take most of the memory.
+func (cmd *inviteCommand) createLinks(c *console, people []invitee) ([]httpapi.SignInLinkBody, error) {
+	base, key, err := cmd.endpoint(c)
+	if err != nil {
+		return nil, err
+	}
+	update, finish := showProgress(c, "inviting", int64(len(people)))
+	defer finish()
+	links, pools, pace := make([]httpapi.SignInLinkBody, len(people)), cmd.pools(), rate.NewLimiter(invitesPerSecond, invitesPerSecond)
+	for i, person := range people {
+		asked := httpapi.NewSignInBody{Pools: pools}
+		if person.name != "" { // an empty cell must not erase the name of an existing user
+			asked.Name = &person.name
+		}
+		_ = pace.Wait(context.Background()) // cannot fail without a deadline
+		err := cmd.send(base, key, http.MethodPost, "/v1/users/"+url.PathEscape(string(person.user))+"/invites", asked, &links[i])
+		if err != nil && i == 0 {
+			return nil, err // the node or the flags are at fault, not the file
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: line %d: %w; no link was printed, so run the command again for the whole file", cmd.From, person.line, err)
+		}
+		links[i].QR = ""
+		update(int64(i + 1))
+	}
+	return links, nil
+}
+
+func writeLinks(w io.Writer, people []invitee, links []httpapi.SignInLinkBody) error {
+	rows := [][]string{{"user", "name", "link"}}
+	for i, person := range people {
+		rows = append(rows, []string{asCellText(string(person.user)), asCellText(person.name), links[i].URL})
+	}
+	return csv.NewWriter(w).WriteAll(rows)
+}
+
+func summarizeLinks(c *console, links []httpapi.SignInLinkBody) {
+	similar := map[presence.PublicID]presence.PublicID{}
+	var existing []presence.PublicID
+	for _, link := range links {
+		maps.Copy(similar, link.Similar)
+		if !slices.Contains(link.Created, link.User) {
+			existing = append(existing, link.User)
+		}
+	}
+	warnOfLink(c, links[0].URL)
+	warnOfAllSimilar(c, similar)
+	if len(existing) > 0 {
+		fmt.Fprintf(c.err, "kith: %s existed already, such as %s; each of their links opens the existing account\n", plural(len(existing), "user"), existing[0])
+	}
+	fmt.Fprintf(c.err, "Invited %s. Send each link privately: it signs one browser in, and expires %s.\n", plural(len(links), "user"), localMinute(links[0].Expires))
+}
