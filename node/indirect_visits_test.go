@@ -79,3 +79,46 @@ func TestIndirectLeaks_AWithheldSideDoesNotDecideTheVisitOfAnotherDevice(t *test
 	}
 	runLeakCases(t, map[string]leakCase{"an area": sideOfHome(presence.Area), "a hide": sideOfHome(presence.None)})
 }
+
+// Ann's phone has no signal during a hide, and then sends each fix of it in a report of its own.
+func TestIndirectLeaks_ABacklogOfSingleFixesDoesNotDecideADeparture(t *testing.T) {
+	home, clinic, street := spotAt(0, 0), spotAt(670, 0), spotAt(1340, 0)
+	// Without after, a current fix precedes the backlog.
+	backlog := func(first, second geo.Point, after func(*leakScript)) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.config = append(s.config, defaultPresence, func(c *config.Config) { c.Presence.Far, c.Presence.KeepArrivals = true, time.Hour })
+			s.addPlace("home", home)
+			s.addPlace("clinic", clinic)
+			s.report("phone", home, goodFix)
+			s.share("", presence.None)
+			for range 4 {
+				s.take("phone", first, goodFix).at[1] = second
+				s.wait(62 * time.Second)
+			}
+			s.share("", presence.Exact)
+			queued := s.unsent["phone"]
+			if after == nil {
+				s.unsent["phone"] = nil
+				s.report("phone", home, goodFix)
+				after = func(s *leakScript) { s.wait(5 * time.Minute) }
+			}
+			for i := range queued {
+				s.unsent["phone"] = queued[i : i+1]
+				s.upload("phone")
+			}
+			after(s)
+			for range 3 {
+				s.report("phone", street, goodFix)
+				s.wait(time.Minute)
+			}
+		}, `"precision":"exact"`}
+	}
+	runLeakCases(t, map[string]leakCase{
+		"from a place that she visited": backlog(clinic, spotAt(670, 400), func(*leakScript) {}),
+		"and then to the place":         backlog(clinic, home, func(s *leakScript) { s.report("phone", clinic, goodFix); s.wait(5 * time.Minute) }),
+		"from home":                     backlog(home, spotAt(670, 400), func(*leakScript) {}),
+		"after a pause":                 backlog(clinic, home, func(s *leakScript) { s.wait(4 * time.Minute) }),
+		"overtaken by a current fix":    backlog(clinic, home, nil),
+		"after a restart":               backlog(clinic, home, func(s *leakScript) { s.restart(false) }),
+	})
+}

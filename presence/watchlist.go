@@ -65,7 +65,7 @@ type Observation struct {
 	Rev    uint64 // Fence.Rev
 	Before Millis // the last fix on the previous side
 	Quiet  bool   // the first side of a place is no event
-	Stays  bool   // the side has not changed
+	Stays  bool   // the side has not changed; with Quiet, it is known only up to TS, which may be earlier than stored
 	// Deprecated: Doubts is not used.
 	Doubts uint8
 	// Pending and Due are those of the Fence, if Stays is set.

@@ -18,6 +18,9 @@ const (
 
 // admitFix follows a fix, or keeps it until the rest of its backlog has come.
 func (t *placeTurn) admitFix(fix *presence.Fix, b *presence.Batch) {
+	if t.precedesResumedSide(fix) {
+		return
+	}
 	n, single := len(t.unordered), len(b.Fixes) == 1 && b.Rests == 0 && b.Region == presence.NoRegion
 	begins := t.now-fix.TS >= leastGap && t.now-t.Stop.Last > outage
 	resumes := t.awaitsResend(fix)

@@ -29,6 +29,10 @@ type placeTurn struct {
 // follow takes the next fix of the device that places follow.
 func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
 	region, t.named = appregion.Split(region, t.Fences)
+	// This must not depend on whether the fix decides anything, and so on where it is.
+	if mayBeWithheld := t.Stop.Last < fix.TS && fix.TS < t.lifted().lastEndForFriends(); mayBeWithheld {
+		t.withdrawAssumptions()
+	}
 	switch s := &t.Stop; {
 	case fix.TS < s.Last:
 	case fix.TS == s.Last && fix.At == s.At: // OwnTracks lists its regions only after it has reported leaving one
@@ -85,9 +89,6 @@ func (t *placeTurn) passTime(until presence.Millis) {
 
 func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 	end := t.lifted().lastEndForFriends()
-	if fix.TS < end {
-		t.withdrawAssumptions()
-	}
 	resumed := t.resumePlaces(fix, region)
 	for i := range t.Fences {
 		f := &t.Fences[i]
@@ -210,7 +211,7 @@ func (t *placeTurn) expire(over func(*presence.Fence) bool) {
 		covered := i+1 < len(crossed) && crossed[i+1].Side == f.Side
 		o := f.Cross(f.Shares)
 		o.Covered = covered
-		t.observeAt(o, f)
+		t.observeCrossing(o, f)
 	}
 }
 

@@ -1,6 +1,8 @@
 package user
 
 import (
+	"slices"
+
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -18,6 +20,16 @@ func (t *placeTurn) restsOnWithheld(f *presence.Fence) bool {
 	}
 	// Assumed says that the position was still shown after the last change of shares.
 	return !f.Assumed && max(f.TS, f.Last) < end
+}
+
+// precedesResumedSide reports whether a fix is from a restriction after which a side has been decided, perhaps
+// by an earlier session. That side ignores the fix and is not resumed again, so its next wait must not depend on the fix.
+func (t *placeTurn) precedesResumedSide(fix *presence.Fix) bool {
+	end := t.lifted().lastEndForFriends()
+	if fix.TS >= end {
+		return false
+	}
+	return slices.ContainsFunc(t.Fences, func(f presence.Fence) bool { return f.TS >= end })
 }
 
 // resumes reports whether a fix decides the side of such a place, whichever side it has now.
@@ -53,13 +65,41 @@ func (t *placeTurn) resumePlaces(fix *presence.Fix, region presence.Region) (res
 	return resumed
 }
 
-// withdrawAssumptions takes back what noteShown has assumed of a position that turns out to be withheld.
+// withdrawAssumptions takes back what noteShown has assumed of a position that turns out to be withheld,
+// or that a withheld fix follows. The first fix after the restriction then resumes every side.
 func (t *placeTurn) withdrawAssumptions() {
+	end := t.lifted().lastEndForFriends()
 	for i := range t.Fences {
-		if f := &t.Fences[i]; f.Assumed {
+		f := &t.Fences[i]
+		if f.Assumed {
 			f.Shares, f.Assumed = f.Reported, false
 		}
+		// save has dated the side after the restriction, although places have followed no fix from then.
+		if datedAhead := max(f.TS, t.Stop.Last) < end && end <= f.Last; datedAhead {
+			f.Last, f.Saved = max(f.TS, t.Stop.Last), f.Shares
+			t.storeWithheld(f)
+		}
 	}
+}
+
+// storeWithheld sets the stored side back to the time and the shares of f.
+func (t *placeTurn) storeWithheld(f *presence.Fence) {
+	t.observeAt(&presence.Observation{
+		Kind: presence.PlaceAlert, Place: f.ID, Rev: f.Rev, TS: f.Last, Shares: f.Shares, Stays: true, Quiet: true,
+	}, f)
+}
+
+// observeCrossing records a crossing. An arrival at the present position reaches all friends who are shown that
+// position, even if it is withheld from others, whom the store excludes. The side keeps its earlier shares.
+func (t *placeTurn) observeCrossing(o *presence.Observation, f *presence.Fence) {
+	atPosition := !t.late && t.position != nil && o.TS == t.position.TS
+	if mayBeWithheld := o.TS < t.lifted().lastEndForFriends(); !o.On || !atPosition || !mayBeWithheld {
+		t.observeAt(o, f)
+		return
+	}
+	o.Shares = t.shareRev()
+	t.observeAt(o, f)
+	t.storeWithheld(f)
 }
 
 // followRetaken follows the position if a still has taken it again after a restriction.

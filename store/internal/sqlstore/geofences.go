@@ -125,6 +125,11 @@ func (tx *alertTx) moveSides(all []*presence.Observation) ([]crossing, error) {
 			side = presence.Inside
 		}
 		low, high := sharesColumns(o)
+		if withdraws := o.Stays && o.Quiet; withdraws {
+			tx.later("UPDATE geofence SET shares = ?4, shares_high = ?6, seen = ?5 WHERE user = ?1 AND id = ?2 AND rev = ?3 AND ts <= ?5",
+				user, place, int64(o.Rev), low, int64(o.TS), high)
+			continue
+		}
 		if o.Stays {
 			tx.later("UPDATE geofence SET shares = ?4, shares_high = ?10, seen = ?5, doubts = 0, pending = ?7, due = ?8, witnesses = ?9 "+
 				"WHERE user = ?1 AND id = ?2 AND rev = ?3 AND side = ?6 AND ts <= ?5 AND seen <= ?5",
