@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"math"
 	"net/http"
 	"testing"
 	"time"
@@ -374,6 +375,27 @@ func TestSOS_WithholdsRestrictedFixesFromHistory(t *testing.T) {
 		e.share("", "exact")
 		e.neverShowed(4200)
 	})
+	for _, mode := range []string{"none", "area"} {
+		inEmergency(t, "a share of "+mode+" with one friend that ends during the SOS", func(e *emergency) {
+			phone := e.as("ann", 0).connect("phone")
+			e.send(phone, e.fix(0))
+			e.share("ben", mode)
+			e.wait(time.Minute)
+			e.send(phone, e.fix(4200))
+			e.crash()
+			e.pressOverHTTP("phone")
+			require.InDelta(e.t, cellNorth(4200), metresNorth(e.calls(e.cy)[0].Lat), 2, "other friends get it")
+
+			e.share("ben", "exact")
+			reconnected := e.as("ben", 0).connect("tablet")
+			e.wait(time.Second)
+			for _, call := range append(e.calls(e.ben), e.calls(reconnected)...) {
+				require.Greater(e.t, math.Abs(metresNorth(call.Lat)-4200), 2.0)
+			}
+			e.post("phone", e.fix(4200))
+			e.shows(4200)
+		})
+	}
 	inEmergency(t, "a late fix from before a friendship", func(e *emergency) {
 		phone := e.as("ann", 0).connect("phone")
 		e.send(phone, e.fix(0))

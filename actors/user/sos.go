@@ -17,6 +17,7 @@ type sosState struct {
 	newest presence.Millis    // the latest time that a position was recorded with
 	nextAt presence.Millis    // the earliest time of the next position
 
+	recalled bool     // the last recorded position was from history
 	followed bool     // the set knows of the device that has sent the SOS
 	answered sosStage // the highest that a position has reached
 
@@ -64,13 +65,26 @@ func (t *turn) withheld() bool {
 		lasts = 0
 	}
 	staleAt := func(at presence.Millis) presence.Millis { return presence.StaleAt(at, millis(t.cfg.StaleAfter), lasts) }
-	// History may lack later fixes, after a crash, a restore or a deletion.
-	fromHistory := t.set.Recalled() || t.replaying
 	aboutToChange := t.marked(limited) && t.set.Due() != 0
-	if t.now < staleAt(t.vouched()) && !t.marked(late) && !fromHistory && !aboutToChange {
+	if t.now < staleAt(t.vouched()) && !t.marked(late) && !t.fromHistory() && !aboutToChange {
 		return false
 	}
 	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > staleAt(t.heard)
+}
+
+// fromHistory reports whether the position was read back from history, which may lack later
+// fixes after a crash, a restore or a deletion.
+func (t *turn) fromHistory() bool { return t.set.Recalled() || t.replaying }
+
+// forStore marks a position from history as Offline. A friend's restriction may end while it is stored
+// and no actor runs, and the store then keeps it from that friend. p may be nil.
+func (t *turn) forStore(p *presence.Position) *presence.Position {
+	if p == nil || !t.fromHistory() {
+		return p
+	}
+	p = p.Copy()
+	p.State = presence.Offline
+	return p
 }
 
 // sosFix returns what `exact` friends may see of the user's position, or nil.
@@ -100,7 +114,7 @@ func (t *turn) ownPosition(sent *presence.Fix) actors.OwnPosition {
 		own.Cell = t.areaOfSentFix(own.Fix)
 	case own.Fix != nil:
 		own.Trusted = t.trusted() && t.set.BesideGuide(t.at)
-		own.Cell = t.presentArea(new(t.whereabouts()))
+		own.Fix, own.Cell = t.forStore(own.Fix), t.forStore(t.presentArea(new(t.whereabouts())))
 	}
 	return own
 }
@@ -125,6 +139,9 @@ func (t *turn) updateSOS(a *alerts) {
 		return
 	}
 	s := &a.sos
+	if confirmed := s.recalled && !t.fromHistory(); confirmed { // the stored positions must lose their mark
+		s.fix, s.stage = nil, undecided
+	}
 	newCell, moved := t.reviseArea(a), fix != s.fix
 	// A wider share reveals the stored position, which must then be the current one.
 	hides := a.Hides || t.all != presence.Exact
@@ -143,14 +160,14 @@ func (t *turn) updateSOS(a *alerts) {
 }
 
 func (t *turn) recordSOS(s *sosState, fix, cell *presence.Position) {
-	s.fix, s.nextAt = fix, t.now+sosEvery
+	s.fix, s.nextAt, s.recalled = fix, t.now+sosEvery, t.fromHistory()
 	// The store keeps the later of two positions, and the clock of the previous device may have been ahead.
 	if fix.TS < s.newest && s.newest-fix.TS <= presence.Ahead {
 		fix = fix.Copy()
 		fix.TS = s.newest
 	}
 	s.newest = max(s.newest, fix.TS)
-	t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: fix, Cell: cell})
+	t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: t.forStore(fix), Cell: t.forStore(cell)})
 }
 
 // leaveSOS records the position and the area at the end of a session, since the SOS stays on and no tick follows.

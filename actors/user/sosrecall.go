@@ -1,6 +1,7 @@
 package user
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -25,6 +26,9 @@ func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *acto
 		return t.ownPosition(sent)
 	}
 	t.sync()
+	if sharesAnyArea(loaded) { // jumps must be judged by cells (P6), before loaded sets the real share
+		s.all = presence.Area
+	}
 	for _, b := range reports {
 		step(time.UnixMicro(int64(b.Received)), NewReport(b))
 	}
@@ -33,4 +37,11 @@ func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *acto
 		step(now, &actors.TakeLead{Device: sender, SOS: true})
 	}
 	return t.ownPosition(sent)
+}
+
+func sharesAnyArea(loaded *actors.FriendsLoaded) bool {
+	isArea := func(share presence.Share) bool {
+		return share.Mode == presence.Area || share.Until != 0 && share.Then == presence.Area
+	}
+	return isArea(loaded.All) || slices.ContainsFunc(loaded.Friends, func(f presence.Friendship) bool { return isArea(f.Mine) })
 }

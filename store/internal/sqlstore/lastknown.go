@@ -19,6 +19,7 @@ type storedFix struct {
 	TS         presence.Millis
 	Bits       [4]uint32 // accuracy, speed, heading, battery
 	Idle, Area bool      `json:",omitempty"`
+	Offline    bool      `json:",omitempty"` // only in the table sos; see soslifts.go
 }
 
 func encodeFix(p *presence.Position) string {
@@ -28,7 +29,7 @@ func encodeFix(p *presence.Position) string {
 	bits := math.Float32bits
 	text, _ := json.Marshal(storedFix{ // cannot fail on integers
 		Lat: p.At.Lat, Lng: p.At.Lng, TS: p.TS, Bits: [4]uint32{bits(p.Accuracy), bits(p.Speed), bits(p.Heading), bits(p.Battery)},
-		Idle: p.State == presence.Idle, Area: p.Precision == presence.Area,
+		Idle: p.State == presence.Idle, Area: p.Precision == presence.Area, Offline: p.State == presence.Offline,
 	})
 	return string(text)
 }
@@ -46,6 +47,9 @@ func decodeFix(text string, user presence.PublicID) *presence.Position {
 	}
 	if f.Idle {
 		p.State = presence.Idle
+	}
+	if f.Offline {
+		p.State = presence.Offline
 	}
 	if f.Area {
 		p.Precision = presence.Area

@@ -26,11 +26,7 @@ func (s *sosRow) told() (modes map[presence.UserID]presence.Mode) {
 // alert returns the SOS as a friend with a mode may see it.
 func (s *sosRow) alert(user presence.PublicID, mode presence.Mode) *presence.Alert {
 	a := &presence.Alert{Kind: presence.SOSAlert, User: user, On: true, TS: s.since, Since: s.since, Pressed: s.pressed, Precision: mode}
-	stored := s.fix
-	if mode == presence.Area {
-		stored = s.cell
-	}
-	locate(a, decodeFix(stored, user))
+	locate(a, s.storedFor(mode, user))
 	return a
 }
 
@@ -145,7 +141,12 @@ func (tx *alertTx) moveSOS(o *presence.Observation) error {
 // later returns the encoding of p, unless that is nil or older than the stored position. Observations
 // of two nodes can arrive in any order, and friends must not be sent back.
 func later(stored string, p *presence.Position) string {
-	if was := decodeFix(stored, ""); p == nil || was != nil && p.TS < was.TS {
+	was := decodeFix(stored, "")
+	if p == nil || was != nil && p.TS < was.TS {
+		return stored
+	}
+	// History adds nothing to a position that is stored already, and its mark would take it from some friends.
+	if readAgain := was != nil && p.State == presence.Offline && p.TS == was.TS && p.At == was.At; readAgain {
 		return stored
 	}
 	return encodeFix(p)
@@ -156,14 +157,21 @@ func later(stored string, p *presence.Position) string {
 func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, again bool) error {
 	is := was
 	is.fix, is.cell = later(was.fix, o.Fix), later(was.cell, o.Cell)
-	if is.fix != encodeFix(o.Fix) && o.Fix != nil { // the times of cells are rounded, so the cell of the later fix wins a tie
+	if outdated := o.Fix != nil && decodeFix(is.fix, "").TS > o.Fix.TS; outdated { // the times of cells are rounded, so the cell of the later fix wins a tie
 		is.cell = later(is.cell, decodeFix(was.cell, ""))
 	}
 	if again {
 		is.pressed, is.seenBy = tx.Now, ""
 	}
 	moved := [...]bool{presence.Exact: is.fix != was.fix, presence.Area: is.cell != was.cell}
-	var to [presence.None][]presence.UserID
+	var lifts []presence.Lift
+	recalled := is.fromHistory()
+	if recalled {
+		if err := readAll(tx.ctx, tx.Tx, readLifts(o.User, &lifts)); err != nil {
+			return err
+		}
+	}
+	var to, unlocated [presence.None][]presence.UserID
 	var notified []presence.UserID
 	before, told := was.told(), map[presence.UserID]presence.Mode{}
 	for i := range a.friends {
@@ -179,7 +187,11 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 			notified = append(notified, id)
 		}
 		if !knew || again || last != mode || moved[mode] || o.Repeat {
-			to[mode] = append(to[mode], id)
+			if recalled && is.withholds(sosViewer{id, a.all, a.friends[i].Mine}, lifts, tx.Now) {
+				unlocated[mode] = append(unlocated[mode], id)
+			} else {
+				to[mode] = append(to[mode], id)
+			}
 		}
 	}
 	viewers, _ := json.Marshal(told) // cannot fail on integers
@@ -188,6 +200,9 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	}
 	for mode, ids := range to {
 		if err := tx.tellSOS(a, o.User, is.alert(a.public, presence.Mode(mode)), ids); err != nil {
+			return err
+		}
+		if err := tx.tellSOS(a, o.User, is.withoutPosition().alert(a.public, presence.Mode(mode)), unlocated[mode]); err != nil {
 			return err
 		}
 	}
@@ -276,6 +291,15 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 		}
 		if mode == presence.None {
 			continue
+		}
+		if r.user.ID != viewer && r.fromHistory() {
+			var lifts []presence.Lift
+			if err := db.readBatch(ctx, readLifts(r.user.ID, &lifts)); err != nil {
+				return nil, err
+			}
+			if r.withholds(sosViewer{viewer, r.all, r.theirs}, lifts, now) {
+				r.sosRow = *r.withoutPosition()
+			}
 		}
 		a := r.alert(r.user.Public, mode)
 		switch own := r.user.ID == viewer; {
