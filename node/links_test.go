@@ -265,6 +265,24 @@ func TestLink_FollowsATrackingAppAcrossRestarts(t *testing.T) {
 	})
 }
 
+// A restriction of one friend does not apply to a link, so neither does its end.
+func TestLink_KeepsTheLatestPositionAfterAHideFromOneFriend(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		e := newEmergency(tw)
+		phone := e.as("ann", 0).connect("phone")
+		e.send(phone, e.fix(0))
+		l := e.as("ann", 0).createLink(msg{"for_s": 86_400})
+		e.share("ben", "none")
+		e.send(phone, e.fix(100))
+		e.share("ben", "exact")
+		phone.hangUp()
+		e.wait(2 * time.Minute)
+
+		_, ann := e.anonymous().watch(msg{"invite": l.secret})
+		require.InDelta(t, 100, metresNorth(ann["lat"].(float64)), 2)
+	})
+}
+
 func TestLink_SurvivesTheDeathOfItsNode(t *testing.T) {
 	t.Parallel()
 	tw := newCluster(t, shortGrace)
