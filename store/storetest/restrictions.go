@@ -11,6 +11,7 @@ import (
 )
 
 type restrictionEnds interface {
+	LastRestrictionEnd(ctx context.Context, user presence.UserID, now presence.Millis) (presence.Millis, error)
 	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
 }
 
@@ -39,6 +40,12 @@ func testRestrictionEnds(t *testing.T, s *fixture) {
 	require.NoError(t, err)
 	require.Zero(t, end(bob, now+4000), "a restriction is in force")
 	require.Equal(t, now+5000, end(bob, now+6000), "the timed share has ended")
+
+	for at, want := range map[presence.Millis]presence.Millis{now + 4000: now, now + 6000: now + 5000} {
+		last, err := db.LastRestrictionEnd(t.Context(), ann.ID, at)
+		require.NoError(t, err)
+		require.Equal(t, want, last)
+	}
 }
 
 type sides interface {

@@ -9,24 +9,38 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
+// reportTime is when an app has made a report.
+type reportTime struct {
+	at          presence.Millis // that of its arrival, unless stated
+	stated      bool
+	undatedPing bool // it is a heartbeat by its type, and does not state its time
+}
+
 // recordApp is record for tracking apps, whose heartbeats have no position or repeat the last
 // one. Either becomes the device's last fix with Rests set, which also brings back a user
 // whose actor has ended; history ignores the duplicate. said is when the app made the report.
-func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said presence.Millis) error {
+func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said reportTime) error {
 	c := callerOf(ctx)
 	b.Device = c.device(b.Device)
 	if len(b.Fixes) == 0 {
 		return p.recordRest(ctx, b)
 	}
 	fix := &b.Fixes[0]
+	guessed := said.undatedPing // the time of the heartbeat is only that of its arrival
 	oneTime := !slices.ContainsFunc(b.Fixes, func(f presence.Fix) bool { return f.TS != fix.TS })
-	if oneTime && b.Rests < said && p.ports.Phones != nil {
+	if oneTime && b.Rests < said.at && p.ports.Phones != nil {
 		repeats, err := p.ports.Phones.Repeats(ctx, c.id, b.Device, fix)
 		if err != nil {
 			return p.fail(err)
 		}
 		if repeats {
-			b.Rests = said
+			b.Rests, guessed = said.at, !said.stated
+		}
+	}
+	if dates, ok := p.ports.Phones.(ports.HeartbeatDates); ok && guessed {
+		var err error
+		if b.Rests, err = dates.DateHeartbeat(ctx, c.id, fix); err != nil {
+			return p.fail(err)
 		}
 	}
 	return p.record(ctx, b)

@@ -52,13 +52,13 @@ var trackerTypes = map[string]bool{
 // trackerReport is a decoded OwnTracks message.
 type trackerReport struct {
 	presence.Batch
-	said       presence.Millis // when the app made the message
-	speedUnit  float64         // converts vel to m/s; 0 = it is not known
-	overland   bool            // its time counts from 2001, as in Overland's OwnTracks mode
-	slot       int             // of the region that was crossed; negative = none of Kith's
-	regions    []string        // the names of those that a location is in
-	transition bool            // it is not a location
-	manual     bool            // the user has asked the app to report
+	said       reportTime
+	speedUnit  float64  // converts vel to m/s; 0 = it is not known
+	overland   bool     // its time counts from 2001, as in Overland's OwnTracks mode
+	slot       int      // of the region that was crossed; negative = none of Kith's
+	regions    []string // the names of those that a location is in
+	transition bool     // it is not a location
+	manual     bool     // the user has asked the app to report
 }
 
 // trackerFix reads an OwnTracks message. errNoLocation means that there is
@@ -75,7 +75,7 @@ func trackerFix(body []byte, agent string, now presence.Millis) (*trackerReport,
 		return nil, noTracker(badBody(err))
 	}
 	addTrackerAliases(message)
-	r := &trackerReport{said: now, speedUnit: trackerSpeedUnit(message, agent), slot: crossedSlot(message)}
+	r := &trackerReport{said: reportTime{at: now}, speedUnit: trackerSpeedUnit(message, agent), slot: crossedSlot(message)}
 	r.Device = presence.DeviceCalled(topicDevice(jsonText(message["topic"])))
 	switch kind := jsonText(message["_type"]); {
 	case kind == "encrypted":
@@ -111,14 +111,14 @@ func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Mil
 		r.Power = presence.Power{Level: float32(level / 100), Known: true, Charging: status == "2" || status == "3" || status == "true"}
 	}
 	if created, _, refused := apps.Time(apps.Text(message["created_at"]), now); refused == nil {
-		r.said = min(presence.Millis(created), now)
+		r.said = reportTime{at: min(presence.Millis(created), now), stated: true}
 	}
 	raw, refused := r.raw(message, now)
 	if refused != nil {
 		return refused
 	}
 	if (raw.Has|raw.Bad)&(wire.FixLat|wire.FixLng) == 0 && jsonText(message["t"]) == "p" {
-		r.Rests = r.said
+		r.Rests = r.said.at
 		return nil
 	}
 	fix, refused := wire.Checker{Now: now, SeqRequired: true}.Fix(&raw)
@@ -130,6 +130,7 @@ func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Mil
 		return apps.ErrZeroZero
 	}
 	r.Fixes, r.Rests = []presence.Fix{fix}, trackerRests(message, &fix, now)
+	r.said.undatedPing = r.Rests != 0 && !r.said.stated
 	return nil
 }
 

@@ -19,3 +19,9 @@ type Phones interface {
 	// Drops returns the totals of a user's devices. ErrUnavailable.
 	Drops(ctx context.Context, user presence.UserID) ([]presence.Drop, error)
 }
+
+// HeartbeatDates is an optional extension of Phones, for heartbeats that do not say when they were made.
+type HeartbeatDates interface {
+	// DateHeartbeat returns the time to give a heartbeat that repeats fix. ErrUnavailable.
+	DateHeartbeat(ctx context.Context, user presence.UserID, fix *presence.Fix) (presence.Millis, error)
+}

@@ -73,6 +73,7 @@ type DB interface {
 	ArrivalOf(ctx context.Context, public presence.PublicID) (store.Arrival, error)
 	SomeRoomMembers(ctx context.Context, key presence.RoomKey, members, viewers []presence.UserID, now presence.Millis) ([]presence.RoomMember, error)
 	PublicIDs(ctx context.Context, users []presence.UserID) ([]presence.PublicID, error)
+	LastRestrictionEnd(ctx context.Context, user presence.UserID, now presence.Millis) (presence.Millis, error)
 	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
 	SetGreetingRules(greeting.Rules)
 	SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error)

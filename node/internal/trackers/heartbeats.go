@@ -14,6 +14,8 @@ import (
 const (
 	// heartbeatGap separates heartbeats from immediate retries and from the rows of a backlog.
 	heartbeatGap = 5 * time.Second
+	// wholeSeconds exceeds the tolerance with which a time in whole seconds counts as after a restriction.
+	wholeSeconds = presence.Millis(2000)
 	// History can only be read forwards, so a device's last fix is searched in windows that go
 	// back in time. Each is four times as long as the one before.
 	firstWindow    = presence.Millis(5 * 60_000)
@@ -95,7 +97,7 @@ func lastOf(rows []store.HistoryRow, device presence.DeviceID) *presence.Fix {
 // Repeats implements ports.Phones. A fresh fix costs no query.
 func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device presence.DeviceID, fix *presence.Fix) (bool, error) {
 	now, stale := presence.Millis(t.now().UnixMilli()), presence.Millis(t.stale.Milliseconds())
-	gap := min(presence.Millis(heartbeatGap.Milliseconds()), stale/4)
+	gap := t.gap()
 	if now-fix.TS < gap {
 		return false, nil
 	}
@@ -114,4 +116,30 @@ func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device pre
 	page, err := t.store.Query(ctx, store.HistoryQuery{User: user, From: fix.TS, Limit: trackedBatch})
 	last := lastOf(page.Rows, device)
 	return last != nil && last.TS == fix.TS, unavailableIf(err)
+}
+
+// DateHeartbeat returns the time at which an undated repetition of fix says that the device is still there.
+// That is now, unless the fix may be withheld. The first repetition after a restriction can be a retry, or the
+// head of a queue whose later points are elsewhere, so it is dated within the restriction and reveals nothing.
+func (t *Trackers) DateHeartbeat(ctx context.Context, user presence.UserID, fix *presence.Fix) (presence.Millis, error) {
+	now := presence.Millis(t.now().UnixMilli())
+	end, err := t.store.LastRestrictionEnd(ctx, user, now)
+	if err != nil || fix.TS >= end {
+		return now, unavailableIf(err)
+	}
+	previous, err := t.previous(ctx, user)
+	if err != nil {
+		return now, unavailableIf(err)
+	}
+	// An app that had later points would have sent them after the previous repetition.
+	repeatedSinceEnd := previous.Rests != 0 && previous.Heard >= end
+	if repeatedSinceEnd && now-previous.Heard >= t.gap() {
+		return now, nil
+	}
+	return max(fix.TS, end-wholeSeconds), nil
+}
+
+// gap is heartbeatGap, unless users go stale so soon that heartbeats must be more frequent.
+func (t *Trackers) gap() presence.Millis {
+	return presence.Millis(min(heartbeatGap, t.stale/4).Milliseconds())
 }

@@ -137,3 +137,18 @@ func (db *DB) RestrictionEnds(ctx context.Context, viewer presence.UserID, frien
 	}
 	return ends, err
 }
+
+// LastRestrictionEnd returns when the user last ended any restriction, or 0. It includes the timed
+// shares whose end no job has recorded yet.
+func (db *DB) LastRestrictionEnd(ctx context.Context, user presence.UserID, now presence.Millis) (end presence.Millis, err error) {
+	const expired = "until <> 0 AND until <= ?2 AND mode > then_mode"
+	err = db.readBatch(ctx, Query{`SELECT made / 1000 FROM choice WHERE user = ?1 AND ` + IsLift + `
+		UNION ALL SELECT until FROM user WHERE id = ?1 AND ` + expired + `
+		UNION ALL SELECT until FROM friendship WHERE user = ?1 AND ` + expired, []any{int64(user), int64(now)}, func(row Row) error {
+		var at presence.Millis
+		err := row.Scan(&at)
+		end = max(end, at)
+		return err
+	}})
+	return end, err
+}
