@@ -48,7 +48,9 @@ func TestIndirectLeaks(t *testing.T) {
 			assert.True(t, regexp.MustCompile(pattern).MatchString(text), "the default seeds compare no %s", channel)
 		}
 	})
-	seeds := []int{1, 2, 3, 13} // together they have every channel
+	seeds := []int{1, 2, 3, 13}     // together they have every channel
+	seeds = append(seeds, 91200564) // an SOS is restored from history while she shares an area
+	seeds = append(seeds, 91200188) // a second device connects before any restriction has ended
 	if seedsChosen() {
 		seeds = seedsOf(t, 1)
 	}
