@@ -100,9 +100,17 @@ func (s *leakScript) step(do func(*leakWorld), format string, args ...any) {
 }
 
 func (s *leakScript) wait(d time.Duration) {
+	end := s.now + d
 	s.revealBySOS()
-	s.now += d
-	s.revealBySOS() // a timed share may have ended
+	for _, share := range s.shares {
+		if endsMeanwhile := s.now < share.until && share.until < end; endsMeanwhile {
+			then := *s
+			then.now = share.until
+			then.revealBySOS()
+		}
+	}
+	s.now = end
+	s.revealBySOS()
 }
 
 // allowedTo returns how precisely a viewer may see a fix that is taken now.
@@ -129,8 +137,12 @@ func (s *leakScript) revealBySOS() {
 	for _, fixes := range s.sent {
 		// The newest fix may wait as a jump from any earlier one.
 		mayBeHeld := s.now <= fixes[len(fixes)-1].received+s.jumpHold
-		for _, f := range slices.Backward(fixes) {
+		for i, f := range slices.Backward(fixes) {
 			f.allowed = min(f.allowed, mode)
+			// A rough fix is deferred only if the good one before it has not been held as a jump.
+			if i+1 < len(fixes) && fixes[i+1].received <= f.received+s.jumpHold {
+				mayBeHeld = mayBeHeld || f.accuracy == goodFix && fixes[i+1].accuracy != goodFix
+			}
 			if !mayBeHeld && s.replacesEarlier(f, mode) {
 				break
 			}
