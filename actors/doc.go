@@ -1,12 +1,52 @@
-// Package actors is the contract between Kith's actors and what runs them, and
-// messages.go, all that crosses between actors.
+// Package actors is the contract between actors and the runtime, for applications that embed a
+// node and for the server itself. The manual is docs/actors.md.
 //
-// A Core is plain data with one owner. It has no goroutine, lock, clock, logger,
-// context or I/O: time is an argument, and what it wants done it appends to an
-// Outbox. So every rule can be tested by calling Step, and a whole cluster can
-// be run in one test from a seed (actors/actorstest).
+// This durable actor reserves a scooter for ten minutes:
 //
-// Invariants:
+//	type reserve struct {
+//		actors.Returns[bool]
+//		Ticket string
+//	}
+//
+//	type scooter struct {
+//		actors.Row
+//		Ticket string
+//	}
+//
+//	func (s *scooter) Users() []presence.PublicID { return nil }
+//
+//	func (s *scooter) Step(now time.Time, m actors.Message, out *actors.Outbox) {
+//		switch m := m.(type) {
+//		case reserve:
+//			if s.Ticket == "" {
+//				s.Ticket, s.Wake = m.Ticket, now.Add(10*time.Minute)
+//			}
+//			m.Reply(out, s.Ticket == m.Ticket, nil)
+//		case *actors.Due:
+//			s.Ticket = ""
+//		}
+//	}
+//
+// Its host.Spec.New is actors.Persist(func() *scooter { return &scooter{} }), and node.Ask sends
+// it a request.
+//
+// # Names for applications
+//
+//   - Any actor: [Core], [Outbox], [Message], [Msg], [Kind], [Address]
+//   - Requests: [Returns], [Query], [Request], [Result], [Target], [Ask]
+//   - Durable actors: [Persist], [Persistent], [Row], [Name], [Began], [Due], [UserErased], [Save]
+//   - Supervision: [Begin], [Down], [Stopper], [Undelivered]
+//   - Room actors: [RoomBegan], [RoomEvent], [RoomSave], [RoomSend], [RoomSendAbout], [RoomKick], [RoomClose]
+//
+// Of an Outbox, an application uses Reply, Call, After, Send, Start, Spawn, Track, SpawnChild,
+// StopChild, Monitor, Demonitor and Stop. The other names of the package, apart from the constants
+// and errors that these mention, belong to the server's own actors.
+//
+// # Invariants
+//
+// A Core is plain data with one owner. It has no goroutine, lock, clock, logger, context or I/O:
+// time is an argument, and it appends its effects to an Outbox. It can therefore be tested by
+// calling Step, or with many others from a seed (package actorstest).
 //
 //	A1  Step is called by one goroutine at a time, and never again after the
 //	    Core put a Stop into its Outbox or panicked.

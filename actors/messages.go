@@ -66,6 +66,7 @@ import (
 //	Bounce         host, link                host  at most once; answer to a Tracked that failed
 //	Undelivered    host                      any   at most once per Track
 //	Result         a service, any            any   answer to Call
+//	Returns        app                       app   part of a request; as the message that embeds it
 //	Began          host                      app   first, once per load of a durable actor
 //	Due            host                      app   repeated until a save changes Wake
 //	UserErased     host                      app   repeated until a save omits the user

@@ -18,5 +18,5 @@
 //	    the point it snaps to.
 //	G5  No cell of a Grid is narrower than its side at any latitude (the cap
 //	    cell at a pole is a disc of that radius). NewGrid has no bad argument.
-//	G6  Nothing prints a Point: no fmt verb, no JSON.
+//	G6  Nothing prints a Point: no fmt verb, no JSON. A [SavedPoint] allows JSON.
 package geo

@@ -17,6 +17,9 @@ func CheckCores(t *Tree) []Breach {
 		}
 		for _, spec := range f.Imports() {
 			p := importPath(spec)
+			if p == "log/slog" && slices.Contains(logValuers, f.Path) {
+				continue
+			}
 			for pattern, why := range coreImports {
 				if matches(pattern, p) {
 					breaches = append(breaches, Breach{t.at(spec.Pos()), fmt.Sprintf("%s imports %s: %s", f.Dir, p, why)})

@@ -39,7 +39,7 @@ var Folders = []Folder{
 
 	{
 		Path: "actors", Job: "the actor contract and all that crosses actors",
-		May: []string{"presence", "registry", "geo", "internal/life/calls"},
+		May: []string{"presence", "registry", "geo", "internal/life/calls"}, Test: []string{"actors/actorstest", "actors/host"},
 	},
 	{Path: "internal/life", Job: "an actor's keyed timers, requests and children, for the host and the simulation; pure", May: []string{"actors", "internal/life/calls"}},
 	{Path: "internal/life/calls", Job: "the Calls that the runtime carries out itself"},
@@ -397,6 +397,9 @@ var coreImports = map[string]string{
 	"testing":          "this is not a test",
 }
 
+// logValuers are the files of pure packages that may import log/slog, to hide a value from loggers.
+var logValuers = []string{"actors/row.go", "geo/saved.go"}
+
 // coreCalls are functions that no Core calls, by package.
 var coreCalls = map[string]struct {
 	names []string // nil = all but those of allowed
@@ -407,6 +410,7 @@ var coreCalls = map[string]struct {
 		names: []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "NewTimer", "NewTicker", "Tick"},
 		why:   "time is an argument of Step; to be woken, append a Timer",
 	},
+	"log/slog":     {allow: []string{"Value", "StringValue"}, why: "a Core does not log: count, and let the host say it"},
 	"math/rand":    {allow: randAllowed, why: "randomness is a field, so that a run can be repeated from its seed"},
 	"math/rand/v2": {allow: randAllowed, why: "randomness is a field, so that a run can be repeated from its seed"},
 	"fmt":          {names: []string{"Print", "Printf", "Println", "Scan", "Scanf", "Scanln"}, why: "a Core has no I/O"},
@@ -430,7 +434,7 @@ var globalCalls = []struct {
 	{
 		"log/slog",
 		[]string{"Default", "Debug", "Info", "Warn", "Error", "Log", "LogAttrs", "DebugContext", "InfoContext", "WarnContext", "ErrorContext"},
-		[]string{"cmd/internal/cli"},
+		[]string{"cmd/internal/cli", "examples/dispatch", "examples/trip"}, // command.Main sets their default logger
 		"log to the *slog.Logger that was passed",
 	},
 	{
