@@ -34,7 +34,7 @@ const (
 	// restarts it, so of its Policy only the restart limit applies.
 	Room = Scope(app.Room)
 	// A Durable actor has an actors.Name, and its state and deadline in the database, under the
-	// name of its kind. A request or its deadline starts it on the node that its key hashes to.
+	// name of its kind. A message or its deadline starts it on the node that its key hashes to.
 	// The database lets only one copy commit. Of its Policy, only the restart limit applies.
 	Durable = Scope(app.Durable)
 )

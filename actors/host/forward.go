@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/life"
 )
 
 // Mover is a Placer whose actors change nodes. A starting message that it refuses follows its actor.
@@ -109,5 +110,10 @@ func (h *Host) passOn(k *kind, d detour, owner actors.Node) {
 	if next.Hops++; next.From.Node != 0 { // the address of a third node means nothing to the owner
 		next.From, next.Incarnation = actors.Address{}, 0
 	}
-	h.sendAway([]actors.Delivery{{To: actors.Address{Kind: k.Kind, Node: owner, ID: d.id}, Message: &next, Start: true}})
+	to := actors.Address{Kind: k.Kind, Node: owner, ID: d.id}
+	if m, told := next.Message.(*life.Keyed); told {
+		_ = h.tellAway(to, m, next.Hops) // the link counts and logs a failure
+		return
+	}
+	h.sendAway([]actors.Delivery{{To: to, Message: &next, Start: true}})
 }

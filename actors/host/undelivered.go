@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/life"
 )
 
 // offerer is a Remote that can say at once that it refuses a message.
@@ -19,6 +20,9 @@ func (h *Host) Post(d actors.Delivery) error {
 		d.To = h.place(d.To)
 	} else {
 		d.To = h.find(d.To)
+	}
+	if m, told := d.Message.(*life.Keyed); told && d.To.Node != 0 && !h.closing.Load() {
+		return h.tellAway(d.To, m, 0)
 	}
 	if remote, ok := h.ports.Remote.(offerer); ok && d.To.Node != 0 && !h.closing.Load() {
 		return errorOf(remote.Offer(d))

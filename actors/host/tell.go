@@ -1,0 +1,59 @@
+package host
+
+import (
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/life"
+)
+
+// A told message is a *life.Keyed for which nobody awaits an answer. Between nodes it travels as a
+// Question, whose Ask has toldFlag, the number of hops in the next three bits, and a serial number.
+// Ordinary Asks begin below toldFlag.
+const (
+	toldFlag   actors.Ask = 1 << 63
+	hopsShift             = 60
+	serialMask actors.Ask = 1<<hopsShift - 1
+)
+
+func isTold(q *actors.Question) bool { return q.Ask&toldFlag != 0 }
+
+// tellAway sends a told message to another node, and returns the failures that are known at once.
+func (h *Host) tellAway(to actors.Address, m *life.Keyed, hops uint8) error {
+	ask := toldFlag | actors.Ask(hops)<<hopsShift | h.asks.serial()&serialMask
+	if err := h.offerAway(actors.Delivery{To: to, Message: questionOf(ask, m)}); err != nil {
+		return err
+	}
+	// Release 0.10 does not know the flag, and keeps the question open until it is answered or
+	// withdrawn. Without this, told messages would use up its limit of open questions.
+	h.sendAway([]actors.Delivery{{To: to, Message: &actors.Question{Ask: ask}}})
+	return nil
+}
+
+func (h *Host) offerAway(d actors.Delivery) error {
+	if remote, ok := h.ports.Remote.(offerer); ok {
+		return errorOf(remote.Offer(d))
+	}
+	h.sendAway([]actors.Delivery{d})
+	return nil
+}
+
+// onTold delivers a told message from another node as a Start, so that it follows an actor that has moved.
+func (h *Host) onTold(b *baton, to actors.Address, q *actors.Question) {
+	if q.Message == nil { // the withdrawal for release 0.10
+		return
+	}
+	if q.Key == "" || !isDurable(h.placers[to.Kind]) {
+		h.lose(to.Kind, q.Message, noActor)
+		return
+	}
+	hops := uint8(q.Ask &^ toldFlag >> hopsShift)
+	m := &actors.Tracked{Message: &life.Keyed{Key: q.Key, Message: q.Message}, Hops: hops}
+	h.deliver(b, actors.Delivery{To: to, Message: m, Start: true})
+}
+
+// serial returns a number that no other question of this node has.
+func (a *asks) serial() actors.Ask {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.last++
+	return a.last
+}
