@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
+	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -29,10 +30,13 @@ type simulation struct {
 	fault    error // a broken invariant
 }
 
-func newSimulation(seed uint64) *simulation {
+func newSimulation(seed uint64) *simulation { return simulate(seed, orderSpec, citySpec) }
+
+func simulate(seed uint64, kinds ...host.Spec) *simulation {
 	s := &simulation{World: actorstest.NewWorld(seed, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)), receipts: map[int]string{}}
-	s.Add(orderSpec, true)
-	s.Add(citySpec, true)
+	for _, kind := range kinds {
+		s.Add(kind, true)
+	}
 	return s
 }
 
@@ -40,13 +44,20 @@ func (s *simulation) somewhere() geo.Point {
 	return geo.Point{Lat: 471_000_000 + s.Rand.Int32N(500_000), Lng: 95_000_000 + s.Rand.Int32N(500_000)}
 }
 
-func orderAt(p geo.Point) place { return place{City: town, Rider: "rider", Lat: p.Lat, Lng: p.Lng} }
+func orderAt(p geo.Point) place {
+	return place{City: town, Rider: "rider", SavedPoint: geo.SavedPoint(p)}
+}
 
 // drive takes one action of a driver, who sometimes overlooks an offer.
 func (s *simulation) drive(driver presence.PublicID) {
-	_, _ = s.Request(cityName(town), report{Driver: driver, At: s.somewhere()})
-	answer, _ := s.Request(cityName(town), poll{Driver: driver})
-	if j, _ := answer.(job); j.Order != "" && s.Rand.IntN(3) > 0 {
+	if err := s.Tell(cityName(town), report{Driver: driver, At: s.somewhere()}); err != nil {
+		s.fault = err
+	}
+	j, err := poll{}.Answer(s.Request(cityName(town), poll{Driver: driver}))
+	if err != nil { // the driver polls again in the next round
+		return
+	}
+	if j.Order != "" && s.Rand.IntN(3) > 0 {
 		if _, err := s.Request(orderName(j.Order), accept{Driver: driver}); err == nil && s.Rand.IntN(2) == 0 {
 			if _, err := s.Request(orderName(j.Order), finish{Driver: driver}); errors.Is(err, errNotYours) {
 				s.fault = fmt.Errorf("driver %s has accepted order %s, and may not finish it", driver, j.Order)
@@ -69,7 +80,13 @@ func (s *simulation) disturb() {
 }
 
 func (s *simulation) saved(id string) (o order) {
-	_ = json.Unmarshal(s.Saved(orderName(id)).State, &o) // a missing order has no phase
+	state := s.Saved(orderName(id)).State
+	if len(state) == 0 { // a missing order has no phase
+		return o
+	}
+	if err := json.Unmarshal(state, &o); err != nil {
+		s.fault = err
+	}
 	return o
 }
 
