@@ -254,7 +254,7 @@ func TestOpen_RefusesWrongOptions(t *testing.T) {
 
 func TestActorGuide_CodeIsFromTheExamples(t *testing.T) {
 	var examples []byte
-	for _, file := range []string{"example_test.go", "example_durable_test.go", "../actors/host/example_tree_test.go", "../cmd/command/example_test.go", "nodetest/cluster_test.go"} {
+	for _, file := range []string{"example_test.go", "example_durable_test.go", "../actors/example_patterns_test.go", "../cmd/command/example_test.go", "nodetest/cluster_test.go"} {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		examples = append(examples, text...)

@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"log/slog"
@@ -14,14 +15,14 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 )
 
-const counterKind = actors.FirstAppKind
+const counterKind = 32
 
 type add struct {
 	actors.Msg
 	N int
 }
 
-type total struct{ actors.Msg }
+type total struct{ actors.Returns[int] }
 
 type counter struct{ sum int }
 
@@ -32,11 +33,11 @@ func (c *counter) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case add:
 		c.sum += m.N
 	case total:
-		out.Reply(out.Asker, c.sum)
+		m.Reply(out, c.sum, nil)
 	}
 }
 
-func count(ctx context.Context, cfg config.Config, logger *slog.Logger) (any, error) {
+func count(ctx context.Context, cfg config.Config, logger *slog.Logger) (sum int, err error) {
 	n, err := node.Open(ctx, cfg, node.Options{
 		Log: logger,
 		Kinds: []node.Kind{{
@@ -46,26 +47,36 @@ func count(ctx context.Context, cfg config.Config, logger *slog.Logger) (any, er
 		Messages: map[string]any{"add": add{}, "total": total{}},
 	})
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
-	defer n.Close(ctx)
+	defer func() { err = errors.Join(err, n.Close(ctx)) }()
 
 	visits := actors.Address{Kind: counterKind, ID: 7}
 	if err := n.Start(visits, add{N: 2}); err != nil {
-		return nil, err
+		return 0, err
 	}
-	return n.Ask(ctx, visits, total{}) // 2
+	return node.Ask(ctx, n, visits, total{}) // 2
 }
 
-func Example_firstActor() {
+// temporaryConfig returns the configuration of a node on free ports, and a function that deletes its data.
+func temporaryConfig() (_ config.Config, remove func()) {
 	data, err := os.MkdirTemp("", "kith")
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(data)
 	cfg := config.Default()
 	cfg.Node.Listen, cfg.Node.Admin, cfg.Node.Data = "127.0.0.1:0", "127.0.0.1:0", data
 	cfg.Auth.HS256Secret = "an example secret of at least 32 bytes"
+	return cfg, func() {
+		if err := os.RemoveAll(data); err != nil {
+			log.Fatal(err)
+		}
+	}
+}
+
+func Example_firstActor() {
+	cfg, remove := temporaryConfig()
+	defer remove()
 	fmt.Println(count(context.Background(), cfg, slog.New(slog.DiscardHandler)))
 	// Output: 2 <nil>
 }

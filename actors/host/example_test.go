@@ -47,11 +47,13 @@ func Example_supervision() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer func() { _ = h.Close(context.Background()) }()
 	h.Start(actors.Address{Kind: workerKind, ID: 1}, &actors.Begin{})
 	h.Start(actors.Address{Kind: workerKind, ID: 2}, crash{victim: 1})
 	for range 3 {
 		fmt.Println(<-lines)
+	}
+	if err := h.Close(context.Background()); err != nil {
+		log.Fatal(err)
 	}
 	// Unordered output:
 	// worker 1 starts

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	sessionKind = actors.FirstAppKind + 10 + iota
-	decoderKind
+	sessionKind = 42
+	decoderKind = 43
 )
 
 type (

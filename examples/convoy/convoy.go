@@ -78,10 +78,7 @@ func (c *convoy) onDistance(rider presence.PublicID, metres float64, out *actors
 
 // onVote counts a private message, {"kick": USER}. Only the voter learns the count, once it is saved.
 func (c *convoy) onVote(voter presence.PublicID, data []byte, out *actors.Outbox) {
-	answer := func(text string) {
-		data, _ := json.Marshal(text)
-		out.Call(actors.RoomSend{To: voter, Data: data})
-	}
+	answer := func(text string) { out.Call(actors.RoomSend{To: voter, Data: encode(text)}) }
 	var vote struct{ Kick presence.PublicID }
 	switch err := json.Unmarshal(data, &vote); {
 	case c.members[voter] == presence.GuestRole: // one person can be any number of guests

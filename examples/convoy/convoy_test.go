@@ -22,7 +22,10 @@ func riding() *actorstest.Room {
 }
 
 func north(metres float64) geo.Point {
-	p, _ := geo.FromDegrees(47+metres/111_195, 9.5)
+	p, err := geo.FromDegrees(47+metres/111_195, 9.5)
+	if err != nil {
+		panic(err)
+	}
 	return p
 }
 

@@ -30,9 +30,15 @@ func load(saved []byte) state {
 	return s
 }
 
-func (s *state) save(out *actors.Outbox) {
-	saved, _ := json.Marshal(s)
-	out.Call(actors.RoomSave{State: saved})
+func (s *state) save(out *actors.Outbox) { out.Call(actors.RoomSave{State: encode(s)}) }
+
+// encode panics on a value that JSON refuses, so that the Step saves and sends nothing.
+func encode(v any) []byte {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic(err)
+	}
+	return text
 }
 
 // forget removes all mentions of the users that gone selects.

@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"net/http"
 	"os"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -20,7 +20,11 @@ func servePlans(ctx context.Context, n *node.Node) error {
 	mux := http.NewServeMux()
 	mux.Handle("PUT /trips/{room}", putPlan(n))
 	server := &http.Server{Addr: cmp.Or(os.Getenv("TRIP_LISTEN"), "127.0.0.1:8081"), Handler: mux, ReadTimeout: time.Minute}
-	context.AfterFunc(ctx, func() { _ = server.Shutdown(context.Background()) })
+	context.AfterFunc(ctx, func() {
+		if err := server.Shutdown(context.Background()); err != nil {
+			slog.Warn("cannot close the API's listener", "err", err)
+		}
+	})
 	return server.ListenAndServe()
 }
 
@@ -31,7 +35,7 @@ func putPlan(n *node.Node) http.HandlerFunc {
 			Customer presence.PublicID // "" = the room exists
 		}
 		err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 4096)).Decode(&body)
-		if _, outside := geo.FromDegrees(body.Lat, body.Lng); err != nil || outside != nil || body.Courier == "" || body.Due.IsZero() {
+		if _, outside := body.door(); err != nil || outside != nil || body.Courier == "" || body.Due.IsZero() {
 			http.Error(w, "Send JSON with courier, lat, lng and due (RFC 3339).", http.StatusBadRequest)
 			return
 		}

@@ -16,11 +16,13 @@ const (
 
 // plan tells a trip's actor who must be where by when. The answer is true once it is saved.
 type plan struct {
-	actors.Msg
+	actors.Returns[bool]
 	Courier  presence.PublicID
 	Lat, Lng float64
 	Due      time.Time // zero once the alarm is raised
 }
+
+func (p plan) door() (geo.Point, error) { return geo.FromDegrees(p.Lat, p.Lng) }
 
 // trip is the actor of one room. All of it is saved.
 type trip struct {
@@ -36,12 +38,17 @@ func (t *trip) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 		if len(m.State) == 0 { // a new room
 			t.announce("Waiting for a courier.", out)
 			t.save(out)
+		} else if json.Unmarshal(m.State, t) != nil {
+			panic("unknown state") // saves nothing, so the state is kept
 		}
-		_ = json.Unmarshal(m.State, t)
 	case plan:
+		if _, err := m.door(); err != nil {
+			m.Reply(out, false, err)
+			return
+		}
 		*t = trip{Plan: m}
 		t.save(out)
-		out.Reply(out.Asker, true) // waits for the save
+		m.Reply(out, true, nil) // waits for the save
 	case *actors.RoomEvent:
 		t.onEvent(m, out)
 	}
@@ -62,7 +69,10 @@ func (t *trip) onEvent(e *actors.RoomEvent, out *actors.Outbox) {
 }
 
 func (t *trip) onMove(p *presence.Position, out *actors.Outbox) {
-	door, _ := geo.FromDegrees(t.Plan.Lat, t.Plan.Lng)
+	door, err := t.Plan.door()
+	if err != nil {
+		panic(err) // Step refuses such a plan
+	}
 	switch metres := geo.Distance(p.At, door); {
 	case metres <= atTheDoor && p.Precision == presence.Exact: // an area is 1 km wide
 		t.announce("The courier has arrived.", out)
@@ -82,6 +92,9 @@ func (t *trip) announce(text string, out *actors.Outbox) {
 }
 
 func (t *trip) save(out *actors.Outbox) {
-	state, _ := json.Marshal(t)
+	state, err := json.Marshal(t)
+	if err != nil {
+		panic(err) // an empty state must not replace the saved one
+	}
 	out.Call(actors.RoomSave{State: state, Wake: t.Plan.Due})
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/actorstest"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
@@ -21,7 +22,10 @@ func planned(t *testing.T) *actorstest.Room {
 }
 
 func fromDoor(metres float64) geo.Point {
-	p, _ := geo.FromDegrees(47+metres/111_195, 9.5)
+	p, err := geo.FromDegrees(47+metres/111_195, 9.5)
+	if err != nil {
+		panic(err)
+	}
 	return p
 }
 
@@ -69,5 +73,31 @@ func TestErasedCourier(t *testing.T) {
 	room.Erase("carl")
 	if state, _ := room.Saved(); bytes.Contains(state, []byte("carl")) {
 		t.Fatal("the state names the courier")
+	}
+}
+
+func TestInvalidDoorIsRefused(t *testing.T) {
+	room := planned(t)
+	if _, err := room.Ask(plan{Courier: "eve", Lat: 147}); err == nil {
+		t.Fatal("the plan was accepted")
+	}
+	if state, _ := room.Saved(); !bytes.Contains(state, []byte("carl")) {
+		t.Fatal("the earlier plan is lost")
+	}
+}
+
+func TestStateThatCannotBeReadOrWrittenIsNotSaved(t *testing.T) {
+	for name, m := range map[string]actors.Message{
+		"unreadable": &actors.RoomBegan{State: []byte(`{"Plan":"of a later release"}`)},
+		"unwritable": plan{Courier: "carl", Due: time.Date(10_000, 1, 1, 0, 0, 0, 0, time.UTC)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			defer func() {
+				if recover() == nil {
+					t.Fatal("the actor continues, and would overwrite its saved state")
+				}
+			}()
+			new(trip).Step(time.Time{}, m, &actors.Outbox{})
+		})
 	}
 }

@@ -34,7 +34,7 @@ func TestANodeIsReplaced(t *testing.T) {
 
 		resp, err := c.Client().Get(c.URL() + "/readyz")
 		require.NoError(t, err)
-		defer resp.Body.Close()
+		require.NoError(t, resp.Body.Close())
 		require.Equal(t, http.StatusOK, resp.StatusCode)
 	})
 }

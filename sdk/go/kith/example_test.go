@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"sync"
 	"time"
 
@@ -29,12 +30,24 @@ func Example() {
 		},
 	})
 	bob := kith.New(kith.Options{URL: node.url, Token: node.token("bob")})
-	running.Go(func() { _ = alice.Run(ctx) })
-	running.Go(func() { _ = bob.Run(ctx) })
+	running.Go(func() {
+		if err := alice.Run(ctx); err != nil {
+			log.Fatal(err)
+		}
+	})
+	running.Go(func() {
+		if err := bob.Run(ctx); err != nil {
+			log.Fatal(err)
+		}
+	})
 
 	accuracy := 12.0 // metres
-	_, _ = alice.Fix(kith.Fix{Lat: 52.5200, Lng: 13.4050})
-	_, _ = bob.Fix(kith.Fix{Lat: 52.5219, Lng: 13.4132, Accuracy: &accuracy})
+	if _, err := alice.Fix(kith.Fix{Lat: 52.5200, Lng: 13.4050}); err != nil {
+		log.Fatal(err)
+	}
+	if _, err := bob.Fix(kith.Fix{Lat: 52.5219, Lng: 13.4132, Accuracy: &accuracy}); err != nil {
+		log.Fatal(err)
+	}
 	f := <-entered
 	fmt.Printf("%s is %.0f m away, to %.0f m, at %.0f degrees\n", f.User, f.DistanceM, *f.Accuracy, f.Bearing)
 	// Output: bob is 594 m away, to 12 m, at 69 degrees
@@ -57,7 +70,11 @@ func ExampleClient_Friend() {
 			OnConnected: func(m kith.Connected) { there <- m.User },
 			OnNotice:    func(n kith.Notice) { notices <- n },
 		})
-		running.Go(func() { _ = c.Run(ctx) })
+		running.Go(func() {
+			if err := c.Run(ctx); err != nil {
+				log.Fatal(err)
+			}
+		})
 		return c
 	}
 	carol, dan := client("carol", answers), client("dan", requests)
@@ -90,10 +107,16 @@ func ExampleClient_Flush() {
 
 	erin := kith.New(kith.Options{URL: node.url, Token: node.token("erin"), Device: "watch"})
 	for i := range 3 {
-		_, _ = erin.Fix(kith.Fix{Lat: 52.52, Lng: 13.40 + float64(i)/1000})
+		if _, err := erin.Fix(kith.Fix{Lat: 52.52, Lng: 13.40 + float64(i)/1000}); err != nil {
+			log.Fatal(err)
+		}
 	}
 	fmt.Println("waiting:", erin.Stats().Pending)
-	running.Go(func() { _ = erin.Run(ctx) })
+	running.Go(func() {
+		if err := erin.Run(ctx); err != nil {
+			log.Fatal(err)
+		}
+	})
 	fmt.Println(erin.Flush(ctx))
 	fmt.Println("acknowledged:", erin.Stats().Acked)
 	// Output:
