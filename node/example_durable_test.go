@@ -17,11 +17,6 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-const (
-	scooterKind = 33
-	kioskKind   = 34
-)
-
 type reserve struct {
 	actors.Returns[bool]
 	Rider presence.PublicID
@@ -55,6 +50,8 @@ func (s *scooter) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		s.Rider, s.Wake = "", time.Time{}
 	}
 }
+
+const scooterKind = 33
 
 var scooterSpec = host.Spec{Kind: scooterKind, Name: "scooter", New: actors.Persist(newScooter)}
 
@@ -132,6 +129,8 @@ func Example_simulation() {
 	// false <nil>
 	// 0
 }
+
+const kioskKind = 34
 
 // kiosk asks for a scooter until the answer is known.
 type kiosk struct{ reserved bool }
