@@ -34,7 +34,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 	needs := socket.SocketPorts{Viewers: follow, Keys: n.keys, Far: far, Live: actorsOf, Accounts: logins, Readiness: status.Admission{Of: n.ready}, Strangers: n.strangersPort(), Router: n.router, Rooms: n.holds.Rooms(n.rooms), SOS: n.holds.SOS(n.alerts)}
 	sockets := socket.NewSockets(n.hub, needs, n.auth)
 	c := httpapi.DefaultHTTPConfig()
-	c.Origins, c.Now, c.Pages = n.origins(), n.now, n.pages()
+	c.Origins, c.Now, c.Pages, c.NoHistory = n.origins(), n.now, n.pages(), !n.cfg.History.Stored()
 	c.Instance = func() string { return n.Instance().String() }
 	c.BaseURL, c.BaseURLGuessed = n.PublicURL(), n.cfg.Node.PublicURL == ""
 	own := invites.Service{Store: n.store, Accounts: n.accounts, Members: n.cfg.Auth.MemberInvites, Sync: n.common.changes.Sync, Log: n.log}

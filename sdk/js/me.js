@@ -17,7 +17,7 @@ function shown(cards, rows) {
 /** What `before` becomes by a `me` or `people` message, or by a page of GET /v1/me. */
 function changed(before, message) {
   const after = { ...before };
-  for (const key of ["share", "name", "color", "pools"]) if (message[key] !== undefined) after[key] = message[key];
+  for (const key of ["share", "name", "color", "pools", "history"]) if (message[key] !== undefined) after[key] = message[key];
   if (message.people !== undefined) after.cards = shown(before.cards, message.people);
   if (before.friends === undefined) return after; // people are not read, or not yet
   if (message.friends !== undefined) {

@@ -24,6 +24,7 @@ type MeBody struct {
 	Devices  []MyDeviceBody `json:"devices" doc:"My current and recent devices"`
 	Partial  []string       `json:"partial,omitempty" doc:"Nodes that did not answer; friends there may appear offline"`
 	Pools    []string       `json:"pools,omitempty" doc:"The pools of strangers that this token or browser may join"`
+	History  bool           `json:"history" doc:"Whether the server keeps my fixes. Say so wherever the app asks for a position"`
 
 	ShareArrivals  *bool `json:"share_arrivals,omitempty" doc:"Whether friends see my recent arrivals; absent if the server keeps none"`
 	ArrivalsChosen bool  `json:"arrivals_chosen,omitempty" doc:"I have set share_arrivals, so an app need not ask"`
@@ -115,6 +116,7 @@ func (p *publicAPI) me(ctx context.Context, in *meInput) (*struct{ Body MeBody }
 		Friends:  make([]MyFriendBody, len(me.Friends)),
 		Requests: persons(me.Requests), Asked: persons(me.Asked), Blocked: persons(me.Blocked),
 		Devices: make([]MyDeviceBody, len(me.Devices)),
+		History: !p.cfg.NoHistory,
 	}
 	if pools := who.claims.Pools; pools != "" {
 		body.Pools = strings.Split(string(pools), "\n")

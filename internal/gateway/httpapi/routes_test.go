@@ -331,7 +331,7 @@ func TestEraseMe(t *testing.T) {
 
 func TestMe(t *testing.T) {
 	b := newBench(t, nil)
-	require.JSONEq(t, `{"user":"ann","share":{"mode":"exact"},"friends":[],"requests":[],"asked":[],"blocked":[],"devices":[]}`,
+	require.JSONEq(t, `{"user":"ann","share":{"mode":"exact"},"friends":[],"requests":[],"asked":[],"blocked":[],"devices":[],"history":true}`,
 		b.call("ann", "GET", "/v1/me", "").Body.String(), "no list is null")
 	b.me = ports.Me{
 		Self:     ports.Self{Share: presence.Share{Mode: presence.None, Until: 1_900_000_000_000, Then: presence.Area}, Card: presence.Card{Name: "Ann"}},

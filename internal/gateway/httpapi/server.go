@@ -24,6 +24,8 @@ type HTTPConfig struct {
 	BaseURL        string // of invites and app settings, without a trailing slash
 	BaseURLGuessed bool   // it is only the listener's address, so a client may name a better one
 
+	NoHistory bool // fixes are not stored, and GET /v1/me says so
+
 	RequestsPerS float64 // by one user token, on average; as many more with reports
 	Requests     int     // by one user token, at once
 	Reports      int     // requests with reports by one user token, at once: a backlog sent one by one
