@@ -87,8 +87,12 @@ func deleteGeofence(ctx context.Context, tx Tx, user presence.UserID, id presenc
 		return found(err)
 	}
 	_, err := tx.ExecContext(ctx, "DELETE FROM crossing WHERE user = ?1 AND (place = ?2 OR place = ?2 || ' ' || ts)", int64(user), string(id))
-	if err == nil {
-		_, err = tx.ExecContext(ctx, "DELETE FROM place_offer WHERE sender = ? AND place = ?", int64(user), string(id))
+	if err != nil {
+		return err
+	}
+	offered, err := ScanRows(ctx, tx, idField, "DELETE FROM place_offer WHERE sender = ? AND place = ? RETURNING user", int64(user), string(id))
+	for _, friend := range offered {
+		logChange(tx, store.Change{Offers: friend})
 	}
 	return err
 }
