@@ -25,8 +25,15 @@ const isHide = (share, now) => (share?.until && share.until <= now ? (share.then
 const modeBefore = (shares) => ((shares.findLast(({ mode }) => mode !== "none")?.mode ?? shares[0].then) === "area" ? "area" : "exact");
 
 /**
+ * Whether a hidden friend is a match, whose share the user has not offered for an emergency. A match whose conversation
+ * is deleted, or not loaded, looks like any friend who had only the area.
+ * @param {Live} live @param {Hide} hide
+ */
+const mayBeMatch = (live, { user, mode }) => Boolean(live.greetings.of(user)) || (Boolean(live.settings?.strangers) && mode === "area");
+
+/**
  * The hides that must end for an SOS to reach anybody, including those that wait for the server.
- * Hides from single friends stay if another friend remains.
+ * Hides from single friends stay if another friend remains, and those from matches always stay.
  * @param {Live} live @returns {Hide[]}
  */
 export function hidesOf(live) {
@@ -36,7 +43,12 @@ export function hidesOf(live) {
   if (live.mine.friends && friends.length === 0) return [];
   const shares = (/** @type {string} */ user) => [live.shareWith(user) ?? {}, ...live.choices.shares(user)];
   const hidden = (/** @type {string} */ user) => isHide(shares(user).at(-1), live.now());
-  return ["", ...(friends.every(hidden) ? friends : [])].filter(hidden).map((user) => ({ user, mode: modeBefore(shares(user)) }));
+  /** @param {string} user @returns {Hide} */
+  const hideOf = (user) => ({ user, mode: modeBefore(shares(user)) });
+  const fromAll = hidden("") ? [hideOf("")] : [];
+  if (friends.length === 0 || !friends.every(hidden)) return fromAll;
+  const fromFriends = friends.map(hideOf).filter((hide) => !mayBeMatch(live, hide));
+  return fromFriends.length > 0 ? [...fromAll, ...fromFriends] : [];
 }
 
 export class Unhide {

@@ -21,6 +21,7 @@ function liveWith(share, friends, waiting = []) {
     client: { choices: [], sosCalls: new Map(), sendSOS: () => queue({ type: "sos" }), share: (/** @type {object} */ s) => queue({ type: "share", ...s }) },
     call: async (/** @type {string} */ method, /** @type {string} */ _path, /** @type {any} */ { body }) => (method === "POST" ? queue(body.choice) : { json: () => ({ share: { ...none, then: "area" } }) }),
     awake: () => live.client,
+    greetings: { of: (/** @type {string} */ user) => user === "match" },
     shareWith: (/** @type {string} */ user) => (user ? friends[user] : share),
     on: (/** @type {string} */ event, /** @type {Function} */ fn, entry = { event, fn }) => (listeners.add(entry), () => listeners.delete(entry)),
     emit: (/** @type {string} */ event, /** @type {unknown} */ what) => listeners.forEach((l) => l.event === event && l.fn(what)),
@@ -41,6 +42,16 @@ test("only the hides that keep an SOS from everybody end, at the earlier precisi
   assert.equal(ends(none, { bob: none }), ":exact bob:exact");
   assert.equal(ends(area, { bob: exact }, [{ type: "share", ...none }]), ":area");
   assert.equal(ends(exact, { bob: none, eve: exact }, [{ type: "friend", op: "block", user: "eve" }]), "bob:exact");
+});
+
+test("an SOS reopens no share with a match, even one whose conversation is deleted", () => {
+  const ended = { ...none, then: "area" };
+  const ends = (/** @type {Parameters<typeof liveWith>} */ ...state) => hidesOf(Object.assign(liveWith(...state), { settings: { strangers: true } })).map(({ user }) => user);
+  assert.deepEqual(ends(exact, { match: none }), []);
+  assert.deepEqual(ends(exact, { unlisted: ended }), []);
+  assert.deepEqual(ends(none, { match: ended }), [], "ending the hide from everyone would reach nobody");
+  assert.deepEqual(ends(none, { match: ended, bob: none }), ["", "bob"]);
+  assert.deepEqual(ends(none, { match: area }), [""]);
 });
 
 /** A hidden user has chosen "Show my location and send". @param {import("node:test").TestContext} t */
