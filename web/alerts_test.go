@@ -149,8 +149,7 @@ func TestSOS_ReachesAFarFriendWhoConnectsLater(t *testing.T) {
 		alice.has(`[data-sos="bob"]`, "")
 	})
 	alice.click(`[data-user="bob"] .row-head`)
-	alice.button("Remove friend")
-	alice.button("Block")
+	alice.confirm("Block")
 	alice.lacks("[data-sos], .sos-marker")
 	bob.has("#my-sos", "Nobody can see it")
 }

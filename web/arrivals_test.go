@@ -86,7 +86,8 @@ func TestArrivals_FromOffersToAFriendsCard(t *testing.T) {
 	alice.has(".arrivals ol:focus li:nth-child(6)", "Left Home")
 
 	bob.run(chromedp.Reload())
-	bob.click("#tab-track")
+	bob.click("#tab-me")
+	bob.click("#open-track")
 	bob.has("#stays li:first-child", "Home left ")
 	bob.has("#stays li:nth-child(2)", " to ")
 	bob.has("#stays li:nth-child(4)", school+" since ")

@@ -84,8 +84,7 @@ func TestC1_ChoicesMadeOfflineWaitAndSurviveAReload(t *testing.T) {
 		tb.has(".sharing", "Last confirmed: exact")
 		tb.review("choice-friend")
 		tb.click(`[data-user="bob"] .row-head`)
-		tb.button("Remove friend")
-		tb.button("Block")
+		tb.confirm("Block")
 		tb.click("#tab-me")
 		tb.tabTo("#ghost")
 		tb.press(" ", 1)
@@ -122,7 +121,7 @@ func TestC1_ChoicesMadeOfflineWaitAndSurviveAReload(t *testing.T) {
 	}, patience, 10*poll)
 	require.WithinDuration(t, began.Add(15*time.Minute), time.UnixMilli(me.Share.Until), 2*patience)
 	tb.until("shows the end by its own clock", fmt.Sprintf(`[-2, -1, 0, 1].some((minutes) => document.querySelector(".sharing p").textContent.includes(
-		new Date(%d + (60 + minutes) * 60_000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })))`, me.Share.Until))
+		new Date(%d + (60 + minutes) * 60_000).toLocaleTimeString([], { hour: "numeric", minute: "2-digit" })))`, me.Share.Until))
 	tb.click("#tab-people")
 	tb.has(`[aria-label="Blocked"]`, "bob")
 }

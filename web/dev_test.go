@@ -103,7 +103,7 @@ func TestDev(t *testing.T) {
 	}
 
 	tb.click("#tab-discover")
-	tb.expand(".greeting", "Curious Magpie")
+	tb.talkTo(".greeting", "Curious Magpie")
 	tb.submit("#reply", "Where are you?")
 	tb.has(".messages", "I am at the café")
 	tb.capture("dev-discover")

@@ -26,4 +26,7 @@
 //	    server has. Until then it shows the choice as waiting, also after a reload.
 //	W10 The service worker serves a saved page only while the server does not answer,
 //	    and an outdated copy reloads once connected. The copy has no user's data.
+//	W11 Wherever the page asks for a position, it says whether the server stores a track.
+//	W12 Each control measures at least 44 px, and none is covered or cut off, from a width
+//	    of 320 px and with text at 200 %.
 package web

@@ -33,16 +33,27 @@ func (n *node) attend(user, alias, card string) *tab {
 	b.grantLocation(n.url)
 	tb := b.open(printed[len(printed)-1], phone, place(homeLat, homeLng, 10))
 	tb.click("#sign-in")
-	tb.click("#tab-discover")
-	tb.has("#strangers-pool", "Only fair")
-	tb.choose("#strangers-pool", "fair")
+	tb.has("#strangers-join", "Join fair")
 	tb.fill("#strangers-text", card)
 	tb.submit("#strangers-name", alias)
-	tb.click("#strangers-empty button")
 	return tb
 }
 
-// expand opens the row of a stranger or a greeting.
+// back closes the conversation, if one is open.
+func (tb *tab) back() {
+	tb.t.Helper()
+	tb.until("shows the list", `(document.querySelector("#back")?.click(), !document.querySelector("#conversation"))`)
+}
+
+// talkTo opens the view of a stranger or a greeting.
+func (tb *tab) talkTo(row, name string) {
+	tb.t.Helper()
+	tb.back()
+	tb.until("has "+name, `[...document.querySelectorAll(`+quote(row+" .row-head")+`)].some((e) => e.querySelector(".name").textContent.includes(`+quote(name)+`) && (e.click(), true))`)
+	tb.has("#conversation-title", name)
+}
+
+// expand opens the row of a friend.
 func (tb *tab) expand(row, alias string) {
 	tb.t.Helper()
 	tb.until("opens "+alias, `((e) => e?.matches(".open") || void e?.querySelector(".row-head").click())(
@@ -59,15 +70,14 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "strangers.match_share=opt_in", "presence.far=true", "presence.last_known=24h")
 	anna, ben := n.attend("anna", "Owl", "Maps and coffee"), n.attend("ben", "Fox", "Chess "+imageTag)
 
-	ben.expand(".stranger", "Owl")
+	ben.talkTo(".stranger", "Owl")
 	ben.submit("#greeting", "Coffee? Where are you? "+imageTag)
-	ben.expand(".greeting", "Owl")
-	ben.has(".greeting", "You can write again when they answer")
+	ben.has("#conversation", "You can write again when they answer")
 	anna.has("#tab-discover .waiting", "1")
 	anna.review("greeting-new")
 	anna.tabTo(".greeting .row-head")
 	anna.press(kb.Enter, 1)
-	anna.has(".greeting .about", "Chess "+imageTag)
+	anna.has("#conversation .about", "Chess "+imageTag)
 	anna.has(".messages", "Coffee? Where are you? "+imageTag)
 	anna.lacks("#tab-discover .waiting")
 	anna.submit("#reply", "Hall B, by the stairs")
@@ -80,16 +90,17 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	anna.click("#tab-people")
 	anna.lacks(".row[data-user], .request")
 	anna.click("#tab-discover")
+	anna.talkTo(".greeting", "Fox")
 	anna.holds("#reply", "See you")
 	require.NotContains(t, eval[string](anna, `document.body.textContent`), "Real ben")
 	require.NotContains(t, eval[string](ben, `document.body.textContent`), "Real anna")
-	anna.has(".greeting", "until you stop Discover")
+	anna.has("#conversation", "until you leave fair")
 	anna.review("greeting-conversation")
 
-	anna.click(".greeting .accept")
+	anna.click("#conversation .accept")
 	anna.has(".match", "Keep sharing")
 	anna.review("greeting-accepted")
-	ben.has(".greeting", "You are friends with Real anna")
+	ben.has("#conversation-title", "Real anna")
 	ben.button("Keep sharing")
 	ben.has(".match", "until you change that")
 	ben.click("#tab-people")
@@ -99,24 +110,29 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 
 	// The third attendee greets while she is listed.
 	carl := n.attend("carl", "Wolf", "")
-	carl.expand(".stranger", "Owl")
+	carl.talkTo(".stranger", "Owl")
 	carl.submit("#greeting", "You look stupid")
 	anna.has("#greetings .count", "2")
 
 	const placed = `Boolean(document.querySelector('.row[data-user="anna"] .far'))`
 	require.True(t, eval[bool](ben, placed))
+	anna.back()
 	anna.click("#strangers-on button")
+	anna.talkTo(".greeting", "Real ben")
 	anna.has(".match", "You share no location")
 	anna.run(place(homeLat+0.002, homeLng, 10))
+	anna.click("#tab-me")
+	anna.button("Use my location") // leaving has turned it off
+	anna.source("this browser")
+	anna.click("#tab-discover")
 	ben.until("has no position of her", "!"+placed)
 
 	// He blocks her while she writes her report.
-	anna.expand(".greeting", "Wolf")
+	anna.talkTo(".greeting", "Wolf")
 	anna.fill("#reply", "Leave me")
-	anna.click(".greeting .report")
+	anna.click("#conversation .report")
 	anna.fill("#report-reason", "He insulted")
-	carl.expand(".greeting", "Owl")
-	carl.click(".greeting .block-stranger")
+	carl.click("#conversation .block-stranger")
 	carl.has("#strangers-undo", "Owl is blocked")
 	carl.review("greeting-blocked")
 	anna.until("has lost his request", `fetch("v1/me", { headers: { Authorization: "Bearer `+token("anna", time.Hour)+`" } }).then((r) => r.json()).then((me) => me.requests.length === 0)`)
@@ -192,18 +208,19 @@ func TestGreetings_AreOpenedDeclinedWithdrawnAndReportedAsFriends(t *testing.T) 
 	tb.has("#greetings .count", "1")
 	tb.run(chromedp.Navigate(n.url + "/?new#greeting=" + list.Greetings[1].ID))
 	tb.has(".messages", "Hello from fox")
-	tb.has(".greeting", "also after Discover ends")
-	tb.click(".greeting .accept")
+	tb.has("#conversation", "also after Discover ends")
+	tb.click("#conversation .accept")
 	tb.has(".match", "until you change that")
 
-	tb.expand(".stranger", "A wren")
+	tb.talkTo(".stranger", "A wren")
 	tb.submit("#greeting", "Hello")
-	tb.expand(".greeting", "A wren")
+	tb.has("#greetings .count", "2")
 	tb.button("Withdraw")
 	tb.has("#greetings .count", "1")
 
 	// A report can follow a block.
-	tb.click(".stranger .block-stranger")
+	tb.talkTo(".stranger", "A wren")
+	tb.click("#conversation .block-stranger")
 	tb.click("#strangers-undo .report")
 	tb.submit("#report-reason", "an offensive alias")
 	tb.lacks("dialog")

@@ -46,7 +46,7 @@ func TestFamily_NeedsNoShellAfterTheFirstInvite(t *testing.T) {
 	require.Regexp(t, `clara-\w{6}`, row)
 	clara.isPlain()
 	clara.click("#sign-in")
-	clara.has("#where", "stops sharing")
+	clara.has("#where", "sends your location only while open")
 	clara.isPlain()
 	clara.button("Use my location")
 	clara.shows("anna")

@@ -25,13 +25,18 @@ func (n *node) optIn(users ...string) {
 }
 
 // strangerID waits until a viewer's list has a user of optIn.
-func (n *node) strangerID(viewer, user string) (id string) {
+func (n *node) strangerID(viewer, user string) string {
+	n.t.Helper()
+	return n.idOfAlias(viewer, "A "+user)
+}
+
+func (n *node) idOfAlias(viewer, alias string) (id string) {
 	n.t.Helper()
 	require.Eventually(n.t, func() bool {
 		var list struct{ Near []struct{ ID, Name string } }
 		require.NoError(n.t, json.Unmarshal(n.as(viewer, http.MethodGet, "/v1/strangers", nil), &list))
 		for _, s := range list.Near {
-			if s.Name == "A "+user {
+			if s.Name == alias {
 				id = s.ID
 			}
 		}
@@ -136,14 +141,16 @@ func TestMatch_ASharePickedDuringDiscoverEndsWithIt(t *testing.T) {
 	first.has(".match", "even if you stop Discover")
 	n.awaitShare("kim", "max", "area")
 
+	// The device that stops asks about the lasting share, and the other one tells of it.
 	first.click("#strangers-on button")
+	first.has("dialog[open]", "You also share your location with max.")
+	first.click("#leave-keep")
 	n.awaitShare("kim", "lee", "none")
-	for _, tb := range []*tab{first, second} {
-		tb.has("#matches-on", "you still share your location with max.")
-	}
-	first.review("match-lasting")
-	first.tabTo("#matches-end")
-	first.press(kb.Enter, 1)
+	second.has("#matches-on", "you still share your location with max.")
+	n.awaitShare("kim", "max", "area")
+	second.review("match-lasting")
+	second.tabTo("#matches-end")
+	second.press(kb.Enter, 1)
 	n.awaitShare("kim", "max", "none")
 	first.lacks("#matches-on")
 	second.lacks("#matches-on")
@@ -155,13 +162,18 @@ func TestMatch_AGreetingOfAnEarlierOptInPromisesNoArea(t *testing.T) {
 	n.optIn("kim", "lee")
 	n.as("lee", http.MethodPost, "/v1/strangers/"+n.strangerID("lee", "kim")+"/greet", nil)
 	tb := openBrowser(t, n.url).discover(token("kim", time.Hour))
-	tb.expand(".greeting", "A lee")
-	tb.has(".greeting", "until you stop Discover")
+	terms := func(words string) {
+		tb.talkTo(".greeting", "A lee")
+		tb.has("#conversation", words)
+	}
+	terms("until you stop Discover")
+	tb.back()
 	tb.click("#strangers-on button")
-	tb.has(".greeting", "while Discover is off")
+	terms("while Discover is off")
+	tb.back()
 	tb.submit("#strangers-name", "Owl")
-	tb.has(".greeting", "from an earlier use of Discover")
-	tb.click(".greeting .accept")
+	terms("from an earlier use of Discover")
+	tb.click("#conversation .accept")
 	tb.has(".match", "You share no location")
 	tb.review("match-earlier")
 	tb.button("Share my area")
@@ -218,8 +230,8 @@ func TestDev_StopEndsAnExactShareWithTheStranger(t *testing.T) {
 	tb.is("Alice")
 	tb.click("#tab-discover")
 	tb.submit("#strangers-name", "Heron")
-	tb.expand(".greeting", "Curious Magpie")
-	tb.click(".greeting .accept")
+	tb.talkTo(".greeting", "Curious Magpie")
+	tb.click("#conversation .accept")
 	tb.has(".match", "or until you stop Discover")
 	tb.click("#tab-people")
 	tb.expand(".row[data-user]", "Noor")

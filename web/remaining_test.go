@@ -48,12 +48,11 @@ func TestRemaining_RoomsAndLinksAreNamedWhenAFriendshipEnds(t *testing.T) {
 	tb.has("#rooms-on", "3 rooms")
 	end := func(friend, button string) {
 		tb.expand(".row[data-user]", friend)
-		tb.button("Remove friend")
-		tb.until("presses "+button, `[...document.querySelectorAll(".row.open .danger")].some((e) => e.textContent === `+quote(button)+` && (e.click(), true))`)
+		tb.confirm(button)
 		tb.until("has lost "+friend, `!document.querySelector('.row[data-is][data-user="`+friend+`"]')`)
 	}
 
-	end("ole", "Remove")
+	end("ole", "Remove friend")
 	require.False(t, eval[bool](tb, `Boolean(document.querySelector("dialog"))`), "nothing remains")
 
 	tb.expand(".row[data-user]", "lee")
@@ -71,7 +70,7 @@ func TestRemaining_RoomsAndLinksAreNamedWhenAFriendshipEnds(t *testing.T) {
 	tb.review("remaining-block")
 	tb.closeDialog()
 
-	end("max", "Remove")
+	end("max", "Remove friend")
 	require.Equal(t, []string{"club", "hike"}, tb.remainingRooms())
 	tb.has("#remaining", "Removing a friend does not hide your location there")
 	tb.review("remaining-remove")
@@ -102,8 +101,7 @@ func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
 	tb := b.signIn(n.url, "kim", phone)
 	tb.has("#rooms-on", "The hike")
 	tb.expand(".row[data-user]", "max")
-	tb.button("Remove friend")
-	tb.until("presses Block", `[...document.querySelectorAll(".row.open .danger")].some((e) => e.textContent === "Block" && (e.click(), true))`)
+	tb.confirm("Block")
 
 	tb.tabTo("#remaining .shut")
 	tb.press(kb.Enter, 1)
@@ -144,8 +142,8 @@ func TestRemaining_DoesNotRevealWhichMemberAStrangerIs(t *testing.T) {
 	tb.has("#rooms-on", "2 rooms")
 	const said = `document.querySelector("#remaining").textContent.replace(/A (max|ned)/, "")`
 
-	tb.expand(".stranger", "A max")
-	tb.click(".stranger.open .block-stranger")
+	tb.talkTo(".stranger", "A max")
+	tb.click("#conversation .block-stranger")
 	require.Equal(t, []string{"family", "hike"}, tb.remainingRooms())
 	aboutMember := eval[string](tb, said)
 	tb.review("remaining-stranger")
@@ -154,8 +152,8 @@ func TestRemaining_DoesNotRevealWhichMemberAStrangerIs(t *testing.T) {
 	tb.has("#strangers-undo", "is blocked")
 	tb.closeDialog()
 
-	tb.expand(".stranger", "A ned")
-	tb.click(".stranger.open .report")
+	tb.talkTo(".stranger", "A ned")
+	tb.click("#conversation .report")
 	tb.submit("#report-reason", "rude")
 	tb.remainingRooms()
 	require.Equal(t, aboutMember, eval[string](tb, said))
@@ -181,8 +179,8 @@ func TestReport_FollowsABlockAndSaysWhenOnlyTheBlockCounts(t *testing.T) {
 		n.befriend("kim", friend)
 		n.as("kim", http.MethodPost, "/v1/strangers/"+friend+"/report", nil)
 	}
-	tb.expand(".stranger", "A ned")
-	tb.click(".stranger.open .report")
+	tb.talkTo(".stranger", "A ned")
+	tb.click("#conversation .report")
 	tb.b.whileDown(func() { // the page logs the refusal
 		tb.submit("#report-reason", "rude")
 		tb.has("#report-limit", "A ned is blocked, but your report was not sent")

@@ -40,21 +40,15 @@ func TestDiscover_TwoPeopleLeaveReturnAndBecomeFriends(t *testing.T) {
 	optIn := func(user, alias string) {
 		n.call(http.MethodPut, "/v1/users/"+user, apiKey, map[string]string{"name": "Real " + user})
 		tb := b.discover(token(user, time.Hour))
-		tb.has("#strangers-terms", "1\u00a0×\u00a01\u00a0km")
-		tb.has("#strangers-terms", "you stay listed")
+		tb.has("#strangers-terms", "to about 1\u00a0km")
+		tb.has("#strangers-terms", "even if you close this page")
 		tb.fill("#strangers-name", alias)
 		tb.fill("#strangers-text", strings.Repeat("山", 200))
 		tb.press(kb.Enter, 1)
-		tb.has("#strangers-form .wrong", "Your card is too long")
+		tb.has("#strangers-form .wrong", "Your listing is too long")
 		tb.fill("#strangers-text", "Chess? "+imageTag)
 		tb.review("discover-form")
 		tb.submit("#strangers-tags", "chess, "+imageTag)
-
-		// S8: the page gives the reason, and does not claim that anyone sees the user.
-		tb.has("#strangers-empty", "you have no recent location")
-		require.NotContains(t, eval[string](tb, `document.querySelector("#panel").textContent + document.querySelector("#self").textContent`), "can see")
-		tb.review("discover-no-fix")
-		tb.click("#strangers-empty button")
 		tb.has("#strangers-on", "Strangers nearby can see you until")
 		if user == "ann" {
 			tb.has("#strangers-empty", "at least 2 people")
@@ -78,13 +72,13 @@ func TestDiscover_TwoPeopleLeaveReturnAndBecomeFriends(t *testing.T) {
 	ann.tabTo(".stranger .row-head")
 	ann.press(kb.Enter, 1)
 	ann.submit("#greeting", "Hello "+imageTag)
-	ann.has(".stranger", "Greeting sent")
+	ann.has("#conversation", "Greeting sent")
 
 	ben := b.discover(token("ben", time.Hour))
 	ben.has(".greeting .name", "Owl"+imageTag)
 	ben.has(".greeting .about", "Hello "+imageTag)
 	ben.click(".greeting .row-head")
-	ben.has(".greeting .block-stranger", "Block") // S6
+	ben.has("#conversation .block-stranger", "Block") // S6
 	require.NotContains(t, eval[string](ben, `document.body.textContent`), "Real ann")
 	ben.review("discover-greeting")
 	ben.button("Accept")
@@ -105,10 +99,8 @@ func TestS9_DiscoverGroupsSearchesPagesAndUndoes(t *testing.T) {
 	}
 	n.report("ann", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
 	tb := openBrowser(t, n.url).discover(token("ann", time.Hour, "fair"))
-	tb.has("#strangers-pool", "Only fair")
-	tb.choose("#strangers-pool", "fair")
 	tb.submit("#strangers-name", "Heron")
-	tb.has("#strangers-own", "members of “fair”")
+	tb.has("#strangers-own", "Members of fair")
 	tb.rows(4)
 	tb.click("#strangers-more")
 	tb.rows(6)
@@ -135,7 +127,7 @@ func TestS9_DiscoverGroupsSearchesPagesAndUndoes(t *testing.T) {
 
 	find("wren", "Wren")
 	n.call(http.MethodDelete, "/v1/me/strangers", token("user4", time.Hour), nil)
-	tb.has(".stranger", "no longer listed")
+	tb.rows(0) // the view stays, so that he cannot escape the report
 	tb.button("Report")
 	tb.review("discover-report")
 	tb.submit("#report-reason", "spam")
@@ -153,7 +145,7 @@ func TestDiscover_APoolsMemberBecomesPublicOnlyByChoice(t *testing.T) {
 	tb := openBrowser(t, n.url).discover(bearer)
 	stop := func() {
 		tb.click("#strangers-on button")
-		tb.has("#strangers-form", "Turn on Discover")
+		tb.has("#strangers-form", "Join fair")
 	}
 	optIn := func() string {
 		tb.submit("#strangers-name", "Heron")
@@ -165,14 +157,15 @@ func TestDiscover_APoolsMemberBecomesPublicOnlyByChoice(t *testing.T) {
 	stop()
 	require.Equal(t, "fair", optIn())
 
-	// A new page does not know the last pool, so it asks.
+	// A new page does not know the last pool, and proposes the user's only one.
 	stop()
 	tb.run(chromedp.Reload())
-	tb.click("#tab-discover")
-	tb.submit("#strangers-name", "Heron")
-	tb.has("#strangers-form .wrong", "Choose who can see you")
+	require.Equal(t, "fair", optIn())
+	stop()
+	tb.click("#strangers-options summary")
 	tb.review("discover-choose")
 	tb.choose("#strangers-pool", "")
+	tb.has("#strangers-terms", "Strangers nearby")
 	tb.click("#strangers-linger")
 	require.Empty(t, optIn())
 }

@@ -35,7 +35,8 @@ func TestTrack_ShowsAndDownloadsALocalDay(t *testing.T) {
 	})
 	require.NoError(t, err)
 	tb := b.signIn(n.url, "alice", phone, command(emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Tokyo"}))
-	tb.click("#tab-track")
+	tb.click("#tab-me")
+	tb.click("#open-track")
 	tb.has("#track", "No positions")
 
 	day := midnight.Format(time.DateOnly)

@@ -28,19 +28,19 @@ export function useRequest() {
 export function Confirm({ label, subject = "", question, action = label, onConfirm }) {
   const [open, setOpen] = useState(false);
   return html`<button class="plain" onClick=${() => setOpen(true)}>${label}<span class="hidden"> ${subject}</span></button>
-    ${open && html`<${Dialog} label=${`${label} ${subject}`} onClose=${() => setOpen(false)}><p>${question}</p>
+    ${open && html`<${Dialog} label=${`${`${label} ${subject}`.trim()}?`} onClose=${() => setOpen(false)}><p>${question}</p>
       <div class="buttons"><button>Cancel</button><button class="danger" onClick=${() => onConfirm()}>${action}</button></div><//>`}`;
 }
 
 /**
- * A modal dialog. Each of its buttons closes it before acting, so that the action can move the focus.
+ * A modal dialog with a title. Each of its buttons closes it before acting, so that the action can move the focus.
  * @param {{label: string, onClose: () => void, children: unknown}} props
  */
 export function Dialog({ label, onClose, children }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => dialog.current?.showModal(), []);
   const close = (/** @type {Event} */ { target }) => target instanceof HTMLButtonElement && dialog.current?.close();
-  return html`<dialog ref=${dialog} aria-label=${label} onClose=${onClose} onClickCapture=${close}>${children}</dialog>`;
+  return html`<dialog ref=${dialog} aria-label=${label} onClose=${onClose} onClickCapture=${close}><h2 tabindex="-1" autofocus>${label}</h2>${children}</dialog>`;
 }
 
 /** Focuses the list if the control that opened a closed dialog is gone. @param {HTMLDialogElement | null} dialog */

@@ -1,19 +1,19 @@
-// The greetings on the Discover tab, each with its messages.
+// The view of one stranger or match, which fills the sheet: their card, the messages, and the field to write in.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useRequest } from "./controls.js";
+import { Confirm, useRequest } from "./controls.js";
+import { partnerOf } from "./conversations.js";
 import { timeText } from "./days.js";
 import { aliasOf } from "./discovery.js";
-import { useRevealed } from "./friends.js";
 import { html } from "./html.js";
 import { MatchShare, matchTerms } from "./match.js";
-import { Entry, Protect, Waiting } from "./stranger.js";
+import { EndFriendship } from "./sharing.js";
+import { About, Protect, Waiting, ages } from "./stranger.js";
 
+/** @import { Stranger } from "../../sdk/js/kith.js" */
 /** @import { Shown } from "./greetings.js" */
 /** @import { FieldEvent, Live } from "./types.js" */
 /** @typedef {{live: Live, greeting: Shown}} Props */
 
-/** Rows shown at first, besides the unread ones, so that the people nearby stay within reach. */
-const firstRows = 4;
 /** The server's limit. */
 const mostMessages = 50;
 
@@ -41,107 +41,139 @@ export function useNotifiedGreeting(show) {
   }, []);
 }
 
-/** @param {{live: Live}} props */
-export function Conversations({ live }) {
-  const { greetings } = live;
-  const { all } = greetings;
-  const [showAll, setShowAll] = useState(false);
-  // A row that has been shown stays, or it would vanish once it is read.
-  const kept = useRef(new Set()).current;
-  for (const [i, greeting] of all.entries()) {
-    const wanted = i < firstRows || greeting.id === greetings.open || greetings.isUnread(greeting);
-    if (showAll || wanted) kept.add(greeting.id);
-  }
-  const shown = all.filter(({ id }) => kept.has(id));
-  const more = () => (shown.length < all.length ? setShowAll(true) : greetings.readOlder());
-  return html`${all.length > 0 && html`<section id="greetings" aria-label="Greetings">
-      <h2 class="section">Greetings · <span class="count">${all.length}</span></h2>
-      <ul class="rows">${shown.map((greeting) => html`<${Conversation} key=${greeting.id} live=${live} greeting=${greeting} />`)}</ul>
-      ${(shown.length < all.length || greetings.more) && html`<button class="plain wide" onClick=${more}>Show older greetings</button>`}
-    </section>`}
-    ${greetings.failed && html`<p class="hint" role="status">Your greetings could not be updated. The page keeps trying.</p>`}`;
+/** Gives the view the focus, and returns it afterwards. Android's Back button and Escape close the view. @param {() => void} close */
+function useView(close) {
+  const title = useRef(/** @type {HTMLElement | null} */ (null));
+  const [opener] = useState(document.activeElement);
+  useLayoutEffect(() => {
+    // A notification can open the view over a dialog of the list, which would then block the page unseen.
+    /** @type {HTMLDialogElement | null} */ (document.querySelector("[hidden] dialog[open]"))?.close();
+    title.current?.focus({ preventScroll: true });
+    const { CloseWatcher } = /** @type {{CloseWatcher?: new () => EventTarget & {destroy(): void}}} */ (globalThis);
+    const watcher = CloseWatcher && new CloseWatcher();
+    watcher?.addEventListener("close", close);
+    return () => {
+      watcher?.destroy();
+      // The list is hidden until this render is complete.
+      queueMicrotask(() => {
+        for (const target of [opener, document.getElementById("tab-panel")]) {
+          if (document.activeElement === document.body && target instanceof HTMLElement) target.focus({ preventScroll: true });
+        }
+      });
+    };
+  }, []);
+  return title;
 }
 
-/** @param {Props} props */
-function Conversation({ live, greeting }) {
+/**
+ * @param {{live: Live, greeting?: Shown, stranger?: Stranger, notify: unknown, onLocate: (user: string) => void}} props
+ *   A stranger has no greeting until the user writes. `notify` offers notifications.
+ */
+export function Conversation({ live, greeting, stranger, notify, onLocate }) {
   const { greetings } = live;
-  const { id, sent, user, messages } = greeting;
-  const open = greetings.open === id;
-  const unread = greetings.isUnread(greeting);
-  useEffect(() => void (open && !document.hidden && greetings.markRead(greeting)));
-  const friend = user && live.mine.friends?.has(user) ? user : undefined;
-  const note = user ? "accepted" : sent ? "you greeted" : "greets you";
-  const last = messages.at(-1);
-  return html`<li ref=${useRevealed(open)} class="row greeting ${open ? "open" : ""}">
-    <button class="row-head" aria-expanded=${open} onClick=${() => greetings.expand(open ? "" : id)}>
-      <${Entry} person=${open ? greeting : { name: greeting.name }} note=${html`${note}${unread && html` <span class="waiting">new</span>`}`}>
-        ${!open && last?.text && html`<span class="about">${last.mine && "You: "}<bdi>${last.text}</bdi></span>`}<${Waiting} live=${live} id=${id} /><//></button>
-    ${open && html`<div class="row-body">
-      <${Messages} live=${live} greeting=${greeting} />
-      <${Reply} live=${live} greeting=${greeting} />
-      ${friend && html`<p class="sub">You are friends with <b><bdi>${live.nameOf(friend)}</bdi></b>.</p><${MatchShare} live=${live} user=${friend} />`}
-      ${!user && html`<p class="sub">If ${sent ? "they" : "you"} accept, ${matchTerms(live, greeting)}</p>`}
-      <${Answers} live=${live} greeting=${greeting} /></div>`}
-  </li>`;
+  const close = () => greetings.show("");
+  const title = useView(close);
+  useEffect(() => void (greeting && !document.hidden && greetings.markRead(greeting)));
+  const person = /** @type {Shown | Stranger} */ (greeting ?? stranger);
+  const { friend, ended, name, note, avatar } = partnerOf(live, greeting ?? { name: person.name ?? "", sent: false });
+  const awaitsMe = greeting && !greeting.user && !greeting.sent;
+  const awaitsThem = greeting && !greeting.user && greeting.sent;
+  return html`<section class="body conversation" id="conversation" aria-labelledby="conversation-title">
+    <header><button class="back" id="back" aria-label="Back" onClick=${close}><svg viewBox="0 0 24 24" aria-hidden="true"><path d="M15 5l-7 7 7 7" /></svg></button>${avatar}
+      <div class="who"><h2 class="name" id="conversation-title" tabindex="-1" ref=${title}><bdi>${name}</bdi></h2>
+        <bdi class="sub">${greeting ? note : stranger && ages[stranger.seen]}</bdi><${Waiting} live=${live} id=${person.id} /></div></header>
+    <div class="actions">${friend ? html`<${EndFriendship} live=${live} user=${friend} />` : html`<div class="buttons">
+      ${greeting && html`<${Close} live=${live} greeting=${greeting} />`}<${Protect} live=${live} id=${person.id} name=${person.name} /></div>`}</div>
+    ${friend && html`<${MatchShare} live=${live} user=${friend} onLocate=${() => onLocate(friend)} />`}
+    <div class="thread" tabindex="0" role="group" aria-label="Card and messages"><div>
+      <div class="profile"><${About} person=${person} />
+        ${friend && html`<${Close} live=${live} greeting=${greeting} />`}</div>
+      ${greeting && html`<${Messages} live=${live} greeting=${greeting} name=${name} />`}
+      ${!greeting && html`<p class="note">A greeting also sends your listing and user ID. If they accept, ${matchTerms(live)}</p>`}
+      ${awaitsThem && notify}
+      ${awaitsMe && html`<${Accept} live=${live} greeting=${greeting} />`}
+    </div></div>
+    ${ended ? html`<p class="note" role="status">You are no longer friends, so this conversation has ended.</p>`
+      : greeting ? html`<${Reply} live=${live} greeting=${greeting} />` : html`<${Greet} live=${live} stranger=${stranger} />`}
+  </section>`;
 }
 
-/** The list is laid out from its end, so it follows new messages. @param {Props} props */
-function Messages({ live, greeting }) {
-  return html`<div class="messages" role="log" aria-label=${`Messages with ${aliasOf(greeting)}`} tabindex="0"><ol>
+/** @param {Props & {name: string}} props */
+function Messages({ live, greeting, name }) {
+  return html`<div class="messages" role="log" aria-label=${`Messages with ${name}`}><ol>
     ${greeting.messages.map(({ mine, text, ts }) => html`<li class=${mine ? "mine" : ""}>
-      <span class="hidden">${mine ? "You" : aliasOf(greeting)}: </span>${text ? html`<bdi>${text}</bdi>` : html`<i>A greeting without text</i>`}
+      <span class="hidden">${mine ? "You" : name}: </span>${text ? html`<bdi>${text}</bdi>` : html`<i>A greeting without text</i>`}
       ${!greeting.requestOnly && html`<time datetime=${new Date(ts).toISOString()}>${timeText(ts, live.now())}</time>`}</li>`)}</ol></div>`;
+}
+
+/** @param {{id: string, label: string, placeholder: string, text: string, onText: (text: string) => void, onSend: () => Promise<unknown>}} props */
+function Composer({ id, label, placeholder, text, onText, onSend }) {
+  const { busy, error, run } = useRequest();
+  /** @param {Event} e */
+  const submit = (e) => {
+    e.preventDefault();
+    document.querySelector(".thread")?.scrollTo(0, 0); // it is laid out from its end
+    if (!busy) run(onSend);
+  };
+  // A press of Send leaves the focus in the field, so that the keyboard stays open.
+  return html`<form class="composer" onSubmit=${submit}><p class="wrong" role="alert">${error}</p>
+    <div class="inline"><input id=${id} aria-label=${label} placeholder=${placeholder} maxlength="280" autocomplete="off" enterkeyhint="send"
+      value=${text} onInput=${(/** @type {FieldEvent} */ e) => onText(e.currentTarget.value)} />
+      <button class="primary" aria-busy=${busy} onMouseDown=${(/** @type {Event} */ e) => e.preventDefault()}>${busy ? "Sending…" : "Send"}</button></div></form>`;
+}
+
+/** @param {{live: Live, stranger: Stranger}} props */
+function Greet({ live, stranger }) {
+  const [text, setText] = useState("");
+  const send = async () => {
+    await live.greetings.greet(stranger, text.trim());
+    document.getElementById("conversation-title")?.focus(); // the field disappears
+  };
+  return html`<${Composer} id="greeting" label=${`Greeting to ${aliasOf(stranger)}`} placeholder="Say hello" text=${text} onText=${setText} onSend=${send} />`;
 }
 
 /** @param {Props} props */
 function Reply({ live: { greetings }, greeting }) {
   const { id, user, messages, requestOnly } = greeting;
-  const { busy, error, run } = useRequest();
   const [, redraw] = useState({});
   if (requestOnly || !greetings.rules?.replies) return null;
   const unanswered = !user && messages.every(({ mine }) => mine);
-  if (unanswered) return html`<p class="sub">You can write again when they answer.</p>`;
+  if (unanswered) return html`<p class="note" role="status">Greeting sent. You can write again when they answer.</p>`;
   // A draft stays on screen, so that the user can copy it.
-  if (messages.length >= mostMessages && !greetings.draft(id)) return html`<p class="sub">A greeting holds ${mostMessages} messages. Friends can continue in a room.</p>`;
-  /** @param {FieldEvent} e */
-  const edit = (e) => {
-    greetings.setDraft(id, e.currentTarget.value);
+  if (messages.length >= mostMessages && !greetings.draft(id)) return html`<p class="note">A conversation holds ${mostMessages} messages. Friends can continue in a room.</p>`;
+  /** @param {string} text */
+  const edit = (text) => {
+    greetings.setDraft(id, text);
     redraw({});
   };
-  /** @param {Event} e */
-  const submit = (e) => {
-    e.preventDefault();
-    if (!busy) run(() => greetings.reply(id));
-  };
-  return html`<form onSubmit=${submit}>
-    <div class="inline"><input id="reply" aria-label=${`Reply to ${aliasOf(greeting)}`} placeholder="Write a reply" maxlength="280" autocomplete="off" enterkeyhint="send"
-      value=${greetings.draft(id)} onInput=${edit} /><button class="primary" aria-busy=${busy}>${busy ? "Sending…" : "Reply"}</button></div>
-    ${!user && html`<p class="sub">A reply does not make you friends, and shares no location.</p>`}
-    <p class="wrong" role="alert">${error}</p>
-  </form>`;
+  return html`<${Composer} id="reply" label=${`Reply to ${aliasOf(greeting)}`} placeholder="Message" text=${greetings.draft(id)} onText=${edit} onSend=${() => greetings.reply(id)} />`;
 }
 
 /** @param {Props} props */
-function Answers({ live, greeting }) {
-  const { id, name, sent, user } = greeting;
+function Accept({ live, greeting }) {
   const { busy, error, run } = useRequest();
-  const buttons = useRef(/** @type {HTMLElement | null} */ (null));
-  const alert = useRef(/** @type {HTMLElement | null} */ (null));
-  useLayoutEffect(() => void (error && alert.current?.scrollIntoView({ block: "nearest" })), [error]);
+  const canReply = !greeting.requestOnly && live.greetings.rules?.replies;
   const accept = () => run(async () => {
-    buttons.current?.closest("li")?.querySelector("button")?.focus({ preventScroll: true }); // the button disappears
+    document.getElementById("conversation-title")?.focus(); // the button disappears
     await live.greetings.accept(greeting).catch((/** @type {{code?: string}} */ error) => {
       throw error.code === "conflict" ? new Error("This greeting can no longer be accepted.") : error;
     });
   });
-  const [label, done] = user ? ["Remove from list", "removed"] : sent ? ["Withdraw", "withdrawn"] : ["Decline", "declined"];
-  const close = () => run(async () => {
-    document.getElementById("tab-panel")?.focus({ preventScroll: true }); // the row disappears
-    await live.greetings.close(greeting);
-    live.emit("say", `The greeting ${sent ? "to" : "from"} ${aliasOf(greeting)} is ${done}.`);
-  });
-  return html`<div class="buttons" ref=${buttons}>
-      ${!sent && !user && html`<button class="plain accept" disabled=${busy} onClick=${accept}>Accept</button>`}
-      <button class="plain" disabled=${busy} onClick=${close}>${label}</button><${Protect} live=${live} id=${id} name=${name} /></div>
-    <p class="wrong" role="alert" ref=${alert}>${error}</p>`;
+  return html`<div class="card"><p class="sub">${canReply && "Replying shares nothing more. "}If you accept, ${matchTerms(live, greeting)}</p>
+    <p class="wrong" role="alert">${error}</p>
+    <button class="primary wide accept" disabled=${busy} onClick=${accept}>Accept</button></div>`;
+}
+
+/** Declines, withdraws or deletes a greeting. @param {Props} props */
+function Close({ live, greeting }) {
+  const { sent, user } = greeting;
+  const { friend, name } = partnerOf(live, greeting);
+  const [label, done] = user ? ["Delete conversation", `The conversation with ${name} is deleted.`]
+    : sent ? ["Withdraw", `The greeting to ${name} is withdrawn.`] : ["Decline", `The greeting from ${name} is declined.`];
+  const close = () => live.greetings.close(greeting).then(
+    () => live.emit("say", done),
+    (error) => live.choices.report(error));
+  if (!friend) return html`<button class="plain" onClick=${close}>${label}</button>`;
+  return html`<${Confirm} label=${label} subject=${`with ${name}`} action="Delete" onConfirm=${close}
+    question=${`You can no longer write to each other. ${name} stays your friend under People, and what you share does not change.`} />`;
 }

@@ -1,4 +1,5 @@
 // What the page knows about strangers besides the SDK's list: their requests, blocks, reports, and why the list is empty.
+import { timeText } from "./days.js";
 import { usesMiles } from "./geo.js";
 
 /** @import { Events, Stranger, StrangerBlock } from "../../sdk/js/kith.js" */
@@ -13,11 +14,11 @@ const distances = {
 
 /** The cause and the advice for each status. @type {Record<string, string[]>} */
 const reasons = {
-  no_fix: ["you have no recent location", "Share your location to see people nearby. They learn only a rough distance."],
+  no_fix: ["you have no recent location", "Others learn only roughly where you are."],
   unconfirmed: ["your new location is not confirmed yet", "It takes a second location report, a few seconds after the first."],
   rough: ["your location is too imprecise", "Allow precise location for this site in your device’s settings, or go outdoors."],
   hidden: ["your location is hidden", "You cannot see strangers while they cannot see you."],
-  lingering: ["you have no recent location", "Others still see you in your last square. Share your location to see people nearby."],
+  lingering: ["you have no recent location", "Others still see you where you last were."],
   unavailable: ["the server has a problem", "It tries again at the next update. Others may still see you."],
   limit: ["you have been in too many areas today", "This limit protects people from being located, and resets within a day."],
 };
@@ -28,10 +29,10 @@ const reasons = {
  * @param {Live} live
  */
 export function reasonFor(live) {
-  const { status: given = "ok", cause: detail, linger } = live.client.strangers;
+  const { status: given = "ok", cause: detail } = live.client.strangers;
   const status = live.ghost ? "hidden" : detail === "unconfirmed" ? detail : given;
   const [cause, advice] = status === "ok" ? [] : (reasons[status] ?? ["the server cannot list you now"]);
-  const listed = ["ok", "limit", "lingering", "unavailable", "unconfirmed"].includes(status) ? "yes" : status === "no_fix" && linger ? "maybe" : "no";
+  const listed = ["ok", "limit", "lingering", "unavailable", "unconfirmed"].includes(status);
   return { status, cause, advice, listed };
 }
 
@@ -53,9 +54,7 @@ export function byDistance(people) {
 }
 
 export class Discovery {
-  /** The ids that the user has greeted or blocked on this page. @type {Set<string>} */
-  greeted = new Set();
-  /** @type {Set<string>} */
+  /** The ids that the user has blocked on this page. @type {Set<string>} */
   blocked = new Set();
   /** Newest first. @type {StrangerBlock[]} */
   blocks = [];
@@ -63,8 +62,10 @@ export class Discovery {
   lastBlock;
   /** The person about whom a report is being written. @type {{id: string, name: string} | undefined} */
   reporting;
-  /** The pool of the last opt-in that this page has seen. @type {string | undefined} */
+  /** The pool of the last opt-in that this page has seen; "" = the public. @type {string | undefined} */
   lastPool;
+  /** Whether the user has chosen, when stopping Discover on this page, to keep sharing with matches. */
+  keepsShares = false;
   /** The greetings that this connection has delivered, by user. @type {Map<string, Request>} */
   #received = new Map();
   /** The last person whom the user chose to block. @type {{id: string, name?: string} | undefined} */
@@ -99,7 +100,7 @@ export class Discovery {
     // Each greeting says whether its opt-in still lasts.
     if (on && until !== this.#optInEnd) void this.#live.greetings.read();
     this.#optInEnd = until;
-    if (on) this.lastPool = pool || undefined;
+    if (on) this.lastPool = pool ?? "";
     this.#live.emit("change");
   }
 
@@ -116,7 +117,7 @@ export class Discovery {
   /** The time of day of a server's time, with "tomorrow" where that applies. @param {number} ms */
   clock(ms) {
     const at = new Date(ms - this.#live.clockAhead);
-    const time = at.toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
+    const time = timeText(at.getTime());
     return at.setHours(0, 0, 0, 0) > Date.now() ? `${time} tomorrow` : time;
   }
 
@@ -161,6 +162,7 @@ export class Discovery {
     } catch (error) {
       return live.choices.report(/** @type {Error} */ (error));
     }
+    live.greetings.show(""); // or the view of the blocked person would return
     this.blocked.clear(); // a block does not name its stranger's id
     this.dismissUndo();
     live.emit("say", `${aliasOf(block)} is unblocked.`, { more: "They can reappear at the next update" });

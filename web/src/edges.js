@@ -6,38 +6,55 @@ import { html } from "./html.js";
 import { paced } from "./paced.js";
 import { isOffline } from "./places.js";
 import { distanceText } from "./precision.js";
+import { theme } from "./theme.js";
 
 const most = 4;
-/** How far arrows stay from the edges of what is seen of the map, pixels. */
-const inset = 14;
-/** How much of the map an arrow covers, with its name and, on a phone, without; half of its height. */
-const wide = () => (innerWidth < 700 ? 80 : 175);
-const high = 48;
-const half = 20;
+/** Only so many of the nearest are tried, because a crowded edge has room for none. */
+const mostTried = 16;
+/** How far arrows stay from the edges of what is seen of the map, and from other things, pixels. */
+const inset = 4;
+/** How far an arrow may move along the edge to find room, and in which steps, pixels. */
+const reach = 240;
+const stride = 8;
+const high = 44;
 
-/** What stands over the map, in its pixels; arrows make room for it. */
-const over = () => [...document.querySelectorAll(".toasts, .self, .tools, .share-link, .leaflet-control-attribution, .pin-button, #my-pin")].map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0);
+/** The width of an arrow. On a phone it has no name. */
+const wide = (name) => (innerWidth <= 760 ? 64 : 64 + (64 + 8 * name.length) * theme().unit);
+
+/** What stands over the map, as [left, top, right, bottom]; arrows make room for it. */
+const over = () => [...document.querySelectorAll(".notices > :not(.toasts), .toast, .self, .tools, .share-link, .leaflet-control-attribution, #my-pin")]
+  .map((e) => e.getBoundingClientRect()).filter((r) => r.height > 0).map((r) => [r.left, r.top, r.right, r.bottom]);
+
+const touch = (a, b) => a[0] < b[2] + inset && a[2] > b[0] - inset && a[1] < b[3] + inset && a[3] > b[1] - inset;
+
+/** The points of a box's outline within reach of one of them, nearest first. */
+function along({ left, top, right, bottom }, at) {
+  const points = [at];
+  for (let x = left; x <= right; x += stride) points.push({ x, y: top }, { x, y: bottom });
+  for (let y = top; y <= bottom; y += stride) points.push({ x: left, y }, { x: right, y });
+  const away = ({ x, y }) => Math.hypot(x - at.x, y - at.y);
+  return points.filter((p) => away(p) <= reach).sort((a, b) => away(a) - away(b));
+}
 
 function arrows(live, map) {
   const { min, max } = map.free();
-  const box = { left: min.x + inset, top: min.y + inset + half, right: max.x - inset, bottom: max.y - inset - half };
-  const [placed, others, w] = [[], over(), wide()];
+  const [placed, taken] = [[], [...over(), ...map.people.taken]];
+  let tried = 0;
   for (const f of live.located.sort((a, b) => isOffline(a) - isOffline(b) || (a.distance_m ?? 0) - (b.distance_m ?? 0))) {
     const p = map.map.latLngToContainerPoint([f.lat, nearestCopy(f.lng, map.map.getCenter().lng)]);
     if (p.x > min.x && p.x < max.x && p.y > min.y && p.y < max.y) continue; // seen
     if (map.people.fills(map.map, f, { min, max })) continue;
-    const at = leaves(box, p);
-    if (!at) continue;
-    const side = at.x > (box.left + box.right) / 2 ? "right" : "left";
-    const begins = side === "right" ? at.x - w : at.x;
-    const column = others.filter((r) => begins <= r.right && begins + w >= r.left);
-    const free = [at.y, ...column.flatMap((r) => [r.top - half - 8, r.bottom + half + 8]).filter((y) => y >= box.top && y <= box.bottom)]
-      .filter((y) => column.every((r) => y + half < r.top || y - half > r.bottom));
-    if (free.length === 0) continue;
-    at.y = free.sort((a, b) => Math.abs(a - at.y) - Math.abs(b - at.y))[0];
-    if (placed.some((o) => Math.abs(o.begins - begins) < w && Math.abs(o.y - at.y) < high)) continue;
-    placed.push({ ...at, f, side, begins });
-    if (placed.length === most) break;
+    const w = wide(live.nameOf(f.user));
+    const centres = { left: min.x + inset + w / 2, top: min.y + inset + high / 2, right: max.x - inset - w / 2, bottom: max.y - inset - high / 2 };
+    const boxAt = ({ x, y }) => [x - w / 2, y - high / 2, x + w / 2, y + high / 2];
+    const exit = leaves(centres, p);
+    if (!exit || placed.some((other) => touch(boxAt(exit), other.wanted))) continue; // one arrow for each direction
+    const at = along(centres, exit).find((point) => !taken.some((box) => touch(boxAt(point), box)));
+    if (at) {
+      taken.push(boxAt(at));
+      placed.push({ f, x: at.x, y: at.y, w, angle: exit.angle, wanted: boxAt(exit) });
+    }
+    if (placed.length === most || ++tried === mostTried) break;
   }
   return placed;
 }
@@ -48,14 +65,14 @@ export function Edges({ live, map, onSelect }) {
     const draw = paced(() => redraw((n) => n + 1), () => 60);
     map.map.on("move zoomend resize", draw);
     const notices = new ResizeObserver(draw);
-    notices.observe(document.querySelector(".toasts"));
+    notices.observe(document.querySelector(".notices"));
     return () => {
       map.map.off("move zoomend resize", draw);
       notices.disconnect();
     };
   }, [map]);
-  return arrows(live, map).map(({ f, x, y, angle, side }) => html`
-    <button key=${f.user} class="float edge ${side}" data-edge=${f.user} style=${{ left: `${x}px`, top: `${y}px` }} onClick=${() => onSelect(f.user)}>
+  return arrows(live, map).map(({ f, x, y, w, angle }) => html`
+    <button key=${f.user} class="float edge" data-edge=${f.user} style=${{ left: `${x}px`, top: `${y}px`, width: `${w}px` }} onClick=${() => onSelect(f.user)}>
       <svg class="arrow" viewBox="0 0 12 12" aria-hidden="true"><path transform=${`rotate(${Math.round(angle)} 6 6)`} d="M2 1.5 11 6l-9 4.5L4 6z" /></svg>
       <${Avatar} live=${live} user=${f.user} away=${isOffline(f)} small /><span class="edge-name">${live.nameOf(f.user)} <span class="sub">${isOffline(f) ? "offline" : f.distance_m !== undefined && distanceText(f)}</span></span></button>`);
 }

@@ -30,13 +30,14 @@ export function Facts({ item, now }) {
     Speed: !offline && speed !== undefined && speedText(speed),
     Battery: !offline && battery !== undefined && `${Math.round(battery * 100)}%`,
   }).filter(([, value]) => value);
-  return html`${facts.length > 0 && html`<dl class="facts">${facts.map(([name, value]) => html`<div key=${name}><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`}
-    <${Coordinates} item=${item} label=${offline ? "Last known position" : "Coordinates"} />`;
+  const list = facts.length > 0 && html`<dl class="facts">${facts.map(([name, value]) => html`<div key=${name}><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
+  return coordinatesOf(item) ? html`<${Coordinates} item=${item} label=${offline ? "Last known position" : "Coordinates"}>${list}<//>` : list;
 }
 
-/** The coordinates of a position, and a link to directions. An area has neither. @param {{item: Position, label: string}} props */
-export function Coordinates({ item, label }) {
+/** A link to directions, and the coordinates of a position. An area has neither. @param {{item: Position, label: string, children?: unknown}} props */
+export function Coordinates({ item, label, children }) {
   const coordinates = coordinatesOf(item);
-  return coordinates && html`<div class="coordinates"><${Copyable} label=${label} value=${coordinates.join(", ")} />
-    <a class="button" href=${directionsLink(coordinates, navigator.userAgent)} target="_blank" rel="noreferrer">Directions</a></div>`;
+  return coordinates && html`<div class="coordinates">
+    <a class="button" href=${directionsLink(coordinates, navigator.userAgent)} target="_blank" rel="noreferrer">Directions</a>
+    ${children}<${Copyable} label=${label} value=${coordinates.join(", ")} /></div>`;
 }

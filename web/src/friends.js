@@ -12,6 +12,7 @@ import { MatchShare } from "./match.js";
 import { Alerts } from "./notifications.js";
 import { isVague } from "./precision.js";
 import { ReportButton } from "./report.js";
+import { isAttendee } from "./sections.js";
 import { EndFriendship, Sharing, ending, whatGhostsLeave } from "./sharing.js";
 import { groups } from "./standing.js";
 import { Unconfirmed } from "./unconfirmed.js";
@@ -31,13 +32,15 @@ export function People({ live, pin, selected, onSelect, onShowAll, prompts, invi
   const { near, far, elsewhere, offline, hidden, ghost } = groups(live);
   const { friends, asked, blocked } = live.mine;
   const unplaced = pin.server === null || pin.stale;
+  const awaitsMatch = isAttendee(live) && friends?.size === 0;
   const rows = { live, selected, onSelect };
   const showAll = html`<div class="buttons"><button id="show-all" onClick=${onShowAll}>Show everyone on the map</button></div>`;
   return html`
     <${Ghost} live=${live} />
     ${!friends && live.link.last && html`<p class="hint">Your friends appear once the server can be reached. An SOS or a hide waits until then.</p>`}
     <${Requests} live=${live} users=${live.discovery.otherRequests} />
-    ${pin.at && !live.ghost && html`<${Group} id="near" title="Nearby" people=${near} ...${rows}
+    ${awaitsMatch && html`<div class="empty"><b>No friends yet</b><p>Say hello in Discover. Once a greeting is accepted, you find that person here and on the map.</p></div>`}
+    ${pin.at && !live.ghost && !awaitsMatch && html`<${Group} id="near" title="Nearby" people=${near} ...${rows}
       none=${friends?.size === 0 ? "No friends yet. Add one below." : far.length > 0 ? "" : `No friends within ${metres(live.radius || 0)}. They appear here when they are nearby.`} />`}
     <${Group} id="far" title=${pin.server === null ? "Friends" : "Farther away"} people=${far} ...${rows} />
     ${far.length > 0 && showAll}
@@ -93,10 +96,12 @@ function Row({ live, user, is, away, open, onSelect, sub, end, children }) {
     <button class="row-head" aria-expanded=${open} onClick=${() => onSelect(open ? "" : user)}>
       <${Avatar} live=${live} user=${user} away=${away} />
       <span class="who"><span class="name">${live.nameOf(user)}</span>${greeting?.name && html`<span class="sub alias">met as <bdi>${greeting.name}</bdi></span>`}
+        ${greeting && live.greetings.isUnread(greeting) && html`<span><span class="waiting">new message</span></span>`}
         ${visit && html`<span class="sub visit">${visit}</span>`}<span class="sub">${sub}</span>
         <${Unconfirmed} live=${live} about=${(message) => message.user === user} /></span>${end}
     </button>
-    ${open && html`<div class="row-body">${children}${greeting && html`<${MatchShare} live=${live} user=${user} />`}<${FriendArrivals} live=${live} user=${user} /><${Sharing} live=${live} user=${user} /><${Alerts} live=${live} user=${user} /><${Introduce} live=${live} user=${user} /><${EndFriendship} live=${live} user=${user} /></div>`}
+    ${open && html`<div class="row-body">${greeting && html`<button class="primary wide message" onClick=${() => live.greetings.show(greeting.id)}>Message</button>`}
+      ${children}${greeting && html`<${MatchShare} live=${live} user=${user} />`}<${FriendArrivals} live=${live} user=${user} /><${Sharing} live=${live} user=${user} /><${Alerts} live=${live} user=${user} /><${Introduce} live=${live} user=${user} /><${EndFriendship} live=${live} user=${user} /></div>`}
   </li>`;
 }
 
@@ -142,6 +147,7 @@ const Requests = ({ live, users }) => [...(users ?? [])].map((user) => html`
     <span class="who"><span class="name">${live.nameOf(user)}</span><span class="sub">${needsID(live, user) ? `${user} ` : ""}wants to be your friend${introducedBy(live, user)}</span></span>
     <div class="buttons"><button class="primary" onClick=${() => live.friend("accept", user)}>Accept<span class="hidden"> ${live.nameOf(user)}</span></button>
     <button class="plain" onClick=${() => live.friend("decline", user)}>Decline<span class="hidden"> ${live.nameOf(user)}</span></button>
+    <button class="plain" onClick=${() => live.friend("block", user)}>Block<span class="hidden"> ${live.nameOf(user)}</span></button>
     <${ReportButton} live=${live} id=${user} name=${live.nameOf(user)} /></div>
   </div>`);
 

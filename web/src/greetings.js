@@ -1,9 +1,9 @@
 // The user's greetings as the server lists them, and the replies that the user has begun.
 import { newReplyKey } from "../../sdk/js/replies.js";
-import { aliasOf } from "./discovery.js";
+import { aliasOf, cardOf } from "./discovery.js";
 import { markRead, unread } from "./unread.js";
 
-/** @import { Events, Greeting, GreetingsPage } from "../../sdk/js/kith.js" */
+/** @import { Events, Greeting, GreetingsPage, Stranger } from "../../sdk/js/kith.js" */
 /** @import { Live } from "./types.js" */
 /** @typedef {Greeting & {requestOnly?: boolean}} Shown With `requestOnly`, it is a friend request, and `id` is its user. */
 
@@ -31,6 +31,9 @@ function withoutGreeting(requests, greetings) {
   });
 }
 
+/** @param {{name?: string, card?: Record<string, unknown>}} person */
+const profileOf = (person) => JSON.stringify([person.name, cardOf(person)]);
+
 export class Greetings {
   /** Undefined until the server has answered. @type {Pick<GreetingsPage, "match_share" | "replies"> | undefined} */
   rules;
@@ -38,8 +41,10 @@ export class Greetings {
   more = false;
   /** Whether the last attempt to read them failed. */
   failed = false;
-  /** The id of the greeting that is expanded. */
-  open = "";
+  /** The id of the greeting that is open, or the stranger who is, or "". @type {string | Stranger} */
+  #open = "";
+  /** The ids of the greetings with listed strangers, by the stranger's id. @type {Map<string, string>} */
+  #paired = new Map();
   /** @type {Greeting[]} */
   #listed = [];
   /** @type {Shown[]} */
@@ -83,10 +88,62 @@ export class Greetings {
     this.#live.emit("change");
   }
 
-  /** @param {string} id "" collapses all */
-  expand(id) {
-    this.open = id;
+  /** Opens a greeting by its id, or a stranger. "" closes the view. @param {string | Stranger} subject */
+  show(subject) {
+    this.#open = subject;
     this.#live.emit("change");
+  }
+
+  /**
+   * What the view shows, if it is open. A stranger stays after leaving the list, so that nobody escapes a block or a report.
+   * @returns {{key: string, greeting?: Shown, stranger?: Stranger} | undefined}
+   */
+  get open() {
+    const open = this.#open;
+    if (!open) return undefined;
+    const [key, stranger] = typeof open === "string" ? [open] : [open.id, open];
+    const id = this.#paired.get(key) ?? key;
+    const greeting = this.all.find((one) => one.id === id);
+    const { blocked } = this.#live.discovery;
+    const gone = !(greeting || stranger) || blocked.has(key) || blocked.has(id);
+    return gone ? undefined : { key, greeting, stranger };
+  }
+
+  /**
+   * Omits the strangers who already appear as a conversation. The server does not link a greeting to
+   * an entry, so those that were not greeted here are recognized by an alias and card that only one of them has.
+   * @param {Stranger[]} strangers
+   */
+  withoutPartners(strangers) {
+    const profiles = strangers.map(profileOf);
+    const taken = new Set(strangers.map(({ id }) => this.#paired.get(id)));
+    for (const greeting of this.#listed) {
+      if (greeting.user || !greeting.name || taken.has(greeting.id)) continue;
+      const profile = profileOf(greeting);
+      const i = profiles.indexOf(profile);
+      if (i >= 0 && i === profiles.lastIndexOf(profile)) this.#paired.set(strangers[i].id, greeting.id);
+    }
+    const ids = new Set(this.#listed.map(({ id }) => id));
+    return strangers.filter(({ id }) => !ids.has(this.#paired.get(id) ?? ""));
+  }
+
+  /** Greets a stranger, whose view then becomes the conversation. @param {Stranger} stranger @param {string} text */
+  async greet(stranger, text) {
+    const live = this.#live;
+    const known = new Set(this.#listed.map(({ id }) => id));
+    await live.awake().greetStranger(stranger.id, text);
+    const page = await live.client.listGreetings().catch(() => undefined);
+    const made = page?.greetings.find(({ id, sent }) => sent && !known.has(id));
+    if (made) {
+      this.#paired.set(stranger.id, made.id);
+      if (!this.#listed.some(({ id }) => id === made.id)) this.#listed = [made, ...this.#listed];
+    } else {
+      // It has answered their own greeting, or repeats one, or the list cannot be read.
+      live.emit("say", `Your greeting to ${aliasOf(stranger)} is sent.`);
+    }
+    if (this.#open === stranger) this.#open = made ? stranger : "";
+    void this.read();
+    live.emit("change");
   }
 
   /** @param {string} id */
@@ -118,9 +175,10 @@ export class Greetings {
 
   /** Declines, withdraws or removes it. @param {Shown} greeting */
   async close({ id, requestOnly }) {
-    const client = this.#live.awake();
+    const [client, open] = [this.#live.awake(), this.#open];
     await (requestOnly ? client.friend("decline", id) : client.closeGreeting(id));
     this.#drafts.delete(id);
+    if (this.#open === open) this.show("");
   }
 
   readOlder() {
@@ -169,8 +227,10 @@ export class Greetings {
     const fresh = all.filter((greeting) => countReceived(greeting) > countReceived(before.get(greeting.id)) && this.isUnread(greeting));
     if (fresh.length === 0) return;
     const [first] = fresh;
-    const one = `${aliasOf(first)} sent you a ${first.messages.length > 1 ? "message" : "greeting"}.`;
-    const inView = Boolean(document.getElementById("strangers"));
-    this.#live.emit("say", fresh.length > 1 ? `${fresh.length} greetings have new messages.` : one, { more: "Answer in Discover", quiet: inView });
+    const name = first.user ? this.#live.nameOf(first.user) : aliasOf(first);
+    const one = `${name} sent you a ${first.messages.length > 1 ? "message" : "greeting"}.`;
+    const { open } = this;
+    const inView = open ? fresh.length === 1 && open.greeting?.id === first.id : Boolean(document.getElementById("strangers"));
+    this.#live.emit("say", fresh.length > 1 ? `${fresh.length} conversations have new messages.` : one, { more: "Answer in Discover", quiet: inView, greeting: first.id });
   }
 }

@@ -1,10 +1,10 @@
 // The page: who am I, then the map with all that lies over it.
 import { render } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "./api.js";
 import { ArrivalsPrompt } from "./arrivals.js";
 import { base, config } from "./config.js";
-import { useNotifiedGreeting } from "./conversation.js";
+import { Conversation, useNotifiedGreeting } from "./conversation.js";
 import { Devices } from "./devices.js";
 import { Edges } from "./edges.js";
 import { Avatar, People } from "./friends.js";
@@ -13,6 +13,7 @@ import { html } from "./html.js";
 import { follow, forget, person, personas, remember, takeLink, userOf } from "./identity.js";
 import { Introductions, useIntroductions } from "./introductions.js";
 import { InviteBrowser, InviteMember, NewBrowsers, useInvite } from "./invites.js";
+import { LeaveButton } from "./leave.js";
 import { Banner, Chip } from "./link.js";
 import { useFollowLinks } from "./links.js";
 import { Live } from "./live.js";
@@ -34,13 +35,14 @@ import { ReportDialog } from "./report.js";
 import { RoomsBar } from "./roomprivacy.js";
 import { Rooms } from "./rooms.js";
 import { Said } from "./said.js";
+import { isAttendee, landsOnDiscover, sectionsOf } from "./sections.js";
 import { dropInvite, isKey, resume, signOut, takeSignIn } from "./session.js";
-import { drawSheet, next } from "./sheet.js";
+import { drawSheet, next, yieldToNotices } from "./sheet.js";
 import { SignIn } from "./signin.js";
 import { SOSBanners, SOSButton, coveredBySOS, titleOf, useSOS } from "./sos.js";
 import { seenBy } from "./standing.js";
-import { Discover } from "./strangers.js";
-import { Tabs } from "./tabs.js";
+import { Discover, Undo } from "./strangers.js";
+import { More, Tabs } from "./tabs.js";
 import { Toasts } from "./toasts.js";
 import { Track } from "./track.js";
 import { ChoiceBanners } from "./unconfirmed.js";
@@ -52,6 +54,7 @@ import { ByHand, WhereAmI } from "./where.js";
 import { Brand, IsThisYou, NoRoom, Who } from "./who.js";
 import "./style.css"; // after Leaflet's, which it changes
 import "./alerts.css";
+import "./largetext.css";
 
 /** The panel is drawn at most this often, and once a second for the ages. */
 const drawMs = 120;
@@ -66,9 +69,21 @@ const root = document.getElementById("app");
 function Page({ town, offered, onSwitch, onErased, invited }) {
   const { live, pin, said } = town;
   const [, redraw] = useState(0);
-  const [tab, setTab] = useState(invited || live.me.guest ? "rooms" : "people");
+  const [chosenTab, chooseTab] = useState(invited || live.me.guest ? "rooms" : ""); // "" until the user chooses one
+  const tab = chosenTab || "people";
   const [selected, setSelected] = useState("");
-  const [sheet, setSheet] = useState("half");
+  const [listSheet, setListSheet] = useState("half");
+  const conversation = live.greetings.open;
+  const sheet = conversation ? "tall" : listSheet;
+  // A conversation fills the sheet, so it closes when the user turns to a tab or to the map.
+  const setTab = (id) => {
+    live.greetings.show("");
+    chooseTab(id);
+  };
+  const setSheet = (height) => {
+    if (height !== "tall") live.greetings.show("");
+    setListSheet(height);
+  };
   const [map, setMap] = useState(null);
   const [askWhere, setAskWhere] = useState(true);
   const [newKey, setNewKey] = useState(null);
@@ -83,6 +98,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
   useEffect(() => void ((memberInvite.invite || browserInvite.invite) && setSheet("tall")), [memberInvite.invite, browserInvite.invite]);
   useEffect(() => keepPageSaved(live, base()), []);
   useEffect(() => drawSheet(page.current, panel.current, sheet, setSheet), [sheet]);
+  useEffect(() => yieldToNotices(page.current), []);
 
   /** peer is given by a row of a room; a pin of the room also opens its row there. */
   const select = (user, peer = shown.current.people.peers.get(user)) => {
@@ -129,9 +145,11 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
   };
   useNotifiedGreeting((id) => {
     if (live.me.guest) return;
-    live.greetings.expand(id);
     openTab("discover");
+    live.greetings.show(id);
   });
+  const loaded = Boolean(live.mine.friends);
+  useLayoutEffect(() => void (!chosenTab && landsOnDiscover(live) && openTab("discover")), [loaded]);
   useEffect(() => void (invited && setTab("rooms")), [invited]);
   useEffect(() => {
     shown.current = new KithMap(element.current, town, () => ({ ...cover(panel.current), top: coveredBySOS() }), select);
@@ -158,11 +176,21 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
   const offers = html`<${Offers} live=${live} offers=${places.offers} onChange=${places.read} onShow=${showOffer} />`;
   const notifications = html`<${NotificationsPrompt} live=${live} push=${push} />`;
   const pushLost = isLost(live.me.user); // this warning precedes the people, because an SOS would be missed
-  // A guest has only the room.
-  const tabs = [!live.me.guest && ["people", "People", live.discovery.otherRequests.length + introductions.open.length], !live.me.guest && live.settings?.strangers && ["discover", "Discover", greetings], ["rooms", "Rooms", messages], !live.me.guest && ["places", "Places", places.offers.length], !live.me.guest && ["track", "Track"], ["me", "Me"]].filter(Boolean);
+  const messagePrompt = html`<${NotificationsPrompt} live=${live} push=${push} messages />`;
+  const leave = html`<${LeaveButton} live=${live} pin=${pin} linked=${links.active.length > 0} />`;
+  const usesPlaces = places.offers.length > 0 || places.all?.length > 0;
+  const { tabs, more } = sectionsOf(live, { rooms: Boolean(invited) || live.client.rooms.size > 0 || live.roomEnd !== "", places: usesPlaces });
+  const waiting = { people: live.discovery.otherRequests.length + introductions.open.length, discover: greetings, rooms: messages, places: places.offers.length };
+  const shownTab = tabs.some(([id]) => id === tab) ? tab : "me"; // the other sections are opened from there
+  // The people come with what the question must disclose, and decide whether Discover asks it instead.
+  const asksWhere = nowhere && askWhere && (loaded || live.me.guest) && !["track", "places", "discover"].includes(tab);
+  const locate = (user) => {
+    select(user, null);
+    setSheet("half");
+  };
   return html`
     <a class="skip" href="#panel">Skip to the list</a>
-    <main class="page sheet-${sheet}" ref=${page}>
+    <main class="page sheet-${sheet} ${tab === "discover" ? "mapless" : ""}" ref=${page}>
       <div class="map" id="map" ref=${element} role="region" aria-label="Map"></div>
       ${map && html`<${Edges} live=${live} map=${map} onSelect=${select} />`}
       <div class="notices">${map && html`<${SOSBanners} live=${live} map=${map} sos=${sos} onShow=${showSOS} />`}
@@ -170,7 +198,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
         <${NewBrowsers} live=${live} onReview=${() => openMe("devices-title")} />
         ${map?.tilesFail && html`<div class="banner" id="no-tiles" role="status"><p>The street map could not be loaded. Positions are still up to date.</p></div>`}
         <${Banner} live=${live} />${pin.byHand && !pin.demo && !pin.at && html`<${ByHand} pin=${pin} map=${map} />`}
-        ${nowhere && askWhere && tab !== "track" && tab !== "places" && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${() => openMe("device-name")} />`}
+        ${asksWhere && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${() => openMe("device-name")} />`}
         <${Toasts} live=${live} said=${said} onSelect=${select} /></div>
       <button class="float self" id="self" onClick=${() => setTab("me")}>
         <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin, config.lastKnown > 0)}</span></span>
@@ -184,27 +212,32 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
       <section class="panel" id="panel" ref=${panel} aria-label="Friends and settings" tabindex="-1">
         <button class="handle" aria-expanded=${sheet === "tall"} onClick=${() => setSheet(next(sheet))}><span class="hidden">${sheet === "tall" ? "Show more of the map" : "Show more of the list"}</span></button>
         <header class="head"><h1><${Brand} /></h1><${Chip} live=${live} /></header>
-        ${config.nodes && html`<${Nodes} live=${live} />`}
-        <${StrangersBar} live=${live} />
-        <${LastingMatchesBar} live=${live} />
-        ${links.bar}
-        ${tab !== "rooms" && html`<${RoomsBar} live=${live} onOpen=${() => openTab("rooms")} />`}
-        <div key=${tab} class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${tab}`} tabindex="0">
+        ${conversation && html`<${Conversation} live=${live} notify=${messagePrompt} onLocate=${locate} ...${conversation} />`}
+        <div class="bars" hidden=${Boolean(conversation)}>
+          ${config.nodes && html`<${Nodes} live=${live} />`}
+          ${tab !== "discover" && html`<${StrangersBar} live=${live} leave=${leave} />`}
+          <${LastingMatchesBar} live=${live} />
+          ${links.bar}
+          ${tab !== "rooms" && html`<${RoomsBar} live=${live} onOpen=${() => openTab("rooms")} />`}
+        </div>
+        <div key=${tab} class="body" role="tabpanel" id="tab-panel" aria-labelledby=${`tab-${shownTab}`} tabindex="0" hidden=${Boolean(conversation)}>
           ${tab === "people" && html`<${NotificationWarnings} live=${live} push=${push} onReview=${() => openMe("notifications-title")} />`}
           ${tab === "people" && pushLost && notifications}
           ${tab === "people" && html`<${Introductions} live=${live} introductions=${introductions} />`}
           ${tab === "places" && !places.draft && offers}
           ${tab === "people" && html`<${People} live=${live} pin=${pin} selected=${selected} onSelect=${select} onShowAll=${showAll}
-              prompts=${!memberInvite.invite && html`${offers}${!pushLost && notifications}<${ArrivalsPrompt} live=${live} />`} invite=${html`<${InviteMember} live=${live} inviting=${memberInvite} />`} />
+              prompts=${!memberInvite.invite && html`${offers}${!pushLost && notifications}${(usesPlaces || !isAttendee(live)) && html`<${ArrivalsPrompt} live=${live} />`}`} invite=${html`<${InviteMember} live=${live} inviting=${memberInvite} />`} />
             ${offered.length > 1 && html`<div class="card try"><p><b>Try both sides.</b> Stay signed in as ${live.self.name} here, and open another user in a second tab.</p><${Another} live=${live} offered=${offered} /></div>`}`}
-          ${tab === "discover" && html`<${Discover} live=${live} pin=${pin} />`}
+          ${tab === "discover" && html`<${Discover} live=${live} pin=${pin} leave=${leave} notify=${!conversation && messagePrompt} />`}
           ${tab === "rooms" && map && html`<${Rooms} live=${live} pin=${pin} map=${map} invited=${live.me.guest ? null : invited} selected=${selected} onSelect=${select} />`}
           ${tab === "places" && map && html`<${MyPlaces} live=${live} map=${map} pin=${pin} places=${places} onShowMap=${() => setSheet("half")} />`}
           ${tab === "track" && map && html`<${Track} live=${live} map=${map} places=${places.all} />`}
           ${tab === "me" && html`<${Me} live=${live} pin=${pin} map=${() => map} offered=${offered} licences=${root.dataset.licences} onSwitch=${onSwitch} onErased=${onErased} push=${push}
+            more=${html`<${More} sections=${more} onOpen=${openTab} />`}
             devices=${html`<${Devices} live=${live} created=${newKey} onCreated=${setNewKey}><${InviteBrowser} live=${live} inviting=${browserInvite} /><//>`} />`}
         </div>
-        <div class="foot"><${Tabs} tabs=${tabs} tab=${tab} onTab=${openTab} />${!live.me.guest && html`<${SOSButton} live=${live} located=${Boolean(pin.at) && !pin.stale} sos=${sos} />`}</div>
+        <${Undo} key=${`undo ${tab}`} live=${live} />
+        <div class="foot"><${Tabs} tabs=${tabs} waiting=${waiting} tab=${shownTab} onTab=${openTab} />${!live.me.guest && html`<${SOSButton} live=${live} located=${Boolean(pin.at) && !pin.stale} sos=${sos} />`}</div>
       </section>
     </main>
     ${reporting && html`<${ReportDialog} key=${reporting.id} live=${live} person=${reporting} />`}

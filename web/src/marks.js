@@ -38,6 +38,19 @@ export function cell(ctx, [left, top, right, bottom], colour, filled) {
   ctx.restore();
 }
 
+/** The size of the plate that names the owner of a large cell. */
+export const plateHigh = (c) => 30 * c.unit;
+export const plateMargin = (c) => 12 * c.unit;
+
+/** Draws that plate into a box. It has no pin, because no point of the cell is likelier than another. */
+export function plate(ctx, words, [left, top, right, bottom], { color, ink }, c) {
+  ctx.beginPath();
+  ctx.roundRect(left, top, right - left, bottom - top, 6 * c.unit);
+  ctx.fillStyle = color;
+  ctx.fill();
+  text(ctx, words, (left + right) / 2, top + 20 * c.unit, labelFont(c), ink, color, "center");
+}
+
 /** Connects a pin that was moved aside with its true position. */
 export function leader(ctx, from, to, c) {
   ctx.strokeStyle = c.ink;

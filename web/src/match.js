@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { config } from "./config.js";
 import { html } from "./html.js";
 import { endsAtStop, inEffect, optInEnd, sharedMatches } from "./matchshare.js";
+import { ending } from "./sharing.js";
 import { Unconfirmed } from "./unconfirmed.js";
 
 /** @import { Live } from "./types.js" */
@@ -12,19 +13,28 @@ const settleMs = 1500;
 /** More matches than this are counted rather than named. */
 const mostNamed = 3;
 
+/** @param {Live} live @param {string[]} users */
+export const namesOf = (live, users) => (users.length > mostNamed ? `${users.length} people` : users.map((user) => live.nameOf(user)).join(", "));
+
+/** What the user does to end the opt-in, after "you". @param {Live} live */
+const stopText = ({ client: { strangers } }) => (strangers.pool ? `leave ${strangers.pool}` : "stop Discover");
+
 /** Completes "If you accept, ". @param {Live} live @param {import("./greetings.js").Shown} [greeting] absent for a new one */
 export function matchTerms(live, greeting) {
-  const friends = "you become friends and see each other’s name.";
-  if (live.greetings.rules?.match_share !== "opt_in") return `${friends} They see your area until you change that, also after Discover ends.`;
+  const friends = "you become friends, and they see your name";
+  if (live.greetings.rules?.match_share !== "opt_in") return `${friends} and your area, also after Discover ends.`;
   const { on, until = 0 } = live.client.strangers;
-  if (!on) return `${friends} They do not see your area while Discover is off, unless you choose to share it.`;
+  if (!on) return `${friends}, but not your area while Discover is off.`;
   const fromEarlierOptIn = greeting && !greeting.requestOnly && !greeting.opt_in_until;
-  if (fromEarlierOptIn) return `${friends} This greeting is from an earlier use of Discover, so they do not see your area unless you choose to share it.`;
-  return `${friends} They see your area until ${live.discovery.clock(until)} or until you stop Discover, unless you choose to keep sharing.`;
+  if (fromEarlierOptIn) return `${friends}, but not your area: this greeting is from an earlier use of Discover.`;
+  return `${friends}, and your area until ${live.discovery.clock(until)} or until you ${stopText(live)}.`;
 }
 
-/** Says when the share with a match ends, and offers one without an end. @param {{live: Live, user: string}} props */
-export function MatchShare({ live, user }) {
+/**
+ * Says when the share with a match ends, and offers one without an end.
+ * @param {{live: Live, user: string, onLocate?: () => void}} props onLocate is given in a conversation, which lacks the controls of People
+ */
+export function MatchShare({ live, user, onLocate }) {
   const stored = live.shareWith(user);
   if (!stored) return null;
   const share = inEffect(live, stored);
@@ -33,19 +43,23 @@ export function MatchShare({ live, user }) {
   const ends = mode !== "none" && endsInHide;
   const ended = mode === "none" && (!until || endsInHide);
   const seen = `They see your ${mode === "exact" ? "exact location" : "area"}`;
-  const afterStop = optInEnd(live, user) ? ", even if you stop Discover" : "";
-  let state = `${seen} until you change that under People${afterStop}.`;
-  if (ends) state = `${seen} until ${live.discovery.clock(until)}${endsAtStop(live, user, share) ? " or until you stop Discover" : afterStop}.`;
+  const afterStop = optInEnd(live, user) ? `, even if you ${stopText(live)}` : "";
+  let state = `${seen} until you change that${afterStop}.`;
+  if (ends) state = `${seen} until ${live.discovery.clock(until)}${endsAtStop(live, user, share) ? ` or until you ${stopText(live)}` : afterStop}.`;
   else if (ended) state = "You share no location with them, and cannot see theirs.";
-  else if (until && afterStop) state = "Stopping Discover does not change what you share with them.";
-  else if (until) return null; // the user's own timed choice, which the sharing controls describe
-  /** @param {Event & {currentTarget: HTMLElement}} e */
-  const press = (e) => {
-    e.currentTarget.closest("li")?.querySelector("button")?.focus({ preventScroll: true }); // the button disappears
-    void (ends ? live.share(user, mode) : live.share(user, "area", optInEnd(live, user), "none"));
+  else if (until && afterStop) state = `What you share with them stays as it is if you ${stopText(live)}.`;
+  else if (until) state = ending(live, { mode, until, then });
+  /** The pressed button disappears. @param {() => Promise<void>} share */
+  const press = (share) => (/** @type {{currentTarget: HTMLElement}} */ e) => {
+    e.currentTarget.closest("li, section")?.querySelector("button")?.focus({ preventScroll: true });
+    void share();
   };
   return html`<div class="match"><p class="sub" role="status">${state}</p>
-    ${(ends || ended) && html`<button class="plain" onClick=${press}>${ends ? "Keep sharing" : "Share my area"}</button>`}</div>`;
+    ${onLocate && html`<${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ message) => message.user === user} />`}
+    <div class="buttons">${onLocate && html`<button id="locate" onClick=${onLocate}>Map</button>`}
+      ${ends && html`<button onClick=${press(() => live.share(user, mode))}>Keep sharing</button>`}
+      ${ended && html`<button onClick=${press(() => live.share(user, "area", optInEnd(live, user), "none"))}>Share my area</button>`}
+      ${onLocate && !ended && html`<button id="match-stop" onClick=${press(() => live.share(user, "none"))}>Stop sharing</button>`}</div></div>`;
 }
 
 /** After Discover has ended, names the matches with whom the user still shares. @param {{live: Live}} props */
@@ -53,7 +67,11 @@ export function LastingMatchesBar({ live }) {
   const { on } = live.client.strangers;
   const [phase, setPhase] = useState(/** @type {"quiet" | "on" | "stopped"} */ ("quiet"));
   useEffect(() => {
+    const { discovery } = live;
+    const answered = discovery.keepsShares; // in the dialog of LeaveButton
+    discovery.keepsShares = false;
     if (on) return setPhase("on");
+    if (answered) return setPhase("quiet");
     const timer = setTimeout(() => setPhase((was) => (was === "on" ? "stopped" : was)), settleMs);
     return () => clearTimeout(timer);
   }, [on]);
@@ -61,7 +79,7 @@ export function LastingMatchesBar({ live }) {
   // A share that the user sets later is no leftover.
   useEffect(() => void (phase === "stopped" && live.greetings.rules && users.length === 0 && setPhase("quiet")));
   if (users.length === 0) return null;
-  const names = users.length > mostNamed ? `${users.length} people` : users.map((user) => live.nameOf(user)).join(", ");
+  const names = namesOf(live, users);
   const focusPanel = () => document.getElementById("panel")?.focus(); // the pressed button disappears
   const end = () => {
     focusPanel();
@@ -73,7 +91,7 @@ export function LastingMatchesBar({ live }) {
     focusPanel();
     setPhase("quiet");
   };
-  return html`<div class="bar" id="matches-on"><span class="who">
+  return html`<div class="bar warning" id="matches-on"><span class="who">
       <span role="alert">Discover is off, but you still share your location with <bdi>${names}</bdi>.</span>
       ${config.lastKnown > 0 && html`<span>If you stop, they keep your last location for a time, unless you remove them as a friend.</span>`}
       <${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ { user = "" }) => users.includes(user)} /></span>

@@ -3,8 +3,11 @@
 /** @import { Live } from "./types.js" */
 /** @typedef {{mode: string, until?: number, then?: string}} Share */
 
+/** Whether a friendship has followed a greeting. @param {Live} live @param {string} user */
+export const isMatch = (live, user) => Boolean(live.greetings.of(user));
+
 /** Whether a friend is a match whose share can end with the opt-in. @param {Live} live @param {string} user */
-const isTimedMatch = (live, user) => live.greetings.rules?.match_share === "opt_in" && Boolean(live.greetings.of(user));
+const isTimedMatch = (live, user) => live.greetings.rules?.match_share === "opt_in" && isMatch(live, user);
 
 /** The end of the opt-in that a share with this friend can belong to, or 0. @param {Live} live @param {string} user */
 export function optInEnd(live, user) {
@@ -22,10 +25,13 @@ export const inEffect = (live, share) => (share.until && share.until <= live.now
 export function sharedMatches(live) {
   const friends = [...(live.mine.friends?.keys() ?? [])];
   return friends.filter((user) => {
-    const stored = isTimedMatch(live, user) && live.shareWith(user);
+    const stored = isMatch(live, user) && live.shareWith(user);
     if (!stored) return false;
     const { mode, until, then = "none" } = inEffect(live, stored);
     const resumes = Boolean(until) && then !== "none";
     return mode !== "none" || resumes;
   });
 }
+
+/** The matches whose share would outlast a stop of Discover. @param {Live} live */
+export const lastingMatches = (live) => sharedMatches(live).filter((user) => !endsAtStop(live, user, live.shareWith(user) ?? { mode: "none" }));

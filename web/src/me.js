@@ -9,6 +9,7 @@ import { Install } from "./install.js";
 import { MyData, SignOut } from "./leaving.js";
 import { closeText, linkText } from "./link.js";
 import { Notifications } from "./notifications.js";
+import { retentionText } from "./retention.js";
 import { Sharing, whatGhostsLeave } from "./sharing.js";
 import { Unconfirmed } from "./unconfirmed.js";
 import { Units } from "./units.js";
@@ -20,10 +21,10 @@ const steps = 60;
 const toStep = (m) => Math.round((Math.log(m / least) / Math.log(most / least)) * steps);
 const toMetres = (step) => Number((least * (most / least) ** (step / steps)).toPrecision(2));
 
-export function Me({ live, pin, map, offered, licences, onSwitch, onErased, devices, push }) {
+export function Me({ live, pin, map, offered, licences, onSwitch, onErased, devices, push, more }) {
   const ghost = live.wanted("")?.mode === "none";
   return html`
-    ${!live.me.guest && html`<${Shown} live=${live} />
+    ${!live.me.guest && html`<${Shown} live=${live} />${more}
     <h2 class="section">Who can see you</h2>
     <p class="hint">${live.shareWith("")?.mode === "none" ? "Your current location is hidden from all of your friends." : rule(live)}</p>
     <label class="switch"><span class="who"><span class="name">Hide my location</span><span class="sub">While you hide, you cannot see your friends. ${whatGhostsLeave()}</span>
@@ -32,6 +33,7 @@ export function Me({ live, pin, map, offered, licences, onSwitch, onErased, devi
     <${Sharing} live=${live} user="" /><${ArrivalsSwitch} live=${live} />`}
     <h2 class="section">Your location</h2>
     ${pin.server && html`<p class="hint" id="source">${source(pin, live)}</p>`}
+    <p class="hint" id="retention">${retentionText(live)}</p>
     <div class="buttons">
       <${Follow} pin=${pin} live=${live} />
       ${!pin.demo && html`<button onClick=${() => (pin.byHand ? pin.stop() : pin.takeInHand())}>${pin.byHand ? "Stop setting manually" : "Set manually"}</button>`}

@@ -44,6 +44,8 @@ export function usePlaces(live, map) {
     const offs = [live.on("offers", read), live.on("place", (/** @type {{user: string}} */ { user }) => user === live.me.user && read())];
     return () => offs.forEach((off) => off());
   }, [online]);
+  // No message says that an offer has ended with its friendship.
+  useEffect(() => void (online && offers.length > 0 && read()), [live.mine.friends?.size]);
   usePlaceLayer(map, useMemo(() => [...(draft ? [draft] : []), ...(all ?? []).filter(({ id }) => id !== draft?.id), ...offers]
     .map((place) => ({ ...place, tentative: place === draft || "from" in place })), [all, offers, draft]));
   return { all, offers, error, read, draft, setDraft };

@@ -7,6 +7,7 @@ import { InstallAdvice } from "./install.js";
 import { forgetNtfy, Ntfy, NtfyEnded, resumeNtfy } from "./ntfy.js";
 import { forgetPush, isAllowed, isLost, isSubscribed, obstacle, resumePush, subscribe, subscriptionOf, unsubscribe } from "./push.js";
 import { load, save } from "./saved.js";
+import { isAttendee } from "./sections.js";
 import { endSubscription, Failing, Subscriptions, useSubscriptions } from "./subscriptions.js";
 
 /** @import { FieldEvent, Live } from "./types.js" */
@@ -59,22 +60,27 @@ export function Notifications({ live, push: { busy, error, run, listing } }) {
 
 const askedEntry = "kith.push-asked";
 
-/** Asks once in each browser that stays signed in. @param {{live: Live, push: ReturnType<typeof usePush>}} props */
-export function NotificationsPrompt({ live, push }) {
+/**
+ * Asks once in each browser that stays signed in.
+ * @param {{live: Live, push: ReturnType<typeof usePush>, messages?: boolean}} props messages offers only those of conversations
+ */
+export function NotificationsPrompt({ live, push, messages = isAttendee(live) }) {
   const { busy, error, run } = push;
   const { user, kept } = live.me;
   if (config.push && isLost(user)) return html`<${Lost} live=${live} push=${push} />`;
   if (!config.push || !kept || load(askedEntry) === user || isSubscribed(user)) return null;
   const blocked = obstacle();
+  if (messages && blocked) return null; // Me explains the obstacle
   const accept = () => run(async () => {
     await subscribe(live);
     const { all, alerts: chosen } = await (await live.call("GET", "me/alerts")).json();
-    if (!all && chosen.length === 0) await live.call("PUT", "me/alerts", { body: { places: true, battery: true } });
+    const hasChosen = all || chosen.length > 0;
+    if (!hasChosen && !messages) await live.call("PUT", "me/alerts", { body: { places: true, battery: true } });
     save(askedEntry, user);
     live.emit("say", "Notifications are on. You can change them under Me.");
   });
   return html`<div class="card" id="push-prompt">
-    <p><b>Get notified</b> when a friend sends an SOS, arrives at a place or has a low battery.</p>
+    <p><b>Get notified</b> when ${messages ? "somebody writes to you" : "a friend sends an SOS, arrives at a place or has a low battery"}.</p>
     ${(blocked || error) && html`<p class="sub" role="alert">${blocked || error}</p>`}
     <div class="buttons">${!blocked && html`<button class="primary" disabled=${busy} onClick=${accept}>Turn on notifications</button>`}
       <button class="plain" onClick=${() => run(async () => save(askedEntry, user))}>Not now</button></div></div>`;

@@ -2,7 +2,7 @@
 import { onMap } from "./canvaslayer.js";
 import { nearestCopy } from "./geo.js";
 import { Glide } from "./glide.js";
-import { cell, circle, dot as dotRadius, halo, label, labelHigh, labelWide, leader, person, pin as pinRadius, pixelMetres, towards } from "./marks.js";
+import { cell, circle, dot as dotRadius, halo, label, labelHigh, labelWide, leader, person, pin as pinRadius, pixelMetres, plate, plateHigh, plateMargin, towards } from "./marks.js";
 import { isOffline } from "./places.js";
 import { cellOf, isArea } from "./precision.js";
 import { spread } from "./spread.js";
@@ -14,6 +14,8 @@ const crowd = 60;
 /** At most this many names stand on the map, those of the nearest first. */
 const mostNames = 40;
 const fewNames = 16; // in a crowd
+/** More people than this in one large cell share one plate. */
+const mostPlates = 2;
 /** Who is slower than this does not go anywhere, m/s. */
 const moves = 0.5;
 /** The dots of a crowd are moved apart from this zoom on, and only up to this many: the cost is cubic at worst. */
@@ -87,8 +89,8 @@ export class People {
   hit(point) {
     let best = (pinRadius + 2) * theme().unit;
     let user = "";
-    for (const { dot, at } of this.drawn) {
-      const d = Math.hypot(at.x - point.x, at.y - point.y);
+    for (const { dot, at, plate } of this.drawn) {
+      const d = plate && overlap(plate, around(point, 1)) ? 0 : Math.hypot(at.x - point.x, at.y - point.y);
       if (d < best) [best, user] = [d, dot.user];
     }
     return user;
@@ -116,8 +118,10 @@ export class People {
     const now = performance.now();
     const mpp = pixelMetres(map);
     const me = pin.at && this.project(map, pin.at);
-    const inSight = (this.drawn = this.inSight(map, size, now, (box) => tagOf(box, free, me, c), c));
+    const inSight = (this.drawn = gather(this.inSight(map, size, now, (box) => tagOf(box, free, c), c)));
     const small = (this.crowded = inSight.length > crowd);
+    const hasPlate = (s) => Boolean(s.tag) && !small;
+    const pins = inSight.filter((s) => !hasPlate(s));
     const r = (small ? dotRadius : pinRadius) * c.unit;
     for (const s of inSight) {
       const detailed = !small || s.dot.user === this.selected;
@@ -127,8 +131,9 @@ export class People {
       trail(ctx, map, this, s, c);
     }
     for (const dot of this.glide.leaving.values()) this.ghost(ctx, map, dot, now, c);
-    if (!small || (map.getZoom() >= streetZoom && inSight.length <= mostSpread)) separate(ctx, inSight, r, me, c);
-    for (const s of inSight) {
+    if (!small || (map.getZoom() >= streetZoom && inSight.length <= mostSpread)) separate(ctx, pins, r, me, c);
+    const plates = this.plates(ctx, inSight.filter(hasPlate), [...pins.map(({ at }) => around(at, r)), ...(me ? [mine(me, c)] : [])], c);
+    for (const s of pins) {
       const offline = isOffline(s.item);
       if (s.entering < 1) halo(ctx, s.at, r + 30 * s.entering, s.look.color, 4, (1 - s.entering) * 0.8);
       if (s.dot.user === this.selected) halo(ctx, s.at, r + (s.box ? 7 : 4), c.ink, 2.5, 1);
@@ -137,7 +142,24 @@ export class People {
       person(ctx, s.look, s.at, small, c);
       ctx.globalAlpha = 1;
     }
-    this.names(ctx, map, size, inSight, r, pin, c);
+    this.names(ctx, map, size, pins, r, pin, plates, c);
+  }
+
+  /** Names the owners of large cells, each below what is already there. Returns the boxes of the plates. */
+  plates(ctx, owners, pins, c) {
+    const boxes = [];
+    for (const s of owners.toSorted((a, b) => (a.dot.user < b.dot.user ? -1 : 1))) {
+      const { name } = this.live.peerLook(s.item);
+      const words = s.others ? `${name} and ${s.others} others` : isOffline(s.item) ? s.look.name : `${name} is in this area`;
+      const [w, h] = [this.wide(ctx, words, c) / 2 + plateMargin(c), plateHigh(c) / 2];
+      const boxAt = ({ x, y }) => [x - w, y - h, x + w, y + h];
+      // Plates are as far apart as pins, because each has a pin's button.
+      const isTaken = (at) => pins.some((box) => overlap(box, boxAt(at))) || boxes.some((box) => overlap(box, around(at, 2 * pinRadius * c.unit - h)));
+      while (isTaken(s.at)) s.at = { x: s.at.x, y: s.at.y + h };
+      boxes.push((s.plate = boxAt(s.at)));
+      plate(ctx, words, s.plate, s.look, c);
+    }
+    return boxes;
   }
 
   /** How a pin looks. Its name says if it is not an exact, current position. */
@@ -177,9 +199,9 @@ export class People {
   }
 
   // Names of the nearest, where there is room for them.
-  names(ctx, map, size, inSight, r, pin, c) {
+  names(ctx, map, size, inSight, r, pin, plates, c) {
     // Of a crowd only who is named keeps names away.
-    const taken = inSight.slice(inSight.length > crowd ? -fewNames : 0).map(({ at }) => around(at, r));
+    const taken = inSight.slice(inSight.length > crowd ? -fewNames : 0).map(({ at }) => around(at, r)).concat(plates);
     this.taken = taken;
     if (pin.at) taken.push(mine(this.project(map, pin.at), c));
     const most = inSight.length > crowd ? fewNames : mostNames;
@@ -208,14 +230,31 @@ export class People {
 }
 
 /**
- * Where a large cell has its owner's tag. Nobody need be at its centre, so the tag is at the upper
- * or lower edge of its visible part, away from my pin. null = the cell is small, or not visible.
+ * Where a large cell has its owner's name: on its upper border, like a caption, or else at the top
+ * of its visible part. null = the cell is small, or not visible.
  */
-function tagOf(box, { min, max }, me, { unit }) {
+function tagOf(box, { min, max }, { unit }) {
   const inset = (pinRadius + 4) * unit;
   if (box[3] - box[1] < 3 * inset || !overlap(box, [min.x, min.y, max.x, max.y])) return null;
-  const [left, top, right, bottom] = [Math.max(box[0], min.x), Math.max(box[1], min.y), Math.min(box[2], max.x), Math.min(box[3], max.y - inset)];
-  return { x: (left + right) / 2, y: me && me.y < (top + bottom) / 2 ? Math.max(bottom, box[1] + 2 * inset) - inset : Math.min(top + inset, box[3] - inset) };
+  return { x: (Math.max(box[0], min.x) + Math.min(box[2], max.x)) / 2, y: Math.max(box[1], min.y + inset) };
+}
+
+/** Leaves one person of each full cell, the last one, who is selected or the nearest. `others` counts the rest. */
+function gather(inSight) {
+  const cells = new Map();
+  for (const s of inSight) {
+    if (!s.tag) continue;
+    const key = String(s.box);
+    if (!cells.has(key)) cells.set(key, []);
+    cells.get(key).push(s);
+  }
+  const omitted = new Set();
+  for (const owners of cells.values()) {
+    if (owners.length <= mostPlates) continue;
+    owners.pop().others = owners.length;
+    for (const s of owners) omitted.add(s);
+  }
+  return omitted.size > 0 ? inSight.filter((s) => !omitted.has(s)) : inSight;
 }
 
 /** Moves pins off each other and off my own, in an order that does not change as people move. */

@@ -41,7 +41,7 @@ export function ReportDialog({ live, person: { id, name } }) {
       <div class="buttons"><button class="primary" onClick=${close}>Close</button></div></div></dialog>`;
   }
   return html`<dialog ref=${dialog} aria-label=${`Report ${name}`} onClose=${onClose}><form onSubmit=${submit}>
-    <p><b>Report <bdi>${name}</bdi>?</b> This blocks them, and tells the operator of this service who you both are and what you wrote to each other in a greeting.</p>
+    <h2>Report <bdi>${name}</bdi>?</h2><p>This blocks them, and tells the operator of this service who you both are and what you wrote to each other.</p>
     <div class="field"><label for="report-reason">What happened?</label>
       <input id="report-reason" required maxlength="500" autocomplete="off" value=${reason} onInput=${(/** @type {FieldEvent} */ e) => setReason(e.currentTarget.value)} /></div>
     <p class="wrong" role="alert">${error}</p>

@@ -99,7 +99,7 @@ export class Said {
    * Says text, and in a second line more; quiet = to screen readers only. What was said
    * before about the same person or thing is no longer so, and goes.
    */
-  say(text, { more = "", quiet = false, user = "", about = user, kind = "" } = {}) {
+  say(text, { more = "", quiet = false, user = "", about = user, kind = "", greeting = "" } = {}) {
     const now = performance.now();
     const sentence = more ? `${text}: ${more}.` : text;
     for (const [t, said] of this.recent) if (now - said.at > againMs || (about && said.about === about && t !== sentence)) this.recent.delete(t);
@@ -107,7 +107,7 @@ export class Said {
     this.recent.set(sentence, { at: now, about });
     const holds = (s) => !about || s.about !== about;
     this.toasts = this.toasts.filter(holds);
-    if (!quiet) this.toast({ id: ++this.id, text, more, user, about, kind });
+    if (!quiet) this.toast({ id: ++this.id, text, more, user, about, kind, greeting });
     this.queue = [...this.queue.filter(holds), { sentence, about }].slice(-6);
     this.speak();
   }

@@ -1,8 +1,8 @@
 // What one friend, or everyone, may see of me, until when, and what then; and the end of
 // a friendship.
-import { useState } from "preact/hooks";
 import { isShare } from "./choices.js";
 import { config } from "./config.js";
+import { Confirm } from "./controls.js";
 import { html } from "./html.js";
 import { optInEnd } from "./matchshare.js";
 import { ReportButton } from "./report.js";
@@ -21,13 +21,12 @@ const ends = [
 ];
 
 const label = (mode) => modes.find(([m]) => m === mode)[1].toLowerCase();
-const clock = (ms) => new Date(ms).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
 
 /** An SOS can leave an exact share whose end changes nothing; see unhide.js. */
 const hasEnd = ({ mode, until, then }) => until > 0 && !(mode === "exact" && then === "exact");
 
 /** When a share ends and what comes then, or "". */
-export const ending = (live, { mode, until, then = "none" }) => (hasEnd({ mode, until, then }) ? `Until ${clock(until - live.clockAhead)}, then ${label(then)}.` : "");
+export const ending = (live, { mode, until, then = "none" }) => (hasEnd({ mode, until, then }) ? `Until ${live.discovery.clock(until)}, then ${label(then)}.` : "");
 
 /** What friends still see of a user who hides, or "". */
 export function whatGhostsLeave() {
@@ -78,7 +77,7 @@ export function Sharing({ live, user }) {
       </div>
       ${hiding && html`<div class="sub stay-hidden">Or stay hidden</div>`}
       <div class="until">
-        <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${clock(end)}</option>`}
+        <select class="how-long" aria-label="Duration" value=${until ? "" : 0} onChange=${(e) => last(Number(e.currentTarget.value))}>${until > 0 && html`<option value="">Until ${live.discovery.clock(end + live.clockAhead)}</option>`}
           ${ends.map(([ms, label]) => html`<option key=${ms} value=${ms}>${label}</option>`)}</select>
         ${until > 0 && html`<select class="and-then" aria-label="Setting afterwards" value=${then} onChange=${(e) => live.share(user, live.wanted(user).mode, until, e.currentTarget.value)}>
           ${modes.map(([m, label]) => html`<option key=${m} value=${m}>Then ${label.toLowerCase()}${m === before && m !== mode ? ", as before" : ""}</option>`)}</select>`}
@@ -88,20 +87,19 @@ export function Sharing({ live, user }) {
 }
 
 export function EndFriendship({ live, user }) {
-  const [sure, setSure] = useState(false);
+  const name = live.nameOf(user);
   const end = (op) => {
     // In rooms, the share with a former friend still applies.
     const { mode, until, then = "none" } = live.wanted(user) ?? {};
     const staysHidden = mode === "none" && (!until || then === "none");
-    live.set({ parting: { user, name: live.nameOf(user), hidesInRooms: op === "block" || staysHidden } });
+    live.set({ parting: { user, name, hidesInRooms: op === "block" || staysHidden } });
     live.friend(op, user);
   };
-  return html`<div class="buttons">
-      ${!sure && html`<button class="plain" onClick=${() => setSure(true)}>Remove friend…</button>
-        <${ReportButton} live=${live} id=${user} name=${live.nameOf(user)} />`}
-      ${sure && html`
-        <button class="danger" onClick=${() => end("remove")}>Remove</button>
-        <button class="danger" onClick=${() => end("block")}>Block</button>
-        <button class="plain" onClick=${() => setSure(false)}>Cancel</button>`}
+  return html`<div class="buttons end-friendship">
+      <${Confirm} label="Remove friend" subject=${name} action="Remove" onConfirm=${() => end("remove")}
+        question="You no longer see each other as friends. They can send you a new friend request." />
+      <${Confirm} label="Block" subject=${name} onConfirm=${() => end("block")}
+        question="This ends your friendship. They cannot see your location, greet you or send you a friend request until you unblock them." />
+      <${ReportButton} live=${live} id=${user} name=${name} />
     </div>`;
 }

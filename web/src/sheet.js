@@ -66,3 +66,11 @@ export function drawSheet(page, panel, height, set) {
     for (const [name, fn] of Object.entries(on)) panel.removeEventListener(name, fn);
   };
 }
+
+/** Keeps --notices at the height of the banners and toasts, so that a tall sheet ends below them. Returns what ends that. */
+export function yieldToNotices(page) {
+  const notices = page.querySelector(".notices");
+  const observer = new ResizeObserver(() => page.style.setProperty("--notices", `${notices.offsetHeight}px`));
+  observer.observe(notices);
+  return () => observer.disconnect();
+}

@@ -7,6 +7,7 @@ import { metres, nearestCopy } from "./geo.js";
 import { html } from "./html.js";
 import { useOverlay } from "./overlay.js";
 import { cellOf, coordinatesOf, directionsLink, isArea } from "./precision.js";
+import { retentionText } from "./retention.js";
 import { Unhide, hidesOf } from "./unhide.js";
 
 /** @import { SOS } from "../../sdk/js/kith.js" */
@@ -51,15 +52,28 @@ function unhideText(live, hides) {
 export function SOSButton({ live, located, sos: { unhide } }) {
   // Fixed while the dialog is open, so that no button changes under the user's finger.
   const [hides, setHides] = useState(/** @type {import("./unhide.js").Hide[] | null} */ (null));
-  const effect = live.mine.friends?.size === 0 ? "Nobody will be told, because you have not added any friends."
-    : `This alerts the friends you share with, at any distance, and stays on until you end it. ${located ? "This browser will try to update your location, and they will see it as precisely as you share it." : "This browser will try to find your location and share it."}`;
-  const known = hides?.[0]?.mode;
-  const content = hides?.length ? html`<p tabindex="-1" autofocus><b>${known ? "You are hidden, so no friend would get your SOS." : "Kith cannot check right now whether you are hidden."}</b> ${unhideText(live, hides)} ${disclaimer}</p>
+  const position = located ? "" : `This browser will try to find your location. ${retentionText(live)}`;
+  const content = hides?.length ? html`<p><b>${hiddenText(live, hides)}</b> ${unhideText(live, hides)}</p><p class="sub">${position} ${disclaimer}</p>
       <div class="buttons options"><button class="danger" onClick=${() => unhide.send(hides)}>Show my location and send</button>
-        <button onClick=${() => unhide.send([])}>${known ? "Send, but tell no friend" : "Send, but tell no friend if I am hidden"}</button><button>Cancel</button></div>`
-    : html`<p>${effect} ${disclaimer}</p><div class="buttons"><button>Cancel</button><button class="danger" onClick=${() => unhide.send([])}>Send SOS</button></div>`;
+        <button onClick=${() => unhide.send([])}>${hides[0].mode ? "Send, but tell no friend" : "Send, but tell no friend if I am hidden"}</button><button class="plain">Cancel</button></div>`
+    : html`<p>${effectText(live)}</p><p class="sub">${position} ${disclaimer}</p>
+      <div class="buttons options"><button class="danger" onClick=${() => unhide.send([])}>Send SOS</button><button class="plain">Cancel</button></div>`;
   return html`<div id="sos"><button class="plain" onClick=${() => setHides(hidesOf(live))}>SOS</button>
-    ${hides && html`<${Dialog} label="SOS" onClose=${() => setHides(null)}>${content}<//>`}</div>`;
+    ${hides && html`<${Dialog} label="Send an SOS?" onClose=${() => setHides(null)}>${content}<//>`}</div>`;
+}
+
+/** Why no friend would get an SOS. @param {Live} live @param {import("./unhide.js").Hide[]} hides */
+function hiddenText(live, [first, ...others]) {
+  if (!first.mode) return "Kith cannot check right now whether you are hidden.";
+  if (!first.user) return "You are hidden, so no friend would get your SOS.";
+  return `You do not share your location with ${others.length > 0 ? "your friends" : live.nameOf(first.user)}, so no friend would get your SOS.`;
+}
+
+/** What an SOS does that ends no hide. @param {Live} live */
+function effectText(live) {
+  if (live.mine.friends?.size === 0) return html`<b>No friend will be told,</b> because you have none here yet.`;
+  if (isAlone(live)) return html`<b>No friend will be told,</b> because you share your location with none. To reach one, share with them under People.`;
+  return "The friends you share with are alerted at any distance, and see your location as precisely as you share it, until you end the SOS.";
 }
 
 /** @param {{live: Live, map: KithMap, sos: Sender, onShow: (at: Position) => void}} props */

@@ -1,4 +1,5 @@
 // How my friends and I stand to each other, and in words when they were last seen.
+import { timeText } from "./days.js";
 import { reasonFor } from "./discovery.js";
 import { ago } from "./geo.js";
 import { isOffline } from "./places.js";
@@ -10,16 +11,15 @@ export const invitedEntry = "kith.invited";
 const dayMs = 86_400_000;
 /** After this long, a friend who was online out of range may no longer be, so the age is shown. */
 const currentMs = 120_000;
-const clock = (at) => at.toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
 
 /** When somebody was seen, as one says it: "25 min ago", "today, 18:40", "yesterday, 18:40", "12 May". */
 export function seen(at, now) {
   if (now - at < 3_600_000) return ago(now - at);
   const day = new Date(at);
   const days = Math.round((new Date(now).setHours(0, 0, 0, 0) - new Date(at).setHours(0, 0, 0, 0)) / dayMs);
-  if (days === 0) return `today, ${clock(day)}`;
-  if (days === 1) return `yesterday, ${clock(day)}`;
-  if (days < 7) return `${day.toLocaleDateString([], { weekday: "long" })}, ${clock(day)}`;
+  if (days === 0) return `today, ${timeText(at)}`;
+  if (days === 1) return `yesterday, ${timeText(at)}`;
+  if (days < 7) return `${day.toLocaleDateString([], { weekday: "long" })}, ${timeText(at)}`;
   return day.toLocaleDateString([], { day: "numeric", month: "long" });
 }
 
@@ -82,7 +82,7 @@ export function seenBy(live, pin, keepsLast = false) {
   const { rooms, user } = live.client;
   const shown = [...rooms.values()].filter((room) => Number.isFinite(room.peers.get(user)?.lat)).length;
   const who = ["Friends", "Friends and your room"][shown] ?? `Friends and ${shown} rooms`;
-  const strangers = live.client.strangers?.on && reasonFor(live).listed === "yes" ? "; strangers can see that you are nearby" : "";
+  const strangers = live.client.strangers?.on && reasonFor(live).listed ? "; strangers can see that you are nearby" : "";
   return `${who} can see ${share.mode === "area" ? "only your area" : "your location"}${strangers}`;
 }
 

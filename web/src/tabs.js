@@ -10,8 +10,18 @@ const icons = {
   me: html`<circle cx="12" cy="8" r="4" /><path d="M4.5 21c0-4.5 3.3-7.5 7.5-7.5s7.5 3 7.5 7.5" />`,
 };
 
-/** tabs are [id, label, how many things wait there]. */
-export function Tabs({ tabs, tab, onTab }) {
+/** The sections that have no tab, as [id, label]. */
+export function More({ sections, onOpen }) {
+  const open = (id) => {
+    onOpen(id);
+    requestAnimationFrame(() => document.getElementById("tab-panel").focus()); // the pressed button disappears
+  };
+  return sections.length > 0 && html`<div class="buttons more">${sections.map(([id, label]) => html`<button key=${id} id=${`open-${id}`} onClick=${() => open(id)}>
+    <svg viewBox="0 0 24 24" aria-hidden="true">${icons[id]}</svg>${label}</button>`)}</div>`;
+}
+
+/** tabs are [id, label]; waiting says, by id, how many things wait there. */
+export function Tabs({ tabs, waiting, tab, onTab }) {
   const onKey = (e) => {
     const by = { ArrowRight: 1, ArrowLeft: tabs.length - 1 }[e.key];
     if (!by) return;
@@ -21,7 +31,7 @@ export function Tabs({ tabs, tab, onTab }) {
     document.getElementById(`tab-${next}`).focus();
   };
   return html`<div class="tabs" role="tablist" aria-label="Sections" onKeyDown=${onKey}>
-    ${tabs.map(([id, label, waiting]) => html`<button key=${id} id=${`tab-${id}`} role="tab" aria-selected=${tab === id} aria-controls="tab-panel" tabindex=${tab === id ? 0 : -1} onClick=${() => onTab(id)}>
-      <svg viewBox="0 0 24 24" aria-hidden="true">${icons[id]}</svg>${label}${waiting > 0 && html` <span class="waiting">${waiting}</span>`}</button>`)}
+    ${tabs.map(([id, label]) => html`<button key=${id} id=${`tab-${id}`} role="tab" aria-selected=${tab === id} aria-controls="tab-panel" tabindex=${tab === id ? 0 : -1} onClick=${() => onTab(id)}>
+      <svg viewBox="0 0 24 24" aria-hidden="true">${icons[id]}</svg>${label}${waiting[id] > 0 && html` <span class="waiting">${waiting[id]}</span>`}</button>`)}
   </div>`;
 }

@@ -5,7 +5,8 @@ import { html } from "./html.js";
 export function Toasts({ live, said, onSelect }) {
   const press = (t) => {
     said.dismiss(t.id);
-    if (live.locate(t.user)) onSelect(t.user);
+    if (t.greeting) live.greetings.show(t.greeting);
+    else if (live.locate(t.user)) onSelect(t.user);
   };
   return html`<ul class="toasts" aria-hidden="true">
     ${said.toasts.map((t) => html`<li key=${t.id} class="float toast ${t.kind}" data-user=${t.user} onClick=${() => press(t)}>

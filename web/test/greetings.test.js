@@ -50,3 +50,13 @@ test("a draft keeps its key after a failure, and what is typed during the call",
   await greetings.reply("s~1");
   assert.deepEqual([keys[1], greetings.draft("s~1")], [keys[0], " there"]);
 });
+
+test("a stranger with whom the user has a conversation is listed once, but a namesake is not lost", async () => {
+  let listed = [received("s~1", "Owl", "Hi"), received("s~2", "Alex", "Hi"), received("s~3", "", "Hi"), { ...received("s~4", "Fox", "Hi"), user: "fox" }];
+  const greetings = page({ listGreetings: async () => ({ greetings: listed }) });
+  const strangers = ["Owl", "Alex", "Alex", "", "Fox"].map((name, i) => /** @type {any} */ ({ id: `${name}${i}`, name }));
+  const shown = () => greetings.read().then(() => greetings.withoutPartners(strangers).map(({ id }) => id));
+  assert.deepEqual(await shown(), ["Alex1", "Alex2", "3", "Fox4"]);
+  listed = [];
+  assert.equal((await shown()).length, 5, "the greeting is declined");
+});

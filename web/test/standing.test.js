@@ -50,7 +50,7 @@ test("a friend out of range is not called online long after the last news", () =
 });
 
 test("when somebody was seen is said as people say it", () => {
-  const at = (...date) => seen(new Date(...date).getTime(), now).replace(/,? ?\d\d:\d\d.*/, " …");
+  const at = (...date) => seen(new Date(...date).getTime(), now).replace(/,? ?\d?\d:\d\d.*/, " …");
   assert.equal(seen(now - 60_000 * 25, now), "25 min ago");
   assert.deepEqual([at(2026, 4, 20, 9), at(2026, 4, 19, 23, 50), at(2026, 4, 17, 8)], ["today …", "yesterday …", `${new Date(2026, 4, 17).toLocaleDateString([], { weekday: "long" })} …`]);
   assert.ok(!at(2026, 2, 1).includes("…"));

@@ -1,0 +1,44 @@
+// The one action that ends Discover, and with it the shares with matches.
+import { useState } from "preact/hooks";
+import { Dialog } from "./controls.js";
+import { html } from "./html.js";
+import { namesOf } from "./match.js";
+import { isMatch, lastingMatches } from "./matchshare.js";
+
+/** @import { Pin } from "./pin.js" */
+/** @import { Live } from "./types.js" */
+
+/**
+ * Whether the user's position has a use besides Discover and its matches.
+ * @param {Live} live @param {boolean} linked whether a follow link is active
+ */
+function locationHasOtherUse(live, linked) {
+  const { rooms, sosCalls } = live.client;
+  const { friends } = live.mine;
+  if (!friends || linked || rooms.size > 0 || sosCalls.has(live.me.user)) return true;
+  return [...friends.keys()].some((user) => !isMatch(live, user));
+}
+
+/** It asks only if a share would outlast Discover. @param {{live: Live, pin: Pin, linked: boolean}} props */
+export function LeaveButton({ live, pin, linked }) {
+  const [asking, setAsking] = useState(false);
+  const { pool } = live.client.strangers;
+  const [verb, what] = pool ? ["Leave", pool] : ["Stop", "Discover"];
+  const lasting = lastingMatches(live);
+  /** @param {boolean} keep whether the lasting shares stay */
+  const leave = (keep) => {
+    document.getElementById("panel")?.focus(); // the pressed button disappears
+    live.discovery.keepsShares = keep;
+    live.awake().leaveStrangers().catch((error) => live.choices.report(error));
+    if (keep) return;
+    for (const user of lasting) void live.share(user, "none");
+    // Each hide has named its own person.
+    if (lasting.length > 1) live.set({ parting: { name: namesOf(live, lasting), hidesInRooms: true } });
+    if (pool && !locationHasOtherUse(live, linked)) pin.stop();
+  };
+  return html`<button class="plain leave" onClick=${() => (lasting.length > 0 ? setAsking(true) : leave(false))}>${verb}<span class="hidden"> ${what}</span></button>
+    ${asking && html`<${Dialog} label=${`${verb} ${what}?`} onClose=${() => setAsking(false)}>
+      <p>You also share your location with <bdi>${namesOf(live, lasting)}</bdi>. You stay friends either way.</p>
+      <div class="buttons options"><button class="danger" onClick=${() => leave(false)}>${pool ? "Leave and stop sharing" : "Stop, and end the sharing"}</button>
+        <button id="leave-keep" onClick=${() => leave(true)}>${verb}, but keep sharing</button><button class="plain">Cancel</button></div><//>`}`;
+}
