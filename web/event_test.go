@@ -228,7 +228,10 @@ func TestOffers_LeaveAnOpenPageWithTheirPlaceOrFriendship(t *testing.T) {
 	n.befriend("alice", "bob")
 	tb := openBrowser(t, n.url).signIn(n.url, "bob", phone)
 	for _, end := range []func(){
-		func() { n.call(http.MethodDelete, "/v1/users/alice/friends/bob", apiKey, nil); tb.lacks(".row[data-user]") },
+		func() {
+			n.call(http.MethodDelete, "/v1/users/alice/friends/bob", apiKey, nil)
+			tb.lacks(".row[data-user]")
+		},
 		func() { n.as("alice", http.MethodDelete, "/v1/me/places/gym", nil) },
 	} {
 		n.befriend("alice", "bob")

@@ -65,6 +65,8 @@ func (tb *tab) holds(field, text string) {
 	tb.until(field+" holds "+quote(text), `document.querySelector(`+quote(field)+`)?.value === `+quote(text))
 }
 
+const annaIsPlaced = `Boolean(document.querySelector('.row[data-user="anna"] .far'))`
+
 func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	t.Parallel()
 	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "strangers.match_share=opt_in", "presence.far=true", "presence.last_known=24h")
@@ -114,8 +116,7 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	carl.submit("#greeting", "You look stupid")
 	anna.has("#greetings .count", "2")
 
-	const placed = `Boolean(document.querySelector('.row[data-user="anna"] .far'))`
-	require.True(t, eval[bool](ben, placed))
+	require.True(t, eval[bool](ben, annaIsPlaced))
 	anna.back()
 	anna.click("#strangers-on button")
 	anna.talkTo(".greeting", "Real ben")
@@ -125,7 +126,7 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	anna.button("Use my location") // leaving has turned it off
 	anna.source("this browser")
 	anna.click("#tab-discover")
-	ben.until("has no position of her", "!"+placed)
+	ben.until("has no position of her", "!"+annaIsPlaced)
 
 	// He blocks her while she writes her report.
 	anna.talkTo(".greeting", "Wolf")
@@ -154,7 +155,12 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 		require.NoError(t, chromedp.Cancel(carl.ctx))
 	})
 
-	// Once she is offline, he has no last known position either.
+	checkNoLastPosition(n, anna, ben)
+}
+
+// checkNoLastPosition takes Anna offline. Ben, her match whose share has ended, then has no last known position either.
+func checkNoLastPosition(n *node, anna, ben *tab) {
+	t := n.t
 	require.NoError(t, chromedp.Cancel(anna.ctx))
 	require.Eventually(t, func() bool {
 		return strings.Contains(string(n.call(http.MethodPost, "/v1/presence", apiKey, map[string]any{"users": []string{"anna"}})), `"offline"`)
@@ -165,7 +171,7 @@ func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	n.report("ben", fix{Lat: homeLat, Lng: homeLng, Seq: 1}) // distances need his position, which a slow reload ends
 	ben.has(`.row[data-user="dora"] .far`, "km")
 	ben.has(`.row[data-user="anna"]`, "not seen recently")
-	require.False(t, eval[bool](ben, placed))
+	require.False(t, eval[bool](ben, annaIsPlaced))
 	require.NotContains(t, string(n.call(http.MethodGet, "/v1/nearby", token("ben", time.Hour), nil)), "anna")
 	ben.review("match-ended")
 }

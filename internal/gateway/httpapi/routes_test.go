@@ -340,7 +340,7 @@ func TestMe(t *testing.T) {
 		Requests: []presence.Person{{User: "r", Card: presence.Card{Name: "R"}}}, Asked: []presence.Person{{User: "a"}}, Blocked: []presence.Person{{User: "b"}},
 		Devices: []ports.DeviceLook{{Device: "phone", Conn: 7, Last: 1_799_999_990_000}, {Device: "web"}},
 	}
-	require.JSONEq(t, `{"user":"ann","name":"Ann","share":{"mode":"none","until":1900000000000,"then":"area"},
+	require.JSONEq(t, `{"history":true,"user":"ann","name":"Ann","share":{"mode":"none","until":1900000000000,"then":"area"},
 		"friends":[{"user":"bob","name":"Bob","color":"#3b62c4","state":"idle","last_seen":1799999990000,"share":{"mode":"area"}},{"user":"eve","state":"offline","share":{"mode":"exact"}}],
 		"next":"eve","requests":[{"user":"r","name":"R"}],"asked":[{"user":"a"}],"blocked":[{"user":"b"}],
 		"devices":[{"device":"phone","connected":true,"last_seen":1799999990000},{"device":"web","connected":false}]}`,
