@@ -30,7 +30,8 @@ type Save struct {
 	Users []presence.PublicID
 }
 
-// Due says that Save.Wake has passed. It is repeated until a Save changes Wake.
+// Due says that Save.Wake has passed. It precedes the requests that are waiting, and is repeated
+// until a Save changes Wake.
 type Due struct{ silent }
 
 // UserErased says that one of Save.Users was erased, or never existed. It is repeated until a

@@ -39,8 +39,9 @@ type row struct {
 	confirmed   time.Time // when the last successful Op was sent
 
 	// These are as of the Core's last save.
-	wake  presence.Millis
-	users []presence.PublicID
+	wake      presence.Millis
+	announced bool // Due has been delivered for wake
+	users     []presence.PublicID
 
 	busy     bool            // an Op is in progress
 	awaiting []actors.Effect // wait for that Op
@@ -53,6 +54,11 @@ type row struct {
 func (r *row) loaded(o *Outcome) {
 	r.tenure, r.exists, r.wake = o.Tenure, o.Exists, o.Wake
 	r.storedUsers, r.users = o.Users, o.Users
+}
+
+// overdue reports whether the deadline has passed, and the Core has not been told.
+func (r *row) overdue(now time.Time) bool {
+	return r.wake != 0 && !r.announced && now.UnixMilli() >= int64(r.wake)
 }
 
 func (r *row) lists(user presence.PublicID) bool {
@@ -108,6 +114,7 @@ func (w *wrapper) takeSave(e *actors.Effect, out *actors.Outbox) error {
 	default:
 		setTimer(dueKey, s.Wake, dueTimer{}, out)
 	}
+	w.row.announced = w.row.announced && op.Wake == w.row.wake
 	w.row.save, w.row.wake, w.row.users = op, op.Wake, op.Users
 	return nil
 }

@@ -15,4 +15,5 @@
 //	P4 Effects are applied only within staleFor of a time at which the row was the copy's.
 //	P5 A question that the Core has not seen is refused with life.ErrNoActor or life.ErrBusy.
 //	P6 Due repeats until a save changes Wake, and UserErased until a save omits the user.
+//	P7 Once Wake has passed, Due precedes every message from outside.
 package durable

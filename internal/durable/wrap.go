@@ -13,6 +13,8 @@ import (
 const (
 	idleAfter = time.Minute
 	dueAgain  = 5 * time.Second
+	// maxCatchUp bounds the Dues that precede one message, because a Core may keep saving deadlines in the past.
+	maxCatchUp = 100
 
 	// The keys of the wrapper's timers.
 	dueKey, idleKey = "\x00due", "\x00idle"
@@ -42,7 +44,7 @@ type wrapper struct {
 	core actors.Core // nil until the row is loaded
 	row  row
 
-	waiting []letter // for the load
+	waiting []letter // for the load, or for an overdue Due
 	closed  bool     // the Core takes no more Steps
 	active  time.Time
 	ticks   bool // the Core waits for the Tick of Outbox.Timer
@@ -115,12 +117,12 @@ func (w *wrapper) onQuestion(now time.Time, m *life.Keyed, out *actors.Outbox) {
 
 // accept delivers a message from outside, or keeps it until the row is loaded.
 func (w *wrapper) accept(now time.Time, l letter, out *actors.Outbox) {
-	_, wakes := l.message.(*Wake)
 	switch {
 	case w.closed:
 		refuse(l.asker, life.ErrNoActor, out)
-	case w.core != nil && wakes: // it has caused the load, which brought all that was due
-		out.Reply(l.asker, nil)
+	case w.core != nil && w.row.overdue(now): // the message has overtaken the timer
+		w.waiting = append(w.waiting, l)
+		w.deliverWaiting(now, out)
 	case w.core != nil:
 		w.active = now
 		w.deliver(now, l, out)
@@ -128,6 +130,34 @@ func (w *wrapper) accept(now time.Time, l letter, out *actors.Outbox) {
 		refuse(l.asker, life.ErrBusy, out)
 	default:
 		w.waiting = append(w.waiting, l)
+	}
+}
+
+// deliverWaiting delivers the waiting messages, each after any overdue Due. They stay in waiting
+// until their turn, so that close refuses them if an earlier Step stops the actor.
+func (w *wrapper) deliverWaiting(now time.Time, out *actors.Outbox) {
+	for w.catchUp(now, out); len(w.waiting) > 0; {
+		l := w.waiting[0]
+		w.waiting = w.waiting[1:]
+		if _, wakes := l.message.(*Wake); wakes { // it has caused the load, which brought all that was due
+			out.Reply(l.asker, nil)
+			continue
+		}
+		w.active = now
+		if w.deliver(now, l, out); len(w.waiting) > 0 {
+			w.catchUp(now, out)
+		}
+	}
+	w.waiting = nil
+}
+
+// catchUp delivers Due for a deadline that has passed, and for those that the Core saves in turn.
+func (w *wrapper) catchUp(now time.Time, out *actors.Outbox) {
+	for range maxCatchUp {
+		if w.closed || !w.row.overdue(now) {
+			return
+		}
+		w.onDue(now, out)
 	}
 }
 
@@ -162,11 +192,7 @@ func (w *wrapper) onLoaded(now time.Time, o *Outcome, out *actors.Outbox) {
 	}
 	w.deliver(now, letter{message: began}, out)
 	w.reportErased(now, o.Erased, out)
-	waiting := w.waiting
-	w.waiting = nil
-	for _, l := range waiting {
-		w.accept(now, l, out)
-	}
+	w.deliverWaiting(now, out)
 }
 
 func (w *wrapper) reportErased(now time.Time, erased []presence.PublicID, out *actors.Outbox) {
@@ -178,7 +204,7 @@ func (w *wrapper) reportErased(now time.Time, erased []presence.PublicID, out *a
 }
 
 func (w *wrapper) onDue(now time.Time, out *actors.Outbox) {
-	w.active = now
+	w.active, w.row.announced = now, true
 	setTimer(dueKey, now.Add(dueAgain), dueTimer{}, out) // a save that changes Wake replaces it
 	w.deliver(now, letter{message: &actors.Due{}}, out)
 }
