@@ -1,6 +1,7 @@
 package actorstest
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"maps"
@@ -43,7 +44,7 @@ func (w *World) Saved(n actors.Name) actors.Save {
 	if r == nil {
 		return actors.Save{}
 	}
-	s := actors.Save{State: r.state, Users: r.users}
+	s := actors.Save{State: bytes.Clone(r.state), Users: slices.Clone(r.users)}
 	if r.wake != 0 {
 		s.Wake = time.UnixMilli(int64(r.wake))
 	}
@@ -157,7 +158,7 @@ func (w *World) operate(n actors.Name, op *durable.Op) (o durable.Outcome, err e
 	case op.Action == durable.Load:
 		db.tenure++
 		if o.Tenure = db.tenure; r != nil {
-			r.tenure, o.Exists, o.State, o.Wake, o.Users = db.tenure, true, r.state, r.wake, r.users
+			r.tenure, o.Exists, o.State, o.Wake, o.Users = db.tenure, true, bytes.Clone(r.state), r.wake, r.users
 		}
 	case !current && !w.Unfenced:
 		return o, durable.ErrFenced

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"time"
@@ -119,8 +120,9 @@ func (w *wrapper) takeSave(e *actors.Effect, out *actors.Outbox) error {
 	return nil
 }
 
+// opOf copies the save, because a later Step may reuse its buffers before the commit.
 func opOf(s *actors.Save) (*Op, error) {
-	op := &Op{Action: Write, State: s.State, Users: slices.Clone(s.Users)}
+	op := &Op{Action: Write, State: bytes.Clone(s.State), Users: slices.Clone(s.Users)}
 	slices.Sort(op.Users)
 	op.Users = slices.Compact(op.Users)
 	switch {
