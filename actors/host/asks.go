@@ -41,7 +41,13 @@ type asks struct {
 	open   map[actors.Ask]*question
 	at     map[actors.Address][]*question // those that their actor has in hand
 	counts [256]int                       // of open, by share
+	// crowds counts the open questions to each actor of an application's kind, but only while the
+	// kind has so many that one actor could reach its bound. Otherwise it is nil, and costs nothing.
+	crowds [256]map[actors.Address]int
 }
+
+// fullActors is how many actors of a kind must reach Config.AppAsks before the others are refused too.
+const fullActors = 16
 
 type question struct {
 	ask     actors.Ask
@@ -79,7 +85,38 @@ func (a *asks) share(kind actors.Kind) (count *int, limit int) {
 	if a.builtin[kind] {
 		return &a.counts[actors.UserKind], a.cfg.Asks
 	}
-	return &a.counts[kind], cmp.Or(a.cfg.AppAsks, a.cfg.Asks)
+	return &a.counts[kind], fullActors * a.actorLimit()
+}
+
+func (a *asks) actorLimit() int { return cmp.Or(a.cfg.AppAsks, a.cfg.Asks) }
+
+// actorIsFull reports whether an application's actor has all the questions that it may have.
+func (a *asks) actorIsFull(actor actors.Address) bool {
+	kind := actor.Kind
+	if a.builtin[kind] || a.counts[kind] < a.actorLimit() {
+		return false
+	}
+	if a.crowds[kind] == nil {
+		a.crowds[kind] = map[actors.Address]int{}
+		for _, q := range a.open {
+			if q.at.Kind == kind {
+				a.crowds[kind][q.at]++
+			}
+		}
+	}
+	return a.crowds[kind][actor] >= a.actorLimit()
+}
+
+// leaveCrowd follows the end of a question. The counts are kept until half of the bound, so that
+// they are not rebuilt for each question.
+func (a *asks) leaveCrowd(actor actors.Address) {
+	crowd := a.crowds[actor.Kind]
+	if crowd[actor]--; crowd[actor] == 0 {
+		delete(crowd, actor)
+	}
+	if a.counts[actor.Kind] <= a.actorLimit()/2 {
+		a.crowds[actor.Kind] = nil
+	}
 }
 
 func (a *asks) pending(kind actors.Kind) int {
@@ -97,7 +134,7 @@ func (a *asks) add(q *question) error {
 	switch {
 	case a.closed:
 		return ErrClosed
-	case *count >= limit:
+	case *count >= limit, a.actorIsFull(q.at):
 		return ErrBusy
 	case q.reply != nil || q.attempt != nil:
 		a.last++
@@ -107,6 +144,9 @@ func (a *asks) add(q *question) error {
 	}
 	a.open[q.ask] = q
 	*count++
+	if crowd := a.crowds[q.at.Kind]; crowd != nil {
+		crowd[q.at]++
+	}
 	return nil
 }
 
@@ -144,7 +184,10 @@ func (a *asks) withdraw(ask actors.Ask) *question {
 	}
 	delete(a.open, ask)
 	count, _ := a.share(q.at.Kind)
-	if *count--; q.place == 0 {
+	if *count--; a.crowds[q.at.Kind] != nil {
+		a.leaveCrowd(q.at)
+	}
+	if q.place == 0 {
 		return q
 	}
 	rest := a.at[q.at]

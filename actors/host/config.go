@@ -42,7 +42,8 @@ type Config struct {
 	CommandTimeout time.Duration
 	// Asks is how many questions to the built-in actors may wait for an answer.
 	Asks int
-	// AppAsks is the same for each of an application's kinds. 0 = Asks.
+	// AppAsks is the same for each of an application's actors. The actors of one kind may have
+	// 16 times as many together. 0 = Asks.
 	AppAsks int
 	// CloseWait is how long after Close an application's actors may still send and Call. Later
 	// effects are dropped, so that actors in an endless exchange come to rest. 0 = no limit.

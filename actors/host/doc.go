@@ -78,7 +78,7 @@
 //	H21 A Monitor is answered by exactly one Down when its target ends, unless it was
 //	    cancelled, the watcher has ended or the host closes. A full mailbox does not lose it.
 //	H22 An application's kinds have their own mailboxes, bounds on Asks and workers for Calls.
-//	    Deliver never waits for them.
+//	    Deliver never waits for them. One actor cannot use up the Asks of its kind.
 //	H23 A tracked message that a host or a link refuses is answered by one Undelivered, to
 //	    the life that sent it, also at a full mailbox.
 //	H24 A Turn runs at most one turn of one mailbox, and holds none while it waits.

@@ -19,8 +19,9 @@ const (
 	trustFor = time.Second
 
 	maxKnownRooms = 65_536
-	maxLooking    = 16_384 // requests of actors that wait for a lookup
-	maxLookups    = 1024   // rooms that they wait for, each with a goroutine
+	maxLookers    = 16_384          // requests of actors that wait for the lookup of one room
+	maxLooking    = 16 * maxLookers // and of all rooms
+	maxLookups    = 1024            // rooms that they wait for, each with a goroutine
 	lookupTimeout = 5 * time.Second
 )
 
@@ -108,7 +109,9 @@ func (d *directory) Look(n actors.Name, done func(error)) {
 	id := presence.RoomID(n.Key)
 	d.mu.Lock()
 	waiting, running := d.lookups[id]
-	if d.looking >= maxLooking || !running && len(d.lookups) >= maxLookups {
+	tooManyRequests := len(waiting) >= maxLookers || d.looking >= maxLooking
+	tooManyRooms := !running && len(d.lookups) >= maxLookups
+	if tooManyRequests || tooManyRooms {
 		d.mu.Unlock()
 		done(fmt.Errorf("%w: too many requests are waiting for their rooms to be found", host.ErrBusy))
 		return
