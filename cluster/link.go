@@ -30,6 +30,13 @@ type Receiver interface {
 	Resync(with presence.Node)
 }
 
+// meetingReceiver is a Receiver that tells a first meeting from a loss (L13).
+type meetingReceiver interface {
+	// FirstStream replaces Resync for the first stream to a node, if this node has dropped nothing for it.
+	// The batches that have waited for the stream are still sent.
+	FirstStream(with presence.Node)
+}
+
 // inlineReceiver is a Receiver that lets the link's reader do the work that a batch causes, which
 // saves waking a thread. Streams uses it for small batches while it has nothing else to read.
 type inlineReceiver interface {

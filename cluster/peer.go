@@ -22,6 +22,7 @@ type peer struct {
 	ctx        context.Context
 	cancel     context.CancelFunc
 	session    uint64
+	first      bool        // no earlier peer or failed Send can have lost anything for this node
 	deadline   *time.Timer // runs while there is no stream; see giveUp
 
 	turn sync.Mutex // one stream at a time; held while it lasts
@@ -58,6 +59,7 @@ type process struct {
 
 func newPeer(s *Streams, m *Member) *peer {
 	p := &peer{s: s, node: m.Node, self: s.self, life: m.Life, address: m.Link, count: NewCount(), session: rand.Uint64() | 1}
+	p.first, s.addressed[m.Node] = !s.addressed[m.Node], true
 	p.changed.L = &p.mu
 	ctx, cancel := context.WithCancel(context.Background())
 	p.ctx, p.cancel = ctx, func() {
@@ -183,8 +185,9 @@ func (p *peer) meet(mine, other *hello) (lost bool) {
 
 // run serves a stream after the hellos, until it ends.
 func (p *peer) run(s *stream, mine, other *hello) {
-	var lost bool
+	var lost, untouched bool
 	p.update(func() {
+		untouched = p.first && p.knows == 0 && p.count == NewCount()
 		lost = p.meet(mine, other) || p.unreachable
 		p.stream, p.unreachable = s, false
 	})
@@ -193,7 +196,10 @@ func (p *peer) run(s *stream, mine, other *hello) {
 	defer p.s.metrics.links.Dec()
 	var writer sync.WaitGroup
 	writer.Go(func() { p.write(s) })
-	if lost {
+	switch {
+	case untouched:
+		p.s.meet(p.node)
+	case lost:
 		p.s.resync(p.node)
 	}
 	err := p.read(s)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -35,6 +36,8 @@ type Streams struct {
 	self   registry.Life
 	peers  map[presence.Node]*peer     // at most MaxOthers
 	silent map[presence.Node]time.Time // since when, of the nodes without a stream; at most MaxOthers
+	// addressed has the nodes that have had a peer or a failed Send, until their number is forgotten.
+	addressed map[presence.Node]bool
 }
 
 // OpenStreams listens. There is a stream to nobody before Follow.
@@ -54,7 +57,7 @@ func OpenStreams(cfg Config, r Receiver) (*Streams, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Streams{cfg: cfg, receiver: r, metrics: metrics, address: address, peers: map[presence.Node]*peer{}}
+	s := &Streams{cfg: cfg, receiver: r, metrics: metrics, address: address, peers: map[presence.Node]*peer{}, addressed: map[presence.Node]bool{}}
 	ctx, cut := context.WithCancel(context.Background())
 	s.keys, s.port, s.cut = keys, newPort(ctx, l, keys), cut
 	s.watchdog = watchdog{sleep: rawio.Sleep, work: &s.work, watched: map[*reader]time.Time{}}
@@ -118,6 +121,7 @@ func (s *Streams) Follow(v *View) {
 		p.cancel()
 		delete(s.peers, n)
 	}
+	maps.DeleteFunc(s.addressed, func(n presence.Node, _ bool) bool { return v.Find(n) == nil })
 	if s.self = v.Self.Life; s.self.Name == "" {
 		return
 	}
@@ -178,11 +182,22 @@ func (s *Streams) Send(to presence.Node, batch []byte) error {
 	if len(batch) > MaxBatch {
 		return ErrSize
 	}
-	p := s.peer(to)
+	p := s.peerForSend(to)
 	if p == nil {
 		return ErrGone
 	}
 	return p.send(batch)
+}
+
+// peerForSend is like peer, but records the loss if there is none.
+func (s *Streams) peerForSend(n presence.Node) *peer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.peers[n]
+	if p == nil {
+		s.addressed[n] = true
+	}
+	return p
 }
 
 // Enqueue is like Send, but never waits, and takes the batch only if the stream is idle. If it
@@ -202,7 +217,7 @@ func (s *Streams) Flush(to presence.Node) {
 
 // Lost implements Link.
 func (s *Streams) Lost(to presence.Node) {
-	if p := s.peer(to); p != nil {
+	if p := s.peerForSend(to); p != nil {
 		p.mu.Lock()
 		p.count.Out()
 		p.mu.Unlock()
@@ -213,6 +228,16 @@ func (s *Streams) Lost(to presence.Node) {
 func (s *Streams) resync(with presence.Node) {
 	s.metrics.resyncs.Inc()
 	s.receiver.Resync(with)
+}
+
+func (s *Streams) meet(with presence.Node) {
+	r, ok := s.receiver.(meetingReceiver)
+	if !ok {
+		s.resync(with)
+		return
+	}
+	s.metrics.resyncs.Inc()
+	r.FirstStream(with)
 }
 
 // expected is the peer that says hello, if it means this life of this node.

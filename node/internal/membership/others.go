@@ -115,7 +115,6 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 	c.Log, c.Metrics, c.Settings = p.Log, p.Metrics, fmt.Sprint(o.self.Database, o.self.Settings)
 	c.Network = p.Network
 	for _, kind := range way.Placed {
-		c.Kinds = append(c.Kinds, uint8(kind))
 	}
 	o.cfg = c
 	if o.Courier, err = courier.Open(way, o.deliver, p.Metrics); err != nil {
@@ -195,14 +194,23 @@ func (o *Others) deliver(d actors.Delivery) {
 	}
 }
 
-// Resync implements cluster.Receiver. Friends on the two nodes greet each other again.
+// Resync implements cluster.Receiver. Requests and monitors between the two nodes fail.
 func (o *Others) Resync(with presence.Node) {
-	o.unreachable.remove(with)
-	o.Courier.Resync(with)
-	warnCells(o.ports.Users(), with)
 	if h := o.ports.Users(); h != nil {
 		h.LinkLost(with)
 	}
+	o.greet(with)
+}
+
+// FirstStream is called by the link in place of Resync. The requests and monitors that have waited
+// for the stream are about to arrive, so they must not fail.
+func (o *Others) FirstStream(with presence.Node) { o.greet(with) }
+
+// greet makes the friends on the two nodes greet each other.
+func (o *Others) greet(with presence.Node) {
+	o.unreachable.remove(with)
+	o.Courier.Resync(with)
+	warnCells(o.ports.Users(), with)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	h, met := o.ports.Users(), o.met.Has(with)
