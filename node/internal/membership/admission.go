@@ -75,8 +75,8 @@ func (o *Others) keepChecking(ctx context.Context, fail func(error)) {
 	}
 }
 
-// recheck stops a node that conflicts with an older one and has never had a peer. Any
-// other node only logs the conflict.
+// recheck stops a node that conflicts with an older one and has never had a peer, or whose kinds
+// conflict, since gossip does not keep such nodes apart. Any other node only logs the conflict.
 func (o *Others) recheck(ctx context.Context, fail func(error)) {
 	var c conflict
 	if !errors.As(o.checkPeers(ctx, o.contact), &c) || ctx.Err() != nil {
@@ -84,11 +84,17 @@ func (o *Others) recheck(ctx context.Context, fail func(error)) {
 	}
 	v := o.Members.View()
 	first := v.Self.Former == 0 && len(v.Others) == 0
-	if first && c.with.Epoch != 0 && (v.Self.Epoch == 0 || liveness.Older(c.with, v.Self.Instance)) {
+	mustLeave := first || errors.Is(c.error, errKinds)
+	if mustLeave && o.youngerThan(c.with) {
 		fail(fmt.Errorf("cannot join the cluster: %w", c))
 		return
 	}
 	o.ports.Log.Error("a node with a conflicting configuration is running; its users and ours do not see each other", "err", c)
+}
+
+func (o *Others) youngerThan(other presence.Instance) bool {
+	self := o.View().Self.Instance
+	return other.Epoch != 0 && (self.Epoch == 0 || liveness.Older(other, self))
 }
 
 // checkPeers compares this node with those in the registry, and with the database's contact.

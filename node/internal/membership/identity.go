@@ -31,6 +31,7 @@ type Identity struct {
 	Members  int               // that its gossip shows, itself included
 	Database string            // the random id stored in its database
 	Settings map[string]string // by configuration key; must be equal on all nodes
+	Kinds    []Kind            // release 0.10 sends none
 	PushKey  string            // see PushKey
 	Problem  string            // what keeps it from working, and what to do; "" = nothing
 	Now      time.Time
@@ -104,7 +105,7 @@ func (i *Identity) Mismatch(other *Identity) error {
 			faults = append(faults, fmt.Errorf("%s is %s here and %s on node %s; set the same value, or stop all nodes to change it", key, here, there, other.Name))
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(append(faults, i.kindConflicts(other))...)
 }
 
 // WrongSecret is the error for a node with a different cluster.secret.

@@ -46,6 +46,7 @@ type Ports struct {
 	Changed func(*cluster.View)                    // gets each new view; must not block
 	Crowded func() (own, anywhere time.Time)       // see socket.Crowd
 	Lag     func() (_ time.Duration, failing bool) // of the change log
+	Kinds   []Kind                                 // of the application's actors
 	Network network.Network                        // may be nil
 	Now     func() time.Time
 	Log     *slog.Logger
@@ -108,6 +109,7 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 		return nil, fmt.Errorf("store.url: %w", err)
 	}
 	o.self = newIdentity(cfg, database)
+	o.self.Kinds = p.Kinds
 	c, err := ClusterConfig(ctx, cfg, explicit)
 	if err != nil {
 		return nil, err
@@ -115,6 +117,7 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 	c.Log, c.Metrics, c.Settings = p.Log, p.Metrics, fmt.Sprint(o.self.Database, o.self.Settings)
 	c.Network = p.Network
 	for _, kind := range way.Placed {
+		c.Kinds = append(c.Kinds, uint8(kind))
 	}
 	o.cfg = c
 	if o.Courier, err = courier.Open(way, o.deliver, p.Metrics); err != nil {
