@@ -26,6 +26,7 @@ func (n *Node) Quit() {
 func (n *Node) Kill() {
 	n.closeOnce.Do(func() {
 		n.killed.Store(true)
+		n.host.SkipStopHooks()
 		n.ready.Set(status.Draining)
 		over, cancel := context.WithCancel(context.Background())
 		cancel()

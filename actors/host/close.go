@@ -29,6 +29,9 @@ func (h *Host) Close(ctx context.Context) error {
 // does not wait for them.
 func (h *Host) CancelCalls() { h.pool.stop(&h.pool.app) }
 
+// SkipStopHooks makes actors end without actors.Stopper from now on, as they do in a crash.
+func (h *Host) SkipStopHooks() { h.hookless.Store(true) }
+
 func (h *Host) shutDown(ctx context.Context) error {
 	for _, k := range h.registered {
 		h.Unsupervise(k.Kind)
@@ -36,7 +39,7 @@ func (h *Host) shutDown(ctx context.Context) error {
 	}
 	h.pool.stop(&h.pool.builtin)
 	err := h.drain(ctx, func() {})
-	if err == nil {
+	if err == nil && !h.hookless.Load() {
 		err = h.stopActors(ctx)
 	}
 	if n := h.pool.stop(&h.pool.app); n > 0 && err != nil {

@@ -63,7 +63,9 @@ func (x *extension) call(now time.Time, e *actors.Effect) bool {
 func (x *extension) promise(request life.Promised) {
 	h, to := x.h, x.address
 	handle := h.ports.Services.find(request).cast
-	if handle == nil || h.muted.Load() {
+	// An actor that is stopping makes no further requests after its last save, so that needs no limit.
+	tooLate := h.muted.Load() && !x.Ending()
+	if handle == nil || tooLate {
 		h.lose(to.Kind, request, afterStop)
 		return
 	}

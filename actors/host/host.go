@@ -60,6 +60,7 @@ type Host struct {
 	muted          atomic.Bool   // Config.CloseWait has passed
 	quitting       atomic.Bool   // no more actors start
 	hurry          atomic.Bool   // what is queued is dropped
+	hookless       atomic.Bool   // see SkipStopHooks
 	stoppedAtClose atomic.Bool   // an actor has begun to stop in this round of stopActors
 	down           chan struct{} // closed: nobody waits any more
 	closeOnce      sync.Once
@@ -184,8 +185,14 @@ func (h *Host) deliver(b *baton, d actors.Delivery) {
 	case *actors.Bounce:
 		h.onBounce(d.To, m)
 		return
-	case *actors.Watch, *actors.Down:
-		d = signal(d.To, d.Message)
+	case *actors.Watch:
+		// Even a host that closes says that it has no such actor, since a successor may wait for that.
+		if d = signal(d.To, m); !h.builtin[d.To.Kind] {
+			_ = h.sendWith(b, d.To, delivery{d.To.ID, d.Message}, false)
+			return
+		}
+	case *actors.Down:
+		d = signal(d.To, m)
 	}
 	_ = h.acceptWith(b, d.To, d.Message, d.Start)
 }

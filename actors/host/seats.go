@@ -66,7 +66,7 @@ func (x *shardSeat) record() *record { return x.shard.directory.at(x.index) }
 func (x *shardSeat) Step(m actors.Message) { x.shard.step(x.index, x.record(), m) }
 
 func (x *shardSeat) RunStopHook() {
-	if hook, ok := x.record().core.(actors.Stopper); ok {
+	if hook, ok := x.record().core.(actors.Stopper); ok && !x.h.hookless.Load() {
 		x.shard.stepAs(stopHook{hook}, x.index, x.record(), nil)
 	}
 }
@@ -151,7 +151,7 @@ func (x *loneSeat) Step(m actors.Message) {
 }
 
 func (x *loneSeat) RunStopHook() {
-	if hook, ok := x.lone.core.(actors.Stopper); ok {
+	if hook, ok := x.lone.core.(actors.Stopper); ok && !x.h.hookless.Load() {
 		x.lone.step(stopHook{hook}, x.now, nil, x.out)
 	}
 }
