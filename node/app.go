@@ -124,6 +124,7 @@ func (n *Node) checkApp(context.Context) (_ closer, err error) {
 	}
 	n.app, err = app.New(kinds, n.opt.Messages)
 	n.app.Fence(n.fence.Lapse)
+	n.app.LogTo(n.log)
 	return nothing, err
 }
 

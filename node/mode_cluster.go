@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"sync"
@@ -58,7 +59,7 @@ func (m *clusterMode) openOthers(ctx context.Context) (_ closer, err error) {
 	way.Now, way.Log, way.Wait = n.now, n.log, min(way.Wait, m.readTick())
 	m.others, err = membership.Open(ctx, &n.cfg, (*membership.Override)(n.opt.Cluster), way, membership.Ports{
 		Store: n.store, Users: n.users.Load, Ready: m.ready, Problem: n.ready.Problem, Changed: n.app.Follow, Now: n.now, Log: n.log, Metrics: n.metrics,
-		Crowded: socket.CrowdOf(n.hub).Until, Lag: n.common.changes.Lag, Network: n.opt.Machine.Net(),
+		Crowded: socket.CrowdOf(n.hub).Until, Lag: n.common.changes.Lag, Network: n.opt.Machine.Net(), Kinds: n.app.Kinds(),
 	})
 	return func(ctx context.Context) error {
 		if !n.killed.Load() {
@@ -146,6 +147,9 @@ func (m *clusterMode) openInstance(ctx context.Context) (closer, error) {
 	end, err := m.redisMode.openInstance(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if err := m.others.CheckKinds(ctx); err != nil {
+		return nil, errors.Join(err, end(ctx))
 	}
 	stop := m.others.Meet(ctx)
 	return func(ctx context.Context) error {

@@ -65,19 +65,42 @@ func compareNames(a, b actors.Name) int {
 
 // Move gives a durable actor to another node. For overlap, the nodes disagree, as in a partition:
 // requests reach either node, and each runs a copy. The old copy then stops through its stop hook.
+// Without an overlap, the move is graceful, as in a deploy: the new copy waits for the old one.
 func (w *World) Move(n actors.Name, overlap time.Duration) {
 	address := life.AddressOf(n)
 	homes := w.homesOf(address)
 	old := address
 	old.Node = homes[len(homes)-1]
 	w.homes[address] = append(homes, old.Node+1)
-	w.After(overlap, func() {
+	leave := func() {
 		w.homes[address] = slices.DeleteFunc(w.homes[address], func(n actors.Node) bool { return n == old.Node })
+	}
+	if overlap <= 0 {
+		leave()
+	}
+	w.After(overlap, func() {
+		leave()
 		if s := w.seats[old]; s != nil {
 			s.apply(&actors.Effect{Value: calls.Move})
 			s.settle()
 		}
 	})
+}
+
+// predecessors returns the copies of a durable actor that still run on its former homes.
+func (w *World) predecessors(address actors.Address) (copies []actors.Address) {
+	for address.Node = range slices.Max(w.homesOf(address)) {
+		if w.Running(address) && !w.isHome(address) {
+			copies = append(copies, address)
+		}
+	}
+	return copies
+}
+
+// isPredecessor reports whether other is the address of an earlier copy of a durable actor.
+func (w *World) isPredecessor(of, other actors.Address) bool {
+	k := w.kinds[of.Kind]
+	return k != nil && k.durable && of.Kind == other.Kind && of.ID == other.ID && other.Node < of.Node
 }
 
 // Kill ends the copies of a durable actor and their children at once, as the death of a node does.

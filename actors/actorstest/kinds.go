@@ -34,6 +34,7 @@ func (w *World) Add(spec host.Spec, isDurable bool) {
 	}
 	if spec.Name = cmp.Or(spec.Name, spec.Kind.String()); isDurable {
 		wrapped := &durable.Kind{Name: spec.Name, New: spec.New, Mailbox: cmp.Or(spec.Mailbox, host.Default().Mailbox)}
+		wrapped.Predecessors = func(id uint64) []actors.Address { return w.predecessors(actors.Address{Kind: spec.Kind, ID: id}) }
 		spec.New, k.policy.AfterPanic, k.policy.AfterStop = wrapped.Wrap, false, false
 	}
 	k.Spec, w.kinds[spec.Kind] = spec, k

@@ -26,6 +26,9 @@ func (w *World) monitor(watcher actors.Address, e *actors.Effect) {
 		w.monitors = slices.DeleteFunc(w.monitors, same)
 	} else if !slices.ContainsFunc(w.monitors, same) {
 		m := &monitor{Watch: actors.Watch{Watcher: watcher}, given: e.To, target: w.route(watcher, e.To)}
+		if w.isPredecessor(watcher, e.To) {
+			m.target = e.To
+		}
 		w.monitors = append(w.monitors, m)
 		if l := w.started[e.To]; l != nil {
 			l.monitor = m

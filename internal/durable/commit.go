@@ -197,6 +197,9 @@ func (w *wrapper) submit(now time.Time, op Op, out *actors.Outbox) {
 func (w *wrapper) onCommit(now time.Time, c *Commit, out *actors.Outbox) {
 	r := &w.row
 	if r.busy = false; c.err != nil {
+		if w.flushing && w.kind.LastSaveFailed != nil {
+			w.kind.LastSaveFailed(out.Self.ID, c.err)
+		}
 		w.close(out)
 		r.discard()
 		out.Call(calls.Abandon)

@@ -16,4 +16,5 @@
 //	P5 A question that the Core has not seen is refused with life.ErrNoActor or life.ErrBusy.
 //	P6 Due repeats until a save changes Wake, and UserErased until a save omits the user.
 //	P7 Once Wake has passed, Due precedes every message from outside.
+//	P8 A copy loads only when its predecessors have ended, or after maxHandover.
 package durable

@@ -17,7 +17,7 @@ const (
 	maxCatchUp = 100
 
 	// The keys of the wrapper's timers.
-	dueKey, idleKey = "\x00due", "\x00idle"
+	dueKey, idleKey, handoverKey = "\x00due", "\x00idle", "\x00handover"
 )
 
 // Kind describes a durable kind.
@@ -25,6 +25,12 @@ type Kind struct {
 	Name    string
 	New     func(id uint64, now time.Time) actors.Core
 	Mailbox int // bounds the messages that wait for the load, and the effects that wait for a commit
+
+	// Predecessors returns the addresses at which a copy may still be stopping after a move.
+	Predecessors func(id uint64) []actors.Address
+	// LastSaveFailed reports that a stopping copy has lost its last save, which no asker may notice.
+	// It may be nil.
+	LastSaveFailed func(id uint64, err error)
 }
 
 // Wake asks an actor to look at its row, which is due. It is answered with nil.
@@ -44,10 +50,13 @@ type wrapper struct {
 	core actors.Core // nil until the row is loaded
 	row  row
 
-	waiting []letter // for the load, or for an overdue Due
-	closed  bool     // the Core takes no more Steps
-	active  time.Time
-	ticks   bool // the Core waits for the Tick of Outbox.Timer
+	predecessors []actors.Address // the copies that the load waits for
+
+	waiting  []letter // for the load, or for an overdue Due
+	closed   bool     // the Core takes no more Steps
+	flushing bool     // a save was uncommitted after Stopping
+	active   time.Time
+	ticks    bool // the Core waits for the Tick of Outbox.Timer
 }
 
 // letter is a message for the Core.
@@ -74,12 +83,16 @@ func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		w.onDue(now, out)
 	case idleTimer:
 		w.onIdle(now, out)
+	case handoverTimer:
+		w.endHandover(now, out)
 	default:
 		if w.key == "" { // a Start has no key to load
 			out.Call(calls.Fail{Err: errors.New("a durable actor is started by a Request to its Name, not by Start or Spawn")})
 			return
 		}
-		w.accept(now, letter{out.Asker, m}, out)
+		if !w.notePredecessor(now, m, out) {
+			w.accept(now, letter{out.Asker, m}, out)
+		}
 	}
 	w.commitNext(now, out)
 }
@@ -91,6 +104,7 @@ func (w *wrapper) Stopping(now time.Time, out *actors.Outbox) {
 		s.Stopping(now, out)
 		w.collect(now, first, out)
 	}
+	w.flushing = w.row.save != nil
 	w.close(out)
 	w.commitNext(now, out)
 }
@@ -98,7 +112,7 @@ func (w *wrapper) Stopping(now time.Time, out *actors.Outbox) {
 func (w *wrapper) onQuestion(now time.Time, m *life.Keyed, out *actors.Outbox) {
 	if w.key == "" {
 		w.key, w.active = m.Key, now
-		w.submit(now, Op{Action: Load}, out)
+		w.beginHandover(now, out)
 		setTimer(idleKey, now.Add(idleAfter), idleTimer{}, out)
 	}
 	_, wakes := m.Message.(*Wake)

@@ -62,9 +62,16 @@ func (w *wrapper) Release() {
 
 // Stopping implements actors.Stopper. The room no longer carries out requests.
 func (w *wrapper) Stopping(now time.Time, out *actors.Outbox) {
-	if s, ok := w.core.(actors.Stopper); ok {
-		s.Stopping(now, out)
-		out.Effects = slices.DeleteFunc(out.Effects, func(e actors.Effect) bool { return e.Kind == actors.Call && forRoom(e.Value) })
+	s, ok := w.core.(actors.Stopper)
+	if !ok {
+		return
+	}
+	s.Stopping(now, out)
+	isRequest := func(e actors.Effect) bool { return e.Kind == actors.Call && forRoom(e.Value) }
+	if i := slices.IndexFunc(out.Effects, isRequest); i >= 0 {
+		text := fmt.Sprintf("%T: the room carries out no requests of Stopping; make them in an earlier Step", out.Effects[i].Value)
+		w.watch.Report(w.vitals.Fail(millis(now), Refused, text))
+		out.Effects = slices.DeleteFunc(out.Effects, isRequest)
 	}
 }
 

@@ -67,6 +67,8 @@ type probe struct {
 	last     actors.Message
 	on       func(p *probe, now time.Time, m actors.Message, out *actors.Outbox) // after a message is recorded
 	stopping action
+
+	roomState []byte // of RoomBegan
 }
 
 func (s *stage) do(f action) actors.Message {
@@ -100,6 +102,9 @@ func (p *probe) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	case *actors.Began:
 		p.name, p.began = m.Key, m
 		p.note("began %s", m.State)
+	case *actors.RoomBegan:
+		p.roomState = m.State
+		p.note("%T", m)
 	case *actors.Result:
 		p.note("result %v %v", m.Value, m.Err)
 	case *actors.Down:

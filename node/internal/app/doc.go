@@ -13,4 +13,6 @@
 //	   stays until no more of them arrive.
 //	A8 A durable actor is placed as a hashed one is. Its row, not the view, decides which copy may act.
 //	A9 A request to a running room actor reads neither the database nor Redis.
+//	A10 A node does not join nodes on which one of its kinds' numbers means something else.
+//	A11 For a while after the owners change, a new copy of a durable actor awaits the old ones.
 package app

@@ -9,6 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/node/internal/membership"
 )
 
 // Scope says which node runs an actor; see node.Scope.
@@ -22,6 +23,9 @@ const (
 	Room
 	Durable
 )
+
+// scopeNames are compared between nodes, so they must never change.
+var scopeNames = [...]string{Local: "Local", Hashed: "Hashed", Singleton: "Singleton", Room: "Room", Durable: "Durable"}
 
 // Kind is a kind of actor that the program adds.
 type Kind struct {
@@ -67,6 +71,10 @@ func (k *Kind) validate() error {
 		return errors.New("a singleton is always restarted; set Policy.Restart to Permanent")
 	}
 	return nil
+}
+
+func (k *Kind) label() membership.Kind {
+	return membership.Kind{Number: k.Kind, Name: k.Name, Scope: scopeNames[k.Scope], Stored: k.Scope == Durable || k.Scope == Room}
 }
 
 func builtin(name string) bool {

@@ -15,6 +15,7 @@ import (
 // placement assigns the actors of a hashed, singleton or durable kind to nodes.
 type placement struct {
 	kind      actors.Kind
+	name      string
 	singleton bool
 	durable   bool
 	ring      atomic.Pointer[cluster.Ring] // nil = this node owns all
@@ -22,6 +23,17 @@ type placement struct {
 	supervised atomic.Bool
 	pauses     *pauses
 	refused    atomic.Bool // a message has come to the wrong node since Linger last looked
+	warnings   *warnings
+	former     formerRings // of a durable kind
+}
+
+// follow places the actors by a new view. Calls are made one at a time.
+func (p *placement) follow(v *cluster.View) {
+	ring := cluster.NewKindRing(v, uint8(p.kind))
+	if p.durable { // first, so that no copy starts by the new ring without knowing the old one
+		p.former.note(v, p.kind, p.ring.Load(), ring)
+	}
+	p.ring.Store(ring)
 }
 
 // Owner implements host.Placer.
@@ -107,6 +119,7 @@ func (c *placed) Release() {
 func (c *placed) Stopping(now time.Time, out *actors.Outbox) {
 	if s, ok := c.core.(actors.Stopper); ok && !c.paused() {
 		s.Stopping(now, out)
+		c.placement.checkTypes(nil, out)
 	}
 }
 
@@ -130,6 +143,7 @@ func (c *placed) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	c.begun = true
 	if _, private := m.(checkOwner); !private && !stops(out) {
 		c.core.Step(now, m, out)
+		p.checkTypes(m, out)
 	}
 	if ring := p.ring.Load(); ring != c.ring {
 		if c.ring = ring; p.Owner(out.Self.ID) != 0 && !stops(out) {
@@ -139,6 +153,19 @@ func (c *placed) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 	}
 	if p.singleton && stops(out) {
 		p.supervised.Store(false)
+	}
+}
+
+// checkTypes warns of a request by name, and of the answers of a Step, that work only while the
+// asker is on this node.
+func (p *placement) checkTypes(m actors.Message, out *actors.Outbox) {
+	if request, named := m.(*life.Keyed); named {
+		p.warnings.checkType(p.name, request.Message)
+	}
+	for i := range out.Effects {
+		if e := &out.Effects[i]; e.Kind == actors.Reply {
+			p.warnings.checkAnswer(p.name, e.Value)
+		}
 	}
 }
 
