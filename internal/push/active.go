@@ -16,7 +16,7 @@ const watchTopicsEvery = 5 * time.Second
 // watchTopics activates the Service when the store has a topic. In a store of one process, only
 // SubscribeTopic can add one later.
 func (s *Service) watchTopics(ctx context.Context) {
-	_, shared := s.store.(sharedClock)
+	shared := s.clock.Shared()
 	j := job.Job{Name: "push-topics", Failure: storeFailed, Every: watchTopicsEvery, First: job.AtOnce, Timeout: storeTimeout}
 	j.Run(ctx, s.cfg.Log, func(ctx context.Context) (time.Duration, error) {
 		found, err := s.store.HasNtfyTopics(ctx)

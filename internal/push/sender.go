@@ -153,7 +153,7 @@ func (s *sender) round(ctx, within context.Context) error {
 	if err := s.settle(within); err != nil {
 		return err
 	}
-	if err := s.readClock(within); err != nil {
+	if err := s.clock.Sync(within); err != nil {
 		return err
 	}
 	claim := s.claim(s.storeTime())

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/account"
+	"github.com/kith-nearby/kith/internal/dbclock"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/internal/task"
@@ -69,8 +70,8 @@ type Service struct {
 	publicKey string // "" = Web Push is off
 	results   *prometheus.CounterVec
 	warnings  throttle.Lines[string]
-	reading   atomic.Pointer[clockReading] // nil = the store has no clock, or it has not been read
-	active    context.Context              // done once there is a key or a topic
+	clock     *dbclock.Clock
+	active    context.Context // done once there is a key or a topic
 	activate  func()
 	stop      func()
 
@@ -79,7 +80,7 @@ type Service struct {
 
 // Start starts sending, or waits for a topic if there is no key.
 func Start(db Store, cfg Config) *Service {
-	s := &Service{cfg: cfg, store: db, publicKey: PublicKey(cfg.PrivateKey), results: newResults()}
+	s := &Service{cfg: cfg, store: db, clock: dbclock.New(db, cfg.Now), publicKey: PublicKey(cfg.PrivateKey), results: newResults()}
 	if s.active, s.activate = context.WithCancel(context.Background()); s.publicKey != "" {
 		s.activate()
 	}

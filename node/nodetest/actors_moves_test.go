@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -43,7 +42,7 @@ func TestADeployFailsNoRequest(t *testing.T) {
 			var clients sync.WaitGroup
 			for _, name := range names {
 				clients.Go(func() {
-					for task.Pause(ctx, 5*time.Millisecond) {
+					for ; ctx.Err() == nil; time.Sleep(5 * time.Millisecond) {
 						if _, err := via.Request(t.Context(), name, ping); !assert.NoError(t, err, "%s, while node %d is deployed", name.Key, deployed) {
 							return
 						}

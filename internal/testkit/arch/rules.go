@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/credential", "internal/disk", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/privilege", "internal/push", "internal/spread", "internal/task", "internal/together", "internal/trackerhome", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/credential", "internal/dbclock", "internal/disk", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/privilege", "internal/push", "internal/spread", "internal/task", "internal/together", "internal/trackerhome", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -142,7 +142,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions and ntfy topics, and sends their messages",
-		May:  []string{"account", "internal/gateway/ports", "internal/job", "internal/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
+		May:  []string{"account", "internal/dbclock", "internal/gateway/ports", "internal/job", "internal/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
 		Test: []string{"store/sqlite", "store/postgres"},
 	},
 	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
@@ -175,6 +175,7 @@ var Folders = []Folder{
 	{Path: "internal/outage", Job: "lets tests make SQLite fail as an unreachable server does"},
 	{Path: "internal/memredis", Job: "a Redis in this process, for the demo and for tests", May: []string{"internal/task"}},
 	{Path: "internal/backoff", Job: "how long a client waits before it reconnects"},
+	{Path: "internal/dbclock", Job: "the time by the clock of a shared database", May: []string{"presence"}},
 	{Path: "internal/rest", Job: "how rarely a device at rest reports"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
@@ -185,7 +186,7 @@ var Folders = []Folder{
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/greeting", "internal/job", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/sosnotice", "internal/stack"}, services...)},
-	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/peer", "internal/durable", "internal/life/...", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
+	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/durable", "internal/life/...", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
@@ -200,7 +201,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "node/internal/durablestore", Job: "commits the operations of durable actors in groups, and wakes those that are due",
-		May: []string{"internal/durable", "internal/job", "internal/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
+		May: []string{"internal/dbclock", "internal/durable", "internal/job", "internal/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
 	},
 	{Path: "node/internal/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith"}},
@@ -252,6 +253,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/containers", Job: "runs the manual's commands for the image and Compose", Test: []string{"internal/testkit/servers"}},
 	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "store/postgres"}},
+	{Path: "internal/testkit/localcluster/zonenode", Job: "a node with durable actors that count and hold", May: []string{"actors", "actors/host", "cmd/command", "node"}},
 	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{
 		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",

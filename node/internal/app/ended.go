@@ -48,7 +48,10 @@ func (r *Rooms) RunEnded(ctx context.Context) {
 func (r *Rooms) finishOne(ctx context.Context, kind string) error {
 	ctx, cancel := context.WithTimeout(ctx, claimFor/2)
 	defer cancel()
-	now := r.millis()
+	if err := r.clock.Sync(ctx); err != nil {
+		return err
+	}
+	now := r.clock.Now()
 	e, err := r.store.ClaimEndedRoom(ctx, kind, now-presence.Millis(endedEvery.Milliseconds()), now, now+presence.Millis(claimFor.Milliseconds()))
 	if err != nil || e.Loaded.Wake <= 0 {
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/dbclock"
 	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/life"
 	"github.com/kith-nearby/kith/internal/roomactor"
@@ -55,6 +56,7 @@ type Rooms struct {
 	store RoomStore
 	host  func() *host.Host
 	now   func() time.Time
+	clock *dbclock.Clock // decides which rooms are due
 	log   *slog.Logger
 
 	kinds     map[string]actors.Kind
@@ -86,6 +88,7 @@ func (r *Rooms) Kind(name string) (actors.Kind, bool) {
 // Connect provides the node's parts, and registers the handlers for the rooms' requests to the store.
 func (r *Rooms) Connect(s *host.Services, db RoomStore, h func() *host.Host, now func() time.Time, log *slog.Logger) {
 	r.store, r.host, r.now, r.log = db, h, now, log
+	r.clock = dbclock.New(db, now)
 	host.HandleCast(s, r.unattendedLog())
 	host.HandleCall(s, func(ctx context.Context, l roomactor.Load) (roomactor.Loaded, error) {
 		a, err := r.store.ResumeRoomActor(ctx, l)
@@ -130,7 +133,10 @@ func (r *Rooms) Run(ctx context.Context) {
 
 // wakeDue handles one page, and returns where the next begins or 0.
 func (r *Rooms) wakeDue(ctx context.Context, after presence.RoomKey) (presence.RoomKey, error) {
-	now := presence.Millis(r.now().UnixMilli())
+	if err := r.clock.Sync(ctx); err != nil {
+		return 0, err
+	}
+	now := r.clock.Now()
 	page, err := r.store.DueRooms(ctx, now, now+presence.Millis(wakeBeforeEnd.Milliseconds()), after, duePage)
 	if err != nil {
 		return 0, err

@@ -56,6 +56,9 @@ type waker struct {
 
 // wakePage claims one page of each queue, which the kinds that are due share equally.
 func (w *waker) wakePage(ctx context.Context) (time.Duration, error) {
+	if err := w.clock.Sync(ctx); err != nil {
+		return 0, err
+	}
 	due, err := w.store.DueDurable(ctx, w.kinds, w.millis())
 	if err != nil {
 		return 0, err

@@ -3,6 +3,7 @@ package durablestore
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/dbclock"
 	"github.com/kith-nearby/kith/internal/durable"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
 	"github.com/kith-nearby/kith/presence"
@@ -119,6 +121,34 @@ func TestRunDue_WakesAnActorWhoseUserIsErased(t *testing.T) {
 		time.Sleep(time.Second)
 		require.Equal(t, []time.Duration{11 * time.Second}, d.woken(row("a")))
 	})
+}
+
+// serverClock is the clock of a database server.
+type serverClock struct{}
+
+func (serverClock) Clock(context.Context) (presence.Millis, error) {
+	return presence.Millis(time.Now().UnixMilli()), nil
+}
+
+func TestRunDue_AWrongClockMovesNoDeadline(t *testing.T) {
+	for _, skew := range []time.Duration{time.Hour, -time.Hour} {
+		withDeadlines(t, 0, func(t *testing.T, d *deadlines) {
+			d.create("order", 1, 2*time.Minute)
+			// Hiding the store's schedule makes the node poll, as it does on PostgreSQL.
+			db := struct {
+				Store
+				dbclock.Source
+			}{d.db, serverClock{}}
+			d.fixture = &fixture{t: t, Service: New(db, func() time.Time { return time.Now().Add(skew) }, slog.New(slog.DiscardHandler), nil)}
+			background(t, d.Run)
+			d.create("other", 1, 2*time.Minute)
+			background(t, func(ctx context.Context) { d.RunDue(ctx, []string{"order", "other"}, d.wake) })
+			time.Sleep(122 * time.Second)
+			for _, kind := range []string{"order", "other"} {
+				require.Equal(t, []time.Duration{2 * time.Minute}, d.woken(durable.Row{Kind: kind, Key: "0"}), "%s, with a skew of %v", kind, skew)
+			}
+		})
+	}
 }
 
 func TestRunDue_ReturnsWithoutKinds(t *testing.T) {

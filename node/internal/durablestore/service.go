@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/dbclock"
 	"github.com/kith-nearby/kith/internal/durable"
 	"github.com/kith-nearby/kith/internal/throttle"
 	"github.com/kith-nearby/kith/presence"
@@ -44,6 +45,7 @@ var (
 type Service struct {
 	store   Store
 	now     func() time.Time
+	clock   *dbclock.Clock // of deadlines and claims
 	log     *slog.Logger
 	metrics metrics
 	lines   throttle.Lines[string]
@@ -65,7 +67,7 @@ type request struct {
 
 // New returns a Service, which commits nothing until Run is called.
 func New(s Store, now func() time.Time, log *slog.Logger, reg prometheus.Registerer) *Service {
-	service := &Service{store: s, now: now, log: log, submitted: make(chan struct{}, 1)}
+	service := &Service{store: s, now: now, clock: dbclock.New(s, now), log: log, submitted: make(chan struct{}, 1)}
 	service.metrics = newMetrics(reg, service.queued)
 	return service
 }
@@ -169,8 +171,10 @@ func (s *Service) commit(ctx context.Context, ops []durable.Op) {
 	began, result := time.Now(), make(chan error, 1)
 	// A commit that has begun cannot be cancelled, so the store may return long after the deadline.
 	go func() {
-		var err error
-		outcomes, err = s.store.ApplyDurable(within, ops, s.millis())
+		err := s.clock.Sync(within)
+		if err == nil {
+			outcomes, err = s.store.ApplyDurable(within, ops, s.millis())
+		}
 		result <- err
 	}()
 	select {
@@ -233,4 +237,4 @@ func (s *Service) warn(message string, args ...any) {
 	}
 }
 
-func (s *Service) millis() presence.Millis { return presence.Millis(s.now().UnixMilli()) }
+func (s *Service) millis() presence.Millis { return s.clock.Now() }
