@@ -28,6 +28,7 @@ type database struct {
 	rows   map[actors.Name]*row
 	tenure uint64
 	erased map[presence.PublicID]bool
+	vacant map[actors.Name]uint64 // the latest tenure of a load that found no row
 }
 
 type row struct {
@@ -177,13 +178,16 @@ func (w *World) operate(n actors.Name, op *durable.Op) (o durable.Outcome, err e
 	db := &w.database
 	r := db.rows[n]
 	current := r == nil && !op.Exists || r != nil && op.Exists && r.tenure == op.Tenure
+	superseded := db.vacant[n] > op.Tenure
 	switch {
 	case op.Action == durable.Load:
 		db.tenure++
 		if o.Tenure = db.tenure; r != nil {
 			r.tenure, o.Exists, o.State, o.Wake, o.Users = db.tenure, true, bytes.Clone(r.state), r.wake, r.users
+		} else {
+			db.noteVacancy(n)
 		}
-	case !current && !w.Unfenced:
+	case (!current || superseded) && !w.Unfenced:
 		return o, durable.ErrFenced
 	case op.Action == durable.Write:
 		r = &row{tenure: op.Tenure, state: op.State, wake: op.Wake, users: op.Users}
@@ -196,6 +200,13 @@ func (w *World) operate(n actors.Name, op *durable.Op) (o durable.Outcome, err e
 		o.Erased = db.erasedOf(r)
 	}
 	return o, nil
+}
+
+func (db *database) noteVacancy(n actors.Name) {
+	if db.vacant == nil {
+		db.vacant = map[actors.Name]uint64{}
+	}
+	db.vacant[n] = db.tenure
 }
 
 func (db *database) erasedOf(r *row) []presence.PublicID {

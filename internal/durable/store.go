@@ -22,10 +22,11 @@ type Row struct {
 type Action uint8
 
 // The actions. All except Load are fenced: they fail with ErrFenced unless the row is as the copy
-// last knew it, which is absent if Op.Exists is false, and otherwise has Op.Tenure.
+// last knew it, which is absent if Op.Exists is false, and otherwise has Op.Tenure. They also fail
+// if a later Load has found no row.
 const (
 	// Load takes a new tenure, which is greater than all earlier ones of any row. It stores the
-	// tenure if the row exists, and creates no row.
+	// tenure, but creates no row.
 	Load Action = iota
 	// Write inserts or replaces the row.
 	Write

@@ -163,6 +163,9 @@ func endOutdated(ctx context.Context, pool *sql.DB, verified bool, now time.Time
 	if err := sqlstore.ClearOutdated(ctx, conn, has, presence.Millis(now.UnixMilli())); err != nil || verified {
 		return ending.Report{}, err
 	}
+	if err := sqlstore.SkipCountedTenures(ctx, conn, presence.Millis(now.UnixMilli())); err != nil {
+		return ending.Report{}, err
+	}
 	return sqlstore.EndUnverified(ctx, conn, has, presence.Millis(now.UnixMilli()))
 }
 

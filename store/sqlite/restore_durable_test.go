@@ -1,13 +1,36 @@
 package sqlite
 
 import (
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/durable"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
+
+func TestRestore_AfterALossRepeatsNoTenure(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann")
+	s.ok(s.CreateRoom(s.ctx, store.NewRoom{ID: "r", Owner: s.id("ann"), Capacity: 9, Until: restoreTime + 9, Kind: "game"}, restoreTime))
+	next := func() (ofActor, ofRoom uint64) {
+		outcomes, err := s.ApplyDurable(s.ctx, []durable.Op{{Row: durable.Row{Kind: "order", Key: "a"}}}, 1)
+		s.ok(err)
+		_, ofRoom, err = s.ServeRoom(s.ctx, 1, restoreTime)
+		s.ok(err)
+		return outcomes[0].Tenure, ofRoom
+	}
+	backup := s.backup()
+	lastOfActor, lastOfRoom := next()
+	s.ok(s.Close())
+	s.ok(os.Remove(s.file))
+	s.restore(backup)
+	ofActor, ofRoom := next()
+	require.Greater(t, ofActor, lastOfActor)
+	require.Greater(t, ofRoom, lastOfRoom)
+}
 
 func TestRestore_TellsDurableActorsOfErasuresAndRepeatsNoTenure(t *testing.T) {
 	t.Parallel()

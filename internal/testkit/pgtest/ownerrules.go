@@ -44,7 +44,7 @@ var (
 
 // uncheckedTables have locks of their own, or rows that belong to nobody.
 var uncheckedTables = strings.Fields(`secret lease push_allowance kith_version store_history old_history
-	durable_actor durable_user durable_due
+	durable_actor durable_user durable_due durable_vacancy
 	history_version history_state history_fresh history_packing history_pack history_day history_displaced
 	history_erased history_bucket history_deletion history_upload history_garbage`)
 

@@ -26,6 +26,7 @@ const (
 type durableStep struct {
 	*durable.Op
 	outcome *durable.Outcome // nil = fenced
+	vacancy uint64           // the latest tenure of a Load that found no row; see durablevacancies.go
 
 	id     int64 // 0 = there is no row
 	tenure uint64
@@ -36,11 +37,13 @@ type durableStep struct {
 	users []presence.PublicID // only if readsUsers
 }
 
-// isFenced reports whether the row differs from what the copy last knew.
+// isFenced reports whether another copy has loaded later, or the row differs from what the copy last knew.
 func (s *durableStep) isFenced() bool {
 	switch {
 	case s.Action == durable.Load:
 		return false
+	case s.vacancy > s.Tenure:
+		return true
 	case s.Exists:
 		return s.id == 0 || s.tenure != s.Tenure
 	}
@@ -90,7 +93,7 @@ func oneTransaction(steps []*durableStep) []*durableStep {
 //
 // The lock Activity excludes erasures. Two of these transactions cannot
 // deadlock: each locks its rows in the order of their names, then inserts the missing ones in that
-// order, and afterwards waits only for claims, which never wait.
+// order, then its vacancies, and afterwards waits only for claims, which never wait.
 func (db *DB) ApplyDurable(ctx context.Context, ops []durable.Op, now presence.Millis) ([]*durable.Outcome, error) {
 	steps := make([]*durableStep, len(ops))
 	for i := range ops {
@@ -113,6 +116,9 @@ func (db *DB) ApplyDurable(ctx context.Context, ops []durable.Op, now presence.M
 			return err
 		}
 		if err := db.loadDurable(ctx, tx, admitted); err != nil {
+			return err
+		}
+		if err := db.noteVacancies(ctx, tx, admitted, now); err != nil {
 			return err
 		}
 		return db.writeDurable(ctx, tx, admitted, now)
@@ -140,23 +146,27 @@ func (db *DB) inBatch() string { return fmt.Sprintf(db.dialect.Among, "SELECT id
 func (db *DB) lockDurable(ctx context.Context, tx Tx, steps []*durableStep) error {
 	var names batch
 	for i, s := range steps {
-		names.add(i, s.Kind, s.Key)
+		names.add(i, s.Kind, s.Key, vacancyName(s.Row))
 	}
-	const columns, named = "id, tenure, wake, length(state), listed", " durable_actor a WHERE a.kind = b.kind AND a.key = b.key"
-	query := "SELECT n, " + columns + " FROM batch b CROSS JOIN" + named
+	const (
+		columns = `n, coalesce((SELECT v.tenure FROM durable_vacancy v WHERE v.name = b.name), 0),
+			coalesce(a.id, 0), coalesce(a.tenure, 0), coalesce(a.wake, 0), coalesce(length(a.state), 0), coalesce(a.listed, 0)`
+		named = "a.kind = b.kind AND a.key = b.key"
+	)
+	query := "SELECT " + columns + " FROM batch b LEFT JOIN durable_actor a ON " + named
 	if db.dialect.Lateral {
-		query = "SELECT n, locked.* FROM batch b, LATERAL (SELECT " + columns + " FROM" + named + " FOR UPDATE) locked"
+		query = "SELECT " + columns + " FROM batch b LEFT JOIN LATERAL (SELECT * FROM durable_actor a WHERE " + named + " FOR UPDATE) a ON true"
 	}
 	return ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		var n int
 		var row durableStep
-		if err := rows.Scan(&n, &row.id, &row.tenure, &row.wake, &row.size, &row.listed); err != nil {
+		if err := rows.Scan(&n, &row.vacancy, &row.id, &row.tenure, &row.wake, &row.size, &row.listed); err != nil {
 			return err
 		}
 		row.Op = steps[n].Op
 		*steps[n] = row
 		return nil
-	}, db.withBatch("n", "kind TEXT", "key TEXT")+query, names.json())
+	}, db.withBatch("n", "kind TEXT", "key TEXT", "name TEXT")+query, names.json())
 }
 
 func (db *DB) readDurableUsers(ctx context.Context, tx Tx, steps []*durableStep) error {
@@ -201,7 +211,7 @@ func (db *DB) loadDurable(ctx context.Context, tx Tx, steps []*durableStep) erro
 	byID := map[int64]*durable.Outcome{}
 	for i, s := range loads {
 		// The fence must also hold if the sequence was copied without its value.
-		s.outcome.Tenure = max(tenures[i], s.tenure+1)
+		s.outcome.Tenure = max(tenures[i], s.tenure+1, s.vacancy+1)
 		if s.id != 0 {
 			s.outcome.Exists, s.outcome.Wake, s.outcome.Users = true, s.wake, s.users
 			taken.add(s, s.outcome.Tenure, nil)

@@ -8,12 +8,15 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/durable"
+	"github.com/kith-nearby/kith/internal/ending"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
 )
 
 type durableStore interface {
@@ -114,8 +117,8 @@ func TestDurable_Fence(t *testing.T) {
 		const key = `é"\ 'user' ?1` + "\u2028😀"
 		a, b := d.load(key), d.load(key)
 		require.Equal(t, &durable.Outcome{Tenure: a.Tenure + 1}, b.loaded)
-		require.NotNil(t, a.confirm())
-		require.NotNil(t, d.do(a.op(durable.Delete)))
+		require.NotNil(t, b.confirm())
+		require.NotNil(t, d.do(b.op(durable.Delete)))
 		require.Zero(t, d.count("durable_actor"), "only a Write creates a row")
 
 		require.True(t, b.write("", 0))
@@ -138,6 +141,77 @@ func TestDurable_Fence(t *testing.T) {
 		require.Zero(t, d.count("durable_actor")+d.count("durable_user")+d.count("durable_due"))
 		require.False(t, a.write("a", 0), "a deletion does not lift the fence")
 		require.Greater(t, d.load(key).Tenure, b.Tenure)
+	})
+}
+
+func TestDurable_ALoadFencesEarlierCopiesWithoutARow(t *testing.T) {
+	onDrivers(t, []string{"sqlite", "pgx", "pooled"}, func(t *testing.T, c *cleanup) {
+		d := durables{c, c.db.(durableStore)}
+		a, other, b := d.load("a"), d.load("other"), d.load("a")
+		require.Nil(t, a.confirm())
+		require.False(t, a.write("a", 0))
+		require.True(t, other.write("other", 0) && b.write("b", 0))
+		require.NotNil(t, d.do(b.op(durable.Delete)))
+		require.False(t, a.write("a", 0), "a deletion does not lift the fence")
+
+		d.exec("UPDATE durable_vacancy SET tenure = 1000") // the sequence is behind
+		a = d.load("a")
+		require.EqualValues(t, 1001, a.Tenure)
+		require.True(t, a.write("a", 0))
+	})
+}
+
+func TestDurable_LoadsWithoutARowAreForgotten(t *testing.T) {
+	onDurables(t, func(t *testing.T, d durables) {
+		for i := range 10 {
+			d.load(fmt.Sprint(i))
+		}
+		_, err := d.ApplyDurable(t.Context(), []durable.Op{{Row: orderRow("soon")}}, 3_599_000)
+		require.NoError(t, err)
+		require.Equal(t, 11, d.count("durable_vacancy"))
+		_, err = d.ApplyDurable(t.Context(), []durable.Op{{Row: orderRow("0")}}, 3_601_000)
+		require.NoError(t, err)
+		require.Equal(t, 2, d.count("durable_vacancy"))
+	})
+}
+
+func TestFinishRestore_RepeatsNoTenure(t *testing.T) {
+	onDurables(t, func(t *testing.T, d durables) {
+		ctx, now := t.Context(), presence.Millis(time.Now().UnixMilli())
+		db := d.db.(interface {
+			FinishRestore(context.Context, presence.Millis) (ending.Report, error)
+		})
+		d.ok(d.db.CreateRoom(ctx, store.NewRoom{ID: "r", Owner: d.user("ann"), Capacity: 9, Until: now + 9000, Kind: "game"}, now))
+		serveRoom := func() uint64 {
+			_, tenure, err := d.db.ServeRoom(ctx, 1, now)
+			require.NoError(t, err)
+			return tenure
+		}
+		require.True(t, d.load("a").write("a", 0))
+		restoreBackup := func(at presence.Millis) {
+			d.exec("UPDATE durable_actor SET tenure = 1; UPDATE room SET tenure = 1; DELETE FROM durable_vacancy; DELETE FROM counter WHERE name = 'tenure'")
+			if d.postgres {
+				d.exec("SELECT setval('durable_tenure', 1)")
+			}
+			d.ok(db.FinishRestore(ctx, at))
+		}
+		var last, lastOfRoom uint64
+		for range 20 {
+			last, lastOfRoom = d.load("a").Tenure, serveRoom()
+		}
+		restoreBackup(now)
+		require.Greater(t, serveRoom(), lastOfRoom)
+		require.Greater(t, d.load("unsaved").Tenure, last)
+		require.Greater(t, d.load("a").Tenure, last)
+
+		last = d.load("a").Tenure
+		restoreBackup(now + 1000)
+		require.Greater(t, d.load("a").Tenure, last, "the same backup is restored again")
+
+		last = d.load("a").Tenure
+		d.ok(db.FinishRestore(ctx, now-3_600_000))
+		require.Greater(t, d.load("new").Tenure, last, "a clock that is behind lowers nothing")
+		require.Less(t, last, uint64(1)<<53, "a float holds it")
 	})
 }
 

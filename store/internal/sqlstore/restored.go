@@ -70,6 +70,9 @@ func (db *DB) FinishRestore(ctx context.Context, now presence.Millis) (r ending.
 		if err := ClearOutdated(ctx, tx, all, now); err != nil {
 			return err
 		}
+		if err := db.skipTenures(ctx, tx, now); err != nil {
+			return err
+		}
 		r, err = EndUnverified(ctx, tx, all, now)
 		return err
 	})

@@ -83,7 +83,7 @@ var Tables = []Table{
 	{Name: "room", Users: "owner", ErasedBy: "leaveRooms", Compared: "id public created open until name capacity"},
 	{Name: "stay", Users: "user", ErasedBy: "leaveRooms", Compared: "room user role hidden here"},
 	{Name: "stay_inviter", Mentions: "peer inviter"},
-	{Name: "room_actor"},
+	{Name: "room_actor", Restored: skipRoomTenures},
 	{Name: "room_former", Users: "user"},
 	{Name: "room_erased"},
 	{Name: "invite", Users: "creator", ErasedBy: "endRoomInvites", Compared: "secret uses"},
@@ -95,6 +95,7 @@ var Tables = []Table{
 	{Name: "room_position", Users: "user", Mentions: "viewer", Restored: "DELETE FROM room_position"},
 
 	{Name: "durable_actor"},
+	{Name: "durable_vacancy", Local: true},
 	{
 		Name: "durable_user", Users: "user", ErasedBy: "a foreign key, which keeps the row until the actor omits the user",
 		Derive: `UPDATE durable_user SET "user" = NULL WHERE "user" IS NOT NULL AND NOT EXISTS (SELECT 1 FROM "user" u WHERE u.id = durable_user."user")`,
