@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -37,7 +36,7 @@ type Streams struct {
 	peers  map[presence.Node]*peer     // at most MaxOthers
 	silent map[presence.Node]time.Time // since when, of the nodes without a stream; at most MaxOthers
 	// addressed has the nodes that have had a peer or a failed Send, until their number is forgotten.
-	addressed map[presence.Node]bool
+	addressed [1 << 8]bool
 }
 
 // OpenStreams listens. There is a stream to nobody before Follow.
@@ -57,7 +56,7 @@ func OpenStreams(cfg Config, r Receiver) (*Streams, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Streams{cfg: cfg, receiver: r, metrics: metrics, address: address, peers: map[presence.Node]*peer{}, addressed: map[presence.Node]bool{}}
+	s := &Streams{cfg: cfg, receiver: r, metrics: metrics, address: address, peers: map[presence.Node]*peer{}}
 	ctx, cut := context.WithCancel(context.Background())
 	s.keys, s.port, s.cut = keys, newPort(ctx, l, keys), cut
 	s.watchdog = watchdog{sleep: rawio.Sleep, work: &s.work, watched: map[*reader]time.Time{}}
@@ -121,7 +120,9 @@ func (s *Streams) Follow(v *View) {
 		p.cancel()
 		delete(s.peers, n)
 	}
-	maps.DeleteFunc(s.addressed, func(n presence.Node, _ bool) bool { return v.Find(n) == nil })
+	for n, addressed := range s.addressed {
+		s.addressed[n] = addressed && v.Find(presence.Node(n)) != nil
+	}
 	if s.self = v.Self.Life; s.self.Name == "" {
 		return
 	}
