@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -80,6 +81,28 @@ func soon(t *testing.T, what string, is func() bool) {
 
 func (e *ear) synced(n int) func() bool {
 	return func() bool { _, resyncs := e.heard(); return resyncs >= n }
+}
+
+// meetingEar tells first streams from losses.
+type meetingEar struct {
+	ear
+	firsts atomic.Int32
+}
+
+func (e *meetingEar) FirstStream(presence.Node) { e.firsts.Add(1) }
+
+func TestL13_only_a_stream_without_earlier_losses_is_a_first_one(t *testing.T) {
+	var ea, eb meetingEar
+	a, b := open(t, secret, &ea), open(t, secret, &eb)
+	require.ErrorIs(t, a.Send(1, []byte("x")), ErrGone)
+	meet(a, b, 1)
+	soon(t, "a has lost a batch", ea.synced(1))
+	soon(t, "b has lost none", func() bool { return eb.firsts.Load() == 1 })
+
+	meet(a, b, 2)
+	soon(t, "a new life drops what was under way", func() bool { return ea.synced(2)() && eb.synced(1)() })
+	require.Zero(t, ea.firsts.Load())
+	require.EqualValues(t, 1, eb.firsts.Load())
 }
 
 func TestL1_batches_arrive_in_order_both_ways(t *testing.T) {
