@@ -41,5 +41,5 @@
 //	L11 A Turn that blocks delays later batches by at most 10 ms.
 //	L12 A member that has no stream and has been silent for as long as L9 allows is given up.
 //	    The link tells the Receiver and drops the queued batches. Send fails until the next stream.
-//	L13 A Receiver can tell a first meeting, before which nothing that it sent was lost, from a loss.
+//	L13 A Receiver can tell the first stream to a new or returning member from a loss.
 package cluster

@@ -32,8 +32,8 @@ type Receiver interface {
 
 // meetingReceiver is a Receiver that tells a first meeting from a loss (L13).
 type meetingReceiver interface {
-	// FirstStream replaces Resync for the first stream to a node, if this node has dropped nothing for it.
-	// The batches that have waited for the stream are still sent.
+	// FirstStream replaces Resync for the first stream since a node became a member, if nothing
+	// for it was dropped in that time. The batches that have waited for the stream are still sent.
 	FirstStream(with presence.Node)
 }
 

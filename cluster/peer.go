@@ -22,6 +22,7 @@ type peer struct {
 	ctx        context.Context
 	cancel     context.CancelFunc
 	session    uint64
+	newcomer   bool        // the node became a member with this peer
 	first      bool        // no earlier peer or failed Send can have lost anything for this node
 	deadline   *time.Timer // runs while there is no stream; see giveUp
 
@@ -59,7 +60,6 @@ type process struct {
 
 func newPeer(s *Streams, m *Member) *peer {
 	p := &peer{s: s, node: m.Node, self: s.self, life: m.Life, address: m.Link, count: NewCount(), session: rand.Uint64() | 1}
-	p.first, s.addressed[m.Node] = !s.addressed[m.Node], true
 	p.changed.L = &p.mu
 	ctx, cancel := context.WithCancel(context.Background())
 	p.ctx, p.cancel = ctx, func() {
@@ -187,7 +187,7 @@ func (p *peer) meet(mine, other *hello) (lost bool) {
 func (p *peer) run(s *stream, mine, other *hello) {
 	var lost, untouched bool
 	p.update(func() {
-		untouched = p.first && p.knows == 0 && p.count == NewCount()
+		untouched = p.newcomer && p.knows == 0 && p.count == NewCount()
 		lost = p.meet(mine, other) || p.unreachable
 		p.stream, p.unreachable = s, false
 	})

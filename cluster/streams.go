@@ -35,8 +35,7 @@ type Streams struct {
 	self   registry.Life
 	peers  map[presence.Node]*peer     // at most MaxOthers
 	silent map[presence.Node]time.Time // since when, of the nodes without a stream; at most MaxOthers
-	// addressed has the nodes that have had a peer or a failed Send, until their number is forgotten.
-	addressed [1 << 8]bool
+	known  presence.Nodes              // the members of the previous view
 }
 
 // OpenStreams listens. There is a stream to nobody before Follow.
@@ -107,6 +106,13 @@ func (s *Streams) Follow(v *View) {
 	if s.ended {
 		return
 	}
+	known := s.known
+	s.known = presence.Nodes{}
+	for i := range v.Others {
+		if m := &v.Others[i]; m.Here() {
+			s.known.Add(m.Node)
+		}
+	}
 	continuing := map[presence.Node]process{}
 	for n, p := range s.peers {
 		switch m := v.Find(n); {
@@ -120,9 +126,6 @@ func (s *Streams) Follow(v *View) {
 		p.cancel()
 		delete(s.peers, n)
 	}
-	for n, addressed := range s.addressed {
-		s.addressed[n] = addressed && v.Find(presence.Node(n)) != nil
-	}
 	if s.self = v.Self.Life; s.self.Name == "" {
 		return
 	}
@@ -132,6 +135,7 @@ func (s *Streams) Follow(v *View) {
 			continue
 		}
 		p := newPeer(s, m)
+		p.newcomer = !known.Has(m.Node)
 		if p.process = continuing[m.Node]; p.process.ctx == nil {
 			p.process.ctx, p.process.cancel = context.WithCancel(s.port.ctx)
 		}
@@ -183,22 +187,11 @@ func (s *Streams) Send(to presence.Node, batch []byte) error {
 	if len(batch) > MaxBatch {
 		return ErrSize
 	}
-	p := s.peerForSend(to)
+	p := s.peer(to)
 	if p == nil {
 		return ErrGone
 	}
 	return p.send(batch)
-}
-
-// peerForSend is like peer, but records the loss if there is none.
-func (s *Streams) peerForSend(n presence.Node) *peer {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	p := s.peers[n]
-	if p == nil {
-		s.addressed[n] = true
-	}
-	return p
 }
 
 // Enqueue is like Send, but never waits, and takes the batch only if the stream is idle. If it
@@ -218,7 +211,7 @@ func (s *Streams) Flush(to presence.Node) {
 
 // Lost implements Link.
 func (s *Streams) Lost(to presence.Node) {
-	if p := s.peerForSend(to); p != nil {
+	if p := s.peer(to); p != nil {
 		p.mu.Lock()
 		p.count.Out()
 		p.mu.Unlock()

@@ -91,17 +91,19 @@ type meetingEar struct {
 
 func (e *meetingEar) FirstStream(presence.Node) { e.firsts.Add(1) }
 
-func TestL13_only_a_stream_without_earlier_losses_is_a_first_one(t *testing.T) {
+func TestL13_only_a_stream_to_a_new_member_is_a_first_one(t *testing.T) {
 	var ea, eb meetingEar
 	a, b := open(t, secret, &ea), open(t, secret, &eb)
-	require.ErrorIs(t, a.Send(1, []byte("x")), ErrGone)
 	meet(a, b, 1)
-	soon(t, "a has lost a batch", ea.synced(1))
-	soon(t, "b has lost none", func() bool { return eb.firsts.Load() == 1 })
+	soon(t, "both meet", func() bool { return ea.firsts.Load() == 1 && eb.firsts.Load() == 1 })
 
 	meet(a, b, 2)
-	soon(t, "a new life drops what was under way", func() bool { return ea.synced(2)() && eb.synced(1)() })
-	require.Zero(t, ea.firsts.Load())
+	soon(t, "a new life drops what was under way", func() bool { return ea.synced(1)() && eb.synced(1)() })
+
+	a.Follow(&View{})
+	meet(a, b, 2)
+	soon(t, "only a has seen the other leave", func() bool { return ea.firsts.Load() == 2 && eb.synced(2)() })
+	require.False(t, ea.synced(2)())
 	require.EqualValues(t, 1, eb.firsts.Load())
 }
 
