@@ -205,6 +205,7 @@ const ForcedExit = task.ForcedExit
 func (n *Node) Close(ctx context.Context) error {
 	n.closeOnce.Do(func() {
 		n.ready.Set(status.Draining)
+		n.app.BeforeDrain(ctx)
 		n.host.Send(actors.Self, &actors.Drain{})
 		moved := n.mode.moveUsers(ctx)
 		before, cancel := task.Share(ctx, 2)

@@ -23,4 +23,5 @@
 //	   the later ones. A replayed Step does not repeat effects that are recorded as carried out.
 //	D7 A restart loses no event whose Step has not begun. A message that causes a panic is skipped.
 //	D8 Every refusal, panic and overflow becomes a Fault, which contains nothing that peers sent.
+//	D9 Once its Gate is closed, the Core sees no further question.
 package roomactor

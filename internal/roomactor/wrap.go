@@ -19,13 +19,19 @@ const hold = presence.Millis(10_000)
 // Wrap returns the Core that runs an application's Core for a Driver. It calls newCore in its
 // first Step, when the room is known, so that a failure names the room.
 func Wrap(newCore func(id uint64, now time.Time) actors.Core, types Types, watch Watch) actors.Core {
-	return &wrapper{newCore: newCore, types: types, watch: watch}
+	w := &wrapper{newCore: newCore, types: types, watch: watch, gate: new(Gate)}
+	if g, ok := watch.(gated); ok {
+		w.gate = g.Gate()
+	}
+	return w
 }
 
 type wrapper struct {
 	newCore func(id uint64, now time.Time) actors.Core
 	types   Types
 	watch   Watch
+	gate    *Gate
+	owed    int // its share of gate.owed
 
 	core                actors.Core
 	permit              *permit // nil until RoomBegan
@@ -55,6 +61,7 @@ type step struct {
 
 // Release implements actors.Releaser.
 func (w *wrapper) Release() {
+	w.owe(-w.owed)
 	if r, ok := w.core.(actors.Releaser); ok {
 		r.Release()
 	}
@@ -97,6 +104,14 @@ func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		}
 		out.Call(calls.Move)
 		return
+	}
+	if out.Asker != 0 {
+		w.owe(1) // before the check, so that the node either sees this Step or prevents it
+		defer w.owe(-1)
+		if w.gate.closed.Load() {
+			out.Reply(out.Asker, Failure{})
+			return
+		}
 	}
 	s := step{now: millis(now), delivery: d}
 	if fromRoom {
@@ -180,6 +195,7 @@ func (w *wrapper) accept(d *delivery, out *actors.Outbox) actors.Message {
 		}
 	case *actors.Result:
 		w.pending -= d.done.cost
+		w.owe(-len(d.done.replies))
 		for _, e := range d.done.replies {
 			reply(e, m.Err, out)
 		}
@@ -251,6 +267,7 @@ func (w *wrapper) reply(s *step, e actors.Effect, out *actors.Outbox) {
 	}
 	last := s.ops[len(s.ops)-1]
 	last.replies = append(last.replies, e)
+	w.owe(1)
 }
 
 func (w *wrapper) refuse(s *step, value any, err error) {

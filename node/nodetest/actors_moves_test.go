@@ -3,6 +3,9 @@ package nodetest_test
 import (
 	"context"
 	"fmt"
+	"io"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -11,11 +14,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
 )
 
-// rooms creates rooms with an actor, which start on the nodes in turn.
+// rooms creates rooms, and starts their actors.
 func (c *threeNodes) rooms(n int) (names []actors.Name) {
 	operate(c.t, c.Cluster, "PUT", "ann")
 	for i := range n {
@@ -27,6 +31,19 @@ func (c *threeNodes) rooms(n int) (names []actors.Name) {
 		names = append(names, name)
 	}
 	return names
+}
+
+// roomOwner returns the node that runs the only room actor.
+func (c *threeNodes) roomOwner() int {
+	owner := slices.IndexFunc(c.Running(), func(i int) bool {
+		resp, err := c.Client().Get(c.Node(i).AdminURL() + "/metrics")
+		require.NoError(c.t, err)
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		require.NoError(c.t, err)
+		return strings.Contains(string(text), `kith_actors{kind="game"} 1`)
+	})
+	return c.Running()[owner]
 }
 
 func TestADeployFailsNoRequest(t *testing.T) {
@@ -55,6 +72,26 @@ func TestADeployFailsNoRequest(t *testing.T) {
 			stop()
 			clients.Wait()
 		}
+	})
+}
+
+func TestTheEndOfAPartitionFailsNoRequestForItsLink(t *testing.T) {
+	onThreeNodes(t, func(t *testing.T, c *threeNodes) {
+		c.Partition(2)
+		sleep(30 * time.Second)
+		c.Heal()
+		ping, end := c.do(answer("pong")), time.Now().Add(12*time.Second)
+		var clients sync.WaitGroup
+		for i, key := range someKeys() {
+			clients.Go(func() {
+				for ; time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+					_, err := c.request(i%3, durable(key), ping)
+					assert.NotErrorIs(t, err, host.ErrNoConnection)
+				}
+			})
+		}
+		clients.Wait()
+		c.Await()
 	})
 }
 
@@ -97,8 +134,38 @@ func TestASaveInTheStopHookOfARoomActorIsReported(t *testing.T) {
 			p.stopping = func(_ *probe, _ time.Time, out *actors.Outbox) { out.Call(actors.RoomSave{State: []byte("late")}) }
 		}))
 		require.NoError(t, err)
-		require.NoError(t, c.Drain(0)())
+		require.NoError(t, c.Drain(c.roomOwner())())
 		require.Contains(t, c.log.String(), "actors.RoomSave: the room carries out no requests of Stopping")
+	})
+}
+
+func TestADrainLetsRoomActorsAnswerWhatTheyHaveHandled(t *testing.T) {
+	onThreeNodes(t, func(t *testing.T, c *threeNodes) {
+		room := c.rooms(1)[0]
+		owner := c.roomOwner()
+		via := c.Node((owner + 1) % 3)
+		saveAndAnswer := c.do(func(p *probe, _ time.Time, out *actors.Outbox) {
+			p.roomState = append(p.roomState, '.')
+			out.Call(actors.RoomSave{State: p.roomState})
+			out.Reply(out.Asker, len(p.roomState))
+		})
+		_, err := via.Request(t.Context(), room, c.do(answer(nil))) // finding the room needs the database
+		require.NoError(t, err)
+		c.StopDatabase() // the save is repeated a second later
+		answers := make(chan any, 2)
+		request := func() {
+			got, err := via.Request(t.Context(), room, saveAndAnswer)
+			assert.NoError(t, err)
+			answers <- got
+		}
+		go request()
+		sleep(20 * time.Millisecond)
+		c.Heal()
+		drained := c.Drain(owner)
+		sleep(500 * time.Millisecond)
+		go request()
+		require.ElementsMatch(t, []any{1, 2}, []any{<-answers, <-answers})
+		require.NoError(t, drained())
 	})
 }
 

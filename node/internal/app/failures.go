@@ -81,6 +81,8 @@ func (w *watch) End() {
 	w.vitals.Since.Store(0)
 }
 
+func (w *watch) Gate() *roomactor.Gate { return &w.rooms.gate }
+
 func (w *watch) Report(f roomactor.Fault) { w.rooms.report(f) }
 
 // InspectActor implements ports.RoomActors. If the owner does not answer, the result has only what is stored.

@@ -33,6 +33,9 @@ const (
 	// database and the host's open questions with users.
 	maxInquiries   = 32
 	inquiryTimeout = time.Second
+
+	// settleWithin bounds the time for which the room actors of a draining node refuse questions.
+	settleWithin, settlePoll = 1500 * time.Millisecond, 10 * time.Millisecond
 )
 
 // RoomStore is what room actors need of the store.
@@ -63,6 +66,7 @@ type Rooms struct {
 	listed    roomactor.Types
 	inquiries chan struct{}
 	directory directory
+	gate      roomactor.Gate
 
 	service atomic.Value // *account.Rooms; an atomic.Pointer would compile its promoted methods in each importer
 	failures
@@ -203,10 +207,20 @@ func (r *Rooms) inquire(ctx context.Context, id presence.RoomID, by presence.Use
 func (r *Rooms) confirm(ctx context.Context, id presence.RoomID, actor actors.Address) error {
 	room := actors.Address{Kind: actors.RoomKind, Node: actor.Node, ID: actor.ID}
 	running, err := r.host().Ask(ctx, room, func(actors.Ask) actors.Message { return &roomactor.Wake{Room: id} })
-	if err == nil && running != true {
+	ownerHasLeft := room.Node != 0 && errors.Is(err, host.ErrClosed)
+	if ownerHasLeft || err == nil && running != true {
 		return host.ErrNoActor
 	}
 	return err
+}
+
+// settle refuses further questions, and waits for the pending answers.
+func (r *Rooms) settle(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, settleWithin)
+	defer cancel()
+	r.gate.Close()
+	for !r.gate.Settled() && task.Pause(ctx, settlePoll) {
+	}
 }
 
 // final reports whether a failure to find a room's actor would recur.
