@@ -80,20 +80,21 @@ func (a *asks) newQuestion(to actors.Address) *question {
 	return q
 }
 
-// share returns the count that questions to a kind add to, and its bound. The built-in kinds have one together.
+// share returns the count that questions to a kind add to, and the bound beyond which admitsMore
+// decides. The built-in kinds have one together.
 func (a *asks) share(kind actors.Kind) (count *int, limit int) {
 	if a.builtin[kind] {
 		return &a.counts[actors.UserKind], a.cfg.Asks
 	}
-	return &a.counts[kind], fullActors * a.actorLimit()
+	return &a.counts[kind], a.actorLimit()
 }
 
 func (a *asks) actorLimit() int { return cmp.Or(a.cfg.AppAsks, a.cfg.Asks) }
 
-// actorIsFull reports whether an application's actor has all the questions that it may have.
-func (a *asks) actorIsFull(actor actors.Address) bool {
+// admitsMore reports whether an actor may have another question although its kind has used its share.
+func (a *asks) admitsMore(actor actors.Address) bool {
 	kind := actor.Kind
-	if a.builtin[kind] || a.counts[kind] < a.actorLimit() {
+	if a.builtin[kind] || a.counts[kind] >= fullActors*a.actorLimit() {
 		return false
 	}
 	if a.crowds[kind] == nil {
@@ -104,7 +105,7 @@ func (a *asks) actorIsFull(actor actors.Address) bool {
 			}
 		}
 	}
-	return a.crowds[kind][actor] >= a.actorLimit()
+	return a.crowds[kind][actor] < a.actorLimit()
 }
 
 // leaveCrowd follows the end of a question. The counts are kept until half of the bound, so that
@@ -134,7 +135,7 @@ func (a *asks) add(q *question) error {
 	switch {
 	case a.closed:
 		return ErrClosed
-	case *count >= limit, a.actorIsFull(q.at):
+	case *count >= limit && !a.admitsMore(q.at):
 		return ErrBusy
 	case q.reply != nil || q.attempt != nil:
 		a.last++

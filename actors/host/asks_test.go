@@ -53,3 +53,21 @@ func TestH8_AskAnotherNode(t *testing.T) {
 		}
 	})
 }
+
+func TestH22_AsksAreBoundedPerActorAndPerKind(t *testing.T) {
+	a := newAsks(&Host{cfg: Config{AppAsks: 4}})
+	ask := func(id uint64) error { return a.add(a.newQuestion(actors.Address{Kind: toyKind, ID: id})) }
+	for range 2 { // the counts of the first round leave nothing behind
+		for id := range uint64(fullActors) {
+			for range 4 {
+				require.NoError(t, ask(id))
+			}
+			require.ErrorIs(t, ask(id), ErrBusy)
+		}
+		require.ErrorIs(t, ask(fullActors), ErrBusy)
+		for open := range a.open {
+			a.withdraw(open)
+		}
+		require.Nil(t, a.crowds[toyKind])
+	}
+}
