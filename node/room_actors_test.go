@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/node/internal/kinds"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/presence"
@@ -377,6 +378,8 @@ func TestR13_DeadlinesSurviveADeploy(t *testing.T) {
 		require.Zero(t, j.count(room+" deadline"))
 	}
 	tw.now.by.Add(int64(time.Hour))
+	// The database's clock decides which rooms are woken, and cannot be set forward.
+	pgtest.Exec(t, string(tw.slots[1].cfg.Store.URL), "UPDATE room_actor SET wake = wake - 3600000 WHERE wake > 0")
 	for i := range rooms {
 		room := fmt.Sprint("r", i)
 		eventually(t, func() bool { return j.count(room+" deadline") > 0 }, room)

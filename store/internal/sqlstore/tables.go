@@ -95,7 +95,7 @@ var Tables = []Table{
 	{Name: "room_position", Users: "user", Mentions: "viewer", Restored: "DELETE FROM room_position"},
 
 	{Name: "durable_actor"},
-	{Name: "durable_vacancy", Local: true},
+	{Name: "durable_vacancy"},
 	{
 		Name: "durable_user", Users: "user", ErasedBy: "a foreign key, which keeps the row until the actor omits the user",
 		Derive: `UPDATE durable_user SET "user" = NULL WHERE "user" IS NOT NULL AND NOT EXISTS (SELECT 1 FROM "user" u WHERE u.id = durable_user."user")`,
