@@ -3,6 +3,7 @@ package compat
 import (
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -35,6 +36,9 @@ func TestDurableActorsKeepTheirStateDeadlineAndUsers(t *testing.T) {
 			s := restore(t, format, recorded.Browser)
 			age := time.Since(time.UnixMilli(recorded.Now).Add(25 * time.Hour)) // an hour after the deadline
 			s.now = func() time.Time { return time.Now().Add(-age) }
+			if strings.HasPrefix(format, "postgres") { // its own clock decides what is due, and cannot be set
+				require.NotEmpty(t, s.db.rows(t, "UPDATE durable_due SET due = due + $1 RETURNING actor", age.Milliseconds()))
+			}
 			core := scooter{new(sync.Map)}
 			spec := host.Spec{Kind: actors.FirstAppKind, Name: "scooter", New: func(uint64, time.Time) actors.Core { return core }}
 			n, err := node.Open(t.Context(), s.cfg, node.Options{
