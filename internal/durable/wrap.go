@@ -79,6 +79,8 @@ func (w *wrapper) Step(now time.Time, m actors.Message, out *actors.Outbox) {
 		w.onQuestion(now, m, out)
 	case *Commit:
 		w.onCommit(now, m, out)
+	case *Removed:
+		w.onRemoved(m, out)
 	case dueTimer:
 		w.onDue(now, out)
 	case idleTimer:

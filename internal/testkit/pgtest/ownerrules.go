@@ -44,7 +44,7 @@ var (
 
 // uncheckedTables have locks of their own, or rows that belong to nobody.
 var uncheckedTables = strings.Fields(`secret lease push_allowance kith_version store_history old_history
-	durable_actor durable_user durable_due durable_vacancy
+	durable_actor durable_user durable_due durable_vacancy durable_removal
 	history_version history_state history_fresh history_packing history_pack history_day history_displaced
 	history_erased history_bucket history_deletion history_upload history_garbage`)
 
@@ -99,7 +99,7 @@ var ownerRules = map[string]rule{
 	"room_actor":    {needs: ofRoom, unlockedColumns: "version numbered state wake handled acted failed cause failure"},
 	"stay_inviter":  {needs: ofRoom},
 	"room_former":   {needs: ofRoom},
-	"room_erased":   {needs: ofRoom, unlockedDelete: true},
+	"room_erased":   {needs: ofRoom, unlockedDelete: true, unlockedColumns: "noticed"},
 	"invite":        {needs: ofRoom},
 	"guest":         {needs: ofRoom, unlockedColumns: "session"},
 	"kicked":        {needs: ofRoom},

@@ -47,7 +47,7 @@ func (s *durableStep) isFenced() bool {
 	case s.Exists:
 		return s.id == 0 || s.tenure != s.Tenure
 	}
-	return s.id != 0
+	return s.id != 0 || s.precedesRemoval()
 }
 
 // setsUsers reports whether the Op replaces the list of users.
@@ -105,6 +105,9 @@ func (db *DB) ApplyDurable(ctx context.Context, ops []durable.Op, now presence.M
 			return err
 		}
 		steps = oneTransaction(steps) // the stored sizes are known now
+		if err := db.readRemovals(ctx, tx, steps); err != nil {
+			return err
+		}
 		admitted := slices.DeleteFunc(byName(steps), (*durableStep).isFenced)
 		for _, s := range admitted {
 			s.outcome = &durable.Outcome{}

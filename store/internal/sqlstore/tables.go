@@ -94,6 +94,7 @@ var Tables = []Table{
 	{Name: "room_mention", Users: "user"},
 	{Name: "room_position", Users: "user", Mentions: "viewer", Restored: "DELETE FROM room_position"},
 
+	{Name: "durable_removal"},
 	{Name: "durable_actor"},
 	{Name: "durable_vacancy"},
 	{

@@ -151,9 +151,9 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 	INSERT INTO room_message VALUES (2, 1, :v, 'victim', '', 1, NULL, NULL, NULL);
 	INSERT INTO room_message VALUES (2, 2, NULL, '#a', 'victim', 1, NULL, NULL, NULL); INSERT INTO room_mention VALUES (2, 2, :v), (2, 2, 1);
 	INSERT INTO room_position VALUES (2, :v, 0, 1, 1, 'victim', ''), (2, 1, :v, 1, 0, '', '');
-	INSERT INTO room_actor (room, wake, version, state) VALUES (2, 0, 0, 'a'); INSERT INTO room_former VALUES (:v, 2); INSERT INTO room_erased VALUES (2, 'a');
 	INSERT INTO durable_vacancy VALUES ('a', 1, 5);
-	INSERT INTO durable_actor VALUES (1, 'a', 'a', 1, 5, 1, 'a'); INSERT INTO durable_user VALUES (1, 'victim', :v); INSERT INTO durable_due VALUES (1, 'a', 0, 5, 5);
+	INSERT INTO room_actor (room, wake, version, state) VALUES (2, 0, 0, 'a'); INSERT INTO room_former VALUES (:v, 2); INSERT INTO room_erased VALUES (2, 'a', 0); INSERT INTO durable_removal VALUES ('a', 1, 1);
+	INSERT INTO durable_actor VALUES (1, 'a', 'a', 1, 5, 1, 'a'); INSERT INTO durable_user VALUES (1, 'victim', :v, 0); INSERT INTO durable_due VALUES (1, 'a', 0, 5, 5);
 	INSERT INTO told ("user", friend, n, near, distance, at) VALUES (:v, 1, 1, 1, 0, 1), (1, :v, 1, 1, 0, 1);
 	UPDATE webhook SET resync_user = :v, resync_friend = :v;
 	INSERT INTO event (webhook, "user", friend, user_name, friend_name, message, n, near, distance, at, body)
