@@ -83,6 +83,12 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Deleted history is still in the archive. Run kith doctor."}
+      - alert: KithActorsOverdue
+        # Every node reports the same database.
+        expr: max by (job, kind) (kith_durable_overdue_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A deadline or an erasure has waited over five minutes for an actor of this kind. Run kith actor list --overdue."}
       - alert: KithRedisUnreachable
         expr: kith_instance_serving == 0
         for: 1m

@@ -169,6 +169,17 @@ tests:
         exp_samples: [{labels: '{alertname="KithDeletionOverdue"}', value: 1}]
   - interval: 1m
     input_series:
+      - *up
+      - {series: 'kith_durable_overdue_seconds{kind="zone",instance="a"}', values: 0+30x30}
+      - {series: 'kith_durable_overdue_seconds{kind="zone",instance="b"}', values: 0+30x30}
+      - {series: 'kith_durable_overdue_seconds{kind="order",instance="a"}', values: 1+0x30}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{alertname="KithActorsOverdue",kind="zone"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'up{job="kith"}', values: 1+0x1511}
       - {series: 'kith_history_unarchived_objects', values: 0+0x10 5+0x1500}
     promql_expr_test:

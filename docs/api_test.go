@@ -19,7 +19,7 @@ const apiIntro = "# HTTP API\n\n" +
 	"This list of routes is generated from [openapi.json](openapi.json), which also specifies their parameters, bodies and responses.\n" +
 	"[WebSocket API](websocket.md) lists the messages of `/v1/ws`, and [Metrics](metrics.md#operators-page) describes the admin port.\n\n" +
 	"Send a [user token](backend.md#user-tokens), an API key or an [app key](phones.md#keys) as `Authorization: Bearer CREDENTIAL`.\n" +
-	"A browser key can replace a user token. A [scoped API key](backend.md#scoped-api-keys) needs all the scopes in parentheses.\n" +
+	"A browser key can replace a user token. A [scoped API key](backend.md#scoped-api-keys) needs all the scopes in parentheses, and cannot call `/v1/actors`.\n" +
 	"Errors are `application/problem+json` with a [code](troubleshooting.md#codes).\n"
 
 // apiSections assigns the OpenAPI tags to the sections of the page.

@@ -44,7 +44,7 @@ func (n *Node) openHandlers(context.Context) (closer, error) {
 		Rooms: n.holds.Rooms(n.rooms), RoomPeers: n.rooms, RoomActors: &n.app.Rooms, Router: n.router, Far: far, Places: n.alerts, SOS: n.holds.SOS(n.alerts), Choices: n.alerts, Push: n.pushPort(), PushTests: n.common.push, Ntfy: n.common.push.Ntfy(),
 		Live: actorsOf, Links: n.holds.Links(follow), Views: n.views, Accounts: n.holds.Accounts(n.accounts), Operator: n.accounts,
 		TrackerIDs: n.store, Users: n.store, Keys: n.keys, SignIns: n.keys, OwnInvites: own, Phones: n.trackers,
-		Conversations: greeted, Pools: greeted, Reports: reports,
+		Conversations: greeted, Pools: greeted, Reports: reports, StoredActors: n.stored,
 		FriendLists:    account.FriendLists{Accounts: n.accounts, Store: n.store},
 		Administration: account.Administration{Accounts: n.accounts, Store: n.store},
 		Histories:      n.histories, Webhooks: n.common, Readiness: n.ready, Strangers: n.strangersPort(), Hub: n.hub,

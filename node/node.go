@@ -27,6 +27,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/internal/actoradmin"
 	"github.com/kith-nearby/kith/node/internal/alerts"
 	"github.com/kith-nearby/kith/node/internal/app"
 	"github.com/kith-nearby/kith/node/internal/audit"
@@ -130,6 +131,7 @@ type Node struct {
 	durable   *durablestore.Service
 	hook      *app.Hook // nil = no Options.OnPosition
 	stats     *admin.Stats
+	stored    *actoradmin.Service
 	auth      *edge.Auth
 	ready     *status.Readiness
 	common    *Common

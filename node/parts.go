@@ -40,6 +40,7 @@ func (n *Node) parts() []part {
 		n.bounded("the alerts", n.openRecorder),
 		n.openDurable,
 		n.within(2, "the actors", n.openHost), // more time, for an application's Calls
+		n.openStoredActors,
 		n.openAccounts,
 		n.openChanges,
 		n.openFence,

@@ -23,6 +23,10 @@ func documentedScopes(t *testing.T) map[string][][]string {
 	for _, row := range regexp.MustCompile(`(?m)^\| (.+) \| (.+) \|$`).FindAllStringSubmatch(page, -1) {
 		for _, route := range regexp.MustCompile("((?:`[A-Z]+`, )*`[A-Z]+) (/[^`]+)`").FindAllStringSubmatch(row[2], -1) {
 			for _, method := range regexp.MustCompile(`[A-Z]+`).FindAllString(route[1], -1) {
+				if row[1] == "No scoped key is accepted" {
+					all[method+" "+route[2]] = [][]string{{}}
+					continue
+				}
 				for set := range strings.SplitSeq(strings.ReplaceAll(row[1], "`", ""), "; or ") {
 					all[method+" "+route[2]] = append(all[method+" "+route[2]], strings.Split(set, ", "))
 				}
@@ -74,7 +78,7 @@ func TestScopedKeys_EveryRouteWithEverySetOfScopes(t *testing.T) {
 				for _, k := range tw.cfg.Auth.ScopedKeys {
 					want := full
 					held := edge.ScopesNamed(k.Scopes...)
-					if takesKey && !slices.ContainsFunc(needed, func(set []string) bool { return edge.ScopesNamed(set...)&^held == 0 }) {
+					if takesKey && !slices.ContainsFunc(needed, func(set []string) bool { return len(set) > 0 && edge.ScopesNamed(set...)&^held == 0 }) {
 						want = 403
 					}
 					require.Equal(t, want, status(k.Key.Reveal(), method, path), "%s with %v", route, k.Scopes)

@@ -59,6 +59,7 @@ type commands struct {
 	Config configCommand `cmd:"" group:"Monitoring and operation" help:"Check or print the configuration."`
 	Drain  drainCommand  `cmd:"" group:"Monitoring and operation" help:"Disconnect a node's clients gracefully and stop it."`
 	Room   roomCommand   `cmd:"" group:"Monitoring and operation" help:"Inspect a room and its actor."`
+	Actor  actorCommand  `cmd:"" group:"Monitoring and operation" help:"List, inspect and remove durable actors."`
 	Feed   feedCommand   `cmd:"" group:"Monitoring and operation" help:"Follow the location feed, or manage its servers."`
 
 	Import  importCommand  `cmd:"" group:"Data" help:"Import data into the database."`

@@ -49,6 +49,7 @@ func TestScripts(t *testing.T) {
 			"keep":   keepMatch,
 			"ready":  waitReady,
 			"room":   createRoom,
+			"sql":    runSQL,
 			"tiles":  writeMapFile,
 			"until":  repeatUntil,
 		},

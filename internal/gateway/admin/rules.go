@@ -123,6 +123,14 @@ var rules = [...]rule{
 		advice: "run kith doctor",
 	},
 	{
+		alert: "KithActorsOverdue", code: "actors", warning: true,
+		symptom: func(o observed) string {
+			kinds := o.to.above("kith_durable_overdue_seconds", "kind", 5*time.Minute.Seconds())
+			return naming(kinds, "reports that a deadline or an erasure has waited over five minutes for actors of kind %s")
+		},
+		advice: "run kith actor list --overdue, and then repair or remove those actors",
+	},
+	{
 		alert: "KithHistoryUnpacked", code: "history", warning: true, after: 10 * time.Minute,
 		symptom: func(o observed) string {
 			behind := o.to.sum("kith_history_unpacked_seconds") > 3*time.Hour.Seconds()

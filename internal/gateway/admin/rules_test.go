@@ -85,6 +85,7 @@ func TestRules_EachBeginsAndEnds(t *testing.T) {
 		"fails to archive":            rising(metricKey{"kith_job_failures_total", "name", "history-archiving"}),
 		"closed days":                 steady(values{{name: "kith_history_unarchived_objects"}: 1}),
 		"deleted history":             steady(values{{name: "kith_history_deletion_seconds"}: 7 * 3600}),
+		"actors of kind zone":         steady(values{{"kith_durable_overdue_seconds", "kind", "zone"}: 301}),
 		"packing":                     steady(values{{name: "kith_history_unpacked_seconds"}: 4 * 3600}),
 		"wait for locks":              rising(metricKey{"kith_store_wait_seconds", "for", "turn"}),
 		"transaction ids":             steady(values{{"kith_store_xid_age", "server", "store"}: 1.1e9}),

@@ -56,6 +56,9 @@ var operationScopes = map[string]edge.Scopes{
 	"delete-user-history": edge.ScopeHistoryDelete,
 }
 
+// unscopedOperations refuse all scoped keys; see refuseScopedKeys.
+var unscopedOperations = []string{"list-actors", "show-actor", "remove-actors"}
+
 // scopesOf returns the scopes that op needs. An operation that is not listed needs all.
 func scopesOf(op *huma.Operation) edge.Scopes {
 	return cmp.Or(operationScopes[op.OperationID], edge.AllScopes)
@@ -75,6 +78,9 @@ func checkScopes(op *huma.Operation, held edge.Scopes) *edge.Problem {
 
 // describeScopes names the scopes in op's security requirement for API keys.
 func describeScopes(op *huma.Operation) {
+	if slices.Contains(unscopedOperations, op.OperationID) {
+		return
+	}
 	op.Security = slices.Clone(op.Security)
 	for i, need := range op.Security {
 		if _, ok := need["operator"]; ok {

@@ -100,6 +100,7 @@ type HTTPPorts struct {
 
 	Conversations ports.Conversations // nil = its calls are unavailable
 	Reports       ports.Reports       // likewise
+	StoredActors  ports.StoredActors  // likewise
 	Pools         ports.Pools         // nil = an invite cannot name pools
 }
 
@@ -203,6 +204,7 @@ func (p *publicAPI) register(mux *http.ServeMux) {
 	p.registerConversations()
 	p.registerReports()
 	p.registerRooms()
+	p.registerActors()
 	p.registerLinks()
 	p.registerHistory()
 	p.registerHistories()

@@ -99,12 +99,13 @@ var Folders = []Folder{
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo", "internal/consent", "internal/credential", "internal/durable", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/notify", "internal/revision", "internal/roomactor", "internal/roompos", "internal/task", "internal/trackerhome", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		May: []string{"store", "presence", "geo", "internal/consent", "internal/credential", "internal/durable", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/notify", "internal/revision", "internal/roomactor", "internal/roompos", "internal/storedactor", "internal/task", "internal/trackerhome", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
 	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
+	{Path: "internal/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
 	{Path: "internal/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "store"}},
 	{Path: "internal/ending", Job: "what restores and imports do about access that has ended, between a command and the store", May: []string{"presence"}},
 	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/job", "internal/task"}, Test: []string{"store/sqlite", "presence"}},
@@ -133,7 +134,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/appregion", "internal/cgroup", "internal/consent", "internal/credential", "internal/fence", "internal/followlink", "internal/greeting", "internal/notify", "internal/privilege", "internal/rawio", "internal/stack", "internal/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/appregion", "internal/cgroup", "internal/consent", "internal/credential", "internal/fence", "internal/followlink", "internal/greeting", "internal/notify", "internal/privilege", "internal/rawio", "internal/stack", "internal/storedactor", "internal/task", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
@@ -185,6 +186,7 @@ var Folders = []Folder{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/greeting", "internal/job", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
 	},
+	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/durable", "internal/storedactor"}, services...), Test: []string{"node/nodetest"}},
 	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/sosnotice", "internal/stack"}, services...)},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/durable", "internal/life/...", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{

@@ -57,7 +57,7 @@ func checkDashboard(t *testing.T, c *Cluster) {
 	// A cluster has neither SQLite nor node.https. The tests of node compare the manual with all metrics.
 	queries = slices.DeleteFunc(queries, func(name string) bool {
 		single := strings.HasPrefix(name, "kith_disk_") || strings.HasPrefix(name, "kith_certificate_")
-		onlyInAFault := name == "kith_store_table_locked"
+		onlyInAFault := name == "kith_store_table_locked" || name == "kith_durable_overdue_seconds"
 		return (single || onlyInAFault) && strings.Contains(readConfig(t, "../docs/metrics.md"), "`"+name+"`")
 	})
 	for _, panel := range dashboard.Panels {

@@ -18,6 +18,7 @@ import (
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/trackerhome"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/internal/actoradmin"
 	"github.com/kith-nearby/kith/node/internal/alerts"
 	"github.com/kith-nearby/kith/node/internal/app"
 	"github.com/kith-nearby/kith/node/internal/durablestore"
@@ -37,6 +38,7 @@ import (
 type DB interface {
 	store.Database
 	store.Administration
+	actoradmin.Store
 	store.AlertChoices
 	store.AlertDefaults
 	store.Alerts
