@@ -24,6 +24,7 @@ const (
 	PushExpiry
 	Listings
 	DurableActors
+	OverdueActors
 	Kinds // their number
 )
 

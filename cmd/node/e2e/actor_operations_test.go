@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"crypto/rand"
-	"database/sql"
 	"fmt"
 	"net/http"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/node/nodetest"
 )
@@ -102,12 +102,7 @@ func TestE8_DurableActorsAreOperated(t *testing.T) {
 	first.visit(t, "secret-erasure?add=1&user=ann")
 	plain.run(t, "user", "remove", "ann", "--yes")
 	require.Regexp(t, `^KIND.*\nzone +secret-erasure +\d+ +- +1\n$`, first.run(t, "actor", "list", "--overdue"))
-	db, err := sql.Open("pgx", database)
-	require.NoError(t, err)
-	defer db.Close()
-	require.Eventually(t, func() bool {
-		return db.QueryRowContext(t.Context(), "UPDATE durable_user SET noticed = noticed - 300000 WHERE noticed <> 0 RETURNING 1").Scan(new(int)) == nil
-	}, 2*patience, look)
+	pgtest.Exec(t, database, "UPDATE durable_user SET noticed = extract(epoch FROM now()) * 1000 - 300000 WHERE public = 'ann'")
 	const warning = "has waited over five minutes for actors of kind zone"
 	require.EventuallyWithT(t, func(c *assert.CollectT) { require.Contains(c, first.run(c, "status"), warning) }, 2*patience, 5*look)
 

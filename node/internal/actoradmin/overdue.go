@@ -25,11 +25,11 @@ func (s *Service) WatchOverdue(reg prometheus.Registerer) func(context.Context) 
 		gauge.WithLabelValues(kind)
 	}
 	var previous map[string]bool
-	update := func(ctx context.Context) error {
+	update := func(ctx context.Context) (time.Duration, error) {
 		now := s.millis()
 		oldest, err := s.Store.OverdueKinds(ctx, now)
 		if err != nil {
-			return err // the gauge keeps its values
+			return 0, err // the gauge keeps its values
 		}
 		current := map[string]bool{}
 		for kind, since := range oldest {
@@ -48,11 +48,15 @@ func (s *Service) WatchOverdue(reg prometheus.Registerer) func(context.Context) 
 			}
 		}
 		previous = current
-		return nil
+		if len(current) > 0 {
+			return overdueEvery, nil // a tick is skipped once nothing is due, which would leave the gauge up
+		}
+		return job.NextTick, nil
 	}
 	return func(ctx context.Context) {
 		job.Job{
-			Name: "overdue-actors", Failure: "cannot find the actors that are overdue; retrying", Every: overdueEvery, Timeout: overdueTimeout,
-		}.Run(ctx, s.Log, job.Periodic(update))
+			Name: "overdue-actors", Failure: "cannot find the actors that are overdue; retrying",
+			First: job.AtOnce, Every: overdueEvery, Timeout: overdueTimeout, Due: job.DueIn(s.Store, job.OverdueActors, s.Now),
+		}.Run(ctx, s.Log, update)
 	}
 }

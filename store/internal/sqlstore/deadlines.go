@@ -29,6 +29,10 @@ var selectDeadlines = func() string {
 		job.Listings:   {"min(coalesce(review, since)) FROM listing", "min(abs(until)) FROM meeting WHERE " + hasDetails},
 
 		job.DurableActors: {"min(due) FROM durable_due"},
+		job.OverdueActors: {
+			"min(wake) FROM durable_due WHERE wake <> 0", "0 FROM durable_user WHERE user IS NULL",
+			"min(wake) FROM room_actor WHERE wake <> 0", "0 FROM room_erased",
+		},
 	} {
 		column := "min("
 		for _, time := range times {
