@@ -26,7 +26,7 @@ func (s *Service) WatchOverdue(reg prometheus.Registerer) func(context.Context) 
 	}
 	var previous map[string]bool
 	update := func(ctx context.Context) (time.Duration, error) {
-		now := s.millis()
+		now := s.millis(ctx)
 		oldest, err := s.Store.OverdueKinds(ctx, now)
 		if err != nil {
 			return 0, err // the gauge keeps its values

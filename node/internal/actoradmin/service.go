@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
+	"github.com/kith-nearby/kith/internal/dbclock"
 	"github.com/kith-nearby/kith/internal/durable"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/storedactor"
@@ -59,7 +60,7 @@ type Service struct {
 // List returns a page of actors.
 func (s *Service) List(ctx context.Context, f storedactor.Filter, after storedactor.Cursor) (page []storedactor.Actor, next *storedactor.Cursor, err error) {
 	if f.Overdue {
-		page, next, err = s.Store.ListOverdueActors(ctx, f.Kind, after, s.millis(), listPage)
+		page, next, err = s.Store.ListOverdueActors(ctx, f.Kind, after, s.millis(ctx), listPage)
 	} else {
 		page, next, err = s.Store.ListDurable(ctx, f.Kind, after, listPage)
 	}
@@ -115,7 +116,12 @@ func (s *Service) Keys(ctx context.Context, kind actors.Kind, after string, limi
 	return nil, fmt.Errorf("kind %d is not in node.Options.Kinds with the scope Durable", kind)
 }
 
-func (s *Service) millis() presence.Millis { return presence.Millis(s.Now().UnixMilli()) }
+// millis uses the clock by which deadlines are claimed.
+func (s *Service) millis(ctx context.Context) presence.Millis {
+	clock := dbclock.New(s.Store, s.Now)
+	_ = clock.Sync(ctx) // the query that follows reports an outage
+	return clock.Now()
+}
 
 func portError(err error) error {
 	switch {
