@@ -1,12 +1,16 @@
 package node
 
 import (
+	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // Without presence.mutual, bob still sees the position from before a short restriction. Whether it counts
@@ -121,4 +125,56 @@ func TestIndirectLeaks_ABacklogOfSingleFixesDoesNotDecideADeparture(t *testing.T
 		"overtaken by a current fix":    backlog(clinic, home, nil),
 		"after a restart":               backlog(clinic, home, func(s *leakScript) { s.restart(false) }),
 	})
+}
+
+// The restored friendship has the revision from before the hide, so only the time of its end excludes bob.
+func TestIndirectLeaks_ARestoreDoesNotRevealAHiddenVisit(t *testing.T) {
+	home, clinic, street := spotAt(0, 0), spotAt(670, 0), spotAt(1340, 0)
+	afterRestore := func(friend string, between func(*leakScript)) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.config = append(s.config, func(c *config.Config) { c.Presence.Dwell = 0 })
+			s.addPlace("home", home)
+			s.addPlace("clinic", clinic)
+			s.report("phone", home, goodFix)
+			s.step((*leakWorld).backUp, "backup")
+			s.share(friend, presence.None)
+			s.take("phone", clinic, goodFix).at[1] = home
+			s.wait(time.Minute)
+			s.share(friend, presence.Exact)
+			s.hangUp("phone")
+			s.step((*leakWorld).restore, "restore")
+			s.wait(90 * time.Second)
+			s.reconnectViewers()
+			s.upload("phone")
+			between(s)
+			s.report("phone", street, goodFix)
+			s.wait(time.Minute)
+		}, `"precision":"exact"`}
+	}
+	runLeakCases(t, map[string]leakCase{
+		"from everyone":      afterRestore("", func(*leakScript) {}),
+		"from bob":           afterRestore("bob", func(*leakScript) {}),
+		"and then a restart": afterRestore("bob", func(s *leakScript) { s.restart(false) }),
+	})
+}
+
+func (w *leakWorld) files() (database, backup string) {
+	return filepath.Join(w.tw.cfg.Node.Data, "kith.db"), filepath.Join(w.tw.cfg.Node.Data, "backup.db")
+}
+
+func (w *leakWorld) backUp() {
+	database, backup := w.files()
+	require.NoError(w.tw.t, sqlite.Backup(w.tw.t.Context(), database, backup))
+}
+
+func (w *leakWorld) restore() {
+	for _, s := range w.sockets {
+		s.hangUp()
+	}
+	w.tw.wait(540 * time.Millisecond)
+	w.tw.close()
+	database, backup := w.files()
+	_, err := sqlite.RestoreWith(w.tw.t.Context(), backup, database, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: time.Now()})
+	require.NoError(w.tw.t, err)
+	w.tw.open()
 }

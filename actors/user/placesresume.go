@@ -51,7 +51,8 @@ func (t *placeTurn) resumePlaces(fix *presence.Fix, region presence.Region) (res
 			continue
 		}
 		resumed = append(resumed, f)
-		f.SeenAt = fix.At // from which Cross takes a first side
+		f.SeenAt = fix.At          // from which Cross takes a first side
+		f.Last = max(f.Last, f.TS) // a stored side has only TS, and the crossing must say how old that side is
 		if t.verdict(f, fix, region) == f.Side {
 			f.Pending, f.Due = 0, 0
 		} else if f.Pending == 0 || endless(f) {

@@ -142,15 +142,20 @@ func (tx *alertTx) audience(o *presence.Observation) (a audience, err error) {
 const liftedAfter = `(SELECT ',' || coalesce(string_agg(CAST(coalesce(other, 0) AS TEXT), ','), '') || ',' FROM choice
 	WHERE user = ?1 AND ` + IsLift + ` AND subject LIKE '% 0' AND made / 1000 > ?2)`
 
-// takenBy returns the latest time at which the fix of a crossing may have been taken. No lift applies to other observations.
+// takenBy returns the latest time at which the earlier fix of a crossing may have been taken. A crossing also
+// reveals the previous side, which the revisions of a restored backup do not protect. No lift applies to other observations.
 func takenBy(o *presence.Observation) presence.Millis {
-	switch {
-	case o.Kind != presence.PlaceAlert:
+	if o.Kind != presence.PlaceAlert {
 		return math.MaxInt64
-	case o.TS%1000 == 0: // many apps send whole seconds
-		return o.TS + 999
 	}
-	return o.TS
+	earlier := o.TS
+	if o.Before != 0 {
+		earlier = min(earlier, o.Before)
+	}
+	if earlier%1000 == 0 { // many apps send whole seconds
+		return earlier + 999
+	}
+	return earlier
 }
 
 func (a *audience) wasRestricted(friend presence.UserID) bool {
