@@ -18,6 +18,23 @@ func TestApps_AnUndatedRepetitionDoesNotRevealAHiddenPoint(t *testing.T) {
 		e.holder("", 0).ok(http.MethodPost, fmt.Sprintf("/in/%s?id=1&timestamp=%d&lat=%f&lon=13.4", app.key, taken, latNorth(secret)), nil)
 	}
 	ownTracks := func(_ *emergency, app *keyedApp, taken int64) { app.at(secret, msg{"tst": taken, "t": "p"}) }
+	for name, lost := range map[string]func(*keyedApp){
+		"Traccar":   func(app *keyedApp) { app.query("lat=0&lon=0") },
+		"OwnTracks": func(app *keyedApp) { app.at(0, msg{"lat": 0, "lon": 0}) },
+	} {
+		inEmergency(t, name+" has no position", func(e *emergency) {
+			app := e.app("ann", "app")
+			e.share("", "none")
+			app.at(secret, nil)
+			e.wait(time.Minute)
+			e.share("", "exact")
+			lost(app)
+			require.False(e.t, e.ben.saw("ann", secret))
+			e.wait(5 * time.Minute)
+			lost(app)
+			e.ben.sees("ann", secret)
+		})
+	}
 	for name, repeat := range map[string]func(*emergency, *keyedApp, int64){"Traccar": traccar, "OwnTracks": ownTracks} {
 		afterHide := func(e *emergency, deliveredDuring bool) (app *keyedApp, again func()) {
 			app = e.app("ann", "app")

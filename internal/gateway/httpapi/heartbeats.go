@@ -13,6 +13,7 @@ import (
 type reportTime struct {
 	at          presence.Millis // that of its arrival, unless stated
 	stated      bool
+	unlocated   bool // it has a point at 0, 0: the app does not know whether it has moved
 	undatedPing bool // it is a heartbeat by its type, and does not state its time
 }
 
@@ -23,7 +24,7 @@ func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said repor
 	c := callerOf(ctx)
 	b.Device = c.device(b.Device)
 	if len(b.Fixes) == 0 {
-		return p.recordRest(ctx, b)
+		return p.recordRest(ctx, b, said)
 	}
 	fix := &b.Fixes[0]
 	guessed := said.undatedPing // the time of the heartbeat is only that of its arrival
@@ -37,17 +38,26 @@ func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said repor
 			b.Rests, guessed = said.at, !said.stated
 		}
 	}
-	if dates, ok := p.ports.Phones.(ports.HeartbeatDates); ok && guessed {
-		var err error
-		if b.Rests, err = dates.DateHeartbeat(ctx, c.id, fix); err != nil {
+	if guessed {
+		return p.recordGuessedRest(ctx, b)
+	}
+	return p.record(ctx, b)
+}
+
+// recordGuessedRest records a fix that the app has not clearly said to be its present position.
+func (p *publicAPI) recordGuessedRest(ctx context.Context, b *presence.Batch) error {
+	if dates, ok := p.ports.Phones.(ports.HeartbeatDates); ok {
+		latest, err := dates.DateHeartbeat(ctx, callerOf(ctx).id, &b.Fixes[0])
+		if err != nil {
 			return p.fail(err)
 		}
+		b.Rests = min(b.Rests, latest)
 	}
 	return p.record(ctx, b)
 }
 
 // recordRest handles a report without fixes.
-func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
+func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch, said reportTime) error {
 	if b.Rests == 0 {
 		return nil
 	}
@@ -55,7 +65,9 @@ func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
 	if p.ports.Phones != nil {
 		switch last, err := p.ports.Phones.LastFix(ctx, user, b.Device); {
 		case err == nil:
-			b.Fixes = []presence.Fix{last}
+			if b.Fixes = []presence.Fix{last}; said.unlocated {
+				return p.recordGuessedRest(ctx, b)
+			}
 			return p.record(ctx, b)
 		case !errors.Is(err, ports.ErrNotFound):
 			return p.fail(err)

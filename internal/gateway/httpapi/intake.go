@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -106,7 +107,8 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 	if callerOf(ctx).homeless {
 		err = edge.Unavailable("the SOS has started, but the position was not stored; retry the request")
 	} else {
-		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, reportTime{at: now})
+		said := reportTime{at: now, unlocated: slices.Contains(report.Refused, apps.ErrZeroZero)}
+		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, said)
 	}
 	if report.SOS { // even if the position was not stored, because not every app retries
 		err = cmp.Or(p.startAppSOS(ctx, report.Fixes), err)
