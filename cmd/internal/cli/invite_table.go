@@ -38,7 +38,7 @@ func (cmd *inviteCommand) inviteTable(c *console) error {
 	if err := writeLinks(c.out, people, links); err != nil {
 		return err
 	}
-	summarizeLinks(c, links)
+	summarizeLinks(c, links, len(cmd.Pool) > 0)
 	return nil
 }
 
@@ -78,7 +78,7 @@ func writeLinks(w io.Writer, people []invitee, links []httpapi.SignInLinkBody) e
 	return csv.NewWriter(w).WriteAll(rows)
 }
 
-func summarizeLinks(c *console, links []httpapi.SignInLinkBody) {
+func summarizeLinks(c *console, links []httpapi.SignInLinkBody, inPool bool) {
 	similar := map[presence.PublicID]presence.PublicID{}
 	var existing []presence.PublicID
 	for _, link := range links {
@@ -89,8 +89,11 @@ func summarizeLinks(c *console, links []httpapi.SignInLinkBody) {
 	}
 	warnOfLink(c, links[0].URL)
 	warnOfAllSimilar(c, similar)
+	if !inPool {
+		fmt.Fprintln(c.err, "kith: without --pool, new users join no event, and their page opens on the map")
+	}
 	if len(existing) > 0 {
-		fmt.Fprintf(c.err, "kith: %s existed already, such as %s; each of their links opens the existing account\n", plural(len(existing), "user"), existing[0])
+		fmt.Fprintf(c.err, "kith: %s existed already, such as %s; each of their links opens the existing account, and their earlier links stay valid\n", plural(len(existing), "user"), existing[0])
 	}
 	fmt.Fprintf(c.err, "Invited %s. Send each link privately: it signs one browser in, and expires %s.\n", plural(len(links), "user"), localMinute(links[0].Expires))
 }
