@@ -30,7 +30,7 @@ const (
 	tallyRoomKind
 )
 
-// tallyOrder is the only request of a tally. The answer is the count.
+// tallyOrder is the only request of a countingCore. The answer is the count.
 type tallyOrder struct {
 	actors.Msg
 	Add    int
@@ -40,10 +40,10 @@ type tallyOrder struct {
 	Wake   time.Time
 }
 
-// tally is a careless actor: it ignores deadlines and erasures.
-type tally struct{ count int }
+// countingCore is a careless actor: it ignores deadlines and erasures.
+type countingCore struct{ count int }
 
-func (c *tally) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
+func (c *countingCore) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 	switch m := m.(type) {
 	case *actors.Began:
 		if string(m.State) == "poison" {
@@ -67,7 +67,7 @@ func (c *tally) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
 }
 
 // Stopping would bring a removed count back.
-func (c *tally) Stopping(_ time.Time, out *actors.Outbox) {
+func (c *countingCore) Stopping(_ time.Time, out *actors.Outbox) {
 	if c.count >= 1000 {
 		out.Call(actors.Save{State: []byte(strconv.Itoa(c.count))})
 	}
@@ -104,7 +104,7 @@ func onOperated(t *testing.T, test func(*testing.T, *operated)) {
 			opt := node.Options{Log: slog.New(slog.NewTextHandler(&o.log, nil)), Machine: m, Messages: map[string]any{"order": tallyOrder{}}}
 			if !o.bare {
 				opt.Kinds = []node.Kind{
-					{Scope: node.Durable, Spec: host.Spec{Kind: tallyKind, Name: "tally", Placement: o.placement, New: func(uint64, time.Time) actors.Core { return &tally{} }}},
+					{Scope: node.Durable, Spec: host.Spec{Kind: tallyKind, Name: "tally", Placement: o.placement, New: func(uint64, time.Time) actors.Core { return &countingCore{} }}},
 					{Scope: node.Room, Spec: host.Spec{Kind: tallyRoomKind, Name: "game", New: func(uint64, time.Time) actors.Core { return roomTally{} }}},
 				}
 			}
