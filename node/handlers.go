@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"time"
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
@@ -82,20 +81,3 @@ func (n *Node) leave(user presence.UserID, http bool) {
 	}
 	n.accounts.Leaves(user, wait)
 }
-
-// mostDrain is the longest time over which the node spreads the closing of its clients.
-const mostDrain = 20 * time.Second
-
-// drainClients tells the clients to connect again later, and closes them over a third
-// of node.drain_within. It returns when all are gone, or when three quarters of the time
-// of ctx are over: some clients never close, and other parts need time to end.
-func (n *Node) drainClients(ctx context.Context) {
-	if end, ok := ctx.Deadline(); ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Until(end)/task.EndShare))
-		defer cancel()
-	}
-	n.hub.Drain(ctx, min(n.cfg.Node.DrainWithin/3, mostDrain), drainReason)
-}
-
-const drainReason = "The server is restarting."

@@ -19,6 +19,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/changes"
 	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/node/internal/jobs"
+	"github.com/kith-nearby/kith/node/internal/live"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/routing"
 	"github.com/kith-nearby/kith/node/internal/status"
@@ -184,7 +185,7 @@ func (m *clusterMode) moveUsers(ctx context.Context) bool {
 	if !m.router.BeginDrain() {
 		return false
 	}
-	m.router.Drain(ctx, drainReason)
+	m.router.Drain(ctx, live.DrainReason)
 	return true
 }
 

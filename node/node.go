@@ -38,6 +38,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/lastknown"
 	"github.com/kith-nearby/kith/node/internal/leads"
 	"github.com/kith-nearby/kith/node/internal/listings"
+	"github.com/kith-nearby/kith/node/internal/live"
 	"github.com/kith-nearby/kith/node/internal/machine"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/pages"
@@ -213,7 +214,7 @@ func (n *Node) Close(ctx context.Context) error {
 		before, cancel := task.Share(ctx, 2)
 		defer cancel()
 		if !moved {
-			n.drainClients(before)
+			live.DrainClients(before, n.hub, n.cfg.Node.DrainWithin)
 		}
 		n.closeErr = n.end(before, ctx)
 	})
