@@ -105,6 +105,11 @@ func TestPersist_WhichStepsSave(t *testing.T) {
 		{"SkipSave and a reply", func(n *number, out *actors.Outbox) { n.SkipSave(); out.Reply(out.Asker, 1) }, nil},
 		{"SkipSave and a change", func(n *number, _ *actors.Outbox) { n.SkipSave(); n.V++ }, nil},
 		{"SkipSave and a new deadline", func(n *number, _ *actors.Outbox) { n.SkipSave(); n.Wake = noon }, saved(`{"V":1}`, noon)},
+		{"SkipSave and a new user", func(n *number, _ *actors.Outbox) {
+			n.SkipSave()
+			n.V, n.users = 2, []presence.PublicID{"ann"}
+		}, saved(`{"V":2}`, later, "ann")},
+		{"SkipSave and an empty id", func(n *number, _ *actors.Outbox) { n.SkipSave(); n.V, n.users = 2, []presence.PublicID{""} }, nil},
 		{"SkipSave and Stop", func(n *number, out *actors.Outbox) { n.SkipSave(); n.V++; out.Stop() }, saved(`{"V":2}`, later)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -283,4 +288,16 @@ func TestRow_HidesItsKeyAndItsStateFromLoggers(t *testing.T) {
 	require.Equal(t, 6, bytes.Count(out.Bytes(), []byte("(hidden)")))
 	require.NotContains(t, out.String(), "secret")
 	require.NotContains(t, out.String(), "471400000")
+}
+
+func TestPersist_SkipSaveAppliesToUsersWhoAreSavedAlready(t *testing.T) {
+	core := loaded(t, `{"V":1}`, never)
+	list := func(users ...presence.PublicID) script[int] {
+		return func(n *number, _ *actors.Outbox) { n.SkipSave(); n.V, n.users = n.V+1, users }
+	}
+	require.NotEmpty(t, saves(core, list("ann", "bob")))
+	require.Empty(t, saves(core, list("bob", "ann")))
+	require.Empty(t, saves(core, list("bob")))
+	require.NotEmpty(t, saves(core, list("cat")))
+	require.NotEmpty(t, saves(core, list("ann")), "the last save did not list her")
 }

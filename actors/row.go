@@ -20,7 +20,8 @@ type Row struct {
 // come from a stale copy of the actor. Its changes are saved by a later Step or when the actor
 // stops, and are lost in a crash.
 //
-// It has no effect in a Step that changes Wake, handles Due or UserErased, or stops the actor.
+// It has no effect in a Step that changes Wake, adds one of the Users, handles Due or UserErased,
+// or stops the actor.
 func (r *Row) SkipSave() { r.skipSave = true }
 
 // LogValue implements slog.LogValuer. It hides the key, and the whole struct that embeds the Row,
