@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"errors"
@@ -77,6 +78,9 @@ func (seen typeCheck) checkParts(t reflect.Type, path string) error {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		return seen.check(t.Elem(), path)
 	case reflect.Struct:
+		if name := repeatedName(t, map[string]bool{}); name != "" {
+			return fmt.Errorf("%s has two fields with the JSON name %q, so at most one would be saved; rename one", path, name)
+		}
 		for _, f := range savedFields(t) {
 			if err := seen.checkField(f, path+"."+f.Name); err != nil {
 				return err
@@ -100,6 +104,30 @@ func (seen typeCheck) checkField(f reflect.StructField, path string) error {
 	return nil
 }
 
+// repeatedName returns a JSON name that two fields of a struct or of its embedded structs have, or "".
+func repeatedName(t reflect.Type, seen map[string]bool) string {
+	for _, f := range savedFields(t) {
+		tagged, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		name, inner := cmp.Or(tagged, f.Name), withoutPointer(f.Type)
+		flattened := f.Anonymous && tagged == "" && inner.Kind() == reflect.Struct
+		if !flattened {
+			if seen[name] {
+				return name
+			}
+			seen[name] = true
+			continue
+		}
+		// A struct may embed a pointer to itself. No JSON name has a comma.
+		if visited := "," + inner.String(); !seen[visited] {
+			seen[visited] = true
+			if name := repeatedName(inner, seen); name != "" {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
 // checkDefaults refuses the initial values that a load would bring back after the actor has
 // removed them, because a row is decoded into a fresh value.
 func checkDefaults(v reflect.Value, path string) error {
@@ -112,6 +140,13 @@ func checkDefaults(v reflect.Value, path string) error {
 	}
 	if v.Kind() == reflect.Map && v.Len() > 0 {
 		return fmt.Errorf("%s starts with entries, which each load would add again; start with an empty map", path)
+	}
+	if v.Kind() == reflect.Slice || v.Kind() == reflect.Array { // the decoder reuses their elements
+		for i := range v.Len() {
+			if err := checkDefaults(v.Index(i), fmt.Sprintf("%s[%d]", path, i)); err != nil {
+				return err
+			}
+		}
 	}
 	if v.Kind() != reflect.Struct {
 		return nil

@@ -30,6 +30,15 @@ type (
 		locker
 		keyed
 	}
+	alsoKeyed struct{ Key int }
+	twoKeys   struct {
+		keyed
+		alsoKeyed
+	}
+	shadowing struct {
+		optional
+		Count int `json:"N"`
+	}
 	rowByPointer struct {
 		idle
 		*actors.Row
@@ -70,6 +79,10 @@ func TestPersist_RefusesAtStartWhatItCouldNotRestore(t *testing.T) {
 		".V.keyed is an embedded pointer":        persist(struct{ *keyed }{}),
 		".V starts with entries":                 persist(map[string]int{"front": 1}),
 		".V.N has an initial value":              persist(optional{N: 1}),
+		".V[1].N has an initial value":           persist([]optional{{}, {N: 1}}),
+		".V[0].N has an initial value":           persist([1]*optional{{N: 1}}),
+		"two fields with the JSON name \"Key\"":  persist(twoKeys{}),
+		"two fields with the JSON name \"N\"":    persist(shadowing{}),
 
 		"ownWake.Wake hides the field of actors.Row": func() { actors.Persist(func() *ownWake { return &ownWake{} }) },
 		"rename any other Key":                       func() { actors.Persist(func() *ownKey { return &ownKey{} }) },
