@@ -70,6 +70,8 @@ func (cmd *actorListCommand) Run(c *console) error {
 	case listed:
 	case cmd.Overdue:
 		fmt.Fprintln(c.err, "kith: there are no overdue actors")
+	case cmd.Kind != "":
+		fmt.Fprintf(c.err, "kith: there are no stored actors of the kind %q; omit it to list all kinds\n", cmd.Kind)
 	default:
 		fmt.Fprintln(c.err, "kith: there are no stored actors")
 	}
