@@ -100,14 +100,25 @@ export function Conversation({ live, greeting, stranger, notify, onLocate }) {
 
 /** @param {Props & {name: string}} props */
 function Messages({ live, greeting, name }) {
+  const { unsent } = live;
+  const waiting = unsent.all.filter(({ kind, id }) => kind === "reply" && id === greeting.id);
   return html`<div class="messages" role="log" aria-label=${`Messages with ${name}`}><ol>
     ${greeting.messages.map(({ mine, text, ts }) => html`<li class=${mine ? "mine" : ""}>
       <span class="hidden">${mine ? "You" : name}: </span>${text ? html`<bdi>${text}</bdi>` : html`<i>A greeting without text</i>`}
-      ${!greeting.requestOnly && html`<time datetime=${new Date(ts).toISOString()}>${timeText(ts, live.now())}</time>`}</li>`)}</ol></div>`;
+      ${!greeting.requestOnly && html`<time datetime=${new Date(ts).toISOString()}>${timeText(ts, live.now())}</time>`}</li>`)}
+    ${waiting.map(({ key, text, refusal }) => html`<li key=${key} class="mine unsent"><span class="hidden">You: </span><bdi>${text}</bdi>
+      <small>${refusal ? `Not sent. ${refusal}` : unsent.delayed ? "Not sent yet" : "Sending…"}</small></li>`)}</ol></div>`;
 }
 
-/** @param {{id: string, label: string, placeholder: string, text: string, onText: (text: string) => void, onSend: () => Promise<unknown>}} props */
-function Composer({ id, label, placeholder, text, onText, onSend }) {
+/** @param {{live: Live, id: string, to: string, label: string, placeholder: string, onSend: () => Promise<unknown>}} props `to` is the id of the draft */
+function Composer({ live: { greetings }, id, to, label, placeholder, onSend }) {
+  const text = greetings.draft(to);
+  const [, redraw] = useState({});
+  /** @param {FieldEvent} e */
+  const edit = (e) => {
+    greetings.setDraft(to, e.currentTarget.value);
+    redraw({});
+  };
   const { busy, error, run } = useRequest();
   /** @param {Event} e */
   const submit = (e) => {
@@ -118,35 +129,30 @@ function Composer({ id, label, placeholder, text, onText, onSend }) {
   // A press of Send leaves the focus in the field, so that the keyboard stays open.
   return html`<form class="composer" onSubmit=${submit}><p class="wrong" role="alert">${error}</p>
     <div class="inline"><input id=${id} aria-label=${label} placeholder=${placeholder} maxlength="280" autocomplete="off" enterkeyhint="send"
-      value=${text} onInput=${(/** @type {FieldEvent} */ e) => onText(e.currentTarget.value)} />
+      value=${text} onInput=${edit} />
       <button class="primary" aria-busy=${busy} onMouseDown=${(/** @type {Event} */ e) => e.preventDefault()}>${busy ? "Sending…" : "Send"}</button></div></form>`;
 }
 
 /** @param {{live: Live, stranger: Stranger}} props */
 function Greet({ live, stranger }) {
-  const [text, setText] = useState("");
   const send = async () => {
-    await live.greetings.greet(stranger, text.trim());
+    await live.greetings.greet(stranger, live.greetings.draft(stranger.id).trim());
     document.getElementById("conversation-title")?.focus(); // the field disappears
   };
-  return html`<${Composer} id="greeting" label=${`Greeting to ${aliasOf(stranger)}`} placeholder="Say hello" text=${text} onText=${setText} onSend=${send} />`;
+  return html`<${Composer} live=${live} id="greeting" to=${stranger.id} label=${`Greeting to ${aliasOf(stranger)}`} placeholder="Say hello" onSend=${send} />`;
 }
 
 /** @param {Props} props */
-function Reply({ live: { greetings }, greeting }) {
+function Reply({ live, greeting }) {
+  const { greetings } = live;
   const { id, user, messages, requestOnly } = greeting;
-  const [, redraw] = useState({});
   if (requestOnly || !greetings.rules?.replies) return null;
   const unanswered = !user && messages.every(({ mine }) => mine);
   if (unanswered) return html`<p class="note" role="status">Greeting sent. You can write again when they answer.</p>`;
   // A draft stays on screen, so that the user can copy it.
   if (messages.length >= mostMessages && !greetings.draft(id)) return html`<p class="note">A conversation holds ${mostMessages} messages. Friends can continue in a room.</p>`;
-  /** @param {string} text */
-  const edit = (text) => {
-    greetings.setDraft(id, text);
-    redraw({});
-  };
-  return html`<${Composer} id="reply" label=${`Reply to ${aliasOf(greeting)}`} placeholder="Message" text=${greetings.draft(id)} onText=${edit} onSend=${() => greetings.reply(id)} />`;
+  const send = async () => greetings.reply(id, partnerOf(live, greeting).name);
+  return html`<${Composer} live=${live} id="reply" to=${id} label=${`Reply to ${aliasOf(greeting)}`} placeholder="Message" onSend=${send} />`;
 }
 
 /** @param {Props} props */

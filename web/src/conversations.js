@@ -3,7 +3,7 @@ import { useRef, useState } from "preact/hooks";
 import { aliasOf } from "./discovery.js";
 import { Avatar } from "./friends.js";
 import { html } from "./html.js";
-import { Waiting } from "./stranger.js";
+import { Draft, Waiting } from "./stranger.js";
 
 /** @import { Shown } from "./greetings.js" */
 /** @import { Live } from "./types.js" */
@@ -52,5 +52,5 @@ function Row({ live, greeting }) {
   return html`<li class="row greeting"><button class="row-head" onClick=${() => live.greetings.show(greeting.id)}>${avatar}
     <span class="who"><span class="title"><bdi class="name">${name}</bdi>
         <span class="sub"><bdi>${note}</bdi>${live.greetings.isUnread(greeting) && html` <span class="waiting">new</span>`}</span></span>
-      ${last?.text && html`<span class="about">${last.mine && "You: "}<bdi>${last.text}</bdi></span>`}<${Waiting} live=${live} id=${greeting.id} /></span></button></li>`;
+      ${last?.text && html`<span class="about">${last.mine && "You: "}<bdi>${last.text}</bdi></span>`}<${Draft} live=${live} id=${greeting.id} /><${Waiting} live=${live} id=${greeting.id} /></span></button></li>`;
 }

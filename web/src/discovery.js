@@ -124,6 +124,7 @@ export class Discovery {
   /** @param {string} id That of a stranger or a greeting, or the user of a request. @param {string} [name] */
   block(id, name) {
     this.#blocking = { id, name };
+    this.#live.greetings.forgetText(id);
     this.#live.set({ parting: { name: aliasOf({ name }), hidesInRooms: true } });
     this.#live.awake().stranger("block", id).catch((error) => this.#live.choices.report(error));
   }

@@ -1,5 +1,4 @@
 // The user's greetings as the server lists them, and the replies that the user has begun.
-import { newReplyKey } from "../../sdk/js/replies.js";
 import { aliasOf, cardOf } from "./discovery.js";
 import { markRead, unread } from "./unread.js";
 
@@ -10,6 +9,7 @@ import { markRead, unread } from "./unread.js";
 /** A reply does not move its greeting to the top, so several pages are kept current. */
 const pagesAtOnce = 5;
 const retryMs = 10_000;
+const mostDrafts = 50;
 
 /** A greeting in the form of a room, for its unread messages. The first may have no text. @param {Shown} greeting @param {string} me */
 const asRoom = ({ id, messages }, me) => ({ room: id, messages: messages.map(({ mine, text, ts }, n) => ({ n, ts, text: text || " ", user: mine ? me : "" })) });
@@ -49,8 +49,6 @@ export class Greetings {
   #listed = [];
   /** @type {Shown[]} */
   #requests = [];
-  /** By greeting. A draft keeps its key until it is edited, because a failed call may have stored it. @type {Map<string, {text: string, key: string}>} */
-  #drafts = new Map();
   #pages = pagesAtOnce;
   #reading = false;
   #outdated = false;
@@ -131,7 +129,11 @@ export class Greetings {
   async greet(stranger, text) {
     const live = this.#live;
     const known = new Set(this.#listed.map(({ id }) => id));
-    await live.awake().greetStranger(stranger.id, text);
+    await live.awake().greetStranger(stranger.id, text).catch((/** @type {Error} */ error) => {
+      const unreachable = error instanceof TypeError || live.link.state !== "open";
+      throw unreachable ? new Error("Your greeting is not sent. Press Send again when you are online.") : error;
+    });
+    this.setDraft(stranger.id, "");
     const page = await live.client.listGreetings().catch(() => undefined);
     const made = page?.greetings.find(({ id, sent }) => sent && !known.has(id));
     if (made) {
@@ -146,24 +148,35 @@ export class Greetings {
     live.emit("change");
   }
 
+  /** By the id of a greeting or a stranger, oldest first. @returns {[id: string, text: string][]} */
+  get #drafts() {
+    return this.#live.personal.get("drafts") ?? [];
+  }
+
   /** @param {string} id */
   draft(id) {
-    return this.#drafts.get(id)?.text ?? "";
+    return new Map(this.#drafts).get(id) ?? "";
   }
 
   /** @param {string} id @param {string} text */
   setDraft(id, text) {
-    if (text) this.#drafts.set(id, { text, key: newReplyKey() });
-    else this.#drafts.delete(id);
+    const drafts = this.#drafts.filter(([other]) => other !== id);
+    if (text) drafts.push([id, text]);
+    this.#live.personal.set("drafts", drafts.slice(-mostDrafts));
   }
 
-  /** Sends the draft. What the user types meanwhile stays. @param {string} id */
-  async reply(id) {
-    const sent = this.#drafts.get(id);
-    if (!sent?.text.trim()) return;
-    await this.#live.awake().replyToGreeting(id, sent.text.trim(), sent.key);
-    const typed = this.draft(id);
-    this.setDraft(id, typed.startsWith(sent.text) ? typed.slice(sent.text.length) : typed);
+  /** Turns the draft into a message, which waits until the server has it. @param {string} id @param {string} name */
+  reply(id, name) {
+    const text = this.draft(id).trim();
+    if (!text) return;
+    this.#live.unsent.add({ kind: "reply", id, text, name });
+    this.setDraft(id, "");
+  }
+
+  /** Discards the draft and the unsent messages of a conversation that the user ends. @param {string} id */
+  forgetText(id) {
+    this.setDraft(id, "");
+    this.#live.unsent.discard((item) => item.kind === "reply" && item.id === id);
   }
 
   /** @param {Shown} greeting */
@@ -177,7 +190,7 @@ export class Greetings {
   async close({ id, requestOnly }) {
     const [client, open] = [this.#live.awake(), this.#open];
     await (requestOnly ? client.friend("decline", id) : client.closeGreeting(id));
-    this.#drafts.delete(id);
+    this.forgetText(id);
     if (this.#open === open) this.show("");
   }
 

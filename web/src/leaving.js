@@ -44,7 +44,7 @@ export function SignOut({ live, onLeave }) {
   const { busy, error, run } = useRequest();
   const apps = useApps(() => live.freshToken(), "Tracking apps keep sharing your location after you sign out. Disconnect these:");
   const label = live.me.kept ? "Sign out" : "Switch user";
-  const unsent = live.choices.describe(live.choices.waiting.map(({ message }) => message));
+  const unsent = [live.choices.describe(live.choices.waiting.map(({ message }) => message)), live.unsent.describe()].filter(Boolean).join(", ");
   const warning = [unsent && `The server has not confirmed ${unsent}. Signing out now discards that.`,
     isKey(live.me.token) && "You will need a new invite link to sign in here again.",
     isKey(live.me.token) && "Signing out does not end Discover, your rooms or your live links. End them first, or they keep showing where you were."].filter(Boolean).join(" ");

@@ -10,8 +10,10 @@ import { socketURL } from "./config.js";
 import { welcome } from "./guest.js";
 import { look } from "./look.js";
 import { paced } from "./paced.js";
+import { Personal } from "./personal.js";
 import { Places } from "./places.js";
 import { keep } from "./session.js";
+import { Unsent } from "./unsent.js";
 import { Visits } from "./visits.js";
 
 /** How many people who went are remembered with their reason. */
@@ -33,6 +35,7 @@ const roomFull = "One of your rooms is full. You will enter it when someone leav
 export class Live {
   constructor(me) {
     this.me = me;
+    this.personal = new Personal(me.user);
     this.link = { state: "idle", code: 0, reason: "", retryAt: 0, last: null, failing: false };
     this.wasOpen = false;
     this.node = "";
@@ -65,6 +68,7 @@ export class Live {
     this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set(), signedIn: new Set() };
     this.discovery = new Discovery(this);
     this.greetings = new Greetings(this);
+    this.unsent = new Unsent(this);
     this.visits = new Visits(this);
     this.open();
   }
@@ -351,6 +355,7 @@ export class Live {
     // Choices announces a removal or a block, which may be confirmed long after this call.
     const done = { request: `Friend request sent to ${name}.`, accept: `${name} is now your friend.`, decline: `Friend request from ${name} declined.`,
       unblock: `${name} is unblocked.` }[op];
+    if (op === "block") this.greetings.forgetText(this.greetings.of(user)?.id ?? user);
     try {
       await this.awake().friend(op, user);
     } catch (e) {

@@ -48,6 +48,7 @@ import { Track } from "./track.js";
 import { ChoiceBanners } from "./unconfirmed.js";
 import { chooseUnits } from "./units.js";
 import { unread } from "./unread.js";
+import { UnsentBar } from "./unsentbar.js";
 import { followSecret } from "./followsecret.js";
 import { showViewer } from "./viewer.js";
 import { ByHand, WhereAmI } from "./where.js";
@@ -216,6 +217,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
         <div class="bars" hidden=${Boolean(conversation)}>
           ${config.nodes && html`<${Nodes} live=${live} />`}
           ${tab !== "discover" && html`<${StrangersBar} live=${live} leave=${leave} />`}
+          <${UnsentBar} live=${live} />
           <${LastingMatchesBar} live=${live} />
           ${links.bar}
           ${tab !== "rooms" && html`<${RoomsBar} live=${live} onOpen=${() => openTab("rooms")} />`}
@@ -296,6 +298,7 @@ function App({ offered, first, door }) {
   /** Ends the client for good. Resolves with a sentence about the choices that this discards, or "". */
   const discard = async ({ live, pin }) => {
     pin.shut();
+    live.personal.clear();
     const { choices } = await live.client.signOut();
     return choices.length > 0 ? `The server did not confirm ${live.choices.describe(choices.map(({ message }) => message))}.` : "";
   };

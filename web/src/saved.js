@@ -9,12 +9,13 @@ export function load(key) {
   }
 }
 
-/** @param {string} key @param {unknown} value null removes the entry */
+/** @param {string} key @param {unknown} value null removes the entry @returns {boolean} whether the storage took it */
 export function save(key, value) {
   try {
     if (value === null) localStorage.removeItem(key);
     else localStorage.setItem(key, JSON.stringify(value));
+    return true;
   } catch {
-    // The page works without it until the tab closes.
+    return false; // the page works without it until the tab closes
   }
 }

@@ -23,8 +23,11 @@ export function StrangerRow({ live, stranger }) {
   return html`<li class="row stranger"><button class="row-head" onClick=${() => live.greetings.show(stranger)}>
     <${Avatar} user=${aliasOf(stranger)} />
     <span class="who"><span class="title"><bdi class="name">${aliasOf(stranger)}</bdi><span class="sub">${ages[stranger.seen]}</span></span>
-      <${About} person=${stranger} /><${Waiting} live=${live} id=${stranger.id} /></span></button></li>`;
+      <${About} person=${stranger} /><${Draft} live=${live} id=${stranger.id} /><${Waiting} live=${live} id=${stranger.id} /></span></button></li>`;
 }
+
+/** @param {{live: Live, id: string}} props */
+export const Draft = ({ live, id }) => live.greetings.draft(id) && html`<span class="unconfirmed">Draft, not sent</span>`;
 
 /** @param {{live: Live, id: string}} props */
 export const Waiting = ({ live, id }) => html`<${Unconfirmed} live=${live} about=${(/** @type {Message & {stranger?: string}} */ message) => message.stranger === id} />`;

@@ -3,6 +3,8 @@ import { test } from "node:test";
 
 Object.assign(globalThis, { document: { querySelector: () => null, getElementById: () => null } });
 const { Greetings } = await import("../src/greetings.js");
+const { Personal } = await import("../src/personal.js");
+const { Unsent } = await import("../src/unsent.js");
 
 /** @param {object} client @param {{user: string, name?: string, text?: string}[]} requests */
 function page(client, requests = []) {
@@ -36,19 +38,42 @@ test("five pages are read, and more on request", async () => {
   assert.deepEqual([greetings.all.length, greetings.more], [7, false]);
 });
 
-test("a draft keeps its key after a failure, and what is typed during the call", async () => {
-  /** @type {string[]} */
-  const keys = [];
-  const greetings = page({
-    async replyToGreeting(/** @type {string} */ id, /** @type {string} */ _, /** @type {string} */ key) {
-      if (keys.push(key) === 1) throw new Error("lost");
-      greetings.setDraft(id, "Hi there");
+/** A page whose browser has no storage. @param {object} calls */
+function writing(calls) {
+  const client = { state: "open", listGreetings: async () => ({ greetings: [] }), ...calls };
+  /** @type {any} */
+  const live = { client, me: { user: "ann" }, personal: new Personal("ann"), on() {}, emit() {}, awake: () => client };
+  const [greetings, unsent] = [(live.greetings = new Greetings(live)), (live.unsent = new Unsent(live))];
+  /** @param {string} text */
+  const write = (text) => {
+    greetings.setDraft("s~1", text);
+    greetings.reply("s~1", "Owl");
+    return new Promise(setImmediate);
+  };
+  return { client, greetings, unsent, write };
+}
+
+test("a message keeps its key and its place after a failure, and what is typed during the call stays", async () => {
+  /** @type {string[][]} */
+  const calls = [];
+  const { greetings, write } = writing({
+    async replyToGreeting(/** @type {string} */ id, /** @type {string} */ text, /** @type {string} */ key) {
+      if (calls.push([text, key]) === 1) throw new Error("lost");
+      greetings.setDraft(id, "typed");
     },
   });
-  greetings.setDraft("s~1", "Hi");
-  await assert.rejects(greetings.reply("s~1"));
-  await greetings.reply("s~1");
-  assert.deepEqual([keys[1], greetings.draft("s~1")], [keys[0], " there"]);
+  await write("Hi");
+  await write("there");
+  assert.deepEqual(calls.map(([text]) => text), ["Hi", "Hi", "there"]);
+  assert.deepEqual([calls[1][1], greetings.draft("s~1")], [calls[0][1], "typed"]);
+});
+
+test("a refused message is kept with the reason, and not repeated", async (t) => {
+  const replyToGreeting = t.mock.fn(() => Promise.reject(Object.assign(new Error("full"), { code: "conflict" })));
+  const { unsent, write } = writing({ replyToGreeting });
+  await write("Hi");
+  await unsent.send();
+  assert.deepEqual([replyToGreeting.mock.callCount(), unsent.all.map(({ text, refusal }) => [text, refusal])], [1, [["Hi", "Full"]]]);
 });
 
 test("a stranger with whom the user has a conversation is listed once, but a namesake is not lost", async () => {
