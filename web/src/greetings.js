@@ -194,6 +194,35 @@ export class Greetings {
     if (this.#open === open) this.show("");
   }
 
+  /** The user's own greetings that the other person can still accept. */
+  get acceptable() {
+    return this.#listed.filter(({ sent, state }) => sent && state === "open");
+  }
+
+  /** Withdraws those greetings, as soon as the server can be reached. */
+  withdrawAll() {
+    const { unsent } = this.#live;
+    const times = this.acceptable.map(({ messages }) => messages[0]?.ts ?? 0);
+    const listIsCurrent = this.rules && !this.failed && !this.#reading;
+    if (listIsCurrent && times.length === 0) return;
+    unsent.discard(({ kind }) => kind === "withdrawal"); // the new one covers it
+    unsent.add({ kind: "withdrawal", id: "", text: "", before: Math.max(this.#live.now(), ...times) });
+  }
+
+  /** Reads the list first, because closing a greeting that has been accepted would delete a match's conversation. @param {number} time */
+  async withdrawUntil(time) {
+    await this.#readPages();
+    const due = this.acceptable.filter(({ messages }) => (messages[0]?.ts ?? 0) <= time);
+    for (const { id } of due) {
+      await this.#live.client.closeGreeting(id).catch((/** @type {{code?: string}} */ error) => {
+        if (error.code !== "not_found") throw error;
+      });
+      this.forgetText(id);
+    }
+    if (due.length > 0) this.#live.emit("say", due.length > 1 ? `Your ${due.length} open greetings are withdrawn.` : `The greeting to ${aliasOf(due[0])} is withdrawn.`);
+    void this.read();
+  }
+
   readOlder() {
     this.#pages += pagesAtOnce;
     void this.read();

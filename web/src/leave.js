@@ -1,6 +1,7 @@
 // The one action that ends Discover, and with it the shares with matches.
 import { useState } from "preact/hooks";
 import { Dialog } from "./controls.js";
+import { aliasOf } from "./discovery.js";
 import { html } from "./html.js";
 import { namesOf } from "./match.js";
 import { isMatch, lastingMatches } from "./matchshare.js";
@@ -19,26 +20,31 @@ function locationHasOtherUse(live, linked) {
   return [...friends.keys()].some((user) => !isMatch(live, user));
 }
 
-/** It asks only if a share would outlast Discover. @param {{live: Live, pin: Pin, linked: boolean}} props */
+/** It asks only if a share would outlast Discover, or a conversation would end. @param {{live: Live, pin: Pin, linked: boolean}} props */
 export function LeaveButton({ live, pin, linked }) {
   const [asking, setAsking] = useState(false);
   const { pool } = live.client.strangers;
   const [verb, what] = pool ? ["Leave", pool] : ["Stop", "Discover"];
   const lasting = lastingMatches(live);
+  // An acceptance would reveal the user's name after the event.
+  const answered = pool ? live.greetings.acceptable.filter(({ messages }) => messages.some(({ mine }) => !mine)) : [];
+  const shares = lasting.length > 0;
   /** @param {boolean} keep whether the lasting shares stay */
   const leave = (keep) => {
     document.getElementById("panel")?.focus(); // the pressed button disappears
     live.discovery.keepsShares = keep;
     live.awake().leaveStrangers().catch((error) => live.choices.report(error));
+    if (pool) live.greetings.withdrawAll();
     if (keep) return;
     for (const user of lasting) void live.share(user, "none");
     // Each hide has named its own person.
     if (lasting.length > 1) live.set({ parting: { name: namesOf(live, lasting), hidesInRooms: true } });
     if (pool && !locationHasOtherUse(live, linked)) pin.stop();
   };
-  return html`<button class="plain leave" onClick=${() => (lasting.length > 0 ? setAsking(true) : leave(false))}>${verb}<span class="hidden"> ${what}</span></button>
+  return html`<button class="plain leave" onClick=${() => (shares || answered.length > 0 ? setAsking(true) : leave(false))}>${verb}<span class="hidden"> ${what}</span></button>
     ${asking && html`<${Dialog} label=${`${verb} ${what}?`} onClose=${() => setAsking(false)}>
-      <p>You also share your location with <bdi>${namesOf(live, lasting)}</bdi>. You stay friends either way.</p>
-      <div class="buttons options"><button class="danger" onClick=${() => leave(false)}>${pool ? "Leave and stop sharing" : "Stop, and end the sharing"}</button>
-        <button id="leave-keep" onClick=${() => leave(true)}>${verb}, but keep sharing</button><button class="plain">Cancel</button></div><//>`}`;
+      ${lasting.length > 0 && html`<p>You also share your location with <bdi>${namesOf(live, lasting)}</bdi>. You stay friends either way.</p>`}
+      ${answered.length > 0 && html`<p>Leaving withdraws the greetings that nobody has accepted, and ends your conversation with <bdi>${answered.map(aliasOf).join(", ")}</bdi>.</p>`}
+      <div class="buttons options"><button class="danger" onClick=${() => leave(false)}>${!shares ? verb : pool ? "Leave and stop sharing" : "Stop, and end the sharing"}</button>
+        ${shares && html`<button id="leave-keep" onClick=${() => leave(true)}>${verb}, but keep sharing</button>`}<button class="plain">Cancel</button></div><//>`}`;
 }

@@ -5,10 +5,11 @@ import { messageOf } from "./api.js";
 /** @import { Live } from "./types.js" */
 /**
  * @typedef {object} Call
- * @property {"reply"} kind
+ * @property {"reply" | "withdrawal"} kind
  * @property {string} id Calls with the same id are made in order.
  * @property {string} text
  * @property {string} [name] The other person.
+ * @property {number} [before] A withdrawal covers the greetings sent until this time.
  */
 /** @typedef {Call & {key: string, refusal?: string}} Item The server stores a reply once for each key. */
 
@@ -48,12 +49,14 @@ export class Unsent {
     const waiting = this.all.filter(({ refusal }) => !refusal);
     const replies = waiting.filter(({ kind }) => kind === "reply").length;
     const parts = [replies > 0 && (replies === 1 ? "1 message" : `${replies} messages`)];
+    if (waiting.some(({ kind }) => kind === "withdrawal")) parts.push("the withdrawal of your greetings");
     return parts.filter(Boolean).join(", ");
   }
 
   /** @param {Call} call */
   add(call) {
-    if (this.all.length >= most) throw new Error("Too many messages are waiting. Try again when they are sent.");
+    const isFull = this.all.filter(({ kind }) => kind === call.kind).length >= most;
+    if (isFull) throw new Error("Too many messages are waiting. Try again when they are sent.");
     this.#store([...this.all, { ...call, key: newReplyKey() }]);
     this.#live.awake();
     void this.send();
@@ -100,6 +103,7 @@ export class Unsent {
   /** @param {Item} item */
   async #make(item) {
     const { client, greetings } = this.#live;
+    if (item.kind === "withdrawal") return greetings.withdrawUntil(item.before ?? 0);
     await client.replyToGreeting(item.id, item.text, item.key);
     await greetings.read(); // so that the message does not leave the screen in between
   }

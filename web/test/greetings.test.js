@@ -76,6 +76,17 @@ test("a refused message is kept with the reason, and not repeated", async (t) =>
   assert.deepEqual([replyToGreeting.mock.callCount(), unsent.all.map(({ text, refusal }) => [text, refusal])], [1, [["Hi", "Full"]]]);
 });
 
+test("a late withdrawal spares greetings that are accepted, received or newer", async () => {
+  const sent = (/** @type {string} */ id) => ({ ...received(id, "", ""), sent: true });
+  const listed = [sent("open"), { ...sent("match"), state: "accepted" }, received("theirs", "", ""), { ...sent("newer"), messages: [{ mine: true, text: "", ts: 9 }] }];
+  /** @type {string[]} */
+  const closed = [];
+  const { greetings } = writing({ listGreetings: async () => ({ greetings: listed.map((one) => ({ ...one, messages: [{ ...one.messages[0], mine: true }] })) }),
+    closeGreeting: async (/** @type {string} */ id) => closed.push(id) });
+  await greetings.withdrawUntil(5);
+  assert.deepEqual(closed, ["open"]);
+});
+
 test("a stranger with whom the user has a conversation is listed once, but a namesake is not lost", async () => {
   let listed = [received("s~1", "Owl", "Hi"), received("s~2", "Alex", "Hi"), received("s~3", "", "Hi"), { ...received("s~4", "Fox", "Hi"), user: "fox" }];
   const greetings = page({ listGreetings: async () => ({ greetings: listed }) });
