@@ -11,25 +11,26 @@ import { isMatch, lastingMatches } from "./matchshare.js";
 
 /**
  * Whether the user's position has a use besides Discover and its matches.
- * @param {Live} live @param {boolean} linked whether a follow link is active
+ * @param {Live} live
  */
-function locationHasOtherUse(live, linked) {
+function locationHasOtherUse(live) {
   const { rooms, sosCalls } = live.client;
   const { friends } = live.mine;
-  if (!friends || linked || rooms.size > 0 || sosCalls.has(live.me.user)) return true;
+  if (!friends || rooms.size > 0 || sosCalls.has(live.me.user)) return true;
   return [...friends.keys()].some((user) => !isMatch(live, user));
 }
 
-/** It asks only if a share would outlast Discover, or a conversation would end. @param {{live: Live, pin: Pin, linked: boolean}} props */
-export function LeaveButton({ live, pin, linked }) {
+/** It asks only if a share or a follow link would outlast Discover, or a conversation would end. @param {{live: Live, pin: Pin, links: {active: {id: string, until: number}[], end: (id: string) => Promise<void>}}} props */
+export function LeaveButton({ live, pin, links }) {
   const [asking, setAsking] = useState(false);
   const { pool } = live.client.strangers;
   const [verb, what] = pool ? ["Leave", pool] : ["Stop", "Discover"];
   const lasting = lastingMatches(live);
   // An acceptance would reveal the user's name after the event.
   const answered = pool ? live.greetings.acceptable.filter(({ messages }) => messages.some(({ mine }) => !mine)) : [];
-  const shares = lasting.length > 0;
-  /** @param {boolean} keep whether the lasting shares stay */
+  const { active } = links;
+  const shares = lasting.length > 0 || active.length > 0;
+  /** @param {boolean} keep whether the lasting shares and the links stay */
   const leave = (keep) => {
     document.getElementById("panel")?.focus(); // the pressed button disappears
     live.discovery.keepsShares = keep;
@@ -39,11 +40,15 @@ export function LeaveButton({ live, pin, linked }) {
     for (const user of lasting) void live.share(user, "none");
     // Each hide has named its own person.
     if (lasting.length > 1) live.set({ parting: { name: namesOf(live, lasting), hidesInRooms: true } });
-    if (pool && !locationHasOtherUse(live, linked)) pin.stop();
+    for (const { id } of active) void links.end(id);
+    if (live.client.rooms.size === 0) live.set({ parting: undefined }); // it would name only the links that are ending
+    if (pool && !locationHasOtherUse(live)) pin.stop();
   };
   return html`<button class="plain leave" onClick=${() => (shares || answered.length > 0 ? setAsking(true) : leave(false))}>${verb}<span class="hidden"> ${what}</span></button>
     ${asking && html`<${Dialog} label=${`${verb} ${what}?`} onClose=${() => setAsking(false)}>
       ${lasting.length > 0 && html`<p>You also share your location with <bdi>${namesOf(live, lasting)}</bdi>. You stay friends either way.</p>`}
+      ${active.length > 0 && html`<p>Anyone who has ${active.length > 1 ? `one of your ${active.length} live links` : "your live link"} sees your name and location
+        ${" "}until ${live.discovery.clock(Math.max(...active.map(({ until }) => until)))}, unless you stop sharing.</p>`}
       ${answered.length > 0 && html`<p>Leaving withdraws the greetings that nobody has accepted, and ends your conversation with <bdi>${answered.map(aliasOf).join(", ")}</bdi>.</p>`}
       <div class="buttons options"><button class="danger" onClick=${() => leave(false)}>${!shares ? verb : pool ? "Leave and stop sharing" : "Stop, and end the sharing"}</button>
         ${shares && html`<button id="leave-keep" onClick=${() => leave(true)}>${verb}, but keep sharing</button>`}<button class="plain">Cancel</button></div><//>`}`;

@@ -106,7 +106,7 @@ export function useFollowLinks(live) {
     if (online) for (const id of unended.current) end(id);
   }, [online]);
   const button = !live.me.guest && html`<button class="float share-link" id="share-link" onClick=${() => create(hourS)}>
-      <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 15V3M8 7l4-4 4 4M7 11H5v10h14V11h-2" /></svg>Share for 1 hour<span class="hidden">: create a link to your live location</span></button>
+      <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 15V3M8 7l4-4 4 4M7 11H5v10h14V11h-2" /></svg>Share a 1-hour link<span class="hidden"> to your live location</span></button>
     ${open && html`<${List} live=${live} links=${active} urls=${urls} error=${error} onCreate=${create} onEnd=${end} onClose=${() => setOpen(false)} />`}`;
   return { active, end, button, bar: active.length > 0 && html`<${Bar} live=${live} links=${active} onOpen=${() => setOpen(true)} onEnd=${end} />` };
 }

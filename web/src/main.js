@@ -178,7 +178,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
   const notifications = html`<${NotificationsPrompt} live=${live} push=${push} />`;
   const pushLost = isLost(live.me.user); // this warning precedes the people, because an SOS would be missed
   const messagePrompt = html`<${NotificationsPrompt} live=${live} push=${push} messages />`;
-  const leave = html`<${LeaveButton} live=${live} pin=${pin} linked=${links.active.length > 0} />`;
+  const leave = html`<${LeaveButton} live=${live} pin=${pin} links=${links} />`;
   const usesPlaces = places.offers.length > 0 || places.all?.length > 0;
   const { tabs, more } = sectionsOf(live, { rooms: Boolean(invited) || live.client.rooms.size > 0 || live.roomEnd !== "", places: usesPlaces });
   const waiting = { people: live.discovery.otherRequests.length + introductions.open.length, discover: greetings, rooms: messages, places: places.offers.length };
