@@ -1,6 +1,7 @@
 // What the page knows about strangers besides the SDK's list: their requests, blocks, reports, and why the list is empty.
 import { timeText } from "./days.js";
 import { usesMiles } from "./geo.js";
+import { isTemporary } from "./unsent.js";
 
 /** @import { Events, Stranger, StrangerBlock } from "../../sdk/js/kith.js" */
 /** @import { Live } from "./types.js" */
@@ -35,6 +36,9 @@ export function reasonFor(live) {
   const listed = ["ok", "limit", "lingering", "unavailable", "unconfirmed"].includes(status);
   return { status, cause, advice, listed };
 }
+
+/** The limit on the rate of calls has the same code, but no field, and blocks nobody. @param {any} error */
+const isDailyLimit = (error) => error.code === "too_many" && error.field === "id";
 
 /** @param {{name?: string}} person */
 export const aliasOf = ({ name }) => name || "Anonymous";
@@ -137,6 +141,7 @@ export class Discovery {
 
   /**
    * Blocks and reports a person. Returns false if the daily limit of reports has allowed only the block.
+   * If the server cannot be reached, both wait for it.
    * @param {{id: string, name: string}} person @param {string} reason
    */
   async report({ id, name }, reason) {
@@ -144,15 +149,41 @@ export class Discovery {
     const wasBlocked = this.blocked.has(id) || this.blocks.some((block) => block.id === id) || live.mine.blocked?.has(id);
     const knownByName = live.mine.friends?.has(id) || this.otherRequests.includes(id);
     this.#blocking = undefined;
-    const sent = await live.awake().reportStranger(id, reason).then(() => true, (/** @type {{code?: string, field?: string}} */ error) => {
-      // The limit on the rate of calls has the same code, but no field, and blocks nobody.
-      if (error.code === "too_many" && error.field === "id") return false;
-      throw error;
-    });
+    live.greetings.forgetText(live.greetings.of(id)?.id ?? id);
+    const postpone = () => {
+      live.unsent.add({ kind: "report", id, text: reason, name });
+      live.greetings.show("");
+      if (wasBlocked) return true;
+      if (!knownByName) this.block(id, name);
+      else {
+        live.set({ parting: { user: id, name, hidesInRooms: true } });
+        void live.friend("block", id);
+      }
+      return true;
+    };
+    if (live.link.state !== "open" || live.cutOff) return postpone();
+    let sent = true;
+    try {
+      await live.client.reportStranger(id, reason);
+    } catch (error) {
+      if (isDailyLimit(error)) sent = false;
+      else if (isTemporary(error)) return postpone();
+      else throw error;
+    }
     if (sent) live.emit("say", "Your report is sent, and the person is blocked.");
     if (!wasBlocked) live.set({ parting: { user: knownByName ? id : undefined, name, hidesInRooms: true } });
     await this.#onBlocked(id);
     return sent;
+  }
+
+  /** Sends a report that has waited. @param {string} id @param {string} reason */
+  async reportLate(id, reason) {
+    await this.#live.client.reportStranger(id, reason).catch((/** @type {Error} */ error) => {
+      if (!isDailyLimit(error)) throw error;
+      throw Object.assign(new Error("You can report 20 people a day. Report them tomorrow under Discover, Blocked."), { code: "too_many" });
+    });
+    this.#live.emit("say", "Your report is sent, and the person is blocked.");
+    await this.#onBlocked(id);
   }
 
   /** @param {StrangerBlock} block */

@@ -5,7 +5,7 @@ import { messageOf } from "./api.js";
 /** @import { Live } from "./types.js" */
 /**
  * @typedef {object} Call
- * @property {"reply" | "withdrawal"} kind
+ * @property {"reply" | "report" | "withdrawal"} kind
  * @property {string} id Calls with the same id are made in order.
  * @property {string} text
  * @property {string} [name] The other person.
@@ -50,6 +50,7 @@ export class Unsent {
     const replies = waiting.filter(({ kind }) => kind === "reply").length;
     const parts = [replies > 0 && (replies === 1 ? "1 message" : `${replies} messages`)];
     if (waiting.some(({ kind }) => kind === "withdrawal")) parts.push("the withdrawal of your greetings");
+    for (const { kind, name } of waiting) if (kind === "report") parts.push(`your report about ${name}`);
     return parts.filter(Boolean).join(", ");
   }
 
@@ -102,8 +103,9 @@ export class Unsent {
 
   /** @param {Item} item */
   async #make(item) {
-    const { client, greetings } = this.#live;
+    const { client, discovery, greetings } = this.#live;
     if (item.kind === "withdrawal") return greetings.withdrawUntil(item.before ?? 0);
+    if (item.kind === "report") return discovery.reportLate(item.id, item.text);
     await client.replyToGreeting(item.id, item.text, item.key);
     await greetings.read(); // so that the message does not leave the screen in between
   }

@@ -3,7 +3,7 @@ import { html } from "./html.js";
 
 /** @import { Live } from "./types.js" */
 
-const labels = { reply: "Your message to", withdrawal: "The withdrawal of your greetings" };
+const labels = { reply: "Your message to", report: "Your report about", withdrawal: "The withdrawal of your greetings" };
 
 /** @param {{live: Live}} props */
 export function UnsentBar({ live: { unsent } }) {
