@@ -14,6 +14,7 @@ import { Unconfirmed } from "./unconfirmed.js";
 const hours = [1, 4, 8, 24];
 /** The hours proposed in a pool, which is usually a day's event. */
 const poolHours = 8;
+const mostRemembered = 20;
 const cardBytes = 512;
 const noPool = "\n"; // no pool has this name
 
@@ -30,6 +31,17 @@ function poolsOf(token) {
 
 /** A node of release 0.9 does not list the user's pools, so the token is read too. @param {Live} live */
 export const offeredPools = (live) => [...new Set([...(live.mine.pools ?? []), ...poolsOf(live.me.token), live.discovery.lastPool].filter(Boolean))];
+
+/** @typedef {{pool: string, hours?: string, linger?: boolean}} Terms The pool is "" for the public. */
+
+/** The user's last choices in a pool. @param {Live} live @returns {Terms} */
+const lastTerms = (live, pool = "") => live.personal.get("terms")?.find((/** @type {Terms} */ terms) => terms.pool === pool) ?? { pool };
+
+/** @param {Live} live @param {Terms} terms */
+function rememberTerms({ personal }, terms) {
+  const others = (personal.get("terms") ?? []).filter((/** @type {Terms} */ { pool }) => pool !== terms.pool);
+  personal.set("terms", [...others, terms].slice(-mostRemembered));
+}
 
 /** @param {string} [pool] */
 const audienceOf = (pool) => (pool ? `Members of ${pool}` : "Strangers nearby");
@@ -72,10 +84,13 @@ export function OptInForm({ live, onStart, onClose }) {
   const { text, tags } = cardOf(now);
   const pools = offeredPools(live);
   // A pool's member becomes public only by their own choice, which is "".
-  const [form, setForm] = useState({
-    name: now.name ?? "", text, tags: tags.join(", "), linger: !now.on || Boolean(now.linger),
-    pool: now.on ? now.pool || undefined : live.discovery.lastPool || pools[0], hours: now.on ? "" : String(pools.length > 0 ? poolHours : 1),
+  const [entered, setEntered] = useState({
+    name: now.name ?? "", text, tags: tags.join(", "), linger: now.on ? Boolean(now.linger) : undefined,
+    pool: now.on ? now.pool || undefined : live.discovery.lastPool || pools[0], hours: now.on ? "" : undefined,
   });
+  // What the user has not touched follows the pool.
+  const last = lastTerms(live, entered.pool);
+  const form = { ...entered, linger: entered.linger ?? last.linger ?? true, hours: entered.hours ?? last.hours ?? String(pools.length > 0 ? poolHours : 1) };
   const { busy, error, run } = useRequest();
   const alert = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => void (error && alert.current?.scrollIntoView({ block: "nearest" })), [error]);
@@ -83,7 +98,7 @@ export function OptInForm({ live, onStart, onClose }) {
   const undecided = forbidden && form.pool === undefined;
   const until = form.hours ? live.now() + Number(form.hours) * 3_600_000 : (now.until ?? 0);
   /** @param {"name" | "text" | "tags" | "pool" | "hours"} field */
-  const bind = (field, event = "onInput") => ({ id: `strangers-${field}`, value: form[field], [event]: (/** @type {FieldEvent} */ e) => setForm({ ...form, [field]: e.currentTarget.value }) });
+  const bind = (field, event = "onInput") => ({ id: `strangers-${field}`, value: form[field], [event]: (/** @type {FieldEvent} */ e) => setEntered({ ...entered, [field]: e.currentTarget.value }) });
   /** @param {Event} e */
   const submit = (e) => {
     e.preventDefault();
@@ -102,6 +117,7 @@ export function OptInForm({ live, onStart, onClose }) {
         setForbidden(true);
         throw new Error("Your sign-in does not include this group. Sign in again, or choose who else can see you.");
       });
+      rememberTerms(live, { pool: last.pool, hours: form.hours || last.hours, linger });
       onClose();
     });
   };
@@ -121,7 +137,7 @@ export function OptInForm({ live, onStart, onClose }) {
           ${hours.map((n) => html`<option value=${n}>For ${n === 1 ? "1 hour" : `${n} hours`}</option>`)}</select></div>
       ${!mustChoose && pools.length > 0 && group}
       <label class="switch"><span class="who"><span class="name">Stay listed when I close this page</span></span>
-        <input type="checkbox" role="switch" id="strangers-linger" checked=${form.linger} onChange=${() => setForm({ ...form, linger: !form.linger })} /><span class="track" aria-hidden="true"></span></label>
+        <input type="checkbox" role="switch" id="strangers-linger" checked=${form.linger} onChange=${() => setEntered({ ...entered, linger: !form.linger })} /><span class="track" aria-hidden="true"></span></label>
       <p class="sub">Only people who have turned on Discover see you, and they get a rough distance, never your position. They can recognize an alias or text that you reuse.</p>
     </details>
     <p class="terms" id="strangers-terms">${disclosure(live, { ...form, until })} ${friendsToo && "Friends you share with see your location too. "}${retentionText(live)}</p>
