@@ -4,6 +4,7 @@ import { randomName } from "../../sdk/js/device.js";
 import { useRequest } from "./controls.js";
 import { timeText } from "./days.js";
 import { html } from "./html.js";
+import { limitOf } from "./limit.js";
 import { markRead, unread } from "./unread.js";
 
 /** @import { AskRoom, FieldEvent, Live } from "./types.js" */
@@ -33,12 +34,14 @@ export function Chat({ live, room, ask }) {
     });
   };
   const messages = room.messages.filter((m) => m.text);
+  const limit = limitOf(text, 1000);
   return html`<div class="room-log" ref=${log} role="log" aria-label="Messages" tabindex="0">
       ${messages.length === 0 && html`<p class="sub">No messages yet.</p>`}
       <ol id="room-said">${messages.map((m) => html`<li key=${m.n} class=${m === firstNew ? "first-new" : ""}>
         <p><b><bdi>${m.name || (room.peers.get(m.user) ?? room.absent.get(m.user))?.name || live.nameOf(m.user)}</bdi></b>${m.user.startsWith("#") && html` <span class="room-app">app</span>`} <bdi>${m.text}</bdi></p>
         <time class="sub" datetime=${new Date(m.ts).toISOString()}>${timeText(m.ts, live.now())}</time></li>`)}</ol>
     </div>
-    <form class="inline inset" onSubmit=${send}><input id="room-text" aria-label="Message to the room" maxlength="1000" autocomplete="off" enterkeyhint="send" value=${text}
+    ${limit.counter && html`<div class="inset">${limit.counter}</div>`}
+    <form class="inline inset" onSubmit=${send}><input id="room-text" aria-label="Message to the room" ref=${limit.ref} autocomplete="off" enterkeyhint="send" value=${text}
       onInput=${(/** @type {FieldEvent} */ e) => setText(e.currentTarget.value)} /><button class="primary">Send</button></form>`;
 }

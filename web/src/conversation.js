@@ -5,6 +5,7 @@ import { partnerOf } from "./conversations.js";
 import { timeText } from "./days.js";
 import { aliasOf } from "./discovery.js";
 import { html } from "./html.js";
+import { limitOf } from "./limit.js";
 import { MatchShare, matchTerms } from "./match.js";
 import { EndFriendship } from "./sharing.js";
 import { About, Protect, Waiting, ages } from "./stranger.js";
@@ -14,8 +15,9 @@ import { About, Protect, Waiting, ages } from "./stranger.js";
 /** @import { FieldEvent, Live } from "./types.js" */
 /** @typedef {{live: Live, greeting: Shown}} Props */
 
-/** The server's limit. */
+/** The server's limits. */
 const mostMessages = 50;
+const mostCharacters = 280;
 
 /**
  * Calls `show` with the greeting of a notification that the user has pressed. The service worker names it
@@ -113,6 +115,7 @@ function Messages({ live, greeting, name }) {
 /** @param {{live: Live, id: string, to: string, label: string, placeholder: string, onSend: () => Promise<unknown>}} props `to` is the id of the draft */
 function Composer({ live: { greetings }, id, to, label, placeholder, onSend }) {
   const text = greetings.draft(to);
+  const limit = limitOf(text, mostCharacters);
   const [, redraw] = useState({});
   /** @param {FieldEvent} e */
   const edit = (e) => {
@@ -127,8 +130,8 @@ function Composer({ live: { greetings }, id, to, label, placeholder, onSend }) {
     if (!busy) run(onSend);
   };
   // A press of Send leaves the focus in the field, so that the keyboard stays open.
-  return html`<form class="composer" onSubmit=${submit}><p class="wrong" role="alert">${error}</p>
-    <div class="inline"><input id=${id} aria-label=${label} placeholder=${placeholder} maxlength="280" autocomplete="off" enterkeyhint="send"
+  return html`<form class="composer" onSubmit=${submit}><p class="wrong" role="alert">${error}</p>${limit.counter}
+    <div class="inline"><input id=${id} aria-label=${label} placeholder=${placeholder} ref=${limit.ref} autocomplete="off" enterkeyhint="send"
       value=${text} onInput=${edit} />
       <button class="primary" aria-busy=${busy} onMouseDown=${(/** @type {Event} */ e) => e.preventDefault()}>${busy ? "Sending…" : "Send"}</button></div></form>`;
 }

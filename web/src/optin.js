@@ -5,6 +5,7 @@ import { aliasOf, cardOf, reasonFor } from "./discovery.js";
 import { Avatar } from "./friends.js";
 import { longUnit } from "./geo.js";
 import { html } from "./html.js";
+import { limitOf } from "./limit.js";
 import { retentionText } from "./retention.js";
 import { Unconfirmed } from "./unconfirmed.js";
 
@@ -121,14 +122,15 @@ export function OptInForm({ live, onStart, onClose }) {
       onClose();
     });
   };
+  const limits = { name: limitOf(form.name, 64), text: limitOf(form.text, 280) };
   const mustChoose = pools.length > 1 || forbidden;
   const group = html`<div class="field"><label for="strangers-pool">Who can see you</label>
     <select ...${bind("pool", "onChange")} value=${undecided ? noPool : (form.pool ?? "")}>${undecided && html`<option value=${noPool} disabled>Choose…</option>`}
       ${pools.map((pool) => html`<option value=${pool}>Only ${pool}</option>`)}<option value="">Everyone nearby</option></select></div>`;
   const friendsToo = !now.on && Boolean(live.mine.friends?.size) && !live.ghost;
   return html`<form class="optin inset" id="strangers-form" onSubmit=${submit}>
-    <div class="field"><label for="strangers-name">Alias <span class="sub">shown instead of your name</span></label><input maxlength="64" autocomplete="off" enterkeyhint="go" ...${bind("name")} /></div>
-    <div class="field"><label for="strangers-text">About you <span class="sub">optional</span></label><input maxlength="280" autocomplete="off" placeholder="What brings you here?" ...${bind("text")} /></div>
+    <div class="field"><label for="strangers-name">Alias <span class="sub">shown instead of your name</span></label><input ref=${limits.name.ref} autocomplete="off" enterkeyhint="go" ...${bind("name")} />${limits.name.counter}</div>
+    <div class="field"><label for="strangers-text">About you <span class="sub">optional</span></label><input ref=${limits.text.ref} autocomplete="off" placeholder="What brings you here?" ...${bind("text")} />${limits.text.counter}</div>
     <div class="field"><label for="strangers-tags">Interests <span class="sub">optional</span></label><input autocomplete="off" autocapitalize="none" placeholder="chess, hiking" ...${bind("tags")} /></div>
     ${mustChoose && group}
     <details id="strangers-options" open=${now.on}><summary>Duration and privacy</summary>

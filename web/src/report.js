@@ -2,6 +2,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { refocusAfter, useRequest } from "./controls.js";
 import { html } from "./html.js";
+import { limitOf } from "./limit.js";
 
 /** @import { FieldEvent, Live } from "./types.js" */
 
@@ -18,6 +19,7 @@ export function ReportButton({ live, id, name }) {
 export function ReportDialog({ live, person: { id, name } }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const [reason, setReason] = useState("");
+  const length = limitOf(reason, 500);
   const [limited, setLimited] = useState(false);
   const { busy, error, run } = useRequest();
   useLayoutEffect(() => dialog.current?.showModal(), []);
@@ -43,7 +45,7 @@ export function ReportDialog({ live, person: { id, name } }) {
   return html`<dialog ref=${dialog} aria-label=${`Report ${name}`} onClose=${onClose}><form onSubmit=${submit}>
     <h2>Report <bdi>${name}</bdi>?</h2><p>This blocks them, and tells the operator of this service who you both are and what you wrote to each other.</p>
     <div class="field"><label for="report-reason">What happened?</label>
-      <input id="report-reason" required maxlength="500" autocomplete="off" value=${reason} onInput=${(/** @type {FieldEvent} */ e) => setReason(e.currentTarget.value)} /></div>
+      <input id="report-reason" required ref=${length.ref} autocomplete="off" value=${reason} onInput=${(/** @type {FieldEvent} */ e) => setReason(e.currentTarget.value)} />${length.counter}</div>
     <p class="wrong" role="alert">${error}</p>
     <div class="buttons"><button type="button" onClick=${close}>Cancel</button><button class="danger" disabled=${busy}>Report and block</button></div>
   </form></dialog>`;
