@@ -46,7 +46,7 @@ export function LeaveButton({ live, pin, links }) {
   };
   return html`<button class="plain leave" onClick=${() => (shares || answered.length > 0 ? setAsking(true) : leave(false))}>${verb}<span class="hidden"> ${what}</span></button>
     ${asking && html`<${Dialog} label=${`${verb} ${what}?`} onClose=${() => setAsking(false)}>
-      ${lasting.length > 0 && html`<p>You also share your location with <bdi>${namesOf(live, lasting)}</bdi>. You stay friends either way.</p>`}
+      ${lasting.length > 0 && html`<p>You also share your location with <bdi>${namesOf(live, lasting)}</bdi>. You stay friends either way. A share without a time limit lasts until you stop it.</p>`}
       ${active.length > 0 && html`<p>Anyone who has ${active.length > 1 ? `one of your ${active.length} live links` : "your live link"} sees your name and location
         ${" "}until ${live.discovery.clock(Math.max(...active.map(({ until }) => until)))}, unless you stop sharing.</p>`}
       ${answered.length > 0 && html`<p>Leaving withdraws the greetings that nobody has accepted, and ends your conversation with <bdi>${answered.map(aliasOf).join(", ")}</bdi>.</p>`}

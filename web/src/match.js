@@ -49,12 +49,14 @@ export function MatchShare({ live, user, onLocate }) {
   else if (ended) state = "You share no location with them, and cannot see theirs.";
   else if (until && afterStop) state = `What you share with them stays as it is if you ${stopText(live)}.`;
   else if (until) state = ending(live, { mode, until, then });
+  const offersEndlessArea = ended && !optInEnd(live, user);
+  const endless = ends ? "“Keep sharing” has no end time." : offersEndlessArea && "“Share my area” has no end time.";
   /** The pressed button disappears. @param {() => Promise<void>} share */
   const press = (share) => (/** @type {{currentTarget: HTMLElement}} */ e) => {
     e.currentTarget.closest("li, section")?.querySelector("button")?.focus({ preventScroll: true });
     void share();
   };
-  return html`<div class="match"><p class="sub" role="status">${state}</p>
+  return html`<div class="match"><p class="sub" role="status">${state} ${endless}</p>
     ${onLocate && html`<${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ message) => message.user === user} />`}
     <div class="buttons">${onLocate && html`<button id="locate" onClick=${onLocate}>Map</button>`}
       ${ends && html`<button onClick=${press(() => live.share(user, mode))}>Keep sharing</button>`}
@@ -92,7 +94,7 @@ export function LastingMatchesBar({ live }) {
     setPhase("quiet");
   };
   return html`<div class="bar warning" id="matches-on"><span class="who">
-      <span role="alert">Discover is off, but you still share your location with <bdi>${names}</bdi>.</span>
+      <span role="alert">Discover is off, but you still share your location with <bdi>${names}</bdi>. A share without a time limit lasts until you stop it.</span>
       ${config.lastKnown > 0 && html`<span>If you stop, they keep your last location for a time, unless you remove them as a friend.</span>`}
       <${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ { user = "" }) => users.includes(user)} /></span>
     <button class="plain" id="matches-end" onClick=${end}>Stop sharing</button>
