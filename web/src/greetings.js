@@ -92,6 +92,12 @@ export class Greetings {
     this.#live.emit("change");
   }
 
+  /** Opens a greeting or a listed stranger by id, or else closes the view. @param {string} id */
+  restore(id) {
+    const stranger = this.#live.client.strangers.near.find((one) => one.id === id);
+    this.show(this.all.some((one) => one.id === id) ? id : (stranger ?? ""));
+  }
+
   /**
    * What the view shows, if it is open. A stranger stays after leaving the list, so that nobody escapes a block or a report.
    * @returns {{key: string, greeting?: Shown, stranger?: Stranger} | undefined}

@@ -21,6 +21,7 @@ import { KithMap } from "./map.js";
 import { LastingMatchesBar } from "./match.js";
 import { Another, Me } from "./me.js";
 import { MyPlaces, reveal, usePlaces } from "./myplaces.js";
+import { useNavigation, wasInDiscover } from "./navigation.js";
 import { Nodes } from "./nodes.js";
 import { NotificationsPrompt, NotificationWarnings, usePush } from "./notifications.js";
 import { Offers } from "./offers.js";
@@ -70,10 +71,11 @@ const root = document.getElementById("app");
 function Page({ town, offered, onSwitch, onErased, invited }) {
   const { live, pin, said } = town;
   const [, redraw] = useState(0);
-  const [chosenTab, chooseTab] = useState(invited || live.me.guest ? "rooms" : ""); // "" until the user chooses one
+  const [chosenTab, chooseTab] = useState(invited || live.me.guest ? "rooms" : wasInDiscover(live) ? "discover" : ""); // "" until the user chooses one
   const tab = chosenTab || "people";
   const [selected, setSelected] = useState("");
-  const [listSheet, setListSheet] = useState("half");
+  const [listSheet, setListSheet] = useState(tab === "discover" ? "tall" : "half");
+  useNavigation(live, tab);
   const conversation = live.greetings.open;
   const sheet = conversation ? "tall" : listSheet;
   // A conversation fills the sheet, so it closes when the user turns to a tab or to the map.
@@ -150,7 +152,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
     live.greetings.show(id);
   });
   const loaded = Boolean(live.mine.friends);
-  useLayoutEffect(() => void (!chosenTab && landsOnDiscover(live) && openTab("discover")), [loaded]);
+  useLayoutEffect(() => void (!chosenTab && !conversation && landsOnDiscover(live) && openTab("discover")), [loaded]);
   useEffect(() => void (invited && setTab("rooms")), [invited]);
   useEffect(() => {
     shown.current = new KithMap(element.current, town, () => ({ ...cover(panel.current), top: coveredBySOS() }), select);
