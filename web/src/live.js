@@ -29,6 +29,8 @@ const trailMs = 1000;
 /** Who came is shown as new for so long, ms. */
 const freshMs = 1600;
 
+const precisions = ["none", "area", "exact"];
+
 const roomEnds = { kicked: "The owner removed you from the room.", closed: "The owner ended the room.", ended: "The room has ended.", too_many: "The room is full." };
 const roomFull = "One of your rooms is full. You will enter it when someone leaves or goes offline.";
 
@@ -65,7 +67,7 @@ export class Live {
       if (!document.hidden) this.lookAgain();
     };
     document.addEventListener("visibilitychange", this.onVisibility);
-    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set(), signedIn: new Set() };
+    this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set(), signedIn: new Set(), widened: new Set() };
     this.discovery = new Discovery(this);
     this.greetings = new Greetings(this);
     this.unsent = new Unsent(this);
@@ -404,6 +406,7 @@ export class Live {
     const told = new Promise((resolve) => (off = client.on("me", resolve)));
     try {
       await client.share(share);
+      if (was && precisions.indexOf(mode) > precisions.indexOf(was.mode)) this.emit("widened");
       await Promise.race([told, new Promise((wake) => setTimeout(wake, tellMs))]); // until then the old one would be drawn
     } catch (e) {
       this.choices.report(e);
