@@ -77,7 +77,7 @@ export function Conversation({ live, greeting, stranger, notify, onLocate }) {
   const title = useView(close);
   useEffect(() => void (greeting && !document.hidden && greetings.markRead(greeting)));
   const person = /** @type {Shown | Stranger} */ (greeting ?? stranger);
-  const { friend, ended, name, note, avatar } = partnerOf(live, greeting ?? { name: person.name ?? "", sent: false });
+  const { friend, ended, name, note, avatar } = partnerOf(live, greeting ?? { id: person.id, name: person.name ?? "", sent: false });
   const awaitsMe = greeting && !greeting.user && !greeting.sent;
   const awaitsThem = greeting && !greeting.user && greeting.sent;
   return html`<section class="body conversation" id="conversation" aria-labelledby="conversation-title">
@@ -168,7 +168,7 @@ function Accept({ live, greeting }) {
       throw error.code === "conflict" ? new Error("This greeting can no longer be accepted.") : error;
     });
   });
-  return html`<div class="card"><p class="sub">${canReply && "Replying shares nothing more. "}If you accept, ${matchTerms(live, greeting)}</p>
+  return html`<div class="card"><p class="sub">${canReply && "You can reply below without accepting, which shares nothing more. "}If you accept, ${matchTerms(live, greeting)}</p>
     <p class="wrong" role="alert">${error}</p>
     <button class="primary wide accept" disabled=${busy} onClick=${accept}>Accept</button></div>`;
 }

@@ -3,7 +3,7 @@ import { useRef, useState } from "preact/hooks";
 import { aliasOf } from "./discovery.js";
 import { Avatar } from "./friends.js";
 import { html } from "./html.js";
-import { Draft, Waiting } from "./stranger.js";
+import { AliasAvatar, Draft, Waiting } from "./stranger.js";
 
 /** @import { Shown } from "./greetings.js" */
 /** @import { Live } from "./types.js" */
@@ -13,7 +13,7 @@ const firstRows = 4;
 
 /**
  * The other person of a greeting. A match has the name and the colour that People and the map show.
- * @param {Live} live @param {Pick<Shown, "name" | "user" | "sent">} greeting
+ * @param {Live} live @param {Pick<Shown, "id" | "name" | "user" | "sent">} greeting
  */
 export function partnerOf(live, greeting) {
   const { user, sent } = greeting;
@@ -22,7 +22,7 @@ export function partnerOf(live, greeting) {
   if (user && friends?.has(user)) return { friend: user, name: live.nameOf(user), note: `met as ${alias}`, avatar: html`<${Avatar} live=${live} user=${user} />` };
   const ended = Boolean(user && friends);
   const note = ended ? "ended" : user ? "accepted" : sent ? "you greeted" : "greets you";
-  return { ended, name: alias, note, avatar: html`<${Avatar} user=${alias} away=${ended} />` };
+  return { ended, name: alias, note, avatar: html`<${AliasAvatar} live=${live} person=${greeting} away=${ended} />` };
 }
 
 /** @param {{live: Live}} props */

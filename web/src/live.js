@@ -38,6 +38,7 @@ export class Live {
   constructor(me) {
     this.me = me;
     this.personal = new Personal(me.user);
+    this.savedNames = new Map(this.personal.get("names")); // of those in waiting choices, for a page that starts offline
     this.link = { state: "idle", code: 0, reason: "", retryAt: 0, last: null, failing: false };
     this.wasOpen = false;
     this.node = "";
@@ -92,7 +93,7 @@ export class Live {
       client.on("connected", (c) => this.onConnected(c)),
       client.on("self", (position) => this.emit("self", position)),
       client.on("pending", (n) => this.set({ pending: n })),
-      client.on("choices", () => this.choices.onChange()),
+      client.on("choices", () => (this.saveNames(), this.choices.onChange())),
       client.on("choice", (outcome) => (this.choices.onOutcome(outcome), this.emit("choice", outcome))),
       client.on("error", (e) => this.onError(e)),
       client.on("request", (r) => this.discovery.onRequest(r) || this.onRequest(r.user)),
@@ -216,7 +217,13 @@ export class Live {
   }
 
   nameOf(user) {
-    return this.look(user).name;
+    return (!this.mine.friends && this.savedNames.get(user)) || this.look(user).name;
+  }
+
+  saveNames() {
+    if (!this.mine.friends) return;
+    const users = this.choices.waiting.flatMap(({ message }) => message.user ?? []);
+    this.personal.set("names", users.map((user) => [user, this.nameOf(user)]));
   }
 
   /** How I am shown. */
@@ -266,7 +273,11 @@ export class Live {
   }
 
   // No message tells of a new friend whether they are online.
-  onMe({ friends }) {
+  onMe({ friends, name }) {
+    if (friends && this.me.kept) {
+      this.me.name = name || this.me.user;
+      this.personal.set("name", name);
+    }
     if (friends && [...friends.values()].some((f) => f.state === undefined)) this.lookAround();
     this.emit("change");
   }

@@ -182,7 +182,9 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
   const messagePrompt = html`<${NotificationsPrompt} live=${live} push=${push} messages />`;
   const leave = html`<${LeaveButton} live=${live} pin=${pin} links=${links} />`;
   const usesPlaces = places.offers.length > 0 || places.all?.length > 0;
-  const { tabs, more } = sectionsOf(live, { rooms: Boolean(invited) || live.client.rooms.size > 0 || live.roomEnd !== "", places: usesPlaces });
+  const sections = sectionsOf(live, { rooms: Boolean(invited) || live.client.rooms.size > 0 || live.roomEnd !== "", places: usesPlaces });
+  useEffect(() => void (loaded && live.personal.set("sections", sections)), [loaded, JSON.stringify(sections)]);
+  const { tabs, more } = (!loaded && live.personal.get("sections")) || sections; // a page that starts offline keeps its tabs
   const waiting = { people: live.discovery.otherRequests.length + introductions.open.length, discover: greetings, rooms: messages, places: places.offers.length };
   const shownTab = tabs.some(([id]) => id === tab) ? tab : "me"; // the other sections are opened from there
   // The people come with what the question must disclose, and decide whether Discover asks it instead.

@@ -56,7 +56,7 @@ export function MatchShare({ live, user, onLocate }) {
     e.currentTarget.closest("li, section")?.querySelector("button")?.focus({ preventScroll: true });
     void share();
   };
-  return html`<div class="match"><p class="sub" role="status">${state} ${endless}</p>
+  return html`<div class="match"><p class="sub" role="status">${state} ${endless} ${onLocate && mode === "area" && "Exact sharing is under People."}</p>
     ${onLocate && html`<${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ message) => message.user === user} />`}
     <div class="buttons">${onLocate && html`<button id="locate" onClick=${onLocate}>Map</button>`}
       ${ends && html`<button onClick=${press(() => live.share(user, mode))}>Keep sharing</button>`}

@@ -20,7 +20,7 @@ const firstMs = 4000;
 export const reasons = {
   away: "is no longer nearby",
   stale: "has stopped sending location updates",
-  offline: "went offline",
+  offline: "is no longer visible", // also the reason for a friend who has stopped sharing
   unfriended: "is no longer your friend",
 };
 

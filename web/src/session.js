@@ -1,6 +1,7 @@
 // The sign-in that all tabs share and that survives a browser restart: the key from an invite,
 // or a pasted token that the user chose to keep.
 import { APIError, call } from "./api.js";
+import { Personal } from "./personal.js";
 import { load, save } from "./saved.js";
 
 /** @typedef {{user: string, name: string, token: string, at: null, kept: true}} Session */
@@ -14,7 +15,7 @@ export const isKey = (token) => typeof token === "string" && token.startsWith("k
 /** @param {string} user @param {string} token @returns {Session} */
 export function keep(user, token) {
   save(entry, { user, token });
-  return { user, name: user, token, at: null, kept: true };
+  return { user, name: new Personal(user).get("name") || user, token, at: null, kept: true };
 }
 
 /** Returns the invite in the address, or null. It stays there until it is used, for a reload and a chat app's "Open in browser". */

@@ -71,9 +71,10 @@ function hiddenText(live, [first, ...others]) {
 
 /** What an SOS does that ends no hide. @param {Live} live */
 function effectText(live) {
+  const others = live.client.strangers.on ? " Other people in Discover are not alerted." : "";
   if (live.mine.friends?.size === 0) return html`<b>No friend will be told,</b> because you have none here yet.`;
   if (isAlone(live)) return html`<b>No friend will be told,</b> because you share your location with none. To reach one, share with them under People.`;
-  return "The friends you share with are alerted at any distance, and see your location as precisely as you share it, until you end the SOS.";
+  return "The friends you share with are alerted at any distance, and see your location as precisely as you share it, until you end the SOS." + others;
 }
 
 /** @param {{live: Live, map: KithMap, sos: Sender, onShow: (at: Position) => void}} props */

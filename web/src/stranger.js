@@ -18,10 +18,22 @@ export function About({ person }) {
     ${tags.length > 0 && html`<span class="tags">${tags.map((tag) => html`<bdi>${tag}</bdi>`)}</span>`}`;
 }
 
-/** The avatar's colour follows the alias, so that it says nothing about the account. @param {{live: Live, stranger: Stranger}} props */
+/**
+ * The colour follows the alias, or among namesakes the id that only this user has, so it says nothing about the account.
+ * @param {{live: Live, person: {id?: string, name?: string}, away?: boolean}} props
+ */
+export function AliasAvatar({ live, person, away }) {
+  const name = aliasOf(person);
+  /** @param {readonly {name?: string}[]} people */
+  const repeats = (people) => people.filter((other) => aliasOf(other) === name).length > 1;
+  const hasNamesake = repeats(live.client.strangers.near) || repeats(live.greetings.all);
+  return html`<${Avatar} user=${hasNamesake ? person.id : name} card=${{ name }} away=${away} />`;
+}
+
+/** @param {{live: Live, stranger: Stranger}} props */
 export function StrangerRow({ live, stranger }) {
   return html`<li class="row stranger"><button class="row-head" onClick=${() => live.greetings.show(stranger)}>
-    <${Avatar} user=${aliasOf(stranger)} />
+    <${AliasAvatar} live=${live} person=${stranger} />
     <span class="who"><span class="title"><bdi class="name">${aliasOf(stranger)}</bdi><span class="sub">${ages[stranger.seen]}</span></span>
       <${About} person=${stranger} /><${Draft} live=${live} id=${stranger.id} /><${Waiting} live=${live} id=${stranger.id} /></span></button></li>`;
 }

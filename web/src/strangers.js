@@ -26,7 +26,7 @@ export function Discover({ live, pin, leave, notify }) {
   const { strangers } = live.client;
   const [editing, setEditing] = useState(false);
   const [location, setLocation] = useState({ asking: false, error: "" });
-  if (!live.mine.friends) return html`<p class="hint" role="status">Loading…</p>`;
+  if (!live.mine.friends) return html`<p class="hint" role="status">${live.link.last ? "Discover appears once the server can be reached." : "Loading…"}</p>`;
   const form = !strangers.on || editing;
   const ok = reasonFor(live).status === "ok";
   const close = () => {
