@@ -1,7 +1,6 @@
 package user
 
 import (
-	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
@@ -26,7 +25,7 @@ func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *acto
 		return t.ownPosition(sent)
 	}
 	t.sync()
-	if sharesAnyArea(loaded) { // jumps must be judged by cells (P6), before loaded sets the real share
+	if sharesArea(loaded) { // jumps must be judged by cells (P6), before loaded sets the real share
 		s.all = presence.Area
 	}
 	for _, b := range reports {
@@ -37,11 +36,4 @@ func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *acto
 		step(now, &actors.TakeLead{Device: sender, SOS: true})
 	}
 	return t.ownPosition(sent)
-}
-
-func sharesAnyArea(loaded *actors.FriendsLoaded) bool {
-	isArea := func(share presence.Share) bool {
-		return share.Mode == presence.Area || share.Until != 0 && share.Then == presence.Area
-	}
-	return isArea(loaded.All) || slices.ContainsFunc(loaded.Friends, func(f presence.Friendship) bool { return isArea(f.Mine) })
 }

@@ -96,16 +96,19 @@ func (s *Set) sightedAt(c *Context, i int) geo.Point {
 	return geo.Point{}
 }
 
+// unmeasured is Device.pause while Device.reported is not known to be the time of the last report.
+const unmeasured = -1
+
 // learnInterval learns how often d reports by itself. One long pause may be a tunnel, so the
 // shorter of two in a row counts. It is forgotten over a day, since a device reports more often
 // while it travels. Over HTTP the first pause counts too, because no connection keeps
 // the user present until there is a second.
 func (d *Device) learnInterval(now, every presence.Millis, overHTTP bool) {
 	pause := int32(0)
-	if d.reported != 0 {
+	if d.reported != 0 && d.pause != unmeasured {
 		pause = int32(min(max(now-d.reported, 0), presence.LongestLasts))
 	}
-	usual := min(pause, d.pause)
+	usual := min(pause, max(d.pause, 0))
 	if overHTTP && d.every == 0 {
 		usual = pause
 	}
