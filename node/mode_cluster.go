@@ -118,6 +118,7 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	m.others.Changes.Store(routing.NewChanges(n.common.changes.Applied))
 	n.changes.Serve(m.others.Peers)
 	n.views.Serve(m.others.Peers)
+	n.tokens.Join(m.others.Peers, m.others.Members.View)
 	m.router = routing.Open(routing.Config{
 		Name: n.cfg.Node.Name, Grace: n.cfg.Presence.OfflineGrace, Rebalance: n.cfg.Cluster.Rebalance, DrainWithin: n.cfg.Node.DrainWithin,
 		MovesPerS: n.cfg.Cluster.MovesPerS, Now: n.now, Log: n.log,

@@ -31,6 +31,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/alerts"
 	"github.com/kith-nearby/kith/node/internal/app"
 	"github.com/kith-nearby/kith/node/internal/audit"
+	"github.com/kith-nearby/kith/node/internal/auth"
 	"github.com/kith-nearby/kith/node/internal/changes"
 	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/node/internal/durablestore"
@@ -134,6 +135,7 @@ type Node struct {
 	stats     *admin.Stats
 	stored    *actoradmin.Service
 	auth      *edge.Auth
+	tokens    *auth.Monitor
 	ready     *status.Readiness
 	common    *Common
 	site      pages.Site

@@ -10,13 +10,13 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/node/internal/https"
+	"github.com/kith-nearby/kith/node/internal/status"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -53,6 +53,7 @@ func (n *Node) parts() []part {
 		n.bounded("the public port", n.bind(&n.public, n.cfg.Node.Listen)),
 		n.openHTTPS,
 		n.bounded("the registry entry", n.mode.openInstance),
+		func(ctx context.Context) (closer, error) { return stopping(n.tokens.Start(ctx)), nil },
 		n.openHandlers,
 		n.openApp,
 		n.bounded("forwarding to moved actors", func(context.Context) (closer, error) { return n.flushing(func() {}, n.app.Linger), nil }),
@@ -155,16 +156,7 @@ func (n *Node) serve(l *listener) {
 }
 
 func (n *Node) openHub(context.Context) (closer, error) {
-	n.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), database.DiskMetrics(&n.cfg),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "kith_log_dropped_total", Help: "Log lines dropped because the output was blocked.",
-		}, func() float64 {
-			if n.opt.Dropped == nil {
-				return 0
-			}
-			return float64(n.opt.Dropped())
-		}))
+	n.metrics.MustRegister(append(status.ProcessMetrics(n.opt.Dropped), database.DiskMetrics(&n.cfg))...)
 	c := socket.DefaultSocketConfig()
 	c.Node = func() string { return n.Instance().String() }
 	c.Origins = n.origins()

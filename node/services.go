@@ -68,6 +68,8 @@ func (n *Node) openAccounts(context.Context) (_ closer, err error) {
 		return nil, err
 	}
 	n.auth = n.auth.WithStoredUsers(auth.Stored(n.store))
+	n.tokens = auth.NewMonitor(n.auth, &n.cfg, n.now)
+	n.ready.Work.Tokens = n.tokens
 	n.views.Refusals, n.views.Holds = edge.RefusalsOf(n.auth), &n.holds
 	return n.writing(n.accounts.Metrics(), n.accounts.Flush, func(ctx context.Context) { n.accounts.Keep(ctx, n.log) }), nil
 }

@@ -72,7 +72,7 @@ type Auth struct {
 	parser           *jwt.Parser
 	algorithms       []string
 	refusals         *Refusals
-	provider         *providerKeys                // nil = no JWKS URL
+	provider         *ProviderKeys                // nil = no JWKS URL
 	stored           func(presence.PublicID) bool // see WithStoredUsers; may be nil
 }
 
@@ -94,7 +94,7 @@ func NewAuth(cfg AuthConfig) (*Auth, error) {
 	}
 	if cfg.JWKSURL != "" {
 		a.algorithms = append(a.algorithms, providerAlgorithms()...)
-		a.provider = &providerKeys{url: cfg.JWKSURL, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))}
+		a.provider = &ProviderKeys{url: cfg.JWKSURL, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))}
 		if cfg.Audience == "" || cfg.Issuer == "" {
 			faults = append(faults, errors.New("auth.jwks_url requires auth.audience and auth.issuer"))
 		}

@@ -27,12 +27,13 @@ var errKeyPending = &tokenError{sentence: "the token's signing key is not known 
 
 var errNoKey = errors.New("no key for the token")
 
-// providerKeys caches an identity provider's JSON Web Key Set. Fetches happen on demand, in
-// the calling goroutine. Cached keys stay in use while the provider is down.
-type providerKeys struct {
-	url    string
-	log    *slog.Logger
-	cached atomic.Pointer[fetchedKeys]
+// ProviderKeys caches an identity provider's JSON Web Key Set. Fetches happen in the calling
+// goroutine. Cached keys stay in use while the provider is down.
+type ProviderKeys struct {
+	url     string
+	log     *slog.Logger
+	cached  atomic.Pointer[fetchedKeys]
+	failing atomic.Bool // the last fetch failed
 
 	fetching sync.Mutex
 	tried    time.Time // guarded by fetching
@@ -45,7 +46,7 @@ type fetchedKeys struct {
 }
 
 // key returns the public keys that may verify a token.
-func (p *providerKeys) key(token *jwt.Token, now time.Time) (any, error) {
+func (p *ProviderKeys) key(token *jwt.Token, now time.Time) (any, error) {
 	fresh := false
 	if set := p.cached.Load(); set != nil && now.Sub(set.fetched).Abs() >= JwksMaxAge && p.fetching.TryLock() {
 		fresh = p.refresh(now)
@@ -70,7 +71,7 @@ func (p *providerKeys) key(token *jwt.Token, now time.Time) (any, error) {
 
 // lookUp also reports whether the cached set knows the token's key. Without a matching kid,
 // only the signature can tell.
-func (p *providerKeys) lookUp(token *jwt.Token, kid string) (keys jwt.VerificationKeySet, known bool) {
+func (p *ProviderKeys) lookUp(token *jwt.Token, kid string) (keys jwt.VerificationKeySet, known bool) {
 	set := p.cached.Load()
 	if set == nil {
 		return keys, false
@@ -83,13 +84,21 @@ func (p *providerKeys) lookUp(token *jwt.Token, kid string) (keys jwt.Verificati
 }
 
 // refresh reports whether it replaced the cached keys.
-func (p *providerKeys) refresh(now time.Time) bool {
+func (p *ProviderKeys) refresh(now time.Time) bool {
 	if now.Sub(p.tried).Abs() < JwksInterval {
 		return false
 	}
 	p.tried = now
-	set, err := FetchKeySet(context.Background(), p.url)
-	if err != nil {
+	return p.fetch(context.Background(), now)
+}
+
+// fetch reports whether it replaced the cached keys. p.fetching is held.
+func (p *ProviderKeys) fetch(ctx context.Context, now time.Time) bool {
+	set, err := FetchKeySet(ctx, p.url)
+	if ctx.Err() != nil {
+		return false
+	}
+	if p.failing.Store(err != nil); err != nil {
 		p.log.Warn("cannot fetch signing keys; check auth.jwks_url and the identity provider", "cached", p.cached.Load() != nil, "err", err)
 		return false
 	}
@@ -98,8 +107,41 @@ func (p *providerKeys) refresh(now time.Time) bool {
 	return true
 }
 
+// ProviderKeysOf returns the key cache of an Auth, or nil if it has no identity provider.
+func ProviderKeysOf(a *Auth) *ProviderKeys { return a.provider }
+
+// Fetch fetches the keys now. It does not postpone the fetch that an unknown key causes.
+func (p *ProviderKeys) Fetch(ctx context.Context, now time.Time) {
+	p.fetching.Lock()
+	defer p.fetching.Unlock()
+	p.fetch(ctx, now)
+}
+
+// Failing reports whether the last fetch has failed.
+func (p *ProviderKeys) Failing() bool { return p.failing.Load() }
+
+// Document returns the cached key set and when it was fetched, or nil if there is none.
+func (p *ProviderKeys) Document() (text []byte, fetched time.Time) {
+	if set := p.cached.Load(); set != nil {
+		return set.document, set.fetched
+	}
+	return nil, time.Time{}
+}
+
+// Adopt caches the Document of another node, unless it is invalid or the cached one is as recent.
+// It does not wait for a fetch in progress.
+func (p *ProviderKeys) Adopt(text []byte, fetched time.Time) {
+	own := p.cached.Load()
+	if own != nil && !fetched.After(own.fetched) {
+		return
+	}
+	if set, err := parseKeySet(text); err == nil {
+		p.cached.CompareAndSwap(own, &fetchedKeys{set, fetched})
+	}
+}
+
 // logSkipped logs one line whenever the skipped keys change, or no usable key is left.
-func (p *providerKeys) logSkipped(set *KeySet) {
+func (p *ProviderKeys) logSkipped(set *KeySet) {
 	level, message := slog.LevelInfo, "skipping keys of the identity provider; kith doctor lists them"
 	var reasons []string
 	for _, k := range set.Skipped {

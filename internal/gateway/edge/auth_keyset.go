@@ -48,6 +48,8 @@ var providerAlgorithms = sync.OnceValue(func() (all []string) {
 // KeySet is a JSON Web Key Set (RFC 7517).
 type KeySet struct {
 	Usable, Skipped []Key
+
+	document []byte // as the provider has published it
 }
 
 // Key is one key of a KeySet.
@@ -103,7 +105,7 @@ func parseKeySet(text []byte) (*KeySet, error) {
 	if json.Unmarshal(text, &document) != nil || len(document.Keys) == 0 {
 		return nil, errors.New("the response is not a key set, or has no keys")
 	}
-	var set KeySet
+	set := KeySet{document: text}
 	for _, raw := range document.Keys {
 		var key Key
 		if key.Err = key.parse(raw); key.Err != nil {

@@ -26,7 +26,7 @@ type healthOutput struct {
 }
 
 type readyInput struct {
-	Outage string `query:"outage" enum:"ok" doc:"With ok, the node stays ready while the only reason is store_down and no other node reaches the database"`
+	Outage string `query:"outage" enum:"ok" doc:"With ok, the node stays ready while the only reason is store_down and no other node reaches the database, or is auth_differs"`
 }
 
 // outageReadiness is an optional extension of ports.Readiness.
@@ -42,7 +42,7 @@ type readyOutput struct {
 // ReadyBody says whether a node should get new clients.
 type ReadyBody struct {
 	Ready  bool   `json:"ready"`
-	Reason string `json:"reason,omitempty" enum:"starting,draining,fenced,store_down,changes_delayed,paused,history_stalled,privilege_missing" doc:"Why the node is not ready"`
+	Reason string `json:"reason,omitempty" enum:"starting,draining,fenced,store_down,changes_delayed,paused,history_stalled,privilege_missing,clock_skewed,auth_differs" doc:"Why the node is not ready"`
 }
 
 func (p *publicAPI) registerHealth() {

@@ -172,7 +172,7 @@ type Histories interface {
 // Readiness says why the node should get no new clients.
 type Readiness interface {
 	// NotReady returns "", or "starting", "draining", Fenced, "store_down", StoreFull,
-	// PrivilegeMissing, "changes_delayed", "paused" or "history_stalled".
+	// PrivilegeMissing, "changes_delayed", "paused", "history_stalled", "clock_skewed" or "auth_differs".
 	NotReady() string
 }
 

@@ -47,10 +47,26 @@ func (n *Node) choosePorts() (err error) {
 
 // Start starts the node, or restarts it after it has exited, and waits until it is ready.
 func (n *Node) Start(ctx context.Context) error {
+	k, err := n.command()
+	if err != nil {
+		return err
+	}
+	p, err := k.Serve(ctx)
+	if p != nil {
+		n.Process = p
+	}
+	if err != nil {
+		return fmt.Errorf("start %s: %w", n.Name, err)
+	}
+	return nil
+}
+
+// command creates the node's directory, and returns how to run the node.
+func (n *Node) command() (servers.Kith, error) {
 	c := n.cluster
 	dir := filepath.Join(c.Dir, n.Name)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
+		return servers.Kith{}, err
 	}
 	k := c.kith()
 	k.Dir, k.Public, k.Namespace, k.Detached = dir, n.Public, n.Namespace, true
@@ -63,14 +79,7 @@ func (n *Node) Start(ctx context.Context) error {
 	if n.gossip != "" && !c.opt.Single {
 		k.Env = append(k.Env, "KITH_CLUSTER_GOSSIP="+n.gossip, "KITH_CLUSTER_LINK="+n.link)
 	}
-	p, err := k.Serve(ctx)
-	if p != nil {
-		n.Process = p
-	}
-	if err != nil {
-		return fmt.Errorf("start %s: %w", n.Name, err)
-	}
-	return nil
+	return k, nil
 }
 
 func (n *Node) isReady(ctx context.Context) bool {

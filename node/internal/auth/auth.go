@@ -1,4 +1,5 @@
-// Package auth configures the checks of tokens and API keys.
+// Package auth configures the checks of tokens and API keys, and monitors whether a node accepts
+// the tokens that its peers accept.
 package auth
 
 import (

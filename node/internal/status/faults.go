@@ -1,8 +1,10 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,6 +20,8 @@ const (
 	changesDelayed = "changes_delayed"
 	paused         = "paused"
 	historyStalled = "history_stalled"
+	clockSkewed    = "clock_skewed"
+	authDiffers    = "auth_differs"
 )
 
 const (
@@ -48,6 +52,27 @@ var faults = [...]struct {
 		historyStalled, 10, func(w *Work) bool { return w.History.stall() > maxStall },
 		"fixes cannot be written to history, so it acknowledges none; see its log, and check its route and password to the history server",
 	},
+	{
+		clockSkewed, 1, func(w *Work) bool { return w.Tokens != nil && w.Tokens.Skewed() },
+		"its clock differs from that of most nodes by over a minute, so it refuses valid tokens; run NTP",
+	},
+	{
+		authDiffers, 1, func(w *Work) bool { return w.Tokens != nil && w.Tokens.Mismatch() != "" },
+		"it refuses tokens that most nodes accept, because of its %s; use the same value on all nodes",
+	},
+}
+
+// outvoted reports whether a fault is found by a comparison, which has shown that most nodes are free of it.
+func outvoted(fault string) bool { return fault == clockSkewed || fault == authDiffers }
+
+// Tokens is what a node knows of its ability to verify tokens.
+type Tokens interface {
+	// Mismatch names the setting because of which it refuses tokens that most nodes accept, or returns "".
+	Mismatch() string
+	// Skewed reports whether its clock has that effect.
+	Skewed() bool
+	// Findings returns the problems and warnings that do not affect readiness.
+	Findings() []ports.Finding
 }
 
 // Work is what shows whether a node does its job.
@@ -57,6 +82,7 @@ type Work struct {
 	}
 	Fence   *fence.Fence
 	History History
+	Tokens  Tokens // nil = not examined
 
 	denied atomic.Pointer[error] // the missing privileges that the last ping reported; nil = none
 }
@@ -113,7 +139,10 @@ func (r *Readiness) Problem() string {
 	if denied := r.Work.denied.Load(); denied != nil {
 		return (*denied).Error()
 	}
-	if i := r.worst(); i >= 0 {
+	switch i := r.worst(); {
+	case i >= 0 && faults[i].name == authDiffers:
+		return fmt.Sprintf(faults[i].advice, cmp.Or(r.Work.Tokens.Mismatch(), "settings"))
+	case i >= 0:
 		return faults[i].advice
 	}
 	r.mu.Lock()
@@ -139,6 +168,9 @@ func (r *Readiness) AddProblem(problem func() string) {
 func (r *Readiness) reported() string {
 	fault := r.Fault()
 	if fault == "" || fault == ports.PrivilegeMissing || r.SteppedDown == nil || r.SteppedDown() {
+		return fault
+	}
+	if outvoted(fault) {
 		return fault
 	}
 	if _, failing := r.Work.Changes.Lag(); failing && fault == changesDelayed {

@@ -15,11 +15,11 @@ import (
 
 // problemOrder lists the codes of problems, causes before their effects.
 var problemOrder = []string{
-	"database", "redis", "certificate", "files", "node_dead", "fault", "writes", "draining", "starting", "link", "memory", "disk", "cpu", "overload", "service",
+	"database", "redis", "certificate", "files", "node_dead", "fault", "auth", "writes", "draining", "starting", "link", "memory", "disk", "cpu", "overload", "service",
 }
 
 // warningOrder lists the codes of warnings, the most urgent first.
-var warningOrder = []string{"database", "certificate", "disk", "webhook", "actors", "archive", "history", "link", "reaper", "panic"}
+var warningOrder = []string{"database", "certificate", "auth", "disk", "webhook", "actors", "archive", "history", "link", "reaper", "panic"}
 
 // maxUsage is the share of a limit above which a node needs attention.
 const maxUsage = 0.8

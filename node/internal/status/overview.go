@@ -77,7 +77,7 @@ func (c Overview) status(looks *reaper.Snapshot, redisDown bool) nodeStatus {
 		Users: c.Host.Users(), Rooms: c.Host.Count(actors.RoomKind), Cells: c.Host.Count(actors.CellKind),
 	}, Actors: c.Actors(c.Host)}
 	s.Problems = c.ownProblems(s.Member.Usage, redisDown)
-	for _, f := range c.Findings() {
+	for _, f := range slices.Concat(c.Findings(), c.Ready.Work.Tokens.Findings()) {
 		if p := problem(f.Code, s.Member.Instance.Name, f.Predicate); f.Warning {
 			s.Warnings = append(s.Warnings, p)
 		} else {

@@ -93,7 +93,11 @@ func (r *Readiness) NotReadyApartFromOutage() string {
 	outage := r.down != "" && !r.alone
 	r.mu.Unlock()
 	if !outage {
-		return r.NotReady()
+		// An orchestrator would stop a rollout that replaces a leaked secret at its first node.
+		if why := r.NotReady(); why != authDiffers {
+			return why
+		}
+		return ""
 	}
 	if why := r.stage(); why != "" {
 		return why
@@ -116,7 +120,7 @@ func (r *Readiness) SetAloneWithoutStore(alone bool) {
 }
 
 // Admission is the readiness that decides about sockets. A node with a fault admits clients until
-// it steps down, since they have nowhere better to go.
+// it steps down, since they have nowhere better to go, unless it would refuse their tokens.
 type Admission struct{ Of *Readiness }
 
 // NotReady implements ports.Readiness.
@@ -151,7 +155,7 @@ func (r *Readiness) notReady(probe bool) string {
 	if why := r.currentStoreState(); why != "" { // first: a fenced node still takes users
 		return why
 	}
-	if why := r.reported(); why != "" && (probe || r.SteppedDown != nil && r.SteppedDown()) {
+	if why := r.reported(); why != "" && (probe || outvoted(why) || r.SteppedDown != nil && r.SteppedDown()) {
 		return why
 	}
 	if r.Fenced != nil && r.Fenced() {

@@ -119,3 +119,32 @@ func TestReadiness_AnOutageHidesNoOtherReason(t *testing.T) {
 		})
 	}
 }
+
+// fixedTokens is a verdict of the comparison with other nodes.
+type fixedTokens struct {
+	mismatch string
+	skewed   bool
+}
+
+func (f fixedTokens) Mismatch() string        { return f.mismatch }
+func (f fixedTokens) Skewed() bool            { return f.skewed }
+func (fixedTokens) Findings() []ports.Finding { return nil }
+
+func TestReadiness_AnOutvotedNodeTakesNoClientsBeforeItStepsDown(t *testing.T) {
+	for tokens, want := range map[fixedTokens]struct{ reason, forRollouts, problem string }{
+		{mismatch: "auth.issuer"}: {"auth_differs", "", "because of its auth.issuer;"},
+		{skewed: true}:            {"clock_skewed", "clock_skewed", "run NTP"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &Readiness{Ping: new(pingedStore).ping, Work: Work{Changes: new(follower), Tokens: tokens}, SteppedDown: func() bool { return false }}
+			defer r.Wait()
+			defer r.Set(Draining)
+			r.Set(Serving)
+			synctest.Wait()
+			require.Equal(t, want.reason, r.NotReady())
+			require.Equal(t, want.reason, Admission{Of: r}.NotReady())
+			require.Equal(t, want.forRollouts, r.NotReadyApartFromOutage())
+			require.Contains(t, r.Problem(), want.problem)
+		})
+	}
+}
