@@ -57,3 +57,12 @@ func TestHost_TheLastAddressServesUntilThereIsAnotherAnswer(t *testing.T) {
 		require.Equal(t, step.want, settled(t, dns.Name), "%+v", step.answer)
 	}
 }
+
+// A lookup consists of several queries, one for each search domain and type of address. By default,
+// Go reports the denial of one although the query that matters has failed.
+func TestHost_ADenialBesideAFailureIsNotBelieved(t *testing.T) {
+	dns := dnstest.Start(t, dnstest.Answer{IP: "127.0.0.7"})
+	require.Equal(t, []string{"127.0.0.7"}, settled(t, dns.Name))
+	dns.Set(dnstest.Answer{Code: dnstest.Failure.Code, Delay: patience / 10, OnlyA: true})
+	require.Equal(t, []string{"127.0.0.7"}, settled(t, dns.Name))
+}

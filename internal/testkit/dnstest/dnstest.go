@@ -21,6 +21,8 @@ type Answer struct {
 	IP    string // for every name
 	Code  dnsmessage.RCode
 	Delay time.Duration // as if an earlier name server were silent
+	// OnlyA limits Code and Delay to queries for IPv4 addresses. The others are denied at once.
+	OnlyA bool
 }
 
 // The answers of a server that is down, and of one that does not know the name.
@@ -88,6 +90,9 @@ func (s *Server) serve() {
 		}
 		s.mu.RLock()
 		a := s.answer
+		if a.OnlyA && query.Questions[0].Type != dnsmessage.TypeA {
+			a = NoSuchName
+		}
 		s.running.Go(func() {
 			defer s.mu.RUnlock()
 			<-time.After(a.Delay)
