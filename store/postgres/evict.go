@@ -62,6 +62,7 @@ func (db *DB) evictLoop() {
 	for pause := time.Duration(0); task.Tick(db.life, evictEvery); {
 		for _, p := range db.pools() {
 			p.regrow()
+			p.limitIdleTime()
 		}
 		if pause -= evictEvery; pause > 0 || db.overdue.Load() <= 0 {
 			continue

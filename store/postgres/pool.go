@@ -16,6 +16,9 @@ const (
 	// idleFor outlasts the pause between the jobs that run every minute. They need extra
 	// connections, and each new one loads the catalog and plans its statements again.
 	idleFor = 5 * time.Minute
+	// surplusIdleFor applies while a pool has more than a few connections. Other nodes may be
+	// waiting for them at the server's connection limit.
+	surplusIdleFor = 30 * time.Second
 	// shrunkFor is how long a pool stays small after the server has refused a connection.
 	shrunkFor = 5 * time.Second
 )
@@ -57,6 +60,15 @@ func (p *pool) regrow() {
 		p.shrunk = time.Time{}
 		p.SetMaxOpenConns(p.size)
 		p.SetMaxIdleConns(p.size)
+	}
+}
+
+// limitIdleTime selects the idle time that suits the number of open connections.
+func (p *pool) limitIdleTime() {
+	if few := max(fewestConnections, p.size/4); p.Stats().OpenConnections > few {
+		p.SetConnMaxIdleTime(surplusIdleFor)
+	} else {
+		p.SetConnMaxIdleTime(idleFor)
 	}
 }
 

@@ -105,3 +105,20 @@ func TestG6_AWaitWithoutAConnectionTimesOut(t *testing.T) {
 	holdUser(t, address, db, ann)
 	require.ErrorIs(t, errOf(db.SetAll(t.Context(), ann, presence.None, 0, nil)), store.ErrUnavailable)
 }
+
+func TestAPoolReturnsTheConnectionsOfABurst(t *testing.T) {
+	t.Parallel()
+	db := open(t, pgtest.URL(t), Options{})
+	burst := func(p *pool, connections int) {
+		for range connections {
+			conn, err := p.Conn(t.Context())
+			require.NoError(t, err)
+			defer conn.Close()
+		}
+	}
+	burst(db.appendPool, appendConnections)
+	burst(db.pool, defaultConnections-2)
+	few := func() bool { return db.pool.Stats().OpenConnections <= defaultConnections/4 }
+	require.Eventually(t, few, 90*time.Second, 100*time.Millisecond)
+	require.Equal(t, appendConnections, db.appendPool.Stats().OpenConnections, "a few connections stay for longer")
+}
