@@ -22,6 +22,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Another PostgreSQL session has locked a table, so writes to it fail. Find the session in pg_locks, and end it."}
+      - alert: KithStandbyMissing
+        expr: max(kith_store_standby_missing) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The synchronous standby confirms no writes, so they fail. Start it, or correct synchronous_standby_names."}
       - alert: KithWritesWaiting
         expr: histogram_quantile(0.9, rate(kith_store_wait_seconds_bucket[5m])) > 0.5
         for: 5m

@@ -296,6 +296,15 @@ tests:
   - interval: 1m
     input_series:
       - *up
+      - {series: kith_store_standby_missing, values: 0+0x10 1+0x20}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="KithStandbyMissing"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - *up
       - {series: 'kith_store_xid_age{server="store"}', values: 200000000+0x10 1100000000+0x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 10m, exp_samples: []}

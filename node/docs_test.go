@@ -81,6 +81,7 @@ func TestOperations_HasEveryMetric(t *testing.T) {
 	}
 	require.Greater(t, len(there), 40)
 	there["kith_store_wait_seconds"], there["kith_store_xid_age"], there["kith_store_snapshot_age"] = true, true, true // only with PostgreSQL; package localcluster scrapes them
+	there["kith_store_standby_missing"] = true                                                                         // likewise
 	there["kith_store_table_locked"] = true                                                                            // only with PostgreSQL; see TestH1_ALockedTableIsNamed
 
 	page := manual(t, "metrics.md")

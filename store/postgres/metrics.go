@@ -17,6 +17,7 @@ type metrics struct {
 	lockWait, turnWait  prometheus.Observer
 	xidAge, snapshotAge *prometheus.GaugeVec
 	tableLocked         *prometheus.GaugeVec
+	standbyMissing      prometheus.Gauge
 }
 
 func newMetrics() *metrics {
@@ -34,15 +35,18 @@ func newMetrics() *metrics {
 		tableLocked: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "kith_store_table_locked", Help: "1 while another program's lock has blocked writes to a table for 5 s or more; absent otherwise.",
 		}, []string{"table"}),
+		standbyMissing: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "kith_store_standby_missing", Help: "1 while the synchronous standby does not confirm commits.",
+		}),
 	}
 	m.lockWait, m.turnWait = m.waits.WithLabelValues("lock"), m.waits.WithLabelValues("turn")
 	return m
 }
 
 // Metrics returns the collectors of the waits of writes, and of the ages of transaction ids and snapshots.
-// The ages, and locks on tables, are read only with Options.Wait.
+// The ages, locks on tables and the state of the standby are read only with Options.Wait.
 func (db *DB) Metrics() []prometheus.Collector {
-	return []prometheus.Collector{db.metrics.waits, db.metrics.xidAge, db.metrics.snapshotAge, db.metrics.tableLocked}
+	return []prometheus.Collector{db.metrics.waits, db.metrics.xidAge, db.metrics.snapshotAge, db.metrics.tableLocked, db.metrics.standbyMissing}
 }
 
 // selectSnapshotAge counts transactions, because an ordinary role cannot see when those of other

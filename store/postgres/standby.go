@@ -3,9 +3,12 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"sync"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store"
 )
 
@@ -48,4 +51,49 @@ func (db *DB) Sync(ctx context.Context) error {
 		return errUnreplicated
 	}
 	return err
+}
+
+const (
+	standbyCheckEvery = 5 * time.Second
+	// standbyPatience is how long the standby may take to confirm a probe.
+	standbyPatience = 4 * time.Second
+)
+
+// selectStandbyWait reports whether a commit of this store is waiting for the standby.
+const selectStandbyWait = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND state_change < now() - interval '2 seconds' AND " + sameStore + ")"
+
+// standbyLoop reports a synchronous standby that confirms no commits. Pings do not show that, and
+// pg_stat_replication hides a standby's state from an ordinary role, so it commits a probe.
+func (db *DB) standbyLoop() {
+	for task.Tick(db.life, standbyCheckEvery) {
+		if db.holds("SELECT current_setting('synchronous_standby_names') <> ''") {
+			db.probeStandby()
+		} else {
+			db.metrics.standbyMissing.Set(0)
+		}
+	}
+}
+
+func (db *DB) probeStandby() {
+	waiting, ended := context.WithCancel(db.life)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		// A probe can also be slow because it queues behind writes that wait for locks.
+		if task.Pause(waiting, standbyPatience) && db.holds(selectStandbyWait) {
+			db.metrics.standbyMissing.Set(1)
+		}
+	})
+	err := db.Sync(db.life)
+	ended()
+	if watcher.Wait(); err == nil {
+		db.metrics.standbyMissing.Set(0)
+	}
+}
+
+// holds runs a query for one boolean. It returns false if the query fails; pings report an outage.
+func (db *DB) holds(query string) (yes bool) {
+	err := db.use(db.life, db.control, func(ctx context.Context, s *session) error {
+		return s.QueryRowContext(ctx, query).Scan(&yes)
+	})
+	return err == nil && yes
 }

@@ -52,6 +52,13 @@ var rules = [...]rule{
 		advice: "find that session in pg_locks, and end it",
 	},
 	{
+		alert: "KithStandbyMissing", code: "database",
+		symptom: func(o observed) string {
+			return when(o.to.sum("kith_store_standby_missing") > 0, "reports that PostgreSQL's synchronous standby confirms no writes, so SOS calls and other writes fail")
+		},
+		advice: "start the standby, or correct synchronous_standby_names",
+	},
+	{
 		alert: "KithCertificateInvalid", code: "certificate",
 		symptom: func(o observed) string {
 			const remaining = "kith_certificate_remaining_seconds"
