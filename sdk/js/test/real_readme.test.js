@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { getToken } from "../token.js";
 import { ENV, kith, until } from "./server.js";
 
 const here = (name) => fileURLToPath(new URL(`../${name}`, import.meta.url));
@@ -63,6 +64,14 @@ test("the quick start works as written", async (t) => {
     assert.deepEqual(lines.filter((line) => expected.includes(line)), expected, people[0].out + people[0].err);
     return true;
   });
+});
+
+test("the browser example does not take an error page for a token", async () => {
+  const [, source] = block("html").match(/token: (async .*?),\n  \}\);/s);
+  const responses = [new Response("<h1>Bad Gateway</h1>", { status: 502 }), new Response("a.b.c")];
+  const token = new Function("fetch", `return ${source}`)(async () => responses.shift());
+  await assert.rejects(getToken(token, 60_000, globalThis), { code: "token", temporary: true });
+  assert.equal(await getToken(token, 60_000, globalThis), "a.b.c");
 });
 
 test("the README names every option, member and event, and no others", () => {
