@@ -226,7 +226,7 @@ components:
           lat: {type: number, minimum: -90, maximum: 90, examples: [51.5]}
           lng: {type: number, minimum: -180, maximum: 180, examples: [-0.12]}
           seq: {type: integer, minimum: 0, maximum: 9007199254740991, description: Increases with each fix of a device, examples: [7]}
-          ts: {type: integer, description: 'By default the server''s time. Without it, a resent fix is stored twice', examples: [1799999990000]}
+          ts: {type: integer, description: 'Unix milliseconds, or a string in RFC 3339 with an offset. By default the server''s time. Without it, a resent fix is stored twice', examples: [1799999990000]}
           acc: {type: number, description: 'Accuracy: the radius that contains the device with 68 % probability', examples: [12]}
           alt: {type: number, examples: [40]}
           speed: {type: number, examples: [1.5]}

@@ -207,6 +207,8 @@ func (r *RawFix) read(s *scanner, field FixField) {
 		r.Seq, ok = s.whole()
 	case FixMock:
 		r.Mock, ok = s.bool()
+	case FixTS:
+		r.TS, ok = s.millis()
 	default:
 		*r.number(field), ok = s.float()
 	}

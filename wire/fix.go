@@ -110,6 +110,9 @@ func (r *RawFix) wellTyped(seqRequired bool) *Error {
 		if field == FixSeq {
 			return NewError(BadField, "seq", "seq must be an integer from 0 to 9007199254740991.")
 		}
+		if field == FixTS {
+			return NewError(BadField, "ts", "ts must be a number of Unix milliseconds, or an RFC 3339 time with an offset.")
+		}
 		if field&numberFields != 0 {
 			return NewError(BadField, field.Name(), field.Name()+" must be a number.")
 		}

@@ -34,6 +34,8 @@ func TestW4_RefusedFixes(t *testing.T) {
 		{`"lat":1,"lng":1,"seq":1,"acc":"5"`, "bad_field", "acc"},
 		{`"lat":1,"lng":1,"seq":1,"mock":"yes"`, "bad_field", "mock"},
 		{`"lat":1,"lng":1,"seq":1,"ts":"now"`, "bad_field", "ts"},
+		{`"lat":1,"lng":1,"seq":1,"ts":"2026-09-21T14:13:19"`, "bad_field", "ts"},
+		{`"lat":1,"lng":1,"seq":1,"ts":"2026-09-23T14:13:19Z"`, "bad_time", "ts"},
 		{`"lat":90.0000001,"lng":1,"seq":1`, "bad_coordinate", "lat"},
 		{`"lat":-91,"lng":1,"seq":1`, "bad_coordinate", "lat"},
 		{`"lat":1e999,"lng":1,"seq":1`, "bad_coordinate", "lat"},
@@ -62,6 +64,9 @@ func TestW4_Times(t *testing.T) {
 	}{
 		{``, serverNow, 0},
 		{`,"ts":null`, serverNow, 0},
+		{`,"ts":"2026-09-21T14:13:19.250Z"`, serverNow - 750, serverNow - 750},
+		{`,"ts":"2026-09-21T16:13:19+02:00"`, serverNow - 1000, serverNow - 1000},
+		{`,"ts":"2026-09-21t14:13:19z"`, serverNow - 1000, serverNow - 1000},
 		{`,"ts":1789999999000.9`, serverNow - 1000, serverNow - 1000},
 		{`,"ts":1790000060000`, serverNow + 60_000, serverNow + 60_000},
 		{`,"ts":1790000060001`, serverNow, serverNow + 60_001},

@@ -6,7 +6,9 @@ import (
 	"io"
 	"math"
 	"strconv"
+	"strings"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -186,6 +188,19 @@ func (s *scanner) float() (float64, bool) {
 	}
 	f, _ := strconv.ParseFloat(string(v), 64) // valid JSON numbers fail only by range
 	return f, true
+}
+
+// millis reads a time as Unix milliseconds: a number, or a string in RFC 3339, which has an offset.
+func (s *scanner) millis() (float64, bool) {
+	if s.err != nil || s.dec.PeekKind() != '"' {
+		return s.float()
+	}
+	text, _ := s.text()
+	t, err := time.Parse(time.RFC3339, strings.ToUpper(string(text))) // the RFC allows t and z
+	if err != nil {
+		return 0, false
+	}
+	return float64(t.UnixMilli()), true
 }
 
 // whole reads an integer from 0 to MaxSeq, however it is written (5, 5.0, 5e0).

@@ -35,7 +35,7 @@ type FixBody struct {
 	Lat      float64  `json:"lat" minimum:"-90" maximum:"90" doc:"Degrees"`
 	Lng      float64  `json:"lng" minimum:"-180" maximum:"180" doc:"Degrees"`
 	Seq      uint64   `json:"seq" maximum:"9007199254740991" doc:"Increases with each fix of a device"`
-	TS       int64    `json:"ts,omitempty" doc:"Unix milliseconds; defaults to the server's time. Required to recognize a resent fix as a duplicate"`
+	TS       int64    `json:"ts,omitempty" doc:"Unix milliseconds, or a string in RFC 3339 with an offset; defaults to the server's time. Required to recognize a resent fix as a duplicate"`
 	Accuracy *float64 `json:"acc,omitempty" doc:"Metres; radius of 68% confidence"`
 	Altitude *float64 `json:"alt,omitempty" doc:"Metres"`
 	Speed    *float64 `json:"speed,omitempty" doc:"m/s"`
