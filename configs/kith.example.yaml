@@ -23,7 +23,7 @@ auth:
   hs256_secret: ""            # signs user tokens; at least 32 bytes: openssl rand -hex 32
   next_secret: ""             # also accepted, in the first round of a rotation
   old_secrets: []             # previous secrets, whose tokens remain valid
-  audience: ""                # required aud claim of tokens; "" = not checked
+  audience: ""                # required aud claim, or several with commas; "" = not checked
   issuer: ""                  # required iss claim; "" = not checked
   jwks_url: ""                # an identity provider's public keys; needs audience and issuer
   api_keys: []                # keys for your backend, at least 16 bytes each; none = routes that need one are disabled

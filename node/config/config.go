@@ -65,6 +65,7 @@ type Auth struct {
 	// OldSecrets are earlier secrets, whose tokens are still taken.
 	OldSecrets []Secret `koanf:"old_secrets"`
 	// Audience must be in the aud of user tokens, and Issuer their iss; "" = not checked.
+	// Commas separate several audiences, of which a token needs one.
 	Audience string `koanf:"audience"`
 	Issuer   string `koanf:"issuer"`
 	// JWKSURL is an identity provider's set of public keys; "" = none.

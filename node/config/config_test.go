@@ -33,6 +33,16 @@ func TestG4_TheExampleNamesEveryKeyAndEqualsDefault(t *testing.T) {
 	}
 }
 
+func TestAListOfAudiencesIsJoined(t *testing.T) {
+	c, _, err := Load(Sources{File: write(t, "auth: {audience: [web-app, ios-app]}")})
+	require.NoError(t, err)
+	require.Equal(t, "web-app,ios-app", c.Auth.Audience)
+	for _, list := range []string{"[]", `[""]`, "[web-app, 7]", "[[web-app]]"} {
+		_, _, err := Load(Sources{File: write(t, "auth: {audience: "+list+"}")})
+		require.ErrorContains(t, err, "auth.audience", list)
+	}
+}
+
 func TestLaterSourcesWin(t *testing.T) {
 	file := write(t, "node: {name: from-file, listen: ':1', admin: ':2'}\npresence: {stale_after: 300ms}\n")
 	c, origin, err := Load(Sources{

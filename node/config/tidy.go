@@ -13,6 +13,9 @@ import (
 // Secrets keep their quotes and marks, with a warning: a backend that reads the same
 // file signs with those bytes.
 func (l *loading) tidy(e entry, raw any, from string) any {
+	if list, isList := raw.([]any); isList && e.key == "auth.audience" {
+		return joinAudiences(list)
+	}
 	text, ok := raw.(string)
 	if !ok {
 		return raw
@@ -33,6 +36,21 @@ func (l *loading) tidy(e entry, raw any, from string) any {
 		return inner
 	}
 	return raw
+}
+
+// joinAudiences turns a list of names into one string. Any other list is returned for its caller
+// to refuse: an empty one must not turn the check off.
+func joinAudiences(list []any) any {
+	var names []string
+	for _, item := range list {
+		if name, _ := item.(string); strings.TrimSpace(name) != "" {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 || len(names) < len(list) {
+		return list
+	}
+	return strings.Join(names, ",")
 }
 
 func (l *loading) databaseExists(url string) bool {

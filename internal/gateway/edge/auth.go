@@ -50,7 +50,7 @@ type Claims struct {
 type AuthConfig struct {
 	HS256Secret string   // signs user tokens; at least MinSecret bytes
 	OldSecrets  []string // have signed tokens that still hold
-	Audience    string   // must be in a token's aud; "" = any token is taken
+	Audience    string   // a token's aud must have it, or one of its comma-separated parts; "" = any
 	Issuer      string   // must be a token's iss; "" = any
 	APIKeys     []string // of operators; each at least MinAPIKey bytes; none = nobody is an operator
 	// Dev accepts short secrets and keys, and makes up a random secret if there
@@ -65,6 +65,7 @@ type AuthConfig struct {
 // Auth checks user tokens and API keys. It is safe for concurrent use.
 type Auth struct {
 	audience, issuer string
+	audiences        []string // see Audiences
 	secret           []byte
 	taken            jwt.VerificationKeySet // secret and the old ones
 	keys             [][sha256.Size]byte
@@ -88,7 +89,7 @@ func NewAuth(cfg AuthConfig) (*Auth, error) {
 	case len(secret) < MinSecret && !cfg.Dev:
 		faults = append(faults, fmt.Errorf("auth.hs256_secret has %d bytes and needs at least %d; generate one with: openssl rand -hex 32", len(secret), MinSecret))
 	}
-	a := &Auth{secret: secret, audience: cfg.Audience, issuer: cfg.Issuer, refusals: new(Refusals)}
+	a := &Auth{secret: secret, audience: cfg.Audience, audiences: Audiences(cfg.Audience), issuer: cfg.Issuer, refusals: new(Refusals)}
 	if len(secret) > 0 || len(cfg.OldSecrets) > 0 {
 		a.algorithms = append(a.algorithms, jwt.SigningMethodHS256.Alg())
 	}
@@ -124,6 +125,20 @@ func NewAuth(cfg AuthConfig) (*Auth, error) {
 		return nil, err
 	}
 	return a, nil
+}
+
+// Audiences returns the values of aud that AuthConfig.Audience accepts. They include the whole
+// setting, since one audience may contain commas, and Issue signs with it.
+func Audiences(setting string) (all []string) {
+	if setting != "" {
+		all = append(all, setting)
+	}
+	for part := range strings.SplitSeq(setting, ",") {
+		if part = strings.TrimSpace(part); part != "" && part != setting {
+			all = append(all, part)
+		}
+	}
+	return all
 }
 
 // WithStoredUsers returns an Auth that also accepts a reserved id (guest~…, s~…) if
@@ -209,7 +224,10 @@ func (a *Auth) User(token string, now time.Time) (Claims, error) {
 	if err := checkTimes(&rc.RegisteredClaims, now); err != nil {
 		return Claims{}, a.refusals.Note(presence.PublicID(rc.subject()), now, err)
 	}
-	if a.audience != "" && !slices.Contains(rc.Audience, a.audience) || a.issuer != "" && rc.Issuer != a.issuer {
+	accepted := func(aud string) bool { return slices.Contains(a.audiences, aud) }
+	otherAudience := a.audience != "" && !slices.ContainsFunc(rc.Audience, accepted)
+	otherIssuer := a.issuer != "" && rc.Issuer != a.issuer
+	if otherAudience || otherIssuer {
 		return Claims{}, a.refusals.Note(presence.PublicID(rc.subject()), now, refused("the token was issued for another service: its aud or iss does not match this server"))
 	}
 	user, err := a.parseUser(rc.subject())

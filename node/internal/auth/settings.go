@@ -26,10 +26,7 @@ type profile struct {
 
 func profileOf(cfg *config.Config) profile {
 	a := &cfg.Auth
-	p := profile{Issuer: a.Issuer}
-	if a.Audience != "" {
-		p.Audiences = []string{a.Audience}
-	}
+	p := profile{Issuer: a.Issuer, Audiences: edge.Audiences(a.Audience)}
 	for _, secret := range reveal(append([]config.Secret{a.HS256Secret, a.NextSecret}, a.OldSecrets...)) {
 		p.Secrets = append(p.Secrets, digest(secret))
 	}
