@@ -105,6 +105,15 @@ func TestOperator_NamesTheRuleThatRefusedADevice(t *testing.T) {
 	tb.capture("operator-rule")
 }
 
+func TestOperator_ShowsCPUUsage(t *testing.T) {
+	t.Parallel()
+	n := serve(t)
+	tb := openBrowser(t, n.admin).open(n.admin + "/")
+	const cpu = `[...document.querySelectorAll(".card")].find((c) => c.firstChild.textContent === "CPU").textContent`
+	tb.until("shows the cores", cpu+`.includes("cores")`)
+	require.Regexp(t, `%of [\d.]*[1-9][\d.]* cores`, eval[string](tb, cpu))
+}
+
 func TestOperator_SeesANodeWork(t *testing.T) {
 	t.Parallel()
 	n := serve(t, "node.drain_within=20s") // so that its draining is seen

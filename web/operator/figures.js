@@ -43,7 +43,7 @@ const cards = [
 
 /** The cores that the node may use: a cgroup's quota can be less than Go's threads. */
 function cores(s) {
-  return Math.min(s.process.all_cores, s.process.quota_cores ?? Infinity);
+  return Math.min(s.process.all_cores, s.process.quota_cores || Infinity);
 }
 
 /** The states of the users: of all, or of a sample. */
