@@ -17,7 +17,8 @@ COPY --from=build /.kith-image /
 COPY --from=build --chown=65532:65532 /empty /data
 COPY --from=build --chown=65532:65532 /empty /tmp
 USER 65532:65532
-ENV PATH=/usr/local/bin KITH_NODE_DATA=/data
+# Temporary files go to the volume, because the root may be read-only.
+ENV PATH=/usr/local/bin KITH_NODE_DATA=/data TMPDIR=/data
 VOLUME /data
 EXPOSE 8080 7946 7946/udp 7947
 HEALTHCHECK CMD ["kith", "status", "--live"]

@@ -14,7 +14,6 @@ x-environment: &environment
 x-node: &node
   image: ${IMAGE:-kith:dev}
   read_only: true
-  tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: [no-new-privileges]
   restart: unless-stopped

@@ -4,7 +4,6 @@ services:
   kith:
     image: ${IMAGE:-kith:dev}
     read_only: true
-    tmpfs: [/tmp]
     cap_drop: [ALL]
     security_opt: [no-new-privileges]
     restart: unless-stopped

@@ -51,6 +51,11 @@ func TestCompose_SingleNode(t *testing.T) {
 	s.run(manual[3])
 	require.Contains(t, s.inspect(compose, "kith", ".Config.Image"), nextImage)
 	requireKept()
+
+	// Piped input beyond 16 MiB needs a temporary file.
+	s.run(compose + " stop")
+	const track = `awk 'BEGIN { print "time,lat,lng,note"; for (i = 0; i < 20000; i++) printf "%d,47.1,9.5,x%01000d\n", 1700000000 + i, 0 }'`
+	s.run(track + " | " + compose + " run --rm -T kith import history anna -")
 }
 
 func TestCompose_Cluster(t *testing.T) {
