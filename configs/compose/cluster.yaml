@@ -27,19 +27,21 @@ services:
   n1:
     <<: *node
     environment: {<<: *environment, KITH_NODE_NAME: n1}
-    networks: {default: {ipv4_address: 172.29.79.11, aliases: [n1.example.com]}}
+    networks: {default: {ipv4_address: 172.29.79.11}}
   n2:
     <<: *node
     environment: {<<: *environment, KITH_NODE_NAME: n2}
-    networks: {default: {ipv4_address: 172.29.79.12, aliases: [n2.example.com]}}
+    networks: {default: {ipv4_address: 172.29.79.12}}
   n3:
     <<: *node
     environment: {<<: *environment, KITH_NODE_NAME: n3}
-    networks: {default: {ipv4_address: 172.29.79.13, aliases: [n3.example.com]}}
+    networks: {default: {ipv4_address: 172.29.79.13}}
   nginx:
     image: nginx:stable
     restart: unless-stopped
     depends_on: [n1, n2, n3]
+    # Docker's name server does not know a stopped node, and nginx would then refuse to start.
+    extra_hosts: ["n1.example.com:172.29.79.11", "n2.example.com:172.29.79.12", "n3.example.com:172.29.79.13"]
     ports: ["127.0.0.1:8080:80"]
     volumes: ["../nginx.conf:/etc/nginx/nginx.conf:ro"]
   redis:
@@ -49,6 +51,7 @@ services:
     command: [redis-server, --save, "", --appendonly, "no", --protected-mode, "no"]
   postgres:
     image: postgres:15
+    shm_size: 256m  # a parallel VACUUM needs more than the default of 64 MB
     restart: unless-stopped
     environment:
       POSTGRES_USER: kith

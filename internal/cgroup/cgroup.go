@@ -94,7 +94,10 @@ func (g Group) Memory() (limit, used float64) {
 		}
 	}
 	for _, dir := range g.unified {
-		consider(dir, "memory.max", "memory.current", "active_file", "inactive_file", "slab_reclaimable")
+		// Above memory.high, which is systemd's MemoryHigh=, the kernel throttles the process.
+		for _, limitFile := range []string{"memory.max", "memory.high"} {
+			consider(dir, limitFile, "memory.current", "active_file", "inactive_file", "slab_reclaimable")
+		}
 	}
 	for _, dir := range g.memory {
 		consider(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_active_file", "total_inactive_file")

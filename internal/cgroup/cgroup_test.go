@@ -34,6 +34,11 @@ func TestLimitsAndUsage(t *testing.T) {
 			"cg/slice/kith/cpu.max": "max 100000", "cg/slice/kith/memory.max": "4000", "cg/slice/kith/memory.current": "5",
 			"cg/slice/cpu.max": "50000 100000", "cg/slice/cpu.stat": "usage_usec 3000000", "cg/slice/memory.max": "2000", "cg/slice/memory.current": "1500",
 		},
+		"a service with MemoryHigh below MemoryMax": {
+			"proc/7/cgroup": "0::/kith", "proc/7/mountinfo": unifiedMount,
+			"cg/kith/cpu.max": "50000 100000", "cg/kith/cpu.stat": "usage_usec 3000000", "cg/memory.high": "max",
+			"cg/kith/memory.high": "2000", "cg/kith/memory.max": "4000", "cg/kith/memory.current": "1500",
+		},
 		"a container on version 1": {
 			"proc/7/cgroup":           "4:memory:/docker/a\n2:cpu,cpuacct:/docker/a",
 			"proc/7/mountinfo":        "31 20 0:27 /docker/a /cg/memory rw - cgroup cgroup rw,memory\n32 20 0:28 /docker/a /cg/cpu rw - cgroup cgroup rw,cpu,cpuacct",

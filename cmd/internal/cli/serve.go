@@ -13,6 +13,7 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
+	"github.com/kith-nearby/kith/internal/cgroup"
 	"github.com/kith-nearby/kith/internal/hugepage"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
@@ -70,12 +71,22 @@ func singleNode(cfg *config.Config) string {
 // GOMEMLIMIT, if set, wins.
 func limitMemory(log *slog.Logger) {
 	before := debug.SetMemoryLimit(-1)
-	if _, err := memlimit.Set(memlimit.WithProvider(memlimit.FromCgroup)); err != nil {
+	if _, err := memlimit.Set(memlimit.WithProvider(cgroupLimit)); err != nil {
 		log.Debug("no memory limit from a cgroup", "err", err)
 	}
 	if limit := debug.SetMemoryLimit(-1); limit != before {
 		log.Info("memory limit from the cgroup", "bytes", limit)
 	}
+}
+
+// cgroupLimit also heeds memory.high, which memlimit.FromCgroup ignores.
+func cgroupLimit() (uint64, error) {
+	limit, err := memlimit.FromCgroup()
+	lowest, _ := cgroup.Find("/").Memory()
+	if isLower := lowest > 0 && (err != nil || uint64(lowest) < limit); isLower {
+		return uint64(lowest), nil
+	}
+	return limit, err
 }
 
 // running is a node, or several that run as one.

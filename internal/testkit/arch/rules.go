@@ -216,7 +216,7 @@ var Folders = []Folder{
 		Path: "sim", Job: "a simulated population, and an oracle that checks what it is shown",
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
-	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: everything, Test: []string{"node/nodetest"}},
+	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/cgroup"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/backoff", "internal/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},

@@ -94,4 +94,8 @@ func TestCompose_Cluster(t *testing.T) {
 	require.NotEqual(t, killed, s.inspect(compose, "n2", ".State.Pid"))
 	requireKept()
 	s.run(simulate + " --prefix later --for 15s")
+
+	s.run(compose + " stop n3")
+	s.run(compose + " restart nginx")
+	s.awaitReady()
 }
