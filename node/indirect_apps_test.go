@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/node/config"
 )
 
 // Some heartbeats only repeat a point, and say nothing of when they were made. After a hide, such
@@ -19,8 +21,9 @@ func TestApps_AnUndatedRepetitionDoesNotRevealAHiddenPoint(t *testing.T) {
 	}
 	ownTracks := func(_ *emergency, app *keyedApp, taken int64) { app.at(secret, msg{"tst": taken, "t": "p"}) }
 	for name, lost := range map[string]func(*keyedApp){
-		"Traccar":   func(app *keyedApp) { app.query("lat=0&lon=0") },
-		"OwnTracks": func(app *keyedApp) { app.at(0, msg{"lat": 0, "lon": 0}) },
+		"Traccar":                              func(app *keyedApp) { app.query("lat=0&lon=0") },
+		"OwnTracks":                            func(app *keyedApp) { app.at(0, msg{"lat": 0, "lon": 0}) },
+		"A heartbeat that overtakes the queue": func(app *keyedApp) { app.query("batt=59") },
 	} {
 		inEmergency(t, name+" has no position", func(e *emergency) {
 			app := e.app("ann", "app")
@@ -76,4 +79,25 @@ func TestApps_AnUndatedRepetitionDoesNotRevealAHiddenPoint(t *testing.T) {
 			e.ben.sees("ann", secret)
 		})
 	}
+}
+
+func TestApps_WithoutHistoryAHeartbeatDoesNotRevealAHiddenPoint(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		e := newEmergency(tw, func(c *config.Config) { c.History.Enabled = new(false) })
+		app := e.app("ann", "app")
+		e.share("", "none")
+		app.at(4200, nil)
+		e.wait(time.Minute)
+		e.share("", "exact")
+		app.query("batt=59")
+		require.False(t, e.ben.saw("ann", 4200))
+
+		app.at(4800, nil)
+		for range 4 {
+			e.wait(5 * time.Minute)
+			app.query("batt=59")
+		}
+		require.True(t, e.ben.saw("ann", 4800))
+		require.False(t, e.ben.sawGone(), "heartbeats keep a later point visible")
+	})
 }

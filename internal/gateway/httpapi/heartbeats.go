@@ -13,7 +13,6 @@ import (
 type reportTime struct {
 	at          presence.Millis // that of its arrival, unless stated
 	stated      bool
-	unlocated   bool // it has a point at 0, 0: the app does not know whether it has moved
 	undatedPing bool // it is a heartbeat by its type, and does not state its time
 }
 
@@ -24,7 +23,7 @@ func (p *publicAPI) recordApp(ctx context.Context, b *presence.Batch, said repor
 	c := callerOf(ctx)
 	b.Device = c.device(b.Device)
 	if len(b.Fixes) == 0 {
-		return p.recordRest(ctx, b, said)
+		return p.recordRest(ctx, b)
 	}
 	fix := &b.Fixes[0]
 	guessed := said.undatedPing // the time of the heartbeat is only that of its arrival
@@ -57,7 +56,7 @@ func (p *publicAPI) recordGuessedRest(ctx context.Context, b *presence.Batch) er
 }
 
 // recordRest handles a report without fixes.
-func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch, said reportTime) error {
+func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch) error {
 	if b.Rests == 0 {
 		return nil
 	}
@@ -65,12 +64,17 @@ func (p *publicAPI) recordRest(ctx context.Context, b *presence.Batch, said repo
 	if p.ports.Phones != nil {
 		switch last, err := p.ports.Phones.LastFix(ctx, user, b.Device); {
 		case err == nil:
-			if b.Fixes = []presence.Fix{last}; said.unlocated {
-				return p.recordGuessedRest(ctx, b)
-			}
-			return p.record(ctx, b)
+			b.Fixes = []presence.Fix{last}
+			return p.recordGuessedRest(ctx, b)
 		case !errors.Is(err, ports.ErrNotFound):
 			return p.fail(err)
+		}
+	}
+	if dates, ok := p.ports.Phones.(ports.HeartbeatDates); ok {
+		if withheld, err := dates.LastFixMayBeWithheld(ctx, user); err != nil {
+			return p.fail(err)
+		} else if withheld { // Rest would reveal it, and cannot be dated within the restriction
+			return nil
 		}
 	}
 	if p.millis()-b.Rests < lastKnown { // Rest has no time, and the app may have queued the heartbeat

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -107,8 +106,7 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 	if callerOf(ctx).homeless {
 		err = edge.Unavailable("the SOS has started, but the position was not stored; retry the request")
 	} else {
-		said := reportTime{at: now, unlocated: slices.Contains(report.Refused, apps.ErrZeroZero)}
-		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, said)
+		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, reportTime{at: now})
 	}
 	if report.SOS { // even if the position was not stored, because not every app retries
 		err = cmp.Or(p.startAppSOS(ctx, report.Fixes), err)

@@ -127,7 +127,6 @@ func (r *trackerReport) read(message map[string]jsontext.Value, now presence.Mil
 		return refused
 	case fix.At == geo.Point{}:
 		r.Rests = max(trackerRests(message, &fix, now), min(fix.TS, now))
-		r.said.unlocated = true
 		return apps.ErrZeroZero
 	}
 	r.Fixes, r.Rests = []presence.Fix{fix}, trackerRests(message, &fix, now)

@@ -118,9 +118,9 @@ func (t *Trackers) Repeats(ctx context.Context, user presence.UserID, device pre
 	return last != nil && last.TS == fix.TS, unavailableIf(err)
 }
 
-// DateHeartbeat returns the time at which an undated repetition of fix says that the device is still there.
-// That is now, unless the fix may be withheld. The first repetition after a restriction can be a retry, or the
-// head of a queue whose later points are elsewhere, so it is dated within the restriction and reveals nothing.
+// DateHeartbeat returns the time up to which a heartbeat may say that the device is still at fix.
+// That is now, unless the fix may be withheld. The first heartbeat after a restriction can be a retry, or precede
+// queued points that are elsewhere, so it is dated within the restriction and reveals nothing.
 func (t *Trackers) DateHeartbeat(ctx context.Context, user presence.UserID, fix *presence.Fix) (presence.Millis, error) {
 	now := presence.Millis(t.now().UnixMilli())
 	end, err := t.store.LastRestrictionEnd(ctx, user, now)
@@ -137,6 +137,16 @@ func (t *Trackers) DateHeartbeat(ctx context.Context, user presence.UserID, fix 
 		return now, nil
 	}
 	return max(fix.TS, end-wholeSeconds), nil
+}
+
+// LastFixMayBeWithheld implements ports.HeartbeatDates.
+func (t *Trackers) LastFixMayBeWithheld(ctx context.Context, user presence.UserID) (bool, error) {
+	end, err := t.store.LastRestrictionEnd(ctx, user, presence.Millis(t.now().UnixMilli()))
+	if err != nil || end == 0 {
+		return false, unavailableIf(err)
+	}
+	previous, err := t.previous(ctx, user)
+	return previous.TS < end, unavailableIf(err)
 }
 
 // gap is heartbeatGap, unless users go stale so soon that heartbeats must be more frequent.
