@@ -73,11 +73,30 @@ func Load(ctx context.Context, db store.Store, id presence.UserID, state string)
 		devices[0].Last = newestFix(ctx, db, id, devices[0].ID, devices[0].LastTS, 0)
 		for i := range min(len(devices), loadedAnchors) {
 			if d := &devices[i]; d.AnchorTS != 0 {
-				d.Anchor = newestFix(ctx, db, id, d.ID, d.AnchorTS, d.AnchorTS+1)
+				d.Anchor = anchorOf(ctx, db, id, d)
 			}
 		}
 	}
 	return &presence.Lead{User: id, Devices: devices, Horizon: entries[0].Horizon, Rev: entries[0].Rev}
+}
+
+// anchorOf returns the fix from which the movement of a device is measured, or nil.
+func anchorOf(ctx context.Context, db store.Store, id presence.UserID, d *presence.LeadDevice) *presence.Fix {
+	if fix := newestFix(ctx, db, id, d.ID, d.AnchorTS, d.AnchorTS+1); fix != nil {
+		return fix
+	}
+	// The first still after a restriction gives the anchor its own time, which names no fix.
+	// The last fix is at the same spot, unless the device is leaving it.
+	last := d.Sighting.TS
+	if last == 0 || d.Sighting.Leaving != 0 {
+		return nil
+	}
+	fix := newestFix(ctx, db, id, d.ID, last, last+1)
+	if fix == nil || fix.Coarse() {
+		return nil
+	}
+	fix.TS = d.AnchorTS
+	return fix
 }
 
 // newestFix returns the last fix of a device in [from, to), or nil. Unreadable
