@@ -1,6 +1,7 @@
 package node
 
 import (
+	"net/http"
 	"testing"
 	"time"
 
@@ -25,5 +26,19 @@ func TestSOS_OfAReconnectIsNotBehindTheDot(t *testing.T) {
 		for _, call := range e.calls(ben) {
 			require.InDelta(t, 180, metresNorth(call.Lat), 1)
 		}
+	})
+}
+
+func TestSOS_AFormerFriendCannotMarkItAsSeen(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		e := newEmergency(tw)
+		phone := e.as("ann", 0).connect("phone")
+		e.send(phone, e.fix(0))
+		e.press(phone)
+		require.Equal(t, "ok", phone.request(msg{"type": "friend", "op": "block", "user": "ben"})["type"])
+		e.drive(phone, 600, 1200)
+
+		e.as("ben", 0).expect(http.StatusNotFound, "PUT /v1/me/sos/seen/ann", nil)
+		e.as("cy", 0).ok(http.MethodPut, "/v1/me/sos/seen/ann", nil)
 	})
 }

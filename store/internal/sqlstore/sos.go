@@ -174,6 +174,10 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	var to, unlocated [presence.None][]presence.UserID
 	var notified []presence.UserID
 	before, told := was.told(), map[presence.UserID]presence.Mode{}
+	// Former friends stay listed. Otherwise one who returns would learn whether the position has changed meanwhile.
+	for id := range before {
+		told[id] = presence.None
+	}
 	for i := range a.friends {
 		id, mode := a.friends[i].Friend, a.modeTo(&a.friends[i], tx.Now)
 		last, knew := before[id]

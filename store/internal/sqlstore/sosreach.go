@@ -56,6 +56,9 @@ func (db *DB) MarkSOSSeen(ctx context.Context, viewer presence.UserID, sender pr
 		if _, told := s.told()[viewer]; err == nil && !told {
 			err = store.ErrNotFound
 		}
+		if err == nil { // former friends stay among those who were told
+			err = found(tx.QueryRowContext(tx.ctx, "SELECT 1 FROM friendship WHERE user = ? AND friend = ?", int64(u.ID), int64(viewer)).Scan(new(int)))
+		}
 		if err != nil || strings.Contains(s.seenBy, idList(viewer)) {
 			return err
 		}
