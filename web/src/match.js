@@ -51,12 +51,14 @@ export function MatchShare({ live, user, onLocate }) {
   else if (until) state = ending(live, { mode, until, then });
   const offersEndlessArea = ended && !optInEnd(live, user);
   const endless = ends ? "“Keep sharing” has no end time." : offersEndlessArea && "“Share my area” has no end time.";
+  // Only the end of an opt-in removes the last known position.
+  const keepsLast = !ends && !ended && config.lastKnown > 0 && "If you stop, they keep your last location for a time, unless you remove them as a friend.";
   /** The pressed button disappears. @param {() => Promise<void>} share */
   const press = (share) => (/** @type {{currentTarget: HTMLElement}} */ e) => {
     e.currentTarget.closest("li, section")?.querySelector("button")?.focus({ preventScroll: true });
     void share();
   };
-  return html`<div class="match"><p class="sub" role="status">${state} ${endless} ${onLocate && mode === "area" && "Exact sharing is under People."}</p>
+  return html`<div class="match"><p class="sub" role="status">${state} ${endless} ${keepsLast} ${onLocate && mode === "area" && "Exact sharing is under People."}</p>
     ${onLocate && html`<${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ message) => message.user === user} />`}
     <div class="buttons">${onLocate && html`<button id="locate" onClick=${onLocate}>Map</button>`}
       ${ends && html`<button onClick=${press(() => live.share(user, mode))}>Keep sharing</button>`}
