@@ -28,4 +28,5 @@ func (r *Row) SkipSave() { r.skipSave = true }
 // because either may hold a position.
 func (Row) LogValue() slog.Value { return slog.StringValue("(hidden)") }
 
+//lint:ignore U1000 the Cores of applications implement Persistent with it, by embedding a Row
 func (r *Row) row() *Row { return r }

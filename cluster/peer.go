@@ -23,7 +23,6 @@ type peer struct {
 	cancel     context.CancelFunc
 	session    uint64
 	newcomer   bool        // the node became a member with this peer
-	first      bool        // no earlier peer or failed Send can have lost anything for this node
 	deadline   *time.Timer // runs while there is no stream; see giveUp
 
 	turn sync.Mutex // one stream at a time; held while it lasts

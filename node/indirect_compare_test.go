@@ -40,12 +40,7 @@ func (r received) String() string {
 // requireSameInBothRuns calls play twice, each time with a town in virtual time that it has to start.
 // The second run differs in something that the viewers must not learn, so both must record the same.
 // It returns the part of the first recording that was compared.
-func requireSameInBothRuns(t *testing.T, play func(r *recording, second bool)) []received {
-	return requireSameOnNodes(t, 1, play)
-}
-
-// requireSameOnNodes is requireSameInBothRuns for any number of nodes.
-func requireSameOnNodes(t *testing.T, nodes int, play func(r *recording, second bool)) []received {
+func requireSameInBothRuns(t *testing.T, nodes int, play func(r *recording, second bool)) []received {
 	var runs [2]*recording
 	finished := t.Run("runs", func(t *testing.T) {
 		for i, name := range []string{"first", "second"} {

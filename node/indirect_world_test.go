@@ -39,7 +39,7 @@ func requireNoLeak(t *testing.T, s *leakScript) []received {
 	for _, f := range s.fixes {
 		require.True(t, f.mayMove(), "the viewers may see %v", f)
 	}
-	return requireSameOnNodes(t, s.nodes, func(r *recording, second bool) {
+	return requireSameInBothRuns(t, s.nodes, func(r *recording, second bool) {
 		w := &leakWorld{
 			recording: r, script: s, devices: map[string]*rawClient{}, sockets: map[string]*recordedSocket{},
 			bobAt: leakOrigin, bobRadius: 8000,
