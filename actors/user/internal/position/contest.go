@@ -53,7 +53,10 @@ func (c contest) scope() scope {
 // leaderEndedHere reports whether the leader is absent, and was last at the challenger's very spot. The
 // challenger then shows nothing new, even if it was left behind, as it may be by a stray fix of the leader.
 func (c contest) leaderEndedHere() bool {
-	return c.absent(c.leader) && !c.challenger.where().differs(c.leader.where())
+	here, l := c.challenger.where(), c.leader
+	// A rough fix may have left the leader's spot as it was, although it is the position and far from here.
+	fixIsElsewhere := l.known() && here.differs(spotOf(&l.fix))
+	return c.absent(l) && !here.differs(l.where()) && !fixIsElsewhere
 }
 
 // together reports whether two spots are known, and close enough to be one.

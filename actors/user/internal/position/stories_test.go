@@ -414,6 +414,19 @@ var sosStories = []story{
 		c.pass(2 * hour)
 		c.fix(tablet, -600, driving)
 	}},
+	{"behind-during-sos", "nor if the page that sent a rough fix was last precise at home", outcome{page, 2000}, func(c *caller) {
+		c.ByCells = true
+		c.open(page)
+		c.fix(page, 0)
+		c.close(page)
+		c.leaveTablet()
+		c.pass(hour)
+		c.open(page)
+		c.sos(page)
+		c.fix(page, 2000, rough)
+		c.close(page)
+		c.still(tablet)
+	}},
 	{"behind-during-sos", "it does not count while it rests", outcome{phone, school}, func(c *caller) {
 		c.leaveTablet()
 		c.sos(phone)
