@@ -46,8 +46,20 @@ func (c contest) scope() scope {
 		return newDevice
 	case accompanies(c.challenger, c.leader) && (!c.challenger.Is(behind) || c.leaderEndedHere()):
 		return sameSpot
+	case c.roughlyAtStaleLeader():
+		return sameSpot
 	}
 	return elsewhere
+}
+
+// roughlyAtStaleLeader reports whether the challenger's rough fix agrees with a leader that has gone stale.
+// Such a fix does not change the challenger's spot, which may be far back on a journey of both devices.
+func (c contest) roughlyAtStaleLeader() bool {
+	d := c.challenger
+	if !c.stale(c.leader) || !c.travelsWithUser() {
+		return false
+	}
+	return d.known() && rough(&d.fix) && together(spotOf(&d.fix), c.leader.where())
 }
 
 // leaderEndedHere reports whether the leader is absent, and was last at the challenger's very spot. The

@@ -149,6 +149,15 @@ var stories = []story{
 		c.pass(hour)
 		c.still(phone)
 	}},
+	{"leader-absent", "the app's last fix is rough, and agrees with the closed page", outcome{phone, 1000}, func(c *caller) {
+		c.fix(page, -school)
+		c.drive(phone, -school, 0)
+		c.fix(phone, 1000, rough)
+		c.choosePage(1400)
+		c.close(page)
+		c.pass(hour)
+		c.still(phone)
+	}},
 	{"position-withheld", "after a hide, the other device reports first", outcome{phone, 0}, func(c *caller) {
 		c.fix(phone, 0)
 		c.fix(tablet, 100)
