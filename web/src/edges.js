@@ -19,7 +19,10 @@ const stride = 8;
 const high = 44;
 
 /** The width of an arrow. On a phone it has no name. */
-const wide = (name) => (innerWidth <= 760 ? 64 : 64 + (64 + 8 * name.length) * theme().unit);
+const wide = (name, note) => (innerWidth <= 760 ? 64 : 64 + (Math.max(64, 8 + 8 * note.length) + 8 * name.length) * theme().unit);
+
+/** What an arrow says after the name. An area's distance is longer than a point's. */
+const noteOf = (f) => (isOffline(f) ? "offline" : f.distance_m === undefined ? "" : distanceText(f));
 
 /** What stands over the map, as [left, top, right, bottom]; arrows make room for it. */
 const over = () => [...document.querySelectorAll(".notices > :not(.toasts), .toast, .self, .tools, .share-link, .leaflet-control-attribution, #my-pin")]
@@ -44,7 +47,7 @@ function arrows(live, map) {
     const p = map.map.latLngToContainerPoint([f.lat, nearestCopy(f.lng, map.map.getCenter().lng)]);
     if (p.x > min.x && p.x < max.x && p.y > min.y && p.y < max.y) continue; // seen
     if (map.people.fills(map.map, f, { min, max })) continue;
-    const w = wide(live.nameOf(f.user));
+    const w = wide(live.nameOf(f.user), noteOf(f));
     const centres = { left: min.x + inset + w / 2, top: min.y + inset + high / 2, right: max.x - inset - w / 2, bottom: max.y - inset - high / 2 };
     const boxAt = ({ x, y }) => [x - w / 2, y - high / 2, x + w / 2, y + high / 2];
     const exit = leaves(centres, p);
@@ -74,5 +77,5 @@ export function Edges({ live, map, onSelect }) {
   return arrows(live, map).map(({ f, x, y, w, angle }) => html`
     <button key=${f.user} class="float edge" data-edge=${f.user} style=${{ left: `${x}px`, top: `${y}px`, width: `${w}px` }} onClick=${() => onSelect(f.user)}>
       <svg class="arrow" viewBox="0 0 12 12" aria-hidden="true"><path transform=${`rotate(${Math.round(angle)} 6 6)`} d="M2 1.5 11 6l-9 4.5L4 6z" /></svg>
-      <${Avatar} live=${live} user=${f.user} away=${isOffline(f)} small /><span class="edge-name">${live.nameOf(f.user)} <span class="sub">${isOffline(f) ? "offline" : f.distance_m !== undefined && distanceText(f)}</span></span></button>`);
+      <${Avatar} live=${live} user=${f.user} away=${isOffline(f)} small /><span class="edge-name">${live.nameOf(f.user)} <span class="sub">${noteOf(f)}</span></span></button>`);
 }
