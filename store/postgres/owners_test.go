@@ -233,11 +233,16 @@ func TestMetricsHaveValues(t *testing.T) {
 	eventually(t, func() bool {
 		for _, family := range must(registry.Gather()) {
 			for _, m := range family.GetMetric() {
-				values[family.GetName()+" "+m.GetLabel()[0].GetValue()] = m.GetGauge().GetValue() + m.GetHistogram().GetSampleSum()
+				name := family.GetName()
+				for _, label := range m.GetLabel() {
+					name += " " + label.GetValue()
+				}
+				values[name] = m.GetGauge().GetValue() + m.GetHistogram().GetSampleSum()
 			}
 		}
-		return len(values) == 4
+		return len(values) == 5
 	})
+	require.Contains(t, values, "kith_store_standby_missing")
 	for _, name := range []string{"kith_store_wait_seconds lock", "kith_store_wait_seconds turn", "kith_store_xid_age store"} {
 		require.Positive(t, values[name], name)
 	}
