@@ -40,6 +40,9 @@ func TestG10_AnOldOriginalIsNoCopy(t *testing.T) {
 	require.NoError(t, err, "%s", text)
 	t.Cleanup(must(server.Restart(ctx)).KillAll)
 	eventually(t, func() bool { return errOf(Inspect(ctx, address)) == nil })
+	// Objects have times in whole seconds, and theirs must be later than the server's start.
+	restarted := time.Now()
+	eventually(t, func() bool { return time.Since(restarted) > time.Second })
 
 	for _, upgrade := range []bool{true, false} {
 		w.db = withArchive(open(t, address, patient), bucket, time.Minute)
