@@ -90,8 +90,8 @@ func (t *placeTurn) storeWithheld(f *presence.Fence) {
 	}, f)
 }
 
-// observeCrossing records a crossing. An arrival at the present position reaches all friends who are shown that
-// position, even if it is withheld from others, whom the store excludes. The side keeps its earlier shares.
+// observeCrossing records a crossing. An arrival at the present position is dated by the present shares.
+// The store excludes the restricted friends. The side keeps its earlier shares.
 func (t *placeTurn) observeCrossing(o *presence.Observation, f *presence.Fence) {
 	atPosition := !t.late && t.position != nil && o.TS == t.position.TS
 	if mayBeWithheld := o.TS < t.lifted().lastEndForFriends(); !o.On || !atPosition || !mayBeWithheld {

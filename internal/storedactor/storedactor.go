@@ -12,7 +12,7 @@ type Actor struct {
 	Number   uint64          // identifies a durable actor in the log
 	Size     int             // of the state, in bytes
 	Deadline presence.Millis // 0 = none
-	Erasures int             // erased users whom the actor has yet to remove
+	Erasures int             // erased users that the actor still lists
 	State    []byte          // only if it was asked for
 }
 

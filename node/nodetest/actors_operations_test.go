@@ -165,7 +165,7 @@ func (o *operated) warning() string {
 	return ""
 }
 
-// joinRoom makes a user a member, who then goes offline.
+// joinRoom makes a user a member. The user then goes offline.
 func (o *operated) joinRoom(user, room string) {
 	ctx, cancel := context.WithCancel(o.t.Context())
 	client := sdk.New(sdk.Options{

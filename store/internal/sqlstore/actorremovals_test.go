@@ -136,7 +136,7 @@ func TestRemoval_OfAKindTakesShortTransactions(t *testing.T) {
 	})
 }
 
-// Nodes load and save without pause. Whatever a removal overlaps, no copy from before it has a row afterwards.
+// Nodes load and save without pause. After a removal, no earlier copy has a row.
 func TestRemoval_BesideSaves(t *testing.T) {
 	onRemovals(t, func(t *testing.T, d durables, remove func() storedactor.Removal) {
 		var nodes sync.WaitGroup

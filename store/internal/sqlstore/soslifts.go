@@ -49,7 +49,7 @@ func (s *sosRow) withholds(v sosViewer, lifts []presence.Lift, now presence.Mill
 	})
 }
 
-// withoutPosition returns the SOS for friends from whom its position is withheld.
+// withoutPosition returns a copy of the SOS that has only its times.
 func (s *sosRow) withoutPosition() *sosRow {
 	return &sosRow{since: s.since, pressed: s.pressed}
 }
