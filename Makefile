@@ -155,9 +155,9 @@ build-at = at=$$(GO='$(GO)' sh scripts/build-at.sh '$(OUT)' '$(or $(AT),$(LAST_R
 # $(call run-at,NAME) runs bench/NAME.
 run-at = $(if $(AT),$(call build-at,./bench/$1) && "$$at/$1",$(GO) run ./bench/$1)
 
-bench-node: ## measure full nodes in an ordinary hour, and then their failures (Linux, 20 minutes); USERS=250000 NODES=1 FOR=5m AT=commit ARGS=-help
+bench-node: ## measure full nodes in an ordinary hour, and then their failures (Linux, 20 minutes); USERS=250000 NEAR=4 NODES=1 FOR=5m AT=commit ARGS=-help
 	@sh scripts/machine.sh
-	@$(call run-at,node) -cache $(OUT)/bench-node $(if $(USERS),-users $(USERS)) $(if $(NODES),-nodes $(NODES)) $(if $(FOR),-for $(FOR)) $(ARGS)
+	@$(call run-at,node) -cache $(OUT)/bench-node $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(NODES),-nodes $(NODES)) $(if $(FOR),-for $(FOR)) $(ARGS)
 
 bench-actors: ## compare the runtime with Erlang, protoactor and goroutines (Linux, 5 minutes); ROUNDS=5 ONLY=regexp
 	@sh scripts/machine.sh

@@ -29,7 +29,7 @@ func (r *run) database() string {
 	if r.nodes > 1 {
 		kind = "postgres"
 	}
-	kept := must(filepath.Abs(filepath.Join(r.cache, fmt.Sprintf("%s-%d-%d", kind, r.users, r.offline))))
+	kept := must(filepath.Abs(filepath.Join(r.cache, fmt.Sprintf("%s-%d-%d-%d", kind, r.users, r.near, r.offline))))
 	if _, err := os.Stat(kept); err == nil {
 		return kept
 	}

@@ -44,12 +44,13 @@ var (
 )
 
 type options struct {
-	users, offline, nodes, backlog int
-	settle, period, patience       time.Duration
-	tcp                            bool
-	failures, cache, profile       string
-	settings                       []string // flags of kith serve
-	people                         *population.Population
+	users, near, offline     int
+	nodes, backlog           int
+	settle, period, patience time.Duration
+	tcp                      bool
+	failures, cache, profile string
+	settings                 []string // flags of kith serve
+	people                   *population.Population
 }
 
 type run struct {
@@ -70,6 +71,7 @@ func main() {
 	}
 	var o options
 	flag.IntVar(&o.users, "users", 250_000, "users, a multiple of 200; each has 40 friends among them")
+	flag.IntVar(&o.near, "near", 4, "how many of those 40 are in range, an even number; 40 is a festival")
 	flag.IntVar(&o.offline, "offline", 20, "further friends of each user, who stay offline; 360 in the textbook population")
 	flag.IntVar(&o.nodes, "nodes", 1, "nodes; one has SQLite, and several have PostgreSQL and Redis")
 	flag.DurationVar(&o.settle, "settle", time.Minute, "the wait after the logins, and after each failure")
@@ -96,7 +98,7 @@ func main() {
 }
 
 func measure(ctx context.Context, o options, out io.Writer) (err error) {
-	if o.people, err = population.New(o.users, 4); err != nil {
+	if o.people, err = population.New(o.users, o.near); err != nil {
 		return err
 	}
 	usual, possible := "drop", `^(none|false|drop|drain|drop,drain)$`

@@ -25,7 +25,7 @@ func TestPhonesLogInAndTheirFixesAreStored(t *testing.T) {
 	servers.Integration(t)
 	t.Parallel()
 	var out strings.Builder
-	o := options{users: 400, offline: 1, nodes: 1, backlog: 4096, period: time.Second, patience: 5 * time.Minute, failures: "none", cache: t.TempDir()}
+	o := options{users: 400, near: 4, offline: 1, nodes: 1, backlog: 4096, period: time.Second, patience: 5 * time.Minute, failures: "none", cache: t.TempDir()}
 	err := measure(t.Context(), o, &out)
 	if !errors.Is(err, errUnsteady) { // a busy machine can exceed the oracle's tolerance
 		require.NoError(t, err, out.String())
@@ -38,4 +38,9 @@ func TestImpossibleFailuresAreRefusedBeforeTheRun(t *testing.T) {
 		err := measure(t.Context(), options{users: 400, nodes: nodes, failures: failures}, nil)
 		require.ErrorContains(t, err, "-failures must match", failures)
 	}
+}
+
+func TestMoreFriendsInRangeThanOnlineAreRefused(t *testing.T) {
+	err := measure(t.Context(), options{users: 400, near: 42, nodes: 1}, nil)
+	require.ErrorContains(t, err, "near must be an even number from 0 to 40")
 }
