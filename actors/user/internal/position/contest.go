@@ -46,20 +46,33 @@ func (c contest) scope() scope {
 		return newDevice
 	case accompanies(c.challenger, c.leader) && (!c.challenger.Is(behind) || c.leaderEndedHere()):
 		return sameSpot
-	case c.roughlyAtStaleLeader():
+	case c.replacesRoughly():
 		return sameSpot
 	}
 	return elsewhere
 }
 
-// roughlyAtStaleLeader reports whether the challenger's rough fix agrees with a leader that has gone stale.
+// roughlyAtLeader reports whether the challenger travels with the user, and its rough fix agrees with the leader.
 // Such a fix does not change the challenger's spot, which may be far back on a journey of both devices.
-func (c contest) roughlyAtStaleLeader() bool {
+func (c contest) roughlyAtLeader() bool {
 	d := c.challenger
-	if !c.stale(c.leader) || !c.travelsWithUser() {
+	hasRoughFix := d.known() && rough(&d.fix)
+	return hasRoughFix && c.travelsWithUser() && together(spotOf(&d.fix), c.leader.where())
+}
+
+// replacesRoughly reports whether the user would soon be offline without the challenger's rough fix.
+func (c contest) replacesRoughly() bool {
+	if !c.roughlyAtLeader() {
 		return false
 	}
-	return d.known() && rough(&d.fix) && together(spotOf(&d.fix), c.leader.where())
+	// Helpers need the better fix for as long as it lasts.
+	if c.SOS {
+		return c.stale(c.leader)
+	}
+	// An app may not report again for a quarter of an hour, so it cannot wait until the leader is stale.
+	expiresSoon := c.staleAt(c.leader)-c.Now < c.StaleAfter/2
+	keptLive := c.agrees(c.challenger, c.leader)
+	return c.absent(c.leader) || expiresSoon && !keptLive
 }
 
 // leaderEndedHere reports whether the leader is absent, and was last at the challenger's very spot. The
@@ -212,7 +225,7 @@ func (c contest) stayedBehind() bool {
 		return false
 	}
 	// The challenger may have come along since this report, or be doing so now.
-	if d.vouched < l.taken() || c.continuesJourney() {
+	if d.vouched < l.taken() || c.continuesJourney() || c.roughlyAtLeader() {
 		return false
 	}
 	// The leader may be the one that is wrong.

@@ -158,6 +158,39 @@ var stories = []story{
 		c.pass(hour)
 		c.still(phone)
 	}},
+	{"leader-absent", "the app repeats that fix soon after the page has closed", outcome{phone, 1000}, func(c *caller) {
+		c.driveOnWithRoughFix()
+		c.close(page)
+		c.still(phone)
+	}},
+	{"leader-absent", "the app repeats it while the page is open, and again much later", outcome{phone, 1000}, func(c *caller) {
+		c.driveOnWithRoughFix()
+		c.still(phone)
+		c.close(page)
+		c.pass(15 * minute)
+		c.still(phone)
+	}},
+	{"leader-absent", "a borrowed phone is about to go stale, and hers has a rough fix", outcome{phone, 1000}, func(c *caller) {
+		c.drive(phone, -school, 0)
+		c.fix(tablet, 1400)
+		c.lead(tablet)
+		c.pass(8 * minute)
+		c.fix(phone, 1000, rough)
+	}},
+	{"no-rule", "the better fix stays if her phone keeps it live", outcome{tablet, 1400}, func(c *caller) {
+		c.drive(phone, -school, 1400)
+		c.fix(tablet, 1400)
+		c.lead(tablet)
+		c.pass(8 * minute)
+		c.fix(phone, 1000, rough)
+	}},
+	{"chosen-leader", "an SOS keeps the better fix of the borrowed phone", outcome{tablet, 1400}, func(c *caller) {
+		c.drive(phone, -school, 0)
+		c.fix(tablet, 1400)
+		c.sos(tablet)
+		c.pass(8 * minute)
+		c.fix(phone, 1000, rough)
+	}},
 	{"position-withheld", "after a hide, the other device reports first", outcome{phone, 0}, func(c *caller) {
 		c.fix(phone, 0)
 		c.fix(tablet, 100)
@@ -495,4 +528,15 @@ func (c *caller) strayAndReturn(north float64) {
 	c.still(phone)
 	c.fix(page, north+10)
 	c.close(page)
+}
+
+// driveOnWithRoughFix lets the phone end a journey with a rough fix. A page that has come along then sends a good one.
+func (c *caller) driveOnWithRoughFix() {
+	c.fix(page, -school)
+	c.drive(phone, -school, 0)
+	c.fix(phone, 1000, rough)
+	c.pass(6 * minute)
+	c.open(page)
+	c.drive(page, 1200, 1400)
+	c.pass(3 * minute)
 }
