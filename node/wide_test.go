@@ -36,25 +36,8 @@ type wideCluster struct {
 // TestSoakOnly_Wide replaces every node, adds half as many, loses a third and empties Redis, while the
 // simulator's oracle judges the views of friends and strangers. KITH_NODES changes the width.
 func TestSoakOnly_Wide(t *testing.T) {
-	if os.Getenv("KITH_SOAK") == "" {
-		t.Skip("run make soak")
-	}
-	nodes := 40
-	if text := os.Getenv("KITH_NODES"); text != "" {
-		var err error
-		nodes, err = strconv.Atoi(text)
-		require.NoError(t, err, "KITH_NODES is a number of nodes")
-	}
-	onNodes(t, 3*nodes+1, func(t *testing.T, tw *town) {
-		w := &wideCluster{town: tw}
-		tw.opt.Log = slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
-		tw.configure(func(c *config.Config) { c.Cluster.Rebalance, c.Strangers.Tick = true, 30*time.Second })
-		w.add(nodes)
-		tw.cluster.Await()
-		finish := w.simulate(nodes * wideUsersPerNode)
-		w.openRooms(nodes)
-		w.settle("the start")
-
+	onWideCluster(t, func(t *testing.T, w *wideCluster, nodes int) {
+		tw := w.town
 		w.replaceAll()
 		w.settle("replacing all nodes")
 
@@ -71,6 +54,32 @@ func TestSoakOnly_Wide(t *testing.T) {
 
 		tw.cluster.FlushRedis()
 		w.settle("emptying Redis")
+	})
+}
+
+// onWideCluster runs a scenario under the simulated population, and then judges what that has seen.
+func onWideCluster(t *testing.T, scenario func(t *testing.T, w *wideCluster, nodes int)) {
+	if os.Getenv("KITH_SOAK") == "" {
+		t.Skip("run make soak")
+	}
+	nodes := 40
+	if text := os.Getenv("KITH_NODES"); text != "" {
+		var err error
+		nodes, err = strconv.Atoi(text)
+		require.NoError(t, err, "KITH_NODES is a number of nodes")
+	}
+	onNodes(t, 4*nodes+1, func(t *testing.T, tw *town) {
+		w := &wideCluster{town: tw}
+		tw.opt.Log = slog.New(slog.NewJSONHandler(&tw.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		tw.opt.Kinds, tw.opt.Messages = turnstileKinds()
+		tw.configure(func(c *config.Config) { c.Cluster.Rebalance, c.Strangers.Tick = true, 30*time.Second })
+		w.add(nodes)
+		tw.cluster.Await()
+		finish := w.simulate(nodes * wideUsersPerNode)
+		w.openRooms(nodes)
+		w.settle("the start")
+
+		scenario(t, w, nodes)
 
 		result := finish()
 		t.Logf("RESULT %d people, %d fixes, %d judgements, %d strangers shown; errors %v", result.Users, result.Fixes, result.Pairs, result.Strangers, result.Errors)

@@ -4,6 +4,7 @@ package localcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -20,18 +21,23 @@ import (
 const wideNodes = 12
 
 // wide is the textbook population on twelve nodes. A third of the people report over HTTP, and the
-// simulator's oracle judges the views. Each node that starts has a new name and address.
+// simulator's oracle judges the views. The nodes also serve rooms, strangers and durable actors.
 type wide struct {
 	*stage
+	zones  *zones
+	party  *party
 	sim    *sim.Sim
 	finish func() sim.Result
 	named  int // nodes so far
 }
 
 func TestFault_Wide(t *testing.T) {
+	program := buildZones(t, "../../..")
 	t.Run("Nginx", func(t *testing.T) {
-		w := startWide(t, Options{})
-		assert.LessOrEqual(t, w.replaceAll(), 1.5, "moves per user")
+		w := startWide(t, "", Options{Binary: program})
+		cost := w.deploy(1, w.oldFirst)
+		assert.LessOrEqual(t, cost.moves, 1.5, "moves per user")
+		assert.LessOrEqual(t, cost.peak, 1.5, "the fullest node")
 
 		w.add(wideNodes / 2)
 		w.settle("adding nodes")
@@ -48,15 +54,26 @@ func TestFault_Wide(t *testing.T) {
 		w.judge()
 	})
 	t.Run("RoundRobin", func(t *testing.T) {
-		w := startWide(t, Options{RoundRobin: true})
-		w.replaceAll()
+		w := startWide(t, "", Options{Binary: program, RoundRobin: true})
+		assert.LessOrEqual(t, w.deploy(1, w.oldFirst).peak, 1.5, "the fullest node")
 		w.judge()
+	})
+	t.Run("Waves", func(t *testing.T) { startWide(t, "", Options{Binary: program}).compareWaves() })
+	t.Run("WavesRoundRobin", func(t *testing.T) { startWide(t, "", Options{Binary: program, RoundRobin: true}).compareWaves() })
+	t.Run("KillInWave", func(t *testing.T) { startWide(t, "", Options{Binary: program}).killInWaves() })
+	t.Run("UpgradeInWaves", func(t *testing.T) {
+		release, err := releaseBinary(t.Context(), lastRelease)
+		require.NoError(t, err)
+		old := buildZonesWithLastRelease(t)
+		startWide(t, release, Options{Binary: old}).upgradeInWaves(program, old)
 	})
 }
 
-func startWide(t *testing.T, opt Options) *wide {
+// startWide fills the database with release, which is a past release's binary or "".
+func startWide(t *testing.T, release string, opt Options) *wide {
 	people := textbookPeople(setting(t, "USERS", 1200))
-	opt.Nodes, opt.Servers.Template = wideNodes, textbookDatabase(t, "", people)
+	opt.Nodes, opt.Servers.Template = wideNodes, textbookDatabase(t, release, people)
+	opt.Settings = "strangers: {tick: 30s}\n"
 	for i := range people {
 		slices.Sort(people[i].Friends)
 	}
@@ -64,6 +81,7 @@ func startWide(t *testing.T, opt Options) *wide {
 	cfg := sim.Default()
 	cfg.URL, cfg.Token, cfg.People = w.SocketURL(), w.Token, &sim.Population{People: people}
 	cfg.Trackers, cfg.Dropouts = 1.0/3, 0
+	cfg.Strangers = func(user string) (string, bool) { return user, true }
 	var err error
 	w.sim, err = sim.New(cfg)
 	require.NoError(t, err)
@@ -80,24 +98,41 @@ func startWide(t *testing.T, opt Options) *wide {
 		}
 		return nil
 	})
+	w.zones, w.party = zonesOf(t, w.Cluster, 300*time.Millisecond), startParty(t, w.Cluster)
 	return w
 }
 
-// add starts nodes, and gives nginx the present list.
+// add starts nodes with new names and addresses, and gives nginx the present list.
 func (w *wide) add(nodes int) {
+	listed := len(w.Nodes)
 	for range nodes {
 		n, err := w.newNode()
 		require.NoError(w.t, err)
 		w.named++
 		n.Name = fmt.Sprint("n", w.named)
-		require.NoError(w.t, n.Start(w.t.Context()))
 	}
+	w.startAll(w.Nodes[listed:])
 	w.reloadNginx(w.t)
+}
+
+// startAll starts nodes at the same time.
+func (w *wide) startAll(nodes []*Node) {
+	errs := make([]error, len(nodes))
+	var starts sync.WaitGroup
+	for i, n := range nodes {
+		starts.Go(func() { errs[i] = n.Start(w.t.Context()) })
+	}
+	starts.Wait()
+	require.NoError(w.t, errors.Join(errs...))
+	for _, n := range nodes {
+		w.zones.admit(w.t, n)
+	}
 }
 
 // settle lets the offline grace pass, so that the oracle sees who has been lost.
 func (w *wide) settle(after string) {
 	time.Sleep(time.Minute)
+	eventually(w.t, 10*time.Second, w.party.complete)
 	result := w.sim.Result()
 	w.t.Logf("after %s, at %v: %d nodes, the fullest at %.2f times the mean, faults %v", after, result.Took.Round(time.Second), len(w.Nodes), w.fullest(), result.Faults)
 }
@@ -106,27 +141,11 @@ func (w *wide) settle(after string) {
 func (w *wide) fullest() float64 {
 	all, most := w.read().get(w.t, userActors), 0.0
 	for _, n := range w.Nodes {
-		most = max(most, w.meter[n.Process][userActors])
+		if !n.Exited() {
+			most = max(most, w.meter[n.Process][userActors])
+		}
 	}
 	return most * float64(len(w.Nodes)) / all
-}
-
-// replaceAll drains and replaces the nodes in turn, and returns the moves per user.
-func (w *wide) replaceAll() (moved float64) {
-	before, began := w.read(), time.Now()
-	var peak float64
-	for range wideNodes {
-		w.drain(w.Nodes[0])
-		w.Nodes = w.Nodes[1:]
-		w.add(1)
-		time.Sleep(3 * time.Second)
-		peak = max(peak, w.fullest())
-	}
-	moved = w.read().since(before).get(w.t, moves) / before[userActors]
-	w.t.Logf("RESULT the rollout took %v; the fullest node had %.2f times the mean; %.2f moves per user", time.Since(began).Round(time.Second), peak, moved)
-	assert.LessOrEqual(w.t, peak, 1.5, "the fullest node")
-	w.statusSays(w.t, 20*time.Second, "Healthy")
-	return moved
 }
 
 // lose kills nodes at once, and starts as many new ones. It returns how long it takes until
@@ -134,6 +153,7 @@ func (w *wide) replaceAll() (moved float64) {
 func (w *wide) lose(nodes int) (declared time.Duration) {
 	dead, survivors := w.Nodes[:nodes], slices.Clone(w.Nodes[nodes:])
 	for _, n := range dead {
+		w.zones.withdraw(n)
 		n.Kill()
 	}
 	w.Nodes = w.Nodes[nodes:]
@@ -157,4 +177,5 @@ func (w *wide) judge() {
 	w.t.Logf("RESULT %d people, %d fixes, %d judgements; errors %v", result.Users, result.Fixes, result.Pairs, result.Errors)
 	assert.NoError(w.t, result.Err(), "%v", result.Examples)
 	assert.Positive(w.t, result.Near)
+	w.party.checkHistory()
 }

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"testing"
@@ -26,8 +27,15 @@ import (
 type zones struct {
 	*Cluster
 	client *http.Client
-	// away is locked while a node takes no requests. Those in progress hold it for reading.
-	away map[*Node]*sync.RWMutex
+	pause  time.Duration // between two requests of a client
+
+	mu      sync.Mutex
+	entries []zoneEntry // the nodes that take requests
+}
+
+type zoneEntry struct {
+	*Node
+	requests *sync.WaitGroup // in progress
 }
 
 // zoneOrder and zoneState mirror the types of zonenode.
@@ -68,7 +76,11 @@ func buildZonesWithLastRelease(t *testing.T) (program string) {
 func startZones(t *testing.T, program string) *zones {
 	opt := namespaces(t, 3)
 	opt.Binary = program
-	z := &zones{Cluster: start(t, opt), away: map[*Node]*sync.RWMutex{}}
+	return zonesOf(t, start(t, opt), 30*time.Millisecond)
+}
+
+func zonesOf(t *testing.T, c *Cluster, pause time.Duration) *zones {
+	z := &zones{Cluster: c, pause: pause}
 	z.client = &http.Client{Timeout: time.Minute, Transport: &http.Transport{
 		MaxIdleConnsPerHost: zoneCount,
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -77,8 +89,7 @@ func startZones(t *testing.T, program string) *zones {
 		},
 	}}
 	for _, n := range z.Nodes {
-		z.away[n] = new(sync.RWMutex)
-		z.setSkew(t, n, 0)
+		z.admit(t, n)
 	}
 	return z
 }
@@ -117,17 +128,43 @@ func (z *zones) setSkew(t *testing.T, n *Node, skew time.Duration) {
 	eventually(t, patience, func() error { return z.post(n, "/skew", skew, new(any)) })
 }
 
-// stop takes a node out of use, as a load balancer would, and drains it.
+// admit puts a node into use, once it takes requests.
+func (z *zones) admit(t *testing.T, n *Node) {
+	z.setSkew(t, n, 0)
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.entries = append(z.entries, zoneEntry{n, new(sync.WaitGroup)})
+}
+
+// withdraw takes a node out of use, as a load balancer would, and waits for its requests.
+func (z *zones) withdraw(n *Node) {
+	z.mu.Lock()
+	i := slices.IndexFunc(z.entries, func(e zoneEntry) bool { return e.Node == n })
+	requests := z.entries[i].requests
+	z.entries = slices.Delete(z.entries, i, i+1)
+	z.mu.Unlock()
+	requests.Wait()
+}
+
+// askNext asks a zone through the node whose turn it is.
+func (z *zones) askNext(turn int, key string, o zoneOrder) (zoneState, error) {
+	z.mu.Lock()
+	e := z.entries[turn%len(z.entries)]
+	e.requests.Add(1)
+	z.mu.Unlock()
+	defer e.requests.Done()
+	return z.ask(e.Node, key, o)
+}
+
 func (z *zones) stop(t *testing.T, n *Node) {
-	z.away[n].Lock()
+	z.withdraw(n)
 	n.Signal(syscall.SIGTERM)
 	assert.Zero(t, n.ExitWithin(patience), "exit code of %s", n.Name)
 }
 
 func (z *zones) resume(t *testing.T, n *Node) {
 	require.NoError(t, n.Start(t.Context()))
-	z.setSkew(t, n, 0)
-	z.away[n].Unlock()
+	z.admit(t, n)
 }
 
 const zoneCount = 30
@@ -157,13 +194,8 @@ func (z *zones) under(prefix string, o zoneOrder, fault func()) (seen tally) {
 		began := sync.OnceFunc(begun.Done)
 		clients.Go(func() {
 			for turn, last := i, 0; ctx.Err() == nil; turn++ {
-				n := z.Nodes[turn%len(z.Nodes)]
-				if !z.away[n].TryRLock() {
-					continue
-				}
 				sent := time.Now()
-				s, err := z.ask(n, key, o)
-				z.away[n].RUnlock()
+				s, err := z.askNext(turn, key, o)
 				mu.Lock()
 				seen.requests, seen.slowest = seen.requests+1, max(seen.slowest, time.Since(sent))
 				switch {
@@ -177,7 +209,7 @@ func (z *zones) under(prefix string, o zoneOrder, fault func()) (seen tally) {
 				}
 				mu.Unlock()
 				began()
-				time.Sleep(30 * time.Millisecond)
+				time.Sleep(z.pause)
 			}
 		})
 	}

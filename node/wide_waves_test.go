@@ -1,0 +1,164 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/actors/host"
+	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
+)
+
+// TestSoakOnly_Waves replaces a quarter of the nodes at a time: with new nodes first, in place,
+// and while a node is killed. KITH_NODES changes the width.
+func TestSoakOnly_Waves(t *testing.T) {
+	onWideCluster(t, func(t *testing.T, cluster *wideCluster, nodes int) {
+		w := &waves{wideCluster: cluster, width: nodes / 4, passages: make([]int, nodes)}
+		peak := w.deploy("with new nodes first", w.newFirst)
+		assert.LessOrEqual(t, peak, 1.5, "the fullest node")
+		peak = w.deploy("in place", w.inPlace)
+		assert.LessOrEqual(t, peak, inPlacePeak, "the fullest node")
+
+		w.add(w.width + 1)
+		w.cluster.Await()
+		taker := w.started - 1
+		seen := w.underPassages(func() {
+			w.drainAll(w.cluster.Running()[:w.width], func() { w.kill(taker) })
+			w.cluster.Await()
+		})
+		t.Logf("RESULT with a death in a wave, %d requests failed and the slowest took %v", len(seen.failures), seen.slowest)
+		w.settle("a death in a wave")
+	})
+}
+
+// inPlacePeak is what docs/cluster.md asks a node to have room for, as a multiple of the mean.
+const inPlacePeak = 1.7
+
+type waves struct {
+	*wideCluster
+	width    int
+	passages []int // the last count of each turnstile
+}
+
+// deploy replaces all nodes. It and replace return the users of the fullest node, as a multiple of the mean.
+func (w *waves) deploy(how string, replace func(old []int) (fullest float64)) (peak float64) {
+	began := time.Now()
+	seen := w.underPassages(func() {
+		for old := range slices.Chunk(w.cluster.Running(), w.width) {
+			peak = max(peak, replace(old))
+			w.cluster.Await()
+			health := decodeAs[ports.Health](w.t, w.admin(w.started-1).ok(http.MethodGet, "/v1/health", nil))
+			assert.Equal(w.t, ports.Healthy, health.State, health.Summary)
+		}
+	})
+	w.t.Logf("RESULT waves of %d %s took %v; the fullest node had %.2f times the mean; the slowest request took %v",
+		w.width, how, time.Since(began).Round(time.Second), peak, seen.slowest)
+	assert.Empty(w.t, seen.failures)
+	assert.LessOrEqual(w.t, seen.slowest, 2*time.Second, "the longest unavailability of a durable actor")
+	w.settle("waves " + how)
+	return peak
+}
+
+func (w *waves) newFirst(old []int) (fullest float64) {
+	w.add(len(old))
+	w.cluster.Await()
+	w.drainAll(old, func() {})
+	return w.fullest()
+}
+
+func (w *waves) inPlace(old []int) (fullest float64) {
+	all := len(w.nodes())
+	w.drainAll(old, func() {})
+	fullest = w.fullest() * float64(all) / float64(all-len(old)) // compared with the mean of the complete cluster
+	for _, slot := range old {
+		w.startVirtual(slot)
+	}
+	return fullest
+}
+
+// drainAll drains nodes at the same time, and does something else once they have begun to move users.
+func (w *waves) drainAll(slots []int, meanwhile func()) {
+	first := w.slots[slots[0]]
+	before := first.host.Users()
+	var drains []func() error
+	for _, slot := range slots {
+		w.swap(slot, nil)
+		drains = append(drains, w.cluster.Drain(slot))
+	}
+	for began := time.Now(); first.host.Users() >= before; w.wait(0) {
+		require.Less(w.t, time.Since(began), patience, "the drain moves nobody")
+	}
+	meanwhile()
+	for _, wait := range drains {
+		assert.NoError(w.t, wait())
+	}
+}
+
+// passageTally is what the clients of the turnstiles have seen.
+type passageTally struct {
+	failures []error
+	slowest  time.Duration
+}
+
+// underPassages runs a fault while a client for each turnstile counts through the nodes in turn.
+// No count may be lost.
+func (w *waves) underPassages(fault func()) (seen passageTally) {
+	var mu sync.Mutex
+	var clients []func(context.Context)
+	for i := range w.passages {
+		turn := i
+		clients = append(clients, task.Every(250*time.Millisecond, func(context.Context) {
+			turn++
+			nodes, sent := w.nodes(), time.Now()
+			count, err := Ask(w.t.Context(), nodes[turn%len(nodes)], actors.Name{Kind: turnstileKind, Key: fmt.Sprint(i)}, passage{})
+			mu.Lock()
+			defer mu.Unlock()
+			seen.slowest = max(seen.slowest, time.Since(sent))
+			if err != nil {
+				seen.failures = append(seen.failures, err)
+				return
+			}
+			assert.Greater(w.t, count, w.passages[i], "turnstile %d", i)
+			w.passages[i] = count
+		}))
+	}
+	stop := task.Start(w.t.Context(), clients...)
+	fault()
+	w.wait(time.Second)
+	stop()
+	return seen
+}
+
+const turnstileKind = actors.FirstAppKind
+
+// turnstile is a durable actor that answers each passage with their number.
+type turnstile struct {
+	actors.Row
+	Passages int
+}
+
+type passage struct{ actors.Returns[int] }
+
+func turnstileKinds() ([]Kind, map[string]any) {
+	spec := host.Spec{Kind: turnstileKind, Name: "turnstile", New: actors.Persist(func() *turnstile { return &turnstile{} })}
+	return []Kind{{Scope: Durable, Spec: spec}}, map[string]any{"passage": passage{}}
+}
+
+func (*turnstile) Users() []presence.PublicID { return nil }
+
+func (s *turnstile) Step(_ time.Time, m actors.Message, out *actors.Outbox) {
+	if m, ok := m.(passage); ok {
+		s.Passages++
+		m.Reply(out, s.Passages, nil)
+	}
+}
