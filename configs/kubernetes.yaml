@@ -5,9 +5,9 @@ metadata:
   name: kith
 spec:
   replicas: 3
-  minReadySeconds: 75  # a rollout does not wait for a pod's drain, so this separates the drains
+  minReadySeconds: 75  # a rollout does not wait for a pod's drain, so this separates the waves
   strategy:
-    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+    rollingUpdate: {maxSurge: 25%, maxUnavailable: 0}  # a wave starts its new pods first
   selector:
     matchLabels: {app: kith}
   template:

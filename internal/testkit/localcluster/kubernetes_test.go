@@ -33,7 +33,13 @@ import (
 type deployment struct {
 	Replicas        int
 	MinReadySeconds int `yaml:"minReadySeconds"`
-	Template        struct {
+	Strategy        struct {
+		RollingUpdate struct {
+			MaxSurge       string `yaml:"maxSurge"`
+			MaxUnavailable int    `yaml:"maxUnavailable"`
+		} `yaml:"rollingUpdate"`
+	}
+	Template struct {
 		Spec struct {
 			GraceSeconds int `yaml:"terminationGracePeriodSeconds"`
 			Containers   []podContainer
@@ -207,6 +213,13 @@ func (k *kubelet) requireDrainFits() {
 	require.Greater(k.t, inSeconds(k.MinReadySeconds), hook+drain)
 }
 
+// requireWaves checks that a rollout is the one that TestFault_Wide runs. With three replicas, a wave is one pod.
+func (k *kubelet) requireWaves() {
+	update := k.Strategy.RollingUpdate
+	require.Equal(k.t, fmt.Sprint(100*wideWave/wideNodes, "%"), update.MaxSurge)
+	require.Zero(k.t, update.MaxUnavailable, "new pods start first")
+}
+
 // TestFault_Kubernetes takes the manifest's pods through a rollout under load, and through outages of the database.
 func TestFault_Kubernetes(t *testing.T) {
 	t.Parallel()
@@ -219,6 +232,7 @@ func TestFault_Kubernetes(t *testing.T) {
 	t.Cleanup(cache.Stop)
 	k := newKubelet(t, network.Hosts, storeURL, redisURL, network.Servers.Host)
 	k.requireDrainFits()
+	k.requireWaves()
 	var pods []*pod
 	for range k.Replicas {
 		pods = append(pods, k.startPod())
