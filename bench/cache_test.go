@@ -1,15 +1,11 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"encoding/csv"
-	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"os/exec"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -23,11 +19,9 @@ import (
 )
 
 const (
-	cacheUsers   = 100_000
-	cacheStage   = "bench"
-	cacheFriends = 400
-	cacheRounds  = 5
-	cacheLocates = 2000
+	cacheUsers  = 100_000
+	cacheStage  = "bench"
+	cacheRounds = 5
 	// cacheValue is as long as an entry is.
 	cacheValue = `{"lat":48.1234567,"lng":11.1234567,"ts":1800000000123,"acc":8.5,"node":"n1#1800000000000","s":1800000000000000}`
 )
@@ -177,85 +171,4 @@ func (s *cacheSide) check(b *testing.B) {
 	if err != nil || len(found) != cacheUsers {
 		b.Fatalf("%d of %d users are there: %v", len(found), cacheUsers, err)
 	}
-}
-
-// BenchmarkCacheLocate is one reading of 400 friends, all of them online, beside
-// the same MGET over a bare connection, whose answer is read and not understood.
-func BenchmarkCacheLocate(b *testing.B) {
-	address := servers.StartRedis(b).Addr
-	s := openCacheSide(b, address)
-	bare, err := net.Dial("tcp", address)
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer bare.Close()
-	in := bufio.NewReaderSize(bare, 64<<10)
-	friends := make([]presence.PublicID, cacheFriends)
-	var ours, floor []float64
-	b.ResetTimer()
-	for range cacheLocates {
-		for i := range friends {
-			friends[i] = s.names[s.r.IntN(cacheUsers)]
-		}
-		start := time.Now()
-		found, err := s.Locate(context.Background(), friends)
-		ours = append(ours, float64(time.Since(start).Nanoseconds())/1e6)
-		if err != nil || len(found) != cacheFriends {
-			b.Fatalf("%d of %d friends: %v", len(found), cacheFriends, err)
-		}
-		start = time.Now()
-		if n := bareMGET(b, bare, in, friends); n != cacheFriends {
-			b.Fatalf("%d of %d values", n, cacheFriends)
-		}
-		floor = append(floor, float64(time.Since(start).Nanoseconds())/1e6)
-	}
-	b.StopTimer()
-	b.ReportMetric(0, "ns/op")
-	for _, p := range []int{50, 99} {
-		mine, bare := percentile(ours, p), percentile(floor, p)
-		b.ReportMetric(mine, fmt.Sprintf("p%d-ms", p))
-		b.ReportMetric(bare, fmt.Sprintf("floor-p%d-ms", p))
-		results.add(figure{
-			Name: fmt.Sprintf("400 friends read from the location cache, p%d", p), Unit: "ms", Value: mine,
-			Peer: "bare MGET", Than: bare, Ratio: bare / mine,
-		})
-	}
-}
-
-func percentile(v []float64, p int) float64 {
-	v = slices.Sorted(slices.Values(v))
-	return v[min(len(v)-1, len(v)*p/100)]
-}
-
-// bareMGET sends one MGET and returns how many values came.
-func bareMGET(b *testing.B, out io.Writer, in *bufio.Reader, names []presence.PublicID) (values int) {
-	b.Helper()
-	cmd := fmt.Appendf(nil, "*%d\r\n$4\r\nMGET\r\n", len(names)+1)
-	for _, n := range names {
-		key := "kith:" + cacheStage + ":user:" + string(n)
-		cmd = fmt.Appendf(cmd, "$%d\r\n%s\r\n", len(key), key)
-	}
-	if _, err := out.Write(cmd); err != nil {
-		b.Fatal(err)
-	}
-	number := func() int {
-		line, err := in.ReadSlice('\n')
-		if err != nil {
-			b.Fatal(err)
-		}
-		n, err := strconv.Atoi(strings.TrimSpace(string(line[1:])))
-		if err != nil {
-			b.Fatal(err)
-		}
-		return n
-	}
-	for range number() {
-		if size := number(); size >= 0 {
-			if _, err := in.Discard(size + 2); err != nil {
-				b.Fatal(err)
-			}
-			values++
-		}
-	}
-	return values
 }

@@ -123,7 +123,7 @@ func BenchmarkDelivery(b *testing.B) {
 func benchmarkDelivery(b *testing.B, near int) {
 	t := newTown(townUsers, degree, near, perVillage)
 	clients := newSink(townUsers)
-	s, err := newStage(t, t, clients, &clients.handled)
+	s, err := newStage(t, clients, &clients.handled)
 	if err != nil {
 		b.Fatal(err)
 	}

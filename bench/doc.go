@@ -17,8 +17,6 @@
 //
 // Workloads, beside the comments of the benchmarks:
 //
-//   - Logins last from the upgrade to the full view. Their CPU time is measured on SQLite, and
-//     their rate on PostgreSQL.
 //   - Proxied sockets are those of 1,000 users at 2,000 fixes/s on three nodes.
 //   - History is written with fsync. On PostgreSQL, one connection commits 334 fixes at a time, as
 //     a node with 200,000 users does; CPU time is that of client and server. The archive is on SeaweedFS.
@@ -30,6 +28,7 @@
 //	TMPDIR                 The location of the databases, and so the disk that is measured.
 //
 // make bench-doc rewrites the tables of "Nodes and components" in docs/benchmarks.md. Update the
-// other figures and the README by hand. To compare two commits, run make bench-save on the first
-// and make benchdiff on the second. The targets that take AT=commit build that commit themselves.
+// other figures by hand; go test ./docs then says what to change in the README. To compare two
+// commits, run make bench-save on the first and make benchdiff on the second. The targets that
+// take AT=commit build that commit themselves.
 package bench

@@ -108,7 +108,6 @@ func (s series) median(of func(measured) float64) float64 {
 func (m measured) cpuPerFix() float64 { return m.cpu }
 func (m measured) rate() float64      { return m.FixesPerS }
 func (m measured) p50() float64       { return m.Push.P50 }
-func (m measured) p99() float64       { return m.Push.P99 }
 
 func (m measured) supersededPercent() float64 { return 100 * float64(m.Superseded) / float64(m.Shown) }
 

@@ -2,12 +2,10 @@ package bench
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"path/filepath"
 	"strconv"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -15,12 +13,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/feed"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/feed/feedtest"
 	"github.com/kith-nearby/kith/internal/feed/publisher"
 	feedring "github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
@@ -111,62 +107,4 @@ func barePublish(b *testing.B, commands map[string][][]any) {
 		})
 	}
 	senders.Wait()
-}
-
-// BenchmarkFeedRing measures what a subscriber misses when a fifth server is added, when a
-// server is killed and when one freezes. Three publishers send 10,000 positions per second.
-func BenchmarkFeedRing(b *testing.B) {
-	const interval = 200 * time.Millisecond
-	r, users := feedtest.Start(b, 4, 2), newFeedUsers(2000)
-	nodes := []*publisher.Publisher{openFeedPublisher(b, r, "n1"), openFeedPublisher(b, r, "n2"), openFeedPublisher(b, r, "n3")}
-	s, err := feed.Open(b.Context(), feed.Options{Etcd: r.Endpoints()})
-	require.NoError(b, err)
-	defer s.Close()
-	_, err = s.Follow(users...)
-	require.NoError(b, err)
-	require.NoError(b, s.Wait(b.Context()))
-
-	// during returns the largest number of positions that any user lost in 8 s.
-	during := func(event func()) (worst int) {
-		const rounds = 40
-		var load sync.WaitGroup
-		defer load.Wait()
-		load.Go(event)
-		load.Go(func() {
-			for round, start := 1, time.Now(); round <= rounds; round++ {
-				for i := range users {
-					nodes[i%len(nodes)].Publish(users.position(i, presence.Millis(round)))
-				}
-				time.Sleep(time.Until(start.Add(time.Duration(round) * interval)))
-			}
-		})
-		ctx, cancel := context.WithTimeout(b.Context(), time.Minute)
-		defer cancel()
-		for received, finished := map[string]int{}, 0; finished < len(users); {
-			p, err := s.Next(ctx)
-			require.NoError(b, err, "some channels did not return")
-			if received[p.User]++; p.TS == rounds {
-				finished, worst = finished+1, max(worst, rounds-received[p.User])
-			}
-		}
-		return worst
-	}
-
-	four := r.Stored(b)
-	five, err := four.Ring.AddSlot("redis://" + servers.StartRedis(b).Addr)
-	require.NoError(b, err)
-	missed := during(func() {
-		_, err := r.Move(b.Context(), four, five, 5*time.Second)
-		assert.NoError(b, err)
-	})
-	moved := 100 * float64(feedring.Moved(four.Ring, five, users)) / float64(len(users))
-	results.add(figure{Name: "feed: channels moved by adding a fifth server", Unit: "%", Value: moved, Goal: "≤ 25 %", Met: moved <= 25})
-	results.add(figure{Name: "feed: most fixes of one user missed while adding it", Unit: "fixes", Value: float64(missed), Goal: "≤ 1", Met: missed <= 1})
-	for i, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSTOP} {
-		fault := []string{"killed", "frozen"}[i]
-		outage := float64(during(func() { r.Redis[i].Signal(signal) })+1) * interval.Seconds()
-		b.ReportMetric(outage, fault+"-s")
-		results.add(figure{Name: fmt.Sprintf("feed: a %s server's channels are back on a standby", fault), Unit: "s", Value: outage, Goal: "≤ 5 s", Met: outage <= 5})
-	}
-	b.ReportMetric(0, "ns/op")
 }

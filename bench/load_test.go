@@ -43,11 +43,11 @@ type loadReport struct {
 }
 
 // quantiles are milliseconds.
-type quantiles struct{ P50, P99, P999, Max float64 }
+type quantiles struct{ P50, P99 float64 }
 
 func (q *quantiles) of(h *hdrhistogram.Histogram) {
 	at := func(v int64) float64 { return float64(v) / 1000 }
-	*q = quantiles{at(h.ValueAtQuantile(50)), at(h.ValueAtQuantile(99)), at(h.ValueAtQuantile(99.9)), at(h.Max())}
+	*q = quantiles{at(h.ValueAtQuantile(50)), at(h.ValueAtQuantile(99))}
 }
 
 // remembered is how many fixes of a user a load generator can recognise.

@@ -83,7 +83,7 @@ func playMemory(start json.RawMessage, ask func(any) (json.RawMessage, error)) e
 		return err
 	}
 	t := newTown(users, degree, 4, perVillage)
-	s, err := newStage(t, t, forgetful{}, nil)
+	s, err := newStage(t, forgetful{}, nil)
 	if err != nil {
 		return err
 	}

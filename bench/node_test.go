@@ -8,31 +8,30 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/testkit/binary"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
 
+// benchSecret signs the tokens of this run, which never leave the machine.
+const benchSecret = "0123456789abcdef0123456789abcdef"
+
 // process is a server under test.
 type process struct {
 	*servers.Process
-	addr   string
-	binary string // of kith
+	addr string
 }
 
 func kithCommand(path string, args ...string) *exec.Cmd {
 	return servers.Kith{Binary: path}.Command(context.Background(), args...)
-}
-
-// serveTown starts a node with all friendships of t in its database. more is flags.
-func serveTown(b *testing.B, t *town, more ...string) *process {
-	b.Helper()
-	return prepareTown(b, buildKith(b), t)(more...)
 }
 
 func buildKith(b *testing.B) string {
@@ -44,10 +43,10 @@ func buildKith(b *testing.B) string {
 	return kith
 }
 
-// prepareTown imports t with the given binary, and returns a function that starts the node.
-func prepareTown(b *testing.B, kith string, t *town) func(flags ...string) *process {
+// serveTown starts a node with all friendships of t in its database.
+func serveTown(b *testing.B, t *town, flags ...string) *process {
 	b.Helper()
-	dir := b.TempDir()
+	kith, dir := buildKith(b), b.TempDir()
 	public, admin := freeAddress(b), freeAddress(b)
 	config := filepath.Join(dir, "kith.yaml")
 	pairs := filepath.Join(dir, "friends.csv")
@@ -67,9 +66,7 @@ log: {level: warn, format: json}
 	if out, err := kithCommand(kith, "import", "friends", pairs, "--config", config).CombinedOutput(); err != nil {
 		b.Fatalf("import: %v\n%s", err, out)
 	}
-	return func(flags ...string) *process {
-		return serveKith(b, servers.Kith{Binary: kith, Flags: append([]string{"--config", config}, flags...), Public: public})
-	}
+	return serveKith(b, servers.Kith{Binary: kith, Flags: append([]string{"--config", config}, flags...), Public: public})
 }
 
 // serveKith runs a node until the benchmark ends.
@@ -80,7 +77,7 @@ func serveKith(b *testing.B, k servers.Kith) *process {
 	if err != nil {
 		b.Fatal(err)
 	}
-	return stopAtEnd(b, &process{Process: p, addr: k.Public, binary: k.Binary})
+	return stopAtEnd(b, &process{Process: p, addr: k.Public})
 }
 
 func stopAtEnd(b *testing.B, p *process) *process {
@@ -136,4 +133,36 @@ func cpuOf(b *testing.B, pid int) time.Duration {
 	}
 	const tick = time.Second / 100 // USER_HZ
 	return time.Duration(user+system) * tick
+}
+
+// familyCPU is what a process and its children, running or ended, have used so far.
+func familyCPU(b *testing.B, pid int) (used time.Duration) {
+	paths, err := filepath.Glob("/proc/[0-9]*/stat")
+	require.NoError(b, err)
+	id := strconv.Itoa(pid)
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			continue // it has ended
+		}
+		fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+		if filepath.Base(filepath.Dir(path)) == id { // cutime and cstime, in units of 10 ms
+			for _, field := range fields[13:15] {
+				ticks, err := strconv.Atoi(field)
+				require.NoError(b, err)
+				used += time.Duration(ticks) * 10 * time.Millisecond
+			}
+		} else if fields[1] != id {
+			continue
+		}
+		// stat rounds down to 10 ms, which adds up over fifty backends. Each has one thread.
+		var running time.Duration
+		if text, err = os.ReadFile(filepath.Join(filepath.Dir(path), "schedstat")); err == nil {
+			_, err = fmt.Sscan(string(text), &running)
+			require.NoError(b, err)
+		}
+		used += running
+	}
+	require.Positive(b, used, "the kernel keeps no /proc/PID/schedstat")
+	return used
 }

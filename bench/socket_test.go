@@ -172,3 +172,47 @@ func numberAfter(b, key []byte) (n int64, rest []byte, ok bool) {
 	}
 	return n, b[i:], ok
 }
+
+// enter is the hello of a user with a token that the benchmark signs.
+func enter(s *socket, auth *gateway.Auth, id presence.UserID) error {
+	user := publicID(id)
+	token, err := auth.Issue(user, time.Hour, time.Now())
+	if err != nil {
+		return err
+	}
+	return s.hello(user, token)
+}
+
+// openAll opens n sockets, some at a time.
+func openAll(n int, open func(i int) (*socket, error)) ([]*socket, error) {
+	const atOnce = 32
+	all, next, failed := make([]*socket, n), make(chan int), make(chan error, atOnce)
+	for range atOnce {
+		go func() {
+			var first error
+			for i := range next {
+				if first == nil {
+					all[i], first = open(i)
+				}
+			}
+			failed <- first
+		}()
+	}
+	for i := range n {
+		next <- i
+	}
+	close(next)
+	var err error
+	for range atOnce {
+		if e := <-failed; e != nil {
+			err = e
+		}
+	}
+	return all, err
+}
+
+func closeAll(sockets []*socket) {
+	for _, s := range sockets {
+		_ = s.nc.Close()
+	}
+}

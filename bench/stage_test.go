@@ -26,9 +26,9 @@ type stage struct {
 	told    int64 // friends of those who sent them
 }
 
-// newStage starts a host for t, whose friendships loader knows. Nobody is online yet. If handled is not nil, it counts
+// newStage starts a host for t. Nobody is online yet. If handled is not nil, it counts
 // the reports that actors have handled.
-func newStage(t *town, loader host.Loader, clients host.Clients, handled *atomic.Int64) (*stage, error) {
+func newStage(t *town, clients host.Clients, handled *atomic.Int64) (*stage, error) {
 	s := &stage{town: t, metrics: prometheus.NewRegistry(), devices: make([]presence.DeviceID, len(t.homes)), step: make([]int, len(t.homes))}
 	users := user.Default()
 	var session atomic.Uint64
@@ -43,7 +43,7 @@ func newStage(t *town, loader host.Loader, clients host.Clients, handled *atomic
 		},
 	}
 	var err error
-	s.host, err = host.New(host.Default(), host.Ports{Clients: clients, Loader: loader}, factories, s.metrics, nil)
+	s.host, err = host.New(host.Default(), host.Ports{Clients: clients, Loader: t}, factories, s.metrics, nil)
 	return s, err
 }
 

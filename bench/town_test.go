@@ -161,3 +161,8 @@ func (t *town) Remember(context.Context, presence.UserID, *actors.Remembering) *
 func (t *town) Permit(context.Context, presence.UserID, *actors.Permitting) *actors.Permitted {
 	return &actors.Permitted{}
 }
+
+// inRange returns the friends whom user i sees.
+func (t *town) inRange(i int) []presence.UserID {
+	return slices.DeleteFunc(slices.Clone(t.friends[i]), func(f presence.UserID) bool { return t.village[f-1] != t.village[i] })
+}
