@@ -16,8 +16,8 @@ import (
 // kind is a kind that was given to Add.
 type kind struct {
 	host.Spec
-	policy  life.Policy
-	durable bool
+	supervisor life.Supervisor
+	durable    bool
 }
 
 // Add registers a kind, whose actors then run as on a node: with their Policy, timers, requests,
@@ -25,19 +25,23 @@ type kind struct {
 // has the scope node.Durable, and a database in memory. Mailboxes have no bound.
 func (w *World) Add(spec host.Spec, isDurable bool) {
 	p := &spec.Policy
-	k := &kind{durable: isDurable, policy: life.Policy{
+	policy := life.Policy{
 		AfterPanic: p.Restart != host.Temporary, AfterStop: p.Restart == host.Permanent,
 		Backoff: p.Backoff, MaxBackoff: p.MaxBackoff, MaxRestarts: p.MaxRestarts, Window: p.Window, Cooldown: p.Cooldown,
-	}}
+	}
 	if reflect.ValueOf(spec.Policy).IsZero() {
-		k.policy = life.Default
+		policy = life.Default
 	}
 	if spec.Name = cmp.Or(spec.Name, spec.Kind.String()); isDurable {
 		wrapped := &durable.Kind{Name: spec.Name, New: spec.New, Mailbox: cmp.Or(spec.Mailbox, host.Default().Mailbox)}
 		wrapped.Predecessors = func(id uint64) []actors.Address { return w.predecessors(actors.Address{Kind: spec.Kind, ID: id}) }
-		spec.New, k.policy.AfterPanic, k.policy.AfterStop = wrapped.Wrap, false, false
+		spec.New, policy.AfterPanic, policy.AfterStop = wrapped.Wrap, false, false
 	}
-	k.Spec, w.kinds[spec.Kind] = spec, k
+	supervisor := life.Supervisor{Policy: policy, Init: p.Init, OnLimit: p.Escalate, After: w.restartAfter}
+	if old := w.kinds[spec.Kind]; old != nil { // a kind that is added again keeps its pending restarts
+		supervisor.Records = old.supervisor.Records
+	}
+	w.kinds[spec.Kind] = &kind{Spec: spec, supervisor: supervisor, durable: isDurable}
 }
 
 // Serve sets the handler of the Calls of added kinds. Each Result arrives within Faults.Delay.
@@ -83,30 +87,28 @@ func (w *World) crashed(who actors.Address, err error) {
 	w.Crashes = append(w.Crashes, fmt.Errorf("actor %s:%d: %w", k.Name, who.ID, err))
 }
 
-// record is a life.Record with its timer.
-type record struct {
-	life.Record
-	previous actors.Core // for Policy.Init
-	timer    int         // the number of its current setting
-}
-
-// restart asks for the start that a supervisor has scheduled.
-type restart struct{ actors.Begin }
-
 // spawn starts an actor of an added kind with l, or disposes of l.
 func (w *World) spawn(to actors.Address, l *letter) {
-	var first actors.Message
-	k, pending := w.kinds[to.Kind], false
+	var admission life.Admission
+	k, first := w.kinds[to.Kind], l.message
 	birth, isChild := l.message.(*life.Birth)
-	if isChild && w.cores[birth.Parent] == nil { // its node has died meanwhile
-		return
-	} else if isChild {
+	if isChild {
+		if w.cores[birth.Parent] == nil { // its node has died meanwhile
+			return
+		}
 		first = birth.First
-	} else if first, pending = w.admit(to, l); first == nil {
-		return
+	} else {
+		var admitted bool
+		if admission, admitted = k.supervisor.Admit(to, first); !admitted {
+			w.refuse(to, l, host.ErrCrashLoop)
+			return
+		}
 	}
 	var core actors.Core
-	returned := w.guard(to, func() { core = k.New(to.ID, w.local(to)) })
+	returned := w.guard(to, func() {
+		first = k.supervisor.First(admission, first)
+		core = k.New(to.ID, w.local(to))
+	})
 	switch {
 	case core == nil && isChild && returned:
 		w.signalTo(to, birth.Parent, birth.Failed(actors.NoActor))
@@ -126,7 +128,7 @@ func (w *World) spawn(to actors.Address, l *letter) {
 		if l.monitor != nil {
 			l.monitor.attached = true
 		}
-		if !pending {
+		if !admission.Pending {
 			w.hand(to, l, first)
 			return
 		}
@@ -136,70 +138,27 @@ func (w *World) spawn(to actors.Address, l *letter) {
 	}
 }
 
-// admit returns the first message of an actor without a parent, or nil if it must not start. If
-// pending is set, l follows that message.
-func (w *World) admit(to actors.Address, l *letter) (first actors.Message, pending bool) {
-	k, r := w.kinds[to.Kind], w.records[to]
-	_, scheduled := l.message.(*restart)
-	if r == nil {
-		r = &record{}
-	}
-	restarted, ok := r.Admit(scheduled)
-	if !ok {
-		w.refuse(to, l, host.ErrCrashLoop)
-		return nil, false
-	}
-	if restarted {
-		w.schedule(to, r, k.policy.Window)
-	}
-	switch {
-	case !restarted || !k.policy.AfterPanic:
-		return l.message, false
-	case k.Policy.Init != nil:
-		return k.Policy.Init(r.previous), !scheduled
-	}
-	return &actors.Begin{}, !scheduled
-}
-
 // supervise handles the end of an actor without a parent.
 func (w *World) supervise(who actors.Address, core actors.Core, why actors.ExitReason) {
 	k := w.kinds[who.Kind]
-	if k == nil || k.policy.Window == 0 || why == actors.Stopped && !k.policy.AfterStop {
+	if k == nil || !k.supervisor.Counts(core, why) {
 		return
 	}
-	if w.records[who] == nil {
-		w.records[who] = &record{}
-	}
-	r := w.records[who]
-	r.previous = core
-	r.timer++
-	if after, set := r.Fail(w.Now, &k.policy); set {
-		w.schedule(who, r, after)
-	}
-	if r.Stopped {
+	if k.supervisor.Fail(w.Now, who, core) {
 		_ = k.escalate(who)
 	}
 }
 
 func (k *kind) escalate(who actors.Address) error {
-	err := fmt.Errorf("%w: actor %s:%d", host.ErrCrashLoop, k.Name, who.ID)
-	if k.Policy.Escalate != nil {
-		k.Policy.Escalate(err)
-	}
-	return err
+	return k.supervisor.Escalate(fmt.Sprintf("%s:%d", k.Name, who.ID))
 }
 
-func (w *World) schedule(who actors.Address, r *record, after time.Duration) {
-	r.timer++
-	k, timer := w.kinds[who.Kind], r.timer
-	w.background(after, func() {
-		switch {
-		case r.timer != timer:
-		case r.Expire(&k.policy):
-			w.schedule(who, r, k.policy.Window)
-			w.deliverLetter(who, &letter{message: &restart{}, start: true})
-		default:
-			delete(w.records, who)
+// restartAfter is life.Supervisor.After. A cancelled timer stays in flight, and does nothing.
+func (w *World) restartAfter(who actors.Address, d time.Duration, expire func() bool) (cancel func()) {
+	w.background(d, func() {
+		if expire() {
+			w.deliverLetter(who, &letter{message: &life.Restart{}, start: true})
 		}
 	})
+	return func() {}
 }

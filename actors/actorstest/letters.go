@@ -45,7 +45,7 @@ func (w *World) letterOf(from actors.Address, e *actors.Effect) actors.Message {
 func (w *World) deliverLetter(to actors.Address, l *letter) {
 	s := w.seats[to]
 	signal, signals := l.message.(life.Signal)
-	_, restarts := l.message.(*restart)
+	_, restarts := l.message.(*life.Restart)
 	switch {
 	case w.cores[to] == nil && l.start && w.kinds[to.Kind] == nil:
 		w.Start(to, l.message)

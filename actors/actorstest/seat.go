@@ -110,7 +110,7 @@ func (s *seat) ChildKind(number actors.Kind) (string, *life.Policy, error) {
 	if k == nil || k.durable {
 		return "", nil, fmt.Errorf("SpawnChild: kind %d must be given to World.Add, and must not be durable", number)
 	}
-	return k.Name, &k.policy, nil
+	return k.Name, &k.supervisor.Policy, nil
 }
 
 func (s *seat) Restarted(actors.Address) {}

@@ -106,7 +106,6 @@ type World struct {
 	serve     func(request any) (any, error)
 	seats     map[actors.Address]*seat
 	parents   map[actors.Address]actors.Address
-	records   map[actors.Address]*record
 	questions map[actors.Ask]*question
 	started   map[actors.Address]*letter // by the current Step
 	homes     map[actors.Address][]actors.Node
@@ -122,7 +121,7 @@ func NewWorld(seed uint64, now time.Time) *World {
 		last:    map[[2]actors.Address]time.Time{},
 		replies: map[actors.Ask]any{}, resyncs: map[actors.Address]bool{},
 		kinds: map[actors.Kind]*kind{}, seats: map[actors.Address]*seat{}, parents: map[actors.Address]actors.Address{},
-		records: map[actors.Address]*record{}, questions: map[actors.Ask]*question{}, started: map[actors.Address]*letter{},
+		questions: map[actors.Ask]*question{}, started: map[actors.Address]*letter{},
 		homes:    map[actors.Address][]actors.Node{},
 		database: database{rows: map[actors.Name]*row{}, erased: map[presence.PublicID]bool{}},
 	}

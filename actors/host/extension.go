@@ -113,7 +113,7 @@ func (x *extension) ChildKind(number actors.Kind) (string, *life.Policy, error) 
 	case k.Placer != nil:
 		return "", nil, fmt.Errorf("SpawnChild: a child runs on its parent's node, so kind %s must be local", k.Name)
 	default:
-		return k.Name, &k.supervisor.policy, nil
+		return k.Name, &k.supervisor.state.Policy, nil
 	}
 }
 

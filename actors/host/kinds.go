@@ -133,7 +133,7 @@ func (h *Host) register(specs []Spec) error {
 
 func (h *Host) addKind(spec Spec) *kind {
 	k := &kind{Spec: spec, queue: runQueue{dispatcher: &h.dispatcher}}
-	k.supervisor = supervisor{h: h, kind: k, policy: spec.Policy.rules(), children: map[uint64]*child{}}
+	k.supervisor.init(h, k)
 	k.Mailbox = cmp.Or(spec.Mailbox, h.cfg.Mailbox)
 	if k.Placement == Sharded {
 		if k.high = cmp.Or(spec.Mailbox, h.cfg.HighWater); !h.builtin[k.Kind] {

@@ -18,15 +18,12 @@ func (h *Host) spawn(k *kind, id uint64, now time.Time, c *control) (core actors
 	if birth, ok := c.Message.(*life.Birth); ok {
 		return h.spawnChild(k, id, now, birth), birth.First, false
 	}
-	_, scheduled := c.Message.(*restart)
-	previous, restarted, ok := k.supervisor.admit(id, scheduled)
+	admission, ok := k.supervisor.admit(id, c.Message)
 	if !ok {
 		h.refuseAttach(k.address(id), c.Message)
 		h.dropControl(k.address(id), c, crashLoop)
 		return nil, nil, false
 	}
-	// The senders of a built-in actor restore it themselves.
-	pending = restarted && !scheduled && !h.builtin[k.Kind] && k.Policy.Restart != Temporary
 	defer func() {
 		if v := recover(); v != nil {
 			h.panicked(v, nil, k.address(id), c.Message)
@@ -37,17 +34,11 @@ func (h *Host) spawn(k *kind, id uint64, now time.Time, c *control) (core actors
 			h.dropControl(k.address(id), c, noFactory)
 		}
 	}()
-	switch {
-	case k.New == nil:
+	if k.New == nil {
 		return nil, nil, false
-	case !scheduled && !pending:
-		first = untracked(c.Message)
-	case k.Policy.Init != nil:
-		first = k.Policy.Init(previous)
-	default:
-		first = &actors.Begin{}
 	}
-	return k.New(id, now), first, pending
+	first = k.supervisor.state.First(admission, untracked(c.Message))
+	return k.New(id, now), first, admission.Pending
 }
 
 // spawnChild makes the Core of a child. If it cannot, it tells the parent.

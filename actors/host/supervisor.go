@@ -2,7 +2,6 @@ package host
 
 import (
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -72,28 +71,23 @@ func (p *Policy) rules() life.Policy {
 	}
 }
 
-// supervisor applies the Policy of a kind. It only knows actors that failed recently, so a
-// healthy actor costs it no memory.
+// supervisor runs a kind's life.Supervisor in real time, for all goroutines.
 type supervisor struct {
 	h      *Host
 	kind   *kind
-	policy life.Policy
 	looped atomic.Bool // an actor has exceeded MaxRestarts at some time
 
-	mu       sync.Mutex
-	children map[uint64]*child
-	off      bool
+	mu    sync.Mutex
+	state life.Supervisor
 }
 
-// child is an actor's record of failures. Its timer either restarts it or deletes the record.
-type child struct {
-	life.Record
-	previous actors.Core // for Policy.Init
-	timer    *time.Timer
+func (s *supervisor) init(h *Host, k *kind) {
+	s.h, s.kind = h, k
+	s.state = life.Supervisor{
+		Policy: k.Policy.rules(), Init: k.Policy.Init, OnLimit: k.Policy.Escalate,
+		SendersRestore: h.builtin[k.Kind], After: s.after,
+	}
 }
-
-// restart asks an actor's owner to start it with the message of Policy.Init.
-type restart struct{ actors.Begin }
 
 // Unsupervise ends the supervision of a kind and cancels pending restarts. Call it before
 // asking Permanent actors to stop.
@@ -104,95 +98,47 @@ func (h *Host) Unsupervise(kind actors.Kind) {
 	s := &h.kinds[kind].supervisor
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.off = true
-	for _, c := range s.children {
-		c.cancel()
-	}
-	clear(s.children)
+	s.state.Close()
 }
 
 // exited handles the end of an actor, before another can start at its address.
 func (s *supervisor) exited(id uint64, core actors.Core, why actors.ExitReason) {
-	p := &s.kind.Policy
-	failed := why == actors.Panicked || why == actors.Stopped && p.Restart == Permanent
-	if c, ok := core.(interface{ PanicExcused() bool }); ok && c.PanicExcused() { // see internal/roomactor
+	if !s.state.Counts(core, why) {
 		return
 	}
-	if !failed || p.Window == 0 || !s.record(id, core) {
+	who := s.kind.address(id)
+	s.mu.Lock()
+	exceeded := s.state.Fail(time.Now(), who, core)
+	if exceeded {
+		s.looped.Store(true)
+	}
+	s.mu.Unlock()
+	if !exceeded {
 		return
 	}
 	if skipped, speak := s.h.faults.lines.Allow("loop"+s.kind.Name, s.h.clock.now()); speak {
-		s.h.log.Error("actor stopped after repeated crashes", "actor", s.h.name(s.kind.address(id)), "cooldown", p.Cooldown, "more", skipped)
+		s.h.log.Error("actor stopped after repeated crashes", "actor", s.h.name(who), "cooldown", s.state.Cooldown, "more", skipped)
 	}
 	_ = s.escalate(id)
 }
 
 // escalate reports that an actor has exceeded its restart limit, and returns that as an error.
 func (s *supervisor) escalate(id uint64) error {
-	p := &s.kind.Policy
-	err := fmt.Errorf("%w: actor %s failed %d times within %v", ErrCrashLoop, s.h.name(s.kind.address(id)), p.MaxRestarts+1, p.Window)
 	s.h.metrics.crashLoops.WithLabelValues(s.kind.Name).Inc()
-	if p.Escalate != nil {
-		p.Escalate(err)
-	}
-	return err
+	return s.state.Escalate(s.h.name(s.kind.address(id)))
 }
 
-// record counts a failure and schedules what follows it.
-func (s *supervisor) record(id uint64, core actors.Core) (exceeded bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.off {
-		return false
-	}
-	p, c := &s.kind.Policy, s.children[id]
-	if c == nil {
-		c = &child{}
-		s.children[id] = c
-	}
-	if p.Init != nil {
-		c.previous = core
-	}
-	c.cancel()
-	if after, set := c.Fail(time.Now(), &s.policy); set {
-		s.schedule(id, c, after)
-	}
-	if c.Stopped {
-		s.looped.Store(true)
-	}
-	return c.Stopped
-}
-
-func (c *child) cancel() {
-	if c.timer != nil {
-		c.timer.Stop()
-		c.timer = nil
-	}
-}
-
-// schedule replaces c's timer. The caller holds s.mu.
-func (s *supervisor) schedule(id uint64, c *child, after time.Duration) {
-	c.cancel()
-	var timer *time.Timer
-	timer = time.AfterFunc(after, func() {
+// after is life.Supervisor.After.
+func (s *supervisor) after(who actors.Address, d time.Duration, expire func() bool) (cancel func()) {
+	timer := time.AfterFunc(d, func() {
 		s.mu.Lock()
-		due := c.timer == timer && s.expire(id, c)
+		due := expire()
 		s.mu.Unlock()
 		if due {
-			s.h.send(s.kind.address(id), delivery{id, &control{Message: &restart{}, start: true, system: true}}, true)
+			s.h.send(who, delivery{who.ID, &control{Message: &life.Restart{}, start: true, system: true}}, true)
 		}
 	})
-	c.timer = timer
-}
-
-// expire handles c's timer, and reports whether a restart is due.
-func (s *supervisor) expire(id uint64, c *child) bool {
-	if !c.Expire(&s.policy) {
-		delete(s.children, id)
-		return false
-	}
-	s.schedule(id, c, s.kind.Policy.Window)
-	return true
+	return func() { timer.Stop() }
 }
 
 // refuses reports whether an actor is stopped for exceeding MaxRestarts.
@@ -202,26 +148,18 @@ func (s *supervisor) refuses(id uint64) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c := s.children[id]
-	return c != nil && c.Stopped
+	return s.state.Refuses(s.kind.address(id))
 }
 
-// admit decides whether an actor may start, and returns the Core that it replaces.
-func (s *supervisor) admit(id uint64, scheduled bool) (previous actors.Core, restarted, ok bool) {
-	if s.kind.Policy.Window == 0 { // no failure is recorded
-		return nil, false, !scheduled
+// admit decides whether m may start an actor.
+func (s *supervisor) admit(id uint64, m actors.Message) (life.Admission, bool) {
+	if s.state.Window != 0 { // otherwise there are no records to protect
+		s.mu.Lock()
+		defer s.mu.Unlock()
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	c := s.children[id]
-	if c == nil {
-		return nil, false, !scheduled
+	a, ok := s.state.Admit(s.kind.address(id), m)
+	if a.Restarted {
+		s.kind.restarts.Inc()
 	}
-	if restarted, ok = c.Admit(scheduled); !restarted {
-		return nil, false, ok
-	}
-	previous, c.previous = c.previous, nil
-	s.schedule(id, c, s.kind.Policy.Window)
-	s.kind.restarts.Inc()
-	return previous, true, true
+	return a, ok
 }

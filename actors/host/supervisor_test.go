@@ -92,7 +92,7 @@ func TestH20_RestartTypes(t *testing.T) {
 				h.Start(toyAddress(1), end)
 				require.Len(t, h.after(time.Hour), want[i])
 				require.Equal(t, want[i], h.Count(toyKind))
-				require.Empty(t, h.kinds[toyKind].supervisor.children, "records expire")
+				require.Empty(t, h.kinds[toyKind].supervisor.state.Records, "records expire")
 			}
 		}
 	})

@@ -1,6 +1,7 @@
 // Package life holds the keyed timers, the requests and the children of one life of an actor,
-// and ends that life in order. It is pure: actors/host and actorstest.World both run it, each
-// through a Runtime. They create a Life only when an actor first needs one.
+// and ends that life in order. A Supervisor restarts the actors that have no parent. The package is
+// pure: actors/host and actorstest.World both run it, each through a Runtime. They create a Life
+// only when an actor first needs one.
 //
 // Invariants:
 //

@@ -1,6 +1,7 @@
 package life
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -50,44 +51,169 @@ var Default = Policy{
 	MaxRestarts: 5, Window: time.Minute, Cooldown: 30 * time.Second,
 }
 
-// Record is what a supervisor knows of an actor without a parent that has failed recently. The
-// supervisor keeps one timer for it, which calls Expire.
+// Supervisor applies a Policy to the actors of one kind that have no parent. It only knows actors
+// that failed recently, so a healthy actor costs it no memory.
+//
+// The runtime serializes the calls that use Records. Counts and Escalate never do, nor does Admit
+// if the Policy has no Window.
+type Supervisor struct {
+	Policy
+	Init    func(previous actors.Core) actors.Message // host.Policy.Init
+	OnLimit func(error)                               // host.Policy.Escalate
+	// SendersRestore lets a starting message replace the message of Init, instead of following it.
+	SendersRestore bool
+	// After calls expire after d. If that returns true, the runtime starts the actor with a
+	// *Restart. A call of expire after cancel does nothing.
+	After func(who actors.Address, d time.Duration, expire func() bool) (cancel func())
+
+	Records map[actors.Address]*Record
+	closed  bool
+}
+
+// Record holds an actor's recent failures. Its timer either restarts the actor or deletes the Record.
 type Record struct {
 	failures Failures
-	down     bool // it has not started since its last failure
-	Stopped  bool // it has exceeded MaxRestarts
+	down     bool        // it has not started since its last failure
+	stopped  bool        // it has exceeded MaxRestarts
+	previous actors.Core // for Init
+	timer    int         // the number of its current setting
+	cancel   func()
 }
 
-// Fail records a failure, and returns the new setting of the timer.
-func (r *Record) Fail(now time.Time, p *Policy) (after time.Duration, set bool) {
+// Restart is the starting message of a scheduled restart. The Core never receives it.
+type Restart struct{ actors.Begin }
+
+// Counts reports whether an exit is a failure, which the runtime must pass to Fail. core is nil if
+// the actor could not start.
+func (s *Supervisor) Counts(core actors.Core, why actors.ExitReason) bool {
+	failed := why == actors.Panicked || why == actors.Stopped && s.AfterStop
+	if !failed || s.Window == 0 {
+		return false
+	}
+	c, ok := core.(interface{ PanicExcused() bool }) // see package roomactor
+	return !ok || !c.PanicExcused()
+}
+
+// Fail records a failure and schedules what follows it. If the actor has exceeded its limit, the
+// runtime must call Escalate.
+func (s *Supervisor) Fail(now time.Time, who actors.Address, core actors.Core) (exceeded bool) {
+	if s.closed {
+		return false
+	}
+	if s.Records == nil {
+		s.Records = map[actors.Address]*Record{}
+	}
+	r := s.Records[who]
+	if r == nil {
+		r = &Record{}
+		s.Records[who] = r
+	}
 	r.down = true
-	switch backoff, exceeded := r.failures.Add(now, p); {
-	case exceeded:
-		r.Stopped = true
-		return p.Cooldown, p.Cooldown > 0
-	case !p.AfterPanic:
-		return p.Window, true
-	default:
-		return backoff, true
+	if s.Init != nil {
+		r.previous = core
 	}
-}
-
-// Expire reports whether a restart is due. The timer is then set to the policy's Window.
-// Otherwise the record is deleted.
-func (r *Record) Expire(p *Policy) (restart bool) {
-	r.Stopped = false
-	return r.down && p.AfterPanic
-}
-
-// Admit decides whether the actor may start. r may be nil. A scheduled restart is obsolete if a
-// message has started the actor since its failure. After a restart, the timer is set to the Window.
-func (r *Record) Admit(scheduled bool) (restarted, ok bool) {
+	backoff, exceeded := r.failures.Add(now, &s.Policy)
+	r.stopped = exceeded
 	switch {
-	case r == nil || !r.down:
-		return false, !scheduled
-	case r.Stopped:
-		return false, false
+	case exceeded && s.Cooldown == 0: // it stays stopped
+		r.disarm()
+	case exceeded:
+		s.schedule(who, r, s.Cooldown)
+	case s.AfterPanic:
+		s.schedule(who, r, backoff)
+	default: // no restart follows, but the failure counts for a Window
+		s.schedule(who, r, s.Window)
 	}
-	r.down = false
-	return true, true
+	return exceeded
+}
+
+// Escalate reports that the named actor, which may be a child, has exceeded its limit.
+func (s *Supervisor) Escalate(name string) error {
+	err := fmt.Errorf("%w: actor %s failed %d times within %v", ErrCrashLoop, name, s.MaxRestarts+1, s.Window)
+	if s.OnLimit != nil {
+		s.OnLimit(err)
+	}
+	return err
+}
+
+// Refuses reports whether an actor is stopped for exceeding its limit.
+func (s *Supervisor) Refuses(who actors.Address) bool {
+	r := s.Records[who]
+	return r != nil && r.stopped
+}
+
+// Admission says how an actor starts.
+type Admission struct {
+	Restarted bool // it starts for the first time since a failure
+	Pending   bool // the starting message must follow the first message
+	usesInit  bool
+	previous  actors.Core
+}
+
+// Admit decides whether m may start an actor.
+func (s *Supervisor) Admit(who actors.Address, m actors.Message) (a Admission, ok bool) {
+	_, scheduled := m.(*Restart)
+	if s.Window == 0 { // no failure is recorded
+		return a, !scheduled
+	}
+	r := s.Records[who]
+	if r == nil || !r.down {
+		// A scheduled restart is obsolete if a message has started the actor since its failure.
+		return a, !scheduled
+	}
+	if r.stopped {
+		return a, false
+	}
+	pending := !scheduled && s.AfterPanic && !s.SendersRestore
+	a = Admission{Restarted: true, Pending: pending, usesInit: scheduled || pending, previous: r.previous}
+	r.down, r.previous = false, nil
+	s.schedule(who, r, s.Window)
+	return a, true
+}
+
+// First returns the first message of an actor that m starts. It runs the application's Init, so
+// the runtime must treat a panic as one of the constructor.
+func (s *Supervisor) First(a Admission, m actors.Message) actors.Message {
+	switch {
+	case !a.usesInit:
+		return m
+	case s.Init != nil:
+		return s.Init(a.previous)
+	}
+	return &actors.Begin{}
+}
+
+// Close ends the supervision, and cancels pending restarts.
+func (s *Supervisor) Close() {
+	s.closed = true
+	for _, r := range s.Records {
+		r.disarm()
+	}
+	clear(s.Records)
+}
+
+// schedule replaces r's timer.
+func (s *Supervisor) schedule(who actors.Address, r *Record, d time.Duration) {
+	r.disarm()
+	timer := r.timer
+	r.cancel = s.After(who, d, func() bool { return r.timer == timer && s.expire(who, r) })
+}
+
+// expire handles r's timer, and reports whether a restart is due.
+func (s *Supervisor) expire(who actors.Address, r *Record) bool {
+	r.stopped = false
+	due := r.down && s.AfterPanic
+	if due {
+		s.schedule(who, r, s.Window)
+	} else {
+		delete(s.Records, who)
+	}
+	return due
+}
+
+func (r *Record) disarm() {
+	r.timer++
+	if r.cancel != nil {
+		r.cancel()
+	}
 }

@@ -32,6 +32,7 @@ const (
 	groupKind   // Temporary, with the strategy OneForAll
 	slowKind    // Transient, with a backoff of a second
 	brokenKind  // its constructor panics
+	badInitKind // Transient, and its Policy.Init panics
 	durableKind // only on a node
 	hashedKind  // only on a node
 )
@@ -138,6 +139,9 @@ func (s *stage) specs(placement host.Placement) []host.Spec {
 	policy := func(r host.Restart, backoff time.Duration) host.Policy {
 		return host.Policy{Restart: r, Backoff: backoff, MaxRestarts: 2, Window: time.Minute}
 	}
+	badInit := policy(host.Transient, 0)
+	badInit.Init = func(actors.Core) actors.Message { panic("bad init") }
+	badInit.Escalate = func(err error) { (&probe{stage: s}).note("escalated %v", err) }
 	specs := []host.Spec{
 		{Kind: plainKind, Name: "plain", Policy: policy(host.Temporary, 0)},
 		{Kind: transientKind, Name: "transient", Policy: policy(host.Transient, 0)},
@@ -145,6 +149,7 @@ func (s *stage) specs(placement host.Placement) []host.Spec {
 		{Kind: groupKind, Name: "group", Policy: policy(host.Temporary, 0), Strategy: host.OneForAll},
 		{Kind: slowKind, Name: "slow", Policy: policy(host.Transient, time.Second)},
 		{Kind: brokenKind, Name: "broken", Policy: policy(host.Transient, 0)},
+		{Kind: badInitKind, Name: "bad_init", Policy: badInit},
 		{Kind: durableKind, Name: "durable"},
 		{Kind: hashedKind, Name: "hashed"},
 	}

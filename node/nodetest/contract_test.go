@@ -222,6 +222,14 @@ func TestContract_AnActorWithoutAParentRestartsUpToItsLimit(t *testing.T) {
 	})
 }
 
+func TestContract_APanicInPolicyInitCountsAsACrash(t *testing.T) {
+	contract(t, func(t *testing.T, r *rig) {
+		r.in(at(badInitKind, 1), crash)
+		r.wait(time.Hour)
+		r.expect("escalated restart limit exceeded: actor bad_init:1 failed 3 times within 1m0s")
+	})
+}
+
 // family starts a parent, and children named a, b, c and so on.
 func (r *rig) family(parent actors.Address, kinds ...actors.Kind) (children []actors.Address) {
 	r.in(parent, func(p *probe, _ time.Time, out *actors.Outbox) {
