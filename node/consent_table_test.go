@@ -52,7 +52,7 @@ var reasonsToStay = []string{
 	"It comes from another choice, which Kim must end separately. Viewers of a link are anonymous, so a block cannot cover them.",
 	"A hide looks like going offline, so the position from before it stays, with its place.",
 	"A conversation carries no position. Kim ends it by deleting it, or by removing or blocking him.",
-	"Other people never see the history, so deleting it changes nothing else for them.",
+	"Other people never see the history. They lose only the arrivals and departures of that time, with their queued notifications.",
 }
 
 // bond is how max is related to kim before the ending.
