@@ -19,4 +19,7 @@
 //	G5  No cell of a Grid is narrower than its side at any latitude (the cap
 //	    cell at a pole is a disc of that radius). NewGrid has no bad argument.
 //	G6  Nothing prints a Point: no fmt verb, no JSON. A [SavedPoint] allows JSON.
+//
+// A planar approximation of Distance would be metres off near the poles, lookup tables would compete for the CPU
+// cache, and unit vectors would add 24 bytes per position.
 package geo

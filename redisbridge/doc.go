@@ -15,4 +15,11 @@
 //	RB5  no command touches more than 500 items, and none reads a whole set or hash
 //	     that may be large
 //	RB6  every key begins with kith:<stage>:, and those of liveness have one hash tag
+//
+// The Lua scripts and an in-memory model pass the same contract tests, so simulations on the model also apply to
+// the scripts.
+//
+// A cache server can answer pings while it hangs on large batches or refuses writes, so its health check repeats
+// the kind of work that failed. An outage is judged by the duration of failures rather than their number, so a
+// burst of errors is not an outage, and an idle node still detects one.
 package redisbridge

@@ -1,4 +1,8 @@
 // Package job runs the periodic work on the database; see docs/design/store.md#background-jobs.
+//
+// A failed job is retried after a second, and that pause doubles up to the job's interval. At most one warning is
+// logged per job and minute. On SQLite, one query finds the next deadline of the frequent jobs, which sleep until
+// then or until a commit. That query is repeated every 30 s, so a lost wake-up only causes a delay.
 package job
 
 import (

@@ -35,4 +35,9 @@
 //	    monitor or an Ask.
 //	C12 A sender writes a few messages itself if the link is idle, and never waits for it. A
 //	    burst is batched, and order is kept either way.
+//
+// Told and Hello carry the positions and have a custom encoding. Other messages are CBOR, because JSON cannot
+// carry geo.Point or NaN, and gob loses pointers to zero values. Both ends of a link remember long lists of
+// recipients, so a room's broadcast names its audience in 12 bytes. The alternative, a relay actor, would need its
+// own list of peers, and repairs of that list.
 package courier

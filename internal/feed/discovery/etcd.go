@@ -2,6 +2,14 @@
 //
 //	/kith/<stage>/config/pub_sub_ring   the ring, as JSON
 //	/kith/<stage>/feed/nodes/<name>     a node's Report, under a lease
+//
+// Nodes report what they can reach, and any node that sees a majority writes a takeover with a compare-and-swap.
+// That node needs 3 s of uninterrupted contact with etcd, or the first node to return from an outage would be a
+// majority of one.
+//
+// One etcd member is used at a time. The etcd client would spread requests over all members, including a frozen
+// one, and no node would ever have 3 s of contact. The ring is also read every second, because a watch on a faulty
+// member stays silent.
 package discovery
 
 import (

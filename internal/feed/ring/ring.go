@@ -1,6 +1,12 @@
 // Package ring describes which Redis server carries which channel of the location feed.
 // Channels hash to named slots, and each slot has a server, so replacing a server moves no
 // other channel. Errors never contain a URL, which may have a password.
+//
+// Rendezvous hashing needs no virtual nodes, and takes a few lines in any language.
+//
+// When the ring changes, subscribers move first. If publishers switched first, paced resubscriptions would lose
+// positions, and publishing to both servers would deliver duplicates. No step compares clocks, and an interrupted
+// change leaves only unused subscriptions.
 package ring
 
 import (

@@ -75,4 +75,19 @@
 // without a network; a frame that is too much for it waits its turn. A token that
 // only the leeway let in lives to the end of the leeway. Loopback addresses have no
 // connect rate of their own: a proxy there stands for many clients.
+//
+// # Cost of I/O
+//
+// System calls are most of a fix's cost. A reader borrows a buffer only for the read. The pool of writers saves a
+// goroutine per update, and under load more updates share a write. The acknowledgements of a group commit are
+// spread over 25 ms, because a burst would delay positions.
+//
+// A poller handles complete fixes, stills and pings itself. If a frame may block, the poller's goroutine stays
+// with that connection, and a new goroutine continues polling. The new one runs first, so fixes take precedence
+// over logins. All transports therefore share one blocking implementation of the protocol. Other systems than
+// Linux need a goroutine per connection. So does TLS, which a node uses for its own HTTPS listener and for sockets
+// that another node proxies to it.
+//
+// Event-loop libraries such as nbio bring their own HTTP and TLS stacks, and their handlers must not block, so
+// they would need a second implementation of the protocol. Their write buffers are of no use here.
 package socket

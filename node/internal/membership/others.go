@@ -1,5 +1,9 @@
 // Package membership connects a node to the other nodes of its cluster: admission, gossip, links,
 // and what the actors are told when nodes come and go. See docs/design/cluster.md#membership.
+//
+// A conflict at the address of a node whose heartbeat has stopped is ignored, since another cluster may have been
+// given that address. If a running node finds a conflict, it exits only if it has the later epoch and has never
+// had a peer. Gossip does not keep nodes with conflicting kinds apart, so the later of those always exits.
 package membership
 
 import (

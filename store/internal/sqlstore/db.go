@@ -5,6 +5,25 @@
 // unquoted; the PostgreSQL backend rewrites both. Booleans are stored as 0 and 1.
 // Transactions check and then write without row locks, so each must lock the users
 // and rooms whose rows it reads or writes; see locks.go.
+//
+// On PostgreSQL, a transaction first takes advisory locks:
+//
+//   - A frequent write locks its owners: the users and rooms whose rows it touches, and the recipients of its
+//     notifications. It also shares the accounts lock.
+//   - A suspension, a revocation, a step of an import, and a write with more than 512 owners take the accounts
+//     lock exclusively. An erasure does so after it has deleted the friendships. Each change checks its caller's
+//     credential under this lock.
+//   - Last-seen times, last known positions and similar rows need only their users, and share the erase lock,
+//     which an erasure takes exclusively.
+//   - Most sweeps take no advisory lock, and use SKIP LOCKED.
+//
+// Changes whose owners are busy wait separately. A write holds no owner while it waits for another, unless it has
+// failed six times. At most half of the connections for writing wait for an owner. Further writes poll, so one
+// stuck lock cannot exhaust a pool.
+//
+// A new column that refers to a user needs REFERENCES "user" (id) ON DELETE CASCADE (or SET NULL), or in history
+// the comment "kith: erased user", so that older releases erase its rows too. PostgreSQL's tables need a primary
+// key or replica identity (identifyRows). The check at startup compares the database with generated catalogs.
 package sqlstore
 
 import (
