@@ -16,6 +16,10 @@ const (
 
 // farView is the list of friends beyond the radius (U19). It exists only while a client
 // looks at it. See docs/design/presence.md#friends-at-any-distance.
+//
+// The protocol would allow far positions to be off by 500 m or 5 % of the distance. Every report is
+// sent anyway: that error is too large to tell whether a distant relative is home, and would save
+// messages only while a map is open.
 type farView struct {
 	pins     map[presence.UserID]*pin // the friends subscribed to
 	awaited  int                      // pins without a reply
