@@ -28,6 +28,7 @@ type loginRig struct {
 	providerDown atomic.Bool
 	env          []string
 	users        int
+	existing     bool // signIn has the backend create its user first
 }
 
 func startLoginRig(t *testing.T) *loginRig {
@@ -71,6 +72,11 @@ func (r *loginRig) restart(t *testing.T, n *Node, env ...string) {
 // signIn connects a new user to a node or to nginx. The socket stays open until the test ends.
 func (r *loginRig) signIn(t *testing.T, url string) (*websocket.Conn, error) {
 	r.users++
+	if r.existing {
+		if err := call(t.Context(), http.MethodPut, fmt.Sprint(r.URL, "/v1/users/user", r.users), r.APIKey, struct{}{}, nil); err != nil {
+			return nil, err
+		}
+	}
 	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{
 		"sub": fmt.Sprint("user", r.users), "aud": "kith", "iss": "provider", "exp": time.Now().Add(time.Hour).Unix(),
 	})
@@ -197,6 +203,14 @@ func TestOneNodeCannotStopLogins(t *testing.T) {
 	t.Run("another gateway.origins", func(t *testing.T) {
 		r.restart(t, odd, "KITH_GATEWAY_ORIGINS=https://typo.example.com")
 		occupy(t)
+		r.requireLogins(t)
+	})
+	t.Run("no auth.auto_create", func(t *testing.T) {
+		r.restart(t, odd, "KITH_AUTH_AUTO_CREATE=false")
+		occupy(t)
+		r.requireStatus(t, "node n3 refuses new users whom another node accepts, because of auth.auto_create")
+		r.existing = true
+		defer func() { r.existing = false }()
 		r.requireLogins(t)
 	})
 	t.Run("no node has keys", func(t *testing.T) {

@@ -51,6 +51,8 @@ type verdict struct {
 	mismatch string // a setting in which the node differs from some peer
 	outvoted string // a setting in which it differs from most nodes
 	skewed   bool   // its clock differs from that of most nodes
+
+	refusesNewUsers bool // whom some peer accepts
 }
 
 // NewMonitor returns the monitor of auth, which was made from cfg.
@@ -99,7 +101,7 @@ func (m *Monitor) keepComparing(ctx context.Context) {
 			continue
 		}
 		m.turn = (m.turn + 1) % len(peers)
-		if p := m.ask(ctx, peers[m.turn]); p != nil && (own.settingsDiffer(p) || own.clocksDiffer(p)) {
+		if p := m.ask(ctx, peers[m.turn]); p != nil && own.differs(p) {
 			m.compare(ctx, peers)
 		}
 	}
@@ -122,6 +124,7 @@ func (m *Monitor) compare(ctx context.Context, peers []asker) {
 	if p := outvoted(&own, profiles, (*profile).settingsDiffer); p != nil {
 		v.outvoted = own.mismatch(p)
 	}
+	v.refusesNewUsers = slices.ContainsFunc(profiles, own.refusesNewUsers)
 	m.verdict.Store(&v)
 }
 
@@ -194,6 +197,11 @@ func (m *Monitor) Findings() (all []ports.Finding) {
 	if v.mismatch != "" {
 		all = append(all, ports.Finding{
 			Code: "auth", Warning: true, Predicate: "refuses tokens that another node accepts, because of " + v.mismatch + "; use the same value on all nodes",
+		})
+	}
+	if v.refusesNewUsers {
+		all = append(all, ports.Finding{
+			Code: "auth", Warning: true, Predicate: "refuses new users whom another node accepts, because of auth.auto_create; use the same value on all nodes",
 		})
 	}
 	return all

@@ -59,6 +59,7 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 			cfg.Auth.HS256Secret, cfg.Auth.OldSecrets = secretOf(current), old
 		}
 	}
+	creates := func(cfg *config.Config, _ *time.Duration) { cfg.Auth.AutoCreate = true }
 	clock := func(d time.Duration) change { return func(_ *config.Config, ahead *time.Duration) { *ahead = d } }
 	for name, c := range map[string]struct {
 		nodes []change
@@ -73,6 +74,7 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 		"a clock that is ahead":  {[]change{same, same, clock(2 * time.Minute)}, "--c"},
 		"a clock that is behind": {[]change{clock(-2 * time.Minute), same, same}, "c--"},
 		"a tolerable clock":      {[]change{same, same, clock(50 * time.Second)}, "---"},
+		"no auth.auto_create":    {[]change{creates, creates, same}, "--w"},
 		"three clocks":           {[]change{same, clock(time.Hour), clock(-time.Hour)}, "---"},
 	} {
 		got := ""

@@ -18,6 +18,7 @@ type profile struct {
 	Issuer    string   // "" = any
 	HasKeys   bool     // of the provider
 	LacksKeys bool     // it has tried to fetch them, and has none
+	Creates   bool     // auth.auto_create
 	Now       time.Time
 
 	// skew is by how much that node's clock is at least ahead of this one's; negative = behind.
@@ -26,7 +27,7 @@ type profile struct {
 
 func profileOf(cfg *config.Config) profile {
 	a := &cfg.Auth
-	p := profile{Issuer: a.Issuer, Audiences: edge.Audiences(a.Audience)}
+	p := profile{Issuer: a.Issuer, Audiences: edge.Audiences(a.Audience), Creates: a.AutoCreate}
 	for _, secret := range reveal(append([]config.Secret{a.HS256Secret, a.NextSecret}, a.OldSecrets...)) {
 		p.Secrets = append(p.Secrets, digest(secret))
 	}
@@ -66,6 +67,14 @@ func disjoint(a, b []string) bool {
 }
 
 func (p *profile) settingsDiffer(other *profile) bool { return p.mismatch(other) != "" }
+
+// refusesNewUsers is no mismatch: the node still admits existing users, and may be the first
+// of a rollout that turns auth.auto_create off.
+func (p *profile) refusesNewUsers(other *profile) bool { return other.Creates && !p.Creates }
+
+func (p *profile) differs(other *profile) bool {
+	return p.settingsDiffer(other) || p.clocksDiffer(other) || p.refusesNewUsers(other)
+}
 
 func (p *profile) clocksDiffer(other *profile) bool {
 	return (p.skew - other.skew).Abs() > edge.TokenLeeway
