@@ -136,7 +136,7 @@ bench-places: ## score arrivals and departures on recorded and simulated phones 
 
 bench-strangers: ## report whether people find each other in a town and at a conference, in virtual time (1 to 2 minutes)
 	@sh scripts/machine.sh
-	@KITH_BENCH_STRANGERS=1 $(GO) -C node test -count 1 -run '^TestBenchStrangers$$' -timeout 0
+	@KITH_BENCH_STRANGERS=1 $(GO) -C node/scenarios test -count 1 -run '^TestBenchStrangers$$' -timeout 0
 
 bench-lingering: build ## measure a tick of people who linger in one city, on three real nodes (Linux, root, 5 minutes); PEOPLE=100000
 	@sh scripts/machine.sh
@@ -224,7 +224,7 @@ demo: ## run the scenarios of the documentation end to end, and show them
 	$(GO) test -count 1 -run '^TestDemo' -v -timeout 30m ./cmd/node/e2e
 
 attack: ## try to find out where strangers are, at all latitudes, and without each defence
-	KITH_ATTACK=1 GOTESTSUM_FORMAT=standard-verbose $(GO) run ./internal/testkit/testrun -- -count 1 -run '^TestAttack_' -timeout 90m ./node | grep -v '^{'
+	KITH_ATTACK=1 GOTESTSUM_FORMAT=standard-verbose $(GO) run ./internal/testkit/testrun -- -count 1 -run '^TestAttack_' -timeout 90m ./node/scenarios | grep -v '^{'
 
 soak: ## run the seeded tests with new seeds for SOAK=15m, and then the long tests; ONLY=regexp
 	@GO='$(GO)' SOAK='$(SOAK)' bash scripts/soak.sh
@@ -236,4 +236,4 @@ clean: ## remove what was built
 	rm -rf $(OUT)
 
 bench-days: ## score what friends see against simulated days; DAYS=240 SEED=1 NODES=1; DAYS=1 prints the day's log
-	@KITH_BENCH_DAYS=$(or $(DAYS),240) KITH_SEED=$(SEED) KITH_NODES=$(NODES) GOGC=300 $(GO) -C node test -vet=off -count 1 -run '^TestBenchDays$$' -timeout 0
+	@KITH_BENCH_DAYS=$(or $(DAYS),240) KITH_SEED=$(SEED) KITH_NODES=$(NODES) GOGC=300 $(GO) -C node/scenarios test -vet=off -count 1 -run '^TestBenchDays$$' -timeout 0

@@ -19,6 +19,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/doctor"
 	"github.com/kith-nearby/kith/node/internal/jobs"
 	"github.com/kith-nearby/kith/node/internal/membership"
+	"github.com/kith-nearby/kith/node/internal/probe"
 	"github.com/kith-nearby/kith/node/internal/status"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -42,7 +43,7 @@ type Common struct {
 
 // OpenCommon opens the store of a configuration. now may be nil.
 func OpenCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() time.Time) (*Common, error) {
-	return openCommon(ctx, cfg, log, now, nil, nil)
+	return openCommon(ctx, cfg, log, now, probe.From(ctx).Transport, nil)
 }
 
 func openCommon(ctx context.Context, cfg *config.Config, log *slog.Logger, now func() time.Time, transport http.RoundTripper, admit func(context.Context) error) (*Common, error) {
@@ -121,7 +122,7 @@ func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 func (n *Node) openCommon(ctx context.Context) (_ closer, err error) {
 	open := func(ctx context.Context) (*Common, error) {
 		c := doctor.Candidate{Config: &n.cfg, Cluster: (*membership.Override)(n.opt.Cluster), OwnListener: n.opt.Listen != nil, Now: n.now, Log: n.log}
-		return openCommon(ctx, &n.cfg, n.log, n.now, n.opt.transport, c.Check)
+		return openCommon(ctx, &n.cfg, n.log, n.now, n.opt.probe.Transport, c.Check)
 	}
 	release := func() error { return nil }
 	switch {

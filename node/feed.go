@@ -19,7 +19,7 @@ func (n *Node) openFeed(context.Context) (_ closer, err error) {
 	stage := n.cfg.Redis.Stage
 	n.feed, err = publisher.Open(publisher.Options{
 		Ring: n.cfg.Feed.Ring, Etcd: n.cfg.Feed.Etcd, Stage: stage, Node: n.cfg.Node.Name,
-		CacheFile: filepath.Join(n.cfg.Node.Data, "feed-ring-"+stage+".json"), Log: n.log, Grace: n.opt.feedGrace,
+		CacheFile: filepath.Join(n.cfg.Node.Data, "feed-ring-"+stage+".json"), Log: n.log, Grace: n.opt.probe.FeedGrace,
 	})
 	if err != nil {
 		return nil, err

@@ -8,12 +8,13 @@ import (
 	"github.com/kith-nearby/kith/internal/changelog"
 	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/node/internal/machine"
+	"github.com/kith-nearby/kith/node/internal/probe"
 )
 
 // onMachine derives the options that Machine replaces.
 func (o *Options) onMachine(m *machine.Machine) {
-	if o.Listen = m.Network.Listen; o.transport == nil {
-		o.transport = m.Transport()
+	if o.Listen = m.Network.Listen; o.probe.Transport == nil {
+		o.probe.Transport = m.Transport()
 	}
 	if m.SharesDatabase() {
 		o.Cluster = &Cluster{Secret: m.Secret, Gossip: m.Gossip, Link: m.Link}
@@ -30,9 +31,20 @@ func (n *Node) shareCommon(ctx context.Context, open func(context.Context) (*Com
 	if own.changes, err = changelog.Open(job.WithClock(ctx, n.now), machine.PolledLog{ChangeLog: own.store}, n.log); err != nil {
 		return nil, errors.Join(err, release())
 	}
+	own.store = n.opt.probe.Wrap(own.store)
 	own.names, n.common = account.NewNames(own.store), &own
 	return func() error {
 		own.changes.Close()
 		return release()
 	}, nil
+}
+
+// expose shows the parts of the open node to a test.
+func (n *Node) expose(p *probe.Parts) {
+	p.Config, p.Metrics, p.Ready, p.Overview = &n.cfg, n.metrics, n.ready, n.overview
+	p.Public, p.Hub, p.Ends, p.History = n.public.Listener, n.hub, n.ends, n.history
+	p.Store, p.Names, p.ChangeLog, p.Changes = n.store, n.common.names, n.common.changes, n.changes
+	p.Writer, p.Leads, p.LastKnown, p.Trackers = n.writer, n.leads, n.lastKnown, n.trackers
+	p.Host, p.App, p.Views, p.Holds, p.Leave = n.host, n.app, n.views, &n.holds, n.leave
+	p.Accounts, p.Rooms, p.Alerts, p.Listings, p.Strangers = n.accounts, n.rooms, &n.alerts, n.listings, n.strangers
 }

@@ -131,6 +131,8 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	n.histories.Join(m.others.Peers, database.Cluster{View: m.others.View, Route: m.router.Route})
 	n.alerts.Join(m.router)
 	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown
+	p := n.opt.probe
+	p.Others, p.Router, p.Homes, p.Cache, p.Place = m.others, m.router, m.homes, m.cache, m.place
 	return stopping(m.router.Close), nil
 }
 

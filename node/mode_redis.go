@@ -36,17 +36,13 @@ func (m *redisMode) connect() []part {
 	return []part{m.reserveDatabase, m.openRedis(liveness.NoGossip{}, m.standAlone), m.n.bounded("the location cache", m.openCache)}
 }
 
-// startLooks is how long a starting node looks at its Redis servers and at other
-// nodes, in all. After that it starts with what it knows.
-const startLooks = 3 * time.Second
-
 // openRedis connects to Redis, and calls enter with the new place. The node starts although
 // Redis does not answer. It does not start on a Redis that may throw data away.
 func (m *redisMode) openRedis(gossip liveness.Observations, enter func(context.Context) error) part {
 	return func(ctx context.Context) (_ closer, err error) {
 		n := m.n
 		doctor.AwaitAddresses(ctx, &n.cfg)
-		within, cancel := context.WithTimeout(ctx, startLooks)
+		within, cancel := context.WithTimeout(ctx, liveness.StartLooks)
 		defer cancel()
 		fit := make(chan error, 1)
 		go func() { fit <- doctor.Fit(within, &n.cfg, n.opt.Machine.Net(), n.log) }()

@@ -43,6 +43,7 @@ import (
 	"github.com/kith-nearby/kith/node/internal/machine"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/pages"
+	"github.com/kith-nearby/kith/node/internal/probe"
 	"github.com/kith-nearby/kith/node/internal/status"
 	"github.com/kith-nearby/kith/node/internal/trackers"
 	"github.com/kith-nearby/kith/node/internal/views"
@@ -78,10 +79,7 @@ type Options struct {
 	// Machine runs the node in a test of package nodetest. It replaces Listen and Cluster.
 	Machine *machine.Machine
 
-	transport  http.RoundTripper // of webhooks and Web Push; nil = the network
-	pauseClock func() time.Time  // by which the node notices that it was paused; nil = time.Now
-	feedGrace  time.Duration     // for tests that count the feed's messages on a busy machine
-	statsEvery time.Duration     // for tests in virtual time, where the readings would be most of the work
+	probe *probe.Probe // from the context of Open
 }
 
 // Cluster has a node meet the others of its redis.stage: who is there it knows by
@@ -166,6 +164,7 @@ func Open(ctx context.Context, cfg config.Config, opt Options) (_ *Node, err err
 	if err := cfg.ValidateServe(); err != nil {
 		return nil, err
 	}
+	opt.probe = probe.From(ctx)
 	if opt.Machine != nil {
 		opt.onMachine(opt.Machine)
 	}
@@ -176,6 +175,7 @@ func Open(ctx context.Context, cfg config.Config, opt Options) (_ *Node, err err
 	if err := n.open(ctx, n.parts()); err != nil {
 		return nil, err
 	}
+	n.expose(&opt.probe.Parts)
 	n.serve(&n.admin)
 	n.serve(&n.public)
 	n.ready.Set(status.Serving)
@@ -248,10 +248,7 @@ func newNode(cfg config.Config, opt Options) *Node {
 		failed:     make(chan error, 3),
 		drainAsked: make(chan struct{}), forceAsked: make(chan struct{}),
 	}
-	if opt.pauseClock == nil {
-		opt.pauseClock = time.Now
-	}
-	n.mode, n.fence = newMode(n), fence.New(cmp.Or(cfg.Node.MaxPause, config.Default().Node.MaxPause), opt.pauseClock)
+	n.mode, n.fence = newMode(n), fence.New(cmp.Or(cfg.Node.MaxPause, config.Default().Node.MaxPause), opt.probe.PauseNow)
 	// A restart is a new instance with a later epoch. Redis gives the epoch when the
 	// node registers (mode_redis.go). Until then, and without Redis, the clock gives it.
 	n.self.Store(&presence.Instance{Name: cfg.Node.Name, Epoch: uint64(opt.Now().UnixMilli())})

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -17,11 +18,11 @@ import (
 )
 
 func TestPushPort_NeedsAKey(t *testing.T) {
-	onOneNode(t, func(t *testing.T, tw *town) {
-		require.Nil(t, tw.start().node.pushPort())
-		tw.cfg.Push.PrivateKey = config.Secret(push.NewKey())
-		tw.restart()
-		require.NotNil(t, tw.node.pushPort())
+	synctest.Test(t, func(t *testing.T) {
+		require.Nil(t, openAlone(t, nodetest.Config(t)).pushPort())
+		cfg := nodetest.Config(t)
+		cfg.Push.PrivateKey = config.Secret(push.NewKey())
+		require.NotNil(t, openAlone(t, cfg).pushPort())
 	})
 }
 

@@ -106,7 +106,7 @@ func (n *Node) inspector() views.Inspector { return views.Inspector{Views: n.vie
 func (n *Node) openStats(context.Context) (closer, error) {
 	n.stats = admin.StartStats(admin.StatsConfig{
 		Instance: func() string { return n.Instance().String() }, Version: n.opt.Version, Ready: n.ready, Users: n.inspector(), Queues: views.Queues(), Now: n.now,
-		Every: n.opt.statsEvery, Problem: n.ready.Problem,
+		Every: n.opt.probe.StatsEvery, Problem: n.ready.Problem,
 	}, n.metrics, n.log)
 	return stopping(n.stats.Close), nil
 }

@@ -206,7 +206,8 @@ var Folders = []Folder{
 		May: []string{"internal/dbclock", "internal/durable", "internal/job", "internal/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
 	},
 	{Path: "node/internal/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
-	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest", "sim", "sdk/go/kith"}},
+	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest"}},
+	{Path: "node/scenarios", Job: "tests of whole nodes and clusters", Test: append([]string{"node", "node/nodetest", "sim", "sdk/go/kith"}, services...)},
 	{
 		Path: "node/nodetest", Job: "a configuration, clients, and clusters in virtual time for tests of nodes",
 		May:  []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port", "internal/memredis", "node/internal/machine"},

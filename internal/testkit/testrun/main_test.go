@@ -35,7 +35,7 @@ func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
 }
 
 func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
-	packages := []string{"account", "actors/user", "node", "sdk/scenarios", "store/postgres", "web"}
+	packages := []string{"account", "actors/user", "node/scenarios", "sdk/scenarios", "store/postgres", "web"}
 	in := func(dirs ...string) []string {
 		for i := range dirs {
 			dirs[i] = module + dirs[i]
@@ -44,11 +44,11 @@ func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {
 	}
 	require.Equal(t, [][]string{
 		in("actors/user"),
-		slices.Concat(raceFlags, []string{"-p", "2"}, in("node", "account")),
+		slices.Concat(raceFlags, []string{"-p", "2"}, in("node/scenarios", "account")),
 		slices.Concat(raceFlags, in("sdk/scenarios")),
 		slices.Concat(raceFlags, in("web", "store/postgres")),
 	}, options{tier: integration, race: true}.runs(packages))
-	require.Equal(t, [][]string{in("node", "web", "store/postgres", "actors/user", "account", "sdk/scenarios")}, options{tier: unit}.runs(packages))
+	require.Equal(t, [][]string{in("node/scenarios", "web", "store/postgres", "actors/user", "account", "sdk/scenarios")}, options{tier: unit}.runs(packages))
 	for _, dir := range slices.Concat(early, longest, sequential) {
 		require.DirExists(t, "../../../"+dir)
 	}

@@ -22,7 +22,7 @@ var longest = []string{
 const solitary = "sdk/scenarios"
 
 // early are the packages that start first, because their tests take long or mostly wait.
-var early = []string{"node", "redisbridge", "store/sqlite", "internal/gateway/socket", "cluster", "webhook", "actors/host"}
+var early = []string{"node/scenarios", "redisbridge", "store/sqlite", "internal/gateway/socket", "cluster", "webhook", "actors/host"}
 
 // sequential are the packages whose tests compute on one goroutine. They run without the race
 // detector, which would find nothing and take five times as long.
@@ -36,7 +36,7 @@ var sequentialTests = map[string]string{
 	// They migrate files up and down on one goroutine, and the detector makes each of SQLite's allocations cost five times as much.
 	"store/sqlite": "^TestRestore_",
 	// They play scripts twice, one event at a time. Other tests take the same paths concurrently.
-	"node": "^TestIndirectLeaks",
+	"node/scenarios": "^TestIndirectLeaks",
 }
 
 // soakTests run only in make soak.
@@ -69,7 +69,7 @@ func allPackages(ctx context.Context) ([]string, error) {
 
 // runs distributes packages over invocations of go test, which run one after the other.
 //
-// The integration tests of node run beside one small package at a time. Its clusters live in one
+// The integration tests of node/scenarios run beside one small package at a time. Its clusters live in one
 // process, which beside browsers and PostgreSQL's backends can get less CPU than they use when idle.
 func (o options) runs(packages []string) (runs [][]string) {
 	ordered := slices.Concat(early, longest, sequential, packages)

@@ -233,6 +233,10 @@ func (r *Place) Paused() bool {
 	return !r.Standing.Load().Serves(r.now())
 }
 
+// StartLooks is how long a starting node looks at its Redis servers and at other
+// nodes, in all. After that it starts with what it knows.
+const StartLooks = 3 * time.Second
+
 // RegisterWithin is how long a starting node waits for its registration. After that it
 // serves, and registers as soon as it can.
 const RegisterWithin = 3 * time.Second

@@ -1,0 +1,61 @@
+package scenarios
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+// A change of share reaches an SOS in two ways: through the committing goroutine, and through the
+// change log and the sender's actor. The frames that bob gets must not depend on their order.
+func TestIndirectLeaks_TheSOSFramesDoNotDependOnWhenTheLogIsRead(t *testing.T) {
+	change := func(friend string, modes ...presence.Mode) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.report("phone", westSpot, goodFix)
+			s.toggleSOS()
+			s.step(overtakeInSecondRun, "in the second run, the change log overtakes each commit")
+			for _, mode := range modes {
+				s.share(friend, mode)
+			}
+		}, `"precision":"area","since"`}
+	}
+	runLeakCases(t, map[string]leakCase{
+		"an area for everyone":   change("", presence.Area, presence.Exact),
+		"an area for one friend": change("bob", presence.Area, presence.Exact),
+		"an area after a hide":   change("", presence.None, presence.Area),
+	})
+}
+
+func overtakeInSecondRun(w *leakWorld) {
+	if w.run == 0 {
+		return
+	}
+	applier := w.tw.node.Changes
+	w.tw.node.Accounts.Committed = func(ctx context.Context, c *store.Change, messages []actors.Delivery) error {
+		if err := applier.Log.Sync(ctx); err != nil {
+			return err
+		}
+		task.Pause(ctx, time.Nanosecond) // virtual time advances only when the actors are idle
+		return applier.Committed(ctx, c, messages)
+	}
+}
+
+// The stored position of an SOS may lag by ten seconds, and a new friend gets it at once.
+func TestIndirectLeaks_AnUnblockedFriendGetsTheCurrentPositionOfAnSOS(t *testing.T) {
+	unblock := func(byViewer bool) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.toggleBlock("bob", byViewer)
+			s.toggleSOS()
+			s.reportEither(westSpot, eastSpot, goodFix)
+			s.wait(4 * time.Second)
+			s.report("phone", spotAt(0, 0), goodFix)
+			s.toggleBlock("bob", byViewer)
+		}, `"precision":"exact","since"`}
+	}
+	runLeakCases(t, map[string]leakCase{"after the viewer's block": unblock(true), "after the sender's block": unblock(false)})
+}
