@@ -3,7 +3,7 @@ package actors
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 )
 
 // SpawnChild starts a supervised actor of a local kind on this node, and returns its address.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )

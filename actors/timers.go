@@ -3,7 +3,7 @@ package actors
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 )
 
 // After delivers m to this actor once, at or after the given time. It replaces the timer with

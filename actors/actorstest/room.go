@@ -9,7 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/roomactor"
+	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // Tell is node.Node.Tell. No time passes: m is subject to Faults, and arrives during a later

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // Errors of Ask, Post and Admit, and of actors.Undelivered and actors.Request.

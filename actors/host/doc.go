@@ -83,7 +83,7 @@
 //	    the life that sent it, also at a full mailbox.
 //	H24 A Turn runs at most one turn of one mailbox, and holds none while it waits.
 //
-// The invariants of keyed timers, requests and children are in internal/life, which runs them.
+// The invariants of keyed timers, requests and children are in internal/actor/life, which runs them.
 //
 // The supervisor strategies of protoactor are not used, because they restart a whole shard, and their backoff has
 // no limit.

@@ -5,7 +5,7 @@ import (
 	"reflect"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // loss is the subject of a log line. The program's types and kinds bound their number.

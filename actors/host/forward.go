@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // Mover is a Placer whose actors change nodes. A starting message that it refuses follows its actor.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // attempt is a question whose asker is an actor of this node. Its parts share one allocation.

@@ -11,7 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // shard is one protoactor actor that runs many Cores of one kind, as a scheduler of

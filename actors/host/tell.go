@@ -2,7 +2,7 @@ package host
 
 import (
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // A told message is a *life.Keyed for which nobody awaits an answer. Between nodes it travels as a

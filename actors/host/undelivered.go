@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // offerer is a Remote that can say at once that it refuses a message.

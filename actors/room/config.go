@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/roomactor"
+	"github.com/kith-nearby/kith/internal/actor/roomactor"
 )
 
 // Config is how rooms behave on this node. It is shared by all of them and never changes

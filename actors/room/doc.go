@@ -32,7 +32,7 @@
 //	R11 With Keep, a message is told and confirmed only once it is durable under the latest
 //	    tenure. A Key that is among the last messages adds none.
 //	R12 The actor of a room's kind gets a position only as precisely as every member may see it.
-//	    See internal/roomactor for the rest of its contract.
+//	    See internal/actor/roomactor for the rest of its contract.
 //	R13 A change of one absent member costs that member's rows, and one AbsentChanged for each peer
 //	    who asks for those. Other peers get a state: at once for a withdrawal, else once in 10 s.
 //	R14 With Keep, a peer is shown at the stored position until they have a newer one. R10 applies.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/sosnotice"
+	"github.com/kith-nearby/kith/internal/actor/sosnotice"
 	"github.com/kith-nearby/kith/presence"
 )
 

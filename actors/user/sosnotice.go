@@ -1,7 +1,7 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/internal/sosnotice"
+	"github.com/kith-nearby/kith/internal/actor/sosnotice"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -39,26 +39,26 @@ var Folders = []Folder{
 
 	{
 		Path: "actors", Job: "the actor contract and all that crosses actors",
-		May: []string{"presence", "registry", "geo", "internal/life/calls"}, Test: []string{"actors/actorstest", "actors/host"},
+		May: []string{"presence", "registry", "geo", "internal/actor/life/calls"}, Test: []string{"actors/actorstest", "actors/host"},
 	},
-	{Path: "internal/life", Job: "an actor's keyed timers, requests and children, for the host and the simulation; pure", May: []string{"actors", "internal/life/calls"}},
-	{Path: "internal/life/calls", Job: "the Calls that the runtime carries out itself"},
+	{Path: "internal/actor/life", Job: "an actor's keyed timers, requests and children, for the host and the simulation; pure", May: []string{"actors", "internal/actor/life/calls"}},
+	{Path: "internal/actor/life/calls", Job: "the Calls that the runtime carries out itself"},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "internal/sosnotice", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/visibility"}, betweenNodes...),
+		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "internal/actor/sosnotice", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/visibility"}, betweenNodes...),
 	},
 	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo"}},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
-		May: []string{"internal/roompos", "actors", "presence", "geo", "registry", "internal/roomactor", "internal/visibility"}, Test: []string{"actors/actorstest"},
+		May: []string{"internal/roompos", "actors", "presence", "geo", "registry", "internal/actor/roomactor", "internal/visibility"}, Test: []string{"actors/actorstest"},
 	},
 	{
-		Path: "internal/roomactor", Job: "connects a room with the actor that an application runs in it",
-		May: []string{"actors", "presence", "registry", "internal/life/...", "internal/stack"}, Test: []string{"actors/actorstest", "geo"},
+		Path: "internal/actor/roomactor", Job: "connects a room with the actor that an application runs in it",
+		May: []string{"actors", "presence", "registry", "internal/actor/life/...", "internal/stack"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
-		Path: "internal/durable", Job: "holds a durable actor's effects until its state is committed; pure",
-		May: []string{"actors", "presence", "internal/life/..."},
+		Path: "internal/actor/durable", Job: "holds a durable actor's effects until its state is committed; pure",
+		May: []string{"actors", "presence", "internal/actor/life/..."},
 	},
 	{
 		Path: "actors/cell", Job: "one geohash cell: occupants, subscribers, deltas",
@@ -75,11 +75,11 @@ var Folders = []Folder{
 	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"}},
 	{
 		Path: "actors/host", Job: "runs Cores on protoactor",
-		May: []string{"actors", "presence", "registry", "internal/life", "internal/stack", "internal/prefetch", "internal/throttle"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "registry", "internal/actor/life", "internal/stack", "internal/prefetch", "internal/throttle"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
-		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/durable", "internal/life/...", "internal/roomactor", "internal/stack", "presence", "registry", "geo"},
+		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/stack", "presence", "registry", "geo"},
 	},
 	{
 		Path: "actors/actorstest/stage", Job: "a cluster of instances and reapers with a model Redis and model gossip, and its faults; for tests",
@@ -99,7 +99,7 @@ var Folders = []Folder{
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo", "internal/consent", "internal/credential", "internal/durable", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/notify", "internal/revision", "internal/roomactor", "internal/roompos", "internal/storedactor", "internal/task", "internal/trackerhome", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		May: []string{"store", "presence", "geo", "internal/consent", "internal/credential", "internal/actor/durable", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/notify", "internal/revision", "internal/actor/roomactor", "internal/roompos", "internal/storedactor", "internal/task", "internal/trackerhome", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
@@ -113,11 +113,11 @@ var Folders = []Folder{
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"internal/ending", "internal/job", "internal/migration", "internal/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/durable", "internal/greeting", "store/storetest"},
+		May: []string{"internal/ending", "internal/job", "internal/migration", "internal/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/greeting", "store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/privilege", "internal/rawio", "internal/resolve", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/durable", "internal/fence", "store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/privilege", "internal/rawio", "internal/resolve", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
@@ -186,9 +186,9 @@ var Folders = []Folder{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/greeting", "internal/job", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
 	},
-	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/durable", "internal/storedactor"}, services...), Test: []string{"node/nodetest"}},
-	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/sosnotice", "internal/stack"}, services...)},
-	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/durable", "internal/life/...", "internal/roomactor", "internal/stack", "internal/throttle"}, parts...)},
+	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/storedactor"}, services...), Test: []string{"node/nodetest"}},
+	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/stack"}, services...)},
+	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
@@ -203,7 +203,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "node/internal/durablestore", Job: "commits the operations of durable actors in groups, and wakes those that are due",
-		May: []string{"internal/dbclock", "internal/durable", "internal/job", "internal/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
+		May: []string{"internal/dbclock", "internal/actor/durable", "internal/job", "internal/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
 	},
 	{Path: "node/internal/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest"}},
@@ -235,7 +235,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
 	{Path: "internal/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence"}},
-	{Path: "internal/sosnotice", Job: "passes stored SOS calls through their viewer's actor", May: []string{"actors", "presence"}},
+	{Path: "internal/actor/sosnotice", Job: "passes stored SOS calls through their viewer's actor", May: []string{"actors", "presence"}},
 	{Path: "internal/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence"}},
 	{Path: "internal/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence"}},
 	{Path: "internal/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
@@ -373,7 +373,7 @@ var hiddenTypes = []HiddenRule{
 }
 
 // pure are the packages whose code decides and does nothing else.
-var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/durable", "internal/life", "internal/roomactor", "internal/roompos", "internal/followlink", "internal/visibility", "actors/user/internal/position"}
+var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/actor/durable", "internal/actor/life", "internal/actor/roomactor", "internal/roompos", "internal/followlink", "internal/visibility", "actors/user/internal/position"}
 
 // shareCombiners are the folders and files that may combine shares, with the reason.
 var shareCombiners = map[string]string{

@@ -6,8 +6,8 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/sosnotice"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/sosnotice"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 )

@@ -6,9 +6,9 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/roomactor"
 	"github.com/kith-nearby/kith/store"
 )
 

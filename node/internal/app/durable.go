@@ -8,7 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/internal/durable"
+	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/node/internal/durablestore"
 )
 

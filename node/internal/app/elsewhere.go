@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/internal/roomactor"
+	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/spread"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/node/internal/peer"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
-	"github.com/kith-nearby/kith/internal/life"
+	"github.com/kith-nearby/kith/internal/actor/life"
 )
 
 // tellingHost has a durable kind whose actors never answer, and knows one other host as node 1.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/kith-nearby/kith/internal/durable"
+	"github.com/kith-nearby/kith/internal/actor/durable"
 )
 
 const maxText = 255 // bytes

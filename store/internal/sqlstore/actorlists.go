@@ -3,7 +3,7 @@ package sqlstore
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/internal/durable"
+	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/internal/storedactor"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kith-nearby/kith/internal/durable"
+	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/presence"
 )
 

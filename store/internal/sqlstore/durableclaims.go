@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kith-nearby/kith/internal/durable"
+	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/actor/roomactor"
 	"github.com/kith-nearby/kith/internal/fence"
-	"github.com/kith-nearby/kith/internal/roomactor"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	lifecycle "github.com/kith-nearby/kith/internal/life"
+	lifecycle "github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )

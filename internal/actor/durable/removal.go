@@ -2,8 +2,8 @@ package durable
 
 import (
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 )
 
 // Number returns the ID of the actor with a key, which the log shows.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life"
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 )
 
 // Runtime runs one actor. A Life calls it only in that actor's turn.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/life/calls"
+	"github.com/kith-nearby/kith/internal/actor/life/calls"
 	"github.com/kith-nearby/kith/presence"
 )
 
