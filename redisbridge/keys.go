@@ -3,7 +3,7 @@ package redisbridge
 import (
 	"strings"
 
-	"github.com/kith-nearby/kith/internal/followlink"
+	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/notify"
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/store"
 )
 

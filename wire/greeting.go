@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/roompos"
+	"github.com/kith-nearby/kith/internal/domain/roompos"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors/user/internal/position"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/appregion"
+	"github.com/kith-nearby/kith/internal/domain/appregion"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -1,7 +1,7 @@
 package user
 
 import (
-	"github.com/kith-nearby/kith/internal/revision"
+	"github.com/kith-nearby/kith/internal/domain/revision"
 	"github.com/kith-nearby/kith/presence"
 )
 

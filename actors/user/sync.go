@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/revision"
+	"github.com/kith-nearby/kith/internal/domain/revision"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/backlog"
-	"github.com/kith-nearby/kith/internal/credential"
+	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"

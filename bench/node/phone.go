@@ -18,7 +18,7 @@ import (
 	"github.com/kith-nearby/kith/bench/internal/population"
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/backoff"
-	"github.com/kith-nearby/kith/internal/rest"
+	"github.com/kith-nearby/kith/internal/domain/rest"
 )
 
 // An ordinary hour, as in bench/phones.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/rest"
+	"github.com/kith-nearby/kith/internal/domain/rest"
 	"github.com/kith-nearby/kith/presence"
 )
 

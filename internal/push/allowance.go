@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/job"
-	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/presence"
 )
 

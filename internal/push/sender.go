@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/job"
-	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"

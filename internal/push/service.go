@@ -17,8 +17,8 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/dbclock"
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/notify"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/throttle"
 	"github.com/kith-nearby/kith/presence"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/kith-nearby/kith/internal/privilege"
+	"github.com/kith-nearby/kith/internal/domain/privilege"
 	"github.com/kith-nearby/kith/store"
 )
 

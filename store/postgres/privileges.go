@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/domain/privilege"
 	"github.com/kith-nearby/kith/internal/job"
-	"github.com/kith-nearby/kith/internal/privilege"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/ending"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )

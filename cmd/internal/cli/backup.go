@@ -11,7 +11,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/kith-nearby/kith/internal/ending"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/store/sqlite"
 )

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
-	"github.com/kith-nearby/kith/internal/greeting"
 )
 
 func TestReports_TextsCannotControlTheTerminal(t *testing.T) {

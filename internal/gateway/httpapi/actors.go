@@ -12,9 +12,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/kith-nearby/kith/internal/domain/storedactor"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/storedactor"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )

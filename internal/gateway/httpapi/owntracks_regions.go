@@ -15,7 +15,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/appregion"
+	"github.com/kith-nearby/kith/internal/domain/appregion"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )

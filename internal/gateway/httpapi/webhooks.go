@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/kith-nearby/kith/internal/notify"
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/wire"
 )
 

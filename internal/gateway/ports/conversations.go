@@ -3,7 +3,7 @@ package ports
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/followlink"
+	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -3,7 +3,7 @@ package ports
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/internal/storedactor"
+	"github.com/kith-nearby/kith/internal/domain/storedactor"
 )
 
 // StoredActors is what an operator can do with the actors of an application.

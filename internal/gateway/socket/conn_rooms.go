@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/consent"
-	"github.com/kith-nearby/kith/internal/followlink"
+	"github.com/kith-nearby/kith/internal/domain/consent"
+	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"

@@ -26,7 +26,7 @@
 //	R12  Product code makes no unchecked type assertion to an interface of the store.
 //	R13  No exported declaration reaches a type of the table hiddenTypes, not even
 //	     through unexported fields and methods.
-//	R14  Only internal/visibility combines shares, apart from the table shareCombiners.
+//	R14  Only internal/domain/visibility combines shares, apart from the table shareCombiners.
 //
 // When a rule is in the way, either the code is in the wrong place or the rule
 // is wrong. Then change its table here, in the same commit, with the reason.

@@ -13,11 +13,11 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/credential", "internal/dbclock", "internal/disk", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/privilege", "internal/push", "internal/spread", "internal/task", "internal/together", "internal/trackerhome", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/domain/credential", "internal/dbclock", "internal/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/domain/privilege", "internal/push", "internal/spread", "internal/task", "internal/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
-var services = append([]string{"node/internal/...", "internal/resolve", "internal/visibility"}, parts...)
+var services = append([]string{"node/internal/...", "internal/resolve", "internal/domain/visibility"}, parts...)
 
 // betweenNodes is what the tests of actors/user may import whatever Arrows says: their
 // worlds have several nodes, which talk as real ones do.
@@ -45,12 +45,12 @@ var Folders = []Folder{
 	{Path: "internal/actor/life/calls", Job: "the Calls that the runtime carries out itself"},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"internal/appregion", "internal/followlink", "internal/revision", "internal/roompos", "internal/actor/sosnotice", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/visibility"}, betweenNodes...),
+		May: []string{"internal/domain/appregion", "internal/domain/followlink", "internal/domain/revision", "internal/domain/roompos", "internal/actor/sosnotice", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/domain/visibility"}, betweenNodes...),
 	},
 	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo"}},
 	{
 		Path: "actors/room", Job: "one room: peers, last positions, messages",
-		May: []string{"internal/roompos", "actors", "presence", "geo", "registry", "internal/actor/roomactor", "internal/visibility"}, Test: []string{"actors/actorstest"},
+		May: []string{"internal/domain/roompos", "actors", "presence", "geo", "registry", "internal/actor/roomactor", "internal/domain/visibility"}, Test: []string{"actors/actorstest"},
 	},
 	{
 		Path: "internal/actor/roomactor", Job: "connects a room with the actor that an application runs in it",
@@ -93,40 +93,40 @@ var Folders = []Folder{
 	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo", "internal/followlink", "internal/network", "internal/rawio", "internal/rendezvous", "internal/resolve", "internal/task", "internal/together"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/network", "internal/rawio", "internal/rendezvous", "internal/resolve", "internal/task", "internal/together"}, Test: []string{"registry/registrytest"},
 	},
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo", "internal/consent", "internal/credential", "internal/actor/durable", "internal/ending", "internal/fence", "internal/followlink", "internal/greeting", "internal/job", "internal/notify", "internal/revision", "internal/actor/roomactor", "internal/roompos", "internal/storedactor", "internal/task", "internal/trackerhome", "internal/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		May: []string{"store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/task", "internal/domain/trackerhome", "internal/domain/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
 	{Path: "store/internal/catalog", Job: "compares the objects of a database with those that its migrations create"},
 	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
-	{Path: "internal/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
-	{Path: "internal/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "store"}},
-	{Path: "internal/ending", Job: "what restores and imports do about access that has ended, between a command and the store", May: []string{"presence"}},
+	{Path: "internal/domain/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
+	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "store"}},
+	{Path: "internal/domain/ending", Job: "what restores and imports do about access that has ended, between a command and the store", May: []string{"presence"}},
 	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/job", "internal/task"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"store/sqlite"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"internal/ending", "internal/job", "internal/migration", "internal/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/greeting", "store/storetest"},
+		May: []string{"internal/domain/ending", "internal/job", "internal/migration", "internal/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/privilege", "internal/rawio", "internal/resolve", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/domain/privilege", "internal/rawio", "internal/resolve", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
-		May: []string{"store", "presence", "geo", "internal/fence", "internal/greeting", "internal/job", "internal/revision", "internal/testkit/revtest", "internal/trackerhome"},
+		May: []string{"store", "presence", "geo", "internal/fence", "internal/domain/greeting", "internal/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
 	},
 
 	{
 		Path: "wire", Job: "client frames",
-		May: []string{"presence", "geo", "internal/greeting"},
+		May: []string{"presence", "geo", "internal/domain/greeting"},
 	},
 	{
 		Path: "wire/courier", Job: "actors' messages between nodes: packing, batching, thinning out",
@@ -134,16 +134,16 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/appregion", "internal/cgroup", "internal/consent", "internal/credential", "internal/fence", "internal/followlink", "internal/greeting", "internal/notify", "internal/privilege", "internal/rawio", "internal/stack", "internal/storedactor", "internal/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/rawio", "internal/stack", "internal/domain/storedactor", "internal/task", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
-		May: []string{"store", "presence", "wire", "internal/backlog", "internal/job", "internal/notify", "internal/task"}, Test: []string{"store/sqlite"},
+		May: []string{"store", "presence", "wire", "internal/backlog", "internal/job", "internal/domain/notify", "internal/task"}, Test: []string{"store/sqlite"},
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions and ntfy topics, and sends their messages",
-		May:  []string{"account", "internal/dbclock", "internal/gateway/ports", "internal/job", "internal/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
+		May:  []string{"account", "internal/dbclock", "internal/gateway/ports", "internal/job", "internal/domain/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
 		Test: []string{"store/sqlite", "store/postgres"},
 	},
 	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
@@ -166,27 +166,27 @@ var Folders = []Folder{
 	{Path: "sdk/dart", Job: "the Dart client; its tests run from Go", Test: []string{"node", "node/nodetest"}},
 	{Path: "docs", Job: "the manual; embeds the protocol document that a node serves"},
 	{Path: "configs", Job: "example configuration, dashboard, unit file"},
-	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/backoff", "internal/rest"}, Test: []string{"node", "node/config", "presence"}},
+	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/backoff", "internal/domain/rest"}, Test: []string{"node", "node/config", "presence"}},
 	{Path: "sdk/scenarios", Job: "tests that run every client through the faults of a mobile network", Test: []string{"actors", "actors/host", "node", "node/config", "node/nodetest", "presence", "internal/task", "sdk/go/kith"}},
-	{Path: "internal/notify", Job: "the payload and lifetime of a notification", May: []string{"presence"}},
+	{Path: "internal/domain/notify", Job: "the payload and lifetime of a notification", May: []string{"presence"}},
 	{Path: "internal/mapfile", Job: "checks and serves the archive of a street map"},
 	{Path: "internal/testkit/maptest", Job: "a generated archive of a street map"},
-	{Path: "internal/appregion", Job: "names the place in a region event of a tracking app", May: []string{"presence"}},
+	{Path: "internal/domain/appregion", Job: "names the place in a region event of a tracking app", May: []string{"presence"}},
 	{Path: "internal/network", Job: "lets tests replace the network between nodes and to Redis"},
 	{Path: "internal/outage", Job: "lets tests make SQLite fail as an unreachable server does"},
 	{Path: "internal/memredis", Job: "a Redis in this process, for the demo and for tests", May: []string{"internal/task"}},
 	{Path: "internal/backoff", Job: "how long a client waits before it reconnects"},
 	{Path: "internal/dbclock", Job: "the time by the clock of a shared database", May: []string{"presence"}},
-	{Path: "internal/rest", Job: "how rarely a device at rest reports"},
+	{Path: "internal/domain/rest", Job: "how rarely a device at rest reports"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
 		May: []string{"node/internal/nodename", "registry", "internal/gateway/...", "redisbridge", "web", "webhook", "wire", "internal/push", "internal/timetext", "internal/feed/ring", "internal/feed/discovery"},
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/greeting", "internal/job", "internal/spread", "internal/task", "internal/visibility"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/domain/greeting", "internal/job", "internal/spread", "internal/task", "internal/domain/visibility"}, Test: []string{"store/sqlite"},
 	},
-	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/storedactor"}, services...), Test: []string{"node/nodetest"}},
+	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/domain/storedactor"}, services...), Test: []string{"node/nodetest"}},
 	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/stack"}, services...)},
 	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/stack", "internal/throttle"}, parts...)},
 	{
@@ -218,27 +218,27 @@ var Folders = []Folder{
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
 	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/cgroup"}, everything...), Test: []string{"node/nodetest"}},
-	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/backoff", "internal/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
+	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
-	{Path: "internal/consent", Job: "marks commands that their user did not ask for"},
-	{Path: "internal/credential", Job: "carries the credential of a request to the store", May: []string{"presence"}},
+	{Path: "internal/domain/consent", Job: "marks commands that their user did not ask for"},
+	{Path: "internal/domain/credential", Job: "carries the credential of a request to the store", May: []string{"presence"}},
 	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
 	{Path: "internal/job", Job: "runs the periodic work on the database", May: []string{"internal/task", "presence"}},
 	{Path: "internal/backlog", Job: "bounded queues of background writes", May: []string{"internal/task"}},
 	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"store"}},
-	{Path: "internal/privilege", Job: "the error of a database role that lacks a privilege"},
+	{Path: "internal/domain/privilege", Job: "the error of a database role that lacks a privilege"},
 	{Path: "internal/disk", Job: "measures the free space of file systems"},
 	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/task"}},
 	{Path: "internal/testkit/revtest", Job: "gives a store the revisions of an old database; for tests"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
-	{Path: "internal/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
-	{Path: "internal/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence"}},
+	{Path: "internal/domain/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
+	{Path: "internal/domain/roompos", Job: "compares the positions of a room's members", May: []string{"geo", "presence"}},
 	{Path: "internal/actor/sosnotice", Job: "passes stored SOS calls through their viewer's actor", May: []string{"actors", "presence"}},
-	{Path: "internal/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence"}},
-	{Path: "internal/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence"}},
-	{Path: "internal/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
+	{Path: "internal/domain/visibility", Job: "decides who may see a position, and how precisely; pure", May: []string{"presence"}},
+	{Path: "internal/domain/greeting", Job: "the greetings between strangers and the reports about them, as types", May: []string{"presence"}},
+	{Path: "internal/domain/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
 	{Path: "internal/testkit/sqlmeter", Job: "counts the rows and instructions of SQLite"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
 	{Path: "internal/cgroup", Job: "reads the limits and usage of the process's control groups"},
@@ -373,11 +373,11 @@ var hiddenTypes = []HiddenRule{
 }
 
 // pure are the packages whose code decides and does nothing else.
-var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/actor/durable", "internal/actor/life", "internal/actor/roomactor", "internal/roompos", "internal/followlink", "internal/visibility", "actors/user/internal/position"}
+var pure = []string{"geo", "presence", "registry", "actors", "actors/user", "actors/room", "actors/cell", "actors/instance", "actors/reaper", "actors/ledger", "internal/actor/durable", "internal/actor/life", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/followlink", "internal/domain/visibility", "actors/user/internal/position"}
 
 // shareCombiners are the folders and files that may combine shares, with the reason.
 var shareCombiners = map[string]string{
-	"internal/visibility":                   "it defines the rule",
+	"internal/domain/visibility":            "it defines the rule",
 	"actors/user":                           "its packed form has a property test against the rule",
 	"presence/lastknown.go":                 "Audience is a part of that packed form",
 	"store/internal/sqlstore/lateshare.go":  "it merges a late choice into a share",

@@ -11,6 +11,6 @@ func TestR14_shares_are_combined_in_one_place(t *testing.T) {
 		{"Tightest of decisions", "account/x.go", function("", "_ = visibility.Tightest(mode, pair.Mode(now))"), nil},
 		{"max of times", "account/x.go", function("", "_ = max(now, lift.At)"), nil},
 		{"a test", "account/x_test.go", tighter, nil},
-		{"the rule itself", "internal/visibility/x.go", tighter, nil},
+		{"the rule itself", "internal/domain/visibility/x.go", tighter, nil},
 	})
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/durable"
+	"github.com/kith-nearby/kith/internal/domain/storedactor"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/storedactor"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
 	"github.com/kith-nearby/kith/registry"
 	"github.com/kith-nearby/kith/store/sqlite"

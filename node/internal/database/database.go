@@ -12,11 +12,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/domain/trackerhome"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/greeting"
 	"github.com/kith-nearby/kith/internal/migration"
 	"github.com/kith-nearby/kith/internal/push"
-	"github.com/kith-nearby/kith/internal/trackerhome"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/actoradmin"
 	"github.com/kith-nearby/kith/node/internal/alerts"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/internal/credential"
+	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"

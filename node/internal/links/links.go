@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/account"
-	"github.com/kith-nearby/kith/internal/followlink"
+	"github.com/kith-nearby/kith/internal/domain/followlink"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"

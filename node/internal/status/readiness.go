@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kith-nearby/kith/internal/domain/privilege"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/internal/privilege"
 	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/store/sqlite"
 )

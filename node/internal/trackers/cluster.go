@@ -10,8 +10,8 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/backlog"
+	"github.com/kith-nearby/kith/internal/domain/trackerhome"
 	"github.com/kith-nearby/kith/internal/spread"
-	"github.com/kith-nearby/kith/internal/trackerhome"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/routing"
 	"github.com/kith-nearby/kith/node/internal/views"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/internal/trackerhome"
+	"github.com/kith-nearby/kith/internal/domain/trackerhome"
 	"github.com/kith-nearby/kith/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/internal/trackerhome"
+	"github.com/kith-nearby/kith/internal/domain/trackerhome"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )

@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/kith-nearby/kith/internal/rest"
+	"github.com/kith-nearby/kith/internal/domain/rest"
 )
 
 // Options says how a Client connects. URL and Token are needed.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/rest"
+	"github.com/kith-nearby/kith/internal/domain/rest"
 )
 
 // stillFor is for how long after the last fix was taken or Still was called, in ms, the Client says by

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/actor/durable"
-	"github.com/kith-nearby/kith/internal/storedactor"
+	"github.com/kith-nearby/kith/internal/domain/storedactor"
 )
 
 // The methods in the files actor*.go implement actoradmin.Store.

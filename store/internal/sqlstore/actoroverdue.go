@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kith-nearby/kith/internal/storedactor"
+	"github.com/kith-nearby/kith/internal/domain/storedactor"
 	"github.com/kith-nearby/kith/presence"
 )
 

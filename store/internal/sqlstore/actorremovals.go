@@ -5,7 +5,7 @@ import (
 	"database/sql"
 
 	"github.com/kith-nearby/kith/internal/actor/durable"
-	"github.com/kith-nearby/kith/internal/storedactor"
+	"github.com/kith-nearby/kith/internal/domain/storedactor"
 )
 
 // Deleting a row fences the copies that know of it. A copy that has found no row is fenced only

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/actor/durable"
-	"github.com/kith-nearby/kith/internal/storedactor"
+	"github.com/kith-nearby/kith/internal/domain/storedactor"
 )
 
 type actorRemover interface {

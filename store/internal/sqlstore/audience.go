@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kith-nearby/kith/internal/revision"
-	"github.com/kith-nearby/kith/internal/visibility"
+	"github.com/kith-nearby/kith/internal/domain/revision"
+	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

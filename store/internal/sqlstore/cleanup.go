@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 )

@@ -3,7 +3,7 @@ package sqlstore
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/internal/credential"
+	"github.com/kith-nearby/kith/internal/domain/credential"
 )
 
 // requireCredential makes m fail with credential.ErrEnded unless the caller's credential, if any, is

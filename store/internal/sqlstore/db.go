@@ -32,7 +32,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kith-nearby/kith/internal/notify"
-	"github.com/kith-nearby/kith/internal/visibility"
+	"github.com/kith-nearby/kith/internal/domain/notify"
+	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

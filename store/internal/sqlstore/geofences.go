@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/kith-nearby/kith/internal/revision"
+	"github.com/kith-nearby/kith/internal/domain/revision"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/kith-nearby/kith/internal/visibility"
+	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 

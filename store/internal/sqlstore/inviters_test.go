@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/visibility"
+	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

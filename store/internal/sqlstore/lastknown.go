@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/visibility"
+	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/presence"
 )
 

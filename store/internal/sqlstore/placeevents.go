@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kith-nearby/kith/internal/visibility"
+	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

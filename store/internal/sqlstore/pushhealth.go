@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"errors"
 
-	"github.com/kith-nearby/kith/internal/notify"
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

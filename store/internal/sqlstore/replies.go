@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kith-nearby/kith/internal/greeting"
-	"github.com/kith-nearby/kith/internal/notify"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
+	"github.com/kith-nearby/kith/internal/domain/notify"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

@@ -1,7 +1,7 @@
 package sqlstore
 
 import (
-	"github.com/kith-nearby/kith/internal/greeting"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kith-nearby/kith/internal/ending"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 )
 

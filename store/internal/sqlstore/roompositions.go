@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kith-nearby/kith/internal/roompos"
-	"github.com/kith-nearby/kith/internal/visibility"
+	"github.com/kith-nearby/kith/internal/domain/roompos"
+	"github.com/kith-nearby/kith/internal/domain/visibility"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

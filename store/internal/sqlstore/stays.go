@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"errors"
 
-	"github.com/kith-nearby/kith/internal/consent"
+	"github.com/kith-nearby/kith/internal/domain/consent"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

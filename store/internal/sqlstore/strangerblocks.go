@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/fence"
-	"github.com/kith-nearby/kith/internal/greeting"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/credential"
+	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"

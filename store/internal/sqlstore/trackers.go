@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kith-nearby/kith/internal/trackerhome"
+	"github.com/kith-nearby/kith/internal/domain/trackerhome"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kith-nearby/kith/internal/revision"
+	"github.com/kith-nearby/kith/internal/domain/revision"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
