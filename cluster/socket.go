@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/rawio"
+	"github.com/kith-nearby/kith/internal/sys/rawio"
 )
 
 // socket is the connection beneath TLS. For a direct stream it collects TLS records until flush,

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/rawio"
+	"github.com/kith-nearby/kith/internal/sys/rawio"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/resolve"
+	"github.com/kith-nearby/kith/internal/sys/resolve"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"
 )

@@ -14,8 +14,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/kith-nearby/kith/internal/network"
-	"github.com/kith-nearby/kith/internal/rawio"
-	"github.com/kith-nearby/kith/internal/resolve"
+	"github.com/kith-nearby/kith/internal/sys/rawio"
+	"github.com/kith-nearby/kith/internal/sys/resolve"
 )
 
 // lines are the connections to a server, whether open or being made, so that they

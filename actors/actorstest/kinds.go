@@ -10,7 +10,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/durable"
 	"github.com/kith-nearby/kith/internal/actor/life"
-	"github.com/kith-nearby/kith/internal/stack"
+	"github.com/kith-nearby/kith/internal/sys/stack"
 )
 
 // kind is a kind that was given to Add.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/stack"
+	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/internal/throttle"
 )
 

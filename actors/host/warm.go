@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/prefetch"
+	"github.com/kith-nearby/kith/internal/sys/prefetch"
 )
 
 // Warmer is implemented by a Core whose state is spread over memory. Warm reads

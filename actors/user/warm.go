@@ -2,7 +2,7 @@ package user
 
 import (
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/prefetch"
+	"github.com/kith-nearby/kith/internal/sys/prefetch"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/kith-nearby/kith/internal/rawio"
-	"github.com/kith-nearby/kith/internal/resolve"
+	"github.com/kith-nearby/kith/internal/sys/rawio"
+	"github.com/kith-nearby/kith/internal/sys/resolve"
 )
 
 func parseURL(address string) (config *pgx.ConnConfig, connections int, err error) {

@@ -17,7 +17,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/bench/internal/population"
-	"github.com/kith-nearby/kith/internal/hugepage"
+	"github.com/kith-nearby/kith/internal/sys/hugepage"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/kith-nearby/kith/internal/hugepage"
+	"github.com/kith-nearby/kith/internal/sys/hugepage"
 )
 
 // Result is one measurement.

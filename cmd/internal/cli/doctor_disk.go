@@ -5,7 +5,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/kith-nearby/kith/internal/disk"
+	"github.com/kith-nearby/kith/internal/sys/disk"
 	"github.com/kith-nearby/kith/node"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/disk"
+	"github.com/kith-nearby/kith/internal/sys/disk"
 	"github.com/kith-nearby/kith/node"
 )
 

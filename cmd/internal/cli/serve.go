@@ -13,8 +13,8 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
-	"github.com/kith-nearby/kith/internal/cgroup"
-	"github.com/kith-nearby/kith/internal/hugepage"
+	"github.com/kith-nearby/kith/internal/sys/cgroup"
+	"github.com/kith-nearby/kith/internal/sys/hugepage"
 	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/node/config"
 )

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/rawio"
+	"github.com/kith-nearby/kith/internal/sys/rawio"
 )
 
 // stream is the part of net.Conn that a connection needs.

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
-	"github.com/kith-nearby/kith/internal/stack"
+	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/presence"
 )
 

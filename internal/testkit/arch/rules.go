@@ -13,18 +13,18 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/domain/credential", "internal/dbclock", "internal/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/domain/privilege", "internal/push", "internal/spread", "internal/task", "internal/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/domain/credential", "internal/dbclock", "internal/sys/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/domain/privilege", "internal/push", "internal/spread", "internal/task", "internal/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
-var services = append([]string{"node/internal/...", "internal/resolve", "internal/domain/visibility"}, parts...)
+var services = append([]string{"node/internal/...", "internal/sys/resolve", "internal/domain/visibility"}, parts...)
 
 // betweenNodes is what the tests of actors/user may import whatever Arrows says: their
 // worlds have several nodes, which talk as real ones do.
 var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 
 // everything is what commands and benchmarks may import.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/hugepage", "internal/memredis", "internal/timetext"}, parts...)
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/sys/hugepage", "internal/memredis", "internal/timetext"}, parts...)
 
 // Folders lists what each folder may import. The most exact path counts.
 var Folders = []Folder{
@@ -45,7 +45,7 @@ var Folders = []Folder{
 	{Path: "internal/actor/life/calls", Job: "the Calls that the runtime carries out itself"},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
-		May: []string{"internal/domain/appregion", "internal/domain/followlink", "internal/domain/revision", "internal/domain/roompos", "internal/actor/sosnotice", "actors", "presence", "geo", "internal/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/domain/visibility"}, betweenNodes...),
+		May: []string{"internal/domain/appregion", "internal/domain/followlink", "internal/domain/revision", "internal/domain/roompos", "internal/actor/sosnotice", "actors", "presence", "geo", "internal/sys/prefetch", "actors/user/internal/position"}, Test: append([]string{"actors/actorstest", "internal/domain/visibility"}, betweenNodes...),
 	},
 	{Path: "actors/user/internal/position", Job: "decides which fix is a user's position; pure", May: []string{"actors", "presence", "geo"}},
 	{
@@ -54,7 +54,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/actor/roomactor", Job: "connects a room with the actor that an application runs in it",
-		May: []string{"actors", "presence", "registry", "internal/actor/life/...", "internal/stack"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "registry", "internal/actor/life/...", "internal/sys/stack"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "internal/actor/durable", Job: "holds a durable actor's effects until its state is committed; pure",
@@ -75,11 +75,11 @@ var Folders = []Folder{
 	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"}},
 	{
 		Path: "actors/host", Job: "runs Cores on protoactor",
-		May: []string{"actors", "presence", "registry", "internal/actor/life", "internal/stack", "internal/prefetch", "internal/throttle"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "registry", "internal/actor/life", "internal/sys/stack", "internal/sys/prefetch", "internal/throttle"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
-		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/stack", "presence", "registry", "geo"},
+		May: []string{"actors", "actors/user", "actors/room", "actors/cell", "actors/host", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "presence", "registry", "geo"},
 	},
 	{
 		Path: "actors/actorstest/stage", Job: "a cluster of instances and reapers with a model Redis and model gossip, and its faults; for tests",
@@ -88,12 +88,12 @@ var Folders = []Folder{
 
 	{
 		Path: "cluster", Job: "members, ring, links that carry bytes",
-		May: []string{"presence", "registry", "internal/network", "internal/rawio", "internal/task"}, Test: []string{"cluster/clustertest"},
+		May: []string{"presence", "registry", "internal/network", "internal/sys/rawio", "internal/task"}, Test: []string{"cluster/clustertest"},
 	},
 	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/network", "internal/rawio", "internal/rendezvous", "internal/resolve", "internal/task", "internal/together"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/task", "internal/together"}, Test: []string{"registry/registrytest"},
 	},
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
@@ -117,7 +117,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/domain/privilege", "internal/rawio", "internal/resolve", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
@@ -134,7 +134,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/rawio", "internal/stack", "internal/domain/storedactor", "internal/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/task", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
@@ -187,8 +187,8 @@ var Folders = []Folder{
 		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/domain/greeting", "internal/job", "internal/spread", "internal/task", "internal/domain/visibility"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/domain/storedactor"}, services...), Test: []string{"node/nodetest"}},
-	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/stack"}, services...)},
-	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/stack", "internal/throttle"}, parts...)},
+	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/sys/stack"}, services...)},
+	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "internal/throttle"}, parts...)},
 	{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
@@ -217,7 +217,7 @@ var Folders = []Folder{
 		Path: "sim", Job: "a simulated population, and an oracle that checks what it is shown",
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
-	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/cgroup"}, everything...), Test: []string{"node/nodetest"}},
+	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup"}, everything...), Test: []string{"node/nodetest"}},
 	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
@@ -229,8 +229,8 @@ var Folders = []Folder{
 	{Path: "internal/backlog", Job: "bounded queues of background writes", May: []string{"internal/task"}},
 	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"store"}},
 	{Path: "internal/domain/privilege", Job: "the error of a database role that lacks a privilege"},
-	{Path: "internal/disk", Job: "measures the free space of file systems"},
-	{Path: "internal/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/task"}},
+	{Path: "internal/sys/disk", Job: "measures the free space of file systems"},
+	{Path: "internal/sys/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/task"}},
 	{Path: "internal/testkit/revtest", Job: "gives a store the revisions of an old database; for tests"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/domain/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
@@ -241,14 +241,14 @@ var Folders = []Folder{
 	{Path: "internal/domain/followlink", Job: "the names and limits of follow links", May: []string{"presence"}},
 	{Path: "internal/testkit/sqlmeter", Job: "counts the rows and instructions of SQLite"},
 	{Path: "internal/testkit/port", Job: "finds ports for servers that tests start again"},
-	{Path: "internal/cgroup", Job: "reads the limits and usage of the process's control groups"},
-	{Path: "internal/resolve", Job: "looks up the names of servers, and remembers their last addresses"},
+	{Path: "internal/sys/cgroup", Job: "reads the limits and usage of the process's control groups"},
+	{Path: "internal/sys/resolve", Job: "looks up the names of servers, and remembers their last addresses"},
 	{Path: "internal/testkit/dnstest", Job: "a name server on loopback, with faults"},
-	{Path: "internal/rawio", Job: "socket calls that bypass the scheduler"},
-	{Path: "internal/prefetch", Job: "loads memory into the processor's caches ahead of its use"},
+	{Path: "internal/sys/rawio", Job: "socket calls that bypass the scheduler"},
+	{Path: "internal/sys/prefetch", Job: "loads memory into the processor's caches ahead of its use"},
 	{Path: "internal/spread", Job: "does many like things a few at a time"},
 	{Path: "internal/together", Job: "lets concurrent calls share a round trip"},
-	{Path: "internal/stack", Job: "says where a panic happened, without what was passed"},
+	{Path: "internal/sys/stack", Job: "says where a panic happened, without what was passed"},
 	{Path: "internal/task", Job: "starts, paces and stops background goroutines"},
 	{Path: "internal/throttle", Job: "limits repeated log lines"},
 	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
@@ -307,7 +307,7 @@ var Arrows = []Arrow{
 	{
 		[]string{
 			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
-			"configs", "internal/spread", "internal/stack", "internal/task", "sim",
+			"configs", "internal/spread", "internal/sys/stack", "internal/task", "sim",
 		},
 		[]string{"node/..."},
 		"wiring is the top; what it needs, it passes down",
@@ -451,7 +451,7 @@ var globalCalls = []struct {
 	{
 		"runtime/debug",
 		[]string{"Stack", "PrintStack"},
-		nil, "it prints the words of arguments, which may be positions; internal/stack does not",
+		nil, "it prints the words of arguments, which may be positions; internal/sys/stack does not",
 	},
 	{"net/http", []string{"DefaultServeMux", "Handle", "HandleFunc"}, nil, "make a ServeMux; the default one is open to every import"},
 	{"net/http", []string{"Get", "Post", "PostForm", "Head"}, nil, "make a request with a context; these wait for ever"},

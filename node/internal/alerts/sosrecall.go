@@ -9,7 +9,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/user"
-	"github.com/kith-nearby/kith/internal/stack"
+	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/node/internal/routing"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"

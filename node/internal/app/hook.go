@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/kith-nearby/kith/internal/feed/latest"
-	"github.com/kith-nearby/kith/internal/stack"
+	"github.com/kith-nearby/kith/internal/sys/stack"
 	"github.com/kith-nearby/kith/internal/throttle"
 	"github.com/kith-nearby/kith/presence"
 )

@@ -3,7 +3,7 @@ package database
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/internal/disk"
+	"github.com/kith-nearby/kith/internal/sys/disk"
 	"github.com/kith-nearby/kith/node/config"
 )
 

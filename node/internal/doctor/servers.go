@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/kith-nearby/kith/internal/network"
-	"github.com/kith-nearby/kith/internal/resolve"
+	"github.com/kith-nearby/kith/internal/sys/resolve"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/redisbridge"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/kith-nearby/kith/internal/disk"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
+	"github.com/kith-nearby/kith/internal/sys/disk"
 	"github.com/kith-nearby/kith/node/internal/database"
 )
 

@@ -37,7 +37,7 @@ func TestOfPanic(t *testing.T) {
 		"value": func() { func() { panic(at) }() },
 	} {
 		text := recovered(do)
-		require.Regexp(t, `^github\.com/kith-nearby/kith/internal/stack\.`, text, name)
+		require.Regexp(t, `^github\.com/kith-nearby/kith/internal/sys/stack\.`, text, name)
 		require.NotContains(t, text, "stack.OfPanic:")
 		require.NotContains(t, text, "runtime.")
 		for _, secret := range []int32{at.lat, at.lng} {
