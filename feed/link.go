@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/redisbridge"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/internal/changes"
 	"github.com/kith-nearby/kith/node/internal/greetings"
 	"github.com/kith-nearby/kith/node/internal/invites"

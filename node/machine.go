@@ -6,7 +6,7 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/changelog"
-	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/node/internal/machine"
 	"github.com/kith-nearby/kith/node/internal/probe"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/socket"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/internal/database"
 	"github.com/kith-nearby/kith/node/internal/https"
 	"github.com/kith-nearby/kith/node/internal/status"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/kith-nearby/kith/internal/task"
-	"github.com/kith-nearby/kith/internal/together"
+	"github.com/kith-nearby/kith/internal/work/task"
+	"github.com/kith-nearby/kith/internal/work/together"
 	"github.com/kith-nearby/kith/presence"
 )
 

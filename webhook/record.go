@@ -3,7 +3,7 @@ package webhook
 import (
 	"context"
 
-	"github.com/kith-nearby/kith/internal/backlog"
+	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/presence"
 )
 

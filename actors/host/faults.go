@@ -9,7 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/sys/stack"
-	"github.com/kith-nearby/kith/internal/throttle"
+	"github.com/kith-nearby/kith/internal/work/throttle"
 )
 
 // faults reports panics: where, and of what type, never what was said, since a

@@ -23,7 +23,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/store/postgres"
 )
 

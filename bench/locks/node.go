@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/backlog"
 	"github.com/kith-nearby/kith/internal/domain/credential"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/postgres"

@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // server is a PostgreSQL of this process. It does not flush to disk; the standby's delay stands for that too.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/kith-nearby/kith/bench/internal/population"
 	"github.com/kith-nearby/kith/geo"
-	"github.com/kith-nearby/kith/internal/backoff"
 	"github.com/kith-nearby/kith/internal/domain/rest"
+	"github.com/kith-nearby/kith/internal/work/backoff"
 )
 
 // An ordinary hour, as in bench/phones.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/job"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/job"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // A Service without a key is idle until somebody has subscribed a topic, so that a deployment

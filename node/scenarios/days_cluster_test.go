@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 const (

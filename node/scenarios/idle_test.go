@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kith-nearby/kith/internal/push"
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/testkit/sqlmeter"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 )
 

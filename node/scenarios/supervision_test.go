@@ -17,7 +17,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/actors/ledger"
 	"github.com/kith-nearby/kith/internal/gateway/admin"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/kinds"
 	"github.com/kith-nearby/kith/presence"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // withHistory calls do with a store and its separate history database, which it neither opens nor upgrades.

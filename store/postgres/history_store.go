@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/store"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/migration"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // deferredIndex is an index that is built after the transaction of its migration.

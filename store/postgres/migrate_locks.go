@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // While a migration waits for a lock, the calls of running nodes queue behind it.

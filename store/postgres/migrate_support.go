@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/migration"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // ErrOldNodes is returned by Open while nodes that are more than one release older use the database.

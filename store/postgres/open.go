@@ -13,9 +13,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/kith-nearby/kith/internal/job"
-	"github.com/kith-nearby/kith/internal/task"
-	"github.com/kith-nearby/kith/internal/throttle"
+	"github.com/kith-nearby/kith/internal/work/job"
+	"github.com/kith-nearby/kith/internal/work/task"
+	"github.com/kith-nearby/kith/internal/work/throttle"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )

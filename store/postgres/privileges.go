@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/privilege"
-	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/work/job"
 )
 
 // keeper is the goroutine that puts history in order. It works in steps, each

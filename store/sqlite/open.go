@@ -15,8 +15,8 @@ import (
 	"golang.org/x/time/rate"
 	_ "modernc.org/sqlite" // registers the driver
 
-	"github.com/kith-nearby/kith/internal/job"
 	"github.com/kith-nearby/kith/internal/outage"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
 )

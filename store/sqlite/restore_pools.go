@@ -3,7 +3,7 @@ package sqlite
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // drainLook is how often a drain is looked at.

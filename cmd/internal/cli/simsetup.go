@@ -14,7 +14,7 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 
-	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/sim"
 )
 

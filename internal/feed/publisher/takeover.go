@@ -9,7 +9,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/feed/discovery"
 	"github.com/kith-nearby/kith/internal/feed/ring"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // vote reports which servers this node reaches, and carries out the takeovers on which most

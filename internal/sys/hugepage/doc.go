@@ -12,7 +12,7 @@ import (
 	"runtime/metrics"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // leastHeap is the size in bytes below which a heap is left alone.

@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/backlog", "internal/changelog", "internal/domain/credential", "internal/dbclock", "internal/sys/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/domain/privilege", "internal/push", "internal/spread", "internal/task", "internal/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/work/backlog", "internal/changelog", "internal/domain/credential", "internal/work/dbclock", "internal/sys/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/domain/privilege", "internal/push", "internal/work/spread", "internal/work/task", "internal/work/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -75,7 +75,7 @@ var Folders = []Folder{
 	{Path: "actors/ledger", Job: "keeps in Redis which rooms this instance serves, and who is in them", May: []string{"actors", "presence", "registry"}, Test: []string{"actors/actorstest"}},
 	{
 		Path: "actors/host", Job: "runs Cores on protoactor",
-		May: []string{"actors", "presence", "registry", "internal/actor/life", "internal/sys/stack", "internal/sys/prefetch", "internal/throttle"}, Test: []string{"actors/actorstest", "geo"},
+		May: []string{"actors", "presence", "registry", "internal/actor/life", "internal/sys/stack", "internal/sys/prefetch", "internal/work/throttle"}, Test: []string{"actors/actorstest", "geo"},
 	},
 	{
 		Path: "actors/actorstest", Job: "a world of many Cores, seeded; for tests",
@@ -88,18 +88,18 @@ var Folders = []Folder{
 
 	{
 		Path: "cluster", Job: "members, ring, links that carry bytes",
-		May: []string{"presence", "registry", "internal/network", "internal/sys/rawio", "internal/task"}, Test: []string{"cluster/clustertest"},
+		May: []string{"presence", "registry", "internal/network", "internal/sys/rawio", "internal/work/task"}, Test: []string{"cluster/clustertest"},
 	},
 	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/task", "internal/together"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together"}, Test: []string{"registry/registrytest"},
 	},
 
-	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/task"}},
+	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/work/task"}},
 	{
 		Path: "store/internal/sqlstore", Job: "the SQL that both databases share",
-		May: []string{"store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/task", "internal/domain/trackerhome", "internal/domain/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
+		May: []string{"store", "presence", "geo", "internal/domain/consent", "internal/domain/credential", "internal/actor/durable", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/domain/notify", "internal/domain/revision", "internal/actor/roomactor", "internal/domain/roompos", "internal/domain/storedactor", "internal/work/task", "internal/domain/trackerhome", "internal/domain/visibility"}, Test: []string{"store/postgres", "store/sqlite", "store/storetest"},
 	},
 	{Path: "internal/archive", Job: "history as Parquet objects in an S3-compatible store", May: []string{"store", "presence", "geo"}},
 	{Path: "internal/testkit/s3test", Job: "an empty prefix in an object store for each test, with faults", May: []string{"internal/testkit/servers"}},
@@ -108,20 +108,20 @@ var Folders = []Folder{
 	{Path: "internal/domain/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
 	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "store"}},
 	{Path: "internal/domain/ending", Job: "what restores and imports do about access that has ended, between a command and the store", May: []string{"presence"}},
-	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/job", "internal/task"}, Test: []string{"store/sqlite", "presence"}},
+	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/work/job", "internal/work/task"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"store/sqlite"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"internal/domain/ending", "internal/job", "internal/migration", "internal/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
+		May: []string{"internal/domain/ending", "internal/work/job", "internal/migration", "internal/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/task", "internal/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/work/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/work/task", "internal/work/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
-		May: []string{"store", "presence", "geo", "internal/fence", "internal/domain/greeting", "internal/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
+		May: []string{"store", "presence", "geo", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
 	},
 
 	{
@@ -130,32 +130,32 @@ var Folders = []Folder{
 	},
 	{
 		Path: "wire/courier", Job: "actors' messages between nodes: packing, batching, thinning out",
-		May: []string{"actors", "presence", "geo", "internal/throttle"}, Test: []string{"cluster/clustertest"},
+		May: []string{"actors", "presence", "geo", "internal/work/throttle"}, Test: []string{"cluster/clustertest"},
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs"},
 	},
 	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
-		May: []string{"store", "presence", "wire", "internal/backlog", "internal/job", "internal/domain/notify", "internal/task"}, Test: []string{"store/sqlite"},
+		May: []string{"store", "presence", "wire", "internal/work/backlog", "internal/work/job", "internal/domain/notify", "internal/work/task"}, Test: []string{"store/sqlite"},
 	},
 	{
 		Path: "internal/push", Job: "keeps browsers' Web Push subscriptions and ntfy topics, and sends their messages",
-		May:  []string{"account", "internal/dbclock", "internal/gateway/ports", "internal/job", "internal/domain/notify", "internal/task", "internal/throttle", "presence", "store", "webhook"},
+		May:  []string{"account", "internal/work/dbclock", "internal/gateway/ports", "internal/work/job", "internal/domain/notify", "internal/work/task", "internal/work/throttle", "presence", "store", "webhook"},
 		Test: []string{"store/sqlite", "store/postgres"},
 	},
 	{Path: "internal/testkit/pushtest", Job: "a push service on loopback that decrypts and checks each message", May: []string{"presence"}},
 	{
 		Path: "feed", Job: "the public subscriber of the location feed",
-		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/task", "redisbridge", "presence", "geo"},
+		May: []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/work/task", "redisbridge", "presence", "geo"},
 	},
 	{Path: "internal/feed/ring", Job: "the feed's slots, servers and standbys", May: []string{"internal/rendezvous", "redisbridge"}},
-	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring", "internal/task"}},
+	{Path: "internal/feed/discovery", Job: "the ring and the nodes' health reports in etcd", May: []string{"internal/feed/ring", "internal/work/task"}},
 	{
 		Path: "internal/feed/publisher", Job: "a node's end of the feed",
-		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "internal/task", "redisbridge", "presence", "wire"},
+		May:  []string{"internal/feed/ring", "internal/feed/discovery", "internal/feed/latest", "internal/rendezvous", "internal/work/task", "redisbridge", "presence", "wire"},
 		Test: []string{"feed"},
 	},
 	{Path: "internal/feed/latest", Job: "a bounded queue that keeps the newest value of each key"},
@@ -166,17 +166,17 @@ var Folders = []Folder{
 	{Path: "sdk/dart", Job: "the Dart client; its tests run from Go", Test: []string{"node", "node/nodetest"}},
 	{Path: "docs", Job: "the manual; embeds the protocol document that a node serves"},
 	{Path: "configs", Job: "example configuration, dashboard, unit file"},
-	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/backoff", "internal/domain/rest"}, Test: []string{"node", "node/config", "presence"}},
-	{Path: "sdk/scenarios", Job: "tests that run every client through the faults of a mobile network", Test: []string{"actors", "actors/host", "node", "node/config", "node/nodetest", "presence", "internal/task", "sdk/go/kith"}},
+	{Path: "sdk/go/kith", Job: "the public Go client; it knows the protocol and nothing of the server", May: []string{"internal/work/backoff", "internal/domain/rest"}, Test: []string{"node", "node/config", "presence"}},
+	{Path: "sdk/scenarios", Job: "tests that run every client through the faults of a mobile network", Test: []string{"actors", "actors/host", "node", "node/config", "node/nodetest", "presence", "internal/work/task", "sdk/go/kith"}},
 	{Path: "internal/domain/notify", Job: "the payload and lifetime of a notification", May: []string{"presence"}},
 	{Path: "internal/mapfile", Job: "checks and serves the archive of a street map"},
 	{Path: "internal/testkit/maptest", Job: "a generated archive of a street map"},
 	{Path: "internal/domain/appregion", Job: "names the place in a region event of a tracking app", May: []string{"presence"}},
 	{Path: "internal/network", Job: "lets tests replace the network between nodes and to Redis"},
 	{Path: "internal/outage", Job: "lets tests make SQLite fail as an unreachable server does"},
-	{Path: "internal/memredis", Job: "a Redis in this process, for the demo and for tests", May: []string{"internal/task"}},
-	{Path: "internal/backoff", Job: "how long a client waits before it reconnects"},
-	{Path: "internal/dbclock", Job: "the time by the clock of a shared database", May: []string{"presence"}},
+	{Path: "internal/memredis", Job: "a Redis in this process, for the demo and for tests", May: []string{"internal/work/task"}},
+	{Path: "internal/work/backoff", Job: "how long a client waits before it reconnects"},
+	{Path: "internal/work/dbclock", Job: "the time by the clock of a shared database", May: []string{"presence"}},
 	{Path: "internal/domain/rest", Job: "how rarely a device at rest reports"},
 	{
 		Path: "node/config", Job: "the configuration: keys, defaults, checks",
@@ -184,11 +184,11 @@ var Folders = []Folder{
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/backlog", "internal/fence", "internal/domain/greeting", "internal/job", "internal/spread", "internal/task", "internal/domain/visibility"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/work/backlog", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/work/spread", "internal/work/task", "internal/domain/visibility"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/domain/storedactor"}, services...), Test: []string{"node/nodetest"}},
 	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/sys/stack"}, services...)},
-	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "internal/throttle"}, parts...)},
+	{Path: "node/internal/app", Job: "the actors and the position hook of an embedding program", May: append([]string{"node/internal/durablestore", "node/internal/membership", "node/internal/peer", "internal/actor/durable", "internal/actor/life/...", "internal/actor/roomactor", "internal/sys/stack", "internal/work/throttle"}, parts...)},
 	{
 		Path: "examples/convoy", Job: "an example of a room actor that referees; a module of its own",
 		May: []string{"actors", "actors/host", "cmd/command", "geo", "node", "presence"}, Test: []string{"actors/actorstest"},
@@ -203,7 +203,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "node/internal/durablestore", Job: "commits the operations of durable actors in groups, and wakes those that are due",
-		May: []string{"internal/dbclock", "internal/actor/durable", "internal/job", "internal/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
+		May: []string{"internal/work/dbclock", "internal/actor/durable", "internal/work/job", "internal/work/throttle", "presence", "store"}, Test: []string{"store/postgres", "store/sqlite"},
 	},
 	{Path: "node/internal/...", Job: "the services of a node, each with its own state", May: services, Test: []string{"node/nodetest"}},
 	{Path: "node", Job: "puts the parts of a node together: Open and Close", May: services, Test: []string{"node/nodetest"}},
@@ -218,19 +218,19 @@ var Folders = []Folder{
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
 	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup"}, everything...), Test: []string{"node/nodetest"}},
-	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
+	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
 	{Path: "internal/domain/consent", Job: "marks commands that their user did not ask for"},
 	{Path: "internal/domain/credential", Job: "carries the credential of a request to the store", May: []string{"presence"}},
-	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/task"}},
-	{Path: "internal/job", Job: "runs the periodic work on the database", May: []string{"internal/task", "presence"}},
-	{Path: "internal/backlog", Job: "bounded queues of background writes", May: []string{"internal/task"}},
+	{Path: "internal/fence", Job: "notices pauses of the process, and refuses stale commands", May: []string{"internal/work/task"}},
+	{Path: "internal/work/job", Job: "runs the periodic work on the database", May: []string{"internal/work/task", "presence"}},
+	{Path: "internal/work/backlog", Job: "bounded queues of background writes", May: []string{"internal/work/task"}},
 	{Path: "internal/migration", Job: "lists migrations, and decides which releases can use a schema", May: []string{"store"}},
 	{Path: "internal/domain/privilege", Job: "the error of a database role that lacks a privilege"},
 	{Path: "internal/sys/disk", Job: "measures the free space of file systems"},
-	{Path: "internal/sys/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/task"}},
+	{Path: "internal/sys/hugepage", Job: "moves a large heap onto huge pages", May: []string{"internal/work/task"}},
 	{Path: "internal/testkit/revtest", Job: "gives a store the revisions of an old database; for tests"},
 	{Path: "internal/testkit/leak", Job: "finds goroutines that tests leave behind"},
 	{Path: "internal/domain/revision", Job: "keeps revisions in 32 bits", May: []string{"presence"}},
@@ -246,11 +246,11 @@ var Folders = []Folder{
 	{Path: "internal/testkit/dnstest", Job: "a name server on loopback, with faults"},
 	{Path: "internal/sys/rawio", Job: "socket calls that bypass the scheduler"},
 	{Path: "internal/sys/prefetch", Job: "loads memory into the processor's caches ahead of its use"},
-	{Path: "internal/spread", Job: "does many like things a few at a time"},
-	{Path: "internal/together", Job: "lets concurrent calls share a round trip"},
+	{Path: "internal/work/spread", Job: "does many like things a few at a time"},
+	{Path: "internal/work/together", Job: "lets concurrent calls share a round trip"},
 	{Path: "internal/sys/stack", Job: "says where a panic happened, without what was passed"},
-	{Path: "internal/task", Job: "starts, paces and stops background goroutines"},
-	{Path: "internal/throttle", Job: "limits repeated log lines"},
+	{Path: "internal/work/task", Job: "starts, paces and stops background goroutines"},
+	{Path: "internal/work/throttle", Job: "limits repeated log lines"},
 	{Path: "internal/timetext", Job: "parses times, time zones and durations"},
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
@@ -260,7 +260,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{
 		Path: "internal/testkit/localcluster/...", Job: "a cluster of real processes on one machine, and fault tests on it",
-		May:  []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/task", "internal/testkit/port", "internal/testkit/servers"},
+		May:  []string{"configs", "internal/gateway/...", "presence", "sim", "sdk/go/kith", "internal/work/task", "internal/testkit/port", "internal/testkit/servers"},
 		Test: []string{"geo", "internal/testkit/pgtest"},
 	},
 }
@@ -307,7 +307,7 @@ var Arrows = []Arrow{
 	{
 		[]string{
 			"geo", "presence", "registry/...", "account", "actors/...", "cluster", "redisbridge", "store/...", "wire/...", "internal/gateway/...", "web", "webhook",
-			"configs", "internal/spread", "internal/sys/stack", "internal/task", "sim",
+			"configs", "internal/work/spread", "internal/sys/stack", "internal/work/task", "sim",
 		},
 		[]string{"node/..."},
 		"wiring is the top; what it needs, it passes down",

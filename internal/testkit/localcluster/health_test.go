@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // statusSays waits until the first line of kith status at the first node matches a pattern.

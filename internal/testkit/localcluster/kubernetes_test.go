@@ -25,8 +25,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/kith-nearby/kith/internal/task"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // deployment is the part of configs/kubernetes.yaml that the test carries out.

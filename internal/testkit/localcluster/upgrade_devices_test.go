@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
-	"github.com/kith-nearby/kith/internal/spread"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/spread"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/internal/peer"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/registry"

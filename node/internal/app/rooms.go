@@ -12,9 +12,9 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/actor/life"
 	"github.com/kith-nearby/kith/internal/actor/roomactor"
-	"github.com/kith-nearby/kith/internal/dbclock"
-	"github.com/kith-nearby/kith/internal/job"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/dbclock"
+	"github.com/kith-nearby/kith/internal/work/job"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

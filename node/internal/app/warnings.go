@@ -8,7 +8,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/internal/actor/life"
-	"github.com/kith-nearby/kith/internal/throttle"
+	"github.com/kith-nearby/kith/internal/work/throttle"
 )
 
 // warnings logs the faults of placed actors that no caller is told of.

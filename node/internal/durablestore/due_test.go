@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/actor/durable"
-	"github.com/kith-nearby/kith/internal/dbclock"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
+	"github.com/kith-nearby/kith/internal/work/dbclock"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/sqlite"
 )

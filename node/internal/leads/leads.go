@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/backlog"
+	"github.com/kith-nearby/kith/internal/work/backlog"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

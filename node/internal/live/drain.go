@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // DrainReason is what clients are told when their node drains.

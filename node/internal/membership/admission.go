@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/internal/spread"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/spread"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/liveness"
 	"github.com/kith-nearby/kith/presence"

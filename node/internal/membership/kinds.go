@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/kith-nearby/kith/actors"
-	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/node/internal/liveness"
 )
 

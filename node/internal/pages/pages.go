@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/mapfile"
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/web"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/task"
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/internal/backlog"
 	"github.com/kith-nearby/kith/internal/domain/trackerhome"
-	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/work/backlog"
+	"github.com/kith-nearby/kith/internal/work/spread"
 	"github.com/kith-nearby/kith/node/internal/membership"
 	"github.com/kith-nearby/kith/node/internal/routing"
 	"github.com/kith-nearby/kith/node/internal/views"

@@ -3,7 +3,7 @@ package kith
 import (
 	"time"
 
-	"github.com/kith-nearby/kith/internal/backoff"
+	"github.com/kith-nearby/kith/internal/work/backoff"
 )
 
 // Pauses between connections.

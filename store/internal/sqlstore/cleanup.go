@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
-	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 )
 

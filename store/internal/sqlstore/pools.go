@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/kith-nearby/kith/internal/domain/credential"
-	"github.com/kith-nearby/kith/internal/job"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/internal/spread"
+	"github.com/kith-nearby/kith/internal/work/spread"
 )
 
 func TestDo_EndsAtAnError(t *testing.T) {
