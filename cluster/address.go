@@ -5,7 +5,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/kith-nearby/kith/internal/network"
+	"github.com/kith-nearby/kith/internal/standin/network"
 )
 
 // advertised returns the IP address at which other nodes reach a listener bound to ip.

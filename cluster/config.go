@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/kith-nearby/kith/internal/network"
+	"github.com/kith-nearby/kith/internal/standin/network"
 )
 
 // Config is what Members and Streams need to know. Secret, Stage, Log and Metrics are

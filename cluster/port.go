@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/network"
+	"github.com/kith-nearby/kith/internal/standin/network"
 )
 
 // The protocols of the link port, which are negotiated in the TLS handshake (ALPN).

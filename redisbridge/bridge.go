@@ -12,7 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/kith-nearby/kith/internal/network"
+	"github.com/kith-nearby/kith/internal/standin/network"
 	"github.com/kith-nearby/kith/internal/sys/resolve"
 	"github.com/kith-nearby/kith/registry"
 )

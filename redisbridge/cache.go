@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kith-nearby/kith/internal/network"
 	"github.com/kith-nearby/kith/internal/rendezvous"
+	"github.com/kith-nearby/kith/internal/standin/network"
 	"github.com/kith-nearby/kith/presence"
 )
 

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/time/rate"
 	_ "modernc.org/sqlite" // registers the driver
 
-	"github.com/kith-nearby/kith/internal/outage"
+	"github.com/kith-nearby/kith/internal/standin/outage"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/kith-nearby/kith/internal/memredis"
+	"github.com/kith-nearby/kith/internal/standin/memredis"
 )
 
 // startRedis runs a Redis in this process, so that several nodes can be tried with nothing

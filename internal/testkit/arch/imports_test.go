@@ -104,7 +104,7 @@ func TestR3_modules_in_their_one_place(t *testing.T) {
 		{"testify in a test", "wire/x_test.go", importing("github.com/stretchr/testify/require"), nil},
 		{"testify in a kit", "store/storetest/x.go", importing("github.com/stretchr/testify/require", "testing"), nil},
 		{"testify in the product", "wire/x.go", importing("github.com/stretchr/testify/require"), []string{"and tests] may"}},
-		{"miniredis in the product", "redisbridge/x.go", importing("github.com/alicebob/miniredis/v2"), []string{"[internal/memredis and tests] may"}},
+		{"miniredis in the product", "redisbridge/x.go", importing("github.com/alicebob/miniredis/v2"), []string{"[internal/standin/memredis and tests] may"}},
 		{"geohash outside of geo", "actors/cell/x.go", importing("github.com/mmcloughlin/geohash"), []string{"geo clamps"}},
 	})
 }

@@ -13,7 +13,7 @@ type Folder struct {
 // parts is what a node is made of.
 var parts = []string{
 	"account", "actors/...", "cluster", "geo", "presence", "redisbridge", "registry", "store/...", "wire/...", "internal/gateway/...", "web", "webhook", "configs",
-	"node/config", "internal/archive", "internal/work/backlog", "internal/changelog", "internal/domain/credential", "internal/work/dbclock", "internal/sys/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/mapfile", "internal/migration", "internal/network", "internal/outage", "internal/domain/privilege", "internal/push", "internal/work/spread", "internal/work/task", "internal/work/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
+	"node/config", "internal/archive", "internal/work/backlog", "internal/changelog", "internal/domain/credential", "internal/work/dbclock", "internal/sys/disk", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/work/job", "internal/mapfile", "internal/migration", "internal/standin/network", "internal/standin/outage", "internal/domain/privilege", "internal/push", "internal/work/spread", "internal/work/task", "internal/work/together", "internal/domain/trackerhome", "feed", "internal/feed/...",
 }
 
 // services is parts and the packages that only a node uses. It excludes node itself.
@@ -24,7 +24,7 @@ var services = append([]string{"node/internal/...", "internal/sys/resolve", "int
 var betweenNodes = []string{"cluster", "cluster/clustertest", "wire/courier"}
 
 // everything is what commands and benchmarks may import.
-var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/sys/hugepage", "internal/memredis", "internal/timetext"}, parts...)
+var everything = append([]string{"node", "sim", "sdk/go/kith", "internal/sys/hugepage", "internal/standin/memredis", "internal/timetext"}, parts...)
 
 // Folders lists what each folder may import. The most exact path counts.
 var Folders = []Folder{
@@ -88,12 +88,12 @@ var Folders = []Folder{
 
 	{
 		Path: "cluster", Job: "members, ring, links that carry bytes",
-		May: []string{"presence", "registry", "internal/network", "internal/sys/rawio", "internal/work/task"}, Test: []string{"cluster/clustertest"},
+		May: []string{"presence", "registry", "internal/standin/network", "internal/sys/rawio", "internal/work/task"}, Test: []string{"cluster/clustertest"},
 	},
 	{Path: "cluster/clustertest", Job: "links in memory, which lose what a test wants lost", May: []string{"cluster", "presence"}},
 	{
 		Path: "redisbridge", Job: "all that is kept in Redis",
-		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together"}, Test: []string{"registry/registrytest"},
+		May: []string{"presence", "registry", "geo", "internal/domain/followlink", "internal/standin/network", "internal/sys/rawio", "internal/rendezvous", "internal/sys/resolve", "internal/work/task", "internal/work/together"}, Test: []string{"registry/registrytest"},
 	},
 
 	{Path: "store", Job: "what is kept on disk, as interfaces", May: []string{"presence", "geo", "internal/work/task"}},
@@ -113,7 +113,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"internal/domain/ending", "internal/work/job", "internal/migration", "internal/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
+		May: []string{"internal/domain/ending", "internal/work/job", "internal/migration", "internal/standin/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
@@ -172,9 +172,9 @@ var Folders = []Folder{
 	{Path: "internal/mapfile", Job: "checks and serves the archive of a street map"},
 	{Path: "internal/testkit/maptest", Job: "a generated archive of a street map"},
 	{Path: "internal/domain/appregion", Job: "names the place in a region event of a tracking app", May: []string{"presence"}},
-	{Path: "internal/network", Job: "lets tests replace the network between nodes and to Redis"},
-	{Path: "internal/outage", Job: "lets tests make SQLite fail as an unreachable server does"},
-	{Path: "internal/memredis", Job: "a Redis in this process, for the demo and for tests", May: []string{"internal/work/task"}},
+	{Path: "internal/standin/network", Job: "lets tests replace the network between nodes and to Redis"},
+	{Path: "internal/standin/outage", Job: "lets tests make SQLite fail as an unreachable server does"},
+	{Path: "internal/standin/memredis", Job: "a Redis in this process, for the demo and for tests", May: []string{"internal/work/task"}},
 	{Path: "internal/work/backoff", Job: "how long a client waits before it reconnects"},
 	{Path: "internal/work/dbclock", Job: "the time by the clock of a shared database", May: []string{"presence"}},
 	{Path: "internal/domain/rest", Job: "how rarely a device at rest reports"},
@@ -210,7 +210,7 @@ var Folders = []Folder{
 	{Path: "node/scenarios", Job: "tests of whole nodes and clusters", Test: append([]string{"node", "node/nodetest", "sim", "sdk/go/kith"}, services...)},
 	{
 		Path: "node/nodetest", Job: "a configuration, clients, and clusters in virtual time for tests of nodes",
-		May:  []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port", "internal/memredis", "node/internal/machine"},
+		May:  []string{"node/config", "internal/gateway/...", "presence", "store", "store/sqlite", "sdk/go/kith", "internal/testkit/pgtest", "internal/testkit/port", "internal/standin/memredis", "node/internal/machine"},
 		Test: []string{"node", "actors", "actors/actorstest", "actors/host"},
 	},
 	{
@@ -337,7 +337,7 @@ const measuring = "bench/..."
 var Modules = []ModuleRule{
 	{"github.com/asynkron/protoactor-go", []string{"actors/host"}, false, "Cores do not know what runs them"},
 	{"github.com/redis/go-redis", []string{"redisbridge"}, false, "keys, scripts and error rules for Redis stand in one place, and its client is slow to compile"},
-	{"github.com/alicebob/miniredis", []string{"internal/memredis"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
+	{"github.com/alicebob/miniredis", []string{"internal/standin/memredis"}, true, "a Redis for unit tests, and for trying several nodes, is no Redis"},
 	{"github.com/hashicorp/memberlist", []string{"cluster"}, false, "gossip has traps that one package knows"},
 	{"google.golang.org/grpc", []string{"internal/feed/discovery"}, false, "only the etcd client needs it, for its options"},
 	{"go.etcd.io/etcd", []string{"internal/feed/discovery"}, true, "keys, timeouts and retries for etcd are in one place"},

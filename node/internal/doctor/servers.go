@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/kith-nearby/kith/internal/network"
+	"github.com/kith-nearby/kith/internal/standin/network"
 	"github.com/kith-nearby/kith/internal/sys/resolve"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/redisbridge"

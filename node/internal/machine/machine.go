@@ -7,8 +7,8 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/kith-nearby/kith/internal/network"
-	"github.com/kith-nearby/kith/internal/outage"
+	"github.com/kith-nearby/kith/internal/standin/network"
+	"github.com/kith-nearby/kith/internal/standin/outage"
 	"github.com/kith-nearby/kith/store"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/cluster"
-	"github.com/kith-nearby/kith/internal/network"
+	"github.com/kith-nearby/kith/internal/standin/network"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/liveness"
