@@ -30,6 +30,7 @@ var rules = []struct {
 	{"R12 assertions", CheckAssertions},
 	{"R13 reach", CheckReach},
 	{"R14 visibility", CheckVisibility},
+	{"R15 groups", CheckGroups},
 }
 
 // project is loaded once, which takes seconds.
@@ -59,7 +60,7 @@ func TestProject_rules_match_doc(t *testing.T) {
 		number, _, _ := strings.Cut(rule.name, " ")
 		require.Contains(t, string(doc), "//\t"+number+" ", "doc.go does not say %s", number)
 	}
-	require.NotContains(t, string(doc), "//\tR15 ")
+	require.NotContains(t, string(doc), "//\tR16 ")
 }
 
 // tree loads a made-up project.

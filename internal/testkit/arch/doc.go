@@ -27,6 +27,8 @@
 //	R13  No exported declaration reaches a type of the table hiddenTypes, not even
 //	     through unexported fields and methods.
 //	R14  Only internal/domain/visibility combines shares, apart from the table shareCombiners.
+//	R15  internal/sys and internal/work know nothing of Kith but presence, and
+//	     internal/domain imports no service, gateway or actor, also not in tests.
 //
 // When a rule is in the way, either the code is in the wrong place or the rule
 // is wrong. Then change its table here, in the same commit, with the reason.

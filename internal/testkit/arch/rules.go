@@ -314,6 +314,20 @@ var Arrows = []Arrow{
 	},
 }
 
+// general is all of the project that packages of general use may import.
+var general = []string{"presence", "internal/sys/...", "internal/work/..."}
+
+// Groups hold whatever Folders comes to say.
+var Groups = []Group{
+	{"internal/sys/...", general, "sys knows nothing of Kith but presence; move the code to its owner"},
+	{"internal/work/...", general, "work knows nothing of Kith but presence; move the code to its owner"},
+	{
+		"internal/domain/...",
+		[]string{"geo", "presence", "store", "internal/domain/..."}, // store has the interfaces, and no database
+		"domain imports no service, gateway or actor, because all of them import it",
+	},
+}
+
 // ModuleRule says where a module outside the project may be imported.
 type ModuleRule struct {
 	Module string   // the import path or a prefix of it
