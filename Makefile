@@ -5,6 +5,8 @@ SHELL       := /bin/bash
 
 GO ?= go
 GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
+# go test for the targets that select tests or benchmarks by name. It fails if none ran.
+SELECT := $(GO) run ./internal/testkit/testrun -plain --
 # Where outputs go that nobody commits.
 OUT := bin
 # Each fuzz target runs this long.
@@ -82,7 +84,7 @@ test-integration: ## run the tests of real servers, processes, browsers and SDKs
 	@$(GO) run ./internal/testkit/testrun -tier integration $(TESTFLAGS)
 
 test-containers: ## build the image, and run the manual's commands for it and for Compose (Linux, root); ENGINE=podman|docker ONLY=regexp
-	KITH_TEST_ENGINE='$(ENGINE)' $(GO) test -tags containers -vet=off -count 1 -v -timeout 60m -run '$(ONLY)' ./internal/testkit/containers
+	KITH_TEST_ENGINE='$(ENGINE)' $(SELECT) -tags containers -vet=off -count 1 -v -timeout 60m -run '$(ONLY)' ./internal/testkit/containers
 
 test-servers: ## test the stores and a cluster on current PostgreSQL, Redis and Valkey; needs micromamba
 	@GO='$(GO)' bash scripts/test-servers.sh
@@ -100,7 +102,7 @@ compat: ## check the exported Go API and stored data against past releases
 	$(GO) test -v -vet=off ./internal/testkit/compat -install
 
 faults: build ## inject faults into clusters of real processes (Linux, root); FAULTS=regexp SCENARIOS=regexp RUNS=1 USERS=4000
-	KITH_TEST_USERS='$(USERS)' KITH_TEST_RUNS='$(RUNS)' KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(GO) test -tags faults -count 1 -v -timeout 3h -parallel 2 \
+	KITH_TEST_USERS='$(USERS)' KITH_TEST_RUNS='$(RUNS)' KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(SELECT) -tags faults -count 1 -v -timeout 3h -parallel 2 \
 		-run '^TestFault_($(FAULTS))/($(SCENARIOS))' ./internal/testkit/localcluster
 
 lint: ## check format, and run vet and staticcheck
@@ -136,11 +138,11 @@ bench-places: ## score arrivals and departures on recorded and simulated phones 
 
 bench-strangers: ## report whether people find each other in a town and at a conference, in virtual time (1 to 2 minutes)
 	@sh scripts/machine.sh
-	@KITH_BENCH_STRANGERS=1 $(GO) -C node/scenarios test -count 1 -run '^TestBenchStrangers$$' -timeout 0
+	@KITH_BENCH_STRANGERS=1 $(SELECT) -C node/scenarios -count 1 -run '^TestBenchStrangers$$' -timeout 0
 
 bench-lingering: build ## measure a tick of people who linger in one city, on three real nodes (Linux, root, 5 minutes); PEOPLE=100000
 	@sh scripts/machine.sh
-	@KITH_BENCH_LINGERING=$(or $(PEOPLE),100000) KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(GO) -C internal/testkit/localcluster test -tags faults -count 1 -run '^TestBenchLingering$$' -timeout 20m
+	@KITH_BENCH_LINGERING=$(or $(PEOPLE),100000) KITH_TEST_BINARY='$(CURDIR)/$(OUT)/kith' $(SELECT) -C internal/testkit/localcluster -tags faults -count 1 -run '^TestBenchLingering$$' -timeout 20m
 
 bench-textbook: export GOMEMLIMIT ?= 21000MiB
 bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=4 FOR=1m
@@ -171,15 +173,15 @@ bench-rivals: export GOMEMLIMIT ?= 20GiB
 bench-rivals: $(KITH_BENCH_CENTRIFUGO) ## compare with Erlang, Redis, protoactor and Centrifugo (Linux); USERS=200000 NEAR=4 FOR=15s
 	@sh scripts/machine.sh
 	@$(GO) run ./bench/rivals $(if $(USERS),-users $(USERS)) $(if $(NEAR),-near $(NEAR)) $(if $(FOR),-for $(FOR))
-	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test ./bench -run '^$$' -bench Centrifugo -benchtime 1x
+	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(SELECT) ./bench -run '^$$' -bench Centrifugo -benchtime 1x
 
 bench-reconnect: $(KITH_BENCH_CENTRIFUGO) ## only the reconnects of bench-rivals (Linux, 1 minute); CLIENTS=8000
 	@sh scripts/machine.sh
-	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(GO) test -vet=off ./bench -run '^$$' -bench CentrifugoReconnect -benchtime 1x
+	@KITH_BENCH_CENTRIFUGO='$(abspath $<)' $(SELECT) -vet=off ./bench -run '^$$' -bench CentrifugoReconnect -benchtime 1x
 
 bench-database: ## the database's part of an ordinary hour, beside the last release (Linux, 20 minutes); ACCOUNTS=100000 FOR=2s AT=commit
 	@sh scripts/machine.sh
-	@$(call build-at,./bench/database) && KITH_BENCH_AT="$$at" $(GO) test ./bench -run '^$$' -bench '^BenchmarkDatabase$$' -benchtime 1x -timeout 0 -v
+	@$(call build-at,./bench/database) && KITH_BENCH_AT="$$at" $(SELECT) ./bench -run '^$$' -bench '^BenchmarkDatabase$$' -benchtime 1x -timeout 0 -v
 
 bench-locks: ## the writes of ten million users, in slow motion (Linux, 3 minutes); LOAD=1 NODES=40 SLOW=40 FOR=2m AT=commit
 	@sh scripts/machine.sh
@@ -192,7 +194,7 @@ bench-block: ## one block on an idle PostgreSQL and on SQLite, beside the last r
 bench-hour: $(KITH_BENCH_CENTRIFUGO) ## an ordinary hour beside the last release and Centrifugo (Linux, 30 minutes); USERS=6000 FOR=3m IDLE=30s NODES='3 1' TICKS= AT=commit
 	@sh scripts/machine.sh
 	@$(call build-at,./cmd/kith ./bench/phones) && KITH_BENCH_AT="$$at" KITH_BENCH_CENTRIFUGO='$(abspath $<)' \
-		$(GO) test ./bench -run '^$$' -bench Hour -benchtime 1x -timeout 0 -v
+		$(SELECT) ./bench -run '^$$' -bench Hour -benchtime 1x -timeout 0 -v
 
 bench-textbook-release: USERS ?= 3000000
 bench-textbook-release: ## compare the user actors with the last release's, in turns (Linux, 11 GB); USERS=3000000 AT=commit
@@ -220,8 +222,7 @@ golden: ## write the golden files anew; review the diff
 	$(GO) test -count 1 ./docs -rewrite # after openapi.json, which it reads
 
 demo: ## run the scenarios of the documentation end to end, and show them
-	@grep -rq '^func TestDemo' cmd/node || { echo 'cmd/node has no TestDemo'; exit 1; }
-	$(GO) test -count 1 -run '^TestDemo' -v -timeout 30m ./cmd/node/e2e
+	$(SELECT) -count 1 -run '^TestDemo' -v -timeout 30m ./cmd/node/e2e
 
 attack: ## try to find out where strangers are, at all latitudes, and without each defence
 	KITH_ATTACK=1 GOTESTSUM_FORMAT=standard-verbose $(GO) run ./internal/testkit/testrun -- -count 1 -run '^TestAttack_' -timeout 90m ./node/scenarios | grep -v '^{'
@@ -236,4 +237,4 @@ clean: ## remove what was built
 	rm -rf $(OUT)
 
 bench-days: ## score what friends see against simulated days; DAYS=240 SEED=1 NODES=1; DAYS=1 prints the day's log
-	@KITH_BENCH_DAYS=$(or $(DAYS),240) KITH_SEED=$(SEED) KITH_NODES=$(NODES) GOGC=300 $(GO) -C node/scenarios test -vet=off -count 1 -run '^TestBenchDays$$' -timeout 0
+	@KITH_BENCH_DAYS=$(or $(DAYS),240) KITH_SEED=$(SEED) KITH_NODES=$(NODES) GOGC=300 $(SELECT) -C node/scenarios -vet=off -count 1 -run '^TestBenchDays$$' -timeout 0

@@ -1,13 +1,14 @@
 // Command testrun runs `go test` with the programs and servers that the tests need.
 //
-//	go run ./internal/testkit/testrun [-tier unit|integration] [-ci] [-race] [-bench] [-- go test arguments]
+//	go run ./internal/testkit/testrun [-tier unit|integration] [-ci] [-race] [-bench] [-plain] [-- go test arguments]
 //
 // The unit tier is `go test -short` on all packages. It installs and starts nothing, and records
 // the tests that need more than Go (tiers.go). The integration tier runs exactly those.
 // Both end with the time of each package and the slowest tests.
-// Without -tier, the arguments name the packages, and tests of both tiers run.
+// Without -tier, the arguments name the packages, and tests of both tiers run. If they select
+// by -run or -bench and nothing runs, that is a failure (selection.go). -plain adds only this check to go test.
 //
-// Except for the unit tier, it installs missing programs (install.go), starts Redis, PostgreSQL and
+// Except for the unit tier and -plain, it installs missing programs (install.go), starts Redis, PostgreSQL and
 // SeaweedFS on spare loopback ports unless KITH_TEST_REDIS, KITH_TEST_POSTGRES and KITH_TEST_S3 are set,
 // runs the tests under gotestsum, stops the servers, and lists the programs that were missing. With -ci,
 // a missing program or an unexpectedly skipped test is a failure.
@@ -42,6 +43,7 @@ func main() {
 	flag.BoolVar(&o.ci, "ci", os.Getenv("CI") != "", "skipped tests fail")
 	flag.BoolVar(&o.race, "race", false, "with the race detector, which needs a C compiler")
 	flag.BoolVar(&o.bench, "bench", false, "for benchmarks: PostgreSQL flushes commits to disk, and go's output is not summarised")
+	flag.BoolVar(&o.plain, "plain", false, "install and start nothing, and do not summarise go's output")
 	root := flag.String("planned", "", "for go test -exec: run a test binary with the plan of the module in this `folder`")
 	flag.Parse()
 	o.args = flag.Args()
@@ -63,10 +65,14 @@ func main() {
 type options struct {
 	tier            string
 	ci, race, bench bool
+	plain           bool
 	args            []string // of go test
 }
 
 func run(ctx context.Context, out io.Writer, o options) error {
+	if o.plain {
+		return runSelected(ctx, out, "", o, nil, newResults())
+	}
 	dir, err := os.MkdirTemp("", "kith-test-")
 	if err != nil {
 		return err
@@ -91,15 +97,26 @@ func run(ctx context.Context, out io.Writer, o options) error {
 		return runIntegration(ctx, out, dir, o)
 	case "":
 		return withServers(ctx, out, dir, o, func(env []string, r *results) error {
-			if !o.bench {
-				return goTest(ctx, out, dir, o.withRace(), env, o.ci, r)
-			}
-			cmd := exec.Command("go", append([]string{"test"}, o.args...)...)
-			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), out, out
-			return cmd.Run()
+			return runSelected(ctx, out, dir, o, env, r)
 		})
 	}
 	return fmt.Errorf("-tier must be %s or %s", unit, integration)
+}
+
+// runSelected runs what the arguments of go test select.
+func runSelected(ctx context.Context, out io.Writer, dir string, o options, env []string, r *results) (err error) {
+	if o.bench || o.plain {
+		watched := io.MultiWriter(out, &r.selection)
+		cmd := exec.Command("go", append([]string{"test"}, o.args...)...)
+		cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), watched, watched
+		err = cmd.Run()
+	} else {
+		err = goTest(ctx, out, dir, o.withRace(), env, o.ci, r)
+	}
+	if err != nil {
+		return err
+	}
+	return r.selection.check(o.args)
 }
 
 // runUnit runs the tests that need only Go. If they pass, it saves the plan of the others.

@@ -12,10 +12,11 @@ import (
 
 // results collects what the runs of go test report. Tests are listed by the folder of their package.
 type results struct {
-	missing  missing
-	timings  timings
-	ended    map[string][]string // passed, failed or skipped
-	deferred map[string][]string // skipped by servers.Integration
+	missing   missing
+	timings   timings
+	selection selection
+	ended     map[string][]string // passed, failed or skipped
+	deferred  map[string][]string // skipped by servers.Integration
 }
 
 func newResults() *results {
@@ -40,6 +41,7 @@ func (r *results) read(events string, ci bool) error {
 		if err := in.Decode(&e); err != nil {
 			return fmt.Errorf("read %s: %w", events, err)
 		}
+		_, _ = r.selection.Write([]byte(e.Output)) // it cannot fail
 		dir := strings.TrimPrefix(e.Package, module)
 		switch test := dir + " " + e.Test; {
 		case e.Test == "" && (e.Action == "pass" || e.Action == "fail"):

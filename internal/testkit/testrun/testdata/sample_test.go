@@ -15,6 +15,9 @@ func TestFail(t *testing.T) { t.Fail() }
 func TestSkip(t *testing.T) { t.Skip("no server") }
 func TestLong(t *testing.T) { t.Skip("runs in make soak") }
 
+func BenchmarkPass(b *testing.B) {}
+func BenchmarkSkip(b *testing.B) { b.Skip("no server") }
+
 func TestTier(t *testing.T) { servers.Integration(t) }
 
 func TestTiers(t *testing.T) {

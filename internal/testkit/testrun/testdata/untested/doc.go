@@ -1,0 +1,2 @@
+// Package untested stands for a package whose tests have moved.
+package untested
