@@ -43,7 +43,8 @@ for package in admin edge httpapi ports socket; do
 	grep -E "$aliased" "$tmp/added" >>"$tmp/new" || true
 done
 # The fields and methods behind node's aliases are checked by node/aliases_test.go.
-if sed -E "s#$module/((internal/)?gateway(/[a-z]+)?|(internal/node|node/internal)/[a-z]+)\.##g" "$tmp/changes" | sort -u | grep -v 'changed from \(.*\) to \1$' |
+# Three fields have the type network.Network, which has moved into a group. No program can import it.
+if sed -E "s#/standin/network\.#/network.#g; s#$module/((internal/)?gateway(/[a-z]+)?|(internal/node|node/internal)/[a-z]+)\.##g" "$tmp/changes" | sort -u | grep -v 'changed from \(.*\) to \1$' |
 	grep -vE '^- (package )?[^ :]*/[a-z]+test[./:]'; then
 	echo 'These changes break programs built on a past release. Leave an alias, or add a new name.'
 	exit 1
