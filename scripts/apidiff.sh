@@ -2,6 +2,7 @@
 # Fails if an exported Go name of a past release is missing or has changed incompatibly,
 # and lists the names that have been added since the last release.
 # Test kits (packages whose names end in "test", and those below them) are exempt.
+# The packages named scenarios have only tests, and are not listed.
 # At a release, `sh scripts/apidiff.sh --write COMMIT` adds a snapshot of that commit.
 set -eu
 cd "$(dirname "$0")/.."
@@ -29,7 +30,7 @@ for snapshot in "$snapshots"*.gz; do
 	[ "$snapshot" != "$last" ] || sed -n '/^Compatible changes:/,$p' "$tmp/report" >"$tmp/added"
 done
 grep -vE '^- (package )?[^ :]*/internal[/:]' "$tmp/all" >"$tmp/changes" || true
-grep '^- ' "$tmp/added" | grep -vE '^- (package )?[^ :]*/(internal|[a-z]+test)[./:]' >"$tmp/new" || true
+grep '^- ' "$tmp/added" | grep -vE '^- (package )?[^ :]*/(internal|scenarios|[a-z]+test)[./:]' >"$tmp/new" || true
 
 # apidiff does not follow an alias into another package. The types behind gateway's aliases
 # are compared with the snapshots of their internal packages, and with the last release in
