@@ -1,4 +1,4 @@
-package node
+package scenarios
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"github.com/kith-nearby/kith/actors/host"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/work/task"
+	"github.com/kith-nearby/kith/node"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -89,13 +90,13 @@ func (w *waves) inPlace(old []int) (fullest float64) {
 // drainAll drains nodes at the same time, and does something else once they have begun to move users.
 func (w *waves) drainAll(slots []int, meanwhile func()) {
 	first := w.slots[slots[0]]
-	before := first.host.Users()
+	before := first.Host.Users()
 	var drains []func() error
 	for _, slot := range slots {
 		w.swap(slot, nil)
 		drains = append(drains, w.cluster.Drain(slot))
 	}
-	for began := time.Now(); first.host.Users() >= before; w.wait(0) {
+	for began := time.Now(); first.Host.Users() >= before; w.wait(0) {
 		require.Less(w.t, time.Since(began), patience, "the drain moves nobody")
 	}
 	meanwhile()
@@ -120,7 +121,7 @@ func (w *waves) underPassages(fault func()) (seen passageTally) {
 		clients = append(clients, task.Every(250*time.Millisecond, func(context.Context) {
 			turn++
 			nodes, sent := w.nodes(), time.Now()
-			count, err := Ask(w.t.Context(), nodes[turn%len(nodes)], actors.Name{Kind: turnstileKind, Key: fmt.Sprint(i)}, passage{})
+			count, err := node.Ask(w.t.Context(), nodes[turn%len(nodes)].Node, actors.Name{Kind: turnstileKind, Key: fmt.Sprint(i)}, passage{})
 			mu.Lock()
 			defer mu.Unlock()
 			seen.slowest = max(seen.slowest, time.Since(sent))
@@ -149,9 +150,9 @@ type turnstile struct {
 
 type passage struct{ actors.Returns[int] }
 
-func turnstileKinds() ([]Kind, map[string]any) {
+func turnstileKinds() ([]node.Kind, map[string]any) {
 	spec := host.Spec{Kind: turnstileKind, Name: "turnstile", New: actors.Persist(func() *turnstile { return &turnstile{} })}
-	return []Kind{{Scope: Durable, Spec: spec}}, map[string]any{"passage": passage{}}
+	return []node.Kind{{Scope: node.Durable, Spec: spec}}, map[string]any{"passage": passage{}}
 }
 
 func (*turnstile) Users() []presence.PublicID { return nil }
