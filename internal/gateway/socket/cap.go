@@ -27,7 +27,10 @@ const (
 // It acts on the connect message. A 503 to the upgrade would not know the user, so it could lock
 // one out, and clients would back off for longer with each attempt. Only a balancer that says it
 // retries gets a 503. With least connections, it might otherwise choose this node again and again.
-type Cap struct{ current atomic.Pointer[capPeriod] }
+type Cap struct {
+	current atomic.Pointer[capPeriod]
+	cutOff  atomic.Pointer[func() bool]
+}
 
 type capPeriod struct {
 	clients int
@@ -43,6 +46,15 @@ func CapOf(h *Hub) *Cap { return &h.cap }
 // Set limits the node to so many clients, until lasts returns false.
 func (c *Cap) Set(clients int, lasts func() bool) {
 	c.current.Store(&capPeriod{clients: clients, lasts: lasts, deflected: map[presence.PublicID]int{}})
+}
+
+// RefuseWhile sends all new clients back to a balancer that retries, whenever cutOff returns true.
+func (c *Cap) RefuseWhile(cutOff func() bool) { c.cutOff.Store(&cutOff) }
+
+// refusesWhileCutOff reports whether the load balancer is to take a request to a node that can reach the user's home.
+func (h *Hub) refusesWhileCutOff(r *http.Request) bool {
+	cutOff := h.cap.cutOff.Load()
+	return cutOff != nil && r.Header.Get(retriesHeader) != "" && (*cutOff)()
 }
 
 // exceeded returns the present cap if it is less than clients, or nil.

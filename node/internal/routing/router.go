@@ -88,6 +88,8 @@ type Members interface {
 	DiedAt(presence.Instance) (at time.Time, ok bool)
 	// Stopped tells a dead instance from one beyond a partition.
 	Stopped(context.Context, presence.Instance) bool
+	// Linked reports whether the link to a member works.
+	Linked(*cluster.Member) bool
 	// StepDown tells the others whether they are to take this node's users.
 	StepDown(down bool)
 }
@@ -146,6 +148,7 @@ func Open(cfg Config, p Ports, reg prometheus.Registerer) *Router {
 		unsent: map[presence.UserID]forwarded{},
 	}
 	p.Directory.router.Store(r)
+	p.Cap.RefuseWhile(r.cutOff)
 	offerCall.Handle(p.Peers, r.answerOffer)
 	handOversCall.Handle(p.Peers, r.answerHandOvers)
 	forwardCall.Handle(p.Peers, r.takeReport)

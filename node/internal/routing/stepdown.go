@@ -67,6 +67,24 @@ func (r *Router) SteppedDown() bool { return r.steppedDown.Load() }
 // yielding reports whether this node gives its users to others, and takes none.
 func (r *Router) yielding() bool { return r.draining.Load() || r.steppedDown.Load() }
 
+// cutOff reports whether this node has no link to any other, although gossip shows several. It then
+// cannot admit a user who has a home elsewhere, and would stay the emptiest node. It remains ready,
+// because without links it cannot ask whether the others have the same fault.
+func (r *Router) cutOff() bool {
+	view, unlinked := r.Members.View(), 0
+	for i := range view.Others {
+		m := &view.Others[i]
+		if !m.Here() {
+			continue
+		}
+		if r.Members.Linked(m) {
+			return false
+		}
+		unlinked++
+	}
+	return unlinked > 1 // of two nodes, neither is better than the other
+}
+
 // watchHealth moves all users away while this node has a fault that another has not, until ctx
 // ends. Here they would miss alerts, or could change no setting, or have no fix acknowledged.
 func (r *Router) watchHealth(ctx context.Context) {
