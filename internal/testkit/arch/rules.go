@@ -41,7 +41,7 @@ var Folders = []Folder{
 		Path: "actors", Job: "the actor contract and all that crosses actors",
 		May: []string{"presence", "registry", "geo", "internal/actor/life/calls"}, Test: []string{"actors/actorstest", "actors/host"},
 	},
-	{Path: "internal/actor/life", Job: "an actor's keyed timers, requests and children, for the host and the simulation; pure", May: []string{"actors", "internal/actor/life/calls"}},
+	{Path: "internal/actor/life", Job: "an actor's keyed timers, requests, children and supervision, for the host and the simulation; pure", May: []string{"actors", "internal/actor/life/calls"}},
 	{Path: "internal/actor/life/calls", Job: "the Calls that the runtime carries out itself"},
 	{
 		Path: "actors/user", Job: "one user: fix, friends, view, sharing, devices",
