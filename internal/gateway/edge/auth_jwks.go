@@ -2,6 +2,7 @@ package edge
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -126,6 +127,20 @@ func (p *ProviderKeys) Document() (text []byte, fetched time.Time) {
 		return set.document, set.fetched
 	}
 	return nil, time.Time{}
+}
+
+// Public returns the usable keys of the cached set in PKIX form.
+func (p *ProviderKeys) Public() (all [][]byte) {
+	set := p.cached.Load()
+	if set == nil {
+		return nil
+	}
+	for _, k := range set.Usable {
+		if encoded, err := x509.MarshalPKIXPublicKey(k.public); err == nil {
+			all = append(all, encoded)
+		}
+	}
+	return all
 }
 
 // Adopt caches the Document of another node, unless it is invalid or the cached one is as recent.

@@ -29,7 +29,7 @@ const (
 // retries gets a 503. With least connections, it might otherwise choose this node again and again.
 type Cap struct {
 	current atomic.Pointer[capPeriod]
-	cutOff  atomic.Pointer[func() bool]
+	unfit   atomic.Pointer[func() bool]
 }
 
 type capPeriod struct {
@@ -48,13 +48,13 @@ func (c *Cap) Set(clients int, lasts func() bool) {
 	c.current.Store(&capPeriod{clients: clients, lasts: lasts, deflected: map[presence.PublicID]int{}})
 }
 
-// RefuseWhile sends all new clients back to a balancer that retries, whenever cutOff returns true.
-func (c *Cap) RefuseWhile(cutOff func() bool) { c.cutOff.Store(&cutOff) }
+// RefuseWhile sends all new clients back to a balancer that retries, whenever unfit returns true.
+func (c *Cap) RefuseWhile(unfit func() bool) { c.unfit.Store(&unfit) }
 
-// refusesWhileCutOff reports whether the load balancer is to take a request to a node that can reach the user's home.
-func (h *Hub) refusesWhileCutOff(r *http.Request) bool {
-	cutOff := h.cap.cutOff.Load()
-	return cutOff != nil && r.Header.Get(retriesHeader) != "" && (*cutOff)()
+// refusesAsUnfit reports whether the load balancer is to take a request to a node that accepts all logins.
+func (h *Hub) refusesAsUnfit(r *http.Request) bool {
+	unfit := h.cap.unfit.Load()
+	return unfit != nil && r.Header.Get(retriesHeader) != "" && (*unfit)()
 }
 
 // exceeded returns the present cap if it is less than clients, or nil.

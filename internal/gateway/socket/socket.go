@@ -128,8 +128,8 @@ func (s *Sockets) mayConnect(r *http.Request) (reason string, _ *edge.Problem) {
 		p := edge.NewProblem(http.StatusBadRequest, wire.BadField, "none of the offered subprotocols is supported; offer %s, or none", Subprotocol)
 		p.Field = "Sec-WebSocket-Protocol"
 		return "subprotocol", p
-	case s.hub.refusesWhileCutOff(r):
-		return "not_ready", comeBack("this node has no link to the other nodes; try another")
+	case s.hub.refusesAsUnfit(r):
+		return "not_ready", comeBack("this node refuses some logins that the others accept; try another")
 	case s.hub.refusesUpgrade(r):
 		return "balance", comeBack("this node has more than its share of clients; try another")
 	case s.hub.logins.full() && s.refusals.AllowN(now, 1):

@@ -1,6 +1,7 @@
 package localcluster
 
 import (
+	"bytes"
 	"context"
 	"crypto/ed25519"
 	"encoding/base64"
@@ -28,17 +29,18 @@ type loginRig struct {
 	providerDown atomic.Bool
 	env          []string
 	users        int
-	existing     bool // signIn has the backend create its user first
 }
 
 func startLoginRig(t *testing.T) *loginRig {
 	r := &loginRig{key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if r.providerDown.Load() || req.URL.Path != "/keys" {
+		tenants := map[string]ed25519.PrivateKey{"/keys": r.key, "/staging": ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))}
+		key := tenants[req.URL.Path]
+		if r.providerDown.Load() || key == nil {
 			w.WriteHeader(http.StatusBadGateway)
 			return
 		}
-		x := base64.RawURLEncoding.EncodeToString(r.key.Public().(ed25519.PublicKey))
+		x := base64.RawURLEncoding.EncodeToString(key.Public().(ed25519.PublicKey))
 		fmt.Fprintf(w, `{"keys":[{"kid":"1","kty":"OKP","crv":"Ed25519","x":%q}]}`, x)
 	}))
 	t.Cleanup(provider.Close)
@@ -72,11 +74,6 @@ func (r *loginRig) restart(t *testing.T, n *Node, env ...string) {
 // signIn connects a new user to a node or to nginx. The socket stays open until the test ends.
 func (r *loginRig) signIn(t *testing.T, url string) (*websocket.Conn, error) {
 	r.users++
-	if r.existing {
-		if err := call(t.Context(), http.MethodPut, fmt.Sprint(r.URL, "/v1/users/user", r.users), r.APIKey, struct{}{}, nil); err != nil {
-			return nil, err
-		}
-	}
 	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{
 		"sub": fmt.Sprint("user", r.users), "aud": "kith", "iss": "provider", "exp": time.Now().Add(time.Hour).Unix(),
 	})
@@ -187,6 +184,8 @@ func TestOneNodeCannotStopLogins(t *testing.T) {
 	})
 	for _, c := range []struct{ setting, variable string }{
 		{"auth.jwks_url", "KITH_AUTH_JWKS_URL=" + r.providerURL + "/typo"},
+		{"auth.jwks_url", "KITH_AUTH_JWKS_URL=" + r.providerURL + "/staging"},
+		{"auth.jwks_url", "KITH_AUTH_JWKS_URL="},
 		{"auth.audience", "KITH_AUTH_AUDIENCE=typo"},
 		{"auth.issuer", "KITH_AUTH_ISSUER=typo"},
 		{"auth.hs256_secret", "KITH_AUTH_HS256_SECRET=" + strings.Repeat("typo", 8)},
@@ -208,10 +207,8 @@ func TestOneNodeCannotStopLogins(t *testing.T) {
 	t.Run("no auth.auto_create", func(t *testing.T) {
 		r.restart(t, odd, "KITH_AUTH_AUTO_CREATE=false")
 		occupy(t)
-		r.requireStatus(t, "node n3 refuses new users whom another node accepts, because of auth.auto_create")
-		r.existing = true
-		defer func() { r.existing = false }()
 		r.requireLogins(t)
+		r.requireStatus(t, "node n3 refuses new users whom another node accepts, because of auth.auto_create")
 	})
 	t.Run("no node has keys", func(t *testing.T) {
 		for _, n := range r.Nodes {

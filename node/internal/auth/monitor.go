@@ -26,6 +26,7 @@ type Monitor struct {
 	settings profile
 	keys     *edge.ProviderKeys // nil = no identity provider
 	now      func() time.Time
+	started  time.Time      // by the monotonic clock
 	peers    func() []asker // returns none on a single node
 
 	keysWanted atomic.Bool // a peer cannot fetch the keys itself
@@ -48,16 +49,17 @@ type reply struct {
 
 // verdict is the result of a comparison with the peers.
 type verdict struct {
-	mismatch string // a setting in which the node differs from some peer
+	mismatch string // a setting in which the node differs from some peer, unless most nodes agree with it
 	outvoted string // a setting in which it differs from most nodes
 	skewed   bool   // its clock differs from that of most nodes
 
-	refusesNewUsers bool // whom some peer accepts
+	// The node lacks auth.auto_create, which some peer has, or most nodes have.
+	refusesNewUsers, outvotedOnNewUsers bool
 }
 
 // NewMonitor returns the monitor of auth, which was made from cfg.
 func NewMonitor(auth *edge.Auth, cfg *config.Config, now func() time.Time) *Monitor {
-	m := &Monitor{settings: profileOf(cfg), keys: edge.ProviderKeysOf(auth), now: now, peers: func() []asker { return nil }}
+	m := &Monitor{settings: profileOf(cfg), keys: edge.ProviderKeysOf(auth), now: now, started: time.Now(), peers: func() []asker { return nil }}
 	m.verdict.Store(&verdict{})
 	return m
 }
@@ -90,10 +92,13 @@ func (m *Monitor) keepFetching(ctx context.Context) {
 // keepComparing asks all peers only if it has a reason, so that the calls of a cluster grow with
 // the number of nodes and not with its square.
 func (m *Monitor) keepComparing(ctx context.Context) {
+	hadKeys := false
 	for checks := 1; task.Tick(ctx, checkEvery); checks++ {
 		peers, own, regular := m.peers(), m.profile(), checks%calmChecks == 0
 		suspect := *m.verdict.Load() != verdict{}
-		if own.LacksKeys || suspect && regular {
+		firstKeys := own.HasKeys && !hadKeys // they may be those of another provider
+		hadKeys = own.HasKeys
+		if own.LacksKeys || firstKeys || suspect && regular {
 			m.compare(ctx, peers)
 			continue
 		}
@@ -118,13 +123,16 @@ func (m *Monitor) compare(ctx context.Context, peers []asker) {
 	profiles = slices.DeleteFunc(profiles, func(p *profile) bool { return p == nil })
 	own := m.profile()
 	v := verdict{skewed: outvoted(&own, profiles, (*profile).clocksDiffer) != nil}
-	if i := slices.IndexFunc(profiles, own.settingsDiffer); i >= 0 {
-		v.mismatch = own.mismatch(profiles[i])
+	differing := slices.DeleteFunc(slices.Clone(profiles), func(p *profile) bool { return !own.settingsDiffer(p) })
+	nodes := len(profiles) + 1
+	if withMajority := 2*(nodes-len(differing)) > nodes; !withMajority {
+		v.mismatch = own.mismatch(differing[0])
 	}
 	if p := outvoted(&own, profiles, (*profile).settingsDiffer); p != nil {
 		v.outvoted = own.mismatch(p)
 	}
 	v.refusesNewUsers = slices.ContainsFunc(profiles, own.refusesNewUsers)
+	v.outvotedOnNewUsers = outvoted(&own, profiles, (*profile).refusesNewUsers) != nil
 	m.verdict.Store(&v)
 }
 
@@ -163,10 +171,13 @@ func (m *Monitor) answer(_ context.Context, q request) (reply, error) {
 
 func (m *Monitor) profile() profile {
 	p := m.settings
-	p.Now = m.now()
+	p.Now, p.Uptime = m.now(), time.Since(m.started)
 	if m.keys != nil {
 		text, _ := m.keys.Document()
 		p.HasKeys, p.LacksKeys = text != nil, text == nil && m.keys.Failing()
+		for _, key := range m.keys.Public() {
+			p.Keys = append(p.Keys, digest(string(key)))
+		}
 	}
 	return p
 }
@@ -180,6 +191,9 @@ func (m *Monitor) Mismatch() string { return m.verdict.Load().outvoted }
 
 // Skewed reports whether this node's clock differs from that of most nodes by more than tokens tolerate.
 func (m *Monitor) Skewed() bool { return m.verdict.Load().skewed }
+
+// RefusesNewUsers reports whether this node lacks auth.auto_create, which most nodes have.
+func (m *Monitor) RefusesNewUsers() bool { return m.verdict.Load().outvotedOnNewUsers }
 
 // Findings returns what health says apart from Mismatch and Skewed. It does not affect readiness.
 func (m *Monitor) Findings() (all []ports.Finding) {

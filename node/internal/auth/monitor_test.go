@@ -66,7 +66,7 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 		want  string // for each node: s = settings, c = clock, w = only a warning
 	}{
 		"equal nodes":            {[]change{same, same, same}, "---"},
-		"another secret":         {[]change{same, same, secrets("b")}, "wws"},
+		"another secret":         {[]change{same, same, secrets("b")}, "--s"},
 		"a rotation":             {[]change{same, same, secrets("b", secretOf("a"))}, "---"},
 		"three secrets":          {[]change{same, secrets("b"), secrets("c")}, "www"},
 		"two nodes":              {[]change{same, secrets("b")}, "ww"},
@@ -92,6 +92,35 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 			}
 		}
 		require.Equal(t, c.want, got, name)
+	}
+}
+
+func TestOnlyANewNodeIsOutvotedForLackingAKindOfToken(t *testing.T) {
+	both := profile{Secrets: []string{"a"}, Provider: "p", HasKeys: true, Keys: []string{"k"}, Uptime: time.Hour}
+	for setting, lacking := range map[string]profile{
+		"auth.jwks_url":     {Secrets: both.Secrets},
+		"auth.hs256_secret": {Provider: both.Provider, HasKeys: true, Keys: both.Keys},
+	} {
+		require.Equal(t, setting, lacking.mismatch(&both))
+		lacking.Uptime = both.Uptime + time.Second
+		require.Equal(t, setting, lacking.mismatch(&both), "the nodes were started together")
+		lacking.Uptime = 2 * both.Uptime
+		require.Empty(t, lacking.mismatch(&both), "a rollout adds the setting")
+		require.Empty(t, both.mismatch(&lacking))
+	}
+}
+
+func TestProvidersDifferOnlyWithoutACommonKey(t *testing.T) {
+	own := profile{Provider: "p", HasKeys: true, Keys: []string{"k"}}
+	for name, c := range map[string]struct {
+		other profile
+		want  string
+	}{
+		"another tenant":               {profile{Provider: "q", HasKeys: true, Keys: []string{"l"}}, "auth.jwks_url"},
+		"another URL of the same keys": {profile{Provider: "q", HasKeys: true, Keys: []string{"k", "l"}}, ""},
+		"keys that have been replaced": {profile{Provider: "p", HasKeys: true, Keys: []string{"l"}}, ""},
+	} {
+		require.Equal(t, c.want, own.mismatch(&c.other), name)
 	}
 }
 

@@ -18,7 +18,9 @@ type profile struct {
 	Issuer    string   // "" = any
 	HasKeys   bool     // of the provider
 	LacksKeys bool     // it has tried to fetch them, and has none
-	Creates   bool     // auth.auto_create
+	Keys      []string // digests of those that it has
+	Uptime    time.Duration
+	Creates   bool // auth.auto_create
 	Now       time.Time
 
 	// skew is by how much that node's clock is at least ahead of this one's; negative = behind.
@@ -56,9 +58,22 @@ func (p *profile) mismatch(other *profile) string {
 	// With the same URL, the node borrows the other's keys instead.
 	case p.LacksKeys && other.HasKeys && p.Provider != other.Provider, onlyProvider && p.Provider == "":
 		return "auth.jwks_url"
+	case p.Provider != other.Provider && disjoint(p.Keys, other.Keys):
+		return "auth.jwks_url"
+	// The nodes share one kind of token, but the other also accepts a second kind.
+	case p.Provider == "" && other.HasKeys && !p.predates(other):
+		return "auth.jwks_url"
+	case len(p.Secrets) == 0 && len(other.Secrets) > 0 && !p.predates(other):
+		return "auth.hs256_secret"
 	}
 	return ""
 }
+
+// sameStart is by how much the uptimes of nodes that were started together may differ.
+const sameStart = time.Minute
+
+// predates reports whether p is of an earlier deploy. It then keeps its users while a rollout adds a setting.
+func (p *profile) predates(other *profile) bool { return p.Uptime > other.Uptime+sameStart }
 
 // disjoint reports whether both lists have elements, but none in common.
 func disjoint(a, b []string) bool {
@@ -68,8 +83,8 @@ func disjoint(a, b []string) bool {
 
 func (p *profile) settingsDiffer(other *profile) bool { return p.mismatch(other) != "" }
 
-// refusesNewUsers is no mismatch: the node still admits existing users, and may be the first
-// of a rollout that turns auth.auto_create off.
+// refusesNewUsers is no mismatch, and leaves the node ready: it still admits existing users, and
+// may be the first of a rollout that turns auth.auto_create off.
 func (p *profile) refusesNewUsers(other *profile) bool { return other.Creates && !p.Creates }
 
 func (p *profile) differs(other *profile) bool {

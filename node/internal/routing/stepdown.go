@@ -55,6 +55,8 @@ type Health interface {
 	SetAloneWithoutStore(alone bool)
 	// Fault names the worst fault that pings do not show, or returns "".
 	Fault() string
+	// RefusesNewUsers reports whether this node refuses the first logins that most nodes accept.
+	RefusesNewUsers() bool
 	// Spared returns nil if this node does not have another's fault. proven is for that node's Persists.
 	Spared(ctx context.Context, fault string) (proven bool, err error)
 	// Persists reports whether this node still has the fault.
@@ -67,9 +69,13 @@ func (r *Router) SteppedDown() bool { return r.steppedDown.Load() }
 // yielding reports whether this node gives its users to others, and takes none.
 func (r *Router) yielding() bool { return r.draining.Load() || r.steppedDown.Load() }
 
+// refusesLogins reports whether this node is ready, but refuses some logins that the others accept.
+// It would stay the emptiest node, and so get every retry of those.
+func (r *Router) refusesLogins() bool { return r.Health.RefusesNewUsers() || r.cutOff() }
+
 // cutOff reports whether this node has no link to any other, although gossip shows several. It then
-// cannot admit a user who has a home elsewhere, and would stay the emptiest node. It remains ready,
-// because without links it cannot ask whether the others have the same fault.
+// cannot admit a user who has a home elsewhere. It remains ready, because without links it cannot
+// ask whether the others have the same fault.
 func (r *Router) cutOff() bool {
 	view, unlinked := r.Members.View(), 0
 	for i := range view.Others {

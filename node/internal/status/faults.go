@@ -71,6 +71,8 @@ type Tokens interface {
 	Mismatch() string
 	// Skewed reports whether its clock has that effect.
 	Skewed() bool
+	// RefusesNewUsers reports whether it lacks auth.auto_create, which most nodes have.
+	RefusesNewUsers() bool
 	// Findings returns the problems and warnings that do not affect readiness.
 	Findings() []ports.Finding
 }
@@ -128,6 +130,11 @@ func (r *Readiness) Fault() string {
 		return faults[i].name
 	}
 	return ""
+}
+
+// RefusesNewUsers implements routing.Health.
+func (r *Readiness) RefusesNewUsers() bool {
+	return r.Work.Tokens != nil && r.Work.Tokens.RefusesNewUsers()
 }
 
 // Problem says what keeps the node from working and what to do, or returns "". It includes

@@ -128,6 +128,7 @@ type fixedTokens struct {
 
 func (f fixedTokens) Mismatch() string        { return f.mismatch }
 func (f fixedTokens) Skewed() bool            { return f.skewed }
+func (fixedTokens) RefusesNewUsers() bool     { return false }
 func (fixedTokens) Findings() []ports.Finding { return nil }
 
 func TestReadiness_AnOutvotedNodeTakesNoClientsBeforeItStepsDown(t *testing.T) {
