@@ -199,7 +199,12 @@ func continuesJourney(d, leader device, s *step) bool {
 	stride := geo.Distance(s.from.at, d.fix.At)
 	speed := stride / Seconds(d.last-s.from.until)
 	travelled := speed * Seconds(min(d.last-leader.precise.until, movingFor))
-	return geo.Distance(leader.where().at, d.fix.At) <= max(stride, travelled)+oneSpot
+	gap := geo.Distance(leader.where().at, d.fix.At)
+	// The leader's last fix may be a stray one, so the journey may also continue from the spot before it.
+	if leader.leaving != 0 && leader.anchorSpot().known() {
+		gap = min(gap, geo.Distance(leader.anchor.at, d.fix.At))
+	}
+	return gap <= max(stride, travelled)+oneSpot
 }
 
 // leaderLags reports whether the leader may have missed the move that the challenger reports.
@@ -211,8 +216,12 @@ func (c contest) leaderLags() bool {
 
 // rejoins reports whether the challenger has moved, and is now nearer to the leader than to its previous spot.
 func (c contest) rejoins() bool {
-	here := c.challenger.where().at
-	return c.moved && geo.Distance(here, c.leader.where().at) < geo.Distance(here, c.from.at)
+	here := c.challenger.where()
+	// The leader's last fix may be a stray one, and a second stray is unlikely to hit the spot before it.
+	if c.away && c.leader.mayHaveStrayedFrom(here) {
+		return true
+	}
+	return c.moved && geo.Distance(here.at, c.leader.where().at) < geo.Distance(here.at, c.from.at)
 }
 
 // stayedBehind reports whether the user has evidently gone elsewhere without the challenger (P4).

@@ -191,6 +191,44 @@ var stories = []story{
 		c.pass(8 * minute)
 		c.fix(phone, 1000, rough)
 	}},
+	{"leader-strayed", "a borrowed phone ends with a leap, and hers is still at the previous spot", outcome{phone, 0}, func(c *caller) {
+		c.fix(tablet, -school)
+		c.drive(phone, -school, 0)
+		c.fix(tablet, 0, driving)
+		c.lead(tablet)
+		c.fix(tablet, 1000)
+		c.still(phone)
+		c.pass(20 * minute)
+		c.still(phone)
+	}},
+	{"travels-ahead", "her phone wakes up at the spot from which the page has leapt", outcome{phone, 600}, func(c *caller) {
+		c.drive(phone, -school, 0)
+		c.choosePage(0)
+		c.drive(page, 0, 600)
+		c.fix(phone, 0)
+		c.fix(page, 1900)
+		c.close(page)
+		c.pass(15 * minute)
+		c.fix(phone, 600)
+	}},
+	{"travels-ahead", "she has walked on from the spot from which the page has leapt", outcome{phone, 900}, func(c *caller) {
+		c.drive(phone, -school, 0)
+		c.choosePage(0)
+		c.drive(page, 0, 600)
+		c.fix(page, -1000)
+		c.close(page)
+		c.pass(15 * minute)
+		c.fix(phone, 900)
+	}},
+	{"left-behind", "a single distant fix is a journey if there was time for it", outcome{phone, school}, func(c *caller) {
+		c.drive(tablet, -school, 0)
+		c.fix(phone, 0)
+		c.lead(phone)
+		c.pass(6 * minute)
+		c.fix(phone, school)
+		c.pass(hour)
+		c.still(tablet)
+	}},
 	{"position-withheld", "after a hide, the other device reports first", outcome{phone, 0}, func(c *caller) {
 		c.fix(phone, 0)
 		c.fix(tablet, 100)
