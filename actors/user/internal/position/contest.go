@@ -133,7 +133,15 @@ func (d device) arrival() presence.Millis {
 }
 
 // older reports whether the challenger last vouched for its fix before the leader's was taken.
-func (c contest) older() bool { return c.challenger.vouched+rounding < c.leader.taken() }
+func (c contest) older() bool {
+	d := c.challenger
+	// A page sends stills without measuring. After a break, they do not vouch for a spot that the user has left.
+	resumedPage := d.Conn != 0 && d.since > d.last
+	if resumedPage && d.last < c.leader.arrival() && !c.together() {
+		return true
+	}
+	return d.vouched+rounding < c.leader.taken()
+}
 
 // requested reports whether the user has asked for the challenger, and its sighting is still live.
 // A stale one may be from a restriction, and the request must not reveal it.

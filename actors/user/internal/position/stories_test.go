@@ -220,6 +220,17 @@ var stories = []story{
 		c.pass(15 * minute)
 		c.fix(phone, 900)
 	}},
+	{"older-fix", "a resumed page asks for the lead, but only vouches for a fix from before her journey", outcome{phone, school}, func(c *caller) {
+		c.open(page)
+		c.fix(page, 0)
+		c.close(page)
+		c.drive(phone, 0, school)
+		c.pass(20 * minute)
+		c.open(page)
+		c.lead(page)
+		c.still(page)
+		c.still(page)
+	}},
 	{"left-behind", "a single distant fix is a journey if there was time for it", outcome{phone, school}, func(c *caller) {
 		c.drive(tablet, -school, 0)
 		c.fix(phone, 0)
