@@ -20,14 +20,16 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// TestSoakOnly_Waves replaces a quarter of the nodes at a time: with new nodes first, in place,
+// TestSoakOnly_Waves replaces the nodes singly, and then a quarter at a time: with new nodes first, in place,
 // and while a node is killed. KITH_NODES changes the width.
 func TestSoakOnly_Waves(t *testing.T) {
 	onWideCluster(t, func(t *testing.T, cluster *wideCluster, nodes int) {
 		w := &waves{wideCluster: cluster, width: nodes / 4, passages: make([]int, nodes)}
-		peak := w.deploy("with new nodes first", w.newFirst)
+		_, singly := w.deploy("with new nodes first", 1, w.newFirst)
+		peak, took := w.deploy("with new nodes first", w.width, w.newFirst)
 		assert.LessOrEqual(t, peak, 1.5, "the fullest node")
-		peak = w.deploy("in place", w.inPlace)
+		assert.LessOrEqual(t, took.Seconds()/singly.Seconds(), 0.4, "the duration, compared with a deploy node by node")
+		peak, _ = w.deploy("in place", w.width, w.inPlace)
 		assert.LessOrEqual(t, peak, inPlacePeak, "the fullest node")
 
 		w.add(w.width + 1)
@@ -51,23 +53,25 @@ type waves struct {
 	passages []int // the last count of each turnstile
 }
 
-// deploy replaces all nodes. It and replace return the users of the fullest node, as a multiple of the mean.
-func (w *waves) deploy(how string, replace func(old []int) (fullest float64)) (peak float64) {
-	began := time.Now()
+// deploy replaces all nodes, so many at a time. peak and fullest are the users of the fullest node,
+// as a multiple of the mean. took is in virtual time, in which work takes none.
+func (w *waves) deploy(how string, width int, replace func(old []int) (fullest float64)) (peak float64, took time.Duration) {
 	seen := w.underPassages(func() {
-		for old := range slices.Chunk(w.cluster.Running(), w.width) {
+		began := time.Now()
+		for old := range slices.Chunk(w.cluster.Running(), width) {
 			peak = max(peak, replace(old))
 			w.cluster.Await()
 			health := decodeAs[ports.Health](w.t, w.admin(w.started-1).ok(http.MethodGet, "/v1/health", nil))
 			assert.Equal(w.t, ports.Healthy, health.State, health.Summary)
 		}
+		took = time.Since(began)
 	})
 	w.t.Logf("RESULT waves of %d %s took %v; the fullest node had %.2f times the mean; the slowest request took %v",
-		w.width, how, time.Since(began).Round(time.Second), peak, seen.slowest)
+		width, how, took.Round(time.Second), peak, seen.slowest)
 	assert.Empty(w.t, seen.failures)
 	assert.LessOrEqual(w.t, seen.slowest, 2*time.Second, "the longest unavailability of a durable actor")
 	w.settle("waves " + how)
-	return peak
+	return peak, took
 }
 
 func (w *waves) newFirst(old []int) (fullest float64) {

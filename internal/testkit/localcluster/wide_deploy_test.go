@@ -31,9 +31,8 @@ type rollout struct {
 func (w *wide) compareWaves() {
 	single := w.deploy(1, w.newFirst)
 	waves := w.deploy(wideWave, w.newFirst)
-	ratio := waves.took.Seconds() / single.took.Seconds()
-	w.t.Logf("RESULT waves take %.2f of the time of a deploy node by node", ratio)
-	assert.LessOrEqual(w.t, ratio, 0.4)
+	// The nodes of a wave compete for one machine's processors. TestSoakOnly_Waves checks the ratio without that.
+	w.t.Logf("RESULT waves take %.2f of the time of a deploy node by node", waves.took.Seconds()/single.took.Seconds())
 	assert.LessOrEqual(w.t, waves.peak, 1.5, "the fullest node")
 	w.settle("waves with new nodes first")
 
@@ -57,7 +56,9 @@ func (w *wide) deploy(width int, replace replacement) (r rollout) {
 	r.moves = w.read().since(before).get(w.t, moves) / before[userActors]
 	w.t.Logf("RESULT replacing %d at a time took %v; the fullest node had %.2f times the mean; %.2f moves per user",
 		width, r.took.Round(100*time.Millisecond), r.peak, r.moves)
-	seen.checkFlawless(w.t)
+	w.t.Logf("RESULT %d requests to durable actors; the slowest took %v", seen.requests, seen.slowest)
+	assert.NoError(w.t, summary(seen.losses), "lost saves")
+	assert.NoError(w.t, summary(seen.failures), "failed requests")
 	eventually(w.t, 20*time.Second, w.party.lossless)
 	return r
 }
