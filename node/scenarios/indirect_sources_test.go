@@ -135,3 +135,49 @@ func TestIndirectLeaks_TheAreaOfAnSOSDoesNotDependOnAWithheldJump(t *testing.T) 
 		}, `"precision":"area"`},
 	})
 }
+
+// She stays, or walks 400 m within her cell. Then her phone sends a coarse fix, so that the area is older than her position.
+func TestIndirectLeaks_TheTimeOfAnAreaDoesNotTellOfAMoveWithinItsCell(t *testing.T) {
+	const isArea = `"precision":"area"`
+	stayOrWalk := func(s *leakScript, coarse geo.Point) {
+		cell := presence.AreaGrid.Snap(spotAt(0, 0))
+		s.report("phone", spotAt(-3000, 0), goodFix)
+		s.wait(3 * time.Minute)
+		s.share("", presence.Area)
+		s.report("phone", cell, goodFix)
+		s.wait(3 * time.Minute)
+		for range 3 {
+			s.reportEither(cell, shiftedBy(cell, 400, 0), goodFix)
+			s.wait(10 * time.Second)
+		}
+		s.wait(8 * time.Minute)
+		s.report("phone", coarse, coarseFix)
+		s.wait(areaTick)
+	}
+	jump := func(s *leakScript) {
+		s.report("phone", spotAt(200_000, 0), goodFix)
+		s.wait(areaTick)
+		s.reconnectViewers()
+	}
+	// The tablet reports first, so the phone's last fixes come from history.
+	afterRestart := func(s *leakScript, coarse geo.Point) {
+		s.report("tablet", northSpot, coarseFix)
+		stayOrWalk(s, coarse)
+		s.restart(false)
+		s.report("tablet", northSpot, coarseFix)
+	}
+	runLeakCases(t, map[string]leakCase{
+		"a jump": {func(s *leakScript) {
+			stayOrWalk(s, distantSpot)
+			jump(s)
+		}, isArea},
+		"a restart": {func(s *leakScript) {
+			afterRestart(s, spotAt(0, 0))
+			s.wait(areaTick)
+		}, isArea},
+		"a restart and a jump": {func(s *leakScript) {
+			afterRestart(s, distantSpot)
+			jump(s)
+		}, isArea},
+	})
+}
