@@ -46,7 +46,9 @@ func (h *Host) shutDown(ctx context.Context) error {
 		h.log.Warn("the host closed before all calls had finished; allow Close more time", "calls", n)
 	}
 	h.pulse.close()
-	h.hurry.Store(err != nil)
+	// Without stopActors, children end in any order, and a parent must not take a step for their Down.
+	unordered := err != nil || h.hookless.Load()
+	h.hurry.Store(unordered)
 	h.quitting.Store(true)
 	h.lones.quit()
 	first(&err, waitFor(ctx, &h.lones.running))
