@@ -15,7 +15,6 @@ type State struct {
 	rules *presence.Strangers
 	id    geo.Cell
 	life  presence.Millis
-	first int64 // the tick at which it began
 	tick  int64 // which is shown
 	wakes int64 // the tick for which the timer is set
 
@@ -66,7 +65,7 @@ var _ actors.Core = (*State)(nil)
 func New(rules *presence.Strangers, id geo.Cell, now time.Time) *State {
 	at := presence.Millis(now.UnixMilli())
 	return &State{
-		rules: rules, id: id, life: at, first: rules.TickAt(at), tick: rules.TickAt(at),
+		rules: rules, id: id, life: at, tick: rules.TickAt(at),
 		people: map[presence.UserID]occupant{}, lists: map[string]*list{},
 	}
 }
@@ -171,8 +170,14 @@ func (s *State) refresh(pool string, l *list, out *actors.Outbox) {
 		s.show(l, s.crowdsOf(pool, nil), out)
 		return
 	}
-	l.read = &actors.ReadListed{Cell: s.id, Tick: s.tick, Online: s.tick == s.first, Pool: &pool}
+	l.read = &actors.ReadListed{Cell: s.id, Tick: s.tick, Online: s.missedAnnouncements(), Pool: &pool}
 	out.Call(l.read)
+}
+
+// missedAnnouncements reports whether users may have announced themselves for this tick before the cell
+// began, or to its previous node. Their nodes learn of a move at different times, so Collecting counts twice.
+func (s *State) missedAnnouncements() bool {
+	return s.life > s.rules.TickTime(s.tick)-2*s.rules.Collecting()
 }
 
 // onRead completes a list. After a failure, the next question reads again.

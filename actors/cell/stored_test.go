@@ -71,6 +71,29 @@ func TestC9_StoredPeopleAreConfirmedAtEachTick(t *testing.T) {
 	require.Empty(t, c.show(103, presence.FineSide))
 }
 
+// A cell can move while users announce themselves, so that some of them reach the old one.
+func TestC9_ACellThatBeginsAmongTheAnnouncementsReadsWhoWasOnline(t *testing.T) {
+	readsOnline := func(before presence.Millis, tick int64) (online bool) {
+		c, out := newStoredCell(t), new(actors.Outbox)
+		began := time.UnixMilli(int64(c.rules.TickTime(101) - before))
+		c.State = cell.New(c.rules, c.rules.Cells.At(c.at), began)
+		c.Step(began, actors.NewAppear(1, presence.FineSide, actors.Attendee{User: 2, At: c.at}), out)
+		c.Step(time.UnixMilli(int64(c.rules.TickTime(tick))), &actors.ShowCrowd{Asked: tick, Side: presence.FineSide}, out)
+		for _, effect := range out.Effects {
+			if read, ok := effect.Value.(*actors.ReadListed); ok {
+				return read.Online
+			}
+		}
+		require.Fail(t, "the cell has read nothing")
+		return false
+	}
+	collecting := newStoredCell(t).rules.Collecting()
+	require.True(t, readsOnline(collecting/2, 101))
+	require.True(t, readsOnline(collecting+1000, 101), "another node may learn of the move a second later")
+	require.False(t, readsOnline(collecting/2, 102), "it has had all announcements of this tick")
+	require.False(t, readsOnline(30_000, 101), "likewise")
+}
+
 func TestC10_PoolsReachNoOtherViewerAndNoFeed(t *testing.T) {
 	c := newStoredCell(t)
 	c.read.Value = &actors.Listed{}

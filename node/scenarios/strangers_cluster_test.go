@@ -2,9 +2,12 @@ package scenarios
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -89,4 +92,29 @@ func TestSoakOnly_Cluster_CellsMove(t *testing.T) {
 	v.quiesce()
 	v.drain(1)
 	v.expect(map[string]string{"a": "", "b": "", "c": "a b"}) // too few are left for a and b
+}
+
+// The others have announced themselves to the old cell, and a newcomer starts the new one before the tick.
+func TestCluster_ACellThatMovesJustBeforeATickListsEverybody(t *testing.T) {
+	onNodes(t, 3, func(t *testing.T, tw *town) {
+		p := newPlaza(tw)
+		rules := p.node.Strangers
+		owner := slices.IndexFunc(p.nodes(), func(n *Node) bool { return n.Others.Cells.Owner(uint64(rules.Cells.At(p.centre))) == 0 })
+		arrive := func(user string) {
+			p.choose(user, nil)
+			p.reports(p.as(user, (owner+1)%3).connect("default"), p.centre, 10)
+		}
+		for _, user := range []string{"a", "b", "viewer"} {
+			arrive(user)
+		}
+		p.tick()
+		p.lists("viewer", "a b")
+
+		now := presence.Millis(p.now.now().UnixMilli())
+		p.later(time.Duration(rules.NextTick(now)-now-rules.Collecting()/2) * time.Millisecond)
+		p.drain(owner)
+		arrive("newcomer")
+		p.tick()
+		require.ElementsMatch(t, []string{"a", "b", "newcomer"}, slices.Collect(maps.Keys(p.names("viewer"))))
+	})
 }
