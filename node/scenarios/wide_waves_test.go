@@ -47,6 +47,10 @@ func TestSoakOnly_Waves(t *testing.T) {
 // inPlacePeak is what docs/cluster.md asks a node to have room for, as a multiple of the mean.
 const inPlacePeak = 1.7
 
+// slowestMove is what docs/cluster.md promises. A request is repeated every 250 ms until the asker and the
+// new owner agree, and gossip takes up to 2 s to tell forty nodes of ten drains.
+const slowestMove = 3 * time.Second
+
 type waves struct {
 	*wideCluster
 	width    int
@@ -69,7 +73,7 @@ func (w *waves) deploy(how string, width int, replace func(old []int) (fullest f
 	w.t.Logf("RESULT waves of %d %s took %v; the fullest node had %.2f times the mean; the slowest request took %v",
 		width, how, took.Round(time.Second), peak, seen.slowest)
 	assert.Empty(w.t, seen.failures)
-	assert.LessOrEqual(w.t, seen.slowest, 2*time.Second, "the longest unavailability of a durable actor")
+	assert.LessOrEqual(w.t, seen.slowest, slowestMove, "the longest unavailability of a durable actor")
 	w.settle("waves " + how)
 	return peak, took
 }
