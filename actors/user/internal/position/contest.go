@@ -184,7 +184,7 @@ func (c contest) setsOut() bool {
 // mayBeCarried reports whether a single fix of the challenger is more likely a departure than a stray fix.
 func (c contest) mayBeCarried() bool {
 	d, l := c.challenger, c.leader
-	if d.Is(carried) || !l.Is(carried) {
+	if d.Is(carried) || !l.Is(carried) || c.distant {
 		return true
 	}
 	// The challenger has never moved, unlike the leader. After a day at one spot, it is no phone.

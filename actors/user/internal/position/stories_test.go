@@ -372,6 +372,32 @@ var stories = []story{
 		c.close(page)
 		c.still(phone)
 	}},
+	{"leader-strayed", "a page that has never moved closes after a distant stray fix", outcome{phone, school}, func(c *caller) {
+		c.drive(phone, 0, school)
+		c.open(page)
+		c.fix(page, school+100)
+		c.pass(5 * minute)
+		c.fix(page, school+2200)
+		c.close(page)
+		c.still(phone)
+	}},
+	{"leader-strayed", "the phone was leading when that page sent it", outcome{phone, school}, func(c *caller) {
+		c.restBesidePage()
+		c.fix(page, school+2200)
+		c.close(page)
+		c.still(phone)
+	}},
+	{"sets-out", "that fix is shown while the page is open", outcome{page, school + 2200}, func(c *caller) {
+		c.restBesidePage()
+		c.fix(page, school+2200)
+	}},
+	{"left-behind", "a second fix proves that she has left the phone", outcome{page, school + 2210}, func(c *caller) {
+		c.restBesidePage()
+		c.fix(page, school+2200)
+		c.fix(page, school+2210)
+		c.close(page)
+		c.still(phone)
+	}},
 	{"leader-absent", "the page corrects its stray fix, and closes", outcome{phone, school}, func(c *caller) {
 		c.drive(phone, 0, school)
 		c.strayAndReturn(school)
@@ -557,6 +583,22 @@ var sosStories = []story{
 		c.close(page)
 		c.fix(tablet, 900)
 	}},
+	{"leader-strayed", "the page that sent it ends with a distant stray fix, and then the SOS ends", outcome{phone, school}, func(c *caller) {
+		c.restBesidePage()
+		c.sos(page)
+		c.fix(page, school+2200)
+		c.close(page)
+		c.fix(phone, school)
+		c.SOS = false
+		c.still(phone)
+	}},
+	{"chosen-leader", "that fix stays until then, since it may be right", outcome{page, school + 2200}, func(c *caller) {
+		c.restBesidePage()
+		c.sos(page)
+		c.fix(page, school+2200)
+		c.close(page)
+		c.fix(phone, school)
+	}},
 	{"travels-ahead", "her phone moves, away from the sender", outcome{phone, -900}, func(c *caller) {
 		c.fix(phone, 0)
 		c.open(page)
@@ -577,6 +619,15 @@ func (c *caller) strayAndReturn(north float64) {
 	c.still(phone)
 	c.fix(page, north+10)
 	c.close(page)
+}
+
+// restBesidePage leaves the phone leading at school, beside an open page that has never moved.
+func (c *caller) restBesidePage() {
+	c.drive(phone, 0, school)
+	c.open(page)
+	c.fix(page, school+100)
+	c.fix(phone, school)
+	c.pass(5 * minute)
 }
 
 // driveOnWithRoughFix lets the phone end a journey with a rough fix. A page that has come along then sends a good one.
