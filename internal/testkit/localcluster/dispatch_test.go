@@ -3,6 +3,7 @@
 package localcluster
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"os"
@@ -34,7 +35,9 @@ type dispatcher struct {
 // TestFault_Dispatch runs each scenario during a shift of its own, on the same three nodes.
 func TestFault_Dispatch(t *testing.T) {
 	opt := namespaces(t, 3)
-	opt.Binary, opt.Cluster, opt.Env = buildDispatch(t), noRebalancing, []string{"DISPATCH_LISTEN=:" + dispatchPort}
+	program, err := buildDispatch(t.Context(), t.TempDir())
+	require.NoError(t, err)
+	opt.Binary, opt.Cluster, opt.Env = program, noRebalancing, []string{"DISPATCH_LISTEN=:" + dispatchPort}
 	d := &dispatcher{Cluster: start(t, opt), program: opt.Binary}
 	d.sql(t, recordCommits)
 	for _, scenario := range []struct {
@@ -63,17 +66,29 @@ func TestFault_Dispatch(t *testing.T) {
 	}
 }
 
-func buildDispatch(t *testing.T) (program string) {
-	dir := t.TempDir()
+// buildDispatch builds the example in dir.
+func buildDispatch(ctx context.Context, dir string) (program string, err error) {
 	program = filepath.Join(dir, "dispatch")
 	// In a workspace, the example shares the compiled packages of this module.
 	for _, args := range [][]string{{"work", "init", ".", "../.."}, {"build", "-buildvcs=false", "-o", program, "."}} {
-		cmd := exec.CommandContext(t.Context(), "go", args...)
+		cmd := exec.CommandContext(ctx, "go", args...)
 		cmd.Dir, cmd.Env = "../../../examples/dispatch", append(os.Environ(), "GOWORK="+filepath.Join(dir, "go.work"))
-		out, err := cmd.CombinedOutput()
-		require.NoError(t, err, "%s", out)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return "", fmt.Errorf("building examples/dispatch: %w\n%s", err, out)
+		}
 	}
-	return program
+	return program, nil
+}
+
+// downloadDispatch fills the module cache for buildDispatch. Its workspace needs modules that this one does not.
+func downloadDispatch(ctx context.Context) error {
+	dir, err := os.MkdirTemp("", "kith-dispatch-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	_, err = buildDispatch(ctx, dir)
+	return err
 }
 
 // without keeps the clients away from a node during a fault, as a load balancer would.

@@ -46,6 +46,9 @@ func isolate() error {
 			fmt.Fprintln(os.Stderr, "faults:", err) // only the upgrade fails for it
 		}
 	}
+	if err := downloadDispatch(context.Background()); err != nil {
+		fmt.Fprintln(os.Stderr, "faults:", err) // only Dispatch fails for it
+	}
 	const setup = `ip link set lo up && mkdir -p /run/netns && mount -t tmpfs netns /run/netns && exec "$0" "$@"`
 	cmd := exec.Command("unshare", append([]string{"--net", "--mount", "sh", "-c", setup}, os.Args...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), isolated+"=1"), os.Stdout, os.Stderr
