@@ -143,3 +143,46 @@ func TestTrackers_ACrashRestoresNoStalePhoneAndShowsNoHiddenOne(t *testing.T) {
 		require.Equal(t, anyNode, tw.homeOf(stale))
 	})
 }
+
+// The page takes the user to another node before the phone is restored, and Redis cannot tell of the phone.
+func TestTrackers_OutlastAPageThatReconnectedWithoutRedis(t *testing.T) {
+	stop, flush := func(tw *town) { tw.cluster.StopRedis() }, func(tw *town) { tw.cluster.FlushRedis() }
+	shown := map[string]float64{"ann": 100}
+	for name, c := range map[string]struct {
+		fault         func(*town)
+		before, after string // her share at the phone's report, and once the page is open
+		want          map[string]float64
+	}{
+		"Redis is down":           {stop, "exact", "exact", shown},
+		"Redis has lost its data": {flush, "exact", "exact", shown},
+		"she is hiding":           {stop, "none", "none", nil},
+		"she hides on the page":   {flush, "exact", "none", nil},
+		"she ends a hide there":   {flush, "none", "exact", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onNodes(t, 3, func(t *testing.T, tw *town) {
+				share := func(slot int, mode string) {
+					tw.as("ann", slot).ok(http.MethodPost, "/v1/me/choices", msg{"choice": msg{"type": "share", "mode": mode}})
+				}
+				tw.start().befriend("ann", "bob")
+				share(2, c.before)
+				tw.as("ann", 2).at(0)
+				tw.wait(2 * time.Second) // until the phone is stored
+				c.fault(tw)
+				tw.kill(2)
+				page := tw.as("ann", 0).connect("page")
+				share(0, c.after)
+				tw.cluster.Heal()
+				tw.wait(time.Minute)
+				page.hangUp()
+				tw.wait(2 * time.Minute)
+
+				require.NotEqual(t, anyNode, tw.homeOf("ann"), "her phone's last report still holds")
+				bob := tw.as("bob", 1)
+				bob.at(100)
+				tw.wait(5 * time.Second)
+				bob.sees(c.want)
+			})
+		})
+	}
+}

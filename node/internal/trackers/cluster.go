@@ -26,7 +26,8 @@ type Cluster struct {
 	Views  *views.Views
 	Router func() *routing.Router
 
-	moves *backlog.Writer[trackerhome.Move] // each user's last move
+	moves   *backlog.Writer[trackerhome.Move] // each user's last move
+	recalls chan presence.UserID              // users of this node whose trackers are to be replayed
 }
 
 // Join makes t restore only this node's share. It must precede the first use of t.
@@ -42,6 +43,11 @@ func (t *Trackers) Join(c Cluster) {
 		},
 	})
 	c.moves.Dropped = t.Queue.Dropped
+	c.recalls = make(chan presence.UserID, maxRecalls)
+	recallCall.Handle(c.Others.Peers, func(_ context.Context, q recallRequest) (struct{}, error) {
+		c.queueRecalls(q.Users)
+		return struct{}{}, nil
+	})
 	t.homes = c
 }
 

@@ -24,6 +24,7 @@ var errHomeMayRun = errors.New("an unreachable node may still serve the user")
 // has another, so a sweep that is interrupted or uses an old view leaves its work to the next.
 func (c Cluster) watch(ctx context.Context, t *Trackers) {
 	defer task.Start(ctx, c.moves.Job(t.log))()
+	defer task.Start(ctx, func(ctx context.Context) { c.runRecalls(ctx, t) })()
 	var seen *cluster.View
 	var s schedule
 	for task.Tick(ctx, membership.Poll) {
@@ -114,6 +115,7 @@ func (c Cluster) restore(ctx context.Context, t *Trackers, all []store.Tracker) 
 	if err != nil {
 		return nil, err
 	}
+	defer c.requestRecalls(ctx, maps.Clone(homes)) // the users without a home come first
 	homeless := slices.DeleteFunc(all, func(tracker store.Tracker) bool {
 		_, served := homes[tracker.User]
 		return served
