@@ -215,6 +215,17 @@ func continuesJourney(d, leader device, s *step) bool {
 	return gap <= max(stride, travelled)+oneSpot
 }
 
+// leaderLocated returns when the leader last showed that it was not with the challenger.
+func (c contest) leaderLocated() presence.Millis {
+	l := c.leader
+	// A rough fix that agrees with both spots does not tell at which of them the leader is.
+	leftSpotUnchanged := l.known() && l.where().at != l.fix.At
+	if leftSpotUnchanged && rough(&l.fix) && together(spotOf(&l.fix), c.challenger.where()) {
+		return l.where().until
+	}
+	return l.vouched
+}
+
 // leaderLags reports whether the leader may have missed the move that the challenger reports.
 func (c contest) leaderLags() bool {
 	l := c.leader

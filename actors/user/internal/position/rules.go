@@ -151,7 +151,7 @@ var rules = []rule{
 	}},
 	// Two devices on one journey report at different times, and the later fix is further along.
 	{"travels-ahead", elsewhere, challengerLeads, func(c contest) bool {
-		ahead := c.continuesJourney() || c.challenger.arrival() > c.leader.vouched
+		ahead := c.continuesJourney() || c.challenger.arrival() > c.leaderLocated()
 		return c.travelsWithUser() && ahead && c.leaderLags()
 	}},
 	// Two moving devices would otherwise alternate.

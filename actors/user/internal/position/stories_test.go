@@ -295,6 +295,21 @@ var stories = []story{
 		c.pass(minute)
 		c.fix(tablet, 1200, driving)
 	}},
+	{"travels-ahead", "the page has arrived, and the app ends the journey with a coarse fix", outcome{page, 1500}, func(c *caller) {
+		c.driveOnWithPage()
+		c.fix(phone, 3000, coarse)
+		c.fix(page, 1500)
+	}},
+	{"travels-ahead", "the app ends it with a rough fix", outcome{page, 1500}, func(c *caller) {
+		c.driveOnWithPage()
+		c.fix(phone, 1200, rough)
+		c.fix(page, 1500)
+	}},
+	{"leader-moving", "that fix does not agree with the page", outcome{phone, 0}, func(c *caller) {
+		c.driveOnWithPage()
+		c.fix(phone, 0, rough)
+		c.fix(page, 1500)
+	}},
 	{"leader-moving", "somebody else drives off with the tablet", outcome{phone, 200}, func(c *caller) {
 		c.fix(phone, 0)
 		c.fix(tablet, -3000)
@@ -628,6 +643,17 @@ func (c *caller) restBesidePage() {
 	c.fix(page, school+100)
 	c.fix(phone, school)
 	c.pass(5 * minute)
+}
+
+// driveOnWithPage lets the phone lead a journey, on which an open page has the last fix.
+func (c *caller) driveOnWithPage() {
+	c.open(page)
+	c.fix(page, 0)
+	c.fix(phone, 0)
+	c.fix(phone, 300, driving)
+	c.fix(page, 600, driving)
+	c.fix(phone, 900, driving)
+	c.fix(page, 1500, driving)
 }
 
 // driveOnWithRoughFix lets the phone end a journey with a rough fix. A page that has come along then sends a good one.
