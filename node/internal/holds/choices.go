@@ -11,7 +11,6 @@ import (
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
-	"github.com/kith-nearby/kith/node/internal/alerts"
 	"github.com/kith-nearby/kith/node/internal/links"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
@@ -170,26 +169,4 @@ func (t *Table) Links(s links.Service) Links { return Links{s, t} }
 func (l Links) End(ctx context.Context, user presence.UserID, id string) error {
 	c := l.table.begin(ctx, user, "link "+id)
 	return c.end(ctx, true, l.Service.End(ctx, user, id))
-}
-
-// SOS is the port for SOS calls. An SOS ends a hold, and begins at the position that was withheld.
-type SOS struct {
-	alerts.Service
-	table *Table
-}
-
-// SOS wraps s.
-func (t *Table) SOS(s alerts.Service) SOS { return SOS{s, t} }
-
-// PressSOS implements ports.SOSCalls.
-func (s SOS) PressSOS(ctx context.Context, user presence.UserID, device presence.DeviceID, fixes ...presence.Fix) (friends, reachable int, err error) {
-	if len(fixes) == 0 {
-		s.table.Gather(ctx, user)
-		fixes = s.table.current(user, device)
-	}
-	if friends, reachable, err = s.Service.PressSOS(ctx, user, device, fixes...); err == nil {
-		s.table.publish(ctx, outcome{User: user, Made: s.table.now(), All: true})
-	}
-	s.table.observe(user, true, err)
-	return friends, reachable, err
 }
