@@ -47,6 +47,7 @@ func testPeople(t *testing.T, s *fixture) {
 		require.Equal(t, []store.Person{{
 			Friendship: s.friend(t, me.ID, p.Friends[0].Friend),
 			All:        presence.Share{Mode: presence.None},
+			Since:      now - 1,
 		}}, p.Friends)
 		require.Equal(t, presence.Share{Mode: presence.Area, Until: now + 5, Then: presence.None}, p.Friends[0].Theirs)
 		require.Equal(t, after, p.Friends[0].Public)

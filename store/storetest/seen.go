@@ -16,7 +16,9 @@ import (
 func testSeen(t *testing.T, s *fixture) {
 	ctx := context.Background()
 	ann, bob, eve := s.user(t), s.user(t), s.user(t)
-	report := func(at presence.Millis) { require.NoError(t, s.Seen(ctx, []store.Sighting{{User: ann.ID, At: at}})) }
+	report := func(at presence.Millis) {
+		require.NoError(t, s.Seen(ctx, []store.Sighting{{User: ann.ID, At: now + at}}))
+	}
 	share := func(friend presence.UserID, mode presence.Mode) {
 		var err error
 		if friend == 0 {
@@ -30,8 +32,15 @@ func testSeen(t *testing.T, s *fixture) {
 		t.Helper()
 		p, err := s.People(ctx, viewer.ID, "", 1)
 		require.NoError(t, err)
+		if at != 0 {
+			at += now
+		}
 		require.Equal(t, at, p.Friends[0].Seen, why)
 	}
+	s.do(t, store.Befriend, ann.ID, bob.ID)
+	report(-10)
+	sees(bob, 0, "the report is from before the friendship, and was written after it")
+	s.do(t, store.Remove, ann.ID, bob.ID)
 	report(10)
 	s.do(t, store.Befriend, ann.ID, bob.ID)
 	s.do(t, store.Befriend, ann.ID, eve.ID)
@@ -101,7 +110,7 @@ func testSeenModel(t *testing.T, s *fixture) {
 	for _, v := range viewers {
 		s.do(t, store.Befriend, ann.ID, v.ID)
 	}
-	for at := range presence.Millis(150) {
+	for at := now; at < now+150; at++ {
 		var err error
 		switch i, mode := random.IntN(len(viewers)), presence.Mode(2*random.IntN(2)); random.IntN(7) {
 		case 0, 1:

@@ -84,14 +84,14 @@ func (l *loggedTx) putShare(id presence.UserID, f *presence.Friendship, is newSh
 	if is.interrupted {
 		l.later("UPDATE friendship SET exact_rev = ? WHERE user = ? AND friend = ?", int64(f.Rev), int64(id), int64(f.Friend))
 	}
-	l.putFriendship(id, f)
+	l.putFriendship(id, f, 0)
 	logChange(l, store.Change{Share: &store.ShareChange{User: id, Friend: store.UserRef{ID: f.Friend, Public: f.Public}, Share: f.Mine, Rev: f.Rev}})
 }
 
-// putFriendship creates or updates both directions of a friendship of id.
-func (l *loggedTx) putFriendship(id presence.UserID, f *presence.Friendship) {
+// putFriendship creates or updates both directions of a friendship of id. began is when a new one begins.
+func (l *loggedTx) putFriendship(id presence.UserID, f *presence.Friendship, began presence.Millis) {
 	put := func(user, friend presence.UserID, mine, theirs presence.Share) {
-		l.friendships.add(int64(user), int64(friend), int(mine.Mode), int64(mine.Until), int(mine.Then), int(theirs.Mode), int64(theirs.Until), int(theirs.Then), f.Rev)
+		l.friendships.add(int64(user), int64(friend), int(mine.Mode), int64(mine.Until), int(mine.Then), int(theirs.Mode), int64(theirs.Until), int(theirs.Then), f.Rev, int64(began))
 	}
 	put(id, f.Friend, f.Mine, f.Theirs)
 	put(f.Friend, id, f.Theirs, f.Mine)
@@ -110,9 +110,9 @@ func (l *loggedTx) keep(user, friend presence.UserID, s presence.Share) {
 func (l *loggedTx) queueRows() {
 	const shares = "mode = excluded.mode, until = excluded.until, then_mode = excluded.then_mode"
 	if l.friendships != nil {
-		l.later(l.db.withBatch("a", "b", "m", "u", "t", "their_m", "their_u", "their_t", "r")+`
+		l.later(l.db.withBatch("a", "b", "m", "u", "t", "their_m", "their_u", "their_t", "r", "at")+`
 			INSERT INTO friendship (user, friend, mode, until, then_mode, their_mode, their_until, their_then, rev, since)
-			SELECT batch.*, (SELECT seen FROM user WHERE id = a) FROM batch WHERE true ON CONFLICT (user, friend) DO UPDATE SET `+shares+`,
+			SELECT a, b, m, u, t, their_m, their_u, their_t, r, `+sinceFriendship("at")+` FROM batch WHERE true ON CONFLICT (user, friend) DO UPDATE SET `+shares+`,
 				their_mode = excluded.their_mode, their_until = excluded.their_until, their_then = excluded.their_then, rev = excluded.rev,
 				began = coalesce(friendship.began, friendship.rev),
 				area_rev = CASE WHEN friendship.mode = 1 THEN excluded.rev ELSE friendship.area_rev END,

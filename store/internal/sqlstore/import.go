@@ -279,8 +279,8 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx, now presence.Mil
 		return err
 	}
 	_, err = tx.ExecContext(ctx, im.db.withBatch("a", "b", "n")+`INSERT INTO friendship (user, friend, rev, since)
-		SELECT a, b, ?2 - n, (SELECT seen FROM user WHERE id = a)
-		FROM (SELECT a, b, n FROM batch UNION ALL SELECT b, a, n FROM batch) sides ORDER BY a, b`, unrelated.json(), int64(im.rev))
+		SELECT a, b, ?2 - n, `+sinceFriendship("?3")+`
+		FROM (SELECT a, b, n FROM batch UNION ALL SELECT b, a, n FROM batch) sides ORDER BY a, b`, unrelated.json(), int64(im.rev), int64(now))
 	return err
 }
 

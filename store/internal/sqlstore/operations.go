@@ -361,7 +361,7 @@ func (p *pair) befriend(asked way, op store.Op) (store.Outcome, error) {
 		A:      presence.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: mine, Theirs: theirs, Rev: rev},
 		B:      presence.Friendship{Friend: p.a.ID, Public: p.a.Public, Mine: theirs, Theirs: mine, Rev: rev},
 	}
-	p.tx.putFriendship(p.a.ID, &out.A)
+	p.tx.putFriendship(p.a.ID, &out.A, p.now)
 	return out, nil
 }
 

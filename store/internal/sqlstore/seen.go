@@ -41,6 +41,12 @@ func (f *friend) lastSeen(shared presence.Millis) presence.Millis {
 	return f.seen
 }
 
+// sinceFriendship is the column since of a friendship of user a that begins at a time. The stored
+// report alone would not do, because the user's actor may know of a later one from before that time.
+func sinceFriendship(began string) string {
+	return "(SELECT " + greatest("seen", "CAST("+began+" AS bigint) - 1") + " FROM user WHERE id = a)"
+}
+
 // turn updates the row of friendship in which id begins or ceases to hide from a friend.
 // seen keeps the last report before hiding, and since the last one before it ended.
 func turn(tx *loggedTx, id, friend presence.UserID, was, is presence.Mode) {
