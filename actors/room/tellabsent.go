@@ -26,7 +26,7 @@ func (l *listener) listen(m *actors.Enter) (more bool) {
 }
 
 func samePlace(a, b *presence.Position) bool {
-	return a == b || a != nil && b != nil && a.At == b.At && a.TS == b.TS && a.Precision == b.Precision
+	return a == b || a != nil && b != nil && a.At == b.At && a.TS == b.TS && a.Precision == b.Precision && a.Coarse() == b.Coarse()
 }
 
 // withdraws reports whether a viewer of was may now see nothing, or only an area.

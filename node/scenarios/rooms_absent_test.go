@@ -116,6 +116,24 @@ func TestOlderFixDoesNotReplaceTheKeptPosition(t *testing.T) {
 	})
 }
 
+// The new area has the cell and the rounded time of the kept one.
+func TestACoarseAreaReplacesTheKeptOne(t *testing.T) {
+	onOneNode(t, func(t *testing.T, n *town) {
+		n.start(shortGrace)
+		bob := walk(n)
+		n.choose("alice", msg{"type": "share", "mode": "area"})
+		bob.follow("alice", func(e msg) bool { return e["precision"] == "area" })
+		alice := n.user("alice")
+		alice.look("r")
+		n.wait(time.Second)
+		bob.roomEvents()
+		alice.send(msg{"type": "fix", "seq": 3, "lat": 52.5001, "lng": 13.4, "acc": 1900})
+		n.wait(time.Second)
+		require.Contains(t, bob.roomEvents(), "positions")
+		require.Equal(t, 2000.0, peers(bob.look("r"))["alice"]["acc"])
+	})
+}
+
 func TestKeptPositionStaysUntilAPeerHasANewerOne(t *testing.T) {
 	t.Parallel()
 	hides := func(m msg) func(*town, *rawClient, *rawClient) {
