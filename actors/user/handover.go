@@ -139,7 +139,7 @@ func (t *turn) awaitAnswers() {
 // and reports whether it has. They may have lost their node too, and users of other nodes still see them.
 func (t *turn) awaitRecovery() bool {
 	x := t.extra
-	if !t.resuming() || len(x.unanswered) == 0 {
+	if !t.resuming() || !slices.ContainsFunc(x.unanswered, t.mayBeShown) {
 		return false
 	}
 	// For a user with a socket, the checkpoint ends one grace period after the loss of the home.
@@ -152,6 +152,13 @@ func (t *turn) awaitRecovery() bool {
 	x.settleBy = limit
 	t.wakeBy(limit)
 	return true
+}
+
+// mayBeShown reports whether the view that clients show during the resumption may contain the greeted friend.
+func (t *turn) mayBeShown(g greeting) bool {
+	c := t.extra.resumed
+	lostInCrash := c.Restored || len(c.Devices) == 0 // such a checkpoint has no view
+	return lostInCrash || contains(c.Near, g.id)
 }
 
 func (t *turn) onOffer(m *actors.Offer) {

@@ -179,6 +179,36 @@ func TestResume_ASlowReadCausesNoIncompleteView(t *testing.T) {
 	}
 }
 
+// Bob is listed as online and does not answer, as when his node has just died.
+func TestResume_TheFirstViewWaitsForTheRecoveryOfAFriendWhomItMayShow(t *testing.T) {
+	const began = presence.Millis(1_800_000_000_000)
+	devices := []actors.DeviceCheckpoint{{}}
+	for name, c := range map[string]struct {
+		from  actors.Checkpoint
+		waits bool
+	}{
+		"after a crash":              {actors.Checkpoint{}, true},
+		"after a crash and a move":   {actors.Checkpoint{Devices: devices, Restored: true}, true},
+		"after a move with bob near": {actors.Checkpoint{Devices: devices, Near: []presence.UserID{2}}, true},
+		"after a move":               {actors.Checkpoint{Devices: devices, Near: []presence.UserID{3}}, false},
+	} {
+		cfg := Default()
+		cfg.Cached, cfg.Routed = true, true
+		s := New(&cfg, 1, 1)
+		step := func(after presence.Millis, m actors.Message) {
+			s.Step(time.UnixMilli(int64(began+after)), m, new(actors.Outbox))
+		}
+		c.from.Fixes, c.from.Heard, c.from.Until = []presence.Fix{{TS: began}}, began, began+millis(cfg.Grace)
+		step(0, &actors.Claimed{User: "alice", Session: 42, Resume: &c.from})
+		step(0, &actors.Attach{Conn: 1, Device: "phone"})
+		step(0, &actors.FriendsLoaded{Self: "alice", Friends: []presence.Friendship{{Friend: 2, Public: "bob"}}})
+		step(0, &actors.Located{Online: []presence.UserID{2}})
+		require.True(t, s.resuming(), name)
+		step(resumeRead, &actors.Tick{})
+		require.Equal(t, c.waits, s.resuming(), name)
+	}
+}
+
 // resumedAlice returns a session that continues after a crash and has read its one friendship.
 // step advances the time, and returns the effects of a message.
 func resumedAlice() (s *State, step func(time.Duration, actors.Message) []actors.Effect) {
