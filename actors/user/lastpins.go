@@ -84,7 +84,7 @@ func (v *farView) setLastPin(s presence.Sighting) {
 		l = new(lastPin)
 		v.last.byFriend[s.Friend] = l
 	}
-	if was, is := l.Position, s.Position; was != nil && was.At == is.At && was.TS == is.TS && was.Precision == is.Precision {
+	if was, is := l.Position, s.Position; was != nil && was.At == is.At && was.TS == is.TS && was.Precision == is.Precision && was.Coarse() == is.Coarse() {
 		if l.Sighting = s; was.State == is.State {
 			l.Position = was
 		}
