@@ -171,7 +171,8 @@ func (t *turn) savesEarly(mode presence.Mode, p *presence.Position) bool {
 func (t *turn) saveLastKnown() {
 	if k := t.last; k != nil && k.saveAt != 0 {
 		t.storeShared(0)
-		k.urgent = false
+		// The first position after a restriction is saved at once. Otherwise that would depend on its distance from a withheld one.
+		k.urgent = t.marked(limited)
 	}
 }
 
