@@ -26,6 +26,7 @@ type caller struct {
 	position.Context
 	set     position.Set
 	late    bool
+	saved   bool // a change has asked for the record to be saved
 	history map[presence.DeviceID][]presence.Fix
 }
 
@@ -37,6 +38,7 @@ func newCaller() *caller {
 }
 
 func (c *caller) apply(change position.Change) {
+	c.saved = c.saved || change.Save
 	if change.Discard {
 		c.Position, c.Precise = nil, geo.Point{}
 	}
