@@ -94,6 +94,9 @@ func (j Job) Run(ctx context.Context, log *slog.Logger, do Func) {
 // await returns false if ctx ends before the next run.
 func (j Job) await(ctx context.Context, wait time.Duration, woken <-chan struct{}) bool {
 	sleep := func(d time.Duration, changed <-chan struct{}) (uninterrupted bool) {
+		if d <= 0 { // an expired timer can crash the race detector; see task.Pause
+			return ctx.Err() == nil
+		}
 		select {
 		case <-time.After(d):
 			return true
