@@ -124,6 +124,13 @@ func (d device) mayHaveStrayedFrom(at spot) bool {
 	return d.leaving != 0 && together(at, d.anchorSpot())
 }
 
+// leaptFar reports whether the unproven move of d is a good fix, far from its anchor and faster than leapSpeed.
+func (d device) leaptFar() bool {
+	here := d.where()
+	limit := max(BeyondStray, leapSpeed*Seconds(d.last-d.leaving))
+	return here.accuracy <= roughAccuracy && farther(d.anchor.at, here.at, limit)
+}
+
 // arrival returns the time of the fix that has proven the last move of d, or 0.
 func (d device) arrival() presence.Millis {
 	if d.Is(hasMoved) {

@@ -185,13 +185,18 @@ var rules = []rule{
 	}},
 	// The leader took over while the user's usual device was silent, and is now gone itself.
 	{"usual-device-returns", elsewhere, challengerLeads, func(c contest) bool {
-		returns := c.woke && c.challenger.Is(guiding)
-		return returns && c.absent(c.leader) && c.leader.departure() == 0
+		d, l := c.challenger, c.leader
+		returns := c.woke && l.departure() == 0
+		// An unconfirmed move of the leader counts only against a device that it is known to have left.
+		returnsAtNewSpot := min(d.since, d.anchor.ts) > l.vouched && l.departed == 0
+		return d.Is(guiding) && c.absent(l) && (returns || returnsAtNewSpot)
 	}},
-	// The leader's last fix may be a stray one that it will never correct, and a carried device is still at its previous spot.
+	// The leader's last fix may be a stray one that it will never correct, and the challenger is still at its previous spot.
 	{"leader-strayed", elsewhere, challengerLeads, func(c contest) bool {
 		strayed := c.leader.mayHaveStrayedFrom(c.challenger.where())
-		return strayed && c.absent(c.leader) && c.challenger.Is(carried)
+		// The user may have left a device that has never moved, but not that fast.
+		notLeftThere := c.challenger.Is(carried) || c.leader.leaptFar()
+		return strayed && c.absent(c.leader) && notLeftThere
 	}},
 }
 

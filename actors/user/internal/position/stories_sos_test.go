@@ -162,6 +162,49 @@ var sosStories = []story{
 		c.close(page)
 		c.fix(phone, school)
 	}},
+	{"usual-device-returns", "a borrowed phone ends with a stray fix, and hers is switched on after the SOS", outcome{phone, school}, func(c *caller) {
+		c.strayOnBorrowedPhone()
+		c.SOS = false
+		c.pass(hour)
+		c.fix(phone, school)
+	}},
+	{"usual-device-returns", "hers is switched on somewhere else", outcome{phone, -school}, func(c *caller) {
+		c.strayOnBorrowedPhone()
+		c.SOS = false
+		c.pass(hour)
+		c.fix(phone, -school)
+	}},
+	{"usual-device-returns", "hers is switched on before the SOS ends", outcome{phone, school}, func(c *caller) {
+		c.strayOnBorrowedPhone()
+		c.fix(phone, school)
+		c.SOS = false
+		c.still(phone)
+	}},
+	{"leader-strayed", "hers has never moved, and was switched off beside the borrowed one", outcome{phone, school}, func(c *caller) {
+		c.fix(phone, school)
+		c.open(page)
+		c.sos(page)
+		c.fix(page, school)
+		c.pass(step)
+		c.fix(page, school+2200)
+		c.close(page)
+		c.SOS = false
+		c.pass(hour)
+		c.fix(phone, school)
+	}},
+	{"sets-out", "she locks the screen, and walks back past her app's last proven spot", outcome{phone, 520}, func(c *caller) {
+		c.fix(phone, 0)
+		c.pass(5 * minute)
+		c.fix(phone, 500, driving)
+		c.pass(15 * minute)
+		c.fix(phone, 900)
+		c.open(page)
+		c.sos(page)
+		c.fix(page, 900)
+		c.close(page)
+		c.pass(5 * minute)
+		c.fix(phone, 520, driving)
+	}},
 	{"travels-ahead", "her phone moves, away from the sender", outcome{phone, -900}, func(c *caller) {
 		c.fix(phone, 0)
 		c.open(page)
@@ -181,6 +224,20 @@ func (c *caller) strayAndReturn(north float64) {
 	c.fix(page, north+3000)
 	c.still(phone)
 	c.fix(page, north+10)
+	c.close(page)
+}
+
+// strayOnBorrowedPhone has her send an SOS from a page at school, while her phone is off and its last spot
+// is not known. The page ends with a distant stray fix.
+func (c *caller) strayOnBorrowedPhone() {
+	c.fix(phone, 0)
+	c.pass(hour)
+	c.restartWithoutHistory()
+	c.open(page)
+	c.sos(page)
+	c.fix(page, school)
+	c.pass(step)
+	c.fix(page, school+2200)
 	c.close(page)
 }
 
