@@ -54,10 +54,13 @@ func (c contest) scope() scope {
 
 // roughlyAtLeader reports whether the challenger travels with the user, and its rough fix agrees with the leader.
 // Such a fix does not change the challenger's spot, which may be far back on a journey of both devices.
-func (c contest) roughlyAtLeader() bool {
-	d := c.challenger
+func (c contest) roughlyAtLeader() bool { return roughlyAt(c.challenger, c.leader) }
+
+func roughlyAt(d, leader device) bool {
 	hasRoughFix := d.known() && rough(&d.fix)
-	return hasRoughFix && c.travelsWithUser() && together(spotOf(&d.fix), c.leader.where())
+	// Rough fixes prove no move, so a device may still be on its first journey.
+	travels := (d.Is(carried) || d.leaving != 0) && !d.Is(behind)
+	return hasRoughFix && travels && together(spotOf(&d.fix), leader.where())
 }
 
 // replacesRoughly reports whether the user would soon be offline without the challenger's rough fix.

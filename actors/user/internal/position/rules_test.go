@@ -165,6 +165,28 @@ func TestP2_ATabletAtHomeDoesNotKeepHerLiveDownTheStreet(t *testing.T) {
 	require.Equal(t, heard, c.Heard)
 }
 
+// The app's next report is a quarter of an hour away, and the page's fix would go stale before it.
+func TestP2_DuringAnSOSARoughFixKeepsTheBetterOneLive(t *testing.T) {
+	for name, test := range map[string]struct {
+		north float64
+		live  bool
+	}{"if they agree": {1000, true}, "not otherwise": {-200, false}} {
+		c := newCaller()
+		c.fix(page, -school)
+		c.drive(phone, -school, 0)
+		c.fix(phone, test.north, rough)
+		c.open(page)
+		c.sos(page)
+		c.fix(page, 1400)
+		c.close(page)
+		heard := c.Heard
+		c.pass(8 * minute)
+		c.still(phone)
+		require.Equal(t, page, c.set.Leader().ID, name)
+		require.Equal(t, test.live, c.Heard > heard, name)
+	}
+}
+
 func TestARoughFixWithASpeedIsDeferredOnlyBriefly(t *testing.T) {
 	c := newCaller()
 	c.fix(phone, 0)

@@ -158,6 +158,17 @@ var stories = []story{
 		c.pass(hour)
 		c.still(phone)
 	}},
+	{"leader-absent", "that app has sent only one good fix on its first journey", outcome{phone, school}, func(c *caller) {
+		c.fix(phone, 0)
+		c.pass(15 * minute)
+		c.fix(phone, 500)
+		c.pass(5 * minute)
+		c.fix(phone, 2500, coarse)
+		c.choosePage(2700)
+		c.drive(page, 2700, school)
+		c.close(page)
+		c.still(phone)
+	}},
 	{"leader-absent", "the app repeats that fix soon after the page has closed", outcome{phone, 1000}, func(c *caller) {
 		c.driveOnWithRoughFix()
 		c.close(page)
