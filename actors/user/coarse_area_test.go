@@ -52,3 +52,28 @@ func TestU26_TheFirstPreciseAreaDoesNotRevealTheStoredCell(t *testing.T) {
 	}
 	require.Equal(t, changesSeen(3000), changesSeen(0))
 }
+
+// A session gets its first backlog before it has read the shares.
+func TestU26_TheFirstAreaDoesNotRevealADistanceWithinCells(t *testing.T) {
+	shown := func(inwards float64) geo.Point {
+		tw := newFarTown(t)
+		first := presence.AreaGrid.Snap(geo.Offset(tw.home, 100_000, 0))
+		second := presence.AreaGrid.Snap(geo.Offset(first, 3000, 0))
+		good, coarse := geo.Offset(first, inwards, 0), geo.Offset(second, -inwards, 0)
+		require.Equal(t, first, presence.AreaGrid.Snap(good))
+		require.Equal(t, second, presence.AreaGrid.Snap(coarse))
+
+		tw.share("bob", "ann", presence.Area, 0)
+		tw.restart("bob")
+		now := presence.Millis(tw.world.Now.UnixMilli())
+		// The good fix defers the coarse one within twice this accuracy.
+		metres := float32(geo.Distance(first, second) / 2)
+		tw.batch("bob",
+			presence.Fix{At: good, Seq: 10, TS: now - 10_000, Accuracy: 10},
+			presence.Fix{At: coarse, Seq: 11, TS: now, Accuracy: metres})
+		tw.look(true)
+		tw.wait(time.Second)
+		return tw.screen.view["bob"].Position.At
+	}
+	require.Equal(t, shown(200), shown(-200))
+}
