@@ -225,6 +225,18 @@ func continuesJourney(d, leader device, s *step) bool {
 	return gap <= max(stride, travelled)+oneSpot
 }
 
+// returnsAtNewSpot reports whether the challenger ends a silence at a new spot, after the last report
+// of an absent leader. A phone that was switched off may have been with the leader all the time.
+func (c contest) returnsAtNewSpot() bool {
+	d := c.challenger
+	movedInSilence := c.woke && c.away && d.last > c.leader.vouched
+	// A device that has never moved may be a laptop at home with a stray fix. That is accepted only in
+	// place of a device that the user has chosen and then closed, and not during an SOS.
+	replacesChoice := c.leader.Is(chosen) && !c.SOS
+	mayBeWithUser := !d.Is(behind) && (d.Is(carried) || replacesChoice)
+	return movedInSilence && mayBeWithUser && c.absent(c.leader)
+}
+
 // leaderLocated returns when the leader last showed that it was not with the challenger.
 func (c contest) leaderLocated() presence.Millis {
 	l := c.leader
@@ -263,7 +275,7 @@ func (c contest) stayedBehind() bool {
 		return false
 	}
 	// The challenger may have come along since this report, or be doing so now.
-	if d.vouched < l.taken() || c.continuesJourney() || c.roughlyAtLeader() {
+	if d.vouched < l.taken() || c.continuesJourney() || c.roughlyAtLeader() || c.returnsAtNewSpot() {
 		return false
 	}
 	// The leader may be the one that is wrong.

@@ -180,6 +180,49 @@ var sosStories = []story{
 		c.SOS = false
 		c.still(phone)
 	}},
+	{"travels-ahead", "she drives on with a borrowed phone, and hers is switched on at a new spot", outcome{phone, -600}, func(c *caller) {
+		c.drive(phone, school, 0)
+		c.driveWithBorrowedPhone()
+		c.SOS = false
+		c.fix(phone, -600)
+	}},
+	{"travels-ahead", "that counts during the SOS too", outcome{phone, -600}, func(c *caller) {
+		c.drive(phone, school, 0)
+		c.driveWithBorrowedPhone()
+		c.fix(phone, -600)
+	}},
+	{"travels-ahead", "after the SOS, hers need not have moved before", outcome{phone, -600}, func(c *caller) {
+		c.fix(phone, 0)
+		c.driveWithBorrowedPhone()
+		c.SOS = false
+		c.fix(phone, -600)
+	}},
+	{"behind-during-sos", "during it, that may be a laptop at home with a stray fix", outcome{page, 2000}, func(c *caller) {
+		c.fix(tablet, 0)
+		c.driveWithBorrowedPhone()
+		c.fix(tablet, -600)
+	}},
+	{"behind-during-sos", "her phone does not count if it is where it was", outcome{page, 2000}, func(c *caller) {
+		c.drive(phone, school, 0)
+		c.driveWithBorrowedPhone()
+		c.fix(phone, 0)
+	}},
+	{"behind-during-sos", "nor if it has reported from there meanwhile", outcome{page, 2000}, func(c *caller) {
+		c.drive(phone, school, 0)
+		c.driveWithBorrowedPhone()
+		c.fix(phone, 0)
+		c.fix(phone, -600)
+	}},
+	{"behind-during-sos", "nor if a tablet that has kept reporting sends a stray fix", outcome{page, 2000}, func(c *caller) {
+		c.drive(tablet, school, 0)
+		c.open(page)
+		c.sos(page)
+		c.fix(page, 2200, driving)
+		c.fix(page, 2000, driving)
+		c.close(page)
+		c.pass(6 * minute)
+		c.fix(tablet, -600)
+	}},
 	{"leader-strayed", "hers has never moved, and was switched off beside the borrowed one", outcome{phone, school}, func(c *caller) {
 		c.fix(phone, school)
 		c.open(page)
@@ -239,6 +282,17 @@ func (c *caller) strayOnBorrowedPhone() {
 	c.pass(step)
 	c.fix(page, school+2200)
 	c.close(page)
+}
+
+// driveWithBorrowedPhone has her send an SOS from a moving page, which then closes. Her phone is off.
+func (c *caller) driveWithBorrowedPhone() {
+	c.pass(hour)
+	c.open(page)
+	c.sos(page)
+	c.fix(page, 2200, driving)
+	c.fix(page, 2000, driving)
+	c.close(page)
+	c.pass(6 * minute)
 }
 
 // restBesidePage leaves the phone leading at school, beside an open page that has never moved.
