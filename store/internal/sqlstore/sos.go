@@ -152,14 +152,26 @@ func later(stored string, p *presence.Position) string {
 	return encodeFix(p)
 }
 
+// movedBy returns the row with those positions of o that are not older than its own.
+func (s sosRow) movedBy(o *presence.Observation) sosRow {
+	is := s
+	is.fix, is.cell = later(s.fix, o.Fix), later(s.cell, o.Cell)
+	if o.Fix == nil {
+		return is
+	}
+	// The times of cells are rounded, so the cell of the later fix wins a tie. A session that is restored
+	// from history may give the stored fix an earlier time, and its cell is no older for that.
+	newest := decodeFix(is.fix, "")
+	if outdated := newest.TS > o.Fix.TS && newest.At != o.Fix.At; outdated {
+		is.cell = later(is.cell, decodeFix(s.cell, ""))
+	}
+	return is
+}
+
 // spreadSOS stores an SOS with the positions of o. It tells the friends whose share or position
 // of it has changed, so `area` friends do not hear of single fixes. again notifies all anew.
 func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, again bool) error {
-	is := was
-	is.fix, is.cell = later(was.fix, o.Fix), later(was.cell, o.Cell)
-	if outdated := o.Fix != nil && decodeFix(is.fix, "").TS > o.Fix.TS; outdated { // the times of cells are rounded, so the cell of the later fix wins a tie
-		is.cell = later(is.cell, decodeFix(was.cell, ""))
-	}
+	is := was.movedBy(o)
 	if again {
 		is.pressed, is.seenBy = tx.Now, ""
 	}

@@ -1,0 +1,33 @@
+package sqlstore
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/presence"
+)
+
+func TestWhichCellOfAnSOSWinsATie(t *testing.T) {
+	const tick = presence.Millis(1_800_000_000_000)
+	home := geo.Point{Lat: 525_000_000, Lng: 134_000_000}
+	away := geo.Offset(home, 6000, 0)
+	observation := func(fix, cell geo.Point, taken presence.Millis) *presence.Observation {
+		return &presence.Observation{
+			Fix:  &presence.Position{At: fix, TS: tick + taken},
+			Cell: &presence.Position{At: presence.AreaGrid.Snap(cell), TS: tick, Precision: presence.Area},
+		}
+	}
+	for name, test := range map[string]struct {
+		stored, next *presence.Observation
+	}{
+		"that of the later fix":             {observation(home, home, 10_000), observation(away, away, 40_000)},
+		"even if that fix was stored first": {observation(away, away, 40_000), observation(home, home, 10_000)},
+		// The cell was stored while the fix was an unconfirmed jump.
+		"that of the same fix, which a restart has dated earlier": {observation(away, home, 40_000), observation(away, away, 10_000)},
+	} {
+		row := sosRow{}.movedBy(test.stored).movedBy(test.next)
+		require.True(t, decodeFix(row.cell, "").At == presence.AreaGrid.Snap(away), name)
+	}
+}
