@@ -120,3 +120,29 @@ func TestU26_HysteresisKeepsNoHiddenCellThatIsBeingStored(t *testing.T) {
 	u.step(&actors.Remembered{})
 	require.NotEqual(t, u.centre, u.keptArea().At)
 }
+
+// The stored area would be replaced by none, and peers who have `area` would lose the member.
+func TestR14_APositionIsNotKeptWhileItsFirstAreaIsBeingStored(t *testing.T) {
+	u := newFeedUser(t, 1)
+	u.step(&actors.Attach{Conn: 7, Device: "phone"})
+	u.fix(0)
+	keptAfter := func(m actors.Message) (kept []*presence.KeptPosition) {
+		var out actors.Outbox
+		u.core.Step(u.now, m, &out)
+		for _, e := range out.Effects {
+			if p, ok := e.Value.(*presence.KeptPosition); ok {
+				kept = append(kept, p)
+			}
+		}
+		return kept
+	}
+	friend := presence.Friendship{Friend: 2, Rev: 2, Mine: presence.Share{Mode: presence.Area}}
+	keptAfter(&actors.FriendsLoaded{Self: "ann", AsOf: 2, Friends: []presence.Friendship{friend}})
+	keptAfter(&actors.Located{})
+	require.Empty(t, keptAfter(&actors.Join{Stay: presence.Stay{Room: 1, ID: "r", User: 1, Visit: 1, Keep: true, Role: presence.MemberRole}}))
+
+	kept := keptAfter(&actors.Remembered{})
+	require.Len(t, kept, 1)
+	require.NotNil(t, kept[0].Exact)
+	require.Equal(t, u.centre, kept[0].Area.At)
+}

@@ -17,7 +17,10 @@ type keeping struct {
 
 // keepPosition stores what the room may show, if that has changed and it is time.
 func (t *turn) keepPosition(in *inRoom, shown actors.Shown) {
+	// Without its area, the position would take the stored one from peers who have `area`.
+	awaitsArea := t.area != nil && t.area.shown == nil && t.area.saving != 0
 	switch {
+	case awaitsArea:
 	case !in.stay.Kept() || in.left || shown == in.saved || shown == actors.Shown{}:
 	case t.now < in.saveAt:
 		t.wakeBy(in.saveAt)
