@@ -142,6 +142,9 @@ func (d device) arrival() presence.Millis {
 	return 0
 }
 
+// lastMoved is like arrival, but outlasts a restart, which keeps only the time of departure.
+func (d device) lastMoved() presence.Millis { return max(d.arrival(), d.departed) }
+
 // older reports whether the challenger last vouched for its fix before the leader's was taken.
 func (c contest) older() bool {
 	d := c.challenger

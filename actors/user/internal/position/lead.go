@@ -70,7 +70,7 @@ func (t *turn) reconsider() {
 			continue
 		}
 		// Any other fix tells nothing new, and may be from a restriction.
-		moved := d.leaving != 0 || d.arrival() > l.vouched
+		moved := d.leaving != 0 || d.lastMoved() > l.vouched
 		if unanswered := d.last > l.vouched; unanswered && moved {
 			t.offer(d, &step{from: d.anchorSpot(), away: d.leaving != 0, departed: d.departed})
 		}

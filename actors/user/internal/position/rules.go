@@ -151,7 +151,7 @@ var rules = []rule{
 	}},
 	// Two devices on one journey report at different times, and the later fix is further along.
 	{"travels-ahead", elsewhere, challengerLeads, func(c contest) bool {
-		ahead := c.continuesJourney() || c.challenger.arrival() > c.leaderLocated()
+		ahead := c.continuesJourney() || c.challenger.lastMoved() > c.leaderLocated()
 		return c.travelsWithUser() && ahead && c.leaderLags() || c.returnsAtNewSpot()
 	}},
 	// Two moving devices would otherwise alternate.
@@ -188,8 +188,9 @@ var rules = []rule{
 		d, l := c.challenger, c.leader
 		returns := c.woke && l.departure() == 0
 		// An unconfirmed move of the leader counts only against a device that it is known to have left.
-		locatedSince := min(d.since, d.anchor.ts) > l.vouched && l.departed == 0
-		return d.Is(guiding) && c.absent(l) && (returns || locatedSince)
+		unconfirmed := l.leaving != 0 && l.departed == 0
+		locatedSince := min(d.since, d.anchor.ts) > l.vouched
+		return d.Is(guiding) && c.absent(l) && (returns || unconfirmed && locatedSince)
 	}},
 	// The leader's last fix may be a stray one that it will never correct, and the challenger is still at its previous spot.
 	{"leader-strayed", elsewhere, challengerLeads, func(c contest) bool {

@@ -306,6 +306,14 @@ var stories = []story{
 		c.pass(minute)
 		c.fix(tablet, 1200, driving)
 	}},
+	{"travels-ahead", "a hide ends on the way, and the page closes after the app's next fix", outcome{phone, 2000}, func(c *caller) {
+		c.driveOnWithPage()
+		c.pass(minute)
+		c.fix(page, 1600, driving)
+		c.Ends = oneEnd(c.Now)
+		c.fix(phone, 2000, driving)
+		c.close(page)
+	}},
 	{"travels-ahead", "the page has arrived, and the app ends the journey with a coarse fix", outcome{page, 1500}, func(c *caller) {
 		c.driveOnWithPage()
 		c.fix(phone, 3000, coarse)
@@ -389,6 +397,14 @@ var stories = []story{
 		c.fix(page, 5000)
 		c.close(page)
 		c.still(phone)
+	}},
+	{"no-rule", "a stray fix and a better one are no return", outcome{page, 5000}, func(c *caller) {
+		c.fix(phone, 0, func(f *presence.Fix) { f.Accuracy = 50 })
+		c.open(page)
+		c.fix(page, 5000)
+		c.close(page)
+		c.fix(phone, 900)
+		c.fix(phone, 0)
 	}},
 	{"leader-strayed", "the page closes after a stray fix", outcome{phone, school}, func(c *caller) {
 		c.drive(phone, 0, school)
