@@ -72,10 +72,14 @@ func (c contest) replacesRoughly() bool {
 	if c.SOS {
 		return c.stale(c.leader)
 	}
-	// An app may not report again for a quarter of an hour, so it cannot wait until the leader is stale.
-	expiresSoon := c.staleAt(c.leader)-c.Now < c.StaleAfter/2
-	keptLive := c.agrees(c.challenger, c.leader)
-	return c.absent(c.leader) || expiresSoon && !keptLive
+	return c.absent(c.leader) || c.leaderExpires()
+}
+
+// leaderExpires reports whether the position is about to go stale, despite the challenger's report.
+// An app may not report again for a quarter of an hour, so it cannot wait until then.
+func (c contest) leaderExpires() bool {
+	soon := c.staleAt(c.leader)-c.Now < c.StaleAfter/2
+	return soon && !c.agrees(c.challenger, c.leader)
 }
 
 // leaderEndedHere reports whether the leader is absent, and was last at the challenger's very spot. The

@@ -125,7 +125,8 @@ var rules = []rule{
 
 	// The position must follow a device that still reports.
 	{"leader-absent", sameSpot, challengerLeads, func(c contest) bool {
-		return c.absent(c.leader) || c.replacesRoughly()
+		replacesExpiring := c.leaderExpires() && !rough(&c.challenger.fix)
+		return c.absent(c.leader) || replacesExpiring || c.replacesRoughly()
 	}},
 	// The leader's fix is from a restriction, and another device cannot release it (P5). Friends may see this one.
 	{"position-withheld", sameSpot, challengerLeads, func(c contest) bool {

@@ -124,10 +124,7 @@ func TestOnlySettleChangesThePosition(t *testing.T) {
 // The tablet's reports last an hour, and the phone's ten minutes. Friends see which of the two applies.
 func TestP2_P6_WhichDeviceKeepsThePositionLive(t *testing.T) {
 	centre := presence.AreaGrid.Snap(home)
-	border := 0.0 // metres north of the centre
-	for presence.AreaGrid.Snap(geo.Offset(centre, border, 0)) == centre {
-		border += 10
-	}
+	border := borderNorthOf(centre)
 	for name, test := range map[string]struct {
 		phone, tablet float64
 		then          func(*caller)
@@ -153,6 +150,36 @@ func TestP2_P6_WhichDeviceKeepsThePositionLive(t *testing.T) {
 		report(phone, test.phone, 0)
 		require.Equal(t, phone, c.set.Leader().ID, name)
 		require.Equal(t, test.live, c.Position.Lasts > c.StaleAfter, name)
+	}
+}
+
+// borderNorthOf returns how many metres north of a point the next cell begins.
+func borderNorthOf(at geo.Point) (metres float64) {
+	for presence.AreaGrid.Snap(geo.Offset(at, metres, 0)) == presence.AreaGrid.Snap(at) {
+		metres += 10
+	}
+	return metres
+}
+
+// An app may not report again for a quarter of an hour.
+func TestP2_ADeviceThatCannotKeepAnExpiringPositionLiveReplacesIt(t *testing.T) {
+	border := borderNorthOf(home)
+	for name, test := range map[string]struct {
+		north   float64
+		silence presence.Millis
+		leader  presence.DeviceID
+	}{
+		"across the border of a cell":  {border + 30, 8 * minute, phone},
+		"not while the position lasts": {border + 30, 2 * minute, tablet},
+		"not within the cell":          {border - 60, 8 * minute, tablet},
+	} {
+		c := newCaller()
+		c.ByCells = true
+		c.fix(phone, test.north)
+		c.fix(tablet, border-30)
+		c.pass(test.silence)
+		c.fix(phone, test.north)
+		require.Equal(t, test.leader, c.set.Leader().ID, name)
 	}
 }
 
