@@ -236,7 +236,9 @@ func continuesJourney(d, leader device, s *step) bool {
 // of an absent leader. A phone that was switched off may have been with the leader all the time.
 func (c contest) returnsAtNewSpot() bool {
 	d := c.challenger
-	movedInSilence := c.woke && c.away && d.last > c.leader.vouched
+	// The spot of a user's only device is not restored when another one begins a session.
+	mayHaveMoved := !c.from.known() && c.hasGoodFix() && d.Is(carried) && !c.SOS
+	movedInSilence := c.woke && (c.away || mayHaveMoved) && d.last > c.leader.vouched
 	// A device that has never moved may be a laptop at home with a stray fix. That is accepted only in
 	// place of a device that the user has chosen and then closed, and not during an SOS.
 	replacesChoice := c.leader.Is(chosen) && !c.SOS
@@ -269,7 +271,10 @@ func (c contest) rejoins() bool {
 	if c.away && c.leader.mayHaveStrayedFrom(here) {
 		return true
 	}
-	return c.moved && geo.Distance(here.at, c.leader.where().at) < geo.Distance(here.at, c.from.at)
+	gap, stride := geo.Distance(here.at, c.leader.where().at), geo.Distance(here.at, c.from.at)
+	// Nor is a stray fix of a carried device likely to end near a distant leader.
+	comesFromAfar := c.away && c.challenger.Is(carried) && gap < unreported && stride > BeyondStray+gap
+	return comesFromAfar || c.moved && gap < stride
 }
 
 // stayedBehind reports whether the user has evidently gone elsewhere without the challenger (P4).

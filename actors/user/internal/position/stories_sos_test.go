@@ -223,6 +223,30 @@ var sosStories = []story{
 		c.pass(6 * minute)
 		c.fix(tablet, -600)
 	}},
+	{"travels-ahead", "after the SOS, it is enough that the previous spot of her carried phone is not known", outcome{phone, -600}, func(c *caller) {
+		c.drive(phone, school, 0)
+		c.restartWithoutHistory()
+		c.driveWithBorrowedPhone()
+		c.SOS = false
+		c.fix(phone, -600)
+	}},
+	{"behind-during-sos", "during it, that phone may have stayed at home", outcome{page, 2000}, func(c *caller) {
+		c.drive(phone, school, 0)
+		c.restartWithoutHistory()
+		c.driveWithBorrowedPhone()
+		c.fix(phone, -600)
+	}},
+	{"travels-ahead", "her phone returns from a distant stray fix as she leaves", outcome{phone, -400}, func(c *caller) {
+		c.drive(phone, -school, 0)
+		c.fix(phone, 3500)
+		c.fix(phone, 3500)
+		c.pass(5 * minute)
+		c.open(page)
+		c.sos(page)
+		c.drive(page, 200, 0)
+		c.still(phone)
+		c.fix(phone, -400)
+	}},
 	{"leader-strayed", "hers has never moved, and was switched off beside the borrowed one", outcome{phone, school}, func(c *caller) {
 		c.fix(phone, school)
 		c.open(page)
