@@ -215,12 +215,7 @@ var sosStories = []story{
 	}},
 	{"behind-during-sos", "nor if a tablet that has kept reporting sends a stray fix", outcome{page, 2000}, func(c *caller) {
 		c.drive(tablet, school, 0)
-		c.open(page)
-		c.sos(page)
-		c.fix(page, 2200, driving)
-		c.fix(page, 2000, driving)
-		c.close(page)
-		c.pass(6 * minute)
+		c.driveWithSOSPage()
 		c.fix(tablet, -600)
 	}},
 	{"travels-ahead", "after the SOS, it is enough that the previous spot of her carried phone is not known", outcome{phone, -600}, func(c *caller) {
@@ -308,9 +303,14 @@ func (c *caller) strayOnBorrowedPhone() {
 	c.close(page)
 }
 
-// driveWithBorrowedPhone has her send an SOS from a moving page, which then closes. Her phone is off.
+// driveWithBorrowedPhone is driveWithSOSPage after her own phone has been off for an hour.
 func (c *caller) driveWithBorrowedPhone() {
 	c.pass(hour)
+	c.driveWithSOSPage()
+}
+
+// driveWithSOSPage has her send an SOS from a moving page, which then closes.
+func (c *caller) driveWithSOSPage() {
 	c.open(page)
 	c.sos(page)
 	c.fix(page, 2200, driving)
