@@ -184,7 +184,11 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		}
 	}
 	var to, unlocated [presence.None][]presence.UserID
-	var notified []presence.UserID
+	var notified, narrowed []presence.UserID
+	// No area is stored while nobody has one. A friend who has seen the stored fix learns nothing from
+	// its cell, whereas the last known position could take the SOS back.
+	seen := decodeFix(was.fix, a.public)
+	fixGivesArea := is.cell == "" && seen != nil && !was.fromHistory()
 	before, told := was.told(), map[presence.UserID]presence.Mode{}
 	// Former friends stay listed. Otherwise one who returns would learn whether the position has changed meanwhile.
 	for id := range before {
@@ -203,9 +207,13 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 			notified = append(notified, id)
 		}
 		if !knew || again || last != mode || moved[mode] || o.Repeat {
-			if recalled && is.withholds(sosViewer{id, a.all, a.friends[i].Mine}, lifts, tx.Now) {
+			sawFix := knew && last == presence.Exact
+			switch {
+			case recalled && is.withholds(sosViewer{id, a.all, a.friends[i].Mine}, lifts, tx.Now):
 				unlocated[mode] = append(unlocated[mode], id)
-			} else {
+			case mode == presence.Area && sawFix && fixGivesArea:
+				narrowed = append(narrowed, id)
+			default:
 				to[mode] = append(to[mode], id)
 			}
 		}
@@ -221,6 +229,11 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		if err := tx.tellSOS(a, o.User, is.withoutPosition().alert(a.public, presence.Mode(mode)), unlocated[mode]); err != nil {
 			return err
 		}
+	}
+	if len(narrowed) > 0 {
+		alert := is.alert(a.public, presence.Area)
+		locate(alert, seen.AsArea())
+		tx.tell(alert, narrowed)
 	}
 	if was.viewers == "" || moved[presence.Exact] || again {
 		if err := tx.tellSender(store.UserRef{ID: o.User, Public: a.public}, &is); err != nil {
