@@ -40,3 +40,28 @@ func TestU28_ALateFirstFixReachesTheFriendsOfAnEarlierRead(t *testing.T) {
 	}
 	require.Equal(t, map[presence.UserID]bool{old: true, recent: false}, shown)
 }
+
+// A message about a later change can overtake the one about a new friend.
+func TestU28_TheRecordDoesNotCountAnOvertakenFriendshipAsOld(t *testing.T) {
+	cfg, now, out := Default(), time.UnixMilli(1_800_000_000_137), new(actors.Outbox)
+	s, stored := New(&cfg, 1, 1), new(presence.Lead)
+	step := func(m actors.Message) {
+		now = now.Add(time.Second)
+		out.Reset()
+		s.Step(now, m, out)
+		for _, e := range out.Effects {
+			if lead, ok := e.Value.(*presence.Lead); ok {
+				stored = lead
+			}
+		}
+	}
+	fix := presence.Fix{Seq: 1, At: geo.Point{Lat: 525e6, Lng: 134e6}, TS: presence.Millis(now.UnixMilli()), Accuracy: 10}
+	step(NewReport(&presence.Batch{User: 1, Device: "phone", Fixes: []presence.Fix{fix}}))
+	step(&actors.FriendsLoaded{Self: "ann", AsOf: 8, Lead: &presence.Lead{User: 1}})
+	step(&actors.Located{})
+
+	step(&actors.ShareChanged{Friend: 2, Share: presence.Share{Mode: presence.Area}, Rev: 10})
+	require.EqualValues(t, 10, stored.Rev)
+	step(&actors.FriendChanged{Friendship: presence.Friendship{Friend: 3, Rev: 9}, Friends: true})
+	require.EqualValues(t, 8, stored.Rev)
+}

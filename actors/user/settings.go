@@ -140,6 +140,7 @@ func (t *turn) onFriendChanged(m *actors.FriendChanged) {
 	id := m.Friendship.Friend
 	if m.Friends {
 		t.addNewcomer(&m.Friendship)
+		t.leadChanged = true // a save that overtook this message has counted the friendship as old
 		t.replaceEnd(id, m.Friendship.Mine)
 	}
 	t.learn(m.Friendship.Rev)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -30,5 +31,40 @@ func TestIndirectLeaks_AWithheldFixDoesNotDecideWhenAFriendWasSeen(t *testing.T)
 			s.report("phone", eastSpot, goodFix)
 			s.wait(20 * time.Minute)
 		}, `far ann: {"acc":10`},
+	})
+}
+
+// The first move of a phone saves the record that says which friendships are old enough for a late fix.
+func TestIndirectLeaks_AWithheldMoveDoesNotDecideWhoGetsALateFix(t *testing.T) {
+	lateFixAfter := func(change, endSession func(*leakScript)) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.config = append(s.config, func(c *config.Config) { c.Presence.StaleAfter = leakStaleAfter })
+			s.report("phone", westSpot, goodFix)
+			s.share("", presence.None)
+			change(s)
+			for range 2 {
+				s.wait(time.Minute)
+				s.reportEither(westSpot, northSpot, goodFix)
+			}
+			s.share("", presence.Exact)
+			s.wait(time.Minute)
+			s.take("phone", eastSpot, goodFix)
+			endSession(s)
+			s.wait(leakStaleAfter + time.Minute)
+			s.connect("phone")
+			s.upload("phone")
+			s.wait(time.Minute)
+		}, `far ann: {`}
+	}
+	herShare := func(s *leakScript) { s.share("bob", presence.Area) }
+	hisShare := func(s *leakScript) {
+		s.step(func(w *leakWorld) { w.choose("bob", msg{"type": "share", "user": "ann", "mode": "area"}) }, "bob shares his area")
+		s.addPlace("home", distantSpot)
+	}
+	hangUp, crash := func(s *leakScript) { s.hangUp("phone") }, func(s *leakScript) { s.restart(true) }
+	runLeakCases(t, map[string]leakCase{
+		"after she changes her share": lateFixAfter(herShare, hangUp),
+		"after he changes his share":  lateFixAfter(hisShare, hangUp),
+		"after a change and a crash":  lateFixAfter(herShare, crash),
 	})
 }
