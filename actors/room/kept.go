@@ -73,15 +73,20 @@ func (t *turn) retell(p *peer, change func()) {
 	t.dropKept(p)
 	news := variants{}
 	for i, viewer := range t.peers {
-		if viewer.entering || p.showsKept() && !owed[viewer.stay.User] && samePlace(saw[i], t.seesKept(viewer, p)) {
+		if viewer.entering || p.showsKept() && !owed[viewer.stay.User] && sameLook(saw[i], t.seesKept(viewer, p)) {
 			continue // a doubtful position stays with those who have it
 		}
-		if at := t.sees(viewer, p); owed[viewer.stay.User] || !samePlace(saw[i], at) {
+		if at := t.sees(viewer, p); owed[viewer.stay.User] || !sameLook(saw[i], at) {
 			t.sendVariant(viewer, news, at, func() *presence.RoomNews {
 				return &presence.RoomNews{Event: presence.PeersMoved, Positions: []presence.RoomPosition{{User: p.stay.Public, Position: at}}}
 			})
 		}
 	}
+}
+
+// sameLook is samePlace for a peer, whom viewers also see as live or idle.
+func sameLook(a, b *presence.Position) bool {
+	return samePlace(a, b) && (a == nil || a.State == b.State)
 }
 
 // tellKeptPeer is tellPeer for a peer who is shown at the stored position.

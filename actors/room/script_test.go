@@ -114,7 +114,11 @@ func (s *script) consulted(c actorstest.Command, user presence.UserID) actors.Me
 	}
 	for _, id := range c.Numbers("absent") {
 		stay := presence.Stay{User: presence.UserID(id), Public: presence.PublicID(fmt.Sprint("u", id))}
-		m.Members = append(m.Members, presence.RoomMember{Stay: stay, Exact: position(c.Number("at"))})
+		at := position(c.Number("at"))
+		if has(c, "idle") {
+			at.State = presence.Idle
+		}
+		m.Members = append(m.Members, presence.RoomMember{Stay: stay, Exact: at})
 	}
 	for _, n := range c.Numbers("messages") {
 		m.Messages = append(m.Messages, &presence.RoomMessage{N: n, User: "u9"})
@@ -177,6 +181,9 @@ func positionsIn(n *presence.RoomNews) (text string) {
 	add := func(user presence.PublicID, p *presence.Position) {
 		if p != nil {
 			text += fmt.Sprintf(" %s=%d", user, p.At.Lat)
+			if p.State == presence.Idle {
+				text += " idle"
+			}
 		} else if n.Event == presence.PeersMoved {
 			text += fmt.Sprintf(" %s=hidden", user)
 		}
