@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -165,7 +166,27 @@ func (s sosRow) movedBy(o *presence.Observation) sosRow {
 	if outdated := newest.TS > o.Fix.TS && newest.At != o.Fix.At; outdated {
 		is.cell = later(is.cell, decodeFix(s.cell, ""))
 	}
+	// After a restart, the repair job and the restored session read the same fix back, in any order.
+	// If only one cell is coarse, it is that of the session, which friends also have on their maps.
+	if s.hasFixAt(o.Fix.At) && differInCoarseness(decodeFix(s.cell, ""), o.Cell) {
+		if o.Cell.Coarse() {
+			is.cell = encodeFix(o.Cell)
+		} else {
+			is.cell = s.cell
+		}
+	}
 	return is
+}
+
+func (s *sosRow) hasFixAt(at geo.Point) bool {
+	fix := decodeFix(s.fix, "")
+	return fix != nil && fix.At == at
+}
+
+// differInCoarseness reports whether exactly one of two cells from history with the same time is coarse.
+func differInCoarseness(a, b *presence.Position) bool {
+	fromHistory := a != nil && b != nil && a.State == presence.Offline && b.State == presence.Offline
+	return fromHistory && a.TS == b.TS && a.Coarse() != b.Coarse()
 }
 
 // spreadSOS stores an SOS with the positions of o. It tells the friends whose share or position

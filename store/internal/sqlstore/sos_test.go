@@ -31,3 +31,25 @@ func TestWhichCellOfAnSOSWinsATie(t *testing.T) {
 		require.True(t, decodeFix(row.cell, "").At == presence.AreaGrid.Snap(away), name)
 	}
 }
+
+func TestTheCellOfAnSOSDoesNotDependOnWhoReadsHistoryFirst(t *testing.T) {
+	const tick = presence.Millis(1_800_000_000_000)
+	home := geo.Point{Lat: 525_000_000, Lng: 134_000_000}
+	fromHistory := func(fix, cell geo.Point, accuracy float32) *presence.Observation {
+		return &presence.Observation{
+			Fix:  &presence.Position{At: fix, TS: tick + 60_000, Accuracy: 1500, State: presence.Offline},
+			Cell: &presence.Position{At: presence.AreaGrid.Snap(cell), TS: tick, Accuracy: accuracy, State: presence.Offline},
+		}
+	}
+	session := fromHistory(home, home, 2000)
+	for name, confirmed := range map[string]geo.Point{"the same cell": home, "the next cell": geo.Offset(home, 1000, 0)} {
+		repair, want := fromHistory(home, confirmed, presence.Unset()), encodeFix(session.Cell)
+		require.Equal(t, want, sosRow{}.movedBy(session).movedBy(repair).cell, name)
+		require.Equal(t, want, sosRow{}.movedBy(repair).movedBy(session).cell, name)
+	}
+
+	away := geo.Offset(home, 6000, 0)
+	laterFix := fromHistory(away, away, presence.Unset())
+	laterFix.Fix.TS++
+	require.Equal(t, encodeFix(laterFix.Cell), sosRow{}.movedBy(session).movedBy(laterFix).cell)
+}
