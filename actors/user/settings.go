@@ -22,6 +22,7 @@ type shareEnd struct {
 
 // onShareChanged changes how the user shares, with everyone or one friend.
 func (t *turn) onShareChanged(m *actors.ShareChanged) {
+	t.mindShare(m.Share)
 	if m.Friend == 0 {
 		if m.Rev > t.fullRev(t.allRev) {
 			t.allRev = t.keepRev(m.Rev)
@@ -142,6 +143,7 @@ func (t *turn) onFriendChanged(m *actors.FriendChanged) {
 		t.addNewcomer(&m.Friendship)
 		t.leadChanged = true // a save that overtook this message has counted the friendship as old
 		t.replaceEnd(id, m.Friendship.Mine)
+		t.mindShare(m.Friendship.Mine)
 	}
 	t.learn(m.Friendship.Rev)
 	t.changedMeanwhile(id)

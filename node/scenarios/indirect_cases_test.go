@@ -277,3 +277,31 @@ func TestIndirectLeaks_AWithheldFixDoesNotDecideArrivalsOrDepartures(t *testing.
 		}, `"event":"left"`},
 	})
 }
+
+// Ann's session has read her shares, but has no position yet, and so no entry for bob.
+func TestIndirectLeaks_AShareBeforeTheFirstFixDecidesHowABacklogIsJudged(t *testing.T) {
+	backlogAfter := func(change func(*leakScript)) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.take("phone", spotAt(250, -200), goodFix)
+			change(s)
+			s.wait(40 * time.Second)
+			s.reportEither(spotAt(2650, -60), spotAt(3320, 370), coarseFix)
+			s.wait(areaTick)
+		}, `"precision":"area"`}
+	}
+	runLeakCases(t, map[string]leakCase{
+		"an area for one friend": backlogAfter(func(s *leakScript) { s.share("bob", presence.Area) }),
+		"an area that follows a timed share": backlogAfter(func(s *leakScript) {
+			s.shareFor("bob", presence.Exact, 20*time.Second, presence.Area)
+		}),
+		"an area that returns with a friendship": backlogAfter(func(s *leakScript) {
+			s.share("bob", presence.Area)
+			s.toggleBlock("bob", true)
+			s.restart(false)
+			s.connect("phone")
+			s.toggleBlock("bob", true)
+			s.unsent["phone"] = nil
+			s.take("phone", spotAt(250, -200), goodFix)
+		}),
+	})
+}
