@@ -18,6 +18,7 @@ type sosState struct {
 	nextAt presence.Millis    // the earliest time of the next position
 
 	recalled bool     // the last recorded position was from history
+	waited   bool     // a later fix was waiting then
 	followed bool     // the set knows of the device that has sent the SOS
 	answered sosStage // the highest that a position has reached
 
@@ -87,6 +88,22 @@ func (t *turn) forStore(p *presence.Position) *presence.Position {
 	return p
 }
 
+// laterFixWaits reports whether the device has sent a later fix than fix, which waits as a jump or a rough fix.
+func (t *turn) laterFixWaits(fix *presence.Position) bool {
+	return fix == t.position && t.set.Due() != 0
+}
+
+// fixForStore is forStore for the result of sosFix. It marks one that a later fix may replace as Stale,
+// which the store keeps from the same friends.
+func (t *turn) fixForStore(fix *presence.Position, waits bool) *presence.Position {
+	if t.fromHistory() || !waits {
+		return t.forStore(fix)
+	}
+	fix = fix.Copy()
+	fix.State = presence.Stale
+	return fix
+}
+
 // sosFix returns what `exact` friends may see of the user's position, or nil.
 func (t *turn) sosFix() *presence.Position {
 	if t.position == nil || t.withheld() {
@@ -114,7 +131,7 @@ func (t *turn) ownPosition(sent *presence.Fix) actors.OwnPosition {
 		own.Cell = t.areaOfSentFix(own.Fix)
 	case own.Fix != nil:
 		own.Trusted = t.trusted() && t.set.BesideGuide(t.at)
-		own.Fix, own.Cell = t.forStore(own.Fix), t.forStore(t.presentArea(new(t.whereabouts())))
+		own.Fix, own.Cell = t.fixForStore(own.Fix, t.laterFixWaits(own.Fix)), t.forStore(t.presentArea(new(t.whereabouts())))
 	}
 	return own
 }
@@ -152,7 +169,7 @@ func (t *turn) updateSOS(a *alerts) {
 	switch {
 	case newCell, s.fix == nil:
 		t.recordSOS(s, fix, s.cell)
-	case moved && (hides || answers || t.now >= s.nextAt):
+	case moved && (hides || answers || t.now >= s.nextAt), hides && t.laterFixWaits(fix) != s.waited:
 		t.recordSOS(s, fix, nil)
 	case moved:
 		t.wakeBy(s.nextAt)
@@ -160,14 +177,14 @@ func (t *turn) updateSOS(a *alerts) {
 }
 
 func (t *turn) recordSOS(s *sosState, fix, cell *presence.Position) {
-	s.fix, s.nextAt, s.recalled = fix, t.now+sosEvery, t.fromHistory()
+	s.fix, s.nextAt, s.recalled, s.waited = fix, t.now+sosEvery, t.fromHistory(), t.laterFixWaits(fix)
 	// The store keeps the later of two positions, and the clock of the previous device may have been ahead.
 	if fix.TS < s.newest && s.newest-fix.TS <= presence.Ahead {
 		fix = fix.Copy()
 		fix.TS = s.newest
 	}
 	s.newest = max(s.newest, fix.TS)
-	t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: t.forStore(fix), Cell: t.forStore(cell)})
+	t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: t.fixForStore(fix, s.waited), Cell: t.forStore(cell)})
 }
 
 // leaveSOS records the position and the area at the end of a session, since the SOS stays on and no tick follows.

@@ -493,3 +493,41 @@ func TestLead_WaitsForAReportThatIsNotOlder(t *testing.T) {
 		e.ben.sees("ann", 900)
 	})
 }
+
+// The SOS keeps a precise fix while a rough one waits. That fix is then no longer her latest.
+func TestSOS_WithholdsARestrictedFixWhileALaterOneWaits(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		friend, mode string
+		pressFirst   bool
+	}{
+		"an area for everyone":   {"", "area", false},
+		"a hide from one friend": {"ben", "none", false},
+		"after the SOS began":    {"ben", "area", true},
+	} {
+		inEmergency(t, name, func(e *emergency) {
+			phone := e.as("ann", 0).connect("phone")
+			e.share(c.friend, c.mode)
+			if c.pressFirst {
+				e.press(phone)
+			}
+			e.send(phone, e.fix(200))
+			e.wait(5 * time.Second)
+			rough := e.fix(2000)
+			rough["acc"] = 1500
+			e.send(phone, rough)
+			e.wait(5 * time.Second)
+			if !c.pressFirst {
+				e.press(phone)
+			}
+
+			e.share(c.friend, "exact")
+
+			calls := e.calls(e.ben)
+			for _, call := range calls {
+				require.Greater(e.t, math.Abs(metresNorth(call.Lat)-200), 2.0, "as %s", call.Precision)
+			}
+			require.InDelta(e.t, 2000, metresNorth(calls[len(calls)-1].Lat), 2)
+		})
+	}
+}

@@ -150,6 +150,10 @@ func later(stored string, p *presence.Position) string {
 	if readAgain := was != nil && p.State == presence.Offline && p.TS == was.TS && p.At == was.At; readAgain {
 		return stored
 	}
+	if laterFixWaits := p.State == presence.Stale; laterFixWaits { // like one from history, it is not known to be current
+		p = p.Copy()
+		p.State = presence.Offline
+	}
 	return encodeFix(p)
 }
 
@@ -196,7 +200,9 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	if again {
 		is.pressed, is.seenBy = tx.Now, ""
 	}
-	moved := [...]bool{presence.Exact: is.fix != was.fix, presence.Area: is.cell != was.cell}
+	seen := decodeFix(was.fix, a.public)
+	onlyMarked := o.Fix != nil && o.Fix.State == presence.Stale && seen != nil && seen.At == o.Fix.At && seen.TS == o.Fix.TS
+	moved := [...]bool{presence.Exact: is.fix != was.fix && !onlyMarked, presence.Area: is.cell != was.cell}
 	var lifts []presence.Lift
 	recalled := is.fromHistory()
 	if recalled {
@@ -208,7 +214,6 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	var notified, narrowed []presence.UserID
 	// No area is stored while nobody has one. A friend who has seen the stored fix learns nothing from
 	// its cell, whereas the last known position could take the SOS back.
-	seen := decodeFix(was.fix, a.public)
 	fixGivesArea := is.cell == "" && seen != nil && !was.fromHistory()
 	before, told := was.told(), map[presence.UserID]presence.Mode{}
 	// Former friends stay listed. Otherwise one who returns would learn whether the position has changed meanwhile.

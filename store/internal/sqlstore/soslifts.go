@@ -8,6 +8,7 @@ import (
 
 // An SOS may show a position from a restriction only if it is the sender's current one. One that was read
 // back from history may not be, so it stays withheld from each friend whose restriction ended after it.
+// A position has the same mark while a later fix waits.
 
 // storedFor returns the position that is stored for friends with a mode, or nil.
 func (s *sosRow) storedFor(mode presence.Mode, user presence.PublicID) *presence.Position {
