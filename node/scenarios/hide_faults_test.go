@@ -244,3 +244,34 @@ func TestAHideReachesRoomsAndLinksDuringAFault(t *testing.T) {
 		}
 	}
 }
+
+// Bob's node never learns of ann's new home, so it cannot tell that she is out of its reach.
+func TestHide_AfterAMoveBehindABrokenLinkEndsWithTheLinkOrThePosition(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*town){
+		"the link returns":       func(tw *town) { tw.heal(); tw.wait(time.Minute) },
+		"the position turns old": func(tw *town) { tw.later(9 * time.Minute); tw.wait(time.Minute) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onNodes(t, 3, func(t *testing.T, tw *town) {
+				tw.start(defaultPresence).befriend("ann", "bob")
+				bob, phone := tw.as("bob", 2).connect("phone").at(100), tw.as("ann", 0).connect("phone").at(0)
+				tw.wait(time.Second)
+				phone.hangUp()
+				tw.wait(2 * time.Second)
+				require.Contains(t, strings.Join(bob.takeUnread(), "\n"), `"user":"ann"`)
+
+				tw.cluster.RefuseLink(1, 2)
+				phone = tw.as("ann", 1).connect("phone")
+				require.Equal(t, "ok", phone.request(msg{"type": "share", "mode": "none"})["type"])
+				phone.at(300)
+				tw.wait(70 * time.Second)
+				end(tw)
+
+				frames := strings.Join(bob.takeUnread(), "\n")
+				require.Contains(t, frames, `"gone":[{"user":"ann"`)
+				require.NotContains(t, frames, `"near":[{`)
+			})
+		})
+	}
+}
