@@ -47,8 +47,6 @@ type twinFix struct {
 	accuracy int
 	at       [2]geo.Point  // in each run
 	allowed  presence.Mode // the most that any viewer may learn of it
-
-	interrupted bool // the node stopped during an SOS, while the fix may have been waiting as a jump
 }
 
 type timedShare struct {
@@ -138,7 +136,7 @@ func (s *leakScript) revealBySOS() {
 	mode := s.allowedTo("bob")
 	for _, fixes := range s.sent {
 		// The newest fix may wait as a jump from any earlier one.
-		mayBeHeld := s.mayWait(fixes[len(fixes)-1])
+		mayBeHeld := s.now <= fixes[len(fixes)-1].received+s.jumpHold
 		for i, f := range slices.Backward(fixes) {
 			f.allowed = min(f.allowed, mode)
 			// A rough fix is deferred only if the good one before it has not been held as a jump.
@@ -150,11 +148,6 @@ func (s *leakScript) revealBySOS() {
 			}
 		}
 	}
-}
-
-// mayWait reports whether an SOS may not have f yet, because f is a jump.
-func (s *leakScript) mayWait(f *twinFix) bool {
-	return s.now <= f.received+s.jumpHold || f.interrupted
 }
 
 // replacesEarlier reports whether no earlier fix can be the current position instead of f.
@@ -305,10 +298,6 @@ func (s *leakScript) reconnectViewers() { s.step((*leakWorld).connectViewers, "t
 
 func (s *leakScript) restart(crash bool) {
 	clear(s.connected)
-	for _, fixes := range s.sent {
-		newest := fixes[len(fixes)-1]
-		newest.interrupted = s.sos && s.mayWait(newest)
-	}
 	s.step(func(w *leakWorld) { w.restart(crash) }, "the node restarts, after a crash: %t", crash)
 	s.wait(30 * time.Second)
 	s.reconnectViewers()

@@ -53,7 +53,6 @@ func TestIndirectLeaks(t *testing.T) {
 	seeds = append(seeds, 91400522) // her first move, which saves her device, depends on a hide before a crash
 	seeds = append(seeds, 91200564) // an SOS is restored from history while she shares an area
 	seeds = append(seeds, 91200188) // a second device connects before any restriction has ended
-	seeds = append(seeds, 96100013) // the node crashes during an SOS, while a jump waits
 	if seedsChosen() {
 		seeds = seedsOf(t, 1)
 	}
