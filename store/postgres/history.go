@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,7 +55,8 @@ func newHistory(db *DB) (h *history, err error) {
 	o := db.o.History
 	h = &history{
 		main: db, server: db, pool: db.historyPool, archiveAfter: o.ArchiveAfter,
-		now: time.Now, step: 32_768, stalled: db.o.Timeout, renewal: 25 * time.Second, takeover: 2 * time.Minute, idsWithin: time.Second,
+		now: time.Now, step: 32_768, stalled: db.o.Timeout, renewal: 25 * time.Second, takeover: 2 * time.Minute,
+		idsWithin: cmp.Or(db.o.idsWithin, time.Second),
 	}
 	if o.ArchiveURL != "" {
 		if h.archive, err = archive.Open(o.ArchiveURL, os.Getenv, db.o.Timeout); err != nil {

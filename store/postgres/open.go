@@ -34,6 +34,8 @@ type Options struct {
 	History HistoryOptions
 
 	values context.Context // of the call of Open, for migration.WithFuture; nil = none
+
+	idsWithin time.Duration // for history.idsWithin; 0 = one second
 }
 
 // relational lets DB embed the shared store without exporting a field.

@@ -22,9 +22,8 @@ func TestIDsAreNotReusedAfterARestoreInPlace(t *testing.T) {
 	server, address, err := servers.Postgres(ctx, dir, servers.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { server.KillAll() })
-	o := Options{Timeout: patient.Timeout, History: HistoryOptions{URL: own}}
+	o := Options{Timeout: patient.Timeout, History: HistoryOptions{URL: own}, idsWithin: patient.Timeout}
 	first, second := open(t, address, o), open(t, address, o)
-	first.history.idsWithin, second.history.idsWithin = patient.Timeout, patient.Timeout
 	create := func(db *DB, name presence.PublicID) (u store.User) {
 		eventually(t, func() bool { // the connections to the previous server fail
 			u, _, err = db.Ensure(ctx, name, now)
