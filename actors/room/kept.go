@@ -84,7 +84,7 @@ func (t *turn) retell(p *peer, change func()) {
 	}
 }
 
-// sameLook is samePlace for a peer, whom viewers also see as live or idle.
+// sameLook reports whether two positions have the same place and the same state, such as live or idle.
 func sameLook(a, b *presence.Position) bool {
 	return samePlace(a, b) && (a == nil || a.State == b.State)
 }

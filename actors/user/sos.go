@@ -88,13 +88,13 @@ func (t *turn) forStore(p *presence.Position) *presence.Position {
 	return p
 }
 
-// laterFixWaits reports whether the device has sent a later fix than fix, which waits as a jump or a rough fix.
+// laterFixWaits reports whether a jump or a rough fix is waiting to replace fix.
 func (t *turn) laterFixWaits(fix *presence.Position) bool {
 	return fix == t.position && t.set.Due() != 0
 }
 
-// fixForStore is forStore for the result of sosFix. It marks one that a later fix may replace as Stale,
-// which the store keeps from the same friends.
+// fixForStore prepares the result of sosFix for the store. It marks the fix as Stale while a later one waits.
+// The store treats a Stale fix like one from history; see forStore.
 func (t *turn) fixForStore(fix *presence.Position, waits bool) *presence.Position {
 	if t.fromHistory() || !waits {
 		return t.forStore(fix)
