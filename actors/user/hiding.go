@@ -85,14 +85,18 @@ func (t *turn) endGraces() {
 	}
 }
 
-// shownUntil returns when a friend who sends m, a NotShared, leaves the view at the latest.
-func (t *turn) shownUntil(m *actors.Told) presence.Millis {
+// shownUntil returns when f, who sends the NotShared m, leaves the view at the latest.
+func (t *turn) shownUntil(f *friend, m *actors.Told) presence.Millis {
 	end := t.now + millis(t.cfg.Grace)
 	switch m.Grace {
 	case actors.GraceRuns:
 		return end + graceOverdue
 	case actors.GraceOver:
 		return t.now
+	}
+	// The previous home would have announced the hide, so its link is silent, and may have been for 40 s.
+	if unannounced := m.Node != f.node && !f.has(hides); unannounced {
+		end = min(end, t.now+answerWithin)
 	}
 	// The hide may be old news that was lost. A friend who had signed off instead would not
 	// have answered the greeting, and would leave at its deadline.

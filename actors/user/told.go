@@ -49,7 +49,7 @@ func (t *turn) hear(f *friend, m *actors.Told) {
 		return
 	}
 	if m.Kind == actors.NotShared {
-		t.fade(f, t.shownUntil(m)) // before the greeting is forgotten
+		t.fade(f, t.shownUntil(f, m)) // before the greeting is forgotten
 	}
 	t.answered(m.From)
 	f.node = m.Node

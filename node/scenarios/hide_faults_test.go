@@ -275,3 +275,28 @@ func TestHide_AfterAMoveBehindABrokenLinkEndsWithTheLinkOrThePosition(t *testing
 		})
 	}
 }
+
+// Her first node cannot announce the hide. The second one can, shortly before the link is given up.
+func TestHide_BehindACutLinkIsNotDelayedByAMove(t *testing.T) {
+	t.Parallel()
+	for name, meanwhile := range map[string]func(*separated){
+		"her session moves":     func(s *separated) { s.wait(35 * time.Second) },
+		"her session has ended": func(s *separated) { s.closeApp(); s.wait(35 * time.Second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onNodes(t, 3, func(_ *testing.T, tw *town) {
+				s := separate(tw)
+				s.ana.at(110)
+				s.ben.sees("ana", 110)
+				cutLink(s)
+				s.wait(time.Second)
+				s.seen.begin()
+				s.hide()
+				meanwhile(s)
+				s.as("ana", 2).connect("phone").at(120)
+				s.wait(70 * time.Second)
+				s.requireGone()
+			})
+		})
+	}
+}
