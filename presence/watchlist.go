@@ -76,6 +76,7 @@ type Observation struct {
 	Friend UserID // of NearAlert; of SOSAlert, a new friend
 
 	Fix, Cell *Position // of SOSAlert: as `exact` and `area` friends see the user; nil = unchanged
+	Waiting   *Position // of SOSAlert: a jump or a rough fix that waits to replace Fix; nil = none
 	Device    DeviceID  // of an SOSAlert that is On: its sender; "" = not known
 	Repeat    bool      // of SOSAlert: friends who were told before are told again
 }

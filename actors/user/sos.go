@@ -17,8 +17,9 @@ type sosState struct {
 	newest presence.Millis    // the latest time that a position was recorded with
 	nextAt presence.Millis    // the earliest time of the next position
 
+	waiting presence.Millis // the time of the waiting fix that was recorded with fix; 0 = none
+
 	recalled bool     // the last recorded position was from history
-	waited   bool     // a later fix was waiting then
 	followed bool     // the set knows of the device that has sent the SOS
 	answered sosStage // the highest that a position has reached
 
@@ -66,8 +67,7 @@ func (t *turn) withheld() bool {
 		lasts = 0
 	}
 	staleAt := func(at presence.Millis) presence.Millis { return presence.StaleAt(at, millis(t.cfg.StaleAfter), lasts) }
-	aboutToChange := t.marked(limited) && t.set.Due() != 0
-	if t.now < staleAt(t.vouched()) && !t.marked(late) && !t.fromHistory() && !aboutToChange {
+	if t.now < staleAt(t.vouched()) && !t.marked(late) && !t.fromHistory() {
 		return false
 	}
 	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > staleAt(t.heard)
@@ -88,20 +88,13 @@ func (t *turn) forStore(p *presence.Position) *presence.Position {
 	return p
 }
 
-// laterFixWaits reports whether a jump or a rough fix is waiting to replace fix.
-func (t *turn) laterFixWaits(fix *presence.Position) bool {
-	return fix == t.position && t.set.Due() != 0
-}
-
-// fixForStore prepares the result of sosFix for the store. It marks the fix as Stale while a later one waits.
-// The store treats a Stale fix like one from history; see forStore.
-func (t *turn) fixForStore(fix *presence.Position, waits bool) *presence.Position {
-	if t.fromHistory() || !waits {
-		return t.forStore(fix)
+// waitingBehind returns the fix that waits to replace fix, or nil. The store gives it to a friend whose
+// restriction ends, because an SOS may reveal only the latest position.
+func (t *turn) waitingBehind(fix *presence.Position) *presence.Fix {
+	if fix != t.position || t.fromHistory() {
+		return nil
 	}
-	fix = fix.Copy()
-	fix.State = presence.Stale
-	return fix
+	return t.set.Waiting()
 }
 
 // sosFix returns what `exact` friends may see of the user's position, or nil.
@@ -131,7 +124,7 @@ func (t *turn) ownPosition(sent *presence.Fix) actors.OwnPosition {
 		own.Cell = t.areaOfSentFix(own.Fix)
 	case own.Fix != nil:
 		own.Trusted = t.trusted() && t.set.BesideGuide(t.at)
-		own.Fix, own.Cell = t.fixForStore(own.Fix, t.laterFixWaits(own.Fix)), t.forStore(t.presentArea(new(t.whereabouts())))
+		own.Fix, own.Cell = t.forStore(own.Fix), t.forStore(t.presentArea(new(t.whereabouts())))
 	}
 	return own
 }
@@ -166,10 +159,12 @@ func (t *turn) updateSOS(a *alerts) {
 	stage := t.sosStage(a)
 	answers := stage > s.answered || stage == earlierFix // that one was under way when the SOS was sent
 	s.answered = max(s.answered, stage)
+	waiting := t.waitingBehind(fix)
+	beginsToWait := waiting != nil && waiting.TS != s.waiting
 	switch {
 	case newCell, s.fix == nil:
 		t.recordSOS(s, fix, s.cell)
-	case moved && (hides || answers || t.now >= s.nextAt), hides && t.laterFixWaits(fix) != s.waited:
+	case moved && (hides || answers || t.now >= s.nextAt), hides && beginsToWait:
 		t.recordSOS(s, fix, nil)
 	case moved:
 		t.wakeBy(s.nextAt)
@@ -177,14 +172,19 @@ func (t *turn) updateSOS(a *alerts) {
 }
 
 func (t *turn) recordSOS(s *sosState, fix, cell *presence.Position) {
-	s.fix, s.nextAt, s.recalled, s.waited = fix, t.now+sosEvery, t.fromHistory(), t.laterFixWaits(fix)
+	s.fix, s.nextAt, s.recalled, s.waiting = fix, t.now+sosEvery, t.fromHistory(), 0
+	o := &presence.Observation{Kind: presence.SOSAlert, User: t.id, Cell: t.forStore(cell)}
+	if f := t.waitingBehind(fix); f != nil {
+		s.waiting, o.Waiting = f.TS, &presence.Position{At: f.At, TS: f.TS, Accuracy: f.Accuracy}
+	}
 	// The store keeps the later of two positions, and the clock of the previous device may have been ahead.
 	if fix.TS < s.newest && s.newest-fix.TS <= presence.Ahead {
 		fix = fix.Copy()
 		fix.TS = s.newest
 	}
 	s.newest = max(s.newest, fix.TS)
-	t.out.Call(&presence.Observation{Kind: presence.SOSAlert, User: t.id, Fix: t.fixForStore(fix, s.waited), Cell: t.forStore(cell)})
+	o.Fix = t.forStore(fix)
+	t.out.Call(o)
 }
 
 // leaveSOS records the position and the area at the end of a session, since the SOS stays on and no tick follows.

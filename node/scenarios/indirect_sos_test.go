@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -58,4 +59,49 @@ func TestIndirectLeaks_AnUnblockedFriendGetsTheCurrentPositionOfAnSOS(t *testing
 		}, `"precision":"exact","since"`}
 	}
 	runLeakCases(t, map[string]leakCase{"after the viewer's block": unblock(true), "after the sender's block": unblock(false)})
+}
+
+// Her latest fix waits in the first run only, because of the withheld fix before it.
+func TestIndirectLeaks_AnSOSDoesNotRevealThatItsLatestFixWaits(t *testing.T) {
+	type step = func(*leakScript)
+	share := func(mode presence.Mode) step { return func(s *leakScript) { s.share("bob", mode) } }
+	crash := func(s *leakScript) { s.restart(true) }
+	press, reconnect := (*leakScript).toggleSOS, (*leakScript).reconnectViewers
+	exact, area := share(presence.Exact), share(presence.Area)
+
+	cases := map[string]leakCase{}
+	for kind, c := range map[string]struct {
+		earlier  [2]geo.Point
+		accuracy int
+	}{
+		"a jump":      {[2]geo.Point{distantSpot, westSpot}, goodFix},
+		"a rough fix": {[2]geo.Point{westSpot, spotAt(0, -2500)}, roughFix},
+	} {
+		for name, steps := range map[string]struct{ before, after []step }{
+			"when the hide ends":          {[]step{press}, []step{exact, reconnect}},
+			"when it becomes an area":     {[]step{press}, []step{area}},
+			"after a crash":               {[]step{press}, []step{crash, exact, reconnect}},
+			"after a crash, then an area": {[]step{press}, []step{crash, exact, area}},
+			"when it is sent afterwards":  {nil, []step{exact, press}},
+			"when it is sent meanwhile":   {nil, []step{press, exact}},
+		} {
+			cases[kind+" "+name] = leakCase{func(s *leakScript) {
+				s.jumpHold = 20 * time.Second
+				s.share("bob", presence.None)
+				for _, step := range steps.before {
+					step(s)
+				}
+				withheld := s.report("phone", c.earlier[0], goodFix)
+				s.wait(10 * time.Second)
+				s.report("phone", shiftedBy(westSpot, 50, 0), c.accuracy)
+				for _, step := range steps.after {
+					step(s)
+				}
+				s.wait(time.Minute)
+				press(s) // ends it, so that no later step exempts the withheld fix
+				withheld.at[1], withheld.allowed = c.earlier[1], presence.None
+			}, `"on":true,"precision"`}
+		}
+	}
+	runLeakCases(t, cases)
 }

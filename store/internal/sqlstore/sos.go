@@ -150,17 +150,13 @@ func later(stored string, p *presence.Position) string {
 	if readAgain := was != nil && p.State == presence.Offline && p.TS == was.TS && p.At == was.At; readAgain {
 		return stored
 	}
-	if laterFixWaits := p.State == presence.Stale; laterFixWaits { // like one from history, it is not known to be current
-		p = p.Copy()
-		p.State = presence.Offline
-	}
 	return encodeFix(p)
 }
 
 // movedBy returns the row with those positions of o that are not older than its own.
 func (s sosRow) movedBy(o *presence.Observation) sosRow {
 	is := s
-	is.fix, is.cell = later(s.fix, o.Fix), later(s.cell, o.Cell)
+	is.fix, is.cell = s.fixAfter(o), later(s.cell, o.Cell)
 	if o.Fix == nil {
 		return is
 	}
@@ -200,18 +196,17 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 	if again {
 		is.pressed, is.seenBy = tx.Now, ""
 	}
-	seen := decodeFix(was.fix, a.public)
-	onlyMarked := o.Fix != nil && o.Fix.State == presence.Stale && seen != nil && seen.At == o.Fix.At && seen.TS == o.Fix.TS
-	moved := [...]bool{presence.Exact: is.fix != was.fix && !onlyMarked, presence.Area: is.cell != was.cell}
+	seen, waited := decodeFix(was.fix, a.public), was.waiting()
+	moved := [...]bool{presence.Exact: is.shownFix() != was.shownFix(), presence.Area: is.cell != was.cell}
 	var lifts []presence.Lift
-	recalled := is.fromHistory()
-	if recalled {
+	mayWithhold := is.mayWithhold()
+	if mayWithhold {
 		if err := readAll(tx.ctx, tx.Tx, readLifts(o.User, &lifts)); err != nil {
 			return err
 		}
 	}
-	var to, unlocated [presence.None][]presence.UserID
-	var notified, narrowed []presence.UserID
+	var to, withheld [presence.None][]presence.UserID
+	var notified, narrowed, narrowedFromWaiting []presence.UserID
 	// No area is stored while nobody has one. A friend who has seen the stored fix learns nothing from
 	// its cell, whereas the last known position could take the SOS back.
 	fixGivesArea := is.cell == "" && seen != nil && !was.fromHistory()
@@ -232,11 +227,14 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		if !knew || again {
 			notified = append(notified, id)
 		}
-		if !knew || again || last != mode || moved[mode] || o.Repeat {
+		isNews := moved[mode] && !waited.has(id, is.storedFor(mode, ""))
+		if !knew || again || last != mode || isNews || o.Repeat {
 			sawFix := knew && last == presence.Exact
 			switch {
-			case recalled && is.withholds(sosViewer{id, a.all, a.friends[i].Mine}, lifts, tx.Now):
-				unlocated[mode] = append(unlocated[mode], id)
+			case mayWithhold && is.withholds(sosViewer{id, a.all, a.friends[i].Mine}, lifts, tx.Now):
+				withheld[mode] = append(withheld[mode], id)
+			case mode == presence.Area && sawFix && fixGivesArea && slices.Contains(waited.Told, id):
+				narrowedFromWaiting = append(narrowedFromWaiting, id)
 			case mode == presence.Area && sawFix && fixGivesArea:
 				narrowed = append(narrowed, id)
 			default:
@@ -244,6 +242,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 			}
 		}
 	}
+	is.noteToldOfWaiting(withheld[presence.Exact])
 	viewers, _ := json.Marshal(told) // cannot fail on integers
 	if is.viewers = string(viewers); is == was && !o.Repeat {
 		return nil
@@ -252,15 +251,12 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		if err := tx.tellSOS(a, o.User, is.alert(a.public, presence.Mode(mode)), ids); err != nil {
 			return err
 		}
-		if err := tx.tellSOS(a, o.User, is.withoutPosition().alert(a.public, presence.Mode(mode)), unlocated[mode]); err != nil {
+		if err := tx.tellSOS(a, o.User, is.withheld().alert(a.public, presence.Mode(mode)), withheld[mode]); err != nil {
 			return err
 		}
 	}
-	if len(narrowed) > 0 {
-		alert := is.alert(a.public, presence.Area)
-		locate(alert, seen.AsArea())
-		tx.tell(alert, narrowed)
-	}
+	tx.tellAreaOf(seen, is.alert(a.public, presence.Area), narrowed)
+	tx.tellAreaOf(waited.position(), is.alert(a.public, presence.Area), narrowedFromWaiting)
 	if was.viewers == "" || moved[presence.Exact] || again {
 		if err := tx.tellSender(store.UserRef{ID: o.User, Public: a.public}, &is); err != nil {
 			return err
@@ -272,6 +268,14 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		return err
 	}
 	return tx.notify(&presence.Alert{Kind: presence.SOSAlert, User: a.public, On: true, TS: max(is.since, is.pressed)}, o.User, notified)
+}
+
+// tellAreaOf sends alert with the cell of a fix to friends who have seen that fix.
+func (tx *alertTx) tellAreaOf(fix *presence.Position, alert *presence.Alert, to []presence.UserID) {
+	if len(to) > 0 {
+		locate(alert, fix.AsArea())
+		tx.tell(alert, to)
+	}
 }
 
 // tellSOS sends alert to some friends of the sender.
@@ -347,13 +351,13 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 		if mode == presence.None {
 			continue
 		}
-		if r.user.ID != viewer && r.fromHistory() {
+		if r.user.ID != viewer && r.mayWithhold() {
 			var lifts []presence.Lift
 			if err := db.readBatch(ctx, readLifts(r.user.ID, &lifts)); err != nil {
 				return nil, err
 			}
 			if r.withholds(sosViewer{viewer, r.all, r.theirs}, lifts, now) {
-				r.sosRow = *r.withoutPosition()
+				r.sosRow = *r.withheld()
 			}
 		}
 		a := r.alert(r.user.Public, mode)

@@ -8,7 +8,7 @@ import (
 
 // An SOS may show a position from a restriction only if it is the sender's current one. One that was read
 // back from history may not be, so it stays withheld from each friend whose restriction ended after it.
-// A position has the same mark while a later fix waits.
+// So does a fix that a waiting one is about to replace; see soswaiting.go.
 
 // storedFor returns the position that is stored for friends with a mode, or nil.
 func (s *sosRow) storedFor(mode presence.Mode, user presence.PublicID) *presence.Position {
@@ -26,6 +26,9 @@ func (s *sosRow) fromHistory() bool {
 	})
 }
 
+// mayWithhold reports whether the end of a restriction can affect what a friend gets.
+func (s *sosRow) mayWithhold() bool { return s.fromHistory() || s.waiting().Waiting != nil }
+
 // sosViewer is a friend of the sender of an SOS.
 type sosViewer struct {
 	id       presence.UserID
@@ -36,7 +39,11 @@ type sosViewer struct {
 func (s *sosRow) withholds(v sosViewer, lifts []presence.Lift, now presence.Millis) bool {
 	mode := sharing(v.all, v.one).Mode(now)
 	p := s.storedFor(mode, "")
-	if p == nil || p.State != presence.Offline {
+	if p == nil {
+		return false
+	}
+	replaced := mode == presence.Exact && s.waiting().Waiting != nil
+	if current := p.State != presence.Offline && !replaced; current {
 		return false
 	}
 	for _, share := range []presence.Share{v.all, v.one} {
@@ -50,7 +57,7 @@ func (s *sosRow) withholds(v sosViewer, lifts []presence.Lift, now presence.Mill
 	})
 }
 
-// withoutPosition returns a copy of the SOS that has only its times.
-func (s *sosRow) withoutPosition() *sosRow {
-	return &sosRow{since: s.since, pressed: s.pressed}
+// withheld returns the SOS for the friends from whom its position is kept. It has the times, and the waiting fix if there is one.
+func (s *sosRow) withheld() *sosRow {
+	return &sosRow{since: s.since, pressed: s.pressed, fix: string(s.waiting().Waiting)}
 }
