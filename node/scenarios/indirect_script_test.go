@@ -135,7 +135,11 @@ func (s *leakScript) revealBySOS() {
 	}
 	mode := s.allowedTo("bob")
 	for _, fixes := range s.sent {
-		// The newest fix may wait as a jump from any earlier one.
+		if mode == presence.Exact {
+			fixes[len(fixes)-1].allowed = mode
+			continue
+		}
+		// The area may be that of an earlier fix, behind which the newest one waits as a jump.
 		mayBeHeld := s.now <= fixes[len(fixes)-1].received+s.jumpHold
 		for i, f := range slices.Backward(fixes) {
 			f.allowed = min(f.allowed, mode)
