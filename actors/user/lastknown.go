@@ -153,7 +153,7 @@ func (t *turn) noteShared() {
 		if cell := t.positionFor(presence.Area); cell != k.cell {
 			k.cell, k.cellSince = cell, t.now
 		}
-		note(presence.Area, shared{k.cell, t.area.taken, k.cellSince, presence.StaleAt(t.areaHeard(), staleAfter, k.cell.Lasts), k.audience.AsOf})
+		note(presence.Area, shared{k.cell, t.area.taken, k.cellSince, presence.StaleAt(t.areaHeard(t.area.heard), staleAfter, k.cell.Lasts), k.audience.AsOf})
 		k.urgent = k.urgent || k.saveAt != 0 && k.cellSince == t.now // at most once per tick
 	}
 }

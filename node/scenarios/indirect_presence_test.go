@@ -20,6 +20,17 @@ func TestIndirectLeaks_AWithheldFixDoesNotDecideWhenAFriendWasSeen(t *testing.T)
 			s.still("phone")
 			s.toggleBlock("bob", false)
 		}, live},
+		"a jump waits at the tick of her area during a block": {func(s *leakScript) {
+			s.jumpHold = 20 * time.Second
+			s.share("", presence.Area)
+			s.toggleBlock("bob", false)
+			s.wait(areaTick - s.now - s.startsAfter() - 12*time.Second)
+			s.report("phone", westSpot, goodFix)
+			s.still("phone")
+			s.reportEither(westSpot, distantSpot, goodFix)
+			s.wait(time.Minute)
+			s.toggleBlock("bob", false)
+		}, live},
 		"her phone first moves during a hide": {func(s *leakScript) {
 			s.hangUp("phone")
 			s.report("phone", westSpot, goodFix)
