@@ -22,6 +22,12 @@ func (t *placeTurn) restsOnWithheld(f *presence.Fence) bool {
 	return !f.Assumed && max(f.TS, f.Last) < end
 }
 
+// placeRestsOnWithheld reports whether restsOnWithheld is true of any place.
+func (t *turn) placeRestsOnWithheld() bool {
+	p := placeTurn{turn: t, alerts: t.watching()}
+	return p.alerts != nil && slices.ContainsFunc(p.Fences, func(f presence.Fence) bool { return p.restsOnWithheld(&f) })
+}
+
 // precedesResumedSide reports whether a fix is from a restriction after which a side has been decided, perhaps
 // by an earlier session. That side ignores the fix and is not resumed again, so its next wait must not depend on the fix.
 func (t *placeTurn) precedesResumedSide(fix *presence.Fix) bool {

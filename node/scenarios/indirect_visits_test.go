@@ -178,3 +178,28 @@ func (w *leakWorld) restore() {
 	require.NoError(w.tw.t, err)
 	w.tw.open()
 }
+
+// The end of the restriction is so long ago that nothing but the side of the place is older.
+func TestIndirectLeaks_ASilenceAfterARestrictionDoesNotRevealTheSideOfAPlace(t *testing.T) {
+	after := func(silence func(*leakScript)) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.addPlace("work", westSpot)
+			s.report("phone", northSpot, goodFix)
+			s.share("", presence.None)
+			for range 3 {
+				s.wait(3 * time.Minute)
+				s.reportEither(westSpot, eastSpot, goodFix)
+			}
+			s.share("", presence.Exact)
+			silence(s)
+			for range 3 {
+				s.report("phone", westSpot, goodFix)
+				s.wait(time.Minute)
+			}
+		}, `friends ann: {"acc":10`}
+	}
+	runLeakCases(t, map[string]leakCase{
+		"in one session":   after(func(s *leakScript) { s.wait(15 * time.Minute) }),
+		"in a new session": after(func(s *leakScript) { s.hangUp("phone"); s.wait(15 * time.Minute) }),
+	})
+}
