@@ -18,6 +18,7 @@ type sosState struct {
 	nextAt presence.Millis    // the earliest time of the next position
 
 	waiting presence.Millis // the time of the waiting fix that was recorded with fix; 0 = none
+	lifted  presence.Millis // when a restriction had last ended then
 
 	recalled bool     // the last recorded position was from history
 	followed bool     // the set knows of the device that has sent the SOS
@@ -161,10 +162,12 @@ func (t *turn) updateSOS(a *alerts) {
 	s.answered = max(s.answered, stage)
 	waiting := t.waitingBehind(fix)
 	beginsToWait := waiting != nil && waiting.TS != s.waiting
+	// The end of a restriction also ends a wait. The friend must get the SOS at the same time if no fix has waited.
+	lifted := t.lifted().lastEndForFriends() > s.lifted
 	switch {
 	case newCell, s.fix == nil:
 		t.recordSOS(s, fix, s.cell)
-	case moved && (hides || answers || t.now >= s.nextAt), hides && beginsToWait:
+	case moved && (hides || answers || t.now >= s.nextAt), hides && beginsToWait, lifted:
 		t.recordSOS(s, fix, nil)
 	case moved:
 		t.wakeBy(s.nextAt)
@@ -173,6 +176,7 @@ func (t *turn) updateSOS(a *alerts) {
 
 func (t *turn) recordSOS(s *sosState, fix, cell *presence.Position) {
 	s.fix, s.nextAt, s.recalled, s.waiting = fix, t.now+sosEvery, t.fromHistory(), 0
+	s.lifted = t.lifted().lastEndForFriends()
 	o := &presence.Observation{Kind: presence.SOSAlert, User: t.id, Cell: t.forStore(cell)}
 	if f := t.waitingBehind(fix); f != nil {
 		s.waiting, o.Waiting = f.TS, &presence.Position{At: f.At, TS: f.TS, Accuracy: f.Accuracy}

@@ -61,7 +61,8 @@ func (t *turn) whereabouts() (where presence.Whereabouts) {
 	return where
 }
 
-// presentArea returns the area that a tick would show now, or nil if nobody has `area`.
+// presentArea returns the area that a tick would show now, or nil if nobody has `area`. Unlike a tick, it
+// follows an unconfirmed jump: a friend whose restriction ends may get only the area of the latest position.
 func (t *turn) presentArea(where *presence.Whereabouts) *presence.Position {
 	p := t.position
 	switch {
@@ -70,13 +71,16 @@ func (t *turn) presentArea(where *presence.Whereabouts) *presence.Position {
 	case !t.precise():
 		return areaOf(p, presence.AreaGrid.Snap(p.At))
 	}
+	if t.unconfirmed() {
+		where = &presence.Whereabouts{Places: slices.Clone(where.Places)}
+		where.Fix(t.at, presence.Unset(), t.now)
+	}
 	cell, changed := where.Next(t.now)
 	if where == &t.area.where {
 		t.area.unsaved |= changed // the next tick stores them
 	}
 	if !p.Coarse() {
-		_, taken := t.areaSource()
-		return areaOf(&presence.Position{TS: taken}, cell)
+		return areaOf(&presence.Position{TS: t.locatedAt()}, cell)
 	}
 	if geo.Distance(presence.AreaGrid.Snap(p.At), cell) > float64(p.Accuracy) {
 		return areaOf(p, presence.AreaGrid.Snap(p.At))

@@ -105,3 +105,39 @@ func TestIndirectLeaks_AnSOSDoesNotRevealThatItsLatestFixWaits(t *testing.T) {
 	}
 	runLeakCases(t, cases)
 }
+
+// Her latest fix is an unconfirmed jump in the first run only.
+func TestIndirectLeaks_TheAreaOfAnSOSIsNotFromBeforeAJump(t *testing.T) {
+	after := func(restrict, end func(*leakScript), more ...int) leakCase {
+		return leakCase{func(s *leakScript) {
+			s.share("", presence.Area)
+			restrict(s)
+			s.reportEither(distantSpot, westSpot, goodFix)
+			s.report("phone", westSpot, goodFix)
+			s.toggleSOS()
+			for _, accuracy := range more {
+				s.report("phone", westSpot, accuracy)
+			}
+			s.wait(areaTick + time.Minute)
+			end(s)
+		}, `"precision":"area","since"`}
+	}
+	block := func(s *leakScript) { s.toggleBlock("bob", true) }
+	hide, share := func(s *leakScript) { s.share("bob", presence.None) }, func(s *leakScript) { s.share("bob", presence.Area) }
+	runLeakCases(t, map[string]leakCase{
+		"after his block":         after(block, block),
+		"after her hide":          after(hide, share),
+		"if a coarse fix follows": after(block, block, coarseFix),
+	})
+}
+
+// A fix waits in the first run only. The end of that wait updates the SOS before the job that ends the share does.
+func TestIndirectLeaks_AnSOSFollowsATimedHideAtOnce(t *testing.T) {
+	runLeakCases(t, map[string]leakCase{"although no fix waits": {func(s *leakScript) {
+		s.shareFor("", presence.None, 20*time.Second, presence.Exact)
+		s.toggleSOS()
+		s.reportEither(westSpot, spotAt(0, -2500), goodFix)
+		s.report("phone", westSpot, roughFix)
+		s.wait(time.Minute)
+	}, `"precision":"exact","since"`}})
+}
