@@ -74,9 +74,9 @@ func (t *turn) withheld() bool {
 	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > staleAt(t.heard)
 }
 
-// fromHistory reports whether the position was read back from history, which may lack later
-// fixes after a crash, a restore or a deletion.
-func (t *turn) fromHistory() bool { return t.set.Recalled() || t.replaying }
+// fromHistory reports whether the position was read back from history or the location cache, which
+// may lack later fixes after a crash, a restore or a deletion.
+func (t *turn) fromHistory() bool { return t.set.Recalled() || t.replaying || t.marked(restored) }
 
 // forStore marks a position from history as Offline. A friend's restriction may end while it is stored
 // and no actor runs, and the store then keeps it from that friend. p may be nil.
@@ -92,7 +92,7 @@ func (t *turn) forStore(p *presence.Position) *presence.Position {
 // waitingBehind returns the fix that waits to replace fix, or nil. The store gives it to a friend whose
 // restriction ends, because an SOS may reveal only the latest position.
 func (t *turn) waitingBehind(fix *presence.Position) *presence.Fix {
-	if fix != t.position || t.fromHistory() {
+	if fix != t.position || t.set.Recalled() || t.replaying {
 		return nil
 	}
 	return t.set.Waiting()

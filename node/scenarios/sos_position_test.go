@@ -367,6 +367,25 @@ func TestSOS_WithholdsRestrictedFixesFromHistory(t *testing.T) {
 			e.shows(4200)
 		})
 	}
+	for name, pressFirst := range map[string]bool{"a tracking app's fix": false, "a tracking app's fix, before the hide ends": true} {
+		inEmergency(t, name, func(e *emergency) {
+			e.share("ben", "none")
+			e.post("app", e.fix(4200))
+			e.crash()
+			if pressFirst {
+				e.pressOverHTTP("app")
+			}
+			e.share("ben", "exact")
+			if !pressFirst {
+				e.pressOverHTTP("app")
+			}
+			for _, call := range e.calls(e.ben) {
+				require.Zero(e.t, call.Lat)
+			}
+			e.post("app", e.fix(4200))
+			e.shows(4200)
+		})
+	}
 	inEmergency(t, "a hide that ends during the SOS", func(e *emergency) {
 		e.share("", "none")
 		e.send(e.as("ann", 0).connect("phone"), e.fix(4200))

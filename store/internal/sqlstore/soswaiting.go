@@ -58,7 +58,7 @@ func (s *sosRow) fixAfter(o *presence.Observation) string {
 	}
 	w := s.waiting()
 	// The session that made the fix wait is lost, so nothing else would end the wait.
-	if fromHistory := o.Fix.State == presence.Offline; fromHistory && w.Waiting != nil {
+	if sessionLost := o.Fix.State == presence.Offline && o.Waiting == nil; sessionLost && w.Waiting != nil {
 		return later(string(w.Waiting), o.Fix)
 	}
 	fix := later(s.shownFix(), o.Fix)
