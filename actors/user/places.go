@@ -230,7 +230,11 @@ func (t *placeTurn) observeAt(o *presence.Observation, f *presence.Fence) {
 
 // save stores what must outlast the session, although the side of the place has not changed.
 func (t *placeTurn) save(f *presence.Fence) {
-	f.Saved, f.SavedDue, f.Last = f.Shares, f.Due, max(f.Last, t.Stop.Last)
+	f.Saved, f.SavedDue = f.Shares, f.Due
+	// Fixes after a restriction date a side only once one of them has decided it.
+	if undecided := t.restsOnWithheld(f) && t.Stop.Last >= t.lifted().lastEndForFriends(); !undecided {
+		f.Last = max(f.Last, t.Stop.Last)
+	}
 	if f.Assumed { // the next session ignores earlier fixes
 		f.Last = t.now
 	}

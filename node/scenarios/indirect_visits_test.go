@@ -203,3 +203,24 @@ func TestIndirectLeaks_ASilenceAfterARestrictionDoesNotRevealTheSideOfAPlace(t *
 		"in a new session": after(func(s *leakScript) { s.hangUp("phone"); s.wait(15 * time.Minute) }),
 	})
 }
+
+// A hidden fix at home has started a wait, which a rough fix ends without deciding the side.
+func TestIndirectLeaks_AWithheldWaitDoesNotDecideALaterArrival(t *testing.T) {
+	runLeakCases(t, map[string]leakCase{"in a new session": {func(s *leakScript) {
+		s.config = append(s.config, func(c *config.Config) { c.Presence.Dwell = 10 * time.Second })
+		s.addPlace("home", westSpot)
+		s.addPlace("work", northSpot)
+		s.report("phone", spotAt(-6000, 0), goodFix)
+		s.share("", presence.None)
+		s.report("phone", spotAt(-6000, 0), goodFix)
+		s.reportEither(westSpot, eastSpot, goodFix)
+		s.hangUp("phone")
+		s.wait(30 * time.Minute)
+		s.share("", presence.Exact)
+		s.report("phone", westSpot, roughFix)
+		for range 3 {
+			s.wait(time.Minute)
+			s.report("phone", westSpot, goodFix)
+		}
+	}, `friends ann: {"acc":10`}})
+}
