@@ -82,7 +82,9 @@ func (t *turn) presentArea(where *presence.Whereabouts) *presence.Position {
 	if !p.Coarse() {
 		return areaOf(&presence.Position{TS: t.locatedAt()}, cell)
 	}
-	if geo.Distance(presence.AreaGrid.Snap(p.At), cell) > float64(p.Accuracy) {
+	// The precise fix may be a restricted one, which an SOS reveals only while it is current.
+	outdated := t.now-t.locatedAt() > presence.AreaTick
+	if outdated || geo.Distance(presence.AreaGrid.Snap(p.At), cell) > float64(p.Accuracy) {
 		return areaOf(p, presence.AreaGrid.Snap(p.At))
 	}
 	// The coarse fix confirms the cell. With the time of an earlier fix, the cell could not replace that of a stray one.

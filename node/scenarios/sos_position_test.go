@@ -550,3 +550,32 @@ func TestSOS_WithholdsARestrictedFixWhileALaterOneWaits(t *testing.T) {
 		})
 	}
 }
+
+// A coarse fix confirms the cell of an earlier precise one, but an SOS may reveal only a recent cell.
+func TestSOS_DoesNotShowTheCellOfAnOldHiddenFixAfterACoarseOne(t *testing.T) {
+	t.Parallel()
+	for name, pressFirst := range map[string]bool{"after the hide": false, "during the hide": true} {
+		inEmergency(t, name, func(e *emergency) {
+			phone := e.as("ann", 0).connect("phone")
+			e.share("cy", "none")
+			e.send(phone, e.fix(0))
+			for range 3 {
+				e.later(3 * time.Minute)
+				coarse := e.fix(1200)
+				coarse["acc"] = 1500
+				e.send(phone, coarse)
+			}
+			e.later(3 * time.Minute)
+			if pressFirst {
+				e.press(phone)
+			}
+			e.share("cy", "area")
+			if !pressFirst {
+				e.press(phone)
+			}
+			for _, call := range e.calls(e.cy) {
+				require.InDelta(e.t, cellNorth(1200), metresNorth(call.Lat), 2)
+			}
+		})
+	}
+}
