@@ -171,7 +171,12 @@ var rules = []rule{
 		return choiceHolds && !movedSince
 	}},
 	// Devices do not move by themselves, so the user is with the one that moved last (P4).
-	{"departed-last", elsewhere, challengerLeads, contest.departedLast},
+	{"departed-last", elsewhere, challengerLeads, func(c contest) bool {
+		// A still is weaker evidence than the new spot of a device that is still connected.
+		l := c.leader
+		justLocated := !c.fixed && l.Conn != 0 && l.Is(hasMoved) && c.Now-l.anchor.ts < movingFor
+		return c.departedLast() && !justLocated
+	}},
 	// A move is dated by its start, which may be earlier than the position that was set by hand.
 	{"manual-leader", elsewhere, challengerLeads, func(c contest) bool {
 		return c.moved && c.leader.byHand()

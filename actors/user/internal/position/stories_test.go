@@ -306,6 +306,19 @@ var stories = []story{
 		c.pass(minute)
 		c.fix(tablet, 1200, driving)
 	}},
+	{"no-rule", "she opens the page elsewhere, and the tablet that has come home with her sends a still", outcome{page, 2000}, func(c *caller) {
+		c.open(page)
+		c.fix(page, -9000)
+		c.close(page)
+		c.pass(hour)
+		c.drive(tablet, -9000, 0)
+		c.pass(5 * minute)
+		c.still(tablet)
+		c.pass(5 * minute)
+		c.open(page)
+		c.fix(page, 2000)
+		c.still(tablet)
+	}},
 	{"travels-ahead", "a hide ends on the way, and the page closes after the app's next fix", outcome{phone, 2000}, func(c *caller) {
 		c.driveOnWithPage()
 		c.pass(minute)
