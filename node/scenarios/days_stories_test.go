@@ -341,8 +341,11 @@ func TestDayStories_RestrictedFix(t *testing.T) {
 		s.page.sos(true)
 		s.pass(dayStep)
 		for _, m := range s.bob.received {
-			require.False(s.t, m.fix != nil && m.fix.device == s.app && m.fix != s.app.last, "bob has seen %s", m)
+			// The coarse fix is restricted too, and the restart has read it back from history.
+			require.False(s.t, m.fix != nil && m.fix.device == s.app, "bob has seen %s", m)
 		}
+		s.report(s.app, dayFix{at: spot{y: 7000}, acc: 1500, speed: -1})
+		s.pass(dayStep)
 		s.shows(s.bob.sos, 7000)
 	})
 }
