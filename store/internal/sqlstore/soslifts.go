@@ -57,7 +57,8 @@ func (s *sosRow) withholds(v sosViewer, lifts []presence.Lift, now presence.Mill
 	})
 }
 
-// withheld returns the SOS for the friends from whom its position is kept. It has the times, and the waiting fix if there is one.
+// withheld returns a copy of the SOS without its shown fix and its cell. The copy keeps the times.
+// A waiting fix becomes its position.
 func (s *sosRow) withheld() *sosRow {
 	return &sosRow{since: s.since, pressed: s.pressed, fix: string(s.waiting().Waiting)}
 }
