@@ -3,9 +3,8 @@ package trackfile
 import (
 	"bufio"
 	"bytes"
+	"encoding/json/jsontext"
 	"io"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // oneObjectPerLine reports whether most of the first lines are whole objects, which they cannot be in a single document.

@@ -2,12 +2,11 @@ package trackfile
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
 	"errors"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // kmlReader reads KML 2.2 with Google's extensions, and KML 2.3, which adopted them.

@@ -2,9 +2,8 @@ package trackfile
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
 	"strconv"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // location is a position in a Google Takeout file: an element of Records.json, or a part of

@@ -2,13 +2,12 @@ package trackfile
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // latLng is a position in a Timeline export from a phone. Android writes "47.1°, 9.5°", at

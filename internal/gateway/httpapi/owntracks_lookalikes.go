@@ -1,11 +1,10 @@
 package httpapi
 
 import (
+	"encoding/json/jsontext"
 	"math"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 )
