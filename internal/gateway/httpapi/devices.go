@@ -103,7 +103,7 @@ func (p *publicAPI) keyCall(op huma.Operation) huma.Operation {
 // withJSON gives op a small JSON body and its status on success.
 func withJSON(op huma.Operation, status int) huma.Operation {
 	op.Middlewares = append(op.Middlewares, jsonBody)
-	op.DefaultStatus, op.MaxBodyBytes, op.BodyReadTimeout = status, bodyLimit(16<<10), bodyWithin
+	op.DefaultStatus, op.MaxBodyBytes, op.BodyReadTimeout = status, 16<<10, bodyWithin
 	return op
 }
 

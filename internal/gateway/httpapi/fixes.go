@@ -68,7 +68,7 @@ func (p *publicAPI) registerFixes() {
 		Summary:     "Report up to 1,000 fixes",
 		Description: "Accepted fixes are durable when the response is sent. The request is idempotent. Requests beyond the rate limit are delayed for a few seconds. After a 503, retry once Retry-After has passed.",
 		Security:    needsUserOrApp, Middlewares: huma.Middlewares{p.asReporter, jsonBody},
-		MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
+		MaxBodyBytes: maxReportBody, BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 	}, p.reportFixes)
 	documentBody(p.api.OpenAPI().Paths["/v1/fixes"].Post, schemaFor[ReportBody](p.api), true)
 }

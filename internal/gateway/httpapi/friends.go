@@ -63,7 +63,7 @@ func (p *publicAPI) registerFriends() {
 		Name: "If-Match", In: "header", Schema: &huma.Schema{Type: huma.TypeString},
 		Description: "The ETag of the list that was read. If the list has changed since, the answer is 412 and nothing changes",
 	})
-	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(1<<20), bodyWithin // 5,000 ids of 128 characters take 655 kB
+	op.MaxBodyBytes, op.BodyReadTimeout = 1<<20, bodyWithin // 5,000 ids of 128 characters take 655 kB
 	huma.Register(p.api, op, p.replaceFriends)
 	huma.Register(p.api, p.operatorCall("make-friends", http.MethodPut, "/v1/users/{a}/friends/{b}", "Make two users friends"),
 		func(ctx context.Context, in *pairInput) (*struct{}, error) { return nil, p.setFriends(ctx, in, true) })

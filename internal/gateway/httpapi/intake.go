@@ -46,7 +46,7 @@ func (p *publicAPI) registerIntake() {
 			Description: "The format is recognized from the query and the body; phones.md lists fields and units. alarm=sos starts an SOS. " +
 				"200: every point was stored, or dropped and counted in the device list. 422: the format was not recognized. 503: retry the request.",
 			Middlewares:  huma.Middlewares{p.asApp},
-			MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
+			MaxBodyBytes: maxReportBody, BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 			Responses: map[string]*huma.Response{
 				"200":     answer(`Friends for OwnTracks, {"result":"ok"} for Overland, plain text for the others`, "application/json", &huma.Schema{}),
 				"default": p.errorsOf(),

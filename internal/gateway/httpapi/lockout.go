@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"io"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -37,9 +36,10 @@ func (p *publicAPI) serveUntilLockout(ctx huma.Context, next func(huma.Context),
 		key = new(sha256.Sum256([]byte(token)))
 	}
 	r, w := humago.Unwrap(ctx)
-	if r = r.WithContext(pass.Context(call, key)); r.ContentLength != 0 {
-		r.Body = guardedBody{r.Body, call}
+	if body, ok := r.Body.(*requestBody); ok {
+		body.call = call
 	}
+	r = r.WithContext(pass.Context(call, key))
 	next(humago.NewContext(ctx.Operation(), r, &guardedResponse{ResponseWriter: w, call: call}))
 }
 
@@ -50,21 +50,6 @@ func (c *caller) interrupted(why error, challenge string) *edge.Problem {
 		return edge.Unavailable("the operator disconnected this user; repeat the request")
 	}
 	return noAccess(why, challenge)
-}
-
-// guardedBody fails once the credential of its call has ended. This covers reports of fixes, whose
-// credential the store does not check.
-type guardedBody struct {
-	io.ReadCloser
-	call context.Context
-}
-
-func (b guardedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if problem, ok := errors.AsType[*edge.Problem](context.Cause(b.call)); ok {
-		return 0, problem
-	}
-	return n, err
 }
 
 // guardedResponse replaces any error of a call whose credential has ended with the reason for that.

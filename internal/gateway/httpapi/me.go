@@ -76,7 +76,7 @@ func (p *publicAPI) registerMe() {
 		Summary:     "Change my name, my colour, and whether friends see my arrivals",
 		Description: "Friends and users with a pending request see the change immediately. Absent fields are unchanged; an empty string removes the value. Name and colour are limited to one change every 6 seconds, with a burst of 10.",
 		Security:    needsUser, Middlewares: huma.Middlewares{p.asUser, jsonBody},
-		DefaultStatus: http.StatusNoContent, MaxBodyBytes: bodyLimit(cardBytes), BodyReadTimeout: bodyWithin,
+		DefaultStatus: http.StatusNoContent, MaxBodyBytes: cardBytes, BodyReadTimeout: bodyWithin,
 	}
 	huma.Register(p.api, op, p.changeMe)
 }

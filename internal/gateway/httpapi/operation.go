@@ -42,7 +42,7 @@ func (p *publicAPI) userOperations(served bool, absent string) func(id, method, 
 // withBody gives op a JSON body of at most limit bytes.
 func withBody(op huma.Operation, limit int64) huma.Operation {
 	op.Middlewares = append(op.Middlewares, jsonBody)
-	op.MaxBodyBytes, op.BodyReadTimeout = bodyLimit(limit), bodyWithin
+	op.MaxBodyBytes, op.BodyReadTimeout = limit, bodyWithin
 	return op
 }
 

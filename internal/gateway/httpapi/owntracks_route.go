@@ -27,7 +27,7 @@ func (p *publicAPI) registerOwnTracks() {
 			"the app's queue; it is counted in the device list. A body that is not an OwnTracks message gets 422. " +
 			"Temporary failures get 503, because the apps delete a message after other 4xx statuses.",
 		Security: needsTracker, Middlewares: huma.Middlewares{p.asTracker, jsonBody},
-		MaxBodyBytes: bodyLimit(maxReportBody), BodyReadTimeout: bodyWithin, SkipValidateBody: true,
+		MaxBodyBytes: maxReportBody, BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 		Responses: map[string]*huma.Response{
 			"200":     answer(`Nearby friends as OwnTracks messages. Overland gets {"result":"ok"} instead`, "application/json", &huma.Schema{Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeObject}}),
 			"default": p.errorsOf(),

@@ -124,6 +124,7 @@ type HTTPPorts struct {
 //	HT9  A fix that may be sent later is never answered with 4xx, upon which apps
 //	     delete it; an OwnTracks message that is refused for good gets 200, since
 //	     the app would send nothing after it.
+//	HT10 A handler gets the whole body that was sent, or does not run.
 type publicAPI struct {
 	cfg       HTTPConfig
 	ports     HTTPPorts
@@ -187,7 +188,8 @@ func newPublicAPI(cfg HTTPConfig, ports HTTPPorts, auth *edge.Auth, log *slog.Lo
 // register adds every call to mux and to the OpenAPI document.
 func (p *publicAPI) register(mux *http.ServeMux) {
 	p.api = humago.New(mux, openAPIConfig())
-	p.api.UseMiddleware(p.strictDeletes)
+	p.api.UseMiddleware(wrapBody, p.strictDeletes)
+	p.api.OpenAPI().OnAddOperation = append(p.api.OpenAPI().OnAddOperation, p.requireWholeBody)
 	p.registerHealth()
 	p.registerFixes()
 	p.registerOwn()

@@ -30,8 +30,7 @@ func (p *publicAPI) peekSOS(w http.ResponseWriter, r *http.Request) (body []byte
 	if r.ContentLength != 0 {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyWithin))
 		var err error
-		body, err = io.ReadAll(io.LimitReader(r.Body, smallBody+1))
-		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body), r.Body))
+		body, err = peekBody(r, smallBody+1)
 		if err != nil || len(body) > smallBody {
 			return nil, false
 		}

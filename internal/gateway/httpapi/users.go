@@ -87,10 +87,6 @@ func (p *publicAPI) operatorCall(id, method, path, summary string) huma.Operatio
 	}
 }
 
-// bodyLimit makes huma, which refuses a body that reaches its limit, take one
-// of exactly n bytes.
-func bodyLimit(n int64) int64 { return n + 1 }
-
 func parseUser(field, s string) (presence.PublicID, error) {
 	id, err := presence.ParseExistingID(s)
 	if err != nil {
