@@ -200,6 +200,7 @@ func (a *Auth) APIKey(key string) bool {
 // HS256 or a key of the identity provider, with a sub that is a public id, an exp, and
 // optionally nbf and iat. The error is also an ErrUnavailable if a retry may succeed.
 func (a *Auth) User(token string, now time.Time) (Claims, error) {
+	token = strings.TrimSpace(token) // one that was read from a file ends with a line break
 	switch {
 	case token == "":
 		return Claims{}, refused("the token is missing; send a user token")

@@ -66,6 +66,16 @@ func TestHT4_UserTokens(t *testing.T) {
 	}
 }
 
+// A token that was read from a file or from kith token ends with a line break.
+func TestALineBreakAfterATokenIsIgnored(t *testing.T) {
+	token := edgetest.Sign(t, jwt.SigningMethodHS256, []byte(edgetest.Secret), edgetest.Claims(nil), nil)
+	for _, sent := range []string{token + "\n", token + "\r\n"} {
+		got, err := edgetest.Auth(t).User(sent, edgetest.Now)
+		require.NoError(t, err)
+		require.EqualValues(t, "ann", got.User)
+	}
+}
+
 func TestHT4_ForgedTokens(t *testing.T) {
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
 	require.NoError(t, err)
