@@ -264,13 +264,7 @@ func (c *Conn) control(op ws.OpCode, p []byte) bool {
 		if !utf8.ValidString(reason) {
 			return c.broken(wire.CloseUTF8, "The reason of a close frame is not valid UTF-8.")
 		}
-		// Service Restart, Try Again Later and Bad Gateway were registered after RFC 6455,
-		// and the library does not know them.
-		registered := code >= 1012 && code <= 1014
-		if code > ws.StatusRangePrivate.Max {
-			return c.broken(wire.CloseProtocol, "A close code cannot be greater than 4999.")
-		}
-		if err := ws.CheckCloseFrameData(code, reason); err != nil && !registered {
+		if err := ws.CheckCloseFrameData(code, reason); err != nil {
 			return c.broken(wire.CloseProtocol, err.Error())
 		}
 		c.answerClose(presence.CloseCode(code))
