@@ -4,7 +4,7 @@ SHELL       := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 GO ?= go
-GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
+GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.20.7
 # go test for the targets that select tests or benchmarks by name. It fails if none ran.
 SELECT := $(GO) run ./internal/testkit/testrun -plain --
 # Where outputs go that nobody commits.
@@ -151,7 +151,7 @@ bench-textbook: ## measure the user actors beside the floor; USERS=1000000 NEAR=
 
 # AT=commit names another version of Kith. A target that compares two versions uses the last release
 # without it; any other target then measures this tree.
-LAST_RELEASE := d953c11b
+LAST_RELEASE := 972a3b0b
 # $(call build-at,PACKAGES) builds them at that commit, into the directory in the shell variable at.
 build-at = at=$$(GO='$(GO)' sh scripts/build-at.sh '$(OUT)' '$(or $(AT),$(LAST_RELEASE))' $1)
 # $(call run-at,NAME) runs bench/NAME.
