@@ -24,7 +24,7 @@ jobs:
           ${{ fromJSON((github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
           && '["ci", "faults", "test-servers", "soak", "attack", "demo", "fuzz", "dist"]' || '["ci"]') }}
     # As root on Debian, the tests install the servers and the browser that they need.
-    # Debian 12 has Node.js 18, the oldest release that Kith supports.
+    # Debian 12's Node.js is too old, so they take Node.js 26 from conda-forge.
     container:
       image: buildpack-deps:bookworm
       # The fault tests create network and mount namespaces.
@@ -36,7 +36,8 @@ jobs:
           fetch-depth: 0 # the tests build past releases
       - uses: actions/setup-go@v7
         with:
-          go-version-file: go.mod
+          go-version: "1.27"
+          check-latest: true
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
@@ -47,7 +48,7 @@ jobs:
       - run: make release-check STAGE=${{ matrix.stage }}
       - name: Keep the inputs that failed a fuzz target
         if: failure() && matrix.stage == 'fuzz'
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: fuzz-inputs
           path: "**/testdata/fuzz"
@@ -63,5 +64,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version-file: go.mod
+          go-version: "1.27"
+          check-latest: true
       - run: sudo env "PATH=$PATH" ENGINE=docker make release-check STAGE=test-containers

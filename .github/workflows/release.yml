@@ -52,7 +52,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version-file: go.mod
+          go-version: "1.27"
+          check-latest: true
       - run: make dist
       - name: Create a draft release
         env:
