@@ -307,6 +307,7 @@ func newBench(t testing.TB, change func(*HTTPConfig)) *bench {
 	}
 	b.hub = newTestHub(t, b.reg, func(c *socket.SocketConfig) {
 		c.Now = func() time.Time { return edgetest.Now }
+		c.NoPollers = true // a waiting poller would stop virtual time
 		c.BacklogPerS, c.BacklogBurst = max(c.BacklogPerS, cfg.FixesPerS), max(c.BacklogBurst, cfg.Fixes)
 	})
 	log := slog.New(slog.NewTextHandler(b.log, &slog.HandlerOptions{Level: slog.LevelDebug}))

@@ -1,10 +1,8 @@
 package httpapi
 
 import (
-	"bufio"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -228,60 +226,49 @@ func serveBench(t *testing.T, h http.Handler) string {
 	return server.Listener.Addr().String()
 }
 
-func TestWaitForTheDatabaseOutlivesTheBodyDeadline(t *testing.T) {
-	b := newBench(t, nil)
-	late := &later{fakeNode: b.fakeNode}
-	p := newPublicAPI(HTTPConfig{Durable: edgetest.Patience, Now: func() time.Time { return edgetest.Now }},
-		HTTPPorts{Live: late, Accounts: b, Hub: b.hub, Readiness: b}, b.auth, edgetest.Discard())
-	mux := http.NewServeMux()
-	p.register(mux)
-	// The body's deadline as huma sets it, made short.
-	h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { mux.ServeHTTP(shortDeadline{w}, r) })
-	addr := serveBench(t, h)
-	r, err := http.NewRequest("POST", "http://"+addr+"/v1/fixes", strings.NewReader(fixes(1)))
+// postInMemory sends ann's report to h, through a server with the limits of the public port.
+func postInMemory(t *testing.T, b *bench, h http.Handler, body io.Reader) *http.Response {
+	server := httptest.NewTestServer(t, h)
+	server.Config = edge.NewServer(h, edgetest.Discard())
+	r, err := http.NewRequest("POST", "http://kith.test/v1/fixes", body)
 	require.NoError(t, err)
 	r.Header.Set("Authorization", "Bearer "+b.token("ann"))
-	resp, err := http.DefaultClient.Do(r)
+	resp, err := server.Client().Do(r)
 	require.NoError(t, err)
-	defer resp.Body.Close()
-	text, _ := io.ReadAll(resp.Body)
-	require.Equal(t, 200, resp.StatusCode, string(text))
+	t.Cleanup(func() { _ = resp.Body.Close() })
+	return resp
 }
 
-// shortDeadline makes every deadline for reading 50 ms.
-type shortDeadline struct{ http.ResponseWriter }
-
-func (s shortDeadline) SetReadDeadline(at time.Time) error {
-	if !at.IsZero() {
-		at = time.Now().Add(50 * time.Millisecond)
-	}
-	return http.NewResponseController(s.ResponseWriter).SetReadDeadline(at)
+func TestWaitForTheDatabaseOutlivesTheBodyDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, nil)
+		p := newPublicAPI(HTTPConfig{Durable: 3 * bodyWithin, Now: func() time.Time { return edgetest.Now }},
+			HTTPPorts{Live: &later{b.fakeNode}, Accounts: b, Hub: b.hub, Readiness: b}, b.auth, edgetest.Discard())
+		mux := http.NewServeMux()
+		p.register(mux)
+		resp := postInMemory(t, b, mux, strings.NewReader(fixes(1)))
+		text, _ := io.ReadAll(resp.Body)
+		require.Equal(t, 200, resp.StatusCode, string(text))
+	})
 }
 
-// later confirms after a while.
+// later confirms after the deadline for the body.
 type later struct{ *fakeNode }
 
 func (l *later) Report(b *presence.Batch) {
-	go func() {
-		time.Sleep(200 * time.Millisecond)
-		l.fakeNode.Report(b)
-	}()
+	time.AfterFunc(2*bodyWithin, func() { l.fakeNode.Report(b) })
 }
 
 func TestHT6_SlowBodyIsCutOff(t *testing.T) {
-	b := newBench(t, nil)
-	addr := serveBench(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { b.handler.ServeHTTP(shortDeadline{w}, r) }))
-	conn, err := net.Dial("tcp", addr)
-	require.NoError(t, err)
-	defer conn.Close()
-	require.NoError(t, conn.SetDeadline(time.Now().Add(edgetest.Patience)))
-	_, err = fmt.Fprintf(conn, "POST /v1/fixes HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: 500\r\n\r\n{\"fixes\":[", b.token("ann"))
-	require.NoError(t, err)
-	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	require.NoError(t, err)
-	defer resp.Body.Close()
-	require.Equal(t, http.StatusServiceUnavailable, resp.StatusCode)
-	require.Equal(t, edge.ProblemType, resp.Header.Get("Content-Type"))
+	synctest.Test(t, func(t *testing.T) {
+		b, began := newBench(t, nil), time.Now()
+		rest, never := io.Pipe()
+		defer never.Close()
+		resp := postInMemory(t, b, b.handler, io.MultiReader(strings.NewReader(`{"fixes":[`), rest))
+		require.Equal(t, http.StatusServiceUnavailable, resp.StatusCode)
+		require.Equal(t, edge.ProblemType, resp.Header.Get("Content-Type"))
+		require.Equal(t, bodyWithin, time.Since(began))
+	})
 }
 
 func TestHT4_UnknownCallerIsRefusedBeforeTheBodyIsRead(t *testing.T) {

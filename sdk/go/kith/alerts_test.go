@@ -4,34 +4,37 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 )
 
 func TestSetSOS(t *testing.T) {
-	s := serve(t, func(p *peer) {
-		p.welcome()
-		for range 2 {
-			if m := p.expect("sos"); m["on"] == true {
-				p.say(`{"type":"ok","id":%q,"friends":3}`, m["id"])
-			} else {
-				p.say(`{"type":"error","id":%q,"code":"unavailable"}`, m["id"])
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, func(p *peer) {
+			p.welcome()
+			for range 2 {
+				if m := p.expect("sos"); m["on"] == true {
+					p.say(`{"type":"ok","id":%q,"friends":3}`, m["id"])
+				} else {
+					p.say(`{"type":"error","id":%q,"code":"unavailable"}`, m["id"])
+				}
 			}
-		}
-		p.linger()
-	})
-	_, err := New(Options{}).SetSOS(t.Context(), true)
-	require.ErrorIs(t, err, ErrNotConnected)
+			p.linger()
+		})
+		_, err := New(Options{}).SetSOS(t.Context(), true)
+		require.ErrorIs(t, err, ErrNotConnected)
 
-	connected := make(chan Connected, 1)
-	c := start(t, s, Options{OnConnected: func(m Connected) { connected <- m }})
-	<-connected
-	friends, err := c.SetSOS(t.Context(), true)
-	require.NoError(t, err)
-	require.Equal(t, 3, friends)
-	_, err = c.SetSOS(t.Context(), false)
-	var refused *ServerError
-	require.ErrorAs(t, err, &refused)
+		connected := make(chan Connected, 1)
+		c := start(t, s, Options{OnConnected: func(m Connected) { connected <- m }})
+		<-connected
+		friends, err := c.SetSOS(t.Context(), true)
+		require.NoError(t, err)
+		require.Equal(t, 3, friends)
+		_, err = c.SetSOS(t.Context(), false)
+		var refused *ServerError
+		require.ErrorAs(t, err, &refused)
+	})
 }
 
 func TestAlertsReachHandlersAndState(t *testing.T) {

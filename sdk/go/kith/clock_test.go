@@ -98,7 +98,7 @@ func TestV17_AnAbsurdTimeIsNow(t *testing.T) {
 
 func TestV17_AClockThatIsSetIsLookedAtAnew(t *testing.T) {
 	for _, by := range []time.Duration{-time.Minute, 24 * time.Hour} {
-		setBy(t, by)
+		synctest.Test(t, func(t *testing.T) { setBy(t, by) })
 	}
 }
 

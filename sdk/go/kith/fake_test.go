@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -37,15 +38,14 @@ type fake struct {
 // inBubble runs a test with a client that is not running yet.
 func inBubble(t *testing.T, opt Options, test func(*testing.T, *fake)) {
 	synctest.Test(t, func(t *testing.T) {
-		f, network := &fake{t: t, frames: make(chan frame, 1000)}, make(pipes)
+		f := &fake{t: t, frames: make(chan frame, 1000)}
 		f.user.Store("alice")
-		go func() { _ = (&http.Server{Handler: f}).Serve(network) }()
-		t.Cleanup(func() { close(network) })
-		dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		memory := httptest.NewTestServer(t, f).Client().Transport.(*http.Transport)
+		dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 			if f.offline.Load() {
 				return nil, errors.New("no network")
 			}
-			return network.dial(ctx, "", "")
+			return memory.DialContext(ctx, network, address)
 		}
 		opt.URL, opt.HTTP = "ws://kith.test", &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 		opt.Token = func(ctx context.Context) (string, error) { return tokenOf(f.user.Load(), TokenRefused(ctx)), nil }
@@ -135,8 +135,7 @@ func (f *fake) disconnect() {
 func (f *fake) reconnect(d time.Duration) {
 	time.Sleep(d)
 	f.offline.Store(false)
-	time.Sleep(time.Second)
-	synctest.Wait()
+	synctest.Sleep(time.Second)
 }
 
 // take returns the frames that have arrived since the last call.

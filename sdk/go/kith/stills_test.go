@@ -3,8 +3,8 @@ package kith
 import (
 	"context"
 	"encoding/json"
-	"net"
 	"net/http"
+	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -14,30 +14,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// pipes is a network within a synctest bubble.
-type pipes chan net.Conn
-
-func (p pipes) Accept() (net.Conn, error) {
-	if c, ok := <-p; ok {
-		return c, nil
-	}
-	return nil, net.ErrClosed
-}
-func (p pipes) Close() error   { return nil }
-func (p pipes) Addr() net.Addr { return &net.TCPAddr{} }
-
-func (p pipes) dial(context.Context, string, string) (net.Conn, error) {
-	here, there := net.Pipe()
-	p <- there
-	return here, nil
-}
-
 // said runs a client against a server that acknowledges all, and hands over what was
 // sent between two calls, by type. cut ends the connection; the next one is of another session.
 func said(t *testing.T, opt Options) (c *Client, take func() []string, cut func()) {
-	network, frames, conns := make(pipes), make(chan string, 1000), make(chan *websocket.Conn, 10)
+	frames, conns := make(chan string, 1000), make(chan *websocket.Conn, 10)
 	var session atomic.Int64
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ws, err := websocket.Accept(w, r, &websocket.AcceptOptions{Subprotocols: []string{subprotocol}})
 		if err != nil {
 			return
@@ -61,9 +43,8 @@ func said(t *testing.T, opt Options) (c *Client, take func() []string, cut func(
 				p.say(`{"type":"ack","seq":%d}`, m.Seq)
 			}
 		}
-	})}
-	go func() { _ = server.Serve(network) }()
-	opt.URL, opt.HTTP = "ws://kith.test", &http.Client{Transport: &http.Transport{DialContext: network.dial}}
+	}))
+	opt.URL, opt.HTTP = "ws://kith.test", server.Client()
 	opt.Token = func(context.Context) (string, error) { return "t", nil }
 	c = New(opt)
 	ctx, stop := context.WithCancel(t.Context())
@@ -75,7 +56,6 @@ func said(t *testing.T, opt Options) (c *Client, take func() []string, cut func(
 	t.Cleanup(func() {
 		stop()
 		<-over
-		close(network)
 	})
 	synctest.Wait()
 	take = func() (all []string) {
