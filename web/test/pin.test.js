@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fakeTimers } from "./timers.js";
 
 const page = Object.assign(new EventTarget(), { hidden: false, querySelector: () => null });
 const storage = { getItem: () => null, setItem() {}, removeItem() {} };
@@ -13,7 +12,9 @@ const { Pin } = await import("../src/pin.js");
 
 /** A page that has reported the latitude 1. @param {import("node:test").TestContext} t */
 function following(t) {
-  const [tick, began] = [fakeTimers(t), Date.now()];
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const tick = (/** @type {number} */ ms) => t.mock.timers.tick(ms);
+  const began = Date.now();
   const client = {
     fixes: /** @type {{lat: number, ts?: number}[]} */ ([]),
     stills: false,

@@ -4,7 +4,6 @@ import { distance } from "../src/geo.js";
 import { Places } from "../src/places.js";
 import { cellOf, coordinatesOf, directionText, directionsLink, distanceText, extentOf } from "../src/precision.js";
 import { spread } from "../src/spread.js";
-import { fakeTimers } from "./timers.js";
 
 const home = { lat: 52.520008, lng: 13.404954 };
 
@@ -48,7 +47,7 @@ test("T3: no pin covers another, and one that has room stays in place", () => {
 });
 
 test("a friend keeps one position while passing between the near and far lists", (t) => {
-  const tick = fakeTimers(t);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const lists = { near: new Map(), far: new Map() };
   const expired = /** @type {string[]} */ ([]);
   const places = new Places((user) => lists.near.get(user) ?? lists.far.get(user), (user) => expired.push(user));
@@ -65,13 +64,13 @@ test("a friend keeps one position while passing between the near and far lists",
     return states();
   };
   assert.deepEqual([enter("near", "live"), leave("near", "stale"), enter("far", "offline")], ["live", "offline", "offline"]);
-  tick(60_000);
+  t.mock.timers.tick(60_000);
   assert.deepEqual([states(), leave("far", "near"), enter("near", "live")], ["offline", "offline", "live"]);
   assert.deepEqual([enter("far", "offline"), leave("near", "offline"), enter("near", "idle"), leave("far", "near")], ["live", "offline", "idle", "idle"]);
   assert.deepEqual(expired, []);
 
   leave("near", "offline");
-  tick(60_000);
+  t.mock.timers.tick(60_000);
   assert.deepEqual([states(), expired], ["", ["gran"]], "the server keeps no last known position");
   assert.deepEqual([enter("far", "offline"), leave("far", "unfriended"), enter("near", "live"), leave("near", "offline", false)], ["offline", "", "live", ""]);
 });

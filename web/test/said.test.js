@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Said } from "../src/said.js";
-import { fakeTimers } from "./timers.js";
 
 function fake() {
   const fns = {};
@@ -38,7 +37,7 @@ test("many at once are counted", () => {
 });
 
 test("each sentence is said in turn, once, and not when it is no longer so", (t) => {
-  const tick = fakeTimers(t);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const f = fake();
   f.view({ entered: [friend("a")] });
   assert.equal(f.said.sentence, "a is nearby: 1.2 km, east.");
@@ -48,11 +47,11 @@ test("each sentence is said in turn, once, and not when it is no longer so", (t)
   f.view({ gone: [{ user: "b", reason: "away" }] });
   const heard = [];
   for (let i = 0; i < 4; i++) {
-    tick(1200);
+    t.mock.timers.tick(1200);
     heard.push(f.said.sentence);
   }
   assert.deepEqual(heard, ["Something else.", "b is no longer nearby.", "b is no longer nearby.", "b is no longer nearby."]);
-  tick(60_000);
+  t.mock.timers.tick(60_000);
   assert.equal(f.said.toasts.length, 0);
 });
 

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Choices } from "../src/choices.js";
 import { Unhide, hidesOf } from "../src/unhide.js";
-import { fakeTimers } from "./timers.js";
 
 const stored = new Map();
 const page = Object.assign(new EventTarget(), { hidden: false });
@@ -56,17 +55,14 @@ test("an SOS reopens no share with a match, even one whose conversation is delet
 
 /** A hidden user has chosen "Show my location and send". @param {import("node:test").TestContext} t */
 function pressed(t, live = liveWith(none, { bob: exact })) {
-  let now = Date.now();
-  t.mock.method(Date, "now", () => now);
-  const tick = fakeTimers(t);
+  t.mock.timers.enable({ apis: ["setTimeout", "Date"], now: Date.now() });
   /** @type {any} */
-  const pin = { server: { ts: now - 1 }, locate() {}, on: live.on.bind(null, "pin") };
+  const pin = { server: { ts: Date.now() - 1 }, locate() {}, on: live.on.bind(null, "pin") };
   let unhide = new Unhide(live, pin);
   unhide.send(hidesOf(live));
   /** Returns what the outbox then holds. */
   const after = async (ms = 0) => {
-    now += ms;
-    tick(ms);
+    t.mock.timers.tick(ms);
     await new Promise(setImmediate);
     return live.client.choices.map((/** @type {any} */ { message }) => message.mode ?? message.type).join();
   };

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { timeText } from "../src/days.js";
 import { Visits } from "../src/visits.js";
-import { fakeTimers } from "./timers.js";
 
 const now = 1_800_000_000_000;
 const home = { user: "bob", place: "p1", name: "Home" };
@@ -61,11 +60,11 @@ test("a visit is shown only while the friend is live and exact", async (t) => {
 test("a visit is read again when the friend has moved away, and not as time passes", async (t) => {
   const { show, answer, reads } = await reading(t);
   await answer([home]);
-  const advance = fakeTimers(t);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   show({ lat: 0.001 });
-  advance(3_600_000);
+  t.mock.timers.tick(3_600_000);
   assert.equal(reads(), 1);
   show({ lat: 0.01 });
-  advance(3_600_000);
+  t.mock.timers.tick(3_600_000);
   assert.equal(reads(), 2);
 });
