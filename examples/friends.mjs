@@ -5,7 +5,6 @@ if (!url || !token) {
   process.exit(2);
 }
 
-const WebSocket = globalThis.WebSocket ?? (await import("ws")).WebSocket; // built in since Node.js 22
 const ws = new WebSocket(url, "kith.v1.json");
 
 /** @param {object} frame */

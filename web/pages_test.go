@@ -231,7 +231,7 @@ func TestScriptsPassESLintAndTypeCheck(t *testing.T) {
 // What of the page needs no browser is tested by node's own runner.
 func TestScripts(t *testing.T) {
 	servers.NeedNodeModules(t, ".")
-	files, err := filepath.Glob("test/*.test.js") // Node.js 22 accepts no directory
+	files, err := filepath.Glob("test/*.test.js")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
 	out, err := exec.Command("node", append([]string{"--test"}, files...)...).CombinedOutput()

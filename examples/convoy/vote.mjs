@@ -7,8 +7,7 @@ if (!kick) {
   process.exit(2);
 }
 
-const WebSocket = globalThis.WebSocket ?? (await import("ws")).WebSocket; // built in since Node.js 22
-const client = new KithClient({ url, token: () => token, WebSocket });
+const client = new KithClient({ url, token: () => token });
 client.on("room", (e) => {
   if (e.event !== "signal" || e.user !== "#convoy") return;
   console.log(e.data);

@@ -7,8 +7,7 @@ if (!lng) {
   process.exit(2);
 }
 
-const WebSocket = globalThis.WebSocket ?? (await import("ws")).WebSocket; // built in since Node.js 22
-const client = new KithClient({ url, token: () => token, WebSocket });
+const client = new KithClient({ url, token: () => token });
 client.on("state", ({ state, reason }) => reason && console.error(`${state}: ${reason}`));
 client.on("strangers", ({ on, status, near, min_people, next = 0 }) => {
   for (const stranger of near) console.log(`${name} sees ${stranger.name ?? "someone"}, ${stranger.bucket} km away`);

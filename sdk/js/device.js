@@ -37,7 +37,7 @@ function inheriting(storage) {
   };
 }
 
-/** 32 random bits as text. They are not a secret, and Node.js 18 has no global crypto. */
+/** 32 random bits as text. They are not a secret, and React Native has no global crypto. */
 export function randomName() {
   return (globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32)).toString(36);
 }

@@ -478,7 +478,7 @@ export interface Options {
   ping_s?: number;
   /** For `people`; absent = the global one. */
   fetch?: Global<"fetch", (url: any, init: any) => Promise<any>>;
-  /** Absent = the global one. Node 18 and 20 have none. */
+  /** Absent = the global one. */
   WebSocket?: new (url: string, protocol: string) => any;
   clock?: Clock;
   /** In [0, 1). */

@@ -77,7 +77,7 @@ type driver func(*testing.T, order) client
 var drivers = map[string]func(*testing.T) driver{
 	"Go": func(*testing.T) driver { return startGo },
 	"JavaScript": func(t *testing.T) driver {
-		servers.NeedNodeModules(t, "../js")
+		servers.Need(t, "node")
 		return startProgram(func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, "node", "../js/test/driver.js") })
 	},
 	"Dart": func(t *testing.T) driver {

@@ -168,7 +168,7 @@ func TestE8_TripExample(t *testing.T) {
 }
 
 func TestE8_ConvoyExample(t *testing.T) {
-	servers.NeedNodeModules(t, examples)
+	servers.Need(t, "node")
 	t.Parallel()
 	program, dir := buildExample(t, "convoy"), examples+"/convoy"
 	_, err := os.Stat(dir + "/vote.mjs") // makes the test cache depend on the file

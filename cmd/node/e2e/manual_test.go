@@ -20,8 +20,7 @@ const (
 // withScripts opens a terminal beside the scripts of the first client. They must equal those
 // in examples, where they are linted.
 func withScripts(t *testing.T) *terminal {
-	servers.Need(t, "curl", "openssl")
-	servers.NeedNodeModules(t, examples)
+	servers.Need(t, "curl", "node", "openssl")
 	term := openTerminal(t, "KITH_PRESENCE_OFFLINE_GRACE=0s")
 	scripts := codeBlocks(t, firstClient, "js")
 	require.Len(t, scripts, 2)
@@ -31,9 +30,6 @@ func withScripts(t *testing.T) *terminal {
 		require.Equal(t, string(linted), scripts[i])
 		require.NoError(t, os.WriteFile(filepath.Join(term.dir, name), linted, 0o600))
 	}
-	modules, err := filepath.Abs(examples + "/node_modules")
-	require.NoError(t, err)
-	require.NoError(t, os.Symlink(modules, filepath.Join(term.dir, "node_modules")))
 	return term
 }
 

@@ -74,9 +74,6 @@ func serveAsInReadme(t *testing.T) *server {
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(s.dir, "examples", name), text, 0o600))
 	}
-	modules, err := filepath.Abs(examples + "/node_modules")
-	require.NoError(t, err)
-	require.NoError(t, os.Symlink(modules, filepath.Join(s.dir, "examples", "node_modules")))
 	const build, start = "make build\n", "bin/kith serve\n"
 	blocks := shellBlocks(t, examples+"/../README.md")
 	i := slices.IndexFunc(blocks, func(block string) bool { return strings.HasSuffix(block, start) })
@@ -89,7 +86,6 @@ func serveAsInReadme(t *testing.T) *server {
 // TestE8_ReadmeAndExamplesWorkInOrder runs the documented commands on other ports.
 func TestE8_ReadmeAndExamplesWorkInOrder(t *testing.T) {
 	servers.Need(t, "curl", "node", "openssl")
-	servers.NeedNodeModules(t, examples)
 	s := serveAsInReadme(t)
 	receiver, err := port.Spare()
 	require.NoError(t, err)

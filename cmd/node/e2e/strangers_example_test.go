@@ -13,7 +13,7 @@ import (
 
 // TestE8_StrangersExampleWorks runs the documented commands on other ports.
 func TestE8_StrangersExampleWorks(t *testing.T) {
-	servers.NeedNodeModules(t, examples)
+	servers.Need(t, "node")
 	const dir = examples + "/strangers"
 	for _, name := range []string{"../token.mjs", "meet.mjs"} {
 		_, err := os.Stat(filepath.Join(dir, name)) // makes the test cache depend on the file

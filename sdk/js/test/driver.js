@@ -5,8 +5,6 @@ import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setImmediate } from "node:timers/promises";
-// @ts-expect-error The package has no type declarations.
-import WebSocket from "ws";
 import { KithClient, upload } from "../kith.js";
 import { testStorage } from "./storage.js";
 
@@ -43,7 +41,7 @@ function start({ url, token_url, ping_s, device, dir, fast }) {
   };
   if (dir) mkdirSync(dir, { recursive: true });
   shared = { url, token, device: device || "phone", storage: testStorage(dir && join(dir, "queue.json")) };
-  const client = new KithClient({ ...shared, ping_s, WebSocket, times: fast ? FAST : {} });
+  const client = new KithClient({ ...shared, ping_s, times: fast ? FAST : {} });
   client.on("connected", () => seen.connections++);
   client.on("choice", ({ error }) => error && seen.refused.push(error.code));
   client.on("error", ({ room }) => room && (seen.full = room));

@@ -7,14 +7,14 @@ import http from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { PATIENCE, Server, token, withResolvers } from "./server.js";
+import { PATIENCE, Server, token } from "./server.js";
 
 const browser = ["chromium", "chromium-browser", "google-chrome"].find((name) => spawnSync(name, ["--version"]).status === 0);
 const none = "there is no Chromium here: install Debian's package chromium for this test";
 
 /** Serves this folder's parent, and resolves with what the page reports. */
 async function serve(t) {
-  const { promise, resolve, reject } = withResolvers();
+  const { promise, resolve, reject } = Promise.withResolvers();
   const server = http.createServer((request, response) => {
     const path = new URL(request.url, "http://page").pathname;
     if (path === "/report") {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Proxy, seeded } from "./proxy.js";
-import { Server, pause, until, withResolvers } from "./server.js";
+import { Server, pause, until } from "./server.js";
 
 const SECONDS = Number(process.env.KITH_CHAOS ?? 20);
 const SEED = Number(process.env.KITH_SEED ?? Date.now() % 1_000_000);
@@ -40,7 +40,7 @@ const key = ({ ts, lat, lng }) => `${ts} ${lat} ${lng}`;
 test("J4: the hello of a connection that was given up arrives late, and the client comes back", async (t) => {
   const server = await Server.start(t);
   let held = 0;
-  const arrives = withResolvers();
+  const arrives = Promise.withResolvers();
   const proxy = new Proxy(() => server.port, {
     // The first connection's frames stay on the way once its handshake has passed.
     joined: (pair) => held++ === 0 && pair.client.once("data", () => setImmediate(() => pair.hold(["up"], arrives.promise))),

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -39,7 +39,6 @@ test("the quick start works as written", async (t) => {
   writeFileSync(join(dir, "package.json"), "{}");
   const [npm, ...install] = block("sh").trim().split(" ").map((word) => word.replace("PATH_TO_KITH/sdk/js", here(".")));
   execFileSync(npm, [...install, "--offline", "--no-audit", "--no-fund"], { cwd: dir });
-  symlinkSync(here("node_modules/ws"), join(dir, "node_modules/ws"));
   writeFileSync(join(dir, "near.mjs"), block("js"));
 
   const dev = run(t, kith(dir), ["dev", "--tokens", "--node.listen", "127.0.0.1:0", "--node.admin", "127.0.0.1:0", "--set", "node.drain_within=1s"], dir);

@@ -7,7 +7,6 @@ import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { WebSocket } from "ws";
 import { KithClient } from "../kith.js";
 
 const SECRET = randomBytes(32).toString("hex");
@@ -100,7 +99,7 @@ presence: {max_speed_mps: 0}
     const args = ["serve", "--config", "kith.yaml", "--set", `node.listen=${this.#listen}`, ...set];
     this.#process = spawn(this.#kith, args, { cwd: this.#dir, env: ENV, stdio: ["ignore", "ignore", "pipe"] });
     const said = [];
-    const { promise, resolve, reject } = withResolvers();
+    const { promise, resolve, reject } = Promise.withResolvers();
     createInterface({ input: this.#process.stderr }).on("line", (line) => {
       said.push(line);
       try {
@@ -163,17 +162,11 @@ presence: {max_speed_mps: 0}
 
   /** A started client of this node. */
   client(t, user, options = {}) {
-    const client = new KithClient({ url: this.http, token: () => token(user), WebSocket, ...options });
+    const client = new KithClient({ url: this.http, token: () => token(user), ...options });
     t.after(() => client.close());
     client.start();
     return client;
   }
-}
-
-export function withResolvers() {
-  const all = {};
-  all.promise = new Promise((resolve, reject) => Object.assign(all, { resolve, reject }));
-  return all;
 }
 
 /** Resolves with the next event of that name that fits. */
