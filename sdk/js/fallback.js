@@ -4,8 +4,8 @@
 
 import { apiURL, userOf } from "./address.js";
 import { within } from "./clock.js";
+import { KithError } from "./errors.js";
 import { callAPI } from "./http.js";
-import { KithError } from "./rules.js";
 import { Timers } from "./timers.js";
 
 /**

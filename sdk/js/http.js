@@ -1,7 +1,7 @@
 // @ts-check
 // Calls of the node's HTTP API.
 
-import { KithError } from "./rules.js";
+import { KithError } from "./errors.js";
 
 /**
  * Makes a request as the user. It is rejected with the server's code.

@@ -4,6 +4,7 @@
 import { apiURL, meURL, userOf } from "./address.js";
 import { within } from "./clock.js";
 import { Commands } from "./commands.js";
+import { KithError } from "./errors.js";
 import { Handlers, watchPage } from "./events.js";
 import { Fallback } from "./fallback.js";
 import { FarFriends } from "./far.js";
@@ -14,7 +15,7 @@ import { Outbox } from "./outbox.js";
 import { Reporter } from "./reporter.js";
 import { NOT_CONNECTED, Requests } from "./requests.js";
 import { Rooms } from "./rooms.js";
-import { Abandoned, KithError, Pauses, judge } from "./rules.js";
+import { Abandoned, Pauses, judge } from "./rules.js";
 import { ServerTime } from "./servertime.js";
 import { signOut, signedOut } from "./signout.js";
 import { LOST, Socket } from "./socket.js";

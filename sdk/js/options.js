@@ -14,5 +14,6 @@ export function withDefaults(options) {
   checkRanges(options);
   const { clock = CLOCK, random = Math.random, page = globalThis, buffer = 10_000, perS = 4, stills = true, times } = options;
   const connection = { url: socketURL(url), token, radius_m, ack_delay_ms, ping_s, people, self, WebSocket, fetch };
-  return { ...connection, ...identify(options, page), clock, random, page, buffer, perS, stills, times: { ...TIMES, ...times } };
+  const { device, storage, name } = options;
+  return { ...connection, ...identify({ device, storage, name, clock }, page), clock, random, page, buffer, perS, stills, times: { ...TIMES, ...times } };
 }

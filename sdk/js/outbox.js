@@ -3,7 +3,7 @@
 
 import { answered, frameOf, inServerTime, isChoice, isProtective, replaces, shown, startsSOS } from "./choices.js";
 import { randomName } from "./device.js";
-import { KithError } from "./rules.js";
+import { KithError } from "./errors.js";
 import { Timers } from "./timers.js";
 
 /** @import { Entry, Message } from "./choices.js" */

@@ -2,7 +2,7 @@
 // Repeats a reply to a greeting. The server stores it once for each key.
 
 import { randomName } from "./device.js";
-import { KithError } from "./rules.js";
+import { KithError } from "./errors.js";
 
 /** The pauses before the second and the third attempt, in ms. */
 const PAUSES = [1000, 3000];

@@ -7,7 +7,7 @@ import { RestFilter } from "./rest.js";
 import { Stills } from "./stills.js";
 import { Timers } from "./timers.js";
 
-/** @import { Clock, Connected, FixInput } from "./kith.js" */
+/** @import { Clock, Connected, Fix, FixInput } from "./kith.js" */
 /**
  * @typedef {object} Parts
  * @property {Clock} clock
@@ -67,7 +67,7 @@ export class Reporter {
     const { clock, time, pending } = this.#parts;
     const now = clock.now();
     this.#stoppedAt = undefined;
-    const measured = time.correct(fixOf(given, 0, now), now);
+    const measured = time.correct(/** @type {Fix} */ (fixOf(given, 0, now)), now);
     const taken = measured.ts - (time.ahead ?? 0);
     if (this.#filter.skips({ ...measured, ts: taken }, maySkip && this.#open && this.#known && this.#stills !== undefined)) {
       this.#stills?.confirmed(taken);

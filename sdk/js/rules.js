@@ -138,16 +138,5 @@ export class Bucket {
   }
 }
 
-/** The error is temporary if the storage was only slow. @param {unknown} error What a storage threw. */
-export const storageError = (error) => new KithError("storage", error?.message ?? String(error), { temporary: error?.name === "TimeoutError" });
-
 /** For so many times TIMES.storage, fixes wait for an unreadable storage that cannot tell whether it holds a choice. */
 export const STORAGE_GRACE = 3;
-
-/** What a promise of the client is rejected with, and what "error" events carry. */
-export class KithError extends Error {
-  constructor(code, message, { field, temporary = false, seq, room } = {}) {
-    super(message);
-    Object.assign(this, { name: "KithError", code, field, temporary, seq }, room && { room });
-  }
-}

@@ -3,7 +3,7 @@
 
 import { shown } from "./choices.js";
 import { within } from "./clock.js";
-import { KithError } from "./rules.js";
+import { KithError } from "./errors.js";
 
 /**
  * @typedef {object} Parts

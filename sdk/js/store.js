@@ -2,9 +2,10 @@
 // Reads and writes a client's storage under the current user, and deletes that user's items at a sign-out.
 
 import { within } from "./clock.js";
+import { storageError } from "./errors.js";
 import { Journal } from "./journal.js";
 import { Queues, UNKNOWN } from "./owner.js";
-import { STORAGE_GRACE, storageError } from "./rules.js";
+import { STORAGE_GRACE } from "./rules.js";
 
 /** @import { Clock, FixStorage, KithError } from "./kith.js" */
 /** @import { Contents } from "./owner.js" */

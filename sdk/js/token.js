@@ -1,7 +1,7 @@
 // Calls the application's token function.
 
 import { within } from "./clock.js";
-import { KithError } from "./rules.js";
+import { KithError } from "./errors.js";
 
 /**
  * Resolves with a token or an invite, or rejects with the code "token".

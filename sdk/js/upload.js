@@ -5,9 +5,10 @@ import { apiURL, socketURL, userOf } from "./address.js";
 import { fixOf } from "./buffer.js";
 import { answered, frameOf, shown, startsSOS } from "./choices.js";
 import { CLOCK, within } from "./clock.js";
+import { KithError, storageError } from "./errors.js";
 import { callAPI } from "./http.js";
 import { Queues, UNKNOWN, keepsChoices } from "./owner.js";
-import { KithError, STORAGE_GRACE, TIMES, checkRanges, storageError } from "./rules.js";
+import { STORAGE_GRACE, TIMES, checkRanges } from "./rules.js";
 import { ServerTime } from "./servertime.js";
 import { indexedDBStorage } from "./storage.js";
 import { getToken } from "./token.js";
@@ -25,7 +26,8 @@ const SEQ_SPREAD = 4_000;
 
 /** @param {UploadOptions} options @returns {Promise<UploadResult>} */
 export async function upload(options) {
-  const { token, device, timeout_ms = 20_000, storage = globalThis.indexedDB && indexedDBStorage(undefined, undefined, options.clock) } = options;
+  const clock = /** @type {typeof CLOCK | undefined} */ (options.clock); // the storage treats timer handles as opaque
+  const { token, device, timeout_ms = 20_000, storage = globalThis.indexedDB && indexedDBStorage(undefined, undefined, clock) } = options;
   if (typeof token !== "function") throw new TypeError("token must be a function that returns a token");
   if (typeof device !== "string" || device === "") throw new TypeError("device must be the name that the client uses");
   if (!keepsChoices(storage)) throw new TypeError("upload needs a storage with loadChoices and saveChoices, or it could send fixes ahead of a hide");
@@ -83,7 +85,7 @@ class Upload {
       await step();
     } catch (error) {
       const unreachable = () => new KithError("not_connected", `Could not reach the server: ${/** @type {Error} */ (error)?.message ?? error}`, { temporary: true });
-      this.#result.error = error instanceof KithError ? /** @type {import("./kith.js").KithError} */ (error) : unreachable();
+      this.#result.error = error instanceof KithError ? error : unreachable();
     }
   }
 
@@ -127,7 +129,7 @@ class Upload {
         return (this.#readable = true);
       } catch (error) {
         if (!hasFixes || known() !== undefined || left() < RETRY_MS) {
-          this.#result.error ??= /** @type {import("./kith.js").KithError} */ (storageError(error));
+          this.#result.error ??= storageError(error);
           return known()?.length === 0 || (known() === undefined && graceEnd < this.#deadline);
         }
         await new Promise((resolve) => this.#clock.setTimeout(() => resolve(undefined), RETRY_MS));
@@ -249,12 +251,13 @@ class Upload {
    * Uses the storage, and resolves with undefined if that fails: a storage that is full or slow must not hold back an SOS.
    * @template T
    * @param {() => Promise<T>} use
+   * @returns {Promise<{value: T} | undefined>}
    */
   async #storage(use) {
     try {
       return this.#readable ? { value: await within(use(), this.#storageLimit, this.#clock, "the storage") } : undefined;
     } catch (error) {
-      this.#result.error ??= /** @type {import("./kith.js").KithError} */ (storageError(error));
+      this.#result.error ??= storageError(error);
       return undefined;
     }
   }

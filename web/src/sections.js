@@ -18,7 +18,7 @@ export const landsOnDiscover = (live) => isAttendee(live) && live.mine.pools?.le
  */
 export function sectionsOf(live, uses) {
   /** @param {unknown[]} ids @returns {Section[]} */
-  const named = (ids) => /** @type {(keyof labels)[]} */ (ids.filter(Boolean)).map((id) => [id, labels[id]]);
+  const named = (ids) => /** @type {(keyof typeof labels)[]} */ (ids.filter(Boolean)).map((id) => [id, labels[id]]);
   if (live.me.guest) return { tabs: named(["rooms", "me"]), more: [] };
   const discover = Boolean(live.settings?.strangers);
   const track = !discover && live.mine.history !== false;

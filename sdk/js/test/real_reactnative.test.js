@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 import removeTypes from "flow-remove-types";
 import { BERLIN, fakeClient } from "./fakes.js";
 
+// Not the latest release: the URL class of this one lacks most getters, which is the harder case.
 const VERSION = "0.76.9";
 
 async function reactNative(name) {

@@ -1,21 +1,23 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import ts from "typescript";
 import * as kith from "../kith.js";
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 
+/** Runs tsc strictly, and without the types of Node.js. @param {string[]} files @param {string[]} options */
+function assertCompiles(files, options) {
+  const always = ["--ignoreConfig", "--strict", "--noEmit", "--skipDefaultLibCheck", "--types", ""];
+  const { status, stdout, stderr } = spawnSync(process.execPath, [path("../node_modules/typescript/bin/tsc"), ...always, ...options, ...files.map(path)], { encoding: "utf8" });
+  assert.equal(stdout + stderr, "");
+  assert.equal(status, 0);
+}
+
 test("the type declarations compile strictly, and refuse what is wrong", () => {
-  const program = ts.createProgram(["types.ts", "../far.js", "../requests.js"].map(path), {
-    allowJs: true,
-    strict: true, noEmit: true, skipDefaultLibCheck: true, exactOptionalPropertyTypes: true, noUncheckedIndexedAccess: true, types: [],
-    target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext,
-  });
-  const wrong = ts.getPreEmitDiagnostics(program).map((d) => `${d.file?.fileName}: ${ts.flattenDiagnosticMessageText(d.messageText, "\n")}`);
-  assert.deepEqual(wrong, []);
+  const options = ["--allowJs", "--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess", "--target", "es2022", "--module", "nodenext"];
+  assertCompiles(["types.ts", "../far.js", "../requests.js"], options);
 });
 
 test("the declarations declare what there is, and all of it", () => {
@@ -29,8 +31,7 @@ test("the declarations declare what there is, and all of it", () => {
 });
 
 test("the declarations need no DOM library", () => {
-  const program = ts.createProgram([path("../kith.d.ts")], { strict: true, noEmit: true, skipDefaultLibCheck: true, types: [], lib: ["lib.es2022.d.ts"] });
-  assert.deepEqual(ts.getPreEmitDiagnostics(program).map((d) => d.messageText), []);
+  assertCompiles(["../kith.d.ts"], ["--lib", "es2022"]);
 });
 
 test("the package includes the licence", () => {
