@@ -5,7 +5,8 @@
 #   AS=user      run as an ordinary user
 #   CACHE=host   reuse the host's Go module and build caches, but not its test results
 #   KEEP=1       keep the root, which is created in TMPDIR or /var/tmp
-#   CMD=command  run this shell command instead of make test
+#   CMD=command  run this shell command instead of make test; the root then also gets the host's
+#                micromamba, with which make test-integration installs Node.js
 #
 # The root gets the host's resolver, proxies, CA certificates, Debian mirror, Go module proxy,
 # npm registry and GOFLAGS, but none of its credential files.
@@ -76,6 +77,9 @@ populate() {
 	goroot=$("$go" env GOROOT)
 	directory "$goroot"
 	cp -RLT --preserve=timestamps "$goroot" "$root$goroot"
+	if [ -n "${CMD:-}" ] && value=$(command -v micromamba); then
+		install -m 755 "$value" "$root/usr/bin/micromamba"
+	fi
 	directory "$tree"
 	git archive HEAD | tar -x -C "$root$tree"
 	if [ "$as" = user ]; then

@@ -8,11 +8,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
 // condaPrefix returns the directory into which a program from conda-forge is installed.
-func condaPrefix(program string) string { return filepath.Join(cacheDir(), "conda", program) }
+func condaPrefix(name string) string {
+	if slices.Contains(nodePrograms, name) {
+		name = "node"
+	}
+	return filepath.Join(cacheDir(), "conda", name)
+}
 
 // goBin returns the directory into which this version of a Go program is installed.
 func (p Program) goBin() string { return filepath.Join(cacheDir(), "go", filepath.Base(p.Go)) }
@@ -26,9 +32,12 @@ func cacheDir() string {
 }
 
 // RequireCached is Require for an entry of Programs that Debian lacks. go or micromamba installs it
-// into the user's cache directory.
+// into the user's cache directory. If Node.js comes from there, it changes PATH (putInPath).
 func RequireCached(ctx context.Context, out io.Writer, name string) error {
 	p := program(name)
+	if err := p.putInPath(); err != nil {
+		return err
+	}
 	if goCommand, err := exec.LookPath("go"); err == nil && p.Go != "" && Find(name) == "" {
 		fmt.Fprintf(out, "installing %s, into %s\n", p.Go, p.goBin())
 		if err := Retried(ctx, out, "", "env", "GOBIN="+p.goBin(), goCommand, "install", p.Go); err != nil {
@@ -43,7 +52,7 @@ func RequireCached(ctx context.Context, out io.Writer, name string) error {
 		}
 		versions.Clear() // it may have replaced an old version
 	}
-	return errors.Join(p.require(), p.writeVersionFile())
+	return errors.Join(p.putInPath(), p.require(), p.writeVersionFile())
 }
 
 // writeVersionFile completes an installation by micromamba, also one that was interrupted

@@ -35,6 +35,7 @@ func Integration(tb testing.TB) {
 }
 
 // Need skips the test unless all these entries of Programs are usable. It returns the path of the first.
+// After it, the test and its child processes can run node and npm by name.
 func Need(tb testing.TB, names ...string) string {
 	tb.Helper()
 	Integration(tb)
@@ -44,6 +45,9 @@ func Need(tb testing.TB, names ...string) string {
 		p := program(name)
 		if p.Debian == "" && p.Conda == nil && p.Go == "" {
 			tb.Fatalf("add %s to servers.Programs", name)
+		}
+		if err := p.putInPath(); err != nil {
+			tb.Fatalf("put %s in PATH: %v", name, err)
 		}
 		if _, _, err := p.Locate(); err != nil {
 			reasons = append(reasons, fmt.Sprintf(skipFormat+"; %s", name, err, p.Remedy(err)))

@@ -21,7 +21,7 @@ import (
 type Program struct {
 	Name    string
 	Debian  string   // its Debian package
-	Conda   []string // its conda-forge packages, if Debian has none
+	Conda   []string // its conda-forge packages, if Debian has none that is new enough
 	Go      string   // its Go package and version, if neither has it
 	Minimum string   // the oldest usable version; "" = any
 	version []string // the arguments that print its version; nil = --version
@@ -47,8 +47,8 @@ var Programs = []Program{
 	{Name: "json.jar", Debian: "libandroid-json-org-java", file: "/usr/share/java/json.jar"},
 	{Name: "kotlinc", Conda: []string{"kotlin"}},
 	{Name: "nginx", Debian: "nginx-light", Minimum: "1.15.3", version: []string{"-v"}}, // keepalive_timeout in an upstream
-	{Name: "node", Debian: "nodejs", Minimum: "18.18"},                                 // ESLint 9
-	{Name: "npm", Debian: "npm", Minimum: "9"},                                         // Debian 12
+	{Name: "node", Conda: []string{"nodejs=26"}, Minimum: "26"},                        // engines in package.json
+	{Name: "npm", Conda: []string{"nodejs=26"}, Minimum: "11"},                         // comes with Node.js 26
 	{Name: "ntfy", Conda: []string{"ntfy"}},
 	{Name: "okhttp.jar", Debian: "libokhttp-java", file: "/usr/share/java/okhttp.jar"},
 	{Name: "openssl", Debian: "openssl"},
@@ -108,6 +108,9 @@ func (p Program) Locate() (path, version string, err error) {
 	if p.Go != "" { // a copy in PATH may be another version, or another program of that name
 		candidates = []string{filepath.Join(p.goBin(), p.Name)}
 	}
+	if p.partOfNode() {
+		candidates = []string{p.Name}
+	}
 	for _, name := range candidates {
 		path, absent := exec.LookPath(name)
 		if absent != nil {
@@ -124,15 +127,19 @@ func (p Program) Locate() (path, version string, err error) {
 
 // Remedy says how to get the program, given the error of Locate.
 func (p Program) Remedy(err error) string {
+	fromConda := "install micromamba, and make test-integration installs conda-forge's " + strings.Join(p.Conda, " and ")
+	unusable := !errors.Is(err, errNotInstalled)
 	switch {
-	case !errors.Is(err, errNotInstalled):
+	case unusable && p.Conda != nil:
+		return "upgrade it, or " + fromConda
+	case unusable:
 		return "upgrade it, or put a newer one first in PATH"
 	case p.Debian != "":
 		return "sudo apt-get install " + p.Debian
 	case p.Go != "":
 		return "make test-integration installs " + p.Go
 	}
-	return "install micromamba, and make test-integration installs conda-forge's " + strings.Join(p.Conda, " and ")
+	return fromConda
 }
 
 // versions maps the path of each program that has been run to its version.

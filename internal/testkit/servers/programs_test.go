@@ -3,7 +3,6 @@ package servers
 import (
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -37,20 +36,17 @@ func (r *skipRecorder) Skip(args ...any) { r.reason = fmt.Sprint(args...) }
 func TestNeed_ChecksTheVersion(t *testing.T) {
 	Integration(t)
 	for script, problem := range map[string]string{
-		"echo v18.18.0": "",
+		"echo v2.42.0":  "",
 		"echo v100.0.0": "",
-		"echo v18.9.1":  "found version 18.9.1, need 18.18 or later; upgrade it",
-		"echo hello":    "found version unknown, need 18.18 or later",
+		"echo v2.9.1":   "found version 2.9.1, need 2.42 or later; upgrade it",
+		"echo hello":    "found version unknown, need 2.42 or later",
 		"exit 1":        "does not report its version",
 	} {
-		dir := t.TempDir()
-		t.Setenv("PATH", dir)
-		node := filepath.Join(dir, "node")
-		require.NoError(t, os.WriteFile(node, []byte("#!/bin/sh\n"+script), 0o700))
+		bin := onlyPrograms(t, map[string]string{"promtool": script})
 		test := &skipRecorder{TB: t}
-		path, err := Need(test, "node"), Require(t.Context(), io.Discard, map[string]string{"node": "nodejs"})
+		path, err := Need(test, "promtool"), Require(t.Context(), io.Discard, map[string]string{"promtool": "prometheus"})
 		if problem == "" {
-			require.Equal(t, node, path)
+			require.Equal(t, filepath.Join(bin, "promtool"), path)
 			require.Empty(t, test.reason)
 			require.NoError(t, err)
 			continue

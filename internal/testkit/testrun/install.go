@@ -14,7 +14,7 @@ import (
 )
 
 // prepare installs what is missing, where it has permission, and adds the rest to m.
-// It returns the versions of the programs that it found.
+// It returns the versions of the programs that it found. Child processes inherit a PATH with a usable Node.js.
 func prepare(ctx context.Context, out io.Writer, o options, m missing) (versions string, err error) {
 	debian := map[string]string{}
 	for _, p := range servers.Programs {

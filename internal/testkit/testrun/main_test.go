@@ -24,6 +24,8 @@ import (
 
 func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
 	t.Setenv("PATH", "") // nothing is installed, and nothing can be
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	var out strings.Builder
 	_, err := prepare(t.Context(), io.Discard, options{ci: true}, missing{})
 	require.ErrorContains(t, err, "redis-server")
@@ -31,7 +33,8 @@ func TestPrepare_MissingProgramsFailOnlyInCI(t *testing.T) {
 	_, err = prepare(t.Context(), io.Discard, options{}, m)
 	require.NoError(t, err)
 	m.print(&out)
-	require.Regexp(t, `\n  node +0 tests skipped +not installed; sudo apt-get install nodejs\n`, out.String())
+	require.Regexp(t, `\n  curl +0 tests skipped +not installed; sudo apt-get install curl\n`, out.String())
+	require.Regexp(t, `\n  node +0 tests skipped +not installed; install micromamba, .* nodejs=26\n`, out.String())
 }
 
 func TestRuns_LongestFirstAndSequentialApart(t *testing.T) {

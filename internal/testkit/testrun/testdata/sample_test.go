@@ -25,13 +25,20 @@ func TestTiers(t *testing.T) {
 	t.Run("real (a|b)/c", func(t *testing.T) { servers.Integration(t) })
 }
 
-func TestNeedsNode(t *testing.T) {
+// hidePrograms empties PATH and the cache directory.
+func hidePrograms(t *testing.T) {
 	t.Setenv("PATH", "")
+	t.Setenv("HOME", os.DevNull)
+	t.Setenv("XDG_CACHE_HOME", os.DevNull)
+}
+
+func TestNeedsNode(t *testing.T) {
+	hidePrograms(t)
 	servers.Need(t, "node")
 }
 
 func TestNeedsBoth(t *testing.T) {
-	t.Setenv("PATH", "")
+	hidePrograms(t)
 	servers.Need(t, "curl", "node")
 }
 
