@@ -92,7 +92,10 @@ async function make() {
       if (!names[key]) throw new Error(`${name} asks for an asset ${key}, and there is none`);
       return `${root}/assets/${names[key]}`;
     });
-  const basemap = await build({ absWorkingDir: here, entryPoints: ["src/basemap.js"], bundle: true, minify: true, write: false, format: "esm", target: ["es2022"], legalComments: "none", logLevel: "warning" });
+  // esbuild can drop the unused map adapters of pmtiles from its source, but not from its compiled module.
+  // package.json overrides the older pmtiles that protomaps-leaflet asks for; it only calls getZxy.
+  const alias = { pmtiles: "./node_modules/pmtiles/src/index.ts" };
+  const basemap = await build({ absWorkingDir: here, entryPoints: ["src/basemap.js"], alias, bundle: true, minify: true, write: false, format: "esm", target: ["es2022"], legalComments: "none", logLevel: "warning" });
   add("basemap", "basemap.js", basemap.outputFiles[0].contents);
   add("icon", "icon.svg", source("icon.svg"));
   add("licences", "licences.txt", licences());
