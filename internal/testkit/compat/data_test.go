@@ -21,8 +21,8 @@ import (
 )
 
 var formats = []string{
-	"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "sqlite-24", "sqlite-30", "sqlite-36", "sqlite-40", "sqlite-40-0.9", "sqlite-44",
-	"postgres-2", "postgres-10", "postgres-13", "postgres-19", "postgres-25", "postgres-30", "postgres-31", "postgres-35",
+	"sqlite-2", "sqlite-12", "sqlite-14", "sqlite-21", "sqlite-24", "sqlite-30", "sqlite-36", "sqlite-40", "sqlite-40-0.9", "sqlite-44", "sqlite-48",
+	"postgres-2", "postgres-10", "postgres-13", "postgres-19", "postgres-25", "postgres-30", "postgres-31", "postgres-35", "postgres-39",
 }
 
 // recording is the content of NAME.json.
@@ -83,7 +83,13 @@ func TestMigrationKeepsEveryRow(t *testing.T) {
 }
 
 func TestResponsesMatchTheRelease(t *testing.T) {
-	for _, name := range append(formats, "postgres-2 compacted", "postgres-10 compacted", "postgres-13 compacted", "postgres-19 compacted", "postgres-25 compacted", "postgres-30 compacted", "postgres-31 compacted", "postgres-35 compacted") {
+	names := slices.Clone(formats)
+	for _, format := range formats {
+		if strings.HasPrefix(format, "postgres") {
+			names = append(names, format+" compacted")
+		}
+	}
+	for _, name := range names {
 		format, compacted := strings.CutSuffix(name, " compacted")
 		t.Run(name, func(t *testing.T) {
 			recorded := load(t, format)
@@ -142,11 +148,14 @@ func compact(t *testing.T, cfg *config.Config, format string) {
 	}
 }
 
-// requireIncludes compares JSON values. Objects may have gained fields.
+// requireIncludes compares JSON values. Objects may have gained fields, but not a position.
 func requireIncludes(t require.TestingT, want, got any, path string) {
 	require.IsType(t, want, got, path)
 	switch want := want.(type) {
 	case map[string]any:
+		if want["lat"] == nil {
+			require.NotContains(t, got, "lat", path)
+		}
 		for field := range want {
 			requireIncludes(t, want[field], got.(map[string]any)[field], path+"."+field)
 		}

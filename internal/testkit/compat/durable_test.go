@@ -15,7 +15,7 @@ import (
 	"github.com/kith-nearby/kith/node"
 )
 
-// scooter stands for the durable actor that testdata/program has saved, and notes what it receives.
+// scooter stands for the durable actors that testdata/program has saved, and notes what they receive.
 type scooter struct{ received *sync.Map }
 
 func (s scooter) Step(_ time.Time, m actors.Message, _ *actors.Outbox) {
@@ -30,7 +30,7 @@ func (s scooter) Step(_ time.Time, m actors.Message, _ *actors.Outbox) {
 }
 
 func TestDurableActorsKeepTheirStateDeadlineAndUsers(t *testing.T) {
-	for _, format := range []string{"sqlite-44", "postgres-35"} {
+	for format, pendingErasure := range map[string]bool{"sqlite-44": false, "postgres-35": false, "sqlite-48": true, "postgres-39": true} {
 		t.Run(format, func(t *testing.T) {
 			recorded := load(t, format)
 			s := restore(t, format, recorded.Browser)
@@ -56,6 +56,9 @@ func TestDurableActorsKeepTheirStateDeadlineAndUsers(t *testing.T) {
 
 			await("began s-17 Ä.: reserved\x00\xff")
 			await("due")
+			if pendingErasure {
+				await("erased zeno")
+			}
 			require.False(t, has("erased nora"))
 			s.do(t, call{Method: "DELETE", Path: "/v1/users/nora"})
 			await("erased nora")

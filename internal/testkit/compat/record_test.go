@@ -77,6 +77,12 @@ func (s *site) await(c call, texts ...string) (body any) {
 	return body
 }
 
+// awaitRow waits until the release has stored a row that no response shows. The argument is a table and a condition.
+func (s *site) awaitRow(from string) {
+	stored := func() bool { return len(s.db.rows(s.t, "SELECT 1 FROM "+from)) > 0 }
+	require.Eventually(s.t, stored, time.Minute, 100*time.Millisecond, "no row in %s", from)
+}
+
 // save writes the database and the archive to the files of a format.
 func (s *site) save(name string) {
 	t := s.t

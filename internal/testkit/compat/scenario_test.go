@@ -20,7 +20,7 @@ type credentials struct{ browser, app, invite, disconnected, ownInvite, memberIn
 
 var users = []presence.PublicID{"alice", "bob", "carol", "dave", "erin", "frank", "hugo"}
 
-var attendees = []presence.PublicID{"nora", "otto", "pia", "rosa", "sven"}
+var attendees = []presence.PublicID{"nora", "otto", "pia", "rosa", "sven", "tara"}
 
 func jsonf(format string, args ...any) []byte { return fmt.Appendf(nil, format, args...) }
 
@@ -56,9 +56,9 @@ func (s *site) prepare() {
 		}
 		s.run("ts,lat,lng\n"+track.String(), "import", "history", "erin", "-")
 	}
-	stopFirst := s.serve() // each start saves a durable actor that names Nora, who must exist by the last one
-	s.do(s.t, call{Method: "PUT", Path: "/v1/users/nora", Post: jsonf(`{"name":"Nora Ä."}`)})
-	stopFirst()
+	s.run("nora,zeno\n", "import", "friends", "-") // the program's actors name these users
+	defer s.serve()()
+	s.populateActors()
 }
 
 // populate has the release write one of everything. Bob arrives at a place and calls for help,
@@ -156,9 +156,61 @@ func (s *site) populate() (keys credentials) {
 	admission := secret(call{Path: "/v1/users/nora/invites", Post: jsonf(`{"pools":["expo","club"]}`)})
 	keys.attendee = send("", "POST", "/v1/signin/redeem", `{"invite":%q,"device":"browser"}`, admission)["key"].(string)
 	s.populateGreetings()
+	s.populateInviters(command)
+	s.awaitNoticedErasures()
+	s.populateWaitingSOS()
 	send("", "PUT", "/v1/users/dave/suspension", "")
 	send("", "POST", "/v1/users/frank/disconnect", "")
 	return keys
+}
+
+// populateActors removes one of the program's scooters, and erases Zeno, whom another scooter
+// and the actor of a room then fail to remove.
+func (s *site) populateActors() {
+	s.await(call{Path: "/v1/actors/list", Post: jsonf("{}")}, "s-17", "s-18", "s-19")
+	s.do(s.t, call{Path: "/v1/actors/remove", Post: jsonf(`{"kind":"scooter","key":"s-18"}`)})
+	s.do(s.t, call{Method: "PUT", Path: "/v1/users/nora", Post: jsonf(`{"name":"Nora Ä."}`)})
+	s.do(s.t, call{Method: "PUT", Path: "/v1/rooms/taxi", Post: jsonf(`{"owner":"nora","kind":"meter","keep":true}`)})
+	s.do(s.t, call{User: "zeno", Path: "/v1/ws", Post: jsonf(`{"type":"room","op":"join","room":"taxi"}`), Frame: "room"})
+	s.awaitRow("room_actor WHERE state IS NOT NULL")
+	s.do(s.t, call{Method: "DELETE", Path: "/v1/users/zeno"})
+}
+
+// awaitNoticedErasures waits until a node has found that Zeno's erasure is pending.
+func (s *site) awaitNoticedErasures() {
+	s.awaitRow("durable_user WHERE noticed <> 0")
+	s.awaitRow("room_erased WHERE noticed <> 0")
+}
+
+// populateInviters adds a private room with Uma's last position. She has invited Vic and Xena,
+// Vic has invited Wes, and she has then blocked Vic.
+func (s *site) populateInviters(command func(user presence.PublicID, fields string, args ...any)) {
+	command("uma", `"type":"room","op":"create","room":"tour","open":false,"keep":true`)
+	for _, pair := range [][2]presence.PublicID{{"uma", "vic"}, {"uma", "xena"}, {"vic", "wes"}} {
+		created := s.do(s.t, call{User: pair[0], Path: "/v1/rooms/tour/invites", Post: jsonf(`{"role":"member"}`)})
+		command(pair[1], `"type":"room","op":"join","room":"tour","invite":%q`, created.(map[string]any)["invite"])
+	}
+	s.do(s.t, call{User: "uma", Path: "/v1/ws", Post: jsonf(`{"type":"fix","seq":1,"lat":43.3,"lng":9.3,"acc":12}`), Frame: "ack"})
+	command("uma", `"type":"friend","op":"block","user":"vic"`)
+}
+
+// populateWaitingSOS has Yves call Zoe for help. His latest fix is rough, and waits behind a precise one.
+func (s *site) populateWaitingSOS() {
+	fix := func(lat float64, accuracy int) call {
+		return call{User: "yves", Path: "/v1/fixes", Post: jsonf(`{"device":"phone","fixes":[{"seq":%d,"ts":%[1]d,"lat":%v,"lng":9.5,"acc":%d}]}`, ago(0), lat, accuracy)}
+	}
+	s.do(s.t, call{User: "yves", Path: "/v1/me"})
+	s.do(s.t, call{User: "zoe", Path: "/v1/me"})
+	s.do(s.t, call{Method: "PUT", Path: "/v1/users/yves/friends/zoe"})
+	s.do(s.t, fix(42.5, 10))
+	s.do(s.t, call{User: "yves", Path: "/v1/me/sos", Post: jsonf(`{"on":true}`)})
+	s.await(call{User: "zoe", Path: "/v1/ws", Frame: "sos"}, "42.5")
+	// An SOS stores a move after a delay, and with it the fix that waits by then.
+	s.do(s.t, fix(42.5001, 10))
+	s.await(call{User: "zoe", Path: "/v1/ws", Frame: "sos"}, "42.5001")
+	s.do(s.t, fix(42.5002, 10))
+	s.do(s.t, fix(42.505, 900))
+	s.awaitRow("sos WHERE fix LIKE '%Waiting%'")
 }
 
 // populateGatherings adds a kept room with a message and Ivy's last position, and her opt-in to a pool.
@@ -183,7 +235,7 @@ func (s *site) populateGatherings(command func(user presence.PublicID, fields st
 }
 
 // populateGreetings adds the people of a pool. Nora has a conversation with Otto and a match with Pia,
-// has declined Rosa's greeting, and has reported Sven.
+// has declined Rosa's greeting, and has reported Sven twice. Tara has opted out after greeting her.
 func (s *site) populateGreetings() {
 	auth, err := node.NewAuth(&s.cfg)
 	require.NoError(s.t, err)
@@ -191,6 +243,9 @@ func (s *site) populateGreetings() {
 		token, err := edge.IssueWithPools(auth, user, time.Hour, time.Now(), []string{"expo"})
 		require.NoError(s.t, err)
 		s.do(s.t, report(user, "phone", ago(0), 44.5))
+		// Only a second opt-in has a number other than 0.
+		s.do(s.t, call{Key: token, Method: "PUT", Path: "/v1/me/strangers", Post: jsonf(`{"for_s":3600,"pool":"expo"}`)})
+		s.do(s.t, call{Key: token, Method: "DELETE", Path: "/v1/me/strangers"})
 		s.do(s.t, call{Key: token, Method: "PUT", Path: "/v1/me/strangers", Post: jsonf(`{"for_s":86400,"pool":"expo","name":"Alias %s","card":{"of":%[1]q}}`, user)})
 	}
 	// find returns the id under which a list of the user has another attendee.
@@ -203,6 +258,7 @@ func (s *site) populateGreetings() {
 		}
 		return id
 	}
+	listed := find("nora", "/v1/strangers", "near", "sven") // only a report under another id is merged
 	received := map[presence.PublicID]any{}
 	for _, user := range attendees[1:] {
 		path := fmt.Sprint("/v1/strangers/", find(user, "/v1/strangers", "near", "nora"), "/greet")
@@ -213,6 +269,8 @@ func (s *site) populateGreetings() {
 	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/strangers/", received["pia"], "/greet"), Post: jsonf(`{"text":"Gladly"}`)})
 	s.do(s.t, call{User: "nora", Method: "DELETE", Path: fmt.Sprint("/v1/me/greetings/", received["rosa"])})
 	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/strangers/", received["sven"], "/report"), Post: jsonf(`{"reason":"Spam Ä."}`)})
+	s.do(s.t, call{User: "nora", Path: fmt.Sprint("/v1/strangers/", listed, "/report"), Post: jsonf(`{"reason":"Rude too"}`)})
+	s.do(s.t, call{User: "tara", Method: "DELETE", Path: "/v1/me/strangers"})
 }
 
 // interview returns the release's responses on the restored data.
@@ -251,7 +309,8 @@ func (s *site) interview(keys credentials) (calls []call) {
 	ask(call{User: "alice", Path: "/v1/ws", Frame: "sos"}, "", "lat")
 	ask(call{User: "alice", Path: "/v1/ws", Post: jsonf(`{"type":"far","on":true}`), Frame: "far"}, "", "offline")
 	ask(call{Path: "inbox"}, "", "push place bob home arrived", "push sos bob true", "webhook place.arrived bob home", "webhook user.sos bob true",
-		"webhook friend.near alice bob", "webhook friend.near bob alice", "webhook friend.near bob hugo", "webhook friend.near hugo bob")
+		"webhook friend.near alice bob", "webhook friend.near bob alice", "webhook friend.near bob hugo", "webhook friend.near hugo bob",
+		"webhook user.sos yves true")
 	ask(call{User: "jack", Path: "/v1/ws", Post: jsonf(`{"type":"room","op":"join","room":"hike"}`), Frame: "room"}, "v peers", "See you", "46.2")
 	ask(call{User: "ivy", Path: "/v1/strangers"}, "v next status", "fair")
 	ask(call{User: "alice", Path: "/v1/me/arrivals?user=bob"}, "", "home")
@@ -264,7 +323,14 @@ func (s *site) interview(keys credentials) (calls []call) {
 	}
 	ask(call{Key: keys.attendee, Path: "/v1/me"}, live+" devices")
 	ask(call{User: "nora", Path: "/v1/me/strangers/blocks"}, "")
-	ask(call{Path: "/v1/reports"}, "")
+	ask(call{Path: "/v1/reports"}, "", "Spam", "Rude too")
+	ask(call{Path: "/v1/actors/list", Post: jsonf("{}")}, "")
+	// PostgreSQL's own clock decides which deadlines are overdue, so this omits the scooters.
+	ask(call{Path: "/v1/actors/list", Post: jsonf(`{"kind":"meter","overdue":true}`)}, "")
+	ask(call{Path: "/v1/actors/show", Post: jsonf(`{"kind":"scooter","key":"s-17 Ä.","state":true}`)}, "")
+	ask(call{User: "xena", Path: "/v1/ws", Post: jsonf(`{"type":"room","op":"join","room":"tour"}`), Frame: "room"}, "v peers", "43.3")
+	ask(call{User: "wes", Path: "/v1/ws", Post: jsonf(`{"type":"room","op":"join","room":"tour"}`), Frame: "room"}, "v peers", "uma")
+	ask(call{User: "zoe", Path: "/v1/ws", Frame: "sos"}, "", "42.505") // a restart ends the wait
 
 	// The stored state also decides what happens next.
 	conversations := s.do(s.t, call{User: "otto", Path: "/v1/me/greetings"}).(map[string]any)["greetings"].([]any)
