@@ -24,16 +24,6 @@ for shared in bench internal/testkit/servers; do
 	cp -R "$shared/." "$tree/$shared"
 done
 
-# Release 0.10 has its packages directly in internal/, where this tree has groups.
-for package in internal/*/*/; do
-	grouped=${package%/}
-	flat=internal/${grouped##*/}
-	if [ ! -d "$tree/$grouped" ] && [ -d "$tree/$flat" ]; then
-		printf 's#/kith/%s\\([/"]\\)#/kith/%s\\1#\n' "$grouped" "$flat"
-	fi
-done >"$tree/imports.sed"
-find "$tree/bench" "$tree/internal/testkit/servers" -name '*.go' -exec sed -i.orig -f "$tree/imports.sed" {} +
-
 "${GO:-go}" -C "$tree" build -o "$programs/" "$@" >&2 || {
 	echo "this tree's benchmarks do not build at $commit; AT must be the last release or a later commit" >&2
 	exit 1
