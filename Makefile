@@ -97,8 +97,7 @@ race: ## run the tests that need only Go with the race detector, twice, in shuff
 
 check: lint test ## before each commit: make lint and make test
 
-compat: ## check the exported Go API and stored data against past releases
-	@GO='$(GO)' sh scripts/apidiff.sh
+compat: ## check the last release's documented Go programs, the list of public names, and the data of all releases
 	$(GO) test -v -vet=off ./internal/testkit/compat -install
 
 faults: build ## inject faults into clusters of real processes (Linux, root); FAULTS=regexp SCENARIOS=regexp RUNS=1 USERS=4000

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/testkit/servers"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -77,7 +77,7 @@ func measureCluster(b *testing.B, c *benchCluster, shift int) (f clusterFigures)
 // login connects a second device of every user, which keeps the user's home in place. It also
 // returns the logins per second.
 func (c *benchCluster) login(b *testing.B) ([]*socket, float64) {
-	auth, err := gateway.NewAuth(gateway.AuthConfig{HS256Secret: benchSecret})
+	auth, err := edge.NewAuth(edge.AuthConfig{HS256Secret: benchSecret})
 	require.NoError(b, err)
 	began := time.Now()
 	all, err := openAll(clusterUsers(), func(i int) (*socket, error) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -118,7 +118,7 @@ func playLoad(start json.RawMessage, ask func(any) (json.RawMessage, error)) err
 func newLoader(t *town, order loadOrder) (*loader, error) {
 	l := &loader{begun: time.Now(), centrifugo: order.Centrifugo}
 	l.forget()
-	auth, err := gateway.NewAuth(gateway.AuthConfig{HS256Secret: benchSecret})
+	auth, err := edge.NewAuth(edge.AuthConfig{HS256Secret: benchSecret})
 	if err != nil {
 		return nil, err
 	}

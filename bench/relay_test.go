@@ -11,7 +11,7 @@ import (
 	"github.com/gobwas/ws"
 	"github.com/gobwas/ws/wsutil"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/wire"
 )
 
@@ -21,7 +21,7 @@ import (
 type relay struct {
 	town  *town
 	room  socketHub
-	auth  *gateway.Auth
+	auth  *edge.Auth
 	conns []atomic.Pointer[net.Conn]
 }
 
@@ -32,7 +32,7 @@ func playRelay(start json.RawMessage, ask func(any) (json.RawMessage, error)) er
 	}
 	r := &relay{town: newTown(users, degree, 4, perVillage), conns: make([]atomic.Pointer[net.Conn], users)}
 	var err error
-	if r.auth, err = gateway.NewAuth(gateway.AuthConfig{HS256Secret: benchSecret}); err != nil {
+	if r.auth, err = edge.NewAuth(edge.AuthConfig{HS256Secret: benchSecret}); err != nil {
 		return err
 	}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

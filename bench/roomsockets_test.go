@@ -13,7 +13,7 @@ import (
 	"github.com/gobwas/ws"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kith-nearby/kith/gateway"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
 )
@@ -87,7 +87,7 @@ func (r *roomClients) takeLatency() (p50, p99 float64) {
 
 func joinRoom(b *testing.B, t *town, addr string) *roomClients {
 	b.Helper()
-	auth, err := gateway.NewAuth(gateway.AuthConfig{HS256Secret: benchSecret})
+	auth, err := edge.NewAuth(edge.AuthConfig{HS256Secret: benchSecret})
 	require.NoError(b, err)
 	r, op := &roomClients{town: t}, "create"
 	for i := range t.homes {

@@ -15,8 +15,9 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/kith-nearby/kith/gateway"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
+	kithsocket "github.com/kith-nearby/kith/internal/gateway/socket"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -36,7 +37,7 @@ func dial(ctx context.Context, addr string, i int) (*socket, error) {
 	from := &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i%8))}
 	d := ws.Dialer{
 		Timeout:         20 * time.Second,
-		Protocols:       []string{gateway.Subprotocol},
+		Protocols:       []string{kithsocket.Subprotocol},
 		ReadBufferSize:  4096,
 		WriteBufferSize: 512,
 		NetDial: func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -174,7 +175,7 @@ func numberAfter(b, key []byte) (n int64, rest []byte, ok bool) {
 }
 
 // enter is the hello of a user with a token that the benchmark signs.
-func enter(s *socket, auth *gateway.Auth, id presence.UserID) error {
+func enter(s *socket, auth *edge.Auth, id presence.UserID) error {
 	user := publicID(id)
 	token, err := auth.Issue(user, time.Hour, time.Now())
 	if err != nil {

@@ -32,7 +32,6 @@ func TestProxyIdleTime_is_stated_once_and_matches_nginx(t *testing.T) {
 	require.Regexp(t, `proxy_read_timeout +`+stated[0]+`s;`, readFile(t, "../configs/nginx.conf"))
 }
 
-// The top-level gateway package holds only aliases, so no change belongs there.
 func TestContributorPages_point_to_code_that_exists(t *testing.T) {
 	path := regexp.MustCompile("`([a-z]+/[a-z0-9_/]*(?:\\.(?:go|yaml|json))?)`")
 	for _, page := range []string{"../CONTRIBUTING.md", "../ARCHITECTURE.md"} {

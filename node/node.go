@@ -159,7 +159,7 @@ type listener struct {
 }
 
 // Open starts a node. If a part fails to start, Open ends the parts that run and
-// returns the error. A cluster node whose node.name is not set is named by NameFromAddress.
+// returns the error. A cluster node whose node.name is not set is named after its address.
 func Open(ctx context.Context, cfg config.Config, opt Options) (_ *Node, err error) {
 	if err := cfg.ValidateServe(); err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/node/internal/listings"
+	"github.com/kith-nearby/kith/node/internal/loader"
 )
 
 // openListings starts the writer of the cells in which strangers are listed.
@@ -31,8 +32,8 @@ func (n *Node) strangersPort() ports.Strangers {
 	return n.holds.Strangers(account.Strangers{Accounts: n.accounts, Rules: n.strangers})
 }
 
-func (n *Node) loader() Loader {
-	l := Loader{Store: n.store, Now: n.now}
+func (n *Node) loader() loader.Loader {
+	l := loader.Loader{Store: n.store, Now: n.now}
 	if n.cfg.Strangers.Enabled {
 		l.CellsPerDay = n.cfg.Strangers.CellsPerDay
 	}

@@ -136,7 +136,6 @@ var Folders = []Folder{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
 		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs"},
 	},
-	{Path: "gateway", Job: "aliases for the released names of internal/gateway", May: []string{"internal/gateway/...", "presence", "wire"}},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
 		May: []string{"store", "presence", "wire", "internal/work/backlog", "internal/work/job", "internal/domain/notify", "internal/work/task"}, Test: []string{"store/sqlite"},
@@ -218,7 +217,7 @@ var Folders = []Folder{
 		May: []string{"sdk/go/kith", "presence", "geo"},
 	},
 	{Path: "cmd/...", Job: "the kith command, its demo and its readers of files; end-to-end tests", May: append([]string{"internal/sys/cgroup"}, everything...), Test: []string{"node/nodetest"}},
-	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"gateway", "bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
+	{Path: "bench/...", Job: "benchmarks and the load generator", May: append([]string{"bench/...", "cmd/command", "internal/work/backoff", "internal/domain/rest", "internal/testkit/port", "internal/testkit/servers"}, everything...)},
 	{Path: "internal/testkit/arch", Job: "this"},
 	{Path: "node/internal/worlds", Job: "simulations of the Cores on a real store", Test: append([]string{"registry/registrytest"}, services...)},
 	{Path: "internal/testkit/binary", Job: "builds the kith command for tests that run it"},
@@ -255,7 +254,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/testrun", Job: "runs all tests with the services that they ask for", May: []string{"internal/testkit/servers", "internal/testkit/binary"}},
 	{Path: "internal/testkit/servers", Job: "installs, starts and stops real servers", May: []string{"internal/testkit/port"}},
 	{Path: "internal/testkit/containers", Job: "runs the manual's commands for the image and Compose", Test: []string{"internal/testkit/servers"}},
-	{Path: "internal/testkit/compat", Job: "checks that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "store/postgres"}},
+	{Path: "internal/testkit/compat", Job: "checks that documented programs keep working, and that the data of past releases opens whole", Test: []string{"actors", "actors/host", "internal/gateway/edge", "node", "node/nodetest", "node/config", "presence", "store/postgres"}},
 	{Path: "internal/testkit/localcluster/zonenode", Job: "a node with durable actors that count and hold", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{Path: "internal/testkit/localcluster/tripnode", Job: "a node with room actors that record what they do", May: []string{"actors", "actors/host", "cmd/command", "node", "presence"}},
 	{

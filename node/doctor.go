@@ -5,13 +5,12 @@ import (
 
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/internal/doctor"
-	"github.com/kith-nearby/kith/node/internal/loader"
-	"github.com/kith-nearby/kith/node/internal/membership"
 )
 
+// The names in this file give the kith commands access to the doctor, which they cannot import.
+// They are not meant for applications.
+
 type (
-	// Loader implements host.Loader over a store.
-	Loader = loader.Loader
 	// Grade says how bad a finding is.
 	Grade = doctor.Grade
 	// Finding is the result of one check, and what to do about it.
@@ -43,8 +42,3 @@ func LookAtPostgres(ctx context.Context, cfg *config.Config) (ofDatabase, ofClus
 
 // LookAtCertificate checks the certificate of node.https, if that is enabled.
 func LookAtCertificate(cfg *config.Config) []Finding { return doctor.LookAtCertificate(&cfg.Node) }
-
-// NameFromAddress returns a name for a cluster node whose node.name is not set, such as n-10-0-0-5.
-func NameFromAddress(ctx context.Context, cfg *config.Config) (string, error) {
-	return membership.NameFromAddress(ctx, cfg)
-}
