@@ -1,7 +1,25 @@
-// Package compat holds the tests behind `make compat`: data written by a release must open
-// whole.
+// Package compat holds the tests behind `make compat`: a program that follows the user docs of the
+// last release must keep working, and data written by any release must open whole.
 //
-// The files in testdata were written by released binaries, and are named by schema version.
+// # Programs
+//
+// testdata/documented.txtar is a copy of the last release's documented Go code, so the tests need
+// no git history. They build it against this tree, and run its tests and examples. It has:
+//
+//   - examples/: the example modules.
+//   - manual/: the Example functions of the packages that docs/actors.md lists, the tests from which
+//     the manual quotes, and their helpers. Examples that need another package of Kith are omitted.
+//   - names.txt: the names that the user docs show, also in prose and in fragments that cannot be built.
+//     Each must exist; its type is checked only if one of the programs uses it.
+//
+// A program may be broken only where users gain. Give the upgrade step in the changelog, and apply it to the copy.
+//
+// All other exported names change freely. testdata/public-names.txt lists those of this tree, so that
+// a diff shows each addition and removal. `make golden` rewrites it.
+//
+// # Data
+//
+// The other files in testdata were written by released binaries, and are named by schema version.
 // A release that shares its schema with an earlier one adds its number:
 //
 //	0.1  79dcd92  sqlite-2
@@ -14,18 +32,21 @@
 //	0.8  1c10b9f  sqlite-40, postgres-30
 //	0.9  774cd14  sqlite-40-0.9, postgres-31
 //	0.10 d953c11  sqlite-44, postgres-35
+//	0.11 972a3b0 sqlite-48, postgres-39
 //
 // NAME.db.gz is an SQLite file, NAME.sql.gz is a PostgreSQL dump, and the folder NAME holds the
 // objects of the archive. NAME.json has that binary's responses, push messages and webhook
 // events on this data, without the fields that describe live state. All positions are synthetic.
-// The api*.gz files are the exported APIs of releases.
 //
-// To add a release:
+// # Adding a release
 //
-//  1. Run `sh scripts/apidiff.sh --write COMMIT`, and set last in that script.
-//  2. Add its names to formats. Extend populate and interview with the data that it has added.
-//  3. Build testdata/program in its source tree; that is kith with a kind of durable actor.
-//     Run `go test ./internal/testkit/compat -install -record BINARY` with an absolute path.
+//  1. Check out the release in another folder, TREE. Both TREE and BINARY below are absolute paths.
+//  2. Run `go test ./internal/testkit/compat -install -run Documented -record-docs TREE`.
+//     This replaces documented.txtar.
+//  3. Add the release to the table above, and its names to formats and to the test of durable actors.
+//     Extend populate, interview and testdata/program with the data that it has added.
+//  4. Copy testdata/program into TREE, and build it there as BINARY; that is kith with kinds of actors.
+//     Run `go test ./internal/testkit/compat -install -record BINARY`.
 //     This records the formats that have no NAME.json.
-//  4. Review NAME.json, and run `make compat`.
+//  5. Review names.txt and NAME.json, check that the new tables and columns have values, and run `make compat`.
 package compat

@@ -62,7 +62,7 @@ func run(m *testing.M) error {
 		}
 	}
 	if m.Run() != 0 {
-		return errors.New("the data of a past release does not pass")
+		return errors.New("this tree does not pass the compatibility checks")
 	}
 	return nil
 }
