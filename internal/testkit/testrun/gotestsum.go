@@ -22,7 +22,7 @@ func goTest(ctx context.Context, out io.Writer, dir string, args, env []string, 
 	}, args...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), out, out
 	if slices.Contains(args, "-race") {
-		cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
+		cmd.Env = append(cmd.Env, "CGO_ENABLED=1", "GOEXPERIMENT="+os.Getenv("GOEXPERIMENT")+raceExperiment)
 	}
 	// go does not pass a signal on to the tests that it runs: the group gets it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

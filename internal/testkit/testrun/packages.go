@@ -50,6 +50,10 @@ var raceFlags = []string{
 	"-gcflags=modernc.org/memory=-race=false", "-gcflags=github.com/yuin/gopher-lua/...=-race=false",
 }
 
+// raceExperiment goes with raceFlags. A package without race detection would otherwise call allocators
+// that do not tell the detector when they reuse memory, and it would report races with the earlier object.
+const raceExperiment = ",nosizespecializedmalloc"
+
 // withRace returns the arguments of go test, with the race detector if it was asked for.
 func (o options) withRace() []string {
 	if o.race {

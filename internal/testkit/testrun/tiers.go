@@ -107,8 +107,9 @@ func execPlanned(root string, command []string) error {
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	// Only the race detector needs cgo. The programs that a test builds reuse the packages of kith.
-	if err := os.Setenv("CGO_ENABLED", "0"); err != nil {
+	// Only the race detector needs cgo and its experiment. The programs that a test builds reuse the packages of kith.
+	experiments := strings.TrimSuffix(os.Getenv("GOEXPERIMENT"), raceExperiment)
+	if err := errors.Join(os.Setenv("CGO_ENABLED", "0"), os.Setenv("GOEXPERIMENT", experiments)); err != nil {
 		return err
 	}
 	return syscall.Exec(command[0], append(command, "-test.run="+pattern(p.Tests[dir])), os.Environ())
