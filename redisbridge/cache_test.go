@@ -151,8 +151,8 @@ func forgetCache(tb testing.TB, c *cache) {
 		raw := redis.NewClient(&redis.Options{Addr: o.Addr, DB: o.DB, Protocol: 2, DisableIdentity: true})
 		defer raw.Close()
 		keys := raw.Scan(context.Background(), 0, escapeGlob(prefix)+"*", 1000).Iterator()
-		for keys.Next(context.Background()) {
-			_ = raw.Unlink(context.Background(), keys.Val()).Err()
+		for key := range keys.Vals(context.Background()) {
+			_ = raw.Unlink(context.Background(), key).Err()
 		}
 	})
 }

@@ -3,6 +3,7 @@ package redisbridge
 import (
 	"context"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -38,9 +39,7 @@ func (s subject) every() []string {
 	var all []string
 	read := func(c redis.Cmdable) error {
 		scan := c.Scan(ctx, 0, escapeGlob(s.keys.prefix)+"*", 500).Iterator()
-		for scan.Next(ctx) {
-			all = append(all, scan.Val())
-		}
+		all = slices.AppendSeq(all, scan.Vals(ctx))
 		return scan.Err()
 	}
 	if c, ok := s.raw.(*redis.ClusterClient); ok {
