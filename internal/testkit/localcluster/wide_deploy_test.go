@@ -63,8 +63,7 @@ func (w *wide) deploy(width int, replace replacement) (r rollout) {
 	return r
 }
 
-// upgradeInWaves goes from the last release to this tree and back. Nodes of 0.10 neither wait for
-// the old copy of a durable actor nor keep their requests when a node joins, so some requests may fail.
+// upgradeInWaves goes from the last release to this tree and back.
 func (w *wide) upgradeInWaves(programs ...string) {
 	for _, program := range programs {
 		w.opt.Binary = program
@@ -76,7 +75,7 @@ func (w *wide) upgradeInWaves(programs ...string) {
 			}
 		})
 		assert.NoError(w.t, summary(seen.losses), "lost saves")
-		assert.Less(w.t, len(seen.failures), seen.requests/10)
+		assert.NoError(w.t, summary(seen.failures), "failed requests")
 		eventually(w.t, 20*time.Second, w.party.lossless)
 		w.settle("a change of release")
 	}

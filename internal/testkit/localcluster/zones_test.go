@@ -139,8 +139,7 @@ func (z *zones) rooms(t *testing.T) {
 	seen.checkFlawless(t)
 }
 
-// lastRelease deploys the last release, and then this one again. Nodes of 0.10 neither wait for
-// an old copy nor keep their requests when a node joins, so some requests may fail.
+// lastRelease deploys the last release, and then this one again.
 func (z *zones) lastRelease(t *testing.T) {
 	current := z.opt.Binary
 	defer func() { z.opt.Binary = current }()
@@ -158,7 +157,7 @@ func (z *zones) lastRelease(t *testing.T) {
 			}
 		})
 		assert.NoError(t, summary(seen.losses), "lost saves")
-		assert.Less(t, len(seen.failures), seen.requests/10)
+		assert.NoError(t, summary(seen.failures), "failed requests")
 		t.Logf("RESULT %s: %d requests, %d failed; the slowest took %v", t.Name(), seen.requests, len(seen.failures), seen.slowest)
 	}
 }

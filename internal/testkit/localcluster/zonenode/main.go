@@ -1,5 +1,5 @@
 // Command zonenode is a node with durable actors for fault tests, which call it at zones.sock in
-// its directory. It uses only what release 0.10 exports, so that it can be built with that release.
+// its directory. It uses only what the last release exports, so that it can be built with that release.
 package main
 
 import (
