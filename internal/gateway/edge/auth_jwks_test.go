@@ -78,7 +78,7 @@ type members = map[string]any
 func jwkOf(t *testing.T, key crypto.Signer, more members) (m members) {
 	jwk, err := jwkset.NewJWKFromKey(key.Public(), jwkset.JWKOptions{})
 	require.NoError(t, err)
-	text, err := json.Marshal(jwk.Marshal())
+	text, err := json.Marshal(jwk)
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &m))
 	maps.Copy(m, more)

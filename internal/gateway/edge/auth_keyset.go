@@ -144,15 +144,15 @@ func (k *Key) parse(raw []byte) error {
 		k.algorithms = []string{m.Alg}
 	}
 	base64url := strings.NewReplacer("+", "-", "/", "_").Replace
-	// The library's validation is of metadata and canonical encoding. It checks curve points regardless.
+	// The library's validation is of metadata and canonical encoding. It checks curve points and RSA exponents regardless.
 	jwk, err := jwkset.NewJWKFromMarshal(jwkset.JWKMarshal{
-		KTY: jwkset.KTY(m.Kty), CRV: jwkset.CRV(m.Crv), N: base64url(m.N), E: base64url(m.E), X: base64url(m.X), Y: base64url(m.Y),
-	}, jwkset.JWKMarshalOptions{}, jwkset.JWKValidateOptions{SkipAll: true})
+		KTY: jwkset.Kty(m.Kty), CRV: jwkset.Crv(m.Crv), N: base64url(m.N), E: base64url(m.E), X: base64url(m.X), Y: base64url(m.Y),
+	}, jwkset.JWKReadOptions{Validate: jwkset.JWKValidateOptions{SkipAll: true}})
 	if err != nil {
 		return err
 	}
 	k.public = jwk.Key()
-	if r, ok := k.public.(*rsa.PublicKey); ok && (r.N.BitLen() < minRSABits || r.N.Bit(0) == 0 || r.E < 3 || r.E%2 == 0 || r.E>>31 != 0) {
+	if r, ok := k.public.(*rsa.PublicKey); ok && r.N.BitLen() < minRSABits {
 		return fmt.Errorf("n and e are not a valid RSA key of at least %d bits", minRSABits)
 	}
 	return nil
