@@ -4,7 +4,7 @@ SHELL       := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 GO ?= go
-GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.20.7
+GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.20.6
 # go test for the targets that select tests or benchmarks by name. It fails if none ran.
 SELECT := $(GO) run ./internal/testkit/testrun -plain --
 # Where outputs go that nobody commits.
