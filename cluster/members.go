@@ -155,6 +155,16 @@ func (m *Members) Stand(life registry.Life, at registry.Addresses, draining bool
 	signal(m.stood)
 }
 
+// SetStarting says whether this process is still starting. Others know only after Stand.
+func (m *Members) SetStarting(starting bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.own.Starting = starting
+	if m.own.Instance != "" {
+		signal(m.stood)
+	}
+}
+
 // Know takes those who live by the registry. Whoever gossip does not show is joined
 // now, and again and again: two halves that have forgotten each other do not find
 // back by themselves.

@@ -19,6 +19,7 @@ type meta struct {
 	Link     string        `json:"l,omitempty"`
 	Public   string        `json:"p,omitempty"`
 	Draining bool          `json:"d,omitempty"`
+	Starting bool          `json:"t,omitempty"`
 	Level    uint8         `json:"v,omitempty"` // see level
 	CellM    int           `json:"s,omitempty"`
 	Kinds    kindSet       `json:"a,omitzero"`
@@ -69,7 +70,7 @@ func decodeMeta(b []byte) (Member, bool, error) {
 		return Member{}, false, err
 	}
 	return Member{
-		Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Link: m.Link, Public: m.Public,
+		Life: registry.Life{Instance: i, Boot: m.Boot}, Former: m.Former, Draining: m.Draining, Starting: m.Starting, Link: m.Link, Public: m.Public,
 		Outdated: m.Level < level, CellM: m.CellM, kinds: m.Kinds,
 	}, m.Leaving, nil
 }

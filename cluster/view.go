@@ -16,6 +16,7 @@ type Member struct {
 	Former   uint64        // the epoch of the same process before it registered again; 0 = none
 	State    registry.Witness
 	Draining bool   // it takes no new rooms
+	Starting bool   // it cannot serve users' calls yet; not set for this process
 	Link     string // HOST:PORT of its link; "" = none
 	Public   string // http(s)://…, where clients reach it
 	CellM    int    // see Config

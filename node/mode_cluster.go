@@ -180,8 +180,8 @@ func (m *clusterMode) stands(before, now *registry.Standing) {
 }
 
 func (m *clusterMode) forward(public, admin http.Handler) {
-	m.others.Peers.Mux.Handle("/", edge.Forwarded(public))
 	m.others.Peers.Mux.Handle(socket.TraceRoute, edge.Forwarded(admin))
+	m.others.ServeClients(edge.Forwarded(public))
 }
 
 func (m *clusterMode) moveUsers(ctx context.Context) bool {

@@ -61,7 +61,7 @@ func (s Service) servingNodes() (nodes []presence.Instance) {
 	}
 	others := s.router.Members.View().Others
 	for i := range others {
-		if m := &others[i]; m.Here() && !m.Draining {
+		if m := &others[i]; m.Here() && !m.Draining && !m.Starting {
 			nodes = append(nodes, m.Instance)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -135,6 +136,7 @@ func Open(ctx context.Context, cfg *config.Config, explicit *Override, way couri
 		o.Links.Kill()
 		return nil, fmt.Errorf("%w; choose another address with cluster.gossip", err)
 	}
+	o.Members.SetStarting(true)
 	o.Peers = peer.New(o.Links, o.Members, p.Log)
 	identityCall.Handle(o.Peers, o.answerIdentity)
 	o.Peers.Serve()
@@ -148,6 +150,12 @@ func (o *Others) Use(place *liveness.Place, public func() net.Addr) {
 	place.Ways = registry.Addresses{Gossip: o.Members.Address(), Link: o.Links.Address()}
 	place.Listed, place.Answers = o.Members.Know, o.answers
 	place.Address = func(ctx context.Context) string { return DirectURL(ctx, o.config, public(), o.cfg.Advertise) }
+}
+
+// ServeClients lets the other nodes send the calls of clients to this one.
+func (o *Others) ServeClients(h http.Handler) {
+	o.Peers.ServeClients(h)
+	o.Members.SetStarting(false)
 }
 
 // Leave delivers what is queued and says goodbye.

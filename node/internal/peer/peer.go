@@ -16,10 +16,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kith-nearby/kith/cluster"
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -41,11 +43,13 @@ type Net struct {
 	transport *http.Transport
 	server    *http.Server
 	serving   sync.WaitGroup
+	clients   atomic.Pointer[http.Handler] // nil while the node starts
 }
 
 // New returns a Net that answers no call before Serve.
 func New(links *cluster.Streams, members *cluster.Members, log *slog.Logger) *Net {
 	n := &Net{Mux: http.NewServeMux(), links: links, members: members}
+	n.Mux.HandleFunc("/", n.serveClient)
 	n.transport = &http.Transport{
 		DialContext: n.dial, DisableCompression: true, MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute,
 	}
@@ -58,6 +62,18 @@ func New(links *cluster.Streams, members *cluster.Members, log *slog.Logger) *Ne
 
 // Serve answers calls until Close.
 func (n *Net) Serve() { n.serving.Go(func() { _ = n.server.Serve(n.links.Listener()) }) }
+
+// ServeClients sets the handler of the calls that other nodes pass on for clients.
+func (n *Net) ServeClients(h http.Handler) { n.clients.Store(&h) }
+
+// serveClient must not answer 404 while the node starts, which a client would take for a final answer.
+func (n *Net) serveClient(w http.ResponseWriter, r *http.Request) {
+	if h := n.clients.Load(); h != nil {
+		(*h).ServeHTTP(w, r)
+	} else {
+		edge.Unavailable("the node is starting; try again").Write(w)
+	}
+}
 
 // Close closes the server and the transport.
 func (n *Net) Close() {
@@ -179,7 +195,7 @@ func (c Call[Q, A]) Send(ctx context.Context, via http.RoundTripper, host string
 	return reply, nil
 }
 
-// errUnknownCall says that a node has no handler for a call: it runs an earlier release, or is starting.
+// errUnknownCall says that a node has no handler for a call, because it runs an earlier release.
 var errUnknownCall = errors.New("the node does not know this call")
 
 // refusal returns the error of a response other than 200.

@@ -126,6 +126,10 @@ func (r *Router) Fallback(user presence.UserID) presence.Node {
 	if len(serving) == 0 {
 		return 0
 	}
+	// A starting node is only a last resort, for a node that drains: gossip may be late with the end of the start.
+	if slices.ContainsFunc(serving, func(m *cluster.Member) bool { return !m.Starting }) {
+		serving = slices.DeleteFunc(serving, func(m *cluster.Member) bool { return m.Starting })
+	}
 	slices.SortFunc(serving, func(a, b *cluster.Member) int { return strings.Compare(a.Name, b.Name) })
 	return serving[uint64(user)%uint64(len(serving))].Node
 }
