@@ -49,6 +49,7 @@ type benchCluster struct {
 	nodes         []*process
 	public, admin []string
 	postgres      *servers.Process
+	config        string // the path of the nodes' file
 }
 
 // startCluster starts nodes on a new copy of the database and a new stage. A single node has
@@ -70,13 +71,9 @@ log: {level: warn}
 		settings = fmt.Appendf(settings, `cluster: {secret: %q, gossip: "127.0.0.1:0", link: "127.0.0.1:0"}`, rand.Text()+rand.Text())
 	}
 	require.NoError(b, os.WriteFile(config, settings, 0o600))
-	c := &benchCluster{postgres: postgres}
-	for i := range size {
-		public, admin := freeAddress(b), freeAddress(b)
-		p := serveKith(b, servers.Kith{Binary: kith, Public: public, Detached: true, Flags: append([]string{
-			"--config", config, "--set", fmt.Sprint("node.name=n", i), "--set", "node.listen=" + public, "--set", "node.admin=" + admin,
-		}, flags...)})
-		c.nodes, c.public, c.admin = append(c.nodes, p), append(c.public, public), append(c.admin, admin)
+	c := &benchCluster{postgres: postgres, config: config}
+	for range size {
+		c.addNode(b, kith, flags...)
 	}
 	b.Cleanup(c.stop)
 	require.Eventually(b, func() bool { return size == 1 || int(c.metric(b, "kith_links")) == size*(size-1) }, time.Minute, 100*time.Millisecond)
@@ -87,6 +84,14 @@ log: {level: warn}
 	db.settle()               // the import may have left friend lists pending
 	db.exec("VACUUM ANALYZE") // or autovacuum would do it during the measurement
 	return c
+}
+
+func (c *benchCluster) addNode(b *testing.B, kith string, flags ...string) {
+	public, admin := freeAddress(b), freeAddress(b)
+	p := serveKith(b, servers.Kith{Binary: kith, Public: public, Detached: true, Flags: append([]string{
+		"--config", c.config, "--set", fmt.Sprint("node.name=n", len(c.nodes)), "--set", "node.listen=" + public, "--set", "node.admin=" + admin,
+	}, flags...)})
+	c.nodes, c.public, c.admin = append(c.nodes, p), append(c.public, public), append(c.admin, admin)
 }
 
 func (c *benchCluster) stop() {

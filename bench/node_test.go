@@ -27,7 +27,8 @@ const benchSecret = "0123456789abcdef0123456789abcdef"
 // process is a server under test.
 type process struct {
 	*servers.Process
-	addr string
+	addr   string
+	config string // the path of the file; set by serveTown
 }
 
 func kithCommand(path string, args ...string) *exec.Cmd {
@@ -66,7 +67,9 @@ log: {level: warn, format: json}
 	if out, err := kithCommand(kith, "import", "friends", pairs, "--config", config).CombinedOutput(); err != nil {
 		b.Fatalf("import: %v\n%s", err, out)
 	}
-	return serveKith(b, servers.Kith{Binary: kith, Flags: append([]string{"--config", config}, flags...), Public: public})
+	p := serveKith(b, servers.Kith{Binary: kith, Flags: append([]string{"--config", config}, flags...), Public: public})
+	p.config = config
+	return p
 }
 
 // serveKith runs a node until the benchmark ends.

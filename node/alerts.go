@@ -24,8 +24,12 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 			_ = n.common.changes.Sync(ctx) // otherwise a later poll delivers it
 		},
 	}, n.metrics)
-	q := n.alerts.Queue
-	return n.writing(q.Dropped, q.Flush, q.Job(n.log)), nil
+	var jobs []func(context.Context)
+	for _, q := range n.alerts.Queues() {
+		n.metrics.MustRegister(q.Dropped)
+		jobs = append(jobs, q.Job(n.log))
+	}
+	return n.queueing(n.alerts.Flush, jobs...), nil
 }
 
 func (n *Node) openAlerts(context.Context) (closer, error) {

@@ -104,9 +104,14 @@ func (n *Node) flushing(stop func(), flush closer) closer {
 	}
 }
 
-// writing runs the jobs of a part with a queue of background writes, and flushes it at the end.
+// writing is queueing for a part with one queue, whose counter of dropped writes it registers.
 func (n *Node) writing(dropped prometheus.Collector, flush closer, jobs ...func(context.Context)) closer {
 	n.metrics.MustRegister(dropped)
+	return n.queueing(flush, jobs...)
+}
+
+// queueing runs the jobs of a part with queues of background writes, and flushes them at the end.
+func (n *Node) queueing(flush closer, jobs ...func(context.Context)) closer {
 	return n.flushing(task.Start(context.Background(), jobs...), func(ctx context.Context) error {
 		if err := flush(ctx); err != nil {
 			n.log.Warn("some background writes were not stored", "err", err)

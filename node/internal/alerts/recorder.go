@@ -16,7 +16,9 @@ import (
 )
 
 const (
-	maxQueued = 1 << 16
+	maxQueued = 1 << 16 // per queue
+	// Most new friendships cause no write, and a batch of them then takes two reads.
+	friendshipBatch = 1000
 	// On SQLite, a transaction holds up account changes. On PostgreSQL, it waits for its turn.
 	sqliteBatch, postgresBatch = 16, 64
 )
@@ -42,25 +44,54 @@ func (c *Config) batch() int {
 	return sqliteBatch
 }
 
-// Recorder writes the observations of users' actors to the store, in order. Beyond maxQueued
-// it drops them.
+// Queue holds observations until they are stored, in order. Beyond maxQueued it drops them.
+type Queue = backlog.Writer[*presence.Observation]
+
+// Recorder writes the observations of users' actors to the store. Its queues are independent, so that
+// no other work delays or displaces an SOS, and no import an arrival.
 type Recorder struct {
-	Queue *backlog.Writer[*presence.Observation]
+	sos, alerts, friendships *Queue
 
 	c       Config
 	counter *prometheus.CounterVec
 }
 
-// NewRecorder returns a Recorder that writes while the job of its Queue runs.
+// NewRecorder returns a Recorder that writes while the jobs of its Queues run.
 func NewRecorder(c Config, reg prometheus.Registerer) *Recorder {
 	r := &Recorder{c: c, counter: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "kith_alert_observations_total", Help: "Arrivals, departures and other changes that may cause an alert, by result: stored or dropped.",
 	}, []string{"result"})}
-	r.Queue = backlog.New(backlog.Config[*presence.Observation]{Name: "alerts", Limit: maxQueued, Batch: c.batch(), Write: r.write, Stored: c.Stored})
+	queue := func(name string, batch int) *Queue {
+		return backlog.New(backlog.Config[*presence.Observation]{Name: name, Limit: maxQueued, Batch: batch, Write: r.write, Stored: c.Stored})
+	}
+	r.sos, r.alerts, r.friendships = queue("sos", c.batch()), queue("alerts", c.batch()), queue("friendships", friendshipBatch)
 	r.counter.WithLabelValues("stored")
 	r.counter.WithLabelValues("dropped")
 	reg.MustRegister(r.counter)
 	return r
+}
+
+// Queues returns the queues, the most urgent first.
+func (r *Recorder) Queues() []*Queue { return []*Queue{r.sos, r.alerts, r.friendships} }
+
+// Flush writes what is waiting now. It stops at the first error.
+func (r *Recorder) Flush(ctx context.Context) error {
+	for _, q := range r.Queues() {
+		if err := q.Flush(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Recorder) queueOf(o *presence.Observation) *Queue {
+	switch {
+	case o.Kind != presence.SOSAlert:
+		return r.alerts
+	case o.Friend != 0:
+		return r.friendships
+	}
+	return r.sos
 }
 
 // Connect lets the users' actors read their lists and record observations.
@@ -87,7 +118,9 @@ func Consequences(c *store.Change) []*presence.Observation {
 	case c.Unsuspended != 0: // connections of the meantime were not told
 		return []*presence.Observation{{Kind: presence.SOSAlert, User: c.Unsuspended, Repeat: true}}
 	case c.Pair != nil && c.Pair.Outcome.Became:
-		return befriended(c.Pair.A.ID, c.Pair.B.ID)
+		// A single friendship also passes the queue of SOS positions, so it keeps its order among them.
+		a, b := c.Pair.A.ID, c.Pair.B.ID
+		return append([]*presence.Observation{{Kind: presence.SOSAlert, User: a}, {Kind: presence.SOSAlert, User: b}}, befriended(a, b)...)
 	}
 	var all []*presence.Observation
 	for _, pair := range c.Imported {
@@ -113,7 +146,7 @@ func (r *Recorder) rules() store.AlertRules {
 
 // add never blocks.
 func (r *Recorder) add(o *presence.Observation) {
-	if !r.Queue.Add(o) {
+	if !r.queueOf(o).Add(o) {
 		r.counter.WithLabelValues("dropped").Inc()
 	}
 }
@@ -137,20 +170,21 @@ func (r *Recorder) write(ctx context.Context, some []*presence.Observation) erro
 	return err
 }
 
-// Unrecorded returns the queued observations of a user, or with 0 of everybody. The caller
-// must not modify the result.
+// Unrecorded returns the queued observations of a user, or with 0 of everybody, the most urgent first.
 func (r *Recorder) Unrecorded(user presence.UserID) (some []*presence.Observation) {
-	all := r.Queue.Waiting()
-	if user == 0 {
-		return all
-	}
-	for _, o := range all {
-		if o.User == user {
-			some = append(some, o)
+	for _, q := range r.Queues() {
+		for _, o := range q.Waiting() {
+			if user == 0 || o.User == user {
+				some = append(some, o)
+			}
 		}
 	}
 	return some
 }
 
-// Forget removes stored observations from the queue.
-func (r *Recorder) Forget(stored []*presence.Observation) { r.Queue.Forget(stored) }
+// Forget removes stored observations from their queues.
+func (r *Recorder) Forget(stored []*presence.Observation) {
+	for _, q := range r.Queues() {
+		q.Forget(slices.DeleteFunc(slices.Clone(stored), func(o *presence.Observation) bool { return r.queueOf(o) != q }))
+	}
+}

@@ -40,9 +40,13 @@ func alerting(s scope, rules store.AlertRules, all []*presence.Observation, ahea
 
 // Observe implements store.Alerts.
 func (db *DB) Observe(ctx context.Context, all []*presence.Observation, rules store.AlertRules) error {
-	if err := db.applyDefaults(ctx, all); err != nil {
+	if err := db.makeAlerts(ctx, all, rules); err != nil {
 		return err
 	}
+	return db.applyDefaults(ctx, all) // last, so that a new friend's SOS does not wait for it
+}
+
+func (db *DB) makeAlerts(ctx context.Context, all []*presence.Observation, rules store.AlertRules) error {
 	all, err := db.withoutIdleSOS(ctx, all)
 	if err != nil || len(all) == 0 {
 		return err

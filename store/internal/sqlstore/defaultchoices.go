@@ -49,6 +49,20 @@ func unlessNotFound(err error) error {
 // applyDefaults gives the new friendships among observations their users' default choices.
 func (db *DB) applyDefaults(ctx context.Context, all []*presence.Observation) error {
 	began := slices.DeleteFunc(slices.Clone(all), func(o *presence.Observation) bool { return o.Kind != presence.SOSAlert || o.Friend == 0 })
+	if len(began) == 0 {
+		return nil
+	}
+	// Few users have defaults, so most friendships of an import need no query of their own.
+	var ids batch
+	for _, o := range began {
+		ids.add(int64(o.User))
+	}
+	var choosers []presence.UserID
+	query := db.withBatch("id") + "SELECT user FROM alert_default WHERE user " + db.among("SELECT id FROM batch")
+	if err := db.readBatch(ctx, collect(&choosers, idField, query, ids.json())); err != nil {
+		return err
+	}
+	began = slices.DeleteFunc(began, func(o *presence.Observation) bool { return !slices.Contains(choosers, o.User) })
 	return task.Each(began, fanOut, func(o *presence.Observation) error {
 		c, err := lookUpOne(ctx, db, func(c *presence.AlertChoice) []any {
 			return []any{&c.Friend, &c.Near, &c.Places, &c.Silent, &c.Battery}
