@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/presence"
 )
 
 func TestAlarm(t *testing.T) {
@@ -30,15 +32,35 @@ func TestAlarm(t *testing.T) {
 		{"unreadable position", "alarm=sos&lat=%LAT&lon=%LON", "", true, 0, 1},
 		{"unreadable time", "alarm=sos&time=%TIME&" + at, "", true, 0, 1},
 		{"clock ahead", "alarm=sos&timestamp=1867225600&" + at, "", true, 0, 1},
-		{"queued for 59 minutes", "", `{"location":` + traccar9("2026-01-01T00:00", "2025-12-31T23:01") + `}`, true, 1, 0},
-		{"queued for 61 minutes", "", `{"location":` + traccar9("2026-01-01T00:00", "2025-12-31T22:59") + `}`, false, 1, 0},
-		{"position of 23 hours ago", "alarm=sos&timestamp=1767142800&" + at, "", true, 1, 0},
-		{"position of 25 hours ago", "alarm=sos&timestamp=1767135600&" + at, "", false, 1, 0},
+		{"queued for 61 minutes", "", `{"location":` + traccar9("2026-01-01T00:00", "2025-12-31T22:59") + `}`, true, 1, 0},
+		{"position of 25 hours ago", "alarm=sos&timestamp=1767135600&" + at, "", true, 1, 0},
 	} {
 		r, err := Decode(c.query, []byte(c.body), now)
 		require.NoError(t, err, c.name)
 		require.Equal(t, c.sos, r.SOS, c.name)
 		require.Len(t, r.Fixes, c.fixes, c.name)
 		require.Len(t, r.Refused, c.refused, c.name)
+	}
+}
+
+func TestAlarm_OnlyVersion9NamesItsPoint(t *testing.T) {
+	point := func(timestamp string) string { return `{"timestamp":"` + timestamp + `","extras":{"alarm":"sos"}}` }
+	batch := func(points ...string) string { return `{"location":[` + strings.Join(points, ",") + `]}` }
+	earlier, later, untimed := point("2025-12-31T23:00:00Z"), point("2026-01-01T00:00:00Z"), `{"extras":{"alarm":"sos"}}`
+	for name, c := range map[string]struct {
+		query, body string
+		want        presence.Millis
+	}{
+		"version 10":                {query: "alarm=sos&timestamp=1767225600&" + at},
+		"version 9":                 {body: batch(later), want: 1767225600_000},
+		"the newest of a batch":     {body: batch(later, earlier), want: 1767225600_000},
+		"a clock that is ahead":     {body: batch(point("2026-01-01T02:00:00Z")), want: 1767232800_000},
+		"without a time":            {body: batch(untimed)},
+		"beside one without a time": {body: batch(untimed, later)},
+	} {
+		r, err := Decode(c.query, []byte(c.body), now)
+		require.NoError(t, err, name)
+		require.True(t, r.SOS, name)
+		require.Equal(t, c.want, r.AlarmAt, name)
 	}
 }

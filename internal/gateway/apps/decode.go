@@ -38,8 +38,10 @@ type Report struct {
 	Refused []*wire.Error  // one for each point that can never be stored
 	// Rests is the time of the newest heartbeat, if no fix is newer; see presence.Batch.
 	Rests presence.Millis
-	SOS   bool           // a point has a recent SOS alarm, whether or not its position was accepted
-	Power presence.Power // of the newest point
+	SOS   bool // a point has an SOS alarm, whether or not its position was accepted
+	// AlarmAt is the time of the newest such point, by which a retry is recognized. 0 = the alarm is new.
+	AlarmAt presence.Millis
+	Power   presence.Power // of the newest point
 
 	powerAt presence.Millis
 }
@@ -72,7 +74,9 @@ func Decode(query string, body []byte, now presence.Millis) (Report, error) {
 }
 
 func (r *Report) add(p *point, now presence.Millis) {
-	r.SOS = r.SOS || p.sos && p.recentAlarm(r.Format, now)
+	if p.sos {
+		r.noteAlarm(p, now)
+	}
 	if at, ok := p.saidAt(now); ok && at >= r.powerAt && !p.event {
 		r.Power, r.powerAt = p.power(), at
 	}

@@ -109,7 +109,7 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, reportTime{at: now})
 	}
 	if report.SOS { // even if the position was not stored, because not every app retries
-		err = cmp.Or(p.startAppSOS(ctx, report.Fixes), err)
+		err = cmp.Or(p.startAppSOS(ctx, &report), err)
 	}
 	if err != nil {
 		return nil, err

@@ -3,12 +3,15 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"encoding/json/v2"
+	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/kith-nearby/kith/internal/fence"
+	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
@@ -20,6 +23,31 @@ type SOSChangeBody struct {
 	Device string  `json:"device,omitempty" doc:"The device whose fixes the SOS is to follow; absent = the one that leads"`
 	Key    string  `json:"key,omitempty" maxLength:"64" doc:"A repeat with the same key changes nothing, even after the SOS has ended"`
 	AgeMS  float64 `json:"age_ms,omitempty" minimum:"0" maximum:"31536000000" doc:"Milliseconds since the user made this choice"`
+
+	unknown map[string]any // the other fields
+}
+
+// UnmarshalJSON keeps the fields that the route does not know.
+func (b *SOSChangeBody) UnmarshalJSON(text []byte) error {
+	type known SOSChangeBody
+	var all struct {
+		Known   known          `json:",embed"`
+		Unknown map[string]any `json:",embed"`
+	}
+	err := json.Unmarshal(text, &all)
+	*b, b.unknown = SOSChangeBody(all.Known), all.Unknown
+	return err
+}
+
+// ambiguous reports whether the body has a switch such as "off" in place of "on". It may be meant
+// to end the SOS. Other unknown fields are ignored, because no SOS is refused without need.
+func (b *SOSChangeBody) ambiguous() bool {
+	for _, value := range b.unknown {
+		if _, isSwitch := value.(bool); isSwitch {
+			return b.On == nil
+		}
+	}
+	return false
 }
 
 // SOSBody is the state of the caller's SOS.
@@ -36,7 +64,8 @@ const (
 
 func (p *publicAPI) registerSOS() {
 	op := p.userOperation("sos", http.MethodPost, sosPath, "Start or end my SOS", p.ports.SOS != nil, noSOS)
-	op.Description = "Tells friends with an exact or area share, at any distance and at that precision. If it is on already, " +
+	op.Description = "Tells friends with an exact or area share, at any distance and at that precision. While I hide from everyone, " +
+		"it has no position. If it is on already, " +
 		"they are notified again, at most once a minute. " +
 		"Starting is limited to once every 6 seconds, with a burst of 10; that limit does not apply to ending."
 	huma.Register(p.api, op, p.setSOS)
@@ -54,6 +83,9 @@ func (p *publicAPI) registerSOS() {
 func (p *publicAPI) setSOS(ctx context.Context, in *struct{ Body *SOSChangeBody }) (*struct{ Body SOSBody }, error) {
 	who, on := callerOf(ctx), in.Body == nil || in.Body.On == nil || *in.Body.On
 	change := cmp.Or(in.Body, &SOSChangeBody{})
+	if change.ambiguous() {
+		return nil, edge.BadField("on", `the body has an unknown switch, but no field on; send {"on":true} to start the SOS, or {"on":false} to end it`)
+	}
 	device, err := optionalDevice(change.Device)
 	if err != nil {
 		return nil, err
@@ -99,7 +131,7 @@ func (p *publicAPI) outliveClient(ctx context.Context) (context.Context, context
 const sosPatience = 6 * time.Second
 
 // startAppSOS starts an SOS for a tracking app. Every failure is a 503; see HT9.
-func (p *publicAPI) startAppSOS(ctx context.Context, fixes []presence.Fix) error {
+func (p *publicAPI) startAppSOS(ctx context.Context, report *apps.Report) error {
 	if p.ports.SOS == nil {
 		return edge.Unavailable(noSOS)
 	}
@@ -108,7 +140,10 @@ func (p *publicAPI) startAppSOS(ctx context.Context, fixes []presence.Fix) error
 	if wait = delay(ctx, wait, booked); wait > 0 {
 		return sendLater(wait)
 	}
-	if _, _, err := ports.SetSOS(ctx, p.ports.SOS, who.id, who.key.Device, true, fixes...); err != nil {
+	if report.AlarmAt != 0 { // the store ignores a repeated key, even after the SOS has ended
+		ctx = fence.WithChoice(ctx, fence.Choice{Key: fmt.Sprintf("alarm %s %d", who.key.Device, report.AlarmAt)})
+	}
+	if _, _, err := ports.SetSOS(ctx, p.ports.SOS, who.id, who.key.Device, true, report.Fixes...); err != nil {
 		_ = p.fail(err) // logs an unexpected error
 		return edge.Unavailable("the SOS could not be started; retry the request")
 	}
