@@ -34,7 +34,7 @@ func TestAnSOSAndAHideNeedNoSocket(t *testing.T) {
 
 		alice.click("#tab-me")
 		alice.click("#ghost")
-		alice.has("#my-sos", "Nobody can see it")
+		alice.has("#my-sos", "Your friends do not get your location")
 	})
 	alice.has("#my-sos", "Your SOS is on.")
 }

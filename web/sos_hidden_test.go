@@ -50,3 +50,25 @@ func TestSOS_OfAHiddenUserShowsOnlyTheNewPosition(t *testing.T) {
 	alice.has("#my-sos .buttons", "Show my location")
 	alice.review("sos-hidden-again")
 }
+
+func TestSOS_OfAUserWhoHidesFromEveryoneArrivesWithoutAPosition(t *testing.T) {
+	n := serve(t)
+	n.befriend("alice", "bob")
+	n.as("alice", http.MethodPost, "/v1/me/choices", map[string]any{"choice": map[string]string{"type": "share", "mode": "none"}})
+	b := openBrowser(t, n.url)
+	b.grantLocation(n.url)
+	bob := b.signIn(n.url, "bob")
+	alice := b.signIn(n.url, "alice", phone, place(homeLat, homeLng, 10))
+	alice.has("#self", "hidden")
+
+	alice.click("#sos button")
+	alice.review("sos-hidden-from-everyone")
+	alice.button("Send without my location")
+	bob.has(`[data-sos="alice"]`, "No location is known")
+	alice.has("#my-sos", "Your friends do not get your location")
+	alice.review("sos-without-location")
+
+	alice.button("Show my location")
+	bob.has(`[data-sos="alice"] a`, "Directions")
+	alice.has("#my-sos .buttons", "Send again")
+}

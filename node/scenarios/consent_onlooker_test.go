@@ -114,7 +114,9 @@ func (o *onlooker) read(c *cast) map[gain]string {
 			absent := decodeAs[[]mapEntry](c.t, "["+strings.Trim(string(f.Absent), "[]")+"]")
 			update(o.inRoom, slices.Concat(f.Peers, []mapEntry{f.Peer}, absent)...)
 		case "sos":
-			if f.User == kim && f.On {
+			// The call itself also reaches a friend while she hides from everyone.
+			mayLackPosition := c.row.keepsSOS && f.Lat == 0
+			if f.User == kim && f.On && !mayLackPosition {
 				told[runningSOS] = text
 			}
 		case "place":

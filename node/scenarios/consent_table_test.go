@@ -22,7 +22,7 @@ const (
 	farPosition   gain = "Far position"
 	lastPosition  gain = "Last position"
 	presentPlace  gain = "Place"
-	runningSOS    gain = "SOS"
+	runningSOS    gain = "Position in an SOS"
 	newAlerts     gain = "Alerts"
 	pastArrivals  gain = "Recent arrivals"
 	queuedNotices gain = "Queued notifications"
@@ -79,6 +79,7 @@ type endingRow struct {
 	optedOut bool // she is no longer in the event's pool afterwards
 	hides    bool // it looks like going offline, and so takes the grace period
 	locksOut bool // she can do nothing afterwards
+	keepsSOS bool // he still gets her SOS, without a position
 }
 
 var endingRows = []endingRow{
@@ -98,7 +99,7 @@ var endingRows = []endingRow{
 	{name: "Hides from him", bond: matchForGood, cells: "- - 2 2 - - - - 3 1 - - 1", hides: true, end: func(c *cast) {
 		c.chooseAbout(msg{"type": "share", "mode": "none"}, c.max, c.fay)
 	}},
-	{name: "Hides from everyone", bond: matchForGood, cells: "- - 2 2 - - - - 3 - - - -", hides: true, end: func(c *cast) {
+	{name: "Hides from everyone", bond: matchForGood, cells: "- - 2 2 - - - - 3 - - - -", hides: true, keepsSOS: true, end: func(c *cast) {
 		c.choose(msg{"type": "share", "mode": "none"})
 	}},
 	{name: "Unfriends him", bond: matchForGood, cells: "- - - - - - - - - 1 1 1 1", end: func(c *cast) {

@@ -18,9 +18,9 @@ import { Unhide, hidesOf } from "./unhide.js";
 
 const disclaimer = "SOS does not call emergency services.";
 
-/** Whether the user shares with no friend. @param {Live} live */
-function isAlone({ ghost, client: { me } }) {
-  return ghost || (me.friends !== undefined && [...me.friends.values()].every(({ share }) => share?.mode === "none"));
+/** Whether the user hides from each friend singly, so that an SOS reaches none. @param {Live} live */
+function isAlone({ client: { me } }) {
+  return me.friends !== undefined && [...me.friends.values()].every(({ share }) => share?.mode === "none");
 }
 
 /** The tab's title, which shows an SOS while the tab is in the background. @param {Live} [live] */
@@ -44,7 +44,8 @@ export function useSOS(live, pin) {
 /** What "Show my location" does. @param {Live} live @param {import("./unhide.js").Hide[]} hides */
 function unhideText(live, hides) {
   const names = hides.filter(({ user }) => user).map(({ user }) => live.nameOf(user));
-  const who = names.length > 5 ? `all ${names.length} friends` : names.join(", ") || "the friends you shared with before";
+  if (names.length === 0) return "If you show your location, the friends you shared with before will see where you are until you hide again.";
+  const who = names.length > 5 ? `all ${names.length} friends` : names.join(", ");
   return `If you show your location, ${who} will get your SOS, and see where you are until you hide again.`;
 }
 
@@ -55,18 +56,25 @@ export function SOSButton({ live, located, sos: { unhide } }) {
   const position = located ? "" : `This browser will try to find your location. ${retentionText(live)}`;
   const content = hides?.length ? html`<p><b>${hiddenText(live, hides)}</b> ${unhideText(live, hides)}</p><p class="sub">${position} ${disclaimer}</p>
       <div class="buttons options"><button class="danger" onClick=${() => unhide.send(hides)}>Show my location and send</button>
-        <button onClick=${() => unhide.send([])}>${hides[0].mode ? "Send, but tell no friend" : "Send, but tell no friend if I am hidden"}</button><button class="plain">Cancel</button></div>`
+        <button onClick=${() => unhide.send([])}>${stayHiddenText(hides)}</button><button class="plain">Cancel</button></div>`
     : html`<p>${effectText(live)}</p><p class="sub">${position} ${disclaimer}</p>
       <div class="buttons options"><button class="danger" onClick=${() => unhide.send([])}>Send SOS</button><button class="plain">Cancel</button></div>`;
   return html`<div id="sos"><button class="plain" onClick=${() => setHides(hidesOf(live))}>SOS</button>
     ${hides && html`<${Dialog} label="Send an SOS?" onClose=${() => setHides(null)}>${content}<//>`}</div>`;
 }
 
-/** Why no friend would get an SOS. @param {Live} live @param {import("./unhide.js").Hide[]} hides */
-function hiddenText(live, [first, ...others]) {
-  if (!first.mode) return "Kith cannot check right now whether you are hidden.";
-  if (!first.user) return "You are hidden, so no friend would get your SOS.";
-  return `You do not share your location with ${others.length > 0 ? "your friends" : live.nameOf(first.user)}, so no friend would get your SOS.`;
+/** What the hides keep from friends. @param {Live} live @param {import("./unhide.js").Hide[]} hides */
+function hiddenText(live, hides) {
+  if (!hides[0].mode) return "Kith cannot check right now whether you are hidden.";
+  const friends = hides.filter(({ user }) => user);
+  if (friends.length === 0) return "You are hidden, so your friends would get your SOS without your location.";
+  return `You do not share your location with ${friends.length > 1 ? "your friends" : live.nameOf(friends[0].user)}, so no friend would get your SOS.`;
+}
+
+/** The button that sends an SOS and ends no hide. @param {import("./unhide.js").Hide[]} hides */
+function stayHiddenText(hides) {
+  if (!hides[0].mode) return "Send, without my location if I am hidden";
+  return hides.some(({ user }) => user) ? "Send, but tell no friend" : "Send without my location";
 }
 
 /** What an SOS does that ends no hide. @param {Live} live */
@@ -117,8 +125,9 @@ function Own({ live, sos: { told, unhide } }) {
   const { busy, error, run } = useRequest();
   const seen = live.client.sosCalls.get(live.me.user)?.seen?.map((user) => live.nameOf(user));
   const alone = told ? told.friends === 0 : isAlone(live);
-  const sending = unhide.pending || (alone && live.choices.waiting.some(({ message }) => isSOS(message)));
-  const hides = alone && !sending ? hidesOf(live) : [];
+  const sending = alone && (unhide.pending || live.choices.waiting.some(({ message }) => isSOS(message)));
+  const unlocated = live.ghost && !alone;
+  const hides = (alone || unlocated) && !sending && !unhide.pending ? hidesOf(live) : [];
   const end = () => {
     unhide.cancel();
     run(() => live.awake().sos(false));
@@ -128,6 +137,7 @@ function Own({ live, sos: { told, unhide } }) {
     : seen ? `Seen by ${seen.join(", ")}.` : `${told ? reachText(told) : "Friends you share with can see it."} Nobody has seen it yet.`;
   return html`<div class="banner sos" id="my-sos">
     <p role="alert"><b>Your SOS is on.</b> ${audience} ${disclaimer}</p>
+    ${unlocated && html`<p role="alert"><b>${unhide.pending ? "Your location is not sent yet. Keep this page open." : "Your friends do not get your location, because you are hidden."}</b></p>`}
     ${live.choices.overdue.some(isSOS) && html`<p role="alert"><b>Your repeated SOS has not been delivered.</b> Call for help in another way.</p>`}
     ${error && html`<p role="alert"><b>It could not be ended.</b> ${error}</p>`}
     ${hides.length > 0 && html`<p>${unhideText(live, hides)}</p>`}

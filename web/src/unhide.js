@@ -1,4 +1,4 @@
-// "Show my location and send": ends the hides that keep an SOS from every friend.
+// "Show my location and send": ends the hides that keep the position of an SOS from every friend.
 //
 // The SOS goes first, then a new fix, and the shares last. Shares that went first would reveal the
 // position from the time of hiding. They are dated by the press, so a later hide on any device stays.
@@ -7,7 +7,12 @@ import { load, save } from "./saved.js";
 /** @import { Live } from "./types.js" */
 /** @import { Message } from "./choices.js" */
 /** @typedef {{mode?: string, until?: number, then?: string}} Share */
-/** @typedef {{user: string, mode?: "exact" | "area"}} Hide `user` is "" for everyone. `mode` is to follow the hide; absent = unknown */
+/**
+ * @typedef {object} Hide
+ * @property {string} user "" stands for everyone.
+ * @property {"exact" | "area"} [mode] What is to follow the hide; absent = unknown.
+ * @property {boolean} [doubted] Another device may have ended it.
+ */
 /** @typedef {{at: number, hides: Hide[]}} Plan */
 
 /** The longest wait for a new fix. */
@@ -32,7 +37,7 @@ const modeBefore = (shares) => ((shares.findLast(({ mode }) => mode !== "none")?
 const mayBeMatch = (live, { user, mode }) => Boolean(live.greetings.of(user)) || (Boolean(live.settings?.strangers) && mode === "area");
 
 /**
- * The hides that must end for an SOS to reach anybody, including those that wait for the server.
+ * The hides that must end for an SOS to show anybody a position, including those that wait for the server.
  * Hides from single friends stay if another friend remains, and those from matches always stay.
  * @param {Live} live @returns {Hide[]}
  */
@@ -104,8 +109,13 @@ export class Unhide {
   #onOutcome({ message, made, state, answer }) {
     if (!this.#plan) return;
     if (message.type === "sos") {
-      if (answer?.friends === 0) void this.#run(this.#plan);
-      else this.cancel();
+      if (!answer) return this.cancel();
+      // The SOS has reached a friend, so only a hide from everyone can still keep its position back.
+      if (answer.friends > 0 && this.#plan !== this.#started) {
+        this.#plan.hides = this.#plan.hides.filter(({ user }) => !user).map((hide) => ({ ...hide, doubted: true }));
+        this.#keep(this.#plan);
+      }
+      if (this.#plan) void this.#run(this.#plan);
     } else if (message.type === "share" && state === "confirmed" && made >= this.#plan.at) {
       this.#settle(this.#plan, message.user ?? ""); // the user has chosen again
     }
@@ -165,14 +175,17 @@ export class Unhide {
   async #end(plan, hide) {
     const [live, { user, mode }] = [this.#live, hide];
     try {
-      if (mode) {
+      if (mode && !hide.doubted) {
         // This route takes an exact share only with an end, so it gets one that changes nothing.
         const end = mode === "exact" && { until: Math.round(live.now()) + consentMs, then: mode };
         const choice = { type: "share", user: user || undefined, mode, ...end, key: `unhide-${plan.at}`, age_ms: Math.max(1, Date.now() - plan.at), awaited: true };
         await live.call("POST", "me/choices", { body: { choice }, signal: AbortSignal.timeout(lateMs) });
       } else {
         const { share } = await (await live.call("GET", "me", { signal: AbortSignal.timeout(lateMs) })).json();
-        if (isHide(share, live.now())) return Boolean((hide.mode = modeBefore([share])));
+        if (isHide(share, live.now())) {
+          Object.assign(hide, { mode: mode ?? modeBefore([share]), doubted: false });
+          return true;
+        }
       }
     } catch {
       return false;

@@ -29,7 +29,7 @@ function liveWith(share, friends, waiting = []) {
   return Object.assign(live, { choices: new Choices(live) });
 }
 
-test("only the hides that keep an SOS from everybody end, at the earlier precision", () => {
+test("only the hides that keep the position of an SOS from everybody end, at the earlier precision", () => {
   const ends = (/** @type {Parameters<typeof liveWith>} */ ...state) => hidesOf(liveWith(...state)).map(({ user, mode }) => `${user}:${mode}`).join(" ");
   assert.equal(ends(exact, { bob: exact, eve: none }), "");
   assert.equal(ends(none, { bob: exact, eve: none }), ":exact");
@@ -112,7 +112,10 @@ test("a page that has never connected asks the server for the precision", async 
 /** @type {Record<string, (user: ReturnType<typeof pressed>) => Promise<unknown>>} */
 const reasons = {
   "is cancelled": ({ answer }) => answer("cancelled"),
-  "reaches a friend anyway": ({ answer }) => answer("confirmed", 1),
+  "finds that another device has ended it": ({ live, answer }) => {
+    live.call = async () => ({ json: () => ({ share: area }) });
+    return answer("confirmed", 1);
+  },
   "has waited for over an hour": ({ after, answer }) => after(3_600_001).then(() => answer()),
   "is ended on another device": ({ live, answer }) => answer().then(() => live.emit("sos", { user: "ann", on: false })),
   "is followed by another hide": ({ live, answer }) => (live.client.share(none), answer().then(() => answer())),
@@ -125,3 +128,16 @@ for (const [reason, happen] of Object.entries(reasons)) {
     assert.equal(stored.size, 0);
   });
 }
+
+test("a hide from everyone ends although the SOS has reached friends", async (t) => {
+  const { after, answer } = pressed(t);
+  await answer("confirmed", 1);
+  assert.equal(await after(3000), "exact");
+  assert.deepEqual([await answer(), await answer("confirmed", 1), await after(60_000), stored.size], ["sos", "", "", 0]);
+});
+
+test("hides from single friends stay if the SOS has reached one", async (t) => {
+  const { after, answer } = pressed(t, liveWith(exact, { bob: none }));
+  await answer("confirmed", 1);
+  assert.deepEqual([await after(60_000), stored.size], ["", 0]);
+});

@@ -36,7 +36,7 @@ func (e Explainer) elsewhere(ctx context.Context, v, u *party, live bool, now pr
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(alerts, func(a presence.Alert) bool { return a.User == u.User.Public }) {
+	if slices.ContainsFunc(alerts, func(a presence.Alert) bool { return a.User == u.User.Public && a.Located }) {
 		places = append(places, "in an SOS")
 	}
 	if v.Lists {

@@ -18,7 +18,7 @@ type sosRow struct {
 	fix, cell, viewers, seenBy string
 }
 
-// told returns the friends who know of the SOS, with their share when it was last spread.
+// told returns the friends who know of the SOS, with their share when it was last spread, or withoutPosition.
 func (s *sosRow) told() (modes map[presence.UserID]presence.Mode) {
 	_ = json.Unmarshal([]byte(s.viewers), &modes) // a new SOS has none
 	return modes
@@ -54,11 +54,6 @@ func (tx *alertTx) readSOS(user presence.UserID) (s sosRow, err error) {
 	return s, found(err)
 }
 
-// modeTo is how precisely f may see an SOS, to which neither mutuality nor past restrictions apply.
-func (a *audience) modeTo(f *friend, now presence.Millis) presence.Mode {
-	return sharing(a.all, f.Mine).Mode(now)
-}
-
 // SetSOS implements store.Alerts.
 func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.AlertRules) (friends int, err error) {
 	call := *o
@@ -77,7 +72,7 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 		if err != nil {
 			return err
 		}
-		friends = len(a.ids(func(f *friend) bool { return !a.restricted[f.Friend].suspended && a.modeTo(f, tx.Now) != presence.None }))
+		friends = len(a.ids(func(f *friend) bool { return !a.restricted[f.Friend].suspended && getsSOS(f.Mine, tx.Now) }))
 		switch err := c.decide(tx.ctx, tx.loggedTx); {
 		case errors.Is(err, fence.ErrRepeated):
 			return nil
@@ -101,6 +96,7 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 		case o.On:
 			err = tx.spreadSOS(&a, o, sosRow{since: max(pressed, 1)}, false)
 		default:
+			friends = 0 // there is nothing to end
 			return nil
 		}
 		if err == nil {
@@ -206,7 +202,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		}
 	}
 	var to, withheld [presence.None][]presence.UserID
-	var notified, narrowed, narrowedFromWaiting []presence.UserID
+	var notified, unlocated, narrowed, narrowedFromWaiting []presence.UserID
 	// No area is stored while nobody has one. A friend who has seen the stored fix learns nothing from
 	// its cell, whereas the last known position could take the SOS back.
 	fixGivesArea := is.cell == "" && seen != nil && !was.fromHistory()
@@ -216,7 +212,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		told[id] = presence.None
 	}
 	for i := range a.friends {
-		id, mode := a.friends[i].Friend, a.modeTo(&a.friends[i], tx.Now)
+		id, mode := a.friends[i].Friend, sosMode(a.all, a.friends[i].Mine, tx.Now)
 		last, knew := before[id]
 		if knew || mode != presence.None {
 			told[id] = mode
@@ -226,6 +222,13 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 		}
 		if !knew || again {
 			notified = append(notified, id)
+		}
+		if mode == withoutPosition {
+			// The beginning of a hide takes no position from a friend who may be on the way to it.
+			if hasSOS := knew && last != presence.None; !hasSOS || again || o.Repeat {
+				unlocated = append(unlocated, id)
+			}
+			continue
 		}
 		isNews := moved[mode] && !waited.has(id, is.storedFor(mode, ""))
 		if !knew || again || last != mode || isNews || o.Repeat {
@@ -255,6 +258,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 			return err
 		}
 	}
+	tx.tell(is.unlocatedAlert(a.public), unlocated)
 	tx.tellAreaOf(seen, is.alert(a.public, presence.Area), narrowed)
 	tx.tellAreaOf(waited.position(), is.alert(a.public, presence.Area), narrowedFromWaiting)
 	if was.viewers == "" || moved[presence.Exact] || again {
@@ -311,7 +315,7 @@ func (tx *alertTx) endSOS(a *audience, user presence.UserID, was sosRow) error {
 	told := was.told()
 	to := a.ids(func(f *friend) bool {
 		_, knew := told[f.Friend]
-		return knew || a.modeTo(f, tx.Now) != presence.None
+		return knew || getsSOS(f.Mine, tx.Now)
 	})
 	tx.tell(alert, append(to, user))
 	return tx.notify(alert, user, to)
@@ -346,9 +350,13 @@ func (db *DB) ActiveSOS(ctx context.Context, viewer presence.UserID, now presenc
 	for i := range rows {
 		r, mode := &rows[i], presence.Exact
 		if r.user.ID != viewer {
-			mode = sharing(r.all, r.theirs).Mode(now)
+			mode = sosMode(r.all, r.theirs, now)
 		}
-		if mode == presence.None {
+		switch mode {
+		case presence.None:
+			continue
+		case withoutPosition:
+			active = append(active, *r.unlocatedAlert(r.user.Public))
 			continue
 		}
 		if r.user.ID != viewer && r.mayWithhold() {
@@ -396,7 +404,7 @@ func (db *DB) SOSSenders(ctx context.Context) (users []presence.UserID, err erro
 func idField(id *presence.UserID) []any { return []any{id} }
 
 // withoutIdleSOS removes the SOS observations of users who have none. Every change of a share
-// causes one, and most need no lock.
+// causes one, and most need no lock. Of those for a user's new friends, the first tells all of them.
 func (db *DB) withoutIdleSOS(ctx context.Context, all []*presence.Observation) ([]*presence.Observation, error) {
 	var ids batch
 	for _, o := range all {
@@ -409,7 +417,18 @@ func (db *DB) withoutIdleSOS(ctx context.Context, all []*presence.Observation) (
 	}
 	var active []presence.UserID
 	err := db.readBatch(ctx, collect(&active, idField, db.withBatch("id")+"SELECT user FROM sos WHERE user "+db.among("SELECT id FROM batch"), ids.json()))
+	befriended := map[presence.UserID]bool{}
 	return slices.DeleteFunc(slices.Clone(all), func(o *presence.Observation) bool {
-		return o.Kind == presence.SOSAlert && !slices.Contains(active, o.User)
+		switch {
+		case o.Kind != presence.SOSAlert:
+			return false
+		case !slices.Contains(active, o.User):
+			return true
+		case o.Friend == 0:
+			return false
+		}
+		repeated := befriended[o.User]
+		befriended[o.User] = true
+		return repeated
 	}), err
 }

@@ -10,25 +10,51 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
+// withoutPosition is the sosMode of a friend while the sender hides from everyone. It is stored in
+// sos.viewers, whose modes release 0.11 only compares.
+const withoutPosition = presence.None + 1
+
+// getsSOS reports whether an SOS reaches the friend with whom its sender has the share one.
+// A user who hides from everyone still wants help.
+func getsSOS(one presence.Share, now presence.Millis) bool {
+	return sharing(presence.Share{}, one).Mode(now) != presence.None
+}
+
+// sosMode is what a friend gets of an SOS, to which neither mutuality nor past restrictions apply.
+// all and one are the sender's shares with everyone and with this friend.
+func sosMode(all, one presence.Share, now presence.Millis) presence.Mode {
+	mode := sharing(all, one).Mode(now)
+	if mode == presence.None && getsSOS(one, now) {
+		return withoutPosition
+	}
+	return mode
+}
+
+// unlocatedAlert returns the SOS with nothing that depends on the sender's positions.
+func (s *sosRow) unlocatedAlert(user presence.PublicID) *presence.Alert {
+	timesOnly := sosRow{since: s.since, pressed: s.pressed}
+	return timesOnly.alert(user, presence.Exact)
+}
+
 // SOSRecipients implements store.SOSCalls. It does not count failing subscriptions, nor those that
 // earlier releases store under .invalid, which last until their first message.
 func (db *DB) SOSRecipients(ctx context.Context, user presence.UserID, now presence.Millis) (all []store.SOSRecipient, err error) {
 	type row struct {
 		store.SOSRecipient
-		all, mine, withAll, theirs presence.Share
+		mine, withAll, theirs presence.Share
 	}
 	rows, err := lookUp(ctx, db, func(r *row) []any {
 		return []any{
-			&r.User, &r.Subscribed, &r.Ntfy, &r.all.Mode, &r.all.Until, &r.all.Then, &r.mine.Mode, &r.mine.Until, &r.mine.Then,
+			&r.User, &r.Subscribed, &r.Ntfy, &r.mine.Mode, &r.mine.Until, &r.mine.Then,
 			&r.withAll.Mode, &r.withAll.Until, &r.withAll.Then, &r.theirs.Mode, &r.theirs.Until, &r.theirs.Then,
 		}
 	}, `SELECT u.id, EXISTS (SELECT 1 FROM push_subscription WHERE user = u.id AND failing_since = 0 AND service || ':' NOT LIKE '%.invalid:%'),
 			EXISTS (SELECT 1 FROM push_subscription WHERE user = u.id AND failing_since = 0 AND `+isNtfyTopic+`),
-			me.mode, me.until, me.then_mode, f.mode, f.until, f.then_mode,
+			f.mode, f.until, f.then_mode,
 			u.mode, u.until, u.then_mode, f.their_mode, f.their_until, f.their_then
-		FROM user me JOIN friendship f ON f.user = me.id JOIN user u ON u.id = f.friend WHERE me.id = ? AND u.suspended = 0`, int64(user))
+		FROM friendship f JOIN user u ON u.id = f.friend WHERE f.user = ? AND u.suspended = 0`, int64(user))
 	for _, r := range rows {
-		if sharing(r.all, r.mine).Mode(now) != presence.None {
+		if getsSOS(r.mine, now) {
 			r.Hides = sharing(r.withAll, r.theirs).Mode(now) == presence.None
 			all = append(all, r.SOSRecipient)
 		}
