@@ -9,6 +9,15 @@ type Lead struct {
 	// Every friendship with a revision up to Rev began before Horizon. Horizon 0 = not known.
 	Horizon Millis
 	Rev     uint64
+
+	Held HeldFix // zero unless the last session has ended in order, with a restricted position
+}
+
+// HeldFix names the fix that was a user's position when their session ended.
+type HeldFix struct {
+	Device DeviceID `json:"device,omitempty"`
+	TS     Millis   `json:"ts,omitempty"`
+	Until  Millis   `json:"until"` // when it goes stale
 }
 
 // LeadDevice is a device that has reported a position. Its JSON form is what the store

@@ -46,6 +46,7 @@ func (t *turn) stepAlerts(m actors.Message) bool {
 	case *actors.Closing:
 		t.endPlaces()
 		t.leaveSOS()
+		t.noteHeld()
 	case *sosnotice.Revise:
 		t.onRevise(m)
 	case *actors.AskPosition:

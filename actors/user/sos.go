@@ -63,20 +63,32 @@ func (t *turn) withheld() bool {
 	if t.set.Superseded() {
 		return true
 	}
+	if t.positionIsLive() || t.isHeldFix() {
+		return false
+	}
+	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > t.ownStaleAt(t.heard)
+}
+
+// positionIsLive reports whether a device has told this session of the position, and it is still fresh.
+func (t *turn) positionIsLive() bool {
+	return t.now < t.ownStaleAt(t.vouched()) && !t.marked(late) && !t.readBack()
+}
+
+// ownStaleAt returns when the position goes stale after a report of that time.
+func (t *turn) ownStaleAt(reported presence.Millis) presence.Millis {
 	lasts := t.lasts()
 	if t.replaying { // history does not say whether a fix arrived late, and so had a smaller audience
 		lasts = 0
 	}
-	staleAt := func(at presence.Millis) presence.Millis { return presence.StaleAt(at, millis(t.cfg.StaleAfter), lasts) }
-	if t.now < staleAt(t.vouched()) && !t.marked(late) && !t.fromHistory() {
-		return false
-	}
-	return t.marked(limited) || t.all == presence.None || !t.marked(listRead) || t.friendsSince() > staleAt(t.heard)
+	return presence.StaleAt(reported, millis(t.cfg.StaleAfter), lasts)
 }
 
-// fromHistory reports whether the position was read back from history or the location cache, which
+// readBack reports whether the position was read back from history or the location cache, which
 // may lack later fixes after a crash, a restore or a deletion.
-func (t *turn) fromHistory() bool { return t.set.Recalled() || t.replaying || t.marked(restored) }
+func (t *turn) readBack() bool { return t.set.Recalled() || t.replaying || t.marked(restored) }
+
+// fromHistory reports whether the position was read back, and is not known to be the latest.
+func (t *turn) fromHistory() bool { return t.readBack() && !t.isHeldFix() }
 
 // forStore marks a position from history as Offline. A friend's restriction may end while it is stored
 // and no actor runs, and the store then keeps it from that friend. p may be nil.

@@ -35,5 +35,6 @@ func RecallPosition(cfg *Config, id presence.UserID, now time.Time, loaded *acto
 	if sender != "" {
 		step(now, &actors.TakeLead{Device: sender, SOS: true})
 	}
+	t.loadHeldFix(loaded.Lead) // the steps have dropped it, because they take the reports for new ones
 	return t.ownPosition(sent)
 }

@@ -334,18 +334,16 @@ func TestDayStories_RestrictedFix(t *testing.T) {
 		s.setShare(theCell)
 		s.commute(s.app)
 		s.pass(2 * time.Minute)
-		s.report(s.app, dayFix{at: spot{y: 7000}, acc: 1500, speed: -1})
+		last := s.report(s.app, dayFix{at: spot{y: 7000}, acc: 1500, speed: -1})
 		s.setShare(thePoint)
 		s.restart(false)
 		s.at(s.tablet, 0)
 		s.page.sos(true)
 		s.pass(dayStep)
 		for _, m := range s.bob.received {
-			// The coarse fix is restricted too, and the restart has read it back from history.
-			require.False(s.t, m.fix != nil && m.fix.device == s.app, "bob has seen %s", m)
+			// The coarse fix is restricted too, but it was her position when the node stopped.
+			require.False(s.t, m.fix != nil && m.fix.device == s.app && m.fix != last, "bob has seen %s", m)
 		}
-		s.report(s.app, dayFix{at: spot{y: 7000}, acc: 1500, speed: -1})
-		s.pass(dayStep)
 		s.shows(s.bob.sos, 7000)
 	})
 }

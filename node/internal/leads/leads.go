@@ -37,8 +37,9 @@ func NewWriter(db store.Leads) *Writer {
 // the stored form is an array in all releases.
 type entry struct {
 	presence.LeadDevice
-	Horizon presence.Millis `json:"horizon,omitempty"`
-	Rev     uint64          `json:"rev,omitempty"`
+	Horizon presence.Millis  `json:"horizon,omitempty"`
+	Rev     uint64           `json:"rev,omitempty"`
+	Held    presence.HeldFix `json:"held,omitzero"`
 }
 
 func save(ctx context.Context, db store.Leads, some []*presence.Lead) error {
@@ -47,7 +48,7 @@ func save(ctx context.Context, db store.Leads, some []*presence.Lead) error {
 		entries := make([]entry, len(l.Devices))
 		for j := range entries {
 			if entries[j].LeadDevice = l.Devices[j]; j == 0 {
-				entries[j].Horizon, entries[j].Rev = l.Horizon, l.Rev
+				entries[j].Horizon, entries[j].Rev, entries[j].Held = l.Horizon, l.Rev, l.Held
 			}
 		}
 		state, err := json.Marshal(entries)
@@ -77,7 +78,7 @@ func Load(ctx context.Context, db store.Store, id presence.UserID, state string)
 			}
 		}
 	}
-	return &presence.Lead{User: id, Devices: devices, Horizon: entries[0].Horizon, Rev: entries[0].Rev}
+	return &presence.Lead{User: id, Devices: devices, Horizon: entries[0].Horizon, Rev: entries[0].Rev, Held: entries[0].Held}
 }
 
 // anchorOf returns the fix from which the movement of a device is measured, or nil.
