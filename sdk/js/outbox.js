@@ -33,6 +33,8 @@ const MOST = 64;
 const LONGEST = 4096; // characters; a frame that the server cannot read would never leave
 const RETRY_MS = 1_000;
 const MOST_RETRY_MS = 10_000;
+const STORED = "The choice is kept, and will be sent when that is possible.";
+const IN_MEMORY = "The choice is not confirmed, and is kept only in memory. Keep this client running until it has been sent, or it is lost.";
 
 /** @param {Waiting} waiting */
 const isSOS = ({ entry }) => startsSOS(entry);
@@ -341,7 +343,7 @@ export class Outbox {
 
   /** Rejects calls whose choice still waits. @param {Set<Call>} calls @param {string} code @param {string} reason */
   #defer(calls, code, reason) {
-    const error = new KithError(code, `${reason} The choice is kept, and will be sent when that is possible.`, { temporary: true });
+    const error = new KithError(code, `${reason} ${this.#parts.journal.keepsChoices ? STORED : IN_MEMORY}`, { temporary: true });
     this.#settle(calls, Object.assign(error, { waiting: true }));
   }
 

@@ -10,8 +10,9 @@ import (
 
 // Errors of calls that make a protective [Choice].
 var (
-	// ErrWaiting is joined to the error of a call whose choice is not confirmed yet. The call need not be repeated.
-	ErrWaiting = errors.New("the choice is kept and will be sent")
+	// ErrWaiting is joined to the error of a call whose choice is not confirmed yet. The call need not be repeated,
+	// but the choice is lost if the program ends first.
+	ErrWaiting = errors.New("the choice is not confirmed, and is kept only in memory; keep the client running until it has been sent")
 	// ErrCancelled means that an SOS was ended before the server had confirmed it.
 	ErrCancelled = errors.New("kith: the SOS was cancelled")
 )

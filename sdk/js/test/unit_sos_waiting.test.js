@@ -81,3 +81,12 @@ test("a stored SOS holds back no fix, but another tab's hide does", async () => 
   await w.clock.pass(5000);
   assert.deepEqual(types(sent(w)), ["sos"]);
 });
+
+test("an SOS that waits at close() is called kept only if it is stored", async () => {
+  for (const [storage, text] of [[null, /only in memory/], [testStorage(), /is kept, and will be sent/]]) {
+    const w = await online({ storage });
+    const refused = assert.rejects(w.client.sos(true), { waiting: true, message: text });
+    await w.client.close();
+    await refused;
+  }
+});

@@ -140,6 +140,15 @@ final class _Outbox {
   void _fail(_Command entry, KithException error) =>
       _takeCalls(entry).forEach((call) => call.answer.completeError(error));
 
+  KithException _stillWaiting(KithException error) => KithException(
+    error.code,
+    '${error.message} ${_session._client.durable ? _stored : _inMemory}',
+    temporary: true,
+    waiting: true,
+    field: error.field,
+    cause: error.cause,
+  );
+
   List<_Call> _takeCalls(_Command entry) {
     final calls = [for (final call in entry.calls) call..timer?.cancel()];
     entry.calls.clear();
@@ -159,12 +168,5 @@ final class _Outbox {
 }
 
 const _outboxFull = KithException('too_many', 'Too many choices are waiting. This one was not kept.', temporary: true);
-
-KithException _stillWaiting(KithException error) => KithException(
-  error.code,
-  '${error.message} The choice is kept, and will be sent when possible.',
-  temporary: true,
-  waiting: true,
-  field: error.field,
-  cause: error.cause,
-);
+const _stored = 'The choice is kept, and will be sent when possible.';
+const _inMemory = 'The choice is kept only in memory. Keep this client running until it has been sent, or it is lost.';
