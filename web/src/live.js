@@ -13,6 +13,7 @@ import { paced } from "./paced.js";
 import { Personal } from "./personal.js";
 import { Places } from "./places.js";
 import { keep } from "./session.js";
+import { TabLock } from "./tablock.js";
 import { Unsent } from "./unsent.js";
 import { Visits } from "./visits.js";
 
@@ -28,6 +29,9 @@ const outdatedMs = 30_000;
 const trailMs = 1000;
 /** Who came is shown as new for so long, ms. */
 const freshMs = 1600;
+
+/** The close code for a connection that another tab has taken over. */
+const replaced = 4003;
 
 const precisions = ["none", "area", "exact"];
 
@@ -65,8 +69,11 @@ export class Live {
     this.fullRooms = new Set(); // the ids of the rooms in which the user waits for a seat
     this.onVisibility = () => {
       this.client.setBackground(document.hidden);
-      if (!document.hidden) this.lookAgain();
+      if (document.hidden) return;
+      if (!navigator.locks) this.reopenIfReplaced();
+      this.lookAgain();
     };
+    this.tabLock = new TabLock(me.user, () => this.reopenIfReplaced());
     document.addEventListener("visibilitychange", this.onVisibility);
     this.listeners = { change: new Set(), far: new Set(), view: new Set(), say: new Set(), connected: new Set(), self: new Set(), place: new Set(), sos: new Set(), offers: new Set(), choice: new Set(), signedIn: new Set(), widened: new Set() };
     this.discovery = new Discovery(this);
@@ -129,6 +136,10 @@ export class Live {
     this.onView({ full: true, entered: [], updated: [], gone }); // the new view is empty
   }
 
+  reopenIfReplaced() {
+    if (this.link.state === "closed" && this.link.code === replaced) this.reopen();
+  }
+
   /** The client for a protective choice. It reconnects first if another tab has taken the connection. @returns {KithClient} */
   awake() {
     if (this.link.state === "closed") this.reopen();
@@ -146,6 +157,7 @@ export class Live {
     document.removeEventListener("visibilitychange", this.onVisibility);
     this.lookAround = () => {};
     this.visits.shut();
+    this.tabLock.release();
     this.hangUp();
   }
 
@@ -256,6 +268,7 @@ export class Live {
     const last = tells ? { code, reason, at: Date.now() } : this.link.last;
     const failing = state === "waiting" ? !this.wasOpen : state === "connecting" && this.link.failing; // the last attempt did not connect
     if (state === "open" || tells) this.wasOpen = state === "open";
+    if (state === "open") this.tabLock.take();
     this.set({ link: { state, code, reason, retryAt: retryInMs >= 0 ? Date.now() + retryInMs : 0, last, failing } });
   }
 
