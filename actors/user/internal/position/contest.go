@@ -170,10 +170,24 @@ func (c contest) fulfilsLeadRequest() bool { return c.requested() && !c.challeng
 func (c contest) fulfilsSOS() bool {
 	d := c.challenger
 	measured := d.last
-	if d.Conn == 0 { // the stills of a socket do not count, because a page sends them without measuring
+	// A page sends stills without measuring, so the user may have carried it to the leader since its fix.
+	if stillsCount := d.Conn == 0 || c.leaderOutOfReach(); stillsCount {
 		measured = max(measured, d.vouched)
 	}
 	return c.requested() && d.sos && measured >= c.leader.taken()
+}
+
+// leaderOutOfReach reports whether the leader has never moved, and its fix is farther from the
+// challenger's than the user can have travelled between the two.
+func (c contest) leaderOutOfReach() bool {
+	d, l := c.challenger, c.leader
+	if reliable := d.known() && l.known() && !rough(&d.fix) && d.jump == nil; !reliable {
+		return false
+	}
+	if hasMoved := l.Is(carried) || l.departure() != 0; hasMoved {
+		return false
+	}
+	return farther(d.fix.At, l.fix.At, max(BeyondStray, leapSpeed*Seconds(l.taken()-d.last)))
 }
 
 // leftAfterLeaderArrived reports whether the challenger has moved away while the leader stayed where it is.

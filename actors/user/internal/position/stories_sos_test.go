@@ -12,7 +12,14 @@ var sosStories = []story{
 		c.sos(tablet)
 		c.still(tablet)
 	}},
-	{"behind-during-sos", "a page's still does not", outcome{phone, school}, func(c *caller) {
+	{"sos-request", "so does a page's, against a tablet that she cannot have reached", outcome{page, 0}, func(c *caller) {
+		c.open(page)
+		c.fix(page, 0)
+		c.fix(tablet, 4500)
+		c.sos(page)
+		c.still(page)
+	}},
+	{"behind-during-sos", "otherwise a page's still does not", outcome{phone, school}, func(c *caller) {
 		c.open(page)
 		c.fix(page, 0)
 		c.drive(phone, 0, school)
