@@ -50,6 +50,8 @@ func (e entry) show(c *Config) string {
 			return "auto"
 		}
 		return strconv.FormatBool(*c.Strangers.Replies)
+	case retentionKey:
+		return c.Store.showRetention()
 	case "history.enabled":
 		return strconv.FormatBool(c.History.Stored())
 	case "ui.tiles_url":

@@ -94,6 +94,9 @@ func (e entry) set(c *Config, raw any) *Fault {
 		c.Strangers.Replies = nil
 		return nil
 	}
+	if e.key == retentionKey {
+		return c.Store.setRetention(raw)
+	}
 	v, wrong, do := convert(raw, e.kind)
 	if wrong != "" {
 		return &Fault{Key: e.key, Wrong: wrong, Do: do}
