@@ -135,22 +135,21 @@ func TestG1_JoinLeavesOutWhatFollowsFromAFault(t *testing.T) {
 	require.Equal(t, other, Join(first, other))
 }
 
-// TestG5_NoVariableStopsANode that belongs to no key: a Kubernetes Service named
-// kith, or one whose name begins so, puts a dozen there.
-func TestG5_NoVariableStopsANode(t *testing.T) {
+// A Kubernetes Service named kith, or one whose name begins so, sets a dozen variables.
+func TestG5_NoUnrelatedVariableStopsANode(t *testing.T) {
 	services := []string{
 		"KITH_SERVICE_HOST=10.0.0.1", "KITH_SERVICE_PORT=8080", "KITH_SERVICE_PORT_HTTP=8080", "KITH_PORT=tcp://10.0.0.1:8080",
 		"KITH_PORT_8080_TCP=tcp://10.0.0.1:8080", "KITH_PORT_8080_TCP_PROTO=tcp", "KITH_PORT_8080_TCP_PORT=8080", "KITH_PORT_8080_TCP_ADDR=10.0.0.1",
 		"KITH_ADMIN_SERVICE_HOST=10.0.0.2", "KITH_ADMIN_PORT=tcp://[fd00::1]:9090", "KITH_ADMIN_PORT_7946_UDP_ADDR=10.0.0.2",
 	}
-	wrong := []string{"KITH_PORT=8080", "KITH_NODE_LISTN=:1", "KITH_=1", "KITH_UNKNOWN=", "KITHLESS=1"}
+	wrong := []string{"KITH_PORT=8080", "KITH_NODE_LISTENING=:1", "KITH_=1", "KITH_UNKNOWN=", "KITHLESS=1"}
 	c, _, err := Load(Sources{Env: append(services, wrong...)})
 	require.NoError(t, err)
 	require.Equal(t, Default(), c)
 	require.Empty(t, UnknownVariables(append(services, "KITH_NODE_LISTEN=:1", "PATH=/bin")))
 	require.Equal(t, []string{
 		"the variable KITH_ matches no configuration key and is ignored",
-		"the variable KITH_NODE_LISTN matches no configuration key and is ignored; did you mean KITH_NODE_LISTEN?",
+		"the variable KITH_NODE_LISTENING matches no configuration key and is ignored; did you mean KITH_NODE_LISTEN?",
 		"the variable KITH_PORT matches no configuration key and is ignored",
 	}, UnknownVariables(wrong))
 }

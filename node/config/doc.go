@@ -10,7 +10,8 @@
 //	    relies on.
 //	G3  A secret is never printed: not by fmt, slog, faults or Print.
 //	G4  configs/kith.example.yaml names every key and equals Default().
-//	G5  A variable that belongs to no key never keeps a node from starting.
+//	G5  A KITH_ variable within two edits of a key's variable is a fault. No other
+//	    unknown variable keeps a node from starting.
 //	G6  A relative node.data of a file is in the folder of that file, from wherever
 //	    a command is called.
 package config

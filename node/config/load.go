@@ -36,7 +36,7 @@ type Origin map[string]string
 const maxFile = 1 << 20 // bytes of a configuration file
 
 // Load reads all sources. It returns Faults if any value could not be taken;
-// the Config then holds the rest. It does not Validate. Variables that belong to
+// the Config then holds the rest. It does not Validate. Variables that resemble
 // no key are left out: UnknownVariables names them.
 func Load(src Sources) (Config, Origin, error) {
 	l := loading{config: Default(), origin: Origin{}, onWarning: src.Warn}
@@ -181,6 +181,7 @@ func lineOf(err error) string {
 }
 
 func (l *loading) env(environ []string) {
+	l.faults = append(l.faults, misspeltVariables(environ)...)
 	environ = append(l.filesOf(environ), environ...)
 	k := koanf.New(".")
 	err := k.Load(env.Provider(".", env.Opt{
