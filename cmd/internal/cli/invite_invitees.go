@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -93,6 +94,9 @@ func (l *inviteeLayout) invitee(in *table.Reader, row table.Row, notes *fileNote
 	if table.IsTotal(id) {
 		return invitee{}, fmt.Errorf("line %d looks like a row of totals; remove it", row.Line)
 	}
+	if strings.Trim(id, "-") == "" { // a dash marks an empty cell, but is also a valid id
+		id = ""
+	}
 	user, err := userInFile(id, row.Line, notes)
 	if err == nil && user.Reserved() {
 		err = presence.ErrPublicID
@@ -129,25 +133,15 @@ func looksLikeEmail(s string) bool {
 	return found && local != "" && strings.Contains(domain, ".")
 }
 
-// formulaStarts are the characters with which a spreadsheet begins a formula.
-const formulaStarts = "=+-@"
+// formulaStart matches where a spreadsheet may begin a formula. One that separates cells by
+// semicolons also does so within a field, whether or not that is quoted.
+var (
+	formulaStart   = regexp.MustCompile(`(^|;)(['" ]*[-=+@])`)
+	guardedFormula = regexp.MustCompile(`(^|;)'(['" ]*[-=+@])`)
+)
 
-func beginsFormula(s string) bool {
-	return strings.IndexAny(strings.TrimLeft(s, "'"), formulaStarts) == 0
-}
-
-// asCellText prepends the apostrophe that keeps a spreadsheet from evaluating s.
-func asCellText(s string) string {
-	if beginsFormula(s) {
-		return "'" + s
-	}
-	return s
-}
+// asCellText inserts the apostrophes that keep a spreadsheet from evaluating s.
+func asCellText(s string) string { return formulaStart.ReplaceAllString(s, "$1'$2") }
 
 // fromCellText undoes asCellText, so that the command's output names the same users when it is read again.
-func fromCellText(s string) string {
-	if beginsFormula(s) {
-		return strings.TrimPrefix(s, "'")
-	}
-	return s
-}
+func fromCellText(s string) string { return guardedFormula.ReplaceAllString(s, "$1$2") }

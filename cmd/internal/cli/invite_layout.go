@@ -29,30 +29,50 @@ type inviteeLayout struct {
 	from     int       // first line of data
 	header   table.Row // zero = none
 	id, name int       // columns, from 0
-	guessed  bool      // neither a flag nor a header names the column of names
+	guessed  bool      // neither a flag nor a header says that the column has names
 }
 
-// Column names, as table.Name gives them, best first. An address is the last choice for an id,
+// Column names, as inviteeColumn gives them, best first. An address is the last choice for an id,
 // because a greeting reveals its sender's id.
 var (
 	inviteeIDColumns = []*regexp.Regexp{
-		regexp.MustCompile(`^(user|benutzer|utilisateur|usuario)(id|name)?$|^(login|handle|uid)$`),
-		regexp.MustCompile(`^(ticket|badge|attendee|participant|guest|member|registration|person|account)(id|number|no|nr|nummer|code)$|^(ticket|badge)$`),
-		regexp.MustCompile(`^(uu)?id$`),
-		regexp.MustCompile(`^e?mail(address|adresse)?$`),
+		regexp.MustCompile(`^(user|benutzer|utilisateur|usuario)(id|name|number|no|nr)?$|^(login|handle|uid)$`),
+		regexp.MustCompile(`^(ticket|badge|attendee|participant|guest|member|registration|person|account)(id|number|num|no|nr|nummer|code)$|^(ticket|badge)$`),
+		regexp.MustCompile(`^(uu)?id$|^id(number|no|nr)$`),
+		addressColumn,
 	}
 	inviteeNameColumns = []*regexp.Regexp{
 		regexp.MustCompile(`^(full|display|attendee|participant|guest|member)?name$|^(nom|nombre|naam)$`),
 		regexp.MustCompile(`^(nickname|firstname|givenname|vorname|prénom|prenom)$`),
-		regexp.MustCompile(`^(attendee|participant|guest|member|person|teilnehmer)$`),
+		personColumn,
 	}
+	addressColumn = regexp.MustCompile(`^e?mail(address|adresse)?$`)
+	personColumn  = regexp.MustCompile(`^(attendee|participant|guest|member|person|teilnehmer)$`) // may have names or numbers
 )
+
+// These match a column's name as it is written.
+var (
+	numberSign  = regexp.MustCompile(`(?i)(#|№|n[°º])\W*$`)
+	numberWord  = regexp.MustCompile(`(?i)(\b|_)(id|no|nr|num|number)\W*$`)
+	phoneColumn = regexp.MustCompile(`(?i)phone|mobile|\b(tel|cell|fax|contact)`)
+)
+
+// inviteeColumn is table.Name, except that "Attendee #" equals "Attendee number" instead of "Attendee".
+func inviteeColumn(field string) string {
+	return table.Name(numberSign.ReplaceAllString(field, "number"))
+}
+
+// mayHoldIDs reports whether the name of a column announces numbers that may identify people.
+func mayHoldIDs(field string) bool {
+	numbers := numberSign.MatchString(field) || numberWord.MatchString(field)
+	return numbers && !phoneColumn.MatchString(field)
+}
 
 // bestColumns returns the columns that match the first pattern that any column matches.
 func bestColumns(header []string, patterns []*regexp.Regexp) (columns []int) {
 	for _, pattern := range patterns {
 		for i, field := range header {
-			if !strings.Contains(field, "@") && pattern.MatchString(table.Name(field)) {
+			if !strings.Contains(field, "@") && pattern.MatchString(inviteeColumn(field)) {
 				columns = append(columns, i)
 			}
 		}
@@ -129,7 +149,12 @@ func (f *inviteeFormat) selectColumns(l *inviteeLayout, first table.Row) error {
 		return fmt.Errorf("the header in line %d does not name one column of ids and at most one of names; choose them with --columns ID,NAME", first.Line)
 	}
 	names = append(names, noColumn)
-	l.id, l.name, l.guessed = ids[0], names[0], false
+	l.id, l.name = ids[0], names[0]
+	l.guessed = personColumn.MatchString(inviteeColumn(first.Field(l.name)))
+	byAddress := addressColumn.MatchString(inviteeColumn(first.Field(l.id)))
+	if i := slices.IndexFunc(first.Fields, mayHoldIDs); byAddress && i >= 0 {
+		return fmt.Errorf("the ids could be in the column %.40q or %.40q of line %d; choose them with --columns ID,NAME", first.Field(i), first.Field(l.id), first.Line)
+	}
 	return nil
 }
 

@@ -43,6 +43,34 @@ func TestInvitees_AreReadAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestInvitees_ANumberIsTheID(t *testing.T) {
+	for _, column := range []string{"Attendee #", "Attendee#", "Guest №", "Participant N°", "Member No.", "Ticket #", "User #", "ID #", "Registration Num"} {
+		got, err := listInvitees(inviteeFormat{}, column+",Email\n1041,k@example.org\n1042,l@example.org")
+		assert.NoError(t, err, column)
+		assert.Equal(t, "1041/ 1042/", got, column)
+	}
+	got, err := listInvitees(inviteeFormat{}, "Attendee,Attendee #,Email\nKim,1041,k@example.org")
+	assert.NoError(t, err)
+	assert.Equal(t, "1041/Kim", got)
+
+	got, err = listInvitees(inviteeFormat{}, "Attendee,Email,Phone number\nKim,k@example.org,5550100")
+	assert.NoError(t, err)
+	assert.Equal(t, "k@example.org/Kim", got, "a telephone number is no id")
+}
+
+func TestInvitees_NoCellOfTheOutputIsAFormula(t *testing.T) {
+	for name, want := range map[string]string{
+		"=1+1": "'=1+1", "A;=1+1;": "A;'=1+1;", "A; @B;-1": "A;' @B;'-1", "A;'+1": "A;''+1", "A;B": "A;B", "Jean-Luc": "Jean-Luc",
+	} {
+		var out strings.Builder
+		require.NoError(t, writeLinks(&out, []invitee{{user: "t1", name: name}}, []httpapi.SignInLinkBody{{URL: "link"}}))
+		assert.Equal(t, "user,name,link\nt1,"+want+",link\n", out.String())
+		again, err := listInvitees(inviteeFormat{}, out.String())
+		assert.NoError(t, err, name)
+		assert.Equal(t, "t1/"+name, again)
+	}
+}
+
 func TestInvitees_NamesAreOptional(t *testing.T) {
 	for _, text := range []string{"t1\nt2", "ticket\nt1\nt2", "ticket;\nt1;\nt2;", "t1;\nt2;", "id,name\nt1\nt2,", "id,company\nt1,Acme\nt2,Acme"} {
 		got, err := listInvitees(inviteeFormat{}, text)
@@ -63,6 +91,9 @@ func TestInvitees_FlagsSettleDoubts(t *testing.T) {
 		{"t1,Kim,Acme", "--columns", "t1/Kim", inviteeFormat{Columns: []string{"1", "2"}}},
 		{"seat,name\nt1,Kim", "--columns", "t1/Kim", inviteeFormat{Columns: []string{"Seat", "name"}}},
 		{"ticket,badge\nt1,b1", "--columns", "b1/", inviteeFormat{Columns: []string{"badge"}}},
+		{"Attendee,Email\n1041,k@example.org", "--columns", "1041/", inviteeFormat{Columns: []string{"Attendee"}}},
+		{"Order #,Name,Email\n77,Kim,k@example.org", "--columns", "77/Kim", inviteeFormat{Columns: []string{"Order #", "Name"}}},
+		{"Seat,Seat #,Email\nKim,7,k@example.org", "--columns", "7/Kim", inviteeFormat{Columns: []string{"Seat #", "Seat"}}},
 		{"t0,Ada\nid,name\nt1,Kim", "--skip 1", "t1/Kim", inviteeFormat{tableFlags: tableFlags{Skip: 1}}},
 	} {
 		_, err := listInvitees(inviteeFormat{}, c.text)
@@ -75,18 +106,19 @@ func TestInvitees_FlagsSettleDoubts(t *testing.T) {
 
 func TestInvitees_FaultyRowsAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
-		"id,name\nt1,Kim\nt 2,Lee\n,Max":             "(?s)line 3, column 1: a user id has.*line 4, column 1: a user id is missing",
-		"id,name\nt1,Kim\nt1,Lee":                    "line 3 has the same id as line 2",
-		"id,name\nt1,Okafor, Lee":                    "line 2 has 3 columns",
-		"id,name\nt1,\"Kim\nLee\"":                   "line 2, column 2: a name must be a single line",
-		"id,name\nt1,Kim\nTotal,1":                   "line 3 looks like a row of totals",
-		"id,name\nguest~1,Kim":                       "line 2, column 1",
-		"id,name\nt1,\"Kim":                          "line 2 has an unclosed",
-		"id,name\nt1," + strings.Repeat("long ", 20): "line 2, column 2",
-		"id,name,mail\nt1,Kim,k@example.org\nt2,Le":  "line 3 has 2 columns",
-		"id,name\n":  "lists nobody",
-		"":           "lists nobody",
-		"PK\x03\x04": "save the sheet as CSV",
+		"id,name\nt1,Kim\nt 2,Lee\n,Max":                "(?s)line 3, column 1: a user id has.*line 4, column 1: a user id is missing",
+		"id,name\nt1,Kim\nt1,Lee":                       "line 3 has the same id as line 2",
+		"id,name\nt1,Okafor, Lee":                       "line 2 has 3 columns",
+		"id,name\nt1,\"Kim\nLee\"":                      "line 2, column 2: a name must be a single line",
+		"id,name\nt1,Kim\nTotal,1":                      "line 3 looks like a row of totals",
+		"id,name\n-,\nt1,Kim":                           "line 2, column 1: a user id is missing",
+		"id,name\nguest~1,Kim":                          "line 2, column 1",
+		"id,name\nt1,\"Kim":                             "line 2 has an unclosed",
+		"id,name\nt1," + strings.Repeat("long ", 20):    "line 2, column 2",
+		"id,name,mail\nt1,Kim,k@example.org\nt2,Le":     "line 3 has 2 columns",
+		"id,name\n":                                     "lists nobody",
+		"":                                              "lists nobody",
+		"PK\x03\x04":                                    "save the sheet as CSV",
 		"id\n" + strings.Repeat("no id\n", 1000) + "t1": "line 11, column 1: [^\n]*$",
 	} {
 		got, err := listInvitees(inviteeFormat{}, text)
@@ -100,6 +132,7 @@ func TestInvitees_FaultyRowsAreNamed(t *testing.T) {
 func FuzzInvitees(f *testing.F) {
 	f.Add("Title\n\nid;name\n+4915;=1+1\n'-x;@Kim\n'a;''=b", "")
 	f.Add("t1,Kim,x", "2")
+	f.Add("id,name\nt1,A;=1+1;\nt2,\"B;\"\"=1\"\"\"", "")
 	f.Fuzz(func(t *testing.T, text, column string) {
 		format := inviteeFormat{}
 		if column != "" {
@@ -114,7 +147,7 @@ func FuzzInvitees(f *testing.F) {
 		for _, person := range people {
 			require.NotRegexp(t, `^[=+@\t\r-]`, asCellText(person.name))
 		}
-		require.NotRegexp(t, `(?m)^[=+@-]`, out.String())
+		require.NotRegexp(t, `(?m)(^|;)[ "]*[=+@-]`, out.String())
 
 		again, err := (&inviteeFormat{tableFlags: tableFlags{Separator: ","}}).readInvitees(strings.NewReader(out.String()), notesTo(io.Discard))
 		require.NoError(t, err)

@@ -46,6 +46,8 @@ func chosenColumns(wanted, header []string) (columns []int, named bool) {
 	for _, want := range wanted {
 		if n, err := strconv.Atoi(want); err == nil && n > 0 {
 			columns = append(columns, n-1)
+		} else if i := slices.Index(header, want); i >= 0 { // "Seat #" and "Seat" have the same table.Name
+			columns, named = append(columns, i), true
 		} else if i := slices.IndexFunc(header, func(h string) bool { return table.Name(h) == table.Name(want) }); i >= 0 {
 			columns, named = append(columns, i), true
 		}
