@@ -53,6 +53,8 @@ type verdict struct {
 	outvoted string // a setting in which it differs from most nodes
 	skewed   bool   // its clock differs from that of most nodes
 
+	oddCredential string // how its API keys or token secrets differ from those of the others
+
 	// The node lacks auth.auto_create, which some peer has, or most nodes have.
 	refusesNewUsers, outvotedOnNewUsers bool
 }
@@ -130,6 +132,9 @@ func (m *Monitor) compare(ctx context.Context, peers []asker) {
 	}
 	if p := outvoted(&own, profiles, (*profile).settingsDiffer); p != nil {
 		v.outvoted = own.mismatch(p)
+	}
+	if v.mismatch == "" { // a mismatch already names the setting
+		v.oddCredential = own.oddCredential(profiles)
 	}
 	v.refusesNewUsers = slices.ContainsFunc(profiles, own.refusesNewUsers)
 	v.outvotedOnNewUsers = outvoted(&own, profiles, (*profile).refusesNewUsers) != nil
@@ -212,6 +217,9 @@ func (m *Monitor) Findings() (all []ports.Finding) {
 		all = append(all, ports.Finding{
 			Code: "auth", Warning: true, Predicate: "refuses tokens that another node accepts, because of " + v.mismatch + "; use the same value on all nodes",
 		})
+	}
+	if v.oddCredential != "" {
+		all = append(all, ports.Finding{Code: "auth", Warning: true, Predicate: v.oddCredential})
 	}
 	if v.refusesNewUsers {
 		all = append(all, ports.Finding{

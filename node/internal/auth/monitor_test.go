@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"crypto/ed25519"
 	"encoding/base64"
 	"fmt"
@@ -67,7 +68,7 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 	}{
 		"equal nodes":            {[]change{same, same, same}, "---"},
 		"another secret":         {[]change{same, same, secrets("b")}, "--s"},
-		"a rotation":             {[]change{same, same, secrets("b", secretOf("a"))}, "---"},
+		"a rotation":             {[]change{same, same, secrets("b", secretOf("a"))}, "--w"},
 		"three secrets":          {[]change{same, secrets("b"), secrets("c")}, "www"},
 		"two nodes":              {[]change{same, secrets("b")}, "ww"},
 		"two against two":        {[]change{same, same, secrets("b"), secrets("b")}, "wwww"},
@@ -93,6 +94,69 @@ func TestOnlyAMinorityIsOutvoted(t *testing.T) {
 		}
 		require.Equal(t, c.want, got, name)
 	}
+}
+
+func TestANodeWithOtherCredentialsIsNamed(t *testing.T) {
+	keys := func(all ...config.Secret) change {
+		return func(cfg *config.Config, _ *time.Duration) { cfg.Auth.APIKeys = all }
+	}
+	k, l := secretOf("k"), secretOf("l")
+	scoped := func(scopes ...string) change {
+		return func(cfg *config.Config, _ *time.Duration) {
+			cfg.Auth.ScopedKeys = []config.ScopedKey{{Key: k, Scopes: scopes}}
+		}
+	}
+	oldSecret := func(cfg *config.Config, _ *time.Duration) { cfg.Auth.OldSecrets = []config.Secret{l} }
+	const accepts, refuses = "accepts an API key", "refuses an API key"
+	for name, c := range map[string]struct {
+		nodes []change
+		want  []string // how the finding of each node begins
+	}{
+		"another order":            {[]change{keys(k, l), keys(l, k)}, []string{"", ""}},
+		"a key that remains":       {[]change{keys(k), keys(k), keys(k, l)}, []string{"", "", accepts}},
+		"the last key":             {[]change{keys(), keys(), keys(l)}, []string{"", "", accepts}},
+		"two nodes":                {[]change{keys(k, l), keys(k)}, []string{accepts, ""}},
+		"a key that is missing":    {[]change{keys(k, l), keys(k, l), keys(k)}, []string{"", "", refuses}},
+		"a key that was replaced":  {[]change{keys(k), keys(k), keys(l)}, []string{"", "", accepts}},
+		"a scope that remains":     {[]change{scoped("rooms"), scoped("rooms"), scoped("rooms", "history.read")}, []string{"", "", accepts}},
+		"full rights that remain":  {[]change{scoped("rooms"), scoped("rooms"), keys(k)}, []string{"", "", accepts}},
+		"scopes in another order":  {[]change{scoped("rooms", "places"), scoped("places", "rooms")}, []string{"", ""}},
+		"an old secret that stays": {[]change{keys(), keys(), oldSecret}, []string{"", "", "accepts a token secret"}},
+	} {
+		for i, n := range connected(t, c.nodes...) {
+			n.Start(t.Context())()
+			require.Empty(t, n.Mismatch(), "%s: the node stays ready", name)
+			if c.want[i] == "" {
+				require.Empty(t, n.Findings(), "%s: node %d", name, i)
+				continue
+			}
+			require.Len(t, n.Findings(), 1, "%s: node %d", name, i)
+			require.Regexp(t, "^"+c.want[i], n.Findings()[0].Predicate, name)
+		}
+	}
+}
+
+func TestAKeyThatRemainsIsNoticedWhileTheNodeRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		withKey := func(cfg *config.Config, _ *time.Duration) { cfg.Auth.APIKeys = []config.Secret{secretOf("k")} }
+		nodes := connected(t, withKey, withKey, func(*config.Config, *time.Duration) {})
+		n, unchanged, restarted := nodes[0], asker(nodes[1].answer), asker(nodes[2].answer)
+		// Release 0.11 says nothing about its API keys.
+		earlier := asker(func(ctx context.Context, q request) (reply, error) {
+			r, err := restarted(ctx, q)
+			r.Profile.APIKeys = nil
+			return r, err
+		})
+		var peer atomic.Pointer[asker]
+		peer.Store(&unchanged)
+		n.peers = func() []asker { return []asker{*peer.Load()} }
+		defer n.Start(t.Context())()
+		for _, next := range []*asker{&restarted, &unchanged, &earlier} {
+			peer.Store(next)
+			synctest.Sleep((calmChecks + 1) * checkEvery)
+			require.Equal(t, next == &restarted, len(n.Findings()) > 0)
+		}
+	})
 }
 
 func TestOnlyANewNodeIsOutvotedForLackingAKindOfToken(t *testing.T) {

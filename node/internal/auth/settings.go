@@ -10,7 +10,7 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 )
 
-// profile is what decides which tokens a node accepts.
+// profile is what decides which tokens and API keys a node accepts.
 type profile struct {
 	Secrets   []string // digests
 	Provider  string   // the digest of auth.jwks_url, whose query may hold a secret; "" = none
@@ -22,6 +22,7 @@ type profile struct {
 	Uptime    time.Duration
 	Creates   bool // auth.auto_create
 	Now       time.Time
+	APIKeys   *[]string // digests, each of a key and its scopes; nil = unknown, as of release 0.11
 
 	// skew is by how much that node's clock is at least ahead of this one's; negative = behind.
 	skew time.Duration
@@ -29,7 +30,7 @@ type profile struct {
 
 func profileOf(cfg *config.Config) profile {
 	a := &cfg.Auth
-	p := profile{Issuer: a.Issuer, Audiences: edge.Audiences(a.Audience), Creates: a.AutoCreate}
+	p := profile{Issuer: a.Issuer, Audiences: edge.Audiences(a.Audience), Creates: a.AutoCreate, APIKeys: apiKeyDigests(a)}
 	for _, secret := range reveal(append([]config.Secret{a.HS256Secret, a.NextSecret}, a.OldSecrets...)) {
 		p.Secrets = append(p.Secrets, digest(secret))
 	}
@@ -88,7 +89,7 @@ func (p *profile) settingsDiffer(other *profile) bool { return p.mismatch(other)
 func (p *profile) refusesNewUsers(other *profile) bool { return other.Creates && !p.Creates }
 
 func (p *profile) differs(other *profile) bool {
-	return p.settingsDiffer(other) || p.clocksDiffer(other) || p.refusesNewUsers(other)
+	return p.settingsDiffer(other) || p.clocksDiffer(other) || p.refusesNewUsers(other) || p.credentialsDiffer(other)
 }
 
 func (p *profile) clocksDiffer(other *profile) bool {
