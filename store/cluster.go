@@ -56,7 +56,8 @@ type ShareExpiry interface {
 type Subscriptions interface {
 	// RenewWebhooks is Subscribe, except that it keeps webhooks that all does not list.
 	RenewWebhooks(ctx context.Context, all []Webhook, now presence.Millis) error
-	// ExpireWebhooks drops the webhooks last listed before a time, with their events.
+	// ExpireWebhooks drops the webhooks last listed before a time. Their events are dropped
+	// or passed on as by Subscribe.
 	ExpireWebhooks(ctx context.Context, before presence.Millis) error
 }
 

@@ -14,6 +14,8 @@ type Webhook struct {
 
 	Alerts  AlertEvents // the alerts and friendship events that it wants
 	Replies bool        // it wants the replies to greetings
+
+	Secrets []string // digests without spaces, by which a webhook is recognized under a new Name
 }
 
 // AlertEvents is a set of the alerts and friendship events that webhooks can get. Its values are stored.
@@ -78,8 +80,9 @@ type Near struct {
 // Events keeps what webhooks were told of each pair, and the events that wait for them.
 type Events interface {
 	// Subscribe says which webhooks there are; their places in all name them from then
-	// on. What waited for others is dropped. A new one is sent the present state, see
-	// Repeat. With none, nobody is near anybody by what was told.
+	// on. What waited for others is dropped, unless one webhook of a secret is removed and
+	// one added: that one takes the events of its types. A new one is sent the present
+	// state, see Repeat. With none, nobody is near anybody by what was told.
 	Subscribe(ctx context.Context, all []Webhook, now presence.Millis) error
 	// Publish takes transitions in order. Each that is news makes an event for every
 	// webhook that wants it. While more than most wait for one, a new event takes the

@@ -34,6 +34,15 @@ func (e *Endpoint) name() string {
 	return hex.EncodeToString(sum[:16])
 }
 
+// digests names the keys of an endpoint to the store, which must not be able to sign.
+func digests(keys [][]byte) (all []string) {
+	for _, k := range keys {
+		sum := sha256.Sum256(append([]byte("kith webhook secret "), k...))
+		all = append(all, hex.EncodeToString(sum[:16]))
+	}
+	return all
+}
+
 // Faults of an endpoint.
 var (
 	ErrURL     = errors.New("is not an https URL")

@@ -112,6 +112,7 @@ func Open(ctx context.Context, c Config, st store.Events, users Users) (*Webhook
 		}
 		w.senders = append(w.senders, s)
 		rows[i] = store.Webhook{Name: s.to.name(), Near: s.to.wants(wire.FriendNear), Gone: s.to.wants(wire.FriendGone), Alerts: s.to.alerts(), Replies: s.to.wants(wire.StrangerReplied)}
+		rows[i].Secrets = digests(s.keys)
 	}
 	if err := w.subscribe(ctx, rows); err != nil {
 		return nil, fmt.Errorf("webhooks: %w", err)

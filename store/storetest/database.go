@@ -21,6 +21,7 @@ func RunDatabase(t *testing.T, db store.Database) {
 		"ChangeLog": testChangeLog, "TrimChanges": testTrimChanges, "GroupedChanges": testGroupedChanges,
 		"Logins": testLogins, "ConcurrentLookups": testConcurrentLookups, "Lockouts": testLockouts, "SimilarUsers": testSimilarUsers,
 		"DroppedPoints": testDroppedPoints, "Greetings": testGreetings, "Conversations": testConversations, "TrackerHomes": testTrackerHomes, "PublicIDs": testPublicIDs,
+		"WebhookHeirs": testWebhookHeirs, "WebhookHeirsInACluster": testWebhookHeirsInACluster,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s.aged(t), db) })
 	}

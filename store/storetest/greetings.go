@@ -25,7 +25,7 @@ type strangers struct {
 
 func testGreetings(t *testing.T, s *fixture, db store.Database) {
 	for name, run := range map[string]func(*testing.T, strangers){
-		"Alias": testGreetingAlias, "Dropped": testDroppedGreetings, "Limit": testGreetingLimit, "Events": testStrangerEvents,
+		"Alias": testGreetingAlias, "Dropped": testDroppedGreetings, "Limit": testGreetingLimit, "Events": testStrangerEvents, "WebhookHeirs": testWebhookHeirsOfReports,
 		"List": testStrangerBlockList, "Lift": testLiftBlock, "AliasSince": testAliasSince, "Retention": testGreetingRetention,
 		"Match": testMatchBeginsWithAreas,
 	} {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -46,15 +47,22 @@ func (db *DB) RenewWebhooks(ctx context.Context, all []store.Webhook, now presen
 	all = queuesOf(all)
 	ids := make([]int64, len(all))
 	return db.backend.Write(ctx, Write{Lock: Accounts, Committed: func() { db.webhooks.Store(&ids) }}, func(ctx context.Context, tx Tx) error {
+		before, err := endpoints(ctx, tx)
+		if err != nil {
+			return err
+		}
 		for i, w := range all {
 			if i%queuesPerWebhook != mainQueue && w.Name == "" {
 				continue
 			}
-			if err := tx.QueryRowContext(ctx, `INSERT INTO webhook (name, near, gone, listed, resync_at, alerts) VALUES (?1, ?2, ?3, ?4, ?4, ?5)
-				ON CONFLICT (name) DO UPDATE SET near = ?2, gone = ?3, alerts = ?5, listed = `+greatest("webhook.listed", "?4")+` RETURNING id`,
-				w.Name, w.Near, w.Gone, int64(now), int64(w.Alerts)).Scan(&ids[i]); err != nil {
+			if err := tx.QueryRowContext(ctx, `INSERT INTO webhook (name, near, gone, listed, resync_at, alerts, secrets) VALUES (?1, ?2, ?3, ?4, ?4, ?5, ?6)
+				ON CONFLICT (name) DO UPDATE SET near = ?2, gone = ?3, alerts = ?5, secrets = ?6, listed = `+greatest("webhook.listed", "?4")+` RETURNING id`,
+				w.Name, w.Near, w.Gone, int64(now), int64(w.Alerts), strings.Join(w.Secrets, " ")).Scan(&ids[i]); err != nil {
 				return err
 			}
+		}
+		if err := recordHeirs(ctx, tx, before, all, ids); err != nil {
+			return err
 		}
 		if db.dialect.Owners {
 			return Statement{Query: addEventCounts}.run(ctx, tx)
@@ -71,7 +79,7 @@ const addEventCounts = `WITH taken AS (DELETE FROM event_count RETURNING webhook
 // deleted, so that the next call of unsubscribe finishes an interrupted one.
 const retireWebhook = "UPDATE webhook SET name = 'retired ' || id, listed = -1, near = 0, gone = 0, alerts = 0, resync_user = NULL WHERE id = ?"
 
-// unsubscribe deletes the webhooks that drop selects, with their events.
+// unsubscribe deletes the webhooks that drop selects, with the events that no heir takes.
 func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error {
 	var all, retired []subscriber
 	err := db.backend.Read(ctx, func(ctx context.Context, tx Tx) (err error) {
@@ -80,6 +88,15 @@ func (db *DB) unsubscribe(ctx context.Context, drop func(subscriber) bool) error
 	})
 	if err != nil || len(all) > 0 && !slices.ContainsFunc(all, drop) { // the usual case takes no lock
 		return err
+	}
+	// An heir has a higher id, so it can pass on what it has just been given.
+	for _, s := range all {
+		if !drop(s) {
+			continue
+		}
+		if err := db.handOver(ctx, s.id); err != nil {
+			return err
+		}
 	}
 	err = db.backend.Write(ctx, Write{Lock: Accounts}, func(ctx context.Context, tx Tx) (err error) {
 		all, err = subscribers(ctx, tx)
