@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"net/url"
-	"slices"
 	"time"
 
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
@@ -26,8 +23,8 @@ type importHistoryCommand struct {
 func (importHistoryCommand) Help() string {
 	return `The whole input is checked first. Fixes keep their times and are stored under the device
 "import", or "import:NAME" if the file names one. They do not move the user, and friends do
-not see them. Importing again adds nothing. The command prints the API call that deletes the
-imported fixes.
+not see them. Importing again adds nothing. The command prints the API calls that delete the
+fixes which it has added.
 
 An invalid point or a damaged file is skipped, and a file that is cut off is read up to the
 cut. Every file, track and point that is left out is counted with its reason; the exit code is
@@ -73,10 +70,11 @@ func (cmd *importHistoryCommand) Run(c *console) error {
 		opt.Oldest = opt.Now - presence.Millis(cfg.Store.Retention.Milliseconds())
 	}
 	in, err := trackfile.Open(cmd.File, c.in, opt)
-	fixes := 0
+	var fixes int
+	var times period
 	if err == nil {
 		defer in.Close()
-		fixes, err = checkHistory(c, in, cfg.Store.Retention)
+		fixes, times, err = checkHistory(c, in, cfg.Store.Retention)
 	}
 	if err != nil {
 		return fmt.Errorf("import %s: %w; nothing was imported", cmd.File, err)
@@ -92,24 +90,22 @@ func (cmd *importHistoryCommand) Run(c *console) error {
 	if err != nil {
 		return fmt.Errorf("import %s: user %s: %w; nothing was imported", cmd.File, user, err)
 	}
-	out := historyAppender{history: db, user: id, devices: map[presence.DeviceID]bool{}}
+	out := historyAppender{history: db, user: id}
+	if err := out.undo.readEarlier(ctx, db, id, times, maxEarlierPeriods); err != nil {
+		return fmt.Errorf("import %s: %w; nothing was imported", cmd.File, err)
+	}
 	out.pending = make([]pendingRow, 0, min(fixes, importWindow)) // growing it would leave several times its size as garbage
 	summary, err := readTracks(c, in, "importing", func(row trackfile.Row) error { return out.add(ctx, row) })
 	if err == nil {
 		err = out.flush(ctx)
 	}
 	if err != nil {
+		out.undo.print(c.out, user) // the next run takes these fixes for an earlier import
 		return fmt.Errorf("import %s: %w; run the import again to continue", cmd.File, err)
 	}
 	_, err = fmt.Fprintf(c.out, "fixes for %s: %d new, %d already stored\n", user, out.added, summary.Fixes-out.added)
 	printTotals(c, &summary, out.copies)
-	// These calls have no range, so a node of an earlier release refuses them instead of ignoring device.
-	for _, device := range slices.Sorted(maps.Keys(out.devices)) {
-		fmt.Fprintf(c.out, "to undo all imports as %q: DELETE /v1/users/%s/history?device=%s\n", device, url.PathEscape(string(user)), url.QueryEscape(string(device)))
-	}
-	if len(out.devices) == namedDevices {
-		fmt.Fprintln(c.out, "the history may have more imported devices; their names begin with import:")
-	}
+	out.undo.print(c.out, user)
 	return err
 }
 
@@ -149,11 +145,11 @@ func userForImport(ctx context.Context, c *console, db importStore, user presenc
 	return u.ID, err
 }
 
-// checkHistory reads the whole input without touching the database, says what will be left out, and returns the number of fixes.
-func checkHistory(c *console, in *trackfile.Input, retention time.Duration) (int, error) {
-	s, err := checkTracks(c, in)
+// checkHistory reads the whole input without touching the database, says what will be left out, and returns the number of fixes and their times.
+func checkHistory(c *console, in *trackfile.Input, retention time.Duration) (fixes int, times period, err error) {
+	s, err := checkTracks(c, in, func(row trackfile.Row) { times = times.with(row.Fix.TS) })
 	if err != nil {
-		return 0, err
+		return 0, times, err
 	}
 	printCounts(c.err, []counted{
 		{s.NoTime.Count, "points skipped because they have no time"},
@@ -166,7 +162,7 @@ func checkHistory(c *console, in *trackfile.Input, retention time.Duration) (int
 			"to keep them, raise store.retention or set it to 0, and import again\n", retention, s.Expired, s.Fixes)
 	}
 	if s.Fixes == 0 {
-		return 0, errors.New("the file has no positions with times; " + emptyAdvice(&s))
+		return 0, times, errors.New("the file has no positions with times; " + emptyAdvice(&s))
 	}
-	return s.Fixes, nil
+	return s.Fixes, times, nil
 }

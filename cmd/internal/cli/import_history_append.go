@@ -16,7 +16,6 @@ const (
 	// importWindow rows are sorted together, in about 16 MB. A file in random order costs one
 	// scan of the user's history per window.
 	importWindow = 64 * importCommit
-	namedDevices = 20 // in the output
 )
 
 // historyAppender adds the rows that a user's history lacks. Append alone would store an
@@ -26,8 +25,8 @@ type historyAppender struct {
 	user    presence.UserID
 	pending []pendingRow
 	added   int
-	copies  int                        // rows that repeat another of their window
-	devices map[presence.DeviceID]bool // of the added rows; at most namedDevices
+	copies  int // rows that repeat another of their window
+	undo    importUndo
 }
 
 // pendingRow is the part of a row that is stored.
@@ -82,12 +81,10 @@ func (a *historyAppender) commit(ctx context.Context, rows []trackfile.Row) erro
 		if last == nil || last.Device != row.Device || last.LastSeq() >= row.Fix.Seq { // seq rises within a batch
 			last = &presence.Batch{User: a.user, Device: row.Device}
 			batches = append(batches, last)
-			if len(a.devices) < namedDevices {
-				a.devices[row.Device] = true
-			}
 		}
 		last.Fixes = append(last.Fixes, row.Fix)
 		a.added++
+		a.undo.add(row.Device, row.Fix.TS)
 	}
 	if len(batches) == 0 {
 		return nil

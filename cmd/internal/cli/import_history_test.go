@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,50 @@ func TestDeletedHistoryCanBeImportedAgain(t *testing.T) {
 	require.Contains(t, importHistory(&cfg, "ann", "-", other), "1 new, 0 already stored")
 }
 
+func TestImportHistory_TheUndoDeletesOnlyThatImport(t *testing.T) {
+	// track has a point on each of these days of May, at a latitude.
+	track := func(lat int, days ...int) []byte {
+		text := []byte("time,lat,lng\n")
+		for _, day := range days {
+			text = fmt.Appendf(text, "2024-05-%02d,%d,%[1]d\n", day, lat)
+		}
+		return text
+	}
+	cases := map[string]struct {
+		earlier, undone []byte
+		calls, remains  int // remains counts the fixes of the undone import
+	}{
+		"later":       {track(1, 1, 2), track(1, 3, 4), 1, 0},
+		"within":      {track(1, 1, 9), track(1, 3, 4), 1, 0},
+		"around":      {track(1, 3, 4), track(1, 9, 1, 2), 2, 0},
+		"alternating": {track(1, 2, 4), track(1, 1, 3, 5), 3, 0},
+		"extended":    {track(1, 1, 2), track(1, 1, 2, 3), 1, 0},
+		"repeated":    {track(1, 1, 2), track(1, 1, 2), 0, 0},
+		"same-time":   {track(1, 2), track(2, 1, 2), 1, 1},
+	}
+	cfg, printed := nodetest.Config(t), map[string]string{}
+	for user, c := range cases {
+		importHistory(&cfg, user, "-", c.earlier)
+		printed[user] = importHistory(&cfg, user, "-", c.undone)
+	}
+	withNode(t, cfg, func(api *simSetup) {
+		for user, c := range cases {
+			calls := regexp.MustCompile(`DELETE (\S+)`).FindAllStringSubmatch(printed[user], -1)
+			for _, call := range calls {
+				require.NoError(t, api.call(t.Context(), http.MethodDelete, call[1], nil))
+			}
+			var left httpapi.HistoryBody
+			require.NoError(t, api.call(t.Context(), http.MethodGet, "/v1/users/"+user+"/history", &left))
+			require.Len(t, left.Fixes, bytes.Count(c.earlier, []byte("\n"))-1+c.remains, user)
+			require.Len(t, calls, c.calls, user)
+			require.Equal(t, c.remains > 0, strings.Contains(printed[user], "no call deletes 1 of the new fixes"), printed[user])
+		}
+	})
+	for user, c := range cases {
+		require.Contains(t, importHistory(&cfg, user, "-", c.earlier), ": 0 new")
+	}
+}
+
 func TestImportHistoryInSeveralCommits(t *testing.T) {
 	cfg, text := nodetest.Config(t), []byte("ts,lat,lng\n")
 	for i := range importCommit + 1 {
@@ -140,7 +185,7 @@ func TestHistoryAppenderCountsEachRowOnceInAnyOrder(t *testing.T) {
 	defer db.Close()
 	ann, _, err := db.Ensure(t.Context(), "ann", 1)
 	require.NoError(t, err)
-	out, random, distinct := historyAppender{history: shortPages{db}, user: ann.ID, devices: map[presence.DeviceID]bool{}}, rand.New(rand.NewPCG(1, 2)), map[string]bool{}
+	out, random, distinct := historyAppender{history: shortPages{db}, user: ann.ID}, rand.New(rand.NewPCG(1, 2)), map[string]bool{}
 	for range 20 {
 		lines := []string{"ts,lat,lng"}
 		for range 1 + random.IntN(30) {

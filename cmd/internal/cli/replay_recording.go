@@ -71,7 +71,7 @@ func readRecording(c *console, name string, format trackFormat, notes *fileNotes
 		return nil, err
 	}
 	defer in.Close()
-	s, err := checkTracks(c, in)
+	s, err := checkTracks(c, in, func(trackfile.Row) {})
 	switch skipped := describeSkipped(&s); {
 	case err != nil:
 		return nil, err

@@ -58,8 +58,11 @@ func emptyAdvice(s *trackfile.Summary) string {
 
 // checkTracks is the first reading. It prints what is assumed and left out, except for incomplete
 // points and outliers, which each command reports in its own way.
-func checkTracks(c *console, in *trackfile.Input) (trackfile.Summary, error) {
-	s, err := readTracks(c, in, "checking", func(trackfile.Row) error { return nil })
+func checkTracks(c *console, in *trackfile.Input, visit func(trackfile.Row)) (trackfile.Summary, error) {
+	s, err := readTracks(c, in, "checking", func(row trackfile.Row) error {
+		visit(row)
+		return nil
+	})
 	if len(s.Ignored.Items) > 0 {
 		fmt.Fprintln(c.err, "kith: ignored columns:", s.Ignored)
 	}
