@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"slices"
+	"time"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
@@ -13,12 +14,26 @@ import (
 // them, and every step keeps the invariants, so a crash needs no recovery. The log comes
 // first because rows move only from the log to runs. Marks remain valid upper bounds.
 func (db *DB) DeleteHistory(ctx context.Context, user presence.UserID, from, to presence.Millis) error {
-	return db.deleteRows(ctx, &deletion{db: db, user: user, from: from, to: to})
+	return db.deleteRange(ctx, deletedRange{user: user, from: from, to: to})
 }
 
 // DeleteDeviceHistory implements store.DeviceHistoryDeleter.
 func (db *DB) DeleteDeviceHistory(ctx context.Context, user presence.UserID, device presence.DeviceID, from, to presence.Millis) error {
-	return db.deleteRows(ctx, &deletion{db: db, user: user, device: &device, from: from, to: to})
+	return db.deleteRange(ctx, deletedRange{user: user, device: &device, from: from, to: to})
+}
+
+// deleteRange records the deletion last, so that no backup has both the record and the rows.
+func (db *DB) deleteRange(ctx context.Context, r deletedRange) error {
+	if err := db.deleteRows(ctx, &deletion{db: db, deletedRange: r}); err != nil || r.from >= r.to {
+		return err
+	}
+	return db.change(ctx, func(ctx context.Context, tx *sql.Tx) error {
+		var latest int64
+		if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(made), 0) FROM deleted_range WHERE user = ?", int64(r.user)).Scan(&latest); err != nil {
+			return err
+		}
+		return r.record(ctx, tx, max(latest+1, time.Now().UnixMilli()))
+	})
 }
 
 func (db *DB) deleteRows(ctx context.Context, d *deletion) error {
@@ -44,11 +59,9 @@ func (db *DB) deleteRows(ctx context.Context, d *deletion) error {
 
 // deletion is the progress of one DeleteHistory.
 type deletion struct {
-	db       *DB
-	user     presence.UserID
-	device   *presence.DeviceID // nil = all
-	from, to presence.Millis    // stepRuns advances from
-	found    bool
+	db           *DB
+	deletedRange // stepRuns advances from
+	found        bool
 
 	entry     int64 // log entries up to this one are done
 	lastEntry int64 // the last one that can hold rows to delete; 0 = not yet known

@@ -72,7 +72,7 @@ func TestDeleteHistory_Q7_InterruptedAfterAnyStep(t *testing.T) {
 	for steps, more := 1, true; more; steps++ {
 		path := emptyFile(t, "kith.db")
 		db, user := midMerge(t, path)
-		d := deletion{db: db, user: user, from: timeOfRow(10), to: timeOfRow(205)}
+		d := deletion{db: db, deletedRange: deletedRange{user: user, from: timeOfRow(10), to: timeOfRow(205)}}
 		phases := []func(context.Context) (bool, error){d.stepLog, d.stepRuns}
 		for range steps {
 			again, err := phases[0](t.Context())

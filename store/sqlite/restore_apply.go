@@ -59,7 +59,7 @@ func (r *reapplier) run(conn *sql.Conn, known horizon) error {
 		bounds = append(bounds, ":"+name, fmt.Sprint(known[name]))
 	}
 	_, unsure := known[unverified]
-	for _, s := range slices.Concat(r.userSteps(), r.optInSteps(), r.poolSteps(), r.lockoutSteps(), r.pairSteps(), r.greetingSteps(), r.roomSteps(), r.choiceSteps(), r.subscriptionSteps(unsure), r.tenureSteps()) {
+	for _, s := range slices.Concat(r.userSteps(), r.optInSteps(), r.poolSteps(), r.lockoutSteps(), r.pairSteps(), r.greetingSteps(), r.roomSteps(), r.choiceSteps(), r.deletionSteps(), r.subscriptionSteps(unsure), r.tenureSteps()) {
 		var found []difference
 		if err := sqlstore.ScanAll(r.ctx, conn, func(rows *sql.Rows) error {
 			columns, err := rows.Columns()

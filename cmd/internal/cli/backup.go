@@ -59,8 +59,8 @@ type restoreCommand struct {
 func (restoreCommand) Help() string {
 	return `Stop the node first. The backup is verified before anything changes, and the current
 database is renamed, not deleted. Erasures, revocations, blocks and other restrictions that
-the current database has and the backup lacks are reapplied. Deletions of history ranges
-are not: repeat them.
+the current database has and the backup lacks are reapplied. So are deletions of history
+and the closing of reports.
 
 Without a current database that continues the backup, and with --in-place, all follow links,
 invites, guests, push subscriptions and ntfy topics end. The command lists the users who

@@ -162,6 +162,8 @@ var Tables = []Table{
 	{Name: "pack", In: InSQLite, ErasedBy: "EraseHistory", Mentions: "first_user last_user"},
 	{Name: "mark", In: InSQLite},
 	{Name: "displaced", In: InSQLite, Users: "user", ErasedBy: "EraseHistory"},
+	{Name: "deleted_range", In: InSQLite, Users: "user", Compared: "user device from_ts to_ts made"},
+	{Name: "closed_report", In: InSQLite, Compared: "created id"},
 
 	{Name: "kith_version", In: InPostgres},
 	{Name: "event_count", In: InPostgres, Derive: "DELETE FROM event_count"},

@@ -206,6 +206,8 @@ func (c *cleanup) populate() {
 	if db, ok := c.db.(*postgres.DB); ok {
 		require.NoError(t, db.PackHistory(ctx, true, func(string, int) {}))
 		exec(postgresTables)
+	} else {
+		exec("INSERT INTO deleted_range VALUES (:v, 'victim', 0, 1, 1); INSERT INTO closed_report VALUES (1, 'a')")
 	}
 	appendFixes(2*recentRows, 2)
 	// The store soon empties these two by itself.
