@@ -113,7 +113,7 @@ var Folders = []Folder{
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
 	{
 		Path: "store/sqlite", Job: "the store in one file",
-		May: []string{"internal/domain/ending", "internal/work/job", "internal/migration", "internal/standin/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
+		May: []string{"internal/domain/ending", "internal/domain/greeting", "internal/work/job", "internal/migration", "internal/standin/outage", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/greeting", "store/storetest"},
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
