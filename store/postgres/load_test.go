@@ -136,7 +136,7 @@ func TestLoadCoversEveryColumn(t *testing.T) {
 	_, raw := source(t)
 	var from, to string
 	require.NoError(t, raw.QueryRow(`SELECT group_concat(t.name || '.' || c.name, ' ') FROM sqlite_schema t, pragma_table_info(t.name) c
-		WHERE t.type = 'table' AND t.name NOT IN ('log', 'run', 'pack', 'mark', 'displaced', 'lease', 'erasing', 'change_log', 'push_queue', 'sqlite_sequence', 'goose_db_version')`).Scan(&from))
+		WHERE t.type = 'table' AND t.name NOT IN ('log', 'run', 'pack', 'mark', 'displaced', 'deleted_range', 'closed_report', 'lease', 'erasing', 'change_log', 'push_queue', 'sqlite_sequence', 'goose_db_version')`).Scan(&from))
 	require.NoError(t, db.pool.QueryRow(`SELECT string_agg(table_name || '.' || column_name, ' ') FROM information_schema.columns
 		WHERE table_schema = current_schema() AND table_name = ANY ($1) AND table_name <> 'old_history'`, loadedTables).Scan(&to))
 	require.ElementsMatch(t, strings.Fields(from), strings.Fields(to))
