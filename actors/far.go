@@ -42,10 +42,10 @@ type ReadLastKnown struct {
 }
 
 // HeldPositions describes the last known positions of a view that has followed its friends
-// since a read. Only a friend's change to an area can outdate them without a message.
+// since a read. Only a friend's change of a share can outdate them without a message.
 type HeldPositions struct {
-	Read    presence.Millis // when that read was requested
-	Friends []presence.UserID
+	Read    presence.Millis   // when that read was requested
+	Friends []presence.UserID // whose positions it holds, follows live, or has been denied
 }
 
 // SaveLastKnown has a user save the last known position, and that in kept rooms, now, because the node is stopping.

@@ -749,7 +749,7 @@ components:
       description: |
         Lists every friend who shares and is not in `friends`, because of the distance or because
         one of the two has only fixes with an `acc` above 1000. With `presence.last_known` it also
-        lists the last known positions of friends who are offline, stale or hiding, at any distance.
+        lists the last known positions of friends who are offline or stale, at any distance.
         It is conflated and split into frames like `friends`.
       examples:
         - payload: {"type": "far", "full": true, "far": [{"user": "bob", "lat": 51.5, "lng": -0.12, "ts": 1799999990000, "acc": 12, "state": "live", "precision": "exact", "distance_m": 84000, "bearing_deg": 90, "error_m": 4200}], "gone": []}

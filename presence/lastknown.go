@@ -11,6 +11,7 @@ type Sighting struct {
 	Position *Position // nil = none
 	Heard    Millis    // the last report that the friend could know of; expiry counts from it
 	Lingers  Millis    // the end of the grace of a user who may have begun to hide; else 0
+	Hides    bool      // set by a read: the user hides from the viewer, who loses the position at Lingers
 
 	// The revisions up to which the friendship and the share with everyone were known.
 	Rev, AllRev uint64

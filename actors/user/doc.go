@@ -45,7 +45,7 @@
 //	    of distance is published.
 //	U9  Friends see a user leave at most once for each time they saw them enter:
 //	    not when one of several devices leaves, not within Grace.
-//	    Nor can they tell who hides from who goes offline.
+//	    Without LastKnown, they cannot tell who hides from who goes offline.
 //	U10 Things told by one user take effect in the order of their Version,
 //	    settings of one friendship in the order of their Rev, however they arrive.
 //	U11 Resync repairs whatever was lost, and changes nothing when nothing was.
@@ -84,7 +84,8 @@
 //	    such fixes with or without Far.
 //	U24 With LastKnown: a friend who is neither in the view nor has a live pin stays in
 //	    the far list with the last position that the viewer was allowed to see during
-//	    this friendship. Nothing that the friend reports while hiding changes it.
+//	    this friendship. A hide withholds it once Grace has passed, and nothing that the
+//	    friend reports while hiding changes it.
 //	U25 Only fixes of the device that moved last move the user into or out of a
 //	    place, and none that is restored after a crash. A user without a watchlist does no
 //	    work for alerts.

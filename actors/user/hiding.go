@@ -47,7 +47,7 @@ func (t *turn) endGraceAt(id presence.UserID, end presence.Millis) {
 }
 
 // cutGrace removes the user from the view of a friend at once, if the user hides from that friend.
-// The end of a match's share takes the last known position too, so it does not look like going offline anyway.
+// The end of a match's share has no grace period.
 func (t *turn) cutGrace(id presence.UserID) {
 	if id != 0 {
 		t.endGraceAt(id, t.now)

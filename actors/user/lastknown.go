@@ -106,7 +106,7 @@ func (t *turn) changeAudience(friend presence.UserID, share presence.Share, rev 
 }
 
 // setAudience reports whether next differs in a share or its revision. If so, the previous audience first
-// gets its last position, which the friends who are excluded from now on keep.
+// gets its last position, which the friends who are excluded from now on see during the grace period.
 func (t *turn) setAudience(next *presence.Audience) (changed bool) {
 	k := t.last
 	k.nextEnd = next.Advance(t.now)

@@ -15,6 +15,9 @@ const commitDelay = presence.Millis(100)
 // lateDelay is the same for a late position, which more of a backlog may follow.
 const lateDelay = presence.Millis(1000)
 
+// shortestCheck bounds how often an open view checks for changes of shares, if Grace is short.
+const shortestCheck = presence.Millis(2000)
+
 // lastPins are the last known positions in a far view (U24). One is shown while its friend
 // is neither in the near view nor has a live pin.
 type lastPins struct {
@@ -25,8 +28,8 @@ type lastPins struct {
 	late     presence.Millis       // when the store will have the last late position of a friend
 	awaited  bool                  // the next full list waits for a read
 
-	// withdrawn has the friends whose last known position was withdrawn. Their pin may still be live,
-	// so only the store knows whether it may stay afterwards.
+	// withdrawn has the friends whose last known position is withdrawn, until a read returns one. Their
+	// pin may still be live, so only the store knows whether it may stay afterwards.
 	withdrawn []presence.UserID
 }
 
@@ -64,9 +67,11 @@ func (t *turn) awaitLastPins(v *farView, after presence.Millis) {
 
 // keepPin turns a pin that was live into a last known position. The store may not have it yet.
 func (t *turn) keepPin(v *farView, id presence.UserID, p *pin) {
+	hides := p.fadesAt != 0
 	switch {
 	case t.last == nil:
-	case p.live != nil && slices.Contains(v.last.withdrawn, id):
+	case p.live != nil && (hides || slices.Contains(v.last.withdrawn, id)):
+		t.withdrawLastPin(v, id)
 		v.last.reading, v.last.held = nil, 0
 		t.readLastPins(v, commitDelay)
 	case p.live != nil:
@@ -125,7 +130,8 @@ func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) 
 		t.readLastPins(v, 5*millis(t.cfg.Retry))
 		return
 	}
-	t.readLastPins(v, subscriptionRenewal)
+	// A friend who is offline has no actor to announce a hide, which must still take effect within Grace.
+	t.readLastPins(v, min(subscriptionRenewal, max(millis(t.cfg.Grace), shortestCheck)))
 	if v.last.held = request.Since + millis(t.cfg.LastKnown); v.last.held < v.last.late {
 		t.readLastPins(v, lateDelay)
 	}
@@ -134,10 +140,23 @@ func (t *turn) onLastKnownRead(request *actors.ReadLastKnown, m *actors.Result) 
 			t.withdrawLastPin(v, s.Friend)
 			continue
 		}
+		v.last.withdrawn = slices.DeleteFunc(v.last.withdrawn, func(id presence.UserID) bool { return id == s.Friend })
+		if s.Hides {
+			v.last.withdrawn = append(v.last.withdrawn, s.Friend)
+		}
 		if l := v.last.byFriend[s.Friend]; l == nil || l.Position.TS <= s.Position.TS || l.Position.Precision < s.Position.Precision {
 			v.setLastPin(s)
+		} else {
+			l.Hides = s.Hides
 		}
 	}
+}
+
+// heldFriends returns the friends whose change of a share can outdate the view, in order.
+func (v *farView) heldFriends() []presence.UserID {
+	ids := slices.Concat(slices.Collect(maps.Keys(v.last.byFriend)), slices.Collect(maps.Keys(v.pins)), v.last.withdrawn)
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // reviewLastPins updates what m can have changed. The live pins are up to date.
@@ -184,7 +203,7 @@ func (t *turn) reviewLastPins(v *farView, m actors.Message) {
 	if l := &v.last; l.reading == nil && l.readAt != 0 && t.now >= l.readAt {
 		l.reading, l.readAt = &actors.ReadLastKnown{Viewer: t.id, Since: t.now - millis(t.cfg.LastKnown)}, 0
 		if l.held != 0 && l.held >= l.late {
-			l.reading.Held = &actors.HeldPositions{Read: l.held, Friends: slices.Sorted(maps.Keys(l.byFriend))}
+			l.reading.Held = &actors.HeldPositions{Read: l.held, Friends: v.heldFriends()}
 		}
 		t.out.Call(l.reading)
 	} else if l.reading == nil {
@@ -201,6 +220,8 @@ func (t *turn) placeLastPin(v *farView, id presence.UserID) {
 	switch expires := l.Heard + millis(t.cfg.LastKnown); {
 	case t.cfg.Mutual && t.last.audience.Mode(id) == presence.None:
 		t.dropLastPin(id, presence.Hidden)
+	case l.Hides && t.now >= l.Lingers:
+		t.dropLastPin(id, presence.Left)
 	case t.now >= expires:
 		t.dropLastPin(id, presence.Silent)
 	case f != nil && f.has(near), p != nil && p.live != nil:
@@ -218,6 +239,9 @@ func (t *turn) placeLastPin(v *farView, id presence.UserID) {
 		l.pin.position = l.offline
 		v.show(&l.pin, from)
 		t.wakeBy(expires)
+	}
+	if l.Hides && t.now < l.Lingers {
+		t.wakeBy(l.Lingers)
 	}
 }
 

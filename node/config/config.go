@@ -127,8 +127,8 @@ type Presence struct {
 	Mutual bool `koanf:"mutual"`
 	// Far: friends who share are visible at any distance, not only within the radius.
 	Far bool `koanf:"far"`
-	// LastKnown is how long after their last report friends who are offline, stale or
-	// hiding stay in the far list; 0 = not at all. It has no effect without Far.
+	// LastKnown is how long after their last report friends who are offline or
+	// stale stay in the far list; 0 = not at all. It has no effect without Far.
 	LastKnown time.Duration `koanf:"last_known"`
 	// MaxSpeedMPS in m/s: a fix that would need more is held for JumpHold, in case
 	// the next one says that it was a mistake; 0 = every fix is believed at once.

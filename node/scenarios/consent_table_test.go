@@ -50,7 +50,6 @@ var gainOfChannel = map[string]gain{
 // reasonsToStay are the notes of the table, which a cell cites by number.
 var reasonsToStay = []string{
 	"It comes from another choice, which Kim must end separately. Viewers of a link are anonymous, so a block cannot cover them.",
-	"A hide looks like going offline, so the position from before it stays, with its place.",
 	"A conversation carries no position. Kim ends it by deleting it, or by removing or blocking him.",
 	"Other people never see the history. They lose only the arrivals and departures of that time, with their queued notifications.",
 }
@@ -77,29 +76,29 @@ type endingRow struct {
 
 	expires  bool // her opt-in runs out at the time of the ending
 	optedOut bool // she is no longer in the event's pool afterwards
-	hides    bool // it looks like going offline, and so takes the grace period
+	hides    bool // it takes the grace period
 	locksOut bool // she can do nothing afterwards
 	keepsSOS bool // he still gets her SOS, without a position
 }
 
 var endingRows = []endingRow{
-	{name: "Opts out of strangers", bond: matchForTheEvent, cells: "- - - - - - - - 3 - - - 1", optedOut: true, end: func(c *cast) {
+	{name: "Opts out of strangers", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, end: func(c *cast) {
 		c.kim.ok(http.MethodDelete, "/v1/me/strangers", nil)
 	}},
-	{name: "Lets her opt-in run out", bond: matchForTheEvent, cells: "- - - - - - - - 3 - - - 1", optedOut: true, expires: true, end: byTheClock},
-	{name: "Changes her pool", bond: matchForTheEvent, cells: "- - - - - - - - 3 - - - 1", optedOut: true, end: func(c *cast) {
+	{name: "Lets her opt-in run out", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, expires: true, end: byTheClock},
+	{name: "Changes her pool", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, end: func(c *cast) {
 		c.optIn(c.kim, "kim", otherPool)
 	}},
-	{name: "Is removed from her pool", bond: matchForTheEvent, cells: "- - - - - - - - 3 - - - 1", optedOut: true, end: func(c *cast) {
+	{name: "Is removed from her pool", bond: matchForTheEvent, cells: "- - - - - - - - 2 - - - 1", optedOut: true, end: func(c *cast) {
 		c.operator().ok(http.MethodPost, c.account()+"/invites", msg{"pools": []string{otherPool}})
 	}},
 	{name: "Declines his greeting", bond: greeterOfKim, cells: "- - - - - - - - - 1 1 1 1", end: (*cast).closeGreetings},
 	{name: "Withdraws her greeting", bond: greetedByKim, cells: "- - - - - - - - - 1 1 1 1", end: (*cast).closeGreetings},
-	{name: "Lets a timed share with a friend end", bond: friendForAWhile, cells: "- - 2 2 - - - - 3 1 - - 1", hides: true, end: byTheClock},
-	{name: "Hides from him", bond: matchForGood, cells: "- - 2 2 - - - - 3 1 - - 1", hides: true, end: func(c *cast) {
+	{name: "Lets a timed share with a friend end", bond: friendForAWhile, cells: "- - - - - - - - 2 1 - - 1", hides: true, end: byTheClock},
+	{name: "Hides from him", bond: matchForGood, cells: "- - - - - - - - 2 1 - - 1", hides: true, end: func(c *cast) {
 		c.chooseAbout(msg{"type": "share", "mode": "none"}, c.max, c.fay)
 	}},
-	{name: "Hides from everyone", bond: matchForGood, cells: "- - 2 2 - - - - 3 - - - -", hides: true, keepsSOS: true, end: func(c *cast) {
+	{name: "Hides from everyone", bond: matchForGood, cells: "- - - - - - - - 2 - - - -", hides: true, keepsSOS: true, end: func(c *cast) {
 		c.choose(msg{"type": "share", "mode": "none"})
 	}},
 	{name: "Unfriends him", bond: matchForGood, cells: "- - - - - - - - - 1 1 1 1", end: func(c *cast) {
@@ -128,7 +127,7 @@ var endingRows = []endingRow{
 	{name: "Ends the follow link", bond: matchForGood, cells: "1 1 1 1 1 1 1 1 1 1 1 1 -", end: func(c *cast) {
 		c.kim.ok(http.MethodDelete, "/v1/me/links/"+c.link.ID, nil)
 	}},
-	{name: "Deletes her history", bond: matchForGood, cells: "4 4 4 4 4 4 - - 4 4 4 4 4", end: func(c *cast) {
+	{name: "Deletes her history", bond: matchForGood, cells: "3 3 3 3 3 3 - - 3 3 3 3 3", end: func(c *cast) {
 		c.operator().ok(http.MethodDelete, c.account()+"/history", nil)
 	}},
 }

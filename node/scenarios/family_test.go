@@ -247,18 +247,21 @@ func TestPlaces_InterruptionsAndFalseLeads(t *testing.T) {
 
 func TestPlaces_LastSeenAtAPlace(t *testing.T) {
 	onAFamily(t, func(t *testing.T, f *family) {
-		check := func(why string) {
+		check := func(want, why string) {
 			f.later(time.Hour)
 			f.ann.at(0)
-			require.JSONEq(t, `{"visits":[],"last_seen":[{"user":"bob","place":"School","name":"School"}]}`, f.ask("ann", http.MethodGet, "/v1/visits", nil), why)
+			require.JSONEq(t, want, f.ask("ann", http.MethodGet, "/v1/visits", nil), why)
 		}
 		f.goToSchool()
-		check("his phone is silent")
+		const atSchool, nothing = `{"visits":[],"last_seen":[{"user":"bob","place":"School","name":"School"}]}`, `{"visits":[]}`
+		check(atSchool, "his phone is silent")
 		f.user("bob").request(msg{"type": "share", "mode": "none"})
-		check("hiding looks the same")
+		check(nothing, "he hides")
 		f.place("Secret", school, 50)
 		f.phone.at(0, nil)
-		check("whatever he does meanwhile")
+		check(nothing, "whatever he does meanwhile")
+		f.user("bob").request(msg{"type": "share", "mode": "exact"})
+		check(atSchool, "the hide has ended, and he has not reported since")
 	})
 }
 

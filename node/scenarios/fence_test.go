@@ -100,6 +100,9 @@ func TestFence_ChangesPrecedeTheFixesThatWaited(t *testing.T) {
 		require.False(t, ben.saw("ana", 111))
 		require.False(t, ben.saw("cy", 222))
 		require.Equal(t, presence.Exact, tw.shareOf("cy"))
+		require.Zero(t, tw.lastKnownOf("ana", "ben"))
+		_, err = tw.node.Store.SetAll(t.Context(), tw.id("ana"), presence.Exact, 0, nil)
+		require.NoError(t, err)
 		require.InDelta(t, latNorth(100), tw.lastKnownOf("ana", "ben"), 1e-6)
 	})
 }

@@ -7,17 +7,17 @@ import (
 	"github.com/kith-nearby/kith/sdk/go/kith"
 )
 
-// annsMarker is what a watcher's map shows of ann. After a hide or a block it must not stay live.
+// annsMarker is what a watcher's map shows of ann. After a hide or a block it must not stay, even as a last known position.
 type annsMarker struct {
-	near, far bool      // she is live in that list
+	near, far bool      // she is in that list
 	denied    time.Time // since when the watcher may see nothing; zero = he may see her
 }
 
 // noteMarker applies a frame to a watcher's map.
 func (d *annsDay) noteMarker(watcher, text string) {
 	m := d.markers[watcher]
-	live := map[string]*bool{"friends": &m.near, "far": &m.far}[typeOf(text)]
-	if live == nil {
+	listed := map[string]*bool{"friends": &m.near, "far": &m.far}[typeOf(text)]
+	if listed == nil {
 		return
 	}
 	frame := decodeAs[struct {
@@ -26,12 +26,10 @@ func (d *annsDay) noteMarker(watcher, text string) {
 	}](d.tw.t, text)
 	isAnn := func(f kith.Friend) bool { return f.User == "ann" }
 	if frame.Full || slices.ContainsFunc(frame.Gone, isAnn) {
-		*live = false
+		*listed = false
 	}
-	for _, f := range append(frame.Near, frame.Far...) {
-		if isAnn(f) {
-			*live = f.State != "offline"
-		}
+	if slices.ContainsFunc(slices.Concat(frame.Near, frame.Far), isAnn) {
+		*listed = true
 	}
 }
 
@@ -44,6 +42,6 @@ func (d *annsDay) judgeMarker(watcher string) {
 		m.denied = now
 	case d.sockets[watcher].over.Load(): // his map says that it is offline
 	case now.Sub(m.denied) >= hideSettles && (m.near || m.far):
-		d.tw.t.Fatalf("ann is still live on the map of %s, who has been allowed nothing since %s", watcher, m.denied.Format(time.TimeOnly))
+		d.tw.t.Fatalf("ann is still on the map of %s, who has been allowed nothing since %s", watcher, m.denied.Format(time.TimeOnly))
 	}
 }

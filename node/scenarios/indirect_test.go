@@ -32,7 +32,8 @@ var leakChannels = map[string]string{
 
 // TestIndirectLeaks runs each seeded world twice. The second run moves the fixes that the viewers may
 // not see, and those that they may see as an area within their cell. The viewers must receive the same
-// frames and responses at the same times.
+// frames and responses at the same times. Most worlds keep last known positions, where a hide differs from
+// going offline; TestIndirectLeaks_AHide compares those two.
 //
 // The exemptions are statements of docs/privacy.md: see leakScript.revealBySOS, leakScript.still,
 // leakWorld.noteLeadingDevice, leakWorld.noteIntervals and leakSites.

@@ -20,12 +20,12 @@ func TestLastKnown_ACrashKeepsThePositionThatAFriendHasSeen(t *testing.T) {
 	}
 	nothing := func(*town) {}
 	for name, c := range map[string]struct {
-		before, after step // the last move, and the crash
-		km            float64
+		before, after step    // the last move, and the crash
+		km            float64 // 0 = no position
 	}{
 		"the phone stays silent":         {nothing, nothing, 106},
-		"a hide follows":                 {nothing, share("", presence.None), 106},
-		"a hide from one friend follows": {nothing, share("ann", presence.None), 106},
+		"a hide follows":                 {nothing, share("", presence.None), 0},
+		"a hide from one friend follows": {nothing, share("ann", presence.None), 0},
 		"the last move is hidden":        {share("", presence.None), share("", presence.Exact), 103},
 		"it is hidden from one friend":   {share("ann", presence.None), share("ann", presence.Exact), 103},
 	} {
@@ -58,6 +58,7 @@ func TestLastKnown_ACrashKeepsThePositionThatAFriendHasSeen(t *testing.T) {
 				c.after(tw)
 				ann = tw.watcher("ann")
 				tw.wait(time.Minute)
+				require.Equal(tw.t, c.km == 0, len(ann.Far()) == 0)
 				require.InDelta(tw.t, c.km, ann.Far()["bob"].DistanceM/1000, 0.1)
 			})
 		})

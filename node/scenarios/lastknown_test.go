@@ -51,7 +51,7 @@ func TestLastKnown_SurvivesARollingRestart(t *testing.T) {
 	bob.at(100_000)
 	ann.pinned(map[string]float64{"bob": 100})
 	require.NoError(t, bob.Share(t.Context(), "ann", "none", 0))
-	tw.lastSeen(ann, map[string]float64{"bob": 100})
+	tw.lastSeen(ann, nil)
 	for i := range len(tw.slots) {
 		tw.drain(i)
 		tw.open(i)
@@ -60,6 +60,9 @@ func TestLastKnown_SurvivesARollingRestart(t *testing.T) {
 	cy.at(0)
 	cy.pinned(map[string]float64{"bob": 102})
 	bob.leave()
+	tw.lastSeen(cy, map[string]float64{"bob": 102})
+	require.Empty(t, ann.Far())
+	require.NoError(t, tw.node.Accounts.Share(t.Context(), tw.id("bob"), "ann", presence.Exact, 0, nil))
 	for p, km := range map[*person]float64{ann: 100, cy: 102} {
 		require.NoError(t, p.WatchFar(t.Context(), false))
 		require.NoError(t, p.WatchFar(t.Context(), true))
@@ -80,12 +83,12 @@ func TestLastKnown_StaysUntilRemoved(t *testing.T) {
 		ann.pinned(map[string]float64{"cy": 100, "di": 200})
 		bob.leave()
 		di.leave()
-		require.NoError(t, cy.Share(ctx, "", "none", 0))
+		cy.leave()
 		all := map[string]float64{"bob": 2, "cy": 100, "di": 200}
 		tw.lastSeen(ann, all)
 		ann.sees("gone bob offline")
 
-		cy.at(103_000)
+		cy = tw.person("cy", "phone")
 		ann.leave()
 		ann = tw.watcher("ann")
 		tw.lastSeen(ann, all)
@@ -103,7 +106,7 @@ func TestLastKnown_StaysUntilRemoved(t *testing.T) {
 	})
 }
 
-func TestLastKnown_AnOpenMapReadsOnlyAfterAChangeToAnArea(t *testing.T) {
+func TestLastKnown_AnOpenMapReadsOnlyAfterAChangeOfAShare(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start(keepingLastKnown)
 		tw.befriend("ann", "bob", "cy")
@@ -117,13 +120,10 @@ func TestLastKnown_AnOpenMapReadsOnlyAfterAChangeToAnArea(t *testing.T) {
 		now := presence.Millis(tw.now.now().UnixMilli())
 		unseen := presence.Sighting{Position: &presence.Position{TS: now}, Heard: now, Rev: 1 << 30}
 		require.NoError(t, tw.node.Store.SaveLastKnown(t.Context(), []*presence.LastKnown{{User: tw.id("cy"), Taken: now, Sightings: []presence.Sighting{unseen}}}))
-		shareAndWait := func(mode presence.Mode) {
-			require.NoError(t, tw.node.Accounts.Share(t.Context(), tw.id("bob"), "", mode, 0, nil))
-			tw.wait(3 * time.Minute)
-		}
-		shareAndWait(presence.None)
+		tw.wait(3 * time.Minute)
 		require.Len(t, ann.Far(), 1)
-		shareAndWait(presence.Area)
+		require.NoError(t, tw.node.Accounts.Share(t.Context(), tw.id("bob"), "", presence.Area, 0, nil))
+		tw.wait(time.Minute)
 		require.Len(t, ann.Far(), 2)
 		require.Equal(t, "area", ann.Far()["bob"].Precision)
 	})

@@ -34,19 +34,42 @@ func (tw *town) placeClinic(metres float64) {
 
 func farUsers(p *person) []string { return slices.Sorted(maps.Keys(p.Far())) }
 
+// requireKimOnTheMap checks each of max's routes to kim's position at the clinic. Lee's is always there.
+func (tw *town) requireKimOnTheMap(open *person, key string, shown bool) {
+	t := tw.t
+	t.Helper()
+	check, friends := require.NotContains, []string{"lee"}
+	if shown {
+		check, friends = require.Contains, []string{"kim", "lee"}
+	}
+	require.Equal(t, friends, farUsers(open), "an open socket")
+	fresh := tw.person("max", "tablet")
+	defer fresh.leave()
+	require.NoError(t, fresh.WatchFar(t.Context(), true))
+	tw.wait(2 * time.Second)
+	require.Equal(t, friends, farUsers(fresh), "a new socket")
+	require.Empty(t, fresh.View())
+	require.NotContains(t, tw.ask("max", http.MethodGet, "/v1/nearby", nil), `"kim"`)
+	check(t, tw.ask("max", http.MethodGet, "/v1/visits", nil), "Clinic")
+	require.NotRegexp(t, `"lat"|Clinic`, tw.ask("max", http.MethodGet, "/v1/me", nil))
+	_, answer := tw.call(http.MethodPost, "/in/"+key, "", msg{"_type": "location", "lat": 52.5, "lon": 13.4, "tst": tw.now.now().Unix()})
+	check(t, answer, "kim")
+}
+
 func TestSuspension_WithholdsTheLastKnownPosition(t *testing.T) {
 	for name, c := range map[string]struct {
 		metres float64
+		hides  bool
 		before func(*town, *person)
 	}{
-		"online and far":  {100_000, func(*town, *person) {}},
-		"online and near": {2000, func(*town, *person) {}},
-		"in the grace":    {100_000, func(_ *town, kim *person) { kim.leave() }},
-		"offline": {100_000, func(tw *town, kim *person) {
+		"online and far":  {100_000, false, func(*town, *person) {}},
+		"online and near": {2000, false, func(*town, *person) {}},
+		"in the grace":    {100_000, false, func(_ *town, kim *person) { kim.leave() }},
+		"offline": {100_000, false, func(tw *town, kim *person) {
 			kim.leave()
 			tw.wait(time.Minute)
 		}},
-		"hidden": {100_000, func(tw *town, kim *person) {
+		"hidden": {100_000, true, func(tw *town, kim *person) {
 			require.NoError(tw.t, kim.Share(tw.t.Context(), "", "none", 0))
 			tw.wait(time.Minute)
 		}},
@@ -61,34 +84,14 @@ func TestSuspension_WithholdsTheLastKnownPosition(t *testing.T) {
 				tw.wait(2 * time.Second)
 				c.before(tw, kim)
 				key := (&alertTown{town: tw}).appKey("max")
-				// requireShown checks each route to kim's position. Lee's is always there.
-				requireShown := func(shown bool) {
-					t.Helper()
-					check, friends := require.NotContains, []string{"lee"}
-					if shown {
-						check, friends = require.Contains, []string{"kim", "lee"}
-					}
-					require.Equal(t, friends, farUsers(open), "an open socket")
-					fresh := tw.person("max", "tablet")
-					defer fresh.leave()
-					require.NoError(t, fresh.WatchFar(t.Context(), true))
-					tw.wait(2 * time.Second)
-					require.Equal(t, friends, farUsers(fresh), "a new socket")
-					require.Empty(t, fresh.View())
-					require.NotContains(t, tw.ask("max", http.MethodGet, "/v1/nearby", nil), `"kim"`)
-					check(t, tw.ask("max", http.MethodGet, "/v1/visits", nil), "Clinic")
-					require.NotRegexp(t, `"lat"|Clinic`, tw.ask("max", http.MethodGet, "/v1/me", nil))
-					_, answer := tw.call(http.MethodPost, "/in/"+key, "", msg{"_type": "location", "lat": 52.5, "lon": 13.4, "tst": tw.now.now().Unix()})
-					check(t, answer, "kim")
-				}
 
 				tw.setSuspended("kim", true)
-				requireShown(false)
+				tw.requireKimOnTheMap(open, key, false)
 				tw.wait(time.Minute) // past the grace and a periodic read
-				requireShown(false)
+				tw.requireKimOnTheMap(open, key, false)
 				kim.leave()
 				tw.setSuspended("kim", false)
-				requireShown(true)
+				tw.requireKimOnTheMap(open, key, !c.hides)
 			})
 		})
 	}

@@ -13,7 +13,7 @@ import { Alerts } from "./notifications.js";
 import { isVague } from "./precision.js";
 import { ReportButton } from "./report.js";
 import { isAttendee } from "./sections.js";
-import { EndFriendship, Sharing, ending, whatGhostsLeave } from "./sharing.js";
+import { EndFriendship, Sharing, ending } from "./sharing.js";
 import { groups } from "./standing.js";
 import { Unconfirmed } from "./unconfirmed.js";
 
@@ -127,7 +127,7 @@ function Ghost({ live }) {
   if (!live.ghost) return null;
   const share = live.shareWith("");
   return html`<div class="card" id="is-ghost">
-    <p><b>Your current location is hidden</b>${live.near.size ? "" : ", and you cannot see your friends"}. ${whatGhostsLeave()}</p>
+    <p><b>Your current location is hidden</b>${live.near.size ? "" : ", and you cannot see your friends"}.</p>
     ${ending(live, share) && html`<p class="sub">${ending(live, share)}</p>`}
     <div class="buttons"><button class="primary" onClick=${() => live.hide(false)}>Stop hiding</button></div>
   </div>`;

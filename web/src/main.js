@@ -206,7 +206,7 @@ function Page({ town, offered, onSwitch, onErased, invited }) {
         ${asksWhere && html`<${WhereAmI} pin=${pin} live=${live} onClose=${() => setAskWhere(false)} onApp=${() => openMe("device-name")} />`}
         <${Toasts} live=${live} said=${said} onSelect=${select} /></div>
       <button class="float self" id="self" onClick=${() => setTab("me")}>
-        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin, config.lastKnown > 0)}</span></span>
+        <${Avatar} live=${live} self=${true} /><span class="who"><span class="name">${live.self.name}</span><span class="sub">${seenBy(live, pin)}</span></span>
       </button>
       ${links.button}
       <div class="float tools">

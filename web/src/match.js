@@ -1,6 +1,5 @@
 // What a friendship that follows a greeting shares, and for how long.
 import { useEffect, useState } from "preact/hooks";
-import { config } from "./config.js";
 import { html } from "./html.js";
 import { endsAtStop, inEffect, optInEnd, sharedMatches } from "./matchshare.js";
 import { ending } from "./sharing.js";
@@ -51,14 +50,12 @@ export function MatchShare({ live, user, onLocate }) {
   else if (until) state = ending(live, { mode, until, then });
   const offersEndlessArea = ended && !optInEnd(live, user);
   const endless = ends ? "“Keep sharing” has no end time." : offersEndlessArea && "“Share my area” has no end time.";
-  // Only the end of an opt-in removes the last known position.
-  const keepsLast = !ends && !ended && config.lastKnown > 0 && "If you stop, they keep your last location for a time, unless you remove them as a friend.";
   /** The pressed button disappears. @param {() => Promise<void>} share */
   const press = (share) => (/** @type {{currentTarget: HTMLElement}} */ e) => {
     e.currentTarget.closest("li, section")?.querySelector("button")?.focus({ preventScroll: true });
     void share();
   };
-  return html`<div class="match"><p class="sub" role="status">${state} ${endless} ${keepsLast} ${onLocate && mode === "area" && "Exact sharing is under People."}</p>
+  return html`<div class="match"><p class="sub" role="status">${state} ${endless} ${onLocate && mode === "area" && "Exact sharing is under People."}</p>
     ${onLocate && html`<${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ message) => message.user === user} />`}
     <div class="buttons">${onLocate && html`<button id="locate" onClick=${onLocate}>Map</button>`}
       ${ends && html`<button onClick=${press(() => live.share(user, mode))}>Keep sharing</button>`}
@@ -97,7 +94,6 @@ export function LastingMatchesBar({ live }) {
   };
   return html`<div class="bar warning" id="matches-on"><span class="who">
       <span role="alert">Discover is off, but you still share your location with <bdi>${names}</bdi>. A share without a time limit lasts until you stop it.</span>
-      ${config.lastKnown > 0 && html`<span>If you stop, they keep your last location for a time, unless you remove them as a friend.</span>`}
       <${Unconfirmed} live=${live} about=${(/** @type {{user?: string}} */ { user = "" }) => users.includes(user)} /></span>
     <button class="plain" id="matches-end" onClick=${end}>Stop sharing</button>
     <button class="plain" id="matches-keep" onClick=${keep}>Keep sharing</button></div>`;

@@ -10,7 +10,7 @@ import { MyData, SignOut } from "./leaving.js";
 import { closeText, linkText } from "./link.js";
 import { Notifications } from "./notifications.js";
 import { retentionText } from "./retention.js";
-import { Sharing, whatGhostsLeave } from "./sharing.js";
+import { Sharing } from "./sharing.js";
 import { Unconfirmed } from "./unconfirmed.js";
 import { Units } from "./units.js";
 
@@ -28,7 +28,7 @@ export function Me({ live, pin, map, offered, licences, onSwitch, onErased, devi
     <h2 class="section">Who can see you</h2>
     <p class="hint">${live.shareWith("")?.mode === "none" ? "Your current location is hidden from all of your friends." : rule(live)}
       ${live.settings?.strangers && " People in Discover get only a rough distance, whatever you share with friends."}</p>
-    <label class="switch"><span class="who"><span class="name">Hide my location</span><span class="sub">While you hide, you cannot see your friends. ${whatGhostsLeave()}</span>
+    <label class="switch"><span class="who"><span class="name">Hide my location</span><span class="sub">While you hide, you cannot see your friends.</span>
       <${Unconfirmed} live=${live} about=${(message) => isShare(message, "")} /></span>
       <input type="checkbox" role="switch" id="ghost" disabled=${ghost && !live.mine.share} checked=${ghost} onChange=${(e) => live.hide(e.currentTarget.checked)} /><span class="track" aria-hidden="true"></span></label>
     <${Sharing} live=${live} user="" /><${ArrivalsSwitch} live=${live} />`}

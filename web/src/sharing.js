@@ -1,7 +1,6 @@
 // What one friend, or everyone, may see of me, until when, and what then; and the end of
 // a friendship.
 import { isShare } from "./choices.js";
-import { config } from "./config.js";
 import { Confirm } from "./controls.js";
 import { html } from "./html.js";
 import { optInEnd } from "./matchshare.js";
@@ -27,13 +26,6 @@ const hasEnd = ({ mode, until, then }) => until > 0 && !(mode === "exact" && the
 
 /** When a share ends and what comes then, or "". */
 export const ending = (live, { mode, until, then = "none" }) => (hasEnd({ mode, until, then }) ? `Until ${live.discovery.clock(until)}, then ${label(then)}.` : "");
-
-/** What friends still see of a user who hides, or "". */
-export function whatGhostsLeave() {
-  const hours = Math.ceil(config.lastKnown / 3600);
-  if (!hours) return "";
-  return `Friends still see your last shared location, for up to ${hours === 1 ? "an hour" : hours < 48 ? `${hours} hours` : `${Math.ceil(hours / 24)} days`}.`;
-}
 
 /** The choice for one friend, or with user "" for everyone. */
 export function Sharing({ live, user }) {

@@ -72,11 +72,11 @@ export function groups(live) {
 }
 
 /** Who sees me, as the server says; without it nothing is known. Who is in a room with me need be no friend. */
-export function seenBy(live, pin, keepsLast = false) {
+export function seenBy(live, pin) {
   const { share } = live.mine;
   if (live.me.guest) return "In a room as a guest";
   if (live.link.state !== "open" || live.cutOff || !share) return live.pending > 0 ? waiting(live.pending) : "Not connected";
-  if (share.mode === "none") return keepsLast ? "Hidden; friends see your last shared location" : "Your location is hidden";
+  if (share.mode === "none") return "Your location is hidden";
   if (!pin.at) return pin.server === undefined ? "Connected" : "You are not sharing a location";
   if (pin.stale) return "Your last location is too old to share";
   const { rooms, user } = live.client;

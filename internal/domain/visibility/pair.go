@@ -89,21 +89,16 @@ func Tightest(modes ...presence.Mode) (tightest presence.Mode) {
 	return tightest
 }
 
-// LastKnown returns how precisely a position that was once shared may still be shown. Hiding does
-// not withdraw it. Each share counts by itself, so the result does not reveal that the other is None.
-func (s Shares) LastKnown(now presence.Millis) presence.Mode {
-	if s.All.At(now) == presence.Area || s.One.At(now) == presence.Area {
+// DuringGrace returns how precisely the viewer may see a position from before a hide while its grace
+// period runs. The hide does not count yet, but a share of an area does.
+func (p Pair) DuringGrace(now presence.Millis) presence.Mode {
+	shares := p.User
+	p.User, p.Viewer, p.Limits = Shares{}, Shares{}, nil
+	if overridden := p.Mode(now) == presence.None; overridden { // Y2
+		return presence.None
+	}
+	if shares.All.At(now) == presence.Area || shares.One.At(now) == presence.Area {
 		return presence.Area
 	}
 	return presence.Exact
-}
-
-// LastKnown is Shares.LastKnown for the user's shares, unless something overrides every share (Y2).
-func (p Pair) LastKnown(now presence.Millis) presence.Mode {
-	shares := p.User
-	p.User, p.Viewer, p.Limits = Shares{}, Shares{}, nil
-	if overridden := p.Mode(now) == presence.None; overridden {
-		return presence.None
-	}
-	return shares.LastKnown(now)
 }

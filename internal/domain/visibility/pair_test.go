@@ -15,13 +15,13 @@ func sharing(all, one presence.Mode) Shares {
 }
 
 func TestY1_TheLeastRevealingShareApplies(t *testing.T) {
-	for _, c := range []struct{ a, b, live, lastKnown presence.Mode }{
+	for _, c := range []struct{ a, b, live, duringGrace presence.Mode }{
 		{exact, exact, exact, exact}, {exact, area, area, area}, {exact, none, none, exact}, {area, none, none, area},
 	} {
 		for _, s := range []Shares{sharing(c.a, c.b), sharing(c.b, c.a)} {
 			assert.Equal(t, c.live, Pair{User: s}.Mode(1), s)
 			assert.Equal(t, c.live, Pair{Limits: []presence.Share{s.All, s.One}}.Mode(1), s)
-			assert.Equal(t, c.lastKnown, s.LastKnown(1), s)
+			assert.Equal(t, c.duringGrace, Pair{User: s}.DuringGrace(1), s)
 		}
 	}
 }

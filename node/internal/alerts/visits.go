@@ -79,7 +79,7 @@ func (s Service) withoutWithheldSides(ctx context.Context, viewer presence.UserI
 }
 
 // lastSeen returns the places that held last known positions at their time. It ignores the present
-// shares and sides, which would tell a friend who hides from one who is offline.
+// sides, which may be from a restriction.
 func (s Service) lastSeen(ctx context.Context, last map[presence.PublicID]*presence.Position) (visits []presence.PlaceVisit, err error) {
 	places, err := s.Store.PlacesOf(ctx, slices.Collect(maps.Keys(last)))
 	for _, v := range places {

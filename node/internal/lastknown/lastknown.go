@@ -36,11 +36,11 @@ type Positions struct {
 	Queue *backlog.Writer[*presence.LastKnown]
 	Rooms *backlog.Writer[*presence.KeptPosition] // from NewRoomQueue
 
-	store Store
-	keep  time.Duration // 0 = off; what is stored is deleted
-	now   func() time.Time
-	log   *slog.Logger
-	areas areaChanges
+	store  Store
+	keep   time.Duration // 0 = off; what is stored is deleted
+	now    func() time.Time
+	log    *slog.Logger
+	shares shareChanges
 }
 
 // New returns the positions in db, which expire after keep.
@@ -76,7 +76,7 @@ func (k *Positions) Collect(ctx context.Context, h *host.Host) {
 
 // read writes the queue first, so that a friend who has just begun to hide is up to date.
 func (k *Positions) read(ctx context.Context, r *actors.ReadLastKnown) ([]presence.Sighting, error) {
-	if r.Held != nil && !k.areas.outdate(r.Viewer, r.Held) {
+	if r.Held != nil && !k.shares.outdate(r.Viewer, r.Held) {
 		return nil, nil
 	}
 	if err := k.Queue.Flush(ctx); err != nil {

@@ -22,6 +22,7 @@ import (
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
+	"github.com/kith-nearby/kith/node/internal/lastknown"
 	"github.com/kith-nearby/kith/node/internal/loader"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -32,7 +33,7 @@ import (
 
 type lastDB interface {
 	store.Database
-	store.LastKnown
+	lastknown.Store
 	store.ShareExpiry
 	skipRevisions(n uint64) uint64
 }
@@ -140,7 +141,7 @@ func (w *lastWorld) watch(from actors.Address, e *actors.Effect) {
 		require.NoError(w.t, w.db.SaveLastKnown(w.t.Context(), []*presence.LastKnown{request}))
 	case *actors.ReadLastKnown:
 		w.reads++
-		all, err := w.db.LastKnown(w.t.Context(), request.Viewer, request.Since, w.now())
+		all, err := w.db.LastKnownOrWithheld(w.t.Context(), request.Viewer, request.Since, w.now())
 		require.NoError(w.t, err)
 		life := w.Life(from)
 		w.After(time.Millisecond, func() { w.Answer(from, life, &actors.Result{Request: request, Value: all}) })
@@ -207,28 +208,30 @@ func (u *lastUser) share(with presence.PublicID, mode presence.Mode, until prese
 }
 
 // The attacker ann records every far frame with its time. She must get the same from a friend
-// who hides, no matter what he does afterwards, as from one who disconnects for good.
-func TestLastKnown_Attack_HidingLooksLikeGoingOffline(t *testing.T) {
+// who hides, whether he then rests or travels, and in the end have no position of him.
+func TestLastKnown_Attack_AHiddenTrackChangesNothing(t *testing.T) {
 	t.Parallel()
 	db, seed := lastSQLite(t), uint64(0)
 	for _, km := range []float64{2, 325} {
 		for _, mode := range []presence.Mode{presence.Exact, presence.Area} {
 			for _, attacker := range []string{"watches", "looks", "logs in"} {
-				record := func(leaves string) []string {
+				record := func(leaves string, travels bool) []string {
 					seed++
-					return recordLeaving(newLastWorld(t, db, seed, 3), km, mode, attacker, leaves)
+					return recordLeaving(newLastWorld(t, db, seed, 3), km, mode, attacker, leaves, travels)
 				}
-				want := record("disconnects")
-				require.Contains(t, strings.Join(want, ""), `"state":"offline","precision":"`+mode.String())
+				offline := `"state":"offline","precision":"` + mode.String()
+				require.Contains(t, strings.Join(record("disconnects", false), ""), offline)
 				for _, leaves := range []string{"hides from all", "hides from ann", "share ends"} {
-					require.Equal(t, want, record(leaves), "%v km, %v, ann %s, bob %s", km, mode, attacker, leaves)
+					want, why := record(leaves, false), fmt.Sprintf("%v km, %v, ann %s, bob %s", km, mode, attacker, leaves)
+					require.NotContains(t, strings.Join(want, ""), offline, why)
+					require.Equal(t, want, record(leaves, true), why)
 				}
 			}
 		}
 	}
 }
 
-func recordLeaving(w *lastWorld, km float64, mode presence.Mode, attacker, leaves string) []string {
+func recordLeaving(w *lastWorld, km float64, mode presence.Mode, attacker, leaves string, travels bool) []string {
 	ann, bob, cy := w.people[0], w.people[1], w.people[2]
 	end := presence.Millis(0)
 	if leaves == "share ends" {
@@ -266,7 +269,7 @@ func recordLeaving(w *lastWorld, km float64, mode presence.Mode, attacker, leave
 		{move, 90 * time.Minute},
 		{move, 5 * time.Minute},
 	} {
-		if leaves != "disconnects" {
+		if travels {
 			step.secretly()
 		}
 		w.RunFor(step.then)
@@ -280,6 +283,9 @@ func recordLeaving(w *lastWorld, km float64, mode presence.Mode, attacker, leave
 			w.Crash(ann.address())
 			ann.conn = 0
 		}
+	}
+	if leaves != "disconnects" {
+		require.Empty(w.t, ann.screen)
 	}
 	for i, frame := range ann.frames {
 		ann.frames[i] = strings.ReplaceAll(frame, string(bob.name), "bob")
@@ -336,7 +342,10 @@ func TestLastKnown_NeverBecomesFinerAgain(t *testing.T) {
 			shown := func() geo.Point {
 				ann.look(true)
 				w.RunFor(time.Second)
-				return ann.screen[bob.name].Position.At
+				if item, listed := ann.screen[bob.name]; listed {
+					return item.Position.At
+				}
+				return geo.Point{}
 			}
 			ann.fix(0)
 			at := bob.fix(100)
@@ -345,6 +354,10 @@ func TestLastKnown_NeverBecomesFinerAgain(t *testing.T) {
 			require.Equal(t, at, shown())
 			for _, mode := range []presence.Mode{presence.Area, presence.None, presence.Exact} {
 				bob.share(with, mode, 0, nil)
+				if mode == presence.None {
+					require.Zero(t, shown())
+					continue
+				}
 				require.Equal(t, presence.AreaGrid.Snap(at), shown(), "%v with %q", mode, with)
 			}
 		}
@@ -366,8 +379,10 @@ func TestLastKnown_ExpiryDeletesWithoutRevealing(t *testing.T) {
 		w.RunFor(time.Hour)
 		bob.fix(200)
 		bob.disconnect()
+		w.RunFor(time.Minute)
+		bob.share(ann.name, presence.Exact, 0, nil)
 		require.Len(t, stored(ann), 1)
-		require.NoError(t, db.ExpireLastKnown(t.Context(), w.now()-1))
+		require.NoError(t, db.ExpireLastKnown(t.Context(), w.now()-2*60_000))
 		require.Empty(t, stored(ann))
 		require.Len(t, stored(cy), 1)
 		require.NoError(t, db.ExpireLastKnown(t.Context(), w.now()))
@@ -394,7 +409,8 @@ type lastReport struct {
 type lastView struct {
 	lastReport
 	mode    presence.Mode
-	certain bool // this very position must be shown; otherwise it is an upper bound
+	allowed presence.Millis // when the share was last wider than none
+	certain bool            // this very position must be shown; otherwise it is an upper bound
 	exact   map[geo.Point]bool
 }
 
@@ -428,7 +444,7 @@ func TestLastKnown_EqualsTheOracleInRandomWorlds(t *testing.T) {
 			}
 		}
 		t.Log(checked)
-		require.Positive(t, min(checked["absent"], checked["area"], checked["exact, certain=true"]))
+		require.Positive(t, min(checked["absent"], checked["hidden"], checked["area"], checked["exact, certain=true"]))
 	})
 }
 
@@ -518,6 +534,9 @@ func (o *lastOracle) observe() {
 				v.lastReport, v.mode, v.certain = *r, mode, r.ts > o.curbed[key] && (now < r.ts+stale || same)
 				v.exact[r.at] = v.exact[r.at] || mode == presence.Exact
 			}
+			if v != nil && mode != presence.None {
+				v.allowed = now
+			}
 			if v != nil && (o.shares[[2]*lastUser{u, nil}].At(now) == presence.Area || o.shares[key].At(now) == presence.Area) {
 				v.mode = presence.Area
 			}
@@ -543,7 +562,7 @@ func (o *lastOracle) check(viewer *lastUser, when string) {
 	if viewer.conn == 0 || o.reports[viewer] == nil {
 		return
 	}
-	// A list that is already open learns of an offline friend's area only within a minute, so the
+	// A list that is already open learns of an offline friend's share only within Grace, so the
 	// viewer asks again if a share ends during the wait.
 	for shareEnded := true; shareEnded; {
 		before := maps.Clone(o.shares)
@@ -561,8 +580,11 @@ func (o *lastOracle) check(viewer *lastUser, when string) {
 		switch p := item.Position; {
 		case v == nil || near[u.name] || o.cfg.Mutual && o.mode(viewer, u) == presence.None:
 			require.False(o.t, shown, "%s: %v", when, viewer.frames[max(0, len(viewer.frames)-3):])
+		case o.mode(u, viewer) == presence.None && (!shown || o.now() > v.allowed+presence.Millis(o.cfg.Grace.Milliseconds())):
+			require.False(o.t, shown, "%s: %s is shown after the grace period", when, u.name)
+			o.checked["hidden"]++
 		case !shown:
-			// A friend in range who has just begun to hide is in neither list until the grace ends.
+			// A friend in range whose shares have just changed is in neither list until the grace ends.
 			require.False(o.t, v.certain && o.now() < v.ts+keep && !o.lingers(u, viewer), "%s: %s is missing", when, u.name)
 			o.checked["absent"]++
 		case p.State != presence.Offline:

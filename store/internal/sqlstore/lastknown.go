@@ -145,15 +145,19 @@ func rowFor(rows []knownRow, viewer presence.UserID) *knownRow {
 	return &knownRow{}
 }
 
-// mode returns how precisely the row may be shown to a friend with whom its user has a share.
-func (k *knownRow) mode(share presence.Share, now presence.Millis) presence.Mode {
-	return visibility.Pair{User: visibility.Shares{All: k.all, One: share}, Suspended: k.suspended}.LastKnown(now)
+// pair describes the row's user and a friend with whom the user has a share.
+func (k *knownRow) pair(share presence.Share) visibility.Pair {
+	return visibility.Pair{User: visibility.Shares{All: k.all, One: share}, Suspended: k.suspended}
 }
 
 // position returns what the row shows to a friend, or nil. share and areaRev are those of its user with that friend.
+// A hide applies at once.
 func (k *knownRow) position(user presence.PublicID, began uint64, share presence.Share, areaRev uint64, now presence.Millis) *presence.Position {
+	return k.positionAs(k.pair(share).Mode(now), user, began, areaRev)
+}
+
+func (k *knownRow) positionAs(mode presence.Mode, user presence.PublicID, began, areaRev uint64) *presence.Position {
 	p := decodeFix(k.fix, user)
-	mode := k.mode(share, now)
 	if p == nil || began > k.rev || mode == presence.None {
 		return nil
 	}
@@ -182,7 +186,7 @@ func (db *DB) LastKnownOrWithheld(ctx context.Context, viewer presence.UserID, s
 	return db.lastKnown(ctx, viewer, since, now, 0)
 }
 
-// lastKnown is LastKnownOrWithheld for one friend, or with 0 for all.
+// lastKnown is LastKnownOrWithheld for one friend, or with 0 for all. Only the list of all has a grace period.
 func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now presence.Millis, only presence.UserID) (all []presence.Sighting, err error) {
 	var friends []friend
 	var rows []knownRow
@@ -206,15 +210,16 @@ func (db *DB) lastKnown(ctx context.Context, viewer presence.UserID, since, now 
 		}
 		k := rowFor(rows[:n], viewer)
 		rows = rows[n:]
-		if k.mode(f.Theirs, now) == presence.None {
+		mode := k.pair(f.Theirs).Mode(now)
+		denied := mode == presence.None
+		if inGrace := denied && only == 0 && now < k.lingers; inGrace {
+			mode = k.pair(f.Theirs).DuringGrace(now)
+		}
+		switch p := k.positionAs(mode, f.Public, f.began, f.theirs.area); {
+		case p != nil && k.heard > since:
+			all = append(all, presence.Sighting{Friend: f.Friend, Position: p, Heard: k.heard, Lingers: k.lingers, Hides: denied})
+		case denied:
 			all = append(all, presence.Sighting{Friend: f.Friend})
-			continue
-		}
-		if k.heard <= since {
-			continue
-		}
-		if p := k.position(f.Public, f.began, f.Theirs, f.theirs.area, now); p != nil {
-			all = append(all, presence.Sighting{Friend: f.Friend, Position: p, Heard: k.heard, Lingers: k.lingers})
 		}
 	}
 	return all, nil

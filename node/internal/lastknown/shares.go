@@ -8,12 +8,11 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// maxAreaChanges bounds each of the two generations of areaChanges.
-const maxAreaChanges = 1 << 14
+// maxShareChanges bounds each of the two generations of shareChanges.
+const maxShareChanges = 1 << 14
 
-// areaChanges remembers the latest changes of shares to area, so that an open map need not poll
-// the store for them. Other changes must cause no read: it would tell hiding from going offline.
-type areaChanges struct {
+// shareChanges remembers the latest changes of shares, so that an open map need not poll the store for them.
+type shareChanges struct {
 	mu            sync.Mutex
 	recent, older map[share]presence.Millis // when the change was applied on this node
 	rotated       presence.Millis           // when older was last written
@@ -25,19 +24,19 @@ type share struct{ user, friend presence.UserID }
 
 // Changed takes an entry of the change log.
 func (k *Positions) Changed(c *store.Change) {
-	if s := c.Share; s != nil && k.keep > 0 && s.Share.Mode == presence.Area {
-		k.areas.add(share{s.User, s.Friend.ID}, presence.Millis(k.now().UnixMilli()))
+	if s := c.Share; s != nil && k.keep > 0 {
+		k.shares.add(share{s.User, s.Friend.ID}, presence.Millis(k.now().UnixMilli()))
 	}
 	// Release 0.10 suspends a user without telling the friends, so their next periodic read must reach the store.
 	if l := c.Lockout; l != nil && k.keep > 0 && l.Access.Suspended {
-		k.areas.add(share{user: l.User}, presence.Millis(k.now().UnixMilli()))
+		k.shares.add(share{user: l.User}, presence.Millis(k.now().UnixMilli()))
 	}
 }
 
-func (a *areaChanges) add(s share, now presence.Millis) {
+func (a *shareChanges) add(s share, now presence.Millis) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.recent == nil || len(a.recent) == maxAreaChanges {
+	if a.recent == nil || len(a.recent) == maxShareChanges {
 		if a.older != nil {
 			a.forgotten = a.rotated
 		}
@@ -47,7 +46,7 @@ func (a *areaChanges) add(s share, now presence.Millis) {
 }
 
 // outdate reports whether a change may concern the positions that a viewer holds.
-func (a *areaChanges) outdate(viewer presence.UserID, held *actors.HeldPositions) bool {
+func (a *shareChanges) outdate(viewer presence.UserID, held *actors.HeldPositions) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, friend := range held.Friends {

@@ -9,9 +9,9 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-func TestAreaChanges(t *testing.T) {
+func TestShareChanges(t *testing.T) {
 	const viewer, friend, other = 1, 2, 3
-	var a areaChanges
+	var a shareChanges
 	outdated := func(read presence.Millis) bool {
 		return a.outdate(viewer, &actors.HeldPositions{Read: read, Friends: []presence.UserID{friend}})
 	}
@@ -22,10 +22,10 @@ func TestAreaChanges(t *testing.T) {
 	require.True(t, outdated(20))
 	require.False(t, outdated(21))
 	a.add(share{friend, 0}, 30)
-	for i := range presence.UserID(3 * maxAreaChanges) {
+	for i := range presence.UserID(3 * maxShareChanges) {
 		a.add(share{100 + i, 0}, 40)
 		require.True(t, outdated(30), "a change that is forgotten still counts")
 	}
-	require.LessOrEqual(t, len(a.recent)+len(a.older), 2*maxAreaChanges)
+	require.LessOrEqual(t, len(a.recent)+len(a.older), 2*maxShareChanges)
 	require.False(t, outdated(41))
 }
