@@ -23,6 +23,9 @@ func TestIndirectLeaks_AHide(t *testing.T) {
 				s.config = append(s.config, func(c *config.Config) { c.Presence.LastKnown = lastKnown })
 				s.addPlace("home", spotAt(north, 0))
 				s.connect("phone")
+				s.step(func(w *leakWorld) {
+					w.choose("ann", msg{"type": "room", "op": "leave", "room": leakRoom})
+				}, "ann leaves the room, which would show her as present without a position")
 				s.report("phone", spotAt(north, 0), goodFix)
 				s.poll()
 				return s
