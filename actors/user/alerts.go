@@ -22,13 +22,16 @@ type alerts struct {
 
 	unordered []presence.Fix  // of a backlog, at most maxFollowed; see backlog.go
 	orderAt   presence.Millis // when places follow them
+
+	resuming []resumption // see placesresume.go
 }
 
 // empty is also true of a list without entries, which is kept only so that its Rev can reject
 // an older list from a read that is still under way.
 func (a *alerts) empty() bool {
 	return a == nil || a.Empty() && !a.checked && a.sos == sosState{} && a.SOSDevice == "" && a.SOSRequested == 0 && a.lowAt == 0 &&
-		a.Stop == presence.Stop{} && a.GapFrom == 0 && a.GapTo == 0 && len(a.unordered) == 0 && a.orderAt == 0 && a.Power == presence.Power{}
+		a.Stop == presence.Stop{} && a.GapFrom == 0 && a.GapTo == 0 && len(a.unordered) == 0 && a.orderAt == 0 && a.Power == presence.Power{} &&
+		len(a.resuming) == 0
 }
 
 // watchlistState is the reads of the list. They may precede the user's alerts.

@@ -39,7 +39,7 @@ func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
 		for i := range t.Fences {
 			if f := &t.Fences[i]; region == presence.InRegion && f.Pending == fix.TS && t.verdict(f, fix, region) == f.Side {
 				f.Pending, f.Due = 0, 0
-			} else if t.enters(f, region) && fix.TS > f.TS {
+			} else if t.enters(f, region) && fix.TS > f.TS && t.resumptionOf(f) == nil {
 				t.compare(f, fix, region)
 			}
 		}
@@ -55,8 +55,15 @@ func (t *placeTurn) follow(fix *presence.Fix, region presence.Region) {
 // cancelArrival ends the wait at the place whose region the app has left, wherever its fix is.
 func (t *placeTurn) cancelArrival(left presence.Millis) {
 	for i := range t.Fences {
-		if f := &t.Fences[i]; f.ID == t.named && f.Side == presence.Outside && f.Pending <= left && left < f.Pending+f.Wait {
+		f := &t.Fences[i]
+		if f.ID != t.named {
+			continue
+		}
+		if f.Side == presence.Outside && f.Pending <= left && left < f.Pending+f.Wait {
 			f.Pending, f.Due = 0, 0
+		}
+		if r := t.resumptionOf(f); r != nil && r.side == presence.Inside && r.since <= left {
+			t.cancelResumption(f)
 		}
 	}
 }
@@ -83,7 +90,9 @@ func beyond(f *presence.Fence, p geo.Point) float64 { return geo.Distance(f.At, 
 // a current fix the timer decides, unless the crossing itself came late.
 func (t *placeTurn) passTime(until presence.Millis) {
 	t.late = t.position == nil || t.position.TS != until || t.position.Coarse() || t.marked(late) || !t.fresh()
-	t.expire(func(f *presence.Fence) bool { return until-f.Pending > 2*f.Wait || t.late && until-f.Pending > f.Wait })
+	over := func(since, wait presence.Millis) bool { return until-since > 2*wait || t.late && until-since > wait }
+	t.expire(func(f *presence.Fence) bool { return over(f.Pending, f.Wait) })
+	t.expireResumptions(func(r *resumption) bool { return over(r.since, r.wait) })
 	t.noteGap(until)
 }
 
@@ -101,7 +110,7 @@ func (t *placeTurn) apply(fix *presence.Fix, region presence.Region) {
 		if f.Assumed = false; f.Side == presence.UnknownSide {
 			t.firstSide(f, fix)
 		}
-		if f.Side != presence.UnknownSide && fix.TS >= f.TS {
+		if f.Side != presence.UnknownSide && fix.TS >= f.TS && t.resumptionOf(f) == nil {
 			t.compare(f, fix, region)
 		}
 	}
@@ -178,12 +187,18 @@ func (t *placeTurn) decideSide(f *presence.Fence, fix *presence.Fix) {
 func (t *placeTurn) noteShown(reported bool) {
 	for i := 0; i < len(t.Fences) && !t.late; i++ {
 		f := &t.Fences[i]
+		there := beyond(f, t.Stop.At) <= 0
+		if r := t.resumptionOf(f); r != nil {
+			if reported && t.Stop.Last == r.last && there == (r.side == presence.Inside) {
+				r.shown, r.shares = true, t.shareRev()
+			}
+			continue
+		}
 		// Only a position from before the restriction, which is shown again, vouches for such a side.
 		spared := !reported && !t.limitedForFriends() && t.Stop.Last < t.lifted().lastEndForFriends()
 		if t.restsOnWithheld(f) && !spared {
 			continue
 		}
-		there := beyond(f, t.Stop.At) <= 0
 		stays := f.Pending == 0 && (f.Side == presence.Inside && there || f.Side == presence.Outside && !there)
 		if stays || f.Side == presence.Outside && f.Pending == t.Stop.Last {
 			if !reported && !f.Assumed && f.Shares != t.shareRev() {
@@ -258,6 +273,12 @@ func (t *placeTurn) checkPlaces() {
 		t.noteShown(false)
 	}
 	t.expire(func(f *presence.Fence) bool { return t.now >= max(f.Due, t.orderAt) })
+	t.expireResumptions(func(r *resumption) bool { return t.now >= max(r.due, t.orderAt) })
+	for _, r := range t.resuming {
+		if r.wait != forever {
+			t.wakeBy(max(r.due, t.orderAt))
+		}
+	}
 	for i := range t.Fences {
 		switch f, anchor := &t.Fences[i], t.set.Guide().Anchor(); {
 		case f.Side != presence.UnknownSide:
@@ -285,6 +306,8 @@ func (t *turn) endPlaces() {
 		p := placeTurn{turn: t, alerts: a}
 		p.followUnordered()
 		p.late = true
+		// No later session knows these timers, and without one the store would not end them.
+		p.expireResumptions(func(r *resumption) bool { return r.wait != forever })
 		for i := range a.Fences {
 			if f := &a.Fences[i]; f.Due != f.SavedDue {
 				p.save(f)

@@ -4,13 +4,44 @@ import (
 	"slices"
 
 	"github.com/kith-nearby/kith/actors/user/internal/position"
+	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/presence"
 )
 
 // During a restriction, the side of a place and its timer follow fixes that some friends may not see.
 // Whether and when those friends hear of a later crossing must not depend on that state (U26). The first
-// decisive fix after the restriction therefore sets the side without a timer, and a crossing that it
-// causes reaches only the friends who could see the earlier side.
+// decisive fix after the restriction therefore starts a timer of its own, whichever side the place has. When
+// that ends, it sets the side, and a crossing reaches only the friends who could see the earlier side.
+
+// resumption is that timer. It depends only on fixes from after the restriction. A place has at most one.
+type resumption struct {
+	place presence.PlaceID
+	rev   uint64
+	side  presence.Side
+	at    geo.Point
+
+	since, last presence.Millis // of the first and the last fix on side
+	wait        presence.Millis // from since, by the device's clock
+	due         presence.Millis // by the server's clock
+
+	shown  bool              // friends have been shown a fix on side…
+	shares presence.ShareRev // …under these shares
+}
+
+func (r *resumption) isOf(f *presence.Fence) bool { return r.place == f.ID && r.rev == f.Rev }
+
+func (a *alerts) resumptionOf(f *presence.Fence) *resumption {
+	for i := range a.resuming {
+		if a.resuming[i].isOf(f) {
+			return &a.resuming[i]
+		}
+	}
+	return nil
+}
+
+func (a *alerts) cancelResumption(f *presence.Fence) {
+	a.resuming = slices.DeleteFunc(a.resuming, func(r resumption) bool { return r.isOf(f) })
+}
 
 // restsOnWithheld reports whether the side of a place may have been decided by a withheld fix.
 func (t *placeTurn) restsOnWithheld(f *presence.Fence) bool {
@@ -43,33 +74,129 @@ func (t *placeTurn) resumes(f *presence.Fence, fix *presence.Fix, region presenc
 	if !t.restsOnWithheld(f) || fix.TS < t.lifted().lastEndForFriends() {
 		return false
 	}
-	inside, outside := *f, *f
-	inside.Side, outside.Side = presence.Inside, presence.Outside
-	side := t.verdict(&inside, fix, region)
-	return side != presence.UnknownSide && side == t.verdict(&outside, fix, region)
+	side := t.verdictFrom(presence.Inside, f, fix, region)
+	return side != presence.UnknownSide && side == t.verdictFrom(presence.Outside, f, fix, region)
 }
 
-// resumePlaces sets the sides that a fix decides after a restriction, and returns their places.
+// verdictFrom is verdict for a user who was on a given side.
+func (t *placeTurn) verdictFrom(side presence.Side, f *presence.Fence, fix *presence.Fix, region presence.Region) presence.Side {
+	assumed := *f
+	assumed.Side = side
+	return t.verdict(&assumed, fix, region)
+}
+
+// resumePlaces applies a fix to the resumptions, and returns the places whose side it sets.
 func (t *placeTurn) resumePlaces(fix *presence.Fix, region presence.Region) (resumed []*presence.Fence) {
+	end := t.lifted().lastEndForFriends()
+	if fix.TS < end {
+		return nil
+	}
+	// A timer from before the end of a further restriction depends on withheld fixes itself.
+	t.resuming = slices.DeleteFunc(t.resuming, func(r resumption) bool { return r.since < end || fix.TS < r.since })
 	for i := range t.Fences {
 		f := &t.Fences[i]
-		if !t.resumes(f, fix, region) {
+		if t.resumes(f, fix, region) {
+			t.advanceResumption(f, fix, region)
+		} else if r := t.resumptionOf(f); r != nil && t.contradicts(r, f, fix, region) {
+			t.cancelResumption(f)
+		}
+	}
+	return t.endResumptions(func(r *resumption) bool { return fix.TS-r.since >= r.wait })
+}
+
+// contradicts reports whether a fix would cancel the usual timer for a crossing to the side of r.
+func (t *placeTurn) contradicts(r *resumption, f *presence.Fence, fix *presence.Fix, region presence.Region) bool {
+	other := presence.Inside
+	if r.side == presence.Inside {
+		other = presence.Outside
+	}
+	return t.verdictFrom(other, f, fix, region) == other
+}
+
+// advanceResumption starts or shortens the timer of a place whose side a fix decides.
+func (t *placeTurn) advanceResumption(f *presence.Fence, fix *presence.Fix, region presence.Region) {
+	side := t.verdictFrom(presence.Inside, f, fix, region)
+	if side == f.Side {
+		f.Pending, f.Due = 0, 0
+	}
+	r := t.resumptionOf(f)
+	if r == nil || r.side != side {
+		t.cancelResumption(f)
+		t.resuming = append(t.resuming, resumption{place: f.ID, rev: f.Rev, side: side, since: fix.TS, wait: forever, due: t.now + forever + punctuality})
+		r = &t.resuming[len(t.resuming)-1]
+	}
+	if wait := t.resumptionWait(r, f, fix, region); wait < r.wait {
+		r.due, r.wait = r.due-r.wait+wait, wait
+	}
+	r.at, r.last = fix.At, fix.TS
+}
+
+// resumptionWait is like waitAfter, but knows neither the previous fix nor any side.
+func (t *placeTurn) resumptionWait(r *resumption, f *presence.Fence, fix *presence.Fix, region presence.Region) presence.Millis {
+	dwell, lone := millis(t.cfg.Dwell), fix.TS == r.since
+	if dwell == 0 || position.ByHand(fix) {
+		return 0
+	}
+	if r.side == presence.Outside {
+		// A longer wait would cost the restricted friends the next arrival.
+		atAnotherPlace := slices.ContainsFunc(t.Fences, func(other presence.Fence) bool { return within(beyond(&other, fix.At), fix) })
+		if lone && mayStray(f, fix, region) && !atAnotherPlace {
+			return min(dwell, longestLeave) * strayFactor
+		}
+		return 0
+	}
+	switch {
+	case fix.TS-r.since >= dwell:
+		return dwell
+	case fix.Speed > townSpeed:
+		return forever
+	case lone && fix.Speed >= position.TravelSpeed:
+		return longer(dwell) // the device may report rarely, so its next fix should decide
+	}
+	return dwell
+}
+
+// endResumptions sets the sides whose timer is over, and returns their places.
+func (t *placeTurn) endResumptions(over func(*resumption) bool) (resumed []*presence.Fence) {
+	if len(t.resuming) == 0 {
+		return nil
+	}
+	var crossing []*presence.Fence
+	for i := range t.Fences {
+		f := &t.Fences[i]
+		r := t.resumptionOf(f)
+		if r == nil || !over(r) {
 			continue
 		}
 		resumed = append(resumed, f)
-		f.SeenAt = fix.At          // from which Cross takes a first side
+		f.SeenAt = r.at            // from which Cross takes a first side
 		f.Last = max(f.Last, f.TS) // a stored side has only TS, and the crossing must say how old that side is
-		if t.verdict(f, fix, region) == f.Side {
-			f.Pending, f.Due = 0, 0
-		} else if f.Pending == 0 || endless(f) {
-			f.Pending = fix.TS
+		if r.side == f.Side {
+			continue
+		}
+		if crossing = append(crossing, f); f.Pending == 0 || endless(f) {
+			f.Pending = r.since
 		}
 	}
-	t.expire(func(f *presence.Fence) bool { return t.resumes(f, fix, region) })
+	t.expire(func(f *presence.Fence) bool { return slices.Contains(crossing, f) })
 	for _, f := range resumed {
-		f.Last = fix.TS
+		r := t.resumptionOf(f)
+		if f.Last = r.last; r.shown {
+			f.Shares = r.shares
+		}
 	}
+	t.resuming = slices.DeleteFunc(t.resuming, func(r resumption) bool {
+		placeIsGone := !slices.ContainsFunc(t.Fences, func(f presence.Fence) bool { return r.isOf(&f) })
+		return placeIsGone || over(&r)
+	})
 	return resumed
+}
+
+// expireResumptions is endResumptions between fixes.
+func (t *placeTurn) expireResumptions(over func(*resumption) bool) {
+	for _, f := range t.endResumptions(over) {
+		t.save(f) // or each later session would resume it again
+	}
 }
 
 // withdrawAssumptions takes back what noteShown has assumed of a position that turns out to be withheld,

@@ -49,7 +49,7 @@ func TestIndirectLeaks(t *testing.T) {
 			assert.True(t, regexp.MustCompile(pattern).MatchString(text), "the default seeds compare no %s", channel)
 		}
 	})
-	seeds := []int{1, 2, 3, 13}     // together they have every channel
+	seeds := []int{1, 2, 3, 13, 15} // together they have every channel
 	seeds = append(seeds, 91800355) // a block begins and ends during an SOS
 	seeds = append(seeds, 91400522) // her first move, which saves her device, depends on a hide before a crash
 	seeds = append(seeds, 91200564) // an SOS is restored from history while she shares an area
