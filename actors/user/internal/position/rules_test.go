@@ -304,3 +304,29 @@ func (c *caller) sos(id presence.DeviceID) {
 func (c *caller) restartWithoutHistory() {
 	c.restart(func(d *presence.LeadDevice) { d.Anchor, d.Last = nil, nil }, func() {})
 }
+
+func withoutAnchor(d *presence.LeadDevice) { d.Anchor = nil }
+
+// walkToWork leaves the tablet at home. The phone's only fix from work is too near to prove that move.
+func (c *caller) walkToWork() {
+	c.fix(tablet, 0)
+	c.fix(phone, 0)
+	c.pass(20 * minute)
+	c.fix(phone, 1400)
+}
+
+// loseLeadWithCoarseFixes has the phone at work report only coarse fixes for an hour, and then better ones.
+func (c *caller) loseLeadWithCoarseFixes() {
+	accurateTo := func(metres float32) func(*presence.Fix) { return func(f *presence.Fix) { f.Accuracy = metres } }
+	c.fix(phone, 1400, accurateTo(2000))
+	c.restart(withoutAnchor, func() {}) // the session of a tracking app ends between its reports
+	for range 3 {
+		c.fix(phone, 1400, accurateTo(2000))
+		c.fix(tablet, 0)
+		c.pass(22 * minute)
+	}
+	c.fix(phone, 1400, accurateTo(411))
+	c.fix(phone, 1400, accurateTo(33))
+	c.fix(tablet, 0)
+	c.fix(phone, 1400, accurateTo(33))
+}

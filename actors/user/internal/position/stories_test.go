@@ -271,6 +271,20 @@ var stories = []story{
 		c.fix(tablet, 200, rough)
 		c.fix(phone, 10)
 	}},
+	{"departed-last", "a good fix takes the lead back, although a restart has lost the start of her short trip", outcome{phone, 1400}, func(c *caller) {
+		c.walkToWork()
+		c.restart(withoutAnchor, func() {})
+		c.pass(3 * hour)
+		c.loseLeadWithCoarseFixes()
+	}},
+	{"departed-last", "it also does without history", outcome{phone, 1400}, func(c *caller) {
+		c.walkToWork()
+		c.restartWithoutHistory()
+		c.fix(phone, 1400)
+		c.pass(3 * hour)
+		c.restartWithoutHistory()
+		c.loseLeadWithCoarseFixes()
+	}},
 	{"arrived-last", "the phone takes over from a desktop beside it", outcome{phone, school}, func(c *caller) {
 		c.drive(phone, 0, school)
 		c.open(page)
