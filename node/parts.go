@@ -192,6 +192,6 @@ func (n *Node) openWriter(context.Context) (closer, error) {
 	if n.writer, err = store.NewWriter(n.mode.wireHistory(n.ready.Work.History.Observe(database.Appender(&n.cfg, n.store))), n.hub, c, n.metrics); err != nil {
 		return nil, err
 	}
-	n.histories = &database.Histories{DB: n.store, Writer: n.writer, Log: n.log}
+	n.histories = &database.Histories{DB: n.store, Writer: n.writer, Log: n.log, Now: n.now}
 	return n.writer.Close, nil
 }

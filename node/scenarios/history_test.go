@@ -55,3 +55,59 @@ func TestHistory_AHeartbeatAfterADeletionShowsNoOlderPosition(t *testing.T) {
 		require.Empty(t, bob.states())
 	})
 }
+
+func TestHistory_AResentFixStaysDeleted(t *testing.T) {
+	for name, query := range map[string]string{"all": "", "a range": "?from=2020-01-01&to=2040-01-01", "a device": "?device=phone"} {
+		t.Run(name, func(t *testing.T) {
+			onOneNode(t, func(t *testing.T, tw *town) {
+				tw.start(defaultPresence).befriend("anna", "bob")
+				fix := func(seq int, age time.Duration) msg {
+					return msg{"seq": seq, "ts": tw.now.now().Add(-age).UnixMilli(), "lat": latNorth(100), "lng": 13.4, "acc": 10}
+				}
+				send := func(fixes ...msg) {
+					s := tw.as("anna", anyNode).connect("phone")
+					s.send(msg{"type": "fixes", "fixes": fixes})
+					s.await("ack", nil)
+				}
+				stored := func() (seqs []int) {
+					for _, f := range decodeAs[struct{ Fixes []struct{ Seq int } }](t, tw.ask("anna", http.MethodGet, "/v1/history", nil)).Fixes {
+						seqs = append(seqs, f.Seq)
+					}
+					return seqs
+				}
+				old, queued, last := fix(1, 48*time.Hour), fix(2, time.Minute), fix(3, 0)
+				send(old, last)
+				for range 2 { // the second deletion finds nothing, and must not forget the first
+					status, body := tw.operator(http.MethodDelete, "/v1/users/anna/history"+query, nil)
+					require.Equal(t, http.StatusNoContent, status, body)
+				}
+				tw.wait(time.Minute)
+				tw.restart()
+
+				bob := tw.user("bob").at(0)
+				send(last)
+				bob.sees("anna", 100)
+				require.Empty(t, stored())
+
+				send(old, queued, last)
+				require.Equal(t, []int{2}, stored(), "a backlog that was never stored")
+				send(fix(3, 30*time.Second))
+				require.Equal(t, []int{2, 3}, stored(), "a reinstalled app counts anew")
+			})
+		})
+	}
+}
+
+func TestHistory_ARepeatedPointOfATrackingAppStaysDeleted(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		tw.start(defaultPresence).befriend("anna", "bob")
+		anna := tw.trackingApp("anna")
+		fix := fmt.Sprintf("lat=52.502&lon=13.4&timestamp=%d", tw.now.now().Unix())
+		anna.send(fix)
+		tw.later(5 * time.Hour)
+		status, body := tw.operator(http.MethodDelete, "/v1/users/anna/history", nil)
+		require.Equal(t, http.StatusNoContent, status, body)
+		anna.send(fix)
+		require.Empty(t, anna.history())
+	})
+}

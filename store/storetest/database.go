@@ -22,7 +22,7 @@ func RunDatabase(t *testing.T, db store.Database) {
 		"Logins": testLogins, "ConcurrentLookups": testConcurrentLookups, "Lockouts": testLockouts, "SimilarUsers": testSimilarUsers,
 		"DroppedPoints": testDroppedPoints, "Greetings": testGreetings, "Conversations": testConversations, "TrackerHomes": testTrackerHomes, "PublicIDs": testPublicIDs,
 		"WebhookHeirs": testWebhookHeirs, "WebhookHeirsInACluster": testWebhookHeirsInACluster,
-		"HiddenLastKnown": testHiddenLastKnown,
+		"HiddenLastKnown": testHiddenLastKnown, "DeletedFixes": testDeletedFixes,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s.aged(t), db) })
 	}

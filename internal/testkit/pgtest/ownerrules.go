@@ -84,6 +84,7 @@ var ownerRules = map[string]rule{
 	"tracker_region":  {needs: itsUser},
 	"lead_device":     {needs: itsUser},
 	"dropped":         {needs: itsUser},
+	"deleted_fixes":   {needs: itsUser},
 	"crossing_cursor": {needs: itsUser},
 
 	"room": {

@@ -11,7 +11,7 @@ import (
 // Appender returns the destination of fixes.
 func Appender(cfg *config.Config, db DB) store.Appender {
 	if cfg.History.Stored() {
-		return db
+		return withoutDeleted{deleted: db, history: db}
 	}
 	return discard{}
 }

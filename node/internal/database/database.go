@@ -45,6 +45,7 @@ type DB interface {
 	alerts.ArrivalStore
 	store.Arrivals
 	store.ChangeLog
+	DeletedFixes
 	store.DeviceHistoryDeleter
 	store.DroppedPoints
 	durablestore.Store

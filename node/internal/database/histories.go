@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
@@ -16,6 +17,7 @@ type Histories struct {
 	DB     DB
 	Writer *store.Writer
 	Log    *slog.Logger
+	Now    func() time.Time
 	// DeleteArrivals runs before a range of history is deleted; device "" = all. It may be nil.
 	DeleteArrivals func(ctx context.Context, user store.UserRef, device presence.DeviceID, from, to presence.Millis) error
 
@@ -70,6 +72,9 @@ func (h *Histories) delete(ctx context.Context, user presence.PublicID, device p
 		if err := h.DeleteArrivals(ctx, u.Ref(), device, from, to); err != nil {
 			return account.GatewayError(err)
 		}
+	}
+	if err := h.noteDeleted(ctx, u.ID, device, from, to); err != nil {
+		return account.GatewayError(err)
 	}
 	if err := remove(u.ID); err != nil || unconfirmed == nil {
 		return account.GatewayError(err)

@@ -75,7 +75,7 @@ func TestADeletionSucceedsOnlyIfNoFixFollowsIt(t *testing.T) {
 					t.Cleanup(func() { require.NoError(t, w.Close(context.Background())) })
 					return w
 				}
-				h := &Histories{DB: db, Writer: newWriter(), Log: slog.New(slog.DiscardHandler)}
+				h := &Histories{DB: db, Writer: newWriter(), Log: slog.New(slog.DiscardHandler), Now: time.Now}
 				queue, fix := h.Writer, &presence.Batch{User: 1, Fixes: make([]presence.Fix, 1)}
 				if other := (silentHome{}); c.cluster {
 					queue, fix.CommitDelay = newWriter(), 900

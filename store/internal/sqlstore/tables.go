@@ -120,6 +120,7 @@ var Tables = []Table{
 	{Name: "tracker_region", Users: "user", Restored: "UPDATE tracker_region SET renewed = 0"},
 	{Name: "lead_device", Users: "user"},
 	{Name: "dropped", Users: "user"},
+	{Name: "deleted_fixes", Users: "user"},
 	{Name: "device_key", Users: "user", ErasedBy: "revokeKeys", Compared: "hash"},
 	{Name: "sign_in", Users: "user inviter", ErasedBy: "revokeKeys", Unfriend: true, Compared: "hash"},
 	{Name: "unclaimed", Users: "user", Compared: "user"},

@@ -160,6 +160,7 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 		VALUES (1, :v, 1, 'victim', '', 'a', 1, 1, 0, 1, ''), (1, :v, 0, 'victim', '', 'a', 1, 1, 0, 1, 'victim');
 	INSERT INTO tracker VALUES (:v, 'victim', 0, 0, 0, 0, 0, 0); INSERT INTO tracker_id VALUES (:v, 1, 'a'), (1, :v, 'victim');
 	INSERT INTO tracker_region VALUES (:v, 'victim', 'victim', 0);
+	INSERT INTO deleted_fixes VALUES (:v, 0, 'victim');
 	INSERT INTO lead_device VALUES (:v, 0, 'victim'); INSERT INTO dropped VALUES (:v, 'victim', 0, 0, '', '');
 	INSERT INTO device_key VALUES ('a', :v, 'victim', 1, 1, 1); INSERT INTO sign_in VALUES ('a', :v, 1, NULL, NULL), ('b', 1, 1, 'a', :v); INSERT INTO unclaimed VALUES (:v);
 	INSERT INTO geofence ("user", id, name, lat, lng, radius, created, rev, side, ts, shares)
