@@ -53,7 +53,7 @@ func (r *Rooms) createFor(ctx context.Context, owner presence.UserID, id presenc
 	if owner == store.Operator {
 		return ports.ErrNoOwner
 	}
-	n := store.NewRoom{ID: id, Owner: owner, Open: true}
+	n := store.NewRoom{ID: id, Owner: owner}
 	replace(&n.Name, p.Name)
 	replace(&n.Open, p.Open)
 	replace(&n.Capacity, p.Capacity)

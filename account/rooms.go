@@ -153,6 +153,9 @@ func (r *Rooms) join(ctx context.Context, by *caller, c *ports.RoomCall) (done p
 	ctx, end := r.begin(ctx, by.user)
 	defer end()
 	room, stay, err := r.Store.Join(ctx, c.Room, by.user, invite, r.millis())
+	if errors.Is(err, store.ErrForbidden) && invite == nil {
+		return done, ports.ErrNoInvite
+	}
 	if guests, ok := r.Store.(store.Attendance); ok && err == nil && by.user.Guest() && c.Name != "" && c.Name != stay.Name {
 		stay.Name, err = c.Name, guests.RenameGuest(ctx, by.user, c.Name)
 	}

@@ -89,13 +89,13 @@ func joinRoom(b *testing.B, t *town, addr string) *roomClients {
 	b.Helper()
 	auth, err := edge.NewAuth(edge.AuthConfig{HS256Secret: benchSecret})
 	require.NoError(b, err)
-	r, op := &roomClients{town: t}, "create"
+	r, request := &roomClients{town: t}, `{"type":"room","op":"create","room":"room1","open":true}`
 	for i := range t.homes {
 		s, err := dial(b.Context(), addr, i)
 		require.NoError(b, err)
 		b.Cleanup(func() { _ = s.nc.Close() })
 		require.NoError(b, enter(s, auth, presence.UserID(i+1)))
-		require.NoError(b, s.send(fmt.Appendf(nil, `{"type":"room","op":%q,"room":"room1"}`, op)))
+		require.NoError(b, s.send([]byte(request)))
 		for frame := []byte(nil); !bytes.Contains(frame, []byte(`"event":"state"`)); {
 			frame, err = s.next()
 			require.NoError(b, err)
@@ -111,7 +111,7 @@ func joinRoom(b *testing.B, t *town, addr string) *roomClients {
 				}
 			}
 		}()
-		r.sockets, op = append(r.sockets, s), "join"
+		r.sockets, request = append(r.sockets, s), `{"type":"room","op":"join","room":"room1"}`
 	}
 	r.move(b, time.Second, 1) // warm-up
 	return r

@@ -450,7 +450,7 @@ components:
       summary: Create a room
       description: Answered by `ok` with the room, then by its `state`. A user owns at most 20 rooms, and is in at most 20.
       examples:
-        - payload: {"type": "room", "id": "q1", "op": "create", "room": "ride", "name": "Sunday ride", "open": false}
+        - payload: {"type": "room", "id": "q1", "op": "create", "room": "ride", "name": "Sunday ride"}
       payload:
         type: object
         required: [type, op]
@@ -460,7 +460,7 @@ components:
           op: {const: create}
           room: {type: string, pattern: '^[A-Za-z0-9._~@-]{1,64}$', description: Absent = the server generates an unguessable id, examples: [ride]}
           name: {type: string, maxLength: 64, examples: [Sunday ride]}
-          open: {type: boolean, default: true, description: Anyone who knows the id may join, examples: [true]}
+          open: {type: boolean, default: false, description: Anyone who knows the id may join, examples: [true]}
           keep: {type: boolean, default: false, description: "Store the last 100 messages and each member's last position until the room ends", examples: [true]}
           capacity: {type: integer, minimum: 2, maximum: 1000, default: 100, description: The maximum number of peers, examples: [20]}
           until: {type: integer, description: 'When it ends; absent = in 24 hours, at most 30 days ahead', examples: [1900000000000]}

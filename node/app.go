@@ -91,7 +91,7 @@ func (n *Node) AskRoom(ctx context.Context, room presence.RoomID, m actors.Messa
 type RoomSettings struct {
 	Owner    presence.PublicID // an existing user; required for a new room
 	Name     *string
-	Open     *bool // true by default
+	Open     *bool // anyone who knows the id may join; false by default
 	Capacity int
 	Until    time.Time
 	Keep     bool   // only at creation

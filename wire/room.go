@@ -124,9 +124,6 @@ func (f *Frame) checkRoom() *Error {
 	if err := f.checkMembers(n); err != nil {
 		return err
 	}
-	if f.has&mOpen == 0 {
-		f.Call.Open = true
-	}
 	if f.has&n.may&mUntil != 0 && f.Until != 0 && f.Until < MinTime {
 		return NewError(BadTime, "until", "until is out of range; send Unix milliseconds.")
 	}

@@ -41,7 +41,7 @@ func putPlan(n *node.Node) http.HandlerFunc {
 		}
 		room := presence.RoomID(r.PathValue("room"))
 		if body.Customer != "" {
-			_, err = n.PutRoom(r.Context(), room, node.RoomSettings{Owner: body.Customer, Kind: "trip", Keep: true, Open: new(false)})
+			_, err = n.PutRoom(r.Context(), room, node.RoomSettings{Owner: body.Customer, Kind: "trip", Keep: true})
 		}
 		if err == nil {
 			_, err = n.AskRoom(r.Context(), room, body.plan)

@@ -237,7 +237,7 @@ func TestOverdueRoomActorsAreReported(t *testing.T) {
 				for _, user := range []presence.PublicID{"ann", "ben"} {
 					operate(t, o.Cluster, http.MethodPut, user)
 				}
-				_, err := o.Node(0).PutRoom(t.Context(), "lobby", node.RoomSettings{Owner: "ben", Kind: "game", Keep: true})
+				_, err := o.Node(0).PutRoom(t.Context(), "lobby", node.RoomSettings{Owner: "ben", Kind: "game", Keep: true, Open: new(true)})
 				require.NoError(t, err)
 				o.joinRoom("ann", "lobby")
 				var order tallyOrder

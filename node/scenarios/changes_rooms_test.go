@@ -16,7 +16,7 @@ func TestChanges_ReachRooms(t *testing.T) {
 		n.start(often)
 		ctx, db, now := t.Context(), n.nodes()[0].Store, presence.Millis(time.Now().UnixMilli())
 		alice := n.user("alice")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		alice.event("state")
 		join := func(name string) presence.UserID {
 			p := n.user(name)

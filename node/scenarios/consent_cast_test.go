@@ -63,7 +63,7 @@ func (c *cast) arrive() {
 	c.max, c.fay, c.sam = attendee("max", 1), attendee("fay", 1), attendee("sam", 2)
 	c.sam.inRoom = "" // he is not the person whom most endings concern
 
-	c.sam.ok(http.MethodPut, "/v1/rooms/"+c.room(), msg{"keep": true})
+	c.sam.ok(http.MethodPut, "/v1/rooms/"+c.room(), msg{"keep": true, "open": true})
 	c.link = c.kim.createLink(msg{})
 	c.viewer = &onlooker{caller: c.max.caller, hello: msg{"invite": c.link.secret}, inRoom: linkPosition}
 	for _, o := range []*onlooker{c.max, c.fay, c.sam} {

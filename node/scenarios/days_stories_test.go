@@ -445,7 +445,7 @@ func TestDayStories_LateFixKeepsItsAudience(t *testing.T) {
 
 // joinRoom makes ann and a friend the members of a kept room.
 func (s *dayStory) joinRoom(friend string) {
-	s.tw.holder(nodetest.Key, anyNode).ok("PUT", "/v1/rooms/kept", msg{"owner": friend, "keep": true})
+	s.tw.holder(nodetest.Key, anyNode).ok("PUT", "/v1/rooms/kept", msg{"owner": friend, "keep": true, "open": true})
 	for _, user := range []string{friend, "ann"} {
 		s.ann.choose(user, msg{"type": "room", "op": "join", "room": "kept"})
 	}

@@ -77,7 +77,7 @@ func TestEndings_ALateRequestIsRefused(t *testing.T) {
 						continue
 					}
 				}
-				operator.ok(http.MethodPut, "/v1/rooms/"+user, msg{"owner": user})
+				operator.ok(http.MethodPut, "/v1/rooms/"+user, msg{"owner": user, "open": true})
 				finish := c.delayedCall(strings.Replace(r.call, "USER", user, 1), fill.Replace(r.body))
 				tw.behind(func() { operator.ok(e.method, "/v1/users/"+user+e.path, nil) },
 					func() { assert.Equal(t, e.status, finish(), "%s, %v", name, e) })

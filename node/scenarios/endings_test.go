@@ -89,7 +89,7 @@ type grantee struct {
 func newGrantee(tw *town, service *pushtest.Service, name string) *grantee {
 	tw.befriend(name, "pal")
 	g := &grantee{town: tw, name: name, service: service, token: tw.as(name, anyNode), browser: tw.browserOf(name), backend: tw.holder(nodetest.Key, anyNode)}
-	g.backend.ok(http.MethodPut, "/v1/rooms/"+name, msg{"owner": "pal"})
+	g.backend.ok(http.MethodPut, "/v1/rooms/"+name, msg{"owner": "pal", "open": true})
 	socket := g.browser.connect("phone")
 	socket.do("join", msg{"room": name, "invite": g.roomInvite(g.backend)})
 	socket.hangUp()

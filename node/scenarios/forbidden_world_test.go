@@ -94,9 +94,9 @@ func newAnnsDay(tw *town, seed uint64) *annsDay {
 		tw.befriend("ann", friend)
 	}
 	operator := tw.holder(nodetest.Key, anyNode)
-	operator.ok("PUT", "/v1/rooms/plain", msg{"owner": "bob"})
-	operator.ok("PUT", "/v1/rooms/kept", msg{"owner": "bob", "keep": true})
-	operator.ok("PUT", "/v1/rooms/trip", msg{"owner": "bob", "keep": true, "kind": "tracker"})
+	operator.ok("PUT", "/v1/rooms/plain", msg{"owner": "bob", "open": true})
+	operator.ok("PUT", "/v1/rooms/kept", msg{"owner": "bob", "keep": true, "open": true})
+	operator.ok("PUT", "/v1/rooms/trip", msg{"owner": "bob", "keep": true, "kind": "tracker", "open": true})
 	olga := tw.user("olga")
 	olga.look("kept")
 	olga.hangUp()

@@ -12,7 +12,7 @@ import (
 // them are online, and are returned.
 func (g *growth) keptRoom(members, online int) (peers []*rawClient) {
 	g.populate(members)
-	g.ask(crowdUser(0), http.MethodPut, "/v1/rooms/r", msg{"keep": true, "capacity": 1000})
+	g.ask(crowdUser(0), http.MethodPut, "/v1/rooms/r", msg{"keep": true, "capacity": 1000, "open": true})
 	g.seed(`INSERT INTO stay (room, "user", role, here, visit, since) SELECT r.id, u.id, 1, 0, 1, 1 FROM room r, "user" u WHERE u.id <> r.owner`)
 	g.seed(`INSERT INTO stay_inviter SELECT r.id, u.id, 1, r.owner, 'owner' FROM room r, "user" u WHERE u.id <> r.owner`)
 	g.seed(fmt.Sprintf(`INSERT INTO room_position (room, "user", viewer, rev, taken, fix, cell)

@@ -221,7 +221,7 @@ func TestAHideReachesRoomsAndLinksDuringAFault(t *testing.T) {
 					if owner == "ben" {
 						first, second = second, first
 					}
-					first.do("create", msg{"room": "trip"})
+					first.do("create", msg{"room": "trip", "open": true})
 					tw.wait(time.Second)
 					second.do("join", msg{"room": "trip"})
 					link := tw.as("ana", 0).createLink(nil)

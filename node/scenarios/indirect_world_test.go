@@ -72,7 +72,7 @@ func (w *leakWorld) open() {
 	w.note("the viewers are %v", w.script.viewers)
 	tw.befriend("ann", "bob")
 	tw.befriend("ann", "cat")
-	tw.holder(nodetest.Key, anyNode).ok("PUT", "/v1/rooms/"+leakRoom, msg{"owner": "cat", "keep": true})
+	tw.holder(nodetest.Key, anyNode).ok("PUT", "/v1/rooms/"+leakRoom, msg{"owner": "cat", "keep": true, "open": true})
 	w.ann().ok("PUT", "/v1/me", msg{"share_arrivals": true})
 	w.choose("ann", msg{"type": "room", "op": "join", "room": leakRoom})
 	if w.views("link") {

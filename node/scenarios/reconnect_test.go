@@ -92,7 +92,7 @@ func TestReconnect_TellsWhatHasChanged(t *testing.T) {
 		}, "sos", "cat"},
 		"created room": {func(_ *town, s *rawClient) { s.do("create", msg{"room": "trip"}) }, "room", "trip"},
 		"joined room": {func(tw *town, s *rawClient) {
-			tw.user("cat").do("create", msg{"room": "trip"})
+			tw.user("cat").do("create", msg{"room": "trip", "open": true})
 			s.do("join", msg{"room": "trip"})
 		}, "room", "trip"},
 		"operator's room": {func(tw *town, _ *rawClient) { tw.operator(http.MethodPut, "/v1/rooms/trip", msg{"owner": "ann"}) }, "room", "trip"},

@@ -94,7 +94,7 @@ func witnessed(tw *town) *journal {
 
 func (j *journal) create(room string, body msg) {
 	j.tw.befriend("owner-" + room)
-	body["kind"], body["keep"], body["owner"] = "witness", true, "owner-"+room
+	body["kind"], body["keep"], body["open"], body["owner"] = "witness", true, true, "owner-"+room
 	j.tw.holder(nodetest.Key, anyNode).ok("PUT", "/v1/rooms/"+room, body)
 }
 

@@ -17,7 +17,7 @@ func TestRoomActor_ARoomWithoutItIsLogged(t *testing.T) {
 		j := witnessed(tw)
 		tw.start()
 		j.create("r", msg{})
-		tw.holder(nodetest.Key, 0).ok("PUT", "/v1/rooms/plain", msg{"owner": "owner-r"})
+		tw.holder(nodetest.Key, 0).ok("PUT", "/v1/rooms/plain", msg{"owner": "owner-r", "open": true})
 		tw.user("ann").look("r")
 		tw.opt.Kinds = nil
 		tw.restart()

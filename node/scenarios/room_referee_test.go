@@ -61,7 +61,7 @@ func (tw *town) refereed(body msg, step func(*script, actors.Message, *actors.Ou
 	tw.opt.Kinds = []node.Kind{{Spec: host.Spec{Kind: actors.FirstAppKind, Name: "referee", New: newScript}, Scope: node.Room}}
 	tw.opt.Messages = map[string]any{"order": order{}}
 	tw.start().befriend("owner")
-	body["kind"], body["owner"], body["keep"] = "referee", "owner", body["keep"] != false
+	body["kind"], body["owner"], body["open"], body["keep"] = "referee", "owner", true, body["keep"] != false
 	tw.holder(nodetest.Key, anyNode).ok("PUT", "/v1/rooms/game", body)
 }
 

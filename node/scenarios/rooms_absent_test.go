@@ -184,7 +184,7 @@ func TestMemberWaitsForASeat(t *testing.T) {
 			onOneNode(t, func(t *testing.T, n *town) {
 				n.start(shortGrace)
 				bob, alice, eve := n.user("bob"), n.user("alice"), n.user("eve")
-				bob.do("create", msg{"room": "r", "capacity": 2})
+				bob.do("create", msg{"room": "r", "capacity": 2, "open": true})
 				alice.look("r")
 				alice.hangUp()
 				n.wait(time.Minute)

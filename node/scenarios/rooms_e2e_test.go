@@ -16,10 +16,10 @@ func TestRoomWithAGuest(t *testing.T) {
 		n.start()
 		alice, bob := n.user("alice"), n.user("bob")
 		alice.fix(1, 52.5, 13.4)
-		alice.do("create", msg{"room": "first"})
+		alice.do("create", msg{"room": "first", "open": true})
 		alice.event("state")
 		alice.finds("first", "alice", 52.5) // nothing is shown before her shares are loaded
-		room := alice.do("create", msg{"name": "Ride"})["room"].(string)
+		room := alice.do("create", msg{"name": "Ride", "open": true})["room"].(string)
 		state := alice.event("state")
 		require.Equal(t, "Ride", state["name"])
 		require.Equal(t, "owner", state["role"])
@@ -65,7 +65,7 @@ func TestRoomOutlivesARestart(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(shortGrace, func(c *config.Config) { c.Node.DrainWithin = time.Second }) // or the grace would end during the drain
 		alice, bob := n.user("alice"), n.user("bob")
-		alice.do("create", msg{"room": "r", "name": "Ride", "capacity": 3})
+		alice.do("create", msg{"room": "r", "name": "Ride", "capacity": 3, "open": true})
 		alice.event("state")
 		bob.do("join", msg{"room": "r"})
 		alice.do("pin", msg{"room": "r", "key": "meet", "lat": 1, "lng": 2, "name": "Here"})

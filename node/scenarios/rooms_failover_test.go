@@ -34,7 +34,7 @@ func onRedis(t *testing.T, change func(*config.Config)) (*town, *redisServer, *r
 		change(c)
 	})
 	alice := n.as("alice", 0).connect("default")
-	alice.do("create", msg{"room": "r"})
+	alice.do("create", msg{"room": "r", "open": true})
 	alice.event("state")
 	return n, redis, alice
 }
@@ -212,7 +212,7 @@ func TestRoomSurvivesAPanic(t *testing.T) {
 		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
 		alice.fix(1, 52.5, 13.4)
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		alice.event("state")
 		bob.look("r")
 		look, err := n.node.Store.LookAtRoom(t.Context(), "r", store.Operator, presence.Millis(in(0)))
@@ -232,7 +232,7 @@ func TestRoomSweepFreesAbandonedSeats(t *testing.T) {
 	t.Parallel()
 	n := newCluster(t)
 	alice := n.user("alice")
-	alice.do("create", msg{"room": "served"})
+	alice.do("create", msg{"room": "served", "open": true})
 	alice.event("state")
 	now := presence.Millis(in(0))
 	bob, _, err := n.node.Store.Ensure(t.Context(), "bob", now)
@@ -299,7 +299,7 @@ func TestRoomOfADeadNodeIsReaped(t *testing.T) {
 	t.Parallel()
 	n, redis, _ := onRedis(t, fastTakeover)
 	bob := n.as("bob", 1).connect("default")
-	bob.do("create", msg{"room": "other"})
+	bob.do("create", msg{"room": "other", "open": true})
 	dead := "*:instance:" + n.node.Instance().String() + ":*"
 	eventually(t, func() bool { return len(redis.keys(dead)) == 2 && len(redis.keys("*:roomPeers:other")) == 1 })
 	n.kill(0)

@@ -44,7 +44,7 @@ func (s *rawClient) follow(user string, is func(entry msg) bool) {
 func walk(n *town) (bob *rawClient) {
 	n.befriend("alice", "bob")
 	alice, bob := n.user("alice"), n.user("bob")
-	bob.do("create", msg{"room": "r", "keep": true})
+	bob.do("create", msg{"room": "r", "keep": true, "open": true})
 	alice.look("r")
 	alice.fix(1, 52.5, 13.4)
 	bob.finds("r", "alice", 52.5)
@@ -110,8 +110,8 @@ func TestR2_SleepingWalkerStaysVisible(t *testing.T) {
 func TestKeptPositionsAreNotWrittenPerFix(t *testing.T) {
 	onOneNode(t, func(t *testing.T, n *town) {
 		n.start()
-		n.rest("alice", "PUT", "/v1/rooms/r", msg{"keep": true})
-		n.rest("alice", "PUT", "/v1/rooms/plain", nil)
+		n.rest("alice", "PUT", "/v1/rooms/r", msg{"keep": true, "open": true})
+		n.rest("alice", "PUT", "/v1/rooms/plain", msg{"open": true})
 		app := n.trackingApp("alice")
 		for i := range 5 {
 			app.send(fmt.Sprintf("lat=52.500%d&lon=13.4&timestamp=NOW", i))
@@ -128,7 +128,7 @@ func TestR3_AbsentGuestIsListedAndCanBeKicked(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(shortGrace)
 		alice := n.user("alice")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		require.Equal(t, []any{}, alice.event("state")["absent"])
 		sam := n.anonymous().guest(alice.do("invite", msg{"room": "r"})["invite"], "Sam")
 		id := sam.hello["user"].(string)
@@ -151,7 +151,7 @@ func TestR4_KeptMessagesSurviveACrash(t *testing.T) {
 	onOneNode(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
-		alice.do("create", msg{"room": "r", "keep": true})
+		alice.do("create", msg{"room": "r", "keep": true, "open": true})
 		bob.look("r")
 		var want []string
 		for i := range 105 {
@@ -186,7 +186,7 @@ func TestEndOfAKeptRoomDeletesItsData(t *testing.T) {
 		alice := n.user("alice")
 		alice.fix(1, 52.5, 13.4)
 		for _, room := range []string{"closes", "ends"} {
-			alice.do("create", msg{"room": room, "keep": true, "until": in(time.Minute)})
+			alice.do("create", msg{"room": room, "keep": true, "until": in(time.Minute), "open": true})
 			alice.do("send", msg{"room": room, "text": "hello"})
 		}
 		stored := func() []int { return []int{n.rows("room_message"), n.rows("room_position")} }
@@ -317,7 +317,7 @@ func TestR5_OwnTracksSeesItsRooms(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
 		n.start(often)
 		bob, eve := n.user("bob"), n.user("eve")
-		n.rest("alice", "PUT", "/v1/rooms/r", nil)
+		n.rest("alice", "PUT", "/v1/rooms/r", msg{"open": true})
 		bob.look("r")
 		eve.look("r")
 		sam := n.anonymous().guest(bob.do("invite", msg{"room": "r"})["invite"], "Sam")
@@ -352,7 +352,7 @@ func TestR14_CoarseFixesAreShownInRooms(t *testing.T) {
 			onOneNode(t, func(t *testing.T, n *town) {
 				n.start(func(c *config.Config) { c.Presence.Far = far })
 				alice, bob := n.user("alice"), n.user("bob")
-				alice.do("create", msg{"room": "r"})
+				alice.do("create", msg{"room": "r", "open": true})
 				bob.look("r")
 				seq := 0
 				report := func(lat float64) msg {

@@ -31,11 +31,11 @@ func TestKick_HoldsAfterALeave(t *testing.T) {
 	onOneNode(t, func(t *testing.T, n *town) {
 		n.start()
 		alice, bob, eve := n.user("alice"), n.user("bob"), n.user("eve")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		eve.look("r")
 		alice.do("close", msg{"room": "r"})
 		n.wait(time.Second)
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		invite := alice.do("invite", msg{"room": "r"})["invite"]
 		bob.look("r")
 		n.choose("bob", msg{"type": "room", "op": "leave", "room": "r"})
@@ -77,7 +77,7 @@ func TestKick_RemovesMessages(t *testing.T) {
 				onOneNode(t, func(t *testing.T, n *town) {
 					n.start(shortGrace)
 					alice, spammer := n.user("alice"), n.user("bob")
-					alice.do("create", msg{"room": "r", "keep": keep})
+					alice.do("create", msg{"room": "r", "keep": keep, "open": true})
 					if c.guest {
 						spammer = n.anonymous().guest(alice.do("invite", msg{"room": "r"})["invite"], "Sam")
 					} else {
@@ -110,7 +110,7 @@ func TestKick_ReachesThePeersAndANewInviteStartsAfresh(t *testing.T) {
 		}
 		n.start()
 		alice, bob := n.user("alice"), n.user("bob")
-		alice.do("create", msg{"room": "r", "keep": true})
+		alice.do("create", msg{"room": "r", "keep": true, "open": true})
 		bob.look("r")
 		spam(alice, bob)
 		bob.do("leave", msg{"room": "r"})
@@ -128,7 +128,7 @@ func TestRooms_FollowTheConfiguredRate(t *testing.T) {
 	onOneNode(t, func(t *testing.T, n *town) {
 		n.start(func(c *config.Config) { c.Gateway.FixesPerS = 200 })
 		alice := n.user("alice")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		for range 100 {
 			alice.do("send", msg{"room": "r", "text": "hello"})
 			for range 4 {

@@ -31,7 +31,7 @@ func TestRoomNumbersAndMessages(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
-		room := alice.do("create", nil)["room"].(string)
+		room := alice.do("create", msg{"open": true})["room"].(string)
 		v := alice.event("state")["v"].(float64)
 		bob.do("join", msg{"room": room})
 		require.Equal(t, v+1, alice.event("peer")["v"])
@@ -94,7 +94,7 @@ func TestRoomPeerIsOneUser(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
 		n.start(often, shortGrace)
 		alice, bob, phone := n.user("alice"), n.user("bob"), n.as("bob", anyNode).connect("phone")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		alice.event("state")
 		bob.do("join", msg{"room": "r"})
 		alice.event("peer")
@@ -179,12 +179,12 @@ func TestRoomOwnersAndGuests(t *testing.T) {
 		}
 		bob.refused("not_found", "join", msg{"room": "r"})
 
-		alice.do("create", msg{"room": "short", "until": in(3 * time.Second)})
+		alice.do("create", msg{"room": "short", "until": in(3 * time.Second), "open": true})
 		guest := n.anonymous().guest(alice.do("invite", msg{"room": "short"})["invite"], "")
 		alice.event("ending")
 		require.Equal(t, "ended", alice.event("closed")["reason"])
 		require.EqualValues(t, 4001, guest.closed())
-		alice.do("create", msg{"room": "short"})
+		alice.do("create", msg{"room": "short", "open": true})
 	})
 }
 
@@ -193,7 +193,7 @@ func TestRoomShowsWhatIsShared(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob, eve := n.user("alice"), n.user("bob"), n.user("eve")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		alice.event("state")
 		bob.do("join", msg{"room": "r"})
 		eve.do("join", msg{"room": "r"})
@@ -249,7 +249,7 @@ func TestRoomNamesAndErasing(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob := n.user("alice"), n.user("bob")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		alice.event("state")
 		n.rest("bob", "PUT", "/v1/me", msg{"name": "Bob", "color": "#112233"})
 		bob.do("join", msg{"room": "r"})

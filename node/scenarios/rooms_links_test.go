@@ -11,7 +11,7 @@ func TestRoomLinks_ALimitedLinkEnds(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		tw.start(often)
 		ana, ben, eve := tw.user("ana"), tw.user("ben"), tw.user("eve")
-		ana.do("create", msg{"room": "open-trip", "name": "Open-Trip"})
+		ana.do("create", msg{"room": "open-trip", "name": "Open-Trip", "open": true})
 		require.Contains(t, ana.do("invite", msg{"room": "open-trip"})["url"], "/#room=open-trip&name=Open-Trip&invite=")
 		timed := ana.do("invite", msg{"room": "open-trip", "until": in(time.Second)})
 		once := ana.do("invite", msg{"room": "open-trip", "uses": 1})

@@ -24,10 +24,10 @@ func TestRoomMemberWithoutASocket(t *testing.T) {
 			require.Equal(t, []any{http.StatusOK, 1.0}, []any{status, got["accepted"]}, got)
 		}
 		bob := n.user("bob")
-		n.rest("alice", "PUT", "/v1/rooms/before", nil)
+		n.rest("alice", "PUT", "/v1/rooms/before", msg{"open": true})
 		report(52.5)
 		bob.finds("before", "alice", 52.5)
-		n.rest("operator", "PUT", "/v1/rooms/after", msg{"owner": "alice"})
+		n.rest("operator", "PUT", "/v1/rooms/after", msg{"owner": "alice", "open": true})
 		bob.finds("after", "alice", 52.5)
 
 		n.restart()
@@ -40,7 +40,7 @@ func TestRoomGuestNames(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice := n.user("alice")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		alice.event("state")
 		sam := n.anonymous().guest(alice.do("invite", msg{"room": "r"})["invite"], "Sam")
 		alice.event("peer")
@@ -59,7 +59,7 @@ func TestRoomKeepsTheOwnersSeat(t *testing.T) {
 	onOneNode(t, func(t *testing.T, n *town) {
 		n.start()
 		alice, bob := n.user("alice"), n.user("bob")
-		alice.do("create", msg{"room": "r", "capacity": 2})
+		alice.do("create", msg{"room": "r", "capacity": 2, "open": true})
 		bob.look("r")
 		alice.hangUp()
 		eventually(t, func() bool {
@@ -76,7 +76,7 @@ func TestRoomCarriesTheStartOfACall(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start()
 		alice, bob := n.user("alice"), n.user("bob")
-		alice.do("create", msg{"room": "r"})
+		alice.do("create", msg{"room": "r", "open": true})
 		bob.look("r")
 		var signals []string
 		for i := range 200 {

@@ -31,7 +31,7 @@ func TestRoomsStandInRedis(t *testing.T) {
 		}, "%v", &row)
 	}
 	alice, bob := n.user("alice"), n.user("bob")
-	alice.do("create", msg{"room": "r"})
+	alice.do("create", msg{"room": "r", "open": true})
 	bob.do("join", msg{"room": "r"})
 	stands("r", n.node.Instance(), 2)
 	bob.do("leave", msg{"room": "r"})
@@ -50,7 +50,7 @@ func TestRoomsStandInRedis(t *testing.T) {
 
 	alice.do("close", msg{"room": "r"})
 	stands("r", presence.Instance{}, 0)
-	alice.do("create", msg{"room": "s"})
+	alice.do("create", msg{"room": "s", "open": true})
 	stands("s", n.node.Instance(), 1)
 	alice.hangUp()
 	bob.hangUp()

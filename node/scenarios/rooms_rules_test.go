@@ -29,7 +29,7 @@ func TestRoomsRefuse(t *testing.T) {
 	onOneNodeOrMore(t, func(t *testing.T, n *town) {
 		n.start(often)
 		alice, bob, eve := n.user("alice"), n.user("bob"), n.user("eve")
-		alice.do("create", msg{"room": "r", "name": "Ride", "capacity": 3})
+		alice.do("create", msg{"room": "r", "name": "Ride", "capacity": 3, "open": true})
 		alice.event("state")
 		alice.do("create", msg{"room": "closed", "open": false})
 		for i := range 20 {

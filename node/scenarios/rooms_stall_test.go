@@ -32,7 +32,7 @@ func TestRoomWithAStalledPeer(t *testing.T) {
 		for i := range all {
 			all[i] = n.user(fmt.Sprint("u", i))
 			if i == 0 {
-				all[0].do("create", msg{"room": "r"})
+				all[0].do("create", msg{"room": "r", "open": true})
 			}
 			all[i].look("r")
 		}

@@ -29,7 +29,7 @@ type assignedRoom struct {
 func (tw *town) assignRoom(key string) *assignedRoom {
 	backend := tw.holder(key, anyNode)
 	tw.operator(http.MethodPut, "/v1/users/ann", nil)
-	backend.expect(http.StatusCreated, "PUT /v1/rooms/r", msg{"owner": "ann", "keep": true})
+	backend.expect(http.StatusCreated, "PUT /v1/rooms/r", msg{"owner": "ann", "keep": true, "open": true})
 	r := &assignedRoom{town: tw, invite: decodeAs[msg](tw.t, backend.expect(http.StatusCreated, "POST /v1/rooms/r/invites", nil))["invite"]}
 	r.guest = tw.anonymous().guest(r.invite, "Sam")
 	return r

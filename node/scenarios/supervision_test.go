@@ -56,7 +56,11 @@ func newParty(tw *town, room string, lat float64) *party {
 	tw.befriend(room+"2", room+"3")
 	for i, op := range []string{"create", "join", "join", "join"} {
 		p := tw.person(fmt.Sprint(room, i), "phone")
-		_, err := p.Room(tw.t.Context(), op, msg{"room": room})
+		fields := msg{"room": room}
+		if op == "create" {
+			fields["open"] = true
+		}
+		_, err := p.Room(tw.t.Context(), op, fields)
 		require.NoError(tw.t, err)
 		g.people = append(g.people, p)
 	}
@@ -222,7 +226,11 @@ func TestDownRepairsASilentRoom(t *testing.T) {
 	var sockets []*rawClient
 	for i, op := range []string{"create", "join", "join"} {
 		s := g.as(fmt.Sprint("u", i), i).connect("phone")
-		s.send(msg{"type": "room", "id": "1", "op": op, "room": "r"})
+		request := msg{"type": "room", "id": "1", "op": op, "room": "r"}
+		if op == "create" {
+			request["open"] = true
+		}
+		s.send(request)
 		s.until(`"event":"state"`)
 		sockets = append(sockets, s)
 	}

@@ -79,7 +79,7 @@ func TestH4_WhyNamesTheOtherPlaces(t *testing.T) {
 		says("ann sees bob in the list of strangers" + strangers)
 		ann.request(msg{"type": "strangers", "on": false})
 
-		ann.request(msg{"type": "room", "op": "create", "room": "trip-to-the-lake"})
+		ann.request(msg{"type": "room", "op": "create", "room": "trip-to-the-lake", "open": true})
 		says("ann does not see bob, because they are not friends.")
 		bob.request(msg{"type": "room", "op": "join", "room": "trip-to-the-lake"})
 		says("ann sees bob in room trip-to-the-lake" + strangers)

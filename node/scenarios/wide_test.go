@@ -124,7 +124,7 @@ func (w *wideCluster) openRooms(rooms int) {
 			d.run(true)
 			eventually(w.t, d.hasSocket)
 			if i == 0 {
-				w.holder(string(w.cfg.Auth.APIKeys[0]), anyNode).ok(http.MethodPut, fmt.Sprint("/v1/rooms/room", room), msg{"owner": fmt.Sprintf("member%d-0", room)})
+				w.holder(string(w.cfg.Auth.APIKeys[0]), anyNode).ok(http.MethodPut, fmt.Sprint("/v1/rooms/room", room), msg{"owner": fmt.Sprintf("member%d-0", room), "open": true})
 			}
 			_, err := d.Room(w.t.Context(), "join", map[string]any{"room": fmt.Sprint("room", room)})
 			require.NoError(w.t, err)

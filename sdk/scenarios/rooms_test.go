@@ -29,7 +29,7 @@ func (r *run) createRoom(c client, keep bool) {
 	r.await(c, func(s state) bool {
 		_, created := s.Rooms[r.user]
 		if !created && s.Open && settled(s) {
-			c(command{Call: message{"type": "room", "op": "create", "room": r.user, "keep": keep}})
+			c(command{Call: message{"type": "room", "op": "create", "room": r.user, "keep": keep, "open": true}})
 		}
 		return created
 	})

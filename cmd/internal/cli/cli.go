@@ -58,7 +58,7 @@ type commands struct {
 	Doctor doctorCommand `cmd:"" group:"Monitoring and operation" help:"Check a node's configuration, database, Redis and system limits."`
 	Config configCommand `cmd:"" group:"Monitoring and operation" help:"Check or print the configuration."`
 	Drain  drainCommand  `cmd:"" group:"Monitoring and operation" help:"Disconnect a node's clients gracefully and stop it."`
-	Room   roomCommand   `cmd:"" group:"Monitoring and operation" help:"Inspect a room and its actor."`
+	Room   roomCommand   `cmd:"" group:"Monitoring and operation" help:"List rooms, or inspect one and its actor."`
 	Actor  actorCommand  `cmd:"" group:"Monitoring and operation" help:"List, inspect and remove durable actors."`
 	Feed   feedCommand   `cmd:"" group:"Monitoring and operation" help:"Follow the location feed, or manage its servers."`
 

@@ -17,6 +17,7 @@ import (
 )
 
 type roomCommand struct {
+	List roomListCommand `cmd:"" help:"List the rooms."`
 	Show roomShowCommand `cmd:"" help:"Show a room and the status of its actor."`
 }
 
@@ -47,7 +48,7 @@ func (cmd *roomShowCommand) Run(c *console) error {
 	var room httpapi.InspectedRoomBody
 	err := cmd.request(c, http.MethodGet, "/v1/rooms/"+url.PathEscape(cmd.Room), nil, &room)
 	if p, ok := errors.AsType[*edge.Problem](err); ok && p.Status == http.StatusNotFound {
-		return fmt.Errorf("there is no room %q, or it has ended; GET /v1/rooms lists the rooms", cmd.Room)
+		return fmt.Errorf("there is no room %q, or it has ended; kith room list shows the rooms", cmd.Room)
 	} else if err != nil {
 		return err
 	}

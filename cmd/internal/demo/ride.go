@@ -86,7 +86,8 @@ func (t *Town) openRide(ctx context.Context, n Server, kind string, riders []*ki
 	if kind == "" {
 		room, owner = rideRoom, presence.PublicID(devNames[0])
 	}
-	settings := node.RoomSettings{Owner: owner, Name: new("Evening ride"), Until: time.Now().Add(devTTL), Kind: kind, Keep: kind != ""}
+	// The room is open, so that the riders and the clients of the examples can join it by its id.
+	settings := node.RoomSettings{Owner: owner, Name: new("Evening ride"), Open: new(true), Until: time.Now().Add(devTTL), Kind: kind, Keep: kind != ""}
 	if _, err := n.PutRoom(ctx, presence.RoomID(room), settings); err != nil {
 		return "", err
 	}

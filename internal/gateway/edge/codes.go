@@ -32,6 +32,7 @@ var portErrors = []struct {
 	{ports.ErrNoSeat, wire.TooMany, "", "The room is full."},
 	{ports.ErrRoomFull, wire.TooMany, "", "The room has reached its limit of 20 pins or 100 invites."},
 	{ports.ErrInvite, wire.Unauthorized, "invite", "The invite has expired, is used up or is for another room; ask for a new one."},
+	{ports.ErrNoInvite, wire.Forbidden, "", "You need an invite to join this room; ask a member for one."},
 	{ports.ErrPast, wire.BadTime, "until", "until is in the past."},
 	{ports.ErrTooLate, wire.BadTime, "until", "until is more than 30 days ahead."},
 	{ports.ErrNoOwner, wire.BadField, "owner", "owner must be the id of a user."},

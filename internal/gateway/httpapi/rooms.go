@@ -40,7 +40,7 @@ type PinBody struct {
 type RoomPutBody struct {
 	Owner    *string          `json:"owner,omitempty" example:"ann" doc:"The owner of a new room; required with an API key, and not allowed otherwise"`
 	Name     *string          `json:"name,omitempty" doc:"At most 64 characters"`
-	Open     *bool            `json:"open,omitempty" doc:"Whether anyone who knows the id may join; true by default for a new room"`
+	Open     *bool            `json:"open,omitempty" doc:"Whether anyone who knows the id may join; false by default for a new room"`
 	Capacity *int             `json:"capacity,omitempty" doc:"2 to 1,000; 100 by default"`
 	Until    *presence.Millis `json:"until,omitempty" doc:"When the room ends, in Unix milliseconds: at most 30 days ahead; by default in 24 hours"`
 	Keep     *bool            `json:"keep,omitempty" doc:"Store the last 100 messages and each member's last position until the room ends. Only at creation"`

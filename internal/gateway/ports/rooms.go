@@ -18,6 +18,7 @@ var (
 	ErrRoomKind  = errors.New("no such kind of room")
 	ErrNoSeat    = fmt.Errorf("%w people", ErrRoomFull)
 	ErrInvite    = errors.New("the invite is invalid")
+	ErrNoInvite  = fmt.Errorf("%w without an invite", ErrForbidden)
 	ErrTooOften  = errors.New("too often")
 	ErrPast      = errors.New("the time has passed")
 	ErrTooLate   = errors.New("the time is too far ahead")

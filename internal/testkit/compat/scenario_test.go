@@ -94,7 +94,7 @@ func (s *site) populate() (keys credentials) {
 	command("alice", `"type":"share","user":"dave","mode":"area","until":%d,"then":"exact"`, ago(-24*time.Hour))
 	command("alice", `"type":"friend","op":"block","user":"erin"`)
 	command("frank", `"type":"friend","op":"request","user":"alice"`)
-	send("alice", "PUT", "/v1/rooms/walk", `{"name":"Walk","capacity":9}`)
+	send("alice", "PUT", "/v1/rooms/walk", `{"name":"Walk","capacity":9,"open":true}`)
 	command("bob", `"type":"room","op":"join","room":"walk"`)
 	command("alice", `"type":"room","op":"pin","room":"walk","key":"meet","lat":47.15,"lng":9.53,"name":"Bridge"`)
 	keys.browser = send("", "POST", "/v1/signin/redeem", `{"invite":%q,"device":"browser"}`, invite("alice"))["key"].(string)
@@ -170,7 +170,7 @@ func (s *site) populateActors() {
 	s.await(call{Path: "/v1/actors/list", Post: jsonf("{}")}, "s-17", "s-18", "s-19")
 	s.do(s.t, call{Path: "/v1/actors/remove", Post: jsonf(`{"kind":"scooter","key":"s-18"}`)})
 	s.do(s.t, call{Method: "PUT", Path: "/v1/users/nora", Post: jsonf(`{"name":"Nora Ä."}`)})
-	s.do(s.t, call{Method: "PUT", Path: "/v1/rooms/taxi", Post: jsonf(`{"owner":"nora","kind":"meter","keep":true}`)})
+	s.do(s.t, call{Method: "PUT", Path: "/v1/rooms/taxi", Post: jsonf(`{"owner":"nora","kind":"meter","keep":true,"open":true}`)})
 	s.do(s.t, call{User: "zeno", Path: "/v1/ws", Post: jsonf(`{"type":"room","op":"join","room":"taxi"}`), Frame: "room"})
 	s.awaitRow("room_actor WHERE state IS NOT NULL")
 	s.do(s.t, call{Method: "DELETE", Path: "/v1/users/zeno"})
@@ -216,7 +216,7 @@ func (s *site) populateWaitingSOS() {
 // populateGatherings adds a kept room with a message and Ivy's last position, and her opt-in to a pool.
 // Jack has opted out of that pool; the result is his token for it.
 func (s *site) populateGatherings(command func(user presence.PublicID, fields string, args ...any)) (pooled string) {
-	command("ivy", `"type":"room","op":"create","room":"hike","keep":true`)
+	command("ivy", `"type":"room","op":"create","room":"hike","keep":true,"open":true`)
 	command("jack", `"type":"room","op":"join","room":"hike"`)
 	s.do(s.t, call{User: "ivy", Path: "/v1/ws", Post: jsonf(`{"type":"room","op":"join","room":"hike"}`), Frame: "room"})
 	command("ivy", `"type":"room","op":"send","room":"hike","text":"See you at 9 Ä.","data":{"n":1}`)

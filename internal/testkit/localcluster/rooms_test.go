@@ -63,11 +63,12 @@ func newRooms(t *testing.T, c *Cluster, owner *Node, n int) *rooms {
 			members = append(members, r.connect(t.Context(), fmt.Sprintf("user%d-%d", group, i), (group+i)%len(c.Nodes)))
 		}
 		for k := range 4 {
-			id, op := fmt.Sprintf("room%d-%d", group, k), "create"
+			id := fmt.Sprintf("room%d-%d", group, k)
+			op, fields := "create", map[string]any{"room": id, "open": true}
 			for _, m := range members {
-				_, err := m.Room(t.Context(), op, map[string]any{"room": id})
+				_, err := m.Room(t.Context(), op, fields)
 				require.NoError(t, err)
-				op = "join"
+				op, fields = "join", map[string]any{"room": id}
 			}
 			r.members[id] = members
 		}

@@ -166,7 +166,7 @@ func (r *rooms) newTrip(i int) *trip {
 		if err := call(t.Context(), http.MethodPut, r.URL+"/v1/users/customer-"+tr.id, r.APIKey, struct{}{}, nil); err != nil {
 			return err
 		}
-		return call(t.Context(), http.MethodPut, r.URL+"/v1/rooms/"+tr.id, r.APIKey, map[string]any{"owner": "customer-" + tr.id, "kind": "trip", "keep": true}, nil)
+		return call(t.Context(), http.MethodPut, r.URL+"/v1/rooms/"+tr.id, r.APIKey, map[string]any{"owner": "customer-" + tr.id, "kind": "trip", "keep": true, "open": true}, nil)
 	})
 	if i%2 == 0 {
 		for k, role := range []string{"courier", "guide"} {

@@ -143,7 +143,7 @@ func (c *Cluster) callAs(ctx context.Context, n *Node, user, method, path string
 func prepareKeptRoom(t *testing.T, c *Cluster) func(*testing.T, *Node) {
 	room := map[string]any{"room": "hike"}
 	require.NoError(t, call(t.Context(), http.MethodPut, c.URL+"/v1/users/guide", c.APIKey, nil, nil))
-	require.NoError(t, call(t.Context(), http.MethodPut, c.URL+"/v1/rooms/hike", c.APIKey, map[string]any{"owner": "guide", "keep": true}, nil))
+	require.NoError(t, call(t.Context(), http.MethodPut, c.URL+"/v1/rooms/hike", c.APIKey, map[string]any{"owner": "guide", "keep": true, "open": true}, nil))
 	var sent []string
 	return func(t *testing.T, restarted *Node) {
 		t.Run("RoomAfter_"+restarted.Name, func(t *testing.T) {

@@ -48,12 +48,12 @@ func startParty(t *testing.T, c *Cluster) *party {
 		connections.Go(func() { assert.NoError(t, g.Run(t.Context())) })
 		require.Eventually(t, func() bool { return g.Stats().Connections > 0 }, patience, 5*time.Millisecond)
 
-		op := "join"
+		op, fields := "join", map[string]any{"room": g.room}
 		if i%partyRoomSize == 0 {
-			op = "create"
+			op, fields["open"] = "create", true
 			work = append(work, task.Every(time.Second, g.writer()))
 		}
-		_, err := g.Room(t.Context(), op, map[string]any{"room": g.room})
+		_, err := g.Room(t.Context(), op, fields)
 		require.NoError(t, err)
 		require.NoError(t, g.MeetStrangers(t.Context(), 24*time.Hour, g.name))
 		g.move(t.Context())

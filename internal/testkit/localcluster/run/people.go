@@ -65,7 +65,7 @@ func populate(ctx context.Context, c *localcluster.Cluster, running *sync.WaitGr
 // openRoom puts members into a room and returns a guest's link to it.
 func openRoom(ctx context.Context, c *localcluster.Cluster, members []sim.Human, running *sync.WaitGroup) (link string, err error) {
 	var device *kith.Client
-	op, fields := "create", map[string]any{"room": "walk", "name": "Town walk"}
+	op, fields := "create", map[string]any{"room": "walk", "name": "Town walk", "open": true}
 	for _, h := range members {
 		if device, err = connect(ctx, c, h.Name, running); err != nil {
 			return "", err
