@@ -66,7 +66,7 @@ strangers:                    # people who are not friends, if both opt in; see 
   min_people: 3               # people appear when at least this many are in a 1 km cell
   most: 100                   # maximum length of a list
   cells_per_day: 30           # 1 km cells from which one user may look per day
-  match_share: lasting        # how long an accepted greeting shares the area: lasting, or opt_in for the sharer's own opt-in
+  match_share: opt_in         # how long an accepted greeting shares the area: opt_in for the sharer's own opt-in, or lasting
   replies: auto               # allow replies to greetings: true, false, or auto = as auth.client_friends
 
 webhooks: []                  # endpoints notified when friends come near or leave; see docs/webhooks.md

@@ -21,7 +21,7 @@ import (
 // serveEvent starts a node with the settings of an event, and a short tick.
 func serveEvent(t *testing.T, settings ...string) *node {
 	return serve(t, append([]string{
-		"strangers.tick=1s", "strangers.match_share=opt_in", "history.enabled=false", "presence.far=true", "presence.last_known=24h",
+		"strangers.tick=1s", "history.enabled=false", "presence.far=true", "presence.last_known=24h",
 	}, settings...)...)
 }
 

@@ -69,7 +69,7 @@ const annaIsPlaced = `Boolean(document.querySelector('.row[data-user="anna"] .fa
 
 func TestGreetings_AttendeesTalkMatchLeaveAndReport(t *testing.T) {
 	t.Parallel()
-	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "strangers.match_share=opt_in", "presence.far=true", "presence.last_known=24h")
+	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "presence.far=true", "presence.last_known=24h")
 	anna, ben := n.attend("anna", "Owl", "Maps and coffee"), n.attend("ben", "Fox", "Chess "+imageTag)
 
 	ben.talkTo(".stranger", "Owl")

@@ -91,7 +91,7 @@ func (tb *tab) shareAs(mode string) {
 
 func TestMatch_ASharePickedDuringDiscoverEndsWithIt(t *testing.T) {
 	t.Parallel()
-	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "strangers.match_share=opt_in", "presence.far=true", "presence.last_known=24h")
+	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "presence.far=true", "presence.last_known=24h")
 	n.optIn("kim", "lee", "max")
 	for _, user := range []string{"lee", "max"} {
 		n.as(user, http.MethodPost, "/v1/strangers/"+n.strangerID(user, "kim")+"/greet", nil)
@@ -158,7 +158,7 @@ func TestMatch_ASharePickedDuringDiscoverEndsWithIt(t *testing.T) {
 
 func TestMatch_AGreetingOfAnEarlierOptInPromisesNoArea(t *testing.T) {
 	t.Parallel()
-	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "strangers.match_share=opt_in")
+	n := serve(t, "strangers.tick=1s", "strangers.min_people=2")
 	n.optIn("kim", "lee")
 	n.as("lee", http.MethodPost, "/v1/strangers/"+n.strangerID("lee", "kim")+"/greet", nil)
 	tb := openBrowser(t, n.url).discover(token("kim", time.Hour))

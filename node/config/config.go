@@ -162,8 +162,8 @@ type Strangers struct {
 	Most int `koanf:"most"`
 	// CellsPerDay is from how many square kilometres one user may look in a day.
 	CellsPerDay int `koanf:"cells_per_day"`
-	// MatchShare is how long a friendship that follows a greeting shares the area: "lasting", or
-	// "opt_in" for the sharer's own opt-in; "" = "lasting".
+	// MatchShare is how long a friendship that follows a greeting shares the area: "opt_in" for
+	// the sharer's own opt-in, or "lasting"; "" = "opt_in".
 	MatchShare string `koanf:"match_share"`
 	// Replies lets strangers reply to greetings; nil, written "auto", = as auth.client_friends.
 	Replies *bool `koanf:"replies"`
@@ -306,7 +306,7 @@ func Default() Config {
 		},
 		Strangers: Strangers{
 			Enabled: true, CellM: 1000, RadiusM: defaultStrangersRadius, Tick: 5 * time.Minute, Rotate: 24 * time.Hour, MinPeople: 3, Most: 100, CellsPerDay: 30,
-			MatchShare: "lasting",
+			MatchShare: "opt_in",
 		},
 		Webhooks: []Webhook{},
 		Push:     Push{NtfyDaily: 200},

@@ -92,7 +92,7 @@ func (l *topicLog) unless(down *atomic.Bool) http.Handler {
 func newConsentRun(tw *town, s situation) *consentRun {
 	r := &consentRun{town: tw, situation: s, backup: filepath.Join(tw.t.TempDir(), "backup.db")}
 	r.topicsURL = tw.serve(r.topics.unless(&r.topicsDown))
-	tw.start(keepingLastKnown, matchesEndWithOptIn, instantPlaces, func(c *config.Config) {
+	tw.start(keepingLastKnown, instantPlaces, func(c *config.Config) {
 		c.Presence.KeepArrivals, c.Presence.StaleAfter, c.Push.NtfyServer = time.Hour, time.Hour, r.topicsURL
 		c.Strangers.Tick, c.Strangers.MinPeople = consentTick, 1
 	})

@@ -11,13 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
+	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/node/nodetest"
 	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 // newFair has kim, max and cy in the pool red, where the shares of matches end with the opt-ins.
 func newFair(tw *town) *square {
-	q := newSquare(tw, "kim max cy", keepingLastKnown, matchesEndWithOptIn)
+	q := newSquare(tw, "kim max cy", keepingLastKnown)
 	q.enrol(msg{"pool": "red"}, "kim", "max", "cy")
 	q.tick()
 	q.tick()
@@ -55,6 +56,27 @@ func (q *square) backUp() (restore func()) {
 		_, err := sqlite.RestoreWith(q.t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: q.now.now()})
 		require.NoError(q.t, err)
 		q.open()
+	}
+}
+
+func TestMatches_OutlastTheOptInOnlyIfConfigured(t *testing.T) {
+	for name, c := range map[string]struct {
+		configure func(*config.Config)
+		mode      string
+	}{
+		"built in": {func(*config.Config) {}, "none"},
+		"empty":    {func(c *config.Config) { c.Strangers.MatchShare = "" }, "none"},
+		"lasting":  {matchesLast, "area"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onOneNode(t, func(t *testing.T, tw *town) {
+				q := newSquare(tw, "kim max cy", c.configure)
+				q.matchKimAndMax()
+				require.Equal(t, "area", q.kimsShare().Mode)
+				q.kimStops()
+				require.Equal(t, listedShare{Mode: c.mode}, q.kimsShare())
+			})
+		})
 	}
 }
 

@@ -74,7 +74,7 @@ func (q *square) withEvents(events ...string) *square {
 	return q
 }
 
-func matchesEndWithOptIn(c *config.Config) { c.Strangers.MatchShare = "opt_in" }
+func matchesLast(c *config.Config) { c.Strangers.MatchShare = "lasting" }
 
 func TestReplies_PrecedeTheFriendship(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
@@ -133,14 +133,14 @@ func TestReplies_FollowClientFriendsUnlessConfigured(t *testing.T) {
 		q := newSquare(tw, "ann bob cy", func(c *config.Config) { c.Auth.ClientFriends = new(false) })
 		q.post(204, "ann", "greet", "bob", msg{"text": "hi"})
 		q.caused(`stranger.greeted {"user":"bob","from":"ann","text":"hi"}`)
-		require.Contains(t, q.ask("bob", http.MethodGet, greetingList, nil), `"match_share":"lasting","replies":false`)
+		require.Contains(t, q.ask("bob", http.MethodGet, greetingList, nil), `"match_share":"opt_in","replies":false`)
 		q.reply(403, "bob", msg{"text": "hello"})
 		q.cfg.Strangers.Replies = new(true)
 		q.withEvents("stranger.replied").reply(204, "bob", msg{"text": "hello"})
 		q.caused(`stranger.replied {"user":"ann","from":"bob","text":"hello"}`)
 		q.holder(nodetest.Key, anyNode).ok(http.MethodPut, "/v1/users/ann/friends/bob", nil)
 		q.requireGreetings("[accepted >hi hello]", "ann")
-		require.Contains(t, q.ask("ann", http.MethodGet, "/v1/me", nil), `"share":{"mode":"area"}`)
+		require.Contains(t, q.ask("ann", http.MethodGet, "/v1/me", nil), `"share":{"mode":"area","until":`)
 	})
 }
 
@@ -217,7 +217,7 @@ func TestMatches_EndWithTheOptIn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
-				q := newSquare(tw, "kim lee cy", keepingLastKnown, matchesEndWithOptIn)
+				q := newSquare(tw, "kim lee cy", keepingLastKnown)
 				fair, home := point(t, 52.5, 13.4), point(t, 48.1, 11.6)
 				q.post(204, "kim", "greet", "lee", nil)
 				q.actOnGreeting("lee", "greet", nil)
@@ -261,7 +261,7 @@ func TestMatches_EndWithTheOptIn(t *testing.T) {
 
 func TestMatches_ShareNothingAfterAnOptOut(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
-		q := newSquare(tw, "kim lee cy", keepingLastKnown, matchesEndWithOptIn)
+		q := newSquare(tw, "kim lee cy", keepingLastKnown)
 		q.post(204, "kim", "greet", "lee", nil)
 		q.ask("kim", http.MethodDelete, "/v1/me/strangers", nil)
 		q.surely(map[string]geo.Point{"kim": point(t, 48.1, 11.6)})

@@ -113,7 +113,7 @@ func talkAndAccept(t *testing.T, kim, lee *kith.Client, changed *sync.Map) {
 	list := func(c *kith.Client) []kith.Greeting {
 		page, err := c.ListGreetings(ctx, "")
 		require.NoError(t, err)
-		require.Equal(t, "lasting", page.MatchShare)
+		require.Equal(t, "opt_in", page.MatchShare)
 		require.True(t, page.Replies)
 		return page.Greetings
 	}

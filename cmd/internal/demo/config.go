@@ -55,9 +55,6 @@ func Configure(cfg *config.Config, origin config.Origin, dir string, expose bool
 	if unset("strangers.tick") { // nobody waits five minutes to see what it does
 		cfg.Strangers.Tick = 15 * time.Second
 	}
-	if unset("strangers.match_share") {
-		cfg.Strangers.MatchShare = "opt_in"
-	}
 	if unset("log.level") {
 		cfg.Log.Level = "warn"
 	}

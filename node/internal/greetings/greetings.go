@@ -31,7 +31,7 @@ type Store interface {
 
 // Rules returns the rules that the store is to apply under a configuration.
 func Rules(cfg *config.Config) greeting.Rules {
-	return greeting.Rules{TimedMatches: cfg.Strangers.MatchShare == "opt_in"}
+	return greeting.Rules{TimedMatches: cfg.Strangers.MatchShare != "lasting"}
 }
 
 // Service implements ports.Conversations and ports.Pools.

@@ -194,7 +194,7 @@ final Map<String, Future<void> Function(Town)> nodeTests = {
     same(await kim.pools(), ['fair']);
     final page = await lee.listGreetings();
     final received = page.greetings.single;
-    same([received.sent, received.card, page.matchShare, page.replies], [false, '{text: Kim}', 'lasting', true]);
+    same([received.sent, received.card, page.matchShare, page.replies], [false, '{text: Kim}', 'opt_in', true]);
     await lee.replyToGreeting(received.id, 'Hi', key: 'one key');
     await lee.replyToGreeting(received.id, 'Hi', key: 'one key');
     await lee.acceptGreeting(received.id);

@@ -32,7 +32,7 @@ test("members of a pool page through each other's cards, greet, reply, block and
   assert.deepEqual(await greeted, { type: "request", user: "kim", stranger: true, name: "kim!", text: "Hello" });
   assert.deepEqual(kim.me.pools, ["fair"]);
   const { greetings: [received], match_share, replies } = await lee.listGreetings();
-  assert.deepEqual([received.sent, received.name, received.card, match_share, replies], [false, "kim!", { text: "kim" }, "lasting", true]);
+  assert.deepEqual([received.sent, received.name, received.card, match_share, replies], [false, "kim!", { text: "kim" }, "opt_in", true]);
   const [{ id }] = (await kim.listGreetings()).greetings;
   await assert.rejects(kim.replyToGreeting(id, "Well?"), { code: "conflict" });
   const changed = next(kim, "greetings");
