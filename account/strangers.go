@@ -34,7 +34,7 @@ func (s Strangers) OptIn(ctx context.Context, user presence.UserID, c presence.M
 	case !listings:
 		m, err = s.Store.SetMeeting(ctx, user, c.Until, c.Name)
 	default:
-		m, err = db.OptIn(ctx, user, store.OptIn{MeetingChange: c, Now: now, Tick: s.Rules.ThisTick(now), Check: func(m presence.Meeting) error {
+		m, err = db.OptIn(ctx, user, store.OptIn{MeetingChange: c, Now: now, Tick: s.Rules.ThisTick(now), Pools: pools, Check: func(m presence.Meeting) error {
 			if !pools.Admit(m.Pool) {
 				return presence.ErrPool
 			}

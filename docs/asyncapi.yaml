@@ -444,7 +444,7 @@ components:
           name: {type: string, maxLength: 64, description: The alias that strangers see. Absent = unchanged; initially there is none, examples: [Kim]}
           card: {type: object, description: 'Up to 512 bytes that strangers see with the name. {} removes it; absent = as before during an opt-in', examples: [{text: Hello}]}
           linger: {type: boolean, description: 'Stay listed at the last cell while offline. Absent = as before during an opt-in', examples: [false]}
-          pool: {type: string, maxLength: 64, description: "Only its members see each other; the token's kith_pools must list it. Absent = the last pool, for up to a day after that opt-in ended; if the token does not list that pool, forbidden until ten minutes after the end, and then public. An empty string leaves the pool, and drops the name and card unless they are given", examples: ['']}
+          pool: {type: string, maxLength: 64, description: "Only its members see each other; the token's kith_pools must list it. Absent = the last pool, for up to a day after that opt-in ended; if the token does not list that pool, forbidden until ten minutes after the end. Without a last pool, a new opt-in is forbidden for a member of pools, and public for others. An empty string leaves the pool, and drops the name and card unless they are given", examples: ['']}
     roomCreate:
       name: room
       summary: Create a room

@@ -40,6 +40,7 @@ type Strangers interface {
 type OptIn struct {
 	presence.MeetingChange
 	Now, Tick presence.Millis // Tick is the start of the current tick
+	Pools     presence.Pools  // that the caller's token lists
 	// Check may refuse the Meeting that would result; nil = none is refused.
 	Check func(presence.Meeting) error
 }

@@ -68,8 +68,20 @@ func (g *ground) enrol(fields msg, users ...string) {
 	for _, user := range users {
 		body := msg{"for_s": 86400, "name": user}
 		maps.Copy(body, fields)
-		g.inPools(user, "red", "blue").ok(http.MethodPut, "/v1/me/strangers", body)
+		g.optingIn(user, body, "red", "blue").ok(http.MethodPut, "/v1/me/strangers", body)
 	}
+}
+
+// optingIn returns the caller for an opt-in. Its token lists the pools while the last one that the
+// user has named is not the public.
+func (g *ground) optingIn(user string, optIn msg, pools ...string) *caller {
+	if pool, named := optIn["pool"].(string); named {
+		g.pooled.Store(user, pool != "")
+	}
+	if pooled, _ := g.pooled.Load(user); pooled != true {
+		return g.inPools(user)
+	}
+	return g.inPools(user, pools...)
 }
 
 // gather opts users in, and reports their position over HTTP, which keeps them online.

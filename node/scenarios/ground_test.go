@@ -21,7 +21,8 @@ import (
 // its secret is fixed, so two grounds in which the same is done answer the same, byte for byte.
 type ground struct {
 	*town
-	seq atomic.Int64
+	seq    atomic.Int64
+	pooled sync.Map // user → bool; see optingIn
 }
 
 func newGround(tw *town, changes ...func(*config.Config)) *ground {

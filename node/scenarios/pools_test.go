@@ -9,7 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/node/config"
+	"github.com/kith-nearby/kith/node/nodetest"
 )
 
 const optInPath = "/v1/me/strangers"
@@ -65,13 +67,14 @@ func TestPools_TheLastPoolIsKeptForADay(t *testing.T) {
 		}
 		p.later(2 * time.Second)
 		for how := range ends {
-			p.choose(how+"-forgotten", nil)
+			p.ticketed(how+"-forgotten").expect(http.StatusForbidden, "PUT "+optInPath, msg{})
+			p.ask(how+"-forgotten", http.MethodPut, optInPath, msg{}) // with a token that has no pools
 			require.Empty(t, p.page(how+"-forgotten", "").Pool, how)
 		}
 
 		optOut("http-kept")
 		p.ask("http-kept", http.MethodDelete, "/v1/me", nil)
-		p.choose("http-kept", nil)
+		p.ask("http-kept", http.MethodPut, optInPath, msg{})
 		require.Empty(t, p.page("http-kept", "").Pool, "after erasure")
 	})
 }
@@ -109,16 +112,49 @@ func TestPools_OnlyAnEmptyPoolLeavesAtOnce(t *testing.T) {
 			leave()
 			joins("", p.ticketed(user), msg{"pool": ""})
 			p.ask(user, http.MethodDelete, optInPath, nil)
-			joins("", p.ticketed(user), msg{})
+			joins("", p.as(user, anyNode), msg{})
 
 			leave()
 			joins("", p.as(user, anyNode), msg{"pool": ""})
 			leave()
 			p.later(10*time.Minute - time.Second)
-			require.Equal(t, "forbidden", optIn(p.inPools(user, "club"), msg{}), user)
+			require.Equal(t, "forbidden", optIn(p.as(user, anyNode), msg{}), user)
 			require.Equal(t, "off", p.page(user, "").Status)
 			p.later(time.Second)
-			joins("", p.inPools(user, "club"), msg{})
+			require.Equal(t, "forbidden", optIn(p.inPools(user, "club"), msg{}), user)
+			joins("", p.as(user, anyNode), msg{})
+		}
+	})
+}
+
+func TestPools_AMemberBecomesPublicOnlyByChoice(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		p := newPlaza(tw)
+		p.befriend("invited")
+		invite := func(pools ...string) httpapi.OwnInviteBody {
+			body := msg{"pools": append([]string{}, pools...)}
+			return decodeAs[httpapi.OwnInviteBody](t, p.holder(nodetest.Key, anyNode).expect(201, "POST /v1/users/invited/invites", body))
+		}
+		browser := p.redeem(invite(), 201)
+		sockets := map[string]*rawClient{"ticketed": p.ticketed("ticketed").connect("phone"), "invited": browser.connect("tablet")}
+		invite("fair", "club") // after the browser's socket has connected
+
+		for user, c := range map[string]*caller{"ticketed": p.ticketed("ticketed"), "invited": browser} {
+			refused := func() {
+				t.Helper()
+				problem := decodeAs[msg](t, c.expect(403, "PUT "+optInPath, msg{"name": "Kim"}))
+				require.Equal(t, "pool", problem["field"])
+				require.Contains(t, problem["detail"], `"club", "fair"`)
+				answer := sockets[user].request(msg{"type": "strangers", "on": true})
+				require.Subset(t, answer, msg{"code": "forbidden", "field": "pool", "message": problem["detail"]})
+				require.Equal(t, "off", p.page(user, "").Status)
+			}
+			refused()
+			c.ok(http.MethodPut, optInPath, msg{"pool": ""})
+			c.ok(http.MethodPut, optInPath, msg{"for_s": 60}) // a renewal keeps the choice
+			require.NotZero(t, p.page(user, "").Until)
+			c.ok(http.MethodDelete, optInPath, nil)
+			refused()
 		}
 	})
 }

@@ -39,7 +39,7 @@ func (p *plaza) choose(user string, fields msg) {
 	p.t.Helper()
 	body := msg{"for_s": 86400, "name": user}
 	maps.Copy(body, fields)
-	p.ticketed(user).expect(http.StatusOK, "PUT /v1/me/strangers", body)
+	p.optingIn(user, body, "fair", "club").expect(http.StatusOK, "PUT /v1/me/strangers", body)
 }
 
 // opens connects, and reports one fix.

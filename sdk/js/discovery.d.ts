@@ -10,7 +10,7 @@ export interface OptIn {
   card?: Record<string, unknown>;
   /** Keeps the user listed at their last cell while offline. */
   linger?: boolean;
-  /** Only its members see each other. The token's `kith_pools`, or the user's invite, must list it. Absent = the last pool, until a day after that opt-in; "" = the public. */
+  /** Only its members see each other. The token's `kith_pools`, or the user's invite, must list it. Absent = the last pool, until a day after that opt-in; without one, a member of pools is refused. "" = the public. */
   pool?: string;
 }
 

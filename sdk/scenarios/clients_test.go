@@ -242,7 +242,7 @@ func (m *call) make(ctx context.Context, c *kith.Client) (err error) {
 	case m.Type == "sos":
 		_, err = c.SetSOS(ctx, m.On)
 	case m.Type == "strangers" && (m.Linger || m.Pool != nil):
-		err = c.MeetStrangersAs(ctx, 0, kith.Listing{Linger: m.Linger, Pool: *cmp.Or(m.Pool, new("")), KeepPool: m.Pool == nil})
+		err = c.MeetStrangersAs(ctx, 0, kith.Listing{Linger: m.Linger, Pool: *cmp.Or(m.Pool, new("")), Public: m.Pool != nil})
 	case m.Type == "strangers" && m.On:
 		err = c.MeetStrangers(ctx, time.Duration(m.ForS*float64(time.Second)), m.Name)
 	case m.Type == "strangers":

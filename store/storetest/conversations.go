@@ -43,7 +43,7 @@ func testConversations(t *testing.T, s *fixture, db store.Database) {
 	for name, run := range map[string]func(*testing.T, talk){
 		"Replies": testReplies, "Unanswered": testUnansweredLookAlike, "SecondID": testSecondIDIsAnotherPerson, "Withdrawal": testGreetingWithdrawal,
 		"GreetingBack": testGreetingBack, "Earlier": testRequestsOfEarlierReleases, "Suspension": testSuspendedSenders, "Erasure": testErasedAuthors,
-		"Expiry": testConversationExpiry, "Reports": testReports, "TimedMatches": testTimedMatches, "MatchEnd": testMatchEnd,
+		"Expiry": testConversationExpiry, "Reports": testReports, "TimedMatches": testTimedMatches, "MatchEnd": testMatchEnd, "UnnamedPool": testUnnamedPool,
 		"ReplyEvents": testReplyEvents, "OptInIdentity": testOptInIdentity, "OptInShares": testOptInShares, "PoolRemoval": testPoolRemoval,
 		"RemovedMatch": testRemovedMatch, "ReportsMerge": testReportsMerge, "ReportsAtOnce": testReportsAtOnce, "ReportLimit": testReportLimit,
 	} {

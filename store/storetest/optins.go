@@ -94,6 +94,35 @@ func testPoolRemoval(t *testing.T, s talk) {
 	returns(t, presence.Millis(0))(m.Until, err)
 }
 
+func testUnnamedPool(t *testing.T, s talk) {
+	optIn := func(u store.User, ofToken presence.Pools, pool *string, at presence.Millis) (string, error) {
+		change := presence.MeetingChange{Until: at + 10, Pool: pool}
+		m, err := s.Store.(store.Listings).OptIn(t.Context(), u.ID, store.OptIn{MeetingChange: change, Now: at, Pools: ofToken})
+		return m.Pool, err
+	}
+	for _, c := range []struct {
+		ofInvite, ofToken presence.Pools
+		listed            string
+	}{{"fair", "", `"fair"`}, {"", "fair", `"fair"`}, {"fair", "fair\nclub", `"club", "fair"`}} {
+		u := s.user(t)
+		require.NoError(t, s.db.SetPools(atNow(t.Context()), u.ID, c.ofInvite))
+		refusedAt := func(at presence.Millis) {
+			_, err := optIn(u, c.ofToken, nil, at)
+			var refusal *greeting.UnnamedPoolError
+			require.ErrorAs(t, err, &refusal)
+			require.Equal(t, c.listed, refusal.Quoted())
+		}
+		refusedAt(now)
+		returns(t, "")(optIn(u, c.ofToken, new(""), now))
+		returns(t, "")(optIn(u, c.ofToken, nil, now+1)) // a renewal
+		refusedAt(now + 11)
+		returns(t, "fair")(optIn(u, c.ofToken, new("fair"), now+20))
+		returns(t, "fair")(optIn(u, c.ofToken, nil, now+40)) // the pool is remembered
+		refusedAt(now + 50 + oneDay)
+	}
+	returns(t, "")(optIn(s.user(t), "", nil, now))
+}
+
 func testRemovedMatch(t *testing.T, s talk) {
 	for _, op := range []store.Op{store.Remove, store.Separate} {
 		a, b, _, _ := s.begin()

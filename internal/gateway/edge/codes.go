@@ -72,6 +72,9 @@ func PortError(err error) *wire.Error {
 	if errors.Is(err, ports.ErrTooOften) {
 		return wire.NewError(wire.TooMany, "", "")
 	}
+	if e, ok := errors.AsType[*greeting.UnnamedPoolError](err); ok {
+		return wire.NewError(wire.Forbidden, "pool", "Send one of your pools ("+e.Quoted()+") as pool, or an empty pool to be listed in public.")
+	}
 	for _, row := range portErrors {
 		if errors.Is(err, row.err) {
 			e := wire.NewError(row.code, row.field, row.sentence)

@@ -42,7 +42,7 @@ type OptInBody struct {
 	Name   *string         `json:"name,omitempty" example:"Kim" doc:"What strangers call the caller; at most 64 characters"`
 	Card   json.RawMessage `json:"card,omitempty" doc:"A JSON object of up to 512 bytes that strangers see; {} removes it"`
 	Linger *bool           `json:"linger,omitempty" doc:"Stay listed at the last cell while offline"`
-	Pool   *string         `json:"pool,omitempty" doc:"Only its members see each other; the token's kith_pools must list it. Absent = the last pool, for up to a day after that opt-in ended. An empty string makes the caller public, and drops the name and card unless they are given"`
+	Pool   *string         `json:"pool,omitempty" doc:"Only its members see each other; the token's kith_pools must list it. Absent = the last pool, for up to a day after that opt-in ended; without one, a member of pools gets 403 for a new opt-in. An empty string makes the caller public, and drops the name and card unless they are given"`
 }
 
 // OptedInBody answers an opt-in.

@@ -39,7 +39,10 @@ type Listing struct {
 	Linger bool         `json:"linger"` // the user stays listed at their last cell while offline
 	Pool   string       `json:"pool"`   // only its members see each other; Pools must list it; "" = none
 
-	// KeepPool makes MeetStrangersAs omit an empty Pool, so that the user stays in their last pool as with MeetStrangers.
+	// Public makes MeetStrangersAs list a member of pools in public. It counts only if Pool is empty.
+	Public bool `json:"-"`
+
+	// Deprecated: KeepPool has no effect. An empty Pool keeps the user's last pool unless Public is set.
 	KeepPool bool `json:"-"`
 }
 
@@ -69,6 +72,7 @@ type StrangerBlock struct {
 // MeetStrangers lets strangers near this user see the user, and shows them to the user,
 // for a time (0 = an hour). It goes on over reconnects. Strangers call the user by the
 // name; "" = by none. The user stays in their last pool, until a day after that opt-in.
+// A member of pools who would become public is refused with the code forbidden.
 func (c *Client) MeetStrangers(ctx context.Context, length time.Duration, name string) error {
 	frame := map[string]any{"type": "strangers", "on": true, "name": name}
 	if length != 0 {
@@ -78,13 +82,13 @@ func (c *Client) MeetStrangers(ctx context.Context, length time.Duration, name s
 	return c.do(ctx, frame)
 }
 
-// MeetStrangersAs is like MeetStrangers, and replaces the user's whole listing: an empty Pool
-// makes a pool's member public, unless KeepPool is set. It uses HTTP, because on the socket a 0.5 node
+// MeetStrangersAs is like MeetStrangers, and replaces the user's alias, card and lingering.
+// The pool changes only with Pool or Public. It uses HTTP, because on the socket a 0.5 node
 // would ignore the pool. It follows the waiting choices, and needs a connection only for those.
 func (c *Client) MeetStrangersAs(ctx context.Context, length time.Duration, as Listing) error {
 	c.leftStrangers.Store(false)
 	pool := &as.Pool
-	if as.KeepPool && as.Pool == "" {
+	if as.Pool == "" && !as.Public {
 		pool = nil
 	}
 	err := c.callInOrder(ctx, http.MethodPut, "me/strangers", struct {

@@ -2,8 +2,10 @@ package sqlstore
 
 import (
 	"context"
+	"strings"
 
 	"github.com/kith-nearby/kith/internal/domain/credential"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -12,7 +14,7 @@ import (
 // After the end of an opt-in, the next one that names no pool enters the same pool.
 const (
 	poolKept     = dayMillis                    // if the user is still admitted
-	poolRequired = presence.Millis(10 * 60_000) // otherwise it is refused for this long, and then public
+	poolRequired = presence.Millis(10 * 60_000) // otherwise it is refused for this long, and then the pool is forgotten
 )
 
 // next returns the opt-in that results from o, or the error of o.Check.
@@ -31,6 +33,28 @@ func (m *meetingRow) next(o store.OptIn) (presence.Meeting, error) {
 	}
 	next := o.On(m.Meeting, o.Now)
 	return next, check(next)
+}
+
+// turnsPublicUnasked reports whether o, which results in next, begins a public opt-in without asking for one.
+func (m *meetingRow) turnsPublicUnasked(o *store.OptIn, next presence.Meeting) bool {
+	begins := m.Until <= o.Now && next.Until > o.Now
+	return begins && o.Pool == nil && next.Pool == ""
+}
+
+// requireNoPools returns a greeting.UnnamedPoolError if an invite or the caller's token admits the user to a pool.
+func requireNoPools(ctx context.Context, tx Tx, user presence.UserID, caller *credential.Credential, ofToken presence.Pools) error {
+	var pools presence.Pools
+	if err := tx.QueryRowContext(ctx, selectPools, int64(user)).Scan(&pools); err != nil {
+		return err
+	}
+	// A browser has only the pools of invites, and those of its socket may be outdated.
+	if byBrowser := caller != nil && caller.Key != nil; !byBrowser {
+		pools = presence.NewPools(strings.Split(string(pools+"\n"+ofToken), "\n"))
+	}
+	if pools != "" {
+		return &greeting.UnnamedPoolError{Pools: pools}
+	}
+	return nil
 }
 
 const selectPools = "SELECT coalesce((SELECT pools FROM member_pool WHERE user = ?), '')"

@@ -205,6 +205,11 @@ func (db *DB) OptIn(ctx context.Context, id presence.UserID, o store.OptIn) (m p
 		if err := requireAdmission(ctx, tx, caller, m.Pool); err != nil {
 			return err
 		}
+		if before.turnsPublicUnasked(&o, m) {
+			if err := requireNoPools(ctx, tx, id, caller, o.Pools); err != nil {
+				return err
+			}
+		}
 		if err := c.decide(ctx, tx); err != nil {
 			return err
 		}
