@@ -132,6 +132,21 @@ func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.R
 	return roomError(err)
 }
 
+// inviteeStore is a store that knows who has invited whom.
+type inviteeStore interface {
+	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
+}
+
+// Invitees implements ports.RoomKeeper.
+func (r *Rooms) Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]presence.Stay, error) {
+	db, ok := r.Store.(inviteeStore)
+	if !ok {
+		return nil, nil
+	}
+	all, err := db.Invitees(ctx, id, by, who, r.millis())
+	return all, roomError(err)
+}
+
 // InviteTo implements ports.RoomKeeper.
 func (r *Rooms) InviteTo(ctx context.Context, by presence.UserID, id presence.RoomID, i ports.RoomInvite) (ports.RoomDone, error) {
 	now := r.millis()

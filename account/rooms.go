@@ -271,9 +271,18 @@ func (r *Rooms) pin(ctx context.Context, by *caller, c *ports.RoomCall) (done po
 }
 
 func (r *Rooms) kick(ctx context.Context, by *caller, c *ports.RoomCall) (done ports.RoomDone, err error) {
+	var invitees []presence.Stay
+	if r.Committed == nil { // otherwise the change log names them
+		if invitees, err = r.Invitees(ctx, by.user, c.Room, c.Peer); err != nil {
+			return done, err
+		}
+	}
 	stay, err := r.Store.Kick(ctx, c.Room, by.user, c.Peer, r.millis())
 	if err != nil {
 		return done, err
+	}
+	for _, s := range invitees {
+		_ = r.publish(ctx, &store.Change{Departure: &store.Departure{Room: s.Room, User: s.User, Visit: s.Visit, Kicked: true}}) // fails only with a change log
 	}
 	if stay.Visit != 0 {
 		defer r.turns.lock(stay.User, stay.User)() // a Join that came before is told before

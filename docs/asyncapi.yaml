@@ -622,7 +622,7 @@ components:
     roomKick:
       name: room
       summary: Remove a person from a room
-      description: The owner only. The person may also be offline or have left. All invites are revoked, and the person returns only by one that is made later. Their messages are removed; if there were any, the peers get a new state.
+      description: The owner only. The person may also be offline or have left. All invites are revoked, and the person returns only by one that is made later. Their messages are removed; if there were any, the peers get a new state. Those who are in the room only through the person's invites are removed too, but are not banned and keep their messages.
       examples:
         - payload: {"type": "room", "id": "q1", "op": "kick", "room": "ride", "user": "bob"}
       payload:

@@ -104,6 +104,7 @@ type Stays interface {
 	Leave(ctx context.Context, id presence.RoomID, user presence.UserID, now presence.Millis) (presence.Room, error)
 	// Kick takes somebody out, deletes their messages, and ends all invites to the room. They may
 	// come back only with a new one. It returns the Stay that was, with Visit 0 if they had left.
+	// It also takes out those who are in the room only through that person's invites.
 	// ErrNotFound, ErrForbidden, ErrSelf of the owner.
 	Kick(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (presence.Stay, error)
 	// HideIn says whether a user's position is hidden in a room. ErrNotFound.

@@ -97,6 +97,10 @@ func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
 	require.NoError(t, json.Unmarshal(n.as("kim", http.MethodPost, "/v1/rooms/hike/invites", map[string]any{}), &sent))
 	n.exchange("alias", `{"type":"room","op":"join","room":"hike","invite":"`+sent.Invite+`"}`, `"event":"state"`, 0, func(string) {})
 	n.report("alias", fix{Lat: homeLat, Lng: homeLng, Seq: 1}) // keeps him in the room
+	var his struct{ Invite string }
+	require.NoError(t, json.Unmarshal(n.as("max", http.MethodPost, "/v1/rooms/hike/invites", map[string]any{}), &his))
+	n.exchange("pal", `{"type":"room","op":"join","room":"hike","invite":"`+his.Invite+`"}`, `"event":"state"`, 0, func(string) {})
+	n.report("pal", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
 	n.report("kim", fix{Lat: homeLat, Lng: homeLng, Seq: 1})
 	tb := b.signIn(n.url, "kim", phone)
 	tb.has("#rooms-on", "The hike")
@@ -105,6 +109,8 @@ func TestRemaining_AnOwnerCanShutTheBlockedOut(t *testing.T) {
 
 	tb.tabTo("#remaining .shut")
 	tb.press(kb.Enter, 1)
+	tb.has("#kick-invitees", "will be removed too: pal.")
+	tb.click("#kick-invitees + .buttons .danger")
 	tb.has("#said", "All invite links to the room have ended")
 	tb.has("#remaining", "Still in the room: alias.")
 	tb.has("#remaining .hide", "Hide me")

@@ -117,7 +117,7 @@ var endingRows = []endingRow{
 		c.choose(msg{"type": "room", "op": "leave", "room": c.room()})
 		c.kimHasLeft = true
 	}},
-	{name: "Has him kicked from the room", bond: matchForGood, cells: "1 1 1 1 1 1 1 1 1 1 - 1 1", end: func(c *cast) {
+	{name: "Has him kicked from the room", bond: matchForGood, cells: "1 1 1 1 1 1 1 1 1 1 - - 1", end: func(c *cast) {
 		owner := c.sam.connect("laptop")
 		defer owner.hangUp()
 		for _, member := range []*onlooker{c.max, c.fay} {

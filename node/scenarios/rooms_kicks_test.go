@@ -124,6 +124,43 @@ func TestKick_ReachesThePeersAndANewInviteStartsAfresh(t *testing.T) {
 	})
 }
 
+func TestKick_AlsoRemovesThoseWhomHeHasInvited(t *testing.T) {
+	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+		p := newOuting(tw)
+		tab := p.anonymous().guest(inviteBy(p.max), "Second tab")
+		ben, cy, dan := p.member("ben", inviteBy(p.max)), p.member("cy", inviteBy(p.max)), p.member("dan", inviteBy(p.max))
+		eve := p.member("eve", inviteBy(ben))
+		cy.do("join", msg{"room": "r", "invite": inviteBy(p.kim)})
+		ben.do("send", msg{"room": "r", "text": "by ben"})
+		p.max.do("send", msg{"room": "r", "text": "by max"})
+		dan.fix(1, 52.4, 13.4)
+		dan.hangUp()
+		p.wait(time.Minute)
+		require.Len(t, p.olga.look("r")["absent"], 1)
+
+		const invitees = "GET /v1/rooms/r/peers/max/invitees"
+		p.as("kim", anyNode).expect(http.StatusForbidden, invitees, nil)
+		p.as("dan", anyNode).expect(http.StatusForbidden, invitees, nil)
+		require.JSONEq(t, fmt.Sprintf(`{"invitees":[{"user":%q,"name":"Second tab"},{"user":"ben"},{"user":"dan"},{"user":"eve"}]}`, tab.hello["user"]),
+			p.as("olga", anyNode).expect(http.StatusOK, invitees, nil))
+
+		p.olga.do("kick", msg{"room": "r", "user": "max"})
+		for _, removed := range []*rawClient{p.max, tab, ben, eve} {
+			require.Equal(t, "kicked", removed.event("closed")["reason"])
+		}
+		cy.seesPeer("kim", p.move())
+		p.olga.seen = nil
+		state := p.olga.look("r")
+		require.Len(t, state["peers"], 3)
+		require.Empty(t, state["absent"])
+		require.Equal(t, []string{"by ben"}, texts(state))
+
+		p.as("olga", anyNode).ok(http.MethodPut, "/v1/rooms/r", msg{"open": true})
+		ben.do("join", msg{"room": "r"})
+		p.max.refused("forbidden", "join", msg{"room": "r"})
+	})
+}
+
 func TestRooms_FollowTheConfiguredRate(t *testing.T) {
 	onOneNode(t, func(t *testing.T, n *town) {
 		n.start(func(c *config.Config) { c.Gateway.FixesPerS = 200 })

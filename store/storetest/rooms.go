@@ -11,7 +11,7 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-var roomTests = []test{{"rooms", testRooms}, {"invites", testInvites}, {"revoke", testRevokeInvites}, {"visits", testVisits}, {"curbs", testCurbs}, {"limits", testRoomLimits}, {"attendance", testAttendance}, {"kept messages", testKeptMessages}, {"kept positions", testKeptPositions}}
+var roomTests = []test{{"rooms", testRooms}, {"invites", testInvites}, {"revoke", testRevokeInvites}, {"invitees", testKickedInvitees}, {"visits", testVisits}, {"curbs", testCurbs}, {"limits", testRoomLimits}, {"attendance", testAttendance}, {"kept messages", testKeptMessages}, {"kept positions", testKeptPositions}}
 
 func secret(s string) *store.Secret {
 	sum := store.Secret(sha256.Sum256([]byte(s)))

@@ -3,6 +3,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { refocusAfter } from "./controls.js";
 import { html } from "./html.js";
+import { Kick } from "./kick.js";
 import { Unconfirmed } from "./unconfirmed.js";
 
 /** @import { FollowLink, Room } from "../../sdk/js/kith.js" */
@@ -38,7 +39,7 @@ function aboutRooms({ user, hidesInRooms }, rooms) {
 export function RemainingDialog({ live, parting, links, onEndLink }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const title = useRef(/** @type {HTMLElement | null} */ (null));
-  // A room stays listed after the person is removed, because anybody whom they have let in remains.
+  // A room stays listed after the person is removed, because they may also be there through another's invite.
   const [listed] = useState(() => new Set(roomsWith(live, parting).map(({ room }) => room)));
   const rooms = [...live.client.rooms.values()].filter(({ room }) => listed.has(room));
   const withPerson = roomsWith(live, parting).length;
@@ -77,13 +78,18 @@ export function RemainingDialog({ live, parting, links, onEndLink }) {
     const names = others.slice(0, mostNamed).map(({ user, name }) => live.peerLook({ user, name }).name).join(", ");
     return `Still in the room: ${names}${others.length > mostNamed ? " and others" : ""}. Under Rooms, remove anybody whom you do not know.`;
   };
+  /** @param {string} room @param {unknown} where completes the label for screen readers */
+  const shutButton = (room, where) => {
+    const shut = press(() => shutOut(room));
+    if (!parting.user) return html`<button class="plain shut" onClick=${shut}>End invites${where}</button>`;
+    return html`<${Kick} class="shut" live=${live} room=${room} user=${parting.user} name=${parting.name} onConfirm=${shut}>Remove them and end invites${where}<//>`;
+  };
   /** @param {Room} room */
   const roomRow = ({ room, name, hidden, role }) => html`<li key=${room} data-room=${room}>
     <span class="who"><bdi class="name">${name || room}</bdi>${hidden && html`<span class="sub">Your location is off here</span>`}
       ${shut.includes(room) && html`<span class="sub">Its invite links have ended. ${stillThere(room)}</span>`}
       <${Unconfirmed} live=${live} about=${(/** @type {{room?: string}} */ message) => message.room === room} /></span>
-    ${role === "owner" && !shut.includes(room) && html`<button class="plain shut" onClick=${press(() => shutOut(room))}>
-      ${parting.user ? "Remove them and end invites" : "End invites"}<span class="hidden"> in ${name || room}</span></button>`}
+    ${role === "owner" && !shut.includes(room) && shutButton(room, html`<span class="hidden"> in ${name || room}</span>`)}
     ${!hidden && html`<button class="plain hide" onClick=${press(() => live.awake().room("position", { room, on: false }))}>Hide me<span class="hidden"> in ${name || room}</span></button>`}
     <button class="plain leave" onClick=${press(() => live.awake().room("leave", { room }))}>Leave<span class="hidden"> ${name || room}</span></button></li>`;
   /** @param {FollowLink} link */

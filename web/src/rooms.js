@@ -9,6 +9,7 @@ import { Avatar, useRevealed } from "./friends.js";
 import { ago, bearing, distance, metres } from "./geo.js";
 import { roomTitle } from "./guest.js";
 import { html } from "./html.js";
+import { Kick } from "./kick.js";
 import { isOffline } from "./places.js";
 import { isVague } from "./precision.js";
 import { Extend, hourMs, lifetimes } from "./roomextend.js";
@@ -98,7 +99,7 @@ function Room({ live, pin, room, ask, selected, onSelect }) {
   const control = (peer) => {
     if (peer === me) return html`<${HideMe} live=${live} room=${room} hidden=${hidden} />`;
     const { name } = live.peerLook(peer);
-    return owner && html`<${Confirm} label="Remove" subject=${name} question=${`${name} will be removed, and all links to the room will stop working.`} onConfirm=${() => kick(peer.user)} />`;
+    return owner && html`<${Kick} live=${live} room=${room.room} user=${peer.user} name=${name} onConfirm=${() => kick(peer.user)}>Remove<span class="hidden"> ${name}</span><//>`;
   };
   const row = (peer) => html`<${Peer} key=${peer.user} live=${live} pin=${pin} peer=${peer} hidden=${peer === me && hidden} open=${peer.user === selected} onSelect=${onSelect}>${peer.role && control(peer)}<//>`;
   const flag = (place, i) => html`<${Peer} key=${place.user} live=${live} pin=${pin} peer=${place} open=${place.user === selected} onSelect=${onSelect}>

@@ -83,6 +83,7 @@ func TestHT8_OpenAPIIsComplete(t *testing.T) {
 		"DELETE /v1/me", "DELETE /v1/rooms/{room}", "DELETE /v1/users/{a}/friends/{b}", "DELETE /v1/users/{user}",
 		"GET /healthz", "GET /readyz", "GET /v1/histories", "GET /v1/history", "GET /v1/me", "GET /v1/nearby", "GET /v1/rooms", "GET /v1/rooms/{room}", "GET /v1/strangers", "PUT /v1/me/strangers", "DELETE /v1/me/strangers", "GET /v1/users/{a}/friends", "GET /v1/users/{user}", "GET /v1/users/{user}/history",
 		"POST /owntracks", "POST /v1/fixes", "POST /v1/presence", "POST /v1/rooms/{room}/invites", "POST /v1/webhooks/resync", "PUT /v1/me", "PUT /v1/rooms/{room}", "PUT /v1/users/{a}/friends/{b}", "PUT /v1/users/{user}",
+		"GET /v1/rooms/{room}/peers/{user}/invitees",
 		"POST /v1/actors/list", "POST /v1/actors/show", "POST /v1/actors/remove",
 		"POST /v1/me/links", "GET /v1/me/links", "DELETE /v1/me/links/{id}",
 		"PUT /v1/users/{a}/friends", "DELETE /v1/history", "DELETE /v1/users/{user}/history",

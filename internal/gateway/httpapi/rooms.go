@@ -91,6 +91,9 @@ func (p *publicAPI) registerRooms() {
 	op = withBody(call("invite-to-room", http.MethodPost, "/v1/rooms/{room}/invites", "Create an invite to a room"), roomBytes)
 	op.DefaultStatus = http.StatusCreated
 	huma.Register(p.api, op, p.inviteToRoom)
+	op = call("list-room-invitees", http.MethodGet, "/v1/rooms/{room}/peers/{user}/invitees", "List the people whom a kick would also remove")
+	op.Description = "They are in the room only through this user's invites, directly or through each other's. With a user token, only the room's owner may ask."
+	huma.Register(p.api, op, p.listInvitees)
 	huma.Register(p.api, call("list-rooms", http.MethodGet, "/v1/rooms", "List my rooms, or all rooms with an API key"), p.listRooms)
 }
 

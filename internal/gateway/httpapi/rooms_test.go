@@ -29,3 +29,7 @@ func (f fakeRooms) CloseRoom(context.Context, presence.UserID, presence.RoomID) 
 func (f fakeRooms) InviteTo(context.Context, presence.UserID, presence.RoomID, ports.RoomInvite) (ports.RoomDone, error) {
 	return ports.RoomDone{Invite: "i"}, f.failure
 }
+
+func (f fakeRooms) Invitees(context.Context, presence.UserID, presence.RoomID, presence.PublicID) ([]presence.Stay, error) {
+	return []presence.Stay{{Public: "bob"}}, f.failure
+}

@@ -43,6 +43,7 @@ var routes = []struct {
 	{"either", "GET", "/v1/rooms/r", "", 200},
 	{"either", "DELETE", "/v1/rooms/r", "", 204},
 	{"either", "POST", "/v1/rooms/r/invites", "", 201},
+	{"either", "GET", "/v1/rooms/r/peers/ann/invitees", "", 200},
 	{"either", "GET", "/v1/rooms", "", 200},
 	{"tracker", "POST", "/owntracks", `{"_type":"location","lat":1,"lon":2,"tst":1799999990}`, 200},
 }

@@ -45,11 +45,12 @@ var operationScopes = map[string]edge.Scopes{
 	"presence":        edge.ScopePresence,
 	"resync-webhooks": edge.ScopePresence,
 
-	"list-rooms":     edge.ScopeRooms,
-	"put-room":       edge.ScopeRooms,
-	"get-room":       edge.ScopeRooms,
-	"close-room":     edge.ScopeRooms,
-	"invite-to-room": edge.ScopeRooms,
+	"list-rooms":         edge.ScopeRooms,
+	"put-room":           edge.ScopeRooms,
+	"get-room":           edge.ScopeRooms,
+	"close-room":         edge.ScopeRooms,
+	"invite-to-room":     edge.ScopeRooms,
+	"list-room-invitees": edge.ScopeRooms,
 
 	"user-history":        edge.ScopeHistoryRead,
 	"all-histories":       edge.ScopeHistoryRead,

@@ -18,8 +18,9 @@ import (
 const maxInviters = 16
 
 type inviter struct {
-	id     presence.UserID
-	former []byte
+	id       presence.UserID
+	former   []byte
+	bypassed bool // see noteFurtherInvite
 }
 
 // chainFrom returns the inviters of a person who uses an invite of creator, the nearest first.
@@ -31,15 +32,20 @@ func (r *roomTx) chainFrom(creator presence.UserID) ([]inviter, error) {
 	if err != nil {
 		return nil, err
 	}
-	earlier, err := ScanRows(r.ctx, r.tx, func(i *inviter) []any { return []any{&i.id, &i.former} },
-		"SELECT inviter, former FROM stay_inviter WHERE room + 0 = ? AND peer = ? ORDER BY depth", r.key(), int64(creator))
+	earlier, err := r.invitersOf(creator)
 	if err != nil {
 		return nil, err
 	}
 	if len(earlier) >= maxInviters {
 		return nil, store.ErrForbidden
 	}
-	return append([]inviter{{creator, former(u.Public)}}, earlier...), nil
+	return append([]inviter{{id: creator, former: former(u.Public)}}, earlier...), nil
+}
+
+// invitersOf returns a peer's chain, the nearest first.
+func (r *roomTx) invitersOf(peer presence.UserID) ([]inviter, error) {
+	return ScanRows(r.ctx, r.tx, func(i *inviter) []any { return []any{&i.id, &i.former, &i.bypassed} },
+		"SELECT inviter, former, bypassed <> 0 FROM stay_inviter WHERE room + 0 = ? AND peer = ? ORDER BY depth", r.key(), int64(peer))
 }
 
 // setInviters replaces the inviters of an earlier stay. A user who returns with their own invite
@@ -54,8 +60,8 @@ func (r *roomTx) setInviters(user store.User, chain []inviter) error {
 
 func (r *roomTx) addInviters(peer presence.UserID, chain []inviter) error {
 	for n, i := range chain {
-		if err := r.exec("INSERT INTO stay_inviter (room, peer, depth, inviter, former) VALUES (?, ?, ?, ?, ?)",
-			r.key(), int64(peer), n+1, int64(i.id), i.former); err != nil {
+		if err := r.exec("INSERT INTO stay_inviter (room, peer, depth, inviter, former, bypassed) VALUES (?, ?, ?, ?, ?, ?)",
+			r.key(), int64(peer), n+1, int64(i.id), i.former, bit(i.bypassed)); err != nil {
 			return err
 		}
 	}

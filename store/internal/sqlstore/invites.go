@@ -17,6 +17,9 @@ const maxAway = 1000
 // invitedTo picks the room of an invite.
 const invitedTo = "id = (SELECT room FROM invite WHERE secret = ?1)"
 
+// usableInvite picks an invite by its room and secret, if it is valid at a time.
+const usableInvite = "room = ? AND secret = ? AND until > ? AND (uses IS NULL OR uses > 0)"
+
 // visitedBy picks the room of a guest's token.
 const visitedBy = "id = (SELECT room FROM guest WHERE token = ?1)"
 
@@ -73,8 +76,8 @@ func (db *DB) RevokeInvites(ctx context.Context, id presence.RoomID, by presence
 // use takes one use of an invite to the room, or gives ErrInvite.
 func (r *roomTx) use(secret store.Secret, now presence.Millis) (as presence.Role, inviters []inviter, err error) {
 	var creator presence.UserID
-	err = r.tx.QueryRowContext(r.ctx, `UPDATE invite SET uses = uses - 1 WHERE room = ? AND secret = ? AND until > ? AND (uses IS NULL OR uses > 0)
-		RETURNING role, coalesce(creator, 0)`, r.key(), secret[:], int64(now)).Scan(&as, &creator)
+	err = r.tx.QueryRowContext(r.ctx, "UPDATE invite SET uses = uses - 1 WHERE "+usableInvite+" RETURNING role, coalesce(creator, 0)",
+		r.key(), secret[:], int64(now)).Scan(&as, &creator)
 	if err == nil {
 		inviters, err = r.chainFrom(creator)
 	}

@@ -21,7 +21,7 @@ func (db *DB) Kick(ctx context.Context, id presence.RoomID, by presence.UserID, 
 	return was, err
 }
 
-// kick bans somebody who belongs to the room or has left it.
+// kick bans somebody who belongs to the room or has left it, and removes their invitees.
 func (r *roomTx) kick(who presence.PublicID, now presence.Millis) (presence.Stay, error) {
 	var was presence.Stay
 	err := r.tx.QueryRowContext(r.ctx, selectStay+"s.room = ?1 AND (u.public = ?2 OR g.public = ?2)", r.key(), string(who)).Scan(stayFields(&was)...)
@@ -38,17 +38,46 @@ func (r *roomTx) kick(who presence.PublicID, now presence.Millis) (presence.Stay
 	if err := r.exec("DELETE FROM invite WHERE room = ?", r.key()); err != nil {
 		return was, err
 	}
+	if err := r.removeInvitees(who, now); err != nil {
+		return was, err
+	}
 	removed, err := r.removeMessages(who)
 	if err == nil && (was.User != 0 || removed) { // any other guest's id may be made up
 		err = r.exec("INSERT INTO kicked (room, former) VALUES (?, ?) ON CONFLICT DO NOTHING", r.key(), former(who))
 	}
 	if err == nil && was.Visit != 0 {
-		r.liftPosition(&was, now)
-		logChange(r.tx, store.Change{Departure: &store.Departure{Room: was.Room, User: was.User, Visit: was.Visit, Kicked: true}})
-		err = r.takeOut(was.User, now)
+		err = r.expel(&was, now)
 	}
 	logChange(r.tx, store.Change{Banned: &store.Ban{Room: was.Room, User: who}})
 	return was, err
+}
+
+// removeInvitees neither bans them nor deletes their messages, because they may have done nothing wrong.
+func (r *roomTx) removeInvitees(who presence.PublicID, now presence.Millis) error {
+	all, err := r.invitees(who)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	users := make([]presence.UserID, len(all))
+	for i := range all {
+		users[i] = all[i].User
+	}
+	if err := need(r.tx, ofUsers(users...)); err != nil { // at once, or the change would be repeated for each
+		return err
+	}
+	for i := range all {
+		if err := r.expel(&all[i], now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// expel ends a stay against the peer's will.
+func (r *roomTx) expel(was *presence.Stay, now presence.Millis) error {
+	r.liftPosition(was, now)
+	logChange(r.tx, store.Change{Departure: &store.Departure{Room: was.Room, User: was.User, Visit: was.Visit, Kicked: true}})
+	return r.takeOut(was.User, now)
 }
 
 // formerStay returns a Stay without a visit for somebody who has left the room, or ErrNotFound.

@@ -87,6 +87,11 @@ func (db *DB) Join(ctx context.Context, id presence.RoomID, user presence.UserID
 		if err != nil {
 			return err
 		}
+		if wasInside := was.Visit != 0; wasInside && invite != nil {
+			if err := r.noteFurtherInvite(user, *invite, now); err != nil {
+				return err
+			}
+		}
 		if s, err = r.come(user); err != nil {
 			return err
 		}

@@ -146,7 +146,7 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 	INSERT INTO room (id, public, name, owner, open, capacity, created, until, rev) VALUES (1, 'a', '', :v, 0, 9, 1, 9999999999999, 1), (2, 'b', '', 1, 0, 9, 1, 9999999999999, 1);
 	INSERT INTO stay VALUES (1, :v, 1, 0, 1, 1, 1), (1, 1, 1, 0, 1, 1, 1), (2, :v, 1, 0, 1, 1, 1), (2, 1, 1, 0, 1, 1, 1);
 	INSERT INTO invite (room, secret, role, until, creator, attributed) VALUES (2, 'a', 0, 1, :v, 1); INSERT INTO guest (room, public, name, token) VALUES (2, 'a', '', 'a');
-	INSERT INTO stay_inviter VALUES (2, 1, 1, :v, 'a'), (2, :v, 1, 1, 'b');
+	INSERT INTO stay_inviter VALUES (2, 1, 1, :v, 'a', 0), (2, :v, 1, 1, 'b', 0);
 	INSERT INTO kicked VALUES (2, 'a'); INSERT INTO spot VALUES (2, 'a', 0, 0, '');
 	INSERT INTO room_message VALUES (2, 1, :v, 'victim', '', 1, NULL, NULL, NULL);
 	INSERT INTO room_message VALUES (2, 2, NULL, '#a', 'victim', 1, NULL, NULL, NULL); INSERT INTO room_mention VALUES (2, 2, :v), (2, 2, 1);
