@@ -12,6 +12,7 @@ import (
 
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -101,6 +102,9 @@ func (a *Accounts) Friend(ctx context.Context, user presence.UserID, op ports.Fr
 	}
 	if err := a.permits(do); err != nil {
 		return err
+	}
+	if greeting.IsID(string(other)) {
+		return a.answerGreeting(ctx, user, do, string(other))
 	}
 	them, err := a.lookUp(ctx, other)
 	if err != nil {

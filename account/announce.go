@@ -1,6 +1,7 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -127,18 +128,24 @@ func meChanged(me *presence.Me) actors.Message {
 }
 
 // relation tells a user's devices that another user moved from the list was to that of a row,
-// such as from requests to friends.
-func (all *announcement) relation(user presence.UserID, was presence.Relation, is presence.Row) {
+// such as from requests to friends. A greetingID replaces that user's id in the list of requests.
+func (all *announcement) relation(user presence.UserID, was presence.Relation, is presence.Row, greetingID presence.PublicID) {
+	idIn := func(list presence.Relation) presence.PublicID {
+		if list == presence.Asking && greetingID != "" {
+			return greetingID
+		}
+		return is.User
+	}
 	me := &presence.Me{}
 	if was != presence.Unrelated {
-		me.Rows = append(me.Rows, presence.Row{User: is.User, List: was, Removed: true})
+		me.Rows = append(me.Rows, presence.Row{User: idIn(was), List: was, Removed: true})
 	}
 	switch is.List {
 	case presence.Unrelated:
 	case presence.Friends:
 		me.Rows = append(me.Rows, presence.Row{User: is.User, List: is.List, Share: is.Share})
 	default:
-		me.Rows = append(me.Rows, presence.Row{User: is.User, List: is.List, Greeting: is.Greeting, Via: is.Via})
+		me.Rows = append(me.Rows, presence.Row{User: idIn(is.List), List: is.List, Greeting: is.Greeting, Via: is.Via})
 	}
 	if len(me.Rows) > 0 {
 		all.user(user, meChanged(me))
@@ -147,12 +154,10 @@ func (all *announcement) relation(user presence.UserID, was presence.Relation, i
 
 func (all *announcement) pair(c *store.PairChange) {
 	out, x, y := &c.Outcome, c.A, c.B
-	greeting := c.Greeting
-	if greeting == nil && c.Op == store.Greet { // through release 0.5
-		greeting = new(presence.Greeting)
+	all.relation(x.ID, out.Was, presence.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Greeting: c.Greeter}, c.GreetingIDs.OfB)
+	if !lacksGreetingID(c) {
+		all.relation(y.ID, out.BackWas, presence.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
 	}
-	all.relation(x.ID, out.Was, presence.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Greeting: c.Greeter})
-	all.relation(y.ID, out.BackWas, presence.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Greeting: greeting, Via: c.Via})
 	block := c.Op == store.Block || c.Op == store.Shun
 	if block || c.Op == store.Unblock {
 		all.user(y.ID, &actors.Estranged{})
@@ -170,6 +175,12 @@ func (all *announcement) pair(c *store.PairChange) {
 	all.user(x.ID, &actors.FriendChanged{Friendship: out.A, Friends: out.Became, Reason: presence.Unfriended})
 }
 
+// lacksGreetingID reports whether c is a new greeting through release 0.11, which names only its
+// sender's account. The recipient hears of it as a change of their greetings instead.
+func lacksGreetingID(c *store.PairChange) bool {
+	return c.Op == store.Greet && c.Outcome.BackIs == presence.Asking && c.GreetingIDs.OfA == ""
+}
+
 // notice tells B of an operation by A. Blocks and the operator's changes give no notice, and
 // repeated requests give one a minute until there is an answer.
 func (all *announcement) notice(c *store.PairChange, requests *lately, now time.Time) {
@@ -178,7 +189,10 @@ func (all *announcement) notice(c *store.PairChange, requests *lately, now time.
 	}
 	n := presence.Notice{User: c.A.Public}
 	switch out := &c.Outcome; {
+	case lacksGreetingID(c):
+		return
 	case out.Requested && requests.first(c.A.ID, c.B.ID, now):
+		n.User = cmp.Or(c.GreetingIDs.OfA, c.A.Public)
 		n.Kind, n.Stranger, n.Greeting, n.Via = presence.Requested, c.Op == store.Greet, c.Greeting, c.Via
 	case out.Became && c.Op != store.Befriend:
 		n.Kind = presence.Accepted
@@ -220,7 +234,7 @@ func (all *announcement) erasure(c *store.Erasure) {
 	}
 	for _, friend := range e.Friends {
 		all.user(friend, ended)
-		all.relation(friend, presence.Friends, presence.Row{User: u.Public})
+		all.relation(friend, presence.Friends, presence.Row{User: u.Public}, "")
 	}
 	*all = append(*all, actors.Delivery{To: actors.AllRooms, Message: &actors.Forget{User: u.Public}})
 	for i := range e.Rooms {
@@ -231,7 +245,7 @@ func (all *announcement) erasure(c *store.Erasure) {
 		}
 	}
 	for _, other := range e.Others {
-		all.relation(other.User, other.List, presence.Row{User: u.Public})
+		all.relation(other.User, other.List, presence.Row{User: u.Public}, other.GreetingID)
 	}
 }
 

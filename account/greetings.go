@@ -21,6 +21,7 @@ type conversations interface {
 	SendGreeting(ctx context.Context, e store.Encounter, o greeting.Opening, d store.Delivery) (store.Change, error)
 	AcceptGreeting(ctx context.Context, e store.Encounter, text string) (store.Change, error)
 	FindGreeting(ctx context.Context, user presence.UserID, id string, now presence.Millis) (presence.UserID, greeting.Greeting, error)
+	FindRequest(ctx context.Context, user presence.UserID, id string) (presence.UserID, error)
 	FindAcquaintance(ctx context.Context, user presence.UserID, other presence.PublicID, now presence.Millis) (presence.UserID, greeting.Greeting, error)
 }
 
@@ -113,6 +114,11 @@ func (t *target) findGreeter(ctx context.Context, db store.Greetings, c ports.St
 	both, ok := db.(conversations)
 	if ok && greeting.IsID(t.ID) {
 		other, listed, err := both.FindGreeting(ctx, t.User, t.ID, t.Now)
+		if errors.Is(err, greeting.ErrUnknown) { // a request outlasts its greeting
+			if sender, failed := both.FindRequest(ctx, t.User, t.ID); !errors.Is(failed, store.ErrNotFound) {
+				other, err = sender, failed
+			}
+		}
 		t.Other, t.listed, t.greeting = other, &listed, &presence.Greeting{Name: listed.Name}
 		return GatewayError(err)
 	}

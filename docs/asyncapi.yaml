@@ -292,6 +292,7 @@ components:
       description: |
         Answered by `ok`. `remove` and `unblock` succeed even if `user` does not exist. The rate limit is one per 6 s,
         with a burst of 100. With `auth.client_friends: false`, `request` and `accept` get `forbidden`.
+        `user` may be the id of a received greeting: `request` then only accepts, and `block` blocks its sender as a stranger.
       examples:
         - summary: Ask for a friendship
           payload: {"type": "friend", "id": "q1", "op": "request", "user": "bob"}
@@ -328,7 +329,7 @@ components:
           awaited: {$ref: '#/components/schemas/choiceAwaited'}
           op: {enum: [request, block], description: A block also applies to the stranger's later ids, examples: [request]}
           stranger:
-            description: 'An id that the user was shown within 48 hours, or the sender of a received greeting'
+            description: 'An id that the user was shown within 48 hours, or the id of a greeting'
             anyOf: [{$ref: '#/components/schemas/stranger'}, {$ref: '#/components/schemas/user'}]
             examples: [s~k3VvQ0m1x2Yb7RtA]
           text: {type: string, maxLength: 280, description: The text of a greeting, examples: [Hello]}
@@ -847,7 +848,7 @@ components:
         properties:
           type: {const: request}
           user: {$ref: '#/components/schemas/user'}
-          stranger: {const: true, description: 'The request is a stranger''s greeting. No `people` entry names the sender until it is accepted'}
+          stranger: {const: true, description: 'The request is a stranger''s greeting, and `user` is the greeting''s id. Nothing names the sender until it is accepted'}
           name: {type: string, description: The stranger's alias}
           text: {type: string, description: The text of the greeting}
           via: {type: string, description: The user's friend who has introduced the sender}
@@ -1272,7 +1273,7 @@ components:
       required: [user]
       properties:
         user: {$ref: '#/components/schemas/user'}
-        stranger: {const: true, description: The user knows them only from a greeting}
+        stranger: {const: true, description: 'The user knows them only from a greeting. In requests, `user` is that greeting''s id'}
         name: {type: string, description: The stranger's alias}
         text: {type: string, description: The text of the greeting; only in requests}
         via: {type: string, description: The user's friend who has introduced them; only in requests}

@@ -104,6 +104,15 @@ type PairChange struct {
 	Greeting *presence.Greeting `cbor:",omitempty"` // of Greet
 	Greeter  *presence.Greeting `cbor:",omitempty"` // set if A knows B only by the alias of a greeting
 	Via      presence.PublicID  `cbor:",omitempty"` // of a Request that follows an introduction by this user
+
+	GreetingIDs GreetingIDs `cbor:",omitzero"`
+}
+
+// GreetingIDs replace the ids of two users in each other's list of requests. One is empty unless
+// its user's request is a greeting, and both are in the changes of release 0.11.
+type GreetingIDs struct {
+	OfA presence.PublicID `cbor:",omitempty"`
+	OfB presence.PublicID `cbor:",omitempty"`
 }
 
 // ShareChange is how User now shares with Friend, or with everyone if Friend is zero.

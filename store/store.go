@@ -103,6 +103,8 @@ type Erased struct {
 type Related struct {
 	User presence.UserID
 	List presence.Relation
+	// GreetingID replaces the erased user's id in that list, if the request is a greeting.
+	GreetingID presence.PublicID `cbor:",omitempty"`
 }
 
 // Erasures removes users, in two parts: who they are at once, and what they left
@@ -144,7 +146,7 @@ func (op Op) ByOperator() bool { return op == Befriend || op == Separate }
 // Asker is somebody who asked to be a user's friend.
 type Asker struct {
 	User     presence.PublicID
-	Stranger bool              // the request is a greeting, so its sender does not know the recipient's account
+	Stranger bool              // the request is a greeting, and User is the greeting's id
 	Greeting presence.Greeting // if Stranger
 	Via      presence.PublicID // the recipient's friend who has introduced them; "" = none
 }

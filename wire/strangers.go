@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/presence"
 )
 
@@ -17,6 +18,10 @@ func (f *Frame) checkFriend() *Error {
 	case f.has&(mUser|mStranger) == 0:
 		return NewError(BadField, "user", "user is missing.")
 	case f.has&mStranger == 0:
+		// The list of blocked users names accounts, so the sender of a greeting is blocked as a stranger.
+		if f.Op == "block" && greeting.IsID(string(f.User)) {
+			f.User, f.Greeter = "", f.User
+		}
 		return nil
 	case f.has&mUser != 0:
 		return NewError(BadField, "stranger", "Specify a user or a stranger, not both.")

@@ -95,7 +95,7 @@ func TestGreetings_S4_ShowOnlyTheAliasUntilAccepted(t *testing.T) {
 		for _, to := range []string{"bob", "cy"} {
 			require.Equal(t, "ok", ann.stranger("request", q.ids["ann>"+to], "text", `<b>"hi"`)["type"])
 		}
-		want := msg{"type": "request", "user": "ann", "stranger": true, "name": "Fox", "text": `<b>"hi"`}
+		want := msg{"type": "request", "user": q.greetings("bob")[0].ID, "stranger": true, "name": "Fox", "text": `<b>"hi"`}
 		live, again := bob.await("request", nil), q.as("bob", anyNode).connect("tablet")
 		replayed := again.await("request", nil)
 		rename("Secret again")
@@ -116,7 +116,7 @@ func TestGreetings_S4_ShowOnlyTheAliasUntilAccepted(t *testing.T) {
 		require.Contains(t, blocked, `"blocked":[{"user":"ann","name":"Fox","stranger":true}]`)
 		require.NotContains(t, q.ask("ann", http.MethodGet, "/v1/me", nil), "bob")
 
-		require.Equal(t, "ok", bob.friend("accept", "ann")["type"])
+		require.Equal(t, "ok", bob.friend("accept", q.greetings("bob")[0].ID)["type"])
 		require.Contains(t, fmt.Sprint(bob.await("people", nil)), "Secret still")
 	})
 }

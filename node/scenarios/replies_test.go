@@ -193,8 +193,9 @@ func TestGreetings_CanBeWithdrawnAfterAnOptOut(t *testing.T) {
 		q.post(204, "kim", "greet", "lee", msg{"text": "hi"})
 		q.ask("kim", http.MethodDelete, "/v1/me/strangers", nil)
 		q.ask("kim", http.MethodDelete, greetingList+"/"+q.greetings("kim")[0].ID, nil)
-		lee.until(`"requests":[{"user":"kim","removed":true}]`)
-		require.Equal(t, "not_found", lee.friend("accept", "kim")["code"])
+		id := q.greetings("lee")[0].ID
+		lee.until(`"requests":[{"user":"` + id + `","removed":true}]`)
+		require.Equal(t, "not_found", lee.friend("accept", id)["code"])
 		q.requireGreetings("[open hi]", "kim", "lee")
 	})
 }
@@ -346,13 +347,16 @@ func TestSuspension_WithholdsWhatTheUserHasSent(t *testing.T) {
 			}
 			return all
 		}
+		id := q.greetings("ann")[0].ID
 		operator.expect(204, "PUT /v1/users/bob/suspension", nil)
 		require.NotContains(t, offered(), true)
-		ann.until(`"requests":[{"user":"bob","removed":true}]`)
-		require.Equal(t, "not_found", ann.friend("accept", "bob")["code"])
+		ann.until(`"requests":[{"user":"` + id + `","removed":true}]`)
+		for _, sender := range []string{id, "bob"} {
+			require.Equal(t, "not_found", ann.friend("accept", sender)["code"])
+		}
 		operator.expect(204, "DELETE /v1/users/bob/suspension", nil)
 		require.NotContains(t, offered(), false)
-		ann.until(`"requests":[{"user":"bob","stranger":true,"name":"bob","text":"insult"}]`)
+		ann.until(`"requests":[{"user":"` + id + `","stranger":true,"name":"bob","text":"insult"}]`)
 	})
 }
 

@@ -63,8 +63,9 @@ func TestE2E_StrangersMeet(t *testing.T) {
 		require.Contains(t, body, found["ben!"].ID)
 
 		require.NoError(t, ann.GreetStranger(t.Context(), found["ben!"].ID))
-		ben.sees("requested ann")
-		require.NoError(t, ben.Friend(t.Context(), "accept", "ann"))
+		greeting := tw.greetings("ben")[0].ID
+		ben.sees("requested " + greeting)
+		require.NoError(t, ben.Friend(t.Context(), "accept", greeting))
 		ann.sees("accepted ben") // before or after his place
 		eventually(t, func() bool { return ann.View()["ben"].Precision == "area" })
 		cy.leave()

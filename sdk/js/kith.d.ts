@@ -571,7 +571,7 @@ export class KithClient {
   meetStrangers(how?: OptIn): Promise<void>;
   /** Ends that, on all devices of the user. */
   leaveStrangers(): Promise<void>;
-  /** Asks a stranger to be friends, who sees this user's id then, or blocks them. A block also takes a greeting's id or `user`. */
+  /** Asks a stranger to be friends, who gets this user's id on accepting, or blocks them. A block also takes a greeting's id. */
   stranger(op: "request" | "block", id: string): Promise<void>;
   /** Reads the first page of the list, or within a pool the page that an earlier `more` names. */
   listStrangers(cursor?: string): Promise<StrangersPage>;

@@ -93,7 +93,11 @@ func TestGo_StrangersInAPool(t *testing.T) {
 
 	require.NoError(t, kim.GreetStrangerWith(ctx, found["lee!"].ID, "Hello"))
 	eventually(func() bool {
-		return notice.Load() == kith.Notice{User: "kim", Op: "requested", Stranger: true, Name: "kim!", Text: "Hello"}
+		page, err := lee.ListGreetings(ctx, "")
+		if err != nil || len(page.Greetings) == 0 {
+			return false
+		}
+		return notice.Load() == kith.Notice{User: page.Greetings[0].ID, Op: "requested", Stranger: true, Name: "kim!", Text: "Hello"}
 	})
 	talkAndAccept(t, kim, lee, &changed)
 	require.NoError(t, lee.ReportStranger(ctx, "kim", "spam"))

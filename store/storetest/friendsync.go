@@ -67,7 +67,8 @@ func testReplaceFriends(t *testing.T, s *fixture, db store.Database) {
 			got := r.Changes[0].Pair.Outcome.A.Rev
 			require.Greater(t, got, want.A.Rev, name)
 			want.A.Rev, want.B.Rev = got, got
-			require.Equal(t, []store.Change{{Pair: &store.PairChange{Op: op, A: p[2].Ref(), B: p[3].Ref(), Outcome: want}}}, r.Changes, name)
+			ids := r.Changes[0].Pair.GreetingIDs // they differ between the pairs
+			require.Equal(t, []store.Change{{Pair: &store.PairChange{Op: op, A: p[2].Ref(), B: p[3].Ref(), Outcome: want, GreetingIDs: ids}}}, r.Changes, name)
 			if want.Became {
 				require.Equal(t, want.B, s.friend(t, p[3].ID, p[2].ID), name)
 			}

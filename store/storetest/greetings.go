@@ -79,8 +79,11 @@ func testGreetingAlias(t *testing.T, s strangers) {
 	require.ErrorIs(t, err, store.ErrNotFound)
 	require.True(t, s.greet(a, b, now))
 	require.False(t, renameIsTold())
-	returns(t, []store.Asker{{User: a.Public, Stranger: true, Greeting: hello}})(s.Requests(ctx, b.ID, 10))
-	require.Equal(t, masked(hello.Text), s.people(b).Requests)
+	request := masked(hello.Text)
+	request[0].User = s.requests(t, b.ID)[0]
+	require.NotEqual(t, a.Public, request[0].User)
+	returns(t, []store.Asker{{User: request[0].User, Stranger: true, Greeting: hello}})(s.Requests(ctx, b.ID, 10))
+	require.Equal(t, request, s.people(b).Requests)
 
 	s.do(t, store.Block, b.ID, a.ID)
 	require.False(t, renameIsTold())

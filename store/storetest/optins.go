@@ -123,6 +123,26 @@ func testUnnamedPool(t *testing.T, s talk) {
 	returns(t, "")(optIn(s.user(t), "", nil, now))
 }
 
+func testRequestID(t *testing.T, s talk) {
+	ctx := t.Context()
+	a, b := s.greeter()
+	id := s.greetings(b)[0].ID
+	require.Equal(t, []presence.PublicID{presence.PublicID(id)}, s.requests(t, b.ID))
+	require.EqualValues(t, id, s.people(b).Requests[0].User)
+	returns(t, a.ID)(s.db.FindRequest(ctx, b.ID, id))
+	_, err := s.db.FindRequest(ctx, a.ID, id)
+	require.ErrorIs(t, err, store.ErrNotFound, "only its recipient has the id")
+
+	s.do(t, store.Request, a.ID, b.ID) // by name, which must not tie her account to her alias
+	require.Equal(t, []presence.PublicID{presence.PublicID(id)}, s.requests(t, b.ID))
+	erased, err := s.Erase(ctx, a.ID)
+	returns(t, []store.Related{{User: b.ID, List: presence.Asking, GreetingID: presence.PublicID(id)}})(erased.Others, err)
+
+	c := s.user(t)
+	s.do(t, store.Greet, c.ID, b.ID) // a request without a greeting
+	returns(t, c.ID)(s.db.FindRequest(ctx, b.ID, string(s.requests(t, b.ID)[0])))
+}
+
 func testRemovedMatch(t *testing.T, s talk) {
 	for _, op := range []store.Op{store.Remove, store.Separate} {
 		a, b, _, _ := s.begin()

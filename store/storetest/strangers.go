@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -31,7 +32,8 @@ func testGreet(t *testing.T, s *fixture) {
 	require.Empty(t, people.Asked)
 	waiting, err := s.Requests(context.Background(), b.ID, 10)
 	require.NoError(t, err)
-	require.Equal(t, []store.Asker{{User: a.Public, Stranger: true}}, waiting)
+	require.Len(t, waiting, 1)
+	require.True(t, waiting[0].Stranger && greeting.IsID(string(waiting[0].User)), waiting)
 	require.Equal(t, store.Outcome{}, s.do(t, store.Greet, a.ID, b.ID), "once is enough")
 
 	out = s.do(t, store.Accept, b.ID, a.ID)

@@ -91,7 +91,7 @@ export function Conversation({ live, greeting, stranger, notify, onLocate }) {
       <div class="profile"><${About} person=${person} />
         ${friend && html`<${Close} live=${live} greeting=${greeting} />`}</div>
       ${greeting && html`<${Messages} live=${live} greeting=${greeting} name=${name} />`}
-      ${!greeting && html`<p class="note">A greeting also sends your listing and user ID. If they accept, ${matchTerms(live)}</p>`}
+      ${!greeting && html`<p class="note">A greeting also sends your listing. If they accept, ${matchTerms(live)}</p>`}
       ${awaitsThem && notify}
       ${awaitsMe && html`<${Accept} live=${live} greeting=${greeting} />`}
     </div></div>

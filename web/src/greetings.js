@@ -4,7 +4,7 @@ import { markRead, unread } from "./unread.js";
 
 /** @import { Events, Greeting, GreetingsPage, Stranger } from "../../sdk/js/kith.js" */
 /** @import { Live } from "./types.js" */
-/** @typedef {Greeting & {requestOnly?: boolean}} Shown With `requestOnly`, it is a friend request, and `id` is its user. */
+/** @typedef {Greeting & {requestOnly?: boolean}} Shown With `requestOnly`, only its friend request is known. */
 
 /** A reply does not move its greeting to the top, so several pages are kept current. */
 const pagesAtOnce = 5;
@@ -18,17 +18,13 @@ const asRoom = ({ id, messages }, me) => ({ room: id, messages: messages.map(({ 
 const countReceived = (greeting) => greeting?.messages.filter(({ mine }) => !mine).length ?? 0;
 
 /**
- * The requests that no greeting stands for: a request outlasts its greeting, and a node of release 0.9 lists none.
- * An open greeting does not name its sender, so the two are paired by alias and first text.
+ * The requests that no greeting stands for, newest first: a request outlasts its greeting.
+ * A node of release 0.11 names the sender instead of the greeting, so its requests would appear twice.
  * @param {Events["request"][]} requests oldest first @param {Greeting[]} greetings
  */
 function withoutGreeting(requests, greetings) {
-  const unpaired = greetings.filter(({ sent, state }) => !sent && state === "open");
-  return requests.toReversed().filter(({ name = "", text = "" }) => {
-    const i = unpaired.findIndex((greeting) => greeting.name === name && (greeting.messages[0]?.text ?? "") === text);
-    if (i >= 0) unpaired.splice(i, 1);
-    return i < 0;
-  });
+  const listed = new Set(greetings.map(({ id }) => id));
+  return requests.toReversed().filter(({ user }) => user.startsWith("s~") && !listed.has(user));
 }
 
 /** @param {{name?: string, card?: Record<string, unknown>}} person */
@@ -64,7 +60,8 @@ export class Greetings {
 
   /** Newest first. @returns {Shown[]} */
   get all() {
-    return [...this.#listed, ...this.#requests.filter(({ id }) => this.#live.mine.requests?.has(id))];
+    const isOnlyRequest = (/** @type {Shown} */ { id }) => this.#live.mine.requests?.has(id) && !this.#listed.some((one) => one.id === id);
+    return [...this.#listed, ...this.#requests.filter(isOnlyRequest)];
   }
 
   /** The greeting with which a friendship began. @param {string} user */

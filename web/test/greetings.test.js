@@ -19,14 +19,14 @@ function page(client, requests = []) {
 const received = (id, name, text) => ({ id, name, sent: false, state: "open", messages: [{ mine: false, text, ts: 1 }] });
 
 test("a request is shown only if no greeting stands for it", async () => {
-  const requests = [{ user: "old", name: "Alex", text: "Hi" }, { user: "new", name: "Alex", text: "Hi" }, { user: "mute" }];
+  const requests = [{ user: "s~1", name: "Alex", text: "Hi" }, { user: "s~3", name: "Alex", text: "Hi" }, { user: "s~2" }, { user: "account" }];
   const listed = page({ listGreetings: async () => ({ greetings: [received("s~1", "Alex", "Hi"), received("s~2", "", "")] }) }, requests);
   await listed.read();
-  assert.deepEqual(listed.all.map(({ id }) => id), ["s~1", "s~2", "old"]);
+  assert.deepEqual(listed.all.map(({ id }) => id), ["s~1", "s~2", "s~3"]);
 
   const refused = page({ listGreetings: () => Promise.reject(new Error("unavailable")) }, requests);
   await refused.read();
-  assert.deepEqual([refused.failed, refused.all.map(({ id }) => id)], [true, ["mute", "new", "old"]]);
+  assert.deepEqual([refused.failed, refused.all.map(({ id }) => id)], [true, ["s~2", "s~3", "s~1"]]);
 });
 
 test("five pages are read, and more on request", async () => {

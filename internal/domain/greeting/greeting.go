@@ -4,6 +4,8 @@ package greeting
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base32"
 	"errors"
 	"regexp"
 	"time"
@@ -35,6 +37,12 @@ var idForm = regexp.MustCompile(`^s~[A-Z2-7]{26}$`)
 
 // NewID returns a random id for one side of a greeting.
 func NewID() string { return "s~" + rand.Text()[:26] }
+
+// DerivedID returns an id that stays the same for a seed, which must not be secret.
+func DerivedID(seed string) string {
+	sum := sha256.Sum256([]byte(seed))
+	return "s~" + base32.StdEncoding.EncodeToString(sum[:])[:26]
+}
 
 // IsID reports whether s has the form of a greeting's id.
 func IsID(s string) bool { return idForm.MatchString(s) }

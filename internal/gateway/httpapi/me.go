@@ -47,7 +47,7 @@ type MyFriendBody struct {
 
 // PersonBody names somebody.
 type PersonBody struct {
-	User presence.PublicID `json:"user" example:"carol"`
+	User presence.PublicID `json:"user" example:"carol" doc:"For a request that is a greeting, the greeting's id"`
 	CardBody
 	Stranger bool   `json:"stranger,omitempty" doc:"I know them only by a greeting, so name is their alias"`
 	Text     string `json:"text,omitempty" doc:"The text of the greeting; only in requests"`

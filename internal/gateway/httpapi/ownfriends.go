@@ -13,7 +13,7 @@ import (
 )
 
 func (p *publicAPI) registerOwnFriends() {
-	const path, likeSocket = "/v1/me/friends/{user}", "The rules and limits are those of the WebSocket's friend message. "
+	const path, likeSocket = "/v1/me/friends/{user}", "The rules and limits are those of the WebSocket's friend message, so user may be the id of a received greeting. "
 	op := p.userOperation("ask-friend", http.MethodPut, path, "Send a friend request, or accept one", true, "")
 	op.Description = likeSocket + "GET /v1/me shows the result."
 	huma.Register(p.api, op, p.askFriend)

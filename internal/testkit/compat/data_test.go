@@ -157,6 +157,11 @@ func requireIncludes(t require.TestingT, want, got any, path string) {
 			require.NotContains(t, got, "lat", path)
 		}
 		for field := range want {
+			// Up to 0.11, the request of a greeting named its sender's account.
+			if field == "user" && want["stranger"] == true && strings.Contains(path, ".requests[") {
+				require.Regexp(t, "^s~", got.(map[string]any)[field], path)
+				continue
+			}
 			requireIncludes(t, want[field], got.(map[string]any)[field], path+"."+field)
 		}
 	case []any:

@@ -78,6 +78,7 @@ type DB interface {
 	PublicIDs(ctx context.Context, users []presence.UserID) ([]presence.PublicID, error)
 	LastRestrictionEnd(ctx context.Context, user presence.UserID, now presence.Millis) (presence.Millis, error)
 	RestrictionEnds(ctx context.Context, viewer presence.UserID, friends []presence.PublicID, now presence.Millis) (map[presence.PublicID]presence.Millis, error)
+	FindRequest(ctx context.Context, user presence.UserID, id string) (presence.UserID, error)
 	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
 	SetGreetingRules(greeting.Rules)
 	SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error)

@@ -159,7 +159,7 @@ final Map<String, Future<void> Function(Town)> nodeTests = {
     final (leeId, maxId) = (id('Lee'), id('Max'));
     await kim.greetStranger(leeId);
     final request = await town.event<FriendRequested>(lee);
-    same((request.user, request.stranger), (kim.user, true));
+    same((request.user, request.stranger), ((await lee.listGreetings()).greetings.single.id, true));
     await kim.blockStranger(maxId);
     await until('Max is gone', () => kim.strangers.near.every((one) => one.id != maxId));
     await kim.leaveStrangers();

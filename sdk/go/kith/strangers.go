@@ -108,8 +108,8 @@ func (c *Client) LeaveStrangers(ctx context.Context) error {
 	return c.do(ctx, map[string]any{"type": "strangers", "on": false})
 }
 
-// GreetStranger asks a stranger to be friends. They see this user's id, and how they
-// answer comes as a Notice.
+// GreetStranger asks a stranger to be friends. They get this user's id only if they accept,
+// which comes as a Notice.
 func (c *Client) GreetStranger(ctx context.Context, id string) error {
 	return c.do(ctx, map[string]any{"type": "friend", "op": "request", "stranger": id})
 }

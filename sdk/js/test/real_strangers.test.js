@@ -29,9 +29,10 @@ test("members of a pool page through each other's cards, greet, reply, block and
 
   const greeted = next(lee, "request");
   await kim.greetStranger(ids.lee, "Hello");
-  assert.deepEqual(await greeted, { type: "request", user: "kim", stranger: true, name: "kim!", text: "Hello" });
+  const request = await greeted;
   assert.deepEqual(kim.me.pools, ["fair"]);
   const { greetings: [received], match_share, replies } = await lee.listGreetings();
+  assert.deepEqual(request, { type: "request", user: received.id, stranger: true, name: "kim!", text: "Hello" });
   assert.deepEqual([received.sent, received.name, received.card, match_share, replies], [false, "kim!", { text: "kim" }, "opt_in", true]);
   const [{ id }] = (await kim.listGreetings()).greetings;
   await assert.rejects(kim.replyToGreeting(id, "Well?"), { code: "conflict" });

@@ -91,10 +91,13 @@ func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []prese
 	if err := readAll(ctx, tx, collect(&e.Friends, idField, selectFriendIDs, int64(id))); err != nil {
 		return e, err
 	}
-	if e.Others, err = ScanRows(ctx, tx, func(r *store.Related) []any { return []any{&r.User, &r.List} },
-		`SELECT asker, ?2 FROM request WHERE asked = ?1 AND stranger <> 1 UNION ALL SELECT asked, ?3 FROM request WHERE asker = ?1
-		UNION ALL SELECT user, ?4 FROM blocked WHERE other = ?1 AND stranger = 0`, int64(id), presence.Asked, presence.Asking, presence.Blocked); err != nil {
+	if e.Others, err = ScanRows(ctx, tx, func(r *store.Related) []any { return []any{&r.User, &r.List, &r.GreetingID} },
+		`SELECT asker, ?2, '' FROM request WHERE asked = ?1 AND stranger <> 1 UNION ALL SELECT r.asked, ?3, `+requestRef+` FROM request r WHERE r.asker = ?1
+		UNION ALL SELECT user, ?4, '' FROM blocked WHERE other = ?1 AND stranger = 0`, int64(id), presence.Asked, presence.Asking, presence.Blocked); err != nil {
 		return e, err
+	}
+	for i := range e.Others {
+		e.Others[i].GreetingID = shownRequest(e.Others[i].GreetingID).id()
 	}
 	if _, err := tx.ExecContext(ctx, "INSERT INTO erasing (user, public) VALUES (?, ?)", int64(id), string(u.Public)); err != nil {
 		return e, err

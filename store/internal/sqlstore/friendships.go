@@ -127,12 +127,18 @@ func (l *loggedTx) queueRows() {
 
 // Requests implements store.Friendships.
 func (db *DB) Requests(ctx context.Context, id presence.UserID, limit int) ([]store.Asker, error) {
-	return lookUp(ctx, db, func(a *store.Asker) []any {
+	all, err := lookUp(ctx, db, func(a *store.Asker) []any {
 		return []any{&a.User, &a.Stranger, &a.Greeting.Name, &a.Greeting.Text, &a.Via}
 	},
-		`SELECT u.public, r.stranger <> 0, coalesce(g.name, ''), coalesce(g.text, ''), `+requestVia+` FROM request r JOIN user u ON u.id = r.asker
+		`SELECT `+requestSender+`, r.stranger <> 0, coalesce(g.name, ''), coalesce(g.text, ''), `+requestVia+` FROM request r JOIN user u ON u.id = r.asker
 		LEFT JOIN greeting g ON g.asker = r.asker AND g.asked = r.asked AND g.state = 1 AND r.stranger <> 0
 		WHERE r.asked = ? AND u.suspended = 0 ORDER BY r.id LIMIT ?`, int64(id), max(limit, 0))
+	for i := range all {
+		if all[i].Stranger {
+			all[i].User = shownRequest(all[i].User).id()
+		}
+	}
+	return all, err
 }
 
 // Relation implements store.RelationReader.

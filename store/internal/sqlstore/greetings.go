@@ -116,6 +116,12 @@ func (p *pair) greet(o greeting.Opening, handle string, d store.Delivery, reques
 	if answers && o.Text != "" && len(received.Messages) >= greeting.MaxMessages {
 		return greeting.ErrFull
 	}
+	// A new request has the id of the greeting that b has from a already, or else of this one.
+	delivered := p.newReceived(o, p.now)
+	p.greetingIDs.OfA = presence.PublicID(delivered.ID)
+	if earlier := mine.pending(true); earlier != nil {
+		p.greetingIDs.OfA = presence.PublicID(earlier.twin)
+	}
 	quiet := p.now + dayMillis
 	if d == store.DeliverRequest {
 		if err := request(p.ctx, p.tx); errors.Is(err, store.ErrTooMany) {
@@ -142,7 +148,7 @@ func (p *pair) greet(o greeting.Opening, handle string, d store.Delivery, reques
 	case mine.pending(true) != nil: // answers to two greetings would reveal that their recipient is the same
 		return p.listGreeting(mine, o, handle, nil)
 	}
-	return p.listGreeting(mine, o, handle, p.newReceived(o, p.now))
+	return p.listGreeting(mine, o, handle, delivered)
 }
 
 // listGreeting puts a greeting on a's list, unless one to the same id is there. received is b's side, or nil.

@@ -32,6 +32,7 @@ type pair struct {
 	prospect      *prospect
 	known         acquaintance       // read for Request, Block, Shun and Unblock
 	greeting      *presence.Greeting // of Greet
+	greetingIDs   store.GreetingIDs  // of the requests between the two
 	via           store.UserRef      // has introduced b to a; read for Request
 	published     bool               // webhooks of this process want its events
 	change        store.Change       // what was logged
@@ -215,7 +216,7 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 }
 
 func (p *pair) log(op store.Op, out store.Outcome) {
-	p.change.Pair = &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: out, Greeting: p.greeting, Via: p.via.Public}
+	p.change.Pair = &store.PairChange{Op: op, A: p.a, B: p.b, Outcome: out, Greeting: p.greeting, Via: p.via.Public, GreetingIDs: p.greetingIDs}
 	if p.known.greeted {
 		p.change.Pair.Greeter = &presence.Greeting{Name: p.known.alias}
 	}
@@ -231,6 +232,9 @@ func (p *pair) apply(op store.Op) (out store.Outcome, err error) {
 		return out, store.ErrNotFound
 	case op == store.Befriend && p.blocks+p.blocked != 0:
 		return out, store.ErrBlocked
+	}
+	if err := p.readRequestIDs(); err != nil {
+		return out, err
 	}
 	was, backWas := p.relations()
 	if out, err = p.do(op); err != nil {

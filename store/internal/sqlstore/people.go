@@ -17,8 +17,8 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 	}
 	defer done()
 	// If greeted is true, the user appears under the alias of a greeting.
-	persons := func(to *[]presence.Person, from, greeted, text, via, where string) Query {
-		return Query{"SELECT u.public, u.name, u.color, " + greeted + ", coalesce(g.name, ''), coalesce(" + text + ", ''), " + via + " FROM " + from +
+	persons := func(to *[]presence.Person, who, from, greeted, text, via, where string) Query {
+		return Query{"SELECT " + who + ", u.name, u.color, " + greeted + ", coalesce(g.name, ''), coalesce(" + text + ", ''), " + via + " FROM " + from +
 			" LEFT JOIN greeting g ON g.asker = u.id AND g.asked = ?1 AND g.state = 1 WHERE " + where + " LIMIT ?2", []any{int64(id), store.MaxFriends}, func(row Row) error {
 			var one presence.Person
 			var g presence.Greeting
@@ -36,9 +36,9 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 		if err := readAll(ctx, tx,
 			Query{selectUser + "id = ?", []any{int64(id)}, func(row Row) error { return row.Scan(userFields(&p.User)...) }},
 			db.readFriends(id, &all),
-			persons(&p.Requests, "request r JOIN user u ON u.id = r.asker", "r.stranger <> 0", "g.text", requestVia, "r.asked = ?1 AND u.suspended = 0 ORDER BY r.id"),
-			persons(&p.Asked, "request r JOIN user u ON u.id = r.asked", "g.asker IS NOT NULL", "NULL", "''", "r.asker = ?1 AND r.stranger <> 1 ORDER BY r.id"),
-			persons(&p.Blocked, "blocked b JOIN user u ON u.id = b.other", "g.asker IS NOT NULL", "NULL", "''", "b.user = ?1 AND b.stranger = 0 ORDER BY b.other"),
+			persons(&p.Requests, requestSender, "request r JOIN user u ON u.id = r.asker", "r.stranger <> 0", "g.text", requestVia, "r.asked = ?1 AND u.suspended = 0 ORDER BY r.id"),
+			persons(&p.Asked, "u.public", "request r JOIN user u ON u.id = r.asked", "g.asker IS NOT NULL", "NULL", "''", "r.asker = ?1 AND r.stranger <> 1 ORDER BY r.id"),
+			persons(&p.Blocked, "u.public", "blocked b JOIN user u ON u.id = b.other", "g.asker IS NOT NULL", "NULL", "''", "b.user = ?1 AND b.stranger = 0 ORDER BY b.other"),
 		); err != nil {
 			return err
 		}
@@ -50,6 +50,11 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 	})
 	if err != nil {
 		return store.People{}, err
+	}
+	for i := range p.Requests {
+		if r := &p.Requests[i]; r.Greeting != nil {
+			r.User = shownRequest(r.User).id()
+		}
 	}
 	return p, nil
 }

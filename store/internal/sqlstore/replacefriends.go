@@ -152,7 +152,7 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 		case unrelated:
 			plain = append(plain, store.ImportedPair{p.a, p.b})
 		default:
-			r.log(store.Befriend, p.b, out)
+			r.Changes = append(r.Changes, store.Change{Pair: &store.PairChange{Op: store.Befriend, A: r.user, B: p.b, Outcome: out, GreetingIDs: p.greetingIDs}})
 		}
 		r.Added++
 	}

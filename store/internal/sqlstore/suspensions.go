@@ -19,15 +19,15 @@ func notSuspended(id string) string {
 func logOffers(ctx context.Context, tx Tx, id presence.UserID, withheld bool) error {
 	type request struct {
 		store.PairChange
-		greeted bool
-		first   presence.Greeting
+		shown shownRequest
+		first presence.Greeting
 	}
 	var requests []request
 	var introduced, offered []presence.UserID
 	if err := readAll(ctx, tx,
 		collect(&requests, func(r *request) []any {
-			return []any{&r.A.Public, &r.B.ID, &r.B.Public, &r.greeted, &r.first.Name, &r.first.Text, &r.Via}
-		}, `SELECT (SELECT public FROM user WHERE id = ?1), r.asked, (SELECT public FROM user WHERE id = r.asked), r.stranger <> 0,
+			return []any{&r.A.Public, &r.B.ID, &r.B.Public, &r.shown, &r.first.Name, &r.first.Text, &r.Via}
+		}, `SELECT (SELECT public FROM user WHERE id = ?1), r.asked, (SELECT public FROM user WHERE id = r.asked), `+requestRef+`,
 			coalesce(g.name, ''), coalesce(g.text, ''), `+requestVia+` FROM request r
 			LEFT JOIN greeting g ON g.asker = ?1 AND g.asked = r.asked AND g.state = 1 WHERE r.asker = ?1`, int64(id)),
 		collect(&introduced, idField, "SELECT user FROM introduction WHERE via = ?1 UNION SELECT user FROM introduction WHERE other = ?1", int64(id)),
@@ -37,9 +37,10 @@ func logOffers(ctx context.Context, tx Tx, id presence.UserID, withheld bool) er
 	}
 	for _, r := range requests {
 		r.A.ID, r.Op, r.Outcome = id, store.Request, store.Outcome{BackIs: presence.Asking}
+		r.GreetingIDs.OfA = r.shown.id()
 		if withheld {
 			r.Op, r.Outcome = store.Remove, store.Outcome{BackWas: presence.Asking}
-		} else if r.greeted {
+		} else if greeted := r.shown != ""; greeted {
 			r.Op, r.Greeting = store.Greet, &r.first
 		}
 		logChange(tx, store.Change{Pair: &r.PairChange})

@@ -196,7 +196,7 @@ final class KithClient {
   Future<Strangers> listStrangers({String? cursor}) async =>
       Strangers._(await _api.call('GET', [], root: 'strangers', cursor: cursor), null);
 
-  /// Sends a stranger a friend request, which reveals the user's id, with a [text] of up to 280 characters.
+  /// Sends a stranger a friend request with a [text] of up to 280 characters. They get the user's id only if they accept.
   Future<void> greetStranger(String id, {String? text}) async => text == null
       ? _session.request({'type': 'friend', 'op': 'request', 'stranger': id})
       : _api.call('POST', [id, 'greet'], root: 'strangers', body: {'text': text});
@@ -223,7 +223,7 @@ final class KithClient {
   /// The pools that the user may join, from the token or from an invite.
   Future<List<String>> pools() async => (await _api.call('GET', [])).list<String>('pools');
 
-  /// Blocks a stranger, or a greeting by its id or its user.
+  /// Blocks a stranger, or a greeting by its id.
   Future<void> blockStranger(String id) async => _session.request({'type': 'friend', 'op': 'block', 'stranger': id});
 
   /// Blocks like [blockStranger], and reports the person to the operator. It also takes a friend.

@@ -53,8 +53,8 @@ final class StrangersChanged extends KithEvent {}
 /// The offers of [KithClient.places] have changed.
 final class OffersChanged extends KithEvent {}
 
-/// A friend request, which is repeated after each connect until it is answered. A stranger's greeting has their alias
-/// as [name], and may have a [text].
+/// A friend request, which is repeated after each connect until it is answered. A stranger's greeting has its own id
+/// as [user] and their alias as [name], and may have a [text].
 final class FriendRequested extends KithEvent {
   FriendRequested(this.user, {required this.stranger, this.name, this.text});
   final String user;
