@@ -143,7 +143,7 @@ func (all *announcement) relation(user presence.UserID, was presence.Relation, i
 	switch is.List {
 	case presence.Unrelated:
 	case presence.Friends:
-		me.Rows = append(me.Rows, presence.Row{User: is.User, List: is.List, Share: is.Share})
+		me.Rows = append(me.Rows, presence.Row{User: is.User, List: is.List, Share: is.Share, Match: is.Match})
 	default:
 		me.Rows = append(me.Rows, presence.Row{User: idIn(is.List), List: is.List, Greeting: is.Greeting, Via: is.Via})
 	}
@@ -154,9 +154,9 @@ func (all *announcement) relation(user presence.UserID, was presence.Relation, i
 
 func (all *announcement) pair(c *store.PairChange) {
 	out, x, y := &c.Outcome, c.A, c.B
-	all.relation(x.ID, out.Was, presence.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Greeting: c.Greeter}, c.GreetingIDs.OfB)
+	all.relation(x.ID, out.Was, presence.Row{User: y.Public, List: out.Is, Share: out.A.Mine, Match: out.Match, Greeting: c.Greeter}, c.GreetingIDs.OfB)
 	if !lacksGreetingID(c) {
-		all.relation(y.ID, out.BackWas, presence.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
+		all.relation(y.ID, out.BackWas, presence.Row{User: x.Public, List: out.BackIs, Share: out.B.Mine, Match: out.Match, Greeting: c.Greeting, Via: c.Via}, c.GreetingIDs.OfA)
 	}
 	block := c.Op == store.Block || c.Op == store.Shun
 	if block || c.Op == store.Unblock {

@@ -186,7 +186,7 @@ func (a *Accounts) visible(me *store.User, f *store.Person, now presence.Millis)
 
 // myFriend is what me may know of friend f. states has visible friends only.
 func (a *Accounts) myFriend(me *store.User, f *store.Person, states map[presence.UserID]user.Snapshot, now presence.Millis) (out ports.MyFriend) {
-	out = ports.MyFriend{User: f.Public, Card: f.Card, State: presence.Offline, Share: f.Mine.From(now)}
+	out = ports.MyFriend{User: f.Public, Card: f.Card, State: presence.Offline, Share: f.Mine.From(now), Match: f.Match}
 	if !a.hidesFrom(me, f, now) {
 		out.LastSeen = f.Seen
 	}

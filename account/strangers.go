@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/actors"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -24,6 +25,42 @@ func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presenc
 
 // OptIn implements ports.StrangerLists.
 func (s Strangers) OptIn(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
+	begin, err = s.changeMeeting(ctx, user, c, pools)
+	// A later opt-in replaces the opt-out, but is no consent to the shares.
+	if decided := err == nil || errors.Is(err, fence.ErrReplaced); c.EndMatches && decided {
+		if err := s.endMatches(ctx, user); err != nil {
+			return nil, err // the change log applies the opt-out, and a repeat ends the remaining shares
+		}
+	}
+	return begin, err
+}
+
+// matchStore is a store that knows which friends are matches.
+type matchStore interface {
+	SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error)
+}
+
+// endMatches hides the user from each match. Each hide is a choice with the key and age of the
+// opt-out, so a late or repeated call does not undo a share that the user has set since.
+func (s Strangers) endMatches(ctx context.Context, user presence.UserID) error {
+	db, ok := s.Store.(matchStore)
+	if !ok {
+		return nil
+	}
+	matches, err := db.SharedMatches(ctx, user)
+	if err != nil {
+		return GatewayError(err)
+	}
+	for _, match := range matches {
+		err := s.Share(ctx, user, match, presence.None, 0, nil)
+		if outdated := errors.Is(err, fence.ErrReplaced) || errors.Is(err, ports.ErrNotFound); err != nil && !outdated {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s Strangers) changeMeeting(ctx context.Context, user presence.UserID, c presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
 	ctx, cancel := writing(ctx)
 	defer cancel()
 	var m presence.Meeting

@@ -445,6 +445,7 @@ components:
           name: {type: string, maxLength: 64, description: The alias that strangers see. Absent = unchanged; initially there is none, examples: [Kim]}
           card: {type: object, description: 'Up to 512 bytes that strangers see with the name. {} removes it; absent = as before during an opt-in', examples: [{text: Hello}]}
           linger: {type: boolean, description: 'Stay listed at the last cell while offline. Absent = as before during an opt-in', examples: [false]}
+          end_matches: {type: boolean, default: false, description: 'Only in an opt-out. Also sets the share with each match to none', examples: [false]}
           pool: {type: string, maxLength: 64, description: "Only its members see each other; the token's kith_pools must list it. Absent = the last pool, for up to a day after that opt-in ended; if the token does not list that pool, forbidden until ten minutes after the end. Without a last pool, a new opt-in is forbidden for a member of pools, and public for others. An empty string leaves the pool, and drops the name and card unless they are given", examples: ['']}
     roomCreate:
       name: room
@@ -1267,6 +1268,7 @@ components:
       properties:
         user: {$ref: '#/components/schemas/user'}
         share: {$ref: '#/components/schemas/share'}
+        match: {const: true, description: 'The new friendship follows a greeting. Later changes of the share omit it'}
         removed: {const: true, description: 'The friendship has ended, and `share` is absent'}
     person:
       type: object

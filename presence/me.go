@@ -28,6 +28,8 @@ type Row struct {
 	Greeting *Greeting `cbor:",omitempty"`
 	// Via is set for Asking if this friend of the user has introduced them.
 	Via PublicID `cbor:",omitempty"`
+	// Match is set for a new friend who is a match. Later rows about that friend omit it.
+	Match bool `cbor:",omitempty"`
 }
 
 // Me is what has changed of a user's own settings and people. It is sent to

@@ -29,6 +29,7 @@ type MeetingChange struct {
 	Until            Millis // 0 = opt out
 	Name, Card, Pool *string
 	Linger           *bool
+	EndMatches       bool // of an opt-out: the user also stops sharing with all matches
 }
 
 // On returns m after the change at now. It does not know the pool of an opt-in that has ended;

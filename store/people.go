@@ -15,6 +15,7 @@ type Person struct {
 	// it was written (Circles.Seen); 0 = never. A later report counts if it is later
 	// than Since, and the friend shares.
 	Seen, Since presence.Millis
+	Match       bool // the friendship has followed a greeting, which is still kept
 }
 
 // People is everybody to a user: friends, requests both ways, blocks.

@@ -162,6 +162,8 @@ type Outcome struct {
 	// A and B are the friendship as each of them has it after the operation;
 	// Rev is set also when it ended.
 	A, B presence.Friendship
+
+	Match bool `cbor:",omitempty"` // with Became: the friendship follows a greeting
 }
 
 // Reading is a user and all friendships, as they stood at one moment.

@@ -156,6 +156,26 @@ func TestMatch_ASharePickedDuringDiscoverEndsWithIt(t *testing.T) {
 	second.lacks("#matches-on")
 }
 
+func TestMatch_StopEndsTheShareOfADeletedConversation(t *testing.T) {
+	t.Parallel()
+	n := serve(t, "strangers.tick=1s", "strangers.min_people=2")
+	n.optIn("kim", "lee")
+	n.as("lee", http.MethodPost, "/v1/strangers/"+n.strangerID("lee", "kim")+"/greet", nil)
+	var list struct{ Greetings []struct{ ID string } }
+	require.NoError(t, json.Unmarshal(n.as("kim", http.MethodGet, "/v1/me/greetings", nil), &list))
+	n.as("kim", http.MethodPut, "/v1/me/friends/"+list.Greetings[0].ID, nil)
+	n.as("kim", http.MethodDelete, "/v1/me/greetings/"+list.Greetings[0].ID, nil)
+
+	tb := openBrowser(t, n.url).signIn(n.url, "kim", phone)
+	tb.expand(".row[data-user]", "lee")
+	tb.button("Keep sharing")
+	tb.has(".match", "even if you stop Discover")
+	tb.click("#strangers-on button")
+	tb.has("dialog[open]", "You also share your location with lee.")
+	tb.click("dialog .danger")
+	n.awaitShare("kim", "lee", "none")
+}
+
 func TestMatch_AGreetingOfAnEarlierOptInPromisesNoArea(t *testing.T) {
 	t.Parallel()
 	n := serve(t, "strangers.tick=1s", "strangers.min_people=2")

@@ -93,7 +93,7 @@ func (f *Frame) value(s *scanner, m member) (ok bool) {
 			f.Age = time.Duration(min(ms, float64(MaxAge.Milliseconds()))) * time.Millisecond
 		}
 		return ok
-	case mOn, mSelf, mRooms, mAbsentEvents, mAwaited, mMore:
+	case mOn, mSelf, mRooms, mAbsentEvents, mAwaited, mMore, mEndMatches:
 		*f.flag(m), ok = s.bool()
 		return ok
 	case mLinger:
@@ -130,6 +130,8 @@ func (f *Frame) flag(m member) *bool {
 		return &f.Awaited
 	case mMore:
 		return &f.More
+	case mEndMatches:
+		return &f.EndMatches
 	}
 	return &f.On
 }
@@ -275,7 +277,7 @@ var needs = [typeCount]need{
 	Radius:    {must: mRadius},
 	Friend:    {must: mOp, may: mUser | mStranger | mChoice},
 	Share:     {must: mMode, may: mUser | mUntil | mThen | mChoice},
-	Strangers: {must: mOn, may: mFor | mName | mCard | mPool | mLinger | mChoice},
+	Strangers: {must: mOn, may: mFor | mName | mCard | mPool | mLinger | mEndMatches | mChoice},
 	Room:      {must: mOp},
 	Token:     {must: mToken},
 	Far:       {must: mOn},
@@ -406,6 +408,7 @@ var memberNames = map[member]struct{ name, must string }{
 	mStranger: {"stranger", "must be an id from the list of strangers."},
 
 	mAbsentEvents: {"absent_events", "must be true or false."},
+	mEndMatches:   {"end_matches", "must be true or false."},
 }
 
 func badMember(m member) *Error {

@@ -96,6 +96,9 @@ type Frame struct {
 	Card     *string           // strangers: as JSON; nil = not given
 	Pool     *string           // strangers; nil = not given
 	Linger   *bool             // strangers; nil = not given
+
+	EndMatches bool // strangers
+
 	// Stranger is whom a friend frame is about that has no User.
 	Stranger presence.StrangerID
 	Greeter  presence.PublicID // replaces Stranger: the user of a greeting
@@ -165,6 +168,7 @@ const (
 	mCard
 	mPool
 	mLinger
+	mEndMatches
 )
 
 // mChoice is what every choice may have.

@@ -82,6 +82,9 @@ func appendRow(b []byte, r *presence.Row) []byte {
 		b = append(b, `,"removed":true`...)
 	case r.List == presence.Friends:
 		b = appendShare(b, r.Share)
+		if r.Match {
+			b = append(b, `,"match":true`...)
+		}
 	case r.Greeting != nil:
 		b = appendGreeting(b, r.Greeting)
 	case r.Via != "":

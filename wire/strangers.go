@@ -35,6 +35,9 @@ func (f *Frame) checkFriend() *Error {
 
 // checkStrangers normalizes the name and the card.
 func (f *Frame) checkStrangers() *Error {
+	if f.On && f.EndMatches {
+		return NewError(BadField, "end_matches", "end_matches belongs to an opt-out; omit it, or set on to false.")
+	}
 	if f.Card != nil {
 		var card bytes.Buffer
 		_ = json.Compact(&card, []byte(*f.Card)) // the scanner has checked it
@@ -62,7 +65,7 @@ const defaultOptIn, longestOptIn = 3600, 86_400
 
 // MeetingChange returns what a strangers frame asks for at now.
 func (f *Frame) MeetingChange(now presence.Millis) (presence.MeetingChange, *Error) {
-	c, seconds := presence.MeetingChange{Name: f.Name}, f.ForS
+	c, seconds := presence.MeetingChange{Name: f.Name, EndMatches: f.EndMatches}, f.ForS
 	if math.IsNaN(seconds) {
 		seconds = defaultOptIn
 	}

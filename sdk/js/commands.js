@@ -47,9 +47,10 @@ export class Commands {
     }
   }
 
-  async leaveStrangers() {
+  /** @param {{end_matches?: boolean}} [options] */
+  async leaveStrangers({ end_matches } = {}) {
     this.#leftStrangers = true;
-    await this.#request({ type: "strangers", on: false });
+    await this.#request({ type: "strangers", on: false, ...(end_matches && { end_matches }) });
   }
 
   /** @param {string} [cursor] @returns {Promise<StrangersPage>} */

@@ -129,6 +129,8 @@ export interface MyFriend {
   user: string;
   /** How I share with them. */
   share: Share;
+  /** The friendship has followed a greeting. */
+  match?: true;
   /** As it was when the people were read; absent of friends who came since. */
   state?: "live" | "idle" | "stale" | "offline";
   /** Unix milliseconds; absent = not known. */
@@ -569,8 +571,8 @@ export class KithClient {
   friend(op: "request" | "accept" | "decline" | "remove" | "block" | "unblock", user: string): Promise<void>;
   /** Shows strangers nearby to the user, and the user to them, for a time (absent = an hour), by a name. */
   meetStrangers(how?: OptIn): Promise<void>;
-  /** Ends that, on all devices of the user. */
-  leaveStrangers(): Promise<void>;
+  /** Ends that, on all devices of the user. With `end_matches`, the user also stops sharing with every match. */
+  leaveStrangers(options?: { end_matches?: boolean }): Promise<void>;
   /** Asks a stranger to be friends, who gets this user's id on accepting, or blocks them. A block also takes a greeting's id. */
   stranger(op: "request" | "block", id: string): Promise<void>;
   /** Reads the first page of the list, or within a pool the page that an earlier `more` names. */

@@ -31,6 +31,7 @@ type conversationStore interface {
 	ReportBlock(ctx context.Context, e store.Encounter, report store.StrangerEvent) error
 	FindBlocked(ctx context.Context, user presence.UserID, public presence.PublicID) (presence.UserID, error)
 	FindRequest(ctx context.Context, user presence.UserID, id string) (presence.UserID, error)
+	SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error)
 	SetPools(ctx context.Context, user presence.UserID, pools presence.Pools) error
 }
 
@@ -45,7 +46,7 @@ func testConversations(t *testing.T, s *fixture, db store.Database) {
 		"Replies": testReplies, "Unanswered": testUnansweredLookAlike, "SecondID": testSecondIDIsAnotherPerson, "Withdrawal": testGreetingWithdrawal,
 		"GreetingBack": testGreetingBack, "Earlier": testRequestsOfEarlierReleases, "Suspension": testSuspendedSenders, "Erasure": testErasedAuthors,
 		"Expiry": testConversationExpiry, "Reports": testReports, "TimedMatches": testTimedMatches, "MatchEnd": testMatchEnd, "UnnamedPool": testUnnamedPool,
-		"RequestID":   testRequestID,
+		"RequestID": testRequestID, "KnownMatches": testKnownMatches,
 		"ReplyEvents": testReplyEvents, "OptInIdentity": testOptInIdentity, "OptInShares": testOptInShares, "PoolRemoval": testPoolRemoval,
 		"RemovedMatch": testRemovedMatch, "ReportsMerge": testReportsMerge, "ReportsAtOnce": testReportsAtOnce, "ReportLimit": testReportLimit,
 	} {

@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -141,6 +142,30 @@ func testRequestID(t *testing.T, s talk) {
 	c := s.user(t)
 	s.do(t, store.Greet, c.ID, b.ID) // a request without a greeting
 	returns(t, c.ID)(s.db.FindRequest(ctx, b.ID, string(s.requests(t, b.ID)[0])))
+}
+
+func testKnownMatches(t *testing.T, s talk) {
+	ctx := t.Context()
+	a, b := s.greeter()
+	ordinary := s.user(t)
+	require.False(t, s.do(t, store.Befriend, a.ID, ordinary.ID).Match)
+	require.True(t, s.do(t, store.Accept, b.ID, a.ID).Match)
+	require.NoError(t, s.db.CloseGreeting(ctx, a.ID, s.greetings(a)[0].ID, now))
+	require.True(t, s.people(b).Friends[0].Match)
+	for share, shared := range map[presence.Share]bool{
+		{Mode: presence.Exact}: true,
+		{Mode: presence.None, Until: now + 5, Then: presence.Area}: true,
+		{Mode: presence.None}: false,
+	} {
+		succeeds(t)(s.SetShare(ctx, a.ID, b.ID, share.Mode, share.Until, &share.Then))
+		matches, err := s.db.SharedMatches(ctx, a.ID)
+		require.NoError(t, err)
+		require.Equal(t, shared, slices.Contains(matches, b.Public), share)
+		require.NotContains(t, matches, ordinary.Public)
+		for _, f := range s.people(a).Friends {
+			require.Equal(t, f.Friend == b.ID, f.Match)
+		}
+	}
 }
 
 func testRemovedMatch(t *testing.T, s talk) {

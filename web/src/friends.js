@@ -9,6 +9,7 @@ import { idPattern } from "./identity.js";
 import { Introduce, hasFriendNamed } from "./introductions.js";
 import { look } from "./look.js";
 import { MatchShare } from "./match.js";
+import { isMatch } from "./matchshare.js";
 import { Alerts } from "./notifications.js";
 import { isVague } from "./precision.js";
 import { ReportButton } from "./report.js";
@@ -101,7 +102,7 @@ function Row({ live, user, is, away, open, onSelect, sub, end, children }) {
         <${Unconfirmed} live=${live} about=${(message) => message.user === user} /></span>${end}
     </button>
     ${open && html`<div class="row-body">${greeting && html`<button class="primary wide message" onClick=${() => live.greetings.show(greeting.id)}>Message</button>`}
-      ${children}${greeting && html`<${MatchShare} live=${live} user=${user} />`}<${FriendArrivals} live=${live} user=${user} /><${Sharing} live=${live} user=${user} /><${Alerts} live=${live} user=${user} /><${Introduce} live=${live} user=${user} /><${EndFriendship} live=${live} user=${user} /></div>`}
+      ${children}${isMatch(live, user) && html`<${MatchShare} live=${live} user=${user} />`}<${FriendArrivals} live=${live} user=${user} /><${Sharing} live=${live} user=${user} /><${Alerts} live=${live} user=${user} /><${Introduce} live=${live} user=${user} /><${EndFriendship} live=${live} user=${user} /></div>`}
   </li>`;
 }
 

@@ -34,12 +34,11 @@ export function LeaveButton({ live, pin, links }) {
   const leave = (keep) => {
     document.getElementById("panel")?.focus(); // the pressed button disappears
     live.discovery.keepsShares = keep;
-    live.awake().leaveStrangers().catch((error) => live.choices.report(error));
+    live.awake().leaveStrangers({ end_matches: !keep }).catch((error) => live.choices.report(error));
     if (pool) live.greetings.withdrawAll();
     if (keep) return;
-    for (const user of lasting) void live.share(user, "none");
-    // Each hide has named its own person.
-    if (lasting.length > 1) live.set({ parting: { name: namesOf(live, lasting), hidesInRooms: true } });
+    const user = lasting.length === 1 ? lasting[0] : undefined;
+    if (lasting.length > 0) live.set({ parting: { user, name: namesOf(live, lasting), hidesInRooms: true } });
     for (const { id } of active) void links.end(id);
     if (live.client.rooms.size === 0) live.set({ parting: undefined }); // it would name only the links that are ending
     if (pool && !locationHasOtherUse(live)) pin.stop();

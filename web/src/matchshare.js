@@ -3,8 +3,11 @@
 /** @import { Live } from "./types.js" */
 /** @typedef {{mode: string, until?: number, then?: string}} Share */
 
-/** Whether a friendship has followed a greeting. @param {Live} live @param {string} user */
-export const isMatch = (live, user) => Boolean(live.greetings.of(user));
+/**
+ * Whether a friendship has followed a greeting. A node of release 0.11 says so only in the list of greetings.
+ * @param {Live} live @param {string} user
+ */
+export const isMatch = (live, user) => Boolean(live.mine.friends?.get(user)?.match || live.greetings.of(user));
 
 /** Whether a friend is a match whose share can end with the opt-in. @param {Live} live @param {string} user */
 const isTimedMatch = (live, user) => live.greetings.rules?.match_share === "opt_in" && isMatch(live, user);

@@ -2,6 +2,7 @@
 //
 // The SOS goes first, then a new fix, and the shares last. Shares that went first would reveal the
 // position from the time of hiding. They are dated by the press, so a later hide on any device stays.
+import { isMatch } from "./matchshare.js";
 import { load, save } from "./saved.js";
 
 /** @import { Live } from "./types.js" */
@@ -30,11 +31,11 @@ const isHide = (share, now) => (share?.until && share.until <= now ? (share.then
 const modeBefore = (shares) => ((shares.findLast(({ mode }) => mode !== "none")?.mode ?? shares[0].then) === "area" ? "area" : "exact");
 
 /**
- * Whether a hidden friend is a match, whose share the user has not offered for an emergency. A match whose conversation
- * is deleted, or not loaded, looks like any friend who had only the area.
+ * Whether a hidden friend is a match, whose share the user has not offered for an emergency. After 30 days, or on a node
+ * of release 0.11, a match looks like any friend who had only the area.
  * @param {Live} live @param {Hide} hide
  */
-const mayBeMatch = (live, { user, mode }) => Boolean(live.greetings.of(user)) || (Boolean(live.settings?.strangers) && mode === "area");
+const mayBeMatch = (live, { user, mode }) => isMatch(live, user) || (Boolean(live.settings?.strangers) && mode === "area");
 
 /**
  * The hides that must end for an SOS to show anybody a position, including those that wait for the server.

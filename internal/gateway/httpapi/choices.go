@@ -127,7 +127,7 @@ func (p *publicAPI) applyChoice(ctx context.Context, device presence.DeviceID, f
 		err = ports.CallStranger(ctx, p.ports.Strangers, user, edge.StrangerCall(f))
 	default:
 		var begin func()
-		if begin, err = p.ports.Strangers.Meet(ctx, user, 0, nil); err == nil {
+		if begin, err = ports.OptIn(ctx, p.ports.Strangers, user, presence.MeetingChange{EndMatches: f.EndMatches}, ""); err == nil {
 			begin()
 		}
 	}

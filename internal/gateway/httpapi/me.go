@@ -43,6 +43,7 @@ type MyFriendBody struct {
 	State    string          `json:"state" enum:"live,idle,stale,offline" doc:"Also offline if either of us does not share with the other"`
 	LastSeen presence.Millis `json:"last_seen,omitempty" doc:"Unix milliseconds of the last report while they shared with me, in steps of five minutes; absent = never, or I hide from them"`
 	Share    ShareBody       `json:"share" doc:"How I share with them. My setting for everyone also applies, and the stricter one wins"`
+	Match    bool            `json:"match,omitempty" doc:"The friendship has followed a greeting, at most 30 days after its acceptance or last message"`
 }
 
 // PersonBody names somebody.
@@ -122,7 +123,7 @@ func (p *publicAPI) me(ctx context.Context, in *meInput) (*struct{ Body MeBody }
 		body.Pools = strings.Split(string(pools), "\n")
 	}
 	for i, f := range me.Friends {
-		body.Friends[i] = MyFriendBody{User: f.User, CardBody: CardBody(f.Card), State: f.State.String(), LastSeen: f.LastSeen, Share: shareBody(f.Share)}
+		body.Friends[i] = MyFriendBody{User: f.User, CardBody: CardBody(f.Card), State: f.State.String(), LastSeen: f.LastSeen, Share: shareBody(f.Share), Match: f.Match}
 	}
 	for i, d := range me.Devices {
 		body.Devices[i] = MyDeviceBody{Device: d.Device, Connected: d.Conn != 0, LastSeen: d.Last}

@@ -129,8 +129,12 @@ func (p *publicAPI) optIn(ctx context.Context, in *struct{ Body OptInBody }) (*s
 	return &struct{ Body OptedInBody }{OptedInBody{Until: int64(change.Until)}}, nil
 }
 
-func (p *publicAPI) optOut(ctx context.Context, _ *struct{}) (*struct{}, error) {
-	return nil, p.changeMeeting(ctx, presence.MeetingChange{})
+type optOutInput struct {
+	EndMatches bool `query:"end_matches" doc:"Also set my share with each match to none, including those that would outlast the opt-in"`
+}
+
+func (p *publicAPI) optOut(ctx context.Context, in *optOutInput) (*struct{}, error) {
+	return nil, p.changeMeeting(ctx, presence.MeetingChange{EndMatches: in.EndMatches})
 }
 
 func (p *publicAPI) changeMeeting(ctx context.Context, c presence.MeetingChange) error {

@@ -117,6 +117,7 @@ type MyFriend struct {
 	State    presence.State
 	LastSeen presence.Millis // 0 = not known
 	Share    presence.Share  // how the user shares with them
+	Match    bool
 }
 
 // UserInfo is a user as the operator sees it.

@@ -213,7 +213,7 @@ func serverFrames() map[string][2][]byte {
 	var rows []presence.Row
 	for _, list := range []presence.Relation{presence.Friends, presence.Asking, presence.Asked, presence.Blocked} {
 		rows = append(rows, presence.Row{User: "bob", List: list, Share: hour, Greeting: &presence.Greeting{Name: "Fox", Text: "Hello"}}, presence.Row{User: "eve", List: list, Removed: true})
-		rows = append(rows, presence.Row{User: "cyd", List: list, Share: hour, Via: "ann"})
+		rows = append(rows, presence.Row{User: "cyd", List: list, Share: hour, Via: "ann", Match: true})
 	}
 	frames := roomFrames(near(0.5, true)[0].Position)
 	// No single ok or request has all members, so two are joined.

@@ -51,6 +51,7 @@ func (n *news) apply(m *presence.Me) {
 	for _, row := range m.Rows {
 		key := rowKey{row.User, row.List}
 		if i, ok := n.index[key]; ok {
+			row.Match = row.Match || n.Rows[i].Match && !row.Removed // a change of the share does not repeat it
 			n.Rows[i] = row
 			continue
 		}

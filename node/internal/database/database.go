@@ -81,6 +81,7 @@ type DB interface {
 	FindRequest(ctx context.Context, user presence.UserID, id string) (presence.UserID, error)
 	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
 	SetGreetingRules(greeting.Rules)
+	SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error)
 	SidesOf(ctx context.Context, users []presence.PublicID) ([]store.Visit, error)
 	SOSSenders(ctx context.Context) ([]presence.UserID, error)
 	SOSUntried(ctx context.Context, user presence.UserID) (bool, error)

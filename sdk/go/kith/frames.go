@@ -93,6 +93,7 @@ type Person struct {
 	User    string `json:"user"`
 	Removed bool   `json:"removed"` // no longer in the list
 	Share   *Share `json:"share"`   // with a friend; else nil
+	Match   bool   `json:"match"`   // of a new friend: the friendship follows a greeting
 }
 
 // ServerError is an `error` frame.

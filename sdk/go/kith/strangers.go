@@ -108,6 +108,12 @@ func (c *Client) LeaveStrangers(ctx context.Context) error {
 	return c.do(ctx, map[string]any{"type": "strangers", "on": false})
 }
 
+// LeaveStrangersAndMatches is LeaveStrangers, and also sets the share with every match to none.
+func (c *Client) LeaveStrangersAndMatches(ctx context.Context) error {
+	c.leftStrangers.Store(true)
+	return c.do(ctx, map[string]any{"type": "strangers", "on": false, "end_matches": true})
+}
+
 // GreetStranger asks a stranger to be friends. They get this user's id only if they accept,
 // which comes as a Notice.
 func (c *Client) GreetStranger(ctx context.Context, id string) error {

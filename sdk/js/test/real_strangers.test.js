@@ -44,6 +44,10 @@ test("members of a pool page through each other's cards, greet, reply, block and
   assert.deepEqual([state, user, messages.map(({ text }) => text)], ["accepted", "lee", ["Hello", "Hi"]]);
   await kim.closeGreeting(id);
   assert.deepEqual((await kim.listGreetings()).greetings, []);
+  await lee.share({ user: "kim", mode: "exact" });
+  await lee.leaveStrangers({ end_matches: true });
+  await until("the share has ended", () => lee.me.friends.get("kim")?.share.mode === "none");
+  assert.equal(lee.me.friends.get("kim").match, true);
   await lee.reportStranger("kim", "spam");
   assert.deepEqual((await lee.strangerBlocks()).map(({ name }) => name), ["kim!"]);
 

@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -16,6 +17,19 @@ import (
 func matchedEitherWay(a, b string) string {
 	return fmt.Sprintf(`(coalesce((SELECT state FROM greeting WHERE asker = %[1]s AND asked = %[2]s), 0) = 2
 		OR coalesce((SELECT state FROM greeting WHERE asker = %[2]s AND asked = %[1]s), 0) = 2)`, a, b)
+}
+
+// selectMatches selects the users who are or were matches of a user, who is an SQL expression.
+func selectMatches(user string) string {
+	return fmt.Sprintf(`SELECT friend FROM match_share WHERE user = %[1]s
+		UNION SELECT asked FROM greeting WHERE asker = %[1]s AND state = 2 UNION SELECT asker FROM greeting WHERE asked = %[1]s AND state = 2`, user)
+}
+
+// SharedMatches returns the matches with whom a user shares a position, or will after a timed hide.
+func (db *DB) SharedMatches(ctx context.Context, user presence.UserID) ([]presence.PublicID, error) {
+	const hidesForGood = "f.mode = 2 AND (f.until = 0 OR f.then_mode = 2)"
+	return readColumn[presence.PublicID](ctx, db, "SELECT (SELECT public FROM user WHERE id = f.friend) FROM friendship f WHERE f.user = ?1 AND NOT ("+hidesForGood+
+		") AND f.friend "+db.among(selectMatches("?1")), int64(user))
 }
 
 // match begins a match. It returns the shares of a and b, given those of their last friendship.

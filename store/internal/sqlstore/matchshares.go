@@ -48,8 +48,7 @@ func (s *timedShare) belongsTo(optInEnd presence.Millis, timedMatches bool) bool
 }
 
 func (l *loggedTx) readTimedShares(ctx context.Context, user presence.UserID) ([]timedShare, error) {
-	matches := l.db.among(`SELECT friend FROM match_share WHERE user = ?1
-		UNION SELECT asked FROM greeting WHERE asker = ?1 AND state = 2 UNION SELECT asker FROM greeting WHERE asked = ?1 AND state = 2`)
+	matches := l.db.among(selectMatches("?1"))
 	from := func(table, former string) string {
 		return "SELECT s.friend, s.mode, s.until, s.then_mode, " + former + `, coalesce(m.until, 0),
 			coalesce(m.opt_in <> (SELECT opt_in FROM meeting WHERE user = ?1), false)

@@ -347,7 +347,8 @@ func (p *pair) befriend(asked way, op store.Op) (store.Outcome, error) {
 	if mine != (presence.Share{}) || theirs != (presence.Share{}) {
 		p.tx.later("DELETE FROM kept WHERE user = ?1 AND friend = ?2 OR user = ?2 AND friend = ?1", p.ids()...)
 	}
-	if metAsStrangers := p.prospect.greeted || max(asked, p.wasAsked) >= blindly; metAsStrangers {
+	metAsStrangers := p.prospect.greeted || max(asked, p.wasAsked) >= blindly
+	if metAsStrangers {
 		shares, err := p.match(p.prospect.kept, op.ByOperator())
 		if err != nil {
 			return store.Outcome{}, err
@@ -362,6 +363,7 @@ func (p *pair) befriend(asked way, op store.Op) (store.Outcome, error) {
 	rev := p.tx.nextRev()
 	out := store.Outcome{
 		Became: true,
+		Match:  metAsStrangers,
 		A:      presence.Friendship{Friend: p.b.ID, Public: p.b.Public, Mine: mine, Theirs: theirs, Rev: rev},
 		B:      presence.Friendship{Friend: p.a.ID, Public: p.a.Public, Mine: theirs, Theirs: mine, Rev: rev},
 	}

@@ -45,7 +45,7 @@ func (db *DB) People(ctx context.Context, id presence.UserID, after presence.Pub
 		if p.User.ID == 0 {
 			return store.ErrNotFound
 		}
-		p.Friends, err = db.describe(ctx, tx, pageOf(all, after, limit))
+		p.Friends, err = db.describe(ctx, tx, id, pageOf(all, after, limit))
 		return err
 	})
 	if err != nil {
@@ -75,19 +75,19 @@ func pageOf(all []friend, after presence.PublicID, limit int) []friend {
 }
 
 // describe reads the friends' own rows, and returns them in order of public id.
-func (db *DB) describe(ctx context.Context, tx Tx, friends []friend) (all []store.Person, err error) {
+func (db *DB) describe(ctx context.Context, tx Tx, user presence.UserID, friends []friend) (all []store.Person, err error) {
 	if len(friends) == 0 {
 		return nil, nil
 	}
 	var p store.Person
 	all = make([]store.Person, 0, len(friends))
-	fields := []any{&p.Friend, &p.All.Mode, &p.All.Until, &p.All.Then, &p.Seen, &p.Since, &p.Card.Name, &p.Card.Color}
+	fields := []any{&p.Friend, &p.All.Mode, &p.All.Until, &p.All.Then, &p.Seen, &p.Since, &p.Card.Name, &p.Card.Color, &p.Match}
 	among, ids := db.amongFriends(friends)
-	err = readAll(ctx, tx, Query{"SELECT id, mode, until, then_mode, " + sharedSeen + ", shown_since, name, color FROM user u WHERE id " + among, []any{0, ids}, func(row Row) error {
+	err = readAll(ctx, tx, Query{"SELECT id, mode, until, then_mode, " + sharedSeen + ", shown_since, name, color, id IN (" + selectMatches("?1") + ") FROM user u WHERE id " + among, []any{int64(user), ids}, func(row Row) error {
 		err := row.Scan(fields...)
 		if i, ok := indexOf(friends, p.Friend); ok {
 			f := &friends[i]
-			all = append(all, store.Person{Friendship: f.Friendship, Card: p.Card, All: p.All, Seen: f.lastSeen(p.Seen), Since: max(p.Since, f.since)})
+			all = append(all, store.Person{Friendship: f.Friendship, Card: p.Card, All: p.All, Seen: f.lastSeen(p.Seen), Since: max(p.Since, f.since), Match: p.Match})
 		}
 		return err
 	}})

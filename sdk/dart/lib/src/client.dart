@@ -187,9 +187,10 @@ final class KithClient {
     }
   }
 
-  Future<void> leaveStrangers() async {
+  /// Opts out. With [endMatches], the user also stops sharing with every match.
+  Future<void> leaveStrangers({bool endMatches = false}) async {
     _leftStrangers = true;
-    await _session.request({'type': 'strangers', 'on': false});
+    await _session.request({'type': 'strangers', 'on': false, if (endMatches) 'end_matches': true});
   }
 
   /// Reads the first page of the list, or within a pool the page that an earlier [Strangers.more] names.
