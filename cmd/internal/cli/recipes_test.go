@@ -45,7 +45,6 @@ type difference struct {
 
 // explainedDifferences has every difference, except in installationKeys.
 var explainedDifferences = []difference{
-	{"strangers.match_share: lasting -> opt_in", initRecipes, "A stranger who was accepted stops seeing the user's area when the opt-in ends."},
 	{
 		"presence.far: false -> true", initRecipes,
 		"People who use the map page expect to see their friends at any distance, and the command says so. A backend's users have agreed only to the radius.",

@@ -41,9 +41,6 @@ type Listing struct {
 
 	// Public makes MeetStrangersAs list a member of pools in public. It counts only if Pool is empty.
 	Public bool `json:"-"`
-
-	// Deprecated: KeepPool has no effect. An empty Pool keeps the user's last pool unless Public is set.
-	KeepPool bool `json:"-"`
 }
 
 // Strangers is a change of who is shown of them, or a page of the list.
