@@ -107,7 +107,7 @@ func TestFamily_ThePageSaysWhatIsKnown(t *testing.T) {
 		clara.review("ghost")
 		anna.until("has lost the position and its place", `!document.querySelector('[data-user="clara"] .visit')`)
 		clara.run(chromedp.Navigate("about:blank"))
-		n.as("clara", http.MethodPost, "/v1/me/choices", map[string]any{"choice": map[string]string{"type": "share", "mode": "exact"}})
+		n.connect("clara", map[string]any{"type": "share", "mode": "exact"})
 		anna.has(`[data-user="clara"] .visit`, "last seen at School")
 		anna.review("last-seen")
 		anna.run(chromedp.Navigate("about:blank"))
