@@ -179,7 +179,7 @@ func checkNoLastPosition(n *node, anna, ben *tab) {
 // The other people use the API.
 func TestGreetings_AreOpenedDeclinedWithdrawnAndReportedAsFriends(t *testing.T) {
 	t.Parallel()
-	n := serve(t, "strangers.tick=1s", "strangers.min_people=2")
+	n := serve(t, "strangers.tick=1s", "strangers.min_people=2", "strangers.match_share=lasting")
 	bearer := func(user string) string { return token(user, time.Hour) }
 	for _, user := range []string{"ann", "fox", "hare", "lynx", "wren"} {
 		n.report(user, fix{Lat: homeLat, Lng: homeLng, Seq: 1})

@@ -14,7 +14,7 @@ func (g *growth) keptRoom(members, online int) (peers []*rawClient) {
 	g.populate(members)
 	g.ask(crowdUser(0), http.MethodPut, "/v1/rooms/r", msg{"keep": true, "capacity": 1000, "open": true})
 	g.seed(`INSERT INTO stay (room, "user", role, here, visit, since) SELECT r.id, u.id, 1, 0, 1, 1 FROM room r, "user" u WHERE u.id <> r.owner`)
-	g.seed(`INSERT INTO stay_inviter SELECT r.id, u.id, 1, r.owner, 'owner' FROM room r, "user" u WHERE u.id <> r.owner`)
+	g.seed(`INSERT INTO stay_inviter SELECT r.id, u.id, 1, r.owner, 'owner', 0 FROM room r, "user" u WHERE u.id <> r.owner`)
 	g.seed(fmt.Sprintf(`INSERT INTO room_position (room, "user", viewer, rev, taken, fix, cell)
 		SELECT room, "user", 0, 1, %d, '{"Lat":' || (525000000 + 100 * "user") || ',"Lng":134000000,"TS":%[1]d}', '' FROM stay`,
 		g.now.now().Add(-time.Hour).UnixMilli()))

@@ -21,7 +21,7 @@ async function aboutInvitees(live, room, user, name) {
     return `Anybody who came in through the links of ${name} will be removed too.`;
   }
   if (invitees.length === 0) return "";
-  const names = invitees.slice(0, mostNamed).map((peer) => live.peerLook(peer).name).join(", ");
+  const names = invitees.slice(0, mostNamed).map((peer) => live.peerLook({ user: peer.user, name: peer.name }).name).join(", ");
   const more = invitees.length > mostNamed ? ` and ${invitees.length - mostNamed} more` : "";
   return `These people came in through the links of ${name}, and will be removed too: ${names}${more}. You can invite them again.`;
 }

@@ -197,7 +197,8 @@ final class KithClient {
   Future<Strangers> listStrangers({String? cursor}) async =>
       Strangers._(await _api.call('GET', [], root: 'strangers', cursor: cursor), null);
 
-  /// Sends a stranger a friend request with a [text] of up to 280 characters. They get the user's id only if they accept.
+  /// Sends a stranger a friend request with a [text] of up to 280 characters.
+  /// They get the user's id only if they accept.
   Future<void> greetStranger(String id, {String? text}) async => text == null
       ? _session.request({'type': 'friend', 'op': 'request', 'stranger': id})
       : _api.call('POST', [id, 'greet'], root: 'strangers', body: {'text': text});
