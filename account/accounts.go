@@ -154,11 +154,7 @@ func (a *Accounts) change(ctx context.Context, op store.Op, x, y store.User) err
 	defer a.ordered(x.ID, y.ID)()
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	stored := op
-	if op == store.Separate && a.Committed == nil {
-		stored = store.Remove // the store may have no change log
-	}
-	out, err := a.Store.Do(ctx, stored, x.ID, y.ID, a.millis())
+	out, err := a.Store.Do(ctx, op, x.ID, y.ID, a.millis())
 	if err != nil {
 		return a.chosen(ctx, err)
 	}

@@ -16,6 +16,7 @@ var edgeErrors = []struct{ store, gateway error }{
 	{store.ErrSuspended, ports.ErrSuspended},
 	{store.ErrSelf, ports.ErrSelf},
 	{store.ErrBlocked, ports.ErrConflict},
+	{store.ErrRemoved, ports.ErrRemoved},
 	{store.ErrTooMany, ports.ErrTooMany},
 	{store.ErrUnavailable, ports.ErrUnavailable},
 	{store.ErrCursor, ports.ErrBadCursor},
@@ -51,5 +52,5 @@ func (a *Accounts) chosen(ctx context.Context, err error) error {
 
 // refusal reports whether err means that nothing was written.
 func refusal(err error) bool {
-	return errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrSelf) || errors.Is(err, store.ErrBlocked) || errors.Is(err, store.ErrTooMany)
+	return errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrSelf) || errors.Is(err, store.ErrBlocked) || errors.Is(err, store.ErrRemoved) || errors.Is(err, store.ErrTooMany)
 }

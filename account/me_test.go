@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/actors/user"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -88,7 +89,7 @@ func TestAccounts_DevicesKnowWhatIsSo(t *testing.T) {
 		{"withdraw", func() error { return r.friend("eve", ports.OpRemove, "alice") }},
 		{"block a friend", func() error { return r.friend("bob", ports.OpBlock, "alice") }},
 		{"unblock", func() error { return r.friend("bob", ports.OpUnblock, "alice") }},
-		{"friends as before", func() error { return r.SetFriends(ctx, "alice", "bob", true) }},
+		{"friends as before", func() error { return r.SetFriends(ending.Restore(ctx), "alice", "bob", true) }},
 		{"block a stranger", func() error { return r.friend("alice", ports.OpBlock, "eve") }},
 		{"ask", func() error { return r.friend("bob", ports.OpRequest, "eve") }},
 	}

@@ -94,7 +94,7 @@ func (c *Common) Close() error {
 	return c.store.Close()
 }
 
-// ImportFriends makes all pairs friends, and creates the users that do not exist.
+// ImportFriends makes all pairs friends, except those that a user has ended, and creates missing users.
 func (c *Common) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error {
 	_, err := c.store.ImportFriends(ctx, pairs, presence.Millis(c.now().UnixMilli()), func(int) {})
 	if err != nil {

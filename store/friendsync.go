@@ -20,7 +20,7 @@ type FriendSync interface {
 type Replacement struct {
 	Added, Removed int
 	// Skipped lists, in the order given, those who do not exist, block or are blocked by
-	// the user, or already have MaxFriends.
+	// the user, or already have MaxFriends, and those with whom a friendship was removed (S10).
 	Skipped []presence.PublicID
 	Changes []Change // as logged, with the removals first
 }

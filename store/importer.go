@@ -19,6 +19,7 @@ type ImportStats struct {
 	Self    int // named the same user twice
 	TooMany int // one of the two can have no more friends
 	Blocked int // one of the two blocks the other: an import does not undo that
+	Removed int // one of the two has ended their friendship (S10)
 }
 
 // Importer takes friendships in bulk.

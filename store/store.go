@@ -21,6 +21,8 @@
 //	S8  Only who blocks ends a block.
 //	S9  Every Rev and AllRev is later than all that the store gave before: what was read
 //	    as of one Rev has all changes up to it, and none after it.
+//	S10 The operator restores a friendship that one of its users has ended only on
+//	    purpose (ending.Restore). That holds until they are friends again, or one is erased.
 package store
 
 import (
@@ -35,6 +37,7 @@ var (
 	ErrNotFound    = errors.New("store: not found")
 	ErrSelf        = errors.New("store: the two users are the same")
 	ErrBlocked     = errors.New("store: one of the two users blocks the other")
+	ErrRemoved     = errors.New("store: one of the two users has ended their friendship")
 	ErrTooMany     = errors.New("store: a user has reached the friend limit")
 	ErrUnavailable = errors.New("store: the database is not responding")
 	ErrCursor      = errors.New("store: invalid cursor")
@@ -134,10 +137,10 @@ const (
 	Remove             // end the friendship, or withdraw a's own request
 	Block              // end everything, and do not exist for b
 	Unblock            // b may ask again; no friendship comes back
-	Befriend           // by the operator: friends at once; ErrBlocked if one blocks the other
+	Befriend           // by the operator: friends at once; ErrBlocked if one blocks the other; ErrRemoved (S10)
 	Greet              // Request by a, who does not know who b is: no list of a's has b until they are friends, who then share their area
 	Shun               // Block by a, who does not know who b is
-	Separate           // Remove by the operator; only for stores with a ChangeLog
+	Separate           // Remove by the operator
 )
 
 // ByOperator reports whether op is the operator's, not a user's.
@@ -177,7 +180,7 @@ type Reading struct {
 type Friendships interface {
 	// Do carries out op by a on b in one transaction. Doing again what holds
 	// already is no error and gives an empty Outcome. A block begins at now. Errors: ErrNotFound (no
-	// such user, b blocks a, or nothing to accept), ErrSelf, ErrTooMany, ErrBlocked.
+	// such user, b blocks a, or nothing to accept), ErrSelf, ErrTooMany, ErrBlocked, ErrRemoved.
 	Do(ctx context.Context, op Op, a, b presence.UserID, now presence.Millis) (Outcome, error)
 	// Friends returns the user and all friendships.
 	Friends(ctx context.Context, id presence.UserID) (Reading, error)

@@ -174,7 +174,7 @@ func (n *node) befriend(a, b string) {
 	for _, user := range []string{a, b} {
 		n.call(http.MethodPut, "/v1/users/"+user, apiKey, nil)
 	}
-	n.call(http.MethodPut, "/v1/users/"+a+"/friends/"+b, apiKey, nil)
+	n.call(http.MethodPut, "/v1/users/"+a+"/friends/"+b+"?restore=true", apiKey, nil)
 }
 
 // fix is a position as the HTTP API takes it.

@@ -109,7 +109,7 @@ func (n *node) change() int {
 		return 0
 	}
 	must(n.db.SetShare(n.ctx, a, b, presence.Area, 0, nil))
-	must(n.db.Do(n.ctx, store.Remove, a, b, now()))
+	must(n.db.Do(n.ctx, store.Separate, a, b, now())) // after a Remove, the pair could not be drawn again
 	return 3
 }
 

@@ -12,13 +12,13 @@ if (!KEY || !SECRET) {
 const signingKey = Buffer.from(SECRET.replace("whsec_", ""), "base64");
 
 /**
- * One row per pair. `applied` means that Kith has had the friendship, and `n` is that of the last event.
- * @type {Record<string, {users: string[], friends: boolean, applied: boolean, n: number}>}
+ * One row per pair. `n` is that of the last event.
+ * @type {Record<string, {users: string[], friends: boolean, n: number}>}
  */
 const table = existsSync(TABLE) ? JSON.parse(readFileSync(TABLE, "utf8")) : {};
 
 /** @type {(a: string, b: string) => (typeof table)[string]} */
-const row = (a, b) => (table[[a, b].sort().join(" ")] ??= { users: [a, b], friends: false, applied: false, n: 0 });
+const row = (a, b) => (table[[a, b].sort().join(" ")] ??= { users: [a, b], friends: false, n: 0 });
 
 /** @param {string} user */
 const friendsOf = (user) =>
@@ -46,10 +46,11 @@ function serially(job) {
  * @param {string} method
  * @param {string[]} path
  * @param {object} [body]
+ * @param {string} [query]
  * @returns {Promise<any>}
  */
-async function kith(method, path, body) {
-  const response = await fetch(`${SERVER}/v1/users/${path.map(encodeURIComponent).join("/")}`, {
+async function kith(method, path, body, query = "") {
+  const response = await fetch(`${SERVER}/v1/users/${path.map(encodeURIComponent).join("/")}${query}`, {
     method,
     headers: { Authorization: `Bearer ${KEY}`, "Content-Type": "application/json" },
     body: JSON.stringify(body),
@@ -61,22 +62,14 @@ async function kith(method, path, body) {
 }
 
 /**
- * Sends a user's list to Kith.
+ * Sends a user's list to Kith, which skips a friendship that a user has ended even if the event has not arrived yet.
  * @param {string} user
  */
 async function sync(user) {
-  /** @type {{friends: {user: string}[]} | undefined} */
-  const list = await kith("GET", [user, "friends"]);
-  if (!list) return console.log(`${user}: not a user of Kith`);
-  // A friendship that Kith had and now lacks was ended by a user, even if the event has not arrived yet.
-  const inKith = new Set(list.friends.map((f) => f.user));
-  for (const friend of friendsOf(user)) {
-    if (row(user, friend).applied && !inKith.has(friend)) row(user, friend).friends = false;
-  }
   const friends = friendsOf(user);
-  const { added, removed, skipped } = await kith("PUT", [user, "friends"], { friends });
-  for (const friend of friends) row(user, friend).applied = !skipped.includes(friend);
-  save();
+  const result = await kith("PUT", [user, "friends"], { friends });
+  if (!result) return console.log(`${user}: not a user of Kith`);
+  const { added, removed, skipped } = result;
   console.log(`${user}: [${friends}] added ${added}, removed ${removed}, skipped [${skipped}]`);
 }
 
@@ -85,8 +78,12 @@ async function command(line) {
   const [verb, a, b] = line.trim().split(/\s+/);
   if (verb === "sync" && a) return sync(a);
   if ((verb !== "add" && verb !== "remove") || !b || a === b) throw new Error("write add A B, remove A B or sync A");
-  for (const user of verb === "add" ? [a, b] : []) await kith("PUT", [user], {});
-  Object.assign(row(a, b), { friends: verb === "add", applied: false });
+  if (verb === "add") {
+    for (const user of [a, b]) await kith("PUT", [user], {});
+    // Both have just agreed in the app, so this replaces an earlier removal. A list must never say restore.
+    await kith("PUT", [a, "friends", b], undefined, "?restore=true");
+  }
+  row(a, b).friends = verb === "add";
   save();
   await sync(a);
 }
@@ -94,10 +91,7 @@ async function command(line) {
 /** @param {{type: string, data: {user: string, friend: string, n: number}}} event */
 async function handle({ type, data: { user, friend, n } }) {
   if (!type.startsWith("friendship.") || n <= row(user, friend).n) return; // delivery is at least once
-  const friends = type === "friendship.started";
-  // If the user removed the friend between the two calls of sync, the second has restored the friendship.
-  if (!friends) await kith("DELETE", [user, "friends", friend]);
-  Object.assign(row(user, friend), { friends, applied: friends, n });
+  Object.assign(row(user, friend), { friends: type === "friendship.started", n });
   save();
   console.log(`${type}: ${user} ${friend}`);
 }

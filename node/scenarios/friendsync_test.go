@@ -41,7 +41,7 @@ func TestClientFriends_OffRefusesOnlyWhatMakesFriends(t *testing.T) {
 		}
 		operator := tw.holder(nodetest.Key, anyNode)
 		require.JSONEq(t, `{"friends":[]}`, operator.expect(200, "GET /v1/users/alice/friends", nil))
-		operator.expect(204, "PUT /v1/users/alice/friends/bob", nil)
+		operator.expect(204, "PUT /v1/users/alice/friends/bob?restore=true", nil)
 	})
 }
 
@@ -171,7 +171,7 @@ func TestReplaceFriends_AnOutdatedIfMatchChangesNothing(t *testing.T) {
 			return resp.Header.Get("ETag"), list
 		}
 		put := func(body string, ifMatch ...string) int {
-			r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, operator.url+path, strings.NewReader(body))
+			r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, operator.url+path+"?restore=true", strings.NewReader(body))
 			require.NoError(t, err)
 			r.Header = http.Header{"Authorization": {"Bearer " + operator.token}, "If-Match": ifMatch}
 			resp, err := operator.http.Do(r)

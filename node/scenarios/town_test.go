@@ -327,7 +327,7 @@ func (tw *town) befriend(users ...string) {
 	for i, a := range users {
 		operator.ok(http.MethodPut, "/v1/users/"+a, nil)
 		for _, b := range users[:i] {
-			operator.ok(http.MethodPut, "/v1/users/"+a+"/friends/"+b, nil)
+			operator.ok(http.MethodPut, "/v1/users/"+a+"/friends/"+b+"?restore=true", nil)
 		}
 	}
 	tw.syncChanges()

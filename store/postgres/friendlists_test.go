@@ -13,6 +13,7 @@ import (
 	"github.com/pressly/goose/v3"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -57,7 +58,7 @@ func randomChange(ctx context.Context, db *DB, random *rand.Rand) {
 		_ = db.Seen(ctx, []store.Sighting{{User: a.ID, At: presence.Millis(random.IntN(1000))}})
 		_, _ = db.SetShare(ctx, a.ID, b.ID, presence.Mode(random.IntN(3)), 0, nil)
 	default:
-		_, _ = db.Do(ctx, [...]store.Op{store.Befriend, store.Befriend, store.Remove, store.Block, store.Unblock, store.Unblock}[random.IntN(6)], a.ID, b.ID, now)
+		_, _ = db.Do(ending.Restore(ctx), [...]store.Op{store.Befriend, store.Befriend, store.Remove, store.Block, store.Unblock, store.Unblock}[random.IntN(6)], a.ID, b.ID, now)
 	}
 }
 

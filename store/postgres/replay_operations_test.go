@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -130,7 +131,7 @@ func (d *draw) ofAccounts() []operation {
 	}
 	for _, op := range []store.Op{store.Befriend, store.Befriend, store.Befriend, store.Request, store.Request, store.Accept, store.Remove, store.Block, store.Unblock, store.Unblock} {
 		all = append(all, operation{name: fmt.Sprint("pair ", op), run: func(db racedStore, ids *replayIDs) (any, error) {
-			out, err := db.Do(d.ctx, op, ids.user(d.a.ID), ids.user(d.b.ID), now)
+			out, err := db.Do(ending.Restore(d.ctx), op, ids.user(d.a.ID), ids.user(d.b.ID), now)
 			out.A, out.B = presence.Friendship{Mine: out.A.Mine}, presence.Friendship{Mine: out.B.Mine}
 			return out, err
 		}})

@@ -199,7 +199,8 @@ func (r *reapplier) pairSteps() []step {
 			AND NOT EXISTS (SELECT 1 FROM old_friendship WHERE user = a.old_id AND friend = b.old_id)`,
 		func(d difference) error { return errorOf(r.db.Do(r.ctx, store.Separate, d.user(0), d.user(1), r.now)) },
 	}, {
-		"", "SELECT a.id, b.id, c.made FROM old_removal c JOIN same_user a ON a.old_id = c.user JOIN same_user b ON b.old_id = c.other",
+		// A trigger copies these rows to unfriending.
+		"", "SELECT a.id, b.id, :now * 1000 FROM old_removal c JOIN same_user a ON a.old_id = c.user JOIN same_user b ON b.old_id = c.other",
 		r.exec(`INSERT INTO choice (user, subject, key, protective, late, made, other) VALUES (?1, '` + sqlstore.RemovalSubject + `' || ?2, '', 1, 0, ?3, ?2)
 			ON CONFLICT DO UPDATE SET made = max(made, ?3)`),
 	}, {

@@ -71,7 +71,9 @@ func createViews(ctx context.Context, conn *sql.Conn) error {
 	// Users are matched by public id, as tokens are. Their row ids may differ.
 	_, err := conn.ExecContext(ctx, `
 		CREATE TEMP VIEW same_user AS SELECT u.id, o.id AS old_id FROM main.user u JOIN old_user o USING (public);
-		CREATE TEMP VIEW old_removal AS SELECT user, other, made FROM old_choice WHERE `+sqlstore.IsRemoval+`;
+		CREATE TEMP VIEW old_removal AS SELECT user, other FROM (SELECT user, other FROM old_unfriending
+				UNION SELECT user, other FROM old_choice WHERE `+sqlstore.IsRemoval+` AND NOT EXISTS (SELECT 1 FROM pragma_table_info('unfriending', 'old'))) r
+			WHERE NOT EXISTS (SELECT 1 FROM old_friendship f WHERE f.user = r.user AND f.friend = r.other);
 		CREATE TEMP VIEW same_room AS SELECT r.id, o.id AS old_id, r.public, r.until, r.rev FROM main.room r JOIN old_room o USING (public, created);
 		CREATE TEMP VIEW same_stay AS SELECT s.*, r.public, r.until, r.old_id AS old_room, coalesce(
 				(SELECT old_id FROM same_user WHERE id = s.user),

@@ -1,6 +1,9 @@
 package sqlite
 
 import (
+	"context"
+	"database/sql"
+	"math"
 	"os"
 	"testing"
 
@@ -67,8 +70,24 @@ func TestRestore_KeepsRemovalsBetweenNewerUsers(t *testing.T) {
 	s.do(store.Remove, "cat", "bob")
 	for range 2 {
 		s.restore(backup)
-		var skipped int
-		s.ok(s.ImportFriends(ending.SkipRemoved(s.ctx, &skipped), pairsOf(1, func(int) store.Pair { return store.Pair{A: "bob", B: "cat"} }), s.clock, nil))
-		require.Equal(t, 1, skipped)
+		require.ErrorIs(t, errorOf(s.Do(s.ctx, store.Befriend, s.id("bob"), s.id("cat"), s.clock)), store.ErrRemoved)
+	}
+}
+
+func TestRestore_KeepsWhoEndedAFriendshipInEverySchema(t *testing.T) {
+	t.Parallel()
+	for _, version := range []int64{30, 48, math.MaxInt64} {
+		s := newSite(t, "ann")
+		s.do(store.Befriend, "ann", "bob", "cat")
+		backup := s.backup()
+		s.ok(downgrade(s.ctx, openRaw(t, backup), version))
+		s.do(store.Remove, "bob", "ann")
+		s.do(store.Separate, "ann", "cat")
+		s.ok(s.change(s.ctx, func(ctx context.Context, tx *sql.Tx) error {
+			return errorOf(tx.ExecContext(ctx, "DELETE FROM choice")) // as after 30 days
+		}))
+		s.restore(backup)
+		require.ErrorIs(t, errorOf(s.Do(s.ctx, store.Befriend, s.id("ann"), s.id("bob"), s.clock)), store.ErrRemoved, "schema %d", version)
+		s.ok(s.Do(s.ctx, store.Befriend, s.id("ann"), s.id("cat"), s.clock))
 	}
 }

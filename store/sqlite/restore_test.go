@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -58,7 +59,7 @@ func (s *site) id(user presence.PublicID) presence.UserID {
 func (s *site) do(op store.Op, a presence.PublicID, others ...presence.PublicID) {
 	s.t.Helper()
 	for _, b := range others {
-		s.ok(s.Do(s.ctx, op, s.id(a), s.id(b), s.clock))
+		s.ok(s.Do(ending.Restore(s.ctx), op, s.id(a), s.id(b), s.clock))
 	}
 }
 

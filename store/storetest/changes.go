@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -118,7 +119,7 @@ func testGroupedChanges(t *testing.T, s *fixture, db store.Database) {
 		}
 		calls.Go(func() {
 			for range rounds {
-				out, err := db.Do(ctx, store.Befriend, u.ID, other.ID, now)
+				out, err := db.Do(ending.Restore(ctx), store.Befriend, u.ID, other.ID, now)
 				assert.True(t, out.Became, err)
 				_, _, err = db.Join(ctx, "full", u.ID, nil, now)
 				assert.ErrorIs(t, err, store.ErrNoSeat)

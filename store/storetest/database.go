@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -174,7 +175,7 @@ func testText(t *testing.T, s *fixture, db store.Database) {
 }
 
 func testImportKeepsDecisions(t *testing.T, s *fixture, db store.Database) {
-	ctx, me, hidden, asking, blocked := t.Context(), s.user(t), s.user(t), s.user(t), s.user(t)
+	ctx, me, hidden, asking, blocked := ending.Restore(t.Context()), s.user(t), s.user(t), s.user(t), s.user(t)
 	s.do(t, store.Befriend, me.ID, hidden.ID)
 	succeeds(t)(db.SetShare(ctx, me.ID, hidden.ID, presence.None, 0, nil))
 	s.do(t, store.Remove, hidden.ID, me.ID)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -20,7 +21,8 @@ func RunFriendSync(t *testing.T, db store.Database) {
 	s := &fixture{Store: db}
 	for name, run := range map[string]func(*testing.T, *fixture, store.Database){
 		"Replace": testReplaceFriends, "Skips": testReplaceFriendsSkips, "FullList": testReplaceFullFriendList,
-		"Events": testFriendshipEvents, "ConcurrentEvents": testConcurrentFriendshipEvents,
+		"S10_RemovalsOfUsersLast": testRemovalsOfUsersLast,
+		"Events":                  testFriendshipEvents, "ConcurrentEvents": testConcurrentFriendshipEvents,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s.aged(t), db) })
 	}
@@ -35,7 +37,7 @@ func publicIDs(users ...store.User) (all []presence.PublicID) {
 
 // testReplaceFriends compares ReplaceFriends with Befriend and Separate, for each state of a pair.
 func testReplaceFriends(t *testing.T, s *fixture, db store.Database) {
-	ctx, lists := t.Context(), db.(store.FriendSync)
+	ctx, lists := ending.Restore(t.Context()), db.(store.FriendSync)
 	for name, prepare := range map[string]func(a, b presence.UserID){
 		"asked":   func(a, b presence.UserID) { s.do(t, store.Request, a, b) },
 		"greeted": func(a, b presence.UserID) { s.do(t, store.Greet, b, a) },
@@ -215,7 +217,7 @@ func testConcurrentFriendshipEvents(t *testing.T, s *fixture, db store.Database)
 		writers.Go(func() {
 			defer finished.Add(1)
 			for _, op := range slices.Repeat([]store.Op{store.Befriend, store.Remove}, rounds) {
-				_, err := db.Do(ctx, op, two[0].ID, two[1].ID, now)
+				_, err := db.Do(ending.Restore(ctx), op, two[0].ID, two[1].ID, now)
 				assert.NoError(t, err)
 			}
 		})

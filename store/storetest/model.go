@@ -15,6 +15,7 @@ type model struct {
 	kept    map[way]presence.Share // of friendships that ended
 	asked   []way                  // oldest first
 	blocked map[way]bool
+	removed map[way]bool // friendships that a user has ended, in both directions
 }
 
 // way is from one user to another.
@@ -23,7 +24,7 @@ type way struct{ from, to presence.UserID }
 func (w way) back() way { return way{w.to, w.from} }
 
 func newModel() *model {
-	return &model{users: map[presence.UserID]store.User{}, shares: map[way]presence.Share{}, kept: map[way]presence.Share{}, blocked: map[way]bool{}}
+	return &model{users: map[presence.UserID]store.User{}, shares: map[way]presence.Share{}, kept: map[way]presence.Share{}, blocked: map[way]bool{}, removed: map[way]bool{}}
 }
 
 // do says which of Became, Ended and Requested must happen.
@@ -37,6 +38,8 @@ func (m *model) do(op store.Op, w way) (what store.Outcome, err error) {
 		return what, store.ErrNotFound
 	case op == store.Befriend && (m.blocked[w] || m.blocked[w.back()]):
 		return what, store.ErrBlocked
+	case op == store.Befriend && m.removed[w]:
+		return what, store.ErrRemoved
 	}
 	was := m.relation(w)
 	defer func() {
@@ -109,6 +112,7 @@ func (m *model) befriend(w way) (what store.Outcome) {
 	for _, w := range []way{w, w.back()} {
 		m.unask(w)
 		m.shares[w] = m.kept[w]
+		delete(m.removed, w)
 	}
 	what.Became = true
 	what.A.Mine, what.B.Mine = m.shares[w], m.shares[w.back()]
@@ -118,7 +122,7 @@ func (m *model) befriend(w way) (what store.Outcome) {
 func (m *model) end(w way) {
 	for _, w := range []way{w, w.back()} {
 		if share, friends := m.shares[w]; friends {
-			m.kept[w] = share
+			m.kept[w], m.removed[w] = share, true
 		}
 		delete(m.shares, w)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/testkit/revtest"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -123,10 +124,10 @@ func (s *fixture) create(t tb, name presence.PublicID, at presence.Millis) store
 	return u
 }
 
-// do carries out an operation that must work.
+// do carries out an operation that must work, so a Befriend also restores what a user has ended.
 func (s *fixture) do(t tb, op store.Op, a, b presence.UserID) store.Outcome {
 	t.Helper()
-	out, err := s.Do(context.Background(), op, a, b, now)
+	out, err := s.Do(ending.Restore(context.Background()), op, a, b, now)
 	require.NoError(t, err)
 	s.pass()
 	return out

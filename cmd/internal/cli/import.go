@@ -26,7 +26,7 @@ type importCommand struct {
 
 type importFriendsCommand struct {
 	File           string `arg:"" placeholder:"FILE.csv" help:"CSV file with one pair of user ids per line and an optional header, plain or compressed with gzip; - reads standard input."`
-	RestoreRemoved bool   `help:"Also import the friendships that were removed in the last 30 days."`
+	RestoreRemoved bool   `help:"Also import the friendships that users have ended."`
 	pairFormat
 	source
 }
@@ -34,7 +34,7 @@ type importFriendsCommand struct {
 // Help shows examples.
 func (importFriendsCommand) Help() string {
 	return `The whole file is checked first: if a line is invalid, nothing is imported. Importing
-again adds no duplicates, and skips friendships that were removed in the last 30 days. A row
+again adds no duplicates, and skips friendships that users have ended. A row
 may have at most 1 MiB, and piped input 256 MiB, uncompressed.
 
 With SQLite, stop the node first. With PostgreSQL nodes may run, and users who are online
@@ -80,9 +80,8 @@ func (cmd *importFriendsCommand) Run(c *console) error {
 	if err != nil {
 		return fmt.Errorf("import %s: %w; nothing was imported", cmd.File, err)
 	}
-	var removed int
-	if !cmd.RestoreRemoved {
-		ctx = ending.SkipRemoved(ctx, &removed)
+	if cmd.RestoreRemoved {
+		ctx = ending.Restore(ctx)
 	}
 	update, finish := showProgress(c, "importing", int64(file.pairs))
 	stats, err := db.ImportFriends(ctx, cmd.pairs(file.text, notesTo(io.Discard)), presence.Millis(c.now().UnixMilli()), func(done int) { update(int64(done)) })
@@ -93,8 +92,8 @@ func (cmd *importFriendsCommand) Run(c *console) error {
 		if left := stats.Self + stats.TooMany + stats.Blocked; left > 0 {
 			fmt.Fprintf(c.out, "%d skipped: %d with the same user twice, %d over the friend limit, %d blocked\n", left, stats.Self, stats.TooMany, stats.Blocked)
 		}
-		if removed > 0 {
-			fmt.Fprintf(c.out, "%d skipped: removed in the last 30 days; --restore-removed imports them\n", removed)
+		if stats.Removed > 0 {
+			fmt.Fprintf(c.out, "%d skipped: ended by one of the two users; --restore-removed imports them\n", stats.Removed)
 		}
 	}
 	if err != nil {

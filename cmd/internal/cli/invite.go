@@ -17,6 +17,8 @@ type inviteCommand struct {
 	Pool    []string `xor:"pool" sep:"none" placeholder:"NAME" help:"A pool of strangers that the user's browsers may join. Repeat the flag for several. They replace the user's pools; an empty name removes all."`
 	Cancel  bool     `xor:"name,friends,pool" help:"Cancel the user's unused invites instead."`
 	From    string   `xor:"name,friends" placeholder:"FILE" help:"Invite everybody in this CSV file, and print their links as CSV; - reads standard input."`
+
+	RestoreRemoved bool `help:"With --friends: also restore the friendships that users have ended."`
 	inviteeFormat
 	nodeTarget
 }
@@ -47,6 +49,8 @@ func (cmd *inviteCommand) Run(c *console) error {
 	switch {
 	case (cmd.User == "") == (cmd.From == ""):
 		return usageError{errors.New("name either one user, or a table with --from FILE")}
+	case cmd.RestoreRemoved && len(cmd.Friends) == 0:
+		return usageError{errors.New("--restore-removed applies to the users of --friends; name them")}
 	case cmd.From != "":
 		return cmd.inviteTable(c)
 	case cmd.inviteeFormat.given():
@@ -75,13 +79,20 @@ func (cmd *inviteCommand) inviteOne(c *console, target *userTarget) error {
 	for _, friend := range cmd.Friends {
 		asked.Friends = append(asked.Friends, strings.TrimSpace(friend))
 	}
+	path := "/invites"
+	if cmd.RestoreRemoved {
+		path += "?restore=true"
+	}
 	var link httpapi.SignInLinkBody
-	if err := target.call(c, http.MethodPost, "/invites", asked, &link); err != nil {
+	if err := target.call(c, http.MethodPost, path, asked, &link); err != nil {
 		return err
 	}
 	warnOfLink(c, link.URL)
 	for _, friend := range link.Blocked {
 		fmt.Fprintf(c.err, "kith: %s and %s did not become friends: one blocks the other\n", link.User, friend)
+	}
+	for _, friend := range link.Ended {
+		fmt.Fprintf(c.err, "kith: %s and %s did not become friends: one has ended their friendship; --restore-removed restores it\n", link.User, friend)
 	}
 	for _, user := range link.Created {
 		fmt.Fprintf(c.out, "Created user %s.\n", user)

@@ -69,7 +69,8 @@ func (s *simSetup) run(ctx context.Context) (outsiders []string, err error) {
 	}
 	err = spread.Do(len(missing), setupCallers, func(i int) error {
 		for _, f := range missing[i] {
-			if err := s.call(ctx, http.MethodPut, s.path(int32(i))+"/friends/"+url.PathEscape(s.people.People[f].Name), nil); err != nil {
+			// The oracle relies on every simulated friendship, also on one that was ended on a map page.
+			if err := s.call(ctx, http.MethodPut, s.path(int32(i))+"/friends/"+url.PathEscape(s.people.People[f].Name)+"?restore=true", nil); err != nil {
 				return err
 			}
 			s.made.Add(1)

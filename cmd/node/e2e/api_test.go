@@ -126,7 +126,7 @@ func (s *server) befriend(users ...string) {
 	}
 	for i, a := range users {
 		for _, b := range users[:i] {
-			s.operator(http.MethodPut, "/v1/users/"+a+"/friends/"+b, nil, http.StatusNoContent)
+			s.operator(http.MethodPut, "/v1/users/"+a+"/friends/"+b+"?restore=true", nil, http.StatusNoContent)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func TestE8_BackendExampleKeepsTheRemovalsOfUsers(t *testing.T) {
 	do, stop := exampleBackend(t, env)
 	do("", "listening")
 	for _, friend := range []string{"bob", "carol", "dave", "erin"} {
-		do("add alice "+friend, friend+"] added 1, removed 0")
+		do("add alice "+friend, friend+"] added 0, removed 0, skipped []")
 	}
 	do("remove alice erin", "alice: [bob,carol,dave] added 0, removed 1")
 	s.connect("erin", "phone").refused(obj{"type": "friend", "op": "request", "user": "alice"}, "forbidden", "")
@@ -100,11 +100,11 @@ func TestE8_BackendExampleKeepsTheRemovalsOfUsers(t *testing.T) {
 	s.connect("carol", "phone").accepted(remove)
 	do, _ = exampleBackend(t, env)
 	do("", "listening")
-	do("sync alice", "alice: [dave] added 0, removed 0")
+	do("sync alice", "alice: [carol,dave] added 0, removed 0, skipped [carol]")
 	delayed.Store(false)
 	do("", "friendship.ended: carol alice")
 
-	// The removal falls between the backend's read and its write.
+	// The removal falls between the backend's read of its table and the arrival of its list.
 	read, removed := make(chan struct{}), make(chan struct{})
 	beforePut.Store(new(func() {
 		beforePut.Store(nil)
@@ -122,8 +122,9 @@ func TestE8_BackendExampleKeepsTheRemovalsOfUsers(t *testing.T) {
 	}
 	s.connect("dave", "phone").accepted(remove)
 	close(removed)
-	do("", "alice: [dave] added 1, removed 0")
+	do("", "alice: [dave] added 0, removed 0, skipped [dave]")
 	do("", "friendship.ended: dave alice")
 	do("sync alice", "alice: [] added 0, removed 0")
+	do("add alice dave", "alice: [dave] added 0, removed 0, skipped []")
 	require.Equal(t, http.StatusUnauthorized, request(t, "POST", "http://"+receiver, nil, `{"type":"friendship.ended"}`).status)
 }

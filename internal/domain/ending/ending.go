@@ -1,4 +1,4 @@
-// Package ending carries, between a command and the store, what restores and imports do about
+// Package ending carries, between the operator and the store, what restores, imports and lists do about
 // access that has ended. It travels in a context, so the store's public interfaces stay as they are.
 package ending
 
@@ -32,15 +32,12 @@ func Publish(ctx context.Context, r Report) {
 	}
 }
 
-type skippedKey struct{}
+type restoreKey struct{}
 
-// SkipRemoved makes an import skip the friendships that were recently removed, and count them in skipped.
-func SkipRemoved(ctx context.Context, skipped *int) context.Context {
-	return context.WithValue(ctx, skippedKey{}, skipped)
+// Restore lets the operator's changes under ctx restore friendships that users have ended.
+func Restore(ctx context.Context) context.Context {
+	return context.WithValue(ctx, restoreKey{}, true)
 }
 
-// Skipped returns the counter of SkipRemoved, or nil.
-func Skipped(ctx context.Context) *int {
-	n, _ := ctx.Value(skippedKey{}).(*int)
-	return n
-}
+// Restores reports whether ctx derives from Restore.
+func Restores(ctx context.Context) bool { return ctx.Value(restoreKey{}) != nil }

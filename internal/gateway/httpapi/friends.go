@@ -8,6 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/presence"
@@ -25,9 +26,27 @@ type FriendsBody struct {
 	Friends []FriendBody `json:"friends"`
 }
 
-type pairInput struct {
+// PairPath names two users in a path.
+type PairPath struct {
 	A string `path:"a" example:"ann" doc:"A user's id"`
 	B string `path:"b" example:"bob" doc:"Another user's id"`
+}
+
+// RestoreQuery is the parameter of the calls that make friendships.
+type RestoreQuery struct {
+	Restore bool `query:"restore" doc:"Also restore friendships that one of the two users has ended"`
+}
+
+func (q RestoreQuery) context(ctx context.Context) context.Context {
+	if q.Restore {
+		return ending.Restore(ctx)
+	}
+	return ctx
+}
+
+type makeFriendsInput struct {
+	PairPath
+	RestoreQuery
 }
 
 type friendsInput struct {
@@ -43,7 +62,7 @@ type FriendListBody struct {
 type ReplacedBody struct {
 	Added   int                 `json:"added"`
 	Removed int                 `json:"removed"`
-	Skipped []presence.PublicID `json:"skipped" doc:"Entries that did not become friends: the user does not exist or has 5,000 friends, or one of the two blocks the other"`
+	Skipped []presence.PublicID `json:"skipped" doc:"Entries that did not become friends: the user does not exist or has 5,000 friends, or one of the two blocks the other, or has ended their friendship and restore is not set"`
 }
 
 type friendsOutput struct {
@@ -52,7 +71,8 @@ type friendsOutput struct {
 }
 
 type replaceFriendsInput struct {
-	A    string `path:"a" example:"ann" doc:"A user's id"`
+	A string `path:"a" example:"ann" doc:"A user's id"`
+	RestoreQuery
 	Body FriendListBody
 }
 
@@ -66,13 +86,15 @@ func (p *publicAPI) registerFriends() {
 	op.MaxBodyBytes, op.BodyReadTimeout = 1<<20, bodyWithin // 5,000 ids of 128 characters take 655 kB
 	huma.Register(p.api, op, p.replaceFriends)
 	huma.Register(p.api, p.operatorCall("make-friends", http.MethodPut, "/v1/users/{a}/friends/{b}", "Make two users friends"),
-		func(ctx context.Context, in *pairInput) (*struct{}, error) { return nil, p.setFriends(ctx, in, true) })
+		func(ctx context.Context, in *makeFriendsInput) (*struct{}, error) {
+			return nil, p.setFriends(in.context(ctx), &in.PairPath, true)
+		})
 	huma.Register(p.api, p.operatorCall("end-friends", http.MethodDelete, "/v1/users/{a}/friends/{b}", "End the friendship of two users"),
-		func(ctx context.Context, in *pairInput) (*struct{}, error) { return nil, p.setFriends(ctx, in, false) })
+		func(ctx context.Context, in *PairPath) (*struct{}, error) { return nil, p.setFriends(ctx, in, false) })
 	huma.Register(p.api, p.operatorCall("list-friends", http.MethodGet, "/v1/users/{a}/friends", "List a user's friends"), p.friends)
 }
 
-func (p *publicAPI) setFriends(ctx context.Context, in *pairInput, friends bool) error {
+func (p *publicAPI) setFriends(ctx context.Context, in *PairPath, friends bool) error {
 	a, err := p.existingUser(ctx, "a", in.A)
 	if err != nil {
 		return err
@@ -127,7 +149,7 @@ func (p *publicAPI) replaceFriends(ctx context.Context, in *replaceFriendsInput)
 	if p.ports.FriendLists == nil {
 		return nil, edge.Unavailable("this server cannot replace friend lists; change each friendship separately")
 	}
-	r, err := p.ports.FriendLists.ReplaceFriends(ctx, user, friends)
+	r, err := p.ports.FriendLists.ReplaceFriends(in.context(ctx), user, friends)
 	if errors.Is(err, fence.ErrOutdated) {
 		return nil, edge.NewProblem(http.StatusPreconditionFailed, wire.Conflict, "If-Match is not the current ETag of the friend list; read the list again, and send its ETag with the quotes")
 	}

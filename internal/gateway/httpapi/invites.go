@@ -30,12 +30,14 @@ type SignInLinkBody struct {
 	Expires presence.Millis     `json:"expires" doc:"Unix milliseconds"`
 	Created []presence.PublicID `json:"created,omitempty" doc:"The users who did not exist before"`
 	Blocked []presence.PublicID `json:"blocked,omitempty" doc:"Did not become friends, because one of the two blocks the other"`
+	Ended   []presence.PublicID `json:"ended,omitempty" doc:"Did not become friends, because one of the two has ended their friendship and restore is not set"`
 
 	Similar map[presence.PublicID]presence.PublicID `json:"similar,omitempty" doc:"For each created user, an existing user whose id differs only in case"`
 }
 
 type inviteUserInput struct {
 	UserPath
+	RestoreQuery
 	Body *NewSignInBody
 }
 
@@ -67,7 +69,7 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 		return nil, problem
 	}
 	link := SignInLinkBody{User: user, Similar: map[presence.PublicID]presence.PublicID{}}
-	if problem := p.enroll(ctx, &link, card, friends); problem != nil {
+	if problem := p.enroll(in.context(ctx), &link, card, friends); problem != nil {
 		return nil, problem
 	}
 	if asked.Pools != nil {
@@ -120,9 +122,12 @@ func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card prese
 		if err == nil && friend != link.User {
 			err = p.ports.Operator.SetFriends(ctx, link.User, friend, true)
 		}
-		if errors.Is(err, ports.ErrConflict) {
+		switch {
+		case errors.Is(err, ports.ErrConflict):
 			link.Blocked = append(link.Blocked, friend)
-		} else if err != nil {
+		case errors.Is(err, ports.ErrRemoved):
+			link.Ended = append(link.Ended, friend)
+		case err != nil:
 			return p.fail(err)
 		}
 	}

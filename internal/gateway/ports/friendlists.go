@@ -2,6 +2,7 @@ package ports
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/kith-nearby/kith/presence"
@@ -9,6 +10,9 @@ import (
 
 // ErrBackendFriends refuses a client's request or acceptance of a friendship.
 var ErrBackendFriends = fmt.Errorf("%w: only the backend creates friendships", ErrForbidden)
+
+// ErrRemoved refuses the operator a friendship that one of its users has ended.
+var ErrRemoved = errors.New("one of the two users has ended this friendship")
 
 // FriendLists lets the operator replace all friendships of a user.
 type FriendLists interface {
@@ -19,5 +23,5 @@ type FriendLists interface {
 // Replacement is the result of ReplaceFriends.
 type Replacement struct {
 	Added, Removed int
-	Skipped        []presence.PublicID // unknown, blocked, or at the friend limit
+	Skipped        []presence.PublicID // unknown, blocked, removed by a user, or at the friend limit
 }

@@ -140,7 +140,7 @@ type Operator interface {
 	GetUser(ctx context.Context, user presence.PublicID) (UserInfo, error)
 	EraseUser(ctx context.Context, user presence.PublicID) error
 	// SetFriends makes or ends a friendship, both ways. ErrConflict: none is made
-	// while one of the two blocks the other.
+	// while one of the two blocks the other. ErrRemoved, unless ctx is of ending.Restore.
 	SetFriends(ctx context.Context, a, b presence.PublicID, friends bool) error
 	Friends(ctx context.Context, user presence.PublicID) ([]FriendInfo, error)
 }

@@ -107,7 +107,7 @@ var Folders = []Folder{
 	{Path: "store/internal/pack", Job: "the compact encoding of history rows", May: []string{"presence", "geo"}},
 	{Path: "internal/domain/storedactor", Job: "the stored actors of an application, between the store and an operator", May: []string{"presence"}},
 	{Path: "internal/domain/trackerhome", Job: "the homes of phones without a socket, between a node and the store", May: []string{"presence", "store"}},
-	{Path: "internal/domain/ending", Job: "what restores and imports do about access that has ended, between a command and the store", May: []string{"presence"}},
+	{Path: "internal/domain/ending", Job: "what restores, imports and lists do about access that has ended, between the operator and the store", May: []string{"presence"}},
 	{Path: "internal/changelog", Job: "follows the store's change log", May: []string{"store", "internal/work/job", "internal/work/task"}, Test: []string{"store/sqlite", "presence"}},
 	{Path: "internal/testkit/sqlitetest", Job: "an empty SQLite store for each test", May: []string{"store/sqlite"}},
 	{Path: "internal/testkit/pgtest", Job: "an empty PostgreSQL store for each test", May: []string{"internal/testkit/servers"}},
@@ -117,11 +117,11 @@ var Folders = []Folder{
 	},
 	{
 		Path: "store/postgres", Job: "the store in PostgreSQL",
-		May: []string{"internal/archive", "internal/work/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/work/task", "internal/work/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/fence", "store/sqlite", "store/storetest"},
+		May: []string{"internal/archive", "internal/work/job", "internal/migration", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/resolve", "internal/work/task", "internal/work/throttle", "store", "store/internal/...", "presence", "geo"}, Test: []string{"internal/actor/durable", "internal/domain/ending", "internal/fence", "store/sqlite", "store/storetest"},
 	},
 	{
 		Path: "store/storetest", Job: "the contract that every store must pass; for tests",
-		May: []string{"store", "presence", "geo", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
+		May: []string{"store", "presence", "geo", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/domain/revision", "internal/testkit/revtest", "internal/domain/trackerhome"},
 	},
 
 	{
@@ -134,7 +134,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "internal/gateway/...", Job: "sockets, the HTTP API and the admin port; declares the ports they need",
-		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs"},
+		May: []string{"internal/gateway/...", "presence", "wire", "geo", "internal/domain/appregion", "internal/sys/cgroup", "internal/domain/consent", "internal/domain/credential", "internal/domain/ending", "internal/fence", "internal/domain/followlink", "internal/domain/greeting", "internal/domain/notify", "internal/domain/privilege", "internal/sys/rawio", "internal/sys/stack", "internal/domain/storedactor", "internal/work/task", "internal/timetext", "docs"},
 	},
 	{
 		Path: "webhook", Job: "tells other services who comes near whom",
@@ -183,7 +183,7 @@ var Folders = []Folder{
 	},
 	{
 		Path: "account", Job: "what people do to friendships, requests, blocks, shares and sessions; erasing",
-		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/work/backlog", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/work/spread", "internal/work/task", "internal/domain/visibility"}, Test: []string{"store/sqlite"},
+		May: []string{"actors", "actors/user", "internal/gateway/ports", "store", "presence", "geo", "internal/work/backlog", "internal/domain/ending", "internal/fence", "internal/domain/greeting", "internal/work/job", "internal/work/spread", "internal/work/task", "internal/domain/visibility"}, Test: []string{"store/sqlite"},
 	},
 	{Path: "node/internal/actoradmin", Job: "lists, inspects and removes stored actors, and reports the overdue ones", May: append([]string{"internal/actor/durable", "internal/domain/storedactor"}, services...), Test: []string{"node/nodetest"}},
 	{Path: "node/internal/alerts", Job: "places, SOS calls and choices of alerts", May: append([]string{"internal/actor/sosnotice", "internal/sys/stack"}, services...)},

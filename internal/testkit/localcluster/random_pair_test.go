@@ -44,7 +44,7 @@ var choices = []choice{
 	}},
 	{"unfriend", "friendship", true, time.Second, func(ctx context.Context, p *pair, via int, on bool) error {
 		if on {
-			return p.call(ctx, via, http.MethodDelete, "/v1/users/"+p.subject+"/friends/"+p.viewer, p.APIKey, nil)
+			return p.call(ctx, via, http.MethodDelete, "/v1/users/"+p.subject+"/friends/"+p.viewer+"?restore=true", p.APIKey, nil)
 		}
 		return p.befriend(ctx, via)
 	}},
@@ -160,7 +160,7 @@ func (p *pair) call(ctx context.Context, via int, method, path, token string, bo
 }
 
 func (p *pair) befriend(ctx context.Context, via int) error {
-	return p.call(ctx, via, http.MethodPut, "/v1/users/"+p.subject+"/friends/"+p.viewer, p.APIKey, nil)
+	return p.call(ctx, via, http.MethodPut, "/v1/users/"+p.subject+"/friends/"+p.viewer+"?restore=true", p.APIKey, nil)
 }
 
 // choose alternates until ctx ends. After a failed attempt, the subject insists on the opposite,

@@ -58,6 +58,7 @@ var ownerRules = map[string]rule{
 	"friendship":     {needs: owners(itsUser, user("r.friend"))},
 	"request":        {needs: owners(user("r.asker"), user("r.asked"))},
 	"blocked":        {needs: owners(itsUser, user("r.other"))},
+	"unfriending":    {needs: owners(itsUser, user("r.other"))},
 	"kept":           {needs: owners(itsUser, user("r.friend"))},
 	"greeting":       {needs: owners(user("r.asker"), user("r.asked")), unlockedDelete: true},
 	"conversation":   {needs: ofUser, unlockedDelete: true},

@@ -12,6 +12,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/node/internal/alerts"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -424,7 +425,7 @@ func TestAlerts_Attack_SilenceDoesNotRevealHiding(t *testing.T) {
 				case how == "blocks":
 					w.done(w.accounts.Friend(t.Context(), bob.id, "block", ann.name))
 					w.done(w.accounts.Friend(t.Context(), bob.id, "unblock", ann.name))
-					w.done(w.accounts.SetFriends(t.Context(), bob.name, ann.name, true))
+					w.done(w.accounts.SetFriends(ending.Restore(t.Context()), bob.name, ann.name, true))
 					bob.share("", presence.None, 0, nil)
 				}
 				_, err := w.accounts.CheckSilences(t.Context(), w.db)

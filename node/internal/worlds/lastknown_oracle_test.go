@@ -13,6 +13,7 @@ import (
 	"github.com/kith-nearby/kith/actors"
 	"github.com/kith-nearby/kith/actors/user"
 	"github.com/kith-nearby/kith/geo"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -107,7 +108,7 @@ func (o *lastOracle) happen(u *lastUser, step int) {
 			require.NoError(o.t, o.accounts.Friend(ctx, u.id, ports.OpBlock, other.name))
 			require.NoError(o.t, o.accounts.Friend(ctx, u.id, ports.OpUnblock, other.name))
 		} else {
-			require.NoError(o.t, o.accounts.SetFriends(ctx, u.name, other.name, !apart))
+			require.NoError(o.t, o.accounts.SetFriends(ending.Restore(ctx), u.name, other.name, !apart))
 		}
 		for _, key := range [][2]*lastUser{{u, other}, {other, u}} {
 			o.apart[key], o.curbed[key] = apart, o.now()

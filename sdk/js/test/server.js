@@ -142,7 +142,7 @@ presence: {max_speed_mps: 0}
 
   async befriend(a, b) {
     for (const user of [a, b]) await this.call("PUT", `/v1/users/${user}`, API_KEY);
-    await this.call("PUT", `/v1/users/${a}/friends/${b}`, API_KEY);
+    await this.call("PUT", `/v1/users/${a}/friends/${b}?restore=true`, API_KEY);
   }
 
   /** All fixes of a user. */

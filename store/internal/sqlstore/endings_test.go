@@ -20,46 +20,20 @@ func (c *cleanup) ok(results ...any) {
 	require.Nil(c.t, results[len(results)-1])
 }
 
-func TestImport_SkipsRecentRemovals(t *testing.T) {
+func TestS10_ARemovalOutlastsItsChoice(t *testing.T) {
 	onBoth(t, func(t *testing.T, c *cleanup) {
-		ctx, ann := t.Context(), c.newUser("ann")
-		others := []presence.PublicID{"removed", "removing", "separated", "unblocked", "earlier", "expired", "unlisted", "friend"}
-		ids := map[presence.PublicID]presence.UserID{}
-		for _, name := range others {
-			ids[name] = c.newUser(name)
-		}
-		importAll := func(ctx context.Context) int {
-			stats, err := c.db.ImportFriends(ctx, func(yield func(store.Pair, error) bool) {
-				for i := 0; i < len(others) && yield(store.Pair{A: "ann", B: others[i]}, nil); i++ {
-				}
-			}, 1, nil)
-			require.NoError(t, err)
-			return stats.Friends
-		}
-		importAll(ctx)
-		c.ok(c.db.Do(ctx, store.Remove, ann, ids["removed"], 1))
-		c.ok(c.db.Do(ctx, store.Remove, ids["removing"], ann, 1))
-		c.ok(c.db.Do(ctx, store.Request, ann, ids["removing"], 1))
-		c.ok(c.db.Do(ctx, store.Block, ann, ids["unblocked"], 1))
-		c.ok(c.db.Do(ctx, store.Unblock, ann, ids["unblocked"], 1))
-		for _, name := range []presence.PublicID{"separated", "earlier", "expired"} {
-			c.ok(c.db.Do(ctx, store.Separate, ann, ids[name], 1))
-		}
-		c.ok(c.db.(store.FriendSync).ReplaceFriends(ctx, "ann", []presence.PublicID{"friend"}))
-		c.exec(fmt.Sprintf("UPDATE choice SET subject = 'friend %d ' WHERE subject = 'ended %[1]d'", uint64(ids["earlier"]))) // as release 0.7 records it
-		c.exec(fmt.Sprintf("UPDATE choice SET made = %d WHERE other = %d", time.Now().Add(-721*time.Hour).UnixMicro(), uint64(ids["expired"])))
-
-		var skipped int
-		require.Equal(t, 1, importAll(ending.SkipRemoved(ctx, &skipped)))
-		require.Equal(t, 6, skipped)
-		require.Equal(t, 6, importAll(ctx))
-
-		const records = "choice WHERE subject LIKE 'ended %'"
-		require.Equal(t, 6, c.count(records))
+		ctx, ann, bob, cyd := t.Context(), c.newUser("ann"), c.newUser("bob"), c.newUser("cyd")
+		c.ok(c.db.Do(ctx, store.Befriend, ann, bob, 1))
+		c.ok(c.db.Do(ctx, store.Remove, ann, bob, 1))
+		// This is how release 0.11 records an ending.
+		c.exec(fmt.Sprintf("INSERT INTO choice VALUES (%d, 'ended %d', '', 1, 0, 1, %[2]d)", uint64(cyd), uint64(ann)))
+		c.exec(fmt.Sprint("UPDATE choice SET made = ", time.Now().Add(-721*time.Hour).UnixMicro()))
 		c.ok(c.db.TrimChanges(ctx, time.Hour))
-		require.Equal(t, 5, c.count(records))
-		c.ok(c.db.Erase(ctx, ann))
-		require.Zero(t, c.count(records))
+		require.Zero(t, c.count("choice"))
+
+		for _, other := range []presence.UserID{bob, cyd} {
+			require.ErrorIs(t, errorOf(c.db.Do(ctx, store.Befriend, ann, other, 1)), store.ErrRemoved)
+		}
 	})
 }
 

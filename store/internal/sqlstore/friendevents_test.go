@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/testkit/pgtest"
 	"github.com/kith-nearby/kith/internal/testkit/sqlitetest"
 	"github.com/kith-nearby/kith/store"
@@ -38,7 +39,7 @@ func checkFullQueue(t *testing.T, db store.Store, fill func() error) {
 	require.NoError(t, fill())
 	var last store.Outcome
 	for _, op := range []store.Op{store.Befriend, store.Remove, store.Befriend, store.Remove} {
-		last, err = db.Do(ctx, op, a.ID, b.ID, 1)
+		last, err = db.Do(ending.Restore(ctx), op, a.ID, b.ID, 1)
 		require.NoError(t, err)
 	}
 	events, _, err := db.Waiting(ctx, 0, 10)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
@@ -17,10 +16,10 @@ import (
 // A transaction of an import holds the Accounts lock, so it has fewer pairs while other nodes write.
 const importBatch, busyImportBatch = 5000, 250
 
-// ImportFriends implements store.Importer. It honours ending.SkipRemoved.
+// ImportFriends implements store.Importer. It honours ending.Restore.
 func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error], now presence.Millis, progress func(done int)) (store.ImportStats, error) {
 	var total store.ImportStats
-	im := importer{db: db, skipped: ending.Skipped(ctx), users: map[presence.PublicID]*importedUser{}}
+	im := importer{db: db, restores: ending.Restores(ctx), users: map[presence.PublicID]*importedUser{}}
 	chunk := make([]store.Pair, 0, importBatch)
 	flush := func() error {
 		var err error
@@ -52,15 +51,12 @@ func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, err
 
 // importPairs imports pairs in one transaction and adds to total what it did.
 func (im *importer) importPairs(ctx context.Context, pairs []store.Pair, now presence.Millis, total *store.ImportStats) error {
-	im.pairs, im.created, im.removed = pairs, nil, 0
+	im.pairs, im.created = pairs, nil
 	committed := func() {
 		for _, u := range im.created {
 			im.db.backend.UserCreated(u.ID)
 		}
 		*total = im.stats
-		if im.skipped != nil {
-			*im.skipped += im.removed
-		}
 	}
 	return im.db.creatingUsers(ctx, func(used presence.UserID) error {
 		return im.db.logged(ctx, Write{Lock: Accounts, Committed: committed}, func(ctx context.Context, tx *loggedTx) error {
@@ -88,8 +84,8 @@ type importer struct {
 	pairs   []store.Pair
 	stats   store.ImportStats
 	created map[string]store.User // by former(Public)
-	removed int                   // pairs of this transaction that were skipped as recently removed
-	skipped *int                  // their total; nil = they are imported
+
+	restores bool // friendships that users have ended
 
 	// users stays valid from one transaction to the next while the store's revision is
 	// still rev: every erasure and every change of a friendship raises it.
@@ -201,7 +197,7 @@ func (im *importer) edge(p store.Pair) edge {
 const (
 	edgeFriends = 1 + iota
 	edgeBlocked
-	edgeRemoved
+	edgeRemoved // by one of the two
 	edgePending // a request, a greeting, or shares kept from an earlier friendship
 )
 
@@ -216,10 +212,6 @@ func (im *importer) states(ctx context.Context, tx Tx) (map[edge]int, error) {
 		edges.add(int64(e[0]), int64(e[1]))
 	}
 	states := make(map[edge]int, len(edges))
-	removedAfter := end
-	if im.skipped != nil {
-		removedAfter = time.Now().Add(-choiceRetention).UnixMicro()
-	}
 	// Scalar subqueries are index lookups even while the planner's statistics lag behind the import.
 	return states, ScanAll(ctx, tx, func(rows *sql.Rows) error {
 		var e edge
@@ -230,11 +222,11 @@ func (im *importer) states(ctx context.Context, tx Tx) (map[edge]int, error) {
 	}, im.db.withBatch("a", "b")+`SELECT * FROM (SELECT a, b, coalesce(
 		(SELECT ?2 FROM friendship WHERE user = a AND friend = b),
 		(SELECT ?3 FROM blocked WHERE user = a AND other = b), (SELECT ?3 FROM blocked WHERE user = b AND other = a),
-		`+removedBy("a", "b", "?6", "?5")+", "+removedBy("b", "a", "?6", "?5")+`,
+		(SELECT ?5 WHERE ?6 = 0 AND `+removedEitherWay("a", "b")+`),
 		(SELECT ?4 FROM request WHERE asker = a AND asked = b), (SELECT ?4 FROM request WHERE asker = b AND asked = a),
 		(SELECT ?4 FROM kept WHERE user = a AND friend = b), (SELECT ?4 FROM kept WHERE user = b AND friend = a),
 		(SELECT ?4 WHERE `+greetedEitherWay("a", "b")+`)
-		) AS state FROM batch) edges WHERE state IS NOT NULL`, edges.json(), edgeFriends, edgeBlocked, edgePending, edgeRemoved, removedAfter)
+		) AS state FROM batch) edges WHERE state IS NOT NULL`, edges.json(), edgeFriends, edgeBlocked, edgePending, edgeRemoved, bit(im.restores))
 }
 
 // befriend makes each pair friends, or counts why not.
@@ -245,6 +237,7 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx, now presence.Mil
 	}
 	var unrelated batch
 	var imported []store.ImportedPair
+	var restored []edge
 	for _, names := range im.pairs {
 		im.stats.Pairs++
 		a, b, e := im.users[names.A], im.users[names.B], im.edge(names)
@@ -256,15 +249,18 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx, now presence.Mil
 		case states[e] == edgeFriends:
 			im.stats.Known++
 		case states[e] == edgeRemoved:
-			im.removed++
+			im.stats.Removed++
 		case max(a.friends, b.friends) >= store.MaxFriends:
 			im.stats.TooMany++
 		default:
 			if states[e] != edgePending {
 				unrelated.add(int64(a.id), int64(b.id), len(unrelated))
 				imported = append(imported, store.ImportedPair{{ID: a.id, Public: names.A}, {ID: b.id, Public: names.B}})
-			} else if err := befriendPending(ctx, tx, e, now); err != nil {
+			} else if err := im.befriendPending(ctx, tx, e, now); err != nil {
 				return err
+			}
+			if im.restores {
+				restored = append(restored, e)
 			}
 			states[e] = edgeFriends
 			a.friends++
@@ -272,6 +268,7 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx, now presence.Mil
 			im.stats.Friends++
 		}
 	}
+	tx.forgetRemovals(restored...)
 	if imported != nil {
 		logChange(tx, store.Change{Imported: imported})
 	}
@@ -284,8 +281,8 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx, now presence.Mil
 	return err
 }
 
-func befriendPending(ctx context.Context, tx *loggedTx, e edge, now presence.Millis) error {
-	p := pair{now: now, a: store.UserRef{ID: e[0]}, b: store.UserRef{ID: e[1]}}
+func (im *importer) befriendPending(ctx context.Context, tx *loggedTx, e edge, now presence.Millis) error {
+	p := pair{now: now, a: store.UserRef{ID: e[0]}, b: store.UserRef{ID: e[1]}, restores: im.restores}
 	m := p.member(tx.db, store.Befriend, new(store.Outcome))
 	if err := tx.runWave(ctx, m); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -170,7 +171,7 @@ func TestKeyedChoice_TakesEffectOnce(t *testing.T) {
 			require.NoError(t, p.set(c.stated(10, "k", 5, false), u, true), name)
 			require.True(t, holds(), name)
 			if name == "remove" {
-				require.NoError(t, errorOf(c.db.Do(t.Context(), store.Befriend, u.me, u.friend, 1)))
+				require.NoError(t, errorOf(c.db.Do(ending.Restore(t.Context()), store.Befriend, u.me, u.friend, 1)))
 			}
 			require.NoError(t, p.set(c.commandAt(11, false), u, false), name)
 			if err := p.set(c.stated(12, "k", 0, false), u, true); name != "sos" {

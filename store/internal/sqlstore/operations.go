@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -34,6 +35,7 @@ type pair struct {
 	greeting      *presence.Greeting // of Greet
 	greetingIDs   store.GreetingIDs  // of the requests between the two
 	via           store.UserRef      // has introduced b to a; read for Request
+	restores      bool               // a Befriend may undo a user's removal
 	published     bool               // webhooks of this process want its events
 	change        store.Change       // what was logged
 	refusal       error              // for the caller, after the commit
@@ -44,6 +46,7 @@ type prospect struct {
 	friends [2]int            // of a and of b; see friendLoad
 	kept    [2]presence.Share // a's and b's, from their last friendship
 	greeted bool              // one has received a greeting from the other, perhaps without a request
+	removed bool              // one of them has ended their last friendship
 }
 
 // way is something that one user has done about another: not, knowing whom, or not
@@ -77,7 +80,7 @@ func (db *DB) selectProspect() string {
 	return "SELECT " + db.friendLoad("?1", "0") + `,
 	CASE WHEN ?3 = 1 OR EXISTS (SELECT 1 FROM request WHERE asker = ?2 AND asked = ?1) THEN ` + db.friendLoad("?2", "0") + ` ELSE 0 END,
 	coalesce(k.mode, 0), coalesce(k.until, 0), coalesce(k.then_mode, 0), coalesce(t.mode, 0), coalesce(t.until, 0), coalesce(t.then_mode, 0),
-	` + greetedEitherWay("?1", "?2") + `
+	` + greetedEitherWay("?1", "?2") + ", " + removedEitherWay("?1", "?2") + `
 	FROM (SELECT 1) one LEFT JOIN kept k ON k.user = ?1 AND k.friend = ?2 LEFT JOIN kept t ON t.user = ?2 AND t.friend = ?1`
 }
 
@@ -111,7 +114,7 @@ func (p *pair) read() Statement {
 func (p *pair) readProspect(db *DB, unasked bool) Statement {
 	p.prospect = new(prospect)
 	n, a, b := &p.prospect.friends, &p.prospect.kept[0], &p.prospect.kept[1]
-	return Statement{db.selectProspect(), p.ids(unasked), []any{&n[0], &n[1], &a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then, &p.prospect.greeted}}
+	return Statement{db.selectProspect(), p.ids(unasked), []any{&n[0], &n[1], &a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then, &p.prospect.greeted, &p.prospect.removed}}
 }
 
 func (p *pair) ids(more ...any) []any { return append([]any{int64(p.a.ID), int64(p.b.ID)}, more...) }
@@ -121,7 +124,7 @@ func (db *DB) Do(ctx context.Context, op store.Op, a, b presence.UserID, now pre
 	if a == b {
 		return store.Outcome{}, store.ErrSelf
 	}
-	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}}
+	p := &pair{now: now, a: store.UserRef{ID: a}, b: store.UserRef{ID: b}, restores: ending.Restores(ctx)}
 	m := p.member(db, op, &out)
 	p.published = !op.ByOperator() && db.hasQueue(friendshipQueue)
 	if err := db.submit(p.choose(ctx, op, m), m); err != nil || p.refusal != nil {
@@ -276,7 +279,7 @@ func (p *pair) do(op store.Op) (out store.Outcome, err error) {
 		if p.friends {
 			// A backend does not say which of the two has asked for it.
 			p.tx.silenceMatches(p.a.ID, batch{{int64(p.b.ID)}}, p.now, op == store.Separate)
-			return p.end(), nil
+			return p.end(op), nil
 		}
 		p.unask(&p.asked, p.a, p.b)
 	case store.Block:
@@ -340,8 +343,14 @@ func (p *pair) befriend(asked way, op store.Op) (store.Outcome, error) {
 			return store.Outcome{}, err
 		}
 	}
+	if needsRestore := p.prospect.removed && op.ByOperator(); needsRestore && !p.restores {
+		return store.Outcome{}, store.ErrRemoved
+	}
 	if slices.Max(p.prospect.friends[:]) >= store.MaxFriends {
 		return store.Outcome{}, store.ErrTooMany
+	}
+	if p.prospect.removed {
+		p.tx.forgetRemovals(edge{p.a.ID, p.b.ID})
 	}
 	mine, theirs := p.prospect.kept[0], p.prospect.kept[1]
 	if mine != (presence.Share{}) || theirs != (presence.Share{}) {
@@ -388,16 +397,17 @@ func endedWith(u store.UserRef, rev uint64) presence.Friendship {
 
 // end ends the friendship, and keeps how the two shared (S7). What the Outcome
 // shows of it shares nothing.
-func (p *pair) end() store.Outcome {
+func (p *pair) end(op store.Op) store.Outcome {
 	p.tx.keep(p.a.ID, p.b.ID, p.mine)
 	p.tx.keep(p.b.ID, p.a.ID, p.theirs)
 	p.friends = false
 	for _, t := range unfriended {
 		p.tx.later("DELETE FROM "+t.name+" WHERE "+t.a+" = ?1 AND "+t.b+" = ?2 OR "+t.a+" = ?2 AND "+t.b+" = ?1", p.ids()...)
 	}
-	var other batch
-	other.add(int64(p.b.ID))
-	p.tx.recordRemovals(p.a.ID, other)
+	if !op.ByOperator() {
+		p.recordRemoval()
+	}
+	p.tx.endNotificationsBetween(p.a.ID, batch{{int64(p.b.ID)}})
 	rev := p.tx.nextRev()
 	return store.Outcome{Ended: true, A: endedWith(p.b, rev), B: endedWith(p.a, rev)}
 }
@@ -418,7 +428,7 @@ func (p *pair) block(as way) (out store.Outcome) {
 	}
 	since := p.now
 	if p.friends {
-		out, since = p.end(), 0 // b must not meet as a stranger who was a friend a moment ago
+		out, since = p.end(store.Block), 0 // b must not meet as a stranger who was a friend a moment ago
 	}
 	p.unask(&p.asked, p.a, p.b)
 	p.unask(&p.wasAsked, p.b, p.a)

@@ -1,34 +1,45 @@
 package sqlstore
 
-import (
-	"time"
+import "time"
 
-	"github.com/kith-nearby/kith/presence"
-)
+// When a user ends a friendship, the table unfriending keeps the operator from restoring it by
+// accident (S10). A trigger copies its rows from choice, where release 0.11 writes and reads them too.
+// The row of choice expires after choiceRetention, and that of unfriending does not.
 
-// The end of a friendship is recorded in the table choice, so that an import can skip the pair.
-// There is at most one such row in each direction. Like other choices, it lasts for choiceRetention
-// and is erased with either user, also by release 0.7.
-
-// RemovalSubject begins the subject of those rows. The other user's number follows.
+// RemovalSubject begins the subject of those rows of choice. The other user's number follows.
 const RemovalSubject = "ended "
 
-// IsRemoval is the condition that a row of choice records a removal. Release 0.7 leaves only
-// the record of a client's command.
+// IsRemoval is the condition that a row of choice records a removal, in a schema without
+// unfriending. Release 0.7 leaves only the record of a client's command.
 const IsRemoval = "protective = 1 AND subject IN ('" + RemovalSubject + "' || other, '" + string(friendTopic) + " ' || other || ' ')"
 
-// recordRemovals queues the records that user's friendships with others have ended, and the
-// end of their notifications.
-func (l *loggedTx) recordRemovals(user presence.UserID, others batch) {
-	l.later(l.db.withBatch("id")+`INSERT INTO choice (user, subject, key, protective, late, made, other)
-		SELECT ?2, '`+RemovalSubject+`' || id, '', 1, 0, ?3, id FROM batch WHERE true
-		ON CONFLICT (user, subject, key, protective) DO UPDATE SET made = excluded.made`, others.json(), int64(user), time.Now().UnixMicro())
-	l.endNotificationsBetween(user, others)
+// recordRemoval queues the record that a has ended the friendship with b.
+func (p *pair) recordRemoval() {
+	p.tx.later(`INSERT INTO choice (user, subject, key, protective, late, made, other)
+		VALUES (?1, '`+RemovalSubject+`' || CAST(?2 AS BIGINT), '', 1, 0, ?3, ?2)
+		ON CONFLICT (user, subject, key, protective) DO UPDATE SET made = excluded.made`, p.ids(time.Now().UnixMicro())...)
 }
 
-// removedBy is IsRemoval for one direction of a pair, in a form that uses the primary key. It is
-// a scalar subquery that gives state if the removal was after a time in microseconds, or else NULL.
-func removedBy(user, other, after, state string) string {
-	return "(SELECT " + state + " FROM choice WHERE user = " + user + " AND subject IN ('" + RemovalSubject + "' || " + other +
-		", '" + string(friendTopic) + " ' || " + other + " || ' ') AND protective = 1 AND made > " + after + " LIMIT 1)"
+// forgetRemovals queues the deletion of the records of pairs who are friends again.
+func (l *loggedTx) forgetRemovals(pairs ...edge) {
+	if len(pairs) == 0 {
+		return
+	}
+	var ways batch
+	for _, e := range pairs {
+		ways.add(int64(e[0]), int64(e[1]))
+		ways.add(int64(e[1]), int64(e[0]))
+	}
+	with, list := l.db.withBatch("a", "b"), ways.json()
+	l.later(with+"DELETE FROM unfriending WHERE (user, other) IN (SELECT a, b FROM batch)", list)
+	l.later(with+"DELETE FROM choice WHERE (user, subject) IN (SELECT a, '"+RemovalSubject+"' || b FROM batch)", list)
+}
+
+// removedEitherWay is the condition that one of two users has ended their friendship. Scalar
+// subqueries are index lookups even while the planner's statistics lag behind.
+func removedEitherWay(a, b string) string {
+	by := func(user, other string) string {
+		return "(SELECT 1 FROM unfriending WHERE user = " + user + " AND other = " + other + ")"
+	}
+	return "coalesce(" + by(a, b) + ", " + by(b, a) + ", 0) = 1"
 }

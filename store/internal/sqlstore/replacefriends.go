@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
@@ -27,7 +28,7 @@ func (db *DB) ReplaceFriends(ctx context.Context, user presence.PublicID, friend
 		if err != nil {
 			return err
 		}
-		r = replacer{ctx: ctx, tx: tx, user: u.Ref(), now: presence.Millis(job.Clock(caller)().UnixMilli())}
+		r = replacer{ctx: ctx, tx: tx, user: u.Ref(), now: presence.Millis(job.Clock(caller)().UnixMilli()), restores: ending.Restores(caller)}
 		return r.replace(caller, friends)
 	}})
 	if err != nil {
@@ -44,6 +45,8 @@ type replacer struct {
 	tx   *loggedTx
 	user store.UserRef
 	now  presence.Millis
+
+	restores bool // friendships that users have ended
 }
 
 func (r *replacer) replace(caller context.Context, friends []presence.PublicID) error {
@@ -123,7 +126,7 @@ func (r *replacer) remove(friends map[presence.PublicID]*presence.Friendship, id
 	if r.Removed = len(ids); r.Removed == 0 {
 		return
 	}
-	r.tx.recordRemovals(r.user.ID, ids)
+	r.tx.endNotificationsBetween(r.user.ID, ids)
 	r.tx.silenceMatches(r.user.ID, ids, r.now, true)
 	list, listed := ids.json(), " "+r.tx.db.among("SELECT id FROM batch")
 	for _, t := range unfriended {
@@ -135,6 +138,7 @@ func (r *replacer) remove(friends map[presence.PublicID]*presence.Friendship, id
 
 func (r *replacer) add(names []presence.PublicID, candidates map[presence.PublicID]*pair) error {
 	var plain []store.ImportedPair
+	var restored []edge
 	for _, name := range names {
 		p := candidates[name]
 		if p == nil {
@@ -142,9 +146,13 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 			continue
 		}
 		unrelated := p.asked+p.wasAsked == 0 && p.prospect.kept == [2]presence.Share{} && !p.prospect.greeted
+		restoring := r.restores && p.prospect.removed
+		if restoring {
+			p.prospect.removed = false // the records of the whole list are deleted at once
+		}
 		out, err := p.apply(store.Befriend)
 		switch {
-		case errors.Is(err, store.ErrBlocked), errors.Is(err, store.ErrTooMany):
+		case errors.Is(err, store.ErrBlocked), errors.Is(err, store.ErrRemoved), errors.Is(err, store.ErrTooMany):
 			r.Skipped = append(r.Skipped, name)
 			continue
 		case err != nil:
@@ -154,8 +162,12 @@ func (r *replacer) add(names []presence.PublicID, candidates map[presence.Public
 		default:
 			r.Changes = append(r.Changes, store.Change{Pair: &store.PairChange{Op: store.Befriend, A: r.user, B: p.b, Outcome: out, GreetingIDs: p.greetingIDs}})
 		}
+		if restoring {
+			restored = append(restored, edge{p.a.ID, p.b.ID})
+		}
 		r.Added++
 	}
+	r.tx.forgetRemovals(restored...)
 	if plain != nil {
 		r.Changes = append(r.Changes, store.Change{Imported: plain})
 	}
@@ -180,7 +192,7 @@ func (r *replacer) candidates(names []presence.PublicID) (map[presence.PublicID]
 		p := &pair{ctx: r.ctx, tx: r.tx, now: r.now, a: r.user, prospect: new(prospect)}
 		a, b := &p.prospect.kept[0], &p.prospect.kept[1]
 		err := rows.Scan(&p.b.ID, &p.b.Public, &p.prospect.friends[1], &p.asked, &p.wasAsked, &p.blocks, &p.blocked,
-			&a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then, &p.prospect.greeted)
+			&a.Mode, &a.Until, &a.Then, &b.Mode, &b.Until, &b.Then, &p.prospect.greeted, &p.prospect.removed)
 		all[p.b.Public] = p
 		return err
 	}, r.tx.db.withBatch("name TEXT")+`, known AS MATERIALIZED (SELECT name, (SELECT id FROM user WHERE public = batch.name) AS b FROM batch)
@@ -189,7 +201,8 @@ func (r *replacer) candidates(names []presence.PublicID) (map[presence.PublicID]
 		coalesce((SELECT 1 + stranger FROM request WHERE asker = b AND asked = ?2), 0),
 		coalesce((SELECT 1 + stranger FROM blocked WHERE user = ?2 AND other = b), 0),
 		coalesce((SELECT 1 + stranger FROM blocked WHERE user = b AND other = ?2), 0)`+
-		kept("user = ?2 AND friend = b")+kept("user = b AND friend = ?2")+", "+greetedEitherWay("?2", "b")+" FROM known WHERE b IS NOT NULL", list.json(), int64(r.user.ID))
+		kept("user = ?2 AND friend = b")+kept("user = b AND friend = ?2")+", "+greetedEitherWay("?2", "b")+", "+removedEitherWay("?2", "b")+
+		" FROM known WHERE b IS NOT NULL", list.json(), int64(r.user.ID))
 }
 
 func (r *replacer) log(op store.Op, other store.UserRef, out store.Outcome) {

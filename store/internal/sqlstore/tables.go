@@ -68,6 +68,8 @@ var Tables = []Table{
 	{Name: "report_party", Users: "user"},
 	{Name: "stranger_block", Users: "user", Mentions: "other", Compared: "user id former name created named"},
 	{Name: "stranger_quota", Users: "user"},
+	// unfriending precedes choice, whose trigger would otherwise create the moved rows first.
+	{Name: "unfriending", Users: "user other", Compared: "user other"},
 	{Name: "choice", Users: "user other", Compared: "user subject key protective made other"},
 	{Name: "place", Users: "user"},
 	{Name: "lookout", Users: "user"},

@@ -1,0 +1,31 @@
+-- +goose Up
+-- Oldest release: 0.11
+
+-- The friendships that a user has ended, and that have not begun again.
+CREATE TABLE unfriending (
+    user  INTEGER NOT NULL REFERENCES user (id) ON DELETE CASCADE, -- who ended it
+    other INTEGER NOT NULL REFERENCES user (id) ON DELETE CASCADE,
+    PRIMARY KEY (user, other)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX unfriending_other ON unfriending (other);
+
+-- Release 0.11 records an ending only in choice, for 30 days, and without saying whether the
+-- operator made it. All of its records count as the users', also those that it writes later.
+-- +goose StatementBegin
+CREATE TRIGGER friendship_ended AFTER INSERT ON choice WHEN new.subject = 'ended ' || new.other BEGIN
+    INSERT INTO unfriending (user, other) VALUES (new.user, new.other) ON CONFLICT DO NOTHING;
+END;
+-- +goose StatementEnd
+
+-- The next ending of these friendships would only update its record, which the trigger does not see.
+DELETE FROM choice WHERE subject = 'ended ' || other AND EXISTS (SELECT 1 FROM friendship f WHERE f.user = choice.user AND f.friend = choice.other);
+INSERT INTO unfriending (user, other) SELECT DISTINCT c.user, c.other FROM choice c JOIN user a ON a.id = c.user JOIN user b ON b.id = c.other
+    WHERE c.protective = 1 AND c.subject IN ('ended ' || c.other, 'friend ' || c.other || ' ')
+    AND NOT EXISTS (SELECT 1 FROM friendship f WHERE f.user = c.user AND f.friend = c.other);
+
+-- +goose Down
+DROP TRIGGER friendship_ended;
+-- A restored backup keeps its schema, so the next upgrade must find these rows again.
+INSERT INTO choice (user, subject, key, protective, late, made, other)
+    SELECT user, 'ended ' || other, '', 1, 0, unixepoch() * 1000000, other FROM unfriending WHERE true ON CONFLICT DO UPDATE SET made = max(made, excluded.made);
+DROP TABLE unfriending;

@@ -1,0 +1,83 @@
+package storetest
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/store"
+)
+
+func onePair(a, b presence.PublicID) iter.Seq2[store.Pair, error] {
+	return func(yield func(store.Pair, error) bool) { yield(store.Pair{A: a, B: b}, nil) }
+}
+
+// operatorPaths are the ways in which the operator makes a friendship. Each reports whether it was
+// refused because a user had ended it.
+func operatorPaths(t *testing.T, db store.Database) map[string]func(ctx context.Context, a, b store.User) (refused bool) {
+	return map[string]func(context.Context, store.User, store.User) bool{
+		"one pair": func(ctx context.Context, a, b store.User) bool {
+			_, err := db.Do(ctx, store.Befriend, a.ID, b.ID, now)
+			if errors.Is(err, store.ErrRemoved) {
+				return true
+			}
+			require.NoError(t, err)
+			return false
+		},
+		"list": func(ctx context.Context, a, b store.User) bool {
+			r, err := db.(store.FriendSync).ReplaceFriends(ctx, a.Public, publicIDs(b))
+			require.NoError(t, err)
+			return len(r.Skipped) == 1
+		},
+		"import": func(ctx context.Context, a, b store.User) bool {
+			stats, err := db.ImportFriends(ctx, onePair(a.Public, b.Public), now, nil)
+			require.NoError(t, err)
+			return stats.Removed == 1
+		},
+	}
+}
+
+func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {
+	ctx := t.Context()
+	histories := map[string]struct {
+		steps []step
+		lasts bool
+	}{
+		"a removes":                 {[]step{{store.Remove, false}}, true},
+		"b removes":                 {[]step{{store.Remove, true}}, true},
+		"b blocks and unblocks":     {[]step{{store.Block, true}, {store.Unblock, true}}, true},
+		"a asks again":              {[]step{{store.Remove, true}, {store.Request, false}}, true},
+		"the operator follows":      {[]step{{store.Remove, true}, {store.Separate, false}}, true},
+		"b removes a second time":   {[]step{{store.Remove, true}, {store.Request, false}, {store.Accept, true}, {store.Remove, true}}, true},
+		"only the operator removes": {[]step{{store.Separate, false}}, false},
+		"they made up in between":   {[]step{{store.Remove, true}, {store.Request, false}, {store.Request, true}, {store.Separate, true}}, false},
+	}
+	for path, befriend := range operatorPaths(t, db) {
+		for name, history := range histories {
+			a, b := s.user(t), s.user(t)
+			friends := func() bool {
+				_, all := s.friends(t, a.ID)
+				return len(all) == 1
+			}
+			s.do(t, store.Befriend, a.ID, b.ID)
+			s.play(t, history.steps, a, b)
+			require.Equal(t, history.lasts, befriend(ctx, a, b), "%s, %s", name, path)
+			require.Equal(t, !history.lasts, friends(), "%s, %s", name, path)
+
+			require.False(t, befriend(ending.Restore(ctx), a, b), "%s, %s", name, path)
+			require.True(t, friends(), "%s, %s", name, path)
+			succeeds(t)(db.(store.FriendSync).ReplaceFriends(ctx, b.Public, nil))
+			require.False(t, befriend(ctx, a, b), "restoring clears the record: %s, %s", name, path)
+
+			s.do(t, store.Remove, b.ID, a.ID)
+			require.True(t, befriend(ctx, a, b), "%s, %s", name, path)
+			succeeds(t)(db.Erase(ctx, a.ID))
+			require.False(t, befriend(ctx, s.create(t, a.Public, now), b), "an erasure clears the record: %s, %s", name, path)
+		}
+	}
+}
