@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -53,19 +54,28 @@ func (a Administration) SetSuspended(ctx context.Context, user presence.PublicID
 // Disconnect implements ports.Administration. iat has a precision of one second, so it refuses
 // all tokens of the current second, and returns when the next has begun.
 func (a Administration) Disconnect(ctx context.Context, user presence.PublicID) error {
-	var notBefore time.Time
+	var notBefore presence.Millis
 	err := a.lockOut(ctx, user, func(ctx context.Context, id presence.UserID) (store.Lockout, error) {
-		notBefore = a.Accounts.Now().Truncate(time.Second).Add(time.Second)
-		return a.Store.Disconnect(ctx, id, presence.Millis(notBefore.UnixMilli()))
+		notBefore = ending.NotBefore(a.Accounts.Now())
+		return a.Store.Disconnect(ctx, id, notBefore)
 	})
 	if err != nil {
 		return err
 	}
+	return GatewayError(a.Accounts.await(ctx, notBefore))
+}
+
+// await returns once new tokens are valid again, which takes at most a second.
+func (a *Accounts) await(ctx context.Context, notBefore presence.Millis) error {
+	wait := time.UnixMilli(int64(notBefore)).Sub(a.Now())
+	if wait <= 0 {
+		return nil
+	}
 	select {
-	case <-time.After(min(notBefore.Sub(a.Accounts.Now()), time.Second)):
+	case <-time.After(min(wait, time.Second)):
 		return nil
 	case <-ctx.Done():
-		return GatewayError(ctx.Err())
+		return ctx.Err()
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 var edgeErrors = []struct{ store, gateway error }{
 	{store.ErrNotFound, ports.ErrNotFound},
 	{store.ErrSuspended, ports.ErrSuspended},
+	{store.ErrErased, ports.ErrErased},
 	{store.ErrSelf, ports.ErrSelf},
 	{store.ErrBlocked, ports.ErrConflict},
 	{store.ErrRemoved, ports.ErrRemoved},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -65,7 +66,7 @@ func (a *Accounts) eraseIdentity(ctx context.Context, remove eraser, u store.Use
 	defer a.ordered(u.ID, u.ID)()
 	ctx, cancel := writing(ctx)
 	defer cancel()
-	e, err := remove(ctx, u.ID)
+	e, err := remove(job.WithClock(ctx, a.Now), u.ID)
 	if err != nil {
 		return GatewayError(err)
 	}

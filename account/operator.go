@@ -12,6 +12,9 @@ import (
 // PutUser implements ports.Operator.
 func (a *Accounts) PutUser(ctx context.Context, user presence.PublicID, change presence.CardChange) (bool, error) {
 	u, created, err := a.ensure(ctx, user)
+	if created { // the id may have been erased in this second
+		err = a.await(ctx, u.Access.NotBefore)
+	}
 	switch {
 	case err != nil:
 		return created, GatewayError(err)

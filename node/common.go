@@ -10,6 +10,7 @@ import (
 
 	"github.com/kith-nearby/kith/account"
 	"github.com/kith-nearby/kith/internal/changelog"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/internal/push"
 	"github.com/kith-nearby/kith/internal/work/job"
@@ -94,7 +95,7 @@ func (c *Common) Close() error {
 	return c.store.Close()
 }
 
-// ImportFriends makes all pairs friends, except those that a user has ended, and creates missing users.
+// ImportFriends makes all pairs friends, except those that a user has ended, and creates missing users unless they were erased.
 func (c *Common) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error {
 	_, err := c.store.ImportFriends(ctx, pairs, presence.Millis(c.now().UnixMilli()), func(int) {})
 	if err != nil {
@@ -103,11 +104,14 @@ func (c *Common) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, 
 	return c.changes.Sync(ctx)
 }
 
-// SetCards gives people names and colours, and creates those who do not exist.
+// SetCards gives people names and colours, and creates those who do not exist, unless they were erased.
 func (c *Common) SetCards(ctx context.Context, people []presence.Person) error {
 	for i := range people {
 		p := &people[i]
-		u, _, err := c.store.Ensure(ctx, p.User, presence.Millis(c.now().UnixMilli()))
+		u, _, err := c.store.Ensure(ending.SkipErased(ctx), p.User, presence.Millis(c.now().UnixMilli()))
+		if errors.Is(err, store.ErrErased) {
+			continue
+		}
 		if err == nil {
 			_, err = c.store.SetCard(ctx, u.ID, presence.CardChange{Name: &p.Card.Name, Color: &p.Card.Color})
 		}

@@ -285,7 +285,7 @@ func (n *Node) ForceAsked() <-chan struct{} { return n.forceAsked }
 // call Close.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// ImportFriends makes all pairs friends, except those that a user has ended, and creates missing users.
+// ImportFriends makes all pairs friends, except those that a user has ended, and creates missing users unless they were erased.
 func (n *Node) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, error]) error {
 	return n.common.ImportFriends(ctx, pairs)
 }

@@ -20,6 +20,7 @@ type ImportStats struct {
 	TooMany int // one of the two can have no more friends
 	Blocked int // one of the two blocks the other: an import does not undo that
 	Removed int // one of the two has ended their friendship (S10)
+	Erased  int // one of the two was erased, and is not created again (S11)
 }
 
 // Importer takes friendships in bulk.

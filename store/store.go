@@ -15,7 +15,7 @@
 //	S5  To someone who is blocked, the blocker does not exist (ErrNotFound).
 //	S6  After Erase the user does not exist, for nobody and in no answer. After
 //	    EraseHistory nothing of the user is left but the fact that the UserID is
-//	    used; it comes to that also if nobody calls it.
+//	    used, and the record of S11; it comes to that also if nobody calls it.
 //	S7  A friendship that begins anew begins with how each of the two shared with
 //	    the other when it ended, by whichever operations that happened.
 //	S8  Only who blocks ends a block.
@@ -23,6 +23,8 @@
 //	    as of one Rev has all changes up to it, and none after it.
 //	S10 The operator restores a friendship that one of its users has ended only on
 //	    purpose (ending.Restore). That holds until they are friends again, or one is erased.
+//	S11 An import does not create an erased id again. A user who is created with that id
+//	    has an Access.NotBefore that follows the erasure.
 package store
 
 import (
@@ -38,6 +40,7 @@ var (
 	ErrSelf        = errors.New("store: the two users are the same")
 	ErrBlocked     = errors.New("store: one of the two users blocks the other")
 	ErrRemoved     = errors.New("store: one of the two users has ended their friendship")
+	ErrErased      = errors.New("store: the user was erased")
 	ErrTooMany     = errors.New("store: a user has reached the friend limit")
 	ErrUnavailable = errors.New("store: the database is not responding")
 	ErrCursor      = errors.New("store: invalid cursor")
@@ -70,7 +73,8 @@ type Shown struct {
 
 // Users keeps who exists.
 type Users interface {
-	// Ensure returns the user called public, created now if there was none.
+	// Ensure returns the user called public, created now if there was none. It gives
+	// ErrErased for an erased id that ending.SkipErased or ending.OnBehalfOfToken excludes.
 	Ensure(ctx context.Context, public presence.PublicID, now presence.Millis) (u User, created bool, err error)
 	// User returns the user called public, or ErrNotFound.
 	User(ctx context.Context, public presence.PublicID) (User, error)

@@ -99,5 +99,5 @@ func TestImportSeesChangesBetweenItsTransactions(t *testing.T) {
 		}
 	})
 	require.NoError(t, err)
-	require.Equal(t, store.ImportStats{Pairs: n, Users: 3, Friends: 2, Known: n - 2}, stats)
+	require.Equal(t, store.ImportStats{Pairs: n, Users: 2, Friends: 1, Known: n - 2, Erased: 1}, stats)
 }

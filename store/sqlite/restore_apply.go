@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 	"github.com/kith-nearby/kith/store/internal/sqlstore"
@@ -124,11 +126,15 @@ func (r *reapplier) userSteps() []step {
 			AND NOT EXISTS (SELECT 1 FROM old_user o WHERE (o.id, o.public) = (u.id, u.public))`,
 		func(d difference) error {
 			r.erased = append(r.erased, d.user(0))
-			return errorOf(r.db.Erase(r.ctx, d.user(0)))
+			// The next step has the time. That of the restore would end the tokens of a later account.
+			undated := job.WithClock(r.ctx, func() time.Time { return time.UnixMilli(0) })
+			return errorOf(r.db.Erase(undated, d.user(0)))
 		},
 	}, {
+		"", "SELECT former, not_before FROM old_erased_id EXCEPT SELECT former, not_before FROM main.erased_id", r.exec(sqlstore.RecordErasedID),
+	}, {
 		"newer users kept for their restrictions", `SELECT public, created FROM old_user o WHERE public NOT IN (SELECT public FROM main.user) AND (
-			mode <> 0 OR until <> 0 OR suspended <> 0 OR not_before <> 0
+			mode <> 0 OR until <> 0 OR suspended <> 0 OR not_before <> 0 AND lockouts <> 0
 			OR id IN (SELECT user FROM old_blocked UNION SELECT user FROM old_kept UNION SELECT user FROM old_barred)
 			OR id IN (SELECT user FROM old_removal UNION SELECT other FROM old_removal)
 			OR EXISTS (SELECT 1 FROM old_friendship f WHERE f.user = o.id AND (f.mode <> 0 OR f.until <> 0))) ORDER BY id`,

@@ -6,10 +6,12 @@ import (
 	"math"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -89,5 +91,24 @@ func TestRestore_KeepsWhoEndedAFriendshipInEverySchema(t *testing.T) {
 		s.restore(backup)
 		require.ErrorIs(t, errorOf(s.Do(s.ctx, store.Befriend, s.id("ann"), s.id("bob"), s.clock)), store.ErrRemoved, "schema %d", version)
 		s.ok(s.Do(s.ctx, store.Befriend, s.id("ann"), s.id("cat"), s.clock))
+	}
+}
+
+func TestRestore_KeepsErasedIDsInEverySchema(t *testing.T) {
+	t.Parallel()
+	for _, version := range []int64{30, 48, math.MaxInt64} {
+		s := newSite(t, "ann", "bob", "reused")
+		backup := s.backup()
+		s.ok(downgrade(s.ctx, openRaw(t, backup), version))
+		for _, user := range []presence.PublicID{"bob", "reused", "newer"} {
+			s.ok(s.Erase(job.WithClock(s.ctx, func() time.Time { return time.UnixMilli(4500) }), s.id(user)))
+		}
+		s.id("reused")
+		s.restore(backup)
+		require.Equal(t, "ann 0 0", s.list(selectAccess), "schema %d", version)
+		for _, user := range []presence.PublicID{"bob", "reused", "newer"} {
+			_, _, err := s.Ensure(ending.OnBehalfOfToken(s.ctx, time.UnixMilli(4000)), user, s.clock)
+			require.ErrorIs(t, err, store.ErrErased, "schema %d", version)
+		}
 	}
 }

@@ -183,6 +183,7 @@ func testImportKeepsDecisions(t *testing.T, s *fixture, db store.Database) {
 	s.do(t, store.Block, me.ID, blocked.ID)
 	erased, err := db.Erase(ctx, blocked.ID)
 	require.NoError(t, err)
+	s.create(t, blocked.Public, now)
 	pairs := func(yield func(store.Pair, error) bool) {
 		for _, other := range []presence.PublicID{hidden.Public, asking.Public, blocked.Public, me.Public, "007", "7", "007"} {
 			if !yield(store.Pair{A: other, B: me.Public}, nil) {
@@ -190,7 +191,7 @@ func testImportKeepsDecisions(t *testing.T, s *fixture, db store.Database) {
 			}
 		}
 	}
-	returns(t, store.ImportStats{Pairs: 7, Users: 3, Friends: 4, Known: 1, Self: 1, Blocked: 1})(db.ImportFriends(ctx, pairs, now, nil))
+	returns(t, store.ImportStats{Pairs: 7, Users: 2, Friends: 4, Known: 1, Self: 1, Blocked: 1})(db.ImportFriends(ctx, pairs, now, nil))
 	returns(t, store.ImportStats{Pairs: 7, Known: 5, Self: 1, Blocked: 1})(db.ImportFriends(ctx, pairs, now, nil))
 	require.Empty(t, s.requests(t, me.ID))
 	r, err := db.Friends(ctx, me.ID)

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"iter"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -80,4 +82,25 @@ func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {
 			require.False(t, befriend(ctx, s.create(t, a.Public, now), b), "an erasure clears the record: %s, %s", name, path)
 		}
 	}
+}
+
+func testErasedIDs(t *testing.T, s *fixture, db store.Database) {
+	ctx, kim, newcomer := t.Context(), s.user(t), s.name()
+	erasure := time.UnixMilli(int64(now)).Truncate(time.Second).Add(time.Millisecond)
+	succeeds(t)(db.Erase(job.WithClock(ctx, func() time.Time { return erasure }), kim.ID))
+
+	returns(t, store.ImportStats{Pairs: 1, Users: 1, Erased: 1})(db.ImportFriends(ctx, onePair(kim.Public, newcomer), now, nil))
+	returns(t, store.ImportStats{Pairs: 1, Erased: 1})(db.ImportFriends(ending.Restore(ctx), onePair(newcomer, kim.Public), now, nil))
+	for _, refused := range []context.Context{ending.SkipErased(ctx), ending.OnBehalfOfToken(ctx, erasure.Truncate(time.Second))} {
+		_, _, err := db.Ensure(refused, kim.Public, now)
+		require.ErrorIs(t, err, store.ErrErased)
+		_, created, err := db.Ensure(refused, s.name(), now)
+		returns(t, true)(created, err)
+	}
+
+	later := erasure.Truncate(time.Second).Add(time.Second)
+	again, _, err := db.Ensure(ending.OnBehalfOfToken(ctx, later), kim.Public, now)
+	returns(t, presence.Access{NotBefore: presence.Millis(later.UnixMilli())})(again.Access, err)
+	returns(t, again)(db.User(ctx, kim.Public))
+	returns(t, store.ImportStats{Pairs: 1, Friends: 1})(db.ImportFriends(ctx, onePair(kim.Public, newcomer), now, nil))
 }

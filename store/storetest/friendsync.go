@@ -21,8 +21,8 @@ func RunFriendSync(t *testing.T, db store.Database) {
 	s := &fixture{Store: db}
 	for name, run := range map[string]func(*testing.T, *fixture, store.Database){
 		"Replace": testReplaceFriends, "Skips": testReplaceFriendsSkips, "FullList": testReplaceFullFriendList,
-		"S10_RemovalsOfUsersLast": testRemovalsOfUsersLast,
-		"Events":                  testFriendshipEvents, "ConcurrentEvents": testConcurrentFriendshipEvents,
+		"S10_RemovalsOfUsersLast": testRemovalsOfUsersLast, "S11_ErasedIDs": testErasedIDs,
+		"Events": testFriendshipEvents, "ConcurrentEvents": testConcurrentFriendshipEvents,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s.aged(t), db) })
 	}

@@ -34,8 +34,8 @@ type importFriendsCommand struct {
 // Help shows examples.
 func (importFriendsCommand) Help() string {
 	return `The whole file is checked first: if a line is invalid, nothing is imported. Importing
-again adds no duplicates, and skips friendships that users have ended. A row
-may have at most 1 MiB, and piped input 256 MiB, uncompressed.
+again adds no duplicates, and skips erased users and friendships that users have ended. A
+row may have at most 1 MiB, and piped input 256 MiB, uncompressed.
 
 With SQLite, stop the node first. With PostgreSQL nodes may run, and users who are online
 see imported friends at once.
@@ -94,6 +94,9 @@ func (cmd *importFriendsCommand) Run(c *console) error {
 		}
 		if stats.Removed > 0 {
 			fmt.Fprintf(c.out, "%d skipped: ended by one of the two users; --restore-removed imports them\n", stats.Removed)
+		}
+		if stats.Erased > 0 {
+			fmt.Fprintf(c.out, "%d skipped: one of the two users was erased; to use such an id again, first run: kith invite USER\n", stats.Erased)
 		}
 	}
 	if err != nil {

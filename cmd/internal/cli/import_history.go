@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/cmd/internal/trackfile"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -138,7 +139,11 @@ func userForImport(ctx context.Context, c *console, db importStore, user presenc
 	if err != nil {
 		return 0, err
 	}
-	if u, _, err = db.Ensure(ctx, user, presence.Millis(c.now().UnixMilli())); err == nil {
+	u, _, err = db.Ensure(ending.SkipErased(ctx), user, presence.Millis(c.now().UnixMilli()))
+	if errors.Is(err, store.ErrErased) {
+		return 0, fmt.Errorf("%s was erased; to use this id again, first run: kith invite %[1]s", user)
+	}
+	if err == nil {
 		fmt.Fprintln(c.out, "created user", user)
 		warnOfAllSimilar(c, similar)
 	}

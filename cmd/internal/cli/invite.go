@@ -26,7 +26,8 @@ type inviteCommand struct {
 // Help shows examples.
 func (inviteCommand) Help() string {
 	return `The link works once, within 7 days. That browser then stays signed in until it is revoked.
-The user and the friends are created if necessary. The link is the last line of the output.
+The user and the friends are created if necessary, but --friends and --from skip erased ids.
+The link is the last line of the output.
 
 With --from, the table needs a column of ids, and may have one of names. The whole file is
 checked first: if a row is invalid, nobody is invited. The output has the columns user, name and
@@ -93,6 +94,9 @@ func (cmd *inviteCommand) inviteOne(c *console, target *userTarget) error {
 	}
 	for _, friend := range link.Ended {
 		fmt.Fprintf(c.err, "kith: %s and %s did not become friends: one has ended their friendship; --restore-removed restores it\n", link.User, friend)
+	}
+	for _, friend := range link.Erased {
+		fmt.Fprintf(c.err, "kith: %s and %s did not become friends: %[2]s was erased; to use this id again, first run: kith invite %[2]s\n", link.User, friend)
 	}
 	for _, user := range link.Created {
 		fmt.Fprintf(c.out, "Created user %s.\n", user)

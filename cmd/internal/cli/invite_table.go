@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/httpapi"
 	"github.com/kith-nearby/kith/presence"
 )
@@ -35,6 +37,9 @@ func (cmd *inviteCommand) inviteTable(c *console) error {
 	if err != nil {
 		return err
 	}
+	if people, links = withoutErased(c, people, links); len(links) == 0 {
+		return fmt.Errorf("%s: all of its users were erased; nobody was invited", cmd.From)
+	}
 	if err := writeLinks(c.out, people, links); err != nil {
 		return err
 	}
@@ -42,7 +47,7 @@ func (cmd *inviteCommand) inviteTable(c *console) error {
 	return nil
 }
 
-// createLinks returns a link for each person. It omits the QR codes, which would take most of the memory.
+// createLinks returns a link for each person, which is empty for one who was erased. It omits the QR codes, which would take most of the memory.
 func (cmd *inviteCommand) createLinks(c *console, people []invitee) ([]httpapi.SignInLinkBody, error) {
 	base, key, err := cmd.endpoint(c)
 	if err != nil {
@@ -52,12 +57,15 @@ func (cmd *inviteCommand) createLinks(c *console, people []invitee) ([]httpapi.S
 	defer finish()
 	links, pools, pace := make([]httpapi.SignInLinkBody, len(people)), cmd.pools(), rate.NewLimiter(invitesPerSecond, invitesPerSecond)
 	for i, person := range people {
-		asked := httpapi.NewSignInBody{Pools: pools}
+		asked := httpapi.NewSignInBody{Pools: pools, Bulk: true}
 		if person.name != "" { // an empty cell must not erase the name of an existing user
 			asked.Name = &person.name
 		}
 		_ = pace.Wait(context.Background()) // cannot fail without a deadline
 		err := cmd.send(base, key, http.MethodPost, "/v1/users/"+url.PathEscape(string(person.user))+"/invites", asked, &links[i])
+		if p, ok := errors.AsType[*edge.Problem](err); ok && p.Status == http.StatusGone {
+			continue
+		}
 		if err != nil && i == 0 {
 			return nil, err // the node or the flags are at fault, not the file
 		}
@@ -68,6 +76,22 @@ func (cmd *inviteCommand) createLinks(c *console, people []invitee) ([]httpapi.S
 		update(int64(i + 1))
 	}
 	return links, nil
+}
+
+// withoutErased drops the people who have no link, and says so.
+func withoutErased(c *console, people []invitee, links []httpapi.SignInLinkBody) (invited []invitee, theirLinks []httpapi.SignInLinkBody) {
+	var erased []invitee
+	for i, person := range people {
+		if links[i].URL == "" {
+			erased = append(erased, person)
+		} else {
+			invited, theirLinks = append(invited, person), append(theirLinks, links[i])
+		}
+	}
+	if len(erased) > 0 {
+		fmt.Fprintf(c.err, "kith: skipped %s, such as %s on line %d; to use such an id again, run: kith invite %[2]s\n", plural(len(erased), "erased user"), erased[0].user, erased[0].line)
+	}
+	return invited, theirLinks
 }
 
 func writeLinks(w io.Writer, people []invitee, links []httpapi.SignInLinkBody) error {

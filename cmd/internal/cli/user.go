@@ -86,7 +86,7 @@ type userRemoveCommand struct {
 // Help shows examples.
 func (userRemoveCommand) Help() string {
 	return `Erases the user's friendships, history and keys. This cannot be undone. With
-auth.auto_create, a valid token creates the user again; suspend the user to prevent that.
+auth.auto_create, a new token creates the user again; suspend the user to prevent that.
 
 ` + operatorHelp + `
 

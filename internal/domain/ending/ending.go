@@ -4,6 +4,7 @@ package ending
 
 import (
 	"context"
+	"time"
 
 	"github.com/kith-nearby/kith/presence"
 )
@@ -41,3 +42,24 @@ func Restore(ctx context.Context) context.Context {
 
 // Restores reports whether ctx derives from Restore.
 func Restores(ctx context.Context) bool { return ctx.Value(restoreKey{}) != nil }
+
+type issuedKey struct{}
+
+// SkipErased keeps the calls under ctx from creating a user whose id has been erased.
+func SkipErased(ctx context.Context) context.Context { return OnBehalfOfToken(ctx, time.Time{}) }
+
+// OnBehalfOfToken is SkipErased for the erasures that a token predates. A token without a time predates all.
+func OnBehalfOfToken(ctx context.Context, issued time.Time) context.Context {
+	return context.WithValue(ctx, issuedKey{}, presence.Millis(issued.UnixMilli()))
+}
+
+// MayCreate reports whether ctx may create a user whose id was erased before a time.
+func MayCreate(ctx context.Context, erasedBefore presence.Millis) bool {
+	issued, limited := ctx.Value(issuedKey{}).(presence.Millis)
+	return !limited || issued >= erasedBefore
+}
+
+// NotBefore returns the earliest iat that is certain to follow a time. iat counts whole seconds.
+func NotBefore(t time.Time) presence.Millis {
+	return presence.Millis(t.Truncate(time.Second).Add(time.Second).UnixMilli())
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/domain/credential"
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/wire"
@@ -16,7 +17,8 @@ import (
 var (
 	ErrRevoked      = refused("the key is unknown or revoked; add the device again, or ask for a new invite")
 	errDisconnected = refused("the operator signed this user out; get a new token or ask for a new invite")
-	errUndated      = refused("the token has no iat, which is required once a user has been disconnected; get a token with iat")
+	errErased       = refused("the token was issued before an account with this id was erased; get a new token")
+	errUndated      = refused("the token has no iat, which is required once a user has been signed out everywhere or the id has been erased; get a token with iat")
 )
 
 // Allowed returns why a user with this access may not use a valid credential, or nil. The
@@ -29,10 +31,25 @@ func (c Claims) Allowed(a presence.Access) error {
 		return nil
 	case c.Issued.IsZero():
 		return errUndated
-	case Millis(c.Issued) < a.NotBefore:
-		return errDisconnected
+	case Millis(c.Issued) >= a.NotBefore:
+		return nil
+	case a.Lockouts == 0: // the user was created with this NotBefore
+		return errErased
 	}
-	return nil
+	return errDisconnected
+}
+
+// Login returns the user of valid claims. It does not let a token create an account that was erased after
+// the token was issued; the error is then an ErrUnauthorized.
+func (c Claims) Login(ctx context.Context, accounts ports.Accounts) (presence.UserID, ports.Self, error) {
+	id, self, err := accounts.Login(ending.OnBehalfOfToken(ctx, c.Issued), c.User)
+	switch {
+	case !errors.Is(err, ports.ErrErased):
+		return id, self, err
+	case c.Issued.IsZero():
+		return 0, self, errUndated
+	}
+	return 0, self, errErased
 }
 
 // AccessError is the client's view of an error of Claims.Allowed or Lockouts.

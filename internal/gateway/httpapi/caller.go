@@ -174,7 +174,10 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 // login looks up the user of a JWT, and checks the caller's access.
 func (p *publicAPI) login(ctx context.Context, c *caller, challenge string) *edge.Problem {
 	if c.id == 0 {
-		id, self, err := p.ports.Accounts.Login(ctx, c.public)
+		id, self, err := c.claims.Login(ctx, p.ports.Accounts)
+		if errors.Is(err, edge.ErrUnauthorized) {
+			return noAccess(err, challenge)
+		}
 		if err != nil {
 			return p.failLogin(err)
 		}

@@ -9,17 +9,20 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/internal/gateway/apps"
 	"github.com/kith-nearby/kith/internal/gateway/edge"
 	"github.com/kith-nearby/kith/internal/gateway/ports"
 	"github.com/kith-nearby/kith/presence"
+	"github.com/kith-nearby/kith/wire"
 )
 
 // NewSignInBody asks for an invite.
 type NewSignInBody struct {
 	CardChangeBody
-	Friends []string  `json:"friends,omitempty" maxItems:"100" doc:"Become the user's friends at once, and are created if necessary. The user's own id is skipped"`
+	Friends []string  `json:"friends,omitempty" maxItems:"100" doc:"Become the user's friends at once, and are created unless they were erased. The user's own id is skipped"`
 	Pools   *[]string `json:"pools,omitempty" maxItems:"20" doc:"Replaces the pools of strangers that the user's browsers may join; absent = they stay"`
+	Bulk    bool      `json:"bulk,omitempty" doc:"Set this when you invite everybody on a list, which may be repeated. An erased user then gets 410 instead of being created again"`
 }
 
 // SignInLinkBody is a new invite.
@@ -31,6 +34,7 @@ type SignInLinkBody struct {
 	Created []presence.PublicID `json:"created,omitempty" doc:"The users who did not exist before"`
 	Blocked []presence.PublicID `json:"blocked,omitempty" doc:"Did not become friends, because one of the two blocks the other"`
 	Ended   []presence.PublicID `json:"ended,omitempty" doc:"Did not become friends, because one of the two has ended their friendship and restore is not set"`
+	Erased  []presence.PublicID `json:"erased,omitempty" doc:"Did not become friends, because they were erased"`
 
 	Similar map[presence.PublicID]presence.PublicID `json:"similar,omitempty" doc:"For each created user, an existing user whose id differs only in case"`
 }
@@ -69,6 +73,9 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 		return nil, problem
 	}
 	link := SignInLinkBody{User: user, Similar: map[presence.PublicID]presence.PublicID{}}
+	if asked.Bulk {
+		ctx = ending.SkipErased(ctx)
+	}
 	if problem := p.enroll(in.context(ctx), &link, card, friends); problem != nil {
 		return nil, problem
 	}
@@ -104,7 +111,7 @@ func (p *publicAPI) checkPools(pools *[]string) *edge.Problem {
 
 // enroll creates the users and friendships of an invite. It can be repeated after a failure.
 func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card presence.CardChange, friends []presence.PublicID) *edge.Problem {
-	put := func(user presence.PublicID, card presence.CardChange) error {
+	put := func(ctx context.Context, user presence.PublicID, card presence.CardChange) error {
 		if err := p.noteSimilar(ctx, link, user); err != nil {
 			return err
 		}
@@ -114,17 +121,22 @@ func (p *publicAPI) enroll(ctx context.Context, link *SignInLinkBody, card prese
 		}
 		return err
 	}
-	if err := put(link.User, card); err != nil {
+	switch err := put(ctx, link.User, card); {
+	case errors.Is(err, ports.ErrErased):
+		return edge.NewProblem(http.StatusGone, wire.NotFound, "this user was erased; to create the id again, repeat the call without bulk")
+	case err != nil:
 		return p.fail(err)
 	}
 	for _, friend := range friends {
-		err := put(friend, presence.CardChange{})
+		err := put(ending.SkipErased(ctx), friend, presence.CardChange{})
 		if err == nil && friend != link.User {
 			err = p.ports.Operator.SetFriends(ctx, link.User, friend, true)
 		}
 		switch {
 		case errors.Is(err, ports.ErrConflict):
 			link.Blocked = append(link.Blocked, friend)
+		case errors.Is(err, ports.ErrErased):
+			link.Erased = append(link.Erased, friend)
 		case errors.Is(err, ports.ErrRemoved):
 			link.Ended = append(link.Ended, friend)
 		case err != nil:

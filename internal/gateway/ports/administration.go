@@ -10,6 +10,9 @@ import (
 // ErrSuspended means that the operator has suspended the user.
 var ErrSuspended = errors.New("the user is suspended")
 
+// ErrErased means that a list, or a token from before the erasure, would create an erased user again.
+var ErrErased = errors.New("the user was erased")
+
 // ListedUser is a row of the list of users.
 type ListedUser struct {
 	User      presence.PublicID

@@ -193,9 +193,12 @@ func (c *Conn) connect(f *wire.Frame, raw []byte) {
 	defer done()
 	ctx, cancel := c.command() // it may create the user
 	var self ports.Self
-	c.user, self, err = c.sockets.ports.Accounts.Login(ctx, claims.User)
+	c.user, self, err = claims.Login(ctx, c.sockets.ports.Accounts)
 	cancel()
 	switch {
+	case errors.Is(err, edge.ErrUnauthorized):
+		c.rejectToken(f, edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), err))
+		return
 	case errors.Is(err, ports.ErrNotFound):
 		_ = edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), errors.New("the user did not exist"))
 		c.reject(f, wire.NewError(wire.Unauthorized, "token", "The token is valid, but its user does not exist; ask the operator to create it."), presence.Unauthorized)

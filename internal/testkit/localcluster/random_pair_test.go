@@ -50,12 +50,12 @@ var choices = []choice{
 	}},
 	{"erase", "friendship", true, time.Second, func(ctx context.Context, p *pair, via int, on bool) error {
 		if on {
-			return p.call(ctx, via, http.MethodDelete, "/v1/me", p.token, nil)
+			return p.ask(ctx, via, http.MethodDelete, "/v1/me", nil)
 		}
 		return p.befriend(ctx, via) // the devices have signed in again
 	}},
 	{"sos", "sos", false, 0, func(ctx context.Context, p *pair, via int, on bool) error {
-		return p.call(ctx, via, http.MethodPost, "/v1/me/sos", p.token, map[string]bool{"on": on})
+		return p.ask(ctx, via, http.MethodPost, "/v1/me/sos", map[string]bool{"on": on})
 	}},
 	{"place", "", false, 0, func(_ context.Context, p *pair, _ int, on bool) error {
 		p.atWork.Store(on)
@@ -79,11 +79,11 @@ type sighting struct {
 type pair struct {
 	*Cluster
 	*choice
-	subject, viewer, token string
-	devices                []*kith.Client
-	random                 *rand.Rand
-	atWork                 atomic.Bool
-	commands               []command
+	subject, viewer string
+	devices         []*kith.Client
+	random          *rand.Rand
+	atWork          atomic.Bool
+	commands        []command
 
 	mu     sync.Mutex
 	shown  []sighting
@@ -99,9 +99,7 @@ func newPair(t *testing.T, c *Cluster, ch *choice, i int, random *rand.Rand) *pa
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	connect := func(user string, o kith.Options, lng func() float64) *kith.Client {
-		token, err := c.Token(user)
-		require.NoError(t, err)
-		p.token, o.Token = token, func(context.Context) (string, error) { return token, nil }
+		o.Token = func(context.Context) (string, error) { return c.Token(user) } // an erasure ends the earlier tokens
 		client := kith.New(o)
 		running.Go(func() {
 			for t.Context().Err() == nil { // an erasure ends Run
@@ -126,7 +124,7 @@ func newPair(t *testing.T, c *Cluster, ch *choice, i int, random *rand.Rand) *pa
 	eventually(t, patience, func() error { return p.befriend(t.Context(), 0) })
 	if ch.name == "place" {
 		place := map[string]any{"name": "Work", "lat": -30, "lng": workLng, "radius_m": 200}
-		eventually(t, patience, func() error { return p.call(t.Context(), 0, http.MethodPut, "/v1/me/places/work", p.token, place) })
+		eventually(t, patience, func() error { return p.ask(t.Context(), 0, http.MethodPut, "/v1/me/places/work", place) })
 	}
 	return p
 }
@@ -157,6 +155,15 @@ func (p *pair) onClosed(err error) {
 
 func (p *pair) call(ctx context.Context, via int, method, path, token string, body any) error {
 	return call(ctx, method, "http://"+p.Nodes[via].Public+path, token, body, nil)
+}
+
+// ask makes a call as the subject.
+func (p *pair) ask(ctx context.Context, via int, method, path string, body any) error {
+	token, err := p.Token(p.subject)
+	if err != nil {
+		return err
+	}
+	return p.call(ctx, via, method, path, token, body)
 }
 
 func (p *pair) befriend(ctx context.Context, via int) error {

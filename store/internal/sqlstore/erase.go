@@ -4,7 +4,10 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -19,6 +22,7 @@ func (db *DB) Erase(ctx context.Context, id presence.UserID) (store.Erased, erro
 // most of its time, so it does that before it excludes the writes of other users, if it can.
 func (db *DB) erase(ctx context.Context, id presence.UserID, after func(context.Context, *loggedTx) error) (e store.Erased, err error) {
 	w := Write{Lock: Everything, Committed: func() { db.backend.UserErased(id) }}
+	now := job.Clock(ctx)
 	var named []presence.UserID
 	if db.dialect.Owners {
 		if named, err = lookUp(ctx, db, idField, selectFriendIDs+" LIMIT ?", int64(id), maxOwners); err != nil {
@@ -38,7 +42,7 @@ func (db *DB) erase(ctx context.Context, id presence.UserID, after func(context.
 		if err := db.partForever(ctx, tx, id); err != nil {
 			return err
 		}
-		if e, err = eraseIdentity(ctx, tx, id, ended); err != nil || after == nil {
+		if e, err = eraseIdentity(ctx, tx, id, ended, now()); err != nil || after == nil {
 			return err
 		}
 		return after(ctx, tx)
@@ -75,11 +79,11 @@ func endNamedFriendships(ctx context.Context, tx *loggedTx, id presence.UserID, 
 
 // EraseIdentity deletes all of a user except history and webhook state.
 func EraseIdentity(ctx context.Context, tx Tx, id presence.UserID) (store.Erased, error) {
-	return eraseIdentity(ctx, tx, id, nil)
+	return eraseIdentity(ctx, tx, id, nil, job.Clock(ctx)())
 }
 
 // eraseIdentity is EraseIdentity after the transaction has deleted the friendships with ended.
-func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []presence.UserID) (e store.Erased, err error) {
+func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []presence.UserID, now time.Time) (e store.Erased, err error) {
 	u, err := byID(ctx, tx, id)
 	if err != nil {
 		return e, err
@@ -100,6 +104,9 @@ func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []prese
 		e.Others[i].GreetingID = shownRequest(e.Others[i].GreetingID).id()
 	}
 	if _, err := tx.ExecContext(ctx, "INSERT INTO erasing (user, public) VALUES (?, ?)", int64(id), string(u.Public)); err != nil {
+		return e, err
+	}
+	if _, err := tx.ExecContext(ctx, RecordErasedID, former(u.Public), int64(max(ending.NotBefore(now), u.Access.NotBefore))); err != nil {
 		return e, err
 	}
 	if err := bar(ctx, tx, u); err != nil {

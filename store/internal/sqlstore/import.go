@@ -100,6 +100,7 @@ const maxImportedUsers = 500_000
 type importedUser struct {
 	id      presence.UserID
 	friends int
+	erased  bool // and so not created; id is 0
 }
 
 func (im *importer) findUsers(ctx context.Context, tx Tx) error {
@@ -124,23 +125,44 @@ func (im *importer) findUsers(ctx context.Context, tx Tx) error {
 		var public string
 		var id, friends int64
 		err := rows.Scan(&public, &id, &friends)
-		im.users[presence.PublicID(public)] = &importedUser{presence.UserID(id), int(friends)}
+		im.users[presence.PublicID(public)] = &importedUser{id: presence.UserID(id), friends: int(friends)}
 		return err
 	}, im.db.withBatch("public TEXT")+`SELECT u.public, u.id, (SELECT count(*) FROM friendship WHERE user = u.id)
 		FROM batch CROSS JOIN user u WHERE u.public = batch.public`, names.json())
 }
 
-func (im *importer) createUsers(ctx context.Context, tx Tx, now presence.Millis) error {
-	var names batch
+// missingUsers returns the ids of the transaction that are not users, and adds them to im.users.
+func (im *importer) missingUsers() (missing []presence.PublicID, err error) {
 	for i, p := range im.pairs {
 		for _, public := range [...]presence.PublicID{p.A, p.B} {
 			if im.users[public] != nil {
 				continue
 			}
 			if _, err := presence.ParsePublicID(string(public)); err != nil {
-				return fmt.Errorf("pair %d (%q, %q): %w", im.stats.Pairs+i+1, p.A, p.B, err)
+				return nil, fmt.Errorf("pair %d (%q, %q): %w", im.stats.Pairs+i+1, p.A, p.B, err)
 			}
 			im.users[public] = &importedUser{}
+			missing = append(missing, public)
+		}
+	}
+	return missing, nil
+}
+
+func (im *importer) createUsers(ctx context.Context, tx Tx, now presence.Millis) error {
+	missing, err := im.missingUsers()
+	if err != nil || len(missing) == 0 {
+		return err
+	}
+	erased, err := im.db.erasedAmong(ctx, tx, missing)
+	if err != nil {
+		return err
+	}
+	for _, public := range erased {
+		im.users[public].erased = true
+	}
+	var names batch
+	for _, public := range missing {
+		if !im.users[public].erased {
 			names.add(string(public))
 		}
 	}
@@ -242,6 +264,8 @@ func (im *importer) befriend(ctx context.Context, tx *loggedTx, now presence.Mil
 		im.stats.Pairs++
 		a, b, e := im.users[names.A], im.users[names.B], im.edge(names)
 		switch {
+		case a.erased || b.erased:
+			im.stats.Erased++
 		case a == b:
 			im.stats.Self++
 		case states[e] == edgeBlocked:

@@ -54,7 +54,7 @@ func (db *DB) AddMemberInvite(ctx context.Context, key, invite store.Secret, s p
 }
 
 func createUnclaimed(ctx context.Context, tx *loggedTx, s presence.SignIn, used presence.UserID, now presence.Millis) (presence.UserID, error) {
-	u, created, err := ensure(ctx, tx, s.User, now)
+	u, created, err := ensure(ctx, ctx, tx, s.User, now)
 	switch {
 	case err != nil:
 		return 0, err

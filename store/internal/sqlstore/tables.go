@@ -47,7 +47,7 @@ type Table struct {
 // Tables declares all tables. kith move copies them in this order, and erasure takes the
 // reverse, so a table follows those that it refers to.
 var Tables = []Table{
-	{Name: "user", Users: "id", Compared: "id public created mode until then_mode name color suspended not_before"},
+	{Name: "user", Users: "id", Compared: "id public created mode until then_mode name color suspended not_before lockouts"},
 	{Name: "counter", Compared: "name value"},
 	{Name: "secret"},
 	{Name: "lease", Local: true},
@@ -60,6 +60,7 @@ var Tables = []Table{
 	{Name: "blocked", Users: "user other", Compared: "user other stranger"},
 	{Name: "kept", Users: "user friend", Compared: "user friend mode until then_mode"},
 	{Name: "barred", Users: "user", Compared: "former user mode until then_mode stranger"},
+	{Name: "erased_id", Compared: "former not_before"},
 	{Name: "greeting", Users: "asker asked", Compared: "asker asked quiet"},
 	{Name: "conversation", Users: "user partner", Mentions: "other", Compared: "id twin listed accepted muted"},
 	{Name: "match_share", Users: "user friend", Compared: "user friend"},

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 
+	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
@@ -66,9 +67,10 @@ func (db *DB) Ensure(ctx context.Context, public presence.PublicID, now presence
 	if _, err := presence.ParsePublicID(string(public)); err != nil {
 		return store.User{}, false, err
 	}
+	caller := ctx
 	err = db.creatingUsers(ctx, func(used presence.UserID) error {
 		return db.submit(ctx, &member{scope: ofUsers().andName(string(public)), committed: func() { db.backend.UserCreated(u.ID) }, do: func(ctx context.Context, tx *loggedTx) error {
-			if u, created, err = ensure(ctx, tx, public, now); created && err == nil {
+			if u, created, err = ensure(ctx, caller, tx, public, now); created && err == nil {
 				if u.ID <= used {
 					return errUsedID
 				}
@@ -83,18 +85,26 @@ func (db *DB) Ensure(ctx context.Context, public presence.PublicID, now presence
 	return u, created, nil
 }
 
-func ensure(ctx context.Context, tx Tx, public presence.PublicID, now presence.Millis) (store.User, bool, error) {
+// ensure runs in ctx. The context of the caller says whether an erased id may be used.
+func ensure(ctx, caller context.Context, tx Tx, public presence.PublicID, now presence.Millis) (store.User, bool, error) {
 	u, err := byPublic(ctx, tx, public)
 	if !errors.Is(err, store.ErrNotFound) {
 		return u, false, err
 	}
+	notBefore, err := erasedBefore(ctx, tx, public)
+	if err != nil {
+		return u, false, err
+	}
+	if notBefore != 0 && !ending.MayCreate(caller, notBefore) {
+		return u, false, store.ErrErased
+	}
 	if err := needUnbar(ctx, tx, public); err != nil {
 		return u, false, err
 	}
-	u = store.User{Public: public, Created: now}
+	u = store.User{Public: public, Created: now, Access: presence.Access{NotBefore: notBefore}}
 	var barred bool
-	err = tx.QueryRowContext(ctx, "INSERT INTO user (public, created) VALUES (?1, ?2) RETURNING id, EXISTS (SELECT 1 FROM barred WHERE former = ?3)",
-		string(public), int64(now), former(public)).Scan(&u.ID, &barred)
+	err = tx.QueryRowContext(ctx, "INSERT INTO user (public, created, not_before) VALUES (?1, ?2, ?4) RETURNING id, EXISTS (SELECT 1 FROM barred WHERE former = ?3)",
+		string(public), int64(now), former(public), int64(notBefore)).Scan(&u.ID, &barred)
 	if err == nil && barred {
 		err = unbar(ctx, tx, u)
 	}

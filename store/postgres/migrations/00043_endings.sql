@@ -9,6 +9,11 @@ CREATE TABLE unfriending (
 );
 CREATE INDEX unfriending_other ON unfriending (other);
 
+CREATE TABLE erased_id (
+    former     bytea PRIMARY KEY,
+    not_before bigint NOT NULL
+);
+
 -- +goose StatementBegin
 CREATE FUNCTION keep_unfriending() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN

@@ -23,9 +23,19 @@ INSERT INTO unfriending (user, other) SELECT DISTINCT c.user, c.other FROM choic
     WHERE c.protective = 1 AND c.subject IN ('ended ' || c.other, 'friend ' || c.other || ' ')
     AND NOT EXISTS (SELECT 1 FROM friendship f WHERE f.user = c.user AND f.friend = c.other);
 
+-- The ids that have been erased. A row stays when its id is used again.
+CREATE TABLE erased_id (
+    former     BLOB NOT NULL PRIMARY KEY, -- the SHA-256 of the id
+    not_before INTEGER NOT NULL           -- that of a later user with this id
+) STRICT, WITHOUT ROWID;
+INSERT INTO erased_id SELECT unhex(substr(name, length('erased/') + 1)), value FROM counter WHERE name GLOB 'erased/*';
+DELETE FROM counter WHERE name GLOB 'erased/*';
+
 -- +goose Down
+-- A restored backup keeps its schema, so the next upgrade must find the rows of both tables again.
+INSERT INTO counter (name, value) SELECT 'erased/' || hex(former), not_before FROM erased_id;
+DROP TABLE erased_id;
 DROP TRIGGER friendship_ended;
--- A restored backup keeps its schema, so the next upgrade must find these rows again.
 INSERT INTO choice (user, subject, key, protective, late, made, other)
     SELECT user, 'ended ' || other, '', 1, 0, unixepoch() * 1000000, other FROM unfriending WHERE true ON CONFLICT DO UPDATE SET made = max(made, excluded.made);
 DROP TABLE unfriending;
