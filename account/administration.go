@@ -51,18 +51,25 @@ func (a Administration) SetSuspended(ctx context.Context, user presence.PublicID
 	return a.Accounts.publish(ctx, &store.Change{Unsuspended: u.ID})
 }
 
-// Disconnect implements ports.Administration. iat has a precision of one second, so it refuses
-// all tokens of the current second, and returns when the next has begun.
+// Disconnect implements ports.Administration.
 func (a Administration) Disconnect(ctx context.Context, user presence.PublicID) error {
+	_, err := a.RevokeAll(ctx, user, nil)
+	return err
+}
+
+// RevokeAll implements ports.Administration. iat has a precision of one second, so it refuses
+// all tokens of the current second, and returns when the next has begun.
+func (a Administration) RevokeAll(ctx context.Context, user presence.PublicID, spare *[32]byte) (revoked []presence.DeviceID, err error) {
 	var notBefore presence.Millis
-	err := a.lockOut(ctx, user, func(ctx context.Context, id presence.UserID) (store.Lockout, error) {
+	err = a.lockOut(ctx, user, func(ctx context.Context, id presence.UserID) (l store.Lockout, err error) {
 		notBefore = ending.NotBefore(a.Accounts.Now())
-		return a.Store.Disconnect(ctx, id, notBefore)
+		l, revoked, err = a.Store.RevokeAll(ctx, id, notBefore, (*store.Secret)(spare))
+		return l, err
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return GatewayError(a.Accounts.await(ctx, notBefore))
+	return revoked, GatewayError(a.Accounts.await(ctx, notBefore))
 }
 
 // await returns once new tokens are valid again, which takes at most a second.

@@ -1,6 +1,6 @@
 package presence
 
-// Access is what the operator has decided about a user's credentials. The zero value allows all.
+// Access is what has been decided about a user's credentials. The zero value allows all.
 type Access struct {
 	Suspended bool
 	// NotBefore is the earliest iat that a token may have, in whole seconds; 0 = any, or none.
@@ -8,4 +8,7 @@ type Access struct {
 	// Lockouts counts suspensions and disconnects. A connection ends when the count exceeds
 	// the one that was read at its login.
 	Lockouts uint64
+	// Spared is the SHA-256, in hexadecimal, of the key or token with which the user signed all others
+	// out. NotBefore and that lockout do not apply to it. "" = none.
+	Spared string `json:",omitempty" cbor:",omitempty"`
 }

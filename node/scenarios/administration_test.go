@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -93,10 +92,8 @@ func (a *administered) requireOut(c *credentials, status int) {
 				a.holder(token, i).expect(status, "GET /v1/me", "")
 				a.holder(token, i).requireRefusedSocket()
 			}
-			if status == http.StatusForbidden { // a disconnect spares app keys
-				a.holder("", i).expect(status, "GET /in/"+c.app+"?lat=52.5&lon=13.4", "")
-				a.holder(c.app, i).expect(status, "POST /owntracks", `{"_type":"location","lat":1,"lon":2}`)
-			}
+			a.holder("", i).expect(status, "GET /in/"+c.app+"?lat=52.5&lon=13.4", "")
+			a.holder(c.app, i).expect(status, "POST /owntracks", `{"_type":"location","lat":1,"lon":2}`)
 			a.holder("", i).expect(status, "POST /v1/signin/preview", c.invite)
 			a.holder("", i).expect(status, "POST /v1/signin/redeem", c.invite)
 		}
@@ -142,7 +139,6 @@ func TestAdministration_Disconnect(t *testing.T) {
 		require.Equal(t, "error", s.first("ok", "error").Type, "an old token cannot extend a new connection")
 		s.send(map[string]any{"type": "token", "token": fresh})
 		s.first("ok")
-		a.holder(c.app, 0).expect(200, "GET /v1/nearby", "")
 		a.requireStored("alice", 1)
 	})
 }

@@ -21,6 +21,68 @@ func (tw *town) withoutIssueTime(user string) *caller {
 	return tw.holder(token, anyNode)
 }
 
+func TestEndings_TheOperatorEndsEveryCredential(t *testing.T) {
+	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+		operator := tw.start().holder(nodetest.Key, anyNode)
+		for user, call := range map[string]struct{ method, path string }{
+			"ann": {http.MethodPost, "/disconnect"},
+			"bob": {http.MethodDelete, "/devices?all=true"},
+		} {
+			token, browser := tw.as(user, anyNode), tw.browserOf(user)
+			app := tw.holder(tw.pixelKey(anyNode, user), anyNode)
+			socket := token.connect("phone")
+			operator.ok(call.method, "/v1/users/"+user+call.path, nil)
+			for _, ended := range []*caller{token, browser, app} {
+				ended.expect(401, "GET /v1/nearby", nil)
+			}
+			assert.Equal(t, presence.Unauthorized, socket.closed())
+			assert.Contains(t, tw.withoutIssueTime(user).expect(401, "GET /v1/me", nil), "get a token with iat")
+			tw.as(user, anyNode).expect(200, "GET /v1/me", nil)
+		}
+	})
+}
+
+func TestEndings_SigningOutTheOthersSparesTheCaller(t *testing.T) {
+	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
+		operator := tw.start().holder(nodetest.Key, anyNode)
+		for user, signIn := range map[string]func(string) *caller{
+			"browser": tw.browserOf,
+			"token":   func(user string) *caller { return tw.as(user, anyNode) },
+			"undated": tw.withoutIssueTime,
+		} {
+			lost := tw.as(user, anyNode)
+			tw.wait(time.Second) // or the two tokens would be the same
+			laptop := signIn(user)
+			lostSocket, socket := lost.connect("phone"), laptop.connect("laptop")
+			laptop.expect(200, "DELETE /v1/me/devices?all=true", nil)
+
+			lost.expect(401, "GET /v1/history", nil)
+			assert.Equal(t, presence.Unauthorized, lostSocket.closed(), user)
+			laptop.expect(204, "PUT /v1/me", `{"name":"Kim"}`)
+			assert.Equal(t, "ok", socket.request(msg{"type": "share", "mode": "area"})["type"], user)
+			laptop.connect("tablet").hangUp()
+
+			operator.ok(http.MethodPost, "/v1/users/"+user+"/disconnect", nil)
+			laptop.expect(401, "GET /v1/me", nil)
+			assert.Equal(t, presence.Unauthorized, socket.closed(), user)
+		}
+	})
+}
+
+func TestEndings_ARenewedTokenSparesItsSocket(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		socket := tw.start().user("kim")
+		for range 2 {
+			tw.wait(time.Second)
+			renewed := tw.as("kim", anyNode)
+			require.Equal(t, "ok", socket.request(msg{"type": "token", "token": renewed.token})["type"])
+			require.Equal(t, "ok", socket.request(msg{"type": "share", "mode": "exact"})["type"])
+			renewed.expect(200, "DELETE /v1/me/devices?all=true", nil)
+			require.Equal(t, "ok", socket.request(msg{"type": "share", "mode": "area"})["type"])
+		}
+	})
+}
+
 func TestEndings_ATokenDoesNotOutliveAnErasure(t *testing.T) {
 	onOneAndThreeNodes(t, func(t *testing.T, tw *town) {
 		operator := tw.start().holder(nodetest.Key, anyNode)

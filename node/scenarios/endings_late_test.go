@@ -41,7 +41,7 @@ var credentialEndings = []struct {
 	endsTokens   bool
 }{
 	{http.MethodDelete, "/devices/tablet", 401, false},
-	{http.MethodDelete, "/devices?all=true", 401, false},
+	{http.MethodDelete, "/devices?all=true", 401, true},
 	{http.MethodPost, "/disconnect", 401, true},
 	{http.MethodPut, "/suspension", 403, true},
 	{http.MethodDelete, "", 401, true},
@@ -147,8 +147,9 @@ func TestEndings_ALateReportOfAnApp(t *testing.T) {
 		const report = `{"_type":"location","lat":1,"lon":2}`
 		finish := app.delayed("/in/"+app.token, report)
 		operator.expect(204, "POST /v1/users/ann/disconnect", nil)
-		assert.Equal(t, 503, finish(), "the key is still valid, and apps discard a report after 401")
+		assert.Equal(t, 401, finish())
 
+		app = tw.holder(tw.pixelKey(anyNode, "ann"), anyNode)
 		finish = app.delayed("/in/"+app.token, report)
 		operator.ok(http.MethodDelete, "/v1/users/ann/devices?all=true", nil)
 		tw.wait(time.Second)

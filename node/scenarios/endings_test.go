@@ -35,9 +35,9 @@ type accessRow struct {
 }
 
 var accessRows = []accessRow{
-	{"User token", "", "stays stays ends stays ends stays stays", func(g *grantee) func() bool { return g.token.authenticates }},
+	{"User token", "", "stays ends ends stays ends stays stays", func(g *grantee) func() bool { return g.token.authenticates }},
 	{"Browser key", "device_key", "ends ends ends stays ends stays stays", func(g *grantee) func() bool { return g.browser.authenticates }},
-	{"App key", "device_key", "stays ends stays stays ends stays stays", func(g *grantee) func() bool {
+	{"App key", "device_key", "stays ends ends stays ends stays stays", func(g *grantee) func() bool {
 		return g.holder(g.pixelKey(anyNode, g.name), anyNode).authenticates
 	}},
 	{"Operator's sign-in invite", "sign_in", "stays ends ends stays ends stays ends", func(g *grantee) func() bool {

@@ -139,7 +139,7 @@ func TestReconnect_EndingsAtAnotherNode(t *testing.T) {
 			operator.ok(method, "/v1/users/"+user+path, nil)
 		}
 		early := credentials[0].dial(msg{"token": credentials[0].token, "device": "early"})
-		if column >= 2 { // it ends, as a socket that had stayed open would
+		if column >= 1 { // it ends, as a socket that had stayed open would
 			early.closed()
 		}
 		tw.syncChanges()

@@ -26,7 +26,7 @@ func TestRestore_AppliesLockouts(t *testing.T) {
 	for range 2 {
 		report := s.restore(backup)
 		require.Equal(t, "ann 1 0, bob 0 2000, cat 1 0, dan 0 1000, new1 1 0, new2 0 3000", s.list(selectAccess))
-		require.Equal(t, "kept, pixel", s.list("SELECT device FROM device_key"))
+		require.Equal(t, "kept", s.list("SELECT device FROM device_key"))
 		require.Subset(t, report.Applied, []Restriction{{"users suspended", 2}, {"users disconnected", 2}})
 	}
 }
@@ -46,4 +46,19 @@ func TestRestore_KeepsLockoutsInABackupOfAnOlderSchema(t *testing.T) {
 	s.ok(s.Disconnect(s.ctx, s.id("bob"), 2000))
 	s.restore(backup)
 	require.Equal(t, "ann 1 0, bob 0 2000", s.list(selectAccess))
+}
+
+func TestRestore_SparesTheKeyThatSignedTheOthersOut(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann")
+	s.addKey("ann", "lost")
+	s.addKey("ann", "mine")
+	backup := s.backup()
+	own, _, err := s.RevokeAll(s.ctx, s.id("ann"), 2000, new(secretOf("mine")))
+	s.ok(err)
+	s.restore(backup)
+	require.Equal(t, "mine", s.list("SELECT device FROM device_key"))
+	ann, err := s.User(s.ctx, "ann")
+	s.ok(err)
+	require.Equal(t, own.Access, ann.Access)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"database/sql"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -192,8 +193,16 @@ func (r *reapplier) lockoutSteps() []step {
 		usersSuspended, "SELECT u.id FROM main.user u JOIN old_user o USING (public) WHERE o.suspended > u.suspended",
 		func(d difference) error { return errorOf(r.db.Suspend(r.ctx, d.user(0))) },
 	}, {
-		usersDisconnected, "SELECT u.id, o.not_before FROM main.user u JOIN old_user o USING (public) WHERE o.not_before > u.not_before",
-		func(d difference) error { return errorOf(r.db.Disconnect(r.ctx, d.user(0), presence.Millis(d.int(1)))) },
+		usersDisconnected, `SELECT u.id, o.not_before, iif(o.spared_for = o.not_before, o.spared, '')
+			FROM main.user u JOIN old_user o USING (public) WHERE o.not_before > u.not_before`,
+		func(d difference) error {
+			var spare *store.Secret
+			if hash, _ := hex.DecodeString(d.text(2)); len(hash) == sha256.Size {
+				spare = (*store.Secret)(hash)
+			}
+			_, _, err := r.db.RevokeAll(r.ctx, d.user(0), presence.Millis(d.int(1)), spare)
+			return err
+		},
 	}}
 }
 

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"encoding/hex"
 	"slices"
 	"testing"
 
@@ -41,11 +42,18 @@ func testLockouts(t *testing.T, s *fixture, db store.Database) {
 	require.NoError(t, db.AddSignIn(ctx, u.ID, second, now+1))
 	succeeds(t)(db.RedeemSignIn(ctx, second, browser, "browser", now))
 
-	succeeds(t)(admin.Disconnect(ctx, u.ID, now+1000))
+	own, revoked, err := admin.RevokeAll(ctx, u.ID, now+1000, &browser)
+	returns(t, []presence.DeviceID{"pixel"})(revoked, err)
+	require.Equal(t, presence.Access{NotBefore: now + 1000, Lockouts: 2, Spared: hex.EncodeToString(browser[:])}, own.Access)
+	require.Contains(t, log.next(), store.Change{Lockout: &own})
+	found, err = db.DeviceKey(ctx, browser)
+	returns(t, own.Access)(found.Access, err)
+	require.NoError(t, db.AddAppKey(ctx, u.ID, "pixel", key, now))
+
 	want.Access = presence.Access{NotBefore: now + 1000, Lockouts: 3}
 	returns(t, want)(admin.Disconnect(ctx, u.ID, now)) // from a node whose clock is behind
 	require.Contains(t, log.next(), store.Change{Lockout: &want})
-	returns(t, []store.Secret{browser})(db.RevokedKeys(ctx, []store.Secret{key, browser}))
+	returns(t, []store.Secret{key, browser})(db.RevokedKeys(ctx, []store.Secret{key, browser}))
 	_, err = db.SignIn(ctx, invite, now)
 	require.ErrorIs(t, err, store.ErrNotFound)
 	require.False(t, restored())

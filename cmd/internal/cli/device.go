@@ -118,7 +118,7 @@ func localMinute(t presence.Millis) string {
 
 type deviceRevokeCommand struct {
 	Name string `required:"" xor:"which" placeholder:"DEVICE" help:"The device name, as shown by \"kith device list\"."`
-	All  bool   `required:"" xor:"which" help:"Revoke all app keys, browsers, unused invites, room invites, follow links and push subscriptions."`
+	All  bool   `required:"" xor:"which" help:"Revoke all tokens, app keys, browsers, unused invites, room invites, follow links and push subscriptions."`
 	userTarget
 }
 
@@ -162,6 +162,6 @@ func (cmd *deviceRevokeCommand) revokeAll(c *console) error {
 	for _, device := range answer.Revoked {
 		fmt.Fprintf(c.out, "Revoked %s's device %q.\n", cmd.User, device)
 	}
-	_, err := fmt.Fprintf(c.named(c.out), "%s has no keys, invites, follow links or push subscriptions now. To sign a browser in again: kith invite %[1]s\n", cmd.User)
+	_, err := fmt.Fprintf(c.named(c.out), "%s has no valid tokens, keys, invites, follow links or push subscriptions now. To sign a browser in again: kith invite %[1]s\n", cmd.User)
 	return err
 }

@@ -23,7 +23,7 @@ type userCommand struct {
 	Remove     userRemoveCommand     `cmd:"" help:"Erase a user and all of their data."`
 	Suspend    userSuspendCommand    `cmd:"" help:"Lock a user out and keep their data."`
 	Resume     userResumeCommand     `cmd:"" help:"Lift a suspension."`
-	Disconnect userDisconnectCommand `cmd:"" help:"Sign a user out everywhere. Tracking apps keep their keys."`
+	Disconnect userDisconnectCommand `cmd:"" help:"Sign a user out everywhere, including tracking apps."`
 }
 
 type userListCommand struct {
@@ -164,10 +164,9 @@ type userDisconnectCommand struct{ userTarget }
 
 // Help shows examples.
 func (userDisconnectCommand) Help() string {
-	return `Within a second, every node closes the user's connections. All existing tokens, browser
-sign-ins, invites, follow links and push subscriptions end. New ones work; tokens need an
-iat claim.
-Tracking apps keep their keys: use "kith device revoke" for those, or suspend the user.
+	return `Within a second, every node closes the user's connections. All existing tokens, app keys,
+browser sign-ins, invites, follow links and push subscriptions end. New ones work; tokens need
+an iat claim.
 
 ` + operatorHelp + `
 
@@ -179,7 +178,7 @@ Example:
 // Run disconnects a user.
 func (cmd *userDisconnectCommand) Run(c *console) error {
 	return cmd.change(c, http.MethodPost, "/disconnect",
-		"Disconnected %s. To sign in again: kith invite %[1]s\nTracking apps keep their keys; see kith device list %[1]s")
+		"Disconnected %s. To sign in again: kith invite %[1]s\nTracking apps need new keys: kith device add %[1]s --name DEVICE")
 }
 
 // change makes a call without a body, and prints done with the user's id.

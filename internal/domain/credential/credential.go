@@ -16,6 +16,7 @@ var ErrEnded = errors.New("the caller's credential is no longer valid")
 type Credential struct {
 	User     presence.UserID
 	Key      *[32]byte // the SHA-256 of an app or browser key; nil = a token
+	Token    [32]byte  // the SHA-256 of the token
 	Lockouts uint64    // of the user, when the token was accepted
 
 	// Ended is called before the store returns ErrEnded. It must not block.

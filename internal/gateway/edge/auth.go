@@ -44,7 +44,11 @@ type Claims struct {
 	Expires time.Time      // the token's exp, without leeway
 	Issued  time.Time      // its iat; zero = it has none
 	Pools   presence.Pools // its kith_pools
+	Hash    [32]byte       // see HashOf
 }
+
+// HashOf identifies a key or a token.
+func HashOf(token string) [32]byte { return sha256.Sum256([]byte(strings.TrimSpace(token))) }
 
 // AuthConfig says who may come in.
 type AuthConfig struct {
@@ -235,7 +239,7 @@ func (a *Auth) User(token string, now time.Time) (Claims, error) {
 	if err != nil {
 		return Claims{}, refused("the token's sub is not a user id: %v", err)
 	}
-	claims := Claims{User: user, Expires: rc.ExpiresAt.Time, Pools: rc.pools()}
+	claims := Claims{User: user, Expires: rc.ExpiresAt.Time, Pools: rc.pools(), Hash: HashOf(token)}
 	if rc.IssuedAt != nil {
 		claims.Issued = rc.IssuedAt.Time
 	}

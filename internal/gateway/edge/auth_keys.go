@@ -19,5 +19,5 @@ func CheckKey(ctx context.Context, keys ports.Keys, key string) (Claims, *presen
 	case err != nil:
 		return Claims{}, nil, &tokenError{sentence: "the key cannot be checked now; try again", temporary: true}
 	}
-	return Claims{User: found.Public, Expires: latestExpiry, Issued: latestExpiry, Pools: found.Pools}, &found, nil
+	return Claims{User: found.Public, Expires: latestExpiry, Issued: latestExpiry, Pools: found.Pools, Hash: HashOf(key)}, &found, nil
 }

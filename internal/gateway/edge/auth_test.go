@@ -127,7 +127,7 @@ func TestIssue(t *testing.T) {
 	require.NoError(t, err)
 	got, err := a.User(token, edgetest.Now)
 	require.NoError(t, err)
-	require.Equal(t, edge.Claims{User: "ann@example.org", Expires: edgetest.Now.Add(24 * time.Hour), Issued: edgetest.Now}, got)
+	require.Equal(t, edge.Claims{User: "ann@example.org", Expires: edgetest.Now.Add(24 * time.Hour), Issued: edgetest.Now, Hash: edge.HashOf(token)}, got)
 	_, err = a.User(token, edgetest.Now.Add(25*time.Hour))
 	require.ErrorIs(t, err, edge.ErrExpired)
 

@@ -2,6 +2,7 @@ package edge
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"slices"
 	"sync"
@@ -17,6 +18,7 @@ import (
 var (
 	ErrRevoked      = refused("the key is unknown or revoked; add the device again, or ask for a new invite")
 	errDisconnected = refused("the operator signed this user out; get a new token or ask for a new invite")
+	errSignedOut    = refused("the user signed out all other devices; get a new token or ask for a new invite")
 	errErased       = refused("the token was issued before an account with this id was erased; get a new token")
 	errUndated      = refused("the token has no iat, which is required once a user has been signed out everywhere or the id has been erased; get a token with iat")
 )
@@ -27,7 +29,7 @@ func (c Claims) Allowed(a presence.Access) error {
 	switch {
 	case a.Suspended:
 		return ports.ErrSuspended
-	case a.NotBefore == 0:
+	case a.NotBefore == 0, spares(a, c.Hash):
 		return nil
 	case c.Issued.IsZero():
 		return errUndated
@@ -36,7 +38,12 @@ func (c Claims) Allowed(a presence.Access) error {
 	case a.Lockouts == 0: // the user was created with this NotBefore
 		return errErased
 	}
-	return errDisconnected
+	return lockedOut(a)
+}
+
+// spares reports whether the last lockout was the user's own, made with this key or token.
+func spares(a presence.Access, hash [32]byte) bool {
+	return !a.Suspended && a.Spared != "" && a.Spared == hex.EncodeToString(hash[:])
 }
 
 // Login returns the user of valid claims. It does not let a token create an account that was erased after
@@ -75,39 +82,81 @@ type Lockouts struct {
 
 // Pass is an admitted socket or call.
 type Pass struct {
-	user   presence.UserID
+	user presence.UserID
+	end  func(why error)
+
+	mu     sync.Mutex
+	hash   [32]byte // of its current key or token
 	access presence.Access
-	end    func(why error)
 }
 
-// Access returns what the pass was admitted with.
-func (p *Pass) Access() presence.Access { return p.access }
+// Access returns what the pass was admitted with, or the last lockout that has spared it.
+func (p *Pass) Access() presence.Access {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.access
+}
 
-// Context has the store check the pass's credential in each change, and end the pass if it is no longer
-// valid. key is the hash of the caller's key, or nil for a token.
-func (p *Pass) Context(ctx context.Context, key *[32]byte) context.Context {
-	return credential.With(ctx, &credential.Credential{User: p.user, Key: key, Lockouts: p.access.Lockouts, Ended: func(suspended bool) {
-		if key != nil && !suspended {
+// Renew replaces the token of the pass, unless the user's access excludes the new one.
+func (p *Pass) Renew(c Claims) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	err := c.Allowed(p.access)
+	if err == nil {
+		p.hash = c.Hash
+	}
+	return err
+}
+
+// survives reports whether the pass was admitted after a lockout, or is spared by it.
+func (p *Pass) survives(lockout presence.Access) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.access.Lockouts >= lockout.Lockouts {
+		return true
+	}
+	if !spares(lockout, p.hash) {
+		return false
+	}
+	p.access = lockout
+	return true
+}
+
+// Context has the store check the pass's credential in each change, and end the pass if it is no longer valid.
+func (p *Pass) Context(ctx context.Context, isKey bool) context.Context {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c := &credential.Credential{User: p.user, Lockouts: p.access.Lockouts, Ended: func(suspended bool) {
+		if isKey && !suspended {
 			p.end(ErrRevoked)
 		} else {
 			p.end(lockedOut(presence.Access{Suspended: suspended}))
 		}
-	}})
+	}}
+	if isKey {
+		c.Key = new(p.hash)
+	} else {
+		c.Token = p.hash
+	}
+	return credential.With(ctx, c)
 }
 
-// Admit registers a socket or call whose login has read access. It fails if the user has been
+// Admit registers a socket or call whose login has read access; hash is that of its credential. It fails if the user has been
 // locked out since that read. Otherwise end, which must not block, is called at every later
 // lockout until Release.
-func (l *Lockouts) Admit(user presence.UserID, access presence.Access, end func(why error)) (*Pass, error) {
+func (l *Lockouts) Admit(user presence.UserID, hash [32]byte, access presence.Access, end func(why error)) (*Pass, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if latest := l.latest(user); latest.Lockouts > access.Lockouts {
-		return nil, lockedOut(latest)
+		if !spares(latest, hash) {
+			return nil, lockedOut(latest)
+		}
+		access = latest
 	}
 	if l.passes == nil {
 		l.passes = map[presence.UserID][]*Pass{}
 	}
-	p := &Pass{user, access, end}
+	p := &Pass{user: user, end: end, hash: hash, access: access}
 	l.passes[user] = append(l.passes[user], p)
 	return p, nil
 }
@@ -124,8 +173,8 @@ func (l *Lockouts) Release(p *Pass) {
 	}
 }
 
-// Apply ends the passes that predate a lockout. It then calls signOff, which must not block,
-// unless the user has logged in again. Lockouts may be repeated and arrive in any order.
+// Apply ends the passes that predate a lockout and that it does not spare. It then calls signOff, which
+// must not block, unless a pass is left. Lockouts may be repeated and arrive in any order.
 func (l *Lockouts) Apply(user presence.UserID, access presence.Access, now time.Time, signOff func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -138,7 +187,7 @@ func (l *Lockouts) Apply(user presence.UserID, access presence.Access, now time.
 	l.young[user] = access
 	returned := false
 	for _, p := range l.passes[user] {
-		if p.access.Lockouts >= access.Lockouts {
+		if p.survives(access) {
 			returned = true
 		} else {
 			p.end(lockedOut(access))
@@ -157,9 +206,9 @@ func (l *Lockouts) Reset() map[presence.UserID]uint64 {
 	l.young, l.old = nil, nil
 	counts := make(map[presence.UserID]uint64, len(l.passes))
 	for user, passes := range l.passes {
-		counts[user] = passes[0].access.Lockouts
+		counts[user] = passes[0].Access().Lockouts
 		for _, p := range passes {
-			counts[user] = min(counts[user], p.access.Lockouts)
+			counts[user] = min(counts[user], p.Access().Lockouts)
 		}
 	}
 	return counts
@@ -173,8 +222,11 @@ func (l *Lockouts) latest(user presence.UserID) presence.Access {
 }
 
 func lockedOut(a presence.Access) error {
-	if a.Suspended {
+	switch {
+	case a.Suspended:
 		return ports.ErrSuspended
+	case a.Spared != "":
+		return errSignedOut
 	}
 	return errDisconnected
 }

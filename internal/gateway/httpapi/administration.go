@@ -35,6 +35,9 @@ type listUsersInput struct {
 	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"Users per page"`
 }
 
+const laterTokens = "From then on, tokens with an earlier iat or without one get 401. " +
+	"The response is delayed until the next whole second, so a token issued after it is valid."
+
 func (p *publicAPI) registerAdministration() {
 	call := func(id, method, path, summary, description string) huma.Operation {
 		op := p.operatorCall(id, method, "/v1/users"+path, summary)
@@ -48,8 +51,7 @@ func (p *publicAPI) registerAdministration() {
 	}
 	huma.Register(p.api, call("list-users", http.MethodGet, "", "List users", ""), p.listUsers)
 	huma.Register(p.api, call("disconnect-user", http.MethodPost, "/{user}/disconnect", "Sign a user out everywhere",
-		"Closes the user's sockets with 4001 and revokes their browser keys, invites, follow links and push subscriptions; app keys stay valid. From then on, tokens with "+
-			"an earlier iat or without one get 401. The response is delayed until the next whole second, so a token issued after it is valid."),
+		"Closes the user's sockets with 4001 and revokes their app and browser keys, invites, follow links and push subscriptions. "+laterTokens),
 		p.administer(func(ctx context.Context, user presence.PublicID) error {
 			return p.ports.Administration.Disconnect(ctx, user)
 		}))

@@ -23,7 +23,7 @@ type caller struct {
 	public presence.PublicID
 	most   *edge.Allowance
 	key    *presence.DeviceKey // nil = a JWT
-	claims edge.Claims         // only Pools if another node has checked them
+	claims edge.Claims         // only Pools and Hash if another node has checked them
 	access presence.Access
 
 	checked time.Time // when this node began to authenticate the caller
@@ -99,6 +99,7 @@ func basicPassword(r *http.Request) (string, bool) {
 // caller's id is still to be looked up.
 func (p *publicAPI) authenticate(ctx context.Context, r *http.Request, token string, now time.Time) (*caller, error) {
 	if c := vouchedCaller(r, now); c != nil {
+		c.claims.Hash = edge.HashOf(token)
 		return c, nil
 	}
 	if p.ports.Keys == nil || !presence.IsDeviceKey(token) {
@@ -168,7 +169,7 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 	if p.forward(w, r, c, kind) {
 		return
 	}
-	p.serveUntilLockout(huma.WithValue(ctx, callerKey{}, c), next, token, challenge)
+	p.serveUntilLockout(huma.WithValue(ctx, callerKey{}, c), next, challenge)
 }
 
 // login looks up the user of a JWT, and checks the caller's access.

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"net/http"
 
@@ -21,35 +20,22 @@ func noAccess(err error, challenge string) *edge.Problem {
 }
 
 // serveUntilLockout serves a user's call, and cancels it if its credential ends meanwhile.
-func (p *publicAPI) serveUntilLockout(ctx huma.Context, next func(huma.Context), token, challenge string) {
+func (p *publicAPI) serveUntilLockout(ctx huma.Context, next func(huma.Context), challenge string) {
 	c, lockouts := callerOf(ctx.Context()), p.ports.Hub.Lockouts()
 	call, cancel := context.WithCancelCause(ctx.Context())
 	defer cancel(nil)
-	pass, err := lockouts.Admit(c.id, c.access, func(why error) { cancel(c.interrupted(why, challenge)) })
+	pass, err := lockouts.Admit(c.id, c.claims.Hash, c.access, func(why error) { cancel(noAccess(why, challenge)) })
 	if err != nil {
-		p.refuse(ctx, c.interrupted(err, challenge))
+		p.refuse(ctx, noAccess(err, challenge))
 		return
 	}
 	defer lockouts.Release(pass)
-	var key *[32]byte
-	if c.key != nil {
-		key = new(sha256.Sum256([]byte(token)))
-	}
 	r, w := humago.Unwrap(ctx)
 	if body, ok := r.Body.(*requestBody); ok {
 		body.call = call
 	}
-	r = r.WithContext(pass.Context(call, key))
+	r = r.WithContext(pass.Context(call, c.key != nil))
 	next(humago.NewContext(ctx.Operation(), r, &guardedResponse{ResponseWriter: w, call: call}))
-}
-
-// interrupted is noAccess for a call that was authenticated. An app key remains valid after a
-// disconnect, and the app would discard its report after a 401.
-func (c *caller) interrupted(why error, challenge string) *edge.Problem {
-	if c.isApp() && errors.Is(why, edge.ErrUnauthorized) && !errors.Is(why, edge.ErrRevoked) {
-		return edge.Unavailable("the operator disconnected this user; repeat the request")
-	}
-	return noAccess(why, challenge)
 }
 
 // guardedResponse replaces any error of a call whose credential has ended with the reason for that.

@@ -46,10 +46,6 @@ type (
 		Browser
 		Body *NewOwnInviteBody
 	}
-	revokeOwnDevicesInput struct {
-		Browser
-		AllDevices
-	}
 	revokeDevicesInput struct {
 		UserPath
 		AllDevices
@@ -60,7 +56,7 @@ type (
 func (p *publicAPI) registerOwnInvites() {
 	supported := func(op huma.Operation) huma.Operation {
 		op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
-			if p.ports.OwnInvites == nil {
+			if p.ports.OwnInvites == nil || p.ports.Administration == nil {
 				p.refuse(ctx, edge.NewProblem(http.StatusNotFound, wire.NotFound, "this server does not support device keys or invites"))
 				return
 			}
@@ -76,9 +72,11 @@ func (p *publicAPI) registerOwnInvites() {
 	}
 	op := mine("add-my-invite", http.MethodPost, "/v1/me/invites", "Invite another browser of mine, or a new user; needs a browser key")
 	huma.Register(p.api, withJSON(op, http.StatusCreated), p.addOwnInvite)
-	op = mine("revoke-my-devices", http.MethodDelete, "/v1/me/devices", "Revoke all my keys except this browser's, my follow links and room invites, and the invites that sign me in")
+	op = mine("revoke-my-devices", http.MethodDelete, "/v1/me/devices", "Sign out all my other devices")
+	op.Description = "Ends what a disconnect ends, except the browser key or the token of this call and the sockets that use it. " + laterTokens
 	huma.Register(p.api, op, p.revokeOwnDevices)
-	op = p.operatorCall("revoke-devices", http.MethodDelete, "/v1/users/{user}/devices", "Revoke all of a user's keys, invites and follow links")
+	op = p.operatorCall("revoke-devices", http.MethodDelete, "/v1/users/{user}/devices", "Revoke all of a user's tokens, keys, invites and follow links")
+	op.Description = "A disconnect that also lists the revoked keys. " + laterTokens
 	huma.Register(p.api, supported(op), p.revokeDevices)
 }
 
@@ -132,12 +130,9 @@ func (p *publicAPI) failOwnInvite(err error) *edge.Problem {
 	return p.fail(err)
 }
 
-func (p *publicAPI) revokeOwnDevices(ctx context.Context, in *revokeOwnDevicesInput) (*revokedOutput, error) {
-	c, keep := callerOf(ctx), ""
-	if c.key != nil {
-		keep = in.key
-	}
-	return p.revokeAll(ctx, in.AllDevices, c.public, keep)
+func (p *publicAPI) revokeOwnDevices(ctx context.Context, in *AllDevices) (*revokedOutput, error) {
+	c := callerOf(ctx)
+	return p.revokeAll(ctx, *in, c.public, &c.claims.Hash)
 }
 
 func (p *publicAPI) revokeDevices(ctx context.Context, in *revokeDevicesInput) (*revokedOutput, error) {
@@ -145,14 +140,14 @@ func (p *publicAPI) revokeDevices(ctx context.Context, in *revokeDevicesInput) (
 	if err != nil {
 		return nil, err
 	}
-	return p.revokeAll(ctx, in.AllDevices, user, "")
+	return p.revokeAll(ctx, in.AllDevices, user, nil)
 }
 
-func (p *publicAPI) revokeAll(ctx context.Context, asked AllDevices, user presence.PublicID, keep string) (*revokedOutput, error) {
+func (p *publicAPI) revokeAll(ctx context.Context, asked AllDevices, user presence.PublicID, spare *[32]byte) (*revokedOutput, error) {
 	if !asked.All {
 		return nil, edge.BadField("all", "all must be true; to revoke one device, append its name to the path")
 	}
-	revoked, err := p.ports.OwnInvites.RevokeAll(ctx, user, keep)
+	revoked, err := p.ports.Administration.RevokeAll(ctx, user, spare)
 	if err != nil {
 		return nil, p.failKeys(err)
 	}

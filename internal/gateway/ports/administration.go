@@ -30,7 +30,10 @@ type Administration interface {
 	SimilarUser(ctx context.Context, id presence.PublicID) (presence.PublicID, error)
 	// SetSuspended refuses all of a user's credentials, or accepts them again.
 	SetSuspended(ctx context.Context, user presence.PublicID, suspended bool) error
-	// Disconnect invalidates a user's tokens, browser keys and invites. Tokens issued after it
-	// returns are valid.
+	// RevokeAll ends a user's tokens, keys, invites and follow links, except the key or token with the
+	// SHA-256 spare, which may be nil. It returns the names of the revoked keys, in order. Tokens issued
+	// after it returns are valid.
+	RevokeAll(ctx context.Context, user presence.PublicID, spare *[32]byte) ([]presence.DeviceID, error)
+	// Disconnect is RevokeAll that spares nothing.
 	Disconnect(ctx context.Context, user presence.PublicID) error
 }

@@ -16,7 +16,7 @@ type OwnInvite struct {
 	User    presence.PublicID // the new user; "" = it signs in the browser's own user
 }
 
-// OwnInvites creates invites that end with a browser key, and revokes keys in bulk. ErrNotFound
+// OwnInvites creates invites that end with a browser key. ErrNotFound
 // means that the browser key is revoked, or that the user does not exist.
 type OwnInvites interface {
 	// InviteBrowser returns an invite for the user of a browser key.
@@ -24,7 +24,4 @@ type OwnInvites interface {
 	// InviteMember creates a user who is a friend of the key's user, inviter. ErrForbidden if that is
 	// disabled; ErrTooMany.
 	InviteMember(ctx context.Context, key string, inviter presence.PublicID, name string) (OwnInvite, error)
-	// RevokeAll ends a user's follow links and the invites that sign the user in, and revokes all keys
-	// except the browser key keep, which may be "". It returns the names of the revoked keys, in order.
-	RevokeAll(ctx context.Context, user presence.PublicID, keep string) ([]presence.DeviceID, error)
 }

@@ -429,7 +429,7 @@ func (c *Conn) takeToken(f *wire.Frame) {
 		c.fail(f, wire.NewError(wire.Forbidden, "token", "The token belongs to another user; open another connection for that user."))
 		return
 	}
-	if err := claims.Allowed(c.pass.Access()); err != nil { // a later lockout closes the connection
+	if err := c.renewPass(claims); err != nil { // a later lockout closes the connection
 		c.fail(f, edge.AccessError(err))
 		return
 	}

@@ -2,7 +2,6 @@ package socket
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 
 	"github.com/kith-nearby/kith/internal/gateway/edge"
@@ -11,7 +10,6 @@ import (
 )
 
 type browserKey struct {
-	hash    [32]byte
 	unwatch func()
 }
 
@@ -23,7 +21,7 @@ func (c *Conn) authenticate(token string) (edge.Claims, error) {
 		return c.sockets.auth.User(token, c.now())
 	}
 	c.unwatchKey()
-	c.key = &browserKey{sha256.Sum256([]byte(token)), keys.Watch(token, func() { c.lockOut(edge.ErrRevoked) })}
+	c.key = &browserKey{keys.Watch(token, func() { c.lockOut(edge.ErrRevoked) })}
 	ctx, cancel := context.WithTimeout(hub.ctx, hub.cfg.CallWithin)
 	defer cancel()
 	claims, key, err := edge.CheckKey(ctx, keys, token)
@@ -38,7 +36,7 @@ func (c *Conn) authenticate(token string) (edge.Claims, error) {
 func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access presence.Access) bool {
 	err := claims.Allowed(access)
 	if err == nil {
-		c.pass, err = c.sockets.hub.lockouts.Admit(c.user, access, c.lockOut)
+		c.pass, err = c.sockets.hub.lockouts.Admit(c.user, claims.Hash, access, c.lockOut)
 	}
 	if err != nil {
 		_ = edge.RefusalsOf(c.sockets.auth).Note(claims.User, c.now(), err)
@@ -47,16 +45,20 @@ func (c *Conn) admit(f *wire.Frame, claims edge.Claims, access presence.Access) 
 	return err == nil
 }
 
+// renewPass checks a new token against the user's access. A connection with a browser key stays bound to that key.
+func (c *Conn) renewPass(claims edge.Claims) error {
+	if c.key != nil {
+		return claims.Allowed(c.pass.Access())
+	}
+	return c.pass.Renew(claims)
+}
+
 // withCredential returns the parent context for the changes that the client asks for.
 func (c *Conn) withCredential() context.Context {
-	switch ctx := c.sockets.hub.ctx; {
-	case c.pass == nil:
-		return ctx
-	case c.key == nil:
-		return c.pass.Context(ctx, nil)
-	default:
-		return c.pass.Context(ctx, &c.key.hash)
+	if c.pass == nil {
+		return c.sockets.hub.ctx
 	}
+	return c.pass.Context(c.sockets.hub.ctx, c.key != nil)
 }
 
 func (c *Conn) lockOut(why error) { c.close(presence.Unauthorized, edge.AccessError(why).Message) }

@@ -1,5 +1,5 @@
-// Package invites implements the invites that a signed-in browser creates, introductions, and the revocation
-// of all of a user's keys. See docs/phones.md#invites.
+// Package invites implements the invites that a signed-in browser creates, and introductions.
+// See docs/phones.md#invites.
 package invites
 
 import (
@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -34,7 +33,6 @@ type Store interface {
 	AddBrowserInvite(ctx context.Context, key, invite store.Secret, expires presence.Millis) error
 	AddMemberInvite(ctx context.Context, key, invite store.Secret, s presence.SignIn, limit int, now presence.Millis) (presence.UserID, error)
 	AbandonedUser(ctx context.Context, expired presence.Millis) (presence.PublicID, error)
-	RevokeAllKeys(ctx context.Context, user presence.UserID, keep *store.Secret) ([]presence.DeviceID, error)
 	CancelSignIns(ctx context.Context, user presence.UserID) error
 	IntroductionStore
 }
@@ -107,23 +105,6 @@ func newID(name string) presence.PublicID {
 		return presence.PublicID("user" + suffix)
 	}
 	return id
-}
-
-// RevokeAll implements ports.OwnInvites. It completes even if the caller disconnects.
-func (s Service) RevokeAll(ctx context.Context, user presence.PublicID, keep string) ([]presence.DeviceID, error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
-	defer cancel()
-	u, err := s.Accounts.Store.User(ctx, user)
-	if err != nil {
-		return nil, account.GatewayError(err)
-	}
-	var kept *store.Secret
-	if keep != "" {
-		kept = new(hash(keep))
-	}
-	revoked, err := s.Store.RevokeAllKeys(ctx, u.ID, kept)
-	slices.Sort(revoked)
-	return revoked, account.GatewayError(err)
 }
 
 // Run erases the accounts whose invite has expired or was cancelled before anyone used it, until ctx

@@ -2,20 +2,24 @@ package sqlstore
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
 )
 
-const accessColumns = "suspended <> 0, not_before, lockouts"
+const (
+	sparedHash    = "CASE WHEN spared_for = not_before THEN spared ELSE '' END"
+	accessColumns = "suspended <> 0, not_before, lockouts, " + sparedHash
+)
 
 // notLockedOut keeps a restart from showing a user again who was locked out after their last report.
 const notLockedOut = "(SELECT suspended = 0 AND not_before <= tracker.heard FROM user WHERE id = tracker.user)"
 
 // lockoutFields returns the destinations for id and accessColumns.
 func lockoutFields(l *store.Lockout) []any {
-	return []any{&l.User, &l.Access.Suspended, &l.Access.NotBefore, &l.Access.Lockouts}
+	return []any{&l.User, &l.Access.Suspended, &l.Access.NotBefore, &l.Access.Lockouts, &l.Access.Spared}
 }
 
 // activeUser is byID, but returns ErrSuspended for a suspended user.
@@ -99,17 +103,37 @@ func (db *DB) Unsuspend(ctx context.Context, id presence.UserID) error {
 }
 
 // Disconnect implements store.Administration.
-func (db *DB) Disconnect(ctx context.Context, id presence.UserID, notBefore presence.Millis) (l store.Lockout, err error) {
-	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
-		if l, err = lockOut(ctx, tx, "not_before = "+greatest("not_before", "?2"), int64(id), int64(notBefore)); err != nil {
-			return err
-		}
-		if _, err := tx.ExecContext(ctx, deletePushSubscriptions, int64(id)); err != nil {
-			return err
-		}
-		return revokeKeys(ctx, tx, id, " AND browser <> 0")
-	})
+func (db *DB) Disconnect(ctx context.Context, id presence.UserID, notBefore presence.Millis) (store.Lockout, error) {
+	l, _, err := db.RevokeAll(ctx, id, notBefore, nil)
 	return l, err
+}
+
+// RevokeAll implements store.Administration. The schema deletes the invites and subscriptions of each
+// key with it, and the user's room invites at a lockout.
+func (db *DB) RevokeAll(ctx context.Context, id presence.UserID, notBefore presence.Millis, spare *store.Secret) (l store.Lockout, revoked []presence.DeviceID, err error) {
+	spared, raised := "", greatest("not_before", "?2")
+	if spare != nil {
+		spared = hexHash(*spare)
+	}
+	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
+		if l, err = lockOut(ctx, tx, "not_before = "+raised+", spared_for = "+raised+", spared = ?3", int64(id), int64(notBefore), spared); err != nil {
+			return err
+		}
+		if revoked, err = ScanColumn[presence.DeviceID](ctx, tx, "DELETE FROM device_key WHERE user = ? AND hash <> ? RETURNING device", int64(id), spared); err != nil {
+			return err
+		}
+		for _, device := range revoked {
+			if err := resetDrops(ctx, tx, id, device); err != nil {
+				return err
+			}
+		}
+		if _, err := tx.ExecContext(ctx, countRevocation); err != nil {
+			return err
+		}
+		return execAll(ctx, tx, []any{int64(id)}, "DELETE FROM sign_in WHERE user = ?", deletePushSubscriptions+" AND device = ''")
+	})
+	slices.Sort(revoked)
+	return l, revoked, err
 }
 
 // lockOut applies an assignment to user ?1, logs the lockout, and ends the user's follow links.
@@ -122,11 +146,11 @@ func lockOut(ctx context.Context, tx Tx, assignment string, args ...any) (l stor
 	return l, endLinks(ctx, tx, l.User)
 }
 
-// revokeKeys deletes a user's unused invites, and the keys that a further condition selects.
-func revokeKeys(ctx context.Context, tx Tx, id presence.UserID, and string) error {
+// revokeKeys deletes a user's keys and unused invites.
+func revokeKeys(ctx context.Context, tx Tx, id presence.UserID) error {
 	return execAll(ctx, tx, []any{int64(id)},
-		countRevocation+" AND EXISTS (SELECT 1 FROM device_key WHERE user = ?1"+and+")",
-		"DELETE FROM device_key WHERE user = ?1"+and,
+		countRevocation+" AND EXISTS (SELECT 1 FROM device_key WHERE user = ?1)",
+		"DELETE FROM device_key WHERE user = ?1",
 		"DELETE FROM sign_in WHERE user = ?1",
 	)
 }

@@ -15,13 +15,13 @@ func (m *member) requireCredential(caller context.Context) {
 		return
 	}
 	var valid, suspended bool
-	condition, arg := "lockouts <= ?2", any(int64(c.Lockouts))
+	condition, args := "lockouts <= ?2 OR "+sparedHash+" = ?3", []any{int64(c.User), int64(c.Lockouts), hexHash(c.Token)}
 	if c.Key != nil { // a disconnect deletes the keys that it ends
-		condition, arg = "EXISTS (SELECT 1 FROM device_key WHERE hash = ?2)", hexHash(*c.Key)
+		condition, args = "EXISTS (SELECT 1 FROM device_key WHERE hash = ?2)", []any{int64(c.User), hexHash(*c.Key)}
 	}
 	read := Statement{
 		"SELECT count(*) > 0, coalesce(max(suspended), 0) <> 0 FROM user WHERE id = ?1 AND (suspended <> 0 OR " + condition + ")",
-		[]any{int64(c.User), arg},
+		args,
 		[]any{&valid, &suspended},
 	}
 	if m.reads != nil { // in a wave, the check costs no round trip

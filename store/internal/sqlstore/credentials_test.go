@@ -3,6 +3,7 @@ package sqlstore_test
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"sync"
 	"testing"
 
@@ -14,11 +15,13 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
+var tokenHash = store.Secret{1}
+
 // credentials returns a context for each kind of credential of the user.
 func (u chooser) credentials() (token, browser, app context.Context) {
 	ctx := u.t.Context()
 	with := func(key *[32]byte) context.Context {
-		return credential.With(ctx, &credential.Credential{User: u.me, Key: key, Ended: func(bool) {}})
+		return credential.With(ctx, &credential.Credential{User: u.me, Key: key, Token: tokenHash, Ended: func(bool) {}})
 	}
 	browserKey, appKey := sha256.Sum256([]byte("browser"+u.room)), sha256.Sum256([]byte("app"+u.room))
 	u.ok(u.db.AddSignIn(ctx, u.me, browserKey, 9))
@@ -34,9 +37,14 @@ func TestCredential_IsCheckedByEachChange(t *testing.T) {
 			ends [3]bool // the token, the browser key and the app key
 			do   func(presence.UserID)
 		}{
-			"sign-out":   {[3]bool{false, true, false}, func(id presence.UserID) { c.ok(c.db.RevokeKey(ctx, id, "browser")) }},
-			"revoke all": {[3]bool{false, true, true}, func(id presence.UserID) { c.ok(c.db.(memberInvites).RevokeAllKeys(ctx, id, nil)) }},
-			"disconnect": {[3]bool{true, true, false}, func(id presence.UserID) { c.ok(admin.Disconnect(ctx, id, 1)) }},
+			"sign-out":                  {[3]bool{false, true, false}, func(id presence.UserID) { c.ok(c.db.RevokeKey(ctx, id, "browser")) }},
+			"revoke all with the token": {[3]bool{false, true, true}, func(id presence.UserID) { c.ok(admin.RevokeAll(ctx, id, 1, &tokenHash)) }},
+			"revoke all with another":   {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(admin.RevokeAll(ctx, id, 1, &store.Secret{2})) }},
+			"then a disconnect by release 0.11": {[3]bool{true, true, true}, func(id presence.UserID) {
+				c.ok(admin.RevokeAll(ctx, id, 1, &tokenHash))
+				c.exec(fmt.Sprint(`UPDATE "user" SET not_before = 2, lockouts = lockouts + 1 WHERE id = `, uint64(id)))
+			}},
+			"disconnect": {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(admin.Disconnect(ctx, id, 1)) }},
 			"suspension": {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(admin.Suspend(ctx, id)) }},
 			"erasure":    {[3]bool{true, true, true}, func(id presence.UserID) { c.ok(c.db.Erase(ctx, id)) }},
 		} {
@@ -72,7 +80,7 @@ func TestCredential_NothingOutlastsAConcurrentRevocation(t *testing.T) {
 				})
 				all.Go(func() { assert.NoError(t, errorOf(c.db.SetAll(t.Context(), u.friend, presence.None, 0, nil))) })
 				if i == 2*round {
-					all.Go(func() { assert.NoError(t, errorOf(c.db.(memberInvites).RevokeAllKeys(t.Context(), u.me, nil))) })
+					all.Go(func() { assert.NoError(t, errorOf(c.db.(store.Administration).Disconnect(t.Context(), u.me, 1))) })
 				}
 			}
 			all.Wait()

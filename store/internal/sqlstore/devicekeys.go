@@ -16,7 +16,7 @@ const countRevocation = "UPDATE counter SET value = value + 1 WHERE name = 'revo
 func hexHash(s store.Secret) string { return hex.EncodeToString(s[:]) }
 
 func keyFields(k *presence.DeviceKey) []any {
-	return []any{&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen, &k.Access.Suspended, &k.Access.NotBefore, &k.Access.Lockouts, &k.Pools}
+	return []any{&k.User, &k.Public, &k.Device, &k.Browser, &k.Created, &k.LastSeen, &k.Access.Suspended, &k.Access.NotBefore, &k.Access.Lockouts, &k.Access.Spared, &k.Pools}
 }
 
 func selectKeys(where string) string {

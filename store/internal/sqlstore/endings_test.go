@@ -45,7 +45,7 @@ func TestRoomInvites_OfAnEarlierReleaseEndWithAnyMember(t *testing.T) {
 			func(id presence.UserID) {
 				c.exec(fmt.Sprint(`UPDATE "user" SET lockouts = lockouts + 1 WHERE id = `, uint64(id)))
 			},
-			func(id presence.UserID) { c.ok(c.db.(memberInvites).RevokeAllKeys(ctx, id, nil)) },
+			func(id presence.UserID) { c.ok(c.db.(store.Administration).RevokeAll(ctx, id, 1, nil)) },
 			func(id presence.UserID) { c.ok(c.db.Erase(ctx, id)) },
 		} {
 			name := fmt.Sprint("n", i)

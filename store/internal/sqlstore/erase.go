@@ -121,7 +121,7 @@ func eraseIdentity(ctx context.Context, tx Tx, id presence.UserID, ended []prese
 	if e.Rooms, err = leaveRooms(ctx, tx, id); err != nil {
 		return e, err
 	}
-	if err := revokeKeys(ctx, tx, id, ""); err != nil {
+	if err := revokeKeys(ctx, tx, id); err != nil {
 		return e, err
 	}
 	if err := logPartners(ctx, tx, id); err != nil {

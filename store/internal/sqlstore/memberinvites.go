@@ -78,37 +78,3 @@ func (db *DB) AbandonedUser(ctx context.Context, expired presence.Millis) (user 
 			WHERE (SELECT seen FROM user WHERE id = n.user) = 0
 			AND NOT EXISTS (SELECT 1 FROM sign_in s WHERE s.user = n.user AND s.expires > ?) LIMIT 1`, int64(expired))
 }
-
-// RevokeAllKeys deletes a user's follow links and room invites, the invites that sign the user in, the
-// subscriptions made with tokens, and all keys except the browser key keep, which may be nil. It returns
-// the names of the deleted keys.
-func (db *DB) RevokeAllKeys(ctx context.Context, user presence.UserID, keep *store.Secret) (revoked []presence.DeviceID, err error) {
-	err = db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) (err error) {
-		kept := ""
-		if keep != nil {
-			kept = hexHash(*keep)
-		}
-		if revoked, err = ScanColumn[presence.DeviceID](ctx, tx, "DELETE FROM device_key WHERE user = ? AND hash <> ? RETURNING device", int64(user), kept); err != nil {
-			return err
-		}
-		for _, device := range revoked {
-			if err := resetDrops(ctx, tx, user, device); err != nil {
-				return err
-			}
-		}
-		if _, err := tx.ExecContext(ctx, "DELETE FROM sign_in WHERE user = ?", int64(user)); err != nil {
-			return err
-		}
-		if _, err := tx.ExecContext(ctx, countRevocation); err != nil {
-			return err
-		}
-		if _, err := tx.ExecContext(ctx, deletePushSubscriptions+" AND device = ''", int64(user)); err != nil {
-			return err
-		}
-		if err := endRoomInvites(ctx, tx, user); err != nil {
-			return err
-		}
-		return endLinks(ctx, tx, user)
-	})
-	return revoked, err
-}

@@ -15,7 +15,6 @@ type memberInvites interface {
 	AddBrowserInvite(ctx context.Context, key, invite store.Secret, expires presence.Millis) error
 	AddMemberInvite(ctx context.Context, key, invite store.Secret, s presence.SignIn, limit int, now presence.Millis) (presence.UserID, error)
 	AbandonedUser(ctx context.Context, expired presence.Millis) (presence.PublicID, error)
-	RevokeAllKeys(ctx context.Context, user presence.UserID, keep *store.Secret) ([]presence.DeviceID, error)
 }
 
 // The plain statements are those of release 0.6, which knows neither the issuers nor the unclaimed accounts.
@@ -49,7 +48,7 @@ func TestMemberInvites_FollowTheChangesOfAnEarlierRelease(t *testing.T) {
 		require.ErrorIs(t, invite("ann", "late"), store.ErrNotFound)
 		cyd, err := c.db.User(ctx, "cyd")
 		require.NoError(t, err)
-		revoked, err := db.RevokeAllKeys(ctx, cyd.ID, nil)
+		_, revoked, err := c.db.(store.Administration).RevokeAll(ctx, cyd.ID, 1, nil)
 		require.NoError(t, err)
 		require.Equal(t, []presence.DeviceID{"phone"}, revoked)
 

@@ -47,7 +47,7 @@ type Table struct {
 // Tables declares all tables. kith move copies them in this order, and erasure takes the
 // reverse, so a table follows those that it refers to.
 var Tables = []Table{
-	{Name: "user", Users: "id", Compared: "id public created mode until then_mode name color suspended not_before lockouts"},
+	{Name: "user", Users: "id", Compared: "id public created mode until then_mode name color suspended not_before lockouts spared spared_for"},
 	{Name: "counter", Compared: "name value"},
 	{Name: "secret"},
 	{Name: "lease", Local: true},

@@ -139,7 +139,7 @@ const everyTable = `INSERT INTO secret VALUES ('a', 'b'); INSERT INTO lease (nam
 	INSERT INTO report VALUES ('a', 9999999999999); INSERT INTO report_party VALUES ('a', 0, 1, '{}'), ('a', 1, :v, 'victim');
 	INSERT INTO stranger_block VALUES (:v, 'a', 3, 'a', 'victim', 1, 0, 0), (2, 'a', :v, 'a', 'alias', 1, 0, 1); INSERT INTO stranger_quota VALUES (:v, 'a', 9999999999999);
 	INSERT INTO choice VALUES (:v, 'share', 'victim', 1, 0, 9999999999999999, NULL), (1, 'share :v', '', 1, 0, 9999999999999999, :v);
-	INSERT INTO unfriending VALUES (:v, 3), (3, :v); INSERT INTO erased_id VALUES ('a', 1);
+	INSERT INTO unfriending VALUES (:v, 3), (3, :v);
 	INSERT INTO place VALUES (:v, 0, 0, 0, 0, 0, 0, 0); INSERT INTO lookout VALUES (:v, 0, 0, 0, 0); INSERT INTO meeting ("user", until, name) VALUES (:v, 1, 'victim');
 	INSERT INTO former_profile VALUES (:v, 9999999999999, 'victim', 'victim', 'victim');
 	INSERT INTO listing VALUES (:v, 0, 1, 0, 0, 0, NULL, NULL);
@@ -196,6 +196,8 @@ func (c *cleanup) populate() {
 	}
 	require.NoError(t, c.db.Subscribe(ctx, []store.Webhook{{Name: "all", Near: true, Gone: true}}, 1))
 	exec(everyTable)
+	_, err := c.sql.ExecContext(ctx, "INSERT INTO erased_id VALUES ($1, 1)", []byte("a"))
+	require.NoError(t, err)
 	appendFixes := func(first, n int) {
 		b := &presence.Batch{User: victim, Device: "victim"}
 		for i := first; i < first+n; i++ {

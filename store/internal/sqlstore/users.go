@@ -20,7 +20,7 @@ const (
 func userFields(u *store.User) []any {
 	return []any{
 		&u.ID, &u.Public, &u.Created, &u.All.Mode, &u.All.Until, &u.All.Then, &u.AllRev, &u.Card.Name, &u.Card.Color,
-		&u.Access.Suspended, &u.Access.NotBefore, &u.Access.Lockouts,
+		&u.Access.Suspended, &u.Access.NotBefore, &u.Access.Lockouts, &u.Access.Spared,
 	}
 }
 

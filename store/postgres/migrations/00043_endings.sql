@@ -2,6 +2,8 @@
 -- Oldest release: 0.11
 
 -- The changes are described in the SQLite migration of the same name.
+ALTER TABLE "user" ADD COLUMN spared text COLLATE "C" NOT NULL DEFAULT '', ADD COLUMN spared_for bigint NOT NULL DEFAULT 0;
+
 CREATE TABLE unfriending (
     "user" bigint NOT NULL REFERENCES "user" (id) ON DELETE CASCADE,
     other  bigint NOT NULL REFERENCES "user" (id) ON DELETE CASCADE,

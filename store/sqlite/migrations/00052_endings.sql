@@ -31,7 +31,14 @@ CREATE TABLE erased_id (
 INSERT INTO erased_id SELECT unhex(substr(name, length('erased/') + 1)), value FROM counter WHERE name GLOB 'erased/*';
 DELETE FROM counter WHERE name GLOB 'erased/*';
 
+-- The hash of the key or token with which the user last signed all others out, and the not_before
+-- of that call. It counts only while the two are equal, so a disconnect by release 0.11 ends it too.
+ALTER TABLE user ADD COLUMN spared TEXT NOT NULL DEFAULT '';
+ALTER TABLE user ADD COLUMN spared_for INTEGER NOT NULL DEFAULT 0;
+
 -- +goose Down
+ALTER TABLE user DROP COLUMN spared_for;
+ALTER TABLE user DROP COLUMN spared;
 -- A restored backup keeps its schema, so the next upgrade must find the rows of both tables again.
 INSERT INTO counter (name, value) SELECT 'erased/' || hex(former), not_before FROM erased_id;
 DROP TABLE erased_id;
