@@ -96,13 +96,19 @@ func (k *Keys) Revoke(ctx context.Context, user presence.PublicID, device presen
 }
 
 // Invite implements ports.SignIns.
-func (k *Keys) Invite(ctx context.Context, user presence.PublicID) (string, presence.Millis, error) {
-	invite, expires := presence.SignInPrefix+rand.Text(), k.millis()+presence.Millis(inviteLifetime.Milliseconds())
+func (k *Keys) Invite(ctx context.Context, user presence.PublicID, o ports.InviteOptions) (ports.SignInInvite, error) {
 	u, err := k.db.User(ctx, user)
-	if err == nil {
-		err = k.db.AddSignIn(ctx, u.ID, *hashed(invite), expires)
+	if err != nil {
+		return ports.SignInInvite{}, GatewayError(err)
 	}
-	return invite, expires, GatewayError(err)
+	now := k.millis()
+	invite := ports.SignInInvite{Secret: presence.SignInPrefix + rand.Text(), Expires: now + presence.Millis(inviteLifetime.Milliseconds())}
+	if o.KeepEarlier {
+		err = k.db.AddSignIn(ctx, u.ID, *hashed(invite.Secret), invite.Expires)
+	} else {
+		invite.Replaced, err = k.db.ReplaceSignIns(ctx, u.ID, *hashed(invite.Secret), invite.Expires, now)
+	}
+	return invite, GatewayError(err)
 }
 
 // CancelInvites implements ports.SignIns.

@@ -82,8 +82,9 @@ func TestKeys_RevocationReachesAnotherNodeWithinASecond(t *testing.T) {
 func TestKeys_InviteLastsSevenDays(t *testing.T) {
 	now := time.Now()
 	keys := NewKeys(storeWithAnn(t), func() time.Time { return now })
-	invite, _, err := keys.Invite(t.Context(), "ann")
+	created, err := keys.Invite(t.Context(), "ann", ports.InviteOptions{})
 	require.NoError(t, err)
+	invite := created.Secret
 	now = now.Add(7*24*time.Hour - time.Second)
 	_, err = keys.Preview(t.Context(), invite)
 	require.NoError(t, err)

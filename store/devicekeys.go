@@ -48,6 +48,8 @@ const MaxSignIns = 20
 type SignIns interface {
 	// AddSignIn returns ErrNotFound if the user does not exist.
 	AddSignIn(ctx context.Context, user presence.UserID, invite Secret, expires presence.Millis) error
+	// ReplaceSignIns is AddSignIn that also deletes the user's unused invites. It counts those that had not expired.
+	ReplaceSignIns(ctx context.Context, user presence.UserID, invite Secret, expires, now presence.Millis) (replaced int, err error)
 	// SignIn returns ErrNotFound for a used, expired or unknown invite.
 	SignIn(ctx context.Context, invite Secret, now presence.Millis) (presence.SignIn, error)
 	// RedeemSignIn atomically replaces an invite with a browser key. A name that is taken

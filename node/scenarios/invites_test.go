@@ -65,7 +65,7 @@ func TestInvites_AnotherBrowserSignsInOnceAndTheOthersAreTold(t *testing.T) {
 func TestInvites_ForAnotherBrowserLastTenMinutes(t *testing.T) {
 	onOneNode(t, func(t *testing.T, tw *town) {
 		phone := tw.start().browserOf("ann")
-		first, second := phone.invite("{}"), phone.invite(`{"base_url":"https://example.org/kith/"}`)
+		first, second := phone.invite("{}"), tw.browserOf("bob").invite(`{"base_url":"https://example.org/kith/"}`)
 		require.Contains(t, second.URL, "https://example.org/kith/#signin=ki_")
 		tw.restart()
 		tw.later(9 * time.Minute)

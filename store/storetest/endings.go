@@ -104,3 +104,15 @@ func testErasedIDs(t *testing.T, s *fixture, db store.Database) {
 	returns(t, again)(db.User(ctx, kim.Public))
 	returns(t, store.ImportStats{Pairs: 1, Friends: 1})(db.ImportFriends(ctx, onePair(kim.Public, newcomer), now, nil))
 }
+
+func testReplaceSignIns(t *testing.T, s *fixture, db store.Database) {
+	ctx, u, other := t.Context(), s.user(t), s.user(t)
+	expired, unused, others, latest := *secret("expired link"), *secret("unused link"), *secret("another's link"), *secret("latest link")
+	require.NoError(t, db.AddSignIn(ctx, u.ID, expired, now))
+	require.NoError(t, db.AddSignIn(ctx, u.ID, unused, now+1))
+	require.NoError(t, db.AddSignIn(ctx, other.ID, others, now+1))
+	returns(t, 1)(db.ReplaceSignIns(ctx, u.ID, latest, now+1, now))
+	failsWith(t, store.ErrNotFound)(db.SignIn(ctx, unused, now))
+	succeeds(t)(db.SignIn(ctx, others, now))
+	succeeds(t)(db.SignIn(ctx, latest, now))
+}

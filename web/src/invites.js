@@ -71,7 +71,7 @@ export function InviteBrowser({ live, inviting: { invite, busy, error, create, c
   if (!isKey(live.me.token)) return null;
   if (invite) {
     return html`<${Link} live=${live} invite=${invite} title="Sign in on another device" onDone=${close}>
-      Scan the code with your other device, or open the link there. <b>Do not give it to anyone else:</b> it signs them in as you.<//>`;
+      Scan the code with your other device, or open the link there. <b>Do not give it to anyone else:</b> it signs them in as you. It replaces any code that you created before.<//>`;
   }
   return html`<div class="buttons"><button id="link-browser" aria-busy=${busy} onClick=${() => create()}>Sign in on another device</button></div>
     <p class="hint wrong" role="alert">${error}</p>`;

@@ -27,7 +27,7 @@ type inviteCommand struct {
 func (inviteCommand) Help() string {
 	return `The link works once, within 7 days. That browser then stays signed in until it is revoked.
 The user and the friends are created if necessary, but --friends and --from skip erased ids.
-The link is the last line of the output.
+The link ends the user's unused ones, except with --from. It is the last line of the output.
 
 With --from, the table needs a column of ids, and may have one of names. The whole file is
 checked first: if a row is invalid, nobody is invited. The output has the columns user, name and
@@ -109,6 +109,9 @@ func (cmd *inviteCommand) inviteOne(c *console, target *userTarget) error {
 		} else if others, _ := target.namesakes(c, string(user), name); len(others) > 0 {
 			fmt.Fprintf(c.err, "kith: warning: %q is a new account with the same name as %s; if you meant that person, use their id, and run: kith user remove %[1]s\n", user, strings.Join(others, " and "))
 		}
+	}
+	if link.Replaced > 0 {
+		fmt.Fprintf(c.out, "Cancelled %s of %s.\n", plural(link.Replaced, "earlier unused link"), link.User)
 	}
 	_, err := fmt.Fprintf(c.out, "%sThis link signs one browser in as %s. Send it privately; it expires %s.\n%s\n",
 		qrText(link.URL, terminal(c.out)), link.User, localMinute(link.Expires), link.URL)

@@ -22,7 +22,7 @@ type NewSignInBody struct {
 	CardChangeBody
 	Friends []string  `json:"friends,omitempty" maxItems:"100" doc:"Become the user's friends at once, and are created unless they were erased. The user's own id is skipped"`
 	Pools   *[]string `json:"pools,omitempty" maxItems:"20" doc:"Replaces the pools of strangers that the user's browsers may join; absent = they stay"`
-	Bulk    bool      `json:"bulk,omitempty" doc:"Set this when you invite everybody on a list, which may be repeated. An erased user then gets 410 instead of being created again"`
+	Bulk    bool      `json:"bulk,omitempty" doc:"Set this when you invite everybody on a list, which may be repeated. The user's unused links then stay valid, and an erased user gets 410 instead of being created again"`
 }
 
 // SignInLinkBody is a new invite.
@@ -35,6 +35,8 @@ type SignInLinkBody struct {
 	Blocked []presence.PublicID `json:"blocked,omitempty" doc:"Did not become friends, because one of the two blocks the other"`
 	Ended   []presence.PublicID `json:"ended,omitempty" doc:"Did not become friends, because one of the two has ended their friendship and restore is not set"`
 	Erased  []presence.PublicID `json:"erased,omitempty" doc:"Did not become friends, because they were erased"`
+
+	Replaced int `json:"replaced,omitempty" doc:"How many unused links of the user this one has ended"`
 
 	Similar map[presence.PublicID]presence.PublicID `json:"similar,omitempty" doc:"For each created user, an existing user whose id differs only in case"`
 }
@@ -84,12 +86,12 @@ func (p *publicAPI) inviteUser(ctx context.Context, in *inviteUserInput) (*struc
 			return nil, p.fail(err)
 		}
 	}
-	invite, expires, err := p.ports.SignIns.Invite(ctx, user)
+	invite, err := p.ports.SignIns.Invite(ctx, user, ports.InviteOptions{KeepEarlier: asked.Bulk})
 	if err != nil {
 		return nil, p.failKeys(err)
 	}
 	// Browsers do not send the fragment, so proxies and link previews cannot log it.
-	link.URL, link.Expires = p.cfg.BaseURL+"/#signin="+invite, expires
+	link.URL, link.Expires, link.Replaced = p.cfg.BaseURL+"/#signin="+invite.Secret, invite.Expires, invite.Replaced
 	link.QR = apps.QRImage(link.URL)
 	return &struct{ Body SignInLinkBody }{link}, nil
 }

@@ -25,7 +25,7 @@ type NewOwnInviteBody struct {
 
 // OwnInviteBody is an invite that a browser has created.
 type OwnInviteBody struct {
-	URL     string            `json:"url" doc:"Signs one browser in. Revoking the caller's key cancels it"`
+	URL     string            `json:"url" doc:"Signs one browser in. Revoking the caller's key cancels it. A link for another browser ends the earlier ones that the user has created"`
 	QR      string            `json:"qr" doc:"The URL as a QR code, in a data: URL"`
 	Expires presence.Millis   `json:"expires" doc:"Unix milliseconds: in ten minutes, or for a new user in seven days"`
 	User    presence.PublicID `json:"user,omitempty" example:"clara-7f3kq2" doc:"The new user, who is erased unless the invite is used"`

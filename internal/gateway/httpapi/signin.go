@@ -107,7 +107,7 @@ func (p *publicAPI) registerSignIn() {
 
 func (p *publicAPI) failInvite(err error) *edge.Problem {
 	if errors.Is(err, ports.ErrNotFound) {
-		return unauthorized(`Bearer realm="kith"`, "this invite was already used, has expired or is incomplete; ask for a new one")
+		return unauthorized(`Bearer realm="kith"`, "this invite was already used or replaced, has expired or is incomplete; ask for a new one")
 	}
 	return p.failKeys(err)
 }

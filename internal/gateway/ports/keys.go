@@ -22,10 +22,22 @@ type Keys interface {
 	Revoke(ctx context.Context, user presence.PublicID, device presence.DeviceID) error
 }
 
+// InviteOptions configures SignIns.Invite.
+type InviteOptions struct {
+	KeepEarlier bool // the user's unused invites stay valid
+}
+
+// SignInInvite is an invite that the operator has created.
+type SignInInvite struct {
+	Secret   string
+	Expires  presence.Millis
+	Replaced int // unused invites that it has ended
+}
+
 // SignIns issues and redeems the invites that sign a browser in. ErrNotFound means an
 // unknown user, or an invite that is used, expired or unknown.
 type SignIns interface {
-	Invite(ctx context.Context, user presence.PublicID) (invite string, expires presence.Millis, err error)
+	Invite(ctx context.Context, user presence.PublicID, o InviteOptions) (SignInInvite, error)
 	CancelInvites(ctx context.Context, user presence.PublicID) error
 	// Preview does not use the invite up.
 	Preview(ctx context.Context, invite string) (presence.SignIn, error)

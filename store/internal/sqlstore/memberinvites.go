@@ -15,11 +15,15 @@ func ownerOf(ctx context.Context, tx Tx, key store.Secret) (user presence.UserID
 	return user, found(err)
 }
 
-// AddBrowserInvite stores an invite for the owner of a browser key. ErrNotFound.
+// AddBrowserInvite stores an invite for the owner of a browser key, in place of those that the owner's
+// browsers have created before. ErrNotFound.
 func (db *DB) AddBrowserInvite(ctx context.Context, key, invite store.Secret, expires presence.Millis) error {
 	return db.change(ctx, allAccounts, func(ctx context.Context, tx Tx) error {
 		user, err := ownerOf(ctx, tx, key)
 		if err != nil {
+			return err
+		}
+		if _, err := tx.ExecContext(ctx, "DELETE FROM sign_in WHERE user = ? AND issuer IS NOT NULL AND inviter IS NULL", int64(user)); err != nil {
 			return err
 		}
 		return insertSignIn(ctx, tx, user, invite, expires, hexHash(key))

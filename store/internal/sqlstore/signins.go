@@ -19,6 +19,24 @@ func (db *DB) AddSignIn(ctx context.Context, user presence.UserID, invite store.
 	})
 }
 
+// ReplaceSignIns implements store.SignIns.
+func (db *DB) ReplaceSignIns(ctx context.Context, user presence.UserID, invite store.Secret, expires, now presence.Millis) (int, error) {
+	var replaced int64
+	err := db.update(ctx, ofUsers(user), func(ctx context.Context, tx Tx) (err error) {
+		if _, err := activeUser(ctx, tx, user); err != nil {
+			return err
+		}
+		if _, err := tx.ExecContext(ctx, "DELETE FROM sign_in WHERE user = ? AND expires <= ?", int64(user), int64(now)); err != nil {
+			return err
+		}
+		if replaced, err = Affected(ctx, tx, "DELETE FROM sign_in WHERE user = ?", int64(user)); err != nil {
+			return err
+		}
+		return insertSignIn(ctx, tx, user, invite, expires, "")
+	})
+	return int(replaced), err
+}
+
 // insertSignIn stores an invite. issuer is the hash of the browser key that asks for it; "" = the operator does.
 func insertSignIn(ctx context.Context, tx Tx, user presence.UserID, invite store.Secret, expires presence.Millis, issuer string) error {
 	if _, err := tx.ExecContext(ctx, `DELETE FROM sign_in WHERE user = ?1 AND hash NOT IN
