@@ -90,11 +90,11 @@ func TestAttendee_LeavingWithdrawsGreetings(t *testing.T) {
 	tb.has("#conversation", "Greeting sent")
 	tb.greetedBy(n)
 	tb.back()
-	require.Contains(t, string(n.as("mia", http.MethodGet, "/v1/me", nil)), `"kim"`)
+	require.Contains(t, string(n.as("mia", http.MethodGet, "/v1/me", nil)), `"Kestrel"`)
 	tb.disconnected(network, func() { tb.click("#strangers-on .leave") })
 	n.awaitTexts("kim", "Coffee?")
 	require.Eventually(t, func() bool {
-		return !strings.Contains(string(n.as("mia", http.MethodGet, "/v1/me", nil)), `"kim"`)
+		return !strings.Contains(string(n.as("mia", http.MethodGet, "/v1/me", nil)), `"Kestrel"`)
 	}, patience, 10*poll, "mia has no request left to accept")
 }
 
