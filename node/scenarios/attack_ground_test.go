@@ -23,7 +23,7 @@ func wideCells(c *config.Config) { c.Strangers.CellM = 4000 }
 
 // inPools returns a caller whose token admits the user to these pools.
 func (tw *town) inPools(user string, pools ...string) *caller {
-	claims, err := json.Marshal(msg{"sub": user, "exp": tw.now.now().Add(100 * time.Hour).Unix(), "kith_pools": pools})
+	claims, err := json.Marshal(msg{"sub": user, "iat": tw.now.now().Unix(), "exp": tw.now.now().Add(100 * time.Hour).Unix(), "kith_pools": pools})
 	require.NoError(tw.t, err)
 	encode, mac := base64.RawURLEncoding.EncodeToString, hmac.New(sha256.New, []byte(nodetest.Secret))
 	signed := encode([]byte(`{"alg":"HS256"}`)) + "." + encode(claims)

@@ -74,6 +74,7 @@ func TestPools_TheLastPoolIsKeptForADay(t *testing.T) {
 
 		optOut("http-kept")
 		p.ask("http-kept", http.MethodDelete, "/v1/me", nil)
+		p.later(time.Second) // an erasure ends the tokens of its second
 		p.ask("http-kept", http.MethodPut, optInPath, msg{})
 		require.Empty(t, p.page("http-kept", "").Pool, "after erasure")
 	})

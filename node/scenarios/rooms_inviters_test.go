@@ -243,6 +243,7 @@ func TestARestoreKeepsTheInvitedCovered(t *testing.T) {
 		require.NoError(t, sqlite.Backup(t.Context(), file, backup))
 		p.chooses(aboutMax("block"))
 		p.as("max", anyNode).ok(http.MethodDelete, "/v1/me", nil)
+		p.befriend("max")
 		p.user("max")
 		p.close()
 		report, err := sqlite.RestoreWith(t.Context(), backup, file, sqlite.RestoreOptions{Aside: backup + ".replaced", Now: p.now.now()})

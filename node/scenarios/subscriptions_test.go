@@ -285,7 +285,7 @@ func TestSubscriptions_ATopicLastsWhileOneOfItsBrowsersIsSignedIn(t *testing.T) 
 		other.ok(http.MethodDelete, "/v1/me/push/"+other.subscriptions()[0].ID, nil)
 		other.ok(http.MethodPut, "/v1/me/push", msg{"ntfy": "https://ntfy.example.org/a"})
 		other.ok(http.MethodPost, "/v1/signin/end", nil)
-		require.Empty(t, alice.subscriptions(), "the browsers of an ended subscription do not count")
+		require.Empty(t, tw.as("alice", 0).subscriptions(), "the browsers of an ended subscription do not count")
 	}
 	t.Run("SQLite", func(t *testing.T) {
 		onOneNode(t, func(t *testing.T, tw *town) {

@@ -127,8 +127,10 @@ func (db *DB) RevokeAll(ctx context.Context, id presence.UserID, notBefore prese
 				return err
 			}
 		}
-		if _, err := tx.ExecContext(ctx, countRevocation); err != nil {
-			return err
+		if len(revoked) > 0 {
+			if _, err := tx.ExecContext(ctx, countRevocation); err != nil {
+				return err
+			}
 		}
 		return execAll(ctx, tx, []any{int64(id)}, "DELETE FROM sign_in WHERE user = ?", deletePushSubscriptions+" AND device = ''")
 	})
