@@ -136,7 +136,11 @@ func (s *session) commit(ctx context.Context, w sqlstore.Write) error {
 // oneRow runs a write that needs no transaction. A statement that changes its row waits
 // for the standby by itself. A refused lease promises nothing, so it does not wait.
 func (s *session) oneRow(ctx context.Context, w sqlstore.Write, do func(context.Context, sqlstore.Tx) error) error {
-	return s.autocommit(ctx, func() error {
+	run := s.autocommit
+	if s.asyncCommit && !w.Unsynced { // G18
+		run = s.inTransaction
+	}
+	return run(ctx, func() error {
 		if err := do(ctx, s); err != nil || !s.unchanged || w.Unsynced || w.Lock == sqlstore.LeaseRow {
 			return err
 		}

@@ -24,4 +24,6 @@
 //	G15 New tables, sequences, functions and partitions get the owner and the common grants of the old ones.
 //	G16 A user id that history or this process has seen is not issued again, even after a restore.
 //	G17 An old snapshot, such as a dump's, adds no pages to a read of the revision counter.
+//	G18 A write that is not Unsynced is flushed before it succeeds, even if the server has synchronous_commit off.
+//	G19 The server logs no parameter of a statement if the role may prevent that. Otherwise Inspect reports it.
 package postgres

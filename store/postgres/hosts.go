@@ -124,17 +124,15 @@ func (db *DB) connect(ctx context.Context, h *host) (driver.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	native := conn.(*stdlib.Conn).Conn()
-	switch pooled := stateOf(native.PgConn()).pooled; {
-	case pooled && !wasPooled: // the mode of an open connection cannot be changed
+	native := conn.(*stdlib.Conn).Conn().PgConn()
+	if stateOf(native).pooled && !wasPooled { // the mode of an open connection cannot be changed
 		_ = conn.Close()
 		h.pooled.Store(true)
 		return db.connect(ctx, h)
-	case !pooled:
-		if _, err := native.Exec(ctx, db.sessionSettings()); err != nil {
-			_ = conn.Close()
-			return nil, err
-		}
+	}
+	if err := db.configure(ctx, native); err != nil {
+		_ = conn.Close()
+		return nil, err
 	}
 	return conn, nil
 }

@@ -17,7 +17,8 @@ type Facts struct {
 	Version        int    // major version
 	ReadOnly       bool
 	MayCreate      bool // this role may create tables in the schema
-	Durable        bool // fsync and synchronous_commit are on
+	Durable        bool // fsync is on
+	LogsParameters bool // the server logs the parameters of statements, and this role cannot prevent it
 	Standbys       int
 	Synchronous    bool // commits wait for a standby
 	Pooled         bool // the URL names a pooler
@@ -35,7 +36,7 @@ type Facts struct {
 const serverFacts = `SELECT current_setting('server_version_num')::integer / 10000,
 	current_setting('transaction_read_only')::boolean,
 	has_schema_privilege(current_schema(), 'CREATE'),
-	current_setting('fsync')::boolean AND current_setting('synchronous_commit') <> 'off',
+	current_setting('fsync')::boolean,
 	(SELECT count(*) FROM pg_stat_replication),
 	current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
 	least(current_setting('max_connections')::integer - current_setting('superuser_reserved_connections')::integer,
@@ -63,6 +64,10 @@ func inspect(ctx context.Context, address string, acceptReadOnly bool) (Facts, e
 	if err = db.findSchema(ctx); err == nil {
 		err = db.use(ctx, db.control, func(ctx context.Context, s *session) error {
 			f.Name, f.Pooled = db.Name(), s.pooled
+			exposed := "SELECT " + logsParameters + " AND NOT " + s.mayHideParameters()
+			if err := s.conn.QueryRowContext(ctx, exposed).Scan(&f.LogsParameters); err != nil {
+				return err
+			}
 			lacks, err := db.readShortfall(ctx, s.conn)
 			if err != nil {
 				return err

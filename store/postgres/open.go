@@ -35,7 +35,8 @@ type Options struct {
 
 	values context.Context // of the call of Open, for migration.WithFuture; nil = none
 
-	idsWithin time.Duration // for history.idsWithin; 0 = one second
+	idsWithin   time.Duration // for history.idsWithin; 0 = one second
+	settingsFor time.Duration // how long a connection keeps its view of the server's settings; 0 = 10 s
 }
 
 // relational lets DB embed the shared store without exporting a field.

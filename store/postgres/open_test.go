@@ -41,10 +41,7 @@ func requirePermanent(t *testing.T, address, message string) {
 
 func TestRoleSettingsDoNotApply(t *testing.T) {
 	t.Parallel()
-	for name, route := range map[string]func(testing.TB, string) string{
-		"direct": func(_ testing.TB, address string) string { return address },
-		"pooled": pgtest.Pooled,
-	} {
+	for name, route := range routes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx, direct := t.Context(), pgtest.Role(t, "SET lock_timeout = '1ms'", "SET statement_timeout = '1s'",

@@ -117,5 +117,10 @@ func (db *DB) write(ctx context.Context, p *pool, do func(context.Context, *sess
 	}
 	defer func() { <-p.writers }()
 	defer db.watchWrite()()
-	return db.use(ctx, p, do)
+	return db.use(ctx, p, func(ctx context.Context, s *session) error {
+		if err := s.reconfigure(ctx); err != nil {
+			return err
+		}
+		return do(ctx, s)
+	})
 }

@@ -103,7 +103,7 @@ const (
 // can also be sent in a pipeline.
 func (s *session) begin(start string) []string {
 	if s.pooled {
-		return []string{start, s.db.overrides(true)}
+		return []string{start, s.db.overrides(s.connState)}
 	}
 	return []string{start}
 }
@@ -117,6 +117,10 @@ func (s *session) autocommit(ctx context.Context, do func() error) error {
 	if !s.badDefaults {
 		return do()
 	}
+	return s.inTransaction(ctx, do)
+}
+
+func (s *session) inTransaction(ctx context.Context, do func() error) error {
 	if err := s.script(ctx, s.begin(readWrite)...); err != nil {
 		return err
 	}

@@ -37,6 +37,13 @@ func fatal(err error) Finding {
 	return Finding{Level: Fatal, What: strings.Join(strings.Fields(err.Error()), " ")}
 }
 
+// Texts that the main database and the history server share.
+const (
+	parametersLogged = "the server logs statements with their parameters, which include positions"
+	hideParameters   = "as a superuser, run GRANT SET ON PARAMETER log_parameter_max_length TO this role, or set that parameter to 0"
+	awaitStandby     = "set synchronous_standby_names, and synchronous_commit to on"
+)
+
 func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	all := []Finding{{What: fmt.Sprintf("PostgreSQL %d at %s, connections for %d nodes", f.Version, f.Name, f.MaxConnections/f.Connections)}}
 	if f.Pooled { // the pooler's limits are unknown
@@ -51,8 +58,9 @@ func postgresFindings(cfg *config.Config, f *postgres.Facts) []Finding {
 	if all = append(all, schemaFindings(f.Store)...); cfg.History.URL == "" {
 		all = append(all, schemaFindings(f.History)...)
 	}
-	check(!f.Durable, Unwise, "a crash can lose acknowledged fixes and reuse user ids", "turn on fsync and synchronous_commit")
-	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can reuse user ids", "set synchronous_standby_names")
+	check(!f.Durable, Unwise, "fsync is off: a crash can lose acknowledged fixes and reuse user ids", "turn on fsync")
+	check(f.LogsParameters, Unwise, parametersLogged, hideParameters)
+	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can reuse user ids", awaitStandby)
 	check(!f.Pooled && f.Connections > f.MaxConnections, Unwise, "one node can exhaust max_connections or the role's connection limit", "raise it, or lower pool_max_conns in store.url")
 	all = append(all, defectFindings("", f.Defects)...)
 	switch holder := f.Leases[membership.DatabaseLease]; {

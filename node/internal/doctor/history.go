@@ -42,8 +42,9 @@ func historyServerFindings(ctx context.Context, storeURL, address string) []Find
 	check := checker(&all, "history: ")
 	check(f.ReadOnly, Faulty, "the server is read-only", "connect to the primary")
 	check(!f.MayCreate, Fatal, "this role may not create tables", "make it the owner of the database or schema")
-	check(!f.Durable, Unwise, "a crash can lose acknowledged fixes", "turn on fsync and synchronous_commit")
-	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can lose fixes and archive objects", "set synchronous_standby_names")
+	check(!f.Durable, Unwise, "fsync is off: a crash can lose acknowledged fixes", "turn on fsync")
+	check(f.LogsParameters, Unwise, parametersLogged, hideParameters)
+	check(f.Standbys > 0 && !f.Synchronous, Unwise, "replication is asynchronous: a failover can lose fixes and archive objects", awaitStandby)
 	if refusal != nil && !f.ReadOnly {
 		finding := fatal(fmt.Errorf("history.url: %w", refusal))
 		if errors.Is(refusal, store.ErrUnavailable) { // a node would wait
