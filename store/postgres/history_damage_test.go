@@ -86,7 +86,7 @@ func TestBadObjectsBlockOnlyThemselves(t *testing.T) {
 	}
 	report := must(w.db.VerifyArchive(ctx, func(int, int) {}))
 	require.Equal(t, map[string]ProblemKind{keys[0]: Unreadable, keys[1]: Unreadable}, kinds(report))
-	require.NoError(t, w.db.ForgetProblems(ctx, report.Problems))
+	require.Empty(t, must(w.db.ForgetProblems(ctx, report.Problems)))
 	require.Equal(t, keys[:3], bucket.Keys(), "an unreadable object may be intact")
 
 	bucket.Inject(nil)
@@ -122,8 +122,12 @@ func TestDamageIsFoundAndGivenUp(t *testing.T) {
 
 	report := must(w.db.VerifyArchive(ctx, func(int, int) {}))
 	require.Equal(t, map[string]ProblemKind{keys[0]: Missing, keys[1]: Damaged, keys[2]: Damaged, stray: Unknown}, kinds(report))
-	require.NoError(t, w.db.ForgetProblems(ctx, report.Problems))
-	require.Equal(t, []string{keys[3], nested}, bucket.Keys())
+	kept := must(w.db.ForgetProblems(ctx, report.Problems))
+	require.Equal(t, []string{stray, keys[1], keys[2]}, kept)
+	require.Equal(t, []string{stray, keys[1], keys[2], keys[3], nested}, bucket.Keys())
+	for _, key := range kept {
+		bucket.Delete(key)
+	}
 	require.NoError(t, compact(ctx, w.db))
 	require.Empty(t, must(w.db.VerifyArchive(ctx, func(int, int) {})).Problems)
 	first := 0

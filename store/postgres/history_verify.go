@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -29,6 +28,8 @@ type ArchiveProblem struct {
 	Key  string
 	Kind ProblemKind
 	Err  error // nil for Unknown
+
+	size int64 // of an Unknown object, as listed
 }
 
 // ArchiveReport is the result of comparing the catalog with the bucket.
@@ -136,7 +137,7 @@ func (h *history) verify(ctx context.Context, limit int, progress func(checked, 
 		return r, err
 	}
 	for _, key := range unknown {
-		r.Problems = append(r.Problems, ArchiveProblem{Key: key, Kind: Unknown})
+		r.Problems = append(r.Problems, ArchiveProblem{Key: key, Kind: Unknown, size: listed[key].Size})
 	}
 	for _, e := range append(suspect, rest...)[:min(limit, len(catalog))] {
 		_, exists := listed[e.key]
@@ -198,28 +199,4 @@ func (h *history) unknownKeys(ctx context.Context, listed map[string]archive.Ent
 		EXCEPT SELECT key FROM history_upload EXCEPT SELECT key FROM history_garbage)`, args{slices.Collect(maps.Keys(listed))}, &unknown), "COMMIT"))
 	slices.Sort(unknown)
 	return unknown, err
-}
-
-// ForgetProblems removes missing and damaged objects from the catalog, and deletes damaged and
-// unknown ones. It leaves unreadable ones. Packs that PostgreSQL still has are archived again.
-func (db *DB) ForgetProblems(ctx context.Context, problems []ArchiveProblem) error {
-	h := db.history
-	var keys []string
-	for _, p := range problems {
-		if p.Kind != Unreadable {
-			keys = append(keys, p.Key)
-		}
-	}
-	if err := h.own(ctx); err != nil {
-		return err
-	}
-	if err := h.move(ctx, func(t *tx) error {
-		t.exec("UPDATE history_bucket SET archived = 0, key = NULL, size = NULL, users = NULL, failed = NULL WHERE key = ANY ($1)", keys)
-		t.exec("INSERT INTO history_garbage (key) SELECT unnest($1::text[]) ON CONFLICT (key) DO UPDATE SET failed = NULL", keys)
-		return nil
-	}); err != nil {
-		return err
-	}
-	a := archiver{h: h}
-	return cmp.Or(a.removeGarbage(ctx), a.failure)
 }

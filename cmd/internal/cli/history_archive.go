@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -88,7 +89,7 @@ func adoptHistory(c *console, cfg *config.Config) error {
 
 type verifyCommand struct {
 	source
-	Forget bool `help:"Give up missing and damaged objects, and delete unknown ones."`
+	Forget bool `help:"Give up missing and damaged objects, and delete unknown ones that have no fix of their own."`
 	Yes    bool `short:"y" help:"With --forget, do not ask for confirmation."`
 }
 
@@ -98,8 +99,9 @@ func (verifyCommand) Help() string {
 unknown to the catalog. It exits with 1 if there are any, or if an object cannot be read.
 Nodes may run.
 
-If you have a copy of a missing or damaged object, put it back. Otherwise --forget gives up
-its fixes, so that queries and deletions of that day work again.
+If you have a copy of a missing or damaged object, put it back. Otherwise --forget removes
+it from the catalog, so that queries and deletions of that day work again. Objects that may
+have the only copy of a fix stay in the bucket, and the command then exits with 1.
 
 Examples:
 
@@ -171,7 +173,7 @@ func printProblems(c *console, r *postgres.ArchiveReport) map[postgres.ProblemKi
 
 func (cmd *verifyCommand) forget(ctx context.Context, c *console, db *postgres.DB, problems []postgres.ArchiveProblem, lost, unknown int) error {
 	if !cmd.Yes {
-		fmt.Fprintf(c.err, "Give up the fixes in %s, and delete %s? This cannot be undone. [y/N] ", plural(lost, "object"), plural(unknown, "unknown object"))
+		fmt.Fprintf(c.err, "Remove %s from the catalog, and delete the redundant ones among %s? This cannot be undone. [y/N] ", plural(lost, "object"), plural(unknown, "unknown object"))
 		answer := bufio.NewScanner(c.in)
 		if !answer.Scan() {
 			fmt.Fprintln(c.err)
@@ -181,9 +183,23 @@ func (cmd *verifyCommand) forget(ctx context.Context, c *console, db *postgres.D
 			return errors.New("nothing was changed")
 		}
 	}
-	if err := db.ForgetProblems(ctx, problems); err != nil {
+	kept, err := db.ForgetProblems(ctx, problems)
+	if err != nil {
 		return fmt.Errorf("give up objects: %w", err)
 	}
-	fmt.Fprintf(c.out, "gave up %s, and deleted %s\n", plural(lost, "object"), plural(unknown, "unknown object"))
-	return nil
+	deleted := unknown
+	for _, p := range problems {
+		if p.Kind == postgres.Unknown && slices.Contains(kept, p.Key) {
+			deleted--
+		}
+	}
+	fmt.Fprintf(c.out, "gave up %s, and deleted %s\n", plural(lost, "object"), plural(deleted, "unknown object"))
+	if len(kept) == 0 {
+		return nil
+	}
+	for _, key := range kept {
+		fmt.Fprintln(c.out, "kept", key)
+	}
+	return fmt.Errorf("kept %s that may have the only copy of some fixes; queries and erasures miss such objects, "+
+		"so save what you need and delete them from the bucket (see docs/history.md#verifying)", plural(len(kept), "object"))
 }

@@ -66,8 +66,10 @@ func TestRestoreDrill(t *testing.T) {
 	sh(1, verify, "verifying: 0 of 3 objects", `2020-01-01 +unknown .*\n.* missing +`+keys[0]+`\n.* damaged +`+keys[1])
 	sh(1, "echo n | "+verify+" --forget", "nothing was changed")
 	require.Len(t, bucket.Keys(), 3)
-	sh(0, "echo y | "+verify+" --forget; "+verify, "gave up 2 objects, and deleted 1 unknown object", "checked 1 object; problems: 0")
-	require.Equal(t, keys[2:], bucket.Keys())
+	sh(1, "echo y | "+verify+" --forget", "gave up 2 objects, and deleted 1 unknown object", "kept "+keys[1], "only copy")
+	require.Equal(t, keys[1:], bucket.Keys())
+	bucket.Delete(keys[1])
+	sh(0, verify, "checked 1 object; problems: 0")
 }
 
 func TestDoctorWarnsOfOldVersions(t *testing.T) {
