@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kith-nearby/kith/internal/archive"
+	"github.com/kith-nearby/kith/internal/work/task"
 )
 
 // ErrNotOwner is returned instead of changing an archive that this database does not own (G10).
@@ -251,14 +252,41 @@ func (h *history) own(ctx context.Context) error {
 func (db *DB) RenewArchive(ctx context.Context) error { return db.history.own(ctx) }
 
 // AdoptArchive makes this database the owner of the archive. It returns the hosts and the name of
-// the previous owner, or "" if that is unknown or was this database.
+// the previous owner, or "" if that is unknown or was this database. It waits up to 2 minutes to
+// see whether that owner is in use, and fails if so.
 func (db *DB) AdoptArchive(ctx context.Context) (previous string, err error) {
 	h := db.history
 	err = h.updateOwner(ctx, func(o *ownership) error {
 		if previous = ""; o.record != nil && h.checkOwner(ctx, o) != nil {
 			previous = o.record.URL
+			if err := h.awaitNoRenewal(ctx, o); err != nil {
+				return err
+			}
 		}
 		return h.writeOwner(ctx, o)
 	})
 	return previous, err
+}
+
+// awaitNoRenewal returns when the record of o is old, and updates o.now. It fails as soon as another database renews the record.
+func (h *history) awaitNoRenewal(ctx context.Context, o *ownership) error {
+	// The record has another server's time, which may be ahead.
+	deadline := o.now.Add(h.takeover - max(0, o.age()))
+	for o.now.Before(deadline) {
+		if !task.Pause(ctx, time.Second) {
+			return ctx.Err()
+		}
+		again, err := h.readOwnership(ctx)
+		switch {
+		case err != nil:
+			return err
+		case again.record != nil && *again.record == *o.record:
+			o.now = again.now
+		case again.record == nil, h.checkOwner(ctx, again) == nil: // nobody else owns it any more
+			return archive.ErrChanged
+		default:
+			return fmt.Errorf("the database at %s is using this archive: stop its nodes first, or leave it to that database if this one is a copy", again.record.URL)
+		}
+	}
+	return nil
 }

@@ -71,6 +71,7 @@ func TestG10_LogicalCopyChangesNoObject(t *testing.T) {
 	w.requireAll()
 
 	heir := at(t, restored)
+	heir.history.takeover = 0
 	require.Contains(t, must(heir.AdoptArchive(ctx)), must(url.Parse(address)).Path)
 	requireChangesNothing(t, w.db, bucket, "belongs to another database")
 	require.NoError(t, heir.RenewArchive(ctx))

@@ -122,7 +122,9 @@ func TestG10_AnAssistantChecksTheOwner(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	w, bucket, _ := newDueArchive(t)
-	must(withArchive(open(t, pgtest.URL(t), Options{}), bucket, time.Minute).AdoptArchive(ctx))
+	heir := withArchive(open(t, pgtest.URL(t), Options{}), bucket, time.Minute)
+	heir.history.takeover = 0
+	must(heir.AdoptArchive(ctx))
 	require.ErrorIs(t, w.db.AssistArchive(ctx, silent), ErrNotOwner)
 	require.Empty(t, bucket.Keys())
 }

@@ -38,12 +38,12 @@ func (adoptCommand) Help() string {
 owns the prefix in history.archive_url changes its objects. Run this command after restoring
 or moving a database. It adopts whichever of the two is set.
 
-For history.url, stop the nodes of the previous store first; the command waits up to 30 s to
-confirm that. The archive's previous owner stops archiving. Running nodes continue within a
-minute, and apply their retention and deletions.
+Stop the nodes of the previous owner first. The command refuses while they run, and waits to
+confirm that they have stopped: up to 30 s for history.url, and 2 minutes for the archive.
+Running nodes of the new owner continue within a minute, and apply their retention and deletions.
 
-Never run it on a copy, such as a staging database, that names the history or the prefix of
-the original. The second example adopts a copy of history, and leaves the archive.
+While the original's nodes are stopped, a staging copy looks like its replacement. The second
+example adopts a copy of history, and leaves the original's archive.
 
 Examples:
 
@@ -63,6 +63,7 @@ func (cmd *adoptCommand) Run(c *console) error {
 		}
 	}
 	return withArchive(c, &cfg, toWrite, func(ctx context.Context, db *postgres.DB, url string) error {
+		fmt.Fprintln(c.err, "checking that no other database uses the archive; this takes up to 2 minutes")
 		previous, err := db.AdoptArchive(ctx)
 		if err != nil {
 			return fmt.Errorf("adopt the archive: %w", err)

@@ -54,6 +54,8 @@ func TestRestoreDrill(t *testing.T) {
 	sh(0, "echo ann,bob | kith import friends -; printf '"+track+"' > track.csv; kith import history ann track.csv; kith history compact", "archived 3")
 	keys := bucket.Keys()
 	sh(0, blocks[0][1], `users\s+-+\s+2\n`, `unarchived_fixes\s+-+\s+1\n`, "does not own", "checked 3 objects; problems: 0")
+	// The command adopt would wait until the last renewal is 2 minutes old.
+	bucket.Put("_owner", regexp.MustCompile(`"renewed":\d+`).ReplaceAll(bucket.Get("_owner"), []byte(`"renewed":1`)))
 	sh(0, blocks[1][1], "this database owns s3://", "the previous owner was at", "problems: 0", "follow links: 0")
 	require.Equal(t, keys, bucket.Keys())
 
