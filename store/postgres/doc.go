@@ -27,4 +27,5 @@
 //	G18 A write that is not Unsynced is flushed before it succeeds, even if the server has synchronous_commit off.
 //	G19 The server logs no parameter of a statement if the role may prevent that. Otherwise Inspect reports it.
 //	G20 An object outside the catalog is given up only if history has all its fixes, or has erased or expired them.
+//	G21 No fix enters an archive that was last found readable without credentials.
 package postgres

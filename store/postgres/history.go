@@ -38,6 +38,7 @@ type history struct {
 	buffers      sync.Pool    // of *appendBuffers
 	phase        atomic.Int32 // as last read
 	owned        atomic.Bool  // this handle has found its database to own the archive
+	public       atomic.Bool  // the archive was last found readable without credentials
 	now          func() time.Time
 	step         int           // fixes packed or converted in one transaction
 	stalled      time.Duration // how long an append may wait for its client before awaitAppends ends it
@@ -140,6 +141,7 @@ type HistoryStatus struct {
 	Unpacked   time.Duration // since the oldest partition of fresh fixes was opened
 	Unarchived int           // objects that are due to be written
 	Deleting   time.Duration // the age of the oldest deletion that the archive does not reflect
+	Public     bool          // the archive can be read without credentials, so it gets no fixes
 }
 
 // HistoryStatus reads the state of the background work.
@@ -160,5 +162,6 @@ func (db *DB) HistoryStatus(ctx context.Context) (s HistoryStatus, err error) {
 		return nil
 	})
 	s.Converting, s.Unpacked, s.Deleting = p != converted, time.Duration(unpacked*1e9), time.Duration(deleting*1e9)
+	s.Public = h.public.Load()
 	return s, err
 }

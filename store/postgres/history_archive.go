@@ -20,10 +20,10 @@ const available = `failed IS NULL AND ($2 OR NOT EXISTS (
 	SELECT FROM history_upload u WHERE u.bucket = history_bucket.bucket AND u.day = history_bucket.day))`
 
 // dueBuckets lists some objects to write: both for deletions and for new packs, so that
-// neither waits for the other.
-const dueBuckets = `(SELECT o.* FROM (SELECT * FROM history_deletion ORDER BY revision) d,
-		LATERAL (SELECT day, bucket, archived FROM ` + affected + ` AND ` + available + `) o LIMIT 16)
-	UNION (SELECT day, bucket, archived FROM history_bucket WHERE packed > archived AND day < $1 AND ` + available + ` ORDER BY day, bucket LIMIT 16)`
+// neither waits for the other. If $3 is true, it omits those with new packs.
+var dueBuckets = `(SELECT o.* FROM (SELECT * FROM history_deletion ORDER BY revision) d,
+		LATERAL (SELECT day, bucket, archived FROM ` + affected + ` AND ` + available + ` AND ` + addsNothingIf("$3") + `) o LIMIT 16)
+	UNION (SELECT day, bucket, archived FROM history_bucket WHERE packed > archived AND day < $1 AND NOT $3 AND ` + available + ` ORDER BY day, bucket LIMIT 16)`
 
 // applied is true if the tombstone d hides nothing in any object or upload.
 const applied = `NOT EXISTS (SELECT FROM ` + affected + `) AND NOT EXISTS (
@@ -59,7 +59,7 @@ func (db *DB) ArchiveHistory(ctx context.Context, progress Progress) error {
 	}
 	a := archiver{h: h, open: h.firstOpenDay(), progress: progress}
 	var start int64
-	if err := h.own(ctx); err != nil {
+	if err := db.RenewArchive(ctx); err != nil {
 		return err
 	}
 	if err := h.move(ctx, func(t *tx) error {
@@ -85,7 +85,11 @@ func (db *DB) ArchiveHistory(ctx context.Context, progress Progress) error {
 			return err
 		}
 	}
-	if err := h.dropDays(ctx, a.open, true); failing == 0 {
+	err := h.dropDays(ctx, a.open, true)
+	if h.public.Load() {
+		return errPublicArchive
+	}
+	if failing == 0 {
 		return err
 	}
 	return fmt.Errorf("objects that cannot be written or deleted: %d (run kith history verify): %w", failing,
@@ -163,7 +167,7 @@ func (a *archiver) writeSome(ctx context.Context, compete bool) (found bool, err
 	var due []rewrite
 	if err := a.h.read(ctx, func(t *tx) error {
 		r := rewrite{h: a.h, competes: compete}
-		t.each(dueBuckets, args{a.open, compete}, args{&r.day, &r.bucket, &r.archived}, func() error {
+		t.each(dueBuckets, args{a.open, compete, a.h.public.Load()}, args{&r.day, &r.bucket, &r.archived}, func() error {
 			due = append(due, r)
 			return nil
 		})
@@ -171,10 +175,13 @@ func (a *archiver) writeSome(ctx context.Context, compete bool) (found bool, err
 	}); err != nil {
 		return false, err
 	}
-	for _, i := range rand.Perm(len(due)) { // other processes have similar lists
+	for n, i := range rand.Perm(len(due)) { // other processes have similar lists
 		r := &due[i]
 		if err := a.h.own(ctx); err != nil {
 			return true, err
+		}
+		if n == 0 { // after own, which creates the object that the check reads
+			a.h.checkPublic(ctx)
 		}
 		switch failure := r.run(ctx); {
 		case errors.Is(failure, errTaken):

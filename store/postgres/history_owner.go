@@ -249,7 +249,14 @@ func (h *history) own(ctx context.Context) error {
 
 // RenewArchive confirms that this database owns the archive, and claims one that has no owner.
 // Call it about every 30 s: copies of the database recognize themselves by the renewals that they lack.
-func (db *DB) RenewArchive(ctx context.Context) error { return db.history.own(ctx) }
+// It also notes whether the archive is public.
+func (db *DB) RenewArchive(ctx context.Context) error {
+	if err := db.history.own(ctx); err != nil {
+		return err
+	}
+	db.history.checkPublic(ctx)
+	return nil
+}
 
 // AdoptArchive makes this database the owner of the archive. It returns the hosts and the name of
 // the previous owner, or "" if that is unknown or was this database. It waits up to 2 minutes to

@@ -42,8 +42,9 @@ func (r *rewrite) lastUser() int64  { return r.firstUser() + bucketSize - 1 }
 var errTaken = errors.New("another process has taken the object")
 
 // claimObject records an upload, which keeps other processes away from its object.
-const claimObject = `WITH claimed AS (INSERT INTO history_upload SELECT $1, bucket, day FROM history_bucket
-	WHERE bucket = $3 AND day = $4 AND archived = $5 AND ` + available + ` RETURNING 1) SELECT EXISTS (TABLE claimed)`
+// If $6 is true, it refuses an object with new packs.
+var claimObject = `WITH claimed AS (INSERT INTO history_upload SELECT $1, bucket, day FROM history_bucket
+	WHERE bucket = $3 AND day = $4 AND archived = $5 AND ` + available + ` AND ` + addsNothingIf("$6") + ` RETURNING 1) SELECT EXISTS (TABLE claimed)`
 
 func (r *rewrite) run(caller context.Context) error {
 	ctx, cancel := context.WithTimeout(caller, time.Hour)
@@ -52,7 +53,7 @@ func (r *rewrite) run(caller context.Context) error {
 	r.key = fmt.Sprintf("day=%s/bucket=%d/%s.parquet", date, r.bucket, rand.Text()[:16])
 	var claimed bool
 	err := r.h.move(ctx, func(t *tx) error {
-		t.scan(claimObject, args{r.key, r.competes, r.bucket, r.day, r.archived}, &claimed)
+		t.scan(claimObject, args{r.key, r.competes, r.bucket, r.day, r.archived, r.h.public.Load()}, &claimed)
 		t.nextRevision(&r.revision)
 		t.readExpiry(&r.expiry)
 		t.readObjects(`SELECT key, size, archived, `+checksumsOfKey+`, $3::bigint AS first_user, $4::bigint AS last_user FROM history_bucket

@@ -36,6 +36,7 @@ type ArchiveProblem struct {
 type ArchiveReport struct {
 	NotOwner         error            // nil = this database may change the archive
 	Unlisted         error            // why unknown objects could not be looked for
+	Public           bool             // objects can be read without credentials
 	Objects, Checked int              // in the catalog; read
 	Failing          int              // objects that archiving could not write or delete
 	Problems         []ArchiveProblem // in the order of their keys, and so by day
@@ -105,6 +106,7 @@ func (h *history) verify(ctx context.Context, limit int, progress func(checked, 
 	if r.NotOwner = h.checkOwner(ctx, o); r.NotOwner != nil && !errors.Is(r.NotOwner, ErrNotOwner) {
 		return ArchiveReport{}, r.NotOwner
 	}
+	r.Public = h.checkPublic(ctx)
 	var catalog []catalogEntry
 	if err := h.read(ctx, func(t *tx) error {
 		var e catalogEntry

@@ -105,6 +105,22 @@ func TestO12_DoctorFindsAWrongArchiveURL(t *testing.T) {
 	sh(1, "kith doctor --set history.archive_url=", "FAULT.*history.archive_url is not set")
 }
 
+func TestPublicBucketIsReported(t *testing.T) {
+	t.Parallel()
+	bucket := s3test.New(t)
+	sh := archiveShell(t, pgtest.URL(t), bucket, "KITH_STORE_RETENTION=0")
+	bucket.Inject(func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		if r.Header.Get("Authorization") == "" {
+			_, _ = w.Write(bucket.Get("_owner"))
+			return
+		}
+		store.ServeHTTP(w, r)
+	})
+	sh(1, archiveOneDay, "make the bucket private")
+	sh(1, "kith doctor", "FAULT.*without credentials")
+	require.Empty(t, bucket.Keys())
+}
+
 func TestO16_DoctorWarnsOfSoftDelete(t *testing.T) {
 	t.Parallel()
 	bucket := s3test.New(t)

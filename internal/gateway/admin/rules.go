@@ -108,6 +108,13 @@ var rules = [...]rule{
 		advice: "check whether the receiver is down or too slow",
 	},
 	{
+		code: "archive", warning: true,
+		symptom: func(o observed) string {
+			return when(o.to.sum("kith_history_archive_public") > 0, "has paused archiving, because the bucket can be read without credentials")
+		},
+		advice: "make the bucket private",
+	},
+	{
 		code: "archive", warning: true, after: 10 * time.Second, gap: 45 * time.Second, // the job retries at least every 30 s
 		symptom: func(o observed) string {
 			failed := o.rate("kith_job_failures_total", "name", "history-archiving") > 0

@@ -84,6 +84,7 @@ func TestRules_EachBeginsAndEnds(t *testing.T) {
 		"deliver events to webhook 2": steady(values{{"kith_webhook_failing", "webhook", "2"}: 1}),
 		"waiting for webhook 1":       steady(values{{"kith_webhook_waiting", "webhook", "1"}: 1001}),
 		"fails to archive":            rising(metricKey{"kith_job_failures_total", "name", "history-archiving"}),
+		"without credentials":         steady(values{{name: "kith_history_archive_public"}: 1}),
 		"closed days":                 steady(values{{name: "kith_history_unarchived_objects"}: 1}),
 		"deleted history":             steady(values{{name: "kith_history_deletion_seconds"}: 7 * 3600}),
 		"actors of kind zone":         steady(values{{"kith_durable_overdue_seconds", "kind", "zone"}: 301}),

@@ -78,6 +78,7 @@ func archiveFindings(ctx context.Context, database, address string) (all []Findi
 	}
 	check(r.NotOwner == nil, Fine, address+" can be written, read and deleted", "")
 	check(r.NotOwner != nil, Faulty, fmt.Sprint(r.NotOwner), "")
+	check(r.Public, Faulty, "its objects can be read without credentials, so no further fixes are archived", "make the bucket private")
 	if len(r.Problems) > 0 {
 		p := r.Problems[0]
 		check(true, Faulty, fmt.Sprintf("objects that differ from the catalog: at least %d; %s is %s", len(r.Problems), p.Key, p.Kind), "check history.archive_url, and run kith history verify")

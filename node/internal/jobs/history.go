@@ -113,6 +113,12 @@ func (h *History) declareMetrics() {
 		func(s *postgres.HistoryStatus) float64 { return s.Unpacked.Seconds() })
 	gauge("kith_history_unarchived_objects", "Archive objects that are due to be written.",
 		func(s *postgres.HistoryStatus) float64 { return float64(s.Unarchived) })
+	gauge("kith_history_archive_public", "1 while the archive can be read without credentials, and so gets no fixes.", func(s *postgres.HistoryStatus) float64 {
+		if s.Public {
+			return 1
+		}
+		return 0
+	})
 	gauge("kith_history_deletion_seconds", "Age of the oldest deletion that has not reached the archive.",
 		func(s *postgres.HistoryStatus) float64 { return s.Deleting.Seconds() })
 }
