@@ -36,7 +36,8 @@ type adoptCommand struct{ source }
 func (adoptCommand) Help() string {
 	return `Only the store that owns the database in history.url can use it, and only the database that
 owns the prefix in history.archive_url changes its objects. Run this command after restoring
-or moving a database. It adopts whichever of the two is set.
+or moving a database. It adopts whichever of the two is set. Users whom the database in
+history.url records as erased are erased again.
 
 Stop the nodes of the previous owner first. The command refuses while they run, and waits to
 confirm that they have stopped: up to 30 s for history.url, and 2 minutes for the archive.
@@ -85,7 +86,7 @@ func adoptHistory(c *console, cfg *config.Config) error {
 	if previous != "" {
 		fmt.Fprintf(c.out, "the previous store was at %s\n", previous)
 	}
-	return nil
+	return reapplyErasures(context.Background(), c, cfg)
 }
 
 type verifyCommand struct {

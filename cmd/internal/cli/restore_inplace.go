@@ -43,7 +43,7 @@ func (cmd *restoreCommand) inPlace(c *console) error {
 	}
 	printEnded(c, ended)
 	warnOfGap(c, errors.New("there was no later database to compare with"), ended, "If you can recover to a later point, do that instead.")
-	return nil
+	return reapplyErasures(ctx, c, &cfg)
 }
 
 type restoredStore interface {

@@ -52,6 +52,10 @@ func historyServerFindings(ctx context.Context, storeURL, address string) []Find
 		}
 		all = append(all, finding)
 	}
+	if refusal == nil {
+		returned, _ := postgres.ReturnedUsers(ctx, storeURL, address) // other findings report a database that fails
+		check(len(returned) > 0, Faulty, fmt.Sprint("erased users that a restore has brought back: ", len(returned)), "run kith history adopt to erase them again")
+	}
 	all = append(all, defectFindings("history: ", f.Defects)...)
 	return append(all, schemaFindings(f.History)...)
 }
