@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/kith-nearby/kith/geo"
 	"github.com/kith-nearby/kith/internal/archive"
@@ -46,6 +47,22 @@ func (db *DB) ForgetProblems(ctx context.Context, problems []ArchiveProblem) (ke
 	}
 	a := archiver{h: h}
 	return kept, cmp.Or(a.removeGarbage(ctx), a.failure)
+}
+
+// releaseUploads turns the finished uploads of a previous owner into unknown objects. A backup may
+// list as running an upload that later replaced its predecessor, and cancelling that would delete it (G20).
+func (h *history) releaseUploads(ctx context.Context) error {
+	var uploads []string
+	if err := h.read(ctx, scanOnly("SELECT ARRAY(SELECT key FROM history_upload)", nil, &uploads)); err != nil || len(uploads) == 0 {
+		return err
+	}
+	switch listed, err := h.archive.List(ctx); {
+	case err == nil: // the unfinished ones stay, so that their parts are removed
+		uploads = slices.DeleteFunc(uploads, func(key string) bool { return listed[key].Size == 0 })
+	case !errors.Is(err, archive.ErrDenied):
+		return err
+	}
+	return h.move(ctx, execOnly("DELETE FROM history_upload WHERE key = ANY ($1)", uploads))
 }
 
 // isRedundant reports whether each fix of an unknown object is also in history, has expired, or

@@ -50,3 +50,19 @@ func TestG20_ForgetDeletesWhatNobodyMayHave(t *testing.T) {
 	forget(t, w.db)
 	require.Empty(t, bucket.Keys())
 }
+
+// The backup was made during an upload, which the original then finished.
+func TestG20_RestoredUploadIsNotDeleted(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	w, bucket, keys := archivedWalker(t)
+	must(w.db.pool.Exec("INSERT INTO history_upload SELECT $1, bucket, day, now() - interval '1 day' FROM history_bucket WHERE key = $2", renamed(keys[0]), keys[0]))
+	bucket.Put(renamed(keys[0]), bucket.Get(keys[0]))
+	bucket.Delete(keys[0])
+	bucket.Put("_owner", []byte(`{"identity":"the original","renewed":1}`))
+
+	must(w.db.AdoptArchive(ctx))
+	require.NoError(t, compact(ctx, w.db))
+	require.Contains(t, bucket.Keys(), renamed(keys[0]))
+	require.Equal(t, []string{renamed(keys[0])}, forget(t, w.db))
+}

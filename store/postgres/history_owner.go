@@ -269,6 +269,9 @@ func (db *DB) AdoptArchive(ctx context.Context) (previous string, err error) {
 			if err := h.awaitNoRenewal(ctx, o); err != nil {
 				return err
 			}
+			if err := h.releaseUploads(ctx); err != nil {
+				return err
+			}
 		}
 		return h.writeOwner(ctx, o)
 	})
