@@ -136,6 +136,10 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 		p.refuse(ctx, edge.Unavailable(err.Error()))
 		return
 	}
+	if errors.Is(err, edge.ErrExpired) && isOwnTracks(ctx) {
+		p.refuse(ctx, keepQueue(err.Error()))
+		return
+	}
 	if err != nil {
 		p.refuse(ctx, unauthorized(challenge, err.Error()))
 		return
@@ -162,6 +166,9 @@ func (p *publicAPI) admit(ctx huma.Context, next func(huma.Context), token, chal
 		return
 	}
 	if problem := p.login(admission, c, challenge); problem != nil {
+		if problem.Status == http.StatusNotFound && isOwnTracks(ctx) {
+			problem = keepQueue(problem.Detail)
+		}
 		p.refuse(ctx, problem)
 		return
 	}

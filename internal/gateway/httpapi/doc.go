@@ -13,7 +13,8 @@
 //
 // OwnTracks for Android retries any failure and blocks its queue meanwhile. On iOS it deletes a message on any
 // 4xx, including 429. Calls with fixes therefore get 503 for every temporary failure, and an OwnTracks message
-// that can never be accepted gets 200. Both apps identify a friend by tid alone. Two characters derived from the
+// that can never be accepted gets 200. On /owntracks, an expired token and an unknown user get 503 too.
+// Both apps identify a friend by tid alone. Two characters derived from the
 // user id would collide, so the server stores each friend's tid per viewer.
 //
 // User ids allow the usual values of a token's sub claim, and are case-sensitive like them, so an application

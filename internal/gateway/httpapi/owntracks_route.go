@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -16,16 +17,24 @@ import (
 	"github.com/kith-nearby/kith/wire"
 )
 
+const ownTracksOperation = "owntracks"
+
+func isOwnTracks(ctx huma.Context) bool { return ctx.Operation().OperationID == ownTracksOperation }
+
+// keepQueue refuses a credential that a person can repair. OwnTracks cannot renew a token, and
+// on iOS it would delete each message that gets a 4xx meanwhile.
+func keepQueue(detail string) *edge.Problem { return edge.Unavailable(detail).RetryAfter(time.Minute) }
+
 func (p *publicAPI) registerOwnTracks() {
 	huma.Register(p.api, huma.Operation{
-		OperationID: "owntracks", Method: http.MethodPost, Path: "/owntracks", Tags: []string{"owntracks"},
+		OperationID: ownTracksOperation, Method: http.MethodPost, Path: "/owntracks", Tags: []string{"owntracks"},
 		Summary: "Report from OwnTracks in HTTP mode",
 		Description: "Accepts a location or transition message and returns the locations and cards of nearby friends, or of all friends if presence.far is on, and of the people in the user's rooms. " +
 			"Friends' arrivals and departures are added as transition messages, once for each device, except for the Android app. " +
 			"A setWaypoints command gives the app the user's own places as regions, and later their changes. " +
 			"A resent message is stored once. Other message types get 200 and []. So does an invalid location, which would otherwise block " +
 			"the app's queue; it is counted in the device list. A body that is not an OwnTracks message gets 422. " +
-			"Temporary failures get 503, because the apps delete a message after other 4xx statuses.",
+			"Temporary failures, an expired token and a user who does not exist get 503, because the apps delete a message after other 4xx statuses.",
 		Security: needsTracker, Middlewares: huma.Middlewares{p.asTracker, jsonBody},
 		MaxBodyBytes: maxReportBody, BodyReadTimeout: bodyWithin, SkipValidateBody: true,
 		Responses: map[string]*huma.Response{
