@@ -137,6 +137,3 @@ export class Bucket {
     this.#level -= n;
   }
 }
-
-/** For so many times TIMES.storage, fixes wait for an unreadable storage that cannot tell whether it holds a choice. */
-export const STORAGE_GRACE = 3;

@@ -5,7 +5,6 @@ import { within } from "./clock.js";
 import { storageError } from "./errors.js";
 import { Journal } from "./journal.js";
 import { Queues, UNKNOWN } from "./owner.js";
-import { STORAGE_GRACE } from "./rules.js";
 
 /** @import { Clock, FixStorage, KithError } from "./kith.js" */
 /** @import { Contents } from "./owner.js" */
@@ -35,7 +34,6 @@ export class Store {
   #erased = false;
   /** @type {unknown} */
   #timer;
-  #identifiedAt = 0;
   /** The keys that the storage's index had before the last read, which has found them unless they are gone. @type {string[]} */
   #indexed = [];
   /** The keys that peek() has found since the last read. @type {string[]} */
@@ -79,7 +77,7 @@ export class Store {
 
   /** Whether positions must wait for a read: a choice is known to wait, or the first read may yet find one. */
   get withholds() {
-    return this.choiceWaits ?? (!this.#loaded && Math.abs(this.#opt.clock.now() - this.#identifiedAt) < STORAGE_GRACE * this.#opt.limit);
+    return this.choiceWaits ?? !this.#loaded;
   }
 
   /** Updates choiceWaits by reading only the choices, without waiting for writes. */
@@ -91,7 +89,6 @@ export class Store {
   /** The user is known. Nothing more is written until their queue has been read. @param {string} user */
   identify(user) {
     this.#user = user;
-    this.#identifiedAt = this.#opt.clock.now();
     this.journal.writeFor(undefined);
     void this.load();
   }

@@ -8,7 +8,7 @@ import { CLOCK, within } from "./clock.js";
 import { KithError, storageError } from "./errors.js";
 import { callAPI } from "./http.js";
 import { Queues, UNKNOWN, keepsChoices } from "./owner.js";
-import { STORAGE_GRACE, TIMES, checkRanges } from "./rules.js";
+import { TIMES, checkRanges } from "./rules.js";
 import { ServerTime } from "./servertime.js";
 import { indexedDBStorage } from "./storage.js";
 import { getToken } from "./token.js";
@@ -17,6 +17,7 @@ import { getToken } from "./token.js";
 /** @import { Fix, FixStorage, UploadOptions, UploadResult } from "./kith.js" */
 
 const MOST_IN_REQUEST = 1000;
+const OPEN_MS = 3 * TIMES.storage; // for the first read, with its repetitions
 const RETRY_MS = 1_000;
 
 // A client numbers its fixes from the current time upwards. Those of an upload are numbered from
@@ -112,12 +113,12 @@ class Upload {
 
   /**
    * Reads the storage, and resolves with whether fixes may be sent. Without the storage, a client's rule applies:
-   * they may if no choice is known to wait, but only after a grace period if the storage cannot tell.
+   * they may only if its index shows that no choice waits.
    * @param {boolean} hasFixes
    */
   async #open(hasFixes) {
-    const graceEnd = this.#clock.now() + STORAGE_GRACE * TIMES.storage;
-    const left = () => Math.min(graceEnd, this.#deadline) - this.#clock.now();
+    const end = Math.min(this.#clock.now() + OPEN_MS, this.#deadline);
+    const left = () => end - this.#clock.now();
     const known = () => this.#queues.knownChoices(this.#user);
     const read = async () => {
       if (this.#user !== UNKNOWN) await this.#queues.claim(this.#user);
@@ -130,7 +131,7 @@ class Upload {
       } catch (error) {
         if (!hasFixes || known() !== undefined || left() < RETRY_MS) {
           this.#result.error ??= storageError(error);
-          return known()?.length === 0 || (known() === undefined && graceEnd < this.#deadline);
+          return known()?.length === 0;
         }
         await new Promise((resolve) => this.#clock.setTimeout(() => resolve(undefined), RETRY_MS));
       }

@@ -109,21 +109,27 @@ test("another user's hide, or one that a worker has sent, does not hold fixes ba
   assert.deepEqual(await types(w), ["fix"]);
 });
 
-test("a storage that cannot tell whether a choice waits delays fixes, and a slow one's hide still goes first", async () => {
-  const dead = await tab({ storage: hanging() });
-  dead.client.fix(BERLIN);
-  await pass(dead, 20);
-  assert.deepEqual(await types(dead), ["fix"]);
+test("a storage that cannot tell whether a choice waits holds fixes back until it is read", async () => {
+  for (const [put, frames] of /** @type {const} */ ([[[HIDE], ["share", "fix"]], [[], ["fix"]]])) {
+    const inner = testStorage();
+    await inner.saveChoices("alice", "default", { put: [...put], remove: [] });
+    let answer = () => {};
+    const late = new Promise((resolve) => (answer = () => resolve(undefined)));
+    const slow = await tab({ storage: { ...inner, loadChoices: (/** @type {string} */ user) => late.then(() => inner.loadChoices(user, "default")) } });
+    slow.client.fix(BERLIN);
+    await pass(slow, 60);
+    assert.deepEqual(sent(slow), []);
+    answer();
+    await pass(slow, 2);
+    assert.deepEqual(await types(slow), frames);
+  }
+});
 
-  const inner = testStorage();
-  await inner.saveChoices("alice", "default", { put: [HIDE], remove: [] });
-  let answer = () => {};
-  const late = new Promise((resolve) => (answer = () => resolve(undefined)));
-  const slow = await tab({ storage: { ...inner, loadChoices: (/** @type {string} */ user) => late.then(() => inner.loadChoices(user, "default")) } });
-  slow.client.fix(BERLIN);
-  await pass(slow, 14);
-  answer();
-  assert.deepEqual(await types(slow), ["share", "fix"]);
+test("an SOS is sent although a storage that cannot tell whether a choice waits never answers", async () => {
+  const w = await tab({ storage: hanging() });
+  follow(w.client.sos(true));
+  await pass(w, 5);
+  assert.deepEqual(await types(w), ["sos"]);
 });
 
 test("a storage that hangs later delays one fix only", async () => {
@@ -144,12 +150,10 @@ test("an upload ends within its time limit, whichever method of the storage hang
   }
 });
 
-test("an upload sends its new fixes without a storage, unless a choice is known to wait", async (t) => {
+test("an upload sends its new fixes without a storage only if it knows that no choice waits", async (t) => {
   const unknown = uploading({ storage: hanging() });
-  await unknown.clock.pass(14_000);
-  assert.deepEqual(unknown.posts, []);
-  await unknown.clock.pass(6_000);
-  assert.equal(unknown.result?.sent.fixes, 1);
+  await unknown.clock.pass(20_000);
+  assert.deepEqual([unknown.posts, unknown.result?.waiting.fixes, unknown.result?.error?.code], [[], 1, "storage"]);
 
   const indexedDB = browser(t);
   for (const [put, posts] of /** @type {const} */ ([[[], ["fixes"]], [[HIDE], []]])) {
