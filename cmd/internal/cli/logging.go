@@ -18,17 +18,17 @@ func newLogger(w io.Writer, cfg config.Log) *slog.Logger {
 		level = slog.LevelInfo
 	}
 	if cfg.Format == "text" || cfg.Format == "auto" && terminal(w) {
-		return slog.New(tint.NewTextHandler(w, &tint.Options{Level: level, TimeFormat: time.TimeOnly, NoColor: !terminal(w)}))
+		return slog.New(tint.NewTextHandler(w, &tint.Options{Level: level, TimeFormat: time.TimeOnly, NoColor: !terminal(w), ReplaceAttr: hidePositions}))
 	}
 	return slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: readable}))
 }
 
-// readable writes durations with their unit: JSON has nanoseconds otherwise.
-func readable(_ []string, a slog.Attr) slog.Attr {
+// readable writes durations with their unit: JSON has nanoseconds otherwise. It also hides positions.
+func readable(groups []string, a slog.Attr) slog.Attr {
 	if a.Value.Kind() == slog.KindDuration {
 		a.Value = slog.StringValue(a.Value.Duration().String())
 	}
-	return a
+	return hidePositions(groups, a)
 }
 
 // quietLogger is for commands that say themselves what went wrong.
