@@ -58,6 +58,19 @@ test("opening the page does not renew a failing subscription, but turning it on 
   assert.deepEqual(methods, ["GET", "GET", "PUT"]);
 });
 
+test("opening the page subscribes again after a restore, unless the user has turned notifications off", async () => {
+  /** @type {string[]} */
+  const methods = [];
+  const answer = { key: "key", id: "s1", subscriptions: [] };
+  const restored = { ...live("alice", "key"), call: async (/** @type {string} */ method) => (methods.push(method), { json: async () => answer }) };
+  await effects(subscribe(live("alice", "key")));
+  await effects(resumePush(restored));
+  assert.deepEqual(methods.splice(0), ["GET", "PUT"]);
+  await effects(unsubscribe(live("alice", "key")));
+  await effects(resumePush(restored));
+  assert.ok(!methods.includes("PUT"));
+});
+
 test("a browser that has lost its storage finds its subscription in the server's list", async (t) => {
   const endpoint = "https://push.test/1";
   const id = createHash("sha256").update(endpoint).digest("hex").slice(0, 32);
