@@ -88,13 +88,20 @@ func (d *annsDay) storeHides(friend string) bool {
 	return share.At(presence.Millis(d.tw.now.now().UnixMilli())) == presence.None
 }
 
-// attempt makes a choice while the store refuses writes, and then lets a device report. It returns the answer.
+// attempt makes a choice that is never stored. It returns the answer.
 func (d *annsDay) attempt(choice msg, overHTTP bool, device *annsDevice) (answer string) {
+	answer, _ = d.refuse(choice, overHTTP, device, d.tw.loseRetries)
+	return answer
+}
+
+// refuse makes a choice while the store refuses writes, lets a device report, and calls last before the store works again.
+func (d *annsDay) refuse(choice msg, overHTTP bool, device *annsDevice, last func()) (answer string, held bool) {
 	ann, now := d.tw.as("ann", anyNode), d.tw.now.now()
 	laptop := ann.connect("laptop")
 	defer laptop.hangUp()
 	d.tw.wait(0)
 	defer d.tw.refuseChoices()()
+	defer last()
 	d.wasRefused = true
 	switch {
 	case choice["type"] == "link":
@@ -112,12 +119,13 @@ func (d *annsDay) attempt(choice msg, overHTTP bool, device *annsDevice) (answer
 		d.replaceRefused(choice)
 	case !widens:
 		d.refused[subjectOf(choice)] = now.Add(10 * time.Minute)
+		held = true
 	}
 	d.pass(2 * time.Second)
 	d.take(device, false)
 	d.upload(device)
 	d.pass(2 * time.Second)
-	return answer
+	return answer, held
 }
 
 // Each restriction is refused, while ann's phone reports over HTTP.
@@ -215,6 +223,7 @@ func TestARefusedRestrictionReachesEveryHome(t *testing.T) {
 			resp, answer := at(0).do(method, path, body)
 			require.Equal(t, http.StatusServiceUnavailable, resp.StatusCode, answer)
 		}
+		tw.loseRetries()
 		free()
 		at(1).at(100)
 		tw.quiesce()
@@ -258,9 +267,10 @@ func TestARefusedRestrictionCoversAForwardedPosition(t *testing.T) {
 	})
 }
 
-// refuseHide lets the store refuse ann's hide on the first node.
+// refuseHide lets the store refuse ann's hide on the first node. The hide is never stored.
 func (tw *town) refuseHide() {
 	defer tw.refuseChoices()()
+	defer tw.loseRetries()
 	tw.as("ann", 0).expect(http.StatusServiceUnavailable, "POST /v1/me/choices", msg{"choice": msg{"type": "share", "mode": "none"}})
 }
 

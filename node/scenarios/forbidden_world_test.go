@@ -146,7 +146,13 @@ func (d *annsDay) step() {
 	device := d.devices[d.rng.IntN(4)/3]
 	switch n := d.rng.IntN(100); {
 	case n < 3 && d.faults.calmFor(recovery): // a node that is unreachable does not learn of a refusal
-		d.attempt(oneOf(d, annsRestrictions...), d.rng.IntN(2) == 0, device)
+		choice, overHTTP := oneOf(d, annsRestrictions...), d.rng.IntN(2) == 0
+		// The oracle of links expects to be told of an end before it happens.
+		if n == 0 || choice["type"] == "link" {
+			d.attempt(choice, overHTTP, device)
+		} else {
+			d.attemptUntilStored(choice, overHTTP, device)
+		}
 	case n < 26:
 		if d.take(device, d.rng.IntN(8) == 0); d.rng.IntN(3) > 0 {
 			d.upload(device)

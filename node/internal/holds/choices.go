@@ -21,15 +21,19 @@ import (
 // readTimeout bounds the read that tells a narrower share from a wider one.
 const readTimeout = time.Second
 
+// shareWithAll is the subject of the share with everyone, and the prefix of that with one friend.
+const shareWithAll = "share "
+
 // choice is a call that is under way.
 type choice struct {
 	table *Table
 	outcome
+	again func(context.Context) error // repeats the call after it has returned; nil = it is not retried
 }
 
 func (t *Table) begin(ctx context.Context, user presence.UserID, subject string) choice {
 	stated := fence.ChoiceOf(ctx)
-	return choice{t, outcome{User: user, Subject: subject, Key: stated.Key, Made: t.now() - presence.Millis(stated.Age.Milliseconds())}}
+	return choice{table: t, outcome: outcome{User: user, Subject: subject, Key: stated.Key, Made: t.now() - presence.Millis(stated.Age.Milliseconds())}}
 }
 
 func (t *Table) observe(user presence.UserID, sos bool, err error) {
@@ -52,10 +56,22 @@ func (c choice) end(ctx context.Context, restricts bool, err error) error {
 	// A final error, such as for a link that has ended, settles the subject as a success does.
 	answer := edge.PortError(err)
 	c.Refused = answer.Temporary
-	if c.table.publish(ctx, c.outcome) && answer.Code == wire.Unavailable {
+	changed := c.table.publish(ctx, c.outcome)
+	if held := changed && c.Refused; held && c.again != nil {
+		c.table.remember(ctx, c.outcome, c.again)
+	}
+	if changed && answer.Code == wire.Unavailable {
 		return fmt.Errorf("%w: %w", ports.ErrHeld, err)
 	}
 	return err
+}
+
+// copyOf lets a retry outlive the frame that p may point into.
+func copyOf[T any](p *T) *T {
+	if p == nil {
+		return nil
+	}
+	return new(*p)
 }
 
 // Accounts is the port for shares and friends.
@@ -69,9 +85,11 @@ func (t *Table) Accounts(a *account.Accounts) Accounts { return Accounts{a, t} }
 
 // Share implements ports.Accounts.
 func (a Accounts) Share(ctx context.Context, user presence.UserID, friend presence.PublicID, mode presence.Mode, until presence.Millis, then *presence.Mode) error {
-	c := a.table.begin(ctx, user, "share "+string(friend))
+	c := a.table.begin(ctx, user, shareWithAll+string(friend))
 	c.All = friend == "" && mode == presence.Exact
-	err := a.Accounts.Share(ctx, user, friend, mode, until, then)
+	then = copyOf(then)
+	c.again = func(ctx context.Context) error { return a.Accounts.Share(ctx, user, friend, mode, until, then) }
+	err := c.again(ctx)
 	return c.end(ctx, mode == presence.None || mode == presence.Area && (err == nil || !a.hides(ctx, user, friend)), err)
 }
 
@@ -98,7 +116,8 @@ func (a Accounts) Friend(ctx context.Context, user presence.UserID, op ports.Fri
 		topic = ports.OpBlock
 	}
 	c := a.table.begin(ctx, user, string(topic)+" "+string(other))
-	return c.end(ctx, op == ports.OpBlock || op == ports.OpRemove, a.Accounts.Friend(ctx, user, op, other))
+	c.again = func(ctx context.Context) error { return a.Accounts.Friend(ctx, user, op, other) }
+	return c.end(ctx, op == ports.OpBlock || op == ports.OpRemove, c.again(ctx))
 }
 
 // Rooms is the port for rooms.
@@ -122,6 +141,11 @@ func (r Rooms) Call(ctx context.Context, user presence.UserID, conn presence.Con
 		return r.Rooms.Call(ctx, user, conn, call)
 	}
 	c := r.table.begin(ctx, user, topic+string(call.Room))
+	kept := *call // the caller may reuse it
+	c.again = func(ctx context.Context) error {
+		_, err := r.Rooms.Call(ctx, user, 0, &kept) // no connection gets an answer, so all must be told
+		return err
+	}
 	done, err := r.Rooms.Call(ctx, user, conn, call)
 	return done, c.end(ctx, call.Op == "leave" || call.Op == "position" && !call.On, err)
 }
@@ -143,6 +167,14 @@ func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presenc
 // OptIn implements ports.StrangerLists.
 func (s Strangers) OptIn(ctx context.Context, user presence.UserID, change presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
 	c := s.table.begin(ctx, user, "strangers")
+	optOut := presence.MeetingChange{Name: copyOf(change.Name), Card: copyOf(change.Card), Pool: copyOf(change.Pool), Linger: copyOf(change.Linger)}
+	c.again = func(ctx context.Context) error {
+		begin, err := s.Strangers.OptIn(ctx, user, optOut, pools)
+		if err == nil {
+			begin()
+		}
+		return err
+	}
 	begin, err = s.Strangers.OptIn(ctx, user, change, pools)
 	return begin, c.end(ctx, change.Until == 0, err)
 }
@@ -153,7 +185,8 @@ func (s Strangers) CallStranger(ctx context.Context, user presence.UserID, call 
 		return s.Strangers.CallStranger(ctx, user, call)
 	}
 	c := s.table.begin(ctx, user, "stranger "+call.ID.String()+" "+string(call.Greeter))
-	return c.end(ctx, true, s.Strangers.CallStranger(ctx, user, call))
+	c.again = func(ctx context.Context) error { return s.Strangers.CallStranger(ctx, user, call) }
+	return c.end(ctx, true, c.again(ctx))
 }
 
 // Links is the port for follow links.
@@ -168,5 +201,6 @@ func (t *Table) Links(s links.Service) Links { return Links{s, t} }
 // End implements ports.FollowLinks.
 func (l Links) End(ctx context.Context, user presence.UserID, id string) error {
 	c := l.table.begin(ctx, user, "link "+id)
-	return c.end(ctx, true, l.Service.End(ctx, user, id))
+	c.again = func(ctx context.Context) error { return l.Service.End(ctx, user, id) }
+	return c.end(ctx, true, c.again(ctx))
 }
