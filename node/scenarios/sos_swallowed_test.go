@@ -178,3 +178,24 @@ func TestSOS_ShowsTheRestrictedFixThatASessionEndedWith(t *testing.T) {
 		require.InDelta(e.t, 0, bensLast(e), 2)
 	})
 }
+
+func TestSOS_MovesToItsRestingSenderFromATabletThatIsOutOfReach(t *testing.T) {
+	t.Parallel()
+	for name, press := range map[string]func(*emergency, *rawClient){
+		"over a socket": (*emergency).press,
+		"over HTTP":     func(e *emergency, _ *rawClient) { e.pressOverHTTP("phone") },
+	} {
+		inEmergency(t, name, func(e *emergency) {
+			phone := e.as("ann", 0).connect("phone")
+			e.send(phone, e.fix(0))
+			e.wait(20 * time.Second)
+			e.send(e.as("ann", 0).connect("tablet"), e.fix(4500))
+			e.ben.sees("ann", 4500)
+
+			press(e, phone)
+			e.send(phone, msg{"type": "still"})
+			e.shows(0)
+			e.ben.sees("ann", 0)
+		})
+	}
+}
