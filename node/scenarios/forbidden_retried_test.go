@@ -127,3 +127,16 @@ func TestRetried_ALinkEnds(t *testing.T) {
 		require.NotContains(t, ann.expect(http.StatusOK, "GET /v1/me/links", nil), link.ID)
 	})
 }
+
+func TestRetried_AnOptOutStillEndsTheMatches(t *testing.T) {
+	onOneNode(t, func(t *testing.T, tw *town) {
+		q := newSquare(tw, "kim max cy", matchesLast)
+		q.matchKimAndMax()
+		free := tw.refuseChoices()
+		stop := msg{"type": "strangers", "on": false, "end_matches": true}
+		tw.as("kim", 0).expect(http.StatusServiceUnavailable, "POST /v1/me/choices", msg{"choice": stop})
+		free()
+		tw.wait(retried)
+		require.Equal(t, "none", q.kimsShare().Mode)
+	})
+}

@@ -167,7 +167,7 @@ func (s Strangers) Meet(ctx context.Context, user presence.UserID, until presenc
 // OptIn implements ports.StrangerLists.
 func (s Strangers) OptIn(ctx context.Context, user presence.UserID, change presence.MeetingChange, pools presence.Pools) (begin func(), err error) {
 	c := s.table.begin(ctx, user, "strangers")
-	optOut := presence.MeetingChange{Name: copyOf(change.Name), Card: copyOf(change.Card), Pool: copyOf(change.Pool), Linger: copyOf(change.Linger)}
+	optOut := presence.MeetingChange{Name: copyOf(change.Name), Card: copyOf(change.Card), Pool: copyOf(change.Pool), Linger: copyOf(change.Linger), EndMatches: change.EndMatches}
 	c.again = func(ctx context.Context) error {
 		begin, err := s.Strangers.OptIn(ctx, user, optOut, pools)
 		if err == nil {
