@@ -269,6 +269,7 @@ func TestRoomNamesAndErasing(t *testing.T) {
 		require.Len(t, state["messages"], 1)
 		status, _ = n.rest("alice", "DELETE", "/v1/me", nil)
 		require.Equal(t, 204, status)
+		n.later(time.Second) // an erasure ends the tokens of its second
 		bob = n.user("bob")
 		bob.refused("not_found", "join", msg{"room": "r"})
 	})

@@ -42,6 +42,7 @@ func TestH3_WhyNamesARestrictionThatWasNotStored(t *testing.T) {
 		bob := tw.as("bob", 1).connect("phone").at(30_000)
 		tw.cluster.StopDatabase()
 		require.Equal(t, "error", bob.tryRequest(msg{"type": "share", "mode": "none"})["type"])
+		tw.loseRetries() // or the node would store the hide as soon as the database is back
 		tw.cluster.Heal()
 		tw.wait(2 * time.Second)
 		bob.at(0)
