@@ -199,3 +199,22 @@ func TestSOS_MovesToItsRestingSenderFromATabletThatIsOutOfReach(t *testing.T) {
 		})
 	}
 }
+
+func TestSOS_OfATrackingAppBeginsAtItsPointAlthoughATabletHasReportedSince(t *testing.T) {
+	t.Parallel()
+	for _, age := range []time.Duration{5 * time.Second, time.Minute} {
+		inEmergency(t, age.String(), func(e *emergency) {
+			app, tablet := e.app("ann", "app"), e.as("ann", 0).connect("tablet")
+			e.send(tablet, e.fix(0))
+			e.wait(2 * time.Minute)
+			e.send(tablet, e.fix(0))
+
+			query := fmt.Sprintf("?id=1&timestamp=%d&lat=%f&lon=13.4&accuracy=10&alarm=sos", e.now.now().Add(-age).Unix(), latNorth(4200))
+			e.holder("", 0).ok(http.MethodPost, "/in/"+app.key+query, nil)
+			e.wait(20 * time.Second)
+			e.send(tablet, e.fix(0))
+			e.wait(20 * time.Second)
+			e.showsOnly(4200)
+		})
+	}
+}

@@ -70,6 +70,7 @@ func Decode(query string, body []byte, now presence.Millis) (Report, error) {
 		r.Rests = 0
 	}
 	slices.SortStableFunc(r.Fixes, func(a, b presence.Fix) int { return cmp.Compare(a.Seq, b.Seq) })
+	r.confirmAlarm(points, now)
 	return r, nil
 }
 
