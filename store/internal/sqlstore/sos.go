@@ -224,8 +224,7 @@ func (tx *alertTx) spreadSOS(a *audience, o *presence.Observation, was sosRow, a
 			notified = append(notified, id)
 		}
 		if mode == withoutPosition {
-			// The beginning of a hide takes no position from a friend who may be on the way to it.
-			if hasSOS := knew && last != presence.None; !hasSOS || again || o.Repeat {
+			if upToDate := knew && last == withoutPosition; !upToDate || again || o.Repeat {
 				unlocated = append(unlocated, id)
 			}
 			continue

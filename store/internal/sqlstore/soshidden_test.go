@@ -79,7 +79,7 @@ func TestSOS_ReachesFriendsWithoutAPositionDuringAHideFromEveryone(t *testing.T)
 		withAll(presence.Exact)
 		requireFriendGets(located, located, "the hide ends")
 		withAll(presence.None)
-		requireFriendGets(nil, unlocated, "it begins again")
+		requireFriendGets(unlocated, unlocated, "a new hide withdraws the position")
 		rules.Now += presence.SOSRepeat
 		press(true)
 		requireFriendGets(unlocated, unlocated, "the SOS is repeated")
