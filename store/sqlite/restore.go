@@ -115,8 +115,8 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 		if err := pool.QueryRowContext(ctx, "SELECT count(*) FROM pragma_table_info('user') WHERE name = 'lockouts'").Scan(&holdsLockouts); err != nil {
 			return report, err
 		}
-		var unalerted []presence.PublicID
-		if report, unalerted, err = compareAll(ctx, pool, partial, database, backup, o); err != nil {
+		var compared ending.Report
+		if report, compared, err = compareAll(ctx, pool, partial, database, backup, o); err != nil {
 			return report, err
 		}
 		ended, err := endOutdated(ctx, pool, report.Gap == nil, o.Now)
@@ -126,7 +126,8 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 		if ended.Unverified {
 			backup.horizon[unverified] = 0
 		}
-		ended.Unalerted = slices.Compact(slices.Sorted(slices.Values(append(ended.Unalerted, unalerted...))))
+		ended.Unalerted = slices.Compact(slices.Sorted(slices.Values(append(ended.Unalerted, compared.Unalerted...))))
+		ended.Calling = slices.Compact(slices.Sorted(slices.Values(append(ended.Calling, compared.Calling...))))
 		ending.Publish(ctx, ended)
 		if report.Gap == nil {
 			report.Gap = unknownRestrictions(ctx, report.Sources)
@@ -160,13 +161,19 @@ func endOutdated(ctx context.Context, pool *sql.DB, verified bool, now time.Time
 		return ending.Report{}, err
 	}
 	has := func(table string) bool { return slices.Contains(tables, table) }
+	calling, err := sqlstore.Calling(ctx, conn, has)
+	if err != nil {
+		return ending.Report{}, err
+	}
 	if err := sqlstore.ClearOutdated(ctx, conn, has, presence.Millis(now.UnixMilli())); err != nil || verified {
 		return ending.Report{}, err
 	}
 	if err := sqlstore.SkipCountedTenures(ctx, conn, presence.Millis(now.UnixMilli())); err != nil {
 		return ending.Report{}, err
 	}
-	return sqlstore.EndUnverified(ctx, conn, has, presence.Millis(now.UnixMilli()))
+	ended, err := sqlstore.EndUnverified(ctx, conn, has, presence.Millis(now.UnixMilli()))
+	ended.Calling = calling
+	return ended, err
 }
 
 // unknownRestrictions returns an error if a source has tables or columns that this program cannot compare.
@@ -182,8 +189,8 @@ func unknownRestrictions(ctx context.Context, sources []string) error {
 func (r Restriction) isLockout() bool { return r.Kind == usersSuspended || r.Kind == usersDisconnected }
 
 // compareAll decides how each database relates to the backup before it changes the copy.
-// unalerted are the users who lose a subscription through it.
-func compareAll(ctx context.Context, pool *sql.DB, partial, database string, backup lineage, o RestoreOptions) (report RestoreReport, unalerted []presence.PublicID, err error) {
+// ended has the users who lose a subscription or an SOS.
+func compareAll(ctx context.Context, pool *sql.DB, partial, database string, backup lineage, o RestoreOptions) (report RestoreReport, ended ending.Report, err error) {
 	var horizons []horizon
 	for i, path := range append([]string{database}, o.Earlier...) {
 		var known horizon
@@ -212,27 +219,33 @@ func compareAll(ctx context.Context, pool *sql.DB, partial, database string, bac
 		}
 	}
 	if err := ctx.Err(); err != nil || len(horizons) == 0 {
-		return report, nil, err
+		return report, ended, err
 	}
 	db, err := Open(ctx, partial, Options{Synchronous: "NORMAL"})
 	if err != nil {
-		return report, nil, err
+		return report, ended, err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	r := reapplier{ctx: ctx, db: db, now: presence.Millis(o.Now.UnixMilli()), expected: map[subscription]bool{}}
 	for i, path := range report.Sources {
-		if err := withAttached(ctx, pool, path, func(conn *sql.Conn) error { return r.run(conn, horizons[i]) }); err != nil {
-			return report, nil, err
+		if err := withAttached(ctx, pool, path, func(conn *sql.Conn) error {
+			err := r.run(conn, horizons[i])
+			if err == nil && path == database {
+				ended.Calling, err = sqlstore.ScanColumn[presence.PublicID](ctx, conn, "SELECT u.public FROM old_sos s JOIN old_user u ON u.id = s.user")
+			}
+			return err
+		}); err != nil {
+			return report, ended, err
 		}
 	}
 	report.Applied = r.applied
 	for _, id := range r.erased {
 		if err := db.EraseHistory(ctx, id); err != nil {
-			return report, nil, err
+			return report, ended, err
 		}
 	}
-	unalerted, err = r.unalerted()
-	return report, unalerted, err
+	ended.Unalerted, err = r.unalerted()
+	return report, ended, err
 }
 
 // withAttached runs do on a connection that has the database at path as the read-only schema old.

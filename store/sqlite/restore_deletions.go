@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"strings"
 
 	"github.com/kith-nearby/kith/internal/domain/greeting"
 	"github.com/kith-nearby/kith/presence"
@@ -45,6 +46,12 @@ func (r *reapplier) deletionSteps() []step {
 			WHERE NOT EXISTS (SELECT 1 FROM main.deleted_range m WHERE m.user = u.id AND m.made >= o.made
 				AND (m.device IS NULL OR m.device = o.device) AND m.from_ts <= o.from_ts AND m.to_ts >= o.to_ts) ORDER BY o.made`,
 		r.deleteHistory,
+	}, {
+		// Without these, a device that resends its last fix would store it again.
+		"", "SELECT u.id, o.newest, o.digests FROM old_deleted_fixes o JOIN same_user u ON u.old_id = o.user",
+		func(d difference) error {
+			return r.db.NoteDeletedFixes(r.ctx, d.user(0), strings.Fields(d.text(2)), presence.Millis(d.int(1)))
+		},
 	}, {
 		"reports closed", fmt.Sprintf("SELECT id FROM main.report JOIN old_closed_report USING (created, id) WHERE created > :now - %d", greeting.ReportRetention.Milliseconds()),
 		r.exec("DELETE FROM report WHERE id = ?"),

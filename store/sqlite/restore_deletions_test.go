@@ -134,3 +134,17 @@ func TestDeleteHistory_ItsRecordsAreBounded(t *testing.T) {
 	s.ok(s.DeleteHistory(s.ctx, s.id("ann"), 0, 6000))
 	require.Equal(t, "1 0", s.list(records), "a range replaces those within it")
 }
+
+func TestRestore_KeepsTheDigestsOfDeletedFixes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann")
+	s.ok(s.NoteDeletedFixes(s.ctx, s.id("ann"), []string{"earlier"}, 1000))
+	backup := s.backup()
+	s.ok(s.NoteDeletedFixes(s.ctx, s.id("ann"), []string{"later"}, 2000))
+	for range 2 {
+		s.restore(backup)
+		found, err := s.DeletedFixes(s.ctx, map[presence.UserID]presence.Millis{s.id("ann"): 2000})
+		s.ok(err)
+		require.Equal(t, []string{"later", "earlier"}, found[s.id("ann")])
+	}
+}

@@ -20,6 +20,22 @@ func (s *site) subscribe(user presence.PublicID, id, endpoint string) {
 	s.ok(s.AddPushSubscription(s.ctx, store.PushSubscription{ID: id, User: s.id(user), PushSubscription: presence.PushSubscription{Endpoint: endpoint}}, s.clock))
 }
 
+func TestRestore_NamesThoseWhoseSOSItEnds(t *testing.T) {
+	t.Parallel()
+	s, ended := newSite(t, "safe", "calling"), new(ending.Report)
+	s.ctx = ending.WithReport(s.ctx, ended)
+	setSOS := func(user presence.PublicID, on bool) {
+		_, err := s.SetSOS(s.ctx, &presence.Observation{User: s.id(user), On: on}, store.AlertRules{Now: s.clock})
+		s.ok(err)
+	}
+	setSOS("safe", true)
+	backup := s.backup()
+	setSOS("safe", false)
+	setSOS("calling", true)
+	s.restore(backup)
+	require.Equal(t, []presence.PublicID{"calling"}, ended.Calling)
+}
+
 func TestRestore_KeepsSubscriptionsAndNamesThoseWhoLoseOne(t *testing.T) {
 	t.Parallel()
 	s, ended := newSite(t), new(ending.Report)

@@ -175,6 +175,12 @@ func printEnded(c *console, r ending.Report) {
 	if r.Unverified {
 		fmt.Fprintf(c.out, "ended, because users may have ended them after the backup:\n  follow links: %d\n  invites: %d\n  guests and viewers: %d\n", r.Links, r.Invites, r.Guests)
 	}
+	if len(r.Calling) > 0 {
+		fmt.Fprintln(c.out, "the SOS of these users has ended without notice; they may still need help:")
+	}
+	for _, user := range r.Calling {
+		fmt.Fprintln(c.out, " ", user)
+	}
 	if len(r.Unalerted) > 0 {
 		fmt.Fprintln(c.out, "these users have lost notifications through Web Push or ntfy, even of an SOS, and must turn them on again:")
 	}

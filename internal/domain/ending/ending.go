@@ -17,6 +17,8 @@ type Report struct {
 	Links, Invites, Guests int // Guests includes the viewers of links
 	// Unalerted lists the users who have lost a push subscription or an ntfy topic, in order.
 	Unalerted []presence.PublicID
+	// Calling lists the users whose SOS was on, in order.
+	Calling []presence.PublicID
 }
 
 type reportKey struct{}

@@ -25,6 +25,14 @@ func ClearOutdated(ctx context.Context, tx Tx, has func(table string) bool, now 
 	return err
 }
 
+// Calling returns the users whose SOS ClearOutdated would end, in order.
+func Calling(ctx context.Context, tx Tx, has func(table string) bool) ([]presence.PublicID, error) {
+	if !has("sos") {
+		return nil, nil
+	}
+	return ScanColumn[presence.PublicID](ctx, tx, "SELECT public FROM user WHERE id IN (SELECT user FROM sos) ORDER BY public")
+}
+
 // EndUnverified ends all follow links, invites, guests and subscriptions, because their users may
 // have ended any of them since the backup. Keys remain: without them, nobody could sign in to
 // see what has happened, and tracking apps would discard positions.
@@ -67,6 +75,10 @@ func EndUnverified(ctx context.Context, tx Tx, has func(table string) bool, now 
 func (db *DB) FinishRestore(ctx context.Context, now presence.Millis) (r ending.Report, err error) {
 	err = db.backend.Write(ctx, Write{Lock: Everything}, func(ctx context.Context, tx Tx) error {
 		all := func(string) bool { return true }
+		calling, err := Calling(ctx, tx, all)
+		if err != nil {
+			return err
+		}
 		if err := ClearOutdated(ctx, tx, all, now); err != nil {
 			return err
 		}
@@ -74,6 +86,7 @@ func (db *DB) FinishRestore(ctx context.Context, now presence.Millis) (r ending.
 			return err
 		}
 		r, err = EndUnverified(ctx, tx, all, now)
+		r.Calling = calling
 		return err
 	})
 	return r, err
