@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/sdk/go/kith"
@@ -44,7 +43,7 @@ var choices = []choice{
 	}},
 	{"unfriend", "friendship", true, time.Second, func(ctx context.Context, p *pair, via int, on bool) error {
 		if on {
-			return p.call(ctx, via, http.MethodDelete, "/v1/users/"+p.subject+"/friends/"+p.viewer+"?restore=true", p.APIKey, nil)
+			return p.call(ctx, via, http.MethodDelete, "/v1/users/"+p.subject+"/friends/"+p.viewer, p.APIKey, nil)
 		}
 		return p.befriend(ctx, via)
 	}},
