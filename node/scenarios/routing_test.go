@@ -98,6 +98,7 @@ func TestRouting_OperatorsReachUsersOnOtherNodes(t *testing.T) {
 	bob.first("me")
 	operator(2).ok(http.MethodDelete, "/v1/users/bob", nil)
 	require.EqualValues(t, presence.Unauthorized, bob.closed())
+	r.later(time.Second) // an erasure ends the tokens of its second
 	r.as("bob", 2).at(0) // the same name, another inner id
 	eventually(t, online)
 }

@@ -149,7 +149,7 @@ final Map<String, Future<void> Function(Town)> nodeTests = {
     final [kim, lee, _] = await Future.wait(
       ['Kim', 'Lee', 'Max'].map((name) async {
         final client = (await town.user(name))..report(Fix(40.4, -3.7));
-        await client.meetStrangers(name: name, duration: const Duration(minutes: 10));
+        await client.meetStrangers(name: name, duration: const Duration(minutes: 10), pool: '');
         return client;
       }),
     );
