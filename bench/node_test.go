@@ -27,8 +27,7 @@ const benchSecret = "0123456789abcdef0123456789abcdef"
 // process is a server under test.
 type process struct {
 	*servers.Process
-	addr   string
-	config string // the path of the file; set by serveTown
+	addr string
 }
 
 func kithCommand(path string, args ...string) *exec.Cmd {
@@ -67,9 +66,7 @@ log: {level: warn, format: json}
 	if out, err := kithCommand(kith, "import", "friends", pairs, "--config", config).CombinedOutput(); err != nil {
 		b.Fatalf("import: %v\n%s", err, out)
 	}
-	p := serveKith(b, servers.Kith{Binary: kith, Flags: append([]string{"--config", config}, flags...), Public: public})
-	p.config = config
-	return p
+	return serveKith(b, servers.Kith{Binary: kith, Flags: append([]string{"--config", config}, flags...), Public: public})
 }
 
 // serveKith runs a node until the benchmark ends.

@@ -26,25 +26,27 @@ const (
 	sosPause      = 100 * time.Millisecond // between two calls
 	syncedFriends = 5000
 	importedPairs = 100_000
+	listOwners    = importedPairs / syncedFriends
 	sosAPIKey     = "key-of-the-benchmarks-backend"
 	sosGoal       = 200 * time.Millisecond
 )
 
 // BenchmarkSOS measures the time from an SOS, and from its first fix, to a friend's socket. It does so on
-// an idle server, and then while a backend gives a user with default alerts 5,000 friends, and 100,000 pairs
-// are imported. In the cluster, the friend is on another node, and a third node starts meanwhile.
+// an idle server, and then while a backend gives a user with default alerts 5,000 friends, and adds 100,000
+// other pairs. In the cluster, the friend is on another node, and a third node starts meanwhile.
 func BenchmarkSOS(b *testing.B) {
-	kith, people := buildKith(b), couples(sosCouples+syncedFriends/2+1)
+	kith, people := buildKith(b), couples(sosCouples+(syncedFriends+listOwners)/2+1)
 	flags := []string{"--set", "auth.api_keys=" + sosAPIKey}
 	b.Run("SQLite", func(b *testing.B) {
 		node := serveTown(b, people, flags...)
-		measureSOS(b, "one node on SQLite", sosServer{kith: kith, config: node.config, senders: node.addr, friends: node.addr})
+		s := &sosServer{senders: node.addr, friends: node.addr}
+		s.measure(b, "one node on SQLite", func() { s.sendLists(b) }) // an import would need the node to stop
 	})
 	b.Run("Cluster", func(b *testing.B) {
 		redis := servers.Shared(b, servers.RedisVariable)
 		c := newTownDatabase(b, kith, people, servers.Options{Durable: true}).startCluster(b, kith, redis, 2, flags...)
-		startNode := func() { c.addNode(b, kith, flags...) }
-		measureSOS(b, "a cluster", sosServer{kith: kith, config: c.config, senders: c.public[0], friends: c.public[1], startNode: startNode})
+		s := &sosServer{senders: c.public[0], friends: c.public[1]}
+		s.measure(b, "a cluster", func() { importPairs(b, kith, c.config) }, func() { c.addNode(b, kith, flags...) })
 	})
 }
 
@@ -59,15 +61,14 @@ func couples(n int) *town {
 
 // sosServer is the server under test.
 type sosServer struct {
-	kith, config     string
 	senders, friends string // the addresses at which they connect
-	startNode        func() // nil = there is no cluster
 
 	auth *edge.Auth
 	used int // couples
 }
 
-func measureSOS(b *testing.B, name string, s sosServer) {
+// measure runs further bulk work beside that of syncFriends.
+func (s *sosServer) measure(b *testing.B, name string, further ...func()) {
 	var err error
 	s.auth, err = edge.NewAuth(edge.AuthConfig{HS256Secret: benchSecret})
 	require.NoError(b, err)
@@ -79,9 +80,8 @@ func measureSOS(b *testing.B, name string, s sosServer) {
 	var bulk sync.WaitGroup
 	defer bulk.Wait()
 	bulk.Go(func() { s.syncFriends(b) })
-	bulk.Go(func() { s.importPairs(b) })
-	if s.startNode != nil {
-		bulk.Go(s.startNode)
+	for _, work := range further {
+		bulk.Go(work)
 	}
 	done := make(chan struct{})
 	go func() { bulk.Wait(); close(done) }()
@@ -149,6 +149,17 @@ func (s *sosServer) syncFriends(b *testing.B) {
 	token, err := s.auth.Issue(user, time.Hour, time.Now())
 	assert.NoError(b, err)
 	s.put(b, "/v1/me/alerts", token, map[string]bool{"near": true, "places": true})
+	s.sendList(b, user)
+}
+
+// sendLists adds importedPairs friendships.
+func (s *sosServer) sendLists(b *testing.B) {
+	for i := range listOwners {
+		s.sendList(b, publicID(presence.UserID(2*sosCouples+2+syncedFriends+i)))
+	}
+}
+
+func (s *sosServer) sendList(b *testing.B, user presence.PublicID) {
 	friends := make([]presence.PublicID, syncedFriends)
 	for i := range friends {
 		friends[i] = publicID(presence.UserID(2*sosCouples + 2 + i))
@@ -170,13 +181,13 @@ func (s *sosServer) put(b *testing.B, path, credential string, body any) {
 	}
 }
 
-func (s *sosServer) importPairs(b *testing.B) {
+func importPairs(b *testing.B, kith, config string) {
 	const users = 10_000
 	pairs := bytes.NewBufferString("a,b\n")
 	for i := range importedPairs {
 		fmt.Fprintf(pairs, "new%d,new%d\n", i%users, (i+1+i/users)%users)
 	}
-	load := kithCommand(s.kith, "import", "friends", "-", "--config", s.config)
+	load := kithCommand(kith, "import", "friends", "-", "--config", config)
 	load.Stdin = pairs
 	out, err := load.CombinedOutput()
 	assert.NoError(b, err, "%s", out)
