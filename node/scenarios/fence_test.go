@@ -93,6 +93,7 @@ func TestFence_ChangesPrecedeTheFixesThatWaited(t *testing.T) {
 		require.NoError(t, err)
 		pause(2 * time.Second)
 		ana.at(111)
+		cy.mayBreak = true // the suspension may close the socket first
 		cy.at(222).send(msg{"type": "share", "mode": "area"})
 		require.EqualValues(t, presence.Unauthorized, cy.closed())
 
@@ -101,8 +102,8 @@ func TestFence_ChangesPrecedeTheFixesThatWaited(t *testing.T) {
 		require.False(t, ben.saw("cy", 222))
 		require.Equal(t, presence.Exact, tw.shareOf("cy"))
 		require.Zero(t, tw.lastKnownOf("ana", "ben"))
-		_, err = tw.node.Store.SetAll(t.Context(), tw.id("ana"), presence.Exact, 0, nil)
-		require.NoError(t, err)
+		require.Equal(t, "ok", tw.as("ana", 0).connect("laptop").request(msg{"type": "share", "mode": "exact"})["type"])
+		tw.wait(time.Minute)
 		require.InDelta(t, latNorth(100), tw.lastKnownOf("ana", "ben"), 1e-6)
 	})
 }
