@@ -199,7 +199,7 @@ func preparePool(t *testing.T, c *Cluster, binary string) func(*testing.T, *Node
 		require.NoError(t, err)
 		words := strings.Fields(string(out))
 		d := c.connected(t, n, user, words[len(words)-1])
-		require.NoError(t, d.MeetStrangersAs(t.Context(), 2*time.Hour, kith.Listing{Name: user, Pool: pool, Linger: linger}))
+		require.NoError(t, d.MeetStrangersAs(t.Context(), 2*time.Hour, kith.Listing{Name: user, Pool: pool, Public: pool == "", Linger: linger}))
 		d.reportAt(t, -10)
 		return d
 	}
