@@ -132,7 +132,7 @@ func (r *Rooms) CloseRoom(ctx context.Context, by presence.UserID, id presence.R
 	return roomError(err)
 }
 
-// inviteeStore is a store that knows who has invited whom.
+// inviteeStore is a store that records the inviters of each peer.
 type inviteeStore interface {
 	Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) ([]presence.Stay, error)
 }

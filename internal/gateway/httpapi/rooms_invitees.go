@@ -7,7 +7,7 @@ import (
 	"github.com/kith-nearby/kith/presence"
 )
 
-// InviteesBody lists the people whom a kick would also remove.
+// InviteesBody lists a peer's invitees. A kick of that peer removes them too.
 type InviteesBody struct {
 	Invitees []InviteeBody `json:"invitees" doc:"In the order of their entry"`
 }

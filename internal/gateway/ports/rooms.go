@@ -102,6 +102,6 @@ type RoomKeeper interface {
 	ListRooms(ctx context.Context, by presence.UserID, cursor string) ([]RoomInfo, string, error)
 	CloseRoom(ctx context.Context, by presence.UserID, id presence.RoomID) error
 	InviteTo(ctx context.Context, by presence.UserID, id presence.RoomID, i RoomInvite) (RoomDone, error)
-	// Invitees returns the others whom a kick of who would remove. Only for the owner and the operator.
+	// Invitees returns a peer's invitees, which a kick removes too. Only for the owner and the operator.
 	Invitees(ctx context.Context, by presence.UserID, id presence.RoomID, who presence.PublicID) ([]presence.Stay, error)
 }

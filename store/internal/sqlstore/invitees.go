@@ -14,7 +14,7 @@ import (
 // A person's invitees are the peers who are in a room only through that person's invites, directly
 // or through those of other invitees. A kick removes them too. The owner is nobody's invitee.
 
-// Invitees returns the others whom a kick of who would remove, in the order of their entry.
+// Invitees returns the invitees of a peer, in the order of their entry.
 // Errors: store.ErrNotFound, and store.ErrForbidden unless by is the owner or the operator.
 func (db *DB) Invitees(ctx context.Context, id presence.RoomID, by presence.UserID, who presence.PublicID, now presence.Millis) (all []presence.Stay, err error) {
 	err = db.backend.Snapshot(ctx, func(ctx context.Context, tx Tx) error {
@@ -70,7 +70,7 @@ func withoutSpared(candidates []presence.Stay, links []inviteLink) []presence.St
 }
 
 // noteFurtherInvite follows a join with an invite by somebody who is in the room already. If the
-// invite is valid, the peer no longer depends on the inviters whom it does not go back to.
+// invite is valid, the peer no longer depends on inviters outside its chain.
 // It takes no use of the invite, because clients repeat joins.
 func (r *roomTx) noteFurtherInvite(peer presence.UserID, secret store.Secret, now presence.Millis) error {
 	var creator presence.UserID

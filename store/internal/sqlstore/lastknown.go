@@ -145,7 +145,7 @@ func rowFor(rows []knownRow, viewer presence.UserID) *knownRow {
 	return &knownRow{}
 }
 
-// pair describes the row's user and a friend with whom the user has a share.
+// pair describes the row's user and a friend. share is the user's share with that friend.
 func (k *knownRow) pair(share presence.Share) visibility.Pair {
 	return visibility.Pair{User: visibility.Shares{All: k.all, One: share}, Suspended: k.suspended}
 }

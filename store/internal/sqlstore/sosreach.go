@@ -14,7 +14,7 @@ import (
 // sos.viewers, whose modes release 0.11 only compares.
 const withoutPosition = presence.None + 1
 
-// getsSOS reports whether an SOS reaches the friend with whom its sender has the share one.
+// getsSOS reports whether an SOS reaches a friend. one is the sender's share with that friend.
 // A user who hides from everyone still wants help.
 func getsSOS(one presence.Share, now presence.Millis) bool {
 	return sharing(presence.Share{}, one).Mode(now) != presence.None
