@@ -15,10 +15,12 @@ import (
 var RecordErasedID = "INSERT INTO erased_id (former, not_before) VALUES (?1, ?2) ON CONFLICT (former) DO UPDATE SET not_before = " +
 	greatest("erased_id.not_before", "excluded.not_before")
 
-// erasedBefore returns the whole second that followed the last erasure of an id, or 0 if there was none.
-func erasedBefore(ctx context.Context, tx Tx, public presence.PublicID) (t presence.Millis, err error) {
-	err = tx.QueryRowContext(ctx, "SELECT coalesce((SELECT not_before FROM erased_id WHERE former = ?), 0)", former(public)).Scan(&t)
-	return t, err
+// stateOfID reports whether a user has an id. erasedBefore is the whole second that followed the id's
+// last erasure, or 0. A first login reads both, so they share a query.
+func stateOfID(ctx context.Context, tx Tx, public presence.PublicID) (exists bool, erasedBefore presence.Millis, err error) {
+	const query = "SELECT EXISTS (SELECT 1 FROM user WHERE public = ?1), coalesce((SELECT not_before FROM erased_id WHERE former = ?2), 0)"
+	err = tx.QueryRowContext(ctx, query, string(public), former(public)).Scan(&exists, &erasedBefore)
+	return exists, erasedBefore, err
 }
 
 // erasedAmong returns those of ids that have been erased, with one query.

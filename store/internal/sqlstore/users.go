@@ -87,12 +87,13 @@ func (db *DB) Ensure(ctx context.Context, public presence.PublicID, now presence
 
 // ensure runs in ctx. The context of the caller says whether an erased id may be used.
 func ensure(ctx, caller context.Context, tx Tx, public presence.PublicID, now presence.Millis) (store.User, bool, error) {
-	u, err := byPublic(ctx, tx, public)
-	if !errors.Is(err, store.ErrNotFound) {
+	var u store.User
+	exists, notBefore, err := stateOfID(ctx, tx, public)
+	if err != nil {
 		return u, false, err
 	}
-	notBefore, err := erasedBefore(ctx, tx, public)
-	if err != nil {
+	if exists { // another call has just created the user
+		u, err = byPublic(ctx, tx, public)
 		return u, false, err
 	}
 	if notBefore != 0 && !ending.MayCreate(caller, notBefore) {
