@@ -23,6 +23,7 @@ func (n *Node) openRecorder(context.Context) (closer, error) {
 			defer cancel()
 			_ = n.common.changes.Sync(ctx) // otherwise a later poll delivers it
 		},
+		StoredSOS: n.prompter.Prompt,
 	}, n.metrics)
 	var jobs []func(context.Context)
 	for _, q := range n.alerts.Queues() {

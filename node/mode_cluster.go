@@ -133,7 +133,11 @@ func (m *clusterMode) openRouter(context.Context) (closer, error) {
 	n.router, n.ready.SteppedDown = m.router, m.router.SteppedDown
 	p := n.opt.probe
 	p.Others, p.Router, p.Homes, p.Cache, p.Place = m.others, m.router, m.homes, m.cache, m.place
-	return stopping(m.router.Close), nil
+	stopPrompts := n.prompter.Start(m.others.Peers, n.common.changes)
+	return stopping(func() {
+		m.router.Close()
+		stopPrompts()
+	}), nil
 }
 
 func (m *clusterMode) roomJob(context.Context) (func(context.Context), error) {

@@ -120,6 +120,7 @@ type Node struct {
 	views     *views.Views
 	histories *database.Histories
 	changes   *changes.Applier
+	prompter  changes.Prompter
 	auditor   audit.Auditor
 	overview  ports.Cluster
 	router    ports.Router // nil = there are no other nodes

@@ -136,6 +136,9 @@ func (f *Follower) all() []*Subscriber {
 	return f.subscribers
 }
 
+// Wake has the log read now, and does not wait for that.
+func (f *Follower) Wake() { f.wake.Notify() }
+
 // Sync reads the log now and waits until it is applied. Concurrent calls share a read.
 func (f *Follower) Sync(ctx context.Context) error {
 	f.mu.Lock()

@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kith-nearby/kith/internal/work/task"
 	"github.com/kith-nearby/kith/node/config"
 )
 
@@ -150,5 +152,25 @@ func TestSOS_HasTheLastFixOfASupersededSession(t *testing.T) {
 		e.press(e.as("ann", 0).connect("phone"))
 		e.wait(15 * time.Second)
 		e.shows(400)
+	})
+}
+
+func TestSOS_DoesNotWaitForAnotherNodesPoll(t *testing.T) {
+	t.Parallel()
+	inClusterEmergency(t, "its start, a position and its end", func(e *emergency, phone *rawClient) {
+		arrivesAtOnce := func(what string, frame func() msg, is func(msg) bool) {
+			e.wait(20 * time.Second)
+			time.Sleep(task.UntilTick(task.Grid) + time.Millisecond) // every node has just polled
+			began := time.Now()
+			phone.send(frame())
+			e.ben.await("sos", is)
+			assert.Less(e.t, time.Since(began), task.Grid/4, what)
+		}
+		turn := func(on bool) func() msg {
+			return func() msg { return msg{"type": "sos", "id": "1", "on": on} }
+		}
+		arrivesAtOnce("the start", turn(true), func(m msg) bool { return m["on"] == true })
+		arrivesAtOnce("a position", func() msg { return e.fix(300) }, func(m msg) bool { return metresNorth(m["lat"].(float64)) > 200 })
+		arrivesAtOnce("the end", turn(false), func(m msg) bool { return m["on"] != true })
 	})
 }

@@ -35,6 +35,8 @@ type Config struct {
 	KeepArrivals time.Duration
 	// Stored is called after alerts may have been queued, to hasten their delivery.
 	Stored func(context.Context)
+	// StoredSOS is called before Stored, if an SOS has begun, moved or ended. It must not block.
+	StoredSOS func()
 }
 
 func (c *Config) batch() int {
@@ -163,11 +165,20 @@ func (r *Recorder) Record(ctx context.Context, all []*presence.Observation) erro
 }
 
 func (r *Recorder) write(ctx context.Context, some []*presence.Observation) error {
-	err := r.c.Store.Observe(ctx, some, r.rules())
-	if err == nil {
-		r.counter.WithLabelValues("stored").Add(float64(len(some)))
+	if err := r.c.Store.Observe(ctx, some, r.rules()); err != nil {
+		return err
 	}
-	return err
+	r.counter.WithLabelValues("stored").Add(float64(len(some)))
+	if slices.ContainsFunc(some, isSOSPosition) {
+		r.c.StoredSOS()
+	}
+	return nil
+}
+
+// isSOSPosition is false for the Consequences of a change, most of which concern users without an SOS.
+func isSOSPosition(o *presence.Observation) bool {
+	located := o.Fix != nil || o.Cell != nil
+	return o.Kind == presence.SOSAlert && located
 }
 
 // Unrecorded returns the queued observations of a user, or with 0 of everybody, the most urgent first.

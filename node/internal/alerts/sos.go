@@ -25,8 +25,11 @@ func (s Service) setSOS(ctx context.Context, o *presence.Observation, fixes []pr
 		unread = s.locate(ctx, o, fixes)
 	}
 	friends, err := s.c.Store.SetSOS(ctx, o, s.rules())
-	if err == nil && unread != nil {
-		s.repairs.request()
+	if err == nil {
+		s.c.StoredSOS()
+		if unread != nil {
+			s.repairs.request()
+		}
 	}
 	return friends, s.stored(ctx, err)
 }
