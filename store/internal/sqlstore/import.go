@@ -13,7 +13,7 @@ import (
 	"github.com/kith-nearby/kith/store"
 )
 
-// A transaction of an import holds the Accounts lock, so it has fewer pairs while other nodes write.
+// A transaction of an import holds the Accounts lock, for which an SOS waits. It has fewer pairs while a node runs.
 const importBatch, busyImportBatch = 5000, 250
 
 // ImportFriends implements store.Importer. It honours ending.Restore.
@@ -22,19 +22,20 @@ func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, err
 	im := importer{db: db, restores: ending.Restores(ctx), users: map[presence.PublicID]*importedUser{}}
 	chunk := make([]store.Pair, 0, importBatch)
 	flush := func() error {
-		var err error
-		for rest := chunk; len(rest) > 0 && err == nil; {
-			n := len(rest)
-			if db.dialect.Owners && !im.alone {
-				n = min(n, busyImportBatch)
+		size, err := db.importBatchSize(ctx)
+		if err != nil {
+			return err
+		}
+		for some := range slices.Chunk(chunk, size) {
+			if err := im.importPairs(ctx, some, now, &total); err != nil {
+				return err
 			}
-			err, rest = im.importPairs(ctx, rest[:n], now, &total), rest[n:]
 		}
 		chunk = chunk[:0]
-		if err == nil && progress != nil {
+		if progress != nil {
 			progress(total.Pairs)
 		}
-		return err
+		return nil
 	}
 	for pair, err := range pairs {
 		if err != nil {
@@ -47,6 +48,18 @@ func (db *DB) ImportFriends(ctx context.Context, pairs iter.Seq2[store.Pair, err
 		}
 	}
 	return total, flush()
+}
+
+// importBatchSize returns the pairs of a transaction. While any node runs, the background jobs have leases.
+func (db *DB) importBatchSize(ctx context.Context) (int, error) {
+	if !db.dialect.Owners { // no other process can have the database open
+		return importBatch, nil
+	}
+	leases, err := readValue[int64](ctx, db, "SELECT count(*) FROM lease WHERE expires > "+db.dialect.NowMillis)
+	if leases > 0 {
+		return busyImportBatch, err
+	}
+	return importBatch, err
 }
 
 // importPairs imports pairs in one transaction and adds to total what it did.
@@ -91,7 +104,6 @@ type importer struct {
 	// still rev: every erasure and every change of a friendship raises it.
 	users map[presence.PublicID]*importedUser
 	rev   uint64
-	alone bool // nobody else took a revision before the last transaction
 }
 
 // maxImportedUsers bounds importer.users, at about 100 bytes each.
@@ -108,7 +120,7 @@ func (im *importer) findUsers(ctx context.Context, tx Tx) error {
 	if err != nil {
 		return err
 	}
-	if im.alone = rev == im.rev; !im.alone || len(im.users) > maxImportedUsers {
+	if othersWrote := rev != im.rev; othersWrote || len(im.users) > maxImportedUsers {
 		clear(im.users)
 	}
 	var names batch
