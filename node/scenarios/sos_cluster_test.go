@@ -3,6 +3,7 @@ package scenarios
 import (
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -115,7 +116,10 @@ func TestSOS_ArrivingLateIsNotBehindTheDot(t *testing.T) {
 	late := func(north float64, prepare func(*emergency)) func(*emergency, *rawClient) {
 		return func(e *emergency, phone *rawClient) {
 			prepare(e)
+			e.cluster.RefuseLink(0, annsHome) // ben's node is not asked to read the log
 			require.Equal(e.t, "ok", phone.request(msg{"type": "sos", "on": true})["type"])
+			synctest.Wait()
+			e.cluster.Heal()
 			e.cluster.StopDatabase() // before ben's node has read of the SOS
 			e.drive(phone, 600, north)
 			e.heal()
