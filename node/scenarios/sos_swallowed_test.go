@@ -218,3 +218,26 @@ func TestSOS_OfATrackingAppBeginsAtItsPointAlthoughATabletHasReportedSince(t *te
 		})
 	}
 }
+
+func TestSOS_DoesNotDateAPointFromAHideAsCurrent(t *testing.T) {
+	t.Parallel()
+	inEmergency(t, "in a late alarm", func(e *emergency) {
+		app := e.app("ann", "app")
+		report := func(taken time.Time, north float64, more string) {
+			query := fmt.Sprintf("?id=1&timestamp=%d&lat=%f&lon=13.4&accuracy=10%s", taken.Unix(), latNorth(north), more)
+			e.holder("", 0).ok(http.MethodPost, "/in/"+app.key+query, nil)
+			e.wait(5 * time.Second)
+		}
+		report(e.now.now(), 0, "")
+		e.share("", "none")
+		hidden := e.now.now()
+		e.wait(time.Minute)
+		e.share("", "exact")
+
+		report(hidden, 300, "&alarm=sos")
+		e.shows(300)
+		calls := e.calls(e.ben)
+		require.EqualValues(e.t, hidden.Unix(), calls[len(calls)-1].TS/1000)
+		require.False(e.t, e.ben.saw("ann", 300), "only the SOS may show the point")
+	})
+}

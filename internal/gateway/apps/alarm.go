@@ -41,6 +41,6 @@ func (r *Report) confirmAlarm(points []point, now presence.Millis) {
 		return p.sos && p.lat != "" && ok && at == newest
 	})
 	if hasAlarm && now-newest <= freshAlarm {
-		r.Rests = now
+		r.Rests, r.RestAssumed = now, true
 	}
 }

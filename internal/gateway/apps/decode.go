@@ -38,7 +38,9 @@ type Report struct {
 	Refused []*wire.Error  // one for each point that can never be stored
 	// Rests is the time of the newest heartbeat, if no fix is newer; see presence.Batch.
 	Rests presence.Millis
-	SOS   bool // a point has an SOS alarm, whether or not its position was accepted
+	// RestAssumed means that Rests is only the arrival of an alarm, which may have been queued.
+	RestAssumed bool
+	SOS         bool // a point has an SOS alarm, whether or not its position was accepted
 	// AlarmAt is the time of the newest such point, by which a retry is recognized. 0 = the alarm is new.
 	AlarmAt presence.Millis
 	Power   presence.Power // of the newest point

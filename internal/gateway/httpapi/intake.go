@@ -106,7 +106,7 @@ func (p *publicAPI) intake(ctx context.Context, in *intakeInput) (*rawOutput, er
 	if callerOf(ctx).homeless {
 		err = edge.Unavailable("the SOS has started, but the position was not stored; retry the request")
 	} else {
-		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, reportTime{at: now})
+		err = p.recordApp(ctx, &presence.Batch{Fixes: report.Fixes, Rests: report.Rests, Power: report.Power}, reportTime{at: now, undatedPing: report.RestAssumed})
 	}
 	if report.SOS { // even if the position was not stored, because not every app retries
 		err = cmp.Or(p.startAppSOS(ctx, &report), err)
