@@ -49,6 +49,7 @@ type choice struct {
 	room       presence.RoomID
 	protective bool
 	mayReveal  bool // although it is protective, as a share that ends a hide
+	idle       bool // it ends an SOS that is not on
 
 	// Set by admit:
 	late bool  // it must not reveal more than is stored
@@ -72,7 +73,7 @@ func (c *choice) context() context.Context {
 // pastChoice is a row of the table choice.
 type pastChoice struct {
 	key              string
-	protective, late bool
+	protective, late bool // for the end of an SOS, late holds choice.idle
 	made             int64
 }
 
@@ -104,6 +105,12 @@ func (c *choice) admit(ctx context.Context, tx Tx) error {
 			return fence.ErrRepeated
 		}
 		later, known := laterKey(p.key, stated.Key)
+		// The user has not cancelled an SOS that only another client knew of. A command that was
+		// abandoned and has no key may be from the same client.
+		mayBeSameClient := known || stale && stated.Key == ""
+		if c.isIdleEnd(p) && !mayBeSameClient {
+			continue
+		}
 		maybeLater := later
 		if !known && p.made <= horizon {
 			later, maybeLater = p.made > latest, p.made > earliest
@@ -144,6 +151,9 @@ func (c *choice) contradicts(p pastChoice) bool {
 	return p.protective != c.protective
 }
 
+// isIdleEnd reports whether p has ended an SOS that was not on.
+func (c *choice) isIdleEnd(p pastChoice) bool { return c.topic == sosTopic && !p.protective && p.late }
+
 // laterKey orders two keys of the form CLIENT#NUMBER with the same client. Times cannot order
 // the choices of one client, because each is dated later by its delay in the network.
 func laterKey(a, b string) (later, known bool) {
@@ -161,6 +171,10 @@ func (c *choice) record(tx Tx) {
 	if !logged || c.made == 0 || c.late && key == "" && !c.protective {
 		return
 	}
+	late := c.late
+	if c.topic == sosTopic {
+		late = c.idle
+	}
 	if key != "" {
 		l.later(`DELETE FROM choice WHERE user = ?1 AND subject = ?2 AND key <> '' AND (made, key) <= (SELECT made, key FROM choice
 			WHERE user = ?1 AND subject = ?2 AND key <> '' ORDER BY made DESC, key DESC LIMIT 1 OFFSET `+strconv.Itoa(maxChoices-1)+")", int64(c.user), c.subject())
@@ -168,7 +182,7 @@ func (c *choice) record(tx Tx) {
 	l.later(`INSERT INTO choice (user, subject, key, protective, late, made, other) VALUES (?, ?, ?, ?, ?, ?, nullif(CAST(? AS BIGINT), 0))
 		ON CONFLICT (user, subject, key, protective) DO UPDATE SET
 		late = CASE WHEN excluded.made < choice.made THEN choice.late ELSE excluded.late END, made = `+greatest("choice.made", "excluded.made"),
-		int64(c.user), c.subject(), key, bit(c.protective), bit(c.late), c.made, int64(c.other))
+		int64(c.user), c.subject(), key, bit(c.protective), bit(late), c.made, int64(c.other))
 }
 
 // decide is admit followed by record.

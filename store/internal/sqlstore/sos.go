@@ -73,6 +73,12 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 			return err
 		}
 		friends = len(a.ids(func(f *friend) bool { return !a.restricted[f.Friend].suspended && getsSOS(f.Mine, tx.Now) }))
+		was, err := tx.readSOS(o.User)
+		on := err == nil
+		if !on && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+		c.idle = !on && !o.On
 		switch err := c.decide(tx.ctx, tx.loggedTx); {
 		case errors.Is(err, fence.ErrRepeated):
 			return nil
@@ -80,10 +86,7 @@ func (db *DB) SetSOS(ctx context.Context, o *presence.Observation, rules store.A
 			return err
 		}
 		pressed := tx.Now - presence.Millis(fence.ChoiceOf(ctx).Age.Milliseconds())
-		was, err := tx.readSOS(o.User)
-		switch on := err == nil; {
-		case !on && !errors.Is(err, store.ErrNotFound):
-			return err
+		switch {
 		case on && o.On && pressed-max(was.since, was.pressed) < presence.SOSRepeat:
 			if err := tx.spreadSOS(&a, o, was, false); err != nil {
 				return err
