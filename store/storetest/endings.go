@@ -56,6 +56,8 @@ func testRemovalsOfUsersLast(t *testing.T, s *fixture, db store.Database) {
 		"a asks again":              {[]step{{store.Remove, true}, {store.Request, false}}, true},
 		"the operator follows":      {[]step{{store.Remove, true}, {store.Separate, false}}, true},
 		"b removes a second time":   {[]step{{store.Remove, true}, {store.Request, false}, {store.Accept, true}, {store.Remove, true}}, true},
+		"b removes during a gap":    {[]step{{store.Separate, false}, {store.Remove, true}}, true},
+		"a withdraws a request":     {[]step{{store.Separate, false}, {store.Request, false}, {store.Remove, false}}, false},
 		"only the operator removes": {[]step{{store.Separate, false}}, false},
 		"they made up in between":   {[]step{{store.Remove, true}, {store.Request, false}, {store.Request, true}, {store.Separate, true}}, false},
 	}

@@ -201,7 +201,7 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 				return err
 			}
 		}
-		queued, hidden := len(tx.pending), p.hidden()
+		queued, hidden, unrelated := len(tx.pending), p.hidden(), !p.friends && p.asked == 0
 		if *out, err = p.apply(op); err == nil && (out.Became || len(tx.pending) > queued) {
 			p.liftBlocks(hidden)
 			p.log(op, *out)
@@ -209,6 +209,9 @@ func (p *pair) member(db *DB, op store.Op, out *store.Outcome) *member {
 				p.publish(out)
 			}
 			err = p.withdraw(hidden, out)
+		}
+		if err == nil && op == store.Remove && unrelated {
+			p.recordRemovalInGap()
 		}
 		if err == nil && op == store.Request && out.Requested && (subscribed || db.hasQueue(notificationQueue)) {
 			return p.notifyRequest()

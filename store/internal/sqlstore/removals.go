@@ -14,9 +14,17 @@ const RemovalSubject = "ended "
 const IsRemoval = "protective = 1 AND subject IN ('" + RemovalSubject + "' || other, '" + string(friendTopic) + " ' || other || ' ')"
 
 // recordRemoval queues the record that a has ended the friendship with b.
-func (p *pair) recordRemoval() {
+func (p *pair) recordRemoval() { p.recordRemovalIf("true") }
+
+// recordRemovalInGap is recordRemoval for users who are not friends. A stale list may have dropped
+// b a moment ago, and the next would restore the friendship. Any id can be removed, so it has a limit.
+func (p *pair) recordRemovalInGap() {
+	p.recordRemovalIf("(SELECT count(*) FROM unfriending WHERE user = ?1) < " + maxFriends)
+}
+
+func (p *pair) recordRemovalIf(condition string) {
 	p.tx.later(`INSERT INTO choice (user, subject, key, protective, late, made, other)
-		VALUES (?1, '`+RemovalSubject+`' || CAST(?2 AS BIGINT), '', 1, 0, ?3, ?2)
+		SELECT CAST(?1 AS BIGINT), '`+RemovalSubject+`' || CAST(?2 AS BIGINT), '', 1, 0, CAST(?3 AS BIGINT), CAST(?2 AS BIGINT) WHERE `+condition+`
 		ON CONFLICT (user, subject, key, protective) DO UPDATE SET made = excluded.made`, p.ids(time.Now().UnixMicro())...)
 }
 
