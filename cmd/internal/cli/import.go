@@ -17,6 +17,7 @@ import (
 	"github.com/kith-nearby/kith/node/config"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
+	"github.com/kith-nearby/kith/store/sqlite"
 )
 
 type importCommand struct {
@@ -169,6 +170,9 @@ func openForImport(ctx context.Context, c *console, cfg *config.Config) (importS
 		}
 	}
 	opened, err := openDatabase(ctx, cfg, toWrite)
+	if errors.Is(err, sqlite.ErrLocked) {
+		return nil, fmt.Errorf("another process uses %s; stop the server for the import, and start it again afterwards", name)
+	}
 	if err != nil {
 		return nil, err
 	}
