@@ -128,6 +128,7 @@ func amend(ctx context.Context, partial, database string, o RestoreOptions) (rep
 		}
 		ended.Unalerted = slices.Compact(slices.Sorted(slices.Values(append(ended.Unalerted, compared.Unalerted...))))
 		ended.Calling = slices.Compact(slices.Sorted(slices.Values(append(ended.Calling, compared.Calling...))))
+		ended.Keyless = compared.Keyless
 		ending.Publish(ctx, ended)
 		if report.Gap == nil {
 			report.Gap = unknownRestrictions(ctx, report.Sources)
@@ -189,7 +190,7 @@ func unknownRestrictions(ctx context.Context, sources []string) error {
 func (r Restriction) isLockout() bool { return r.Kind == usersSuspended || r.Kind == usersDisconnected }
 
 // compareAll decides how each database relates to the backup before it changes the copy.
-// ended has the users who lose a subscription or an SOS.
+// ended has the users who lose a subscription, a key or an SOS.
 func compareAll(ctx context.Context, pool *sql.DB, partial, database string, backup lineage, o RestoreOptions) (report RestoreReport, ended ending.Report, err error) {
 	var horizons []horizon
 	for i, path := range append([]string{database}, o.Earlier...) {
@@ -231,7 +232,7 @@ func compareAll(ctx context.Context, pool *sql.DB, partial, database string, bac
 		if err := withAttached(ctx, pool, path, func(conn *sql.Conn) error {
 			err := r.run(conn, horizons[i])
 			if err == nil && path == database {
-				ended.Calling, err = sqlstore.ScanColumn[presence.PublicID](ctx, conn, "SELECT u.public FROM old_sos s JOIN old_user u ON u.id = s.user")
+				ended, err = lostSince(ctx, conn)
 			}
 			return err
 		}); err != nil {
@@ -246,6 +247,17 @@ func compareAll(ctx context.Context, pool *sql.DB, partial, database string, bac
 	}
 	ended.Unalerted, err = r.unalerted()
 	return report, ended, err
+}
+
+// lostSince returns the users who have an SOS or a further key in the replaced database.
+func lostSince(ctx context.Context, conn *sql.Conn) (lost ending.Report, err error) {
+	lost.Calling, err = sqlstore.ScanColumn[presence.PublicID](ctx, conn, "SELECT u.public FROM old_sos s JOIN old_user u ON u.id = s.user")
+	if err != nil {
+		return lost, err
+	}
+	lost.Keyless, err = sqlstore.ScanColumn[presence.PublicID](ctx, conn, `SELECT DISTINCT u.public FROM old_device_key k JOIN old_user u ON u.id = k.user
+		WHERE k.hash NOT IN (SELECT hash FROM main.device_key) ORDER BY 1`)
+	return lost, err
 }
 
 // withAttached runs do on a connection that has the database at path as the read-only schema old.

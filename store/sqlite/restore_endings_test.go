@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
+	"github.com/kith-nearby/kith/internal/fence"
 	"github.com/kith-nearby/kith/internal/work/job"
 	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store"
@@ -34,6 +35,32 @@ func TestRestore_NamesThoseWhoseSOSItEnds(t *testing.T) {
 	setSOS("calling", true)
 	s.restore(backup)
 	require.Equal(t, []presence.PublicID{"calling"}, ended.Calling)
+}
+
+func TestRestore_LetsARetryStartTheSOSThatItEnds(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "ann")
+	press := func() {
+		ctx := fence.WithChoice(fence.New(time.Second, time.Now).Command(s.ctx, 0, func() bool { return false }), fence.Choice{Key: "phone#1", Read: time.Now()})
+		_, err := s.SetSOS(ctx, &presence.Observation{User: s.id("ann"), On: true}, store.AlertRules{Now: s.clock})
+		s.ok(err)
+	}
+	press()
+	s.restore(s.backup())
+	require.Empty(t, s.list("SELECT user FROM sos"))
+	press()
+	require.NotEmpty(t, s.list("SELECT user FROM sos"))
+}
+
+func TestRestore_NamesThoseWhoLoseAKey(t *testing.T) {
+	t.Parallel()
+	s, ended := newSite(t, "earlier", "later"), new(ending.Report)
+	s.ctx = ending.WithReport(s.ctx, ended)
+	s.addKey("earlier", "phone")
+	backup := s.backup()
+	s.addKey("later", "tablet")
+	s.restore(backup)
+	require.Equal(t, []presence.PublicID{"later"}, ended.Keyless)
 }
 
 func TestRestore_KeepsSubscriptionsAndNamesThoseWhoLoseOne(t *testing.T) {

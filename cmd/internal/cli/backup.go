@@ -13,6 +13,7 @@ import (
 
 	"github.com/kith-nearby/kith/internal/domain/ending"
 	"github.com/kith-nearby/kith/node"
+	"github.com/kith-nearby/kith/presence"
 	"github.com/kith-nearby/kith/store/sqlite"
 )
 
@@ -175,18 +176,17 @@ func printEnded(c *console, r ending.Report) {
 	if r.Unverified {
 		fmt.Fprintf(c.out, "ended, because users may have ended them after the backup:\n  follow links: %d\n  invites: %d\n  guests and viewers: %d\n", r.Links, r.Invites, r.Guests)
 	}
-	if len(r.Calling) > 0 {
-		fmt.Fprintln(c.out, "the SOS of these users has ended without notice; they may still need help:")
+	list := func(users []presence.PublicID, heading string) {
+		if len(users) > 0 {
+			fmt.Fprintln(c.out, heading)
+		}
+		for _, user := range users {
+			fmt.Fprintln(c.out, " ", user)
+		}
 	}
-	for _, user := range r.Calling {
-		fmt.Fprintln(c.out, " ", user)
-	}
-	if len(r.Unalerted) > 0 {
-		fmt.Fprintln(c.out, "these users have lost notifications through Web Push or ntfy, even of an SOS, and must turn them on again:")
-	}
-	for _, user := range r.Unalerted {
-		fmt.Fprintln(c.out, " ", user)
-	}
+	list(r.Calling, "the SOS of these users has ended without notice; they may still need help:")
+	list(r.Unalerted, "these users have lost notifications through Web Push or ntfy, even of an SOS, and must turn them on again:")
+	list(r.Keyless, "these users have set up an app or a browser since the backup; it cannot send positions or an SOS until they set it up again:")
 }
 
 func warnOfGap(c *console, gap error, ended ending.Report, remedy string) {

@@ -19,6 +19,8 @@ type Report struct {
 	Unalerted []presence.PublicID
 	// Calling lists the users whose SOS was on, in order.
 	Calling []presence.PublicID
+	// Keyless lists the users who have lost the key of an app or a browser, in order.
+	Keyless []presence.PublicID
 }
 
 type reportKey struct{}

@@ -71,7 +71,11 @@ var Tables = []Table{
 	{Name: "stranger_quota", Users: "user"},
 	// unfriending precedes choice, whose trigger would otherwise create the moved rows first.
 	{Name: "unfriending", Users: "user other", Compared: "user other"},
-	{Name: "choice", Users: "user other", Compared: "user subject key protective made other"},
+	{
+		Name: "choice", Users: "user other", Compared: "user subject key protective made other",
+		// A restore ends each SOS, so a retry must start it again. This precedes the statement of the table sos.
+		Restored: "DELETE FROM choice WHERE subject = '" + string(sosTopic) + ` 0 ' AND protective = 1 AND "user" IN (SELECT "user" FROM sos)`,
+	},
 	{Name: "place", Users: "user"},
 	{Name: "lookout", Users: "user"},
 	{
@@ -124,7 +128,7 @@ var Tables = []Table{
 	{Name: "lead_device", Users: "user"},
 	{Name: "dropped", Users: "user"},
 	{Name: "deleted_fixes", Users: "user", Compared: "user newest digests"},
-	{Name: "device_key", Users: "user", ErasedBy: "revokeKeys", Compared: "hash"},
+	{Name: "device_key", Users: "user", ErasedBy: "revokeKeys", Compared: "hash user"},
 	{Name: "sign_in", Users: "user inviter", ErasedBy: "revokeKeys", Unfriend: true, Compared: "hash"},
 	{Name: "unclaimed", Users: "user", Compared: "user"},
 
