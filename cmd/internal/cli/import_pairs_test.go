@@ -83,6 +83,16 @@ func TestPairsOfDamagedFiles(t *testing.T) {
 	require.Contains(t, notes, `"Y" and "y" differ only in case`)
 }
 
+func TestPairsInOtherEncodings(t *testing.T) {
+	for _, text := range []string{"a,b\nann,bob\xa0", "a\x00,\x00b\x00\n\x00a\x00l\x00,\x00j\x00o\x00", "\x00a\x00l\x00,\x00j\x00o"} {
+		_, _, err := readPairs(pairFormat{}, text)
+		require.ErrorContains(t, err, "save it as UTF-8", "%q", text)
+	}
+	got, _, err := readPairs(pairFormat{}, "user_id,friend_id,city\nann,bob,K\xf6ln")
+	require.NoError(t, err, "the column is not read")
+	require.Equal(t, "ann/bob", got)
+}
+
 func FuzzPairs(f *testing.F) {
 	f.Add("Title\n\nid;user_id;friend_id\n1;x;y\n", false)
 	f.Add("x,y\na,b", true)

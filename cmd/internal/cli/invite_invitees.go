@@ -104,6 +104,9 @@ func (l *inviteeLayout) invitee(in *table.Reader, row table.Row, notes *fileNote
 	if err != nil {
 		return invitee{}, fmt.Errorf("line %d, column %d: %w", row.Line, l.id+1, err)
 	}
+	if table.Garbled(row.Field(l.name)) {
+		return invitee{}, fmt.Errorf("line %d, column %d: %w", row.Line, l.name+1, table.ErrEncoding)
+	}
 	name, err := presence.ParseName(fromCellText(row.Field(l.name)))
 	if err != nil {
 		return invitee{}, fmt.Errorf("line %d, column %d: %w", row.Line, l.name+1, err)

@@ -27,7 +27,9 @@ func TestInvitees_AreReadAsPeopleSaveThem(t *testing.T) {
 		"plain":                  "t1,Zoë\nt2,Lee\n",
 		"header":                 "user,name\nt1,Zoë\nt2,Lee\n",
 		"other order":            "Full name,Email,Ticket number\nZoë,z@example.org,t1\nLee,l@example.org,t2\n",
-		"semicolons, Latin":      "ID;Vorname\r\nt1;Zo\xeb\r\nt2;Lee\r\n",
+		"semicolons":             "ID;Vorname\r\nt1;Zoë\r\nt2;Lee\r\n",
+		"unread Latin-1":         "G\xe4ste\nid,name,city\nt1,Zoë,K\xf6ln\nt2,Lee,\n",
+		"concatenated marks":     "\ufeffname,id\nZoë,t1\n\ufeffname,id\nLee,t2\n",
 		"tabs":                   "\ufeffticket\tname\nt1\tZoë\nt2\tLee",
 		"UTF-16":                 "\xff\xfet\x001\x00,\x00Z\x00o\x00\xeb\x00\n\x00t\x002\x00,\x00L\x00e\x00e\x00",
 		"title":                  "Attendees of the fair,\nExported,2027-01-04\nid,name\nt1,Zoë\nt2,Lee\n",
@@ -118,12 +120,28 @@ func TestInvitees_FaultyRowsAreNamed(t *testing.T) {
 		"id,name,mail\nt1,Kim,k@example.org\nt2,Le":     "line 3 has 2 columns",
 		"id,name\n":                                     "lists nobody",
 		"":                                              "lists nobody",
-		"PK\x03\x04":                                    "save the sheet as CSV",
 		"id\n" + strings.Repeat("no id\n", 1000) + "t1": "line 11, column 1: [^\n]*$",
 	} {
 		got, err := listInvitees(inviteeFormat{}, text)
 		require.Error(t, err, text)
 		assert.Regexp(t, want, err.Error())
+		assert.Empty(t, got)
+	}
+}
+
+func TestInvitees_OtherEncodingsAreRefused(t *testing.T) {
+	for text, line := range map[string]string{
+		"id,name\nt1,Lee\nt2,Zo\xeb":     "line 3",
+		"\ufeffid,name\nt1,Zo\xeb":       "line 2",
+		"id,name\nt1,Zo\ufffd":           "line 2",
+		"id,name\nt1\xa0,Lee":            "line 2",
+		"id,Pr\xe9nom\nt1,Lee":           "line 1",
+		"t\x001\x00,\x00L\x00i\x00":      "line 1",
+		"PK\x03\x04\x14\x00\x06\x00\x08": "line 1",
+	} {
+		got, err := listInvitees(inviteeFormat{}, text)
+		require.Error(t, err, text)
+		assert.Regexp(t, line+".*save it as UTF-8", err.Error())
 		assert.Empty(t, got)
 	}
 }

@@ -38,7 +38,7 @@ func (f tableFlags) open(r io.Reader, opt table.Options) (in *table.Reader, err 
 		return nil, err
 	}
 	opt.Skip = int(f.Skip)
-	return table.Open(r, opt)
+	return table.Open(table.Decode(r), opt)
 }
 
 // chosenColumns returns the columns that --columns selects, and whether any was selected by name.
@@ -80,6 +80,8 @@ func userInFile(field string, line int, notes *fileNotes) (presence.PublicID, er
 	switch {
 	case field == "":
 		return "", errors.New("a user id is missing")
+	case table.Garbled(field):
+		return "", table.ErrEncoding
 	case table.Rounded(field):
 		notes.add("line %d: the id %s looks like a number that a spreadsheet rounded, which can merge different users; format the column as text and export it again", line, field)
 	case field == "NULL", field == "None", field == "NaN", field == "inf":

@@ -64,19 +64,13 @@ func TestDecompress_ReadsLargeFilesOfAnOrdinaryRatio(t *testing.T) {
 	require.EqualValues(t, 2*ratioFrom, n)
 }
 
-func TestOtherArchivesAreNamed(t *testing.T) {
+func TestOtherArchivesAreRefused(t *testing.T) {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	require.NoError(t, errors.Join(w.WriteHeader(&tar.Header{Name: "a.csv"}), w.Close()))
-	for data, want := range map[string]string{
-		gzipped(t, archive.String()):   "tar archive; extract it",
-		gzipped(t, gzipped(t, "a,b")):  "compressed twice",
-		"BZh91AY&SY\x00\x01":           "bzip2",
-		"\xfd7zXZ\x00\x00\x04":         "xz",
-		"\x28\xb5\x2f\xfd\x04\x58\x21": "zstd",
-	} {
+	for _, data := range []string{gzipped(t, archive.String()), gzipped(t, gzipped(t, "a,b")), "\xfd7zXZ\x00\x00\x04", "\x28\xb5\x2f\xfd\x04\x58\x21"} {
 		_, err := readAll(Decompress(strings.NewReader(data)))
-		require.ErrorContains(t, err, want)
+		require.ErrorIs(t, err, ErrEncoding)
 	}
 }
 

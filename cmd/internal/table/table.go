@@ -1,5 +1,5 @@
 // Package table reads CSV files as people and spreadsheets save them, in bounded memory.
-// It detects the encoding, the line ends and the separator, trims fields and skips blank
+// It detects the line ends and the separator, trims fields and skips blank
 // rows. Errors name the line and never repeat a field, which may be a position.
 package table
 
@@ -85,12 +85,8 @@ var (
 	spreadsheetError = regexp.MustCompile(`^#(N/A|NV\b|[A-Z/0]+[!?])`)
 )
 
-// Open reads the beginning of a table.
-func Open(in io.Reader, opt Options) (*Reader, error) {
-	text, err := decode(in)
-	if err != nil {
-		return nil, err
-	}
+// Open reads the beginning of a table, from the result of Decode.
+func Open(text io.Reader, opt Options) (*Reader, error) {
 	r := &Reader{opt: opt, lines: newLines(text)}
 	var comments []Row // the last few at the top, each with the line as its only field
 	for size := 0; len(r.head) < sampleLines && size < MaxRow; {
@@ -113,15 +109,36 @@ func Open(in io.Reader, opt Options) (*Reader, error) {
 		}
 		r.head, size = append(r.head, line), size+len(line)
 	}
+	r = r.withHeader(comments)
+	if err := r.checkEncoding(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// withHeader samples the table. If no other line is a header, it tries the comments.
+func (r *Reader) withHeader(comments []Row) *Reader {
 	plain := r.sampled()
 	for _, comment := range comments {
 		if plain.Header < 0 && r.opt.Skip-comment.Line < sampleLines {
 			if other := r.uncommented(comment.Line, comment.Fields[0]).sampled(); other.Header >= 0 {
-				return other, nil
+				return other
 			}
 		}
 	}
-	return plain, nil
+	return plain
+}
+
+// checkEncoding refuses a garbled header, in which a column or its unit could go unrecognized.
+// If no header was found, the first row may be one.
+func (r *Reader) checkEncoding() error {
+	if len(r.Sample) == 0 {
+		return nil
+	}
+	if row := r.Sample[max(r.Header, 0)]; slices.ContainsFunc(row.Fields, Garbled) {
+		return fmt.Errorf("line %d: %w", row.Line, ErrEncoding)
+	}
+	return nil
 }
 
 // sampled returns a copy of r with a separator, a Sample and a Header.
@@ -198,9 +215,9 @@ func (r *Reader) split(separator rune, most int) (rows []Row) {
 	return rows
 }
 
-// ignored reports whether a line outside quotes is blank, a Markdown fence or a comment.
+// ignored reports whether a line outside quotes is blank or a comment.
 func (r *Reader) ignored(line string) bool {
-	return trim(line) == "" || strings.HasPrefix(line, "```") || r.isComment(line)
+	return trim(line) == "" || r.isComment(line)
 }
 
 func (r *Reader) isComment(line string) bool {
@@ -221,8 +238,12 @@ func newRow(line int, fields []string) Row {
 	return Row{line, fields}
 }
 
-func trim(s string) string {
-	return strings.TrimFunc(s, func(c rune) bool { return unicode.IsSpace(c) || c == '\u200b' || c == '\ufeff' || c == 0 })
+func trim(s string) string { return strings.TrimFunc(s, invisible) }
+
+func invisible(c rune) bool {
+	zeroWidth := c == '\u200b' || c == '\ufeff'
+	padding := c == 0 || c == '\x1a' // of loggers' fields, and of the last block of a DOS file
+	return unicode.IsSpace(c) || zeroWidth || padding
 }
 
 // ErrQuote completes a sentence that begins with the number of a line.

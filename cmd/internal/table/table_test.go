@@ -19,7 +19,7 @@ import (
 
 // readAll returns the rows from the header on.
 func readAll(r io.Reader) (rows []Row, err error) {
-	in, err := Open(r, Options{IsHeader: func(fields []string) bool { return slices.Contains(fields, "lat") }})
+	in, err := Open(Decode(r), Options{IsHeader: func(fields []string) bool { return slices.Contains(fields, "lat") }})
 	if err != nil {
 		return nil, err
 	}
@@ -40,9 +40,7 @@ func TestEveryDialectGivesTheSameRows(t *testing.T) {
 	const text = "Tracks, 5\" screen\n\nid¦note¦lat\n Zoë ¦¦\"1,5\" \n¦¦\n  \nbob¦\"two\n\nlines\"¦2"
 	want := []Row{{3, []string{"id", "note", "lat"}}, {4, []string{"Zoë", "", "1,5"}}, {7, []string{"bob", "two\n\nlines", "2"}}}
 	for _, enc := range []encoding.Encoding{
-		unicode.UTF8, unicode.UTF8BOM, charmap.Windows1252, utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
-		unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-		unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		unicode.UTF8, unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	} {
 		for _, separator := range []string{",", ", ", ";", "\t"} {
 			for _, end := range []string{"\n", "\r\n", "\r"} {
@@ -52,6 +50,20 @@ func TestEveryDialectGivesTheSameRows(t *testing.T) {
 				require.NoError(t, err)
 				require.Equal(t, want, got, "%v %q %q", enc, separator, end)
 			}
+		}
+	}
+}
+
+func TestOtherEncodingsAreRefused(t *testing.T) {
+	for _, enc := range []encoding.Encoding{
+		charmap.Windows1252, utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), utf32.UTF32(utf32.BigEndian, utf32.UseBOM),
+		unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+	} {
+		for _, text := range []string{"Title\nHöhe,lat\n1,2\n", "Zoë,1\n"} {
+			file, err := enc.NewEncoder().String(text)
+			require.NoError(t, err)
+			_, err = readAll(strings.NewReader(file))
+			require.ErrorIs(t, err, ErrEncoding, "%v %q", enc, text)
 		}
 	}
 }
@@ -66,13 +78,9 @@ func TestOversizedRowsAreRefusedEarly(t *testing.T) {
 }
 
 func TestErrorsNameTheCause(t *testing.T) {
-	for text, want := range map[string]string{
-		"PK\x03\x04": "save the sheet as CSV", "<?xml": "GPX", "a,b\n\n\"c,d\ne,f\n": "line 3 has an unclosed",
-	} {
-		_, err := readAll(strings.NewReader(text))
-		require.ErrorContains(t, err, want)
-	}
-	_, err := readAll(io.MultiReader(strings.NewReader("ann,bob\nann,ca"), iotest.ErrReader(io.ErrClosedPipe)))
+	_, err := readAll(strings.NewReader("a,b\n\n\"c,d\ne,f\n"))
+	require.ErrorContains(t, err, "line 3 has an unclosed")
+	_, err = readAll(io.MultiReader(strings.NewReader("ann,bob\nann,ca"), iotest.ErrReader(io.ErrClosedPipe)))
 	require.ErrorIs(t, err, io.ErrClosedPipe)
 }
 

@@ -7,63 +7,22 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
+	"golang.org/x/text/transform"
 )
 
-// otherFormats are the signatures of files that are mistaken for CSV.
-var otherFormats = []struct{ prefix, advice string }{
-	{"PK\x03\x04", "a workbook (xlsx, ods) or a ZIP archive; save the sheet as CSV"},
-	{"\xd0\xcf\x11\xe0", "an Excel workbook; save the sheet as CSV"},
-	{gzipSignature, "compressed twice; decompress it first"},
-	{"BZh91AY&SY", "compressed with bzip2; decompress it first, or use gzip"},
-	{"\xfd7zXZ\x00", "compressed with xz; decompress it first, or use gzip"},
-	{"\x28\xb5\x2f\xfd", "compressed with zstd; decompress it first, or use gzip"},
-	{"<", "XML, GPX or HTML; convert it to CSV"},
-	{"{", "JSON; convert it to CSV"},
-	{"[{", "JSON; convert it to CSV"},
-	{"[\n", "JSON; convert it to CSV"},
+// Decode reads UTF-8, or UTF-16 with a byte order mark, as UTF-8 without a mark. Invalid text is
+// not an error, because it may be in a column that nobody reads. Check what is read with Garbled.
+func Decode(r io.Reader) io.Reader {
+	return transform.NewReader(r, unicode.BOMOverride(unicode.UTF8.NewDecoder()))
 }
 
-const tarOffset, tarSignature = 257, "ustar"
+// Garbled reports whether a field has an invalid byte, the replacement for one, or NUL.
+func Garbled(field string) bool { return strings.ContainsAny(field, "\ufffd\x00") }
 
-// decode refuses other formats, and converts UTF-16 and UTF-32 to UTF-8.
-func decode(r io.Reader) (io.Reader, error) {
-	in := bufio.NewReaderSize(r, 64<<10)
-	start, err := in.Peek(tarOffset + len(tarSignature))
-	if err != nil && err != io.EOF {
-		return nil, err
-	}
-	begins := func(prefix string) bool { return bytes.HasPrefix(start, []byte(prefix)) }
-	for _, f := range otherFormats {
-		if begins(f.prefix) {
-			return nil, errors.New("the file is " + f.advice)
-		}
-	}
-	if len(start) > tarOffset && start[tarOffset-1] == 0 && string(start[tarOffset:]) == tarSignature {
-		return nil, errors.New("the file is a tar archive; extract it first")
-	}
-	return Transcode(in), nil
-}
-
-// Transcode converts UTF-16 and UTF-32 to UTF-8, and leaves other text as it is.
-func Transcode(in *bufio.Reader) io.Reader {
-	start, _ := in.Peek(4) // a failure recurs when the text is read
-	begins := func(prefix string) bool { return bytes.HasPrefix(start, []byte(prefix)) }
-	switch {
-	case len(start) < 2:
-	case begins("\xff\xfe\x00\x00"), begins("\x00\x00\xfe\xff"):
-		return utf32.UTF32(utf32.BigEndian, utf32.UseBOM).NewDecoder().Reader(in)
-	case begins("\xff\xfe"), start[1] == 0:
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(in)
-	case begins("\xfe\xff"), start[0] == 0:
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(in)
-	}
-	return in
-}
+// ErrEncoding is the error for a field that is Garbled.
+var ErrEncoding = errors.New(`the file is not UTF-8 text; save it as UTF-8 (in a spreadsheet, as "CSV UTF-8")`)
 
 // lines reads lines of at most MaxRow bytes that end in LF, CRLF or CR.
 type lines struct {
@@ -89,12 +48,7 @@ func (l *lines) next() (string, error) {
 		return "", io.EOF
 	}
 	l.number++
-	// Concatenated files have byte order marks inside, and DOS tools end a file with Ctrl-Z.
-	line := strings.TrimSuffix(strings.TrimPrefix(l.in.Text(), "\ufeff"), "\x1a")
-	if !utf8.ValidString(line) {
-		return charmap.Windows1252.NewDecoder().String(line)
-	}
-	return line, nil
+	return l.in.Text(), nil
 }
 
 func splitLine(data []byte, atEOF bool) (int, []byte, error) {

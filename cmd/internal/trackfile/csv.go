@@ -54,6 +54,8 @@ type csvReader struct {
 func (r *reader) readCSV(text io.Reader) error {
 	in, err := table.Open(text, table.Options{Separator: r.Separator, Skip: r.Skip, IsHeader: r.isHeader, Comments: !r.Replay, CommentedHeader: true})
 	switch {
+	case errors.Is(err, table.ErrEncoding):
+		return err
 	case err != nil:
 		return notATrack{err}
 	case len(in.Sample) == 0:

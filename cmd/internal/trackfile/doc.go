@@ -14,4 +14,6 @@
 //	     or battery level, is in the Summary.
 //	TF6  Every file, track and point gives a row, or is counted in the Summary with the reason.
 //	TF7  A fault costs only the point, track or file that has it, unless it casts doubt on the rest.
+//	TF8  Text is UTF-8, or UTF-16 with a byte order mark. No row has a value that was read from
+//	     invalid text.
 package trackfile

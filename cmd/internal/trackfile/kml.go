@@ -42,7 +42,7 @@ type placemark struct {
 const maxSingles = 100
 
 // malformedTuple is in place of the latitude and longitude of coordinates that cannot be split.
-const malformedTuple = "\x00"
+const malformedTuple = "\x01"
 
 var (
 	errTuple    = errors.New("the coordinates are malformed; write each position as longitude,latitude or longitude,latitude,altitude, with decimal points")

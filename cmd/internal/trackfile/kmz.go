@@ -2,7 +2,6 @@ package trackfile
 
 import (
 	"archive/zip"
-	"bufio"
 	"fmt"
 	"io"
 	"path"
@@ -57,7 +56,7 @@ func (r *reader) readEntry(entry *zip.File, src *source) error {
 	}
 	defer content.Close()
 	src.Reader, r.track = content, nil
-	if err = r.readXML(table.Transcode(bufio.NewReader(src))); is[damage](err) {
+	if err = r.readXML(table.Decode(src)); is[damage](err) {
 		_, _ = io.Copy(io.Discard, src) // to its checksum; src keeps the error
 	}
 	return err

@@ -88,8 +88,15 @@ func (r *reader) addIn(l *layout, p point) error {
 		r.count(&r.NoPosition)
 		return nil
 	}
+	if p.garbledName() {
+		return table.ErrEncoding
+	}
 	if chosen, err := r.choose(p[fUser], p[fDevice]); !chosen {
 		return err
+	}
+	if l.garbledValue(&p) {
+		r.flaw(1, table.ErrEncoding)
+		return nil
 	}
 	if !r.Outliers && r.flag(&l.of[fOutlier], p[fOutlier]) {
 		r.count(&r.Outlier)

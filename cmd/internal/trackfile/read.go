@@ -118,6 +118,8 @@ func (r *reader) checkInput(packed error) error {
 		return cmp.Or(packed, r.fault, r.checkMapped())
 	case len(r.People.Items) > 0:
 		return fmt.Errorf("the input has no positions of the person in --only; it has %s", r.People)
+	case slices.ContainsFunc(r.TrackNames.Items, table.Garbled):
+		return fmt.Errorf("the track in --only was not found, and %w", table.ErrEncoding)
 	case len(r.TrackNames.Items) > 0:
 		return fmt.Errorf("the input has no positions of the track in --only; it has %s", r.TrackNames)
 	default:
@@ -286,10 +288,12 @@ func (r *reader) read(src *source) error {
 	case bytes.HasPrefix(start, []byte("PAR1")):
 		return notATrack{errors.New("the file is Parquet; export the user's history as CSV instead, with GET /v1/users/USER/history?format=csv")}
 	}
-	in := bufio.NewReaderSize(table.Transcode(raw), bufferSize)
+	in := bufio.NewReaderSize(table.Decode(raw), bufferSize)
 	start, _ := in.Peek(bufferSize)
-	text := bytes.TrimLeft(start, " \t\r\n\ufeff")
+	text := bytes.TrimLeft(start, " \t\r\n")
 	switch {
+	case beginsWithNUL(start):
+		return table.ErrEncoding
 	case bytes.HasPrefix(text, []byte("<")):
 		return r.readXML(in)
 	case jsonStart.Match(text):

@@ -99,7 +99,7 @@ func TestTF2_EveryFormatAndEncodingGivesTheSameRows(t *testing.T) {
 	for name, text := range walks {
 		little, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 		require.NoError(t, err)
-		big, err := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String(text)
+		big, err := unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String(text)
 		require.NoError(t, err)
 		for i, variant := range []string{text, "\ufeff" + text, "\n " + text, strings.ReplaceAll(text, "\n", "\r\n"), little, big, strings.ReplaceAll(text, "°", "\xb0"), gzipped(t, text), gzipped(t, little)} {
 			rows, _, err := readAll(iotest.HalfReader(strings.NewReader(variant)))

@@ -7,8 +7,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/encoding/unicode"
 )
 
 // xmlFormat interprets the elements of a document, including its root. Each open is followed by its close.
@@ -41,8 +39,7 @@ var (
 )
 
 func (r *reader) readXML(text io.Reader) error {
-	// Only ASCII matters in these formats, so any 8-bit encoding can be read as damaged UTF-8.
-	x := &xmlReader{reader: r, in: xmlScanner{in: bufio.NewReader(unicode.UTF8BOM.NewDecoder().Reader(text)), line: 1}}
+	x := &xmlReader{reader: r, in: xmlScanner{in: bufio.NewReader(text), line: 1}}
 	defer x.release()
 	r.locate = func() string { return fmt.Sprint("line ", x.in.line) }
 	err := x.readTags()
