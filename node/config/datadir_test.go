@@ -52,7 +52,7 @@ func TestDatabaseOfAnOlderReleaseIsFound(t *testing.T) {
 
 func TestValuesFromEnvironmentFiles(t *testing.T) {
 	c, warnings := loadWithWarnings(t, Sources{Env: []string{
-		`KITH_AUTH_HS256_SECRET="hunter2"` + "\r", `KITH_AUTH_API_KEYS=["hunter3"]`, "KITH_AUTH_AUDIENCE='kith'\r", "KITH_LOG_LEVEL=\r", `KITH_PRESENCE_STALE_AFTER="1d"`,
+		`KITH_AUTH_HS256_SECRET="hunter2"` + "\r", `KITH_AUTH_API_KEYS=["hunter3"]`, "KITH_AUTH_AUDIENCE= kith\r", "KITH_LOG_LEVEL=\r", "KITH_PRESENCE_STALE_AFTER=1d ",
 	}})
 	require.Equal(t, `"hunter2"`, c.Auth.HS256Secret.Reveal(), "tokens signed with the quotes stay valid")
 	require.Contains(t, warnings, "(env KITH_AUTH_HS256_SECRET) is enclosed in quotes")
@@ -63,11 +63,33 @@ func TestValuesFromEnvironmentFiles(t *testing.T) {
 	require.Equal(t, 24*time.Hour, c.Presence.StaleAfter)
 }
 
+func TestValuesThatWouldBeMisreadAreFaults(t *testing.T) {
+	t.Chdir(t.TempDir())
+	createFile(t, "data/kith.db\r", "")
+	createFile(t, "marked", "\ufeffkith")
+	createFile(t, "wide", "\xff\xfek\x00")
+	for variable, want := range map[string]string{
+		`KITH_NODE_DATA="data"`:           "node.data (env KITH_NODE_DATA): is enclosed in quotes",
+		"KITH_AUTH_AUDIENCE='kith'\r":     "is enclosed in quotes",
+		"KITH_AUTH_AUDIENCE=“kith”":       "is enclosed in quotes",
+		"KITH_AUTH_AUDIENCE_FILE=marked":  "save it as UTF-8",
+		"KITH_AUTH_AUDIENCE_FILE=wide":    "save it as UTF-8",
+		"KITH_STORE_URL=sqlite:kith.db\r": "and so does the name of the database file",
+	} {
+		_, _, err := Load(Sources{Env: []string{variable}})
+		require.ErrorContains(t, err, want, variable)
+	}
+	c, warnings := loadWithWarnings(t, Sources{Env: []string{"KITH_STORE_URL=sqlite:other.db\r", "KITH_CLUSTER_SECRET_FILE=marked"}})
+	require.Equal(t, "sqlite:other.db", c.Store.URL)
+	require.Equal(t, "\ufeffkith", c.Cluster.Secret.Reveal())
+	require.Contains(t, warnings, "save it as UTF-8")
+}
+
 func TestInvisibleSyntaxErrorsAreNamed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, want := range map[string]string{
 		"node:\n\tname: a": "line 2 is indented with a tab", "node:\n  name:\u00a0a\n  data: b": "line 2 has a no-break space",
-		"```yaml\nnode:\n```": "code fence", "# Zo\xeb\nnode:": "line 1 is not UTF-8", "node:\nnode:": "appears twice",
+		"```yaml\nnode:\n```": "code fence", "# Zo\xeb\nnode:": "not UTF-8 in line 1; save it as UTF-8", "node:\nnode:": "appears twice",
 	} {
 		createFile(t, "kith.yaml", text)
 		_, _, err := Load(Sources{File: "kith.yaml"})

@@ -58,7 +58,7 @@ type loading struct {
 	faults Faults
 
 	onWarning   func(string)
-	writtenData string // node.data before it was tidied and resolved; "" = the default
+	writtenData string // node.data before it was trimmed and resolved; "" = the default
 }
 
 func (l *loading) warn(format string, args ...any) {
@@ -136,7 +136,7 @@ func syntaxAdvice(text []byte, err error) string {
 	}
 	for i, line := range strings.Split(string(text), "\n") {
 		if !utf8.ValidString(line) || strings.Contains(line, "\x00") {
-			return fmt.Sprintf("line %d is not UTF-8; save the file as UTF-8", i+1)
+			return fmt.Sprintf("the file is not UTF-8 in line %d; save it as UTF-8", i+1)
 		}
 		for _, trap := range syntaxTraps {
 			if trap.pattern.MatchString(line) {
@@ -205,7 +205,7 @@ func (l *loading) env(environ []string) {
 func (l *loading) filesOf(environ []string) (named []string) {
 	for _, variable := range environ {
 		name, path, _ := strings.Cut(variable, "=")
-		path, _ = unquote(strings.TrimSpace(path))
+		path = strings.TrimSpace(path)
 		of, isFile := strings.CutSuffix(name, fileSuffix)
 		if !isFile || path == "" || keyOfEnv(of) == "" {
 			continue
@@ -263,7 +263,7 @@ func (l *loading) layer(k *koanf.Koanf, from func(key string) string) {
 		e, known := lookup(key)
 		switch {
 		case known:
-			if fault := e.set(&l.config, l.tidy(e, raw, from(key))); fault != nil {
+			if fault := l.take(e, raw, from(key)); fault != nil {
 				fault.From = from(key)
 				l.faults = append(l.faults, *fault)
 				continue

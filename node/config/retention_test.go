@@ -13,7 +13,7 @@ func TestRetention_RefusesWhatMayMeanMonths(t *testing.T) {
 	for _, text := range []string{"6m", "6 m", "1.5m", "1y6m", "6m15d", "6M", "6mo", "6 months"} {
 		for _, src := range []Sources{
 			{File: write(t, "store: {retention: "+text+"}")},
-			{Env: []string{`KITH_STORE_RETENTION="` + text + `"`}},
+			{Env: []string{"KITH_STORE_RETENTION=" + text}},
 			{Flags: map[string]string{"store.retention": text}},
 		} {
 			c, _, err := Load(src)

@@ -4,38 +4,51 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"strings"
 )
 
-// tidy removes what environment files leave around a value: spaces, a carriage return, a
-// byte order mark, and quotes, which docker --env-file passes on.
-//
-// Secrets keep their quotes and marks, with a warning: a backend that reads the same
-// file signs with those bytes.
-func (l *loading) tidy(e entry, raw any, from string) any {
+// quoted matches a value in quotes, which docker --env-file passes on.
+var quoted = regexp.MustCompile(`^("[^"]*"|'[^']*'|“[^”]*”)$`)
+
+// hasMark reports whether a value has a byte order mark, or the NULs of UTF-16.
+func hasMark(value string) bool { return strings.ContainsAny(value, "\ufeff\x00") }
+
+// take sets a key from one source, without the white space that environment files leave around text.
+func (l *loading) take(e entry, raw any, from string) *Fault {
 	if list, isList := raw.([]any); isList && e.key == "auth.audience" {
-		return joinAudiences(list)
+		return e.set(&l.config, joinAudiences(list))
 	}
-	text, ok := raw.(string)
-	if !ok {
-		return raw
+	text, isText := raw.(string)
+	if !isText {
+		return e.set(&l.config, raw)
 	}
-	value := strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
-	inner, quoted := unquote(value)
+	value := strings.TrimSpace(text)
 	switch {
-	case e.secret && quoted:
-		l.warn("%s (%s) is enclosed in quotes, which count as part of the secret; remove them unless the other side has them too", e.key, from)
-	case e.secret && strings.ContainsAny(text, "\ufeff\x00"):
-		l.warn("%s (%s) has a byte order mark or is UTF-16, which changes the secret; save it as UTF-8 without a mark", e.key, from)
-	case e.secret && e.kind.Kind() == reflect.Slice && (strings.HasPrefix(value, "[") || strings.ContainsAny(value, "\n\"")):
-		l.warn("%s (%s) has brackets, quotes or line breaks, which count as part of the secrets; write the list as one,two", e.key, from)
 	case e.secret:
-	case e.key == "store.url" && inner != text && l.databaseExists(text):
-		l.warn("%s (%s) ends in white space, and so does the name of the database file; stop the node and correct both", e.key, from)
-	default:
-		return inner
+		l.checkSecret(e, value, from)
+	case quoted.MatchString(value):
+		return &Fault{Key: e.key, Wrong: "is enclosed in quotes, which would count as part of the value", Do: "remove them"}
+	case hasMark(value):
+		return &Fault{Key: e.key, Wrong: "has a byte order mark or is UTF-16", Do: "save it as UTF-8 without a mark"}
+	case e.key == "store.url" && value != text && l.databaseExists(text):
+		// The trimmed name would start an empty database beside that one.
+		return &Fault{Key: e.key, Wrong: "ends in white space, and so does the name of the database file", Do: "stop the node and correct both"}
 	}
-	return raw
+	return e.set(&l.config, value)
+}
+
+// checkSecret only warns, because a backend that reads the same file signs with the same bytes.
+func (l *loading) checkSecret(e entry, value, from string) {
+	looksLikeYAML := strings.HasPrefix(value, "[") || strings.ContainsAny(value, "\n\"")
+	switch {
+	case quoted.MatchString(value):
+		l.warn("%s (%s) is enclosed in quotes, which count as part of the secret; remove them unless the other side has them too", e.key, from)
+	case hasMark(value):
+		l.warn("%s (%s) has a byte order mark or is UTF-16, which changes the secret; save it as UTF-8 without a mark", e.key, from)
+	case e.kind.Kind() == reflect.Slice && looksLikeYAML:
+		l.warn("%s (%s) has brackets, quotes or line breaks, which count as part of the secrets; write the list as one,two", e.key, from)
+	}
 }
 
 // joinAudiences turns a list of names into one string. Any other list is returned for its caller
@@ -61,14 +74,4 @@ func (l *loading) databaseExists(url string) bool {
 		}
 	}
 	return false
-}
-
-func unquote(s string) (string, bool) {
-	for _, quotes := range [][2]string{{`"`, `"`}, {"'", "'"}, {"“", "”"}} {
-		rest, opened := strings.CutPrefix(s, quotes[0])
-		if inner, closed := strings.CutSuffix(rest, quotes[1]); opened && closed && !strings.Contains(inner, quotes[1]) {
-			return inner, true
-		}
-	}
-	return s, false
 }
