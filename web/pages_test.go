@@ -107,10 +107,11 @@ func TestW3_W4_CachingAndSize(t *testing.T) {
 		require.Equal(t, tag, again.Header.Get("ETag"))
 
 		zipped := get(t, h, http.MethodGet, url, "Accept-Encoding", "br, gzip;q=0.8")
-		total += int(zipped.ContentLength)
+		sent := body(t, zipped)
+		total += len(sent)
 		if zipped.Header.Get("Content-Encoding") == "gzip" {
 			require.NotEqual(t, tag, zipped.Header.Get("ETag"), "two variants with one tag")
-			u, err := gzip.NewReader(zipped.Body)
+			u, err := gzip.NewReader(strings.NewReader(sent))
 			require.NoError(t, err)
 			plain, err := io.ReadAll(u)
 			require.NoError(t, err)

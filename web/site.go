@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 // site serves the files of a built page from memory.
@@ -132,16 +133,7 @@ func (a *asset) serve(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	h.Set("ETag", v.etag)
-	if matches(r.Header.Get("If-None-Match"), v.etag) {
-		h.Del("Content-Encoding")
-		w.WriteHeader(http.StatusNotModified)
-		return
-	}
-	h.Set("Content-Length", strconv.Itoa(len(v.body)))
-	w.WriteHeader(http.StatusOK)
-	if r.Method == http.MethodGet {
-		_, _ = w.Write(v.body) // who hung up does not want it
-	}
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(v.body))
 }
 
 // acceptsGzip reports whether an Accept-Encoding lets gzip through (RFC 9110,
@@ -155,17 +147,6 @@ func acceptsGzip(header string) bool {
 		_, q, found := strings.Cut(params, "q=")
 		weight, err := strconv.ParseFloat(strings.TrimSpace(q), 64)
 		return !found || err == nil && weight > 0
-	}
-	return false
-}
-
-// matches reports whether an If-None-Match names etag. Weak or strong makes no
-// difference to it.
-func matches(header, etag string) bool {
-	for _, part := range strings.Split(header, ",") {
-		if tag := strings.TrimPrefix(strings.TrimSpace(part), "W/"); tag == etag || tag == "*" {
-			return true
-		}
 	}
 	return false
 }
